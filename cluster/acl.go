@@ -8,7 +8,7 @@
 package cluster
 
 import (
-	"crypto/sha1" //nolint:gosec // ZooKeeper's digest scheme is defined with SHA-1
+	"crypto/sha1"
 	"encoding/base64"
 	"fmt"
 	"slices"
@@ -28,7 +28,7 @@ const secretsDir, drpcSecrets = "/secretkeys", "DRPC"
 // digestID returns the identity that a login proves, as digest:user:hash.
 func digestID(login string) string {
 	user, _, _ := strings.Cut(login, ":")
-	sum := sha1.Sum([]byte(login)) //nolint:gosec // see the import
+	sum := sha1.Sum([]byte(login))
 	return digestScheme + ":" + user + ":" + base64.StdEncoding.EncodeToString(sum[:])
 }
 

@@ -64,7 +64,7 @@ func Decode(ctx context.Context, data []byte, value thrift.TStruct) error {
 		return fmt.Errorf("decode %T: %w", value, err)
 	}
 	buffer := &thrift.TMemoryBuffer{Buffer: bytes.NewBuffer(plain)}
-	config := &thrift.TConfiguration{MaxMessageSize: int32(len(plain))} //nolint:gosec // It is within the limit, and bounds every announced length.
+	config := &thrift.TConfiguration{MaxMessageSize: int32(len(plain))}
 	if err := value.Read(ctx, thrift.NewTBinaryProtocolConf(buffer, config)); err != nil {
 		return fmt.Errorf("decode %T: %w", value, err)
 	}

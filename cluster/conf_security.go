@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/jaas"
+	"github.com/gust-stream/gust/internal/identity/jaas"
 )
 
 // The system properties that turn on SASL and TLS in ZooKeeper's client.

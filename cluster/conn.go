@@ -94,9 +94,9 @@ func (c *serverConn) readHeader() error {
 		return fmt.Errorf("%s sent an answer of only %d bytes", c.RemoteAddr(), length)
 	}
 	c.session.receive()
-	request := int32(binary.BigEndian.Uint32(header[lengthSize:])) //nolint:gosec // it is signed; pings and notifications are negative
+	request := int32(binary.BigEndian.Uint32(header[lengthSize:]))
 	zxid := binary.BigEndian.Uint64(header[answerZxidOffset:])
-	if request >= 0 && int64(zxid) > 0 { //nolint:gosec // it is signed too
+	if request >= 0 && int64(zxid) > 0 {
 		c.session.zxid.Store(zxid)
 	}
 	binary.BigEndian.PutUint64(header[answerZxidOffset:], 0)

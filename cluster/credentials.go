@@ -15,10 +15,10 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/jaas"
-	"github.com/gust-stream/gust/internal/kerberos"
-	"github.com/gust-stream/gust/internal/keystore"
-	"github.com/gust-stream/gust/internal/sasl"
+	"github.com/gust-stream/gust/internal/identity/jaas"
+	"github.com/gust-stream/gust/internal/identity/kerberos"
+	"github.com/gust-stream/gust/internal/identity/keystore"
+	"github.com/gust-stream/gust/internal/identity/sasl"
 )
 
 // ErrAuthentication means that the TLS handshake or the login has failed for a reason that another attempt will not remove.

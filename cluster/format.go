@@ -24,7 +24,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/zstdframe"
+	"github.com/gust-stream/gust/internal/format/zstdframe"
 )
 
 // Format is the compression of the Thrift structs in znodes and blobs.

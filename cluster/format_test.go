@@ -16,9 +16,9 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/zstdframe/zstdtest"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/znode"
-	"github.com/gust-stream/gust/internal/zstdframe/zstdtest"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 

@@ -14,7 +14,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/gust-stream/gust/internal/sasl"
+	"github.com/gust-stream/gust/internal/identity/sasl"
 	"github.com/gust-stream/gust/zookeeper/jute"
 )
 

@@ -7,7 +7,7 @@ import (
 	"io"
 	"testing"
 
-	"github.com/gust-stream/gust/internal/sasl"
+	"github.com/gust-stream/gust/internal/identity/sasl"
 	"github.com/gust-stream/gust/zookeeper/jute"
 )
 

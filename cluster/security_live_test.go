@@ -15,7 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/kerberos"
+	"github.com/gust-stream/gust/internal/identity/kerberos"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/kdctest"
 	"github.com/gust-stream/gust/internal/testbed/zktest"

@@ -22,8 +22,8 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/keystore"
-	"github.com/gust-stream/gust/internal/sasl"
+	"github.com/gust-stream/gust/internal/identity/keystore"
+	"github.com/gust-stream/gust/internal/identity/sasl"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 	"github.com/gust-stream/gust/thrift/storm"

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/gust-stream/gust/internal/stormver"
+	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -95,7 +95,7 @@ func FieldStateJava(info *storm.SupervisorInfo, release string) (major int, foun
 	for key := range versions {
 		byRelease[key] = versions.Get(key)
 	}
-	major, _ = strconv.Atoi(cmp.Or(stormver.OfLine(byRelease, release), versions.Get("")))
+	major, _ = strconv.Atoi(cmp.Or(stormversion.OfLine(byRelease, release), versions.Get("")))
 	return major, found
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Tests of the checks against Storm's recorded answers. compat-tests/config records them and asks the real Storm.
+// Tests of the checks against Storm's recorded answers. compat-tests/parity/config records them and asks the real Storm.
 
 package config
 

@@ -14,7 +14,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
 // dialect says which parser a conf came through in Storm, which decides the classes of maps and lists and how they print.
@@ -71,7 +71,7 @@ func (d dialect) text(v any) string {
 	case json.Number:
 		return string(v)
 	case float64:
-		return java.Double(v)
+		return javacompat.Double(v)
 	case string:
 		return v
 	case []any:
@@ -132,12 +132,12 @@ func (d dialect) keys(m map[string]any) []string {
 // sortByHash orders sorted keys as a java.util.HashMap of that size walks them. Keys that share a bucket keep their sorted order,
 // where Java has the order of insertion.
 func sortByHash(keys []string) {
-	sortByBucket(keys, java.Buckets(len(keys)))
+	sortByBucket(keys, javacompat.Buckets(len(keys)))
 }
 
 func sortByBucket(keys []string, buckets uint32) {
 	slices.SortStableFunc(keys, func(a, b string) int {
-		return cmp.Compare(java.Bucket(java.Hash(a), buckets), java.Bucket(java.Hash(b), buckets))
+		return cmp.Compare(javacompat.Bucket(javacompat.Hash(a), buckets), javacompat.Bucket(javacompat.Hash(b), buckets))
 	})
 }
 

@@ -16,7 +16,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
 // maxJSONDepth is how deep lists and maps may be nested: Storm's parser, in Nimbus and in workers, takes no more.
@@ -192,7 +192,7 @@ func appendValue(b []byte, v any) ([]byte, error) {
 		if math.IsInf(v, 0) || math.IsNaN(v) {
 			return append(b, "null"...), nil
 		}
-		return append(b, java.Double(v)...), nil
+		return append(b, javacompat.Double(v)...), nil
 	case string:
 		return appendString(b, v), nil
 	case []any:

@@ -5,7 +5,7 @@ package config
 import (
 	"testing"
 
-	"github.com/gust-stream/gust/internal/released"
+	"github.com/gust-stream/gust/internal/testbed/releasedapi"
 )
 
 func TestReleasedKeys(t *testing.T) {
@@ -14,5 +14,5 @@ func TestReleasedKeys(t *testing.T) {
 	for i := range keyTable {
 		keys = append(keys, keyTable[i].key)
 	}
-	released.Keeps(t, "keys", keys)
+	releasedapi.Keeps(t, "keys", keys)
 }

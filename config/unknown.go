@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/spelling"
+	"github.com/gust-stream/gust/internal/format/spelling"
 )
 
 // UnknownKeys returns one warning for each key of conf that looks like Storm's or gust's but is in no table, sorted. The warning

@@ -16,7 +16,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/gust-stream/gust/internal/yamlfile"
+	"github.com/gust-stream/gust/internal/format/yamlfile"
 )
 
 // Bounds on what an untrusted file may make us build; Storm's parser has the first two as well.

@@ -15,8 +15,8 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/atomicfile"
-	"github.com/gust-stream/gust/internal/backupcopy"
+	"github.com/gust-stream/gust/internal/disk/atomicfile"
+	"github.com/gust-stream/gust/internal/disk/backupcopy"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 

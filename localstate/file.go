@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/gust-stream/gust/internal/atomicfile"
+	"github.com/gust-stream/gust/internal/disk/atomicfile"
 )
 
 // TempPrefix begins the name of every temporary file. Such a file may be deleted after a crash.

@@ -27,7 +27,7 @@ func writeBeat(t *testing.T, dir string, version int64, touched time.Time) {
 	t.Helper()
 	s, _ := newStore(t.TempDir(), at(version))
 	must(t, s.Update(func(r *localstate.Records) error {
-		return r.Put(localstate.KeyWorkerHeartbeat, beat(int32(version/1000))) //nolint:gosec // small numbers
+		return r.Put(localstate.KeyWorkerHeartbeat, beat(int32(version/1000)))
 	}))
 	must(t, os.MkdirAll(dir, 0o755))
 	for _, name := range names(t, s.Dir()) {

@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
 // Profile is one request for a profile.
@@ -60,7 +60,7 @@ func Profiles(workerDir string) (map[string]Profile, error) {
 
 // ReadProfile reads a request.
 func ReadProfile(path string) (Profile, error) {
-	text, err := regular.ReadAtMost(path, 1<<20)
+	text, err := regularfile.ReadAtMost(path, 1<<20)
 	if err != nil {
 		return Profile{}, err
 	}

@@ -260,7 +260,7 @@ func encode(value thrift.TStruct) ([]byte, error) {
 func decode(data []byte, value thrift.TStruct) error {
 	buffer := thrift.NewTMemoryBuffer()
 	buffer.Write(data)
-	limit := &thrift.TConfiguration{MaxMessageSize: int32(len(data))} //nolint:gosec // bounded by maxVersionSize
+	limit := &thrift.TConfiguration{MaxMessageSize: int32(len(data))}
 	if err := value.Read(context.Background(), thrift.NewTBinaryProtocolConf(buffer, limit)); err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -308,7 +308,7 @@ func TestStorePipesInPlaceOfFiles(t *testing.T) {
 	}
 	must(t, os.RemoveAll(filepath.Join(dir, "10")))
 	must(t, syscall.Mkfifo(filepath.Join(dir, "10"), 0o600))
-	if _, err := s.SupervisorID(); !errors.Is(err, regular.ErrNot) {
+	if _, err := s.SupervisorID(); !errors.Is(err, regularfile.ErrNot) {
 		t.Errorf("with nothing but pipes: %v", err)
 	}
 }

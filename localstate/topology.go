@@ -11,14 +11,14 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // ReadConf reads the conf in a topology's directory.
 func ReadConf(dir string) (config.Conf, error) {
 	path := filepath.Join(dir, TopologyConf)
-	packed, err := regular.ReadFile(path)
+	packed, err := regularfile.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func ReadConf(dir string) (config.Conf, error) {
 // ReadCode reads the topology in a topology's directory, as it was submitted.
 func ReadCode(ctx context.Context, dir string) (*storm.StormTopology, error) {
 	path := filepath.Join(dir, TopologyCode)
-	packed, err := regular.ReadFile(path)
+	packed, err := regularfile.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}

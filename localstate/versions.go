@@ -16,7 +16,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
 // keepVersions is the number of complete versions that are kept, as in Storm.
@@ -60,7 +60,7 @@ func completeVersions(dir string) ([]int64, error) {
 }
 
 func readNames(dir string) ([]string, error) {
-	d, err := regular.OpenDir(dir)
+	d, err := regularfile.OpenDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -88,7 +88,7 @@ func readVersion(dir string, version int64) ([]byte, error) {
 	if info.Size() > maxVersionSize {
 		return nil, fmt.Errorf("%s has %d bytes, more than %d", path, info.Size(), int64(maxVersionSize))
 	}
-	return regular.ReadAtMost(path, maxVersionSize) // it may grow meanwhile
+	return regularfile.ReadAtMost(path, maxVersionSize) // it may grow meanwhile
 }
 
 // writeVersion adds data as the newest version and returns its number. That is normally at, in milliseconds since 1970. It is raised if the
@@ -111,12 +111,12 @@ func writeVersion(dir string, at int64, data []byte) (int64, error) {
 	if err := WriteFile(path, data, 0o644); err != nil {
 		return 0, err
 	}
-	token, err := regular.OpenFile(path+VersionSuffix, os.O_WRONLY|os.O_CREATE, 0o644)
+	token, err := regularfile.OpenFile(path+VersionSuffix, os.O_WRONLY|os.O_CREATE, 0o644)
 	if err == nil {
 		err = token.Close()
 	}
 	if err == nil {
-		err = regular.SyncDir(dir)
+		err = regularfile.SyncDir(dir)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("complete version %s: %w", path, err)

@@ -16,7 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/localstate"
 )
 

@@ -30,7 +30,7 @@ func (d document) add(markup string, values ...string) {
 	for i, value := range values {
 		escaped[i] = html.EscapeString(value)
 	}
-	_, _ = fmt.Fprintf(d.out, markup, escaped...) //nolint:gosec // all is escaped; a peer that is gone needs no more
+	_, _ = fmt.Fprintf(d.out, markup, escaped...)
 }
 
 func (d document) text(text []byte) {

@@ -5,14 +5,14 @@ package logviewer
 import (
 	"testing"
 
-	"github.com/gust-stream/gust/internal/released"
+	"github.com/gust-stream/gust/internal/testbed/releasedapi"
 )
 
 func TestReleasedRoutes(t *testing.T) {
 	t.Parallel()
 	b := start(t, nil, nil)
 	unknown := b.get("/api/v1/no-such-route")
-	for _, path := range released.List(t, "logviewer-paths") {
+	for _, path := range releasedapi.List(t, "logviewer-paths") {
 		if answer := b.get(path); answer == unknown {
 			t.Errorf("a release served %s, and now it is: %s", path, answer)
 		}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/httpd"
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -55,8 +55,8 @@ func ConfigFrom(conf config.Conf, stormHome string) (cfg Config, err error) {
 
 // Deps is what a Server stands on.
 type Deps struct {
-	Listeners httpd.Listeners  // Run closes them
-	Files     *openfiles.Share // one is taken for each connection; nil gives without end
+	Listeners httpd.Listeners // Run closes them
+	Files     *fdlimit.Share  // one is taken for each connection; nil gives without end
 	Log       *zap.Logger
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/federation/gateway"
 	"github.com/gust-stream/gust/internal/httpd"
-	"github.com/gust-stream/gust/internal/reporting"
+	"github.com/gust-stream/gust/internal/telemetry/reporters"
 	"github.com/gust-stream/gust/stateapi/shard"
 	"github.com/gust-stream/gust/supervisor"
 	"github.com/gust-stream/gust/supervisor/slot"
@@ -53,7 +53,7 @@ func (s *Server) Supervisor(super *supervisor.Supervisor, state *cluster.State, 
 	}
 	s.add(daemon{
 		name: "supervisor", directories: directories,
-		report: func() []reporting.Metric { return reportSupervisor(super.Facts()) },
+		report: func() []reporters.Metric { return reportSupervisor(super.Facts()) },
 		checks: func(context.Context) []check {
 			f := super.Facts()
 			return []check{
@@ -174,7 +174,7 @@ func (s *Server) Logviewer(dir string) *httpd.Load {
 
 func (s *Server) web(d daemon) *httpd.Load {
 	load := &httpd.Load{}
-	d.report = func() []reporting.Metric { return []reporting.Metric{meter("num-web-requests", load.Requests.Load())} }
+	d.report = func() []reporters.Metric { return []reporters.Metric{meter("num-web-requests", load.Requests.Load())} }
 	d.collect = func(_ context.Context, out *scrape) {
 		out.add("gust_http_requests_total", float64(load.Requests.Load()), d.name)
 		out.add("gust_http_connections", float64(load.Connections.Load()), d.name)

@@ -16,7 +16,7 @@ func TestCountersOfADataflowOnlyRise(t *testing.T) {
 	t.Parallel()
 	worker := func(port, uptime int32, late int64) *stats.Worker {
 		stage := values.Stage{ID: "in", Records: values.Records{In: late, Late: late}}
-		return &stats.Worker{Port: port, Uptime: uptime, Time: int32(time.Now().Unix()), Dataflow: &values.DataflowGauges{ //nolint:gosec // until 2038
+		return &stats.Worker{Port: port, Uptime: uptime, Time: int32(time.Now().Unix()), Dataflow: &values.DataflowGauges{
 			Replica: values.Replica{Phase: values.Running}, Stages: []values.StageGauge{{Stage: stage}},
 		}}
 	}

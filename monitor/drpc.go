@@ -8,7 +8,7 @@ import (
 	"context"
 
 	"github.com/gust-stream/gust/internal/drpc"
-	"github.com/gust-stream/gust/internal/reporting"
+	"github.com/gust-stream/gust/internal/telemetry/reporters"
 )
 
 func drpcFamilies() []family {
@@ -27,7 +27,7 @@ func drpcFamilies() []family {
 
 // DRPC adds a DRPC server. It depends on no other daemon and on no disk, so it is ready as soon as it has started.
 func (s *Server) DRPC(server *drpc.Server) {
-	report := func() []reporting.Metric { return reportDRPC(server.Facts()) }
+	report := func() []reporters.Metric { return reportDRPC(server.Facts()) }
 	s.add(daemon{name: "drpc", report: report, collect: func(_ context.Context, out *scrape) {
 		facts := server.Facts()
 		for outcome, n := range facts.Outcomes {

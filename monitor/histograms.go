@@ -7,7 +7,7 @@ package monitor
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/gust-stream/gust/internal/histogram"
+	"github.com/gust-stream/gust/internal/telemetry/histogram"
 	"github.com/gust-stream/gust/nimbus"
 )
 

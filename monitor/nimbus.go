@@ -16,7 +16,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/cluster/stateview"
-	"github.com/gust-stream/gust/internal/reporting"
+	"github.com/gust-stream/gust/internal/telemetry/reporters"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/stats"
 )
@@ -40,7 +40,7 @@ func (s *Server) Nimbus(n *nimbus.Nimbus, state *cluster.State, local string) {
 			}
 			return checks
 		},
-		report: func() []reporting.Metric { return reportNimbus(n) },
+		report: func() []reporters.Metric { return reportNimbus(n) },
 		collect: func(ctx context.Context, out *scrape) {
 			addTimings(out, n.Timings())
 			leads, blobs := n.Ready(), n.BlobFacts()

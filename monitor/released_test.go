@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/internal/released"
+	"github.com/gust-stream/gust/internal/testbed/releasedapi"
 )
 
 func TestReleasedMetrics(t *testing.T) {
@@ -18,5 +18,5 @@ func TestReleasedMetrics(t *testing.T) {
 			lines = append(lines, f.name+"{"+label+"}")
 		}
 	}
-	released.Keeps(t, "metrics", lines)
+	releasedapi.Keeps(t, "metrics", lines)
 }

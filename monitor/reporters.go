@@ -17,8 +17,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/reporting"
-	"github.com/gust-stream/gust/internal/reporting/spec"
+	"github.com/gust-stream/gust/internal/telemetry/reporters"
+	"github.com/gust-stream/gust/internal/telemetry/reporters/spec"
 )
 
 // Reporters returns a function that runs the daemons' metrics reporters until its context ends, or nil if the conf has none that gust can
@@ -30,13 +30,13 @@ func (s *Server) Reporters(conf config.Conf, sources config.Sources, console io.
 	}
 	own, _ := os.Hostname() // without one, the name below is used
 	host := strings.ReplaceAll(cmp.Or(conf.String(config.StormLocalHostname, ""), own, "localhost"), ".", "_")
-	env := reporting.Env{Console: console, LocalDir: config.LocalDir(conf, sources.StormHome), Log: s.log}
-	reporters := make([]*reporting.Reporter, len(list))
+	env := reporters.Env{Console: console, LocalDir: config.LocalDir(conf, sources.StormHome), Log: s.log}
+	active := make([]*reporters.Reporter, len(list))
 	for i, settings := range list {
-		reporters[i] = reporting.New(settings, func(time.Time) []reporting.Metric { return s.stormMetrics(settings.Daemons, host) }, env)
+		active[i] = reporters.New(settings, func(time.Time) []reporters.Metric { return s.stormMetrics(settings.Daemons, host) }, env)
 	}
 	return func(ctx context.Context) error {
-		reporting.Run(ctx, reporters...)
+		reporters.Run(ctx, active...)
 		return nil
 	}
 }
@@ -100,7 +100,7 @@ func (s *Server) entries(conf config.Conf) (list []spec.Reporter) {
 }
 
 // stormMetrics returns the metrics of the named daemons of this process, or of all if names is empty.
-func (s *Server) stormMetrics(names []string, host string) (all []reporting.Metric) {
+func (s *Server) stormMetrics(names []string, host string) (all []reporters.Metric) {
 	daemons, _ := s.all()
 	for _, d := range daemons {
 		if d.report == nil || len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, d.name) }) {

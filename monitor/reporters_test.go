@@ -19,8 +19,8 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/histogram"
-	"github.com/gust-stream/gust/internal/reporting"
+	"github.com/gust-stream/gust/internal/telemetry/histogram"
+	"github.com/gust-stream/gust/internal/telemetry/reporters"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/supervisor"
 )
@@ -68,8 +68,8 @@ func TestDaemonReporters(t *testing.T) {
 	var out bytes.Buffer
 	synctest.Test(t, func(t *testing.T) {
 		s := New(Config{}, zap.New(core))
-		s.add(daemon{name: "nimbus", report: func() []reporting.Metric { return reportTimings(timings()) }})
-		s.add(daemon{name: "supervisor", report: func() []reporting.Metric { return reportSupervisor(supervisor.Facts{Launches: 4}) }})
+		s.add(daemon{name: "nimbus", report: func() []reporters.Metric { return reportTimings(timings()) }})
+		s.add(daemon{name: "supervisor", report: func() []reporters.Metric { return reportSupervisor(supervisor.Facts{Launches: 4}) }})
 		s.add(daemon{name: "gateway"})
 		if s.Reporters(config.Conf{key: []any{plugins + "JmxPreparableReporter"}}, config.Sources{Of: map[string]string{key: "defaults"}}, &out) != nil {
 			t.Error("the default conf has reporters")

@@ -12,7 +12,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/gust-stream/gust/internal/histogram"
+	"github.com/gust-stream/gust/internal/telemetry/histogram"
 )
 
 // The bounds on cardinality; docs/reference/metrics.md tells them to users.

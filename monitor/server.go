@@ -25,8 +25,8 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/httpd"
-	"github.com/gust-stream/gust/internal/openfiles"
-	"github.com/gust-stream/gust/internal/reporting"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
+	"github.com/gust-stream/gust/internal/telemetry/reporters"
 )
 
 const (
@@ -74,7 +74,7 @@ type daemon struct {
 	// collect adds its series. It is never called twice at once.
 	collect func(context.Context, *scrape)
 	// report returns its metrics for Storm's reporters. It may be nil, and may be called by several goroutines.
-	report func() []reporting.Metric
+	report func() []reporters.Metric
 	// directories are those that it needs room in, by the value of their label.
 	directories map[string]string
 	// readsOnly says that it works with full directories too.
@@ -120,7 +120,7 @@ func (s *Server) all() (daemons []daemon, started bool) {
 }
 
 // Run answers until ctx ends, and closes the listeners. Each connection takes one of files; nil gives without end.
-func (s *Server) Run(ctx context.Context, l httpd.Listeners, files *openfiles.Share) error {
+func (s *Server) Run(ctx context.Context, l httpd.Listeners, files *fdlimit.Share) error {
 	s.log.Info("metrics and health are served", zap.String("address", l.URL()))
 	if s.cfg.guarded != "" && s.cfg.bearerFile == "" {
 		s.log.Warn("/metrics is closed", zap.String("why", s.closed()))

@@ -10,7 +10,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/drpc"
-	"github.com/gust-stream/gust/internal/reporting"
+	"github.com/gust-stream/gust/internal/telemetry/reporters"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/supervisor"
 	"github.com/gust-stream/gust/supervisor/slot"
@@ -23,15 +23,15 @@ const meteredCalls = `activate beginFileUpload deactivate debug downloadChunk fi
 	getTopologySummaries getTopologySummary getTopologySummaryByName getUserTopology isTopologyNameAllowed killTopology killTopologyWithOpts
 	rebalance setLogConfig setWorkerProfiler submitTopology submitTopologyWithOpts uploadChunk uploadNewCredentials`
 
-func meter(name string, count int64) reporting.Metric {
-	return reporting.Metric{Name: name, Kind: reporting.Meter, Count: count}
+func meter(name string, count int64) reporters.Metric {
+	return reporters.Metric{Name: name, Kind: reporters.Meter, Count: count}
 }
 
-func gauge(name string, value any) reporting.Metric {
-	return reporting.Metric{Name: name, Value: value}
+func gauge(name string, value any) reporters.Metric {
+	return reporters.Metric{Name: name, Value: value}
 }
 
-func reportNimbus(n *nimbus.Nimbus) []reporting.Metric {
+func reportNimbus(n *nimbus.Nimbus) []reporters.Metric {
 	all := reportTimings(n.Timings())
 	if n.Ready() {
 		all = append(all, reportCluster(n.Facts())...)
@@ -40,10 +40,10 @@ func reportNimbus(n *nimbus.Nimbus) []reporting.Metric {
 	return all
 }
 
-func reportTimings(t nimbus.Timings) []reporting.Metric {
-	all := []reporting.Metric{
+func reportTimings(t nimbus.Timings) []reporters.Metric {
+	all := []reporters.Metric{
 		meter("nimbus:num-launched", 1),
-		{Name: "nimbus:topology-scheduling-duration-ms", Kind: reporting.Timer, Times: &t.Passes},
+		{Name: "nimbus:topology-scheduling-duration-ms", Kind: reporters.Timer, Times: &t.Passes},
 	}
 	for method := range strings.FieldsSeq(meteredCalls) {
 		count := t.Calls[method].Count()
@@ -58,7 +58,7 @@ func reportTimings(t nimbus.Timings) []reporting.Metric {
 	return all
 }
 
-func reportCluster(f nimbus.Facts) []reporting.Metric {
+func reportCluster(f nimbus.Facts) []reporters.Metric {
 	var slots, used, blacklisted int64
 	var memory, cpu, freeMemory, freeCPU float64
 	for _, s := range f.Supervisors {
@@ -68,7 +68,7 @@ func reportCluster(f nimbus.Facts) []reporting.Metric {
 		memory, freeMemory = memory+ownMemory, freeMemory+max(ownMemory-s.GetUsedMem(), 0)
 		cpu, freeCPU = cpu+ownCPU, freeCPU+max(ownCPU-s.GetUsedCPU(), 0)
 	}
-	return []reporting.Metric{
+	return []reporters.Metric{
 		gauge("nimbus:total-memory", memory), gauge("nimbus:total-available-memory-non-negative", freeMemory),
 		gauge("nimbus:total-cpu", cpu), gauge("nimbus:available-cpu-non-negative", freeCPU),
 		gauge("nimbus:num-blacklisted-supervisor", blacklisted),
@@ -77,19 +77,19 @@ func reportCluster(f nimbus.Facts) []reporting.Metric {
 	}
 }
 
-func reportSupervisor(f supervisor.Facts) []reporting.Metric {
+func reportSupervisor(f supervisor.Facts) []reporters.Metric {
 	used := 0
 	for state, n := range f.Slots {
 		if state != slot.Empty {
 			used += n
 		}
 	}
-	return []reporting.Metric{
+	return []reporters.Metric{
 		meter("supervisor:num-launched", 1), meter("supervisor:num-workers-launched", f.Launches), gauge("supervisor:num-slots-used-gauge", used),
 	}
 }
 
-func reportDRPC(f drpc.Facts) []reporting.Metric {
+func reportDRPC(f drpc.Facts) []reporters.Metric {
 	var requests int64
 	for _, ended := range f.Outcomes {
 		requests += ended
@@ -97,7 +97,7 @@ func reportDRPC(f drpc.Facts) []reporting.Metric {
 	for _, function := range f.Functions {
 		requests += int64(function.Queued + function.Running)
 	}
-	return []reporting.Metric{
+	return []reporters.Metric{
 		meter("drpc:num-execute-calls", requests), meter("drpc:num-fetchRequest-calls", f.Fetches),
 		meter("drpc:num-result-calls", f.Outcomes[drpc.Succeeded]), meter("drpc:num-failRequest-calls", f.Outcomes[drpc.Failed]),
 		meter("drpc:num-server-timedout-requests", f.Outcomes[drpc.TimedOut]),

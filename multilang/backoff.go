@@ -7,7 +7,7 @@ package multilang
 import (
 	"time"
 
-	"github.com/gust-stream/gust/internal/backoff"
+	"github.com/gust-stream/gust/internal/sys/backoff"
 )
 
 const (

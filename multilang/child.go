@@ -18,7 +18,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/multilang/codec"
 	"github.com/gust-stream/gust/multilang/component"
 )
@@ -245,7 +245,7 @@ func (c *child) finish(reading *sync.WaitGroup, stdout io.Closer) {
 // notePid makes a file that tells the supervisor what to kill if the worker cannot.
 func (c *child) notePid(pid string) {
 	file := filepath.Join(c.cfg.PidDir, pid)
-	f, err := os.OpenFile(file, os.O_CREATE|os.O_WRONLY, 0o644) //nolint:gosec // empty, and for others to see
+	f, err := os.OpenFile(file, os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {
 		c.log.Warn("cannot write the pid file of a child process", zap.Error(err))
 		return

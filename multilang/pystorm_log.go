@@ -124,7 +124,7 @@ func (l *pystormLog) path() string {
 // open does not wait for the reader of a named pipe.
 func (l *pystormLog) open(path string) (err error) {
 	closeAll(l.file)
-	l.file, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND|syscall.O_NONBLOCK, 0o666) //nolint:gosec // as pystorm makes it
+	l.file, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND|syscall.O_NONBLOCK, 0o666)
 	return err
 }
 

@@ -7,7 +7,7 @@ package nimbus
 import (
 	"context"
 
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -15,7 +15,7 @@ import (
 
 // mayBlob checks that a blob exists and that the caller has the rights to it, and records the decision.
 func (n *Nimbus) mayBlob(ctx context.Context, key string, rights int32) error {
-	found := n.findBlob(ctx, key, rights&^access.BlobRead == 0)
+	found := n.findBlob(ctx, key, rights&^authz.BlobRead == 0)
 	switch {
 	case found == nil:
 		return n.guard.Record(ctx, key, n.checkBlob(ctx, key, rights))
@@ -41,7 +41,7 @@ func (n *Nimbus) userMayDelete(ctx context.Context, user, key string) bool {
 		return true
 	}
 	meta, err := n.blobs.Meta(ctx, key)
-	return err == nil && access.BlobRights(meta.Acl, user)&access.BlobWrite != 0
+	return err == nil && authz.BlobRights(meta.Acl, user)&authz.BlobWrite != 0
 }
 
 // findBlob checks that this Nimbus has a blob. The leader first fetches one that it lacks. Neither serves a version that another Nimbus

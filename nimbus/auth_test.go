@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/certtest"
 	"github.com/gust-stream/gust/nimbus"
@@ -52,7 +52,7 @@ func TestSecuredNimbusesReplicateAndFailOver(t *testing.T) {
 			second := first.AddNimbus(t, options())
 			dial := func() *leader.Nimbus {
 				limits := rpc.ClientConfig{ConnectTimeout: nimbustest.Limit}
-				c, err := leader.Dial(t.Context(), auth.LazyClient(second.Conf, auth.Nimbus).Leader(leader.Config{Seeds: []string{second.Addr()}, RPC: limits}))
+				c, err := leader.Dial(t.Context(), thriftauth.LazyClient(second.Conf, thriftauth.Nimbus).Leader(leader.Config{Seeds: []string{second.Addr()}, RPC: limits}))
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -12,9 +12,9 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/control/clusterview"
+	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/internal/testbed/digesttest"
-	"github.com/gust-stream/gust/internal/views"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -35,9 +35,9 @@ func startSecured(t *testing.T, own config.Conf) securedSite {
 	t.Helper()
 	names := []string{"admin", "supervisor", "ann", "reader", "bob", "stranger"}
 	conf := config.Merge(digesttest.Conf(t, names...), config.Conf{
-		config.NimbusAuthorizer: access.AuthorizerPackage + "SimpleACLAuthorizer", config.NimbusAdmins: []any{"admin"},
+		config.NimbusAuthorizer: authz.AuthorizerPackage + "SimpleACLAuthorizer", config.NimbusAdmins: []any{"admin"},
 		config.NimbusSupervisorUsers: []any{"supervisor"}, config.NimbusUsers: []any{"ann", "reader", "bob"},
-		config.NimbusImpersonationAuthorizer: access.AuthorizerPackage + "ImpersonationAuthorizer",
+		config.NimbusImpersonationAuthorizer: authz.AuthorizerPackage + "ImpersonationAuthorizer",
 		config.NimbusImpersonationAcl:        map[string]any{"admin": map[string]any{"hosts": []any{nimbustest.Host}, "groups": []any{"*"}}},
 		config.UiHttpsKeystorePassword:       "of the daemons",
 	})
@@ -83,7 +83,7 @@ func TestWhoMayCall(t *testing.T) {
 				return c.SubmitTopology(ctx, "words", "", "{}", nimbustest.WordCount(1, 1, 1))
 			},
 			"overview": func(c *storm.NimbusClient) error { return errorOf(monitor.GetOverview.Ask(ctx, c, monitor.Query{})) },
-			"states":   func(c *storm.NimbusClient) error { return errorOf(views.States().Ask(ctx, c, struct{}{})) },
+			"states":   func(c *storm.NimbusClient) error { return errorOf(clusterview.States().Ask(ctx, c, struct{}{})) },
 		},
 		"admin ann reader": {
 			"conf": func(c *storm.NimbusClient) error { return errorOf(c.GetTopologyConf(ctx, id)) },
@@ -149,7 +149,7 @@ func (s securedSite) checkLists(t *testing.T) {
 	}
 	for name, sees := range map[string]bool{"reader": true, "bob": false} {
 		overview, err := monitor.GetOverview.Ask(ctx, s.users[name], monitor.Query{})
-		events, err2 := views.Events().Ask(ctx, s.users[name], struct{}{})
+		events, err2 := clusterview.Events().Ask(ctx, s.users[name], struct{}{})
 		blobs, err3 := s.users[name].ListBlobs(ctx, "")
 		if err := errors.Join(err, err2, err3); err != nil {
 			t.Fatal(err)
@@ -190,7 +190,7 @@ func (s securedSite) checkOwnership(t *testing.T) {
 	}{{"admin", "ann", true}, {"admin", "bob", false}, {"bob", "ann", false}} {
 		atLogin := errorOf(storm.NewNimbusClient(digesttest.Dial(t, s.Addr(), c.user, c.as)).GetTopologyConf(ctx, s.id))
 		var result storm.NimbusGetTopologyConfResult
-		_, err := s.users[c.user].Client_().Call(ctx, "getTopologyConf", access.OnBehalfOf(c.as, &storm.NimbusGetTopologyConfArgs{ID: s.id}), &result)
+		_, err := s.users[c.user].Client_().Call(ctx, "getTopologyConf", authz.OnBehalfOf(c.as, &storm.NimbusGetTopologyConfArgs{ID: s.id}), &result)
 		if refused(atLogin) == c.allowed || err != nil || result.IsSetSuccess() != c.allowed {
 			t.Errorf("%+v: %v; in the call %v, %v", c, atLogin, result.Aze, err)
 		}
@@ -201,7 +201,7 @@ func TestBlobACLs(t *testing.T) {
 	t.Parallel()
 	s, ctx := startSecured(t, config.Conf{config.StormBlobstoreAclValidationEnabled: true}), t.Context()
 	ann, bob := s.users["ann"], s.users["bob"]
-	meta := &storm.SettableBlobMeta{Acl: []*storm.AccessControl{{Type: storm.AccessControlType_USER, Name: new("reader"), Access: access.BlobRead}}}
+	meta := &storm.SettableBlobMeta{Acl: []*storm.AccessControl{{Type: storm.AccessControlType_USER, Name: new("reader"), Access: authz.BlobRead}}}
 	session, err := ann.BeginCreateBlob(ctx, "model", meta)
 	if err != nil || bob.FinishBlobUpload(ctx, session) == nil || ann.FinishBlobUpload(ctx, session) != nil {
 		t.Fatalf("ann's upload is not only hers: %v", err)
@@ -247,7 +247,7 @@ func TestDataFromBeforeTheLogins(t *testing.T) {
 	}
 	site.StopNimbus()
 	site.Conf = config.Merge(config.Merge(site.Conf, digesttest.Conf(t, "admin", "bob")), config.Conf{
-		config.NimbusAuthorizer: access.AuthorizerPackage + "SimpleACLAuthorizer", config.NimbusAdmins: []any{"admin"},
+		config.NimbusAuthorizer: authz.AuthorizerPackage + "SimpleACLAuthorizer", config.NimbusAdmins: []any{"admin"},
 		config.StormBlobstoreAclValidationEnabled: true,
 	})
 	site.StartNimbus(t, nil)

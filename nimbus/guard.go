@@ -14,9 +14,9 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/access"
-	"github.com/gust-stream/gust/internal/access/hosted"
-	"github.com/gust-stream/gust/internal/audit"
+	"github.com/gust-stream/gust/internal/security/audit"
+	"github.com/gust-stream/gust/internal/security/authz"
+	"github.com/gust-stream/gust/internal/security/authz/javaplugin"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/guard"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -25,19 +25,19 @@ import (
 )
 
 // gate returns the Gate of a Nimbus with these settings. All arguments may be nil.
-func (c *Config) gate(classes access.Plugins, actsAsOwner func(id string) bool, trail *audit.Log, log *zap.Logger) (*access.Gate, error) {
+func (c *Config) gate(classes authz.Plugins, actsAsOwner func(id string) bool, trail *audit.Log, log *zap.Logger) (*authz.Gate, error) {
 	bySASL := c.Server.Mechanisms != nil
 	overTLS := c.TLS != nil && (c.TLS.Mechanisms != nil || c.Conf.Bool(config.NimbusThriftTlsClientAuthRequired, true))
 	onlyTLS := overTLS && c.Conf.Bool(config.NimbusThriftTlsServerOnly, false)
-	return access.New(c.Conf, access.Options{
+	return authz.New(c.Conf, authz.Options{
 		Key: config.NimbusAuthorizer, Authenticates: bySASL || overTLS, Anonymous: !bySASL && !onlyTLS, ConfDir: c.ConfDir, Plugins: classes,
 		ActsAsOwner: actsAsOwner, Audit: trail, Log: log,
 	})
 }
 
 // accessPlugins returns the host for the Java classes that a Gate needs.
-func (c *Config) accessPlugins() *hosted.Plugins {
-	return hosted.New(c.Conf).Locate(config.Sources{StormHome: c.StormHome, StormVersion: c.Version, ConfDir: c.ConfDir})
+func (c *Config) accessPlugins() *javaplugin.Plugins {
+	return javaplugin.New(c.Conf).Locate(config.Sources{StormHome: c.StormHome, StormVersion: c.Version, ConfDir: c.ConfDir})
 }
 
 // createGuard keeps an error for Listen, so that a Nimbus whose rules cannot be enforced opens no port.
@@ -49,7 +49,7 @@ func (n *Nimbus) createGuard(trail *audit.Log) {
 
 // admitted returns a topology that a handler has looked up, or nil if the caller was authorized for another one.
 func admitted(ctx context.Context, t *model.Topology) *model.Topology {
-	if t == nil || !access.Admits(ctx, t.ID) {
+	if t == nil || !authz.Admits(ctx, t.ID) {
 		return nil
 	}
 	return t
@@ -58,7 +58,7 @@ func admitted(ctx context.Context, t *model.Topology) *model.Topology {
 // pinned makes a monitoring call read the topology for which the caller was authorized.
 func pinned[A any](n *Nimbus, do func(context.Context, monitor.Query) (A, error)) func(context.Context, monitor.Query) (A, error) {
 	return func(ctx context.Context, q monitor.Query) (none A, _ error) {
-		if id, ok := access.Checked(ctx); ok {
+		if id, ok := authz.Checked(ctx); ok {
 			if id == "" {
 				return none, cmp.Or(n.election.AssertLeader(), error(monitor.UnknownError(fmt.Sprintf("no topology %q is running", cmp.Or(q.ID, q.Name)))))
 			}
@@ -71,7 +71,7 @@ func pinned[A any](n *Nimbus, do func(context.Context, monitor.Query) (A, error)
 // pinnedSlide does the same for a slide, which looks its topology up again and again while it waits for the other site.
 func pinnedSlide(n *Nimbus) func(context.Context, span.Slide) (span.Slid, error) {
 	return func(ctx context.Context, r span.Slide) (none span.Slid, _ error) {
-		if id, ok := access.Checked(ctx); ok {
+		if id, ok := authz.Checked(ctx); ok {
 			if id == "" {
 				return none, cmp.Or(n.election.AssertLeader(), apierr.UnknownName(r.Topology))
 			}
@@ -98,7 +98,7 @@ func (n *Nimbus) packPart(ctx context.Context, asked span.Proved[span.Addressee]
 // it to the topology's workers. Blobs that do not exist are left to package admission.
 func (n *Nimbus) checkNamedBlobs(ctx context.Context, conf config.Conf, topo *storm.StormTopology) error {
 	for _, key := range model.NamedBlobs(conf, topo) {
-		if err := n.checkBlob(ctx, key, access.BlobRead); err != nil && !apierr.IsKeyNotFound(err) {
+		if err := n.checkBlob(ctx, key, authz.BlobRead); err != nil && !apierr.IsKeyNotFound(err) {
 			return n.guard.Record(ctx, key, err)
 		}
 	}

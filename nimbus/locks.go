@@ -13,7 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/lock"
+	"github.com/gust-stream/gust/internal/disk/dirlock"
 )
 
 // runLocked calls run once no other Nimbus uses the local directory or the blob store.
@@ -32,7 +32,7 @@ func (n *Nimbus) runLocked(ctx context.Context) error {
 
 // holding calls do with the lock of a directory. key is the conf key that has led to that directory.
 func (n *Nimbus) holding(ctx context.Context, dir, key string, do func() error) error {
-	held, err := lock.Take(ctx, dir, func(busy *lock.BusyError) {
+	held, err := dirlock.Take(ctx, dir, func(busy *dirlock.BusyError) {
 		n.log.Warn("another nimbus uses the same "+key+"; waiting for it to exit", zap.String("dir", busy.Dir), zap.Int("pid", busy.PID))
 	})
 	if err != nil {

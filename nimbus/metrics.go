@@ -8,7 +8,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/gust-stream/gust/internal/histogram"
+	"github.com/gust-stream/gust/internal/telemetry/histogram"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/storm"

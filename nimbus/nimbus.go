@@ -20,10 +20,9 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/access/hosted"
-	"github.com/gust-stream/gust/internal/audit"
-	"github.com/gust-stream/gust/internal/footprint"
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/security/audit"
+	"github.com/gust-stream/gust/internal/security/authz/javaplugin"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/blobsync"
@@ -56,7 +55,7 @@ type Deps struct {
 	// Blobs is the blob store; Run loads it.
 	Blobs *blobstore.Store
 	// Files limits the open files of this process. If it is nil, only the number of transfers is limited.
-	Files *openfiles.Pool
+	Files *fdlimit.Pool
 	Log   *zap.Logger
 	// Audit receives the decisions about callers. It may be nil.
 	Audit *audit.Log
@@ -98,7 +97,7 @@ type Nimbus struct {
 	summaries   *summary.Builder
 	guard       *guard.Guard
 	// accessPlugins runs the Java classes of the guard, if it has any.
-	accessPlugins *hosted.Plugins
+	accessPlugins *javaplugin.Plugins
 	// unguarded is the reason why the conf's access rules cannot be enforced, or nil.
 	unguarded error
 
@@ -143,7 +142,7 @@ func New(cfg Config, deps Deps) *Nimbus {
 	n.createParts()
 	n.connectParts()
 	n.createGuard(deps.Audit)
-	share := func() *openfiles.Share {
+	share := func() *fdlimit.Share {
 		if deps.Files == nil {
 			return nil
 		}
@@ -244,7 +243,7 @@ func (n *Nimbus) run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	if n.plugins.Start(ctx, group) { // A Nimbus that cannot load its plug-ins must not take part in the election.
 		for _, job := range n.jobs() {
-			group.Go(footprint.Steady(ctx, job.Run))
+			group.Go(func() error { return job.Run(ctx) })
 		}
 	} else {
 		group.Go(n.closePorts)

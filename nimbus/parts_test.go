@@ -17,7 +17,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -69,7 +69,7 @@ func TestManyTransfersEndOnlyTheirUsersOwn(t *testing.T) {
 // TestSessionsShareFiles uses tables that allow many transfers in a process that may open only a few files.
 func TestSessionsShareFiles(t *testing.T) {
 	t.Parallel()
-	files := openfiles.New(16) // four are held back, one is each table's own
+	files := fdlimit.New(16) // four are held back, one is each table's own
 	now := time.Now()
 	var dropped []string
 	table := func() *sessions[string] {

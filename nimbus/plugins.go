@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/gust-stream/gust/internal/autocreds"
-	"github.com/gust-stream/gust/internal/pluginhost"
+	"github.com/gust-stream/gust/internal/runtimes/pluginhost"
+	"github.com/gust-stream/gust/internal/security/autocreds"
 	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/lifecycle"
 )

@@ -17,7 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -76,7 +76,7 @@ func TestAnUploadThatAPowerLossCutShortIsRefused(t *testing.T) {
 		t.Fatalf("sync %s: %v", whole, err)
 	}
 	torn := nimbustest.Upload(t, site.Client(t))
-	if err := regular.SyncDir(filepath.Dir(torn)); err != nil { // its name reaches the disk, and its content does not
+	if err := regularfile.SyncDir(filepath.Dir(torn)); err != nil { // its name reaches the disk, and its content does not
 		t.Fatal(err)
 	}
 	disk.Cut()

@@ -11,7 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/confchange"
+	"github.com/gust-stream/gust/internal/control/confchange"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"

@@ -10,10 +10,10 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/internal/released"
+	"github.com/gust-stream/gust/internal/testbed/releasedapi"
 )
 
 func TestReleasedThriftMethods(t *testing.T) {
 	t.Parallel()
-	released.Keeps(t, "thrift-methods", slices.Collect(maps.Keys(New(Config{}, Deps{Cluster: new(cluster.State), Log: zap.NewNop()}).processor().ProcessorMap())))
+	releasedapi.Keeps(t, "thrift-methods", slices.Collect(maps.Keys(New(Config{}, Deps{Cluster: new(cluster.State), Log: zap.NewNop()}).processor().ProcessorMap())))
 }

@@ -12,7 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/security/authz"
 )
 
 // TestEveryCallHasARule also compares each rule with the exceptions that Storm's interface declares.
@@ -27,7 +27,7 @@ func TestEveryCallHasARule(t *testing.T) {
 	n := New(Config{}, Deps{Cluster: new(cluster.State), Log: zap.NewNop()})
 	rules := n.guard.Rules()
 	for _, method := range n.server.Methods() {
-		want := int(access.Extension)
+		want := int(authz.Extension)
 		if found := regexp.MustCompile(` ` + method + `\((?:.*(\d): AuthorizationException)?`).FindStringSubmatch(service); found != nil {
 			want, _ = strconv.Atoi(found[1])
 		}

@@ -11,10 +11,10 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/access"
-	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/internal/control/workertoken"
+	"github.com/gust-stream/gust/internal/security/authz"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/internal/testbed/digesttest"
-	"github.com/gust-stream/gust/internal/workertoken"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -24,7 +24,7 @@ import (
 // putDependency uploads a blob with the access list that Storm's client gives to dependencies.
 func putDependency(t *testing.T, c *storm.NimbusClient, key string) {
 	t.Helper()
-	meta := &storm.SettableBlobMeta{Acl: []*storm.AccessControl{{Type: storm.AccessControlType_OTHER, Access: access.BlobRead}}}
+	meta := &storm.SettableBlobMeta{Acl: []*storm.AccessControl{{Type: storm.AccessControlType_OTHER, Access: authz.BlobRead}}}
 	session, err := c.BeginCreateBlob(t.Context(), key, meta)
 	if err := errors.Join(err, c.FinishBlobUpload(t.Context(), session)); err != nil {
 		t.Fatal(err)
@@ -80,7 +80,7 @@ func dialAsWorker(t *testing.T, site *nimbustest.Site, id string) *storm.NimbusC
 		stored, err := site.State.Credentials(t.Context(), id)
 		return err == nil && stored != nil && len(stored.Creds) > 0 && tokens.Set(t.Context(), stored.Creds) == nil
 	})
-	client := auth.WorkerClient(site.Conf, auth.Nimbus).WithToken(tokens.Login(workertoken.Nimbus))
+	client := thriftauth.WorkerClient(site.Conf, thriftauth.Nimbus).WithToken(tokens.Login(workertoken.Nimbus))
 	conn, err := rpc.Dial(t.Context(), site.Addr(), client.Config(rpc.ClientConfig{ConnectTimeout: time.Minute, CallTimeout: time.Minute}))
 	if err != nil {
 		t.Fatal(err)
@@ -100,7 +100,7 @@ func TestWhichWorkersActAsTheirOwners(t *testing.T) {
 	old := nimbustest.Submit(t, site.Client(t), "old", nil, nimbustest.WordCount(1, 1, 1))
 	site.StopNimbus()
 	site.Conf = config.Merge(config.Merge(site.Conf, digesttest.Conf(t, "admin", "ann")), config.Conf{
-		config.NimbusAuthorizer: access.AuthorizerPackage + "SimpleACLAuthorizer", config.NimbusAdmins: []any{"admin"},
+		config.NimbusAuthorizer: authz.AuthorizerPackage + "SimpleACLAuthorizer", config.NimbusAdmins: []any{"admin"},
 	})
 	site.StartNimbus(t, runsAsAdmin)
 	ann := storm.NewNimbusClient(digesttest.Dial(t, site.Addr(), "ann", ""))

@@ -15,7 +15,7 @@ import (
 	"github.com/google/uuid"
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/guard"
@@ -35,8 +35,8 @@ func (n *Nimbus) BeginCreateBlob(ctx context.Context, key string, meta *storm.Se
 	if err := n.findBlob(ctx, key, false); err != nil && !apierr.IsKeyNotFound(err) { // The key may be in use on another Nimbus.
 		return "", err
 	}
-	acl, err := access.NormalizeBlobMeta(meta, n.guard.User(ctx), access.BlobAll)
-	if err := n.guard.Record(ctx, key, cmp.Or(err, n.guard.CheckKey(ctx, key, access.BlobAll), n.guard.CheckContent(ctx, key))); err != nil {
+	acl, err := authz.NormalizeBlobMeta(meta, n.guard.User(ctx), authz.BlobAll)
+	if err := n.guard.Record(ctx, key, cmp.Or(err, n.guard.CheckKey(ctx, key, authz.BlobAll), n.guard.CheckContent(ctx, key))); err != nil {
 		return "", err
 	}
 	upload, err := n.blobs.Create(ctx, key, acl)
@@ -48,7 +48,7 @@ func (n *Nimbus) BeginCreateBlob(ctx context.Context, key string, meta *storm.Se
 
 // BeginUpdateBlob starts an upload that replaces an existing blob, and returns its session.
 func (n *Nimbus) BeginUpdateBlob(ctx context.Context, key string) (string, error) {
-	if err := n.mayBlob(ctx, key, access.BlobWrite); err != nil {
+	if err := n.mayBlob(ctx, key, authz.BlobWrite); err != nil {
 		return "", err
 	}
 	if err := n.guard.CheckContent(ctx, key); err != nil {
@@ -98,7 +98,7 @@ func (n *Nimbus) FinishBlobUpload(ctx context.Context, session string) error {
 	}
 	commit := u.upload.Commit
 	if !u.fresh {
-		if err := n.checkBlob(ctx, u.key, access.BlobWrite); isDenied(err) { // The key may have passed to another user meanwhile.
+		if err := n.checkBlob(ctx, u.key, authz.BlobWrite); isDenied(err) { // The key may have passed to another user meanwhile.
 			return n.guard.Record(ctx, u.key, err)
 		}
 		commit = func() error { return n.blobsync.CommitUpdate(ctx, u.key, u.upload) }
@@ -150,10 +150,10 @@ func (n *Nimbus) GetBlobMeta(ctx context.Context, key string) (*storm.ReadableBl
 
 // SetBlobMeta replaces the access list of a blob.
 func (n *Nimbus) SetBlobMeta(ctx context.Context, key string, meta *storm.SettableBlobMeta) error {
-	if err := n.mayBlob(ctx, key, access.BlobAdmin); err != nil {
+	if err := n.mayBlob(ctx, key, authz.BlobAdmin); err != nil {
 		return err
 	}
-	acl, err := access.NormalizeBlobMeta(meta, n.guard.User(ctx), access.BlobAdmin)
+	acl, err := authz.NormalizeBlobMeta(meta, n.guard.User(ctx), authz.BlobAdmin)
 	if err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func (n *Nimbus) SetBlobMeta(ctx context.Context, key string, meta *storm.Settab
 
 // BeginBlobDownload opens a blob, and returns a session and the size, against which supervisors check the download.
 func (n *Nimbus) BeginBlobDownload(ctx context.Context, key string) (*storm.BeginDownloadResult_, error) {
-	if err := n.mayBlob(ctx, key, access.BlobRead); err != nil {
+	if err := n.mayBlob(ctx, key, authz.BlobRead); err != nil {
 		return nil, err
 	}
 	blob, err := n.blobs.Open(key)
@@ -204,7 +204,7 @@ func (n *Nimbus) DownloadBlobChunk(ctx context.Context, session string) ([]byte,
 
 // DeleteBlob removes a blob, unless a running topology needs it.
 func (n *Nimbus) DeleteBlob(ctx context.Context, key string) error {
-	if err := n.mayBlob(ctx, key, access.BlobWrite); err != nil && !apierr.IsKeyNotFound(err) { // A lost blob may still be listed.
+	if err := n.mayBlob(ctx, key, authz.BlobWrite); err != nil && !apierr.IsKeyNotFound(err) { // A lost blob may still be listed.
 		return err
 	}
 	if id, ok := model.TopologyOfKey(key); ok && n.model.NeedsBlobs(id) {
@@ -225,7 +225,7 @@ func (n *Nimbus) ListBlobs(ctx context.Context, session string) (*storm.ListBlob
 		}
 		var keys []string
 		for _, key := range n.blobs.Keys() {
-			if n.checkBlob(ctx, key, access.BlobRead) == nil && n.findBlob(ctx, key, true) == nil {
+			if n.checkBlob(ctx, key, authz.BlobRead) == nil && n.findBlob(ctx, key, true) == nil {
 				keys = append(keys, key)
 			}
 		}
@@ -250,7 +250,7 @@ func (n *Nimbus) ListBlobs(ctx context.Context, session string) (*storm.ListBlob
 
 // GetBlobReplication returns the number of running Nimbuses that hold the latest version of a blob.
 func (n *Nimbus) GetBlobReplication(ctx context.Context, key string) (int32, error) {
-	if err := n.mayBlob(ctx, key, access.BlobRead); err != nil {
+	if err := n.mayBlob(ctx, key, authz.BlobRead); err != nil {
 		return 0, err
 	}
 	count, err := n.blobsync.Count(ctx, []string{key})
@@ -259,7 +259,7 @@ func (n *Nimbus) GetBlobReplication(ctx context.Context, key string) (int32, err
 
 // UpdateBlobReplication always fails, as it does with Storm's local blob store.
 func (n *Nimbus) UpdateBlobReplication(ctx context.Context, key string, _ int32) (int32, error) {
-	if err := n.mayBlob(ctx, key, access.BlobAdmin); err != nil {
+	if err := n.mayBlob(ctx, key, authz.BlobAdmin); err != nil {
 		return 0, err
 	}
 	return 0, apierr.Refuse("change the replication of blob %q: every Nimbus holds one replica", key)

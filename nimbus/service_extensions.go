@@ -8,8 +8,8 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/views"
+	"github.com/gust-stream/gust/internal/control/clusterview"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/nimbus/internal/guard"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/move"
@@ -28,11 +28,11 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 	span.SlideCall().Serve(p, pinnedSlide(n))
 	span.WorkCall().Serve(p, n.multisite.Work)
 	n.blobsync.Serve(p)
-	statecall.Serve(p, n.stateCalls.Clients())
+	relay.Serve(p, n.stateCalls.Clients())
 	n.serveMonitor(p)
-	views.Events().Serve(p, n.guard.Events)
-	views.States().Serve(p, n.guard.States)
-	views.Sites().Serve(p, n.guard.Sites)
+	clusterview.Events().Serve(p, n.guard.Events)
+	clusterview.States().Serve(p, n.guard.States)
+	clusterview.Sites().Serve(p, n.guard.Sites)
 	return p
 }
 

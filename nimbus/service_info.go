@@ -11,8 +11,8 @@ import (
 	"sync"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/access"
-	"github.com/gust-stream/gust/internal/usergroups"
+	"github.com/gust-stream/gust/internal/security/authz"
+	"github.com/gust-stream/gust/internal/security/usergroups"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -120,7 +120,7 @@ func (n *Nimbus) GetTopologyHistory(ctx context.Context, user string) (*storm.To
 	if mapping == nil {
 		mapping = usergroups.New(n.cfg.Conf)
 	}
-	if !n.guard.Allows(ctx, access.Administer, nil) {
+	if !n.guard.Allows(ctx, authz.Administer, nil) {
 		if user = n.guard.User(ctx); user == "" {
 			return &storm.TopologyHistoryInfo{TopoIds: []string{}}, nil
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -94,7 +94,7 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *model.Topology, options 
 		checked = *options
 	}
 	if checked.Principal = nil; n.guard.User(ctx) != "" { // Storm's Nimbus rewrites the blobs as this principal.
-		checked.Principal = new(access.CallerOf(ctx).Principal)
+		checked.Principal = new(authz.CallerOf(ctx).Principal)
 	}
 	if err := admission.AdaptToDataflow(t, &checked); err != nil {
 		return nil, err

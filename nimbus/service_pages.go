@@ -10,7 +10,7 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/internal/format/javacompat"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
@@ -130,7 +130,7 @@ func eventLogger(now *stats.Topology, component string) *stats.Worker {
 	if len(byTask) == 0 {
 		return nil
 	}
-	hash := int32(java.Hash(component)) // Java's String.hashCode; the hash of a one-element list is 31 more
+	hash := int32(javacompat.Hash(component)) // Java's String.hashCode; the hash of a one-element list is 31 more
 	return byTask[(int(hash+31)%len(byTask)+len(byTask))%len(byTask)]
 }
 

@@ -18,7 +18,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
@@ -68,7 +68,7 @@ func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf
 		return err
 	}
 	if !uploadedBy(s.Jar, n.guard.User(ctx)) {
-		return n.guard.Record(ctx, name, apierr.Denied(fmt.Sprintf("The JAR was not uploaded by %s", access.CallerOf(ctx))))
+		return n.guard.Record(ctx, name, apierr.Denied(fmt.Sprintf("The JAR was not uploaded by %s", authz.CallerOf(ctx))))
 	}
 	if err := n.engines.ForSubmit(s); err != nil {
 		return err
@@ -227,7 +227,7 @@ func (n *Nimbus) writeTopology(ctx context.Context, s *model.Submission) error {
 	if n.guard.User(ctx) != "" { // For a site part, the caller is the gateway and not the owner.
 		owner = s.State.Base.GetOwner()
 	}
-	meta, err := access.NormalizeBlobMeta(nil, owner, access.BlobAll)
+	meta, err := authz.NormalizeBlobMeta(nil, owner, authz.BlobAll)
 	if err != nil {
 		return err
 	}

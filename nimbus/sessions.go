@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/guard"
@@ -35,7 +35,7 @@ type session[T any] struct {
 type sessions[T any] struct {
 	ttl   time.Duration
 	limit int
-	files *openfiles.Share // each transfer takes one file descriptor
+	files *fdlimit.Share // each transfer takes one file descriptor
 	// drop releases the resources of an unfinished transfer.
 	drop func(T)
 
@@ -44,7 +44,7 @@ type sessions[T any] struct {
 	byKey map[string]*session[T]
 }
 
-func newSessions[T any](ttl time.Duration, limit int, files *openfiles.Share, drop func(T)) *sessions[T] {
+func newSessions[T any](ttl time.Duration, limit int, files *fdlimit.Share, drop func(T)) *sessions[T] {
 	return &sessions[T]{ttl: ttl, limit: limit, files: files, drop: drop, byKey: map[string]*session[T]{}}
 }
 
@@ -174,7 +174,7 @@ type transfers struct {
 }
 
 // newTransfers returns empty tables. files returns the file descriptors that one table may use, or nil for no limit.
-func newTransfers(ttl time.Duration, files func() *openfiles.Share) transfers {
+func newTransfers(ttl time.Duration, files func() *fdlimit.Share) transfers {
 	return transfers{
 		uploads:       newSessions(ttl, maxTransfers, files(), dropUpload),
 		blobUploads:   newSessions(ttl, maxTransfers, files(), func(u *blobUpload) { u.upload.Abort() }),

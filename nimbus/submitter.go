@@ -11,7 +11,7 @@ import (
 	"regexp"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -68,7 +68,7 @@ func (n *Nimbus) submitter(ctx context.Context) (owner, principal string, err er
 
 // forTopologies returns the part of Nimbus's conf that provides the defaults of each topology's conf, which workers can read.
 func forTopologies(nimbus config.Conf) config.Conf {
-	if access.Enforced(nimbus, config.NimbusAuthorizer) != "" || nimbus.Bool(config.SupervisorRunWorkerAsUser, false) || nimbus.String(config.StormPrincipalTolocal, "") == certificatePlugin {
+	if authz.Enforced(nimbus, config.NimbusAuthorizer) != "" || nimbus.Bool(config.SupervisorRunWorkerAsUser, false) || nimbus.String(config.StormPrincipalTolocal, "") == certificatePlugin {
 		return config.ForWorkers(nimbus)
 	}
 	return nimbus

@@ -10,8 +10,8 @@ import (
 	"strconv"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/auth"
-	"github.com/gust-stream/gust/internal/workertoken"
+	"github.com/gust-stream/gust/internal/control/workertoken"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
@@ -31,7 +31,7 @@ type thriftPorts struct {
 
 // clients are nil where the other side's port is not secured. Their faults do not stop Nimbus, because supervisors also poll for their
 // assignments, and a single Nimbus calls no other.
-type clients struct{ supervisors, nimbuses *auth.Client }
+type clients struct{ supervisors, nimbuses *thriftauth.Client }
 
 // readThriftPorts reads them from a conf. listen is the address to bind to, or "" for all.
 func readThriftPorts(conf config.Conf, listen string) (thriftPorts, error) {
@@ -45,10 +45,10 @@ func readThriftPorts(conf config.Conf, listen string) (thriftPorts, error) {
 		},
 		tokens:  workertoken.VerifierFor(conf, workertoken.Nimbus),
 		only:    conf.Bool(config.NimbusThriftTlsServerOnly, false),
-		clients: clients{supervisors: auth.LazyClient(conf, auth.Supervisor), nimbuses: auth.LazyClient(conf, auth.Nimbus)},
+		clients: clients{supervisors: thriftauth.LazyClient(conf, thriftauth.Supervisor), nimbuses: thriftauth.LazyClient(conf, thriftauth.Nimbus)},
 	}
 	if !p.only {
-		if err := auth.Serve(conf, auth.Nimbus, p.tokens.OrNil(), &p.plain); err != nil {
+		if err := thriftauth.Serve(conf, thriftauth.Nimbus, p.tokens.OrNil(), &p.plain); err != nil {
 			return p, err
 		}
 	}
@@ -67,7 +67,7 @@ func readThriftPorts(conf config.Conf, listen string) (thriftPorts, error) {
 		Workers:     int(conf.Int(config.NimbusThriftTlsThreads, rpc.DefaultWorkers)),
 		QueueLen:    p.plain.QueueLen,
 	}
-	return p, auth.Serve(conf, auth.NimbusTLS, p.tokens.OrNil(), p.tls)
+	return p, thriftauth.Serve(conf, thriftauth.NimbusTLS, p.tokens.OrNil(), p.tls)
 }
 
 // tlsOnly reports whether the non-TLS port stays closed.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Tests of the port for clients that speak TLS. Storm's own client uses it in compat-tests/client.
+// Tests of the port for clients that speak TLS. Storm's own client uses it in compat-tests/parity/client.
 
 package nimbus_test
 
@@ -65,7 +65,7 @@ func TestTLSPort(t *testing.T) {
 		config.NimbusThriftTlsClientAuthRequired: false,
 	}})
 	conn, err := rpc.Dial(t.Context(), net.JoinHostPort(nimbustest.Host, strconv.Itoa(ports[0])), rpc.ClientConfig{
-		CallTimeout: nimbustest.Limit, Unframed: true, TLS: &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // the test made it
+		CallTimeout: nimbustest.Limit, Unframed: true, TLS: &tls.Config{InsecureSkipVerify: true},
 	})
 	if err != nil {
 		t.Fatal(err)

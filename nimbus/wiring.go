@@ -11,7 +11,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/blobsync"
 	"github.com/gust-stream/gust/nimbus/internal/catalog"
@@ -111,10 +111,10 @@ func (n *Nimbus) connectParts() {
 	n.stateCalls.Deps = states.Deps{
 		Model: n.model, Store: n.states, Leader: n.election, Replication: n.replication, CheckName: admission.CheckName, Submitter: n.submitter,
 		Cluster: n.cluster,
-		Allows: func(ctx context.Context, scope statecall.Scope, running *model.Topology) bool {
+		Allows: func(ctx context.Context, scope relay.Scope, running *model.Topology) bool {
 			return n.guard.AllowsStates(ctx, scope, running)
 		},
-		Authorize: func(ctx context.Context, operation string, scope statecall.Scope, running *model.Topology) error {
+		Authorize: func(ctx context.Context, operation string, scope relay.Scope, running *model.Topology) error {
 			return n.guard.CheckStates(ctx, operation, scope, running)
 		},
 	}

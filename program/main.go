@@ -13,7 +13,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/gust-stream/gust/internal/regroup"
+	"github.com/gust-stream/gust/internal/format/rescaleproto"
 	"github.com/gust-stream/gust/multilang/component"
 )
 
@@ -60,7 +60,7 @@ func run(t *component.Topology, args []string, out, errs io.Writer) error {
 	if len(args) > 0 && args[0] == "worker" {
 		return work(t, args[1:])
 	}
-	if len(args) == 1 && args[0] == regroup.Flag {
+	if len(args) == 1 && args[0] == rescaleproto.Flag {
 		return rescaleStage(t)
 	}
 	var m mode

@@ -10,7 +10,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/gust-stream/gust/internal/regroup"
+	"github.com/gust-stream/gust/internal/format/rescaleproto"
 	"github.com/gust-stream/gust/multilang/component"
 )
 
@@ -22,5 +22,5 @@ func rescaleStage(t *component.Topology) error {
 	if !ok {
 		return errors.New("this topology is not a dataflow")
 	}
-	return r.RescaleStage(bufio.NewReader(os.Stdin), os.NewFile(regroup.Descriptor, "rescaled entries"))
+	return r.RescaleStage(bufio.NewReader(os.Stdin), os.NewFile(rescaleproto.Descriptor, "rescaled entries"))
 }

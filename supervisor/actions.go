@@ -202,7 +202,7 @@ func (p *port) start(topology *localizer.Topology, order slot.Launch) (*running,
 	}
 	cmd.NoArchive = order.Plain // a damaged archive would crash every launch
 	id := cmd.WorkerID
-	if err := p.store.ApproveWorker(id, int32(p.number)); err != nil { //nolint:gosec // a port
+	if err := p.store.ApproveWorker(id, int32(p.number)); err != nil {
 		return nil, err
 	}
 	process, err := p.workers.Launch(cmd)

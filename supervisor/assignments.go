@@ -58,7 +58,7 @@ func checkAssignment(topologyID string, a *storm.Assignment) error {
 func localAssignments(nodeID, topologyID string, a *storm.Assignment) map[int]*storm.LocalAssignment {
 	locals := map[int]*storm.LocalAssignment{}
 	for executor, at := range a.ExecutorNodePort {
-		if at == nil || !isNode(at.Node, nodeID) || executor[0] != int64(int32(executor[0])) || executor[1] != int64(int32(executor[1])) { //nolint:gosec // this is the check
+		if at == nil || !isNode(at.Node, nodeID) || executor[0] != int64(int32(executor[0])) || executor[1] != int64(int32(executor[1])) {
 			continue
 		}
 		for _, port := range at.Port {

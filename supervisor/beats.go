@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/gust-stream/gust/internal/backoff"
-	"github.com/gust-stream/gust/internal/outage"
+	"github.com/gust-stream/gust/internal/sys/backoff"
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -33,7 +33,7 @@ func (s *Supervisor) reportBeats(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	defer s.board.usage.measuring.Wait()
-	failures := outage.New(s.log, "heartbeats cannot be reported; workers keep running", "heartbeats are reported again")
+	failures := failurelog.New(s.log, "heartbeats cannot be reported; workers keep running", "heartbeats are reported again")
 	retries := 0
 	for {
 		select {

@@ -16,7 +16,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 	"pgregory.net/rapid"
 
-	"github.com/gust-stream/gust/internal/outage"
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -66,7 +66,7 @@ func TestTroubleIsLoggedOnceAndOver(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		core, logs := observer.New(zap.InfoLevel)
-		failures := outage.New(zap.New(core), "begun", "over")
+		failures := failurelog.New(zap.New(core), "begun", "over")
 		fault := errors.New("no route")
 		wait := func(d time.Duration) { time.Sleep(d) } //nolint:forbidigo // in the bubble of synctest
 		if failures.Report(nil) {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/account"
+	"github.com/gust-stream/gust/internal/sys/osuser"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/stateapi/server"
 	"github.com/gust-stream/gust/supervisor/internal/cgroup"
@@ -39,7 +39,7 @@ type Config struct {
 	Environ                []string
 	// Users lists the accounts that workers may run as; each runs as its topology's owner. If it is nil, workers run as
 	// this process's user.
-	Users account.Users
+	Users osuser.Users
 	// CacheDir is the cache directory of this supervisor's user, "" if there is none.
 	CacheDir string
 	// GoWorker is the program of Go workers, unless a topology brings its own.

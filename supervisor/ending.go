@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/rpc"

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/platform"
+	"github.com/gust-stream/gust/internal/sys/platform"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/localizer"
 	"github.com/gust-stream/gust/thrift/storm"

@@ -149,7 +149,7 @@ func check(t *testing.T, err error) {
 func TestAProgramForAnotherSystemIsNamed(t *testing.T) {
 	t.Parallel()
 	program := filepath.Join(t.TempDir(), "topology")
-	if err := os.WriteFile(program, []byte("\xcf\xfa\xed\xfe\x0c\x00\x00\x01............"), 0o700); err != nil { //nolint:gosec // a program
+	if err := os.WriteFile(program, []byte("\xcf\xfa\xed\xfe\x0c\x00\x00\x01............"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	_, refusal := os.StartProcess(program, nil, &os.ProcAttr{})

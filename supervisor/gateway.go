@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // gatewayPatience is how long one launch waits; the slot tries again.

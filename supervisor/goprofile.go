@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/gust-stream/gust/internal/account"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/internal/sys/osuser"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -28,7 +28,7 @@ const (
 // goProfiler requests profiles from one Go worker.
 type goProfiler struct {
 	signal  func() error
-	user    *account.Account
+	user    *osuser.Account
 	pid     int
 	worker  string // its directory
 	results string // where dumps go

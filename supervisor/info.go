@@ -13,7 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/outage"
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -29,7 +29,7 @@ func (s *Supervisor) publishInfo(ctx context.Context) error {
 	sessions := s.state.Sessions()
 	ticker := time.NewTicker(s.cfg.InfoEvery)
 	defer ticker.Stop()
-	failures := outage.New(s.log, "supervisor cannot be registered in the cluster state; workers keep running", "supervisor is registered again")
+	failures := failurelog.New(s.log, "supervisor cannot be registered in the cluster state; workers keep running", "supervisor is registered again")
 	for {
 		writing, cancel := context.WithTimeout(ctx, s.cfg.InfoEvery)
 		err := s.state.SetSupervisor(writing, s.id, s.info())
@@ -50,7 +50,7 @@ func (s *Supervisor) publishInfo(ctx context.Context) error {
 // info returns the current content of the entry.
 func (s *Supervisor) info() *storm.SupervisorInfo {
 	uptime := int64(time.Since(s.origin).Seconds())
-	port := int32(s.serverPort) //nolint:gosec // a port
+	port := int32(s.serverPort)
 	ports := make([]int64, 0, len(s.cfg.Ports))
 	for _, p := range s.cfg.Ports {
 		ports = append(ports, int64(p))

@@ -5,7 +5,7 @@ package supervisor
 // This file is the snapshot of a supervisor's metrics.
 
 import (
-	"github.com/gust-stream/gust/internal/histogram"
+	"github.com/gust-stream/gust/internal/telemetry/histogram"
 	"github.com/gust-stream/gust/stateapi/shard"
 	"github.com/gust-stream/gust/supervisor/slot"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/outage"
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -25,7 +25,7 @@ import (
 func (s *Supervisor) pollAssignments(ctx context.Context) error {
 	ticker := time.NewTicker(s.cfg.PollEvery)
 	defer ticker.Stop()
-	failures := outage.New(s.log, "assignments cannot be fetched from Nimbus; workers keep running", "assignments can be fetched again")
+	failures := failurelog.New(s.log, "assignments cannot be fetched from Nimbus; workers keep running", "assignments can be fetched again")
 	for {
 		if err := s.pollOnce(ctx); ctx.Err() == nil {
 			failures.Report(err)

@@ -244,7 +244,7 @@ func (p *port) excuse(w *running, last *storm.LSWorkerHeartbeat, now time.Time) 
 		p.log.Warn("the clock was set back; this worker's timers are paused until it catches up", zap.String("worker_id", w.id), zap.Time("until", due))
 	}
 	reported := *last
-	reported.TimeSecs = int32(now.Unix()) //nolint:gosec // Nimbus takes a heartbeat for a new one if its time is another; Storm's times end in 2038
+	reported.TimeSecs = int32(now.Unix())
 	return &reported
 }
 
@@ -322,7 +322,7 @@ func (p *port) inTurn(topologyID string, do func(ctx context.Context)) {
 
 func (p *port) save(a *storm.LocalAssignment) {
 	p.saved = a
-	err := p.store.SetLocalAssignment(int32(p.number), a) //nolint:gosec // a port
+	err := p.store.SetLocalAssignment(int32(p.number), a)
 	if err != nil {
 		p.log.Error("local assignment could not be saved, will try again", zap.Error(err))
 	}

@@ -19,8 +19,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/account"
-	"github.com/gust-stream/gust/internal/outage"
+	"github.com/gust-stream/gust/internal/sys/osuser"
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -37,7 +37,7 @@ const (
 func (s *Supervisor) followProfiles(ctx context.Context) error {
 	ticker := time.NewTicker(s.cfg.ProfileEvery)
 	defer ticker.Stop()
-	failures := outage.New(s.log, "profile requests cannot be read", "profile requests can be read again")
+	failures := failurelog.New(s.log, "profile requests cannot be read", "profile requests can be read again")
 	for {
 		select {
 		case <-ctx.Done():
@@ -192,7 +192,7 @@ type profiler struct {
 	java   string // JDK directory, or ""
 	pid    int
 	dir    string // where dumps go
-	user   *account.Account
+	user   *osuser.Account
 }
 
 func (r profiler) run(ctx context.Context, action storm.ProfileAction) error {

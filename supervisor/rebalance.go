@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/confchange"
+	"github.com/gust-stream/gust/internal/control/confchange"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/slot"
 	topo "github.com/gust-stream/gust/topology"

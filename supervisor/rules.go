@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/access"
-	"github.com/gust-stream/gust/internal/access/hosted"
+	"github.com/gust-stream/gust/internal/security/authz"
+	"github.com/gust-stream/gust/internal/security/authz/javaplugin"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -52,8 +52,8 @@ func (c *topologyConfs) of(id string) config.Conf {
 // protect makes the Thrift server apply the rules.
 func (s *Supervisor) protect(server *rpc.Config, deps Deps) error {
 	login := server.Mechanisms != nil || server.TLS != nil
-	s.accessPlugins = hosted.New(s.cfg.Conf).Locate(config.Sources{StormHome: s.cfg.StormHome, StormVersion: s.cfg.StormVersion, ConfDir: s.cfg.ConfDir})
-	gate, err := access.New(s.cfg.Conf, access.Options{
+	s.accessPlugins = javaplugin.New(s.cfg.Conf).Locate(config.Sources{StormHome: s.cfg.StormHome, StormVersion: s.cfg.StormVersion, ConfDir: s.cfg.ConfDir})
+	gate, err := authz.New(s.cfg.Conf, authz.Options{
 		Key: config.SupervisorAuthorizer, Authenticates: login, Anonymous: !login, Plugins: s.accessPlugins, Audit: deps.Audit, Log: s.log,
 	})
 	gate.Protect(server, s.rules)
@@ -61,31 +61,31 @@ func (s *Supervisor) protect(server *rpc.Config, deps Deps) error {
 }
 
 // rules returns the rule of each method. A method that is missing here is refused to everybody.
-func (s *Supervisor) rules() map[string]access.Rule {
+func (s *Supervisor) rules() map[string]authz.Rule {
 	confs := &topologyConfs{layout: s.cfg.Layout}
-	assignment := func(ctx context.Context, args []byte) (access.Target, error) {
-		id, _ := access.FirstString(ctx, args) // the authorizer is asked even if the arguments are malformed
+	assignment := func(ctx context.Context, args []byte) (authz.Target, error) {
+		id, _ := authz.FirstString(ctx, args) // the authorizer is asked even if the arguments are malformed
 		conf := confs.of(id)
 		if conf == nil {
 			conf = config.Conf{config.TopologyName: id}
 		}
-		return access.Target{Name: id, ID: id, Conf: conf}, nil
+		return authz.Target{Name: id, ID: id, Conf: conf}, nil
 	}
-	heartbeat := func(ctx context.Context, args []byte) (access.Target, error) {
-		id, err := access.HeartbeatID(ctx, args)
+	heartbeat := func(ctx context.Context, args []byte) (authz.Target, error) {
+		id, err := authz.HeartbeatID(ctx, args)
 		conf := confs.of(id)
-		return access.Target{Name: id, ID: id, Conf: conf, Unknown: conf == nil}, err // The handler changes nothing.
+		return authz.Target{Name: id, ID: id, Conf: conf, Unknown: conf == nil}, err // The handler changes nothing.
 	}
 	const push = "sendSupervisorAssignments"
-	return map[string]access.Rule{
-		push:                            {Operation: push, Exception: 1, Tokens: access.NoTokens},
-		"getLocalAssignmentForStorm":    {Operation: "getLocalAssignmentForStorm", Exception: 2, Target: assignment, Tokens: access.OwnTopology},
-		"sendSupervisorWorkerHeartbeat": {Operation: "sendSupervisorWorkerHeartbeat", Exception: 1, Target: heartbeat, Tokens: access.OwnTopology},
+	return map[string]authz.Rule{
+		push:                            {Operation: push, Exception: 1, Tokens: authz.NoTokens},
+		"getLocalAssignmentForStorm":    {Operation: "getLocalAssignmentForStorm", Exception: 2, Target: assignment, Tokens: authz.OwnTopology},
+		"sendSupervisorWorkerHeartbeat": {Operation: "sendSupervisorWorkerHeartbeat", Exception: 1, Target: heartbeat, Tokens: authz.OwnTopology},
 
-		string(extension.SupervisorLives): {Name: "supervisorLives", Operation: push, Tokens: access.NoTokens},
-		string(extension.ReadState):       {Name: "readState", Operation: push, Exception: access.Extension, Tokens: access.NoTokens},
-		string(extension.ChangeState):     {Name: "changeState", Operation: push, Exception: access.Extension, Tokens: access.NoTokens},
-		string(extension.WorkersEnding):   {Name: "workersEnding", Operation: push, Exception: access.Extension, Daemons: true, Tokens: access.NoTokens},
+		string(extension.SupervisorLives): {Name: "supervisorLives", Operation: push, Tokens: authz.NoTokens},
+		string(extension.ReadState):       {Name: "readState", Operation: push, Exception: authz.Extension, Tokens: authz.NoTokens},
+		string(extension.ChangeState):     {Name: "changeState", Operation: push, Exception: authz.Extension, Tokens: authz.NoTokens},
+		string(extension.WorkersEnding):   {Name: "workersEnding", Operation: push, Exception: authz.Extension, Daemons: true, Tokens: authz.NoTokens},
 	}
 }
 
@@ -100,14 +100,14 @@ func (n *nimbus) ownerMayRead(conf config.Conf) func(ctx context.Context, owner,
 		err := n.call(ctx, func(ctx context.Context, c *leader.Nimbus) error {
 			meta, err := c.GetBlobMeta(ctx, key)
 			if err == nil && meta != nil && meta.Settable != nil {
-				rights = access.BlobRights(meta.Settable.Acl, owner)
+				rights = authz.BlobRights(meta.Settable.Acl, owner)
 			}
 			return err
 		})
 		if err != nil {
 			return blobError("access list", key, err)
 		}
-		if rights&access.BlobRead == 0 {
+		if rights&authz.BlobRead == 0 {
 			return fmt.Errorf("%s does not have READ access to %s", owner, key)
 		}
 		return nil

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/internal/testbed/digesttest"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -23,7 +23,7 @@ func TestWhoMayCall(t *testing.T) {
 	conf[config.SupervisorThriftTransport] = conf[config.StormThriftTransport]
 	delete(conf, config.StormThriftTransport) // The fake Nimbus has no login.
 	site := newSite(t, 1, config.Merge(conf, config.Conf{
-		config.SupervisorAuthorizer: access.AuthorizerPackage + "SupervisorSimpleACLAuthorizer", config.NimbusDaemonUsers: []any{"nimbus"},
+		config.SupervisorAuthorizer: authz.AuthorizerPackage + "SupervisorSimpleACLAuthorizer", config.NimbusDaemonUsers: []any{"nimbus"},
 	}))
 	sup, _ := site.start(patient)
 	for _, method := range sup.server.Methods() {

@@ -10,8 +10,8 @@ import (
 	"strconv"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/auth"
-	"github.com/gust-stream/gust/internal/workertoken"
+	"github.com/gust-stream/gust/internal/control/workertoken"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
@@ -20,7 +20,7 @@ type thriftSettings struct {
 	server rpc.Config
 	// tokens is nil if the port accepts no worker tokens.
 	tokens *workertoken.Verifier
-	nimbus *auth.Client
+	nimbus *thriftauth.Client
 	// peers is for calls to other supervisors. They are optional, so a fault in these credentials does not stop this supervisor.
 	peers rpc.ClientConfig
 }
@@ -33,11 +33,11 @@ func (c Config) readThriftSettings() (thriftSettings, error) {
 			Workers: c.ThriftThreads, MaxFrame: c.MaxFrame, MaxRequest: maxFrame, FrameKey: config.SupervisorThriftMaxBufferSize,
 		},
 		tokens: workertoken.VerifierFor(c.Conf, workertoken.Supervisor),
-		peers:  auth.LazyClient(c.Conf, auth.Supervisor).Config(rpc.ClientConfig{}),
+		peers:  thriftauth.LazyClient(c.Conf, thriftauth.Supervisor).Config(rpc.ClientConfig{}),
 	}
 	var err error
-	t.nimbus, err = auth.NewClient(c.Conf, auth.Nimbus)
-	err = errors.Join(auth.Serve(c.Conf, auth.Supervisor, t.tokens.OrNil(), &t.server), err)
+	t.nimbus, err = thriftauth.NewClient(c.Conf, thriftauth.Nimbus)
+	err = errors.Join(thriftauth.Serve(c.Conf, thriftauth.Supervisor, t.tokens.OrNil(), &t.server), err)
 	return t, err
 }
 

@@ -129,7 +129,7 @@ func (p *port) startOrRelease(ctx context.Context, t *standby, topology *localiz
 	id := t.process.ID()
 	// As with any worker, the id is approved first. If the supervisor crashes here, the next one finds either a running
 	// worker or a dead process, because a standby JVM exits with its supervisor.
-	err := p.store.ApproveWorker(id, int32(p.number)) //nolint:gosec // a port
+	err := p.store.ApproveWorker(id, int32(p.number))
 	if err == nil {
 		var process *container.Worker
 		if process, err = t.process.Release(); err == nil {

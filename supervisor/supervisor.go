@@ -20,14 +20,13 @@ import (
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/depot"
-	"github.com/gust-stream/gust/internal/access/hosted"
-	"github.com/gust-stream/gust/internal/audit"
-	"github.com/gust-stream/gust/internal/footprint"
-	"github.com/gust-stream/gust/internal/lock"
-	"github.com/gust-stream/gust/internal/openfiles"
-	"github.com/gust-stream/gust/internal/push"
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/workertoken"
+	"github.com/gust-stream/gust/internal/control/assignfence"
+	"github.com/gust-stream/gust/internal/control/workertoken"
+	"github.com/gust-stream/gust/internal/disk/dirlock"
+	"github.com/gust-stream/gust/internal/security/audit"
+	"github.com/gust-stream/gust/internal/security/authz/javaplugin"
+	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -92,7 +91,7 @@ type Supervisor struct {
 	ready   chan struct{}    // closed when Run serves
 	heard   atomic.Bool      // set if Nimbus accepted the last report of heartbeats
 
-	accessPlugins *hosted.Plugins // runs the Java classes that decide about callers, if there are any
+	accessPlugins *javaplugin.Plugins // runs the Java classes that decide about callers, if there are any
 
 	// Set by prepare, before any goroutine runs.
 	id           string
@@ -114,9 +113,9 @@ type Deps struct {
 	// Cluster is closed by whoever opened it, after Run has ended.
 	Cluster ClusterState
 	// Files is the share of file descriptors for Thrift connections. If it is nil, only the connection limit applies.
-	Files *openfiles.Share
+	Files *fdlimit.Share
 	// StateFiles is the share of file descriptors for clients of keyed state.
-	StateFiles *openfiles.Share
+	StateFiles *fdlimit.Share
 	// Audit receives the decisions about callers. It may be nil.
 	Audit *audit.Log
 	Log   *zap.Logger
@@ -160,8 +159,8 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 	processor := storm.NewSupervisorProcessor(&service{s})
 	witness.Serve(processor, s.lives)
 	endingCall().Serve(processor, s.answerEnding)
-	statecall.Serve(processor, s.states)
-	push.Guard(processor, &service{s}, s.askNow)
+	relay.Serve(processor, s.states)
+	assignfence.Guard(processor, &service{s}, s.askNow)
 	settings.server.Files = deps.Files
 	if keys, ok := deps.Cluster.(workertoken.Keys); ok { // The real cluster state has this method. Without it, tokens are refused.
 		settings.tokens.Use(keys)
@@ -193,7 +192,7 @@ func (s *Supervisor) Run(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("start supervisor with %s: %w", config.SupervisorRunWorkerAsUser, err), s.server.Close())
 	}
-	held, err := lock.Take(ctx, s.cfg.Layout.Supervisor(), func(busy *lock.BusyError) {
+	held, err := dirlock.Take(ctx, s.cfg.Layout.Supervisor(), func(busy *dirlock.BusyError) {
 		s.log.Warn("another supervisor uses the same "+config.StormLocalDir+"; waiting for it to exit",
 			zap.String("dir", busy.Dir), zap.Int("pid", busy.PID))
 	})
@@ -230,10 +229,10 @@ func (s *Supervisor) serve(ctx context.Context) error {
 	orphans := s.recover(ctx)
 	group.Go(func() error { return s.server.Run(ctx) })
 	group.Go(func() error { return s.blobs.Run(ctx) })
-	group.Go(footprint.Steady(ctx, s.publishInfo))
-	group.Go(footprint.Steady(ctx, s.reportBeats))
-	group.Go(footprint.Steady(ctx, s.pollAssignments))
-	group.Go(footprint.Steady(ctx, s.followProfiles))
+	group.Go(func() error { return s.publishInfo(ctx) })
+	group.Go(func() error { return s.reportBeats(ctx) })
+	group.Go(func() error { return s.pollAssignments(ctx) })
+	group.Go(func() error { return s.followProfiles(ctx) })
 	group.Go(func() error { return s.expectMoves(ctx) })
 	group.Go(func() error {
 		s.killOrphans(ctx, orphans)

@@ -22,17 +22,17 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/account"
+	"github.com/gust-stream/gust/internal/sys/osuser"
 	"github.com/gust-stream/gust/supervisor/localizer"
 )
 
 // trust returns who may own the supervisor's directories.
-func (c Config) trust() (account.Trust, error) {
+func (c Config) trust() (osuser.Trust, error) {
 	launcher := cmp.Or(c.Conf.String(config.SupervisorWorkerLauncher, ""), filepath.Join(c.StormHome, "bin", "worker-launcher"))
-	trust := account.TrustLauncher(launcher)
+	trust := osuser.TrustLauncher(launcher)
 	for _, user := range c.Users {
 		if trust.Includes(user) {
-			return account.Trust{}, fmt.Errorf("user %s of %s may run %s, and so become root; remove the user from that file's group",
+			return osuser.Trust{}, fmt.Errorf("user %s of %s may run %s, and so become root; remove the user from that file's group",
 				user.Name, config.GustSupervisorWorkerUsers, launcher)
 		}
 	}

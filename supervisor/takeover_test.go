@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/internal/account"
+	"github.com/gust-stream/gust/internal/sys/osuser"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 )
@@ -44,10 +44,10 @@ func leftByStorm(t *testing.T, more string) (Config, string) {
 	if out, err := script.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	cfg := Config{Users: account.Users{}, StormHome: dir, Layout: localstate.Layout{Local: dir + "/local", Artifacts: dir + "/logs/artifacts"}}
+	cfg := Config{Users: osuser.Users{}, StormHome: dir, Layout: localstate.Layout{Local: dir + "/local", Artifacts: dir + "/logs/artifacts"}}
 	for _, name := range []string{"news", "mail"} {
 		var err error
-		if cfg.Users[name], err = account.Lookup(name); err != nil {
+		if cfg.Users[name], err = osuser.Lookup(name); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -12,12 +12,12 @@ import (
 	"syscall"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/account"
+	"github.com/gust-stream/gust/internal/sys/osuser"
 )
 
 // workerUsers returns the accounts that workers may run as, for a supervisor with that user id. They must be listed because
 // assignments are not authenticated: without a list, anybody on the network could use every account of the machine.
-func workerUsers(conf config.Conf, uid int) (account.Users, error) {
+func workerUsers(conf config.Conf, uid int) (osuser.Users, error) {
 	if !conf.Bool(config.SupervisorRunWorkerAsUser, false) {
 		return nil, nil
 	}
@@ -32,10 +32,10 @@ func workerUsers(conf config.Conf, uid int) (account.Users, error) {
 	if len(names) == 0 {
 		refuse(config.GustSupervisorWorkerUsers + " must list the users that workers may run as")
 	}
-	users := account.Users{}
+	users := osuser.Users{}
 	for _, name := range names {
 		var err error
-		if users[name], err = account.Lookup(name); err != nil {
+		if users[name], err = osuser.Lookup(name); err != nil {
 			faults = append(faults, fmt.Errorf("conf key %s: %w", config.GustSupervisorWorkerUsers, err))
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/account"
+	"github.com/gust-stream/gust/internal/sys/osuser"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/stateapi/server"
@@ -43,7 +43,7 @@ func TestFoldersOfOthersAreRefused(t *testing.T) {
 	} {
 		dir := testbed.OpenDir(t)
 		cfg := Config{
-			Users: account.Users{}, Layout: localstate.Layout{Local: filepath.Join(dir, "local"), Artifacts: filepath.Join(dir, "logs", "artifacts")},
+			Users: osuser.Users{}, Layout: localstate.Layout{Local: filepath.Join(dir, "local"), Artifacts: filepath.Join(dir, "logs", "artifacts")},
 			State: server.MachineConfig{Dir: filepath.Join(dir, "state"), Memory: filepath.Join(dir, "memory")},
 		}
 		if err := errors.Join(cfg.shareDirs(), trap(dir)); err != nil {
@@ -59,7 +59,7 @@ func TestDirectoriesAreCheckedWithoutChanges(t *testing.T) {
 	t.Parallel()
 	testbed.NeedRoot(t, "to give files to another user")
 	dir := testbed.OpenDir(t)
-	cfg := Config{Users: account.Users{}, Layout: localstate.Layout{Local: dir + "/storm/local", Artifacts: dir + "/logs"}}
+	cfg := Config{Users: osuser.Users{}, Layout: localstate.Layout{Local: dir + "/storm/local", Artifacts: dir + "/logs"}}
 	if err := cfg.CheckDirectories(); err != nil {
 		t.Errorf("directories that do not exist yet: %v", err)
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/internal/format/javacompat"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -114,7 +114,7 @@ func checkStructure(t *storm.StormTopology) error {
 
 func sortedInputs(c *storm.ComponentCommon) []*storm.GlobalStreamId {
 	return slices.SortedFunc(maps.Keys(c.Inputs), func(a, b *storm.GlobalStreamId) int {
-		return cmp.Or(java.Compare(a.ComponentId, b.ComponentId), java.Compare(a.StreamId, b.StreamId))
+		return cmp.Or(javacompat.Compare(a.ComponentId, b.ComponentId), javacompat.Compare(a.StreamId, b.StreamId))
 	})
 }
 

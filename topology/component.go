@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/internal/format/javacompat"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -35,7 +35,7 @@ func components(t *storm.StormTopology) []component {
 	for id, s := range t.StateSpouts {
 		out = append(out, component{id, s.GetCommon()})
 	}
-	slices.SortStableFunc(out, func(a, b component) int { return java.Compare(a.id, b.id) })
+	slices.SortStableFunc(out, func(a, b component) int { return javacompat.Compare(a.id, b.id) })
 	return out
 }
 

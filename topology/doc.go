@@ -13,7 +13,7 @@
 //   - [RequestsOf] and [WorkerResources] compute memory and CPU, which determine a worker's heap size.
 //
 // The package does not build topologies and knows nothing of running ones. It corresponds to Storm's StormCommon,
-// NormalizedResourceRequest, and parts of Thrift, ServerUtils and Nimbus. compat-tests/topology compares its results with those
+// NormalizedResourceRequest, and parts of Thrift, ServerUtils and Nimbus. compat-tests/parity/topology compares its results with those
 // classes. Nimbus and the Go worker call it.
 //
 // Arguments are never modified. A function that returns a topology returns a copy, which shares the serialized objects and all

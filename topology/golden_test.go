@@ -13,7 +13,7 @@ import (
 	"github.com/gust-stream/gust/topology/topologytest"
 )
 
-// TestRecordedAnswersOfStorm reads what compat-tests/topology wrote with -record.
+// TestRecordedAnswersOfStorm reads what compat-tests/parity/topology wrote with -record.
 func TestRecordedAnswersOfStorm(t *testing.T) {
 	t.Parallel()
 	f, err := os.Open("testdata/storm-2.8.3.jsonl")

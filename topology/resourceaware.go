@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/internal/format/javacompat"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -106,7 +106,7 @@ func CheckRequests(conf config.Conf, user *storm.StormTopology) error {
 		}
 		if sharedHeap, _ := shared(user, []string{id}); r.OnHeap+sharedHeap > limit {
 			return invalid("An executor of component %s needs %s MB of heap, so it fits in no worker: %s is %s",
-				id, java.Double(r.OnHeap+sharedHeap), config.TopologyWorkerMaxHeapSizeMb, java.Double(limit))
+				id, javacompat.Double(r.OnHeap+sharedHeap), config.TopologyWorkerMaxHeapSizeMb, javacompat.Double(limit))
 		}
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/internal/format/javacompat"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -195,7 +195,7 @@ func CheckHeap(submitted, nimbus config.Conf, t *storm.StormTopology) error {
 	if limit := submitted.Float(config.TopologyWorkerMaxHeapSizeMb, most); limit < largest {
 		return invalid("Topology will not be able to be successfully scheduled: Config TOPOLOGY_WORKER_MAX_HEAP_SIZE_MB=%s < %s "+
 			"(Largest memory requirement of a component in the topology). Perhaps set TOPOLOGY_WORKER_MAX_HEAP_SIZE_MB to a larger amount",
-			java.Double(limit), java.Double(largest))
+			javacompat.Double(limit), javacompat.Double(largest))
 	}
 	return nil
 }

@@ -146,7 +146,7 @@ func TestFaultsThatStormLetsPass(t *testing.T) {
 }
 
 // TestFaults has the faults that Storm refuses; the texts are Storm's, which
-// compat-tests/topology compares on generated topologies.
+// compat-tests/parity/topology compares on generated topologies.
 func TestFaults(t *testing.T) {
 	t.Parallel()
 	subscribe := func(s *storm.StormTopology, id, name string, g *storm.Grouping) {

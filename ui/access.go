@@ -20,7 +20,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-const tokenHeader = "X-Csrf-Token" //nolint:gosec // the name of a header
+const tokenHeader = "X-Csrf-Token"
 
 // admit refuses what the caller may not ask, and turns a site/name in the path into an id.
 func (s *Server) admit(ctx context.Context, route route, r *http.Request) error {

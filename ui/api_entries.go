@@ -12,9 +12,9 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/httpd"
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/stateops"
-	"github.com/gust-stream/gust/internal/statetext"
+	"github.com/gust-stream/gust/internal/state/entrytext"
+	"github.com/gust-stream/gust/internal/state/inspect"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/thrift/extension"
 )
 
@@ -30,11 +30,11 @@ func (s *Server) entryRoutes() map[string]route {
 
 // entryReader returns a reader for the states that a request selects. Their name and owner are those of the topology whose id was
 // authorized, and never come from the request.
-func (s *Server) entryReader(ctx context.Context, r *http.Request) (stateops.Reader, error) {
+func (s *Server) entryReader(ctx context.Context, r *http.Request) (inspect.Reader, error) {
 	query := r.URL.Query()
-	keys, badKeys := statetext.ParseFormat(query.Get("key_format"))
-	values, badValues := statetext.ParseFormat(query.Get("value_format"))
-	reader := stateops.Reader{Nimbus: statecall.Over(s.pool), Keys: keys, Values: values}
+	keys, badKeys := entrytext.ParseFormat(query.Get("key_format"))
+	values, badValues := entrytext.ParseFormat(query.Get("value_format"))
+	reader := inspect.Reader{Nimbus: relay.Over(s.pool), Keys: keys, Values: values}
 	if err := cmp.Or(badKeys, badValues); err != nil {
 		return reader, refusalError{err, http.StatusBadRequest}
 	}
@@ -53,7 +53,7 @@ func (s *Server) entryReader(ctx context.Context, r *http.Request) (stateops.Rea
 	if err != nil {
 		return reader, err
 	}
-	reader.Scope = statecall.Scope{Topology: conf.values.String(config.TopologyName, ""), Owner: conf.values.String(config.TopologySubmitterUser, "")}
+	reader.Scope = relay.Scope{Topology: conf.values.String(config.TopologyName, ""), Owner: conf.values.String(config.TopologySubmitterUser, "")}
 	if reader.Scope.Owner == "" && s.cfg.Authorizer != nil { // To Nimbus, an empty owner would mean any.
 		return reader, refuse(http.StatusForbidden, "the topology has no owner, so its keyed state can be read only with gust state")
 	}

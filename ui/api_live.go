@@ -16,8 +16,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/internal/httpd"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 

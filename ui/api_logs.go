@@ -25,7 +25,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/httpd"
-	"github.com/gust-stream/gust/internal/keystore"
+	"github.com/gust-stream/gust/internal/identity/keystore"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 

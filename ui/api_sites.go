@@ -13,7 +13,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/views"
+	"github.com/gust-stream/gust/internal/control/clusterview"
 )
 
 // sites is the gateway's last report, without the topologies that the caller may not see.
@@ -22,7 +22,7 @@ func (s *Server) sites(ctx context.Context, _ *http.Request) (any, error) {
 	if err == nil && report.Site == "" {
 		return nil, refuse(http.StatusNotFound, "no gateway has run in this cluster")
 	}
-	views.Narrow(&report, s.seen(ctx))
+	clusterview.Narrow(&report, s.seen(ctx))
 	return report, err
 }
 

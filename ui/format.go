@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
 const allTime = ":all-time"
@@ -34,7 +34,7 @@ type object = map[string]any
 // double is a number as Java prints it, 128.0 and 1.0E7: some readers take 128 for another type.
 type double float64
 
-func (d double) String() string { return java.Double(float64(d)) }
+func (d double) String() string { return javacompat.Double(float64(d)) }
 
 // MarshalJSON writes null for what JSON has no number for.
 func (d double) MarshalJSON() ([]byte, error) {

@@ -13,8 +13,8 @@ import (
 
 	"github.com/apache/thrift/lib/go/thrift"
 
-	"github.com/gust-stream/gust/internal/access"
-	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/internal/security/authz"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
@@ -70,8 +70,8 @@ func (p *pool) Call(ctx context.Context, method string, args, result thrift.TStr
 		return meta, fmt.Errorf("no answer from Nimbus to %d earlier calls: %w", mostCalls, ctx.Err())
 	}
 	done, user := false, p.user(ctx)
-	if _, atLogin := auth.As(p.cfg.RPC, user); user != "" && !atLogin {
-		args, user = access.OnBehalfOf(user, args), ""
+	if _, atLogin := thriftauth.As(p.cfg.RPC, user); user != "" && !atLogin {
+		args, user = authz.OnBehalfOf(user, args), ""
 	}
 	if strings.HasPrefix(method, "get") {
 		if c, ok := p.take(user); ok && p.confirm(ctx, &c) {
@@ -166,7 +166,7 @@ func (p *pool) finder(user string) func(context.Context) (*leader.Nimbus, error)
 	return func(ctx context.Context) (*leader.Nimbus, error) {
 		cfg := p.cfg
 		if user != "" {
-			cfg.RPC, _ = auth.As(cfg.RPC, user) // Call has checked that the transport can
+			cfg.RPC, _ = thriftauth.As(cfg.RPC, user) // Call has checked that the transport can
 		}
 		ctx, cancel := context.WithTimeout(ctx, seedPatience*time.Duration(max(len(cfg.Seeds), 1)))
 		defer cancel()

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/audit"
-	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/internal/security/audit"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/certtest"
 	"github.com/gust-stream/gust/internal/testbed/digesttest"
@@ -79,7 +79,7 @@ func TestUsersArePassedOnOverTLS(t *testing.T) {
 		conf := config.Merge(site.Conf, config.Conf{config.GustTlsKeystorePath: ca.Issue(t, user, time.Hour)})
 		way := leader.Config{Seeds: []string{nimbustest.Host}}
 		way.RPC.ConnectTimeout = nimbustest.Limit
-		return auth.LazyClient(conf, auth.Nimbus).Leader(way)
+		return thriftauth.LazyClient(conf, thriftauth.Nimbus).Leader(way)
 	}
 	ann, err := leader.Dial(t.Context(), wayOf("ann"))
 	must(t, err)

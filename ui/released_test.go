@@ -7,10 +7,10 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gust-stream/gust/internal/released"
+	"github.com/gust-stream/gust/internal/testbed/releasedapi"
 )
 
 func TestReleasedRoutes(t *testing.T) {
 	t.Parallel()
-	released.Keeps(t, "routes", slices.Collect(maps.Keys(new(Server).routes())))
+	releasedapi.Keeps(t, "routes", slices.Collect(maps.Keys(new(Server).routes())))
 }

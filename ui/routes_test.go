@@ -116,7 +116,7 @@ func TestRoutes(t *testing.T) {
 	}}))
 	b.secret = []byte("the same in each run")
 	unasked := b.routes()
-	maps.DeleteFunc(unasked, func(_ string, r route) bool { return r.storm }) // TestStormRoutes in compat-tests/rest asks those
+	maps.DeleteFunc(unasked, func(_ string, r route) bool { return r.storm }) // TestStormRoutes in compat-tests/e2e/rest asks those
 	for pattern := range b.monitorRoutes() {                                  // they need Nimbus: monitor_test.go
 		delete(unasked, pattern)
 	}

@@ -185,6 +185,6 @@ func reply(w http.ResponseWriter, status int, value any, callback httpd.Callback
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	w.Header().Set("Cache-Control", "no-cache, no-store")
 	w.WriteHeader(status)
-	_, err = w.Write(body) //nolint:gosec // JSON with < escaped, and a checked name
+	_, err = w.Write(body)
 	return err
 }

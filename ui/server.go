@@ -16,9 +16,9 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/access"
 	"github.com/gust-stream/gust/internal/httpd"
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/security/authz"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/ui/kafka"
 )
@@ -35,7 +35,7 @@ type Config struct {
 	conf      config.Conf // for the keys that answers repeat
 	logviewer logLinks
 	logSecret httpd.Secret
-	mapper    access.Mapper // nil if users are principals, or there is no login
+	mapper    authz.Mapper // nil if users are principals, or there is no login
 	// logLogin logs in to logviewers that ask for Kerberos, if there is no logSecret.
 	logLogin *httpd.Negotiator
 }
@@ -51,7 +51,7 @@ func ConfigFrom(conf config.Conf) (cfg Config, err error) {
 	}
 	cfg.logLogin = httpd.UINegotiator(conf)
 	if cfg.HTTP.Login != nil && !strings.HasSuffix(conf.String(config.StormPrincipalTolocal, ""), ".DefaultPrincipalToLocal") {
-		if mapper, err := access.NewMapper(conf, cfg.HTTP.Plugins); err == nil {
+		if mapper, err := authz.NewMapper(conf, cfg.HTTP.Plugins); err == nil {
 			cfg.mapper = mapper
 		}
 	}
@@ -71,7 +71,7 @@ type Deps struct {
 	// Cluster is the cluster state. Where it is nil, Run calls Connect and closes what that gives; Storm's routes do not wait for it.
 	Cluster *cluster.State
 	Connect func(context.Context) (*cluster.State, error)
-	Files   *openfiles.Share // one is taken for each connection; nil gives without end
+	Files   *fdlimit.Share // one is taken for each connection; nil gives without end
 	Log     *zap.Logger
 }
 

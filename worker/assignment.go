@@ -30,7 +30,7 @@ func executorsOn(a *storm.Assignment, node string, port int) []Executor {
 	var found []Executor
 	for e, at := range a.ExecutorNodePort {
 		if at != nil && at.Node == node && slices.Contains(at.Port, int64(port)) {
-			found = append(found, Executor{int32(e[0]), int32(e[1])}) //nolint:gosec // task ids are below 32768
+			found = append(found, Executor{int32(e[0]), int32(e[1])})
 		}
 	}
 	slices.SortFunc(found, func(a, b Executor) int { return cmp.Or(cmp.Compare(a[0], b[0]), cmp.Compare(a[1], b[1])) })
@@ -48,9 +48,9 @@ func peersOf(a *storm.Assignment, node string, port int) map[int32]Peer {
 		if !known {
 			continue
 		}
-		peer := Peer{Node: at.Node, Port: int32(at.Port[0]), Addr: net.JoinHostPort(host, strconv.FormatInt(at.Port[0], 10))} //nolint:gosec // a port
+		peer := Peer{Node: at.Node, Port: int32(at.Port[0]), Addr: net.JoinHostPort(host, strconv.FormatInt(at.Port[0], 10))}
 		for task := e[0]; task <= e[1] && task-e[0] < maxTasks; task++ {
-			peers[int32(task)] = peer //nolint:gosec // bounded by the line above and by the topology's tasks
+			peers[int32(task)] = peer
 		}
 	}
 	return peers

@@ -8,7 +8,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/gust-stream/gust/internal/outage"
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -21,18 +21,18 @@ const systemExecutor = -1
 // wait for somebody.
 func (w *Worker) beatLocally(ctx context.Context) {
 	writer := localstate.NewHeartbeatWriter(w.layout.WorkerHeartbeats(w.args.WorkerID))
-	trouble := outage.NewPrompt(w.log, "heartbeat could not be written", "heartbeats are written again")
+	trouble := failurelog.NewPrompt(w.log, "heartbeat could not be written", "heartbeats are written again")
 	every(ctx, w.times.beat, nil, func() {
 		now := time.Now()
 		trouble.Report(writer.Write(now, &storm.LSWorkerHeartbeat{
-			TimeSecs: seconds(now), TopologyID: w.args.TopologyID, Executors: w.executorInfos(), Port: int32(w.args.Port), //nolint:gosec // a port
+			TimeSecs: seconds(now), TopologyID: w.args.TopologyID, Executors: w.executorInfos(), Port: int32(w.args.Port),
 		}))
 	})
 }
 
 // beatRemotely tells the supervisor.
 func (w *Worker) beatRemotely(ctx context.Context) {
-	trouble := outage.NewPrompt(w.log, "heartbeat could not be sent", "heartbeats are sent again")
+	trouble := failurelog.NewPrompt(w.log, "heartbeat could not be sent", "heartbeats are sent again")
 	every(ctx, w.times.beat, nil, func() {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
@@ -47,7 +47,7 @@ func (w *Worker) beatRemotely(ctx context.Context) {
 
 // reportStats writes the statistics that Nimbus and the UI show. By them Nimbus also learns that an executor has left.
 func (w *Worker) reportStats(ctx context.Context) {
-	trouble := outage.NewPrompt(w.log, "statistics could not be written", "statistics are written again")
+	trouble := failurelog.NewPrompt(w.log, "statistics could not be written", "statistics are written again")
 	every(ctx, w.times.stats, w.moved, func() {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
@@ -65,7 +65,7 @@ type dataflowEngine interface {
 
 // gauges returns the measurements of the executors, if the engine takes any.
 func (w *Worker) gauges() monitor.Gauges {
-	gauges := monitor.Gauges{EverySecs: int32(w.times.stats / time.Second)} //nolint:gosec // a conf's integer
+	gauges := monitor.Gauges{EverySecs: int32(w.times.stats / time.Second)}
 	if engine, ok := w.engine.(interface{ Gauges() []monitor.Gauge }); ok {
 		gauges.Executors = engine.Gauges()
 	}
@@ -78,7 +78,7 @@ func (w *Worker) gauges() monitor.Gauges {
 func (w *Worker) statsBeat(now time.Time) *storm.ClusterWorkerHeartbeat {
 	stats := w.engine.Stats()
 	beat := &storm.ClusterWorkerHeartbeat{
-		StormID: w.args.TopologyID, TimeSecs: seconds(now), UptimeSecs: int32(now.Sub(w.started) / time.Second), //nolint:gosec // 68 years
+		StormID: w.args.TopologyID, TimeSecs: seconds(now), UptimeSecs: int32(now.Sub(w.started) / time.Second),
 		ExecutorStats: make(map[*storm.ExecutorInfo]*storm.ExecutorStats, len(stats)),
 	}
 	for e, s := range stats {
@@ -97,7 +97,7 @@ func (w *Worker) executorInfos() []*storm.ExecutorInfo {
 	return append(infos, &storm.ExecutorInfo{TaskStart: systemExecutor, TaskEnd: systemExecutor})
 }
 
-func seconds(t time.Time) int32 { return int32(t.Unix()) } //nolint:gosec // until 2038, as the field itself
+func seconds(t time.Time) int32 { return int32(t.Unix()) }
 
 // every calls do at once and then again and again, also when sooner says so, until ctx ends.
 func every(ctx context.Context, pause time.Duration, sooner <-chan struct{}, do func()) {

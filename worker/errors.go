@@ -12,7 +12,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/outage"
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/worker/transfer"
 )
@@ -52,7 +52,7 @@ type window struct {
 
 func newReporter(host string, port int, interval time.Duration, most int, log func(string, int32) *zap.Logger) *reporter {
 	return &reporter{
-		host: host, port: int32(port), interval: interval, most: most, log: log, now: time.Now, //nolint:gosec // a port
+		host: host, port: int32(port), interval: interval, most: most, log: log, now: time.Now,
 		windows: map[int32]*window{}, wake: make(chan struct{}, 1),
 	}
 }
@@ -89,7 +89,7 @@ func (r *reporter) report(component string, task int32, err error) {
 
 // run writes what was reported until ctx ends. write is tried once: an error that cannot be written is in the log.
 func (r *reporter) run(ctx context.Context, write func(context.Context, string, *storm.ErrorInfo) error, log *zap.Logger) {
-	trouble := outage.NewPrompt(log, "reported error could not be written", "reported errors are written again")
+	trouble := failurelog.NewPrompt(log, "reported error could not be written", "reported errors are written again")
 	for {
 		select {
 		case <-ctx.Done():
@@ -101,7 +101,7 @@ func (r *reporter) run(ctx context.Context, write func(context.Context, string, 
 }
 
 // flush writes what is queued.
-func (r *reporter) flush(ctx context.Context, write func(context.Context, string, *storm.ErrorInfo) error, trouble *outage.Log) {
+func (r *reporter) flush(ctx context.Context, write func(context.Context, string, *storm.ErrorInfo) error, trouble *failurelog.Log) {
 	r.mu.Lock()
 	queue := r.queue
 	r.queue = nil

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/stormver"
-	"github.com/gust-stream/gust/internal/workerauth"
+	"github.com/gust-stream/gust/internal/format/stormversion"
+	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/messaging/link"
@@ -74,7 +74,7 @@ func newNode(s Setup, registry component.Registry) (*node, error) {
 // classNames returns the classes that the topology's Java workers register with Kryo.
 func classNames(s Setup) kryo.Names {
 	classes := slices.Collect(maps.Keys(s.Conf.Map(config.TopologyKryoRegister)))
-	if stormver.Parse(s.Topology.GetStormVersion()).Major >= 3 {
+	if stormversion.Parse(s.Topology.GetStormVersion()).Major >= 3 {
 		return kryo.RegisteredInStorm3(classes)
 	}
 	return kryo.Registered(classes)
@@ -158,7 +158,7 @@ func tasksOf(executors []Executor) (tasks []int32) {
 
 // SetPeers makes links to where the tasks of others are.
 func (n *node) SetPeers(peers map[int32]Peer) {
-	places := &grouping.Places{Here: grouping.Place{Node: n.setup.Node, Port: int32(n.setup.Port)}, Tasks: map[int32]grouping.Place{}} //nolint:gosec // a port
+	places := &grouping.Places{Here: grouping.Place{Node: n.setup.Node, Port: int32(n.setup.Port)}, Tasks: map[int32]grouping.Place{}}
 	for task, p := range peers {
 		places.Tasks[task] = grouping.Place{Node: p.Node, Port: p.Port}
 	}

@@ -23,8 +23,8 @@ import (
 func (w *Worker) notePid() error {
 	pid := strconv.Itoa(os.Getpid())
 	err := errors.Join(
-		os.WriteFile(filepath.Join(w.layout.WorkerPids(w.args.WorkerID), pid), nil, 0o644),                                      //nolint:gosec // as a Java worker does
-		os.WriteFile(filepath.Join(w.layout.WorkerArtifacts(w.args.TopologyID, w.args.Port), "worker.pid"), []byte(pid), 0o644), //nolint:gosec // as a Java worker does
+		os.WriteFile(filepath.Join(w.layout.WorkerPids(w.args.WorkerID), pid), nil, 0o644),
+		os.WriteFile(filepath.Join(w.layout.WorkerArtifacts(w.args.TopologyID, w.args.Port), "worker.pid"), []byte(pid), 0o644),
 	)
 	if err != nil {
 		return fmt.Errorf("write the pid file: %w", err)

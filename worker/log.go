@@ -11,7 +11,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"github.com/gust-stream/gust/internal/logfile"
+	"github.com/gust-stream/gust/internal/telemetry/logfile"
 )
 
 // logName is the file's name, as log viewers expect it.

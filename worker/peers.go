@@ -83,7 +83,7 @@ func (p *peers) set(tasks map[int32]Peer) {
 			p.start(link, addr)
 		}
 		if _, ok := index[addr]; !ok {
-			index[addr] = int32(len(next.links)) //nolint:gosec // fewer than tasks
+			index[addr] = int32(len(next.links))
 			next.links = append(next.links, link.peer)
 		}
 		for len(next.of) <= int(task) {

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/internal/outage"
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/topology/scaleout"
 	"github.com/gust-stream/gust/worker/executor"
@@ -32,7 +32,7 @@ func (w *Worker) followRoutes(ctx context.Context) error {
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return w.cluster.WatchRoutes(ctx, w.args.TopologyID, engine.SetRoutes) })
-	trouble := outage.NewPrompt(w.log, "scale-out measurements could not be written", "scale-out measurements are written again")
+	trouble := failurelog.NewPrompt(w.log, "scale-out measurements could not be written", "scale-out measurements are written again")
 	every(ctx, executor.MeasureEvery, nil, func() {
 		if measures := engine.Measures(); measures != nil {
 			call, cancel := context.WithTimeout(ctx, callTimeout)

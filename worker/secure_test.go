@@ -13,7 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/certtest"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -28,7 +28,7 @@ type tlsNimbus struct {
 }
 
 func (n *tlsNimbus) GetLeader(context.Context) (*storm.NimbusSummary, error) {
-	return &storm.NimbusSummary{Host: "127.0.0.1", Port: 1, TlsPort: new(int32(n.port))}, nil //nolint:gosec // a port
+	return &storm.NimbusSummary{Host: "127.0.0.1", Port: 1, TlsPort: new(int32(n.port))}, nil
 }
 
 func (n *tlsNimbus) SendSupervisorWorkerHeartbeat(ctx context.Context, _ *storm.SupervisorWorkerHeartbeat) error {
@@ -46,7 +46,7 @@ func TestBeatsReachNimbusWithTheTopologysCertificate(t *testing.T) {
 		config.NimbusThriftTlsClientKeystorePath: daemon, config.NimbusThriftTlsClientTruststorePath: ca.Trust,
 	}
 	cfg := rpc.Config{Addr: "127.0.0.1:" + itoa(nimbus.port)}
-	if err := auth.Serve(machine, auth.NimbusTLS, nil, &cfg); err != nil {
+	if err := thriftauth.Serve(machine, thriftauth.NimbusTLS, nil, &cfg); err != nil {
 		t.Fatal(err)
 	}
 	serve(t, rpc.New(cfg, storm.NewNimbusProcessor(nimbus), zap.NewNop()))

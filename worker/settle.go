@@ -10,8 +10,8 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/footprint"
+	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/internal/sys/idlemem"
 )
 
 // settleAfter is when a worker has long started, its children included.
@@ -21,7 +21,7 @@ func (w *Worker) settle(ctx context.Context) {
 	if clock.Wait(ctx, settleAfter) != nil {
 		return
 	}
-	if err := footprint.Shrink(); err != nil {
+	if err := idlemem.Shrink(); err != nil {
 		w.log.Debug("cannot release the memory used during startup", zap.Error(err))
 	}
 }

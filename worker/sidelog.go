@@ -11,7 +11,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/logfile"
+	"github.com/gust-stream/gust/internal/telemetry/logfile"
 )
 
 // The files' names are Storm's, where log shippers and viewers look for them.

@@ -18,8 +18,8 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/auth"
-	"github.com/gust-stream/gust/internal/workertoken"
+	"github.com/gust-stream/gust/internal/control/workertoken"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -68,8 +68,8 @@ func (u *upstream) secure(visible config.Conf) {
 	limits := rpc.ClientConfig{ConnectTimeout: callTimeout, CallTimeout: callTimeout}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.supervisor = auth.WorkerClient(conf, auth.Supervisor).WithToken(u.tokens.Login(workertoken.Supervisor)).Config(limits)
-	u.nimbus = auth.WorkerClient(conf, auth.Nimbus).WithToken(u.tokens.Login(workertoken.Nimbus)).Leader(leader.Config{
+	u.supervisor = thriftauth.WorkerClient(conf, thriftauth.Supervisor).WithToken(u.tokens.Login(workertoken.Supervisor)).Config(limits)
+	u.nimbus = thriftauth.WorkerClient(conf, thriftauth.Nimbus).WithToken(u.tokens.Login(workertoken.Nimbus)).Leader(leader.Config{
 		Seeds: conf.Strings(config.NimbusSeeds), Port: int(conf.Int(config.NimbusThriftPort, 6627)), RPC: limits,
 	})
 }

@@ -26,7 +26,7 @@ type fakeNimbus struct {
 }
 
 func (f *fakeNimbus) GetLeader(context.Context) (*storm.NimbusSummary, error) {
-	return &storm.NimbusSummary{Host: "127.0.0.1", Port: int32(f.port), IsLeader: true}, nil //nolint:gosec // a port
+	return &storm.NimbusSummary{Host: "127.0.0.1", Port: int32(f.port), IsLeader: true}, nil
 }
 
 func (f *fakeNimbus) SendSupervisorWorkerHeartbeat(_ context.Context, b *storm.SupervisorWorkerHeartbeat) error {

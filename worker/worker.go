@@ -19,8 +19,8 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/auth"
-	"github.com/gust-stream/gust/internal/outage"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/worker/transfer"
@@ -111,7 +111,7 @@ func (w *Worker) start(ctx context.Context) error {
 	})
 	var assignment *storm.Assignment
 	group.Go(func() (err error) {
-		if auth.AcceptsTokens(w.local.Conf, auth.Supervisor) {
+		if thriftauth.AcceptsTokens(w.local.Conf, thriftauth.Supervisor) {
 			<-hasTokens
 		}
 		if assignment, err = w.upstream.assignment(ctx, w.args.TopologyID); assignment != nil {
@@ -224,7 +224,7 @@ func (w *Worker) writeError(ctx context.Context, component string, info *storm.E
 func (w *Worker) leave() {
 	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 	defer cancel()
-	w.reporter.flush(ctx, w.writeError, outage.NewPrompt(w.log, "reported error could not be written", ""))
+	w.reporter.flush(ctx, w.writeError, failurelog.NewPrompt(w.log, "reported error could not be written", ""))
 	if err := w.cluster.RemoveWorkerBeat(ctx, w.args.TopologyID, w.args.SupervisorID, int64(w.args.Port)); err != nil {
 		w.log.Warn("statistics could not be removed", zap.Error(err))
 	}

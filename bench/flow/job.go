@@ -17,7 +17,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/examples/ysb/ads"
-	"github.com/gust-stream/gust/internal/atomicfile"
+	"github.com/gust-stream/gust/internal/disk/atomicfile"
 )
 
 // Variable is the environment variable that passes a [Job] to its program, as JSON.

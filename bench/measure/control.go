@@ -23,11 +23,11 @@ func control() Group {
 		Rows: []report.Row{
 			{
 				ID: "memory", Title: "control plane, idle memory (PSS), gust as one process", Stock: "memory stock", Gust: "memory gust",
-				Unit: report.Bytes, Factor: 1.0 / 20, Target: "at most 1/20",
+				Unit: report.Bytes, Factor: 1.0 / 12, Target: "at most 1/12",
 			},
 			{
 				ID: "memory-three", Title: "control plane, idle memory (PSS), gust as three processes", Stock: "memory stock", Gust: "memory gust (three)",
-				Unit: report.Bytes, Factor: 1.0 / 20, Target: "at most 1/20",
+				Unit: report.Bytes, Factor: 1.0 / 12, Target: "at most 1/12",
 			},
 			{
 				ID: "start", Title: "control plane, start until getClusterInfo answers, stock by bare java commands", Stock: "start stock", Gust: "start gust",

@@ -15,7 +15,7 @@ import (
 	"github.com/gust-stream/gust/bench/report"
 	"github.com/gust-stream/gust/bench/rig"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/internal/testbed/kdctest"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -99,9 +99,9 @@ func kerberized(kdc *kdctest.KDC, jaas string) (rig.Shape, error) {
 	shape.Conf = append(shape.Conf, "storm.thrift.transport: "+transport, "java.security.auth.login.config: "+jaas,
 		"storm.principal.tolocal: "+classes+"KerberosPrincipalToLocal", "nimbus.authorizer: "+classes+"authorizer.SimpleACLAuthorizer",
 		"nimbus.users: [ann]")
-	shape.Login, err = auth.NewClient(config.Conf{
+	shape.Login, err = thriftauth.NewClient(config.Conf{
 		config.StormThriftTransport: transport, config.JavaSecurityAuthLoginConfig: jaas, config.NimbusChildopts: option,
-	}, auth.Nimbus)
+	}, thriftauth.Nimbus)
 	return shape, err
 }
 

@@ -95,7 +95,7 @@ func (r *Run) searchLog(ctx context.Context, dir string) error {
 func writeLog(dir string) error {
 	var block bytes.Buffer
 	for block.Len() < 1<<20 {
-		n := rand.Uint32() //nolint:gosec // any numbers
+		n := rand.Uint32()
 		fmt.Fprintf(&block, "2026-03-01 12:%02d:%02d.%03d o.a.s.e.b.BoltExecutor Thread-%d-count-executor[%d, %[5]d] [INFO] "+
 			"Processing received message source: split:%d, stream: default, size: %d, id: {%d}\n", n%60, n/60%60, n%1000, n%31, n%17, n%13, n%997, n)
 	}

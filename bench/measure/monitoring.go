@@ -203,7 +203,7 @@ func (l *large) awaitAssignment(ctx context.Context) error {
 func (l *large) tell(ctx context.Context, w largeWorker) error {
 	beat := &storm.ClusterWorkerHeartbeat{StormID: l.id, UptimeSecs: 3600, ExecutorStats: map[*storm.ExecutorInfo]*storm.ExecutorStats{}}
 	for _, e := range w.executors {
-		beat.ExecutorStats[e.ExecutorInfo] = statstest.Steady(e.ComponentID == "spout", 1+rand.Int64N(1e6), rand.Float64()) //nolint:gosec // any numbers
+		beat.ExecutorStats[e.ExecutorInfo] = statstest.Steady(e.ComponentID == "spout", 1+rand.Int64N(1e6), rand.Float64())
 	}
 	return l.state.SetWorkerBeat(ctx, l.id, w.node, w.port, beat)
 }

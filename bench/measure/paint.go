@@ -38,7 +38,7 @@ func (r *Run) measurePaint(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		visit := exec.CommandContext(ctx, "node", filepath.Join(r.Site.Root, "ui/web/test/paint.js"), strings.TrimSuffix(api, "api/v1/")) //nolint:gosec // our own script
+		visit := exec.CommandContext(ctx, "node", filepath.Join(r.Site.Root, "ui/web/test/paint.js"), strings.TrimSuffix(api, "api/v1/"))
 		visit.Stderr = os.Stderr
 		out, err := visit.Output()
 		if err != nil {

@@ -90,7 +90,7 @@ func fillGrouped(ctx context.Context, m *rig.Machines, machine string, task int3
 	if err != nil {
 		return err
 	}
-	random, value := rand.NewChaCha8([32]byte{byte(task)}), make([]byte, lostValue) //nolint:gosec // a small number
+	random, value := rand.NewChaCha8([32]byte{byte(task)}), make([]byte, lostValue)
 	for i := 0; i < rescaledEntries && err == nil; i++ {
 		if word := "w" + strconv.Itoa(i); grouping.Index([]any{word}, rescaledTasks) == task {
 			_, _ = random.Read(value) // never fails

@@ -83,7 +83,7 @@ func timeStockPasses(ctx context.Context, r *Run, c *schedulertest.ResourceCase)
 	if err != nil {
 		return err
 	}
-	driver := filepath.Join(r.Site.Root, "compat-tests", "scheduler", "java", "org", "gust", "compat", "ResourceDriver.java")
+	driver := filepath.Join(r.Site.Root, "compat-tests", "parity", "scheduler", "java", "org", "gust", "compat", "ResourceDriver.java")
 	cmd := exec.CommandContext(ctx, r.Site.Java, "-Xmx1g", "-cp", filepath.Join(r.Site.Stock, "lib", "*"), driver)
 	cmd.Stdin, cmd.Stderr = bytes.NewReader(bytes.Repeat(append(question, '\n'), r.Reps+1)), os.Stderr
 	out, err := cmd.Output()

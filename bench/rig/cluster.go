@@ -17,8 +17,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/compat-tests/site"
-	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/server"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -57,7 +57,7 @@ type Shape struct {
 	// Env is added to the daemons' environment.
 	Env []string
 	// Login is how clients log in to Nimbus, or nil.
-	Login *auth.Client
+	Login *thriftauth.Client
 }
 
 // Cluster is a Storm of this machine.
@@ -67,7 +67,7 @@ type Cluster struct {
 	dir   string
 	shape Shape
 
-	launcher *site.Site
+	launcher *gustcluster.Site
 	standby  int // the port of the second Nimbus, or 0
 	began    time.Time
 }
@@ -83,7 +83,7 @@ func (s *Site) NewCluster(kind Kind, name string, shape Shape) (*Cluster, error)
 		return nil, fmt.Errorf("prepare cluster: %w", err)
 	}
 	nodes := map[string]int{standbyName: len(shape.Hosts) + 1}
-	o := site.Options{
+	o := gustcluster.Options{
 		Dir: c.dir, Binary: s.Gust, Home: s.Home, Plain: true, Dev: kind == Gust, DevDir: c.folder(0),
 		HostDir:     func(daemon string) string { return c.folder(nodes[daemon]) },
 		Supervisors: map[string]string{}, Slots: shape.Slots, Center: shape.Center, More: shape.Conf,
@@ -93,7 +93,7 @@ func (s *Site) NewCluster(kind Kind, name string, shape Shape) (*Cluster, error)
 		o.Supervisors[supervisorName(i)], nodes[supervisorName(i)] = host, i
 	}
 	var err error
-	if c.launcher, err = site.New(o); err != nil {
+	if c.launcher, err = gustcluster.New(o); err != nil {
 		return nil, err
 	}
 	if shape.Standby {

@@ -8,7 +8,7 @@ import (
 	"context"
 	"path/filepath"
 
-	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
 )
 
 // StartDRPC starts a DRPC server that ends with the cluster, and waits until it listens on port, the drpc.port of the cluster's conf.
@@ -16,7 +16,7 @@ func (c *Cluster) StartDRPC(ctx context.Context, stock bool, port int) error {
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
 	if stock {
-		return c.startStock(ctx, site.DRPC, port, "drpc.childopts", filepath.Join(c.site.Root, "compat-tests", "harness", "StockDrpc.java"))
+		return c.startStock(ctx, gustcluster.DRPC, port, "drpc.childopts", filepath.Join(c.site.Root, "compat-tests", "internal", "harness", "StockDrpc.java"))
 	}
-	return c.launcher.StartDaemon(ctx, site.DRPC)
+	return c.launcher.StartDaemon(ctx, gustcluster.DRPC)
 }

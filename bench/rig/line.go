@@ -14,7 +14,7 @@ import (
 	"os/exec"
 	"time"
 
-	"github.com/gust-stream/gust/internal/testbed/link"
+	"github.com/gust-stream/gust/internal/testbed/netem"
 )
 
 const (
@@ -24,7 +24,7 @@ const (
 )
 
 // Line is that between the gateways of a Pair. There is one at a time, and it takes root's rights.
-type Line struct{ emulated *link.Link }
+type Line struct{ emulated *netem.Link }
 
 func veth(name, outside, inside string) error {
 	name, in := linkPrefix+name, "ip -n "+lineSpace+" "
@@ -43,7 +43,7 @@ func NewLine(ctx context.Context, rate string, trip time.Duration) (*Line, error
 			"tc -n "+lineSpace+" qdisc add dev "+linkPrefix+"line root tbf rate "+rate+" burst 128kb latency 50ms",
 		))
 	} else if err == nil {
-		l.emulated, err = link.Open(ctx, link.Config{Ends: [2]link.End{{Space: lineSpace, Address: lineInside}, {Address: lineOutside}}, MTU: 60000})
+		l.emulated, err = netem.Open(ctx, netem.Config{Ends: [2]netem.End{{Space: lineSpace, Address: lineInside}, {Address: lineOutside}}, MTU: 60000})
 		if err == nil {
 			l.Set(trip, 0)
 		}
@@ -60,7 +60,7 @@ func inLineSpace(ctx context.Context, script string) *exec.Cmd {
 
 // Set gives an emulated line a round trip, and a rate in bits a second or 0.
 func (l *Line) Set(trip time.Duration, rate int64) {
-	each := link.Conditions{Delay: trip / 2, Rate: rate}
+	each := netem.Conditions{Delay: trip / 2, Rate: rate}
 	l.emulated.Set(each, each)
 }
 

@@ -18,7 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
-	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/client"
 )
@@ -40,7 +40,7 @@ type Machines struct {
 
 	site      *Site
 	dir       string
-	launcher  *site.Site
+	launcher  *gustcluster.Site
 	addresses int
 }
 
@@ -49,7 +49,7 @@ func (s *Site) NewMachines(ctx context.Context, dir string) (*Machines, error) {
 	if err := removeSpaces(); err != nil {
 		return nil, err
 	}
-	launcher, err := site.New(site.Options{
+	launcher, err := gustcluster.New(gustcluster.Options{
 		Dir: dir, Binary: s.Gust, Home: s.Home, Plain: true, Center: network + "1", Slots: 1,
 		HostDir:     func(daemon string) string { return filepath.Join(dir, daemon) },
 		More:        []string{"gust.worker.cds.enabled: false"}, // no worker starts

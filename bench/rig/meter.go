@@ -13,7 +13,7 @@ import (
 	"net"
 	"sync/atomic"
 
-	"github.com/gust-stream/gust/internal/accept"
+	"github.com/gust-stream/gust/internal/netio/accept"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 

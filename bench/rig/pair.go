@@ -16,7 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/internal/testbed"
 )
@@ -46,11 +46,11 @@ func (s *Site) SiteConf(name string, port int, peer, address string) ([]string, 
 
 // StartGateway gives the pid of a gateway that ends with the cluster. under is the command that it is started under.
 func (c *Cluster) StartGateway(ctx context.Context, under ...string) (int, error) {
-	c.launcher.Under = map[string][]string{site.Gateway: under}
-	if err := c.launcher.StartDaemon(ctx, site.Gateway); err != nil {
+	c.launcher.Under = map[string][]string{gustcluster.Gateway: under}
+	if err := c.launcher.StartDaemon(ctx, gustcluster.Gateway); err != nil {
 		return 0, err
 	}
-	return c.launcher.Daemon(site.Gateway).PID(), nil
+	return c.launcher.Daemon(gustcluster.Gateway).PID(), nil
 }
 
 // Half is one site of a Pair.
@@ -64,7 +64,7 @@ type Half struct {
 
 // StopNimbus leaves the assignments to the caller.
 func (h *Half) StopNimbus() {
-	h.launcher.Daemon(site.Nimbus).Stop()
+	h.launcher.Daemon(gustcluster.Nimbus).Stop()
 }
 
 // Pair is the sites near and far.

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -20,9 +20,9 @@ func supervisorName(i int) string { return fmt.Sprintf("supervisor%d", i) }
 // parts returns the cluster's daemons in the order of their start.
 func (c *Cluster) parts() []string {
 	if c.Kind == Gust {
-		return []string{site.Dev}
+		return []string{gustcluster.Dev}
 	}
-	names := []string{site.ZooKeeper, site.Nimbus}
+	names := []string{gustcluster.ZooKeeper, gustcluster.Nimbus}
 	for i := range c.shape.Hosts {
 		names = append(names, supervisorName(i))
 	}
@@ -38,7 +38,7 @@ func (c *Cluster) startPart(ctx context.Context, name string, port int) error {
 		return c.listening(ctx, name, port)
 	}
 	childopts := strings.TrimRight(name, "0123456789") + ".childopts"
-	if name == site.ZooKeeper {
+	if name == gustcluster.ZooKeeper {
 		childopts = ""
 	}
 	return c.startStock(ctx, name, port, childopts, c.launcher.StockClass(name))
@@ -46,7 +46,7 @@ func (c *Cluster) startPart(ctx context.Context, name string, port int) error {
 
 // listening waits for a daemon's port. Starts are timed, so it checks often, and in the same way for gust and Storm.
 func (c *Cluster) listening(ctx context.Context, name string, port int) error {
-	return testbed.Await(ctx, name+" to listen", poll, func() (bool, error) { return site.Listens(ctx, port), c.launcher.Daemon(name).Ended() })
+	return testbed.Await(ctx, name+" to listen", poll, func() (bool, error) { return gustcluster.Listens(ctx, port), c.launcher.Daemon(name).Ended() })
 }
 
 // startStock runs a daemon as Storm's script does. The script asks for each value that it needs with a JVM: the log configuration,

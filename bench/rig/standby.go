@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -44,9 +44,9 @@ func (c *Cluster) StartStandby(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
 	if !c.Kind.IsGust() {
-		return c.startStock(ctx, standbyName, c.standby, "nimbus.childopts", c.launcher.StockClass(site.Nimbus))
+		return c.startStock(ctx, standbyName, c.standby, "nimbus.childopts", c.launcher.StockClass(gustcluster.Nimbus))
 	}
-	if _, err := c.launcher.LaunchCommand(standbyName, []string{c.site.Gust, site.Nimbus}); err != nil {
+	if _, err := c.launcher.LaunchCommand(standbyName, []string{c.site.Gust, gustcluster.Nimbus}); err != nil {
 		return err
 	}
 	return c.listening(ctx, standbyName, c.standby)
@@ -65,5 +65,5 @@ func (c *Cluster) StandbyLeader(ctx context.Context) (*leader.Nimbus, error) {
 
 // SignalNimbus sends a signal to the first Nimbus.
 func (c *Cluster) SignalNimbus(signal syscall.Signal) {
-	c.launcher.Daemon(site.Nimbus).Signal(signal)
+	c.launcher.Daemon(gustcluster.Nimbus).Signal(signal)
 }

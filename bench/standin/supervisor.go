@@ -71,7 +71,7 @@ func (s *Supervisor) SendSupervisorAssignments(_ context.Context, all *storm.Sup
 		for executor, slot := range a.ExecutorNodePort {
 			if slot.Node == s.ID {
 				key := workerKey{id, slot.Port[0]}
-				workers[key] = append(workers[key], &storm.ExecutorInfo{TaskStart: int32(executor[0]), TaskEnd: int32(executor[1])}) //nolint:gosec // task ids
+				workers[key] = append(workers[key], &storm.ExecutorInfo{TaskStart: int32(executor[0]), TaskEnd: int32(executor[1])})
 			}
 		}
 	}
@@ -128,7 +128,7 @@ func every(ctx context.Context, do func(second int) error) error {
 
 func (s *Supervisor) callNimbus(ctx context.Context, second int) error {
 	beats := &storm.SupervisorWorkerHeartbeats{SupervisorID: s.ID, WorkerHeartbeats: []*storm.SupervisorWorkerHeartbeat{}}
-	now := int32(time.Now().Unix()) //nolint:gosec // Storm's type
+	now := int32(time.Now().Unix())
 	for w, executors := range s.assigned() {
 		beats.WorkerHeartbeats = append(beats.WorkerHeartbeats, &storm.SupervisorWorkerHeartbeat{StormID: w.topology, Executors: executors, TimeSecs: now})
 	}
@@ -159,7 +159,7 @@ func (s *Supervisor) reportUsage(ctx context.Context, second int) error {
 	report := monitor.UsageReport{Supervisor: s.ID}
 	for w := range workers {
 		used := monitor.Usage{CPU: 100 / float64(3+second), Memory: 500 << 20, Processes: 1}
-		report.Workers = append(report.Workers, monitor.WorkerUsage{Topology: w.topology, Port: int32(w.port), Usage: used}) //nolint:gosec // a port
+		report.Workers = append(report.Workers, monitor.WorkerUsage{Topology: w.topology, Port: int32(w.port), Usage: used})
 	}
 	return report.Tell(ctx, s.Nimbus.NimbusClient)
 }
@@ -176,7 +176,7 @@ func (s *Supervisor) writeState(ctx context.Context, info *storm.SupervisorInfo,
 			continue
 		}
 		beat := &storm.ClusterWorkerHeartbeat{
-			StormID: w.topology, TimeSecs: int32(time.Now().Unix()), UptimeSecs: int32(second), //nolint:gosec // Storm's types
+			StormID: w.topology, TimeSecs: int32(time.Now().Unix()), UptimeSecs: int32(second),
 			ExecutorStats: map[*storm.ExecutorInfo]*storm.ExecutorStats{},
 		}
 		for _, e := range executors {

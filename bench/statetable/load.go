@@ -8,7 +8,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"github.com/gust-stream/gust/internal/expiry"
+	"github.com/gust-stream/gust/internal/format/statettl"
 )
 
 // load makes entry i, in space that the caller gives.
@@ -24,7 +24,7 @@ func newLoad(name string) (load, error) {
 	case "numbers":
 		return load{number, plain}, nil
 	case "numbers-expiring":
-		return load{number, func(to []byte, i uint64) []byte { return expiry.Append(plain(to, i), 3_600_000) }}, nil
+		return load{number, func(to []byte, i uint64) []byte { return statettl.Append(plain(to, i), 3_600_000) }}, nil
 	case "strings":
 		return load{func(to []byte, i uint64) []byte { return letters(to, i, 16) }, plain}, nil
 	case "words":

@@ -59,7 +59,7 @@ func (s *rateSpout) Next(out *component.SpoutOutput) error {
 	}
 	value := s.sentence
 	if s.words > 0 {
-		value = strconv.FormatInt(10_000_000+rand.Int64N(s.words), 10) //nolint:gosec // a load, not a secret
+		value = strconv.FormatInt(10_000_000+rand.Int64N(s.words), 10)
 	} else if value == nil {
 		value = id
 	}

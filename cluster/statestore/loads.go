@@ -23,7 +23,7 @@ const (
 	recordReaders = 16
 )
 
-// Load is Nimbus's decision to replace states of a topology by staged ones. internal/statecall/load.go describes the protocol.
+// Load is Nimbus's decision to replace states of a topology by staged ones. internal/state/relay/load.go describes the protocol.
 type Load struct {
 	ID       string      `json:"id"`
 	Topology string      `json:"topology"`

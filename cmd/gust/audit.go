@@ -8,7 +8,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/audit"
+	"github.com/gust-stream/gust/internal/security/audit"
 )
 
 // openAudit returns the audit log of a daemon that decides about users, or nil.

@@ -22,10 +22,10 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/backoff"
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/doctor"
-	"github.com/gust-stream/gust/internal/footprint"
+	"github.com/gust-stream/gust/internal/cli/doctor"
+	"github.com/gust-stream/gust/internal/sys/backoff"
+	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/internal/sys/idlemem"
 )
 
 // daemonSettings are the flags of a daemon.
@@ -187,12 +187,12 @@ func settled(ctx context.Context, log *zap.Logger, daemon func(context.Context) 
 
 // settle gives memory back once after the start, and from then on whenever the daemon has been idle, until ctx ends.
 func settle(ctx context.Context, log *zap.Logger) {
-	var watch footprint.Watch
+	var watch idlemem.Watch
 	for pause := settleAfter; clock.Wait(ctx, pause) == nil; pause = settleEvery {
 		if !watch.Idle() && pause == settleEvery {
 			continue
 		}
-		if err := footprint.Shrink(); err != nil {
+		if err := idlemem.Shrink(); err != nil {
 			log.Debug("unused memory is kept", zap.Error(err))
 		}
 	}

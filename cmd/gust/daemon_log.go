@@ -14,7 +14,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/logfile"
+	"github.com/gust-stream/gust/internal/telemetry/logfile"
 )
 
 // The size at which a daemon's log is cut and the number of older parts are those of Storm's log4j2/cluster.xml.
@@ -44,7 +44,7 @@ func withFile(log *zap.Logger, daemon string, conf config.Conf, sources config.S
 		syscall.Umask(0o022) // as the supervisor will: its users have to get through the directory
 	}
 	dir := config.LogDir(conf, sources.StormHome)
-	made := os.MkdirAll(dir, 0o755) //nolint:gosec // as above
+	made := os.MkdirAll(dir, 0o755)
 	name := daemon + ".log"
 	if daemon == "supervisor" {
 		name = cmp.Or(os.Getenv("STORM_SUPERVISOR_LOG_FILE"), name)

@@ -20,9 +20,9 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/cli/demoview"
-	"github.com/gust-stream/gust/internal/fieldstate"
-	"github.com/gust-stream/gust/internal/jars"
-	"github.com/gust-stream/gust/internal/stormhome"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
+	"github.com/gust-stream/gust/internal/runtimes/jars"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 	"github.com/gust-stream/gust/thrift/leader"
 )
 

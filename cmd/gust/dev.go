@@ -19,10 +19,10 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/audit"
+	"github.com/gust-stream/gust/internal/cli/rungroup"
 	"github.com/gust-stream/gust/internal/httpd"
-	"github.com/gust-stream/gust/internal/openfiles"
-	"github.com/gust-stream/gust/internal/run"
+	"github.com/gust-stream/gust/internal/security/audit"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/logviewer"
 	"github.com/gust-stream/gust/monitor"
 	"github.com/gust-stream/gust/nimbus"
@@ -145,7 +145,7 @@ func (s *devSite) logOf(daemon string) *zap.Logger {
 func runDev(ctx context.Context, site devSite, ready func(context.Context) error) error {
 	warnOfOpenPorts(site.log, site.openPorts())
 	defer closeAudit(site.audit, site.log)
-	stack := run.New(ctx)
+	stack := rungroup.New(ctx)
 	starting, cancel := stack.Guard(ctx)
 	n, err := startDev(starting, site, stack)
 	if err == nil {
@@ -172,9 +172,9 @@ func runDev(ctx context.Context, site devSite, ready func(context.Context) error
 }
 
 // startDev starts the parts.
-func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimbus, error) {
+func startDev(ctx context.Context, site devSite, stack *rungroup.Stack) (*nimbus.Nimbus, error) {
 	local := config.LocalDir(site.conf, site.sources.StormHome)
-	files, err := openfiles.OfProcess()
+	files, err := fdlimit.OfProcess()
 	if err != nil {
 		return nil, err
 	}

@@ -14,8 +14,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/atomicfile"
-	"github.com/gust-stream/gust/internal/lock"
+	"github.com/gust-stream/gust/internal/disk/atomicfile"
+	"github.com/gust-stream/gust/internal/disk/dirlock"
 )
 
 // prepareDev reads the conf and fills in what one machine implies. All that is not a default will be in dir/conf/storm.yaml:
@@ -54,15 +54,15 @@ func prepareDev(d *daemonSettings, dir string) (config.Conf, config.Sources, err
 
 // lockDir makes dir the caller's alone until the returned lock is released: a second gust dev must not change the conf of one
 // that runs.
-func lockDir(dir string) (*lock.Lock, error) {
+func lockDir(dir string) (*dirlock.Lock, error) {
 	if dir == "" {
 		return nil, usagef("gust dev needs --dir, the directory for all its files")
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create the directory of gust dev: %w", err)
 	}
-	l, err := lock.Try(dir)
-	if busy, ok := errors.AsType[*lock.BusyError](err); ok {
+	l, err := dirlock.Try(dir)
+	if busy, ok := errors.AsType[*dirlock.BusyError](err); ok {
 		return nil, fmt.Errorf("%s is in use by another gust dev, process %d", dir, busy.PID)
 	}
 	return l, err

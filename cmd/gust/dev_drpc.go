@@ -14,9 +14,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/cli/rungroup"
 	"github.com/gust-stream/gust/internal/drpc"
-	"github.com/gust-stream/gust/internal/openfiles"
-	"github.com/gust-stream/gust/internal/run"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/monitor"
 )
 
@@ -84,13 +84,13 @@ func readDevConf(path string) config.Conf {
 }
 
 // startDRPC runs the server as a part of a stack, if its ports are open.
-func (s *devSite) startDRPC(stack *run.Stack, files *openfiles.Pool, watched *monitor.Server) {
+func (s *devSite) startDRPC(stack *rungroup.Stack, files *fdlimit.Pool, watched *monitor.Server) {
 	if s.drpc == nil {
 		return
 	}
 	const reservedFiles = 16 // for each port; further connections borrow from the pool
 	server := drpc.New(s.drpc.cfg, drpc.Deps{
-		Listeners: s.drpc.listeners, Files: func() *openfiles.Share { return files.ShareUpTo(reservedFiles) }, Log: s.logOf("drpc").Named("drpc"),
+		Listeners: s.drpc.listeners, Files: func() *fdlimit.Share { return files.ShareUpTo(reservedFiles) }, Log: s.logOf("drpc").Named("drpc"),
 	})
 	stack.Start("drpc", server.Run)
 	watched.DRPC(server)

@@ -4,7 +4,7 @@
 //
 // This package parses command lines and connects the other parts. Each file defines a subcommand, which reads the conf and
 // then starts a daemon or calls a client in internal/cli. When the binary is called as "storm", through a link, it accepts
-// the command line of Storm's own client, whose logic is in internal/stormcli.
+// the command line of Storm's own client, whose logic is in internal/cli/stormcli.
 //
 // docs/reference/cli.md is generated from the help texts. After changing one, run
 //

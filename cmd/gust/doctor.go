@@ -17,13 +17,13 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/access"
-	"github.com/gust-stream/gust/internal/access/hosted"
-	"github.com/gust-stream/gust/internal/auth"
-	"github.com/gust-stream/gust/internal/doctor"
+	"github.com/gust-stream/gust/internal/cli/doctor"
 	"github.com/gust-stream/gust/internal/drpc"
-	"github.com/gust-stream/gust/internal/stormhome"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
+	"github.com/gust-stream/gust/internal/security/authz"
+	"github.com/gust-stream/gust/internal/security/authz/javaplugin"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/logviewer"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/supervisor"
@@ -158,8 +158,8 @@ func (d *doctorFlags) examine(ctx context.Context) (doctor.Report, error) {
 
 // checkSupervisorPlugins reports why a supervisor could not load its Java classes for access control.
 func checkSupervisorPlugins(ctx context.Context, conf config.Conf, sources config.Sources) error {
-	classes, login := hosted.New(conf).Locate(sources), auth.Authenticates(conf, auth.Supervisor)
-	_, _ = access.New(conf, access.Options{Key: config.SupervisorAuthorizer, Authenticates: login, Anonymous: !login, Plugins: classes}) // It only has to list them.
+	classes, login := javaplugin.New(conf).Locate(sources), thriftauth.Authenticates(conf, thriftauth.Supervisor)
+	_, _ = authz.New(conf, authz.Options{Key: config.SupervisorAuthorizer, Authenticates: login, Anonymous: !login, Plugins: classes}) // It only has to list them.
 	return classes.Check(ctx)
 }
 

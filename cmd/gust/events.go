@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
 )
 
 func newEvents() *cobra.Command {

@@ -12,8 +12,8 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/cli/discovery"
-	"github.com/gust-stream/gust/internal/doctor"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/cli/doctor"
+	"github.com/gust-stream/gust/internal/format/termtext"
 )
 
 const noFieldsUsage = "do not download and analyse JARs to find the fields that a crash would erase"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gust-stream/gust/internal/stormhome"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 )
 
 func newStormHome() *cobra.Command {

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/regular"
-	"github.com/gust-stream/gust/internal/stormhome"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 )
 
 // findHome chooses the Storm home: the flag, storm.home on the command line, the environment, storm.home in the conf's file, or
@@ -52,7 +52,7 @@ func unreadConf(conf config.Conf, sources config.Sources) string {
 		return ""
 	}
 	file := filepath.Join(sources.StormHome, "conf", "storm.yaml")
-	text, err := regular.ReadAtMost(file, 1<<20)
+	text, err := regularfile.ReadAtMost(file, 1<<20)
 	if err != nil {
 		return ""
 	}

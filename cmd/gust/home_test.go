@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/stormhome"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 )
 
 // TestFoundHomeDoesNotMoveData covers the daemon that ran without a home, or with another version, before one was found.

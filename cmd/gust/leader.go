@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/rpc"
 )

@@ -22,10 +22,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/cli/logtail"
+	"github.com/gust-stream/gust/internal/cli/stormcli"
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/httpd"
-	"github.com/gust-stream/gust/internal/logtail"
-	"github.com/gust-stream/gust/internal/stormcli"
-	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/thrift/leader"
 )
 

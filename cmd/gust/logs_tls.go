@@ -10,7 +10,7 @@ import (
 	"net/http"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/keystore"
+	"github.com/gust-stream/gust/internal/identity/keystore"
 )
 
 // webTransport returns the transport to the UI and the logviewers. With a conf that reaches Nimbus over TLS, it also trusts Nimbus's

@@ -17,11 +17,11 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/audit"
+	"github.com/gust-stream/gust/internal/cli/rungroup"
 	"github.com/gust-stream/gust/internal/httpd"
-	"github.com/gust-stream/gust/internal/keystore"
-	"github.com/gust-stream/gust/internal/openfiles"
-	"github.com/gust-stream/gust/internal/run"
+	"github.com/gust-stream/gust/internal/identity/keystore"
+	"github.com/gust-stream/gust/internal/security/audit"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/monitor"
 )
 
@@ -80,7 +80,7 @@ func (s *devSite) openMonitor(ctx context.Context) (err error) {
 }
 
 // start serves as a part of a stack.
-func (m monitored) start(stack *run.Stack, files *openfiles.Pool) {
+func (m monitored) start(stack *rungroup.Stack, files *fdlimit.Pool) {
 	if m.report != nil {
 		stack.Start("metrics reporters", m.report)
 	}
@@ -95,7 +95,7 @@ type process struct {
 	conf    config.Conf
 	sources config.Sources
 	log     *zap.Logger
-	files   *openfiles.Pool
+	files   *fdlimit.Pool
 	monitor *monitor.Server
 	audit   *audit.Log
 }
@@ -114,7 +114,7 @@ func (d *daemonSettings) run(ctx context.Context, key string, daemon func(contex
 	if err != nil {
 		return err
 	}
-	files, err := openfiles.OfProcess()
+	files, err := fdlimit.OfProcess()
 	if err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func (d *daemonSettings) run(ctx context.Context, key string, daemon func(contex
 	if err != nil {
 		return explainPort(err, conf)
 	}
-	stack := run.New(ctx)
+	stack := rungroup.New(ctx)
 	m.start(stack, files)
 	err = daemon(ctx, process{conf: conf, sources: sources, log: log, files: files, monitor: m.Server, audit: trail})
 	return errors.Join(explainPort(err, conf), stack.Stop())

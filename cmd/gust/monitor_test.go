@@ -15,8 +15,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/openfiles"
-	"github.com/gust-stream/gust/internal/run"
+	"github.com/gust-stream/gust/internal/cli/rungroup"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/internal/testbed/pkitest"
 )
 
@@ -29,11 +29,11 @@ func TestTheMetricsPortWithTLS(t *testing.T) {
 	}
 	conf := config.Merge(ca.Must(t, "daemon", pkitest.Valid).Machine(config.GustMetricsTls), config.Conf{key: int64(0)})
 	m, err := openMonitor(t.Context(), conf, config.Sources{}, key, "", zap.NewNop())
-	files, err2 := openfiles.OfProcess()
+	files, err2 := fdlimit.OfProcess()
 	if err != nil || err2 != nil {
 		t.Fatal(err, err2)
 	}
-	stack := run.New(t.Context())
+	stack := rungroup.New(t.Context())
 	defer func() { _ = stack.Stop() }()
 	m.start(stack, files)
 	roots := x509.NewCertPool()

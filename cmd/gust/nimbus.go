@@ -13,7 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/footprint"
+	"github.com/gust-stream/gust/internal/sys/idlemem"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 )
@@ -41,7 +41,7 @@ leader and replicate their blobs.`,
 				return err
 			}
 			p.monitor.Nimbus(n, state, p.local())
-			footprint.Pace(ctx)
+			idlemem.Pace(ctx)
 			return p.serve(ctx, func(ctx context.Context) error { return runNimbus(ctx, n) })
 		}),
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/gust-stream/gust/internal/released"
+	"github.com/gust-stream/gust/internal/testbed/releasedapi"
 )
 
 func TestReleasedCommandsAndFlags(t *testing.T) {
@@ -33,5 +33,5 @@ func TestReleasedCommandsAndFlags(t *testing.T) {
 	}
 	walk("gust", newGust())
 	walk("storm", newStorm())
-	released.Keeps(t, "commands", lines)
+	releasedapi.Keeps(t, "commands", lines)
 }

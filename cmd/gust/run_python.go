@@ -17,7 +17,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/cli/submit"
-	"github.com/gust-stream/gust/internal/pyenv"
+	"github.com/gust-stream/gust/internal/runtimes/pyenv"
 )
 
 // activatePython installs the topology's dependencies into the user's cache, and makes this process's children use them.

@@ -17,10 +17,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/auth"
-	"github.com/gust-stream/gust/internal/stormcli"
-	"github.com/gust-stream/gust/internal/stormhome"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/cli/stormcli"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
@@ -153,7 +153,7 @@ func wayToNimbus(conf config.Conf, timeout time.Duration) (leader.Config, error)
 			CallTimeout:    timeout,
 		},
 	}
-	credentials, err := auth.NewClient(conf, auth.Nimbus)
+	credentials, err := thriftauth.NewClient(conf, thriftauth.Nimbus)
 	if err != nil {
 		return cfg, fmt.Errorf("read the credentials for Nimbus: %w", err)
 	}

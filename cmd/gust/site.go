@@ -18,8 +18,8 @@ import (
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/cli/multisite"
-	"github.com/gust-stream/gust/internal/termtext"
-	"github.com/gust-stream/gust/internal/views"
+	"github.com/gust-stream/gust/internal/control/clusterview"
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/stateapi/peer"
 )
 
@@ -127,7 +127,7 @@ one, and otherwise empty.`,
 }
 
 func siteReport(ctx context.Context, conf config.Conf) (sitestore.Report, error) {
-	report, err := viewOfNimbus(ctx, conf, views.Sites())
+	report, err := viewOfNimbus(ctx, conf, clusterview.Sites())
 	if errors.Is(err, errReadZooKeeper) {
 		var state *cluster.State
 		if state, err = connectClusterOnce(ctx, conf); err != nil {

@@ -15,7 +15,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/stateapi/server"
 )
 
@@ -63,7 +63,7 @@ A cluster does not need this command, because each supervisor runs its own state
 			if err != nil {
 				return err
 			}
-			files, err := openfiles.OfProcess()
+			files, err := fdlimit.OfProcess()
 			if err != nil {
 				return err
 			}

@@ -13,9 +13,9 @@ import (
 	"github.com/gust-stream/gust/cluster/staterepair"
 	"github.com/gust-stream/gust/cluster/stateview"
 	"github.com/gust-stream/gust/internal/cli/statectl"
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/stateops"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/inspect"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/leader"
 )
@@ -42,7 +42,7 @@ With access rules, you see only the states that you may change.`,
 			ctx := cmd.Context()
 			var all []stateview.Conflict
 			err := s.viaNimbusOrZooKeeper(ctx, func(n *leader.Nimbus) (err error) {
-				all, err = stateops.Conflicts().Ask(ctx, statecall.Over(n.Client_()), filter.scope(), "", filter.selection(""))
+				all, err = inspect.Conflicts().Ask(ctx, relay.Over(n.Client_()), filter.scope(), "", filter.selection(""))
 				return err
 			}, func(state *cluster.State) (err error) {
 				all, err = stateview.Conflicts(ctx, state, filter.Matches)
@@ -86,8 +86,8 @@ with the chosen history.`,
 			}
 			ctx, count := cmd.Context(), 0
 			err := s.viaNimbusOrZooKeeper(ctx, func(n *leader.Nimbus) (err error) {
-				request := stateops.ResolveRequest{Selection: filter.selection(""), Keep: keep}
-				count, err = stateops.Resolve().Ask(ctx, statecall.Over(n.Client_()), filter.scope(), "", request)
+				request := inspect.ResolveRequest{Selection: filter.selection(""), Keep: keep}
+				count, err = inspect.Resolve().Ask(ctx, relay.Over(n.Client_()), filter.scope(), "", request)
 				return err
 			}, func(state *cluster.State) (err error) {
 				count, err = staterepair.Resolve(ctx, state, filter.Matches, keep)

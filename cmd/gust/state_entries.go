@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/internal/cli/statectl"
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/stateops"
-	"github.com/gust-stream/gust/internal/statetext"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/entrytext"
+	"github.com/gust-stream/gust/internal/state/inspect"
+	"github.com/gust-stream/gust/internal/state/relay"
 )
 
 const entriesHelp = `
@@ -33,22 +33,22 @@ type entrySettings struct {
 func (s *entrySettings) register(cmd *cobra.Command) {
 	s.registerWithJSON(cmd)
 	s.filter.register(cmd)
-	cmd.Flags().StringVar(&s.keys, "key-format", "auto", "how keys are stored: "+statetext.FormatNames)
-	cmd.Flags().StringVar(&s.values, "value-format", "auto", "how values are stored: "+statetext.FormatNames)
+	cmd.Flags().StringVar(&s.keys, "key-format", "auto", "how keys are stored: "+entrytext.FormatNames)
+	cmd.Flags().StringVar(&s.values, "value-format", "auto", "how values are stored: "+entrytext.FormatNames)
 }
 
 // read calls do with a reader for the selected states of a topology.
-func (s *entrySettings) read(cmd *cobra.Command, topology string, do func(stateops.Reader) error) error {
-	keys, badKeys := statetext.ParseFormat(s.keys)
-	values, badValues := statetext.ParseFormat(s.values)
+func (s *entrySettings) read(cmd *cobra.Command, topology string, do func(inspect.Reader) error) error {
+	keys, badKeys := entrytext.ParseFormat(s.keys)
+	values, badValues := entrytext.ParseFormat(s.values)
 	if err := errors.Join(badKeys, badValues); err != nil {
 		return usageError{err}
 	}
 	if err := s.filter.name(cmd.Context(), &s.settings, topology); err != nil {
 		return err
 	}
-	return s.viaNimbus(func(nimbus statecall.Caller) error {
-		return do(stateops.Reader{Nimbus: nimbus, Scope: s.filter.scope(), Selection: s.filter.selection(""), Keys: keys, Values: values})
+	return s.viaNimbus(func(nimbus relay.Caller) error {
+		return do(inspect.Reader{Nimbus: nimbus, Scope: s.filter.scope(), Selection: s.filter.selection(""), Keys: keys, Values: values})
 	})
 }
 
@@ -66,7 +66,7 @@ begins with a minus sign. A value is cut after 192 KiB.` + entriesHelp,
 			"  gust state get orders '[\"eu\",7]'\n  gust state get clicks 0x00ff --value-format int64-be",
 		Args: usage(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return s.read(cmd, args[0], func(r stateops.Reader) error {
+			return s.read(cmd, args[0], func(r inspect.Reader) error {
 				page, err := r.Get(cmd.Context(), args[1])
 				if err != nil {
 					return err
@@ -107,7 +107,7 @@ whole scan is printed exactly once.` + entriesHelp,
 				return usagef("--limit must not be below 0")
 			}
 			scan.JSON = s.json
-			return s.read(cmd, args[0], func(r stateops.Reader) error {
+			return s.read(cmd, args[0], func(r inspect.Reader) error {
 				return scan.Print(cmd.Context(), r, cmd.OutOrStdout(), cmd.ErrOrStderr())
 			})
 		},

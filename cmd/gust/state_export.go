@@ -16,10 +16,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/statebackup"
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/backup"
+	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/thrift/extension"
 )
 
@@ -42,22 +42,22 @@ func (f *locationFlags) register(cmd *cobra.Command) {
 	cmd.Flags().IntVar(&f.rate, "mb-per-sec", 0, "limit on the rate of the transfer, in MB a second (default no limit)")
 }
 
-func (f *locationFlags) open(location string) (statebackup.Store, error) {
+func (f *locationFlags) open(location string) (backup.Store, error) {
 	if f.rate < 0 || f.rate > maxTransferRate {
 		return nil, usagef("--mb-per-sec must be between 0 and %d", maxTransferRate)
 	}
-	return statebackup.Open(location, f.endpoint, os.Getenv)
+	return backup.Open(location, f.endpoint, os.Getenv)
 }
 
-func (f *locationFlags) transfer(r *transferReport) statebackup.Options {
-	return statebackup.Options{BytesPerSecond: f.rate << 20, Progress: &r.Progress, Warn: r.warn}
+func (f *locationFlags) transfer(r *transferReport) backup.Options {
+	return backup.Options{BytesPerSecond: f.rate << 20, Progress: &r.Progress, Warn: r.warn}
 }
 
 // stateExport is one invocation of "gust state export".
 type stateExport struct {
 	settings
 	locationFlags
-	scope    statecall.Scope
+	scope    relay.Scope
 	location string
 	full     bool
 	keep     int
@@ -138,13 +138,13 @@ func (e *stateExport) once(ctx context.Context, cmd *cobra.Command, conf config.
 	if err != nil {
 		return err
 	}
-	return withStateClient(conf, func(nimbus statecall.Caller) error { return e.write(ctx, cmd, nimbus, store) })
+	return withStateClient(conf, func(nimbus relay.Caller) error { return e.write(ctx, cmd, nimbus, store) })
 }
 
-func (e *stateExport) write(ctx context.Context, cmd *cobra.Command, nimbus statecall.Caller, store statebackup.Store) error {
+func (e *stateExport) write(ctx context.Context, cmd *cobra.Command, nimbus relay.Caller, store backup.Store) error {
 	began := time.Now()
 	report, stop := reportTransfer(ctx, cmd.ErrOrStderr(), "exporting")
-	result, err := statebackup.Export(ctx, nimbus, e.scope, store, statebackup.ExportOptions{Options: e.transfer(report), Full: e.full, Keep: e.keep})
+	result, err := backup.Export(ctx, nimbus, e.scope, store, backup.ExportOptions{Options: e.transfer(report), Full: e.full, Keep: e.keep})
 	stop()
 	if result.ID == "" {
 		return fmt.Errorf("nothing was exported: %w", err)
@@ -152,9 +152,9 @@ func (e *stateExport) write(ctx context.Context, cmd *cobra.Command, nimbus stat
 	return errors.Join(err, e.print(cmd.OutOrStdout(), result, time.Since(began)))
 }
 
-func (e *stateExport) print(out io.Writer, result statebackup.Exported, took time.Duration) error {
+func (e *stateExport) print(out io.Writer, result backup.Exported, took time.Duration) error {
 	timed := struct {
-		statebackup.Exported
+		backup.Exported
 		Seconds float64 `json:"seconds"`
 	}{result, took.Seconds()}
 	switch {
@@ -172,7 +172,7 @@ func (e *stateExport) print(out io.Writer, result statebackup.Exported, took tim
 }
 
 // describeExport says what an export holds.
-func describeExport(s statebackup.Summary) string {
+func describeExport(s backup.Summary) string {
 	text := fmt.Sprintf("%s of %s (%s)", termtext.Plural(s.States, "state"), s.Topology, termtext.Bytes(uint64(s.Bytes)))
 	if s.Checkpoint != nil {
 		text += fmt.Sprintf(" at checkpoint %d", *s.Checkpoint)

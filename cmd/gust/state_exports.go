@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gust-stream/gust/internal/statebackup"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/backup"
 )
 
 func newStateExports() *cobra.Command {
@@ -35,23 +35,23 @@ an export cannot be imported. It needs no cluster.
 			if err != nil {
 				return err
 			}
-			catalog, err := statebackup.ReadCatalog(cmd.Context(), store)
+			catalog, err := backup.ReadCatalog(cmd.Context(), store)
 			if err != nil {
 				return err
 			}
-			entries := slices.DeleteFunc(slices.Clone(catalog.Exports), func(e statebackup.Entry) bool { return len(args) == 2 && e.ID != args[1] })
+			entries := slices.DeleteFunc(slices.Clone(catalog.Exports), func(e backup.Entry) bool { return len(args) == 2 && e.ID != args[1] })
 			if len(entries) == 0 && (verify || len(args) == 2) {
 				return fmt.Errorf("%s has no such export", store)
 			}
-			summaries, faulty := []statebackup.Summary{}, 0
+			summaries, faulty := []backup.Summary{}, 0
 			for _, e := range entries {
-				s, err := statebackup.Summary{ID: e.ID}, e.Err
+				s, err := backup.Summary{ID: e.ID}, e.Err
 				if err == nil {
 					s, err = e.Manifest.Summary(), catalog.CheckParts(e.Manifest)
 				}
 				if err == nil && verify {
 					report, stop := reportTransfer(cmd.Context(), cmd.ErrOrStderr(), "verifying "+e.ID)
-					err = statebackup.Verify(cmd.Context(), store, e.Manifest, f.transfer(report))
+					err = backup.Verify(cmd.Context(), store, e.Manifest, f.transfer(report))
 					stop()
 				}
 				if err := context.Cause(cmd.Context()); err != nil {
@@ -80,7 +80,7 @@ an export cannot be imported. It needs no cluster.
 	return cmd
 }
 
-func exportLines(summaries []statebackup.Summary, verified bool) []string {
+func exportLines(summaries []backup.Summary, verified bool) []string {
 	if len(summaries) == 0 {
 		return []string{"there are no exports"}
 	}
@@ -88,7 +88,7 @@ func exportLines(summaries []statebackup.Summary, verified bool) []string {
 	if verified {
 		good = "verified"
 	}
-	return termtext.Table("ID\tTOPOLOGY\tOWNER\tSITE\tCHECKPOINT\tSTATES\tENTRIES\tSIZE\tADDED\tSTATUS", summaries, func(s *statebackup.Summary) []string {
+	return termtext.Table("ID\tTOPOLOGY\tOWNER\tSITE\tCHECKPOINT\tSTATES\tENTRIES\tSIZE\tADDED\tSTATUS", summaries, func(s *backup.Summary) []string {
 		checkpoint := "-"
 		if s.Checkpoint != nil {
 			checkpoint = strconv.FormatInt(*s.Checkpoint, 10)

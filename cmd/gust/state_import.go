@@ -11,16 +11,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gust-stream/gust/internal/statebackup"
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/backup"
+	"github.com/gust-stream/gust/internal/state/relay"
 )
 
 // stateImport is one invocation of "gust state import".
 type stateImport struct {
 	settings
 	locationFlags
-	scope         statecall.Scope
+	scope         relay.Scope
 	id            string
 	force, noWait bool
 }
@@ -60,7 +60,7 @@ func (i *stateImport) run(cmd *cobra.Command, location string) error {
 	if err != nil {
 		return err
 	}
-	catalog, err := statebackup.ReadCatalog(cmd.Context(), store)
+	catalog, err := backup.ReadCatalog(cmd.Context(), store)
 	if err != nil {
 		return err
 	}
@@ -68,12 +68,12 @@ func (i *stateImport) run(cmd *cobra.Command, location string) error {
 	if err != nil {
 		return fmt.Errorf("nothing was imported: %w", err)
 	}
-	return i.viaNimbus(func(nimbus statecall.Caller) error { return i.restore(cmd, nimbus, store, m) })
+	return i.viaNimbus(func(nimbus relay.Caller) error { return i.restore(cmd, nimbus, store, m) })
 }
 
-func (i *stateImport) restore(cmd *cobra.Command, nimbus statecall.Caller, store statebackup.Store, m *statebackup.Manifest) error {
+func (i *stateImport) restore(cmd *cobra.Command, nimbus relay.Caller, store backup.Store, m *backup.Manifest) error {
 	ctx, began := cmd.Context(), time.Now()
-	load, err := statecall.BeginLoad(ctx, nimbus, i.scope, statecall.LoadOptions{Force: i.force})
+	load, err := relay.BeginLoad(ctx, nimbus, i.scope, relay.LoadOptions{Force: i.force})
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (i *stateImport) restore(cmd *cobra.Command, nimbus statecall.Caller, store
 	for _, line := range m.Incomplete() {
 		report.warn(line)
 	}
-	if err := statebackup.Import(ctx, load, store, m, i.transfer(report)); err != nil {
+	if err := backup.Import(ctx, load, store, m, i.transfer(report)); err != nil {
 		return err
 	}
 	stop()
@@ -93,10 +93,10 @@ func (i *stateImport) restore(cmd *cobra.Command, nimbus statecall.Caller, store
 	}
 	if i.json {
 		return termtext.PrintJSON(cmd.OutOrStdout(), struct {
-			statecall.Scope
-			Export   statebackup.Summary `json:"export"`
-			Replicas int                 `json:"replicas"`
-			Seconds  float64             `json:"seconds"`
+			relay.Scope
+			Export   backup.Summary `json:"export"`
+			Replicas int            `json:"replicas"`
+			Seconds  float64        `json:"seconds"`
 		}{load.Scope, m.Summary(), status.Replicas, time.Since(began).Seconds()})
 	}
 	return termtext.PrintLines(cmd.OutOrStdout(), []string{
@@ -106,13 +106,13 @@ func (i *stateImport) restore(cmd *cobra.Command, nimbus statecall.Caller, store
 }
 
 // awaitLoad waits until the states of a committed load can be used, and if replicas is set, until they have their replicas.
-func awaitLoad(ctx context.Context, load *statecall.Load, report *transferReport, replicas bool) (statecall.LoadStatus, error) {
+func awaitLoad(ctx context.Context, load *relay.Load, report *transferReport, replicas bool) (relay.LoadStatus, error) {
 	notice := time.AfterFunc(loggedProgress, func() {
 		report.print("all states are imported; waiting for the supervisors to open and replicate them, which continues if you interrupt this", false)
 	})
 	defer notice.Stop()
 	if err := load.Await(ctx, replicas); err != nil {
-		return statecall.LoadStatus{}, fmt.Errorf("wait for the imported states: %w", err)
+		return relay.LoadStatus{}, fmt.Errorf("wait for the imported states: %w", err)
 	}
 	status, err := load.Status(ctx)
 	if err == nil && replicas && status.Replicas == 0 {

@@ -16,8 +16,8 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/cli/redisimport"
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/relay"
 )
 
 // redisImport is one invocation of "gust state import --redis".
@@ -98,11 +98,11 @@ func (r *redisImport) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	o.Shards = int32(conf.Int(config.GustStateShards, 0)) //nolint:gosec // the load checks it
-	return printable(withStateClient(conf, func(nimbus statecall.Caller) error { return r.copy(cmd, nimbus, o) }))
+	o.Shards = int32(conf.Int(config.GustStateShards, 0))
+	return printable(withStateClient(conf, func(nimbus relay.Caller) error { return r.copy(cmd, nimbus, o) }))
 }
 
-func (r *redisImport) copy(cmd *cobra.Command, nimbus statecall.Caller, o redisimport.Options) error {
+func (r *redisImport) copy(cmd *cobra.Command, nimbus relay.Caller, o redisimport.Options) error {
 	began := time.Now()
 	report, stop := reportProgress(cmd.Context(), cmd.ErrOrStderr(), "importing", describeEntries)
 	o.Progress = report.countEntries

@@ -14,9 +14,9 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/stateview"
 	"github.com/gust-stream/gust/internal/cli/statectl"
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/stateops"
-	"github.com/gust-stream/gust/internal/views"
+	"github.com/gust-stream/gust/internal/control/clusterview"
+	"github.com/gust-stream/gust/internal/state/inspect"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -65,7 +65,7 @@ server.`,
 // reports reads what the supervisors have reported about their states.
 func (s *stateSettings) reports(ctx context.Context) (lines []stateview.Line, err error) {
 	err = s.viaNimbusOrZooKeeper(ctx, func(n *leader.Nimbus) (err error) {
-		lines, err = views.States().Ask(ctx, n.NimbusClient, struct{}{})
+		lines, err = clusterview.States().Ask(ctx, n.NimbusClient, struct{}{})
 		return err
 	}, func(state *cluster.State) (err error) {
 		lines, err = stateview.Read(ctx, state)
@@ -83,8 +83,8 @@ func newStateShow() *cobra.Command {
 		Example: "  gust state show words\n  gust state show words --component count --task 3 --json",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return s.run(cmd, args, func(c *statectl.Client) error { return s.showLocal(cmd, c) }, func(nimbus statecall.Caller) error {
-				outcome, err := s.askNimbus(cmd.Context(), nimbus, stateops.Show())
+			return s.run(cmd, args, func(c *statectl.Client) error { return s.showLocal(cmd, c) }, func(nimbus relay.Caller) error {
+				outcome, err := s.askNimbus(cmd.Context(), nimbus, inspect.Show())
 				if err != nil {
 					return err
 				}

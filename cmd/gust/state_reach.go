@@ -18,10 +18,10 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/cli/statectl"
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/stateops"
-	"github.com/gust-stream/gust/internal/stormcli"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/cli/stormcli"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/inspect"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/thrift/leader"
 )
 
@@ -67,12 +67,12 @@ func (s *stateSettings) local(ctx context.Context, m machineFlags) (bool, error)
 	}) == nil, nil
 }
 
-func (f *stateFilter) scope() statecall.Scope {
-	return statecall.Scope{Topology: f.Topology, Owner: f.Owner}
+func (f *stateFilter) scope() relay.Scope {
+	return relay.Scope{Topology: f.Topology, Owner: f.Owner}
 }
 
-func (f *stateFilter) selection(host string) stateops.Selection {
-	selection := stateops.Selection{Component: f.Component, Host: host}
+func (f *stateFilter) selection(host string) inspect.Selection {
+	selection := inspect.Selection{Component: f.Component, Host: host}
 	if f.Task >= 0 {
 		selection.Task = &f.Task
 	}

@@ -17,10 +17,10 @@ import (
 	"golang.org/x/term"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/statebackup"
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/backup"
+	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 const (
@@ -32,7 +32,7 @@ const (
 )
 
 // viaNimbus reads the conf, and calls do with a way to the leading Nimbus.
-func (s *settings) viaNimbus(do func(statecall.Caller) error) error {
+func (s *settings) viaNimbus(do func(relay.Caller) error) error {
 	conf, _, err := s.load()
 	if err != nil {
 		return err
@@ -41,12 +41,12 @@ func (s *settings) viaNimbus(do func(statecall.Caller) error) error {
 }
 
 // withStateClient calls do with a client that connects to the leading Nimbus when it is first used.
-func withStateClient(conf config.Conf, do func(statecall.Caller) error) error {
+func withStateClient(conf config.Conf, do func(relay.Caller) error) error {
 	dial, err := nimbusDialer(conf, stateCallTimeout)
 	if err != nil {
 		return err
 	}
-	client := statecall.NewClient(func(ctx context.Context) (statecall.Conn, error) {
+	client := relay.NewClient(func(ctx context.Context) (relay.Conn, error) {
 		nimbus, err := dial(ctx)
 		if err != nil {
 			return nil, err
@@ -64,7 +64,7 @@ type nimbusConn struct {
 
 // transferReport shows the progress and the warnings of a transfer on standard error.
 type transferReport struct {
-	statebackup.Progress
+	backup.Progress
 
 	mu    sync.Mutex // guards the fields below
 	out   io.Writer

@@ -13,8 +13,8 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/staterepair"
 	"github.com/gust-stream/gust/internal/cli/statectl"
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/stateops"
+	"github.com/gust-stream/gust/internal/state/inspect"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/thrift/leader"
 )
 
@@ -32,7 +32,7 @@ func (s *repairSettings) register(cmd *cobra.Command) {
 }
 
 // run reads the topology's name from args, if there is one, and calls either here or everywhere.
-func (s *repairSettings) run(cmd *cobra.Command, args []string, here func(*statectl.Client) error, everywhere func(statecall.Caller) error) error {
+func (s *repairSettings) run(cmd *cobra.Command, args []string, here func(*statectl.Client) error, everywhere func(relay.Caller) error) error {
 	if len(args) > 0 {
 		if err := s.filter.name(cmd.Context(), &s.settings, args[0]); err != nil {
 			return err
@@ -51,7 +51,7 @@ func (s *repairSettings) run(cmd *cobra.Command, args []string, here func(*state
 	})
 }
 
-func (s *repairSettings) askNimbus(ctx context.Context, nimbus statecall.Caller, op statecall.Op[stateops.Selection, stateops.Outcome]) (stateops.Outcome, error) {
+func (s *repairSettings) askNimbus(ctx context.Context, nimbus relay.Caller, op relay.Op[inspect.Selection, inspect.Outcome]) (inspect.Outcome, error) {
 	return op.Ask(ctx, nimbus, s.filter.scope(), "", s.filter.selection(s.machines.host))
 }
 
@@ -79,8 +79,8 @@ again to confirm the repair.` + machinesHelp,
 			err := s.run(cmd, args, func(c *statectl.Client) (err error) {
 				damaged, err = c.Verify(cmd.OutOrStdout(), s.json)
 				return err
-			}, func(nimbus statecall.Caller) error {
-				outcome, err := s.askNimbus(cmd.Context(), nimbus, stateops.Verify())
+			}, func(nimbus relay.Caller) error {
+				outcome, err := s.askNimbus(cmd.Context(), nimbus, inspect.Verify())
 				if err != nil {
 					return err
 				}
@@ -113,8 +113,8 @@ it with "gust state rm", and its task starts with empty state.` + machinesHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return s.run(cmd, args, func(c *statectl.Client) error {
 				return c.Restore(cmd.OutOrStdout(), s.filter.Filter, s.json)
-			}, func(nimbus statecall.Caller) error {
-				outcome, err := s.askNimbus(cmd.Context(), nimbus, stateops.Restore())
+			}, func(nimbus relay.Caller) error {
+				outcome, err := s.askNimbus(cmd.Context(), nimbus, inspect.Restore())
 				if err != nil {
 					return err
 				}
@@ -146,9 +146,9 @@ unreachable. The tasks that were waiting for them start with empty state.` + mac
 			}
 			return s.run(cmd, args, func(c *statectl.Client) error {
 				return c.Remove(cmd.OutOrStdout(), s.filter.Filter, force, s.json)
-			}, func(nimbus statecall.Caller) error {
-				request := stateops.RemoveRequest{Selection: s.filter.selection(s.machines.host), Force: force}
-				outcome, err := stateops.Remove().Ask(cmd.Context(), nimbus, s.filter.scope(), "", request)
+			}, func(nimbus relay.Caller) error {
+				request := inspect.RemoveRequest{Selection: s.filter.selection(s.machines.host), Force: force}
+				outcome, err := inspect.Remove().Ask(cmd.Context(), nimbus, s.filter.scope(), "", request)
 				if err != nil {
 					return err
 				}
@@ -171,8 +171,8 @@ func (s *repairSettings) removeLost(cmd *cobra.Command, topology string, force b
 		return err
 	}
 	err := s.viaNimbusOrZooKeeper(ctx, func(n *leader.Nimbus) (err error) {
-		request := stateops.RemoveRequest{Selection: s.filter.selection(""), Force: force}
-		count, err = stateops.RemoveLost().Ask(ctx, statecall.Over(n.Client_()), s.filter.scope(), "", request)
+		request := inspect.RemoveRequest{Selection: s.filter.selection(""), Force: force}
+		count, err = inspect.RemoveLost().Ask(ctx, relay.Over(n.Client_()), s.filter.scope(), "", request)
 		return err
 	}, func(state *cluster.State) (err error) {
 		count, err = staterepair.RemoveLost(ctx, state, s.filter.Matches, force)

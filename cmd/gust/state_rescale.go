@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/internal/cli/rescale"
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/relay"
 )
 
 // stateRescale is one invocation of "gust state rescale".
@@ -45,7 +45,7 @@ again. The supervisors need room for both while it runs.`,
 			if err := r.parse(args); err != nil {
 				return err
 			}
-			return r.viaNimbus(func(nimbus statecall.Caller) error { return r.run(cmd, nimbus) })
+			return r.viaNimbus(func(nimbus relay.Caller) error { return r.run(cmd, nimbus) })
 		},
 	}
 	r.registerWithJSON(cmd)
@@ -85,7 +85,7 @@ func (r *stateRescale) parse(args []string) error {
 	return nil
 }
 
-func (r *stateRescale) run(cmd *cobra.Command, nimbus statecall.Caller) error {
+func (r *stateRescale) run(cmd *cobra.Command, nimbus relay.Caller) error {
 	began := time.Now()
 	report, stop := reportProgress(cmd.Context(), cmd.ErrOrStderr(), "rescaling", describeEntries)
 	r.options.Progress = report.countEntries
@@ -120,6 +120,6 @@ func describeEntries(n uint64) string {
 
 // countEntries sets the progress of a report that counts entries.
 func (r *transferReport) countEntries(done, total uint64) {
-	r.Done.Store(int64(done))   //nolint:gosec // a count
-	r.Total.Store(int64(total)) //nolint:gosec // a count
+	r.Done.Store(int64(done))
+	r.Total.Store(int64(total))
 }

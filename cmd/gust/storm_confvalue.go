@@ -7,7 +7,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/gust-stream/gust/internal/stormcli"
+	"github.com/gust-stream/gust/internal/cli/stormcli"
 )
 
 func newLocalConfValue() *cobra.Command {

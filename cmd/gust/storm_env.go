@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/stormhome"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 )
 
 // clientClasspath is the class path of Storm's client: the JARs of the home in a fixed order, then extra.

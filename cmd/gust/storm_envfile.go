@@ -16,7 +16,7 @@ import (
 	"syscall"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/yamlfile"
+	"github.com/gust-stream/gust/internal/format/yamlfile"
 )
 
 // sourcedVariable tells the process that bash starts that storm-env.sh has been run for it.

@@ -20,11 +20,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/auth"
-	"github.com/gust-stream/gust/internal/stormcli"
-	"github.com/gust-stream/gust/internal/stormcli/artifacts"
-	"github.com/gust-stream/gust/internal/stormhome"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/cli/stormcli"
+	"github.com/gust-stream/gust/internal/cli/stormcli/artifacts"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 )
 
 // jarLine is a parsed command line of "storm jar" or "storm local".
@@ -227,7 +227,7 @@ func (l *jarLine) command(ctx context.Context, conf config.Conf, sources config.
 
 // kerberosOptions gives a JVM the Kerberos configuration that gust's own commands use. Java ignores KRB5_CONFIG, and reads only one file.
 func kerberosOptions(conf config.Conf) []string {
-	for _, path := range append([]string{auth.Krb5Conf(conf)}, filepath.SplitList(os.Getenv("KRB5_CONFIG"))...) {
+	for _, path := range append([]string{thriftauth.Krb5Conf(conf)}, filepath.SplitList(os.Getenv("KRB5_CONFIG"))...) {
 		if _, err := os.Stat(path); err == nil {
 			return []string{"-Djava.security.krb5.conf=" + path}
 		}

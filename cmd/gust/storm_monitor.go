@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gust-stream/gust/internal/stormcli/throughput"
+	"github.com/gust-stream/gust/internal/cli/stormcli/throughput"
 	"github.com/gust-stream/gust/thrift/leader"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/lock"
+	"github.com/gust-stream/gust/internal/disk/dirlock"
 )
 
 func newDevZookeeper() *cobra.Command {
@@ -31,7 +31,7 @@ func newDevZookeeper() *cobra.Command {
 			if path == "" {
 				return fmt.Errorf("%s must name a directory", config.DevZookeeperPath)
 			}
-			held, err := lock.Try(path) // the data of a server that runs must not be deleted
+			held, err := dirlock.Try(path) // the data of a server that runs must not be deleted
 			if err != nil {
 				return fmt.Errorf("%s: %w", config.DevZookeeperPath, err)
 			}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/stream"
 	"github.com/gust-stream/gust/federation/stream/query"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
 )
 
 func newStream() *cobra.Command {

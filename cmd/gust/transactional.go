@@ -13,15 +13,15 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/transactional"
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/cli/tridentcopy"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // transactionalFlags are the flags of "gust copy-transactional".
 type transactionalFlags struct {
 	settings
-	options  transactional.Options
+	options  tridentcopy.Options
 	from, to string
 	wait     time.Duration
 }
@@ -64,20 +64,20 @@ func (f *transactionalFlags) copy(cmd *cobra.Command) error {
 	if err := config.Unsupported(conf, config.DaemonClient); err != nil {
 		return err
 	}
-	own := transactional.LocationOf(conf)
-	from, to := transactional.Store{Location: own}, transactional.Store{Location: own}
-	for text, store := range map[*string]*transactional.Store{&f.from: &from, &f.to: &to} {
+	own := tridentcopy.LocationOf(conf)
+	from, to := tridentcopy.Store{Location: own}, tridentcopy.Store{Location: own}
+	for text, store := range map[*string]*tridentcopy.Store{&f.from: &from, &f.to: &to} {
 		if *text == "" {
 			continue
 		}
-		if store.Location, err = transactional.ParseLocation(*text, own); err != nil {
+		if store.Location, err = tridentcopy.ParseLocation(*text, own); err != nil {
 			return usageError{err}
 		}
 	}
 	if from.Same(to.Location) {
 		return usagef("the source and the target are both %s; name another place with --from or --to", from.Location)
 	}
-	for _, store := range []*transactional.Store{&from, &to} {
+	for _, store := range []*tridentcopy.Store{&from, &to} {
 		cfg := cluster.ConfigFrom(conf)
 		cfg.Servers = store.Servers
 		if login := conf.String(config.StormZookeeperTopologyAuthPayload, ""); login != "" {
@@ -91,13 +91,13 @@ func (f *transactionalFlags) copy(cmd *cobra.Command) error {
 	return f.run(cmd, from, to)
 }
 
-func (f *transactionalFlags) run(cmd *cobra.Command, from, to transactional.Store) error {
-	results := []transactional.Result{}
+func (f *transactionalFlags) run(cmd *cobra.Command, from, to tridentcopy.Store) error {
+	results := []tridentcopy.Result{}
 	f.options.Wait = func(ctx context.Context) error {
 		fmt.Fprintf(cmd.ErrOrStderr(), "checking that %s stays unchanged for %s\n", from.Location, f.wait)
 		return clock.Wait(ctx, f.wait)
 	}
-	f.options.Done = func(r transactional.Result) {
+	f.options.Done = func(r tridentcopy.Result) {
 		results = append(results, r)
 		if f.json {
 			return
@@ -107,7 +107,7 @@ func (f *transactionalFlags) run(cmd *cobra.Command, from, to transactional.Stor
 		}
 		fmt.Fprintf(cmd.OutOrStdout(), "%q: %s, %d nodes\n", r.ID, r.Action, r.Nodes)
 	}
-	if err := transactional.Copy(cmd.Context(), from, to, f.options); err != nil || !f.json {
+	if err := tridentcopy.Copy(cmd.Context(), from, to, f.options); err != nil || !f.json {
 		return err
 	}
 	return termtext.PrintJSON(cmd.OutOrStdout(), map[string]any{"from": from.String(), "to": to.String(), "dry_run": f.options.DryRun, "spouts": results})

@@ -13,10 +13,10 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/auth"
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/stormcli"
-	"github.com/gust-stream/gust/internal/views"
+	"github.com/gust-stream/gust/internal/cli/stormcli"
+	"github.com/gust-stream/gust/internal/control/clusterview"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -30,7 +30,7 @@ var errReadZooKeeper = errors.New("nimbus does not show the cluster state")
 // isUserConf reports whether a conf logs in to Nimbus and lacks the daemons' password for ZooKeeper.
 func isUserConf(conf config.Conf) bool {
 	overTLS := conf.Bool(config.NimbusThriftClientUseTls, false) || conf.Bool(config.NimbusThriftTlsServerOnly, false)
-	return (overTLS || auth.Authenticates(conf, auth.Nimbus)) && !conf.Has(config.StormZookeeperAuthPayload)
+	return (overTLS || thriftauth.Authenticates(conf, thriftauth.Nimbus)) && !conf.Has(config.StormZookeeperAuthPayload)
 }
 
 // viewOfNimbus makes one of the calls of package views. It returns errReadZooKeeper unless the conf is a user's, and also if Nimbus is of a
@@ -53,7 +53,7 @@ func viewOfNimbus[A any](ctx context.Context, conf config.Conf, call extension.M
 
 // fromNimbus prints the events that Nimbus shows to the user. It may return errReadZooKeeper before it has printed anything.
 func (p *eventPrinter) fromNimbus(ctx context.Context, conf config.Conf, follow bool) error {
-	events, err := viewOfNimbus(ctx, conf, views.Events())
+	events, err := viewOfNimbus(ctx, conf, clusterview.Events())
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func (p *eventPrinter) fromNimbus(ctx context.Context, conf config.Conf, follow 
 			return quiet(err)
 		}
 		// Other errors pass when the next leader is ready.
-		if events, err = viewOfNimbus(ctx, conf, views.Events()); extension.CodeOf(err) == extension.Denied {
+		if events, err = viewOfNimbus(ctx, conf, clusterview.Events()); extension.CodeOf(err) == extension.Denied {
 			return err
 		}
 	}

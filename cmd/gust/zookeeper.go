@@ -16,7 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/zookeeper/server"
 )
 
@@ -58,7 +58,7 @@ func serveZookeeper(ctx context.Context, p process, bind, dir string) error {
 	return p.serve(ctx, zk.Run)
 }
 
-func newZookeeperServer(conf config.Conf, bind, dir string, files *openfiles.Pool, log *zap.Logger) (*server.Server, error) {
+func newZookeeperServer(conf config.Conf, bind, dir string, files *fdlimit.Pool, log *zap.Logger) (*server.Server, error) {
 	port := strconv.FormatInt(conf.Int(config.StormZookeeperPort, 2181), 10)
 	encryption, err := zookeeperTLS(conf)
 	if err != nil {

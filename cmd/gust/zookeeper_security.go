@@ -13,10 +13,10 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/jaas"
-	"github.com/gust-stream/gust/internal/kerberos"
-	"github.com/gust-stream/gust/internal/keystore"
-	"github.com/gust-stream/gust/internal/sasl"
+	"github.com/gust-stream/gust/internal/identity/jaas"
+	"github.com/gust-stream/gust/internal/identity/kerberos"
+	"github.com/gust-stream/gust/internal/identity/keystore"
+	"github.com/gust-stream/gust/internal/identity/sasl"
 	"github.com/gust-stream/gust/zookeeper/server"
 )
 

@@ -16,8 +16,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/gust-stream/gust/compat-tests/site"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -150,7 +150,7 @@ func (f *fleet) end(ctx context.Context, name string) error {
 
 func (f *fleet) updateBlob(ctx context.Context) error {
 	content := fmt.Sprint("version ", f.serial)
-	err := f.PutBlob(ctx, site.UsersBlob, []byte(content), true)
+	err := f.PutBlob(ctx, gustcluster.UsersBlob, []byte(content), true)
 	if err == nil {
 		f.blobs = nil
 	}

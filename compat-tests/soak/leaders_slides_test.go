@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/internal/testbed"
 )
@@ -40,9 +40,9 @@ func (f *fleet) startPeer(t *testing.T) []string {
 			fmt.Sprintf(`gust.federation.peers: [{name: %s, address: "localhost:%d", certificate: %q, may: [run]}]`, names[1-i], ports[1-i], peers),
 		}
 	}
-	f.peer = site.Prepare(t, site.Options{Dir: filepath.Join(dir, "us"), Supervisors: map[string]string{"one": "localhost"}, Slots: 2, More: confs[1]})
+	f.peer = gustcluster.Prepare(t, gustcluster.Options{Dir: filepath.Join(dir, "us"), Supervisors: map[string]string{"one": "localhost"}, Slots: 2, More: confs[1]})
 	must(t, f.peer.Start(t.Context()))
-	must(t, f.peer.StartDaemon(t.Context(), site.Gateway))
+	must(t, f.peer.StartDaemon(t.Context(), gustcluster.Gateway))
 	return confs[0]
 }
 

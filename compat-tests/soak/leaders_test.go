@@ -20,7 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -34,13 +34,13 @@ const (
 
 // fleet is the cluster under test.
 type fleet struct {
-	*site.Site
+	*gustcluster.Site
 	random   *rand.Rand
 	ensemble *zktest.Ensemble
 	links    map[string]*zktest.Proxy // from each Nimbus to the ensemble
-	peer     *site.Site               // the other site of the slides
+	peer     *gustcluster.Site        // the other site of the slides
 	drpc     *testbed.Process
-	ports    site.DRPCPorts
+	ports    gustcluster.DRPCPorts
 	out      string // where the spouts count their acks
 	project  string // the topology's files
 
@@ -113,32 +113,32 @@ func must(t *testing.T, err error) {
 func newFleet(t *testing.T, seed uint64) *fleet {
 	t.Helper()
 	zktest.Need(t)
-	site.Need(t, testbed.JVMBudget)
-	f := &fleet{random: rand.New(rand.NewPCG(seed, 0)), links: map[string]*zktest.Proxy{}, out: t.TempDir(), project: t.TempDir()} //nolint:gosec // repeatable
+	gustcluster.Need(t, testbed.JVMBudget)
+	f := &fleet{random: rand.New(rand.NewPCG(seed, 0)), links: map[string]*zktest.Proxy{}, out: t.TempDir(), project: t.TempDir()}
 	var err error
 	f.ensemble, err = zktest.StartEnsemble(t.Context(), t.TempDir())
 	must(t, err)
 	t.Cleanup(f.ensemble.Stop)
-	f.ports, err = site.NewDRPCPorts()
+	f.ports, err = gustcluster.NewDRPCPorts()
 	must(t, err)
-	f.drpc, err = site.StartGustDRPC(t.Context(), t.TempDir(), "127.0.0.1", append(f.ports.Conf("localhost"), "drpc.request.timeout.secs: 2")...)
+	f.drpc, err = gustcluster.StartGustDRPC(t.Context(), t.TempDir(), "127.0.0.1", append(f.ports.Conf("localhost"), "drpc.request.timeout.secs: 2")...)
 	must(t, err)
 	t.Cleanup(f.drpc.Stop)
 	plugin, federation := compilePlugins(t), f.startPeer(t)
 	own := map[string][]string{}
-	for _, name := range []string{site.Nimbus, "nimbus-2", "nimbus-3"} {
+	for _, name := range []string{gustcluster.Nimbus, "nimbus-2", "nimbus-3"} {
 		f.links[name] = zktest.StartProxy(t, f.ensemble.Servers()...)
 		host, port, _ := strings.Cut(f.links[name].Addr, ":")
 		own[name] = append([]string{"storm.zookeeper.servers: [" + host + "]", "storm.zookeeper.port: " + port}, plugin...)
 	}
-	f.Site = site.Prepare(t, site.Options{
+	f.Site = gustcluster.Prepare(t, gustcluster.Options{
 		Dir: t.TempDir(), Ensemble: f.ensemble, Center: "127.0.0.21", Standbys: map[string]string{"nimbus-2": "127.0.0.22", "nimbus-3": "127.0.0.23"},
 		Supervisors: map[string]string{supA: "localhost", supB: "127.0.0.2"}, Slots: topologies, MoreOf: own,
 		More: append(federation, "storm.zookeeper.session.timeout: 10000", "nimbus.topology.blobstore.deletion.delay.ms: 5000",
 			"gust.gateway.host: 127.0.0.21", "supervisor.memory.capacity.mb: 65536", "supervisor.cpu.capacity: 6400"),
 	})
 	t.Cleanup(func() {
-		for _, name := range append(f.Nimbuses(), supA, supB, site.Gateway) {
+		for _, name := range append(f.Nimbuses(), supA, supB, gustcluster.Gateway) {
 			if t.Failed() {
 				t.Logf("end of %s:\n%s", name, testbed.Tail(filepath.Join(f.Dir, name+".out")))
 			}
@@ -147,13 +147,13 @@ func newFleet(t *testing.T, seed uint64) *fleet {
 	})
 	must(t, copyProject(f.project))
 	must(t, f.Start(t.Context()))
-	must(t, f.StartDaemon(t.Context(), site.Gateway))
+	must(t, f.StartDaemon(t.Context(), gustcluster.Gateway))
 	must(t, f.submit(t.Context(), sliding, "-c", `gust.topology.sites={"*": "eu"}`))
 	for i := 1; i < topologies; i++ {
 		must(t, f.submit(t.Context(), fmt.Sprint("t", i)))
 	}
 	f.blobs = []string{"first"}
-	must(t, f.PutBlob(t.Context(), site.UsersBlob, []byte(f.blobs[0]), false))
+	must(t, f.PutBlob(t.Context(), gustcluster.UsersBlob, []byte(f.blobs[0]), false))
 	must(t, f.settle(t.Context()))
 	return f
 }
@@ -272,7 +272,7 @@ func (f *fleet) checkStored(ctx context.Context) error {
 	})
 	var contents []string
 	for _, name := range f.Nimbuses() {
-		files, _ := filepath.Glob(filepath.Join(f.LocalDir(name), "blobs", "*", "data_"+site.UsersBlob, "data"))
+		files, _ := filepath.Glob(filepath.Join(f.LocalDir(name), "blobs", "*", "data_"+gustcluster.UsersBlob, "data"))
 		content, fault := os.ReadFile(strings.Join(files, ""))
 		contents, err = append(contents, string(content)), errors.Join(err, fault)
 	}
@@ -287,7 +287,7 @@ func (f *fleet) checkStored(ctx context.Context) error {
 
 // weigh records the highest memory of each kind of daemon.
 func (f *fleet) weigh(peaks map[string]int64) error {
-	kinds := map[*testbed.Process]string{f.drpc: "drpc", f.Daemon(supA): "supervisor", f.Daemon(supB): "supervisor", f.Daemon(site.Gateway): "gateway"}
+	kinds := map[*testbed.Process]string{f.drpc: "drpc", f.Daemon(supA): "supervisor", f.Daemon(supB): "supervisor", f.Daemon(gustcluster.Gateway): "gateway"}
 	for _, name := range f.Nimbuses() {
 		kinds[f.Daemon(name)] = "nimbus"
 	}

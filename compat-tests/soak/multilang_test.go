@@ -24,8 +24,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
-	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/compat-tests/internal/harness"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -34,7 +34,7 @@ const children, workers = 6, 2
 
 // ledger is the topology of testdata under faults.
 type ledger struct {
-	gust   *site.Site
+	gust   *gustcluster.Site
 	dir    string // of all that gust writes
 	out    string // of what the components note
 	random *rand.Rand
@@ -76,12 +76,12 @@ func TestMultilang(t *testing.T) {
 
 func newLedger(t *testing.T, seed uint64) *ledger {
 	t.Helper()
-	gust := site.NewDev(t)
+	gust := gustcluster.NewDev(t)
 	dir, err := filepath.EvalSymlinks(gust.Dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := &ledger{gust: gust, dir: dir, out: t.TempDir(), random: rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // repeatable
+	l := &ledger{gust: gust, dir: dir, out: t.TempDir(), random: rand.New(rand.NewPCG(seed, 0))}
 	t.Cleanup(func() {
 		if err := gust.Stop(); err != nil {
 			t.Error(err)
@@ -336,13 +336,13 @@ func (l *ledger) killSome(context.Context) (string, error) {
 // killGust ends all daemons, kills a child meanwhile, and lets gust adopt the workers.
 func (l *ledger) killGust(ctx context.Context) (string, error) {
 	const name = "kill gust"
-	if err := l.gust.Kill(site.Dev); err != nil {
+	if err := l.gust.Kill(gustcluster.Dev); err != nil {
 		return name, err
 	}
 	if err := l.signal(l.children(), syscall.SIGKILL); err != nil {
 		return name, err
 	}
-	return name, l.gust.StartDaemon(ctx, site.Dev)
+	return name, l.gust.StartDaemon(ctx, gustcluster.Dev)
 }
 
 // logs are the ends of the workers' logs.

@@ -22,7 +22,7 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 
-	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -51,9 +51,9 @@ var given = flags{ // flags must be known before the tests run
 
 // rig is the site under test.
 type rig struct {
-	*site.Site
-	steady *site.Steady
-	facts  site.Facts
+	*gustcluster.Site
+	steady *gustcluster.Steady
+	facts  gustcluster.Facts
 	random *rand.Rand
 	briefs int
 }
@@ -93,9 +93,9 @@ func start(t *testing.T, seed uint64) *rig {
 	t.Helper()
 	testbed.NeedRoot(t, "to mount disks")
 	disks := map[string]string{}
-	for daemon, size := range map[string]string{site.ZooKeeper: "128m", site.Nimbus: "64m", supA: "256m", supB: "256m"} {
+	for daemon, size := range map[string]string{gustcluster.ZooKeeper: "128m", gustcluster.Nimbus: "64m", supA: "256m", supB: "256m"} {
 		disks[daemon] = t.TempDir()
-		unmount, err := site.MountDisk(disks[daemon], size)
+		unmount, err := gustcluster.MountDisk(disks[daemon], size)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -105,11 +105,11 @@ func start(t *testing.T, seed uint64) *rig {
 			}
 		})
 	}
-	s := site.Prepare(t, site.Options{
+	s := gustcluster.Prepare(t, gustcluster.Options{
 		Dir: t.TempDir(), Supervisors: map[string]string{supA: "localhost", supB: "127.0.0.2"}, Slots: 3, Local: disks,
 		More: []string{"nimbus.cleanup.inbox.freq.secs: 10", "nimbus.inbox.jar.expiration.secs: 30", "nimbus.topology.blobstore.deletion.delay.ms: 5000"},
 	})
-	r := &rig{Site: s, steady: s.NewSteady("steady", 2), random: rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // repeatable
+	r := &rig{Site: s, steady: s.NewSteady("steady", 2), random: rand.New(rand.NewPCG(seed, 0))}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*limit)
 	defer cancel()
 	err := s.Start(ctx)
@@ -132,7 +132,7 @@ func start(t *testing.T, seed uint64) *rig {
 // tails shows the ends of what the daemons wrote.
 func (r *rig) tails(t *testing.T) {
 	t.Helper()
-	for _, name := range []string{site.ZooKeeper, site.Nimbus, supA, supB} {
+	for _, name := range []string{gustcluster.ZooKeeper, gustcluster.Nimbus, supA, supB} {
 		text, err := os.ReadFile(filepath.Join(r.Dir, name+".out"))
 		t.Logf("end of %s (%v):\n%s", name, err, text[max(0, len(text)-8000):])
 	}
@@ -152,7 +152,7 @@ func (r *rig) round(ctx context.Context, fault func(context.Context) error) erro
 	if _, err := r.steady.Await(ctx, limit); err != nil {
 		return err
 	}
-	facts, err := r.Facts(ctx, r.steady.Name, site.UsersBlob)
+	facts, err := r.Facts(ctx, r.steady.Name, gustcluster.UsersBlob)
 	if err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func (r *rig) round(ctx context.Context, fault func(context.Context) error) erro
 // size fails when a daemon has grown.
 func (r *rig) size() error {
 	var faults []error
-	for _, name := range []string{site.ZooKeeper, site.Nimbus, supA, supB} {
+	for _, name := range []string{gustcluster.ZooKeeper, gustcluster.Nimbus, supA, supB} {
 		d := r.Daemon(name)
 		pss, err := d.PSS()
 		if err != nil {
@@ -191,7 +191,7 @@ func (r *rig) nothing(ctx context.Context) error { return r.steady.Flow(ctx, 100
 // some picks a daemon.
 func (r *rig) some(names ...string) string {
 	if len(names) == 0 {
-		names = []string{site.ZooKeeper, site.Nimbus, supA, supB}
+		names = []string{gustcluster.ZooKeeper, gustcluster.Nimbus, supA, supB}
 	}
 	return names[r.random.IntN(len(names))]
 }
@@ -265,7 +265,7 @@ func (r *rig) stopDaemon(ctx context.Context) error {
 
 // fillDisk takes the room of one daemon away for a while.
 func (r *rig) fillDisk(ctx context.Context) error {
-	filler, err := site.Fill(r.LocalDir(r.some()))
+	filler, err := gustcluster.Fill(r.LocalDir(r.some()))
 	if err != nil {
 		return err
 	}

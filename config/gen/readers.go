@@ -22,9 +22,9 @@ func readers() map[string]string {
 	return map[string]string{
 		"nimbus": "nimbus", "topology": "nimbus", "supervisor": "supervisor", "cmd": "commands", "ui": "ui", "internal/httpd": "ui", "federation": "sites",
 		"worker": "Go worker", "multilang": "Go worker", "messaging": "Go worker", "program": "Go worker",
-		"internal/workerauth": "Go worker", "stateapi/peer": "supervisor",
-		"internal/drpc": "drpc", "monitor": "daemons", "internal/usergroups": "ui",
-		"internal/auth": "all", "internal/access": "daemons", "internal/audit": "daemons",
+		"internal/security/workerauth": "Go worker", "stateapi/peer": "supervisor",
+		"internal/drpc": "drpc", "monitor": "daemons", "internal/security/usergroups": "ui",
+		"internal/security/thriftauth": "all", "internal/security/authz": "daemons", "internal/security/audit": "daemons",
 		"config": "all", "cluster": "commands", "internal/cli": "commands", "logviewer": "logviewer", "federation/stream": "gateway",
 	}
 }
@@ -41,7 +41,7 @@ func findReaders(root string, keys []key) error {
 			switch {
 			case err != nil:
 				return err
-			case d.IsDir() && (d.Name() == "testdata" || strings.HasSuffix(d.Name(), "test")):
+			case d.IsDir() && (d.Name() == "testdata" || d.Name() == "doctor" || strings.HasSuffix(d.Name(), "test")): // the doctor only reports on keys
 				return filepath.SkipDir
 			case d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go"):
 				return nil

@@ -79,9 +79,9 @@ func newHome(ctx context.Context, task dataflow.Task, own config.Conf) (*home, e
 	conf[config.TopologyName] = task.Dataflow
 	h := &home{worker: w, log: task.Log, Context: component.Context{
 		Topology: w.Topology, Component: task.Operator, Conf: conf, Tasks: map[int32]string{}, Dir: w.Resources,
-		Task: int32(task.Index + 1), //nolint:gosec // the builder bounds the tasks
+		Task: int32(task.Index + 1),
 	}}
-	for i := range int32(task.Count) { //nolint:gosec // the builder bounds the tasks
+	for i := range int32(task.Count) {
 		h.Tasks[i+1] = task.Operator
 	}
 	return h, nil

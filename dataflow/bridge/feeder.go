@@ -17,8 +17,8 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/dataflow"
-	"github.com/gust-stream/gust/internal/backoff"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/backoff"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/tuple"
 )
@@ -53,7 +53,7 @@ type feeder struct {
 }
 
 func newFeeder(ctx context.Context, h *home, d description) *feeder {
-	sender := int32(len(h.Tasks) + 1) //nolint:gosec // the builder bounds the tasks
+	sender := int32(len(h.Tasks) + 1)
 	h.Tasks[sender] = h.Component + "-input"
 	f := &feeder{
 		home: h, ctx: ctx, stopTicks: func() {}, tickSecs: max(config.Conf(h.Conf).Int(config.TopologyTickTupleFreqSecs, 0), 0),

@@ -30,7 +30,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/dataflow"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
 const (
@@ -152,7 +152,7 @@ func makeDir(dir string) error {
 		return err
 	}
 	// A directory higher up may be unreadable, or on a file system that cannot sync. The job has not created such a directory.
-	for filepath.Dir(dir) != dir && regular.SyncDir(filepath.Dir(dir)) == nil {
+	for filepath.Dir(dir) != dir && regularfile.SyncDir(filepath.Dir(dir)) == nil {
 		dir = filepath.Dir(dir)
 	}
 	return nil
@@ -198,7 +198,7 @@ func (t *transaction) recommit() error {
 			"all machines, and its hidden files must be kept; to continue without that output, create the empty file %s", t.data(), t.final(), t.marker()))
 	}
 	if err == nil {
-		err = regular.SyncDir(t.Dir)
+		err = regularfile.SyncDir(t.Dir)
 	}
 	if err != nil {
 		return fmt.Errorf("commit the output of the last checkpoint: %w", err)
@@ -254,7 +254,7 @@ func (w *writer[T]) Prepare(checkpoint int64) ([]byte, error) {
 	if t == nil {
 		return nil, nil
 	}
-	if err := errors.Join(w.out.Flush(), w.file.Sync(), regular.SyncDir(t.Dir)); err != nil {
+	if err := errors.Join(w.out.Flush(), w.file.Sync(), regularfile.SyncDir(t.Dir)); err != nil {
 		return nil, err
 	}
 	if _, err := os.Stat(t.data()); err != nil {

@@ -20,7 +20,7 @@ import (
 	"golang.org/x/text/encoding/unicode/utf32"
 
 	"github.com/gust-stream/gust/dataflow"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
 const byteOrderMark = "\uFEFF"
@@ -36,7 +36,7 @@ type text struct {
 }
 
 func openText(path string, fallback encoding.Encoding) (*text, error) {
-	file, err := regular.Open(path)
+	file, err := regularfile.Open(path)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/dataflow"
-	"github.com/gust-stream/gust/internal/login"
+	"github.com/gust-stream/gust/internal/identity/connectorlogin"
 )
 
 // Server says how to reach a Redis server. Only Address is required. The files must exist on each worker's machine.
@@ -33,8 +33,8 @@ type Server struct {
 	Password     func() (string, error)
 }
 
-func (s Server) login() login.Settings {
-	return login.Settings{TLS: s.TLS, CAFile: s.CAFile, CertFile: s.CertFile, KeyFile: s.KeyFile, PasswordFile: s.PasswordFile, Password: s.Password}
+func (s Server) login() connectorlogin.Settings {
+	return connectorlogin.Settings{TLS: s.TLS, CAFile: s.CAFile, CertFile: s.CertFile, KeyFile: s.KeyFile, PasswordFile: s.PasswordFile, Password: s.Password}
 }
 
 func (s Server) check() error {

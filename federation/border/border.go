@@ -19,8 +19,8 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/accept"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/netio/accept"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/messaging/frame"
 )
 

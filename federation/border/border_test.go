@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests a border's rules without workers. compat-tests/federation tests them with stock workers.
+// This file tests a border's rules without workers. compat-tests/e2e/federation tests them with stock workers.
 
 package border
 

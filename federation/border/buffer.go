@@ -19,7 +19,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/stateapi/journal"
 )
 
@@ -59,7 +59,7 @@ func openBuffer(ctx context.Context, dir string, log *zap.Logger) (*buffer, erro
 	if err != nil {
 		return nil, fmt.Errorf("open upstream buffer: %w", err)
 	}
-	mark, err := regular.OpenFile(filepath.Join(dir, "released"), os.O_RDWR|os.O_CREATE, 0o600)
+	mark, err := regularfile.OpenFile(filepath.Join(dir, "released"), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open upstream buffer: %w", err), j.Close(ctx))
 	}

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/gust-stream/gust/internal/brisk"
+	"github.com/gust-stream/gust/internal/netio/lowlatency"
 )
 
 // channel leads to one bolt in one site, and has its own buffer and credit. A slow bolt therefore delays no other bolt, and
@@ -62,7 +62,7 @@ func (b *Border) queueFor(ctx context.Context, ch channel) (*outboundQueue, erro
 		return nil, err
 	}
 	q := &outboundQueue{Border: b, channel: ch, buffer: buffer, toSync: newSignal(), toSend: newSignal()}
-	if q.syncSoon, err = brisk.NewAlarm(); err != nil {
+	if q.syncSoon, err = lowlatency.NewAlarm(); err != nil {
 		return nil, errors.Join(err, buffer.close(ctx))
 	}
 	q.updatePressure() // A reopened buffer may already be full.

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gust-stream/gust/internal/zstdframe/zstdtest"
+	"github.com/gust-stream/gust/internal/format/zstdframe/zstdtest"
 )
 
 func TestCompressedTuplesCrossTheBorder(t *testing.T) {

@@ -20,8 +20,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/brisk"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/netio/lowlatency"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -54,7 +54,7 @@ type outboundQueue struct {
 	channel        channel
 	buffer         *buffer
 	toSync, toSend signal
-	syncSoon       *brisk.Alarm           // raises toSync
+	syncSoon       *lowlatency.Alarm      // raises toSync
 	sender         atomic.Pointer[sender] // nil while there is no stream to the receiver
 	unacked        atomic.Int64           // number of anchors that were accepted but not acked yet
 

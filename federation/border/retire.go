@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gust-stream/gust/internal/brisk"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/netio/lowlatency"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/messaging/kryo"
 )
 
@@ -48,7 +48,7 @@ func (p port) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn = brisk.Wrap(conn)
+	conn = lowlatency.Wrap(conn)
 	return &workerConn{Conn: conn, socket: conn, site: p.site, served: make(chan struct{})}, nil
 }
 

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/federation/sites/mux"
-	"github.com/gust-stream/gust/internal/brisk"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/netio/lowlatency"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 )
@@ -98,10 +98,10 @@ func (b *Border) dial(ctx context.Context, address string) net.Conn {
 		return nil // The worker is probably starting. Its supervisor reports it if it fails.
 	}
 	if b.secureClient == nil {
-		return brisk.Wrap(socket)
+		return lowlatency.Wrap(socket)
 	}
 	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
-	conn, err := b.secureClient(brisk.Wrap(socket))
+	conn, err := b.secureClient(lowlatency.Wrap(socket))
 	if err != nil {
 		_ = socket.Close() // It was never used.
 		if ctx.Err() == nil {
@@ -192,7 +192,7 @@ func (b *Border) flush() {
 		if len(w.out) > 0 && len(w.out) <= mux.Small && !w.busy && tries > 0 {
 			tries--
 			w.out = frame.AppendControl(w.out, frame.EndOfBatch)
-			w.out = slices.Delete(w.out, 0, brisk.TryWrite(w.conn, w.out))
+			w.out = slices.Delete(w.out, 0, lowlatency.TryWrite(w.conn, w.out))
 		}
 		if len(w.out) > 0 {
 			w.busy = true

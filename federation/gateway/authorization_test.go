@@ -11,7 +11,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/internal/testbed/digesttest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -24,7 +24,7 @@ func (s *site) authorize(t *testing.T) {
 	s.stop()
 	s.StopNimbus()
 	s.Conf = config.Merge(config.Merge(s.Conf, digesttest.Conf(t, "storm", "ann", "bob")), config.Conf{
-		config.NimbusAuthorizer: access.AuthorizerPackage + "SimpleACLAuthorizer", config.NimbusAdmins: []any{"storm"},
+		config.NimbusAuthorizer: authz.AuthorizerPackage + "SimpleACLAuthorizer", config.NimbusAdmins: []any{"storm"},
 		config.StormBlobstoreAclValidationEnabled: true,
 	})
 	s.StartNimbus(t, nil)
@@ -59,7 +59,7 @@ func TestSitePartsPassBetweenSitesWithAuthorizers(t *testing.T) {
 	key := id + ".shipped.model"
 	meta, err := admin.GetBlobMeta(t.Context(), key)
 	must(t, err)
-	if got := getBlob(t, admin, key); got != "of ann" || access.BlobRights(meta.Settable.Acl, summary.GetOwner())&access.BlobRead == 0 {
+	if got := getBlob(t, admin, key); got != "of ann" || authz.BlobRights(meta.Settable.Acl, summary.GetOwner())&authz.BlobRead == 0 {
 		t.Errorf("the blob is %q with %v, and the owner is %s", got, meta.Settable, summary.GetOwner())
 	}
 	_, err = as(us, "bob").BeginBlobDownload(t.Context(), key)

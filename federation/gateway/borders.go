@@ -26,8 +26,8 @@ import (
 	"github.com/gust-stream/gust/federation/border"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/workerauth"
+	"github.com/gust-stream/gust/internal/security/workerauth"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/thrift/storm"
 )

@@ -40,11 +40,10 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/accept"
-	"github.com/gust-stream/gust/internal/backoff"
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/footprint"
-	"github.com/gust-stream/gust/internal/outage"
+	"github.com/gust-stream/gust/internal/netio/accept"
+	"github.com/gust-stream/gust/internal/sys/backoff"
+	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 )
 
 const (
@@ -140,7 +139,7 @@ func (c *candidate) run(ctx context.Context) error {
 	serving.Go(func() {
 		accept.Serve(ctx, ln, maxUnauthenticated, func(conn net.Conn, known func()) { c.admit(ctx, conn, known) })
 	})
-	faults := outage.New(c.Log, "cannot take part in the election of the site's gateway; retrying", "taking part in the election again")
+	faults := failurelog.New(c.Log, "cannot take part in the election of the site's gateway; retrying", "taking part in the election again")
 	for try := 0; ; try++ {
 		t, previous, err := c.campaign(ctx)
 		if errors.Is(err, cluster.ErrClosed) || ctx.Err() != nil && t == nil {
@@ -252,7 +251,7 @@ func (c *candidate) act(ctx context.Context, t *term, previous sitestore.ActiveG
 	var lost error
 	parts.Go(func() {
 		defer end()
-		lost = footprint.Steady(during, func(ctx context.Context) error { return c.confirm(ctx, t) })()
+		lost = c.confirm(during, t)
 	})
 	parts.Go(func() { g.sendNotices(during) })
 	if previous.Term != 0 && previous.Disk != c.self.Disk {

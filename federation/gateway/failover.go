@@ -32,7 +32,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // topologiesAndPeers returns the multi-site topologies and the reachability of each peer.

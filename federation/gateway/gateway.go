@@ -28,7 +28,7 @@ import (
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/federation/stream"
-	"github.com/gust-stream/gust/internal/lock"
+	"github.com/gust-stream/gust/internal/disk/dirlock"
 	"github.com/gust-stream/gust/stateapi/peer"
 	"github.com/gust-stream/gust/thrift/leader"
 )
@@ -207,7 +207,7 @@ func (g *Gateway) Run(ctx context.Context) (err error) {
 	if err := os.MkdirAll(g.cfg.Dir, 0o700); err != nil {
 		return fmt.Errorf("gateway: %w", err)
 	}
-	held, err := lock.Try(g.cfg.Dir)
+	held, err := dirlock.Try(g.cfg.Dir)
 	if err != nil {
 		return fmt.Errorf("gateway: %w", err)
 	}

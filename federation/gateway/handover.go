@@ -22,7 +22,7 @@ import (
 	"github.com/gust-stream/gust/federation/border"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/stateapi/peer"
 )
 

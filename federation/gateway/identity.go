@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -108,10 +108,10 @@ type disk struct {
 // openDisk reads the file in dir, or creates it.
 func openDisk(dir string) (disk, error) {
 	path := filepath.Join(dir, diskFile)
-	text, err := regular.ReadFile(path)
+	text, err := regularfile.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		d := disk{Version: diskVersion, ID: rand.Text()}
-		return d, errors.Join(d.write(dir), regular.SyncDir(filepath.Dir(dir)))
+		return d, errors.Join(d.write(dir), regularfile.SyncDir(filepath.Dir(dir)))
 	} else if err != nil {
 		return disk{}, err
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // loadInterval is how often Nimbus is asked for the load of the bolts.

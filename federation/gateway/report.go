@@ -15,7 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // killedThere is the status of a member that has killed its site part while the topology continues elsewhere.

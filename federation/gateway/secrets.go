@@ -16,7 +16,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/federation/stream"
-	"github.com/gust-stream/gust/internal/workerauth"
+	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/localstate"
 )
 

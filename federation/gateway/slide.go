@@ -51,7 +51,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/thrift/extension"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // pollFreeSlots keeps g.slots current while this site is a member without tasks of some other site's topology. At other times

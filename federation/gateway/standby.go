@@ -31,9 +31,9 @@ import (
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream"
-	"github.com/gust-stream/gust/internal/backoff"
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/outage"
+	"github.com/gust-stream/gust/internal/sys/backoff"
+	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/stateapi/peer"
 )
 
@@ -68,7 +68,7 @@ func (c *candidate) standBy(ctx context.Context, active sitestore.ActiveGateway)
 // watch keeps a connection to the active gateway until ctx ends. It returns true if the port refuses a connection after it has
 // accepted one. A port that has never accepted one may be behind a firewall.
 func (c *candidate) watch(ctx context.Context, active sitestore.ActiveGateway) (gone bool) {
-	faults := outage.New(c.Log, "cannot reach the active gateway, so a fail-over will wait for its session to expire", "reached the active gateway")
+	faults := failurelog.New(c.Log, "cannot reach the active gateway, so a fail-over will wait for its session to expire", "reached the active gateway")
 	for try, reached := 0, false; ; try++ {
 		conn, err := dialSite(ctx, c.store, c.cfg.StateTLS, active, siteRequest{Do: doWatch, From: c.self})
 		if reached && errors.Is(err, syscall.ECONNREFUSED) {
@@ -151,7 +151,7 @@ func readAnswer(conn net.Conn) (siteAnswer, error) {
 
 // keepHandingOver hands over the data on this disk, until none is left or ctx ends.
 func (c *candidate) keepHandingOver(ctx context.Context, active sitestore.ActiveGateway) {
-	faults := outage.New(c.Log, "cannot hand this gateway's data over to the active gateway; keeping it and retrying", "handed over this gateway's data")
+	faults := failurelog.New(c.Log, "cannot hand this gateway's data over to the active gateway; keeping it and retrying", "handed over this gateway's data")
 	dial := func(do, topology string) func() (net.Conn, error) {
 		return func() (net.Conn, error) {
 			return dialSite(ctx, c.store, c.cfg.StateTLS, active, siteRequest{Do: do, From: c.self, Topology: topology})

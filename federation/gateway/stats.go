@@ -23,7 +23,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -124,7 +124,7 @@ func (g *Gateway) ownWorkers(ctx context.Context, id string) ([]span.SiteWorker,
 	executors, given := map[slot][][2]int32{}, map[slot]storm.WorkerResources{}
 	for e, at := range a.ExecutorNodePort {
 		if !span.IsSiteNode(at.Node) {
-			executors[slotOf(at)] = append(executors[slotOf(at)], [2]int32{int32(e[0]), int32(e[1])}) //nolint:gosec // task ids
+			executors[slotOf(at)] = append(executors[slotOf(at)], [2]int32{int32(e[0]), int32(e[1])})
 		}
 	}
 	for at, r := range a.WorkerResources {
@@ -137,7 +137,7 @@ func (g *Gateway) ownWorkers(ctx context.Context, id string) ([]span.SiteWorker,
 		w := span.SiteWorker{
 			Supervisor: at.node,
 			Host:       a.NodeHost[at.node],
-			Port:       uint16(at.port), //nolint:gosec // a port
+			Port:       uint16(at.port),
 			Executors:  list,
 			OnHeap:     r.GetMemOnHeap(),
 			OffHeap:    r.GetMemOffHeap(),

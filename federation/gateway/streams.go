@@ -10,7 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // serveStreams runs the hub of the named streams, and retries if its port or directory is unavailable. That does not stop the

@@ -27,7 +27,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // viewInterval is how often each peer is polled. Both gateways build their views from memory, so a poll involves no Nimbus

@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/gust-stream/gust/internal/brisk"
+	"github.com/gust-stream/gust/internal/netio/lowlatency"
 )
 
 // The kernel may hold as many unsent bytes as the link carries in unsentTime, within these limits. Streams take turns
@@ -68,7 +68,7 @@ type secureConn struct {
 func secure(ctx context.Context, raw net.Conn, as func(net.Conn, *tls.Config) *tls.Conn, cfg *tls.Config) (*secureConn, error) {
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	defer cancel()
-	c := &secureConn{transport: &bufferedConn{Conn: brisk.Wrap(raw)}, unsent: boundUnsent(raw)}
+	c := &secureConn{transport: &bufferedConn{Conn: lowlatency.Wrap(raw)}, unsent: boundUnsent(raw)}
 	c.Conn = as(c.transport, cfg)
 	if err := c.HandshakeContext(ctx); err != nil {
 		_ = raw.Close() // The handshake's error is the one to report.
@@ -142,6 +142,6 @@ func (g *bufferedConn) flush() error {
 func (g *bufferedConn) tryFlush() (all bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.held = slices.Delete(g.held, 0, brisk.TryWrite(g.Conn, g.held))
+	g.held = slices.Delete(g.held, 0, lowlatency.TryWrite(g.Conn, g.held))
 	return len(g.held) == 0
 }

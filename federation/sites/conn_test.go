@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/federation/sites/mux"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 func securedPair(t *testing.T) (near, far *secureConn) {

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/certs"
+	"github.com/gust-stream/gust/internal/identity/certs"
 )
 
 // protocol is negotiated in the TLS handshake (ALPN). It identifies the version of all messages between sites.

@@ -18,7 +18,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/sites/mux"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 const (

@@ -18,8 +18,8 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/time/rate"
 
-	"github.com/gust-stream/gust/internal/accept"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/netio/accept"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 const (

@@ -25,7 +25,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 const (

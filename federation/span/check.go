@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/stormver"
+	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -29,10 +29,10 @@ func check(conf config.Conf, t *storm.StormTopology, tasks int) error {
 			return fmt.Errorf("%s is %s, but gateways support only Storm's own serialization for messages to ackers", key, class)
 		}
 	}
-	if conf.Bool(config.TopologyUpstreamFeedbackEnable, false) && !stormver.Parse(t.GetStormVersion()).Before(3, 0) {
+	if conf.Bool(config.TopologyUpstreamFeedbackEnable, false) && !stormversion.Parse(t.GetStormVersion()).Before(3, 0) {
 		return fmt.Errorf("%s is on, but gateways do not carry that feedback", config.TopologyUpstreamFeedbackEnable)
 	}
-	if stormver.Parse(t.GetStormVersion()).Before(2, 6) {
+	if stormversion.Parse(t.GetStormVersion()).Before(2, 6) {
 		return fmt.Errorf("it was built with Storm %s, but gateways support only the wire format of 2.6 and newer", t.GetStormVersion())
 	}
 	if mode := conf.String(config.GustStateStandby, "none"); mode != "none" && CopyModeOf(conf) == "" {

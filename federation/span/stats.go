@@ -184,7 +184,7 @@ func believeErrors(tasks map[int32]string, reported Stats) map[string][]*storm.E
 			}
 			e := reported.Errors[id][rank]
 			kept := &storm.ErrorInfo{
-				Error: fmt.Sprintf("%.*s", maxError, e.Error), ErrorTimeSecs: int32(min(int64(max(e.ErrorTimeSecs, 0)), reported.Taken/1000)), //nolint:gosec // it only falls
+				Error: fmt.Sprintf("%.*s", maxError, e.Error), ErrorTimeSecs: int32(min(int64(max(e.ErrorTimeSecs, 0)), reported.Taken/1000)),
 				Host: new(harmless(e.GetHost())), Port: new(min(max(e.GetPort(), 0), 1<<16-1)),
 			}
 			room -= len(kept.Error) + maxName

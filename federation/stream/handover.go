@@ -28,7 +28,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream/query"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
 const (
@@ -115,7 +115,7 @@ func handOver(dir string, log *zap.Logger, dial func() (net.Conn, error)) (gone 
 	case answer.Verdict == verdictAside:
 		return true, setAside(dir, log)
 	case answer.Verdict == verdictDrop:
-		return true, errors.Join(os.RemoveAll(rest), os.Rename(dir, rest), regular.SyncDir(filepath.Dir(dir)), os.RemoveAll(rest))
+		return true, errors.Join(os.RemoveAll(rest), os.Rename(dir, rest), regularfile.SyncDir(filepath.Dir(dir)), os.RemoveAll(rest))
 	}
 	return false, nil
 }
@@ -127,7 +127,7 @@ func sendFiles(l *lineConn, dir string) error {
 	}
 	data := make([]byte, pieceBytes)
 	for _, e := range entries {
-		file, err := regular.OpenFile(filepath.Join(dir, e.Name()), os.O_RDONLY, 0)
+		file, err := regularfile.OpenFile(filepath.Join(dir, e.Name()), os.O_RDONLY, 0)
 		if err != nil {
 			return err
 		}
@@ -214,7 +214,7 @@ func (h *Hub) storeOffered(ctx context.Context, l *lineConn, o offer, from sites
 	if err := setAside(dir, h.log); err != nil { // An earlier attempt may have left files there.
 		return "", err
 	}
-	if err := errors.Join(os.Rename(incoming, dir), regular.SyncDir(h.cfg.Dir), regular.SyncDir(filepath.Dir(h.cfg.Dir))); err != nil {
+	if err := errors.Join(os.Rename(incoming, dir), regularfile.SyncDir(h.cfg.Dir), regularfile.SyncDir(filepath.Dir(h.cfg.Dir))); err != nil {
 		return "", err
 	}
 	owned := openOwned(ctx, h.cfg.Site, dir, h.log)
@@ -239,12 +239,12 @@ func receiveFiles(l *lineConn, dir string) error {
 			return err
 		}
 		if p.File == "" {
-			return regular.SyncDir(dir)
+			return regularfile.SyncDir(dir)
 		}
 		if !filepath.IsLocal(p.File) || filepath.Base(p.File) != p.File {
 			return fmt.Errorf("%.100q is not a plain file name", p.File)
 		}
-		file, err := regular.OpenFile(filepath.Join(dir, p.File), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+		file, err := regularfile.OpenFile(filepath.Join(dir, p.File), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 		if err != nil {
 			return err
 		}

@@ -30,9 +30,9 @@ import (
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream/query"
-	"github.com/gust-stream/gust/internal/accept"
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/netio/accept"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 const (
@@ -238,7 +238,7 @@ func (h *Hub) create(ctx context.Context, name string, d query.Definition) error
 	}
 	o := openOwned(ctx, h.cfg.Site, dir, h.log)
 	h.streams[name] = o
-	return errors.Join(o.fault, regular.SyncDir(h.cfg.Dir), regular.SyncDir(filepath.Dir(h.cfg.Dir)), h.writeLedger(ctx))
+	return errors.Join(o.fault, regularfile.SyncDir(h.cfg.Dir), regularfile.SyncDir(filepath.Dir(h.cfg.Dir)), h.writeLedger(ctx))
 }
 
 func (h *Hub) remove(ctx context.Context, name string) error {
@@ -252,5 +252,5 @@ func (h *Hub) remove(ctx context.Context, name string) error {
 		return err
 	}
 	_ = o.close(ctx) // A failed write does not matter, since the files are deleted.
-	return errors.Join(os.RemoveAll(rest), os.Rename(o.dir, rest), regular.SyncDir(h.cfg.Dir), os.RemoveAll(rest))
+	return errors.Join(os.RemoveAll(rest), os.Rename(o.dir, rest), regularfile.SyncDir(h.cfg.Dir), os.RemoveAll(rest))
 }

@@ -28,7 +28,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream/query"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
 // maxRemoved limits the ids of removed streams in the ledger.
@@ -92,7 +92,7 @@ func setAside(dir string, log *zap.Logger) error {
 	}
 	log.Warn("set aside the files of a named stream that was removed or replaced on another gateway; delete them if they are not needed",
 		zap.String("dir", aside))
-	return regular.SyncDir(filepath.Dir(dir))
+	return regularfile.SyncDir(filepath.Dir(dir))
 }
 
 // addRecorded adds the streams of the ledger that are not on this disk. The caller holds mu.

@@ -35,7 +35,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/internal/tlsconn"
+	"github.com/gust-stream/gust/internal/netio/tlsconn"
 )
 
 const (
@@ -185,7 +185,7 @@ func encrypt(conn net.Conn, endpoint sitestore.StreamEndpoint) (net.Conn, error)
 	}
 	return tlsconn.Client(conn, &tls.Config{
 		MinVersion:         tls.VersionTLS13,
-		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection accepts exactly one certificate
+		InsecureSkipVerify: true,
 		VerifyConnection: func(state tls.ConnectionState) error {
 			if hashOf(state.PeerCertificates[0].Raw) != endpoint.Certificate {
 				return errors.New("the server's certificate is not the one that the gateway has published")

@@ -21,7 +21,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/stream/query"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -61,7 +61,7 @@ func (t terms) write(dir string) error {
 
 func readTerms(dir string) (t terms, err error) {
 	path := filepath.Join(dir, termsFile)
-	whole, err := regular.ReadFile(path)
+	whole, err := regularfile.ReadFile(path)
 	if err != nil {
 		return t, err
 	}

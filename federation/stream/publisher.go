@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/federation/stream/query"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // publishTime is how long a Publisher retries. It is long enough for a restart of the gateway, and shorter than Storm's

@@ -9,7 +9,7 @@ import (
 	"fmt"
 
 	"github.com/gust-stream/gust/federation/stream/query"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // Subscriber receives what a Subscription asks for, in order and at least once.

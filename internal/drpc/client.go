@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -29,7 +29,7 @@ func Dial(ctx context.Context, conf config.Conf) (*Client, error) {
 		return nil, fmt.Errorf("%s is not set; list the DRPC servers in storm.yaml or with -c, or for gust dev --dir DIR, set STORM_CONF_DIR=DIR/conf",
 			config.DrpcServers)
 	}
-	credentials, err := auth.NewClient(conf, auth.DRPC)
+	credentials, err := thriftauth.NewClient(conf, thriftauth.DRPC)
 	if err != nil {
 		return nil, err
 	}

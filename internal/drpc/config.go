@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/access"
-	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/internal/control/workertoken"
 	"github.com/gust-stream/gust/internal/httpd"
-	"github.com/gust-stream/gust/internal/workertoken"
+	"github.com/gust-stream/gust/internal/security/authz"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
@@ -45,7 +45,7 @@ type Config struct {
 
 	tokens *workertoken.Verifier // nil if workers cannot log in with tokens
 
-	gate *access.Gate // set by Protect
+	gate *authz.Gate // set by Protect
 }
 
 const (
@@ -78,9 +78,9 @@ func ConfigFrom(conf config.Conf) (Config, error) {
 	}
 	cfg.tokens = workertoken.VerifierFor(conf, workertoken.DRPC)
 	if cfg.Port >= 0 {
-		err = errors.Join(err, auth.Serve(conf, auth.DRPC, cfg.tokens.OrNil(), &cfg.Calls))
+		err = errors.Join(err, thriftauth.Serve(conf, thriftauth.DRPC, cfg.tokens.OrNil(), &cfg.Calls))
 	}
-	err = errors.Join(err, auth.Serve(conf, auth.DRPCInvocations, cfg.tokens.OrNil(), &cfg.Invocations))
+	err = errors.Join(err, thriftauth.Serve(conf, thriftauth.DRPCInvocations, cfg.tokens.OrNil(), &cfg.Invocations))
 	// A spout may poll several servers in turn, and would neglect the others while this one holds its fetch.
 	if len(conf.Strings(config.DrpcServers)) != 1 {
 		cfg.Hold = 0

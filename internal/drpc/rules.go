@@ -14,10 +14,10 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/access"
-	"github.com/gust-stream/gust/internal/access/hosted"
-	"github.com/gust-stream/gust/internal/audit"
 	"github.com/gust-stream/gust/internal/httpd"
+	"github.com/gust-stream/gust/internal/security/audit"
+	"github.com/gust-stream/gust/internal/security/authz"
+	"github.com/gust-stream/gust/internal/security/authz/javaplugin"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -26,9 +26,9 @@ import (
 func (c *Config) Protect(conf config.Conf, confDir string, trail *audit.Log, log *zap.Logger) (err error) {
 	login := c.Calls.Mechanisms != nil || c.Calls.TLS != nil || c.Invocations.Mechanisms != nil || c.Invocations.TLS != nil
 	if c.HTTP.Plugins == nil { // The HTTP settings are faulty, and ConfigFrom has said so.
-		c.HTTP.Plugins = hosted.New(conf)
+		c.HTTP.Plugins = javaplugin.New(conf)
 	}
-	c.gate, err = access.New(conf, access.Options{
+	c.gate, err = authz.New(conf, authz.Options{
 		Key: config.DrpcAuthorizer, Authenticates: login, Anonymous: !login, ConfDir: confDir, Plugins: c.HTTP.Plugins, Audit: trail, Log: log,
 	})
 	c.gate.Protect(&c.Calls, rules)
@@ -39,8 +39,8 @@ func (c *Config) Protect(conf config.Conf, confDir string, trail *audit.Log, log
 
 // rules returns the rule of each method of both Thrift ports. The handlers ask the authorizer, because only the broker knows the function
 // that a request id belongs to.
-func rules() map[string]access.Rule {
-	return map[string]access.Rule{
+func rules() map[string]authz.Rule {
+	return map[string]authz.Rule{
 		"execute":       {Exception: 2, Delegated: true},
 		"fetchRequest":  {Exception: 1, Delegated: true},
 		"result":        {Exception: 1, Delegated: true},
@@ -50,13 +50,13 @@ func rules() map[string]access.Rule {
 }
 
 // permit returns an AuthorizationException unless the caller may do an operation on a function.
-func permit(ctx context.Context, gate *access.Gate, operation, function string) error {
+func permit(ctx context.Context, gate *authz.Gate, operation, function string) error {
 	if gate == nil {
 		return nil
 	}
 	var err error
-	if !gate.Allows(ctx, operation, config.Conf{access.FunctionKey: function}) {
-		user := cmp.Or(access.CallerOf(ctx).Principal, "unknown")
+	if !gate.Allows(ctx, operation, config.Conf{authz.FunctionKey: function}) {
+		user := cmp.Or(authz.CallerOf(ctx).Principal, "unknown")
 		err = &storm.AuthorizationException{Msg: fmt.Sprintf("DRPC request '%s' for '%s' user is not authorized on function %.256q", operation, user, function)}
 	}
 	return gate.Record(ctx, function, err)
@@ -95,7 +95,7 @@ func (s *Server) permitHTTP(w http.ResponseWriter, r *http.Request, function str
 	}
 	who := httpd.CallerOf(r.Context())
 	host, _, _ := net.SplitHostPort(r.RemoteAddr) // it is a TCP address
-	ctx := access.WithCaller(r.Context(), access.Caller{User: who.Name, Principal: who.Principal, Host: host}, access.Rule{Name: "execute"})
+	ctx := authz.WithCaller(r.Context(), authz.Caller{User: who.Name, Principal: who.Principal, Host: host}, authz.Rule{Name: "execute"})
 	httpd.Audited(ctx)                                                                                   // The path has the arguments, which do not belong in the audit log.
 	if refusal, ok := permit(ctx, s.cfg.gate, "execute", function).(*storm.AuthorizationException); ok { //nolint:errorlint // permit does not wrap it
 		httpd.Fail(w, http.StatusForbidden, refusal.Msg)

@@ -15,7 +15,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/internal/testbed/digesttest"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -36,7 +36,7 @@ func TestFunctionsBelongToTheirUsers(t *testing.T) {
 	ctx, acl := t.Context(), filepath.Join(t.TempDir(), "acl.yaml")
 	must(t, os.WriteFile(acl, []byte("drpc.authorizer.acl:\n  f: {client.users: [ann], invocation.user: bob}\n"), 0o600))
 	b := start(t, config.Merge(digesttest.Conf(t, "ann", "bob"), config.Conf{
-		config.DrpcAuthorizer: access.AuthorizerPackage + "DRPCSimpleACLAuthorizer", config.DrpcAuthorizerAclFilename: acl,
+		config.DrpcAuthorizer: authz.AuthorizerPackage + "DRPCSimpleACLAuthorizer", config.DrpcAuthorizerAclFilename: acl,
 		config.DrpcHttpFilter: "gust.ProxyHeader", config.DrpcHttpFilterParams: map[string]any{"proxies": "127.0.0.1", "user.header": "Content-Type"},
 	}))
 	l := b.deps.Listeners

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -36,7 +36,7 @@ const (
 type Deps struct {
 	Listeners Listeners
 	// Files returns the share of file descriptors for one port. If it is nil, only the number of connections is limited.
-	Files func() *openfiles.Share
+	Files func() *fdlimit.Share
 	Log   *zap.Logger
 }
 
@@ -54,7 +54,7 @@ type Server struct {
 // New returns a server; it starts nothing.
 func New(cfg Config, deps Deps) *Server {
 	if deps.Files == nil {
-		deps.Files = func() *openfiles.Share { return nil }
+		deps.Files = func() *fdlimit.Share { return nil }
 	}
 	return &Server{
 		cfg: cfg, deps: deps, broker: newBroker(cfg, deps.Log), bodies: budget{limit: cfg.MaxBytes},

@@ -7,7 +7,7 @@ package drpc
 import (
 	"context"
 
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -15,7 +15,7 @@ import (
 // service needs an rpc.Server with sessions.
 type service struct {
 	broker *broker
-	gate   *access.Gate
+	gate   *authz.Gate
 }
 
 // Execute runs a request for a caller.

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/audit"
+	"github.com/gust-stream/gust/internal/security/audit"
 )
 
 // exchange records its request as soon as the status is known, which for a download or a stream is long before its end.

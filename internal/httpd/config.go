@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/access/hosted"
-	"github.com/gust-stream/gust/internal/audit"
-	"github.com/gust-stream/gust/internal/keystore"
+	"github.com/gust-stream/gust/internal/identity/keystore"
+	"github.com/gust-stream/gust/internal/security/audit"
+	"github.com/gust-stream/gust/internal/security/authz/javaplugin"
 )
 
 // DefaultTimeout is the Timeout of a Config that is read from a conf.
@@ -37,7 +37,7 @@ type Config struct {
 	// Load, where set, is told of requests and connections.
 	Load *Load
 	// Plugins lists the Java classes that the login needs. The daemon adds its authorizer, and runs them around its server.
-	Plugins *hosted.Plugins
+	Plugins *javaplugin.Plugins
 	// Audit, where set, records requests and failed handshakes.
 	Audit *audit.Log
 
@@ -93,7 +93,7 @@ func ForLogviewer(conf config.Conf) (Config, error) {
 
 func read(conf config.Conf, k keys) (cfg Config, err error) {
 	cfg = Config{
-		Port: int(conf.Int(k.port, 0)), TLSPort: int(conf.Int(k.tlsPort, 0)), keys: k, Plugins: hosted.New(conf),
+		Port: int(conf.Int(k.port, 0)), TLSPort: int(conf.Int(k.tlsPort, 0)), keys: k, Plugins: javaplugin.New(conf),
 		HeaderBytes: int(conf.Int(config.UiHeaderBufferBytes, 4096)), Timeout: DefaultTimeout,
 	}
 	if cfg.TLSPort > 0 {

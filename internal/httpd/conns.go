@@ -12,7 +12,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 )
 
 // MostConns is how many connections a server has open at once, unless Config.MaxConns is set.
@@ -22,7 +22,7 @@ const MostConns = 256
 // send or read nothing keep nobody out.
 type conns struct {
 	limit  int
-	files  *openfiles.Share
+	files  *fdlimit.Share
 	load   *Load
 	served sync.WaitGroup // the goroutines of net/http, one a connection
 
@@ -38,7 +38,7 @@ type conns struct {
 func (c *conns) begin(ctx context.Context, conn net.Conn) context.Context {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	ctx, c.ends[conn] = context.WithCancel(ctx) //nolint:gosec // changed calls it
+	ctx, c.ends[conn] = context.WithCancel(ctx)
 	return context.WithValue(ctx, connKey{}, tracked{c, conn})
 }
 

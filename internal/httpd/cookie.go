@@ -18,7 +18,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
 const (
@@ -77,7 +77,7 @@ func readCookieSecret(p *filterParams) []byte {
 		if len(secret) > 0 {
 			p.warn("signature.secret has no effect, because signature.secret.file is set")
 		}
-		secret, err = regular.ReadAtMost(file, 1<<16) // for Hadoop a final line break is part of the secret
+		secret, err = regularfile.ReadAtMost(file, 1<<16) // for Hadoop a final line break is part of the secret
 	}
 	if err == nil && len(secret) < leastSecret {
 		err = fmt.Errorf("the signature secret has fewer than %d bytes, so cookies could be forged", leastSecret)

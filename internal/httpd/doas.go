@@ -15,7 +15,7 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/security/authz"
 )
 
 // DoAsUser is the header or query parameter that names the user as whom a caller wants to act.
@@ -29,27 +29,27 @@ type doAs struct {
 	// refusal is the reason why nobody may impersonate here, or nil.
 	refusal error
 	// authorizer is nil if there is none. Only administrators may impersonate then, whereas Storm lets everybody.
-	authorizer          access.Authorizer
+	authorizer          authz.Authorizer
 	admins, adminGroups []string
 	// mapper may be nil. mustMap is set if a name that it cannot map is refused, and not taken as a user's name.
-	mapper  access.Mapper
+	mapper  authz.Mapper
 	mustMap bool
 }
 
 // readDoAs needs the groups and the mapper of l.
 func readDoAs(conf config.Conf, k keys, l *Login) doAs {
-	const key, supported = config.NimbusImpersonationAuthorizer, access.AuthorizerPackage + "ImpersonationAuthorizer"
+	const key, supported = config.NimbusImpersonationAuthorizer, authz.AuthorizerPackage + "ImpersonationAuthorizer"
 	d := doAs{admins: conf.Strings(config.NimbusAdmins), adminGroups: conf.Strings(config.NimbusAdminsGroups), mapper: l.mapper, mustMap: l.mapper != nil}
 	if d.mapper == nil {
-		if mapper, err := access.NewMapper(conf, nil); err == nil {
+		if mapper, err := authz.NewMapper(conf, nil); err == nil {
 			d.mapper = mapper
 		}
 	}
-	switch class := access.Enforced(conf, key); {
+	switch class := authz.Enforced(conf, key); {
 	case k.noDoAs:
 		d.refusal = errors.New("this server allows no impersonation")
 	case class == supported:
-		d.authorizer, d.refusal = access.NewAuthorizer(conf, key, class, access.Environment{Groups: l.groups})
+		d.authorizer, d.refusal = authz.NewAuthorizer(conf, key, class, authz.Environment{Groups: l.groups})
 	case class != "":
 		d.refusal = fmt.Errorf("%s works only if %s is ImpersonationAuthorizer or is not set", DoAsUser, key)
 	}
@@ -100,7 +100,7 @@ func (d doAs) permit(ctx context.Context, asker Caller, principal string) (Calle
 		return other, nil
 	}
 	// An empty RealPrincipal would mean that nobody is impersonated.
-	c := access.Caller{User: other.Name, Principal: principal, RealUser: asker.Name, RealPrincipal: cmp.Or(asker.Principal, asker.Name), Host: peerHost(ctx)}
+	c := authz.Caller{User: other.Name, Principal: principal, RealUser: asker.Name, RealPrincipal: cmp.Or(asker.Principal, asker.Name), Host: peerHost(ctx)}
 	if ok, err := d.authorizer.Permit(ctx, c, "", nil); !ok || err != nil || c.RealPrincipal == "" {
 		return Caller{}, fmt.Errorf("%s does not allow it from %s", config.NimbusImpersonationAcl, c.Host)
 	}

@@ -17,7 +17,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/security/authz"
 )
 
 // The filters that there are, in the place of Java's classes.
@@ -55,10 +55,10 @@ func CallerOf(ctx context.Context) Caller {
 type Login struct {
 	identify  func(*http.Request) (Caller, error)
 	challenge string // for WWW-Authenticate
-	groups    access.Groups
-	mapper    access.Mapper // nil unless storm.principal.tolocal names a class that gust lacks
-	spnego    *spnego       // where set, it takes the place of identify
-	warnings  []string      // about parameters without effect
+	groups    authz.Groups
+	mapper    authz.Mapper // nil unless storm.principal.tolocal names a class that gust lacks
+	spnego    *spnego      // where set, it takes the place of identify
+	warnings  []string     // about parameters without effect
 	doAs      doAs
 }
 
@@ -103,9 +103,9 @@ func (l *Login) as(caller Caller, r *http.Request) *http.Request {
 	return r.WithContext(context.WithValue(r.Context(), callerKey{}, caller))
 }
 
-func readLogin(conf config.Conf, k keys, plugins access.Plugins) (l *Login, err error) {
+func readLogin(conf config.Conf, k keys, plugins authz.Plugins) (l *Login, err error) {
 	l = &Login{}
-	if l.groups, err = access.NewGroups(conf, plugins); err != nil {
+	if l.groups, err = authz.NewGroups(conf, plugins); err != nil {
 		return nil, err
 	}
 	if class := conf.Class(config.StormPrincipalTolocal); class != "" && !slices.Contains(config.KnownClasses(config.StormPrincipalTolocal), class) {

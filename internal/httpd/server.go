@@ -21,7 +21,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 )
 
 const idleTimeout = time.Minute
@@ -79,7 +79,7 @@ func (l Listeners) Close() {
 
 // Serve answers until ctx ends; requests that are under way then are cut off. It closes the listeners, and returns when all handlers have.
 // Each connection takes one of files; nil gives without end.
-func (c *Config) Serve(ctx context.Context, l Listeners, handler http.Handler, files *openfiles.Share, log *zap.Logger) error {
+func (c *Config) Serve(ctx context.Context, l Listeners, handler http.Handler, files *fdlimit.Share, log *zap.Logger) error {
 	group, serving := errgroup.WithContext(ctx)
 	open := &conns{
 		limit: cmp.Or(c.MaxConns, MostConns), files: files, load: cmp.Or(c.Load, &Load{}),

@@ -20,7 +20,7 @@ import (
 	"go.uber.org/goleak"
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -41,7 +41,7 @@ type bed struct {
 }
 
 // serve runs a server on free ports until the test ends.
-func serve(tb testing.TB, cfg Config, files *openfiles.Share, handler http.HandlerFunc) *bed {
+func serve(tb testing.TB, cfg Config, files *fdlimit.Share, handler http.HandlerFunc) *bed {
 	tb.Helper()
 	cfg.Port, cfg.TLSPort = min(cfg.Port, 0), 0
 	l, err := cfg.Listen(tb.Context(), "127.0.0.1")
@@ -58,7 +58,7 @@ func serve(tb testing.TB, cfg Config, files *openfiles.Share, handler http.Handl
 
 func tellCaller(w http.ResponseWriter, r *http.Request) { _, _ = fmt.Fprint(w, CallerOf(r.Context())) }
 
-func start(tb testing.TB, timeout time.Duration, files *openfiles.Share) *bed {
+func start(tb testing.TB, timeout time.Duration, files *fdlimit.Share) *bed {
 	tb.Helper()
 	return serve(tb, Config{HeaderBytes: 4096, Timeout: timeout}, files, tellCaller)
 }
@@ -126,7 +126,7 @@ func TestHalfRequestsAreGivenUp(t *testing.T) {
 func TestIdlePeersKeepNobodyOut(t *testing.T) {
 	t.Parallel()
 	testbed.Long(t)
-	for peers, files := range map[int]*openfiles.Share{10_000: nil, 2 * MostConns: openfiles.New(16).Share()} {
+	for peers, files := range map[int]*fdlimit.Share{10_000: nil, 2 * MostConns: fdlimit.New(16).Share()} {
 		b, most := start(t, time.Hour, files), MostConns
 		if files != nil {
 			most = 12 // a quarter is never shared out
@@ -202,7 +202,7 @@ func TestAStreamEndsWholeAfterAPause(t *testing.T) {
 func TestRequestsEndWithTheirConnection(t *testing.T) {
 	t.Parallel()
 	began, ended := make(chan struct{}), make(chan struct{})
-	b := serve(t, Config{Timeout: time.Hour}, openfiles.New(16).Share(), func(_ http.ResponseWriter, r *http.Request) {
+	b := serve(t, Config{Timeout: time.Hour}, fdlimit.New(16).Share(), func(_ http.ResponseWriter, r *http.Request) {
 		close(began)
 		<-r.Context().Done()
 		close(ended)

@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/jaas"
-	"github.com/gust-stream/gust/internal/kerberos"
+	"github.com/gust-stream/gust/internal/identity/jaas"
+	"github.com/gust-stream/gust/internal/identity/kerberos"
 )
 
 const (

@@ -23,8 +23,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/gust-stream/gust/internal/backoff"
-	"github.com/gust-stream/gust/internal/login"
+	"github.com/gust-stream/gust/internal/identity/connectorlogin"
+	"github.com/gust-stream/gust/internal/sys/backoff"
 )
 
 // Cluster says how to reach a Kafka cluster. Its files are read by the workers, so they must exist on each worker's machine.
@@ -44,8 +44,8 @@ type Cluster struct {
 	Password     func() (string, error)
 }
 
-func (c Cluster) login() login.Settings {
-	return login.Settings{TLS: c.TLS, CAFile: c.CAFile, CertFile: c.CertFile, KeyFile: c.KeyFile, PasswordFile: c.PasswordFile, Password: c.Password}
+func (c Cluster) login() connectorlogin.Settings {
+	return connectorlogin.Settings{TLS: c.TLS, CAFile: c.CAFile, CertFile: c.CertFile, KeyFile: c.KeyFile, PasswordFile: c.PasswordFile, Password: c.Password}
 }
 
 // Check reports mistakes in the settings. It reads no file and contacts nothing.

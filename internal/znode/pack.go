@@ -15,7 +15,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
-	"github.com/gust-stream/gust/internal/zstdframe"
+	"github.com/gust-stream/gust/internal/format/zstdframe"
 )
 
 // MaxPayload bounds a decoded payload in bytes, so that a small node cannot expand without end.
@@ -154,7 +154,7 @@ const maxStored = 512
 func packStored(plain []byte) []byte {
 	const header = "\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\xff" + "\x01" // no name, no time, unknown system; the final block, stored
 
-	size := uint16(len(plain)) //nolint:gosec // it is at most maxStored
+	size := uint16(len(plain))
 	packed := binary.LittleEndian.AppendUint16([]byte(header), size)
 	packed = binary.LittleEndian.AppendUint16(packed, ^size)
 	packed = append(packed, plain...)

@@ -9,7 +9,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/gust-stream/gust/internal/zstdframe"
+	"github.com/gust-stream/gust/internal/format/zstdframe"
 )
 
 // Expander decompresses the payloads of Task frames. It is for one goroutine. The zero value leaves every payload as it is.

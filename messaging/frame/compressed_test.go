@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/internal/zstdframe/zstdtest"
+	"github.com/gust-stream/gust/internal/format/zstdframe/zstdtest"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/tuple"

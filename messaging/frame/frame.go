@@ -62,14 +62,14 @@ func Append(b []byte, kind Kind, payload []byte) []byte {
 		code = upgradeCode
 	case Task, Load, Control:
 	}
-	b = binary.BigEndian.AppendUint16(b, uint16(code))         //nolint:gosec // the same bits
-	b = binary.BigEndian.AppendUint32(b, uint32(len(payload))) //nolint:gosec // far below
+	b = binary.BigEndian.AppendUint16(b, uint16(code))
+	b = binary.BigEndian.AppendUint32(b, uint32(len(payload)))
 	return append(b, payload...)
 }
 
 // AppendControl appends a frame that is only a code.
 func AppendControl(b []byte, code int16) []byte {
-	return binary.BigEndian.AppendUint16(b, uint16(code)) //nolint:gosec // the same bits
+	return binary.BigEndian.AppendUint16(b, uint16(code))
 }
 
 // Reader takes frames out of an Input.
@@ -89,7 +89,7 @@ func (r *Reader) Next() (Frame, error) {
 	if err != nil {
 		return Frame{}, err
 	}
-	code := int16(binary.BigEndian.Uint16(b)) //nolint:gosec // the same bits
+	code := int16(binary.BigEndian.Uint16(b))
 	kind, limit := Task, r.Max
 	switch code {
 	case Close, OK, EndOfBatch, SASLRequest, SASLComplete, Failure:
@@ -111,9 +111,9 @@ func (r *Reader) Next() (Frame, error) {
 	if b, err = r.In.Peek(headSize); err != nil {
 		return Frame{}, err
 	}
-	n := int(int32(binary.BigEndian.Uint32(b[2:]))) //nolint:gosec // the same bits
+	n := int(int32(binary.BigEndian.Uint32(b[2:])))
 	if n < 0 || n > limit {
-		announced := uint32(n) //nolint:gosec // the same bits
+		announced := uint32(n)
 		return Frame{}, fmt.Errorf("%w: code %d announces %d bytes, at most %d are allowed", ErrMalformed, code, announced, limit)
 	}
 	if b, err = r.In.Peek(headSize + n); err != nil {
@@ -129,11 +129,11 @@ func (r *Reader) Waiting() bool {
 	if len(b) < 2 {
 		return false
 	}
-	switch int16(binary.BigEndian.Uint16(b)) { //nolint:gosec // the same bits
+	switch int16(binary.BigEndian.Uint16(b)) {
 	case Close, OK, EndOfBatch, SASLRequest, SASLComplete, Failure:
 		return true
 	}
-	return len(b) >= headSize && uint64(len(b)-headSize) >= uint64(binary.BigEndian.Uint32(b[2:])) //nolint:gosec // lengths
+	return len(b) >= headSize && uint64(len(b)-headSize) >= uint64(binary.BigEndian.Uint32(b[2:]))
 }
 
 // Rest gives back what the Reader took last, so that another kind of reader can go on after it.

@@ -28,7 +28,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// sources is the table of the topology that compat-tests/wire has.
+// sources is the table of the topology that compat-tests/parity/wire has.
 func sources() *frame.Sources {
 	return frame.NewSources(
 		map[int32]string{-1: "__system", 1: "__acker", 2: "bolt", 3: "bolt", 4: "spout", 5: "spout"},

@@ -52,7 +52,7 @@ func NewSources(tasks map[int32]string, streams map[string]map[string][]string) 
 		for i, name := range names {
 			fields := streams[component][name]
 			all = append(all, source{
-				Source: tuple.Source{Component: component, Stream: name, StreamID: int32(i) + 1, Task: task, Fields: fields}, //nolint:gosec // a place
+				Source: tuple.Source{Component: component, Stream: name, StreamID: int32(i) + 1, Task: task, Fields: fields},
 				trees:  OfTrees(name) && len(fields) >= 1 && len(fields) <= 3,
 			})
 		}
@@ -82,7 +82,7 @@ func (s *Sources) Of(task int32, stream string) *tuple.Source {
 // At is the source for a task and a place among its streams, counted from 1, nil if there is none; trees if it is OfTrees.
 func (s *Sources) At(task int32, place uint32) (src *tuple.Source, trees bool) {
 	all := s.of(task)
-	if i := place - 1; i < uint32(len(all)) { //nolint:gosec // a length
+	if i := place - 1; i < uint32(len(all)) {
 		return &all[i].Source, all[i].trees
 	}
 	return nil, false

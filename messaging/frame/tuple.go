@@ -19,8 +19,8 @@ func AppendSource(b []byte, src *tuple.Source) ([]byte, bool) {
 	if src.StreamID <= 0 {
 		return b, false
 	}
-	b = binary.AppendUvarint(b, uint64(uint32(src.Task)))              //nolint:gosec // the system's task is -1 in 32 bits
-	return binary.AppendUvarint(b, uint64(uint32(src.StreamID))), true //nolint:gosec // above 0
+	b = binary.AppendUvarint(b, uint64(uint32(src.Task)))
+	return binary.AppendUvarint(b, uint64(uint32(src.StreamID))), true
 }
 
 // AppendTuple appends the frame of a tuple for a task. On an error b comes back as it was.
@@ -36,7 +36,7 @@ func AppendTuple(b []byte, task int32, t *tuple.Tuple) ([]byte, error) {
 		return b[:start], fmt.Errorf("task %d, stream %s: not in the topology", t.Task, t.Stream)
 	}
 	if n := TreeValues(t); n > 0 {
-		b = kryo.AppendTree(append(b, 0), t.Anchor.Root, t.Anchor.Edge, int32(t.Children), n) //nolint:gosec // a task
+		b = kryo.AppendTree(append(b, 0), t.Anchor.Root, t.Anchor.Edge, int32(t.Children), n)
 	} else {
 		var err error
 		if b, err = kryo.AppendValues(appendAnchors(b, t), t.Values); err != nil {
@@ -47,7 +47,7 @@ func AppendTuple(b []byte, task int32, t *tuple.Tuple) ([]byte, error) {
 	if n > maxPayload {
 		return b[:start], fmt.Errorf("the tuple has %d bytes, more than %d", n, maxPayload)
 	}
-	binary.BigEndian.PutUint32(b[start+2:], uint32(n)) //nolint:gosec // bounded above
+	binary.BigEndian.PutUint32(b[start+2:], uint32(n))
 	return b, nil
 }
 
@@ -84,8 +84,8 @@ func appendAnchors(b []byte, t *tuple.Tuple) []byte {
 }
 
 func appendAnchor(b []byte, a tuple.Anchor) []byte {
-	b = binary.LittleEndian.AppendUint64(b, uint64(a.Root))    //nolint:gosec // the same bits
-	return binary.LittleEndian.AppendUint64(b, uint64(a.Edge)) //nolint:gosec // the same bits
+	b = binary.LittleEndian.AppendUint64(b, uint64(a.Root))
+	return binary.LittleEndian.AppendUint64(b, uint64(a.Edge))
 }
 
 // Tuples reads tuples. It is for one goroutine.
@@ -113,9 +113,9 @@ func (r *Tuples) Read(payload []byte) (*tuple.Tuple, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: stream: %w", ErrMalformed, err)
 	}
-	src, trees := r.sources.At(int32(task), place) //nolint:gosec // the system's task is -1 in 32 bits
+	src, trees := r.sources.At(int32(task), place)
 	if src == nil {
-		return nil, fmt.Errorf("%w: the topology has no task %d with a stream %d", ErrMalformed, int32(task), place) //nolint:gosec // as above
+		return nil, fmt.Errorf("%w: the topology has no task %d with a stream %d", ErrMalformed, int32(task), place)
 	}
 	t := r.slab.Tuple(src)
 	if err := r.anchors(t); err != nil {
@@ -150,7 +150,7 @@ func (r *Tuples) anchors(t *tuple.Tuple) error {
 	if err != nil {
 		return err
 	}
-	if uint64(n)*16 > uint64(r.kryo.Rest()) { //nolint:gosec // a length
+	if uint64(n)*16 > uint64(r.kryo.Rest()) {
 		return fmt.Errorf("%d announced, %d bytes left", n, r.kryo.Rest())
 	}
 	if n > 1 {

@@ -64,7 +64,7 @@ func registered(first, classes []string) Names {
 	all := slices.Concat(first, slices.Compact(slices.Sorted(slices.Values(classes))))
 	names := make(Names, len(all))
 	for i, name := range all {
-		names[uint32(firstExtra)+uint32(i)] = name //nolint:gosec // as many as a conf names
+		names[uint32(firstExtra)+uint32(i)] = name
 	}
 	return names
 }
@@ -189,19 +189,19 @@ func reflected(v any) (any, error) {
 	case reflect.Bool:
 		return r.Bool(), nil
 	case reflect.Int8:
-		return int8(r.Int()), nil //nolint:gosec // of that kind
+		return int8(r.Int()), nil
 	case reflect.Int16:
-		return int16(r.Int()), nil //nolint:gosec // of that kind
+		return int16(r.Int()), nil
 	case reflect.Int32:
-		return int32(r.Int()), nil //nolint:gosec // of that kind
+		return int32(r.Int()), nil
 	case reflect.Int, reflect.Int64:
 		return r.Int(), nil
 	case reflect.Uint8:
-		return int16(r.Uint()), nil //nolint:gosec // of that kind
+		return int16(r.Uint()), nil
 	case reflect.Uint16:
-		return int32(r.Uint()), nil //nolint:gosec // of that kind
+		return int32(r.Uint()), nil
 	case reflect.Uint32:
-		return int64(r.Uint()), nil //nolint:gosec // of that kind
+		return int64(r.Uint()), nil
 	case reflect.Uint, reflect.Uint64, reflect.Uintptr:
 		return unsigned(r.Uint()), nil
 	case reflect.Float32:

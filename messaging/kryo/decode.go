@@ -57,7 +57,7 @@ func (d *Decoder) Fixed64() (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return int64(binary.LittleEndian.Uint64(b)), nil //nolint:gosec // the same bits
+	return int64(binary.LittleEndian.Uint64(b)), nil
 }
 
 // Values reads the values of a tuple: a list without its class.
@@ -117,7 +117,7 @@ func (d *Decoder) uvarint() (uint32, error) {
 
 func (d *Decoder) int() (int32, error) {
 	u, err := d.uvarint()
-	return int32(u>>1) ^ -int32(u&1), err //nolint:gosec // zigzag
+	return int32(u>>1) ^ -int32(u&1), err
 }
 
 func (d *Decoder) long() (int64, error) {
@@ -130,7 +130,7 @@ func (d *Decoder) long() (int64, error) {
 		}
 		if i == 8 || b < 0x80 {
 			d.at += i + 1
-			return int64(u>>1) ^ -int64(u&1), nil //nolint:gosec // zigzag
+			return int64(u>>1) ^ -int64(u&1), nil
 		}
 	}
 	return 0, d.short("a varint", len(d.buf)-d.at+1)
@@ -153,7 +153,7 @@ func (d *Decoder) flagged() (bool, int, error) {
 	if n > math.MaxInt32 {
 		return false, 0, d.errorf("a length of %d", n)
 	}
-	return first&mark != 0, int(n), nil //nolint:gosec // bounded above
+	return first&mark != 0, int(n), nil
 }
 
 // room takes n elements, of a byte at least each, off what the whole message can hold. So lists that lie in one another cannot each
@@ -230,10 +230,10 @@ func (d *Decoder) body(c class) (any, error) {
 		if c == character {
 			return tuple.Char(u), nil
 		}
-		return int16(u), nil //nolint:gosec // the same bits
+		return int16(u), nil
 	case octet:
 		b, err := d.octet("a byte")
-		return int8(b), err //nolint:gosec // the same bits
+		return int8(b), err
 	case octets:
 		return d.octets()
 	case bigInteger:
@@ -306,7 +306,7 @@ func (d *Decoder) bigInteger() (any, error) {
 	}
 	v := new(big.Int).SetBytes(b)
 	if b[0]&0x80 != 0 {
-		v.Sub(v, new(big.Int).Lsh(big.NewInt(1), uint(n)*8)) //nolint:gosec // a length
+		v.Sub(v, new(big.Int).Lsh(big.NewInt(1), uint(n)*8))
 	}
 	return v, nil
 }

@@ -67,9 +67,9 @@ func appendBody(b []byte, c class, v any, depth int) ([]byte, error) {
 	case float32:
 		return binary.LittleEndian.AppendUint32(b, math.Float32bits(v)), nil
 	case int16:
-		return binary.LittleEndian.AppendUint16(b, uint16(v)), nil //nolint:gosec // the same bits
+		return binary.LittleEndian.AppendUint16(b, uint16(v)), nil
 	case int8:
-		return append(b, byte(v)), nil //nolint:gosec // the same bits
+		return append(b, byte(v)), nil
 	case tuple.Char:
 		return binary.LittleEndian.AppendUint16(b, uint16(v)), nil
 	case tuple.Set:
@@ -222,7 +222,7 @@ func appendFlagged(b []byte, flag bool, n int) []byte {
 	if n>>6 == 0 {
 		return append(b, first)
 	}
-	return binary.AppendUvarint(append(b, first|0x40), uint64(n)>>6) //nolint:gosec // a length
+	return binary.AppendUvarint(append(b, first|0x40), uint64(n)>>6)
 }
 
 func appendBool(b []byte, v bool) []byte {
@@ -233,12 +233,12 @@ func appendBool(b []byte, v bool) []byte {
 }
 
 func appendInt(b []byte, v int32) []byte {
-	return binary.AppendUvarint(b, uint64(uint32(v)<<1^uint32(v>>31))) //nolint:gosec // zigzag
+	return binary.AppendUvarint(b, uint64(uint32(v)<<1^uint32(v>>31)))
 }
 
 // appendLong differs from a varint of Go in its ninth byte, which is the last and has eight bits.
 func appendLong(b []byte, v int64) []byte {
-	u := uint64(v)<<1 ^ uint64(v>>63) //nolint:gosec // zigzag
+	u := uint64(v)<<1 ^ uint64(v>>63)
 	for range 8 {
 		if u < 0x80 {
 			return append(b, byte(u))
@@ -260,7 +260,7 @@ func appendBig(b []byte, v *big.Int) []byte {
 		abs = new(big.Int).Not(v)
 	}
 	size := abs.BitLen()/8 + 1
-	b = binary.AppendUvarint(b, uint64(size)+1) //nolint:gosec // a length
+	b = binary.AppendUvarint(b, uint64(size)+1)
 	start := len(b)
 	b = append(b, make([]byte, size)...)
 	abs.FillBytes(b[start:])

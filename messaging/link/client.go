@@ -177,7 +177,7 @@ func (c *Client) count(batch []tuple.Message) {
 	}
 	for i := range batch {
 		task := batch[i].Task
-		if uint(task) >= uint(len(c.flow)) { //nolint:gosec // a negative one is too large then
+		if uint(task) >= uint(len(c.flow)) {
 			continue
 		}
 		f := &c.flow[task]
@@ -193,7 +193,7 @@ func (c *Client) Blocked(task int32) bool {
 	if c.full.Load() {
 		return true
 	}
-	return uint(task) < uint(len(c.blocked)) && c.blocked[task].Load() //nolint:gosec // a negative one is too large then
+	return uint(task) < uint(len(c.blocked)) && c.blocked[task].Load()
 }
 
 // Load is how full the inbox of a task is, from 0 to 1, and whether its worker has said so.
@@ -280,7 +280,7 @@ func (c *Client) end() {
 
 // allow is the server's word of credit for a task.
 func (c *Client) allow(task int32, allowed uint64) (unblocked bool) {
-	if uint(task) >= uint(len(c.flow)) { //nolint:gosec // a negative one is too large then
+	if uint(task) >= uint(len(c.flow)) {
 		return false
 	}
 	f := &c.flow[task]

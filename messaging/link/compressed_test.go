@@ -8,7 +8,7 @@ import (
 	"encoding/binary"
 	"testing"
 
-	"github.com/gust-stream/gust/internal/zstdframe/zstdtest"
+	"github.com/gust-stream/gust/internal/format/zstdframe/zstdtest"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/link"
 	"github.com/gust-stream/gust/tuple"

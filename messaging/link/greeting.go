@@ -33,7 +33,7 @@ func greeted(worker string) int {
 }
 
 // proposal is what an Upgrade frame holds: the version from here on, the client's first and then the server's.
-func proposal(version int) []byte { return []byte{byte(version)} } //nolint:gosec // versions are small
+func proposal(version int) []byte { return []byte{byte(version)} }
 
 func checkProposal(b []byte) error {
 	if len(b) < 1 || b[0] < 1 || int(b[0]) > native.Version {

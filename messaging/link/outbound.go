@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/gust-stream/gust/internal/brisk"
+	"github.com/gust-stream/gust/internal/netio/lowlatency"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/native"
 	"github.com/gust-stream/gust/tuple"
@@ -35,7 +35,7 @@ type outboundQueue struct {
 	conn net.Conn
 	// Senders write by themselves through one of these. Both are nil if they cannot.
 	raw   syscall.RawConn
-	trier brisk.Trier
+	trier lowlatency.Trier
 
 	// mu is held by whoever writes, and guards what follows. Client.mu may be taken under it.
 	mu      sync.Mutex
@@ -55,7 +55,7 @@ type refusal struct {
 
 func newOutboundQueue(conn net.Conn) *outboundQueue {
 	o := &outboundQueue{conn: conn}
-	o.trier, _ = conn.(brisk.Trier)
+	o.trier, _ = conn.(lowlatency.Trier)
 	if c, ok := conn.(syscall.Conn); ok {
 		if raw, err := c.SyscallConn(); err == nil {
 			o.raw = raw

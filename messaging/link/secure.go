@@ -13,7 +13,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/accept"
+	"github.com/gust-stream/gust/internal/netio/accept"
 )
 
 // maxUnauthenticated limits the connections in their handshake. One more takes the place of the oldest.

@@ -17,7 +17,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"github.com/gust-stream/gust/internal/accept"
+	"github.com/gust-stream/gust/internal/netio/accept"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/tuple"
@@ -109,7 +109,7 @@ func NewServer(cfg ServerConfig) *Server {
 
 // SetBlocked says that a task of this worker wants no more tuples, or wants some again. All peers hear of it. It does not wait.
 func (s *Server) SetBlocked(task int32, blocked bool) {
-	if uint(task) >= uint(len(s.blocked)) || s.blocked[task].Swap(blocked) == blocked { //nolint:gosec // a negative one is too large then
+	if uint(task) >= uint(len(s.blocked)) || s.blocked[task].Swap(blocked) == blocked {
 		return
 	}
 	if !blocked {
@@ -154,7 +154,7 @@ func (s *Server) status() kryo.Status {
 }
 
 func (s *Server) isBlocked(task int32) bool {
-	return uint(task) < uint(len(s.blocked)) && s.blocked[task].Load() //nolint:gosec // a negative one is too large then
+	return uint(task) < uint(len(s.blocked)) && s.blocked[task].Load()
 }
 
 // Run accepts peers until ctx ends, and closes the listener. It returns when all peers are gone, nil unless accepting failed.

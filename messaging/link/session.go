@@ -15,8 +15,8 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"github.com/gust-stream/gust/internal/backoff"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/backoff"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/messaging/native"
@@ -232,12 +232,12 @@ func (s *session) status(status kryo.Status) {
 
 // spent says whether a task has no credit left. The caller holds mu.
 func (s *session) spent(task int32) bool {
-	return uint(task) < uint(len(s.flow)) && s.flow[task].sent >= s.flow[task].allowed //nolint:gosec // a negative one is too large then
+	return uint(task) < uint(len(s.flow)) && s.flow[task].sent >= s.flow[task].allowed
 }
 
 // set changes whether a task is blocked, and gives whether it was before. The caller holds mu.
 func (s *session) set(task int32, blocked bool) bool {
-	return uint(task) < uint(len(s.blocked)) && s.blocked[task].Swap(blocked) //nolint:gosec // a negative one is too large then
+	return uint(task) < uint(len(s.blocked)) && s.blocked[task].Swap(blocked)
 }
 
 func (s *session) readNative(r *native.Reader) error {

@@ -43,7 +43,7 @@ func Begin(b []byte, kind Kind) ([]byte, int) {
 
 // End ends the frame whose head is at start.
 func End(b []byte, start int) {
-	binary.LittleEndian.PutUint32(b[start+1:], uint32(len(b)-start-headSize)) //nolint:gosec // a frame is far smaller
+	binary.LittleEndian.PutUint32(b[start+1:], uint32(len(b)-start-headSize))
 }
 
 // Reader takes frames out of an Input.
@@ -64,19 +64,19 @@ func (r *Reader) Next() (Kind, []byte, error) {
 		return 0, nil, err
 	}
 	kind, n := Kind(b[0]), uint64(binary.LittleEndian.Uint32(b[1:]))
-	if n > uint64(r.Max) { //nolint:gosec // a bound
+	if n > uint64(r.Max) {
 		return 0, nil, fmt.Errorf("%w: kind %d announces %d bytes, at most %d are allowed", frame.ErrMalformed, kind, n, r.Max)
 	}
-	if b, err = r.In.Peek(headSize + int(n)); err != nil { //nolint:gosec // bounded above
+	if b, err = r.In.Peek(headSize + int(n)); err != nil {
 		return 0, nil, fmt.Errorf("frame of kind %d: %w", kind, err)
 	}
-	r.taken = headSize + int(n) //nolint:gosec // bounded above
+	r.taken = headSize + int(n)
 	return kind, b[headSize:], nil
 }
 
 // AppendCredit appends a task and how many tuples it has allowed since the connection began.
 func AppendCredit(b []byte, task int32, allowed uint64) []byte {
-	return binary.AppendUvarint(binary.AppendUvarint(b, uint64(uint32(task))), allowed) //nolint:gosec // the same bits
+	return binary.AppendUvarint(binary.AppendUvarint(b, uint64(uint32(task))), allowed)
 }
 
 // ReadCredit calls with each task of a Credit payload.
@@ -94,14 +94,14 @@ func ReadCredit(b []byte, with func(task int32, allowed uint64)) error {
 			return fmt.Errorf("%w: credit of task %d", frame.ErrMalformed, task)
 		}
 		b = rest
-		with(int32(task), allowed) //nolint:gosec // bounded above
+		with(int32(task), allowed)
 	}
 	return nil
 }
 
 // AppendLoad appends a task and how full its inbox is, from 0 to 1.
 func AppendLoad(b []byte, task int32, load float64) []byte {
-	b = binary.AppendUvarint(b, uint64(uint32(task))) //nolint:gosec // the same bits
+	b = binary.AppendUvarint(b, uint64(uint32(task)))
 	return binary.LittleEndian.AppendUint64(b, math.Float64bits(load))
 }
 
@@ -116,7 +116,7 @@ func ReadLoad(b []byte) (map[int32]float64, error) {
 		if len(rest) < 8 || task > frame.MaxTask {
 			return nil, fmt.Errorf("%w: load of task %d in %d bytes", frame.ErrMalformed, task, len(rest))
 		}
-		load[int32(task)] = math.Float64frombits(binary.LittleEndian.Uint64(rest)) //nolint:gosec // bounded above
+		load[int32(task)] = math.Float64frombits(binary.LittleEndian.Uint64(rest))
 		b = rest[8:]
 	}
 	return load, nil

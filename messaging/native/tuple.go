@@ -41,9 +41,9 @@ func (w *Writer) Append(b []byte, task int32, t *tuple.Tuple) ([]byte, error) {
 	head := byte(manyValues << valueShift)
 	switch {
 	case ofTree > 0:
-		head = byte(ofTree) << valueShift //nolint:gosec // up to 3
+		head = byte(ofTree) << valueShift
 	case len(t.Values) < manyValues:
-		head = byte(len(t.Values)) << valueShift //nolint:gosec // below 15
+		head = byte(len(t.Values)) << valueShift
 	}
 	switch {
 	case t.Anchor.Root == 0 || ofTree > 0:
@@ -108,8 +108,8 @@ func appendTree(b []byte, t *tuple.Tuple, n int) []byte {
 }
 
 func appendAnchor(b []byte, a tuple.Anchor) []byte {
-	b = binary.LittleEndian.AppendUint64(b, uint64(a.Root))    //nolint:gosec // the same bits
-	return binary.LittleEndian.AppendUint64(b, uint64(a.Edge)) //nolint:gosec // the same bits
+	b = binary.LittleEndian.AppendUint64(b, uint64(a.Root))
+	return binary.LittleEndian.AppendUint64(b, uint64(a.Edge))
 }
 
 // Decoder reads the tuples of frames. It is for one goroutine.
@@ -159,7 +159,7 @@ func (d *Decoder) Read(into []tuple.Message, payload []byte) ([]tuple.Message, e
 			if to > frame.MaxTask {
 				return into, d.errorf("a tuple for task %d", to)
 			}
-			task = int32(to) //nolint:gosec // bounded above
+			task = int32(to)
 		}
 		if head&sameSource == 0 {
 			var err error
@@ -191,9 +191,9 @@ func (d *Decoder) source() (src *tuple.Source, trees bool, err error) {
 	if task > math.MaxUint32 || place > math.MaxUint32 {
 		return nil, false, d.errorf("a source of task %d, stream %d", task, place)
 	}
-	src, trees = d.sources.At(int32(uint32(task)), uint32(place)) //nolint:gosec // bounded above; the system's task is -1 in 32 bits
+	src, trees = d.sources.At(int32(uint32(task)), uint32(place))
 	if src == nil {
-		return nil, false, d.errorf("the topology has no task %d with a stream %d", int32(uint32(task)), place) //nolint:gosec // as above
+		return nil, false, d.errorf("the topology has no task %d with a stream %d", int32(uint32(task)), place)
 	}
 	return src, trees, nil
 }
@@ -265,7 +265,7 @@ func (d *Decoder) tree(t *tuple.Tuple, n int) error {
 			if err != nil {
 				return err
 			}
-			vs[i] = int64(binary.LittleEndian.Uint64(b)) //nolint:gosec // the same bits
+			vs[i] = int64(binary.LittleEndian.Uint64(b))
 		case tag == tagVarint, tag == tagInt, tag == tagInt32:
 			u, err := d.uvarint()
 			if err != nil {
@@ -287,7 +287,7 @@ func (d *Decoder) anchors(head byte, t *tuple.Tuple) error {
 			return err
 		}
 	}
-	if n > uint64(len(d.buf)-d.at)/16 || n == 0 { //nolint:gosec // a length
+	if n > uint64(len(d.buf)-d.at)/16 || n == 0 {
 		return d.errorf("%d anchors in %d bytes", n, len(d.buf)-d.at)
 	}
 	t.Anchor = d.anchor()
@@ -305,7 +305,7 @@ func (d *Decoder) anchor() tuple.Anchor {
 	b := d.buf[d.at : d.at+16]
 	d.at += 16
 	return tuple.Anchor{
-		Root: int64(binary.LittleEndian.Uint64(b)),     //nolint:gosec // the same bits
-		Edge: int64(binary.LittleEndian.Uint64(b[8:])), //nolint:gosec // the same bits
+		Root: int64(binary.LittleEndian.Uint64(b)),
+		Edge: int64(binary.LittleEndian.Uint64(b[8:])),
 	}
 }

@@ -80,7 +80,7 @@ func appendValue(b []byte, v any, depth int) ([]byte, error) {
 
 func appendString(b []byte, v string) []byte {
 	if len(v) <= maxShort {
-		return append(append(b, tagShort|byte(len(v))), v...) //nolint:gosec // bounded above
+		return append(append(b, tagShort|byte(len(v))), v...)
 	}
 	return append(binary.AppendUvarint(append(b, tagString), uint64(len(v))), v...)
 }
@@ -92,14 +92,14 @@ func appendInt64(b []byte, v int64) []byte {
 	if u := zigzag(v); u>>varintBits == 0 {
 		return binary.AppendUvarint(append(b, tagVarint), u)
 	}
-	return binary.LittleEndian.AppendUint64(append(b, tagFixed), uint64(v)) //nolint:gosec // the same bits
+	return binary.LittleEndian.AppendUint64(append(b, tagFixed), uint64(v))
 }
 
 func appendZigzag(b []byte, v int64) []byte { return binary.AppendUvarint(b, zigzag(v)) }
 
-func zigzag(v int64) uint64 { return uint64(v)<<1 ^ uint64(v>>63) } //nolint:gosec // the same bits
+func zigzag(v int64) uint64 { return uint64(v)<<1 ^ uint64(v>>63) }
 
-func unzigzag(u uint64) int64 { return int64(u>>1) ^ -int64(u&1) } //nolint:gosec // the same bits
+func unzigzag(u uint64) int64 { return int64(u>>1) ^ -int64(u&1) }
 
 func appendList(b []byte, vs []any, depth int) ([]byte, error) {
 	if depth <= 0 {
@@ -138,7 +138,7 @@ func appendKryo(b []byte, v any) ([]byte, error) {
 	if err != nil {
 		return b, err
 	}
-	binary.LittleEndian.PutUint32(b[start-4:], uint32(len(b)-start)) //nolint:gosec // far smaller
+	binary.LittleEndian.PutUint32(b[start-4:], uint32(len(b)-start))
 	return b, nil
 }
 
@@ -164,11 +164,11 @@ func (d *Decoder) uvarint() (uint64, error) {
 }
 
 func (d *Decoder) take(what string, n uint64) ([]byte, error) {
-	if n > uint64(len(d.buf)-d.at) { //nolint:gosec // a length
+	if n > uint64(len(d.buf)-d.at) {
 		return nil, d.short(what, n)
 	}
-	b := d.buf[d.at : d.at+int(n)] //nolint:gosec // bounded above
-	d.at += int(n)                 //nolint:gosec // bounded above
+	b := d.buf[d.at : d.at+int(n)]
+	d.at += int(n)
 	return b, nil
 }
 
@@ -179,19 +179,19 @@ func (d *Decoder) count(what string) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if n > uint64(len(d.buf)-d.at) { //nolint:gosec // a length
+	if n > uint64(len(d.buf)-d.at) {
 		return 0, d.short(what, n)
 	}
-	if d.budget -= int(n); d.budget < 0 { //nolint:gosec // bounded above
+	if d.budget -= int(n); d.budget < 0 {
 		return 0, d.errorf("%d more elements than the frame can hold", n)
 	}
-	return int(n), nil //nolint:gosec // bounded above
+	return int(n), nil
 }
 
 // list makes room for values that were counted, or that are few.
 func (d *Decoder) list(n int) ([]any, error) {
 	if n > len(d.buf)-d.at {
-		return nil, d.short("a list", uint64(n)) //nolint:gosec // a length
+		return nil, d.short("a list", uint64(n))
 	}
 	return make([]any, n), nil
 }
@@ -223,7 +223,7 @@ func (d *Decoder) value(depth int) (any, error) {
 		if u := binary.LittleEndian.Uint64(b); tag == tagFloat64 {
 			return math.Float64frombits(u), nil
 		}
-		return int64(binary.LittleEndian.Uint64(b)), nil //nolint:gosec // the same bits
+		return int64(binary.LittleEndian.Uint64(b)), nil
 	case tagFloat32:
 		b, err := d.take("a number", 4)
 		if err != nil {
@@ -252,10 +252,10 @@ func (d *Decoder) integer(tag byte) (any, error) {
 	case tagInt:
 		return int(v), nil
 	default:
-		if v != int64(int32(v)) { //nolint:gosec // that is the question
+		if v != int64(int32(v)) {
 			return nil, d.errorf("an int32 of %d", v)
 		}
-		return int32(v), nil //nolint:gosec // checked above
+		return int32(v), nil
 	}
 }
 

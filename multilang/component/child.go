@@ -216,7 +216,7 @@ func (c *child) handshake(first map[string]any) error {
 	pid := os.Getpid()
 	if dir := text(first["pidDir"]); dir != "" {
 		// Storm finds children to kill by the names of these files.
-		if err := os.WriteFile(filepath.Join(dir, strconv.Itoa(pid)), nil, 0o644); err != nil { //nolint:gosec // others read it
+		if err := os.WriteFile(filepath.Join(dir, strconv.Itoa(pid)), nil, 0o644); err != nil {
 			return err
 		}
 	}

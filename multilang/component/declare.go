@@ -79,7 +79,7 @@ func (c *common) storm(declared map[string]*common) (*storm.ComponentCommon, err
 	if c.parallelism < 1 {
 		fault("parallelism %d", c.parallelism)
 	}
-	hint := int32(c.parallelism) //nolint:gosec // Nimbus bounds it
+	hint := int32(c.parallelism)
 	out := &storm.ComponentCommon{Inputs: map[*storm.GlobalStreamId]*storm.Grouping{}, Streams: map[string]*storm.StreamInfo{}, ParallelismHint: &hint}
 	conf, err := json.Marshal(c.conf)
 	if err != nil {

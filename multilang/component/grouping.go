@@ -5,7 +5,7 @@ package component
 // This file declares groupings: how a stream's tuples are spread over a bolt's tasks.
 
 import (
-	"github.com/gust-stream/gust/internal/javastream"
+	"github.com/gust-stream/gust/internal/format/javaserial"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -46,7 +46,7 @@ func (i *Input) Fields(names ...string) *BoltSpec {
 // PartialKey is Fields with two tasks for each combination of values, of which the less busy one gets a tuple.
 func (i *Input) PartialKey(names ...string) *BoltSpec {
 	i.input.keyed, i.input.fields = true, names
-	return i.by(&storm.Grouping{CustomSerialized: javastream.PartialKeyGrouping(names)})
+	return i.by(&storm.Grouping{CustomSerialized: javaserial.PartialKeyGrouping(names)})
 }
 
 // All sends each tuple to every task.

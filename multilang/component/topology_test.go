@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/javastream"
+	"github.com/gust-stream/gust/internal/format/javaserial"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/topology/engine"
@@ -55,7 +55,7 @@ func TestTopologyAsStormHasIt(t *testing.T) {
 	want := map[string]*storm.Grouping{
 		"split in default": {LocalOrShuffle: null}, "split in to": {Direct: null}, "count split default": {Fields: []string{"word"}},
 		"count split late": {All: null}, "all split default": {Fields: []string{}}, "all split late": {None: null},
-		"all in default": {CustomSerialized: javastream.PartialKeyGrouping([]string{"sentence"})},
+		"all in default": {CustomSerialized: javaserial.PartialKeyGrouping([]string{"sentence"})},
 	}
 	groupings := map[string]*storm.Grouping{}
 	for id, bolt := range got.Bolts {
@@ -107,12 +107,12 @@ func TestFaultsOfATopology(t *testing.T) {
 	}
 }
 
-// TestPartialKey reads the object with gust's own reader of Java's objects; compat-tests/gosdk has Java read it.
+// TestPartialKey reads the object with gust's own reader of Java's objects; compat-tests/e2e/gosdk has Java read it.
 func TestPartialKey(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		want := rapid.SliceOfNDistinct(rapid.String(), 1, 12, rapid.ID[string]).Draw(t, "fields")
-		got, err := engine.PartialKeyFields(javastream.PartialKeyGrouping(want))
+		got, err := engine.PartialKeyFields(javaserial.PartialKeyGrouping(want))
 		if err != nil {
 			t.Fatal(err)
 		}

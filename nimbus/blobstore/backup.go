@@ -2,7 +2,7 @@
 
 // This file keeps a backup copy of each file of a blob, and uses it to repair a file that is truncated or has flipped bits.
 //
-// The envelope of a copy (internal/backupcopy) identifies the file by its inode and birth time. These change with each update, because
+// The envelope of a copy (internal/disk/backupcopy) identifies the file by its inode and birth time. These change with each update, because
 // every writer, including Storm's Nimbus, replaces a file instead of modifying it.
 
 package blobstore
@@ -23,9 +23,9 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 
-	"github.com/gust-stream/gust/internal/backupcopy"
-	"github.com/gust-stream/gust/internal/platform"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/backupcopy"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/sys/platform"
 )
 
 const (
@@ -95,7 +95,7 @@ func (s *Store) openBackup(file *os.File) *backupcopy.Copy[digest] {
 // openRepaired opens a file of a blob, and first repairs it if it differs from an intact backup copy. The caller holds mu, so that
 // the file is not replaced meanwhile.
 func (s *Store) openRepaired(prefix, key string) (*os.File, error) {
-	file, err := regular.Open(filepath.Join(s.blobDir(prefix, key), fileName))
+	file, err := regularfile.Open(filepath.Join(s.blobDir(prefix, key), fileName))
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func (s *Store) openRepaired(prefix, key string) (*os.File, error) {
 // overwrite repairs a file in place, because its checksum and its backup copy refer to the inode. Concurrent repairs write the same
 // bytes, and a repair that a crash interrupts is repeated.
 func overwrite(path string, content io.Reader) error {
-	file, err := regular.OpenFile(path, os.O_WRONLY, 0)
+	file, err := regularfile.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,6 @@
 // an update (seal.go), and a damaged file is repaired from a backup copy (backup.go). Access rights and the cluster state are left to
 // the caller.
 //
-// The journal is a single file, written with internal/wal. Unlike a stateapi/journal, it is reset as a whole, and a Put can take back a
+// The journal is a single file, written with internal/disk/wal. Unlike a stateapi/journal, it is reset as a whole, and a Put can take back a
 // record that is already durable.
 package blobstore

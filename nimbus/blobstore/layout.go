@@ -11,7 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
 const (
@@ -45,7 +45,7 @@ func CheckKey(key string) error {
 
 // bucket returns the number of the top-level directory of a prefixed key.
 func bucket(prefixed string) int {
-	absolute := int64(int32(java.Hash(prefixed)))
+	absolute := int64(int32(javacompat.Hash(prefixed)))
 	if absolute < 0 {
 		absolute = -absolute
 	}

@@ -14,7 +14,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -27,7 +27,7 @@ func pipe(t *testing.T, path string) {
 
 func wantPipe(t *testing.T, what, path string, err error) {
 	t.Helper()
-	if !errors.Is(err, regular.ErrNot) || !strings.Contains(err.Error(), path+" is a named pipe") {
+	if !errors.Is(err, regularfile.ErrNot) || !strings.Contains(err.Error(), path+" is a named pipe") {
 		t.Errorf("%s: %v, want that %s is a named pipe", what, err, path)
 	}
 }

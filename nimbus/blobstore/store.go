@@ -21,7 +21,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -162,7 +162,7 @@ func (s *Store) openKnown(key string) *Blob {
 	if err != nil {
 		return nil
 	}
-	file, err := regular.Open(filepath.Join(s.blobDir(dataPrefix, key), fileName))
+	file, err := regularfile.Open(filepath.Join(s.blobDir(dataPrefix, key), fileName))
 	if err != nil {
 		return nil
 	}
@@ -261,7 +261,7 @@ func (s *Store) removeFiles(key string) error {
 		if err := os.RemoveAll(dir); err != nil {
 			return err
 		}
-		if err := regular.SyncDir(filepath.Dir(dir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := regularfile.SyncDir(filepath.Dir(dir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

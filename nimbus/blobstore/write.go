@@ -20,7 +20,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -122,7 +122,7 @@ func gather(contents []Content) (blobs []stored, small bool, err error) {
 	for _, content := range contents {
 		data := content.Data
 		if content.File != "" {
-			if data, err = regular.ReadFile(content.File); err != nil {
+			if data, err = regularfile.ReadFile(content.File); err != nil {
 				return nil, false, fmt.Errorf("write blob %q: %w", content.Key, err)
 			}
 		}
@@ -262,7 +262,7 @@ func (u *Upload) fill(content Content) error {
 		_, err := u.Write(content.Data)
 		return err
 	}
-	source, err := regular.Open(content.File)
+	source, err := regularfile.Open(content.File)
 	if err != nil {
 		return fmt.Errorf("write blob %q: %w", u.key, err)
 	}
@@ -403,7 +403,7 @@ func (s *Store) tempMeta(key string, encoded []byte, durable bool) (string, erro
 // syncPath syncs a directory and its parents, up to the store's directory.
 func (s *Store) syncPath(leaf string) error {
 	for dir := leaf; ; dir = filepath.Dir(dir) { // the parents may be new too; syncing an unchanged one is cheap
-		if err := regular.SyncDir(dir); err != nil {
+		if err := regularfile.SyncDir(dir); err != nil {
 			return err
 		}
 		if dir == s.dir || dir == filepath.Dir(dir) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gust-stream/gust/internal/gist"
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -69,7 +69,7 @@ func (l check) recentError(t *Topology, c *monitor.Component, noun string) {
 	if e := c.Error; e != nil && l.Now.Sub(time.UnixMilli(e.Time)) < recent {
 		l.add(t, monitor.Problem{
 			Kind: "errors", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID, Host: e.Host, Port: e.Port}, Since: e.Time,
-			What: noun + " " + c.ID + " reported an error", Why: fmt.Sprintf("%.*s", longestLine, gist.Of(e.Text)),
+			What: noun + " " + c.ID + " reported an error", Why: fmt.Sprintf("%.*s", longestLine, rootcause.Of(e.Text)),
 			Advice: fmt.Sprintf("read all of it with storm get-errors, or in the worker.log on %s:%d", e.Host, e.Port),
 		})
 	}

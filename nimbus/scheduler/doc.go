@@ -8,7 +8,7 @@
 //
 // The package corresponds to Storm's DefaultScheduler, EvenScheduler,
 // ResourceAwareScheduler, Cluster and BlacklistScheduler, and to the part of Nimbus
-// that hides the slots of dead executors. compat-tests/scheduler compares it with
+// that hides the slots of dead executors. compat-tests/parity/scheduler compares it with
 // Storm's classes on generated clusters. [ParseKind] refuses all other schedulers.
 //
 // # One pass

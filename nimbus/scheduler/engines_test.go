@@ -78,7 +78,7 @@ func TestEnginesShareTheWorkers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			sup := scheduler.Supervisor{ID: "a", Host: "h"}
-			for port := range int32(c.slots) { //nolint:gosec // a few
+			for port := range int32(c.slots) {
 				sup.Ports = append(sup.Ports, port+1)
 			}
 			in := scheduler.Input{Supervisors: []scheduler.Supervisor{sup}, Topologies: []scheduler.Topology{c.topology}}

@@ -9,7 +9,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
 // inHashOrder returns a topology's slots in the order in which Storm iterates over them: by bucket in a
@@ -27,16 +27,16 @@ func (p *pass) inHashOrder(w *wish) []slotRef {
 			continue
 		}
 		e := w.executors[k]
-		rank := java.Bucket(uint32(e.Start)+13*uint32(e.End), executors)
+		rank := javacompat.Bucket(uint32(e.Start)+13*uint32(e.End), executors)
 		if r, ok := first[s]; !ok || rank < r {
 			first[s] = rank
 		}
 	}
-	buckets := java.Buckets(len(w.used))
+	buckets := javacompat.Buckets(len(w.used))
 	entries := make([]entry, len(w.used))
 	for k, s := range w.used {
-		h := java.Hash(p.slots[s].Node) + 13*uint32(p.slots[s].Port)
-		entries[k] = entry{java.Bucket(h, buckets), first[s], s}
+		h := javacompat.Hash(p.slots[s].Node) + 13*uint32(p.slots[s].Port)
+		entries[k] = entry{javacompat.Bucket(h, buckets), first[s], s}
 	}
 	slices.SortStableFunc(entries, func(a, b entry) int {
 		if c := cmp.Compare(a.bucket, b.bucket); c != 0 {

@@ -18,7 +18,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/scheduler/schedulertest"
 )
 
-// TestRecordedAnswersOfStorm reads what compat-tests/scheduler wrote with -record.
+// TestRecordedAnswersOfStorm reads what compat-tests/parity/scheduler wrote with -record.
 func TestRecordedAnswersOfStorm(t *testing.T) {
 	t.Parallel()
 	f, err := os.Open("testdata/storm-2.8.3.jsonl")

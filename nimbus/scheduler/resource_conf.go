@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
 // The strategies of topology.scheduler.strategy, without their package.
@@ -144,7 +144,7 @@ func MapRacks(conf config.Conf, supervisors []Supervisor) {
 	for i := range supervisors {
 		racks[supervisors[i].Host] = ""
 	}
-	for i, host := range slices.SortedFunc(maps.Keys(racks), java.Compare) {
+	for i, host := range slices.SortedFunc(maps.Keys(racks), javacompat.Compare) {
 		racks[host] = [...]string{"RACK1", "RACK2"}[i%2]
 	}
 	for i := range supervisors {

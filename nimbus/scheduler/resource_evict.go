@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
 // notEnough begins the status of a topology that does not fit.
@@ -192,7 +192,7 @@ func (b *budget) text() string {
 }
 
 // amountText prints an amount as Java does, without the digits that rounding to the grain has added.
-func amountText(amount float64) string { return java.Double(math.Round(amount*1000) / 1000) }
+func amountText(amount float64) string { return javacompat.Double(math.Round(amount*1000) / 1000) }
 
 // maxNamedResources limits the resources that a status lists, because a topology may request any number of them.
 const maxNamedResources = 20

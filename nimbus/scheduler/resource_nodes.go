@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
 // defaultRack is Storm's name for the rack of a host that has none.
@@ -177,7 +177,7 @@ func (l *ledger) newSupervisor(s *Supervisor, index int32) *group {
 }
 
 func (g *group) sortChildren() {
-	slices.SortFunc(g.children, func(a, b *group) int { return java.Compare(a.name, b.name) })
+	slices.SortFunc(g.children, func(a, b *group) int { return javacompat.Compare(a.name, b.name) })
 	for i, child := range g.children {
 		child.position = int32(i)
 		child.sortChildren()

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/internal/format/javacompat"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -46,9 +46,9 @@ func (j *job) executorOrder() []int {
 	default:
 		user = byConnections(j.graph(user))
 	}
-	buckets := max(copiedTable(j.unplaced), java.Buckets(0))
+	buckets := max(copiedTable(j.unplaced), javacompat.Buckets(0))
 	bucket := func(k int) uint32 {
-		return java.Bucket(uint32(j.executors[k].Start)+13*uint32(j.executors[k].End), buckets)
+		return javacompat.Bucket(uint32(j.executors[k].Start)+13*uint32(j.executors[k].End), buckets)
 	}
 	slices.SortStableFunc(system, func(a, b int) int { return cmp.Compare(bucket(a), bucket(b)) })
 	return slices.Concat(user, system, ackers)
@@ -69,7 +69,7 @@ func (j *job) sortBySeverity(list []int) {
 	}
 	slices.SortStableFunc(list, func(x, y int) int {
 		a, b := j.items[x].component, j.items[y].component
-		return cmp.Or(cmp.Compare(severity(b), severity(a)), java.Compare(b.name, a.name))
+		return cmp.Or(cmp.Compare(severity(b), severity(a)), javacompat.Compare(b.name, a.name))
 	})
 }
 
@@ -126,10 +126,10 @@ func withVertex(list []*vertex, v *vertex) []*vertex {
 
 // inHashMapOrder sorts a list as a Java hash map with that many entries would iterate over it, except within a bucket.
 func inHashMapOrder[T any](list []T, entries int, name func(T) string) {
-	buckets := java.Buckets(entries)
+	buckets := javacompat.Buckets(entries)
 	slices.SortFunc(list, func(x, y T) int {
 		a, b := name(x), name(y)
-		return cmp.Or(cmp.Compare(java.Bucket(java.Hash(a), buckets), java.Bucket(java.Hash(b), buckets)), java.Compare(a, b))
+		return cmp.Or(cmp.Compare(javacompat.Bucket(javacompat.Hash(a), buckets), javacompat.Bucket(javacompat.Hash(b), buckets)), javacompat.Compare(a, b))
 	})
 }
 
@@ -153,12 +153,12 @@ func byConnections(all []*vertex) (order []int) {
 			connections[v] += n.size * v.size
 		}
 		slices.SortFunc(list, func(a, b *vertex) int {
-			return cmp.Or(cmp.Compare(a.size*v.size, b.size*v.size), java.Compare(a.name, b.name))
+			return cmp.Or(cmp.Compare(a.size*v.size, b.size*v.size), javacompat.Compare(a.name, b.name))
 		})
 		neighbours[v] = list
 	}
 	slices.SortFunc(all, func(a, b *vertex) int {
-		return cmp.Or(cmp.Compare(connections[b], connections[a]), java.Compare(a.name, b.name))
+		return cmp.Or(cmp.Compare(connections[b], connections[a]), javacompat.Compare(a.name, b.name))
 	})
 	for _, v := range all {
 		turns := append([]*vertex{v}, neighbours[v]...)
@@ -178,7 +178,7 @@ func byProximity(all []*vertex) (order []int) {
 		others := slices.DeleteFunc(slices.Clone(v.outputs), func(to *vertex) bool { return slices.Contains(v.shuffled, to) })
 		inHashMapOrder(others, len(v.outputs), vertexName)
 		slices.Reverse(others)
-		slices.SortFunc(v.shuffled, func(a, b *vertex) int { return java.Compare(a.name, b.name) })
+		slices.SortFunc(v.shuffled, func(a, b *vertex) int { return javacompat.Compare(a.name, b.name) })
 		v.outputs = slices.Concat(others, v.shuffled)
 	}
 	for _, v := range upstreamFirst(all) {

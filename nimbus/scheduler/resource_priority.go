@@ -9,7 +9,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
 // user is the owner of some topologies while they are being ordered.
@@ -78,7 +78,7 @@ func (l *ledger) users() (all []*user, newest int64) {
 	inHashMapOrder(all, len(all), func(u *user) string { return u.name })
 	for _, u := range all {
 		slices.SortFunc(u.left, func(a, b *job) int {
-			return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.demand.Launched, b.demand.Launched), java.Compare(a.id, b.id))
+			return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.demand.Launched, b.demand.Launched), javacompat.Compare(a.id, b.id))
 		})
 	}
 	return all, newest
@@ -101,7 +101,7 @@ func (u *user) sortNewestFirst() {
 	if !u.newestFirst {
 		u.newestFirst = true
 		slices.SortFunc(u.left, func(a, b *job) int {
-			return cmp.Or(cmp.Compare(b.demand.Launched, a.demand.Launched), java.Compare(a.id, b.id))
+			return cmp.Or(cmp.Compare(b.demand.Launched, a.demand.Launched), javacompat.Compare(a.id, b.id))
 		})
 	}
 }

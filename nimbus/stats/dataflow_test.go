@@ -30,12 +30,12 @@ func reporting(t *testing.T, component string, reports ...string) *stats.Topolog
 	for i, report := range reports {
 		text := `{"dataflow": ` + report + `}`
 		field := binary.BigEndian.AppendUint16([]byte{byte(thrift.STRING)}, monitor.GaugesField)
-		field = append(binary.BigEndian.AppendUint32(field, uint32(len(text))), text...) //nolint:gosec // short
+		field = append(binary.BigEndian.AppendUint32(field, uint32(len(text))), text...)
 		beat, err := stats.Decode(append(field, plain...), 16<<20)
 		if err != nil {
 			t.Fatal(err)
 		}
-		w := &stats.Worker{Supervisor: "id", Host: "node", Port: int32(i + 1), Dataflow: beat.Dataflow} //nolint:gosec // few
+		w := &stats.Worker{Supervisor: "id", Host: "node", Port: int32(i + 1), Dataflow: beat.Dataflow}
 		all.Workers, all.Executors = append(all.Workers, w), append(all.Executors, stats.Executor{Component: component, Worker: w})
 	}
 	return all

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests malformed heartbeats. compat-tests/stats compares the numbers of valid ones with Storm's.
+// This file tests malformed heartbeats. compat-tests/parity/stats compares the numbers of valid ones with Storm's.
 
 package stats_test
 

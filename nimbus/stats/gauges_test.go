@@ -33,7 +33,7 @@ func FuzzGauges(f *testing.F) {
 			t.Fatal(err)
 		}
 		field := binary.BigEndian.AppendUint16([]byte{byte(thrift.STRING)}, monitor.GaugesField)
-		field = append(binary.BigEndian.AppendUint32(field, uint32(len(gauges))), gauges...) //nolint:gosec // short
+		field = append(binary.BigEndian.AppendUint32(field, uint32(len(gauges))), gauges...)
 		const limit = 1 << 20
 		beat, err := stats.Decode(append(field, plain...), limit)
 		if err != nil {

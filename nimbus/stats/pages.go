@@ -53,7 +53,7 @@ func (t *Topology) Page(w Window, sys bool) *storm.TopologyPageInfo {
 		}
 	}
 	page := &storm.TopologyPageInfo{
-		NumWorkers: new(int32(len(workers))), NumExecutors: new(int32(len(t.Executors))), TopologyStats: totals(&spouts, &bolts), //nolint:gosec // task ids are int32
+		NumWorkers: new(int32(len(workers))), NumExecutors: new(int32(len(t.Executors))), TopologyStats: totals(&spouts, &bolts),
 		IDToSpoutAggStats: map[string]*storm.ComponentAggregateStats{}, IDToBoltAggStats: map[string]*storm.ComponentAggregateStats{},
 	}
 	for id, c := range t.components(w, sys, math.Trunc) { // here, and only here, Storm counts whole milliseconds

@@ -42,8 +42,8 @@ func (d *decoder) fixed(n int) []byte {
 	return taken
 }
 
-func (d *decoder) i32() int32 { return int32(binary.BigEndian.Uint32(d.fixed(4))) } //nolint:gosec // it is signed
-func (d *decoder) i64() int64 { return int64(binary.BigEndian.Uint64(d.fixed(8))) } //nolint:gosec // it is signed
+func (d *decoder) i32() int32 { return int32(binary.BigEndian.Uint32(d.fixed(4))) }
+func (d *decoder) i64() int64 { return int64(binary.BigEndian.Uint64(d.fixed(8))) }
 
 // length reads a number of bytes or of elements, each of which takes a byte at least.
 func (d *decoder) length() int {

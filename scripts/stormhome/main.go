@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/gust-stream/gust/internal/stormhome"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 )
 
 const usage = `usage: storm-home VERSION DIR [--server] [--plugin=JAR]

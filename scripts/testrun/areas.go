@@ -21,17 +21,17 @@ func areaOf(dir string) string {
 		switch name {
 		case "dataflow", "examples":
 			return "dataflow"
-		case "faults", "zookeeper", "twin":
+		case "faults", "zookeeper", "standbyjvm":
 			return "faults"
-		case "documented", "manual":
+		case "manual":
 			return "manual"
-		case "secure", "tokens", "kerberos", "access":
+		case "secure", "tokens", "identity", "security":
 			return "security"
 		case "federation":
 			return "sites"
 		case "stateapi", "state", "backup":
 			return "state"
-		case "takeover", "versions", "upgrade", "nimbuses", "doctor":
+		case "versions", "upgrade", "mixednimbus", "doctor":
 			return "takeover"
 		case "worker", "goworker", "gosdk", "multilang", "streamparse", "messaging", "engine", "wire":
 			return "workers"

@@ -180,14 +180,14 @@ func TestTiers(t *testing.T) {
 	}
 	quick, all := names(false), names(true)
 	for _, name := range []string{
-		"compat-tests/versions TestTakeOver", "compat-tests/federation TestStateSlidesAndFailsOver", "compat-tests/state TestBoltsLoseMachines",
-		"compat-tests/dataflow/kafka",
+		"compat-tests/takeover/versions TestTakeOver", "compat-tests/e2e/federation TestStateSlidesAndFailsOver", "compat-tests/e2e/state TestBoltsLoseMachines",
+		"compat-tests/e2e/dataflow/kafka",
 	} {
 		if !slices.Contains(quick, name) {
 			t.Errorf("make test lacks %s", name)
 		}
 	}
-	for _, name := range append(quick, "compat-tests/faults TestDaemons", "compat-tests/federation TestWordCountOverThreeSites", "compat-tests/kafka") {
+	for _, name := range append(quick, "compat-tests/e2e/faults TestDaemons", "compat-tests/e2e/federation TestWordCountOverThreeSites", "compat-tests/e2e/kafkalag") {
 		if !slices.Contains(all, name) {
 			t.Errorf("make test-all lacks %s", name)
 		}

@@ -16,7 +16,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"github.com/gust-stream/gust/internal/expiry"
+	"github.com/gust-stream/gust/internal/format/statettl"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -47,7 +47,7 @@ func ForTask(ctx *component.Context, out *component.Output) (*Task, error) {
 		return nil, err
 	}
 	cfg := Config{Socket: socket, Wait: waitOf(ctx.Conf), Log: loggerOf(out)}
-	if cfg.TTL, cfg.MaxGap, err = expiry.Settings(ctx.Conf, ctx.Component); err != nil {
+	if cfg.TTL, cfg.MaxGap, err = statettl.Settings(ctx.Conf, ctx.Component); err != nil {
 		return nil, fmt.Errorf("state of task %d of %s: %w", ctx.Task, ctx.Component, err)
 	}
 	s, err := Open(context.Background(), cfg, d)

@@ -2,7 +2,7 @@
 
 package client
 
-// This file gives a state's entries a time to live. internal/expiry describes what is stored.
+// This file gives a state's entries a time to live. internal/format/statettl describes what is stored.
 
 import (
 	"cmp"
@@ -14,7 +14,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/expiry"
+	"github.com/gust-stream/gust/internal/format/statettl"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/wire"
 )
@@ -60,7 +60,7 @@ func (c *stateClock) appendReading(to *conn) {
 func openSession(ctx context.Context, cfg Config, d stateapi.Definition) (*session, error) {
 	s := newSession(cfg, d)
 	if cfg.TTL == 0 {
-		if err := s.open(ctx); !errors.Is(err, stateapi.ErrEncoder) || !strings.Contains(err.Error(), expiry.TTLKey) {
+		if err := s.open(ctx); !errors.Is(err, stateapi.ErrEncoder) || !strings.Contains(err.Error(), statettl.TTLKey) {
 			return s, err
 		}
 	}
@@ -76,14 +76,14 @@ func setTTL(ctx context.Context, cfg Config, d stateapi.Definition) (_ *stateClo
 	if cfg.Remote = true; cfg.Clock == nil {
 		cfg.Clock = systemClock{time.Now()}
 	}
-	s, gap := newSession(cfg, d), cmp.Or(cfg.MaxGap, expiry.DefaultMaxGap)
-	if min(cfg.TTL, gap) < 0 || max(cfg.TTL, gap) > expiry.MaxSeconds*time.Second || cfg.TTL%time.Second != 0 {
+	s, gap := newSession(cfg, d), cmp.Or(cfg.MaxGap, statettl.DefaultMaxGap)
+	if min(cfg.TTL, gap) < 0 || max(cfg.TTL, gap) > statettl.MaxSeconds*time.Second || cfg.TTL%time.Second != 0 {
 		return nil, fmt.Errorf("%s: the time to live is %v and the longest gap %v, but they must be whole seconds up to ten years", s, cfg.TTL, gap)
 	}
 	s.life, s.clock = ctx, &stateClock{clock: cfg.Clock, format: anyValues}
 	defer func() { err = errors.Join(err, s.close()) }()
 	if err := s.open(ctx); errors.Is(err, errProtocol) {
-		return nil, fmt.Errorf("the supervisor is too old for %s: %w", expiry.TTLKey, err)
+		return nil, fmt.Errorf("the supervisor is too old for %s: %w", statettl.TTLKey, err)
 	} else if err != nil {
 		return nil, err
 	}
@@ -114,7 +114,7 @@ func setTTL(ctx context.Context, cfg Config, d stateapi.Definition) (_ *stateClo
 // record that the time has come, so that nothing can bring the entry back. Deadlines are whole seconds, so that happens at most once a
 // second.
 func (s *session) unexpired(stored []byte) ([]byte, bool, error) {
-	value, deadline, err := expiry.Split(stored)
+	value, deadline, err := statettl.Split(stored)
 	switch c := s.clock; {
 	case err != nil:
 		return nil, false, fmt.Errorf("%s: %w: %w", s, err, stateapi.ErrCorrupt)
@@ -139,12 +139,12 @@ func (s *State) getExpiring(dst, key []byte) ([]byte, bool, error) {
 
 // putExpiring is Put for a state with a time to live.
 func (s *State) putExpiring(key, value []byte) error {
-	if err := s.fits("value", len(value), maxValue-expiry.Size); err != nil {
+	if err := s.fits("value", len(value), maxValue-statettl.Size); err != nil {
 		return err
 	}
 	var small [64]byte
 	c := s.session.clock
-	s.dirty.put(key, expiry.Append(append(small[:0], value...), c.now()+c.ttl))
+	s.dirty.put(key, statettl.Append(append(small[:0], value...), c.now()+c.ttl))
 	return nil
 }
 

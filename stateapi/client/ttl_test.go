@@ -14,7 +14,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
-	"github.com/gust-stream/gust/internal/expiry"
+	"github.com/gust-stream/gust/internal/format/statettl"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/client"
 	"github.com/gust-stream/gust/stateapi/statetest"
@@ -37,7 +37,7 @@ func expiring(t *testing.T, b *bed) {
 	if err := errors.Join(s.Put([]byte("k"), nil), s.CommitNow()); err != nil {
 		t.Errorf("a commit after that client was refused: %v", err)
 	}
-	if err := errors.Join(s.Delete([]byte(expiry.Key)), s.CommitNow(), s.Close()); !errors.Is(err, stateapi.ErrDenied) {
+	if err := errors.Join(s.Delete([]byte(statettl.Key)), s.CommitNow(), s.Close()); !errors.Is(err, stateapi.ErrDenied) {
 		t.Errorf("a delete of the record: %v", err)
 	}
 

@@ -9,7 +9,7 @@
 // that never became durable was torn by a crash, and is cut off. Data that had been durable is damaged: it
 // stays, [Journal.Read] reports it with its file and offset, and reading continues after it.
 //
-// Its files are managed with internal/wal, like those of the embedded ZooKeeper server and of Nimbus's blob store.
+// Its files are managed with internal/disk/wal, like those of the embedded ZooKeeper server and of Nimbus's blob store.
 //
 // # Format
 //

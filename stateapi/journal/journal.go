@@ -14,9 +14,9 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/platform"
-	"github.com/gust-stream/gust/internal/regular"
-	"github.com/gust-stream/gust/internal/wal"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/disk/wal"
+	"github.com/gust-stream/gust/internal/sys/platform"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -327,7 +327,7 @@ func (j *Journal) Truncate(position uint64) error {
 	if len(old) == 0 {
 		return nil
 	}
-	return regular.SyncDir(j.dir)
+	return regularfile.SyncDir(j.dir)
 }
 
 // Start returns the position of the oldest record that has not been truncated.

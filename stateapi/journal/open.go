@@ -16,9 +16,9 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/platform"
-	"github.com/gust-stream/gust/internal/regular"
-	"github.com/gust-stream/gust/internal/wal"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/disk/wal"
+	"github.com/gust-stream/gust/internal/sys/platform"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -94,7 +94,7 @@ func (j *Journal) Removed() bool {
 }
 
 func (j *Journal) readMark() (uint64, error) {
-	f, err := regular.OpenFile(filepath.Join(j.dir, markName), os.O_RDWR|os.O_CREATE, 0o600)
+	f, err := regularfile.OpenFile(filepath.Join(j.dir, markName), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return 0, fmt.Errorf("open journal: %w", err)
 	}
@@ -143,7 +143,7 @@ func (j *Journal) list() error {
 // readStart returns the position of a file's first record. If the header is damaged, it takes the position from
 // that record. A file that has neither, and is too short or all zeros, was still unused at the crash.
 func readStart(path string) (uint64, error) {
-	f, err := regular.Open(path)
+	f, err := regularfile.Open(path)
 	if err != nil {
 		return 0, fmt.Errorf("open journal: %w", err)
 	}
@@ -241,7 +241,7 @@ func (j *Journal) cut(end uint64) error {
 	}
 	last.allocated = min(info.Size(), size)
 	// Records that were never synced may have survived. The caller will act on them, so make them durable.
-	if err := errors.Join(wal.Cut(last.f, last.allocated), regular.SyncDir(j.dir)); err != nil {
+	if err := errors.Join(wal.Cut(last.f, last.allocated), regularfile.SyncDir(j.dir)); err != nil {
 		return fmt.Errorf("open journal: %w", err)
 	}
 	for _, f := range j.files[:len(j.files)-1] {
@@ -253,7 +253,7 @@ func (j *Journal) cut(end uint64) error {
 }
 
 func syncFile(path string) error {
-	f, err := regular.OpenFile(path, os.O_RDWR, 0)
+	f, err := regularfile.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return fmt.Errorf("open journal: %w", err)
 	}

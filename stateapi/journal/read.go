@@ -14,8 +14,8 @@ import (
 	"math"
 	"os"
 
-	"github.com/gust-stream/gust/internal/regular"
-	"github.com/gust-stream/gust/internal/wal"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/disk/wal"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -86,7 +86,7 @@ func (r *reader) next() (Record, error) {
 		return Record{}, io.EOF
 	}
 	if r.file == nil {
-		f, err := regular.Open(r.spans[0].path)
+		f, err := regularfile.Open(r.spans[0].path)
 		if err != nil {
 			return Record{}, fmt.Errorf("journal: %w", err)
 		}
@@ -248,7 +248,7 @@ func (j *Journal) ReadPart(position uint64, offset, size int) ([]byte, error) {
 	if len(spans) == 0 || position < spans[0].start {
 		return nil, fmt.Errorf("journal: no record at %d: %w", position, stateapi.ErrCorrupt)
 	}
-	f, err := regular.Open(spans[0].path)
+	f, err := regularfile.Open(spans[0].path)
 	if err != nil {
 		return nil, fmt.Errorf("journal: %w", err)
 	}

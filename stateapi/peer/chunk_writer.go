@@ -8,7 +8,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // urgencyPause is how often a chunk that waits for the bandwidth limit checks whether it has become urgent.

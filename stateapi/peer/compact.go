@@ -21,8 +21,8 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/arena"
 	"github.com/gust-stream/gust/stateapi/table"
@@ -216,7 +216,7 @@ func (k *Keeper) writeBase(t *table.Table) (name string, size int64, err error) 
 			break
 		}
 	}
-	if err = errors.Join(err, out.Flush(), f.Sync(), f.Close(), regular.SyncDir(k.dir)); err != nil {
+	if err = errors.Join(err, out.Flush(), f.Sync(), f.Close(), regularfile.SyncDir(k.dir)); err != nil {
 		k.scheduleRemoval(name)
 		return "", 0, err
 	}

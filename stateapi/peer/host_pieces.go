@@ -16,7 +16,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -135,7 +135,7 @@ func (k *Keeper) spill(ctx context.Context, w shardView) error {
 		}
 		_, _ = out.Write(body) // Flush reports any error
 	}
-	if err := errors.Join(err, out.Flush(), f.Sync(), f.Close(), regular.SyncDir(k.dir)); err != nil {
+	if err := errors.Join(err, out.Flush(), f.Sync(), f.Close(), regularfile.SyncDir(k.dir)); err != nil {
 		return err
 	}
 	_, err = k.applyDurably(ctx, h, nil, nil)

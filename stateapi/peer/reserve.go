@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/gust-stream/gust/internal/platform"
+	"github.com/gust-stream/gust/internal/sys/platform"
 	"github.com/gust-stream/gust/stateapi"
 )
 

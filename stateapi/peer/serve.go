@@ -21,8 +21,8 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/time/rate"
 
-	"github.com/gust-stream/gust/internal/accept"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/netio/accept"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -266,7 +266,7 @@ func (k *Keeper) install(ctx context.Context, h head, body []byte, in *incoming)
 		defer func() { k.removeIfUnused(h) }()
 		err := in.fault
 		if err == nil {
-			err = k.signalIfFull(errors.Join(in.file.Sync(), regular.SyncDir(k.dir)))
+			err = k.signalIfFull(errors.Join(in.file.Sync(), regularfile.SyncDir(k.dir)))
 		}
 		if err = errors.Join(err, in.file.Close()); err != nil {
 			return nil, fmt.Errorf("receive a replica: %w", err)

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // slowListener delays everything that its connections write.

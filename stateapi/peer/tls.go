@@ -13,9 +13,9 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/auth"
-	"github.com/gust-stream/gust/internal/keystore"
-	"github.com/gust-stream/gust/internal/tlsconn"
+	"github.com/gust-stream/gust/internal/identity/keystore"
+	"github.com/gust-stream/gust/internal/netio/tlsconn"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 )
 
 // ErrTLSMismatch means that one end of a connection requires TLS and the other does not offer it. Like any failure to connect, it says
@@ -42,7 +42,7 @@ func TLSFrom(conf config.Conf) (*TLS, error) {
 	}
 	var err error
 	var own string
-	if t.server, t.client, err = auth.MachineTLS(conf); err == nil {
+	if t.server, t.client, err = thriftauth.MachineTLS(conf); err == nil {
 		own, err = commonName(keystore.File{Path: conf.String(config.GustTlsKeystorePath, ""), Password: conf.String(config.GustTlsKeystorePassword, "")})
 	}
 	if err != nil {

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/netio/tlsconn"
 	"github.com/gust-stream/gust/internal/testbed/pkitest"
-	"github.com/gust-stream/gust/internal/tlsconn"
 	"github.com/gust-stream/gust/stateapi/peer"
 )
 

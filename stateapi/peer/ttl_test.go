@@ -8,7 +8,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/gust-stream/gust/internal/expiry"
+	"github.com/gust-stream/gust/internal/format/statettl"
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
@@ -27,7 +27,7 @@ func TestExpiredEntriesStayAwayAfterARecovery(t *testing.T) {
 		return p
 	}
 	setTTL(1e12)
-	b.commit(2, map[string]string{"new": string(expiry.Append([]byte("2"), 9_000_000))})
+	b.commit(2, map[string]string{"new": string(statettl.Append([]byte("2"), 9_000_000))})
 	s.awaitReplicated(b.def)
 	b.m.store.StartSweeping(t.Context(), b.session, shard.Reading{Time: 3_600_000, Wall: 1e12 + 3_600_000})
 	s.until("the entry is deleted", func() bool { return b.m.store.Namespaces()[0].Expired == 1 })

@@ -12,8 +12,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/gust-stream/gust/internal/account"
-	"github.com/gust-stream/gust/internal/platform"
+	"github.com/gust-stream/gust/internal/sys/osuser"
+	"github.com/gust-stream/gust/internal/sys/platform"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -53,7 +53,7 @@ func (s *Server) mayOpen(p peer, owner string) error {
 	if s.trusted(p) {
 		return nil
 	}
-	who, err := account.NameOf(p.uid)
+	who, err := osuser.NameOf(p.uid)
 	if err != nil {
 		return fmt.Errorf("%s wants a state of %q: %w: %w", p, owner, stateapi.ErrDenied, err)
 	}

@@ -24,9 +24,9 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
-	"github.com/gust-stream/gust/internal/lock"
-	"github.com/gust-stream/gust/internal/openfiles"
-	"github.com/gust-stream/gust/internal/platform"
+	"github.com/gust-stream/gust/internal/disk/dirlock"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
+	"github.com/gust-stream/gust/internal/sys/platform"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/shard"
 	"github.com/gust-stream/gust/stateapi/table"
@@ -56,7 +56,7 @@ type MachineConfig struct {
 	// FreeOnStop releases the shared memory when Run ends, so the next Run loads the states from disk.
 	// Otherwise the next Run finds the tables in place.
 	FreeOnStop bool
-	Files      *openfiles.Share
+	Files      *fdlimit.Share
 	Opened     func(d stateapi.Definition, o shard.Opened) // as in Config
 }
 
@@ -157,7 +157,7 @@ func (m *Machine) Ready() <-chan struct{} { return m.ready }
 // releases the lock, and the next process continues with step 3. If the arena is gone too, as after a reboot,
 // the store loads the tables from disk.
 func (m *Machine) Run(ctx context.Context) (err error) {
-	held, err := lock.Take(ctx, m.cfg.Dir, func(busy *lock.BusyError) {
+	held, err := dirlock.Take(ctx, m.cfg.Dir, func(busy *dirlock.BusyError) {
 		m.log.Warn("another process is serving the keyed state in this directory; waiting for it to exit",
 			zap.String("dir", busy.Dir), zap.Int("pid", busy.PID))
 	})

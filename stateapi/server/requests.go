@@ -10,7 +10,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/expiry"
+	"github.com/gust-stream/gust/internal/format/statettl"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/wire"
 )
@@ -168,7 +168,7 @@ func (c *client) batch(fields *wire.Fields) ([]byte, error) {
 		return nil, err
 	}
 	err := stateapi.Operations(encoded, func(_ byte, key, value []byte) error {
-		if string(key) == expiry.Key {
+		if string(key) == statettl.Key {
 			return fmt.Errorf("the key %q is reserved: %w", key, stateapi.ErrDenied)
 		}
 		if len(key) > maxKey || len(value) > maxValue {

@@ -22,9 +22,9 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/openfiles"
-	"github.com/gust-stream/gust/internal/platform"
+	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
+	"github.com/gust-stream/gust/internal/sys/platform"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/shard"
 )
@@ -81,7 +81,7 @@ type Config struct {
 	MaxPending int64
 	// Files is the share of the open-file limit that connections may use. If it is nil, only MaxClients
 	// applies.
-	Files *openfiles.Share
+	Files *fdlimit.Share
 	// Opened, if set, is called for every session that is opened or resumed.
 	Opened func(d stateapi.Definition, o shard.Opened)
 }

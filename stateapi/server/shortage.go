@@ -40,7 +40,7 @@ func (s *Server) noteRefusal(err error) {
 func (m *Machine) Shortage() string {
 	var system unix.Statfs_t
 	if unix.Statfs(m.cfg.Memory, &system) == nil {
-		block := uint64(system.Bsize) //nolint:gosec // a size is not negative
+		block := uint64(system.Bsize)
 		if free, size := system.Bavail*block, system.Blocks*block; free < min(minFree, size/16) {
 			return fmt.Sprintf("the file system of %s is full: %d of %d KiB are free", m.cfg.Memory, free>>10, size>>10)
 		}

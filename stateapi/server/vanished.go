@@ -11,7 +11,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // ErrVanished ends a Machine's Run when its socket, its memory or its directory on the disk was removed; systemd's RemoveIPC removes the

@@ -21,8 +21,8 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/internal/platform"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/sys/platform"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/segment"
 )
@@ -142,7 +142,7 @@ func (s *Store) eachImage(ctx context.Context, images []image, do func(bytes []b
 // eachIn is eachImage for images that are all in one file.
 func (s *Store) eachIn(ctx context.Context, images []image, do func(bytes []byte) error) error {
 	path := s.imagesPath(images[0].File)
-	f, err := regular.Open(path)
+	f, err := regularfile.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: %w", stateapi.ErrCorrupt, err)
 	}

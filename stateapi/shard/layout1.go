@@ -15,7 +15,7 @@ import (
 	"io"
 	"path/filepath"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/segment"
 )
@@ -78,7 +78,7 @@ func (s *Store) findImages(name string, at, length int64) ([]image, error) {
 	if _, err := fmt.Sscanf(name, imagesPrefix+"%x", &number); err != nil {
 		return nil, fmt.Errorf("%s holds no images: %w", path, err)
 	}
-	f, err := regular.Open(path)
+	f, err := regularfile.Open(path)
 	if err != nil {
 		return nil, err
 	}

@@ -20,8 +20,8 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/platform"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/sys/platform"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -128,7 +128,7 @@ func (w *manifestWriter) end(m manifest) error {
 func (w *manifestWriter) place() error {
 	for _, name := range []string{manifestFile, manifestBackup} {
 		path := filepath.Join(w.dir, name)
-		if err := errors.Join(os.Rename(path+unfinished, path), regular.SyncDir(w.dir)); err != nil {
+		if err := errors.Join(os.Rename(path+unfinished, path), regularfile.SyncDir(w.dir)); err != nil {
 			return err
 		}
 	}
@@ -195,7 +195,7 @@ func (s *Store) unknownLayout(version int) error {
 // file.
 func (s *Store) readLines(name string) ([]byte, error) {
 	path := filepath.Join(s.config.Dir, name)
-	data, err := regular.ReadFile(path)
+	data, err := regularfile.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

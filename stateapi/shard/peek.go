@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gust-stream/gust/internal/expiry"
+	"github.com/gust-stream/gust/internal/format/statettl"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/segment"
 )
@@ -103,7 +103,7 @@ func (n *namespace) browseSegment(page []Sample, cursor uint64, left *PageLimits
 
 // peek reads one entry. The caller holds mu.
 func (n *namespace) peek(key []byte, limit int) (_ Sample, found bool, _ error) {
-	if stored, expires, err := n.table.Get(nil, []byte(expiry.Key)); err != nil {
+	if stored, expires, err := n.table.Get(nil, []byte(statettl.Key)); err != nil {
 		return Sample{}, false, err
 	} else if expires {
 		return n.peekExpiring(stored, key, limit)
@@ -114,7 +114,7 @@ func (n *namespace) peek(key []byte, limit int) (_ Sample, found bool, _ error) 
 
 // peekExpiring is peek for a state with a time to live. It leaves out deadlines and expired entries. The caller holds mu.
 func (n *namespace) peekExpiring(record, key []byte, limit int) (sample Sample, found bool, _ error) {
-	r, err := expiry.Parse(record)
+	r, err := statettl.Parse(record)
 	if err != nil {
 		return Sample{}, false, err
 	}

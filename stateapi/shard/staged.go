@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // This file stages the states of a load. A staged state is an ordinary namespace under a name that no topology can have, so it is durable
-// before it takes effect, and takes effect by a rename. internal/statecall/load.go describes the protocol.
+// before it takes effect, and takes effect by a rename. internal/state/relay/load.go describes the protocol.
 
 package shard
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file turns a namespace's time to live on and off, and keeps its clock. internal/expiry describes what is stored.
+// This file turns a namespace's time to live on and off, and keeps its clock. internal/format/statettl describes what is stored.
 
 package shard
 
@@ -12,7 +12,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/expiry"
+	"github.com/gust-stream/gust/internal/format/statettl"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -47,12 +47,12 @@ type TTLProgress struct {
 const leastGapToReport = 2 * recordEvery
 
 // expiryRecord returns the namespace's record, which is Off if there is none. The caller holds mu, and the table is current.
-func (n *namespace) expiryRecord(s *Store) (expiry.Record, error) {
-	value, found, err := n.table.Get(nil, []byte(expiry.Key))
+func (n *namespace) expiryRecord(s *Store) (statettl.Record, error) {
+	value, found, err := n.table.Get(nil, []byte(statettl.Key))
 	if err != nil || !found {
-		return expiry.Record{}, n.repairIfDamaged(s, err)
+		return statettl.Record{}, n.repairIfDamaged(s, err)
 	}
-	r, err := expiry.Parse(value)
+	r, err := statettl.Parse(value)
 	if err != nil {
 		return r, fmt.Errorf("%s: %w", describe(n.saved.Def.Name), err)
 	}
@@ -72,10 +72,10 @@ func (n *namespace) checkFormat(ctx context.Context, s *Store, format Format) er
 	switch {
 	case err != nil:
 		return err
-	case format == PlainValues && r.Phase != expiry.Off: // Clients that can turn it off look for the key in this text.
+	case format == PlainValues && r.Phase != statettl.Off: // Clients that can turn it off look for the key in this text.
 		return fmt.Errorf("%s: its entries have a time to live (%s), which this client cannot read; upgrade the client: %w",
-			describe(n.saved.Def.Name), expiry.TTLKey, stateapi.ErrEncoder)
-	case format == WithDeadlines && r.Phase != expiry.On:
+			describe(n.saved.Def.Name), statettl.TTLKey, stateapi.ErrEncoder)
+	case format == WithDeadlines && r.Phase != statettl.On:
 		return fmt.Errorf("%s: it was lost, or another client has turned its time to live off; restart the task: %w",
 			describe(n.saved.Def.Name), stateapi.ErrEncoder)
 	}
@@ -89,11 +89,11 @@ type edit struct {
 	expired uint64 // entries that the batch deletes
 }
 
-func (e *edit) record(r expiry.Record) { e.batch.Put([]byte(expiry.Key), r.Bytes()) }
+func (e *edit) record(r statettl.Record) { e.batch.Put([]byte(statettl.Key), r.Bytes()) }
 
 // edit makes a change that depends on the namespace's content, in the way that Store.change describes. plan runs with the change lock
 // and mu held and with all commits in the table, so no client's change can come between its reads and the write.
-func (s *Store) edit(ctx context.Context, session uint64, plan func(*namespace, expiry.Record, *edit) error) error {
+func (s *Store) edit(ctx context.Context, session uint64, plan func(*namespace, statettl.Record, *edit) error) error {
 	s.mu.Lock()
 	n := s.sessions[session]
 	s.mu.Unlock()
@@ -108,7 +108,7 @@ func (s *Store) edit(ctx context.Context, session uint64, plan func(*namespace, 
 		return err
 	}
 	var e edit
-	var have expiry.Record
+	var have statettl.Record
 	err := n.checkSession(session)
 	if err == nil {
 		have, err = n.expiryRecord(s)
@@ -144,21 +144,21 @@ func (s *Store) edit(ctx context.Context, session uint64, plan func(*namespace, 
 // Turning it on or off rewrites all values, as namespace.convert describes. The state's clock stands still meanwhile, and a conversion that
 // was interrupted is finished before another begins.
 func (s *Store) SetTTL(ctx context.Context, session uint64, want TTL) (p TTLProgress, err error) {
-	if want.Seconds > expiry.MaxSeconds || want.MaxGap > expiry.MaxSeconds {
-		return p, fmt.Errorf("a time to live or a gap of more than %d seconds: %w", expiry.MaxSeconds, stateapi.ErrTooLarge)
+	if want.Seconds > statettl.MaxSeconds || want.MaxGap > statettl.MaxSeconds {
+		return p, fmt.Errorf("a time to live or a gap of more than %d seconds: %w", statettl.MaxSeconds, stateapi.ErrTooLarge)
 	}
-	err = s.edit(ctx, session, func(n *namespace, r expiry.Record, e *edit) (err error) {
+	err = s.edit(ctx, session, func(n *namespace, r statettl.Record, e *edit) (err error) {
 		d := n.saved.Def
 		switch {
-		case r.Phase == expiry.Adding || r.Phase == expiry.Removing:
+		case r.Phase == statettl.Adding || r.Phase == statettl.Removing:
 			return n.convert(r, want.Wall, e)
-		case r.Phase == expiry.Off && want.Seconds == 0:
+		case r.Phase == statettl.Off && want.Seconds == 0:
 			p.Done = true
 			return nil
 		case want.Seconds > 0 && (strings.HasPrefix(d.Component, "$") || d.Encoder == stateapi.DataflowEncoder):
 			return fmt.Errorf("%s: the states of checkpoint spouts and dataflows take no time to live: %w", describe(d.Name), stateapi.ErrDenied)
-		case r.Phase == expiry.Off:
-			e.record(expiry.Record{Phase: expiry.Adding, TTL: want.Seconds, Wall: want.Wall})
+		case r.Phase == statettl.Off:
+			e.record(statettl.Record{Phase: statettl.Adding, TTL: want.Seconds, Wall: want.Wall})
 			return n.checkRoomForDeadlines()
 		}
 		if r, p.Warning, err = afterGap(r, want, n.table.Stats().Entries > 1 || n.saved.Prepared); err != nil {
@@ -170,7 +170,7 @@ func (s *Store) SetTTL(ctx context.Context, session uint64, want TTL) (p TTLProg
 		if p.Done, p.Time = want.Seconds > 0, r.Time; p.Done {
 			r.TTL = want.Seconds
 		} else {
-			r.Phase = expiry.Removing
+			r.Phase = statettl.Removing
 			s.log.Info("removing the time to live of a state, because its component no longer has one", zap.Any("state", d.Name))
 		}
 		e.record(r)
@@ -180,7 +180,7 @@ func (s *Store) SetTTL(ctx context.Context, session uint64, want TTL) (p TTLProg
 }
 
 // afterGap advances a record by the time in which no task has used its state. filled says whether the state has anything to lose.
-func afterGap(r expiry.Record, want TTL, filled bool) (after expiry.Record, warning string, err error) {
+func afterGap(r statettl.Record, want TTL, filled bool) (after statettl.Record, warning string, err error) {
 	seconds := max(want.Wall-r.Wall, 0) / 1000
 	text := func(wall int64) string { return time.UnixMilli(wall).UTC().Format(time.RFC3339) }
 	gap := fmt.Sprintf("this machine's clock shows %s, which is %d seconds after the state's last use at %s", text(want.Wall), seconds, text(r.Wall))
@@ -190,7 +190,7 @@ func afterGap(r expiry.Record, want TTL, filled bool) (after expiry.Record, warn
 		return r, "", nil
 	case seconds > int64(want.MaxGap):
 		return r, "", fmt.Errorf("%s; correct the clock, or raise %s above that number to let the entries expire: %w",
-			gap, expiry.MaxGapKey, stateapi.ErrDenied)
+			gap, statettl.MaxGapKey, stateapi.ErrDenied)
 	case seconds >= int64(max(r.TTL/2, uint32(leastGapToReport/time.Second))):
 		warning = fmt.Sprintf("%s; with a time to live of %d seconds, many or all of its entries have expired", gap, r.TTL)
 	}
@@ -201,7 +201,7 @@ func afterGap(r expiry.Record, want TTL, filled bool) (after expiry.Record, warn
 // Advance makes a reading of the state's clock durable, unless a later one is, and returns the time that is. From then on, the client may
 // hide the entries whose deadlines are not after that time.
 func (s *Store) Advance(ctx context.Context, session uint64, to Reading) (durable int64, err error) {
-	err = s.edit(ctx, session, func(n *namespace, r expiry.Record, e *edit) error {
+	err = s.edit(ctx, session, func(n *namespace, r statettl.Record, e *edit) error {
 		durable = max(r.Time, to.Time)
 		return n.advance(r, to, e)
 	})
@@ -209,8 +209,8 @@ func (s *Store) Advance(ctx context.Context, session uint64, to Reading) (durabl
 }
 
 // advance adds a newer reading to an edit. The caller holds mu.
-func (n *namespace) advance(r expiry.Record, to Reading, e *edit) error {
-	if r.Phase != expiry.On {
+func (n *namespace) advance(r statettl.Record, to Reading, e *edit) error {
+	if r.Phase != statettl.On {
 		return fmt.Errorf("%s has no time to live: %w", describe(n.saved.Def.Name), stateapi.ErrEncoder)
 	}
 	if to.Time > r.Time {

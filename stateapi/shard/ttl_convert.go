@@ -9,7 +9,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/gust-stream/gust/internal/expiry"
+	"github.com/gust-stream/gust/internal/format/statettl"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/table"
 )
@@ -19,8 +19,8 @@ const convertBytes = 1 << 20
 
 // A prepared batch that has been converted deletes one of these keys, which do not exist.
 const (
-	addedMark   = expiry.Key + "+"
-	removedMark = expiry.Key + "-"
+	addedMark   = statettl.Key + "+"
+	removedMark = statettl.Key + "-"
 )
 
 // convert plans the next step of a conversion. The caller holds mu.
@@ -34,7 +34,7 @@ const (
 //     the phase On or deletes the record.
 //
 // Each step is an ordinary replicated change, so after a crash or a recovery the next client continues where the last one stopped.
-func (n *namespace) convert(r expiry.Record, wall int64, e *edit) error {
+func (n *namespace) convert(r statettl.Record, wall int64, e *edit) error {
 	if n.saved.Prepared {
 		if err := convertPrepared(n.saved.Batch, r, e); err != nil || e.prepare {
 			return err
@@ -47,7 +47,7 @@ func (n *namespace) convert(r expiry.Record, wall int64, e *edit) error {
 	// Values that grow in hash order would crowd one end of their segment.
 	rand.Shuffle(len(page), func(i, j int) { page[i], page[j] = page[j], page[i] })
 	for _, entry := range page {
-		if string(entry.Key) == expiry.Key {
+		if string(entry.Key) == statettl.Key {
 			continue
 		}
 		if err := e.convert(r, entry.Key, entry.Value); err != nil {
@@ -58,19 +58,19 @@ func (n *namespace) convert(r expiry.Record, wall int64, e *edit) error {
 	switch {
 	case next != 0:
 		e.record(r)
-	case r.Phase == expiry.Adding:
-		r.Phase = expiry.On
+	case r.Phase == statettl.Adding:
+		r.Phase = statettl.On
 		e.record(r)
 	default:
-		e.batch.Delete([]byte(expiry.Key))
+		e.batch.Delete([]byte(statettl.Key))
 	}
 	return nil
 }
 
 // convertPrepared plans step 2, unless the batch shows that it is done.
-func convertPrepared(batch []byte, r expiry.Record, e *edit) error {
+func convertPrepared(batch []byte, r statettl.Record, e *edit) error {
 	mark, done := addedMark, false
-	if r.Phase == expiry.Removing {
+	if r.Phase == statettl.Removing {
 		mark = removedMark
 	}
 	err := stateapi.Operations(batch, func(_ byte, key, _ []byte) error {
@@ -84,7 +84,7 @@ func convertPrepared(batch []byte, r expiry.Record, e *edit) error {
 	e.batch.Delete([]byte(mark))
 	return stateapi.Operations(batch, func(op byte, key, value []byte) error {
 		switch {
-		case expiry.Reserved(key): // the mark of an earlier conversion
+		case statettl.Reserved(key): // the mark of an earlier conversion
 		case op == stateapi.OpDelete:
 			e.batch.Delete(key)
 		default:
@@ -95,12 +95,12 @@ func convertPrepared(batch []byte, r expiry.Record, e *edit) error {
 }
 
 // convert adds one converted entry to the edit. An entry that has expired is deleted, because it would otherwise come back.
-func (e *edit) convert(r expiry.Record, key, value []byte) error {
-	if r.Phase == expiry.Adding {
-		e.batch.Put(key, expiry.Append(value, r.Time+int64(r.TTL)*1000))
+func (e *edit) convert(r statettl.Record, key, value []byte) error {
+	if r.Phase == statettl.Adding {
+		e.batch.Put(key, statettl.Append(value, r.Time+int64(r.TTL)*1000))
 		return nil
 	}
-	value, deadline, err := expiry.Split(value)
+	value, deadline, err := statettl.Split(value)
 	switch {
 	case err != nil:
 		return fmt.Errorf("key %q: %w", key, err)
@@ -116,9 +116,9 @@ func (e *edit) convert(r expiry.Record, key, value []byte) error {
 // checkRoomForDeadlines refuses a conversion that could not finish, because a value is too long to take a deadline. The caller holds mu.
 func (n *namespace) checkRoomForDeadlines() error {
 	check := func(_ byte, key, value []byte) error {
-		if len(value) > table.MaxValue-expiry.Size {
+		if len(value) > table.MaxValue-statettl.Size {
 			return fmt.Errorf("%s: the value of key %q has %d bytes, and at most %d can have a time to live: %w",
-				describe(n.saved.Def.Name), key, len(value), table.MaxValue-expiry.Size, stateapi.ErrTooLarge)
+				describe(n.saved.Def.Name), key, len(value), table.MaxValue-statettl.Size, stateapi.ErrTooLarge)
 		}
 		return nil
 	}

@@ -12,8 +12,8 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/expiry"
+	"github.com/gust-stream/gust/internal/format/statettl"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -100,17 +100,17 @@ func (w *sweeper) scan(ctx context.Context, now Reading) error {
 			return err
 		}
 		if cursor == 0 {
-			var r expiry.Record
+			var r statettl.Record
 			r, err = n.expiryRecord(w.store)
 			w.ttl, due = time.Duration(r.TTL)*time.Second, now.Time+int64(r.TTL)*1000
 		}
 		if err == nil {
 			cursor, err = n.table.EachIn(cursor, func(key, value []byte) bool {
-				switch _, deadline, err := expiry.Split(value); {
+				switch _, deadline, err := statettl.Split(value); {
 				case err != nil:
 				case deadline > now.Time:
 					due = min(due, deadline)
-				case string(key) != expiry.Key:
+				case string(key) != statettl.Key:
 					keys, size = append(keys, bytes.Clone(key)), size+len(key)
 				}
 				return true
@@ -135,10 +135,10 @@ func (w *sweeper) scan(ctx context.Context, now Reading) error {
 
 // delete records a reading, and deletes those of the keys that have not been put again since the scan.
 func (w *sweeper) delete(ctx context.Context, now Reading, keys [][]byte) error {
-	err := w.store.edit(ctx, w.session, func(n *namespace, r expiry.Record, e *edit) error {
+	err := w.store.edit(ctx, w.session, func(n *namespace, r statettl.Record, e *edit) error {
 		for _, key := range keys {
 			err := n.table.View(key, func(value []byte) {
-				if _, deadline, err := expiry.Split(value); err == nil && deadline <= now.Time {
+				if _, deadline, err := statettl.Split(value); err == nil && deadline <= now.Time {
 					e.batch.Delete(key)
 					e.expired++
 				}

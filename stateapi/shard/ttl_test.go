@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/internal/expiry"
+	"github.com/gust-stream/gust/internal/format/statettl"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -47,7 +47,7 @@ func TestSweepFreesMemoryInSmallCommits(t *testing.T) {
 		if i%10 == 0 {
 			deadline += 1000
 		}
-		b.Put(fmt.Appendf(nil, "%08d", i), expiry.Append([]byte("12345678"), deadline))
+		b.Put(fmt.Appendf(nil, "%08d", i), statettl.Append([]byte("12345678"), deadline))
 	}
 	if _, err := r.Write(t.Context(), session, b.Bytes()); err != nil {
 		t.Fatal(err)
@@ -129,8 +129,8 @@ func TestBrowsingShowsWhatABoltSees(t *testing.T) {
 	session := r.session(t, "count").Session
 	r.setTTL(t, session, 100)
 	var b stateapi.Batch
-	b.Put([]byte("expired"), expiry.Append([]byte("value"), 1000))
-	b.Put([]byte("kept"), expiry.Append([]byte("value"), 1e9))
+	b.Put([]byte("expired"), statettl.Append([]byte("value"), 1000))
+	b.Put([]byte("kept"), statettl.Append([]byte("value"), 1e9))
 	_, err := r.Write(t.Context(), session, b.Bytes())
 	if _, late := r.Advance(t.Context(), session, Reading{Time: 1000, Wall: time.Now().UnixMilli()}); err != nil || late != nil {
 		t.Fatal(err, late)

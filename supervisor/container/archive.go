@@ -22,7 +22,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/lock"
+	"github.com/gust-stream/gust/internal/disk/dirlock"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -173,7 +173,7 @@ const archiveTries = 3
 // provide creates the archive unless it exists or has failed recently. It first waits for any other process that is creating one, because that
 // may be the same archive.
 func (a *archives) provide(ctx context.Context, spec archiveSpec) error {
-	held, err := lock.Take(ctx, a.dir(), func(*lock.BusyError) {})
+	held, err := dirlock.Take(ctx, a.dir(), func(*dirlock.BusyError) {})
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -76,7 +76,7 @@ func (a *archives) make(ctx context.Context, spec archiveSpec) error {
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil { // the JVM does not sync what it writes
 		return err
 	}
-	if err := errors.Join(os.Chmod(archive, 0o644), os.Rename(archive, a.file(spec)), regular.SyncDir(a.dir())); err != nil {
+	if err := errors.Join(os.Chmod(archive, 0o644), os.Rename(archive, a.file(spec)), regularfile.SyncDir(a.dir())); err != nil {
 		return err
 	}
 	a.log.Info("class-data archive made", zap.String("file", a.file(spec)), zap.Int64("bytes", info.Size()),

@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/stormver"
+	"github.com/gust-stream/gust/internal/format/stormversion"
 )
 
 // WorkerIDVariable is the environment variable that identifies a worker's descendants, even if they change their
@@ -61,7 +61,7 @@ func (c Command) Build() (*Invocation, error) {
 	args = append(args, c.launcherArgs()...)
 	args = append(args, main, c.Topology.ID, c.SupervisorID)
 	// Workers before 2.0.0 send no heartbeats to the supervisor and take no such argument.
-	if !stormver.Parse(version).Before(2, 0) {
+	if !stormversion.Parse(version).Before(2, 0) {
 		args = append(args, strconv.Itoa(c.SupervisorPort))
 	}
 	args = append(args, strconv.Itoa(c.Port), c.WorkerID)
@@ -209,6 +209,6 @@ func (c Command) stormOptions() string {
 
 // numbersByOption reports whether a worker of that Storm version accepts numbers in -Dstorm.options.
 func numbersByOption(version string) bool {
-	line := stormver.Parse(version)
+	line := stormversion.Parse(version)
 	return line.Known() && !line.Before(2, 6)
 }

@@ -2,7 +2,7 @@
 
 package container
 
-// Tests of the command line against what Storm 2.8.3 executed (compat-tests/container asks it about many more), and of what
+// Tests of the command line against what Storm 2.8.3 executed (compat-tests/parity/workercmd asks it about many more), and of what
 // gust adds to it.
 
 import (

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/stormver"
+	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -96,9 +96,9 @@ func (c Command) mainClass(version string) (string, error) {
 	switch {
 	case err != nil || found:
 		return value, err
-	case stormver.Parse(version).Major == 0:
+	case stormversion.Parse(version).Major == 0:
 		return "backtype.storm.daemon.worker", nil
-	case stormver.Parse(version).Major == 1:
+	case stormversion.Parse(version).Major == 1:
 		return "org.apache.storm.daemon.worker", nil
 	}
 	return "org.apache.storm.daemon.worker.Worker", nil
@@ -112,7 +112,7 @@ func (c Command) forVersion(key, version string) (string, bool, error) {
 			return "", false, fmt.Errorf("%s: the value for %s is not a string", key, v)
 		}
 	}
-	release, _ := stormver.Choose(c.Host.Conf.Map(key), c.Host.StormVersion, version)
+	release, _ := stormversion.Choose(c.Host.Conf.Map(key), c.Host.StormVersion, version)
 	return release.Entry, release.Entry != "", nil
 }
 

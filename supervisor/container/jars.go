@@ -12,8 +12,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/gust-stream/gust/internal/jars"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/runtimes/jars"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -35,14 +35,14 @@ func placeJar(layout localstate.Layout, name string, jar []byte) (string, error)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}
-	if found, err := regular.ReadFile(path); err != nil || !bytes.Equal(found, jar) {
+	if found, err := regularfile.ReadFile(path); err != nil || !bytes.Equal(found, jar) {
 		if err := localstate.WriteFile(path, jar, 0o644); err != nil {
 			return "", err
 		}
 	}
 	// They may date from a run under a stricter umask, before workers ran as other users.
-	if err := os.Chmod(dir, 0o755); err != nil { //nolint:gosec // it holds no secret
+	if err := os.Chmod(dir, 0o755); err != nil {
 		return "", err
 	}
-	return path, os.Chmod(path, 0o644) //nolint:gosec // likewise
+	return path, os.Chmod(path, 0o644)
 }

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/jars"
+	"github.com/gust-stream/gust/internal/runtimes/jars"
 	"github.com/gust-stream/gust/localstate"
 )
 

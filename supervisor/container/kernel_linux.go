@@ -21,5 +21,5 @@ func mayRaise(n int) bool {
 	}
 	var limit unix.Rlimit
 	err := unix.Getrlimit(unix.RLIMIT_NICE, &limit)
-	return err == nil && limit.Cur >= uint64(20-n) //nolint:gosec // between 0 and 40
+	return err == nil && limit.Cur >= uint64(20-n)
 }

@@ -97,7 +97,7 @@ func waitGone(ctx context.Context, handles []*handle) {
 	for len(waiting) > 0 && ctx.Err() == nil {
 		fds := make([]unix.PollFd, 0, len(waiting))
 		for _, h := range waiting {
-			fds = append(fds, unix.PollFd{Fd: int32(h.pollFD()), Events: unix.POLLIN}) //nolint:gosec // a descriptor
+			fds = append(fds, unix.PollFd{Fd: int32(h.pollFD()), Events: unix.POLLIN})
 		}
 		_, _ = unix.Poll(fds, int(killStep.Milliseconds())) // exits are checked below, whatever the result
 		waiting = slices.DeleteFunc(waiting, (*handle).gone)
@@ -113,7 +113,7 @@ func startTime(i identity) (time.Time, error) {
 	for line := range strings.Lines(string(text)) {
 		if seconds, ok := strings.CutPrefix(line, "btime "); ok {
 			boot, err := strconv.ParseInt(strings.TrimSpace(seconds), 10, 64)
-			since := time.Duration(i.start) * (time.Second / ticksPerSecond) //nolint:gosec // far below 2^63
+			since := time.Duration(i.start) * (time.Second / ticksPerSecond)
 			return time.Unix(boot, 0).Add(since), err
 		}
 	}

@@ -12,8 +12,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/gist"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 )
 
 const (
@@ -57,10 +57,10 @@ func (w *Worker) LastWords() string {
 	}
 	if w.marks.java {
 		if entry := fatalError(w.tail(logName)); entry != "" {
-			return gist.Of(entry)
+			return rootcause.Of(entry)
 		}
 	}
-	if words := gist.Of(w.tail(errorName)); words != "" {
+	if words := rootcause.Of(w.tail(errorName)); words != "" {
 		return words
 	}
 	// A JVM that cannot start, for example for lack of memory, says so on stdout in a few lines.
@@ -73,7 +73,7 @@ func (w *Worker) LastWords() string {
 // tail returns the end of what the worker has written to one of its logs, "" if it cannot be read.
 func (w *Worker) tail(name string) (text string) {
 	_ = w.user.Do(func() error { // the exit code is reported in any case
-		f, err := regular.OpenFile(w.logPath(name), os.O_RDONLY, 0)
+		f, err := regularfile.OpenFile(w.logPath(name), os.O_RDONLY, 0)
 		if err != nil {
 			return err
 		}

@@ -24,7 +24,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/account"
+	"github.com/gust-stream/gust/internal/sys/osuser"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/internal/cgroup"
 )
@@ -37,7 +37,7 @@ type Config struct {
 	Environ []string
 	// Users lists the accounts that workers may run as; each runs as its topology's owner. If it is nil, workers run as
 	// this process's user.
-	Users account.Users
+	Users osuser.Users
 	// OutputBytes is the size at which worker.log.out and worker.log.err are rotated, by default 4 MiB. OutputKeep is the number of compressed
 	// older parts that are kept, by default 4. OutputEvery is the polling interval, by default 1 s.
 	OutputBytes int64
@@ -167,7 +167,7 @@ func (l *Launcher) launch(cmd Command) (*Worker, error) {
 
 // resolve writes the conf and the JAR that a Java worker needs, and adds them to cmd. It returns the executable, its invocation and
 // the account to run it as.
-func (l *Launcher) resolve(cmd *Command) (path string, invocation *Invocation, user *account.Account, err error) {
+func (l *Launcher) resolve(cmd *Command) (path string, invocation *Invocation, user *osuser.Account, err error) {
 	if cmd.Program == "" {
 		if err := provideConf(l.cfg.Layout, cmd, l.cfg.Users != nil); err != nil {
 			return "", nil, nil, err
@@ -248,7 +248,7 @@ func (l *Launcher) ListWorkers() ([]string, error) {
 	return ids, nil
 }
 
-func (l *Launcher) newWorker(workerID string, user *account.Account) *Worker {
+func (l *Launcher) newWorker(workerID string, user *osuser.Account) *Worker {
 	return &Worker{
 		l: l, id: workerID, user: user, done: make(chan struct{}),
 		beats: localstate.NewHeartbeatReader(l.cfg.Layout.WorkerHeartbeats(workerID), time.Now),

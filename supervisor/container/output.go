@@ -16,9 +16,9 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/atomicfile"
-	"github.com/gust-stream/gust/internal/logfile"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/atomicfile"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/telemetry/logfile"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -62,7 +62,7 @@ func rotate(path string, limit int64, keep int) error {
 	if err != nil {
 		return err
 	}
-	f, err := regular.OpenFile(path, os.O_RDWR, 0)
+	f, err := regularfile.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return err
 	}

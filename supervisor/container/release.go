@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/stormver"
+	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -20,14 +20,14 @@ func (c Command) wantedVersion() string {
 }
 
 // release is the release that the worker runs. Its Entry is the class path, unless it is the release of the Storm home.
-func (c Command) release() stormver.Release {
-	release, _ := stormver.Choose(c.Host.Conf.Map(config.SupervisorWorkerVersionClasspathMap), c.Host.StormVersion, c.wantedVersion())
+func (c Command) release() stormversion.Release {
+	release, _ := stormversion.Choose(c.Host.Conf.Map(config.SupervisorWorkerVersionClasspathMap), c.Host.StormVersion, c.wantedVersion())
 	return release
 }
 
 // java is the program that runs the workers of a release.
 func (h Host) java(version string) string {
-	home := cmp.Or(stormver.OfLine(h.Conf.Map(config.GustWorkerJavaHomeMap), version), h.JavaHome)
+	home := cmp.Or(stormversion.OfLine(h.Conf.Map(config.GustWorkerJavaHomeMap), version), h.JavaHome)
 	if strings.TrimSpace(home) == "" {
 		return "java"
 	}
@@ -37,7 +37,7 @@ func (h Host) java(version string) string {
 // libs returns the directories of the Storm home that hold the workers' JARs. Only Storm 3 has a lib-common.
 func (h Host) libs() []string {
 	libs := config.WorkerLibs(h.StormHome)
-	if stormver.Parse(h.StormVersion).Major < 3 {
+	if stormversion.Parse(h.StormVersion).Major < 3 {
 		return libs[1:]
 	}
 	return libs
@@ -50,7 +50,7 @@ func (c Command) delegate() string {
 	const pkg = "org.apache.storm.serialization."
 	release := c.release()
 	switch class := c.Host.Conf.String(config.StormMetaSerializationDelegate, ""); {
-	case class == pkg+"ZstdBridgeThriftSerializationDelegate" && stormver.Parse(release.Version).Before(3, 0):
+	case class == pkg+"ZstdBridgeThriftSerializationDelegate" && stormversion.Parse(release.Version).Before(3, 0):
 		return pkg + "GzipBridgeThriftSerializationDelegate"
 	case class == pkg+"ThriftSerializationDelegate" && release.Entry != "":
 		return class

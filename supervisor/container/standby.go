@@ -17,7 +17,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/platform"
+	"github.com/gust-stream/gust/internal/sys/platform"
 )
 
 // These are the one-byte messages between a standby JVM and its supervisor. Twin.java in stateapi/java uses the same values.

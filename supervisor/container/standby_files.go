@@ -13,7 +13,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/gust-stream/gust/internal/atomicfile"
+	"github.com/gust-stream/gust/internal/disk/atomicfile"
 	"github.com/gust-stream/gust/localstate"
 )
 

@@ -15,16 +15,16 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/gust-stream/gust/internal/account"
+	"github.com/gust-stream/gust/internal/sys/osuser"
 )
 
 // User returns the account that the worker runs as, or nil for this process's own user. Every access to the worker's
 // directories must happen inside its Do.
-func (w *Worker) User() *account.Account { return w.user }
+func (w *Worker) User() *osuser.Account { return w.user }
 
 // userFor returns the account that a worker should run as. It fails with the path if that account cannot reach a
 // required directory, because a JVM would only report a missing class.
-func (l *Launcher) userFor(cmd Command, program string) (*account.Account, error) {
+func (l *Launcher) userFor(cmd Command, program string) (*osuser.Account, error) {
 	user, err := l.cfg.Users.Of(cmd.Topology.Owner)
 	if user == nil {
 		return nil, err
@@ -45,7 +45,7 @@ func (l *Launcher) userFor(cmd Command, program string) (*account.Account, error
 
 // userOf returns the account that a worker was started as. That is the owner of its directory, which the user can
 // neither give away nor replace.
-func (l *Launcher) userOf(workerID string) (*account.Account, error) {
+func (l *Launcher) userOf(workerID string) (*osuser.Account, error) {
 	if l.cfg.Users == nil {
 		return nil, nil
 	}
@@ -59,7 +59,7 @@ func (l *Launcher) userOf(workerID string) (*account.Account, error) {
 		}
 	}
 	// The owner is root or no longer listed, but the worker's remaining processes must still be killed.
-	return &account.Account{Name: strconv.Itoa(int(s.Uid)), UID: int(s.Uid), GID: int(s.Gid)}, nil
+	return &osuser.Account{Name: strconv.Itoa(int(s.Uid)), UID: int(s.Uid), GID: int(s.Gid)}, nil
 }
 
 // mayHave reports whether a process runs as the worker's user. The check is needed because any process can put a worker's id into its arguments,

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/internal/account"
+	"github.com/gust-stream/gust/internal/sys/osuser"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -29,9 +29,9 @@ func usersSite(t *testing.T, script string) *site {
 	before := syscall.Umask(0o022) // as the supervisor does
 	t.Cleanup(func() { syscall.Umask(before) })
 	s := newSiteIn(t, testbed.OpenDir(t), script, func(cfg *Config) {
-		cfg.Users, cfg.OutputBytes, cfg.Environ = account.Users{}, 100, append(cfg.Environ, "VAULT=hush")
+		cfg.Users, cfg.OutputBytes, cfg.Environ = osuser.Users{}, 100, append(cfg.Environ, "VAULT=hush")
 		for _, name := range []string{"nobody", "daemon"} {
-			user, err := account.Lookup(name)
+			user, err := osuser.Lookup(name)
 			must(t, err)
 			cfg.Users[name] = user
 		}

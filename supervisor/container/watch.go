@@ -44,7 +44,7 @@ func (w *watch) run(ctx context.Context, workers func() []*Worker) error {
 	stop := context.AfterFunc(ctx, w.wake)
 	defer stop()
 	for ctx.Err() == nil {
-		fds := []unix.PollFd{{Fd: int32(w.event), Events: unix.POLLIN}} //nolint:gosec // a descriptor
+		fds := []unix.PollFd{{Fd: int32(w.event), Events: unix.POLLIN}}
 		timeout := -1
 		watched := workers()
 		for _, worker := range watched {
@@ -56,7 +56,7 @@ func (w *watch) run(ctx context.Context, workers func() []*Worker) error {
 				timeout = int(pollEvery.Milliseconds())
 				continue
 			}
-			fds = append(fds, unix.PollFd{Fd: int32(fd), Events: unix.POLLIN}) //nolint:gosec // a descriptor
+			fds = append(fds, unix.PollFd{Fd: int32(fd), Events: unix.POLLIN})
 		}
 		if _, err := unix.Poll(fds, timeout); err != nil && !errors.Is(err, unix.EINTR) {
 			return fmt.Errorf("wait for workers: %w", err)

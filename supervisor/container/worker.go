@@ -15,7 +15,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/account"
+	"github.com/gust-stream/gust/internal/sys/osuser"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/internal/cgroup"
 )
@@ -24,7 +24,7 @@ import (
 type Worker struct {
 	l       *Launcher
 	id      string
-	user    *account.Account
+	user    *osuser.Account
 	process *os.Process // nil for an adopted worker
 	main    identity
 	handle  *handle       // nil if the process was gone when it was opened

@@ -9,7 +9,7 @@ import (
 	"os"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/internal/confchange"
+	"github.com/gust-stream/gust/internal/control/confchange"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
 )

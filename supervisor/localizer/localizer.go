@@ -15,7 +15,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/internal/account"
+	"github.com/gust-stream/gust/internal/sys/osuser"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -49,7 +49,7 @@ type Config struct {
 	Layout localstate.Layout
 	// Users lists the accounts that workers may run as; each runs as its topology's owner. If it is nil, workers run as
 	// this process's user.
-	Users account.Users
+	Users osuser.Users
 	// MayRead, if set, is asked before each download of a blob that a topology names, and refuses it with an error.
 	MayRead func(ctx context.Context, owner, key string) error
 	// Threads bounds downloads at a time: supervisor.blobstore.download.thread.count, 5.

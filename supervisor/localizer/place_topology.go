@@ -18,8 +18,8 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/atomicfile"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/atomicfile"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -121,7 +121,7 @@ func (p *topologyPlace) commit(s *staged) error {
 		return err
 	}
 	s.file = ""
-	if err := regular.SyncDir(p.dir); err != nil {
+	if err := regularfile.SyncDir(p.dir); err != nil {
 		return err
 	}
 	return localstate.WriteFile(p.versionFile(), strconv.AppendInt(nil, s.version, 10), 0o640)
@@ -151,7 +151,7 @@ func readVersionFile(path string) (int64, bool) {
 	if err != nil || info.Size() > 64 {
 		return 0, false
 	}
-	text, err := regular.ReadFile(path)
+	text, err := regularfile.ReadFile(path)
 	if err != nil {
 		return 0, false
 	}

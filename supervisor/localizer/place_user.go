@@ -16,7 +16,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -80,7 +80,7 @@ func (p *userPlace) verify(_ context.Context, want expected, _ *zap.Logger) erro
 	if !p.isArchive() {
 		return want.check(p.data(want.version))
 	}
-	inventory, err := regular.ReadFile(p.inventoryFile())
+	inventory, err := regularfile.ReadFile(p.inventoryFile())
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // Storm's supervisor and earlier releases write none
 	}
@@ -137,7 +137,7 @@ func (p *userPlace) commit(s *staged) error {
 		}
 		s.file = ""
 	}
-	if err := regular.SyncDir(p.dir); err != nil {
+	if err := regularfile.SyncDir(p.dir); err != nil {
 		return err
 	}
 	line := append(strconv.AppendInt(nil, s.version, 10), '\n')
@@ -147,7 +147,7 @@ func (p *userPlace) commit(s *staged) error {
 	if err := replaceLink(p.tmp, data, p.current()); err != nil {
 		return err
 	}
-	return regular.SyncDir(p.dir)
+	return regularfile.SyncDir(p.dir)
 }
 
 // removeIfDir clears the way for a file where a directory of the same name is left from a blob of another kind.

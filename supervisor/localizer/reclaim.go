@@ -12,13 +12,13 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/account"
+	"github.com/gust-stream/gust/internal/sys/osuser"
 	"github.com/gust-stream/gust/localstate"
 )
 
 // Reclaim gives the directories of topologies and of users' blobs to root, while workers go on reading them. It removes the links that
 // would mislead root. It can be repeated after a crash.
-func Reclaim(layout localstate.Layout, users account.Users) error {
+func Reclaim(layout localstate.Layout, users osuser.Users) error {
 	topologies := each(layout.Topologies(), func(dir string, info fs.FileInfo) error {
 		if !info.IsDir() {
 			return os.Remove(dir)
@@ -31,7 +31,7 @@ func Reclaim(layout localstate.Layout, users account.Users) error {
 	}))
 }
 
-func reclaimTopology(dir string, user *account.Account) error {
+func reclaimTopology(dir string, user *osuser.Account) error {
 	if err := user.Reclaim(dir); err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func reclaimTopology(dir string, user *account.Account) error {
 const cacheDepth = 3
 
 // reclaimCache leaves unpacked archives to the user. Root only measures and removes those, and they may have very many files.
-func reclaimCache(path string, user *account.Account, depth int) error {
+func reclaimCache(path string, user *osuser.Account, depth int) error {
 	info, err := os.Lstat(path)
 	switch {
 	case err != nil:

@@ -59,7 +59,7 @@ func restoreResources(jar, dir string, limits limits, log *zap.Logger) error {
 	s, restored := &sink{root: root, limits: limits}, 0
 	var first error
 	for name, entry := range resourceFiles(&z.Reader) {
-		damage := item{name: name, size: int64(entry.UncompressedSize64), sum: entry.CRC32}.check(root) //nolint:gosec // only compared
+		damage := item{name: name, size: int64(entry.UncompressedSize64), sum: entry.CRC32}.check(root)
 		if damage == nil {
 			continue
 		}

@@ -20,7 +20,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -50,7 +50,7 @@ func unpackArchive(file, format, dir string, limits limits) error {
 	if format == "zip" {
 		return unpackZip(file, "", dir, limits)
 	}
-	f, err := regular.Open(file)
+	f, err := regularfile.Open(file)
 	if err != nil {
 		return err
 	}
@@ -234,7 +234,7 @@ func (s *sink) tarEntry(entry *tar.Header, r io.Reader) error {
 	case tar.TypeLink:
 		return s.hardLink(name, entry.Linkname)
 	default:
-		return s.file(name, fs.FileMode(entry.Mode)&0o777, r) //nolint:gosec // only permission bits are kept
+		return s.file(name, fs.FileMode(entry.Mode)&0o777, r)
 	}
 }
 

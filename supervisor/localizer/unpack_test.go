@@ -46,7 +46,7 @@ func rawZip(t *testing.T, entries ...entry) []byte {
 	w := zip.NewWriter(&out)
 	for _, e := range entries {
 		h := &zip.FileHeader{Name: e.name, Method: zip.Deflate}
-		h.SetMode(fs.FileMode(e.mode)) //nolint:gosec // small
+		h.SetMode(fs.FileMode(e.mode))
 		f, err := w.CreateHeader(h)
 		must(t, err)
 		_, err = f.Write([]byte(e.content))

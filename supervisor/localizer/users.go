@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/account"
+	"github.com/gust-stream/gust/internal/sys/osuser"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -28,7 +28,7 @@ func (c Config) readable() fs.FileMode {
 
 // admit opens the directories of a topology and of its owner's blobs, and makes the one in which its workers share
 // files.
-func (c Config) admit(user *account.Account, t *Topology) error {
+func (c Config) admit(user *osuser.Account, t *Topology) error {
 	if user != nil {
 		// Anybody can send an assignment, whereas the conf comes from Nimbus.
 		if submitter := t.Conf.String(config.TopologySubmitterUser, ""); stateapi.UserOf(submitter) != user.Name {

@@ -17,7 +17,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
 // Repair checks the files of a topology that the slot holds, and fetches those again that are missing or damaged. Localize checks
@@ -99,7 +99,7 @@ func (e expected) check(path string) error {
 	if !e.isChecksum {
 		return nil
 	}
-	f, err := regular.Open(path)
+	f, err := regularfile.Open(path)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gust-stream/gust/internal/backoff"
+	"github.com/gust-stream/gust/internal/sys/backoff"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 

@@ -8,7 +8,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/gust-stream/gust/internal/backoff"
+	"github.com/gust-stream/gust/internal/sys/backoff"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 

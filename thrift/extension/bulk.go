@@ -107,7 +107,7 @@ func (b *bulk) writeBody(ctx context.Context, out thrift.TProtocol) error {
 	if !ok {
 		return out.WriteBinary(ctx, b.Body)
 	}
-	return errors.Join(out.WriteI32(ctx, int32(len(b.Body))), transport.Lend(b.Body)) //nolint:gosec // Lend refuses more than a frame
+	return errors.Join(out.WriteI32(ctx, int32(len(b.Body))), transport.Lend(b.Body))
 }
 
 // Read implements thrift.TStruct.

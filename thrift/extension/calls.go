@@ -32,7 +32,7 @@ const (
 	GetUsage Call = "getGustUsage1"
 )
 
-// Commands make these calls for users who may not read ZooKeeper (package internal/views).
+// Commands make these calls for users who may not read ZooKeeper (package internal/control/clusterview).
 const (
 	// GetEvents returns the cluster's events.
 	GetEvents Call = "getGustEvents1"

@@ -8,7 +8,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // checkEvery is how often CloseWhenReplaced looks for another leader.

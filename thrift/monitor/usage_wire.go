@@ -19,7 +19,7 @@ func (r UsageReport) encode() []byte {
 	out := appendString(nil, r.Supervisor)
 	for _, w := range r.Workers {
 		out = appendString(out, w.Topology)
-		for _, number := range [...]uint64{uint64(w.Port), math.Float64bits(w.CPU), w.Memory, uint64(w.Processes)} { //nolint:gosec // decodeUsage restores the signs
+		for _, number := range [...]uint64{uint64(w.Port), math.Float64bits(w.CPU), w.Memory, uint64(w.Processes)} {
 			out = binary.BigEndian.AppendUint64(out, number)
 		}
 	}
@@ -44,9 +44,9 @@ func decodeUsage(data []byte) (UsageReport, error) {
 	r := UsageReport{Supervisor: string(take(number()))}
 	for len(data) > 0 {
 		w := WorkerUsage{Topology: string(take(number()))}
-		w.Port, w.CPU = int32(number()), math.Float64frombits(number()) //nolint:gosec // see encode
-		w.Memory, w.Processes = number(), int(number())                 //nolint:gosec // see encode
-		bad = bad || math.IsNaN(w.CPU) || math.IsInf(w.CPU, 0)          // JSON cannot express them
+		w.Port, w.CPU = int32(number()), math.Float64frombits(number())
+		w.Memory, w.Processes = number(), int(number())
+		bad = bad || math.IsNaN(w.CPU) || math.IsInf(w.CPU, 0) // JSON cannot express them
 		r.Workers = append(r.Workers, w)
 	}
 	if bad {

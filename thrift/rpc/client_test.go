@@ -224,7 +224,7 @@ func TestARefusedCertificateIsAFailedLogin(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = l.Close() })
-		server := &tls.Config{ //nolint:gosec // both versions are tested
+		server := &tls.Config{
 			Certificates: []tls.Certificate{ca}, MaxVersion: version, ClientAuth: tls.RequireAnyClientCert,
 			VerifyConnection: func(tls.ConnectionState) error { return errors.New("revoked") },
 		}

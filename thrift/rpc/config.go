@@ -14,8 +14,8 @@ import (
 	"net"
 	"time"
 
-	"github.com/gust-stream/gust/internal/openfiles"
-	"github.com/gust-stream/gust/internal/sasl"
+	"github.com/gust-stream/gust/internal/identity/sasl"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 )
 
 // Defaults for settings that are left at zero. They are those of Storm's
@@ -69,7 +69,7 @@ type Config struct {
 	MaxConns int
 	// Files, if set, limits connections to a share of the process's file descriptors, with the same eviction as
 	// MaxConns.
-	Files *openfiles.Share
+	Files *fdlimit.Share
 	// QueueLen is how many calls may wait for one of the Workers; further
 	// calls are answered with an exception at once.
 	QueueLen int

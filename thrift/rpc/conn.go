@@ -15,8 +15,6 @@ import (
 	"time"
 
 	"go.uber.org/zap"
-
-	"github.com/gust-stream/gust/internal/footprint"
 )
 
 // conn is one peer. Its own goroutine does everything, so an idle peer costs
@@ -29,7 +27,6 @@ type conn struct {
 	frames frameReader
 	vector net.Buffers // for a reply in several pieces
 
-	called  bool     // it is past its first wait for a call
 	request frame    // of the current call
 	session *Session // nil without Config.Sessions
 
@@ -76,7 +73,7 @@ func (c *conn) next(ctx context.Context) (frame, error) {
 	if err := c.nc.SetReadDeadline(time.Now().Add(cfg.ReadIdleTimeout)); err != nil {
 		return frame{}, io.EOF // closed by the server meanwhile
 	}
-	if err := c.wait(); err != nil {
+	if err := c.frames.wait(); err != nil {
 		// The connection was closed, reset or idle for too long. No call is in progress, so this is a regular end.
 		return frame{}, io.EOF
 	}
@@ -88,15 +85,6 @@ func (c *conn) next(ctx context.Context) (frame, error) {
 		return frame{}, fmt.Errorf("set deadline: %w", err)
 	}
 	return c.frames.read(ctx, until)
-}
-
-// wait blocks until a frame begins. A connection that has made a call keeps a stack that is large enough for the next one.
-func (c *conn) wait() error {
-	if !c.called {
-		c.called = true
-		return c.frames.wait()
-	}
-	return footprint.Wait(c.frames.wait)
 }
 
 // logEnd logs why a connection ended, unless it ended regularly.

@@ -7,14 +7,14 @@ package rpc
 import (
 	"sync"
 
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 )
 
 // conns holds every open connection. The idle ones are also in a list, the longest idle first, so that a new
 // connection can evict one at the limit and a stopping server can close them without touching running calls.
 type conns struct {
 	limit int
-	files *openfiles.Share // one taken for each connection
+	files *fdlimit.Share // one taken for each connection
 
 	mu       sync.Mutex
 	all      map[*conn]struct{} // guarded by mu
@@ -28,7 +28,7 @@ type ring struct {
 	first, last *conn
 }
 
-func newConns(limit int, files *openfiles.Share) *conns {
+func newConns(limit int, files *fdlimit.Share) *conns {
 	return &conns{limit: limit, files: files, all: make(map[*conn]struct{})}
 }
 

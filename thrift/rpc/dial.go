@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/gust-stream/gust/internal/sasl"
+	"github.com/gust-stream/gust/internal/identity/sasl"
 )
 
 // dial connects within cfg.ConnectTimeout, and clears cfg.Unframed if it logs in. An error names the address.

@@ -107,7 +107,7 @@ func (f *frameReader) read(ctx context.Context, until time.Time) (frame, error) 
 	if err := f.fill(prefixLen); err != nil {
 		return frame{}, fmt.Errorf("read frame length: %w", err)
 	}
-	size := int32(binary.BigEndian.Uint32(f.head[:])) //nolint:gosec // the sign is looked at
+	size := int32(binary.BigEndian.Uint32(f.head[:]))
 	// The start of a SASL exchange reads as this size, followed by the length of a name. No message begins with such a byte.
 	if size == int32(saslStart)<<24 && f.fill(saslHeaderLen) == nil && f.head[prefixLen] > 0 && f.head[prefixLen] <= maxMechanismName {
 		return frame{}, errUnaskedSASL

@@ -178,7 +178,7 @@ func (c *conn) explain(text string) {
 		return
 	}
 	method, rest := in.head[at+8:][:size], in.head[at+8+int(size):]
-	reply := appendException(make([]byte, at), string(method), int32(binary.BigEndian.Uint32(rest)), thrift.PROTOCOL_ERROR, text) //nolint:gosec // the bits count
+	reply := appendException(make([]byte, at), string(method), int32(binary.BigEndian.Uint32(rest)), thrift.PROTOCOL_ERROR, text)
 	if at > 0 {
 		seal(reply, 0)
 	}

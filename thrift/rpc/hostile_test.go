@@ -18,7 +18,7 @@ import (
 
 	"github.com/apache/thrift/lib/go/thrift"
 
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -369,7 +369,7 @@ func bounded(t *testing.T, n int, test func(t *testing.T, cfg Config)) {
 	t.Helper()
 	for name, cfg := range map[string]Config{
 		"ByNumber": {MaxConns: n},
-		"ByFiles":  {Files: openfiles.New(n).Share()}, // so few that none is held back
+		"ByFiles":  {Files: fdlimit.New(n).Share()}, // so few that none is held back
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

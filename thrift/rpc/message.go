@@ -36,10 +36,10 @@ func Decode(ctx context.Context, data []byte, s thrift.TStruct) error {
 
 // appendHeader appends the header of a versioned message.
 func appendHeader(b []byte, kind thrift.TMessageType, method string, seq int32) []byte {
-	b = binary.BigEndian.AppendUint32(b, thrift.VERSION_1|uint32(kind)) //nolint:gosec // kinds are small
-	b = binary.BigEndian.AppendUint32(b, uint32(len(method)))           //nolint:gosec // bounded by maxName
+	b = binary.BigEndian.AppendUint32(b, thrift.VERSION_1|uint32(kind))
+	b = binary.BigEndian.AppendUint32(b, uint32(len(method)))
 	b = append(b, method...)
-	return binary.BigEndian.AppendUint32(b, uint32(seq)) //nolint:gosec // the bits count
+	return binary.BigEndian.AppendUint32(b, uint32(seq))
 }
 
 // appendException appends an exception message: TApplicationException is a
@@ -47,14 +47,14 @@ func appendHeader(b []byte, kind thrift.TMessageType, method string, seq int32) 
 func appendException(b []byte, method string, seq, kind int32, text string) []byte {
 	b = appendHeader(b, thrift.EXCEPTION, method, seq)
 	b = append(b, thrift.STRING, 0, 1)
-	b = binary.BigEndian.AppendUint32(b, uint32(len(text))) //nolint:gosec // short by construction
+	b = binary.BigEndian.AppendUint32(b, uint32(len(text)))
 	b = append(b, text...)
 	b = append(b, thrift.I32, 0, 2)
-	b = binary.BigEndian.AppendUint32(b, uint32(kind)) //nolint:gosec // the bits count
+	b = binary.BigEndian.AppendUint32(b, uint32(kind))
 	return append(b, thrift.STOP)
 }
 
 // seal writes the length prefix of a frame that continues with extra bytes beyond framed.
 func seal(framed []byte, extra int) {
-	binary.BigEndian.PutUint32(framed, uint32(len(framed)-prefixLen+extra)) //nolint:gosec // bounded by the frame limit
+	binary.BigEndian.PutUint32(framed, uint32(len(framed)-prefixLen+extra))
 }

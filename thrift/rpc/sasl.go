@@ -19,7 +19,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/sasl"
+	"github.com/gust-stream/gust/internal/identity/sasl"
 )
 
 // The statuses of a SASL message.
@@ -64,7 +64,7 @@ type refusedError string
 func (e refusedError) Error() string { return fmt.Sprintf("the peer answered %.500q", string(e)) }
 
 func appendSASL(b []byte, status byte, payload []byte) []byte {
-	return append(binary.BigEndian.AppendUint32(append(b, status), uint32(len(payload))), payload...) //nolint:gosec // tokens are short
+	return append(binary.BigEndian.AppendUint32(append(b, status), uint32(len(payload))), payload...)
 }
 
 // unbuffered reads through a frameReader, so that bytes which follow the exchange stay in its buffer.

@@ -18,8 +18,8 @@ import (
 	"go.uber.org/zap/zapcore"
 	"golang.org/x/sync/semaphore"
 
-	"github.com/gust-stream/gust/internal/accept"
-	"github.com/gust-stream/gust/internal/histogram"
+	"github.com/gust-stream/gust/internal/netio/accept"
+	"github.com/gust-stream/gust/internal/telemetry/histogram"
 )
 
 const (

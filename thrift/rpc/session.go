@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/gust-stream/gust/internal/platform"
+	"github.com/gust-stream/gust/internal/sys/platform"
 )
 
 // Session is one connection of a server that has Config.Sessions. Only the handlers of that connection may use it, and they run one
@@ -47,7 +47,7 @@ func (s *Session) HungUp() bool {
 	}
 	var events int16
 	err = raw.Control(func(fd uintptr) {
-		fds := []unix.PollFd{{Fd: int32(fd), Events: platform.PollHangUp}} //nolint:gosec // descriptors are small
+		fds := []unix.PollFd{{Fd: int32(fd), Events: platform.PollHangUp}}
 		if _, err := unix.Poll(fds, 0); err == nil {
 			events = fds[0].Revents
 		}

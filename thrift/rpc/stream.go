@@ -49,7 +49,7 @@ func (w *walker) message() error {
 	}
 	rest := 4 // the sequence number
 	if size < 0 {
-		if version := uint32(size) & thrift.VERSION_MASK; version != thrift.VERSION_1 { //nolint:gosec // the bits count
+		if version := uint32(size) & thrift.VERSION_MASK; version != thrift.VERSION_1 {
 			return fmt.Errorf("%w: version %#x", errMalformed, version)
 		}
 		if size, err = w.size(); err != nil {
@@ -168,7 +168,7 @@ func (w *walker) size() (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	return int(int32(binary.BigEndian.Uint32(b))), nil //nolint:gosec // the sign is looked at
+	return int(int32(binary.BigEndian.Uint32(b))), nil
 }
 
 // take receives the next n bytes and returns them; they are valid until the

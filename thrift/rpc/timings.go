@@ -4,7 +4,7 @@
 
 package rpc
 
-import "github.com/gust-stream/gust/internal/histogram"
+import "github.com/gust-stream/gust/internal/telemetry/histogram"
 
 // makeTimings gives each method a histogram, if the server is timed. The map never changes afterwards, so a call needs no lock, and a
 // peer cannot add to it by inventing names.

@@ -153,8 +153,8 @@ func (m *message) forget() {
 // versioned messages and accept unversioned ones.
 func protocolConfig(limit int) *thrift.TConfiguration {
 	return &thrift.TConfiguration{
-		MaxMessageSize:     int32(limit), //nolint:gosec // checked in Config
-		MaxFrameSize:       int32(limit), //nolint:gosec // checked in Config
+		MaxMessageSize:     int32(limit),
+		MaxFrameSize:       int32(limit),
 		TBinaryStrictRead:  new(false),
 		TBinaryStrictWrite: new(true),
 	}

@@ -261,7 +261,7 @@ func TestTLS(t *testing.T) {
 		}
 		_ = sc.Close()
 	}
-	if _, err := Dial(t.Context(), s.addr, ClientConfig{TLS: &tls.Config{}}); err == nil { //nolint:gosec // versions do not matter here
+	if _, err := Dial(t.Context(), s.addr, ClientConfig{TLS: &tls.Config{}}); err == nil {
 		t.Error("the client trusts anybody")
 	}
 	testbed.Until(t, "refusals are logged", func() bool {

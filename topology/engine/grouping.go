@@ -8,7 +8,7 @@ import (
 	_ "embed" // partialKeyAllObject
 	"fmt"
 
-	"github.com/gust-stream/gust/internal/javastream"
+	"github.com/gust-stream/gust/internal/format/javaserial"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology/engine/javaobject"
 )
@@ -88,5 +88,5 @@ func PartialKeyGrouping(fields []string) ([]byte, error) {
 	if len(fields) == 0 {
 		return partialKeyAllObject, nil
 	}
-	return javastream.PartialKeyGrouping(fields), nil
+	return javaserial.PartialKeyGrouping(fields), nil
 }

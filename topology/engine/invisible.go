@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/reporting/spec"
+	"github.com/gust-stream/gust/internal/telemetry/reporters/spec"
 	"github.com/gust-stream/gust/topology"
 )
 

@@ -10,29 +10,29 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/stormver"
+	"github.com/gust-stream/gust/internal/format/stormversion"
 )
 
 // releases returns the release that the topology's Java workers would run on each of the homes. That is the home's own, or one from
 // supervisor.worker.version.classpath.map.
-func releases(in Input) []stormver.Release {
+func releases(in Input) []stormversion.Release {
 	paths := in.Conf.Map(config.SupervisorWorkerVersionClasspathMap)
-	var all []stormver.Release
+	var all []stormversion.Release
 	for _, home := range slices.Compact(slices.Clone(in.Homes)) {
 		wanted := cmp.Or(in.Topology.GetStormVersion(), in.Conf.String(config.SupervisorWorkerDefaultVersion, ""), home)
-		release, _ := stormver.Choose(paths, home, wanted)
+		release, _ := stormversion.Choose(paths, home, wanted)
 		all = append(all, release)
 	}
 	return all
 }
 
 // older reports whether a version of Storm is below 2.6. An unknown one is not, because workers are then of the cluster's own version.
-func older(version string) bool { return stormver.Parse(version).Before(2, 6) }
+func older(version string) bool { return stormversion.Parse(version).Before(2, 6) }
 
 // avoidOldWorkers moves everything to Java if something runs there, maybe on a release whose wire format Go workers do not speak.
 func (d *decision) avoidOldWorkers() {
 	all := releases(d.in)
-	old := slices.IndexFunc(all, func(r stormver.Release) bool { return older(r.Version) })
+	old := slices.IndexFunc(all, func(r stormversion.Release) bool { return older(r.Version) })
 	java := slices.IndexFunc(d.all, func(c *component) bool { return c.choice.Engine == Java })
 	if old < 0 || java < 0 {
 		return
@@ -51,8 +51,8 @@ func (d *decision) avoidOldWorkers() {
 
 // onStorm3 reports whether the topology's Java workers may be of Storm 3 or newer.
 func (d *decision) onStorm3() bool {
-	return stormver.Parse(d.in.Topology.GetStormVersion()).Major >= 3 ||
-		slices.ContainsFunc(releases(d.in), func(r stormver.Release) bool { return stormver.Parse(r.Version).Major >= 3 })
+	return stormversion.Parse(d.in.Topology.GetStormVersion()).Major >= 3 ||
+		slices.ContainsFunc(releases(d.in), func(r stormversion.Release) bool { return stormversion.Parse(r.Version).Major >= 3 })
 }
 
 // storm3Only returns the feature of Storm 3 that a component needs and Go workers lack, or "". Each of the two features sends one of the

@@ -2,7 +2,7 @@
 
 package engine_test
 
-// Tests of what is made of real Java objects and their classes. compat-tests/engine records them.
+// Tests of what is made of real Java objects and their classes. compat-tests/parity/engine records them.
 
 import (
 	"os"

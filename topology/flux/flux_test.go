@@ -2,7 +2,7 @@
 
 package flux_test
 
-// Tests of gust's own form and of messages. compat-tests/engine/flux compares Flux's form with Flux.
+// Tests of gust's own form and of messages. compat-tests/parity/engine/flux compares Flux's form with Flux.
 
 import (
 	"errors"

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/yamlfile"
+	"github.com/gust-stream/gust/internal/format/yamlfile"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/java"
-	"github.com/gust-stream/gust/internal/yamlfile"
+	"github.com/gust-stream/gust/internal/format/javacompat"
+	"github.com/gust-stream/gust/internal/format/yamlfile"
 )
 
 // variable is ${name}, ${ENV-name} or ${name[0]}.
@@ -76,7 +76,7 @@ func element(list, index string) (string, bool) {
 
 // ParseProperties reads a file of Java's properties, which may be in Latin-1, as Java expects, or in UTF-8 or UTF-16.
 func ParseProperties(data []byte) (map[string]string, error) {
-	properties, err := java.Properties(yamlfile.Text(data))
+	properties, err := javacompat.Properties(yamlfile.Text(data))
 	if err != nil {
 		return nil, fmt.Errorf("properties: %w", err)
 	}

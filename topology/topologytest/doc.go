@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package topologytest generates valid and invalid topologies with configurations, in a JSON form that compat-tests/topology
+// Package topologytest generates valid and invalid topologies with configurations, in a JSON form that compat-tests/parity/topology
 // passes to Storm's own classes. It compares the results of package topology with Storm's, which are recorded in
 // topology/testdata. Only tests use it.
 package topologytest

@@ -22,7 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/keystore"
+	"github.com/gust-stream/gust/internal/identity/keystore"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 

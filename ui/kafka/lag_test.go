@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests confs that cannot be used, and brokers that lie, hang or are none. compat-tests/kafka asks a real one.
+// This file tests confs that cannot be used, and brokers that lie, hang or are none. compat-tests/e2e/kafkalag asks a real one.
 
 package kafka
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gust-stream/gust/internal/gist"
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -27,7 +27,7 @@ func (c *crashes) current() bool { return c != nil && time.Since(c.last) < loopM
 
 // crashed notes the end of a child, and reports whether that has made a crash loop of it.
 func (c *child) crashed(err error) (loops bool) {
-	next := &crashes{count: 1, last: time.Now(), why: fmt.Sprintf("%.*s", monitor.LongestWhy, gist.Of(err.Error()))}
+	next := &crashes{count: 1, last: time.Now(), why: fmt.Sprintf("%.*s", monitor.LongestWhy, rootcause.Of(err.Error()))}
 	if before := c.crashes.Load(); before.current() {
 		next.count += before.count
 	}

@@ -15,8 +15,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/reporting"
-	"github.com/gust-stream/gust/internal/reporting/spec"
+	"github.com/gust-stream/gust/internal/telemetry/reporters"
+	"github.com/gust-stream/gust/internal/telemetry/reporters/spec"
 	"github.com/gust-stream/gust/tuple"
 	"github.com/gust-stream/gust/worker/metrics"
 )
@@ -31,19 +31,19 @@ func (e *Engine) startReporters(ctx context.Context) (stop func()) {
 	if len(list) == 0 {
 		return func() {}
 	}
-	env := reporting.Env{
+	env := reporters.Env{
 		Console: consoleLog{cfg.ComponentLog(tuple.SystemComponent, tuple.SystemTask)}, Log: cfg.Log,
 		LocalDir: cmp.Or(cfg.LocalDir, cfg.Conf.String(config.StormLocalDir, "")),
 	}
 	system := metrics.New(metrics.Config{Start: time.Now()}).Task()
 	system.Process()
-	reporters := make([]*reporting.Reporter, len(list))
+	active := make([]*reporters.Reporter, len(list))
 	for i, settings := range list {
-		reporters[i] = reporting.New(settings, e.metricsSource(metrics.NewReader(settings.Period), system), env)
+		active[i] = reporters.New(settings, e.metricsSource(metrics.NewReader(settings.Period), system), env)
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // they end after the executors
 	var reports sync.WaitGroup
-	reports.Go(func() { reporting.Run(ctx, reporters...) })
+	reports.Go(func() { reporters.Run(ctx, active...) })
 	return func() {
 		cancel()
 		reports.Wait()
@@ -51,10 +51,10 @@ func (e *Engine) startReporters(ctx context.Context) (stop func()) {
 }
 
 // metricsSource reads the worker's own task, and all tasks that currently run here.
-func (e *Engine) metricsSource(reader *metrics.Reader, system *metrics.Task) reporting.Source {
-	return func(now time.Time) (all []reporting.Metric) {
+func (e *Engine) metricsSource(reader *metrics.Reader, system *metrics.Task) reporters.Source {
+	return func(now time.Time) (all []reporters.Metric) {
 		add := func(component string, id int32, stats *metrics.Task) {
-			of := reporting.Dimensions{
+			of := reporters.Dimensions{
 				Topology: e.config.TopologyID, Host: undotted(e.config.Host), Component: component, Task: int(id), Port: e.config.Port,
 			}
 			for _, sample := range reader.Read(stats, now) {
@@ -74,7 +74,7 @@ func (e *Engine) metricsSource(reader *metrics.Reader, system *metrics.Task) rep
 }
 
 // named gives a sample its full name, PREFIX.TOPOLOGY.HOST.COMPONENT[.STREAM].TASK.PORT-NAME.
-func named(sample metrics.Sample, of reporting.Dimensions) reporting.Metric {
+func named(sample metrics.Sample, of reporters.Dimensions) reporters.Metric {
 	prefix, path := "storm.worker", undotted(of.Component)
 	if sample.Registered {
 		prefix = "storm.topology"
@@ -82,9 +82,9 @@ func named(sample metrics.Sample, of reporting.Dimensions) reporting.Metric {
 	if of.Stream = sample.Stream; of.Stream != "" {
 		path += "." + undotted(of.Stream)
 	}
-	m := reporting.Metric{Name: fmt.Sprintf("%s.%s.%s.%s.%d.%d-%s", prefix, of.Topology, of.Host, path, of.Task, of.Port, sample.Name), Short: sample.Name, Of: of}
+	m := reporters.Metric{Name: fmt.Sprintf("%s.%s.%s.%s.%d.%d-%s", prefix, of.Topology, of.Host, path, of.Task, of.Port, sample.Name), Short: sample.Name, Of: of}
 	if count, ok := sample.Value.(int64); ok && sample.Counter {
-		m.Kind, m.Count = reporting.Counter, count
+		m.Kind, m.Count = reporters.Counter, count
 	} else {
 		m.Value = sample.Value
 	}

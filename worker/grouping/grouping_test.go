@@ -21,7 +21,7 @@ import (
 	"github.com/gust-stream/gust/worker/grouping/groupingtest"
 )
 
-// TestChoicesOfStorm replays what stock Storm answered; compat-tests/grouping recorded it.
+// TestChoicesOfStorm replays what stock Storm answered; compat-tests/parity/grouping recorded it.
 func TestChoicesOfStorm(t *testing.T) {
 	t.Parallel()
 	f, err := os.Open("testdata/storm.jsonl.gz")

@@ -10,7 +10,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/stateserver"
+	"github.com/gust-stream/gust/internal/state/embedded"
 	"github.com/gust-stream/gust/stateapi/server"
 )
 
@@ -26,7 +26,7 @@ func startState(ctx context.Context, dir string, log *zap.Logger) (stateServer, 
 	if dir == "" && os.Getenv(server.SocketVariable) != "" {
 		return none, nil
 	}
-	s, err := stateserver.Start(ctx, dir, log)
+	s, err := embedded.Start(ctx, dir, log)
 	switch {
 	case err == nil:
 		return stateServer{socket: s.Socket(), stop: s.Stop}, nil

@@ -2,7 +2,7 @@
 
 package metrics_test
 
-// Tests of counting and of what is made of it. The renderings are compared with Storm's own classes in compat-tests/grouping.
+// Tests of counting and of what is made of it. The renderings are compared with Storm's own classes in compat-tests/parity/grouping.
 
 import (
 	"math/big"

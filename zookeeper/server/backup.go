@@ -16,7 +16,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
 const backupPrefix = "spare."
@@ -28,11 +28,11 @@ func backupPath(path string) string {
 // openBackup opens a file's backup copy and fills it with the file's first size bytes. On an error it returns nil, on which the methods of
 // os.File fail harmlessly.
 func openBackup(path string, size int64) *os.File {
-	backup, err := regular.OpenFile(backupPath(path), os.O_WRONLY|os.O_CREATE, 0o600)
+	backup, err := regularfile.OpenFile(backupPath(path), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil
 	}
-	if f, err := regular.Open(path); err == nil {
+	if f, err := regularfile.Open(path); err == nil {
 		size, _ = io.Copy(struct{ io.Writer }{backup}, io.LimitReader(f, size)) // Hiding ReadFrom keeps the two files from sharing disk blocks.
 		_ = f.Close()
 	}
@@ -81,7 +81,7 @@ func (s *store) repair(name, magic string) error {
 			}
 			if f == nil {
 				s.log.Warn("repaired a damaged file from its backup copy", zap.String("file", path), zap.Int("offset", off))
-				f, err = regular.OpenFile(path, os.O_WRONLY, 0)
+				f, err = regularfile.OpenFile(path, os.O_WRONLY, 0)
 			}
 			if err == nil {
 				_, err = f.WriteAt(part, int64(off))

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 )
 
 // Config says where a Server listens, where it keeps its files, and its limits.
@@ -34,7 +34,7 @@ type Config struct {
 	// new connection is closed. Default 20000.
 	MaxConns int
 	// Files, if set, is this server's share of the process's file descriptors. It bounds the connections in the same way as MaxConns.
-	Files *openfiles.Share
+	Files *fdlimit.Share
 	// HandshakeTimeout is how long a connection may stay silent before its session
 	// starts, and how long a required login may take. Default 10 s.
 	HandshakeTimeout time.Duration

@@ -8,20 +8,20 @@ import (
 	"container/list"
 	"sync"
 
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 )
 
 // conns holds the open connections, and lists those without a session in order of arrival. Server.mu guards it.
 type conns struct {
 	limit      int
 	maxWaiting int                     // bounds those without a session, unless it is 0
-	files      *openfiles.Share        // each connection takes one descriptor
+	files      *fdlimit.Share          // each connection takes one descriptor
 	open       map[*conn]*list.Element // the element of waiting, or nil if it has a session
 	waiting    *list.List
 	closed     bool
 }
 
-func newConns(limit int, files *openfiles.Share) conns {
+func newConns(limit int, files *fdlimit.Share) conns {
 	return conns{limit: limit, files: files, open: map[*conn]*list.Element{}, waiting: list.New()}
 }
 

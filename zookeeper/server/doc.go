@@ -11,6 +11,6 @@
 // corresponds to org.apache.zookeeper.server.ZooKeeperServerMain. DESIGN.md in the parent directory describes the goroutines and
 // the files.
 //
-// The log is built on internal/wal. It reserves disk space before the tree changes, and its recovery stops at damage that
+// The log is built on internal/disk/wal. It reserves disk space before the tree changes, and its recovery stops at damage that
 // stateapi/journal would skip. Each frame has its own checksum, so a backup copy can grow with its log and repair it frame by frame.
 package server

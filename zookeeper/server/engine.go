@@ -14,7 +14,6 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/zookeeper/jute"
 	"github.com/gust-stream/gust/zookeeper/tree"
 )
@@ -131,11 +130,11 @@ func (e *engine) run(ctx context.Context) error {
 	e.s.metrics.serving.Store(true)
 	defer e.s.metrics.serving.Store(false)
 	g.Go(func() error { return e.syncBatches() })
-	g.Go(footprint.Steady(ctx, func(ctx context.Context) error {
+	g.Go(func() error {
 		defer close(e.sync)
 		e.loop(ctx)
 		return nil
-	}))
+	})
 	err := g.Wait()
 	if err != nil {
 		// The file may end in a partial frame, which recovery truncates.

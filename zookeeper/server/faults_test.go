@@ -17,8 +17,8 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/gust-stream/gust/internal/disk/wal"
 	"github.com/gust-stream/gust/internal/testbed"
-	"github.com/gust-stream/gust/internal/wal"
 )
 
 // faultyDisk makes log files that fail when told to.

@@ -5,7 +5,7 @@
 package server
 
 import (
-	"crypto/sha1" //nolint:gosec // ZooKeeper's digest scheme is defined with SHA-1
+	"crypto/sha1"
 	"encoding/base64"
 	"strings"
 
@@ -374,7 +374,7 @@ func (q *query) auth() jute.Code {
 // digest turns user:password into user:hash.
 func digest(userPassword []byte) string {
 	user, _, _ := strings.Cut(string(userPassword), ":")
-	sum := sha1.Sum(userPassword) //nolint:gosec // see the import
+	sum := sha1.Sum(userPassword)
 	return user + ":" + base64.StdEncoding.EncodeToString(sum[:])
 }
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/zookeeper/jute"
 )
 
@@ -160,7 +160,7 @@ func TestTooManyConnections(t *testing.T) {
 	t.Parallel()
 	for name, bound := range map[string]func(*Config){
 		"ByNumber": func(c *Config) { c.MaxConns = 5 },
-		"ByFiles":  func(c *Config) { c.Files = openfiles.New(6).Share() }, // one is held back
+		"ByFiles":  func(c *Config) { c.Files = fdlimit.New(6).Share() }, // one is held back
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

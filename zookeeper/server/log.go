@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/gust-stream/gust/internal/wal"
+	"github.com/gust-stream/gust/internal/disk/wal"
 )
 
 // allocChunk is how far ahead of the last byte a log file is allocated.

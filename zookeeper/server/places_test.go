@@ -14,7 +14,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
 // TestPipesInPlaceOfFiles puts a pipe, and a link to a device, in the place of each file of a store. An open that waits for the
@@ -40,7 +40,7 @@ func TestPipesInPlaceOfFiles(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if !errors.Is(err, regular.ErrNot) || !strings.Contains(err.Error(), path+" is "+kind) {
+			if !errors.Is(err, regularfile.ErrNot) || !strings.Contains(err.Error(), path+" is "+kind) {
 				t.Errorf("%s in place of %s: %v", kind, name, err)
 			}
 		}

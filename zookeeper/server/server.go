@@ -17,9 +17,9 @@ import (
 	"go.uber.org/zap/zapcore"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/internal/accept"
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/wal"
+	"github.com/gust-stream/gust/internal/disk/wal"
+	"github.com/gust-stream/gust/internal/netio/accept"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // Server is one embedded ZooKeeper server.

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/gust-stream/gust/internal/atomicfile"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/atomicfile"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/zookeeper/tree"
 )
 
@@ -20,7 +20,7 @@ import (
 type mapped struct{ data []byte }
 
 func mapFile(path string) (mapped, error) {
-	f, err := regular.Open(path)
+	f, err := regularfile.Open(path)
 	if err != nil {
 		return mapped{}, err
 	}

@@ -17,9 +17,9 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/atomicfile"
-	"github.com/gust-stream/gust/internal/regular"
-	"github.com/gust-stream/gust/internal/wal"
+	"github.com/gust-stream/gust/internal/disk/atomicfile"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/disk/wal"
 	"github.com/gust-stream/gust/zookeeper/tree"
 )
 
@@ -64,7 +64,7 @@ func openStore(dir string, log *zap.Logger) (_ *store, err error) {
 			err = errors.Join(err, s.close())
 		}
 	}()
-	if s.lock, err = regular.OpenFile(filepath.Join(dir, lockName), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
+	if s.lock, err = regularfile.OpenFile(filepath.Join(dir, lockName), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return nil, fmt.Errorf("lock store: %w", err)
 	}
 	if err := syscall.Flock(int(s.lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
@@ -79,7 +79,7 @@ func openStore(dir string, log *zap.Logger) (_ *store, err error) {
 	if err := s.identity(); err != nil {
 		return nil, err
 	}
-	if s.mark, err = regular.OpenFile(filepath.Join(dir, markName), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
+	if s.mark, err = regularfile.OpenFile(filepath.Join(dir, markName), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return nil, fmt.Errorf("open mark: %w", err)
 	}
 	return s, nil
@@ -101,7 +101,7 @@ func (s *store) close() error {
 // if the directory has no state yet.
 func (s *store) identity() error {
 	path := filepath.Join(s.dir, storeName)
-	b, err := regular.ReadFile(path)
+	b, err := regularfile.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
 		if files, err := s.list(); err != nil || len(files.logs)+len(files.snaps) > 0 {
 			return errors.Join(err, &CorruptError{File: path, Reason: "it is missing, and there are logs or snapshots beside it"})
@@ -188,7 +188,7 @@ func (s *store) recover() (recovered, error) {
 			return recovered{}, err
 		}
 	}
-	b, err := regular.ReadFile(filepath.Join(s.dir, markName))
+	b, err := regularfile.ReadFile(filepath.Join(s.dir, markName))
 	if err != nil {
 		return recovered{}, fmt.Errorf("read mark: %w", err)
 	}
@@ -390,5 +390,5 @@ func (s *store) prune(zxid int64) error {
 	for i := 0; i+1 < len(f.logs) && f.logs[i+1] <= zxid+1; i++ {
 		errs = append(errs, removeWithBackup(filepath.Join(s.dir, logName(f.logs[i]))))
 	}
-	return errors.Join(append(errs, regular.SyncDir(s.dir))...)
+	return errors.Join(append(errs, regularfile.SyncDir(s.dir))...)
 }

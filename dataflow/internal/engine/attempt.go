@@ -24,7 +24,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/dataflow/internal/recovery"
-	"github.com/gust-stream/gust/internal/backoff"
+	"github.com/gust-stream/gust/internal/sys/backoff"
 	"github.com/gust-stream/gust/stateapi"
 )
 

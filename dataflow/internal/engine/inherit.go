@@ -53,7 +53,7 @@ func (s summary) equal(other summary) bool {
 func (s summary) append(dst []byte) []byte { return s.finished.Append(append(dst, byte(s.activity))) }
 
 func (r *reader) summary() summary {
-	return summary{activity(r.below(int(activityReading) + 1)), r.ranges()} //nolint:gosec // below bounds it
+	return summary{activity(r.below(int(activityReading) + 1)), r.ranges()}
 }
 
 func summaryOf(s *graph.Status) summary {

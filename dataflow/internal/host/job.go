@@ -137,7 +137,7 @@ func (j *Job) common(stage, replica int) (*storm.ComponentCommon, error) {
 	}
 	c := &storm.ComponentCommon{
 		Inputs: map[*storm.GlobalStreamId]*storm.Grouping{}, Streams: map[string]*storm.StreamInfo{},
-		ParallelismHint: new(int32(s.Tasks)), JSONConf: new(string(conf)), //nolint:gosec // the builder bounds the tasks
+		ParallelismHint: new(int32(s.Tasks)), JSONConf: new(string(conf)),
 	}
 	seen := map[int]bool{}
 	for _, e := range j.Graph.Edges {

@@ -38,11 +38,11 @@ func newLayout(g *graph.Graph, s *worker.Setup) (*layout, error) {
 	for i := range g.Stages {
 		own := &g.Stages[i]
 		id := topology.StageComponent(own.Name, l.replica)
-		want := topology.Stage{Component: id, Name: own.Name, Replica: l.replica, Tasks: int32(own.Tasks), StateLabel: labelOf(own)} //nolint:gosec // bounded
+		want := topology.Stage{Component: id, Name: own.Name, Replica: l.replica, Tasks: int32(own.Tasks), StateLabel: labelOf(own)}
 		if !slices.Contains(submitted, want) {
 			return nil, fmt.Errorf("operator %q of this worker differs from what was submitted; %s", own.Name, advice)
 		}
-		l.first = append(l.first, int32(slices.Index(s.Tasks, id)+1)) //nolint:gosec // task ids are below 32768
+		l.first = append(l.first, int32(slices.Index(s.Tasks, id)+1))
 	}
 	return l, l.check(s.Executors)
 }
@@ -77,7 +77,7 @@ func (l *layout) place(self engine.Worker, own []worker.Executor, peers map[int3
 	for stage, first := range l.first {
 		placement[stage] = make([]engine.Worker, l.graph.Stages[stage].Tasks)
 		for i := range placement[stage] {
-			task := first + int32(i) //nolint:gosec // bounded
+			task := first + int32(i)
 			peer, remote := peers[task]
 			switch name := slotName(peer.Node, int(peer.Port)); {
 			case remote:

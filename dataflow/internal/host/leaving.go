@@ -26,7 +26,7 @@ func (t trackedStores) Open(ctx context.Context, stage, task int) (engine.Store,
 	if err != nil {
 		return nil, err
 	}
-	s, id := t.slot, t.slot.layout.first[stage]+int32(task) //nolint:gosec // bounded
+	s, id := t.slot, t.slot.layout.first[stage]+int32(task)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.open[worker.Executor{id, id}] = true

@@ -20,7 +20,7 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
-	"github.com/gust-stream/gust/internal/stateserver"
+	"github.com/gust-stream/gust/internal/state/embedded"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/shard"
 	"github.com/gust-stream/gust/worker/executor"
@@ -42,7 +42,7 @@ func (j *Job) Run(ctx context.Context, o local.Options, progress, summary io.Wri
 	if here.Origin, err = localOrigin(o.StateDir); err != nil {
 		return sum, err
 	}
-	server, err := stateserver.Start(ctx, o.StateDir, log)
+	server, err := embedded.Start(ctx, o.StateDir, log)
 	if err != nil {
 		return sum, err
 	}

@@ -46,7 +46,7 @@ func (m *meters) render(executors []worker.Executor, tasks []engine.TaskStats, n
 	totals := make(map[int32]tally, len(tasks))
 	for i := range tasks {
 		t := &tasks[i]
-		totals[m.layout.first[t.Stage]+int32(t.Index)] = tally{t.In, t.Out, t.Busy} //nolint:gosec // bounded
+		totals[m.layout.first[t.Stage]+int32(t.Index)] = tally{t.In, t.Out, t.Busy}
 	}
 	kept, stats := make(map[worker.Executor]*meter, len(executors)), make(map[worker.Executor]*storm.ExecutorStats, len(executors))
 	for _, e := range executors {

@@ -16,7 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
-	"github.com/gust-stream/gust/internal/regroup"
+	"github.com/gust-stream/gust/internal/format/rescaleproto"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -25,19 +25,19 @@ func (j *Job) RescaleStage(in io.Reader, out io.Writer) error {
 	if j.Err != nil {
 		return j.Err
 	}
-	f, err := regroup.Read(in, 1)
+	f, err := rescaleproto.Read(in, 1)
 	if err != nil {
 		return err
 	}
-	var q regroup.Request
-	if json.Unmarshal(f.Body, &q) != nil || q.Version != regroup.Version || q.From < 1 {
+	var q rescaleproto.Request
+	if json.Unmarshal(f.Body, &q) != nil || q.Version != rescaleproto.Version || q.From < 1 {
 		return fmt.Errorf("this program does not understand the request %.200q; build it with the release of gust that you run", f.Body)
 	}
 	r, err := engine.NewRescaler(j.Graph, q.Stage, q.From, q.To)
 	if err != nil {
 		return err
 	}
-	for f, err = regroup.Read(in, q.From); err == nil && f.Kind == regroup.Survey; f, err = regroup.Read(in, q.From) {
+	for f, err = rescaleproto.Read(in, q.From); err == nil && f.Kind == rescaleproto.Survey; f, err = rescaleproto.Read(in, q.From) {
 		if err := stateapi.Operations(f.Body, func(_ byte, key, value []byte) error { return r.Survey(f.Task, key, value) }); err != nil {
 			return err
 		}
@@ -45,13 +45,13 @@ func (j *Job) RescaleStage(in io.Reader, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	w := regroup.NewWriter(out)
+	w := rescaleproto.NewWriter(out)
 	if err := sendEntries(w, r.Plan); err != nil {
 		return err
 	}
 	group, ctx := errgroup.WithContext(context.Background())
 	group.SetLimit(runtime.GOMAXPROCS(0))
-	for ; err == nil && f.Kind == regroup.Route && ctx.Err() == nil; f, err = regroup.Read(in, q.From) {
+	for ; err == nil && f.Kind == rescaleproto.Route && ctx.Err() == nil; f, err = rescaleproto.Read(in, q.From) {
 		task, batch := f.Task, f.Body
 		group.Go(func() error {
 			return sendEntries(w, func(emit graph.Emit) error {
@@ -62,18 +62,18 @@ func (j *Job) RescaleStage(in io.Reader, out io.Writer) error {
 	if err := cmp.Or(group.Wait(), err); err != nil {
 		return err
 	}
-	if f.Kind != regroup.End {
+	if f.Kind != rescaleproto.End {
 		return fmt.Errorf("a frame of kind %d is out of place", f.Kind)
 	}
-	return w.Write(regroup.Frame{Kind: regroup.End})
+	return w.Write(rescaleproto.Frame{Kind: rescaleproto.End})
 }
 
 // sendEntries writes what produce emits, in batches for each task.
-func sendEntries(w *regroup.Writer, produce func(graph.Emit) error) error {
+func sendEntries(w *rescaleproto.Writer, produce func(graph.Emit) error) error {
 	var failure error
 	batches := map[int]*stateapi.Batch{}
 	send := func(task int) {
-		failure = cmp.Or(failure, w.Write(regroup.Frame{Kind: regroup.Entries, Task: task, Body: batches[task].Bytes()}))
+		failure = cmp.Or(failure, w.Write(rescaleproto.Frame{Kind: rescaleproto.Entries, Task: task, Body: batches[task].Bytes()}))
 		delete(batches, task)
 	}
 	err := produce(func(task int, key, value []byte) {
@@ -82,7 +82,7 @@ func sendEntries(w *regroup.Writer, produce func(graph.Emit) error) error {
 			batch = &stateapi.Batch{}
 			batches[task] = batch
 		}
-		if batch.Put(key, value); len(batch.Bytes()) >= regroup.BatchBytes {
+		if batch.Put(key, value); len(batch.Bytes()) >= rescaleproto.BatchBytes {
 			send(task)
 		}
 	})

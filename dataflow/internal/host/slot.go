@@ -21,8 +21,8 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/mesh"
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/workerauth"
+	"github.com/gust-stream/gust/internal/security/workerauth"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/stateapi/client"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/worker"
@@ -81,7 +81,7 @@ func (j *Job) newSlot(setup worker.Setup) (*slot, error) {
 	here := ambient.Worker{Topology: setup.TopologyID, Conf: setup.Conf, Resources: setup.Resources, Pids: setup.Pids}
 	here.Origin = clusterOrigin(setup.TopologyID, setup.Conf)
 	s.engine = engine.New(engine.Config{
-		Graph: ambient.Surround(j.Graph, here, s.report), Name: name, Replica: l.replica, Self: s.self, Incarnation: rand.Uint64(), //nolint:gosec // it is no secret
+		Graph: ambient.Surround(j.Graph, here, s.report), Name: name, Replica: l.replica, Self: s.self, Incarnation: rand.Uint64(),
 		Network: s.mesh, Retry: true, Report: s.report, Log: s.log,
 		Stores: trackedStores{slot: s, Stores: &stores{
 			graph: j.Graph, socket: socket, name: name, owner: setup.Conf.String(config.TopologySubmitterUser, ""), replica: l.replica, log: s.log,
@@ -93,7 +93,7 @@ func (j *Job) newSlot(setup worker.Setup) (*slot, error) {
 
 // report makes an error known as that of a stage's component.
 func (s *slot) report(stage, task int, err error) {
-	s.setup.Report(s.layout.component(stage), s.layout.first[stage]+int32(task), err) //nolint:gosec // bounded
+	s.setup.Report(s.layout.component(stage), s.layout.first[stage]+int32(task), err)
 }
 
 // Run runs the tasks until ctx ends, and then takes a last checkpoint if the other workers and the time allow it.

@@ -32,8 +32,8 @@ func (s *stores) Open(ctx context.Context, stage, task int) (engine.Store, error
 	of := &s.graph.Stages[stage]
 	cfg := client.Config{Socket: s.socket, Wait: max(s.graph.Timeout, client.DefaultWait), Log: s.log}
 	state, err := client.OpenBatches(ctx, cfg, stateapi.Definition{
-		Name:  stateapi.Name{Topology: s.name, Owner: s.owner, Component: topology.StageComponent(of.Name, s.replica), Task: int32(task)}, //nolint:gosec // bounded
-		Tasks: int32(of.Tasks), Shards: 1, Encoder: stateapi.DataflowEncoder,                                                              //nolint:gosec // bounded
+		Name:  stateapi.Name{Topology: s.name, Owner: s.owner, Component: topology.StageComponent(of.Name, s.replica), Task: int32(task)},
+		Tasks: int32(of.Tasks), Shards: 1, Encoder: stateapi.DataflowEncoder,
 	})
 	if errors.Is(err, stateapi.ErrTasks) || errors.Is(err, stateapi.ErrEncoder) {
 		err = fmt.Errorf("%w: operator %q cannot use its saved state: %w", engine.ErrHalted, of.Name, err)

@@ -84,7 +84,7 @@ func (c *cache[K, S]) prefetch(orders []uint32) {
 			c.table.fetched += edges(&c.entries[c.table.values[i]])
 		} else if c.evicted != nil {
 			word, _ := c.evicted.locate(order)
-			c.table.fetched += byte(*word) //nolint:gosec // any byte will do
+			c.table.fetched += byte(*word)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func (c *cache[K, S]) get(key K, order uint32) (*entry[K, S], error) {
 	if !at.fresh() {
 		return &c.entries[c.table.values[at.index()]], nil
 	}
-	index := uint32(len(c.entries)) //nolint:gosec // a table has fewer than 1<<31 slots
+	index := uint32(len(c.entries))
 	c.table.values[at.index()] = index
 	c.entries = append(c.entries, entry[K, S]{key: key, index: index, order: order, reminded: never(), empty: true})
 	e := &c.entries[index]
@@ -229,7 +229,7 @@ func (c *cache[K, S]) trim() {
 	}
 	for i := range c.entries {
 		e := &c.entries[i]
-		e.index = uint32(i) //nolint:gosec // a table has fewer than 1<<31 slots
+		e.index = uint32(i)
 		at := c.table.find(e.key, e.order)
 		if c.table.values[at.index()] = e.index; e.generation == c.generation {
 			c.changed = append(c.changed, e.index)

@@ -15,9 +15,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/dataflow/internal/engine"
-	"github.com/gust-stream/gust/internal/backoff"
-	"github.com/gust-stream/gust/internal/outage"
-	"github.com/gust-stream/gust/internal/workerauth"
+	"github.com/gust-stream/gust/internal/security/workerauth"
+	"github.com/gust-stream/gust/internal/sys/backoff"
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 )
 
 // The pause between two attempts to connect grows from firstPause to maxPause. A worker that starts does not wait for its peers'
@@ -29,7 +29,7 @@ const (
 
 // keepDialling connects to a peer whenever there is no connection, until wanted ends. A connection lasts until ctx ends.
 func (m *Mesh) keepDialling(ctx, wanted context.Context, peer engine.Worker, d *dialer) {
-	failures := outage.New(m.cfg.Log.With(zap.String("peer", d.addr)), "cannot connect to another worker", "connected to the other worker")
+	failures := failurelog.New(m.cfg.Log.With(zap.String("peer", d.addr)), "cannot connect to another worker", "connected to the other worker")
 	for try := 0; wanted.Err() == nil; try++ {
 		began := time.Now()
 		if l := m.linkTo(peer); l != nil {

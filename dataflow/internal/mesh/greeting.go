@@ -25,7 +25,7 @@ func encodeTexts(texts ...string) []byte {
 	dst := append([]byte(magic), version)
 	for _, text := range texts {
 		text = text[:min(len(text), maxText)]
-		dst = append(binary.LittleEndian.AppendUint16(dst, uint16(len(text))), text...) //nolint:gosec // at most maxText
+		dst = append(binary.LittleEndian.AppendUint16(dst, uint16(len(text))), text...)
 	}
 	return dst
 }

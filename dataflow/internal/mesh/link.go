@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/dataflow/internal/engine"
-	"github.com/gust-stream/gust/internal/tlsconn"
+	"github.com/gust-stream/gust/internal/netio/tlsconn"
 )
 
 const (
@@ -183,7 +183,7 @@ func (w *frameWriter) encode(frames [][]byte, pinging bool) net.Buffers {
 	}
 	start := 0
 	for _, frame := range frames {
-		w.small = binary.LittleEndian.AppendUint32(w.small, uint32(len(frame))) //nolint:gosec // at most engine.MaxFrame
+		w.small = binary.LittleEndian.AppendUint32(w.small, uint32(len(frame)))
 		if len(frame) <= smallFrame || w.encrypted && len(frame) <= smallEncryptedFrame {
 			w.small = append(w.small, frame...)
 			continue

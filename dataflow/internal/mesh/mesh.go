@@ -23,8 +23,8 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/gust-stream/gust/dataflow/internal/engine"
-	"github.com/gust-stream/gust/internal/accept"
-	"github.com/gust-stream/gust/internal/workerauth"
+	"github.com/gust-stream/gust/internal/netio/accept"
+	"github.com/gust-stream/gust/internal/security/workerauth"
 )
 
 const (

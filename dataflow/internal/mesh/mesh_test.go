@@ -24,8 +24,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/dataflow/internal/engine"
+	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/internal/testbed"
-	"github.com/gust-stream/gust/internal/workerauth"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

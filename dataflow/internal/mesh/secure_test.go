@@ -12,9 +12,9 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
+	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/pkitest"
-	"github.com/gust-stream/gust/internal/workerauth"
 )
 
 func TestAGuardedMeshCarriesOnlyItsWorkersFrames(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/jars"
-	"github.com/gust-stream/gust/internal/javastream"
+	"github.com/gust-stream/gust/internal/format/javaserial"
+	"github.com/gust-stream/gust/internal/runtimes/jars"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -118,14 +118,14 @@ func TestDiscover(t *testing.T) {
 }
 
 func TestSerializedClasses(t *testing.T) {
-	got := serializedClasses(javastream.PartialKeyGrouping([]string{"word"}))
+	got := serializedClasses(javaserial.PartialKeyGrouping([]string{"word"}))
 	if slices.Index(got, "org.apache.storm.grouping.PartialKeyGrouping") != 0 || !slices.Contains(got, "org.apache.storm.tuple.Fields") {
 		t.Errorf("classes: %q", got)
 	}
 }
 
 func FuzzSerializedClasses(f *testing.F) {
-	f.Add(javastream.PartialKeyGrouping([]string{"word"}))
+	f.Add(javaserial.PartialKeyGrouping([]string{"word"}))
 	f.Add(boltOf("two words", "line\n").BoltObject.SerializedJava)
 	f.Add([]byte("r\x00\x01A12345678"))
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/fieldstate"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
 )
 
 // The values of [Field.How] for a field that is not selected. A refused one also makes auto skip its bolt.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
 )
 
 // PrintReport prints tables of the peers, of the tuples that flow to and from them, and of each topology's site parts.

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/topology"
 )
@@ -30,7 +30,7 @@ const (
 // Options say what to import, and under which name.
 type Options struct {
 	Server Server
-	Scope  statecall.Scope
+	Scope  relay.Scope
 	// Force replaces the states that the topology has. NoWait returns before the new ones have their replicas.
 	Force, NoWait bool
 	// Tasks has the task ids of the components for which Redis also has states that must not be imported.
@@ -64,7 +64,7 @@ type Component struct {
 }
 
 // Run imports the states, and returns when the topology can be submitted.
-func Run(ctx context.Context, c statecall.Caller, o Options) (Result, error) {
+func Run(ctx context.Context, c relay.Caller, o Options) (Result, error) {
 	found, err := o.Server.survey(ctx)
 	if err != nil {
 		return Result{}, err
@@ -80,7 +80,7 @@ func Run(ctx context.Context, c statecall.Caller, o Options) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	load, err := statecall.BeginLoad(ctx, c, o.Scope, statecall.LoadOptions{Force: o.Force})
+	load, err := relay.BeginLoad(ctx, c, o.Scope, relay.LoadOptions{Force: o.Force})
 	if err != nil {
 		return Result{}, err
 	}
@@ -94,7 +94,7 @@ func Run(ctx context.Context, c statecall.Caller, o Options) (Result, error) {
 	if err := load.Commit(ctx); err != nil {
 		return Result{}, err
 	}
-	var status statecall.LoadStatus
+	var status relay.LoadStatus
 	if err = load.Await(ctx, !o.NoWait); err == nil {
 		status, err = load.Status(ctx)
 	}
@@ -137,7 +137,7 @@ func componentsOf(sources []source) (components []Component) {
 	return components
 }
 
-func (o Options) copyAll(ctx context.Context, load *statecall.Load, sources []source) error {
+func (o Options) copyAll(ctx context.Context, load *relay.Load, sources []source) error {
 	spout := sources[slices.IndexFunc(sources, func(s source) bool { return s.component == topology.CheckpointID })]
 	kryo, err := kryoOf(spout.step)
 	if err != nil {
@@ -164,7 +164,7 @@ func (o Options) copyAll(ctx context.Context, load *statecall.Load, sources []so
 }
 
 // copyState stages one state. A commit without a checkpoint leaves deletions among the committed entries, and they are taken off its count.
-func (o Options) copyState(ctx context.Context, s *source, format wrapping, w *statecall.Writer, count func()) error {
+func (o Options) copyState(ctx context.Context, s *source, format wrapping, w *relay.Writer, count func()) error {
 	err := o.Server.eachField(ctx, s.node, s.String(), func(key, wrapped []byte) error {
 		count()
 		value, present, err := format.unwrap(wrapped)
@@ -191,7 +191,7 @@ func (o Options) copyState(ctx context.Context, s *source, format wrapping, w *s
 		if err != nil {
 			return err
 		}
-		if err := w.Write(ctx, statecall.Record{Kind: statecall.Prepared, Data: prepared.Bytes()}); err != nil {
+		if err := w.Write(ctx, relay.Record{Kind: relay.Prepared, Data: prepared.Bytes()}); err != nil {
 			return err
 		}
 	}

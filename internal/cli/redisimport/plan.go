@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/topology"
 )
@@ -46,7 +46,7 @@ type source struct {
 	namespace
 	stored
 	def      stateapi.Definition
-	progress statecall.Progress
+	progress relay.Progress
 }
 
 const choiceHint = "Redis may have states of earlier submits or of other topologies, so name the task ids that Storm's UI showed, " +
@@ -100,7 +100,7 @@ func newSource(states map[namespace]stored, n namespace, r TaskIDs) (s source, e
 	}
 	s = source{namespace: n, stored: state}
 	s.def.Component = strings.TrimSuffix(n.component+"/"+n.part, "/")
-	s.def.Task, s.def.Tasks = int32(n.task-r.First), int32(r.Last-r.First+1) //nolint:gosec // task ids have 15 bits
+	s.def.Task, s.def.Tasks = int32(n.task-r.First), int32(r.Last-r.First+1)
 	txid := func(text string) *int64 {
 		id, wrong := strconv.ParseInt(text, 10, 64)
 		if text == "" {

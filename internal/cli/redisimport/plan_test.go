@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests the parts of an import that need no server. compat-tests/state has the tests with Redis and Storm.
+// This file tests the parts of an import that need no server. compat-tests/e2e/state has the tests with Redis and Storm.
 
 package redisimport
 

@@ -49,7 +49,7 @@ func (w wrapping) unwrap(wrapped []byte) (value []byte, present bool, _ error) {
 		return nil, false, errWrapping
 	}
 	length, n := binary.Uvarint(wrapped[start:])
-	if n <= 0 || length != uint64(len(wrapped)-start-n)+1 { //nolint:gosec // not negative
+	if n <= 0 || length != uint64(len(wrapped)-start-n)+1 {
 		return nil, false, errWrapping
 	}
 	return wrapped[start+n:], true, nil

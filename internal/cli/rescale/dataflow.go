@@ -24,7 +24,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/internal/cli/submit"
-	"github.com/gust-stream/gust/internal/regroup"
+	"github.com/gust-stream/gust/internal/format/rescaleproto"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/topology"
 )
@@ -75,7 +75,7 @@ func (r *run) runProgram(ctx context.Context, c *change, stage string, to *newSt
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, path, regroup.Flag)
+	cmd := exec.CommandContext(ctx, path, rescaleproto.Flag)
 	cmd.ExtraFiles, cmd.Stderr, cmd.WaitDelay = []*os.File{theirs}, &stderr, time.Second
 	requests, err := cmd.StdinPipe()
 	if err == nil {
@@ -93,7 +93,7 @@ func (r *run) runProgram(ctx context.Context, c *change, stage string, to *newSt
 		return err
 	}
 	group.Go(func() (err error) {
-		entries, err = r.sendStage(ctx, c, stage, regroup.NewWriter(requests))
+		entries, err = r.sendStage(ctx, c, stage, rescaleproto.NewWriter(requests))
 		return stopOn(err)
 	})
 	group.Go(func() error { return stopOn(receiveStage(ctx, bufio.NewReader(answers), int(c.To), to)) })
@@ -105,7 +105,7 @@ func (r *run) runProgram(ctx context.Context, c *change, stage string, to *newSt
 	if !programEnded(err) {
 		return entries, err
 	}
-	if strings.Contains(stderr.String(), "not defined: "+regroup.Flag[1:]) {
+	if strings.Contains(stderr.String(), "not defined: "+rescaleproto.Flag[1:]) {
 		return 0, fmt.Errorf("%s was built with a release of gust that cannot rescale; build it again", r.Program)
 	}
 	return 0, fmt.Errorf("%s: %.2000s (%v)", r.Program, strings.TrimSpace(stderr.String()), exit) //nolint:errorlint // its exit status is not ours
@@ -127,28 +127,28 @@ func ofPipe(err error) error {
 }
 
 // sendStage writes all frames to the program, and returns the number of old entries.
-func (r *run) sendStage(ctx context.Context, c *change, stage string, w *regroup.Writer) (uint64, error) {
-	request, err := json.Marshal(regroup.Request{Version: regroup.Version, Stage: stage, From: int(c.From), To: int(c.To)})
+func (r *run) sendStage(ctx context.Context, c *change, stage string, w *rescaleproto.Writer) (uint64, error) {
+	request, err := json.Marshal(rescaleproto.Request{Version: rescaleproto.Version, Stage: stage, From: int(c.From), To: int(c.To)})
 	if err != nil {
 		return 0, err
 	}
-	if err := w.Write(regroup.Frame{Kind: regroup.Begin, Body: request}); err != nil {
+	if err := w.Write(rescaleproto.Frame{Kind: rescaleproto.Begin, Body: request}); err != nil {
 		return 0, ofPipe(err)
 	}
 	var entries atomic.Uint64
-	for _, kind := range []regroup.Kind{regroup.Survey, regroup.Route} {
+	for _, kind := range []rescaleproto.Kind{rescaleproto.Survey, rescaleproto.Route} {
 		err := r.old.each(ctx, c, func(_ context.Context, task int, read reading) error {
 			var batch stateapi.Batch
 			flush := func() error {
 				defer batch.Reset()
-				if kind == regroup.Route {
-					entries.Add(uint64(batch.Len())) //nolint:gosec // a count
+				if kind == rescaleproto.Route {
+					entries.Add(uint64(batch.Len()))
 					r.advance(batch.Len())
 				}
-				return ofPipe(w.Write(regroup.Frame{Kind: kind, Task: task, Body: batch.Bytes()}))
+				return ofPipe(w.Write(rescaleproto.Frame{Kind: kind, Task: task, Body: batch.Bytes()}))
 			}
 			_, err := read(func(key, value []byte) error {
-				if batch.Put(key, value); len(batch.Bytes()) < regroup.BatchBytes {
+				if batch.Put(key, value); len(batch.Bytes()) < rescaleproto.BatchBytes {
 					return nil
 				}
 				return flush()
@@ -162,13 +162,13 @@ func (r *run) sendStage(ctx context.Context, c *change, stage string, w *regroup
 			return 0, err
 		}
 	}
-	return entries.Load(), ofPipe(w.Write(regroup.Frame{Kind: regroup.End}))
+	return entries.Load(), ofPipe(w.Write(rescaleproto.Frame{Kind: rescaleproto.End}))
 }
 
 func receiveStage(ctx context.Context, answers io.Reader, tasks int, to *newStates) error {
 	for {
-		f, err := regroup.Read(answers, tasks)
-		if err != nil || f.Kind == regroup.End {
+		f, err := rescaleproto.Read(answers, tasks)
+		if err != nil || f.Kind == rescaleproto.End {
 			return ofPipe(err)
 		}
 		if to.has(f.Task) {

@@ -8,40 +8,40 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/gust-stream/gust/internal/expiry"
-	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/format/statettl"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 )
 
 // clocks has the record of each old task, and the one that all new tasks get.
 type clocks struct {
-	old  []expiry.Record
-	next expiry.Record
+	old  []statettl.Record
+	next statettl.Record
 }
 
 func (o *oldStates) readClocks(ctx context.Context, c *change) (k clocks, err error) {
-	k.old = make([]expiry.Record, c.From)
+	k.old = make([]statettl.Record, c.From)
 	for task := range k.old {
 		s := &o.states[c.first+task]
-		value, err := statecall.ExpiryRecord().Ask(ctx, o.caller, o.scope, s.Node, statecall.TaskOf(s.Name))
+		value, err := relay.ExpiryRecord().Ask(ctx, o.caller, o.scope, s.Node, relay.TaskOf(s.Name))
 		if err == nil && value != nil {
-			k.old[task], err = expiry.Parse(value)
+			k.old[task], err = statettl.Parse(value)
 		}
 		if err != nil {
 			return k, fmt.Errorf("task %d: %w", task, err)
 		}
 	}
-	k.next, err = expiry.Merge(k.old)
+	k.next, err = statettl.Merge(k.old)
 	return k, err
 }
 
 // start gives the new states their record.
 func (k clocks) start(ctx context.Context, to *newStates) (err error) {
-	if k.next.Phase == expiry.Off {
+	if k.next.Phase == statettl.Off {
 		return nil
 	}
 	var batch stateapi.Batch
-	batch.Put([]byte(expiry.Key), k.next.Bytes())
+	batch.Put([]byte(statettl.Key), k.next.Bytes())
 	for i := 0; i < len(to.batches) && err == nil; i++ {
 		err = to.send(ctx, to.first+i, batch.Bytes())
 	}
@@ -52,7 +52,7 @@ func (k clocks) start(ctx context.Context, to *newStates) (err error) {
 func (k clocks) carry(task int, read reading) reading {
 	var buffer []byte
 	convert := func(stored []byte) (value []byte, keep bool) {
-		if k.next.Phase == expiry.Off { // A prepared batch may still delete a reserved key.
+		if k.next.Phase == statettl.Off { // A prepared batch may still delete a reserved key.
 			return stored, true
 		}
 		buffer, keep = k.old[task].Carry(buffer[:0], stored, k.next)
@@ -60,7 +60,7 @@ func (k clocks) carry(task int, read reading) reading {
 	}
 	return func(yield func(key, value []byte) error) ([]byte, error) {
 		prepared, err := read(func(key, stored []byte) error {
-			if value, keep := convert(stored); keep && !expiry.Reserved(key) {
+			if value, keep := convert(stored); keep && !statettl.Reserved(key) {
 				return yield(key, value)
 			}
 			return nil
@@ -71,7 +71,7 @@ func (k clocks) carry(task int, read reading) reading {
 		var batch stateapi.Batch
 		err = stateapi.Operations(prepared, func(op byte, key, stored []byte) error {
 			switch value, keep := convert(stored); {
-			case expiry.Reserved(key):
+			case statettl.Reserved(key):
 			case op != stateapi.OpDelete && keep:
 				batch.Put(key, value)
 			default:

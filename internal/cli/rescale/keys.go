@@ -91,7 +91,7 @@ func fixedInteger(order binary.ByteOrder) func([]byte) (any, error) {
 		if len(key) != 8 {
 			return nil, errors.New("it does not have 8 bytes")
 		}
-		return int64(order.Uint64(key)), nil //nolint:gosec // the same bits
+		return int64(order.Uint64(key)), nil
 	}
 }
 

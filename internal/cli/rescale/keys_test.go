@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/worker/grouping"
@@ -117,18 +117,18 @@ func TestAFormatMustSuitTheEncoder(t *testing.T) {
 }
 
 func TestNewStatesContinueTheTransactionsOfTheOldOnes(t *testing.T) {
-	state := func(task int32, encoder string, committed, prepared *int64) statecall.CutState {
-		return statecall.CutState{
+	state := func(task int32, encoder string, committed, prepared *int64) relay.CutState {
+		return relay.CutState{
 			Definition: stateapi.Definition{Name: stateapi.Name{Component: "count", Task: task}, Tasks: 2, Encoder: encoder},
-			Progress:   statecall.Progress{Committed: committed, Prepared: prepared},
+			Progress:   relay.Progress{Committed: committed, Prepared: prepared},
 		}
 	}
 	six, seven := new(int64(6)), new(int64(7))
-	c, err := newChange([]statecall.CutState{state(0, stateapi.ImportedEncoder("5"), nil, nil), state(1, javaEncoder, six, seven)}, "count", 3)
-	if err != nil || c.progress != (statecall.Progress{Committed: six, Prepared: seven}) || c.def.Encoder != javaEncoder || c.def.Tasks != 3 {
+	c, err := newChange([]relay.CutState{state(0, stateapi.ImportedEncoder("5"), nil, nil), state(1, javaEncoder, six, seven)}, "count", 3)
+	if err != nil || c.progress != (relay.Progress{Committed: six, Prepared: seven}) || c.def.Encoder != javaEncoder || c.def.Tasks != 3 {
 		t.Errorf("got %+v, %v", c, err)
 	}
-	for want, states := range map[string][]statecall.CutState{
+	for want, states := range map[string][]relay.CutState{
 		"task 0 of 2 has no state":        {state(1, "json", nil, nil)},
 		"prepared different transactions": {state(0, "json", nil, six), state(1, "json", nil, seven)},
 		"different encoders":              {state(0, "json", nil, nil), state(1, "bytes", nil, nil)},

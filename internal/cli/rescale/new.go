@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -42,7 +42,7 @@ func (r *run) stage(ctx context.Context, c *change) error {
 		group, ctx := errgroup.WithContext(ctx)
 		for i := range count {
 			def := c.def
-			def.Task, s.batches[i] = int32(first+i), make(chan []byte, 8) //nolint:gosec // below MaxTasks
+			def.Task, s.batches[i] = int32(first+i), make(chan []byte, 8)
 			w := r.load.State(def, "")
 			group.Go(func() error { return s.write(ctx, i, w, c.progress) })
 		}
@@ -86,7 +86,7 @@ func (s *newStates) prepare(task int, op byte, key, value []byte) {
 }
 
 // write stages one state.
-func (s *newStates) write(ctx context.Context, i int, w *statecall.Writer, progress statecall.Progress) error {
+func (s *newStates) write(ctx context.Context, i int, w *relay.Writer, progress relay.Progress) error {
 	var entries shuffler
 	for more := true; more; {
 		var batch []byte
@@ -107,7 +107,7 @@ func (s *newStates) write(ctx context.Context, i int, w *statecall.Writer, progr
 		}
 	}
 	if progress.Prepared != nil {
-		if err := w.Write(ctx, statecall.Record{Kind: statecall.Prepared, Data: s.prepared[i].Bytes()}); err != nil {
+		if err := w.Write(ctx, relay.Record{Kind: relay.Prepared, Data: s.prepared[i].Bytes()}); err != nil {
 			return err
 		}
 	}
@@ -125,11 +125,11 @@ type shuffler struct {
 func (s *shuffler) add(_ byte, key, value []byte) error {
 	at := len(s.data)
 	s.data = append(append(s.data, key...), value...)
-	s.spans = append(s.spans, [3]int32{int32(at), int32(at + len(key)), int32(len(s.data))}) //nolint:gosec // far below 2 GiB
+	s.spans = append(s.spans, [3]int32{int32(at), int32(at + len(key)), int32(len(s.data))})
 	return nil
 }
 
-func (s *shuffler) drain(ctx context.Context, w *statecall.Writer) error {
+func (s *shuffler) drain(ctx context.Context, w *relay.Writer) error {
 	rand.Shuffle(len(s.spans), func(i, j int) { s.spans[i], s.spans[j] = s.spans[j], s.spans[i] })
 	for _, e := range s.spans {
 		if err := w.Put(ctx, s.data[e[0]:e[1]], s.data[e[1]:e[2]]); err != nil {

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/table"
 )
@@ -36,28 +36,28 @@ var (
 
 // oldStates are the states of a topology as they were when its last worker had ended.
 type oldStates struct {
-	caller statecall.Caller
-	scope  statecall.Scope
-	states []statecall.CutState
+	caller relay.Caller
+	scope  relay.Scope
+	states []relay.CutState
 	// late has, for a state that missed the commit of a checkpoint which others have committed, the changes of that checkpoint. A nil value
 	// is a deletion.
 	late []map[string][]byte
 }
 
-func openOldStates(ctx context.Context, c statecall.Caller, scope statecall.Scope) (*oldStates, error) {
+func openOldStates(ctx context.Context, c relay.Caller, scope relay.Scope) (*oldStates, error) {
 	for deadline := time.Now().Add(workersTimeout); ; {
-		listing, err := statecall.List().Ask(ctx, c, scope, "", struct{}{})
+		listing, err := relay.List().Ask(ctx, c, scope, "", struct{}{})
 		if err != nil {
 			return nil, err
 		}
 		if listing.Running {
 			return nil, fmt.Errorf("topology %s is running; kill it, and wait until storm list no longer shows it", scope.Topology)
 		}
-		cut, err := statecall.OpenCut(ctx, c, scope)
+		cut, err := relay.OpenCut(ctx, c, scope)
 		if err != nil {
 			return nil, err
 		}
-		i := slices.IndexFunc(cut.States, func(s statecall.CutState) bool { return s.Connected })
+		i := slices.IndexFunc(cut.States, func(s relay.CutState) bool { return s.Connected })
 		if i < 0 {
 			defer cut.Close(ctx)
 			o := &oldStates{caller: c, scope: cut.Scope, states: cut.States, late: make([]map[string][]byte, len(cut.States))}
@@ -65,7 +65,7 @@ func openOldStates(ctx context.Context, c statecall.Caller, scope statecall.Scop
 		}
 		cut.Close(ctx)
 		if time.Now().After(deadline) {
-			return nil, fmt.Errorf("a worker still has the state of %s open after %v", statecall.TaskOf(cut.States[i].Name), workersTimeout)
+			return nil, fmt.Errorf("a worker still has the state of %s open after %v", relay.TaskOf(cut.States[i].Name), workersTimeout)
 		}
 		if err := clock.Wait(ctx, workersPause); err != nil {
 			return nil, err
@@ -74,14 +74,14 @@ func openOldStates(ctx context.Context, c statecall.Caller, scope statecall.Scop
 }
 
 // readLate fills late. The changes come at the end of a state's records, but must be known before its entries are passed on.
-func (o *oldStates) readLate(ctx context.Context, cut *statecall.Cut) error {
+func (o *oldStates) readLate(ctx context.Context, cut *relay.Cut) error {
 	for i := range o.states {
 		if !cut.Completes(i) {
 			continue
 		}
 		o.late[i] = map[string][]byte{}
-		err := cut.Read(ctx, i, func(r statecall.Record) error {
-			if r.Kind != statecall.Batch {
+		err := cut.Read(ctx, i, func(r relay.Record) error {
+			if r.Kind != relay.Batch {
 				return nil
 			}
 			return stateapi.Operations(r.Data, func(op byte, key, value []byte) error {
@@ -99,12 +99,12 @@ func (o *oldStates) readLate(ctx context.Context, cut *statecall.Cut) error {
 }
 
 // open begins another cut, which must show the same states.
-func (o *oldStates) open(ctx context.Context) (*statecall.Cut, error) {
-	cut, err := statecall.OpenCut(ctx, o.caller, o.scope)
+func (o *oldStates) open(ctx context.Context) (*relay.Cut, error) {
+	cut, err := relay.OpenCut(ctx, o.caller, o.scope)
 	if err != nil {
 		return nil, err
 	}
-	if !slices.EqualFunc(o.states, cut.States, func(a, b statecall.CutState) bool {
+	if !slices.EqualFunc(o.states, cut.States, func(a, b relay.CutState) bool {
 		return a.Definition == b.Definition && a.Session == b.Session && a.Commit == b.Commit && !b.Connected
 	}) {
 		cut.Close(ctx)
@@ -144,7 +144,7 @@ func (o *oldStates) each(ctx context.Context, c *change, visit func(ctx context.
 	return group.Wait()
 }
 
-func (o *oldStates) read(ctx context.Context, cut *statecall.Cut, i int, yield func(key, value []byte) error) (prepared []byte, err error) {
+func (o *oldStates) read(ctx context.Context, cut *relay.Cut, i int, yield func(key, value []byte) error) (prepared []byte, err error) {
 	late, current := o.late[i], yield
 	if late != nil {
 		current = func(key, value []byte) error {
@@ -154,11 +154,11 @@ func (o *oldStates) read(ctx context.Context, cut *statecall.Cut, i int, yield f
 			return yield(key, value)
 		}
 	}
-	err = cut.Read(ctx, i, func(r statecall.Record) error {
+	err = cut.Read(ctx, i, func(r relay.Record) error {
 		switch {
-		case r.Kind == statecall.Image:
+		case r.Kind == relay.Image:
 			return table.EachOfImage(r.Data, r.Prefix, r.Depth, current)
-		case r.Kind == statecall.Prepared:
+		case r.Kind == relay.Prepared:
 			prepared = bytes.Clone(r.Data)
 		case late == nil:
 			return errChanged

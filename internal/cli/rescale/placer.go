@@ -40,7 +40,7 @@ func (p *placer) place(task int, key []byte) (int, error) {
 	index := grouping.Index(values, p.from*p.to)
 	if p.format.integers != nil && narrowAll(values) {
 		narrow := grouping.Index(values, p.from*p.to)
-		if index, err = p.format.integers.choose(index, narrow, int32(task), p.from, p.to); err != nil { //nolint:gosec // below MaxTasks
+		if index, err = p.format.integers.choose(index, narrow, int32(task), p.from, p.to); err != nil {
 			return 0, fmt.Errorf("the key %s cannot be placed: %w", show(value), err)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -20,7 +20,7 @@ type change struct {
 	Component
 	// def and progress are those of all new states, apart from the task's index.
 	def      stateapi.Definition
-	progress statecall.Progress
+	progress relay.Progress
 	// first is the index of the state of task 0 in the cut. Those of the other tasks follow it.
 	first    int
 	estimate uint64
@@ -33,7 +33,7 @@ func (c *change) refuse(err error) error {
 }
 
 // componentsOf returns the components that have states, in the order of the cut.
-func componentsOf(states []statecall.CutState) (components []string) {
+func componentsOf(states []relay.CutState) (components []string) {
 	for _, s := range states {
 		components = append(components, s.Component)
 	}
@@ -41,8 +41,8 @@ func componentsOf(states []statecall.CutState) (components []string) {
 }
 
 // newChange plans to give a component that has states another number of tasks. With to == 0, the number stays.
-func newChange(states []statecall.CutState, component string, to int32) (*change, error) {
-	first := slices.IndexFunc(states, func(s statecall.CutState) bool { return s.Component == component })
+func newChange(states []relay.CutState, component string, to int32) (*change, error) {
+	first := slices.IndexFunc(states, func(s relay.CutState) bool { return s.Component == component })
 	def := states[first].Definition
 	if to == 0 {
 		to = def.Tasks
@@ -66,7 +66,7 @@ func newChange(states []statecall.CutState, component string, to int32) (*change
 
 // include accounts for an old state. If any has prepared a checkpoint, all new states get a prepared batch for it, even an empty one,
 // because the checkpoint spout may tell every task to commit it.
-func (c *change) include(s *statecall.CutState) error {
+func (c *change) include(s *relay.CutState) error {
 	switch {
 	case c.def.Imported() && c.def.Accepts(s.Encoder):
 		c.def.Encoder = s.Encoder
@@ -88,9 +88,9 @@ func (c *change) include(s *statecall.CutState) error {
 
 // boltOf returns the named bolt to which a component's states belong. "count/window" is an additional state of the bolt "count", and part
 // is then "window". A bolt's own name may have a slash too, which shows if it is named or has another number of tasks.
-func boltOf(states []statecall.CutState, component string, named map[string]int32) (bolt, part string, ok bool) {
+func boltOf(states []relay.CutState, component string, named map[string]int32) (bolt, part string, ok bool) {
 	tasksOf := func(component string) int32 {
-		if i := slices.IndexFunc(states, func(s statecall.CutState) bool { return s.Component == component }); i >= 0 {
+		if i := slices.IndexFunc(states, func(s relay.CutState) bool { return s.Component == component }); i >= 0 {
 			return states[i].Tasks
 		}
 		return 0
@@ -106,7 +106,7 @@ func boltOf(states []statecall.CutState, component string, named map[string]int3
 }
 
 // checkBolts returns an error unless all named components are bolts with state.
-func checkBolts(states []statecall.CutState, named []string) error {
+func checkBolts(states []relay.CutState, named []string) error {
 	var known []string
 	for _, s := range states {
 		if s.Encoder == stateapi.DataflowEncoder {

@@ -7,14 +7,14 @@ package rescale
 import (
 	"testing"
 
-	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 )
 
 func TestBoltsWithASlashInTheirNames(t *testing.T) {
-	var states []statecall.CutState
+	var states []relay.CutState
 	for component, tasks := range map[string]int32{"count": 2, "count/window": 2, "count/daily": 3, "count/daily/window": 3} {
-		states = append(states, statecall.CutState{Definition: stateapi.Definition{Name: stateapi.Name{Component: component}, Tasks: tasks}})
+		states = append(states, relay.CutState{Definition: stateapi.Definition{Name: stateapi.Name{Component: component}, Tasks: tasks}})
 	}
 	for _, c := range []struct {
 		named, component, part string
@@ -32,7 +32,7 @@ func TestBoltsWithASlashInTheirNames(t *testing.T) {
 			t.Errorf("%+v: got %q, %q, %t, %v", c, bolt, part, ok, err)
 		}
 	}
-	if (statecall.LoadOptions{Components: []string{"count"}}).Covers("count/daily") {
+	if (relay.LoadOptions{Components: []string{"count"}}).Covers("count/daily") {
 		t.Error("a rescale of count deletes the states of count/daily")
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/state/relay"
 )
 
 // MaxTasks is the highest number of tasks that a topology can have.
@@ -18,7 +18,7 @@ const MaxTasks = 32767
 
 // Options say what to rescale. Either Tasks or Program is set.
 type Options struct {
-	Scope statecall.Scope
+	Scope relay.Scope
 	// Tasks has the new number of tasks of each bolt.
 	Tasks map[string]int32
 	// Keys is one of KeyFormats. If it is empty, the format is inferred from the keys.
@@ -55,14 +55,14 @@ type Component struct {
 type run struct {
 	Options
 	old  *oldStates
-	load *statecall.Load
+	load *relay.Load
 
 	done  atomic.Uint64
 	total uint64
 }
 
 // Run rescales a topology's states, and returns when the topology can be submitted with the new numbers of tasks.
-func Run(ctx context.Context, c statecall.Caller, o Options) (Result, error) {
+func Run(ctx context.Context, c relay.Caller, o Options) (Result, error) {
 	old, err := openOldStates(ctx, c, o.Scope)
 	if err != nil {
 		return Result{}, err
@@ -77,12 +77,12 @@ func Run(ctx context.Context, c statecall.Caller, o Options) (Result, error) {
 	if err != nil || !slices.ContainsFunc(changes, func(c *change) bool { return c.From != c.To }) {
 		return result, err
 	}
-	options := statecall.LoadOptions{Force: true}
+	options := relay.LoadOptions{Force: true}
 	for _, c := range changes {
 		options.Components = append(options.Components, c.Component.Component)
-		r.total += c.estimate * uint64(waves(c.To)) //nolint:gosec // positive
+		r.total += c.estimate * uint64(waves(c.To))
 	}
-	if r.load, err = statecall.BeginLoad(ctx, c, old.scope, options); err != nil {
+	if r.load, err = relay.BeginLoad(ctx, c, old.scope, options); err != nil {
 		return result, err
 	}
 	defer r.load.Close(ctx)
@@ -108,7 +108,7 @@ func Run(ctx context.Context, c statecall.Caller, o Options) (Result, error) {
 
 // advance counts entries that have been read for the new states.
 func (r *run) advance(entries int) {
-	if done := r.done.Add(uint64(entries)); r.Progress != nil { //nolint:gosec // a count
+	if done := r.done.Add(uint64(entries)); r.Progress != nil {
 		r.Progress(done, max(done, r.total))
 	}
 }

@@ -111,7 +111,7 @@ func (p *Project) Write(parent string) error {
 		file := filepath.Join(dir, name)
 		err := os.MkdirAll(filepath.Dir(file), 0o755)
 		if err == nil {
-			err = os.WriteFile(file, data, 0o644) //nolint:gosec // source code
+			err = os.WriteFile(file, data, 0o644)
 		}
 		if err != nil {
 			return errors.Join(err, os.RemoveAll(dir))

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gust-stream/gust/internal/lock"
+	"github.com/gust-stream/gust/internal/disk/dirlock"
 )
 
 // Create makes the authorities in dir, and the directories of the members with certificates that are valid for a number of days.
@@ -39,7 +39,7 @@ func Create(dir string, members []Member, roles Roles, days int) (*Cluster, erro
 	} else if err != nil {
 		return nil, err
 	}
-	if c.lock, err = lock.Try(c.path("")); err != nil {
+	if c.lock, err = dirlock.Try(c.path("")); err != nil {
 		return nil, err
 	}
 	if err = c.createAuthorities(); err == nil {

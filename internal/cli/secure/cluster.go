@@ -17,10 +17,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gust-stream/gust/internal/atomicfile"
-	"github.com/gust-stream/gust/internal/certs"
-	"github.com/gust-stream/gust/internal/lock"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/atomicfile"
+	"github.com/gust-stream/gust/internal/disk/dirlock"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/identity/certs"
 )
 
 // The files of the authority, in a cluster's directory.
@@ -86,7 +86,7 @@ type record struct {
 // Cluster is the open directory of a cluster. Only one process has it open at a time.
 type Cluster struct {
 	dir           string
-	lock          *lock.Lock
+	lock          *dirlock.Lock
 	record        record
 	main, workers certs.Pair
 }
@@ -98,7 +98,7 @@ func Open(dir string) (*Cluster, error) {
 		return nil, fmt.Errorf("%s does not exist; name the directory of \"gust secure init\" with --dir", c.path(recordFile))
 	}
 	var err error
-	if c.lock, err = lock.Try(c.path("")); err != nil {
+	if c.lock, err = dirlock.Try(c.path("")); err != nil {
 		return nil, err
 	}
 	if err := c.read(); err != nil {
@@ -119,7 +119,7 @@ func (c *Cluster) path(name string) string { return filepath.Join(c.dir, authori
 
 func (c *Cluster) read() error {
 	path := c.path(recordFile)
-	text, err := regular.ReadFile(path)
+	text, err := regularfile.ReadFile(path)
 	if err != nil {
 		return err
 	}

@@ -21,8 +21,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/atomicfile"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/atomicfile"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
 // storesDir is the directory of the stores, in a conf directory.
@@ -100,11 +100,11 @@ func (in *installation) checkTarget() error {
 	if kind, err := KindOf(in.Stores); err == nil && kind != in.Kind {
 		return fmt.Errorf("%s has the configuration of a %s; choose another --conf-dir for that of a %s", in.ConfDir, kind, in.Kind)
 	}
-	ours, err := regular.ReadFile(filepath.Join(in.from, caCertificate))
+	ours, err := regularfile.ReadFile(filepath.Join(in.from, caCertificate))
 	if err != nil {
 		return err
 	}
-	if theirs, err := regular.ReadFile(filepath.Join(in.Stores, caCertificate)); err == nil && !bytes.Equal(ours, theirs) {
+	if theirs, err := regularfile.ReadFile(filepath.Join(in.Stores, caCertificate)); err == nil && !bytes.Equal(ours, theirs) {
 		return fmt.Errorf("%s has the certificates of another cluster; choose another --conf-dir, or remove that directory to replace them", in.Stores)
 	}
 	return nil
@@ -119,7 +119,7 @@ func (in *installation) planConf() error {
 	contents := map[string][]byte{}
 	for _, name := range slices.Backward(names) {
 		path := filepath.Join(in.ConfDir, name)
-		content, err := regular.ReadFile(path)
+		content, err := regularfile.ReadFile(path)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -150,7 +150,7 @@ func (in *installation) planConf() error {
 
 // settings reads one of the files to install, and adapts it to this machine, whose own settings are in own.
 func (in *installation) settings(name string, own config.Conf) (config.Conf, error) {
-	content, err := regular.ReadFile(filepath.Join(in.from, name))
+	content, err := regularfile.ReadFile(filepath.Join(in.from, name))
 	if err != nil {
 		return nil, err
 	}
@@ -185,7 +185,7 @@ func (in *installation) planStores() error {
 	}
 	var stores []fileWrite
 	for _, name := range names {
-		content, err := regular.ReadFile(filepath.Join(in.from, name))
+		content, err := regularfile.ReadFile(filepath.Join(in.from, name))
 		if err != nil {
 			return err
 		}
@@ -211,7 +211,7 @@ func (in *installation) write() error {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return err
 		}
-		if err := os.Chmod(dir, 0o755); err != nil { //nolint:gosec // the files protect themselves
+		if err := os.Chmod(dir, 0o755); err != nil {
 			return err
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/yamlfile"
+	"github.com/gust-stream/gust/internal/format/yamlfile"
 )
 
 // The lines around the settings that Install owns.

@@ -19,8 +19,8 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/doctor"
-	"github.com/gust-stream/gust/internal/keystore"
+	"github.com/gust-stream/gust/internal/cli/doctor"
+	"github.com/gust-stream/gust/internal/identity/keystore"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 

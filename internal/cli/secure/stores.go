@@ -24,8 +24,8 @@ import (
 
 	"software.sslmate.com/src/go-pkcs12"
 
-	"github.com/gust-stream/gust/internal/certs"
-	"github.com/gust-stream/gust/internal/keystore"
+	"github.com/gust-stream/gust/internal/identity/certs"
+	"github.com/gust-stream/gust/internal/identity/keystore"
 )
 
 // The files in the directory of a host or a user, apart from the conf.

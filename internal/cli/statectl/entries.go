@@ -15,15 +15,15 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/gust-stream/gust/internal/stateops"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/inspect"
 )
 
 // maxKeyColumn limits the width to which keys are padded, so that one long key does not widen all lines.
 const maxKeyColumn = 40
 
 // PrintEntries prints one line for each entry, after a header if that is wanted and there are entries.
-func PrintEntries(out io.Writer, entries []stateops.Entry, header bool) error {
+func PrintEntries(out io.Writer, entries []inspect.Entry, header bool) error {
 	components, keys := len("COMPONENT"), len("KEY")
 	for i := range entries {
 		components = max(components, utf8.RuneCountInString(entries[i].Component))
@@ -57,16 +57,16 @@ type Scan struct {
 	JSON  bool
 }
 
-// Print prints page after page, so its memory does not grow with the state. The JSON has the fields of a stateops.Page. If a later page
+// Print prints page after page, so its memory does not grow with the state. The JSON has the fields of a inspect.Page. If a later page
 // fails, the output is complete up to the cursor that it names.
-func (s Scan) Print(ctx context.Context, r stateops.Reader, out, notes io.Writer) (err error) {
+func (s Scan) Print(ctx context.Context, r inspect.Reader, out, notes io.Writer) (err error) {
 	printed, begun := 0, false
 	for err == nil && (!begun || s.After != "" && (s.Limit == 0 || printed < s.Limit)) {
-		limit := stateops.MaxEntries
+		limit := inspect.MaxEntries
 		if s.Limit > 0 {
 			limit = min(limit, s.Limit-printed)
 		}
-		var page stateops.Page
+		var page inspect.Page
 		if page, err = r.Scan(ctx, s.After, limit); err != nil {
 			break
 		}
@@ -95,7 +95,7 @@ func (s Scan) Print(ctx context.Context, r stateops.Reader, out, notes io.Writer
 }
 
 // printJSONEntries prints each entry on a line. It first opens the document unless that has begun.
-func printJSONEntries(out io.Writer, page *stateops.Page, begun, comma bool) (err error) {
+func printJSONEntries(out io.Writer, page *inspect.Page, begun, comma bool) (err error) {
 	w := bufio.NewWriter(out)
 	encode := func(value any) []byte {
 		text, bad := json.Marshal(value)

@@ -10,12 +10,12 @@ import (
 	"io"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/stateops"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/inspect"
 )
 
 // Incomplete returns an error that names the supervisors which have not done their part, or nil.
-func Incomplete(o stateops.Outcome) error {
+func Incomplete(o inspect.Outcome) error {
 	if len(o.Failures) == 0 {
 		return nil
 	}
@@ -23,7 +23,7 @@ func Incomplete(o stateops.Outcome) error {
 }
 
 // PrintVerified prints the result of a check. It does not call states intact that were not checked.
-func PrintVerified(out io.Writer, o stateops.Outcome, asJSON bool) (err error) {
+func PrintVerified(out io.Writer, o inspect.Outcome, asJSON bool) (err error) {
 	damage := strings.Join(o.Damage, "\n")
 	switch {
 	case asJSON:
@@ -37,7 +37,7 @@ func PrintVerified(out io.Writer, o stateops.Outcome, asJSON bool) (err error) {
 }
 
 // PrintRemoved prints how many states were removed.
-func PrintRemoved(out io.Writer, o stateops.Outcome, asJSON bool) (err error) {
+func PrintRemoved(out io.Writer, o inspect.Outcome, asJSON bool) (err error) {
 	if asJSON {
 		err = termtext.PrintJSON(out, map[string]int{"removed": o.Done})
 	} else {
@@ -47,7 +47,7 @@ func PrintRemoved(out io.Writer, o stateops.Outcome, asJSON bool) (err error) {
 }
 
 // PrintRestored prints how many states were restored, and returns an error that names the others.
-func PrintRestored(out io.Writer, o stateops.Outcome, asJSON bool) (err error) {
+func PrintRestored(out io.Writer, o inspect.Outcome, asJSON bool) (err error) {
 	if asJSON {
 		err = termtext.PrintJSON(out, map[string]int{"restored": o.Done, "damaged": len(o.Damage)})
 	} else {

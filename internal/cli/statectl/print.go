@@ -15,8 +15,8 @@ import (
 	"text/tabwriter"
 
 	"github.com/gust-stream/gust/cluster/stateview"
-	"github.com/gust-stream/gust/internal/stateops"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/inspect"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/wire"
@@ -45,7 +45,7 @@ type Task struct {
 	Host   string            `json:"host,omitempty"`
 }
 
-func taskOf(i *stateops.Detail) Task {
+func taskOf(i *inspect.Detail) Task {
 	t := Task{
 		Topology: i.Topology, Owner: i.Owner, Component: i.Component, Task: i.Task, Tasks: i.Tasks, Shards: i.Shards, Encoder: i.Encoder,
 		Entries: i.Entries, Bytes: i.Bytes, Commit: i.Commit, Applied: i.Applied, Opened: i.Opened, Connected: i.Connected, Damage: i.Damage,
@@ -121,8 +121,8 @@ func PrintTasks(out io.Writer, infos []wire.Info, asJSON bool) error {
 }
 
 // Details adds the replicas to the states that have a replica-set record.
-func Details(infos []wire.Info, records map[stateapi.Name]*replica.Word) []stateops.Detail {
-	details := make([]stateops.Detail, len(infos))
+func Details(infos []wire.Info, records map[stateapi.Name]*replica.Word) []inspect.Detail {
+	details := make([]inspect.Detail, len(infos))
 	for i := range infos {
 		details[i].Info = infos[i]
 		if w := records[infos[i].Name]; w != nil {
@@ -133,7 +133,7 @@ func Details(infos []wire.Info, records map[stateapi.Name]*replica.Word) []state
 }
 
 // Show prints the details of states.
-func Show(out io.Writer, details []stateops.Detail, asJSON bool) error {
+func Show(out io.Writer, details []inspect.Detail, asJSON bool) error {
 	if asJSON {
 		tasks := make([]Task, len(details))
 		for i := range details {
@@ -148,7 +148,7 @@ func Show(out io.Writer, details []stateops.Detail, asJSON bool) error {
 	return w.Flush()
 }
 
-func showState(out io.Writer, n *stateops.Detail) {
+func showState(out io.Writer, n *inspect.Detail) {
 	printf(out, "task %d of %s, topology %s of %s\n  tasks %d, shards %d, encoder %s\n  entries %d, memory %s\n"+
 		"  commit %d, in the table up to %d, session %x, opened %s\n", n.Task, n.Component, n.Topology, n.Owner, n.Tasks, n.Shards, n.Encoder, n.Entries,
 		termtext.Bytes(n.Bytes), n.Commit, n.Applied, n.Session, termtext.Time(n.Opened))

@@ -9,7 +9,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/gust-stream/gust/internal/stateops"
+	"github.com/gust-stream/gust/internal/state/inspect"
 	"github.com/gust-stream/gust/stateapi/wire"
 )
 
@@ -23,7 +23,7 @@ func (c *Client) Verify(out io.Writer, asJSON bool) (damaged bool, err error) {
 	if err := f.End(); err != nil {
 		return false, err
 	}
-	var outcome stateops.Outcome
+	var outcome inspect.Outcome
 	if damage != "" {
 		outcome.Damage = []string{damage}
 	}
@@ -54,7 +54,7 @@ func (c *Client) Remove(out io.Writer, filter Filter, force, asJSON bool) error 
 			return fmt.Errorf("remove state of task %d of %s (%d of %d were removed): %w", name.Task, name.Component, i, len(infos), err)
 		}
 	}
-	return PrintRemoved(out, stateops.Outcome{Done: len(infos)}, asJSON)
+	return PrintRemoved(out, inspect.Outcome{Done: len(infos)}, asJSON)
 }
 
 // Restore rebuilds the matching states from disk or from their replicas. It continues after a state that cannot be restored.
@@ -63,7 +63,7 @@ func (c *Client) Restore(out io.Writer, filter Filter, asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	var outcome stateops.Outcome
+	var outcome inspect.Outcome
 	for i := range infos {
 		if _, err := c.Ask(wire.Restore, func(b *wire.Builder) { wire.AppendName(b, infos[i].Name) }); err != nil {
 			outcome.Damage = append(outcome.Damage, err.Error())

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/cluster/stateview"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 

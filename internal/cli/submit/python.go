@@ -18,7 +18,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/pyenv"
+	"github.com/gust-stream/gust/internal/runtimes/pyenv"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 

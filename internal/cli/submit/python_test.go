@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/pyenv"
+	"github.com/gust-stream/gust/internal/runtimes/pyenv"
 )
 
 func TestPythonDependencies(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"regexp"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/stormcli"
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/cli/stormcli"
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -191,7 +191,7 @@ func AddSecret(client, topology config.Conf) {
 		var random [16]byte
 		// Read never fails.
 		_, _ = rand.Read(random[:])
-		payload = fmt.Sprintf("%d:%d", int64(binary.BigEndian.Uint64(random[:8])), int64(binary.BigEndian.Uint64(random[8:]))) //nolint:gosec // bits
+		payload = fmt.Sprintf("%d:%d", int64(binary.BigEndian.Uint64(random[:8])), int64(binary.BigEndian.Uint64(random[8:])))
 	}
 	topology[config.StormZookeeperTopologyAuthPayload] = payload
 	topology[config.StormZookeeperTopologyAuthScheme] = "digest"

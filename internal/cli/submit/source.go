@@ -22,8 +22,8 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/platform"
-	"github.com/gust-stream/gust/internal/pyenv"
+	"github.com/gust-stream/gust/internal/runtimes/pyenv"
+	"github.com/gust-stream/gust/internal/sys/platform"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology/flux"
 )

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 

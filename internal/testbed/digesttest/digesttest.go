@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
@@ -41,7 +41,7 @@ func Conf(tb testing.TB, users ...string) config.Conf {
 // Login returns the settings of a connection that logs in as a user.
 func Login(tb testing.TB, user string) rpc.ClientConfig {
 	tb.Helper()
-	client, err := auth.NewClient(Conf(tb, user), auth.Nimbus)
+	client, err := thriftauth.NewClient(Conf(tb, user), thriftauth.Nimbus)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -53,7 +53,7 @@ func Dial(tb testing.TB, addr, user, actAs string) *rpc.Client {
 	tb.Helper()
 	cfg := Login(tb, user)
 	if actAs != "" {
-		cfg, _ = auth.As(cfg, actAs) // the digest transport can
+		cfg, _ = thriftauth.As(cfg, actAs) // the digest transport can
 	}
 	conn, err := rpc.Dial(tb.Context(), addr, cfg)
 	if err != nil {

@@ -51,7 +51,7 @@ func NewHome(tb testing.TB) *Home {
 	if err := os.WriteFile(file, source, 0o600); err != nil {
 		tb.Fatal(err)
 	}
-	javac := exec.CommandContext(tb.Context(), "javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-proc:none", //nolint:gosec // a test's own files
+	javac := exec.CommandContext(tb.Context(), "javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-proc:none",
 		"-Xlint:all,-path,-classfile", "-Werror", "-cp", filepath.Join(stock, "lib", "*"), "-d", classes, file)
 	if out, err := javac.CombinedOutput(); err != nil {
 		tb.Fatalf("javac: %v\n%s", err, out)

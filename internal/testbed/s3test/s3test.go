@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/internal/s3"
+	"github.com/gust-stream/gust/internal/state/s3"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/gust-stream/gust/internal/backoff"
 	"github.com/gust-stream/gust/internal/kafkaclient"
+	"github.com/gust-stream/gust/internal/sys/backoff"
 	"github.com/gust-stream/gust/multilang/component"
 )
 

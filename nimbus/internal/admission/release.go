@@ -14,15 +14,15 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/stormver"
+	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // releaseOf returns the release for a topology, and false if none has its major version.
-func (c *Checker) releaseOf(topo *storm.StormTopology) (stormver.Release, bool) {
+func (c *Checker) releaseOf(topo *storm.StormTopology) (stormversion.Release, bool) {
 	wanted := cmp.Or(topo.GetStormVersion(), c.Conf.String(config.SupervisorWorkerDefaultVersion, ""), c.Version)
-	return stormver.Choose(c.Conf.Map(config.SupervisorWorkerVersionClasspathMap), c.Version, wanted)
+	return stormversion.Choose(c.Conf.Map(config.SupervisorWorkerVersionClasspathMap), c.Version, wanted)
 }
 
 // checkRelease refuses a topology whose workers could not start. One that names no version may need no Java, and is accepted.
@@ -38,7 +38,7 @@ func (c *Checker) checkRelease(topo *storm.StormTopology) error {
 		return apierr.Invalid("Topology submitted with storm version %s but could not find a configured compatible version to use [%s]. "+
 			"Add that release to %s on Nimbus and on the supervisors", version, strings.Join(known, ", "), config.SupervisorWorkerVersionClasspathMap)
 	}
-	if cluster.FormatOf(c.Conf) == cluster.Zstd && stormver.Parse(release.Version).Before(3, 0) {
+	if cluster.FormatOf(c.Conf) == cluster.Zstd && stormversion.Parse(release.Version).Before(3, 0) {
 		return apierr.Invalid("The topology would run on Storm %s, which cannot read the Zstd state that %s asks for. "+
 			"Set that key to org.apache.storm.serialization.ZstdBridgeThriftSerializationDelegate", release.Version, config.StormMetaSerializationDelegate)
 	}
@@ -56,7 +56,7 @@ func (c *Checker) ReleaseConf(topo *storm.StormTopology) (config.Conf, error) {
 	switch {
 	case err == nil:
 		return conf, nil
-	case errors.Is(err, fs.ErrNotExist) && (topo.GetStormVersion() == "" || !stormver.Parse(release.Version).Before(2, 0)):
+	case errors.Is(err, fs.ErrNotExist) && (topo.GetStormVersion() == "" || !stormversion.Parse(release.Version).Before(2, 0)):
 		return c.Conf, nil
 	}
 	return nil, apierr.Invalid("Nimbus cannot read the defaults of Storm %s from its entry in %s: %v",

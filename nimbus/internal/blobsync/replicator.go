@@ -16,10 +16,9 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/internal/auth"
-	"github.com/gust-stream/gust/internal/backoff"
-	"github.com/gust-stream/gust/internal/footprint"
-	"github.com/gust-stream/gust/internal/outage"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
+	"github.com/gust-stream/gust/internal/sys/backoff"
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
@@ -39,7 +38,7 @@ type Config struct {
 	// SyncEvery is the longest time between two full surveys.
 	SyncEvery time.Duration
 	// Nimbuses secures the calls to other Nimbuses. It may be nil.
-	Nimbuses *auth.Client
+	Nimbuses *thriftauth.Client
 }
 
 // Deps holds the collaborators of a Replicator. They must be set before any method is called.
@@ -153,13 +152,13 @@ func (r *Replicator) Run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return r.Store.WatchBlobKeys(ctx, r.wake) })
 	group.Go(func() error { return r.Store.WatchBlobChanges(ctx, r.wake) })
-	group.Go(footprint.Steady(ctx, r.loop))
+	group.Go(func() error { return r.loop(ctx) })
 	return group.Wait()
 }
 
 // loop runs a round when it is woken, when work is left, and periodically.
 func (r *Replicator) loop(ctx context.Context) error {
-	failures := outage.New(r.Log, "cannot replicate blobs; retrying", "blobs are replicated again")
+	failures := failurelog.New(r.Log, "cannot replicate blobs; retrying", "blobs are replicated again")
 	every := time.NewTicker(max(r.cfg.SyncEvery, time.Second))
 	defer every.Stop()
 	var retry, poll <-chan time.Time

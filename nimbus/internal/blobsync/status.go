@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gust-stream/gust/internal/backoff"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/backoff"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
 )

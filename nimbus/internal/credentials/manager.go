@@ -13,9 +13,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/internal/autocreds"
-	"github.com/gust-stream/gust/internal/footprint"
-	"github.com/gust-stream/gust/internal/workertoken"
+	"github.com/gust-stream/gust/internal/control/workertoken"
+	"github.com/gust-stream/gust/internal/security/autocreds"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -109,7 +108,7 @@ func wake(due chan<- struct{}) {
 func (m *Manager) Run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	repeat := func(every time.Duration, due <-chan struct{}, failure string, round func(context.Context) error) {
-		group.Go(footprint.Steady(ctx, func(ctx context.Context) error { return m.repeat(ctx, every, due, failure, round) }))
+		group.Go(func() error { return m.repeat(ctx, every, due, failure, round) })
 	}
 	if m.issuesTokens() {
 		// However seldom the renewers run, a token is replaced while a quarter of its lifetime is left.

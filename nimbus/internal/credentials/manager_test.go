@@ -14,8 +14,8 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/internal/autocreds"
-	"github.com/gust-stream/gust/internal/workertoken"
+	"github.com/gust-stream/gust/internal/control/workertoken"
+	"github.com/gust-stream/gust/internal/security/autocreds"
 	"github.com/gust-stream/gust/nimbus/internal/credentials"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/parttest"

@@ -13,9 +13,9 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/fieldstate"
-	"github.com/gust-stream/gust/internal/spelling"
-	"github.com/gust-stream/gust/internal/stormver"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
+	"github.com/gust-stream/gust/internal/format/spelling"
+	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -32,7 +32,7 @@ func (ch *Chooser) checkFieldState(conf config.Conf, topo *storm.StormTopology, 
 			continue
 		}
 		wanted := cmp.Or(topo.GetStormVersion(), ch.Conf.String(config.SupervisorWorkerDefaultVersion, ""), info.GetVersion())
-		release, _ := stormver.Choose(ch.Conf.Map(config.SupervisorWorkerVersionClasspathMap), info.GetVersion(), wanted)
+		release, _ := stormversion.Choose(ch.Conf.Map(config.SupervisorWorkerVersionClasspathMap), info.GetVersion(), wanted)
 		switch java, keeps := cluster.FieldStateJava(info, release.Version); {
 		case !keeps:
 			return fmt.Errorf("%s needs keyed state and a gust newer than 0.2.0 on every supervisor; upgrade the one on %s, or set %s: true there",

@@ -127,7 +127,7 @@ func (d *beatDecoder) i32() int32 {
 	}
 	value := binary.BigEndian.Uint32(d.rest)
 	d.rest = d.rest[4:]
-	return int32(value) //nolint:gosec // it is signed
+	return int32(value)
 }
 
 func (d *beatDecoder) accept(header string) (found bool) {

@@ -11,7 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
@@ -22,7 +22,7 @@ type Config struct {
 	RecoveryTimeout time.Duration
 	TaskTimeout     time.Duration
 	// Supervisors secures the calls to witnesses. It may be nil.
-	Supervisors *auth.Client
+	Supervisors *thriftauth.Client
 }
 
 // Deps holds the collaborators of a Detector. They must be set before any method is called.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -21,7 +21,7 @@ const AnyRight int32 = 0
 
 // isDaemon reports whether the caller has the rights as an administrator, or as a supervisor's user, who may read every blob.
 func (g *Guard) isDaemon(ctx context.Context, rights int32) bool {
-	return rights&^access.BlobRead == 0 && g.IsSupervisor(ctx) || g.IsAdmin(ctx)
+	return rights&^authz.BlobRead == 0 && g.IsSupervisor(ctx) || g.IsAdmin(ctx)
 }
 
 // CheckKey refuses a topology's own blobs to callers who may not change that topology. Storm leaves this to access lists, which are off
@@ -31,13 +31,13 @@ func (g *Guard) CheckKey(ctx context.Context, key string, rights int32) error {
 		return nil
 	}
 	id, ok := model.TopologyOfKey(key)
-	if !ok || g.isDaemon(ctx, rights) || rights&^access.BlobRead == 0 && g.Allows(ctx, access.Download, nil) {
+	if !ok || g.isDaemon(ctx, rights) || rights&^authz.BlobRead == 0 && g.Allows(ctx, authz.Download, nil) {
 		return nil
 	}
-	if t := g.Model.ByID(id); t != nil && g.Allows(ctx, access.ChangeTopology, g.confOf(t)) {
+	if t := g.Model.ByID(id); t != nil && g.Allows(ctx, authz.ChangeTopology, g.confOf(t)) {
 		return nil
 	}
-	return apierr.Denied(fmt.Sprintf("%s does not have access to %s, which belongs to topology %s", access.CallerOf(ctx), key, id))
+	return apierr.Denied(fmt.Sprintf("%s does not have access to %s, which belongs to topology %s", authz.CallerOf(ctx), key, id))
 }
 
 // CheckContent refuses a caller who has the right to write a blob, but on whose content others rely. The daemons take a topology's owner
@@ -48,11 +48,11 @@ func (g *Guard) CheckContent(ctx context.Context, key string) error {
 		return nil
 	}
 	if id, ok := model.TopologyOfKey(key); ok && (key == model.ConfKey(id) || key == model.CodeKey(id)) {
-		return apierr.Denied(fmt.Sprintf("%s may not write %s; rebalance topology %s, or submit it again", access.CallerOf(ctx), key, id))
+		return apierr.Denied(fmt.Sprintf("%s may not write %s; rebalance topology %s, or submit it again", authz.CallerOf(ctx), key, id))
 	}
 	for _, t := range g.Model.All() {
-		if t.Readable() && slices.Contains(t.Code.User.DependencyArtifacts, key) && !g.Allows(ctx, access.ChangeTopology, g.confOf(t)) {
-			return apierr.Denied(fmt.Sprintf("%s may not write %s, which is an artifact of topology %s", access.CallerOf(ctx), key, t.ID))
+		if t.Readable() && slices.Contains(t.Code.User.DependencyArtifacts, key) && !g.Allows(ctx, authz.ChangeTopology, g.confOf(t)) {
+			return apierr.Denied(fmt.Sprintf("%s may not write %s, which is an artifact of topology %s", authz.CallerOf(ctx), key, t.ID))
 		}
 	}
 	return nil
@@ -67,11 +67,11 @@ func (g *Guard) CheckACL(ctx context.Context, key string, rights int32, meta fun
 	if err != nil {
 		return apierr.FromBlobStore(key, err)
 	}
-	switch has := access.BlobRights(stored.Acl, g.User(ctx)); {
+	switch has := authz.BlobRights(stored.Acl, g.User(ctx)); {
 	case rights == AnyRight && has == 0:
-		return apierr.Denied(fmt.Sprintf("%s does not have access to %s", access.CallerOf(ctx), key))
+		return apierr.Denied(fmt.Sprintf("%s does not have access to %s", authz.CallerOf(ctx), key))
 	case rights&^has != 0:
-		return apierr.Denied(fmt.Sprintf("%s does not have %s access to %s", access.CallerOf(ctx), access.RightsText(rights&^has), key))
+		return apierr.Denied(fmt.Sprintf("%s does not have %s access to %s", authz.CallerOf(ctx), authz.RightsText(rights&^has), key))
 	}
 	return nil
 }

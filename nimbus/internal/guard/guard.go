@@ -12,13 +12,13 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
 // Guard decides about the callers of one Nimbus. With a nil Gate it allows everything but what the access lists of blobs forbid.
 type Guard struct {
-	*access.Gate
+	*authz.Gate
 	// Conf is Nimbus's conf.
 	Conf  config.Conf
 	Model *model.Model
@@ -28,7 +28,7 @@ type Guard struct {
 }
 
 // finder is a Rule's Target.
-type finder = func(ctx context.Context, args []byte) (access.Target, error)
+type finder = func(ctx context.Context, args []byte) (authz.Target, error)
 
 // confOf returns the conf that lists a topology's users. If its blobs cannot be read, only the owner is known.
 func (g *Guard) confOf(t *model.Topology) config.Conf {
@@ -36,7 +36,7 @@ func (g *Guard) confOf(t *model.Topology) config.Conf {
 	if !t.Readable() && t.Base.GetPrincipal() != "" {
 		conf = config.Conf{config.TopologyName: t.Name(), config.TopologyUsers: []any{t.Base.GetOwner()}}
 	}
-	return access.TopologyConf(g.Conf, conf)
+	return authz.TopologyConf(g.Conf, conf)
 }
 
 // ActsAsOwner reports whether the workers of a topology have its owner's rights. A connection outlives its token, so the topology must
@@ -47,34 +47,34 @@ func (g *Guard) ActsAsOwner(id string) bool {
 	return t != nil && t.Base.GetPrincipal() != "" && (t.MultiSite == nil || t.AtHome())
 }
 
-func (g *Guard) target(t *model.Topology) access.Target {
+func (g *Guard) target(t *model.Topology) authz.Target {
 	if t == nil {
-		return access.Target{Unknown: true}
+		return authz.Target{Unknown: true}
 	}
-	return access.Target{Name: t.Name(), ID: t.ID, Conf: g.confOf(t)}
+	return authz.Target{Name: t.Name(), ID: t.ID, Conf: g.confOf(t)}
 }
 
-func (g *Guard) byName(ctx context.Context, args []byte) (access.Target, error) {
-	name, err := access.FirstString(ctx, args)
+func (g *Guard) byName(ctx context.Context, args []byte) (authz.Target, error) {
+	name, err := authz.FirstString(ctx, args)
 	return g.target(g.Model.BySiteName(name)), err
 }
 
-func (g *Guard) byID(ctx context.Context, args []byte) (access.Target, error) {
-	id, err := access.FirstString(ctx, args)
+func (g *Guard) byID(ctx context.Context, args []byte) (authz.Target, error) {
+	id, err := authz.FirstString(ctx, args)
 	return g.target(g.Model.ByID(id)), err
 }
 
-func (g *Guard) byHeartbeat(ctx context.Context, args []byte) (access.Target, error) {
-	id, err := access.HeartbeatID(ctx, args)
+func (g *Guard) byHeartbeat(ctx context.Context, args []byte) (authz.Target, error) {
+	id, err := authz.HeartbeatID(ctx, args)
 	target := g.target(g.Model.ByID(id))
 	target.ID, target.Name = id, cmp.Or(target.Name, id)
 	return target, err
 }
 
 // nameOnly is for the calls in which Storm gives its authorizer only the name.
-func nameOnly(ctx context.Context, args []byte) (access.Target, error) {
-	name, _ := access.FirstString(ctx, args) // the authorizer is asked even if the arguments are malformed
-	return access.Target{Name: name, Conf: config.Conf{config.TopologyName: name}}, nil
+func nameOnly(ctx context.Context, args []byte) (authz.Target, error) {
+	name, _ := authz.FirstString(ctx, args) // the authorizer is asked even if the arguments are malformed
+	return authz.Target{Name: name, Conf: config.Conf{config.TopologyName: name}}, nil
 }
 
 // request has the fields with which gust's own calls name a topology.
@@ -86,11 +86,11 @@ type request struct {
 
 // byRequest returns a finder for one of gust's own calls. find must look the topology up as the call's handler does.
 func (g *Guard) byRequest(find func(request) *model.Topology) finder {
-	return func(ctx context.Context, args []byte) (access.Target, error) {
-		text, err := access.FirstString(ctx, args)
+	return func(ctx context.Context, args []byte) (authz.Target, error) {
+		text, err := authz.FirstString(ctx, args)
 		var r request
 		if err := cmp.Or(err, json.NewDecoder(strings.NewReader(text)).Decode(&r)); err != nil {
-			return access.Target{}, err
+			return authz.Target{}, err
 		}
 		return g.target(find(r)), nil
 	}
@@ -107,7 +107,7 @@ func (g *Guard) Seen(ctx context.Context) func(id string) bool {
 			if t := g.Model.ByID(id); t != nil {
 				conf = g.confOf(t)
 			}
-			ok = g.Allows(ctx, access.SeeTopology, conf)
+			ok = g.Allows(ctx, authz.SeeTopology, conf)
 			known[id] = ok
 		}
 		return ok

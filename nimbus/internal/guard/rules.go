@@ -7,31 +7,31 @@ package guard
 import (
 	"cmp"
 
-	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/extension"
 )
 
 // Rules returns the rules by method. A method that is missing here is refused to everybody.
-func (g *Guard) Rules() map[string]access.Rule {
+func (g *Guard) Rules() map[string]authz.Rule {
 	rules := g.stormRules()
 	for call, rule := range g.ownRules() {
-		rule.Exception = access.Extension
+		rule.Exception = authz.Extension
 		rules[string(call)] = rule
 	}
 	return rules
 }
 
 // stormRules has the operations that Storm's Nimbus checks. Storm asks no authorizer about the calls that have none here.
-func (g *Guard) stormRules() map[string]access.Rule {
-	return map[string]access.Rule{
+func (g *Guard) stormRules() map[string]authz.Rule {
+	return map[string]authz.Rule{
 		"beginFileUpload":           {Operation: "fileUpload", Exception: 1},
 		"uploadChunk":               {Operation: "fileUpload", Exception: 1},
 		"finishFileUpload":          {Operation: "fileUpload", Exception: 1},
 		"submitTopology":            {Operation: "submitTopology", Exception: 3, Target: nameOnly, Changes: true},
 		"submitTopologyWithOpts":    {Operation: "submitTopology", Exception: 3, Target: nameOnly, Changes: true},
 		"isTopologyNameAllowed":     {Operation: "isTopologyNameAllowed", Exception: 1, Target: nameOnly},
-		"getLeader":                 {Operation: "getLeader", Exception: 1, Tokens: access.AnyWorker},
+		"getLeader":                 {Operation: "getLeader", Exception: 1, Tokens: authz.AnyWorker},
 		"getNimbusConf":             {Operation: "getNimbusConf", Exception: 1},
 		"getClusterInfo":            {Operation: "getClusterInfo", Exception: 1},
 		"getOwnerResourceSummaries": {Operation: "getOwnerResourceSummaries", Exception: 1},
@@ -63,11 +63,11 @@ func (g *Guard) stormRules() map[string]access.Rule {
 		"setLogConfig":         {Operation: "setLogConfig", Target: g.byID, Changes: true},
 		"setWorkerProfiler":    {Operation: "setWorkerProfiler", Target: g.byID, Changes: true},
 
-		"sendSupervisorWorkerHeartbeat":  {Operation: "sendSupervisorWorkerHeartbeat", Exception: 1, Target: g.byHeartbeat, Tokens: access.OwnTopology},
-		"sendSupervisorWorkerHeartbeats": {Operation: "sendSupervisorWorkerHeartbeats", Exception: 1, Tokens: access.NoTokens},
-		"getSupervisorAssignments":       {Operation: "getSupervisorAssignments", Exception: 1, Tokens: access.NoTokens},
+		"sendSupervisorWorkerHeartbeat":  {Operation: "sendSupervisorWorkerHeartbeat", Exception: 1, Target: g.byHeartbeat, Tokens: authz.OwnTopology},
+		"sendSupervisorWorkerHeartbeats": {Operation: "sendSupervisorWorkerHeartbeats", Exception: 1, Tokens: authz.NoTokens},
+		"getSupervisorAssignments":       {Operation: "getSupervisorAssignments", Exception: 1, Tokens: authz.NoTokens},
 		"processWorkerMetrics":           {Operation: "processWorkerMetrics"},
-		"downloadChunk":                  {Operation: access.Download, Exception: 1},
+		"downloadChunk":                  {Operation: authz.Download, Exception: 1},
 
 		"beginCreateBlob":        {Exception: 1, Changes: true},
 		"beginUpdateBlob":        {Exception: 1, Changes: true},
@@ -88,7 +88,7 @@ func (g *Guard) stormRules() map[string]access.Rule {
 }
 
 // ownRules asks about the closest of Storm's operations, so that an authorizer that was written for Storm decides gust's calls too.
-func (g *Guard) ownRules() map[extension.Call]access.Rule {
+func (g *Guard) ownRules() map[extension.Call]authz.Rule {
 	named := g.byRequest(func(r request) *model.Topology { return g.Model.BySiteName(r.Topology) })
 	slid := g.byRequest(func(r request) *model.Topology {
 		return cmp.Or(g.Model.ByID(r.Topology), g.Model.BySiteName(r.Topology))
@@ -100,32 +100,32 @@ func (g *Guard) ownRules() map[extension.Call]access.Rule {
 		return cmp.Or(g.Model.BySiteName(r.Name), g.Model.ByID(r.Name))
 	})
 	const report = "sendSupervisorWorkerHeartbeats"
-	return map[extension.Call]access.Rule{
-		extension.Move:     {Name: "move", Operation: access.ChangeTopology, Target: named, Changes: true},
-		extension.ScaleOut: {Name: "copy", Operation: access.ChangeTopology, Target: named, Changes: true},
-		extension.Slide:    {Name: "slide", Operation: access.ChangeTopology, Target: slid, Changes: true},
+	return map[extension.Call]authz.Rule{
+		extension.Move:     {Name: "move", Operation: authz.ChangeTopology, Target: named, Changes: true},
+		extension.ScaleOut: {Name: "copy", Operation: authz.ChangeTopology, Target: named, Changes: true},
+		extension.Slide:    {Name: "slide", Operation: authz.ChangeTopology, Target: slid, Changes: true},
 
-		extension.GetFlow:     {Name: "getFlow", Operation: access.SeeTopology, Target: queried},
-		extension.GetHistory:  {Name: "getHistory", Operation: access.SeeTopology, Target: queried},
-		extension.GetOverview: {Name: "getOverview", Operation: access.SeeCluster},
-		extension.GetMarks:    {Name: "getMarks", Operation: access.SeeCluster},
-		extension.GetUsage:    {Name: "getUsage", Operation: access.SeeCluster},
-		extension.GetEvents:   {Name: "getEvents", Operation: access.SeeCluster},
-		extension.GetStates:   {Name: "getStates", Operation: access.SeeCluster},
-		extension.GetSites:    {Name: "getSites", Operation: access.SeeCluster},
+		extension.GetFlow:     {Name: "getFlow", Operation: authz.SeeTopology, Target: queried},
+		extension.GetHistory:  {Name: "getHistory", Operation: authz.SeeTopology, Target: queried},
+		extension.GetOverview: {Name: "getOverview", Operation: authz.SeeCluster},
+		extension.GetMarks:    {Name: "getMarks", Operation: authz.SeeCluster},
+		extension.GetUsage:    {Name: "getUsage", Operation: authz.SeeCluster},
+		extension.GetEvents:   {Name: "getEvents", Operation: authz.SeeCluster},
+		extension.GetStates:   {Name: "getStates", Operation: authz.SeeCluster},
+		extension.GetSites:    {Name: "getSites", Operation: authz.SeeCluster},
 
 		// CheckStates decides these.
-		extension.ReadState:   {Name: "readState", Tokens: access.NoTokens},
-		extension.ChangeState: {Name: "changeState", Tokens: access.NoTokens, Changes: true},
+		extension.ReadState:   {Name: "readState", Tokens: authz.NoTokens},
+		extension.ChangeState: {Name: "changeState", Tokens: authz.NoTokens, Changes: true},
 
-		extension.ReportDeaths:   {Name: "reportDeaths", Operation: report, Tokens: access.NoTokens},
-		extension.ReportShortage: {Name: "reportShortage", Operation: report, Tokens: access.NoTokens},
-		extension.ReportUsage:    {Name: "reportUsage", Operation: report, Tokens: access.NoTokens},
-		extension.BlobReplica:    {Name: "getBlobReplica", Operation: access.Download, Tokens: access.NoTokens},
+		extension.ReportDeaths:   {Name: "reportDeaths", Operation: report, Tokens: authz.NoTokens},
+		extension.ReportShortage: {Name: "reportShortage", Operation: report, Tokens: authz.NoTokens},
+		extension.ReportUsage:    {Name: "reportUsage", Operation: report, Tokens: authz.NoTokens},
+		extension.BlobReplica:    {Name: "getBlobReplica", Operation: authz.Download, Tokens: authz.NoTokens},
 
-		extension.Step:            {Name: "step", Operation: access.Administer, Tokens: access.NoTokens, Changes: true},
-		extension.DeliverSitePart: {Name: "deliverSitePart", Operation: access.Administer, Tokens: access.NoTokens, Changes: true},
-		extension.PackSitePart:    {Name: "packSitePart", Operation: access.Administer, Tokens: access.NoTokens},
-		extension.Work:            {Name: "work", Operation: access.Administer, Tokens: access.NoTokens},
+		extension.Step:            {Name: "step", Operation: authz.Administer, Tokens: authz.NoTokens, Changes: true},
+		extension.DeliverSitePart: {Name: "deliverSitePart", Operation: authz.Administer, Tokens: authz.NoTokens, Changes: true},
+		extension.PackSitePart:    {Name: "packSitePart", Operation: authz.Administer, Tokens: authz.NoTokens},
+		extension.Work:            {Name: "work", Operation: authz.Administer, Tokens: authz.NoTokens},
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/stateview"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/internal/access"
-	"github.com/gust-stream/gust/internal/views"
+	"github.com/gust-stream/gust/internal/control/clusterview"
+	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -68,7 +68,7 @@ func (g *Guard) Events(ctx context.Context, _ struct{}) ([]cluster.Event, error)
 // caller may see.
 func (g *Guard) States(ctx context.Context, _ struct{}) ([]stateview.Line, error) {
 	lines, err := stateview.Read(ctx, g.Store)
-	if err != nil || g.Allows(ctx, access.Administer, nil) {
+	if err != nil || g.Allows(ctx, authz.Administer, nil) {
 		return lines, err
 	}
 	seen := g.Seen(ctx)
@@ -82,6 +82,6 @@ func (g *Guard) States(ctx context.Context, _ struct{}) ([]stateview.Line, error
 // Sites returns the gateway's report without the topologies that the caller may not see.
 func (g *Guard) Sites(ctx context.Context, _ struct{}) (sitestore.Report, error) {
 	report, err := sitestore.New(g.Store).Report(ctx)
-	views.Narrow(&report, g.Seen(ctx))
+	clusterview.Narrow(&report, g.Seen(ctx))
 	return report, err
 }

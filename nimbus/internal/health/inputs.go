@@ -14,7 +14,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/internal/gist"
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
@@ -245,7 +245,7 @@ func shortened(text string) string {
 		return text
 	}
 	_, rest, _ := strings.Cut(strings.TrimSpace(text), "\n")
-	return fmt.Sprintf("%.*s", maxFaultText, gist.Of(text)+"\n"+rest)
+	return fmt.Sprintf("%.*s", maxFaultText, rootcause.Of(text)+"\n"+rest)
 }
 
 // graphOf returns a topology's flow without statistics.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )

@@ -15,7 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // statefulEvery is how often the multi-site records are compared with the keyed states. Both are in memory.

@@ -10,7 +10,7 @@ import (
 	"fmt"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/autocreds"
+	"github.com/gust-stream/gust/internal/security/autocreds"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 

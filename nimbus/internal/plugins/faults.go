@@ -14,7 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/internal/pluginhost"
+	"github.com/gust-stream/gust/internal/runtimes/pluginhost"
 	"github.com/gust-stream/gust/nimbus/problems"
 )
 

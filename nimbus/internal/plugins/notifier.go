@@ -10,8 +10,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/pluginhost"
+	"github.com/gust-stream/gust/internal/runtimes/pluginhost"
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 const (

@@ -17,8 +17,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/footprint"
-	"github.com/gust-stream/gust/internal/pluginhost"
+	"github.com/gust-stream/gust/internal/runtimes/pluginhost"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -105,7 +104,7 @@ func (r *Runner) Start(ctx context.Context, group *errgroup.Group) bool {
 		notifierService: r.deliverActions, metricsService: r.publishMetrics, rackService: r.resolveRacks,
 	} {
 		if r.has(service) {
-			group.Go(footprint.Steady(ctx, loop))
+			group.Go(func() error { return loop(ctx) })
 		}
 	}
 	return true

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Writing the replica-set records of committed loads. internal/statecall/load.go describes the protocol.
+// Writing the replica-set records of committed loads. internal/state/relay/load.go describes the protocol.
 
 package replication
 
@@ -14,7 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster/statestore"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"

@@ -17,8 +17,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/footprint"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -48,7 +47,7 @@ func (rc *Controller) Run(ctx context.Context) error {
 	group.Go(func() error { return rc.States.WatchReports(ctx, rc.Wake) })
 	group.Go(func() error { return rc.States.WatchHosts(ctx, rc.Wake) })
 	group.Go(func() error { return rc.States.WatchClaims(ctx, rc.Wake) })
-	group.Go(footprint.Steady(ctx, rc.reconcileLoop))
+	group.Go(func() error { return rc.reconcileLoop(ctx) })
 	return group.Wait()
 }
 

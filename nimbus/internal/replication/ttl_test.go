@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/internal/expiry"
+	"github.com/gust-stream/gust/internal/format/statettl"
 )
 
 func TestCheckTTL(t *testing.T) {
@@ -19,7 +19,7 @@ func TestCheckTTL(t *testing.T) {
 		"Component count":        map[string]any{"count": "60"},
 		"must be a whole number": "1h",
 	} {
-		if err := checkTTL(map[string]any{expiry.TTLKey: value}, map[string]int32{"count": 1}); !strings.Contains(fmt.Sprint(err), want) {
+		if err := checkTTL(map[string]any{statettl.TTLKey: value}, map[string]int32{"count": 1}); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%v: %v, want %s", value, err, want)
 		}
 	}

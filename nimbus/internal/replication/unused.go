@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/fieldstate"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/stateapi"
 )
 

@@ -16,9 +16,8 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/internal/auth"
-	"github.com/gust-stream/gust/internal/footprint"
-	"github.com/gust-stream/gust/internal/histogram"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
+	"github.com/gust-stream/gust/internal/telemetry/histogram"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -35,7 +34,7 @@ type Config struct {
 	Scheduler    scheduler.Kind
 	Site         sites.Config
 	// Supervisors secures the pushes of assignments. It may be nil.
-	Supervisors *auth.Client
+	Supervisors *thriftauth.Client
 }
 
 // Deps holds the collaborators of a Loop. They must be set before any method is called.
@@ -162,10 +161,10 @@ func (sl *Loop) Run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	changed := make(chan struct{}, 1)
 	group.Go(func() error { return sl.watchSupervisors(ctx, changed) })
-	group.Go(footprint.Steady(ctx, sl.loop))
-	group.Go(footprint.Steady(ctx, func(ctx context.Context) error { return sl.followSupervisors(ctx, changed) }))
+	group.Go(func() error { return sl.loop(ctx) })
+	group.Go(func() error { return sl.followSupervisors(ctx, changed) })
 	if sl.Plugin != nil {
-		group.Go(footprint.Steady(ctx, sl.consult))
+		group.Go(func() error { return sl.consult(ctx) })
 	}
 	group.Go(func() error { return sl.pusher.run(ctx) })
 	return group.Wait()

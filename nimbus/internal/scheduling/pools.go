@@ -17,7 +17,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 )
 
@@ -95,7 +95,7 @@ func readPools(conf config.Conf, confDir string) (scheduler.Pools, error) {
 
 // readPoolsFile returns nil for a file that is empty or has only comments. A file that has other keys instead of the pools is an error.
 func readPoolsFile(path string) (scheduler.Pools, error) {
-	data, err := regular.ReadAtMost(path, maxPoolsBytes)
+	data, err := regularfile.ReadAtMost(path, maxPoolsBytes)
 	if err != nil {
 		return nil, fmt.Errorf("read resource pools: %w", err)
 	}

@@ -17,8 +17,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/push"
+	"github.com/gust-stream/gust/internal/control/assignfence"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -143,7 +143,7 @@ func send(ctx context.Context, to pushTarget) error {
 	if !to.leads() {                      // Storm's supervisor does not check the term, so this comes as late as possible.
 		return nil
 	}
-	if err := push.Send(ctx, client, to.term, to.assignments); err != nil {
+	if err := assignfence.Send(ctx, client, to.term, to.assignments); err != nil {
 		return fmt.Errorf("send assignments: %w", err)
 	}
 	return nil

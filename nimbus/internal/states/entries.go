@@ -18,8 +18,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/stateops"
+	"github.com/gust-stream/gust/internal/state/inspect"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/thrift/extension"
 )
 
@@ -33,13 +33,13 @@ const (
 )
 
 // selected authorizes a request and returns its states, sorted by component and task.
-func (s *Service) selected(ctx context.Context, operation string, asked statecall.Scope, q stateops.Selection) (statecall.Listing, error) {
+func (s *Service) selected(ctx context.Context, operation string, asked relay.Scope, q inspect.Selection) (relay.Listing, error) {
 	scope, err := s.choose(ctx, operation, asked)
 	if err = cmp.Or(err, refuseHost(q)); err != nil {
-		return statecall.Listing{}, err
+		return relay.Listing{}, err
 	}
 	l, err := s.list(ctx, scope, struct{}{})
-	l.States = slices.DeleteFunc(l.States, func(state statecall.State) bool { return state.Node == "" || !q.Has(state.Name) })
+	l.States = slices.DeleteFunc(l.States, func(state relay.State) bool { return state.Node == "" || !q.Has(state.Name) })
 	if err == nil && len(l.States) == 0 {
 		err = errNoState(scope)
 	}
@@ -47,30 +47,30 @@ func (s *Service) selected(ctx context.Context, operation string, asked statecal
 }
 
 // unreadable says why a state cannot be read now, or returns "".
-func unreadable(state *statecall.State) string {
+func unreadable(state *relay.State) string {
 	switch {
 	case state.Left != "":
-		return fmt.Sprintf("%s has moved to site %s", statecall.TaskOf(state.Name), state.Left)
+		return fmt.Sprintf("%s has moved to site %s", relay.TaskOf(state.Name), state.Left)
 	case !state.Ready:
-		return fmt.Sprintf("the supervisor of %s is down, or is still recovering the state", statecall.TaskOf(state.Name))
+		return fmt.Sprintf("the supervisor of %s is down, or is still recovering the state", relay.TaskOf(state.Name))
 	}
 	return ""
 }
 
 // getEntries asks the primaries of all selected tasks. Computing the task from the key would need the grouping, and the assumption that
 // the state's key is the grouped value.
-func (s *Service) getEntries(ctx context.Context, asked statecall.Scope, q stateops.GetRequest) (stateops.Found, error) {
-	if len(q.Keys) > stateops.MaxKeys || slices.ContainsFunc(q.Keys, func(key []byte) bool { return len(key) > stateops.MaxKey }) {
-		return stateops.Found{}, statecall.Errorf(extension.Invalid, "a get takes at most %d keys of %d bytes", stateops.MaxKeys, stateops.MaxKey)
+func (s *Service) getEntries(ctx context.Context, asked relay.Scope, q inspect.GetRequest) (inspect.Found, error) {
+	if len(q.Keys) > inspect.MaxKeys || slices.ContainsFunc(q.Keys, func(key []byte) bool { return len(key) > inspect.MaxKey }) {
+		return inspect.Found{}, relay.Errorf(extension.Invalid, "a get takes at most %d keys of %d bytes", inspect.MaxKeys, inspect.MaxKey)
 	}
-	l, err := s.selected(ctx, stateops.Get().Name, asked, q.Selection)
+	l, err := s.selected(ctx, inspect.Get().Name, asked, q.Selection)
 	if err != nil {
-		return stateops.Found{}, err
+		return inspect.Found{}, err
 	}
-	g := gathering{Found: stateops.Found{Scope: l.Scope}, budget: stateops.NewBudget(), encoders: map[statecall.Task]string{}}
-	byNode := map[string][]statecall.Task{}
+	g := gathering{Found: inspect.Found{Scope: l.Scope}, budget: inspect.NewBudget(), encoders: map[relay.Task]string{}}
+	byNode := map[string][]relay.Task{}
 	for i := range l.States {
-		state, task := &l.States[i], statecall.TaskOf(l.States[i].Name)
+		state, task := &l.States[i], relay.TaskOf(l.States[i].Name)
 		if why := unreadable(state); why != "" {
 			g.Unread = append(g.Unread, why)
 			continue
@@ -80,9 +80,9 @@ func (s *Service) getEntries(ctx context.Context, asked statecall.Scope, q state
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	forEach(slices.Collect(maps.Keys(byNode)), func(node string) {
-		g.add(stateops.Lookup().Ask(ctx, s, l.Scope, node, stateops.LookupRequest{Tasks: byNode[node], Keys: q.Keys}))
+		g.add(inspect.Lookup().Ask(ctx, s, l.Scope, node, inspect.LookupRequest{Tasks: byNode[node], Keys: q.Keys}))
 	})
-	slices.SortFunc(g.Parts, func(a, b stateops.Part) int { return compareTasks(a.Task, b.Task) })
+	slices.SortFunc(g.Parts, func(a, b inspect.Part) int { return compareTasks(a.Task, b.Task) })
 	if more := len(g.Unread) - maxUnread; more > 0 {
 		g.Unread = append(g.Unread[:maxUnread], fmt.Sprintf("and %d more", more))
 	}
@@ -104,21 +104,21 @@ func forEach[T any](items []T, do func(T)) {
 
 // gathering collects the supervisors' answers to a get.
 type gathering struct {
-	encoders map[statecall.Task]string
+	encoders map[relay.Task]string
 
 	mu sync.Mutex // guards the fields below
-	stateops.Found
-	budget stateops.Budget
+	inspect.Found
+	budget inspect.Budget
 }
 
-func (g *gathering) add(found stateops.Found, err error) {
+func (g *gathering) add(found inspect.Found, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.Unread = append(g.Unread, found.Unread...); err != nil {
 		g.Unread = append(g.Unread, err.Error())
 	}
 	for _, part := range found.Parts {
-		kept := stateops.Part{Task: part.Task, Encoder: g.encoders[part.Task]}
+		kept := inspect.Part{Task: part.Task, Encoder: g.encoders[part.Task]}
 		for _, entry := range part.Entries {
 			if g.budget.Fit(&entry) {
 				kept.Entries = append(kept.Entries, entry)
@@ -130,13 +130,13 @@ func (g *gathering) add(found stateops.Found, err error) {
 	}
 }
 
-func compareTasks(a, b statecall.Task) int {
+func compareTasks(a, b relay.Task) int {
 	return cmp.Or(strings.Compare(a.Component, b.Component), cmp.Compare(a.Index, b.Index))
 }
 
 // cursor is the position of a scan. The client keeps it, so a scan holds nothing between its pages and survives moves and restarts.
 type cursor struct {
-	task statecall.Task
+	task relay.Task
 	hash uint64
 }
 
@@ -153,32 +153,32 @@ func parseCursor(text string) (cursor, error) {
 		hash, badHash := strconv.ParseUint(parts[1], 16, 64)
 		component, badComponent := base64.RawURLEncoding.DecodeString(parts[2])
 		if cmp.Or(badIndex, badHash, badComponent) == nil {
-			return cursor{statecall.Task{Component: string(component), Index: int32(index)}, hash}, nil
+			return cursor{relay.Task{Component: string(component), Index: int32(index)}, hash}, nil
 		}
 	}
-	return cursor{}, statecall.Errorf(extension.Invalid, "%.100q is not the cursor of a scan", text)
+	return cursor{}, relay.Errorf(extension.Invalid, "%.100q is not the cursor of a scan", text)
 }
 
 // scanEntries never skips a task that cannot be read. The page ends before it, and the next page fails.
-func (s *Service) scanEntries(ctx context.Context, asked statecall.Scope, q stateops.ScanRequest) (stateops.Found, error) {
+func (s *Service) scanEntries(ctx context.Context, asked relay.Scope, q inspect.ScanRequest) (inspect.Found, error) {
 	at, err := parseCursor(q.After)
-	if err == nil && (q.Limit < 1 || q.Limit > stateops.MaxEntries) {
-		err = statecall.Errorf(extension.Invalid, "the limit of a page must be between 1 and %d", stateops.MaxEntries)
+	if err == nil && (q.Limit < 1 || q.Limit > inspect.MaxEntries) {
+		err = relay.Errorf(extension.Invalid, "the limit of a page must be between 1 and %d", inspect.MaxEntries)
 	}
 	if err != nil {
-		return stateops.Found{}, err
+		return inspect.Found{}, err
 	}
-	l, err := s.selected(ctx, stateops.Scan().Name, asked, q.Selection)
+	l, err := s.selected(ctx, inspect.Scan().Name, asked, q.Selection)
 	if err != nil {
-		return stateops.Found{}, err
+		return inspect.Found{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	found := stateops.Found{Scope: l.Scope}
-	left := stateops.BrowseRequest{Entries: q.Limit, Bytes: stateops.PageBytes}
+	found := inspect.Found{Scope: l.Scope}
+	left := inspect.BrowseRequest{Entries: q.Limit, Bytes: inspect.PageBytes}
 	for i := range l.States {
 		state := &l.States[i]
-		if left.Task, left.Cursor = statecall.TaskOf(state.Name), 0; left.Task == at.task {
+		if left.Task, left.Cursor = relay.TaskOf(state.Name), 0; left.Task == at.task {
 			left.Cursor = at.hash
 		} else if compareTasks(left.Task, at.task) < 0 {
 			continue
@@ -194,7 +194,7 @@ func (s *Service) scanEntries(ctx context.Context, asked statecall.Scope, q stat
 		if err != nil {
 			return found, err
 		}
-		found.Parts = append(found.Parts, stateops.Part{Task: left.Task, Encoder: state.Encoder, Entries: page.Entries})
+		found.Parts = append(found.Parts, inspect.Part{Task: left.Task, Encoder: state.Encoder, Entries: page.Entries})
 		if page.Next != 0 {
 			found.Next = cursor{left.Task, page.Next}.String()
 			return found, nil
@@ -208,9 +208,9 @@ func (s *Service) scanEntries(ctx context.Context, asked statecall.Scope, q stat
 	return found, nil
 }
 
-func (s *Service) browse(ctx context.Context, scope statecall.Scope, state *statecall.State, q stateops.BrowseRequest) (stateops.Browsed, error) {
+func (s *Service) browse(ctx context.Context, scope relay.Scope, state *relay.State, q inspect.BrowseRequest) (inspect.Browsed, error) {
 	if why := unreadable(state); why != "" {
-		return stateops.Browsed{}, statecall.Errorf(extension.Unavailable, "%s", why)
+		return inspect.Browsed{}, relay.Errorf(extension.Unavailable, "%s", why)
 	}
-	return stateops.Browse().Ask(ctx, s, scope, state.Node, q)
+	return inspect.Browse().Ask(ctx, s, scope, state.Node, q)
 }

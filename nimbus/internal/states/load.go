@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Beginning, committing and aborting loads. internal/statecall/load.go describes the protocol.
+// Beginning, committing and aborting loads. internal/state/relay/load.go describes the protocol.
 
 package states
 
@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster/statestore"
-	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/extension"
@@ -27,14 +27,14 @@ const (
 // load is a load that can still be committed.
 type load struct {
 	id      string
-	options statecall.LoadOptions
+	options relay.LoadOptions
 	nodes   []string
 	began   time.Time
 }
 
 // enter locks a scope for a step of a load, and keeps its topology from being submitted meanwhile. It returns the states that the load
 // would replace.
-func (s *Service) enter(ctx context.Context, scope statecall.Scope, options func() (statecall.LoadOptions, error)) (
+func (s *Service) enter(ctx context.Context, scope relay.Scope, options func() (relay.LoadOptions, error)) (
 	existing map[stateapi.Name]bool, leave func(), err error,
 ) {
 	unlock, err := s.lock(ctx, scope)
@@ -44,7 +44,7 @@ func (s *Service) enter(ctx context.Context, scope statecall.Scope, options func
 	free, _ := s.Model.Reserve(scope.Topology)
 	if free == nil {
 		unlock()
-		return nil, nil, statecall.Errorf(extension.Conflict, "topology %s is running; kill it and wait until it is gone, or use another name", scope.Topology)
+		return nil, nil, relay.Errorf(extension.Conflict, "topology %s is running; kill it and wait until it is gone, or use another name", scope.Topology)
 	}
 	leave = func() {
 		free()
@@ -63,7 +63,7 @@ func (s *Service) enter(ctx context.Context, scope statecall.Scope, options func
 
 // existing returns the states that a load would replace, including those that only a supervisor's claim mentions. Without Force, it
 // refuses to replace any.
-func (s *Service) existing(ctx context.Context, scope statecall.Scope, o statecall.LoadOptions) (map[stateapi.Name]bool, error) {
+func (s *Service) existing(ctx context.Context, scope relay.Scope, o relay.LoadOptions) (map[stateapi.Name]bool, error) {
 	if err := s.Replication.AwaitSurvey(ctx); err != nil {
 		return nil, extension.WithCode(extension.Unavailable, err)
 	}
@@ -87,27 +87,27 @@ func (s *Service) existing(ctx context.Context, scope statecall.Scope, o stateca
 		}
 	}
 	if len(names) > 0 && !o.Force {
-		return nil, statecall.Errorf(extension.Conflict, "topology %s of the owner %s already has keyed state; use another name, or --force to replace it",
+		return nil, relay.Errorf(extension.Conflict, "topology %s of the owner %s already has keyed state; use another name, or --force to replace it",
 			scope.Topology, scope.Owner)
 	}
 	return names, nil
 }
 
-func (s *Service) beginLoad(ctx context.Context, scope statecall.Scope, o statecall.LoadOptions) (statecall.LoadInfo, error) {
-	_, leave, err := s.enter(ctx, scope, func() (statecall.LoadOptions, error) { return o, nil })
+func (s *Service) beginLoad(ctx context.Context, scope relay.Scope, o relay.LoadOptions) (relay.LoadInfo, error) {
+	_, leave, err := s.enter(ctx, scope, func() (relay.LoadOptions, error) { return o, nil })
 	if err != nil {
-		return statecall.LoadInfo{}, err
+		return relay.LoadInfo{}, err
 	}
 	defer leave()
 	hosts, err := s.Store.Hosts(ctx)
 	if err != nil {
-		return statecall.LoadInfo{}, err
+		return relay.LoadInfo{}, err
 	}
 	s.forget(scope)
 	all := slices.Sorted(maps.Keys(hosts))
 	usable := make([]string, len(all))
 	err = onEach(ctx, all, func(ctx context.Context, i int, node string) error {
-		_, err := statecall.DropStaged().Ask(ctx, s, scope, node, struct{}{})
+		_, err := relay.DropStaged().Ask(ctx, s, scope, node, struct{}{})
 		if err == nil && !hosts[node].Full {
 			usable[i] = node
 		}
@@ -115,37 +115,37 @@ func (s *Service) beginLoad(ctx context.Context, scope statecall.Scope, o statec
 	})
 	l := load{id: rand.Text(), options: o, nodes: slices.DeleteFunc(usable, func(node string) bool { return node == "" }), began: time.Now()}
 	if len(l.nodes) == 0 && err != nil {
-		return statecall.LoadInfo{}, statecall.Errorf(extension.Unavailable, "no supervisor can take keyed state: %w", err)
+		return relay.LoadInfo{}, relay.Errorf(extension.Unavailable, "no supervisor can take keyed state: %w", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.loads, func(_ statecall.Scope, l load) bool { return len(s.loads) >= maxLoads && time.Since(l.began) > loadAge })
+	maps.DeleteFunc(s.loads, func(_ relay.Scope, l load) bool { return len(s.loads) >= maxLoads && time.Since(l.began) > loadAge })
 	if len(s.loads) >= maxLoads {
-		return statecall.LoadInfo{}, statecall.Errorf(extension.Unavailable, "%d imports are in progress; try again", maxLoads)
+		return relay.LoadInfo{}, relay.Errorf(extension.Unavailable, "%d imports are in progress; try again", maxLoads)
 	}
 	s.loads[scope] = l
-	return statecall.LoadInfo{ID: l.id, Scope: scope, Nodes: l.nodes}, nil
+	return relay.LoadInfo{ID: l.id, Scope: scope, Nodes: l.nodes}, nil
 }
 
 // current returns the scope's load if it has this id.
-func (s *Service) current(scope statecall.Scope, id string) (load, error) {
+func (s *Service) current(scope relay.Scope, id string) (load, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if l, ok := s.loads[scope]; ok && l.id == id {
 		return l, nil
 	}
-	return load{}, statecall.Errorf(extension.Conflict, "another import of %s has begun, or Nimbus has changed; nothing was imported", scope.Topology)
+	return load{}, relay.Errorf(extension.Conflict, "another import of %s has begun, or Nimbus has changed; nothing was imported", scope.Topology)
 }
 
-func (s *Service) forget(scope statecall.Scope) {
+func (s *Service) forget(scope relay.Scope) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.loads, scope)
 }
 
-func (s *Service) commitLoad(ctx context.Context, scope statecall.Scope, q statecall.CommitRequest) (none struct{}, _ error) {
+func (s *Service) commitLoad(ctx context.Context, scope relay.Scope, q relay.CommitRequest) (none struct{}, _ error) {
 	var l load
-	existing, leave, err := s.enter(ctx, scope, func() (_ statecall.LoadOptions, err error) {
+	existing, leave, err := s.enter(ctx, scope, func() (_ relay.LoadOptions, err error) {
 		l, err = s.current(scope, q.ID)
 		return l.options, err
 	})
@@ -165,46 +165,46 @@ func (s *Service) commitLoad(ctx context.Context, scope statecall.Scope, q state
 	}
 	decision.Remove = slices.Collect(maps.Keys(existing))
 	err = onEach(ctx, slices.Collect(maps.Keys(byNode)), func(ctx context.Context, _ int, node string) error {
-		staged, err := statecall.ListStaged().Ask(ctx, s, scope, node, l.id)
+		staged, err := relay.ListStaged().Ask(ctx, s, scope, node, l.id)
 		for _, def := range byNode[node] {
 			if err == nil && !slices.Contains(staged, def) {
-				err = statecall.Errorf(extension.Conflict, "the supervisor on %s no longer has the state of %s", s.Model.HostOf(node), statecall.TaskOf(def.Name))
+				err = relay.Errorf(extension.Conflict, "the supervisor on %s no longer has the state of %s", s.Model.HostOf(node), relay.TaskOf(def.Name))
 			}
 		}
 		return err
 	})
 	if err != nil {
-		return none, statecall.Errorf(extension.Conflict, "nothing was imported: %w", err)
+		return none, relay.Errorf(extension.Conflict, "nothing was imported: %w", err)
 	}
 	s.forget(scope)
 	return none, s.Replication.CommitLoad(ctx, decision)
 }
 
 // checkStates refuses a set of states that no topology could have written.
-func checkStates(scope statecall.Scope, o statecall.LoadOptions, states []statecall.Placed) error {
+func checkStates(scope relay.Scope, o relay.LoadOptions, states []relay.Placed) error {
 	if len(states) == 0 {
-		return statecall.Errorf(extension.Invalid, "there is no state to import")
+		return relay.Errorf(extension.Invalid, "there is no state to import")
 	}
 	seen, tasks := map[stateapi.Name]bool{}, map[string]int32{}
 	for _, state := range states {
 		d := state.Def
-		if err := statecall.CheckDefinition(d); err != nil {
+		if err := relay.CheckDefinition(d); err != nil {
 			return err
 		}
 		switch count, known := tasks[d.Component]; {
 		case !scope.Has(d.Name) || !o.Covers(d.Component):
-			return statecall.Errorf(extension.Invalid, "the state of %s does not belong to this import", statecall.TaskOf(d.Name))
+			return relay.Errorf(extension.Invalid, "the state of %s does not belong to this import", relay.TaskOf(d.Name))
 		case seen[d.Name]:
-			return statecall.Errorf(extension.Invalid, "the state of %s is listed twice", statecall.TaskOf(d.Name))
+			return relay.Errorf(extension.Invalid, "the state of %s is listed twice", relay.TaskOf(d.Name))
 		case known && count != d.Tasks:
-			return statecall.Errorf(extension.Invalid, "%s has states of %d tasks and of %d", d.Component, count, d.Tasks)
+			return relay.Errorf(extension.Invalid, "%s has states of %d tasks and of %d", d.Component, count, d.Tasks)
 		}
 		seen[d.Name], tasks[d.Component] = true, d.Tasks
 	}
 	return nil
 }
 
-func (s *Service) abortLoad(ctx context.Context, scope statecall.Scope, id string) (none struct{}, _ error) {
+func (s *Service) abortLoad(ctx context.Context, scope relay.Scope, id string) (none struct{}, _ error) {
 	unlock, err := s.lock(ctx, scope)
 	if err != nil {
 		return none, err
@@ -216,12 +216,12 @@ func (s *Service) abortLoad(ctx context.Context, scope statecall.Scope, id strin
 	}
 	s.forget(scope)
 	return none, onEach(ctx, l.nodes, func(ctx context.Context, _ int, node string) error {
-		_, err := statecall.DropStaged().Ask(ctx, s, scope, node, struct{}{})
+		_, err := relay.DropStaged().Ask(ctx, s, scope, node, struct{}{})
 		return err
 	})
 }
 
-func (s *Service) loadStatus(ctx context.Context, scope statecall.Scope, q statecall.StatusRequest) (status statecall.LoadStatus, _ error) {
+func (s *Service) loadStatus(ctx context.Context, scope relay.Scope, q relay.StatusRequest) (status relay.LoadStatus, _ error) {
 	if err := s.Replication.AwaitSurvey(ctx); err != nil {
 		return status, extension.WithCode(extension.Unavailable, err)
 	}
@@ -229,20 +229,20 @@ func (s *Service) loadStatus(ctx context.Context, scope statecall.Scope, q state
 	if err != nil {
 		return status, err
 	}
-	states := slices.DeleteFunc(listing.States, func(state statecall.State) bool { return state.Load != q.ID })
+	states := slices.DeleteFunc(listing.States, func(state relay.State) bool { return state.Load != q.ID })
 	if len(states) != q.States || len(states) == 0 {
-		return status, statecall.Errorf(extension.Conflict, "only %d of the %d imported states are left; see gust events, and import them again with --force",
+		return status, relay.Errorf(extension.Conflict, "only %d of the %d imported states are left; see gust events, and import them again with --force",
 			len(states), q.States)
 	}
 	nodes, tasks := map[string]bool{}, map[string]int32{}
-	status = statecall.LoadStatus{Replicated: true, Replicas: states[0].Replicas}
+	status = relay.LoadStatus{Replicated: true, Replicas: states[0].Replicas}
 	for _, state := range states {
 		nodes[state.Node], tasks[state.Component] = true, state.Tasks
 		status.Replicated, status.Replicas = status.Replicated && state.Replicated, min(status.Replicas, state.Replicas)
 	}
 	staged := make([][]stateapi.Definition, len(nodes))
 	err = onEach(ctx, slices.Collect(maps.Keys(nodes)), func(ctx context.Context, i int, node string) (err error) {
-		staged[i], err = statecall.ListStaged().Ask(ctx, s, scope, node, q.ID)
+		staged[i], err = relay.ListStaged().Ask(ctx, s, scope, node, q.ID)
 		return err
 	})
 	if err != nil || len(slices.Concat(staged...)) > 0 {
@@ -255,7 +255,7 @@ func (s *Service) loadStatus(ctx context.Context, scope statecall.Scope, q state
 
 // outdatedInventory reports whether a running supervisor still lists a replaced state with another number of tasks, for which Nimbus
 // would refuse the next submit.
-func (s *Service) outdatedInventory(ctx context.Context, scope statecall.Scope, tasks map[string]int32) (bool, error) {
+func (s *Service) outdatedInventory(ctx context.Context, scope relay.Scope, tasks map[string]int32) (bool, error) {
 	inventories, err := s.Store.Inventories(ctx)
 	for node, inventory := range inventories {
 		for _, line := range inventory.Components {

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
@@ -26,17 +26,17 @@ const (
 	ownTimeout = 20 * time.Second
 )
 
-// Call sends a request to a supervisor on Nimbus's own behalf. It implements statecall.Caller.
-func (s *Service) Call(ctx context.Context, r *statecall.Request) (*statecall.Answer, error) {
+// Call sends a request to a supervisor on Nimbus's own behalf. It implements relay.Caller.
+func (s *Service) Call(ctx context.Context, r *relay.Request) (*relay.Answer, error) {
 	r.Internal = true
 	return s.relay(ctx, r)
 }
 
 // relay signs an authorized request and sends it to its supervisor.
-func (s *Service) relay(ctx context.Context, r *statecall.Request) (*statecall.Answer, error) {
+func (s *Service) relay(ctx context.Context, r *relay.Request) (*relay.Answer, error) {
 	addr, info := s.Model.SupervisorAddr(r.Node)
 	if info == nil {
-		return nil, statecall.Errorf(extension.Unavailable, "supervisor %.100s is not running", r.Node)
+		return nil, relay.Errorf(extension.Unavailable, "supervisor %.100s is not running", r.Node)
 	}
 	key, err := s.signingKey(ctx)
 	if err != nil {
@@ -45,7 +45,7 @@ func (s *Service) relay(ctx context.Context, r *statecall.Request) (*statecall.A
 	r.Sign(key)
 	answer, err := s.client(addr).Call(ctx, r)
 	if err != nil {
-		return nil, statecall.Errorf(cmp.Or(extension.CodeOf(err), extension.Unavailable), "the supervisor on %s: %w", info.Hostname, err)
+		return nil, relay.Errorf(cmp.Or(extension.CodeOf(err), extension.Unavailable), "the supervisor on %s: %w", info.Hostname, err)
 	}
 	return answer, nil
 }
@@ -67,12 +67,12 @@ func (s *Service) signingKey(ctx context.Context) ([]byte, error) {
 	return key, nil
 }
 
-func (s *Service) client(addr string) *statecall.Client {
+func (s *Service) client(addr string) *relay.Client {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.clients[addr] == nil {
 		cfg := s.cfg.Supervisors.Config(rpc.ClientConfig{CallTimeout: relayTimeout})
-		s.clients[addr] = statecall.NewClient(func(ctx context.Context) (statecall.Conn, error) { return rpc.Dial(ctx, addr, cfg) })
+		s.clients[addr] = relay.NewClient(func(ctx context.Context) (relay.Conn, error) { return rpc.Dial(ctx, addr, cfg) })
 	}
 	return s.clients[addr]
 }
@@ -91,7 +91,7 @@ func onEach(ctx context.Context, nodes []string, do func(ctx context.Context, i 
 }
 
 // callEach asks all nodes for an operation on the cut or load with an id.
-func (s *Service) callEach(ctx context.Context, op statecall.Op[string, struct{}], scope statecall.Scope, nodes []string, id string) error {
+func (s *Service) callEach(ctx context.Context, op relay.Op[string, struct{}], scope relay.Scope, nodes []string, id string) error {
 	return onEach(ctx, nodes, func(ctx context.Context, _ int, node string) error {
 		_, err := op.Ask(ctx, s, scope, node, id)
 		return err

@@ -15,8 +15,8 @@ import (
 
 	"github.com/gust-stream/gust/cluster/staterepair"
 	"github.com/gust-stream/gust/cluster/stateview"
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/stateops"
+	"github.com/gust-stream/gust/internal/state/inspect"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/extension"
@@ -29,12 +29,12 @@ type holder struct {
 	primaryOf  map[stateapi.Name]*replica.Word
 }
 
-func picker(scope statecall.Scope, q stateops.Selection) func(stateapi.Name) bool {
+func picker(scope relay.Scope, q inspect.Selection) func(stateapi.Name) bool {
 	return func(n stateapi.Name) bool { return scope.Has(n) && q.Has(n) }
 }
 
 // holders returns the supervisors that report selected states or that their records name.
-func (s *Service) holders(ctx context.Context, scope statecall.Scope, q stateops.Selection) ([]*holder, error) {
+func (s *Service) holders(ctx context.Context, scope relay.Scope, q inspect.Selection) ([]*holder, error) {
 	inventories, err := s.Store.Inventories(ctx)
 	if err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func (s *Service) holders(ctx context.Context, scope statecall.Scope, q stateops
 }
 
 // chooseHolders authorizes a request for one topology, and returns the supervisors that it concerns.
-func (s *Service) chooseHolders(ctx context.Context, operation string, asked statecall.Scope, q stateops.Selection) (statecall.Scope, []*holder, error) {
+func (s *Service) chooseHolders(ctx context.Context, operation string, asked relay.Scope, q inspect.Selection) (relay.Scope, []*holder, error) {
 	scope, err := s.choose(ctx, operation, asked)
 	if err != nil {
 		return scope, nil, err
@@ -85,10 +85,10 @@ func (s *Service) chooseHolders(ctx context.Context, operation string, asked sta
 }
 
 // askHolders calls ask for the holders that are up, and adds the answers to all. A holder that is down is a failure if it is a primary.
-func askHolders(all *stateops.Outcome, holders []*holder, ask func(*holder) (stateops.Outcome, error)) {
+func askHolders(all *inspect.Outcome, holders []*holder, ask func(*holder) (inspect.Outcome, error)) {
 	var mu sync.Mutex
 	forEach(holders, func(h *holder) {
-		var one stateops.Outcome
+		var one inspect.Outcome
 		var err error
 		if h.up {
 			one, err = ask(h)
@@ -108,21 +108,21 @@ func askHolders(all *stateops.Outcome, holders []*holder, ask func(*holder) (sta
 			all.Failures = append(all.Failures, err.Error())
 		}
 	})
-	slices.SortFunc(all.Details, func(a, b stateops.Detail) int {
-		return cmp.Or(compareTasks(statecall.TaskOf(a.Name), statecall.TaskOf(b.Name)), strings.Compare(a.Node, b.Node))
+	slices.SortFunc(all.Details, func(a, b inspect.Detail) int {
+		return cmp.Or(compareTasks(relay.TaskOf(a.Name), relay.TaskOf(b.Name)), strings.Compare(a.Node, b.Node))
 	})
 	slices.Sort(all.Damage)
 	slices.Sort(all.Failures)
 	all.Failures = slices.Compact(all.Failures)
 }
 
-func (s *Service) describe(ctx context.Context, scope statecall.Scope, q stateops.Selection, holders []*holder) (all stateops.Outcome) {
-	askHolders(&all, holders, func(h *holder) (one stateops.Outcome, _ error) {
+func (s *Service) describe(ctx context.Context, scope relay.Scope, q inspect.Selection, holders []*holder) (all inspect.Outcome) {
+	askHolders(&all, holders, func(h *holder) (one inspect.Outcome, _ error) {
 		ctx, cancel := context.WithTimeout(ctx, ownTimeout)
 		defer cancel()
-		infos, err := stateops.Describe().Ask(ctx, s, scope, h.node, q)
+		infos, err := inspect.Describe().Ask(ctx, s, scope, h.node, q)
 		for i := range infos {
-			detail := stateops.Detail{Info: infos[i], Node: h.node, Host: h.host}
+			detail := inspect.Detail{Info: infos[i], Node: h.node, Host: h.host}
 			if w := h.primaryOf[detail.Name]; w != nil {
 				detail.Copies = stateview.CopiesOf(w)
 			}
@@ -133,10 +133,10 @@ func (s *Service) describe(ctx context.Context, scope statecall.Scope, q stateop
 	return all
 }
 
-func (s *Service) show(ctx context.Context, asked statecall.Scope, q stateops.Selection) (stateops.Outcome, error) {
-	scope, holders, err := s.chooseHolders(ctx, stateops.Show().Name, asked, q)
+func (s *Service) show(ctx context.Context, asked relay.Scope, q inspect.Selection) (inspect.Outcome, error) {
+	scope, holders, err := s.chooseHolders(ctx, inspect.Show().Name, asked, q)
 	if err != nil {
-		return stateops.Outcome{}, err
+		return inspect.Outcome{}, err
 	}
 	all := s.describe(ctx, scope, q, holders)
 	if len(all.Details)+len(all.Failures) == 0 {
@@ -145,20 +145,20 @@ func (s *Service) show(ctx context.Context, asked statecall.Scope, q stateops.Se
 	return all, nil
 }
 
-func (s *Service) restore(ctx context.Context, asked statecall.Scope, q stateops.Selection) (all stateops.Outcome, _ error) {
-	scope, holders, err := s.chooseHolders(ctx, stateops.Restore().Name, asked, q)
-	askHolders(&all, holders, func(h *holder) (stateops.Outcome, error) { return stateops.RestoreHere().Ask(ctx, s, scope, h.node, q) })
+func (s *Service) restore(ctx context.Context, asked relay.Scope, q inspect.Selection) (all inspect.Outcome, _ error) {
+	scope, holders, err := s.chooseHolders(ctx, inspect.Restore().Name, asked, q)
+	askHolders(&all, holders, func(h *holder) (inspect.Outcome, error) { return inspect.RestoreHere().Ask(ctx, s, scope, h.node, q) })
 	return all, err
 }
 
 // verify checks the selected states that the caller may use. For an administrator who selects all, it checks whole machines, which
 // includes the journals and manifests that their states share.
-func (s *Service) verify(ctx context.Context, asked statecall.Scope, q stateops.Selection) (all stateops.Outcome, _ error) {
-	check := func(scope statecall.Scope, holders []*holder) {
-		askHolders(&all, holders, func(h *holder) (stateops.Outcome, error) { return stateops.VerifyHere().Ask(ctx, s, scope, h.node, q) })
+func (s *Service) verify(ctx context.Context, asked relay.Scope, q inspect.Selection) (all inspect.Outcome, _ error) {
+	check := func(scope relay.Scope, holders []*holder) {
+		askHolders(&all, holders, func(h *holder) (inspect.Outcome, error) { return inspect.VerifyHere().Ask(ctx, s, scope, h.node, q) })
 	}
 	if asked.Topology != "" {
-		scope, holders, err := s.chooseHolders(ctx, stateops.Verify().Name, asked, q)
+		scope, holders, err := s.chooseHolders(ctx, inspect.Verify().Name, asked, q)
 		check(scope, holders)
 		return all, err
 	}
@@ -166,11 +166,11 @@ func (s *Service) verify(ctx context.Context, asked statecall.Scope, q stateops.
 	if err != nil {
 		return all, err
 	}
-	whole := asked.Owner == "" && q.Component == "" && q.Task == nil && s.Allows(ctx, statecall.Scope{}, nil)
+	whole := asked.Owner == "" && q.Component == "" && q.Task == nil && s.Allows(ctx, relay.Scope{}, nil)
 	machines := map[string]*holder{}
 	for _, scope := range scopes {
 		holders, err := s.holders(ctx, scope, q)
-		if err = cmp.Or(err, s.Authorize(ctx, stateops.Verify().Name, scope, s.running(scope))); err != nil {
+		if err = cmp.Or(err, s.Authorize(ctx, inspect.Verify().Name, scope, s.running(scope))); err != nil {
 			return all, err
 		}
 		for _, h := range holders {
@@ -183,18 +183,18 @@ func (s *Service) verify(ctx context.Context, asked statecall.Scope, q stateops.
 		}
 	}
 	if len(machines) == 0 {
-		return all, statecall.Errorf(extension.NotFound, "there is no such state that you may check; see gust state ls")
+		return all, relay.Errorf(extension.NotFound, "there is no such state that you may check; see gust state ls")
 	}
 	if whole {
-		check(statecall.Scope{}, slices.Collect(maps.Values(machines)))
+		check(relay.Scope{}, slices.Collect(maps.Values(machines)))
 	}
 	return all, nil
 }
 
 // remove first asks all supervisors whether a state is in use, so that a refusal removes nothing. With Force, it abandons the states of
 // supervisors that are down, which delete their data when they return.
-func (s *Service) remove(ctx context.Context, asked statecall.Scope, q stateops.RemoveRequest) (all stateops.Outcome, _ error) {
-	scope, holders, err := s.chooseHolders(ctx, stateops.Remove().Name, asked, q.Selection)
+func (s *Service) remove(ctx context.Context, asked relay.Scope, q inspect.RemoveRequest) (all inspect.Outcome, _ error) {
+	scope, holders, err := s.chooseHolders(ctx, inspect.Remove().Name, asked, q.Selection)
 	if err != nil {
 		return all, err
 	}
@@ -205,16 +205,16 @@ func (s *Service) remove(ctx context.Context, asked statecall.Scope, q stateops.
 	defer unlock()
 	if !q.Force {
 		before := s.describe(ctx, scope, q.Selection, holders)
-		if i := slices.IndexFunc(before.Details, func(d stateops.Detail) bool { return d.Connected }); i >= 0 {
-			return all, statecall.Errorf(extension.Conflict, "%s has its state open; kill the topology first, or use --force. Nothing was removed",
-				statecall.TaskOf(before.Details[i].Name))
+		if i := slices.IndexFunc(before.Details, func(d inspect.Detail) bool { return d.Connected }); i >= 0 {
+			return all, relay.Errorf(extension.Conflict, "%s has its state open; kill the topology first, or use --force. Nothing was removed",
+				relay.TaskOf(before.Details[i].Name))
 		}
 		if len(before.Failures) > 0 {
-			return all, statecall.Errorf(extension.Conflict, "%s; try again later, or use --force. Nothing was removed", strings.Join(before.Failures, "; "))
+			return all, relay.Errorf(extension.Conflict, "%s; try again later, or use --force. Nothing was removed", strings.Join(before.Failures, "; "))
 		}
 	}
 	up := slices.DeleteFunc(slices.Clone(holders), func(h *holder) bool { return !h.up })
-	askHolders(&all, up, func(h *holder) (stateops.Outcome, error) { return stateops.RemoveHere().Ask(ctx, s, scope, h.node, q) })
+	askHolders(&all, up, func(h *holder) (inspect.Outcome, error) { return inspect.RemoveHere().Ask(ctx, s, scope, h.node, q) })
 	for _, h := range holders {
 		if h.up {
 			continue
@@ -231,15 +231,15 @@ func (s *Service) remove(ctx context.Context, asked statecall.Scope, q stateops.
 	return all, nil
 }
 
-func (s *Service) removeLost(ctx context.Context, asked statecall.Scope, q stateops.RemoveRequest) (int, error) {
-	scope, err := s.choose(ctx, stateops.RemoveLost().Name, asked)
+func (s *Service) removeLost(ctx context.Context, asked relay.Scope, q inspect.RemoveRequest) (int, error) {
+	scope, err := s.choose(ctx, inspect.RemoveLost().Name, asked)
 	if err = cmp.Or(err, refuseHost(q.Selection)); err != nil {
 		return 0, err
 	}
 	return staterepair.RemoveLost(ctx, s.Cluster, picker(scope, q.Selection), q.Force)
 }
 
-func (s *Service) conflicts(ctx context.Context, asked statecall.Scope, q stateops.Selection) ([]stateview.Conflict, error) {
+func (s *Service) conflicts(ctx context.Context, asked relay.Scope, q inspect.Selection) ([]stateview.Conflict, error) {
 	if err := refuseHost(q); err != nil {
 		return nil, err
 	}
@@ -249,8 +249,8 @@ func (s *Service) conflicts(ctx context.Context, asked statecall.Scope, q stateo
 	})
 }
 
-func (s *Service) resolve(ctx context.Context, asked statecall.Scope, q stateops.ResolveRequest) (int, error) {
-	scope, err := s.choose(ctx, stateops.Resolve().Name, asked)
+func (s *Service) resolve(ctx context.Context, asked relay.Scope, q inspect.ResolveRequest) (int, error) {
+	scope, err := s.choose(ctx, inspect.Resolve().Name, asked)
 	if err = cmp.Or(err, refuseHost(q.Selection)); err != nil {
 		return 0, err
 	}

@@ -11,36 +11,36 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/stateops"
+	"github.com/gust-stream/gust/internal/state/inspect"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/extension"
 )
 
-func (s *Service) siteOperations(m *statecall.Mux) {
-	stateops.Get().Handle(m, s.getEntries)
-	stateops.Scan().Handle(m, s.scanEntries)
-	stateops.Show().Handle(m, s.show)
-	stateops.Verify().Handle(m, s.verify)
-	stateops.Restore().Handle(m, s.restore)
-	stateops.Remove().Handle(m, s.remove)
-	stateops.RemoveLost().Handle(m, s.removeLost)
-	stateops.Conflicts().Handle(m, s.conflicts)
-	stateops.Resolve().Handle(m, s.resolve)
+func (s *Service) siteOperations(m *relay.Mux) {
+	inspect.Get().Handle(m, s.getEntries)
+	inspect.Scan().Handle(m, s.scanEntries)
+	inspect.Show().Handle(m, s.show)
+	inspect.Verify().Handle(m, s.verify)
+	inspect.Restore().Handle(m, s.restore)
+	inspect.Remove().Handle(m, s.remove)
+	inspect.RemoveLost().Handle(m, s.removeLost)
+	inspect.Conflicts().Handle(m, s.conflicts)
+	inspect.Resolve().Handle(m, s.resolve)
 }
 
-func scopeOf(n stateapi.Name) statecall.Scope {
-	return statecall.Scope{Topology: n.Topology, Owner: n.Owner}
+func scopeOf(n stateapi.Name) relay.Scope {
+	return relay.Scope{Topology: n.Topology, Owner: n.Owner}
 }
 
 // matches reports whether a scope is among those that a request asks for, in which an empty name stands for any.
-func matches(asked, scope statecall.Scope) bool {
+func matches(asked, scope relay.Scope) bool {
 	return cmp.Or(asked.Topology, scope.Topology) == scope.Topology && cmp.Or(asked.Owner, scope.Owner) == scope.Owner
 }
 
 // running returns the topology that uses the states of a scope, or nil.
-func (s *Service) running(scope statecall.Scope) *model.Topology {
+func (s *Service) running(scope relay.Scope) *model.Topology {
 	if t := s.Model.ByName(scope.Topology); t != nil && t.StateOwner() == scope.Owner {
 		return t
 	}
@@ -48,7 +48,7 @@ func (s *Service) running(scope statecall.Scope) *model.Topology {
 }
 
 // usable returns the scopes that match a request, that the caller may use, and of which the site has a record, a report or a claim.
-func (s *Service) usable(ctx context.Context, asked statecall.Scope) ([]statecall.Scope, error) {
+func (s *Service) usable(ctx context.Context, asked relay.Scope) ([]relay.Scope, error) {
 	records, _, err := s.Store.Records(ctx)
 	if err != nil {
 		return nil, err
@@ -61,22 +61,22 @@ func (s *Service) usable(ctx context.Context, asked statecall.Scope) ([]statecal
 	if err != nil {
 		return nil, err
 	}
-	known := map[statecall.Scope]bool{}
+	known := map[relay.Scope]bool{}
 	for i := range records {
 		known[scopeOf(records[i].Def.Name)] = true
 	}
 	for _, inventory := range inventories {
 		for _, c := range inventory.Components {
-			known[statecall.Scope{Topology: c.Topology, Owner: c.Owner}] = true
+			known[relay.Scope{Topology: c.Topology, Owner: c.Owner}] = true
 		}
 	}
 	for name := range claims {
 		known[scopeOf(name)] = true
 	}
-	maps.DeleteFunc(known, func(scope statecall.Scope, _ bool) bool {
+	maps.DeleteFunc(known, func(scope relay.Scope, _ bool) bool {
 		return !matches(asked, scope) || !s.Allows(ctx, scope, s.running(scope))
 	})
-	return slices.SortedFunc(maps.Keys(known), func(a, b statecall.Scope) int {
+	return slices.SortedFunc(maps.Keys(known), func(a, b relay.Scope) int {
 		return cmp.Or(strings.Compare(a.Topology, b.Topology), strings.Compare(a.Owner, b.Owner))
 	}), nil
 }
@@ -84,9 +84,9 @@ func (s *Service) usable(ctx context.Context, asked statecall.Scope) ([]statecal
 // choose returns the one scope that a request for a topology means, and records the decision in the audit log. If several owners have
 // states under that name, the request must name one, so that an administrator cannot delete another user's states by accident. The
 // errors do not tell whether states exist that the caller may not use.
-func (s *Service) choose(ctx context.Context, operation string, asked statecall.Scope) (statecall.Scope, error) {
+func (s *Service) choose(ctx context.Context, operation string, asked relay.Scope) (relay.Scope, error) {
 	if asked.Topology == "" {
-		return asked, statecall.Errorf(extension.Invalid, "the request names no topology")
+		return asked, relay.Errorf(extension.Invalid, "the request names no topology")
 	}
 	if asked.Owner != "" {
 		return s.admit(ctx, operation, asked)
@@ -105,19 +105,19 @@ func (s *Service) choose(ctx context.Context, operation string, asked statecall.
 		for i, scope := range scopes {
 			owners[i] = scope.Owner
 		}
-		return asked, statecall.Errorf(extension.Invalid, "topology %s has keyed states of the owners %q; choose one with --owner", asked.Topology, owners)
+		return asked, relay.Errorf(extension.Invalid, "topology %s has keyed states of the owners %q; choose one with --owner", asked.Topology, owners)
 	}
 	return scopes[0], s.Authorize(ctx, operation, scopes[0], s.running(scopes[0]))
 }
 
-func errNoState(scope statecall.Scope) error {
-	return statecall.Errorf(extension.NotFound, "no such state of topology %.200s; gust state ls lists the states that you may see", scope.Topology)
+func errNoState(scope relay.Scope) error {
+	return relay.Errorf(extension.NotFound, "no such state of topology %.200s; gust state ls lists the states that you may see", scope.Topology)
 }
 
 // refuseHost is for the operations that do not concern single machines.
-func refuseHost(q stateops.Selection) error {
+func refuseHost(q inspect.Selection) error {
 	if q.Host != "" {
-		return statecall.Errorf(extension.Invalid, "this operation cannot be limited to one host")
+		return relay.Errorf(extension.Invalid, "this operation cannot be limited to one host")
 	}
 	return nil
 }

@@ -14,9 +14,9 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
-	"github.com/gust-stream/gust/internal/auth"
-	"github.com/gust-stream/gust/internal/statecall"
-	"github.com/gust-stream/gust/internal/stateops"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
+	"github.com/gust-stream/gust/internal/state/inspect"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/extension"
@@ -34,7 +34,7 @@ const (
 type Config struct {
 	Site string
 	// Supervisors says how Nimbus connects to supervisors.
-	Supervisors *auth.Client
+	Supervisors *thriftauth.Client
 }
 
 // Deps holds the collaborators of a Service. They must be set before any method is called.
@@ -47,9 +47,9 @@ type Deps struct {
 	// Submitter returns the owner that a topology of the caller would have.
 	Submitter func(ctx context.Context) (owner, principal string, err error)
 	// Authorize returns an error unless the caller may use the states of a scope. running is their topology, or nil.
-	Authorize func(ctx context.Context, operation string, scope statecall.Scope, running *model.Topology) error
+	Authorize func(ctx context.Context, operation string, scope relay.Scope, running *model.Topology) error
 	// Allows is like Authorize, but writes nothing to the audit log. Only administrators may use the empty scope.
-	Allows func(ctx context.Context, scope statecall.Scope, running *model.Topology) bool
+	Allows func(ctx context.Context, scope relay.Scope, running *model.Topology) bool
 	// CheckName returns an error unless a topology can have this name.
 	CheckName func(name string) error
 }
@@ -70,54 +70,54 @@ type Service struct {
 	Deps
 	cfg Config
 
-	mux      statecall.Mux
+	mux      relay.Mux
 	register sync.Once // fills mux at the first request
 
 	mu      sync.Mutex // guards the fields below
 	calls   int
-	clients map[string]*statecall.Client // by the supervisor's address
+	clients map[string]*relay.Client // by the supervisor's address
 	key     []byte
 	keyRead time.Time
-	busy    map[statecall.Scope]chan struct{} // closed when the scope is unlocked
-	loads   map[statecall.Scope]load
+	busy    map[relay.Scope]chan struct{} // closed when the scope is unlocked
+	loads   map[relay.Scope]load
 }
 
 // New returns a Service. It starts nothing.
 func New(cfg Config) *Service {
 	return &Service{
-		cfg: cfg, clients: map[string]*statecall.Client{}, busy: map[statecall.Scope]chan struct{}{}, loads: map[statecall.Scope]load{},
+		cfg: cfg, clients: map[string]*relay.Client{}, busy: map[relay.Scope]chan struct{}{}, loads: map[relay.Scope]load{},
 	}
 }
 
 // operations registers what Nimbus answers itself.
-func (s *Service) operations(m *statecall.Mux) {
+func (s *Service) operations(m *relay.Mux) {
 	s.siteOperations(m)
-	statecall.List().Handle(m, s.list)
-	statecall.BeginCut().Handle(m, s.beginCut)
-	statecall.StartLoad().Handle(m, s.beginLoad)
-	statecall.CommitLoad().Handle(m, s.commitLoad)
-	statecall.AbortLoad().Handle(m, s.abortLoad)
-	statecall.StatusOfLoad().Handle(m, s.loadStatus)
+	relay.List().Handle(m, s.list)
+	relay.BeginCut().Handle(m, s.beginCut)
+	relay.StartLoad().Handle(m, s.beginLoad)
+	relay.CommitLoad().Handle(m, s.commitLoad)
+	relay.AbortLoad().Handle(m, s.abortLoad)
+	relay.StatusOfLoad().Handle(m, s.loadStatus)
 }
 
 // Clients returns the handler of clients' requests.
-func (s *Service) Clients() statecall.Caller { return clients{s} }
+func (s *Service) Clients() relay.Caller { return clients{s} }
 
 type clients struct{ s *Service }
 
-func (c clients) Call(ctx context.Context, r *statecall.Request) (answer *statecall.Answer, err error) {
+func (c clients) Call(ctx context.Context, r *relay.Request) (answer *relay.Answer, err error) {
 	s := c.s
 	if err := s.Leader.AssertLeader(); err != nil {
 		return nil, extension.WithCode(extension.Unavailable, err)
 	}
-	if !stateops.Selects(r) { // Those operations authorize each scope that they find; see selection.go.
+	if !inspect.Selects(r) { // Those operations authorize each scope that they find; see selection.go.
 		if r.Scope, err = s.admit(ctx, r.Op, r.Scope); err != nil {
 			return nil, err
 		}
 	}
 	defer s.count(-1)
 	if s.count(1) > maxCalls {
-		return nil, statecall.Errorf(extension.Unavailable, "more than %d requests about keyed state are in progress; try again", maxCalls)
+		return nil, relay.Errorf(extension.Unavailable, "more than %d requests about keyed state are in progress; try again", maxCalls)
 	}
 	r.Internal = false
 	s.register.Do(func() { s.operations(&s.mux) })
@@ -139,9 +139,9 @@ func (s *Service) count(change int) int {
 }
 
 // admit completes a scope with its owner, and checks that the caller may use it.
-func (s *Service) admit(ctx context.Context, operation string, scope statecall.Scope) (_ statecall.Scope, err error) {
+func (s *Service) admit(ctx context.Context, operation string, scope relay.Scope) (_ relay.Scope, err error) {
 	if len(scope.Topology) > maxName || len(scope.Owner) > maxName || len(operation) > maxName {
-		return scope, statecall.Errorf(extension.Invalid, "a name is longer than %d bytes", maxName)
+		return scope, relay.Errorf(extension.Invalid, "a name is longer than %d bytes", maxName)
 	}
 	if err := s.CheckName(scope.Topology); err != nil {
 		return scope, err
@@ -161,7 +161,7 @@ func (s *Service) admit(ctx context.Context, operation string, scope statecall.S
 }
 
 // lock serializes the cuts and the steps of loads that concern one scope.
-func (s *Service) lock(ctx context.Context, scope statecall.Scope) (unlock func(), err error) {
+func (s *Service) lock(ctx context.Context, scope relay.Scope) (unlock func(), err error) {
 	for {
 		s.mu.Lock()
 		other := s.busy[scope]
@@ -186,7 +186,7 @@ func (s *Service) lock(ctx context.Context, scope statecall.Scope) (unlock func(
 }
 
 // records returns the replica-set records of a scope, sorted by component and task.
-func (s *Service) records(ctx context.Context, scope statecall.Scope) ([]replica.Word, error) {
+func (s *Service) records(ctx context.Context, scope relay.Scope) ([]replica.Word, error) {
 	records, err := s.Store.RecordsOf(ctx, scope.Topology, scope.Owner)
 	slices.SortFunc(records, func(a, b replica.Word) int {
 		return cmp.Or(strings.Compare(a.Def.Component, b.Def.Component), cmp.Compare(a.Def.Task, b.Def.Task))
@@ -194,13 +194,13 @@ func (s *Service) records(ctx context.Context, scope statecall.Scope) ([]replica
 	return records, err
 }
 
-func (s *Service) list(ctx context.Context, scope statecall.Scope, _ struct{}) (statecall.Listing, error) {
+func (s *Service) list(ctx context.Context, scope relay.Scope, _ struct{}) (relay.Listing, error) {
 	records, err := s.records(ctx, scope)
-	l := statecall.Listing{Scope: scope, Site: s.cfg.Site, Running: s.running(scope) != nil, States: []statecall.State{}}
+	l := relay.Listing{Scope: scope, Site: s.cfg.Site, Running: s.running(scope) != nil, States: []relay.State{}}
 	for _, w := range records {
 		c := w.Config
 		_, info := s.Model.SupervisorAddr(string(c.Owner))
-		state := statecall.State{
+		state := relay.State{
 			Definition: w.Def, Node: string(c.Owner), Ready: info != nil && c.Opened && !c.Doubted && w.Fetch == "", Left: w.Left, Load: c.Load,
 			Replicated: c.Opened && len(slices.Concat(slices.Concat(c.Learners, c.Joining)...)) == 0,
 		}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file answers the requests about keyed states that Nimbus has authorized. internal/statecall describes the path.
+// This file answers the requests about keyed states that Nimbus has authorized. internal/state/relay describes the path.
 
 package statehost
 
@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/shard"
 	"github.com/gust-stream/gust/thrift/extension"
@@ -25,22 +25,22 @@ const (
 )
 
 // operations registers what a supervisor answers.
-func (h *Host) operations(m *statecall.Mux) {
+func (h *Host) operations(m *relay.Mux) {
 	h.inspectOperations(m)
-	statecall.Keep().Handle(m, h.keep)
-	statecall.End().Handle(m, h.end)
-	statecall.Hold().Handle(m, h.hold)
-	statecall.Release().Handle(m, h.release)
-	statecall.ReadCut().HandleBody(m, h.readCut)
-	statecall.WriteLoad().HandleBody(m, h.writeLoad)
-	statecall.ListStaged().Handle(m, h.listStaged)
-	statecall.DropStaged().Handle(m, h.dropStaged)
-	statecall.ExpiryRecord().Handle(m, h.expiryRecord)
+	relay.Keep().Handle(m, h.keep)
+	relay.End().Handle(m, h.end)
+	relay.Hold().Handle(m, h.hold)
+	relay.Release().Handle(m, h.release)
+	relay.ReadCut().HandleBody(m, h.readCut)
+	relay.WriteLoad().HandleBody(m, h.writeLoad)
+	relay.ListStaged().Handle(m, h.listStaged)
+	relay.DropStaged().Handle(m, h.dropStaged)
+	relay.ExpiryRecord().Handle(m, h.expiryRecord)
 }
 
 // calls is the state of a Host's operations.
 type calls struct {
-	mux      statecall.Mux
+	mux      relay.Mux
 	register sync.Once // fills mux at the first request
 	// using is held for reading during a request, and for writing when the state server stops, because its memory is then unmapped.
 	using sync.RWMutex
@@ -52,7 +52,7 @@ type calls struct {
 }
 
 type transferID struct {
-	scope statecall.Scope
+	scope relay.Scope
 	id    string
 }
 
@@ -60,15 +60,15 @@ type transferID struct {
 type transfer struct {
 	used    time.Time // guarded by calls.mu
 	release func() bool
-	readers map[statecall.Task]*cutReader // not changed after the transfer is added
+	readers map[relay.Task]*cutReader // not changed after the transfer is added
 
 	mu      sync.Mutex // guards the fields below
-	writers map[statecall.Task]*loadWriter
+	writers map[relay.Task]*loadWriter
 	closed  bool
 }
 
-// Call answers a request that Nimbus has signed. It implements statecall.Caller.
-func (h *Host) Call(ctx context.Context, r *statecall.Request) (answer *statecall.Answer, err error) {
+// Call answers a request that Nimbus has signed. It implements relay.Caller.
+func (h *Host) Call(ctx context.Context, r *relay.Request) (answer *relay.Answer, err error) {
 	c := &h.calls
 	rpc.Aside(ctx, func() { // Nimbus limits the number of its requests.
 		c.using.RLock()
@@ -78,9 +78,9 @@ func (h *Host) Call(ctx context.Context, r *statecall.Request) (answer *statecal
 		c.mu.Unlock()
 		switch {
 		case key == nil:
-			err = statecall.Errorf(extension.Unavailable, "its state server is disabled or not running")
+			err = relay.Errorf(extension.Unavailable, "its state server is disabled or not running")
 		case !r.Signed(key):
-			err = statecall.Errorf(extension.Denied, "requests about keyed state must come through the leading Nimbus")
+			err = relay.Errorf(extension.Denied, "requests about keyed state must come through the leading Nimbus")
 		default:
 			ctx, cancel := context.WithCancel(ctx)
 			defer cancel()
@@ -117,7 +117,7 @@ func (h *Host) readyStore() (*shard.Store, error) {
 	if store := h.Store(); store != nil {
 		return store, nil
 	}
-	return nil, statecall.Errorf(extension.Unavailable, "its state server is not ready")
+	return nil, relay.Errorf(extension.Unavailable, "its state server is not ready")
 }
 
 // add registers a transfer, unless there is one with that id already, and returns the registered one.
@@ -129,7 +129,7 @@ func (c *calls) add(id transferID, t *transfer) (*transfer, error) {
 	}
 	if c.transfers[id] == nil {
 		if len(c.transfers) >= maxTransfers {
-			return nil, statecall.Errorf(extension.Conflict, "%d exports and imports are in progress on it; try again in a minute", maxTransfers)
+			return nil, relay.Errorf(extension.Conflict, "%d exports and imports are in progress on it; try again in a minute", maxTransfers)
 		}
 		c.transfers[id] = t
 	}
@@ -143,7 +143,7 @@ func (c *calls) find(id transferID) (*transfer, error) {
 	defer c.mu.Unlock()
 	t := c.transfers[id]
 	if t == nil {
-		return nil, statecall.Errorf(extension.Conflict, "it has restarted, or has not heard from this command for %v", transferIdle)
+		return nil, relay.Errorf(extension.Conflict, "it has restarted, or has not heard from this command for %v", transferIdle)
 	}
 	t.used = time.Now()
 	return t, nil
@@ -181,13 +181,13 @@ func (t *transfer) close() {
 	}
 }
 
-func (h *Host) keep(ctx context.Context, scope statecall.Scope, id string) (none struct{}, _ error) {
+func (h *Host) keep(ctx context.Context, scope relay.Scope, id string) (none struct{}, _ error) {
 	_, _ = h.calls.find(transferID{scope, id}) // a load may have nothing in progress here
 	_, err := h.listStaged(ctx, scope, id)
 	return none, err
 }
 
-func (h *Host) end(_ context.Context, scope statecall.Scope, id string) (none struct{}, _ error) {
+func (h *Host) end(_ context.Context, scope relay.Scope, id string) (none struct{}, _ error) {
 	h.calls.drop(func(other transferID, _ *transfer) bool { return other == transferID{scope, id} })
 	return none, nil
 }

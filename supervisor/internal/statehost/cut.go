@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file serves this machine's part of a cut. internal/statecall/cut.go describes the protocol.
+// This file serves this machine's part of a cut. internal/state/relay/cut.go describes the protocol.
 
 package statehost
 
@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/shard"
 	"github.com/gust-stream/gust/thrift/extension"
@@ -31,7 +31,7 @@ type cutReader struct {
 	ended  bool // buffer has the last record
 }
 
-func (h *Host) hold(ctx context.Context, scope statecall.Scope, q statecall.HoldRequest) ([]statecall.CutState, error) {
+func (h *Host) hold(ctx context.Context, scope relay.Scope, q relay.HoldRequest) ([]relay.CutState, error) {
 	store, err := h.readyStore()
 	if err != nil {
 		return nil, err
@@ -46,17 +46,17 @@ func (h *Host) hold(ctx context.Context, scope statecall.Scope, q statecall.Hold
 	}
 	var delay time.Duration
 	if q.Delay {
-		delay = statecall.HoldTime
+		delay = relay.HoldTime
 	}
 	cuts, release, err := store.Cut(ctx, names, cutMemory, delay)
 	if err != nil {
 		return nil, err
 	}
-	t := &transfer{release: release, readers: map[statecall.Task]*cutReader{}}
-	states := make([]statecall.CutState, len(cuts))
+	t := &transfer{release: release, readers: map[relay.Task]*cutReader{}}
+	states := make([]relay.CutState, len(cuts))
 	for i, c := range cuts {
 		t.readers[q.Tasks[i]] = &cutReader{cut: c}
-		states[i] = statecall.CutState{Definition: c.Info.Definition, Entries: c.Info.Entries, Bytes: c.Info.Bytes, Session: c.Info.Session, Commit: c.Info.Commit}
+		states[i] = relay.CutState{Definition: c.Info.Definition, Entries: c.Info.Entries, Bytes: c.Info.Bytes, Session: c.Info.Session, Commit: c.Info.Commit}
 		_, states[i].Connected = connected[c.Info.Session]
 		if c.Finish.HasCommitted {
 			states[i].Committed = &c.Finish.CommittedTx
@@ -72,35 +72,35 @@ func (h *Host) hold(ctx context.Context, scope statecall.Scope, q statecall.Hold
 	return states, nil
 }
 
-func (h *Host) release(_ context.Context, scope statecall.Scope, id string) (none struct{}, _ error) {
+func (h *Host) release(_ context.Context, scope relay.Scope, id string) (none struct{}, _ error) {
 	t, err := h.calls.find(transferID{scope, id})
 	if err == nil && (t.release == nil || !t.release()) {
-		err = statecall.Errorf(extension.Unavailable, "the topology's supervisors did not all answer within %v, so they were not at one checkpoint", statecall.HoldTime)
+		err = relay.Errorf(extension.Unavailable, "the topology's supervisors did not all answer within %v, so they were not at one checkpoint", relay.HoldTime)
 	}
 	return none, err
 }
 
-func (h *Host) readCut(ctx context.Context, scope statecall.Scope, q statecall.ReadRequest, _ []byte) (ended bool, body []byte, _ error) {
+func (h *Host) readCut(ctx context.Context, scope relay.Scope, q relay.ReadRequest, _ []byte) (ended bool, body []byte, _ error) {
 	t, err := h.calls.find(transferID{scope, q.ID})
 	if err != nil {
 		return false, nil, err
 	}
 	r := t.readers[q.Task]
 	if r == nil {
-		return false, nil, statecall.Errorf(extension.NotFound, "the cut does not include %s", q.Task)
+		return false, nil, relay.Errorf(extension.NotFound, "the cut does not include %s", q.Task)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if q.Offset != r.offset {
-		return false, nil, statecall.Errorf(extension.Invalid, "the state of %s is read at byte %d instead of %d", q.Task, q.Offset, r.offset)
+		return false, nil, relay.Errorf(extension.Invalid, "the state of %s is read at byte %d instead of %d", q.Task, q.Offset, r.offset)
 	}
-	if len(r.unsent) < statecall.MaxBody && !r.ended {
+	if len(r.unsent) < relay.MaxBody && !r.ended {
 		if err := r.fill(ctx); err != nil {
 			r.cut.Close() // a piece may be lost
 			return false, nil, err
 		}
 	}
-	body = r.unsent[:min(len(r.unsent), statecall.MaxBody)]
+	body = r.unsent[:min(len(r.unsent), relay.MaxBody)]
 	r.unsent, r.offset = r.unsent[len(body):], r.offset+int64(len(body))
 	if ended = r.ended && len(r.unsent) == 0; ended {
 		r.unsent, r.buffer, r.image = nil, nil, nil
@@ -112,14 +112,14 @@ func (h *Host) readCut(ctx context.Context, scope statecall.Scope, q statecall.R
 func (r *cutReader) fill(ctx context.Context) error {
 	r.buffer = append(r.buffer[:0], r.unsent...)
 	stream := r.buffer
-	for len(stream) < statecall.MaxBody && !r.ended {
+	for len(stream) < relay.MaxBody && !r.ended {
 		p, err := r.cut.Next(ctx, r.image[:0])
 		if err != nil {
 			return err
 		}
-		records := []statecall.Record{{Kind: statecall.Image, Prefix: p.Prefix, Depth: p.Depth, Data: p.Image}, {Kind: statecall.Batch, Data: p.Patch}}
+		records := []relay.Record{{Kind: relay.Image, Prefix: p.Prefix, Depth: p.Depth, Data: p.Image}, {Kind: relay.Batch, Data: p.Patch}}
 		if p.Last && r.cut.Finish.Prepared {
-			records = append(records, statecall.Record{Kind: statecall.Prepared, Data: r.cut.Finish.Pending})
+			records = append(records, relay.Record{Kind: relay.Prepared, Data: r.cut.Finish.Pending})
 		}
 		for _, record := range records {
 			if len(record.Data) == 0 {

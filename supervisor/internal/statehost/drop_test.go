@@ -45,7 +45,7 @@ func TestDropSparesStatesThatCameWithTheirTasks(t *testing.T) {
 		t.Fatal(err)
 	}
 	for task, tasks := range []int32{4, 6} {
-		name := stateapi.Name{Topology: "words", Owner: "ann", Component: "count", Task: int32(task)} //nolint:gosec // small
+		name := stateapi.Name{Topology: "words", Owner: "ann", Component: "count", Task: int32(task)}
 		if _, err := m.Store().Open(ctx, stateapi.Definition{Name: name, Tasks: tasks}, 0); err != nil {
 			t.Fatal(err)
 		}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file stages the states of a load, and deletes those of loads that will never be committed. internal/statecall/load.go describes the
+// This file stages the states of a load, and deletes those of loads that will never be committed. internal/state/relay/load.go describes the
 // protocol.
 
 package statehost
@@ -18,7 +18,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster/statestore"
-	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/shard"
@@ -43,10 +43,10 @@ type loadWriter struct {
 	prepared []byte
 }
 
-func (h *Host) writeLoad(ctx context.Context, scope statecall.Scope, q statecall.WriteRequest, body []byte) (none struct{}, _ []byte, _ error) {
+func (h *Host) writeLoad(ctx context.Context, scope relay.Scope, q relay.WriteRequest, body []byte) (none struct{}, _ []byte, _ error) {
 	q.Def.Name = scope.Name(q.Def.Component, q.Def.Task)
 	if q.ID == "" || len(q.ID) > maxLoadID || strings.Contains(q.ID, "/") {
-		return none, nil, statecall.Errorf(extension.Invalid, "%.100q is not the id of a load", q.ID)
+		return none, nil, relay.Errorf(extension.Invalid, "%.100q is not the id of a load", q.ID)
 	}
 	t, err := h.calls.add(transferID{scope, q.ID}, &transfer{})
 	if err != nil {
@@ -60,14 +60,14 @@ func (h *Host) writeLoad(ctx context.Context, scope statecall.Scope, q statecall
 		w.cancel()
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		delete(t.writers, statecall.TaskOf(q.Def.Name))
+		delete(t.writers, relay.TaskOf(q.Def.Name))
 	}
 	return none, nil, err
 }
 
 // writer returns the writer of a request's state, and creates it for the first request.
-func (h *Host) writer(t *transfer, q statecall.WriteRequest) (*loadWriter, error) {
-	task := statecall.TaskOf(q.Def.Name)
+func (h *Host) writer(t *transfer, q relay.WriteRequest) (*loadWriter, error) {
+	task := relay.TaskOf(q.Def.Name)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
@@ -76,10 +76,10 @@ func (h *Host) writer(t *transfer, q statecall.WriteRequest) (*loadWriter, error
 	case q.Offset != 0 || t.closed:
 		return nil, errLoadEnded
 	case len(t.writers) >= maxWriters:
-		return nil, statecall.Errorf(extension.Invalid, "at most %d states can be sent to it at once", maxWriters)
+		return nil, relay.Errorf(extension.Invalid, "at most %d states can be sent to it at once", maxWriters)
 	}
 	store, err := h.readyStore()
-	if err := errors.Join(err, statecall.CheckDefinition(q.Def)); err != nil {
+	if err := errors.Join(err, relay.CheckDefinition(q.Def)); err != nil {
 		return nil, err
 	}
 	state, err := store.BeginAdoption(shard.StagedAs(q.ID, q.Def))
@@ -87,7 +87,7 @@ func (h *Host) writer(t *transfer, q statecall.WriteRequest) (*loadWriter, error
 		return nil, err
 	}
 	if t.writers == nil {
-		t.writers = map[statecall.Task]*loadWriter{}
+		t.writers = map[relay.Task]*loadWriter{}
 	}
 	t.writers[task] = &loadWriter{state: state}
 	return t.writers[task], nil
@@ -95,14 +95,14 @@ func (h *Host) writer(t *transfer, q statecall.WriteRequest) (*loadWriter, error
 
 var errLoadEnded = errors.New("it has restarted or has not heard from this command for too long, or another import has begun")
 
-func (w *loadWriter) write(ctx context.Context, q statecall.WriteRequest, body []byte) (err error) {
+func (w *loadWriter) write(ctx context.Context, q relay.WriteRequest, body []byte) (err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.state == nil || q.Offset != w.offset {
 		return errLoadEnded
 	}
 	w.offset += int64(len(body))
-	if w.stream, err = statecall.ContinueRecords(w.stream, body, w.apply); err != nil || q.Close == nil {
+	if w.stream, err = relay.ContinueRecords(w.stream, body, w.apply); err != nil || q.Close == nil {
 		return err
 	}
 	if len(w.stream) > 0 || (q.Close.Prepared != nil) != (w.prepared != nil) {
@@ -118,11 +118,11 @@ func (w *loadWriter) write(ctx context.Context, q statecall.WriteRequest, body [
 	return w.state.Stage(ctx, f)
 }
 
-func (w *loadWriter) apply(r statecall.Record) error {
+func (w *loadWriter) apply(r relay.Record) error {
 	switch r.Kind {
-	case statecall.Image:
+	case relay.Image:
 		return w.state.InstallIn(r.Data, r.Prefix, r.Depth)
-	case statecall.Batch:
+	case relay.Batch:
 		return w.state.Apply(r.Data)
 	default:
 		w.prepared = bytes.Clone(r.Data)
@@ -140,7 +140,7 @@ func (w *loadWriter) cancel() {
 	}
 }
 
-func (h *Host) listStaged(_ context.Context, scope statecall.Scope, id string) (defs []stateapi.Definition, _ error) {
+func (h *Host) listStaged(_ context.Context, scope relay.Scope, id string) (defs []stateapi.Definition, _ error) {
 	store, err := h.readyStore()
 	if err != nil {
 		return nil, err
@@ -154,7 +154,7 @@ func (h *Host) listStaged(_ context.Context, scope statecall.Scope, id string) (
 	return defs, nil
 }
 
-func (h *Host) dropStaged(ctx context.Context, scope statecall.Scope, _ struct{}) (none struct{}, _ error) {
+func (h *Host) dropStaged(ctx context.Context, scope relay.Scope, _ struct{}) (none struct{}, _ error) {
 	store, err := h.readyStore()
 	if err != nil {
 		return none, err

@@ -22,8 +22,7 @@ import (
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/depot"
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/footprint"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/stateapi/peer"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/server"
@@ -130,7 +129,7 @@ func (c *replication) Run(ctx context.Context) (err error) {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return c.replicas.Serve(ctx, l, c.key) })
 	group.Go(func() error { return c.replicas.Run(ctx, c.merge) })
-	group.Go(footprint.Steady(ctx, c.failIfRemoved))
+	group.Go(func() error { return c.failIfRemoved(ctx) })
 	group.Go(func() error {
 		c.control.withdraw(ctx)
 		group.Go(func() error { return c.Peers.Run(ctx) })
@@ -223,5 +222,5 @@ func (c *replication) check(ctx context.Context) {
 // hasRoom reports whether a disk that was full can accept replicas again.
 func hasRoom(dir string) bool {
 	var s unix.Statfs_t
-	return unix.Statfs(dir, &s) == nil && s.Bavail*uint64(s.Bsize) >= minFreeBytes //nolint:gosec // a size is not negative
+	return unix.Statfs(dir, &s) == nil && s.Bavail*uint64(s.Bsize) >= minFreeBytes
 }

@@ -14,8 +14,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster/statestore"
-	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/outage"
+	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/shard"
 )
@@ -30,7 +30,7 @@ const (
 // reportStates keeps this supervisor's report up to date until ctx ends. "gust state ls" shows the reports, and Nimbus checks
 // the task counts of a submit against them.
 func (h *Host) reportStates(ctx context.Context, node string, store *shard.Store) {
-	failures := outage.New(h.log, "keyed states cannot be reported", "keyed states are reported again")
+	failures := failurelog.New(h.log, "keyed states cannot be reported", "keyed states are reported again")
 	var last statestore.Inventory
 	var at time.Time
 	var seen commits

@@ -141,7 +141,7 @@ func (r *reader) int32() (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	return int(int32(binary.BigEndian.Uint32(b))), nil //nolint:gosec // the same 32 bits, signed
+	return int(int32(binary.BigEndian.Uint32(b))), nil
 }
 
 func (r *reader) name() (string, error) {
@@ -228,7 +228,7 @@ func (r *reader) string(tag byte) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		length = uint64(n) //nolint:gosec // of 16 bits
+		length = uint64(n)
 	} else {
 		b, err := r.take(8)
 		if err != nil {
@@ -239,7 +239,7 @@ func (r *reader) string(tag byte) (any, error) {
 	if length > uint64(len(r.rest)) {
 		return nil, malformed("it ends too early")
 	}
-	b, err := r.take(int(length)) //nolint:gosec // not above the length of the rest
+	b, err := r.take(int(length))
 	if err != nil {
 		return nil, err
 	}
@@ -313,19 +313,19 @@ func (r *reader) field(kind byte) (any, error) {
 	}
 	switch kind {
 	case 'B':
-		return int8(b[0]), nil //nolint:gosec // the same bits, signed
+		return int8(b[0]), nil
 	case 'Z':
 		return b[0] != 0, nil
 	case 'C':
 		return binary.BigEndian.Uint16(b), nil
 	case 'S':
-		return int16(binary.BigEndian.Uint16(b)), nil //nolint:gosec // the same bits, signed
+		return int16(binary.BigEndian.Uint16(b)), nil
 	case 'I':
-		return int32(binary.BigEndian.Uint32(b)), nil //nolint:gosec // the same bits, signed
+		return int32(binary.BigEndian.Uint32(b)), nil
 	case 'F':
 		return math.Float32frombits(binary.BigEndian.Uint32(b)), nil
 	case 'J':
-		return int64(binary.BigEndian.Uint64(b)), nil //nolint:gosec // the same bits, signed
+		return int64(binary.BigEndian.Uint64(b)), nil
 	default:
 		return math.Float64frombits(binary.BigEndian.Uint64(b)), nil
 	}

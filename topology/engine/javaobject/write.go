@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/gust-stream/gust/internal/javastream"
+	"github.com/gust-stream/gust/internal/format/javaserial"
 )
 
 type writer struct {
@@ -40,7 +40,7 @@ func (w *writer) known(v any) bool {
 	return ok
 }
 
-func (w *writer) remember(v any) { w.handles[v] = firstHandle + uint32(len(w.handles)) } //nolint:gosec // far below 4 billion
+func (w *writer) remember(v any) { w.handles[v] = firstHandle + uint32(len(w.handles)) }
 
 func (w *writer) value(v any) {
 	switch x := v.(type) {
@@ -51,11 +51,11 @@ func (w *writer) value(v any) {
 			return
 		}
 		w.remember(v)
-		b := javastream.ModifiedUTF8(x)
+		b := javaserial.ModifiedUTF8(x)
 		if len(b) > math.MaxUint16 {
 			w.out = binary.BigEndian.AppendUint64(append(w.out, tcLongString), uint64(len(b)))
 		} else {
-			w.out = binary.BigEndian.AppendUint16(append(w.out, tcString), uint16(len(b))) //nolint:gosec // it fits
+			w.out = binary.BigEndian.AppendUint16(append(w.out, tcString), uint16(len(b)))
 		}
 		w.out = append(w.out, b...)
 	case *Class:
@@ -77,7 +77,7 @@ func (w *writer) value(v any) {
 		w.out = append(w.out, tcArray)
 		w.class(x.Class)
 		w.remember(v)
-		w.out = binary.BigEndian.AppendUint32(w.out, uint32(len(x.Values))) //nolint:gosec // Java's own bound is lower
+		w.out = binary.BigEndian.AppendUint32(w.out, uint32(len(x.Values)))
 		for _, e := range x.Values {
 			w.field(x.Class.Name[1], e)
 		}
@@ -104,7 +104,7 @@ func (w *writer) class(c *Class) {
 	case c.proxied != nil:
 		w.out = append(w.out, tcProxyClass)
 		w.remember(c)
-		w.out = binary.BigEndian.AppendUint32(w.out, uint32(len(c.proxied))) //nolint:gosec // as it was read
+		w.out = binary.BigEndian.AppendUint32(w.out, uint32(len(c.proxied)))
 		for _, name := range c.proxied {
 			w.name(name)
 		}
@@ -113,7 +113,7 @@ func (w *writer) class(c *Class) {
 		w.name(c.Name)
 		w.out = append(w.out, c.version[:]...)
 		w.remember(c)
-		w.out = binary.BigEndian.AppendUint16(append(w.out, c.flags), uint16(len(c.Fields))) //nolint:gosec // as it was read
+		w.out = binary.BigEndian.AppendUint16(append(w.out, c.flags), uint16(len(c.Fields)))
 		for _, f := range c.Fields {
 			w.out = append(w.out, f.Type)
 			w.name(f.Name)
@@ -127,12 +127,12 @@ func (w *writer) class(c *Class) {
 }
 
 func (w *writer) name(s string) {
-	b := javastream.ModifiedUTF8(s)
+	b := javaserial.ModifiedUTF8(s)
 	if len(b) > math.MaxUint16 {
 		w.fail("a name of %d bytes", len(b))
 		return
 	}
-	w.out = append(binary.BigEndian.AppendUint16(w.out, uint16(len(b))), b...) //nolint:gosec // it fits
+	w.out = append(binary.BigEndian.AppendUint16(w.out, uint16(len(b))), b...)
 }
 
 func (w *writer) part(p Part) {
@@ -157,11 +157,11 @@ func (w *writer) field(kind byte, v any) {
 	case uint16:
 		w.out = binary.BigEndian.AppendUint16(w.out, x)
 	case int16:
-		w.out = binary.BigEndian.AppendUint16(w.out, uint16(x)) //nolint:gosec // the same bits
+		w.out = binary.BigEndian.AppendUint16(w.out, uint16(x))
 	case int32:
-		w.out = binary.BigEndian.AppendUint32(w.out, uint32(x)) //nolint:gosec // the same bits
+		w.out = binary.BigEndian.AppendUint32(w.out, uint32(x))
 	case int64:
-		w.out = binary.BigEndian.AppendUint64(w.out, uint64(x)) //nolint:gosec // the same bits
+		w.out = binary.BigEndian.AppendUint64(w.out, uint64(x))
 	case float32:
 		w.out = binary.BigEndian.AppendUint32(w.out, math.Float32bits(x))
 	case float64:
@@ -183,7 +183,7 @@ func (w *writer) written(values []any) {
 		case !ok:
 			w.value(v)
 		case len(block) > math.MaxUint8:
-			w.out = append(binary.BigEndian.AppendUint32(append(w.out, tcBlockLong), uint32(len(block))), block...) //nolint:gosec // as it was read
+			w.out = append(binary.BigEndian.AppendUint32(append(w.out, tcBlockLong), uint32(len(block))), block...)
 		default:
 			w.out = append(append(w.out, tcBlock, byte(len(block))), block...)
 		}

@@ -114,7 +114,7 @@ test("the front page learns by itself what is wrong, and leads there", async () 
 });
 
 test("the dataflow shows capacity, back-pressure and failures; Kafka's lag is below it", async () => {
-  // There is no broker here; compat-tests/kafka shows that a real one gives this form.
+  // There is no broker here; compat-tests/e2e/kafkalag shows that a real one gives this form.
   const offsets = { consumerCommittedOffset: 4, logHeadOffset: 1234, lag: 1230 };
   const lags = { a: { spoutId: "a", spoutLagResult: { payments: { 7: offsets } } }, b: { spoutId: "b", spoutType: "KAFKA", errorInfo: hostile } };
   await page.route("**/lag", (route) => route.fulfill({ json: lags }));
@@ -300,7 +300,7 @@ test("a Flux file is drawn, and a bad one is told", async () => {
     await click("Draw", page, "button");
   };
   await click("Flux viewer");
-  await page.getByLabel("Choose a file").setInputFiles(fileURLToPath(new URL("../../../compat-tests/engine/flux/testdata/groupings.yaml", import.meta.url)));
+  await page.getByLabel("Choose a file").setInputFiles(fileURLToPath(new URL("../../../compat-tests/parity/engine/flux/testdata/groupings.yaml", import.meta.url)));
   await see("groupings · 8 components · 9 streams");
   const frame = card("Dataflow").getByRole("group");
   const overflows = () => frame.evaluate((e) => e.scrollHeight > e.clientHeight);

@@ -1,5 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-
-// Package backup tests "gust state export" and "gust state import" on real clusters with Go bolts, and their faults. The tests with Java
-// bolts and with a dataflow are in compat-tests/state and compat-tests/dataflow.
-package backup

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+// This file breaks the way between Nimbus and one supervisor, while all others stand.
+
+package faults
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/compat-tests/internal/netns"
+)
+
+// TestBrokenLink has a supervisor that Nimbus does not hear, and another one that does.
+func TestBrokenLink(t *testing.T) {
+	network := netns.New(t, supA, supB)
+	s := open(t, gustcluster.Options{
+		Dir: t.TempDir(), Supervisors: network.Hosts, Slots: 1, Center: network.Center, Under: network.Under(),
+	})
+	for _, name := range []string{gustcluster.ZooKeeper, gustcluster.Nimbus, supA} {
+		check(t, s.StartDaemon(t.Context(), name))
+	}
+	steady := s.NewSteady("steady", 1)
+	check(t, steady.Submit(t.Context()))
+	workers, err := steady.Await(t.Context(), jvmLimit)
+	check(t, err)
+	check(t, steady.Flow(t.Context(), 50, jvmLimit))
+	check(t, s.StartDaemon(t.Context(), supB))
+
+	heal := network.Cut(supA)
+	cut := time.Now()
+	await(t, jvmLimit, "twice the detection timeout to pass", func(context.Context) (bool, error) { return time.Since(cut) > 10*time.Second, nil })
+	check(t, steady.Flow(t.Context(), 50, jvmLimit))
+	heal()
+	still, err := steady.Await(t.Context(), jvmLimit)
+	check(t, err)
+	same(t, "workers after a broken link to Nimbus", workers, still)
+
+	network.Unplug(supA) // now nobody reaches it
+	await(t, jvmLimit, "another supervisor to have a worker", func(context.Context) (bool, error) {
+		workers, err := s.Workers()
+		for _, w := range workers {
+			if w.Supervisor == supB {
+				return true, err
+			}
+		}
+		return false, err
+	})
+}

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+// This file has sites come back without their cluster state or without any data, and submits tasks away from their states.
+
+package federation
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
+)
+
+// comeBackEmpty crashes a site, and starts it again with the disks of the named daemons wiped.
+func comeBackEmpty(t *testing.T, s *gustcluster.Site, daemons ...string) {
+	t.Helper()
+	must(t, s.Crash())
+	for _, daemon := range daemons {
+		must(t, os.RemoveAll(s.LocalDir(daemon)))
+	}
+	must(t, s.Start(t.Context()), s.StartDaemon(t.Context(), gustcluster.Gateway))
+	poll().Check(t, "the gateway's first report", func() (bool, error) {
+		_, err := try(t, s, "site ls")
+		return err == nil, nil
+	})
+}
+
+var (
+	master     = []string{gustcluster.ZooKeeper, gustcluster.Nimbus}
+	everything = []string{gustcluster.ZooKeeper, gustcluster.Nimbus, gustcluster.Gateway, "one"}
+)
+
+// notes are the lines that once.py has written, each after a newline.
+func (r *rows) notes() string {
+	text, _ := os.ReadFile(filepath.Join(r.dir, "once")) // it is absent at first
+	return "\n" + string(text)
+}
+
+// countsTo lets the spout emit rows up to a total, and waits until the state has counted each once.
+func (r *rows) countsTo(total int64) {
+	r.Helper()
+	r.limit = total
+	must(r.T, os.Truncate(filepath.Join(r.dir, "limit"), total))
+	poll().Check(r.T, fmt.Sprint("a count of ", total), func() (bool, error) {
+		return strings.Contains(r.notes(), fmt.Sprintf("\n%d ", total)), nil
+	})
+}
+
+// beginsWith checks the count that a new topology finds in its state.
+func (r *rows) beginsWith(count string) {
+	r.Helper()
+	poll().Check(r.T, "the first count", func() (bool, error) { return len(strings.Fields(r.notes())) > 0, nil })
+	if first := strings.Fields(r.notes())[0]; first != count {
+		r.Fatalf("the state begins with a count of %s, not %s", first, count)
+	}
+}
+
+const replicatedOnce = "complete replicas of the states of 1 of 1 tasks"
+
+func TestASiteThatComesBackEmptyRecovers(t *testing.T) {
+	all := start(t, "gust.site.failover.secs: 3600", "eu", "us", "asia")
+	eu, us := all[0], all[1]
+	configure(t, us, "gust.site.standby: asia")
+	r := submitKeeper(t, eu, "testdata/once.py")
+	r.countsTo(20)
+	for i, wiped := range [][]string{master, everything} {
+		t.Log("wiped:", wiped)
+		awaitText(t, eu, "site ls", replicatedOnce)
+		r.countsTo(int64(100*i + 50))
+		comeBackEmpty(t, us, wiped...)
+		r.countsTo(int64(100*i + 100))
+	}
+	if said := command(t, us, "state conflicts"); said != "no conflicts\n" {
+		t.Error(said)
+	}
+}
+
+func TestAHomeThatComesBackEmptyFetchesItsState(t *testing.T) {
+	all := start(t, "gust.site.failover.secs: 3600", "us", "asia")
+	us := all[0]
+	configure(t, us, "gust.site.standby: asia")
+	r := submitKeeper(t, us, "testdata/once.py")
+	r.countsTo(20)
+	awaitText(t, us, "site ls", replicatedOnce)
+	r.countsTo(40)
+	comeBackEmpty(t, us, everything...)
+	awaitText(t, us, "site ls --json", `"for": "us"`)
+	r = submitKeeper(t, us, "testdata/once.py")
+	r.beginsWith("40")
+	r.countsTo(50)
+}
+
+func TestASubmitAwayFromItsStateIsRefused(t *testing.T) {
+	all := start(t, "", "eu", "us")
+	eu, us := all[0], all[1]
+	r := submitKeeper(t, eu, "testdata/once.py")
+	r.countsTo(20)
+	awaitText(t, eu, "site ls --json", `"component": "keep"`)
+	must(t, eu.KillTopology(t.Context(), "rows"), us.Crash())
+	configure(t, eu, "") // what is known of a site that is away outlasts a restart
+	file := filepath.Join(r.dir, "rows.yaml")
+	text, err := os.ReadFile(file)
+	must(t, err, os.WriteFile(file, []byte(strings.Replace(string(text), "{keep: us}", "{keep: eu}", 1)), 0o600))
+	if said, err := try(t, eu, "submit "+file); err == nil || !strings.Contains(said, "task 0, lies in site us") {
+		t.Fatalf("%v: %s", err, said)
+	}
+	command(t, eu, "submit -c gust.state.take.stale=true "+file)
+}
+
+// TestAConflictWithTheStandbyIsResolved starts a second history while the standby, which has the first, is away.
+func TestAConflictWithTheStandbyIsResolved(t *testing.T) {
+	all := start(t, "gust.site.failover.secs: 3600", "us", "asia")
+	us, asia := all[0], all[1]
+	configure(t, us, "gust.site.standby: asia")
+	r := submitKeeper(t, us, "testdata/once.py")
+	r.countsTo(20)
+	awaitText(t, us, "site ls", replicatedOnce)
+	r.countsTo(40)
+	must(t, asia.Crash())
+	comeBackEmpty(t, us, everything...)
+	r = submitKeeper(t, us, "testdata/once.py")
+	r.beginsWith("0")
+	must(t, asia.Start(t.Context()), asia.StartDaemon(t.Context(), gustcluster.Gateway))
+	awaitText(t, us, "state conflicts", "site:asia")
+	awaitText(t, us, "site ls", "keyed state conflicts with its replica there")
+	awaitText(t, us, "topology rows", "gust state resolve rows")
+	t.Log(command(t, us, "state resolve rows --keep other"))
+	r.countsTo(45)
+	if notes := r.notes(); !strings.Contains(notes, "\n45 40") {
+		t.Errorf("the 40 rows of the first history were not found again:%s", notes)
+	}
+}
+
+func TestAStateThatIsLostInItsSiteComesFromTheStandby(t *testing.T) {
+	all := start(t, "gust.site.failover.secs: 3600\nnimbus.task.timeout.secs: 10", "us", "asia")
+	us := all[0]
+	configure(t, us, "gust.site.standby: asia")
+	r := submitKeeper(t, us, "testdata/once.py")
+	r.countsTo(20)
+	awaitText(t, us, "site ls", replicatedOnce)
+	r.countsTo(40)
+	comeBackEmpty(t, us, "one")
+	awaitText(t, us, "state ls", "lost with ")
+	command(t, us, "state rm rows --lost")
+	r.countsTo(45)
+	if notes := r.notes(); !strings.Contains(notes, "\n45 40") {
+		t.Errorf("the 40 rows that were counted were not found again:%s", notes)
+	}
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has a word count with spouts in two sites and counts in a third.
+
+package federation
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/compat-tests/internal/ledger"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/testbed"
+)
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// poll has the settings of this package's waits.
+func poll() testbed.Poll { return testbed.Poll{Limit: 2 * time.Minute, Every: 250 * time.Millisecond} }
+
+// start brings up sites that let each other run topologies.
+func start(t *testing.T, conf string, names ...string) []*gustcluster.Site {
+	t.Helper()
+	return startWith(t, map[string]string{"one": "localhost"}, conf, names...)
+}
+
+func startWith(t *testing.T, supervisors map[string]string, conf string, names ...string) (all []*gustcluster.Site) {
+	t.Helper()
+	dir := t.TempDir()
+	ports, err := testbed.Ports(len(names))
+	inner, err2 := testbed.PortRanges(len(names), 10)
+	must(t, err, err2)
+	for _, name := range names {
+		must(t, sites.NewIdentity(dir, name))
+	}
+	for i, name := range names {
+		certificate, key := sites.Files(dir, name)
+		lines := []string{
+			conf, "gust.site.name: " + name, "gust.site.certificate: " + certificate, "gust.site.key: " + key, "gust.gateway.buffer.mb: 1",
+			fmt.Sprintf("gust.gateway.ports: [%d, %d]", inner[i], inner[i]+9), fmt.Sprint("gust.federation.port: ", ports[i]), "gust.federation.peers:",
+		}
+		for j, peer := range names {
+			if certificate, _ := sites.Files(dir, peer); j != i {
+				lines = append(lines, fmt.Sprintf(`  - {name: %s, address: "localhost:%d", certificate: %q, may: [run]}`, peer, ports[j], certificate))
+			}
+		}
+		s := gustcluster.Prepare(t, gustcluster.Options{Dir: filepath.Join(dir, name), Supervisors: supervisors, Slots: 1, More: lines})
+		t.Cleanup(func() {
+			if must(t, s.Stop()); t.Failed() {
+				t.Log(name, testbed.Tail(filepath.Join(s.Dir, gustcluster.Gateway+".out")))
+			}
+		})
+		must(t, s.Start(t.Context()), s.StartDaemon(t.Context(), gustcluster.Gateway))
+		all = append(all, s)
+	}
+	return all
+}
+
+// wordsOf is the length of a sentence of the class Rows, by the arithmetic of java.util.Random.
+func wordsOf(index uint64) int {
+	const multiplier, mask = 0x5DEECE66D, 1<<48 - 1
+	seed := (0x67757374*31 + index*0x9E3779B97F4A7C15) ^ multiplier
+	return 1 + int((seed*multiplier+11)&mask>>17%6)
+}
+
+// books is the folder of the tasks' ledgers.
+type books string
+
+// acked waits until each of the two spouts has had more acks.
+func (b books) acked(t *testing.T) {
+	t.Helper()
+	var before map[int]int
+	poll().Check(t, "more acks in both sites", func() (bool, error) {
+		book, err := ledger.Read(string(b))
+		now, grown := map[int]int{}, 0
+		for _, line := range book.Verb("sentences", "acked") {
+			now[line.Task]++
+		}
+		if before == nil {
+			before = now
+		}
+		for task := range now {
+			if now[task] > before[task]+300 { // more than may be pending
+				grown++
+			}
+		}
+		return grown == 2, err
+	})
+}
+
+// counted waits until each word of every sentence that is acked by now has been counted, and says how many words came twice.
+func (b books) counted(t *testing.T) (twice int) {
+	t.Helper()
+	then, err := ledger.Read(string(b))
+	must(t, err)
+	acked := then.Verb("sentences", "acked")
+	poll().Check(t, "all acked words to be counted", func() (bool, error) {
+		book, err := ledger.Read(string(b))
+		seen := map[[2]string]bool{}
+		for _, line := range book["count"] {
+			seen[[2]string(line.Cells[2:])] = true
+		}
+		twice = len(book["count"]) - len(seen)
+		for _, line := range acked {
+			index, err := strconv.ParseUint(line.Cells[0], 10, 64)
+			must(t, err)
+			for position := range wordsOf(index) {
+				if !seen[[2]string{line.Cells[0], strconv.Itoa(position)}] {
+					return false, nil
+				}
+			}
+		}
+		return true, err
+	})
+	t.Logf("%d sentences acked and counted, %d words twice", len(acked), twice)
+	return twice
+}

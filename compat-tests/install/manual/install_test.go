@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+// This file follows the README, and install.md, quickstart.md and tour.md in docs/start.
+
+package manual
+
+import (
+	"testing"
+
+	"github.com/gust-stream/gust/compat-tests/internal/harness"
+	"github.com/gust-stream/gust/internal/testbed"
+)
+
+// demoCounts matches a word with its count in the demo's view.
+const demoCounts = `(?m)^\s*the\s+[1-9]`
+
+// Each way to install gust is followed by the whole quickstart, on a host that has nothing else.
+func TestInstallPageAndQuickstart(t *testing.T) {
+	l, p := newLab(t, "deb", "rpm", "archive", "go"), readPage(t, "docs/start/install.md")
+	p.leaveOut("make dist", "make test-all has built the files with it")
+
+	h := l.boot("deb")
+	expect(t, h.run(p.take("sha256sum")), `\.deb: OK`)
+	expect(t, h.run(p.take("apt install")), `gust version \d+\.\d+\.\d+\S* \(commit [0-9a-f]{12}`)
+	h.checkPackage()
+	h.quickstart()
+	h.run("sudo systemctl enable --now gust-zookeeper gust-nimbus gust-supervisor")
+	h.awaitOutput("gust top --json", `"supervisors": 1`)
+	h.run("storm jar app.jar com.example.WordCount words")
+	h.awaitOutput("pgrep -u storm java", `\d`)
+	h.run(p.take("apt remove"))
+	h.awaitOutput("! pgrep -a -u storm", "^$")
+	h.run("test ! -e /usr/lib/gust; test -d /var/lib/storm/blobs; test ! -L /etc/systemd/system/multi-user.target.wants/gust-nimbus.service")
+
+	p.leaveOut("dnf install", "the hosts run Debian")
+	h = l.boot("rpm")
+	h.run("sudo rpm --install --nodeps gust-*.rpm")
+	h.checkPackage()
+	h.run("sudo rpm --erase gust; test ! -e /usr/bin/gust")
+
+	h = l.boot("archive")
+	expect(t, h.run(p.take("tar -x")), `/home/ada/opt/gust/storm`)
+	expect(t, h.run(p.take("completion")+"complete -p gust; man -w storm-jar"), `__start_gust.*\n/home/ada/opt/gust/share/man`)
+	h.quickstart()
+
+	h = l.bootDeveloper("go")
+	h.run(p.take("go install"))
+	root, err := testbed.Root()
+	check(t, err)
+	expect(t, h.run("gust --version"), `commit `+outside(t, "git", "-C", root, "rev-parse", "--short=12", "HEAD"))
+	h.quickstart()
+}
+
+// checkPackage checks what the .deb and the .rpm bring besides the binary.
+func (h *host) checkPackage() {
+	h.t.Helper()
+	expect(h.t, h.run("gust version"), `Storm `+harness.Version+` \(/usr/lib/gust/storm\)`)
+	expect(h.t, h.run("id -u storm; stat -c %U /var/lib/storm /var/log/storm"), `^\d{1,3}\nstorm\nstorm\n$`)
+	expect(h.t, h.run("systemd-analyze verify /lib/systemd/system/gust-*.service"), `^$`)
+	expect(h.t, h.run("man --warnings gust-state-ls storm-jar"), `(?s)^GUST-STATE-LS.*--json.*STORM-JAR`)
+	expect(h.t, h.run(`set +e; . /usr/share/bash-completion/bash_completion; _completion_loader storm
+		COMP_WORDS=(storm reb) COMP_CWORD=1 COMP_LINE="storm reb" COMP_POINT=9; __start_storm 2>/dev/null; echo "${COMPREPLY[@]}"`), `^rebalance`)
+	h.run("! pgrep gust")
+}
+
+// quickstart runs the stateful JAR, and checks that its counts outlive the cluster.
+func (h *host) quickstart() {
+	h.t.Helper()
+	p := readPage(h.t, "docs/start/quickstart.md")
+	h.foreground(p.take("gust demo"), demoCounts)()
+
+	const logs = "cat ~/gust-dev/logs/workers-artifacts/words-*/*/worker.log"
+	dev := p.take("gust dev")
+	interrupt := h.foreground(dev, "gust ready")
+	h.run(p.take("storm jar"))
+	h.awaitOutput(logs, `(?s)cows restored: 0.*words acked: 90`)
+	h.awaitOutput(p.take("storm list"), `(?s)words +ACTIVE.*\nwords +\S+ +count`)
+	expect(h.t, h.run(p.take("curl")), `"name": ?"words"`)
+
+	interrupt()
+	interrupt = h.foreground(dev, "gust ready")
+	h.awaitOutput(logs, `(?s)cows restored: [1-9]\d.*words acked`)
+	h.run(p.take("storm kill"))
+	h.awaitOutput("storm list", "No topologies")
+	interrupt()
+}
+
+func TestReadme(t *testing.T) {
+	l, p := newLab(t, "laptop", "go"), readPage(t, "README.md")
+	p.leaveOut("make test", "these commands run this test")
+	p.leaveOut("cd dist", "make test-dist has built the packages with the same script")
+
+	h := l.boot("laptop")
+	h.run(p.take("apt install"))
+	demo := p.take("gust demo")
+	h.foreground(demo, demoCounts)()
+
+	tour := readPage(t, "docs/start/tour.md")
+	interrupt := h.foreground(tour.take("gust dev"), "gust ready")
+	expect(t, h.run(tour.take("storm jar")), `words +ACTIVE`)
+	h.awaitOutput("cat ~/gust-dev/logs/workers-artifacts/words-*/*/worker.log", `words acked`)
+	h.run(tour.take("storm kill"))
+	h.awaitOutput("storm list", "No topologies")
+	h.writeTutorial()
+	h.run(tour.take("gust run"))
+	h.awaitOutput("gust topology words --json", `"acked": [1-9]`)
+	interrupt()
+
+	interrupt = h.foreground(tour.take("--sites 3"), "gust ready.*site asia")
+	h.run(tour.take("gust site ls"))
+	h.awaitOutput("gust topology words --json", `"acked": [1-9]`)
+	h.run(tour.take("gust slide"))
+	interrupt()
+
+	h = l.bootDeveloper("go")
+	h.run(p.take("go install"))
+	h.foreground(demo, demoCounts)()
+}

@@ -1,4 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-
-// Package nimbuses tests a site in which Apache Storm's Nimbus and gust's share one election and replicate each other's blobs.
-package nimbuses

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+package tokens
+
+import (
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/compat-tests/internal/harness"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/internal/testbed/pkitest"
+	"github.com/gust-stream/gust/internal/testbed/plugintest"
+)
+
+// TestWorkersUseTokensWithoutKerberos runs both kinds of workers in a cluster that has certificates, but no JAAS file and no plain port on
+// Nimbus. A token names "alice", whereas her certificate names "CN=alice".
+func TestWorkersUseTokensWithoutKerberos(t *testing.T) {
+	authority, home := pkitest.New(t), plugintest.NewHome(t)
+	alice := authority.Must(t, "alice", time.Hour)
+	r := newRig(t, config.Merge(authority.Must(t, "daemon", time.Hour).Machine(config.GustSupervisorThriftTls), config.Conf{
+		config.NimbusThriftTlsServerOnly: true, config.NimbusThriftClientUseTls: true,
+		config.SupervisorThriftTransport: authPackage + "digest.DigestSaslTransportPlugin",
+		config.StormPrincipalTolocal:     authPackage + "X509CertPrincipalToLocal", "x509.cert.principal.to.local.regex": "^(.+)$",
+		config.NimbusAuthorizer: authPackage + "authorizer.SimpleACLAuthorizer", config.NimbusAdmins: []any{"daemon"},
+		config.NimbusSupervisorUsers: []any{"daemon"}, config.SupervisorAuthorizer: plugintest.Authorizer, config.GustPluginsChildopts: home.Childopts,
+	}))
+	r.env = append(r.env, "STORM_EXT_CLASSPATH_DAEMON="+home.Jar, "STORM_JAR_JVM_OPTS=-XX:TieredStopAtLevel=1")
+	r.startZooKeeper()
+	r.start("nimbus", config.NimbusThriftTlsPort)
+	r.start("supervisor", config.SupervisorThriftPort)
+
+	asAlice := []string{
+		"-c", config.NimbusThriftTlsClientKeystorePath + "=" + alice.Key, "-c", config.NimbusThriftTlsClientKeystorePassword + "=" + pkitest.Password,
+		"-c", config.NimbusThriftTlsClientTruststorePath + "=" + alice.Trust, "-c", config.NimbusThriftTlsClientTruststorePassword + "=" + pkitest.Password,
+	}
+	jar := testbed.Need(t, harness.Jar)
+	r.run(append([]string{"submit", "testdata/idle/idle.yaml"}, asAlice...)...)
+	r.run(append([]string{"storm", "jar", jar, "org.gust.compat.Steady", "steady", filepath.Join(r.dir, "out"), "topology.workers=1"}, asAlice...)...)
+	for _, name := range []string{"idle", "steady"} {
+		r.await("the worker of "+name+" to log in", func() bool { return home.Calls("permit alice sendSupervisorWorkerHeartbeat "+name) > 0 })
+	}
+}

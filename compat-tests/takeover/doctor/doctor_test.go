@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/compat-tests/internal/harness"
+	"github.com/gust-stream/gust/internal/cli/discovery"
+	"github.com/gust-stream/gust/internal/cli/doctor"
+	"github.com/gust-stream/gust/internal/testbed"
+)
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// start runs a cluster with topologies; each is a main class, a name and entries of its conf.
+func start(t *testing.T, cluster *gustcluster.Site, topologies ...[]string) {
+	t.Helper()
+	must(t, cluster.Start(t.Context()))
+	for _, args := range topologies {
+		_, err := harness.Submit(t.Context(), cluster.Dir, harness.Submission{
+			Main: "org.gust.compat." + args[0], Args: append([]string{args[1], filepath.Join(cluster.Dir, "out")}, args[2:]...),
+		})
+		must(t, err)
+	}
+}
+
+type report struct {
+	doctor.Report
+	status int
+}
+
+// command runs gust with the cluster's conf, and asks for JSON.
+func command(t *testing.T, cluster *gustcluster.Site, args ...string) *exec.Cmd {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), testbed.Gust(t), append(args, "--config", filepath.Join(cluster.ClientConf(), "storm.yaml"), "--json")...)
+	cmd.Env, cmd.Stderr = append(os.Environ(), "STORM_HOME="+testbed.Need(t, testbed.Home)), t.Output()
+	return cmd
+}
+
+func examine(t *testing.T, cluster *gustcluster.Site, flags ...string) (r report) {
+	t.Helper()
+	cmd := command(t, cluster, append([]string{"doctor", "--daemons", "nimbus,supervisor", "--timeout", "1m"}, flags...)...)
+	out, _ := cmd.Output() // the status is part of the result
+	must(t, json.Unmarshal(out, &r.Report))
+	r.status = cmd.ProcessState.ExitCode()
+	return r
+}
+
+func (r report) has(verdict doctor.Verdict, subject, detail string) bool {
+	return slices.ContainsFunc(r.Findings, func(f doctor.Finding) bool {
+		return f.Verdict == verdict && strings.HasPrefix(f.Subject, subject) && strings.Contains(f.Detail, detail)
+	})
+}
+
+func (r report) want(t *testing.T, verdict doctor.Verdict, subject, detail string) {
+	t.Helper()
+	if !r.has(verdict, subject, detail) {
+		t.Errorf("no finding %s %q with %q", verdict, subject, detail)
+	}
+}
+
+// examineRunning waits until the worker of the topology "plain" listens, and prints the report if the test fails.
+func examineRunning(t *testing.T, cluster *gustcluster.Site) (r report) {
+	t.Helper()
+	t.Cleanup(func() {
+		if t.Failed() {
+			must(t, r.Print(t.Output()))
+		}
+	})
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	must(t, testbed.Await(ctx, "a worker on its port", 50*time.Millisecond, func() (bool, error) {
+		r = examine(t, cluster, "--no-fields")
+		return r.has(doctor.Works, "port", "in use by a worker") && !r.has(doctor.Differs, "", "it has no workers"), nil
+	}))
+	return r
+}
+
+// checkFields expects both commands to find the map of the topology "plain", and the doctor to find Trident's state too.
+func checkFields(t *testing.T, cluster *gustcluster.Site) {
+	t.Helper()
+	_, err := harness.Submit(t.Context(), cluster.Dir, harness.Submission{
+		Main: "org.gust.compat.TridentWordCount", Args: []string{"trident", filepath.Join(cluster.Dir, "out"), "topology.workers=1"},
+	})
+	must(t, err)
+	r := examine(t, cluster)
+	r.want(t, doctor.Works, "plain", "count, field counts: lost in a crash; can be kept as a compact map")
+	r.want(t, doctor.Works, "plain", `gust.state.fields: {"count":["counts"]}`)
+	r.want(t, doctor.Works, "trident", "gust.state.trident: true")
+
+	var rows []struct {
+		Component string
+		State     *discovery.Component
+	}
+	out, err := command(t, cluster, "explain", "plain").Output()
+	must(t, err, json.Unmarshal(out, &rows))
+	explained := map[string]*discovery.Component{}
+	for _, row := range rows {
+		if row.State != nil {
+			explained[row.Component] = row.State
+		}
+	}
+	if !reflect.DeepEqual(explained, r.State["plain"].Components) {
+		t.Errorf("the doctor found %q, and explain printed %s", r.State["plain"].Lines(), out)
+	}
+}
+
+func TestGustCluster(t *testing.T) {
+	cluster := gustcluster.NewDev(t, "gust.worker.cds.enabled: false")
+	start(t, cluster, []string{"WordCount", "plain", "topology.workers=1"})
+	r := examineRunning(t, cluster)
+	r.want(t, doctor.Works, "Nimbus", "gust at ")
+	r.want(t, doctor.Works, "Nimbus on localhost", "the leader")
+	r.want(t, doctor.Works, "supervisor on localhost", "1 of 4 slots in use")
+	r.want(t, doctor.Works, "plain", "ACTIVE")
+	r.want(t, doctor.Works, "ZooKeeper", "1 of 1")
+	r.want(t, doctor.Works, "Java", "Java ")
+	r.want(t, doctor.Works, fmt.Sprint("port ", cluster.NimbusPort), "in use by gust")
+	r.want(t, doctor.Differs, "supervisor.monitor.frequency.secs", "no effect")
+	if r.status != 0 {
+		t.Errorf("exit status %d", r.status)
+	}
+	checkFields(t, cluster)
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has a release's Java provider write the states of testdata/Values.java, and reads them and their exports with today's.
+
+package upgrade
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/internal/testbed"
+)
+
+// TestStoredJavaState continues the topology that the release was running. It then imports the release's export and submits the same JAR
+// again, so that the states also meet the configuration that today's Nimbus gives a topology.
+func TestStoredJavaState(t *testing.T) {
+	today := testbed.Gust(t)
+	eachLaterArchive(t, func(t *testing.T, dir string) {
+		t.Helper()
+		s, out := startJavaSite(t, dir, today)
+		out.expectValues(t, "values", "empty")
+		check(t, s.KillTopology(t.Context(), "values"))
+
+		exports := filepath.Join(dir, "exports")
+		run(t, s, "state", "exports", exports, "--verify")
+		run(t, s, "state", "import", "restored", exports)
+		run(t, s, "storm", "jar", filepath.Join(dir, "values.jar"), "Values", "restored")
+		out.expectValues(t, "restored", "empty")
+	})
+}
+
+// recordJavaState leaves the topology's JAR, a crashed site, a full export and an incremental one.
+func recordJavaState(t *testing.T, dir, binary string) {
+	t.Helper()
+	s, out := startJavaSite(t, dir, binary)
+	classes, jar := t.TempDir(), filepath.Join(dir, "values.jar")
+	execute(t, "javac", "--release", "17", "-proc:none", "-cp", os.Getenv("STORM_HOME")+"/lib-worker/*", "-d", classes, "testdata/Values.java")
+	execute(t, "jar", "-cf", jar, "-C", classes, ".")
+	check(t, os.WriteFile(filepath.Join(string(out), "write"), nil, 0o600))
+	run(t, s, "storm", "jar", jar, "Values", "values")
+	out.expectValues(t, "values", "complete")
+	for range 2 {
+		run(t, s, "state", "export", "values", filepath.Join(dir, "exports"))
+	}
+	check(t, s.Crash())
+}
+
+// startJavaSite starts a site whose workers get the provider from the binary, because their Storm home lacks it.
+func startJavaSite(t *testing.T, dir, binary string) (*gustcluster.Site, notes) {
+	t.Helper()
+	testbed.NeedJava(t)
+	testbed.JVMs(t, 1)
+	original := testbed.Need(t, testbed.Home)
+	home, out := t.TempDir(), newNotes(t)
+	execute(t, "cp", "-RL", original+"/.", home)
+	check(t, os.RemoveAll(filepath.Join(home, "extlib", "gust-state.jar")))
+	t.Setenv("GUST_STORM_HOME", home)
+	t.Setenv("STORM_HOME", home)
+	s := open(t, gustcluster.Options{
+		Dir: filepath.Join(dir, "java"), Binary: binary, FirstPort: firstPort + 300, Slots: 1, Supervisors: map[string]string{"one": "localhost"},
+		More: []string{"gust.worker.cds.enabled: false"}, // a class-data archive is large, and only a cache
+	})
+	check(t, s.Start(t.Context()))
+	return s, out
+}
+
+// expectValues checks what a topology notes about its states. The entries of "brief" expire a minute after they were recorded, and those of
+// "lasting" after ten years.
+func (n notes) expectValues(t *testing.T, topology, brief string) {
+	t.Helper()
+	for state, want := range map[string]string{"plain": "complete", "registered": "complete", "typed": "complete", "lasting": "complete", "brief": brief} {
+		var got []byte
+		await(t, "the state "+state+" of "+topology+" to be "+want, func() (bool, error) {
+			got, _ = os.ReadFile(filepath.Join(string(n), topology+"."+state)) // it is absent at first
+			// If this machine's clock is behind the time of the recording, the minute passes only while the task runs.
+			return string(got) == want || len(got) > 0 && want != "empty", nil
+		})
+		if string(got) != want {
+			t.Fatalf("state %s of %s: got %q, want %q", state, topology, got, want)
+		}
+	}
+}

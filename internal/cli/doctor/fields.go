@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file reports the state that running topologies keep in the fields of their Java components.
+
+package doctor
+
+import (
+	"context"
+	"strings"
+
+	"github.com/gust-stream/gust/internal/cli/discovery"
+	"github.com/gust-stream/gust/internal/cli/stormcli"
+)
+
+// checkFields has a finding for each topology with Java components. Storm loses the same fields, so none of them is a difference.
+func (s snapshot) checkFields(ctx context.Context, in Input) (findings []Finding, state map[string]discovery.Report) {
+	state = map[string]discovery.Report{}
+	for _, t := range s.topologies {
+		if in.SkipFields || t.fault != nil {
+			continue
+		}
+		f := Finding{Area: Fields, Subject: t.summary.Name, Verdict: Works}
+		nimbus, err := in.Dial(ctx) // A download that fails may leave its connection unusable.
+		if err != nil {
+			f.note(Unchecked, "its fields and those of the remaining topologies were not analysed: "+stormcli.Explain(err).Error(), "")
+			return append(findings, f), state
+		}
+		report := discovery.Discover(ctx, discovery.Input{
+			Nimbus: nimbus, OnStorm: s.confFault == nil && !s.isGust(), ID: t.summary.ID, Conf: t.conf, Topology: t.system,
+			Sources: in.Sources, Progress: in.Progress,
+		})
+		_ = nimbus.Close() // All answers have been read.
+		if !report.Complete() {
+			f.Verdict = Unchecked
+		}
+		if f.Detail = strings.Join(report.Lines(), "\n"); f.Detail != "" {
+			findings, state[f.Subject] = append(findings, f), report
+		}
+	}
+	return findings, state
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file checks the Storm releases in supervisor.worker.version.classpath.map.
+
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/stormversion"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
+)
+
+// checkReleases reports whether this machine has the JARs and the Java of each further release.
+func checkReleases(ctx context.Context, in Input) []Finding {
+	if !in.runs(config.DaemonNimbus | config.DaemonSupervisor) {
+		return nil
+	}
+	var findings []Finding
+	paths := in.Conf.Map(config.SupervisorWorkerVersionClasspathMap)
+	for _, version := range slices.Sorted(maps.Keys(paths)) {
+		path, _ := paths[version].(string)
+		line := stormversion.Parse(version)
+		f := Finding{Area: Local, Subject: "Storm " + version, Verdict: Works, Detail: "its workers run from " + path}
+		if line == stormversion.Parse(in.Sources.StormVersion) {
+			f.Detail = "its workers run from the Storm home, which has the same release line"
+		} else if _, err := config.ClassPathDefaults(path); err != nil && (in.runs(config.DaemonSupervisor) || line.Before(2, 0)) {
+			f.Verdict, f.Detail = Blocks, err.Error()
+			f.Action = fmt.Sprintf("Install that release here, or correct its entry in %s.", config.SupervisorWorkerVersionClasspathMap)
+		}
+		if in.runs(config.DaemonSupervisor) {
+			noteJava(ctx, &f, version, cmp.Or(stormversion.OfLine(in.Conf.Map(config.GustWorkerJavaHomeMap), version), os.Getenv("JAVA_HOME")))
+		}
+		findings = append(findings, f)
+	}
+	return findings
+}
+
+// noteJava adds to a finding that the Java in a directory cannot run a release.
+func noteJava(ctx context.Context, f *Finding, version, javaHome string) {
+	action := fmt.Sprintf("Name a suitable Java for this release in %s.", config.GustWorkerJavaHomeMap)
+	java, err := stormhome.JavaIn(ctx, javaHome, version)
+	if err != nil {
+		f.note(Blocks, fromError("", Blocks, err).Detail, action)
+	} else if stormversion.Parse(version).Before(2, 0) && java.Major > 11 {
+		f.note(Blocks, fmt.Sprintf("it needs Java 8 or 11, and %s is Java %d", java.Path, java.Major), action)
+	}
+}

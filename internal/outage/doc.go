@@ -1,4 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-
-// Package outage logs an operation that keeps failing once, and then logs its recovery, instead of logging every attempt.
-package outage

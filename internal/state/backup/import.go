@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file imports and verifies an export.
+
+package backup
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/stateapi/table"
+)
+
+// Import sends the states of an export to a load, and commits it. After an error before the commit, no state has changed.
+func Import(ctx context.Context, load *relay.Load, store Store, m *Manifest, o Options) error {
+	count := o.meter(m.States)
+	err := inParallel(ctx, len(m.States), func(ctx context.Context, next func() (int, bool)) error {
+		r := &reader{store: store, manifest: m}
+		for i, ok := next(); ok; i, ok = next() {
+			s := &m.States[i]
+			w := load.State(s.Definition, "")
+			err := r.each(ctx, s, func(record relay.Record) error {
+				if err := count(ctx, record); err != nil {
+					return err
+				}
+				return w.Write(ctx, record)
+			})
+			if err == nil {
+				err = w.Close(ctx, s.Progress)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("nothing was imported from export %s: %w", m.ID, err)
+	}
+	return load.Commit(ctx)
+}
+
+// Verify reads a whole export, and makes the checks that an import would make.
+func Verify(ctx context.Context, store Store, m *Manifest, o Options) error {
+	count := o.meter(m.States)
+	return inParallel(ctx, len(m.States), func(ctx context.Context, next func() (int, bool)) error {
+		r := &reader{store: store, manifest: m}
+		for i, ok := next(); ok; i, ok = next() {
+			err := r.each(ctx, &m.States[i], func(record relay.Record) error {
+				if err := checkRecord(record); err != nil {
+					return fmt.Errorf("%w: the state of %s: %w", ErrDamaged, relay.TaskOf(m.States[i].Definition.Name), err)
+				}
+				return count(ctx, record)
+			})
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func checkRecord(r relay.Record) error {
+	if r.Kind != relay.Image {
+		return table.Check(r.Data)
+	}
+	_, err := table.CheckImage(r.Data)
+	return err
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file finds the line of an error text that names its cause.
+
+package rootcause
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const (
+	// traceback begins a Python trace, causedBy each further exception of a Java trace.
+	traceback = "Traceback (most recent call last):"
+	causedBy  = "Caused by: "
+	// stderrFollows ends the first line of the error of a Go worker's child.
+	stderrFollows = "; last lines of stderr:"
+	// maxHead bounds the first line, in characters, when a cause follows it.
+	maxHead = 120
+)
+
+var javaException = regexp.MustCompile(`^[\w$]+(\.[\w$]+)+(Exception|Error)\b`)
+
+// Of returns the first line of a text, followed by the root cause if a later line has it.
+func Of(text string) string {
+	lines := slices.DeleteFunc(strings.Split(strings.TrimSpace(text), "\n"), func(line string) bool { return strings.TrimSpace(line) == "" })
+	if len(lines) == 0 {
+		return ""
+	}
+	cause := strings.TrimSpace(rootCause(lines))
+	head := strings.TrimSpace(lines[0])
+	if cause == "" || strings.Contains(head, cause) {
+		return head
+	}
+	head = strings.TrimRight(strings.TrimSuffix(strings.TrimSuffix(head, stderrFollows), traceback), ": ")
+	if head == "" {
+		return cause
+	}
+	return fmt.Sprintf("%.*s: %s", maxHead, head, cause)
+}
+
+// rootCause prefers a Python trace, because a Java trace around one only says that the child has ended.
+func rootCause(lines []string) string {
+	for i, line := range slices.Backward(lines) {
+		if !strings.HasSuffix(strings.TrimSpace(line), traceback) {
+			continue
+		}
+		if end := slices.IndexFunc(lines[i+1:], func(line string) bool { return line[0] != ' ' && line[0] != '\t' }); end >= 0 {
+			return lines[i+1+end]
+		}
+	}
+	for _, line := range slices.Backward(lines[1:]) {
+		if cause, ok := strings.CutPrefix(line, causedBy); ok {
+			return cause
+		}
+	}
+	if len(lines) > 1 && javaException.MatchString(lines[1]) {
+		return lines[1]
+	}
+	if len(lines) > 1 && strings.HasSuffix(lines[0], stderrFollows) {
+		return lines[len(lines)-1]
+	}
+	return ""
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package releasedapi_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/internal/testbed/releasedapi"
+)
+
+func output(t *testing.T, argv ...string) []string {
+	t.Helper()
+	var complaints strings.Builder
+	cmd := exec.CommandContext(t.Context(), argv[0], argv[1:]...)
+	cmd.Stderr = &complaints
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", argv[0], err, &complaints)
+	}
+	return strings.Split(strings.TrimSpace(string(out)), "\n")
+}
+
+func glob(t *testing.T, pattern string) []string {
+	t.Helper()
+	files, err := filepath.Glob(pattern)
+	if len(files) == 0 {
+		t.Fatalf("no file is %s: %v", pattern, err)
+	}
+	return files
+}
+
+func TestReleasedJavaNames(t *testing.T) {
+	t.Parallel()
+	testbed.NeedJava(t)
+	home := testbed.Need(t, testbed.Home)
+	classes := t.TempDir()
+	javac := []string{"javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", home + "/lib-worker/*", "-d", classes}
+	for _, module := range []string{"stateapi", "federation/stream"} {
+		testbed.Input("../../../" + module + "/java/src")
+		javac = append(javac, glob(t, "../../../"+module+"/java/src/main/java/io/github/guststream/*/*.java")...)
+	}
+	output(t, javac...)
+	var names []string
+	class := "" // empty within a class that is not public
+	for _, line := range output(t, append([]string{"javap", "-protected"}, glob(t, classes+"/io/github/guststream/*/*.class")...)...) {
+		switch {
+		case strings.HasPrefix(line, "public "):
+			_, class, _ = strings.Cut(line, " io.github.guststream.")
+			class, _, _ = strings.Cut(class, " ")
+			names = append(names, strings.TrimSuffix(line, " {"))
+		case !strings.HasPrefix(line, " "):
+			class = ""
+		case class != "":
+			names = append(names, class+": "+strings.TrimSpace(line))
+		}
+	}
+	releasedapi.Keeps(t, "java-names", names)
+}
+
+func TestReleasedPythonNames(t *testing.T) {
+	t.Parallel()
+	testbed.NeedPython(t)
+	testbed.Input("../../../stateapi/python")
+	testbed.Input("../../../python/gust")
+	releasedapi.Keeps(t, "python-names", output(t, "python3", "-B", "testdata/names.py", "../../../stateapi/python"))
+	releasedapi.Keeps(t, "python-gust-names", output(t, "python3", "-B", "testdata/names.py", "../../../python", "gust", "gust.testing"))
+}
+
+// failures is a test that only counts its failures.
+type failures struct {
+	testing.TB
+
+	count int
+}
+
+func (f *failures) Errorf(string, ...any) { f.count++ }
+
+func TestOnlyRemovalsFail(t *testing.T) {
+	t.Parallel()
+	f := &failures{TB: t}
+	releasedapi.Keeps(f, "metrics", append(releasedapi.List(t, "metrics")[2:], "a new one"))
+	if f.count != 2 {
+		t.Errorf("%d failures for two removals and an addition", f.count)
+	}
+}
+
+func TestRecordingKeepsEarlierLines(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("GUST_RECORD_RELEASE", dir)
+	releasedapi.Keeps(t, "names", []string{"old name", "both"})
+	releasedapi.Keeps(t, "names", []string{"both", "new name"})
+	if text, err := os.ReadFile(filepath.Join(dir, "names.txt")); string(text) != "both\nnew name\nold name\n" {
+		t.Errorf("the list is %q, %v", text, err)
+	}
+}
