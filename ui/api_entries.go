@@ -34,7 +34,7 @@ func (s *Server) entryReader(ctx context.Context, r *http.Request) (inspect.Read
 	query := r.URL.Query()
 	keys, badKeys := entrytext.ParseFormat(query.Get("key_format"))
 	values, badValues := entrytext.ParseFormat(query.Get("value_format"))
-	reader := inspect.Reader{Nimbus: relay.Over(s.pool), Keys: keys, Values: values}
+	reader := inspect.Reader{Nimbus: relay.Over(s.pool), Keys: keys, Values: values, Field: query.Get("field")}
 	if err := cmp.Or(badKeys, badValues); err != nil {
 		return reader, refusalError{err, http.StatusBadRequest}
 	}

@@ -42,7 +42,7 @@ With access rules, you see only the states that you may change.`,
 			ctx := cmd.Context()
 			var all []stateview.Conflict
 			err := s.viaNimbusOrZooKeeper(ctx, func(n *leader.Nimbus) (err error) {
-				all, err = inspect.Conflicts().Ask(ctx, relay.Over(n.Client_()), filter.scope(), "", filter.selection(""))
+				all, err = inspect.Conflicts().Ask(ctx, relay.Over(n.Client_()), filter.scope(), "", filter.Selection(""))
 				return err
 			}, func(state *cluster.State) (err error) {
 				all, err = stateview.Conflicts(ctx, state, filter.Matches)
@@ -86,7 +86,7 @@ with the chosen history.`,
 			}
 			ctx, count := cmd.Context(), 0
 			err := s.viaNimbusOrZooKeeper(ctx, func(n *leader.Nimbus) (err error) {
-				request := inspect.ResolveRequest{Selection: filter.selection(""), Keep: keep}
+				request := inspect.ResolveRequest{Selection: filter.Selection(""), Keep: keep}
 				count, err = inspect.Resolve().Ask(ctx, relay.Over(n.Client_()), filter.scope(), "", request)
 				return err
 			}, func(state *cluster.State) (err error) {

@@ -19,20 +19,25 @@ import (
 
 const entriesHelp = `
 
-Keys and values in Kryo, JSON or text are printed as JSON, and anything else as hex. The command
-shows committed data. It works from any machine that reaches Nimbus, also after the topology was
-killed. You need the right to change the topology, or must own the states if it is not running.`
+Keys and values in gust's own encoding, Kryo, JSON or text are printed as JSON, and anything else as
+hex. The kept fields of a bolt appear as BOLT[FIELD]; select them with --component and --field.
+
+The command shows committed data. It works from any machine that reaches Nimbus, also after the
+topology was killed. You need the right to change the topology, or must own the states if it is not
+running.`
 
 // entrySettings are the flags of get and scan.
 type entrySettings struct {
 	stateSettings
 	filter       stateFilter
 	keys, values string
+	field        string
 }
 
 func (s *entrySettings) register(cmd *cobra.Command) {
 	s.registerWithJSON(cmd)
 	s.filter.register(cmd)
+	cmd.Flags().StringVar(&s.field, "field", "", "select one kept field of a bolt, as gust.state.fields names it (default all)")
 	cmd.Flags().StringVar(&s.keys, "key-format", "auto", "how keys are stored: "+entrytext.FormatNames)
 	cmd.Flags().StringVar(&s.values, "value-format", "auto", "how values are stored: "+entrytext.FormatNames)
 }
@@ -48,7 +53,10 @@ func (s *entrySettings) read(cmd *cobra.Command, topology string, do func(inspec
 		return err
 	}
 	return s.viaNimbus(func(nimbus relay.Caller) error {
-		return do(inspect.Reader{Nimbus: nimbus, Scope: s.filter.scope(), Selection: s.filter.selection(""), Keys: keys, Values: values})
+		return do(inspect.Reader{
+			Nimbus: nimbus, Scope: s.filter.scope(), Selection: s.filter.Selection(""), Keys: keys, Values: values,
+			Field: s.field, WholeSnapshots: true,
+		})
 	})
 }
 
@@ -61,8 +69,11 @@ func newStateGet() *cobra.Command {
 
 Write KEY as plain text, or as "gust state scan" prints it: as JSON, or as 0x and hex digits. You need
 not know its type, because 7 finds the string, the Integer and the Long. Put -- before a key that
-begins with a minus sign. A value is cut after 192 KiB.` + entriesHelp,
+begins with a minus sign. A value is cut after 192 KiB.
+
+To print the whole of a field that is kept as a snapshot, give its name as KEY.` + entriesHelp,
 		Example: "  gust state get words moon\n  gust state get words moon --component count --json\n" +
+			"  gust state get words moon --component count --field counts\n  gust state get top-words rankings\n" +
 			"  gust state get orders '[\"eu\",7]'\n  gust state get clicks 0x00ff --value-format int64-be",
 		Args: usage(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -95,7 +106,8 @@ func newStateScan() *cobra.Command {
 		Use:   "scan TOPOLOGY",
 		Short: "List the keys and values of a topology's keyed state",
 		Long: `Prints entries task by task, in the order of their keys' hashes. If more follow, it prints a cursor
-to pass to --after. A value is cut after 16 KiB; "gust state get" shows more of it.
+to pass to --after. A value is cut after 16 KiB; "gust state get" shows more of it. A field that
+is kept as a snapshot is one entry without a key.
 
 The topology keeps running and committing, so a scan is not a snapshot. A key that exists during the
 whole scan is printed exactly once.` + entriesHelp,

@@ -63,7 +63,7 @@ type stateFilter struct{ statectl.Filter }
 
 func (f *stateFilter) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.Owner, "owner", "", "select by the user who submitted the topology, as SITE/USER for another site's user (default any)")
-	cmd.Flags().StringVar(&f.Component, "component", "", "select one component (default all)")
+	cmd.Flags().StringVar(&f.Component, "component", "", "select one component, with its kept fields and Trident states (default all)")
 	cmd.Flags().Int32Var(&f.Task, "task", -1, "select one task by its index in the component, from 0, and not by Storm's task id; -1 selects all")
 }
 

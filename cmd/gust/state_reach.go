@@ -20,7 +20,6 @@ import (
 	"github.com/gust-stream/gust/internal/cli/statectl"
 	"github.com/gust-stream/gust/internal/cli/stormcli"
 	"github.com/gust-stream/gust/internal/format/termtext"
-	"github.com/gust-stream/gust/internal/state/inspect"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/thrift/leader"
 )
@@ -69,14 +68,6 @@ func (s *stateSettings) local(ctx context.Context, m machineFlags) (bool, error)
 
 func (f *stateFilter) scope() relay.Scope {
 	return relay.Scope{Topology: f.Topology, Owner: f.Owner}
-}
-
-func (f *stateFilter) selection(host string) inspect.Selection {
-	selection := inspect.Selection{Component: f.Component, Host: host}
-	if f.Task >= 0 {
-		selection.Task = &f.Task
-	}
-	return selection
 }
 
 // viaNimbusOrZooKeeper is for the commands that can work on the cluster state itself. They do so with the daemons' password for it, and

@@ -52,7 +52,7 @@ func (s *repairSettings) run(cmd *cobra.Command, args []string, here func(*state
 }
 
 func (s *repairSettings) askNimbus(ctx context.Context, nimbus relay.Caller, op relay.Op[inspect.Selection, inspect.Outcome]) (inspect.Outcome, error) {
-	return op.Ask(ctx, nimbus, s.filter.scope(), "", s.filter.selection(s.machines.host))
+	return op.Ask(ctx, nimbus, s.filter.scope(), "", s.filter.Selection(s.machines.host))
 }
 
 func newStateVerify() *cobra.Command {
@@ -147,7 +147,7 @@ unreachable. The tasks that were waiting for them start with empty state.` + mac
 			return s.run(cmd, args, func(c *statectl.Client) error {
 				return c.Remove(cmd.OutOrStdout(), s.filter.Filter, force, s.json)
 			}, func(nimbus relay.Caller) error {
-				request := inspect.RemoveRequest{Selection: s.filter.selection(s.machines.host), Force: force}
+				request := inspect.RemoveRequest{Selection: s.filter.Selection(s.machines.host), Force: force}
 				outcome, err := inspect.Remove().Ask(cmd.Context(), nimbus, s.filter.scope(), "", request)
 				if err != nil {
 					return err
@@ -171,7 +171,7 @@ func (s *repairSettings) removeLost(cmd *cobra.Command, topology string, force b
 		return err
 	}
 	err := s.viaNimbusOrZooKeeper(ctx, func(n *leader.Nimbus) (err error) {
-		request := inspect.RemoveRequest{Selection: s.filter.selection(""), Force: force}
+		request := inspect.RemoveRequest{Selection: s.filter.Selection(""), Force: force}
 		count, err = inspect.RemoveLost().Ask(ctx, relay.Over(n.Client_()), s.filter.scope(), "", request)
 		return err
 	}, func(state *cluster.State) (err error) {

@@ -34,6 +34,9 @@ new number of tasks. Kill the topology first, and submit it with the new numbers
 The keys must be the values that the bolt's input is grouped by. The command checks that every key is
 on the task to which the grouping sends it today, and otherwise refuses and shows such a key.
 
+The Trident states of a bolt are divided too, and so are its kept fields if all of them are kept as
+maps. A bolt with a field that is kept as a snapshot is refused.
+
 For a dataflow, change KeyGroups in its program, and name the new build with --program. The program
 runs on this machine and divides the state of its windows, joins and timers.
 

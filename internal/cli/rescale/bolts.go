@@ -45,7 +45,11 @@ func (r *run) planBolts(ctx context.Context) (changes []*change, _ error) {
 		if err != nil {
 			return nil, c.refuse(err)
 		}
-		format, err := r.inferFormat(ctx, c, clocks)
+		records, err := r.old.readRecords(ctx, c, clocks)
+		if err != nil {
+			return nil, c.refuse(err)
+		}
+		format, err := r.inferFormat(ctx, c, clocks, records)
 		if err != nil {
 			return nil, c.refuse(err)
 		}
@@ -56,23 +60,27 @@ func (r *run) planBolts(ctx context.Context) (changes []*change, _ error) {
 			}
 			var entries atomic.Uint64
 			err := r.old.each(ctx, c, func(ctx context.Context, task int, read reading) error {
-				n, err := r.route(ctx, newPlacer(format, c.def.Encoder, c.From, c.To), task, clocks.carry(task, read), to)
+				n, err := r.route(ctx, newPlacer(format, c.def.Encoder, c.From, c.To), task, clocks.carry(task, records.carry(task, read)), to)
 				entries.Add(n)
 				return err
 			})
-			return entries.Load(), err
+			if err != nil {
+				return 0, err
+			}
+			return entries.Load(), records.finish(ctx, to)
 		}
 	}
 	return changes, nil
 }
 
 // inferFormat reads some keys of each task, and returns the format that explains why they are there.
-func (r *run) inferFormat(ctx context.Context, c *change, k clocks) (keyFormat, error) {
+func (r *run) inferFormat(ctx context.Context, c *change, k clocks, records *records) (keyFormat, error) {
 	var candidates []*placer
 	for _, f := range formatsFor(c.def.Encoder, r.Keys) {
 		if f.integers != nil {
 			f.integers.Store(r.IntegerBits)
 		}
+		f.maps = records.catalog()
 		candidates = append(candidates, newPlacer(f, c.def.Encoder, c.From, c.To))
 	}
 	if candidates == nil {
@@ -86,7 +94,7 @@ func (r *run) inferFormat(ctx context.Context, c *change, k clocks) (keyFormat, 
 			}
 			return nil
 		}
-		prepared, err := k.carry(task, read)(add)
+		prepared, err := k.carry(task, records.carry(task, read))(add)
 		if err == nil && prepared != nil {
 			err = stateapi.Operations(prepared, func(_ byte, key, _ []byte) error { return add(key, nil) })
 		}

@@ -36,16 +36,13 @@ func (o *oldStates) readClocks(ctx context.Context, c *change) (k clocks, err er
 }
 
 // start gives the new states their record.
-func (k clocks) start(ctx context.Context, to *newStates) (err error) {
+func (k clocks) start(ctx context.Context, to *newStates) error {
 	if k.next.Phase == statettl.Off {
 		return nil
 	}
 	var batch stateapi.Batch
 	batch.Put([]byte(statettl.Key), k.next.Bytes())
-	for i := 0; i < len(to.batches) && err == nil; i++ {
-		err = to.send(ctx, to.first+i, batch.Bytes())
-	}
-	return err
+	return to.sendToAll(ctx, batch.Bytes())
 }
 
 // carry wraps the reading of an old task, so that it has no reserved keys and no expired entries, and its deadlines are on the new clock.

@@ -16,8 +16,12 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/gust-stream/gust/internal/format/fieldstate"
+	"github.com/gust-stream/gust/internal/state/javavalue"
 	"github.com/gust-stream/gust/stateapi"
 )
+
+const tridentFormat = "trident"
 
 // keyFormat is one way in which a key can stand for the grouped values.
 type keyFormat struct {
@@ -28,6 +32,8 @@ type keyFormat struct {
 	newDecoder func(encoder string) func(key []byte) (any, error)
 	// integers is nil if the keys have no integers, or record their types.
 	integers *integerBits
+	// maps is the catalog of a field state, each of whose keys begins with a position in it, counted from 1.
+	maps []fieldstate.Field
 }
 
 func keyFormats() []keyFormat {
@@ -35,15 +41,18 @@ func keyFormats() []keyFormat {
 		return func(string) func([]byte) (any, error) { return decode }
 	}
 	return []keyFormat{
-		{"kryo", false, newKryoDecoder, nil},
-		{"kryo-fields", true, newKryoDecoder, nil},
-		{"json", false, plain(decodeJSON), &integerBits{}},
-		{"json-fields", true, plain(decodeJSON), &integerBits{}},
-		{"text", false, plain(decodeText), nil},
-		{"bytes", false, plain(func(key []byte) (any, error) { return key, nil }), nil},
-		{"decimal", false, plain(func(key []byte) (any, error) { return strconv.ParseInt(string(key), 10, 64) }), &integerBits{}},
-		{"int64-be", false, plain(fixedInteger(binary.BigEndian)), &integerBits{}},
-		{"int64-le", false, plain(fixedInteger(binary.LittleEndian)), &integerBits{}},
+		{name: "gust", newDecoder: plain(javavalue.Grouped)},
+		{name: "gust-fields", fields: true, newDecoder: plain(javavalue.Grouped)},
+		{name: tridentFormat, fields: true, newDecoder: plain(javavalue.GroupedByTrident)},
+		{name: "kryo", newDecoder: newKryoDecoder},
+		{name: "kryo-fields", fields: true, newDecoder: newKryoDecoder},
+		{name: "json", newDecoder: plain(decodeJSON), integers: &integerBits{}},
+		{name: "json-fields", fields: true, newDecoder: plain(decodeJSON), integers: &integerBits{}},
+		{name: "text", newDecoder: plain(decodeText)},
+		{name: "bytes", newDecoder: plain(func(key []byte) (any, error) { return key, nil })},
+		{name: "decimal", newDecoder: plain(func(key []byte) (any, error) { return strconv.ParseInt(string(key), 10, 64) }), integers: &integerBits{}},
+		{name: "int64-be", newDecoder: plain(fixedInteger(binary.BigEndian)), integers: &integerBits{}},
+		{name: "int64-le", newDecoder: plain(fixedInteger(binary.LittleEndian)), integers: &integerBits{}},
 	}
 }
 
@@ -60,6 +69,10 @@ func formatsFor(encoder, name string) []keyFormat {
 	def := stateapi.Definition{Encoder: encoder}
 	names := []string{"text", "bytes", "decimal", "int64-be", "int64-le", "json", "json-fields"}
 	switch {
+	case encoder == fieldstate.TridentEncoder:
+		names = []string{tridentFormat}
+	case fieldstate.OfLibrary(encoder):
+		names = []string{"gust", "gust-fields"}
 	case def.Imported():
 		names = append([]string{"kryo", "kryo-fields"}, names...)
 	case strings.HasPrefix(encoder, "default") && stateapi.KryoOf(encoder) != "":

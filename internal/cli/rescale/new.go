@@ -74,6 +74,14 @@ func (s *newStates) send(ctx context.Context, task int, batch []byte) error {
 	}
 }
 
+// sendToAll adds a batch of puts to the states of all the tasks.
+func (s *newStates) sendToAll(ctx context.Context, batch []byte) (err error) {
+	for i := 0; i < len(s.batches) && err == nil; i++ {
+		err = s.send(ctx, s.first+i, batch)
+	}
+	return err
+}
+
 // prepare adds an operation to the prepared batch of one of the tasks.
 func (s *newStates) prepare(task int, op byte, key, value []byte) {
 	s.mu.Lock()

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/worker/grouping"
 )
 
@@ -27,6 +28,20 @@ func newPlacer(f keyFormat, encoder string, from, to int32) *placer {
 
 // place returns the new task of a key that was found on an old one.
 func (p *placer) place(task int, key []byte) (int, error) {
+	if p.format.name == tridentFormat && task == 0 && string(key) == fieldstate.GlobalKey {
+		return 0, nil
+	}
+	if p.format.maps == nil {
+		return p.placeValue(task, key)
+	}
+	next, err := p.placeValue(task, key[1:])
+	if err != nil {
+		return 0, fmt.Errorf("in its field %.200s, %w", p.format.maps[key[0]-1].Path, err)
+	}
+	return next, nil
+}
+
+func (p *placer) placeValue(task int, key []byte) (int, error) {
 	value, err := p.decode(key)
 	if err != nil {
 		return 0, fmt.Errorf("the key %s of task %d cannot be read as %s: %w", show(key), task, p.format.name, err)

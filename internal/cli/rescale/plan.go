@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -89,17 +90,23 @@ func (c *change) include(s *relay.CutState) error {
 // boltOf returns the named bolt to which a component's states belong. "count/window" is an additional state of the bolt "count", and part
 // is then "window". A bolt's own name may have a slash too, which shows if it is named or has another number of tasks.
 func boltOf(states []relay.CutState, component string, named map[string]int32) (bolt, part string, ok bool) {
-	tasksOf := func(component string) int32 {
-		if i := slices.IndexFunc(states, func(s relay.CutState) bool { return s.Component == component }); i >= 0 {
-			return states[i].Tasks
+	stateOf := func(component string) stateapi.Definition {
+		for _, s := range states {
+			if s.Component == component || fieldstate.BoltOf(s.Component, s.Encoder) == component {
+				return s.Definition
+			}
 		}
-		return 0
+		return stateapi.Definition{}
+	}
+	state := stateOf(component)
+	if bolt = fieldstate.BoltOf(state.Component, state.Encoder); bolt != component && named[component] == 0 {
+		return bolt, strings.TrimPrefix(component, bolt+"/"), named[bolt] != 0
 	}
 	for end := len(component); end > 0; end = strings.LastIndexByte(bolt, '/') {
 		bolt = component[:end]
 		if _, ok = named[bolt]; ok {
-			own := tasksOf(bolt)
-			return bolt, strings.TrimPrefix(component[end:], "/"), own == 0 || own == tasksOf(component)
+			own := stateOf(bolt).Tasks
+			return bolt, strings.TrimPrefix(component[end:], "/"), own == 0 || own == state.Tasks
 		}
 	}
 	return "", "", false
@@ -112,7 +119,11 @@ func checkBolts(states []relay.CutState, named []string) error {
 		if s.Encoder == stateapi.DataflowEncoder {
 			return errors.New("this topology is a dataflow; set KeyGroups in its program, and name the new build with --program")
 		}
-		if base, _, _ := strings.Cut(s.Component, "/"); !strings.HasPrefix(base, "$") && !slices.Contains(known, base) {
+		base := fieldstate.BoltOf(s.Component, s.Encoder)
+		if base == s.Component {
+			base, _, _ = strings.Cut(base, "/")
+		}
+		if !strings.HasPrefix(base, "$") && !slices.Contains(known, base) {
 			known = append(known, base)
 		}
 	}

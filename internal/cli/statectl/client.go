@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net"
 
+	"github.com/gust-stream/gust/internal/state/inspect"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/wire"
 )
@@ -80,8 +81,16 @@ type Filter struct {
 
 // Matches reports whether the filter selects a state.
 func (f *Filter) Matches(n stateapi.Name) bool {
-	return (f.Topology == "" || f.Topology == n.Topology) && (f.Owner == "" || f.Owner == n.Owner) &&
-		(f.Component == "" || f.Component == n.Component) && (f.Task < 0 || f.Task == n.Task)
+	return (f.Topology == "" || f.Topology == n.Topology) && (f.Owner == "" || f.Owner == n.Owner) && f.Selection("").Has(n)
+}
+
+// Selection returns the filter's component and task, with a host that may be empty.
+func (f *Filter) Selection(host string) inspect.Selection {
+	selection := inspect.Selection{Component: f.Component, Host: host}
+	if f.Task >= 0 {
+		selection.Task = &f.Task
+	}
+	return selection
 }
 
 // List returns the states on the server that match the filter.
@@ -96,7 +105,7 @@ func (c *Client) List(filter Filter) ([]wire.Info, error) {
 		if f.Err() != nil {
 			break
 		}
-		if filter.Matches(info.Name) {
+		if filter.Matches(info.Name) && filter.Selection("").Includes(info.Definition) {
 			infos = append(infos, info)
 		}
 	}

@@ -26,7 +26,7 @@ const maxKeyColumn = 40
 func PrintEntries(out io.Writer, entries []inspect.Entry, header bool) error {
 	components, keys := len("COMPONENT"), len("KEY")
 	for i := range entries {
-		components = max(components, utf8.RuneCountInString(entries[i].Component))
+		components = max(components, utf8.RuneCountInString(origin(&entries[i])))
 		keys = max(keys, min(utf8.RuneCountInString(entries[i].KeyText), maxKeyColumn))
 	}
 	w := bufio.NewWriter(out)
@@ -39,15 +39,29 @@ func PrintEntries(out io.Writer, entries []inspect.Entry, header bool) error {
 	for i := range entries {
 		e := &entries[i]
 		value := e.ValueText
-		if e.Truncated {
+		if e.Truncated && e.Snapshot {
+			value += fmt.Sprintf("  (cut; the snapshot has %d bytes)", e.ValueBytes)
+		} else if e.Truncated {
 			value += fmt.Sprintf("  (cut; the value has %d bytes)", e.ValueBytes)
 		}
 		if e.ValueClass != "" {
 			value += "  (" + e.ValueClass + ")"
 		}
-		line(e.Component, strconv.Itoa(int(e.Task)), e.KeyText, value)
+		if e.KeyHex != "" {
+			value += "  (key " + e.KeyHex + ")"
+		}
+		line(origin(e), strconv.Itoa(int(e.Task)), cmp.Or(e.KeyText, "-"), value)
 	}
 	return w.Flush()
+}
+
+// origin returns an entry's component, with its field if it has one. A column for fields would be missing from the header of a scan that
+// begins with other states.
+func origin(e *inspect.Entry) string {
+	if e.Field == "" {
+		return e.Component
+	}
+	return e.Component + "[" + e.Field + "]"
 }
 
 // Scan holds the options of "gust state scan". A Limit of 0 means all entries.

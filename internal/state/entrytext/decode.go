@@ -12,7 +12,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -48,6 +47,8 @@ type Decoded struct {
 	JSON json.RawMessage
 	// Class names the Java class that kept a Kryo value from being decoded.
 	Class string
+	// Partial is set if JSON leaves out a part of a Gust value.
+	Partial bool
 }
 
 // String returns one line of printable text. It is the JSON, but Hex has no quotes.
@@ -58,10 +59,13 @@ func (d Decoded) String() string {
 	return string(d.JSON)
 }
 
-// Decode decodes data, or only the beginning of a longer value if cut is set. Such a beginning is shown as text or as hex.
+// Decode decodes data, or only the beginning of a longer value if cut is set. Such a beginning is shown as text or as hex,
+// but a Gust value as far as it goes.
 func Decode(data []byte, c Codec, cut bool) Decoded {
 	class := ""
 	switch {
+	case c.Format == Gust:
+		return decodeGust(data, c, cut)
 	case cut && c.Format != Hex:
 		if text := withoutSplitRune(data); isText(text) {
 			return encode(Text, string(text))
@@ -89,9 +93,8 @@ func Decode(data []byte, c Codec, cut bool) Decoded {
 // DecodeKey is Decode for a key. It shows JSON as text or as hex if Keys would otherwise not find it, as when it has spaces.
 func DecodeKey(key []byte, c Codec) Decoded {
 	d := Decode(key, c, false)
-	same := func(other []byte) bool { return bytes.Equal(other, key) }
 	switch {
-	case d.Format != JSON || same(d.JSON) || slices.ContainsFunc(Keys(d.String(), c), same):
+	case d.Format != JSON || bytes.Equal(d.JSON, key) || c.Finds(d.String(), key):
 		return d
 	case c.Format == Auto:
 		return Decode(key, Codec{Format: Text}, false)

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/gust-stream/gust/internal/state/javavalue"
 	"github.com/gust-stream/gust/messaging/kryo"
 )
 
@@ -44,7 +45,7 @@ func Keys(text string, c Codec) [][]byte {
 func AllKeys(text string, format Format) [][]byte {
 	formats := []Format{format}
 	if format == Auto {
-		formats = []Format{Auto, JSON, Kryo}
+		formats = []Format{Auto, JSON, Kryo, Gust}
 	}
 	var keys [][]byte
 	for _, f := range formats {
@@ -64,6 +65,8 @@ func parseJSON(text string) (value any, ok bool) {
 // encodings returns the ways in which a program may have written a value that JSON has given.
 func (c Codec) encodings(value any) (keys [][]byte) {
 	switch c.Format {
+	case Gust:
+		return javavalue.Encodings(value)
 	case Kryo:
 		return kryoEncodings(value, c.OldKryo)
 	case JSON:

@@ -5,14 +5,18 @@
 package inspect
 
 import (
-	"bytes"
+	"cmp"
 	"context"
+	"encoding/hex"
 	"encoding/json"
 	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/state/entrytext"
+	"github.com/gust-stream/gust/internal/state/javavalue"
 	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/stateapi/segment"
 	"github.com/gust-stream/gust/thrift/extension"
 )
 
@@ -31,6 +35,12 @@ type Entry struct {
 	Truncated  bool `json:"truncated,omitempty"`
 	// ValueClass names the Java class that kept the value from being decoded.
 	ValueClass string `json:"value_class,omitempty"`
+	// KeyHex finds a key that KeyText does not, such as an object of the topology's classes.
+	KeyHex string `json:"key_hex,omitempty"`
+	// Field is the path of a bolt's field. If Snapshot is set, ValueBytes is the length of the task's whole snapshot, and an entry with an
+	// empty KeyText is the whole field.
+	Field    string `json:"field,omitempty"`
+	Snapshot bool   `json:"snapshot,omitempty"`
 }
 
 // Page is the decoded result of a get, or one page of a scan.
@@ -48,6 +58,10 @@ type Reader struct {
 	Scope  relay.Scope
 	Selection
 	Keys, Values entrytext.Format
+	// Field, if not empty, selects one field of the bolts that keep their fields.
+	Field string
+	// WholeSnapshots reads snapshots beyond GetValueBytes. That takes more memory than a daemon should spend on a request.
+	WholeSnapshots bool
 }
 
 // Get returns the entries whose key the text may stand for. A key can be in several tasks, depending on the grouping. The result has no
@@ -63,43 +77,112 @@ func (r Reader) Get(ctx context.Context, key string) (Page, error) {
 	if keys = slices.DeleteFunc(keys, func(k []byte) bool { return len(k) > MaxKey }); len(keys) == 0 {
 		return Page{}, relay.Errorf(extension.Invalid, "a key has at most %d bytes", MaxKey)
 	}
-	found, err := Get().Ask(ctx, r.Nimbus, r.Scope, "", GetRequest{Selection: r.Selection, Keys: keys})
+	q := r.begin()
+	found, err := q.getWithCatalogs(ctx, keys)
 	if err != nil {
 		return Page{}, err
 	}
-	for i := range found.Parts { // The request had the encodings of all encoders, and another one's can match by chance.
-		part := &found.Parts[i]
+	for _, part := range found.Parts {
 		codec, _ := entrytext.Codecs(part.Encoder, r.Keys, r.Values)
-		meant := entrytext.Keys(key, codec)
-		part.Entries = slices.DeleteFunc(part.Entries, func(e Raw) bool {
-			return !slices.ContainsFunc(meant, func(k []byte) bool { return bytes.Equal(k, e.Key) })
-		})
+		for _, e := range part.Entries { // The request had the encodings of all encoders, and another one's can match by chance.
+			if part.Encoder != fieldstate.Encoder && codec.Finds(key, e.Key) {
+				q.add(ctx, part, e)
+			}
+		}
 	}
-	page := r.decode(found)
+	if q.getFromFields(ctx, found.Parts, key); q.err != nil {
+		return Page{}, q.err
+	}
+	page := q.page
+	page.Unread = slices.Compact(slices.Sorted(slices.Values(page.Unread)))
+	slices.SortStableFunc(page.Entries, func(a, b Entry) int {
+		return cmp.Or(strings.Compare(a.Component, b.Component), cmp.Compare(a.Task, b.Task), strings.Compare(a.Field, b.Field))
+	})
 	if len(page.Entries) == 0 && len(page.Unread) > 0 {
 		return Page{}, relay.Errorf(extension.Unavailable, "the key was not found, but not all tasks could be read: %s", strings.Join(page.Unread, "; "))
 	}
 	return page, nil
 }
 
-// Scan returns at most limit entries, after the cursor that the previous page had as Next. A page may be shorter although more follow.
+// maxRequests limits the pages that one Scan asks for while it finds nothing to show.
+const maxRequests = 50
+
+// Scan returns at most limit entries, after the cursor that the previous page had as Next. A page may be shorter although more follow. It
+// is longer if the limit falls among the fields of one snapshot.
 func (r Reader) Scan(ctx context.Context, after string, limit int) (Page, error) {
-	found, err := Scan().Ask(ctx, r.Nimbus, r.Scope, "", ScanRequest{Selection: r.Selection, After: after, Limit: limit})
-	return r.decode(found), err
+	q, request := r.begin(), ScanRequest{Selection: r.Selection, After: after, Limit: limit}
+	if r.Field != "" && after == "" {
+		if _, err := q.getWithCatalogs(ctx, nil); err != nil {
+			return Page{}, err
+		}
+		q.page.Unread = nil // The scan fails when it reaches such a task.
+	}
+	for range maxRequests {
+		found, err := Scan().Ask(ctx, r.Nimbus, q.Scope, "", request)
+		if err != nil {
+			return Page{}, err
+		}
+		q.note(found)
+		if q.page.Next = q.addPage(ctx, found, limit); q.err != nil || q.page.Next == "" || len(q.page.Entries) > 0 {
+			break
+		}
+		request.After, request.Limit = q.page.Next, MaxEntries
+	}
+	return q.page, q.err
 }
 
-func (r Reader) decode(found Found) Page {
-	page := Page{Topology: found.Scope.Topology, Owner: found.Scope.Owner, Entries: []Entry{}, Next: found.Next, Unread: found.Unread}
+// addPage adds entries up to the limit, and returns the cursor of the rest. A cursor cannot separate keys with one hash.
+func (q *query) addPage(ctx context.Context, found Found, limit int) (next string) {
 	for _, part := range found.Parts {
-		keys, values := entrytext.Codecs(part.Encoder, r.Keys, r.Values)
-		for _, e := range part.Entries {
-			cut := len(e.Value) < e.Length
-			key, value := entrytext.DecodeKey(e.Key, keys), entrytext.Decode(e.Value, values, cut)
-			page.Entries = append(page.Entries, Entry{
-				Component: part.Component, Task: part.Index, Key: key.JSON, Value: value.JSON, KeyText: key.String(), ValueText: value.String(),
-				KeyFormat: key.Format, ValueFormat: value.Format, ValueBytes: e.Length, Truncated: cut, ValueClass: value.Class,
-			})
+		for i, e := range part.Entries {
+			if len(q.page.Entries) >= limit && (i == 0 || segment.Hash(e.Key) != segment.Hash(part.Entries[i-1].Key)) {
+				return Cursor(part.Task, segment.Hash(e.Key))
+			}
+			q.add(ctx, part, e)
 		}
 	}
-	return page
+	return found.Next
+}
+
+// add decodes a stored entry, unless it is a record of the Java library, a removed key of Trident, or not of the selected field.
+func (q *query) add(ctx context.Context, part Part, e Raw) {
+	var field fieldstate.Field
+	switch {
+	case part.Encoder == fieldstate.Encoder && string(e.Key) == fieldstate.SnapshotKey:
+		q.addSnapshot(ctx, part)
+		return
+	case fieldstate.OfLibrary(part.Encoder) && fieldstate.IsRecord(e.Key):
+		return
+	case part.Encoder == fieldstate.Encoder && len(e.Key) > 0:
+		field, e.Key = q.mapOf(ctx, part.Task, e.Key[0]), e.Key[1:]
+	case part.Encoder == fieldstate.TridentEncoder:
+		if value, length, ok := javavalue.TridentValue(e.Value, e.Length); javavalue.IsNull(value) {
+			return
+		} else if ok {
+			e.Value, e.Length = value, length
+		}
+	}
+	if !q.selects(field) {
+		return
+	}
+	keys, values := entrytext.Codecs(part.Encoder, q.Keys, q.Values)
+	keys.Classes = func() javavalue.Classes { return q.classesOf(ctx, part.Task, field.Map) }
+	values.Classes = keys.Classes
+	cut := len(e.Value) < e.Length
+	entry := newEntry(part, field.Path, entrytext.DecodeKey(e.Key, keys), entrytext.Decode(e.Value, values, cut), e.Length)
+	entry.Truncated = entry.Truncated || cut
+	if entry.KeyFormat == entrytext.Gust && !keys.Finds(entry.KeyText, e.Key) {
+		entry.KeyHex = "0x" + hex.EncodeToString(e.Key)
+	}
+	q.page.Entries = append(q.page.Entries, entry)
+}
+
+func newEntry(part Part, field string, key, value entrytext.Decoded, length int) Entry {
+	if field != "" {
+		part.Component = fieldstate.BoltOf(part.Component, part.Encoder)
+	}
+	return Entry{
+		Component: part.Component, Task: part.Index, Field: field, Key: key.JSON, Value: value.JSON, KeyText: key.String(), ValueText: value.String(),
+		KeyFormat: key.Format, ValueFormat: value.Format, ValueBytes: length, Truncated: value.Partial, ValueClass: value.Class,
+	}
 }

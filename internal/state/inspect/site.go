@@ -5,9 +5,12 @@
 package inspect
 
 import (
+	"encoding/base64"
+	"fmt"
 	"strings"
 
 	"github.com/gust-stream/gust/cluster/stateview"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/wire"
@@ -40,9 +43,15 @@ type Selection struct {
 	Host string `json:"host,omitempty"`
 }
 
-// Has reports whether the selection includes a state's component and task.
+// Includes reports whether the selection includes a state's component and task. A bolt's name also selects its fields and its Trident states.
+func (s Selection) Includes(d stateapi.Definition) bool {
+	named := s.Component == "" || s.Component == d.Component || s.Component == fieldstate.BoltOf(d.Component, d.Encoder)
+	return named && (s.Task == nil || *s.Task == d.Task)
+}
+
+// Has is Includes for a state of which only the name is known.
 func (s Selection) Has(n stateapi.Name) bool {
-	return (s.Component == "" || s.Component == n.Component) && (s.Task == nil || *s.Task == n.Task)
+	return s.Includes(stateapi.Definition{Name: n, Encoder: fieldstate.LikelyEncoder(n.Component)})
 }
 
 // GetRequest asks for the entries with any of the keys.
@@ -56,6 +65,11 @@ type ScanRequest struct {
 	Selection
 	After string `json:"after,omitempty"`
 	Limit int    `json:"limit"`
+}
+
+// Cursor returns the After with which a scan continues at a task's keys with a hash.
+func Cursor(task relay.Task, hash uint64) string {
+	return fmt.Sprintf("%d.%x.%s", task.Index, hash, base64.RawURLEncoding.EncodeToString([]byte(task.Component)))
 }
 
 // Found is the answer to Get and Scan.

@@ -39,7 +39,7 @@ func (s *Service) selected(ctx context.Context, operation string, asked relay.Sc
 		return relay.Listing{}, err
 	}
 	l, err := s.list(ctx, scope, struct{}{})
-	l.States = slices.DeleteFunc(l.States, func(state relay.State) bool { return state.Node == "" || !q.Has(state.Name) })
+	l.States = slices.DeleteFunc(l.States, func(state relay.State) bool { return state.Node == "" || !q.Includes(state.Definition) })
 	if err == nil && len(l.States) == 0 {
 		err = errNoState(scope)
 	}
@@ -140,9 +140,7 @@ type cursor struct {
 	hash uint64
 }
 
-func (c cursor) String() string {
-	return fmt.Sprintf("%d.%x.%s", c.task.Index, c.hash, base64.RawURLEncoding.EncodeToString([]byte(c.task.Component)))
-}
+func (c cursor) String() string { return inspect.Cursor(c.task, c.hash) }
 
 func parseCursor(text string) (cursor, error) {
 	if text == "" {

@@ -63,7 +63,7 @@ func (s *Service) holders(ctx context.Context, scope relay.Scope, q inspect.Sele
 		}
 	}
 	for i := range records {
-		if w := &records[i]; w.Exists() && picks(w.Def.Name) {
+		if w := &records[i]; w.Exists() && scope.Has(w.Def.Name) && q.Includes(w.Def) {
 			add(string(w.Config.Owner)).primaryOf[w.Def.Name] = w
 		}
 	}

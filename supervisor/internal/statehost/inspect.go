@@ -79,7 +79,7 @@ func (h *Host) describe(_ context.Context, scope relay.Scope, q inspect.Selectio
 	if _, err := h.readyStore(); err != nil || m == nil {
 		return nil, relay.Errorf(extension.Unavailable, "its state server is not ready")
 	}
-	return slices.DeleteFunc(m.States(), func(i wire.Info) bool { return !scope.Has(i.Name) || !q.Has(i.Name) }), nil
+	return slices.DeleteFunc(m.States(), func(i wire.Info) bool { return !scope.Has(i.Name) || !q.Includes(i.Definition) }), nil
 }
 
 func (h *Host) verifyStates(ctx context.Context, scope relay.Scope, q inspect.Selection) (outcome inspect.Outcome, _ error) {

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file reads the records that the Java library stores beside a state's entries.
+
+package fieldstate
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// The keys of records. A map's number follows ClassesPrefix and SizePrefix.
+const (
+	CatalogKey    = "\xff\x00"
+	SnapshotKey   = "\xff\x01"
+	ClassesPrefix = "\xff\x02"
+	SizePrefix    = "\xff\x03"
+)
+
+// The records of Trident state. Like a table of classes, each is merged by taking the union of its lines.
+const (
+	FingerprintKey = "\xff\x04"
+	LastBatchKey   = "\xff\x05"
+	RemovalsKey    = "\xff\x06"
+)
+
+// GlobalKey is the stored key of Trident's global aggregate, which the first task keeps.
+const GlobalKey = "\x99$MEMORY-MAP-STATE-GLOBAL$"
+
+// MaxMap is the highest number of a map.
+const MaxMap = 254
+
+// IsRecord reports whether a key is one of the library's own, in a state whose encoder is OfLibrary.
+func IsRecord(key []byte) bool { return len(key) > 0 && key[0] == 0xff }
+
+// ClassesKey returns the key of a map's table of classes. Number 0 is for all other values.
+func ClassesKey(number byte) string { return string(append([]byte(ClassesPrefix), number)) }
+
+// Field is a line of a task's catalog.
+type Field struct {
+	Path string
+	// Map is the first byte of the keys of its entries, or 0 if the field is part of the snapshot.
+	Map           byte
+	TypeArguments string
+	// How is "map", or "snapshot" with the reason.
+	How string
+}
+
+// ParseCatalog reads the value of CatalogKey.
+func ParseCatalog(catalog []byte) (fields []Field, _ error) {
+	var taken [MaxMap + 1]bool
+	for line := range strings.Lines(string(catalog)) {
+		parts := strings.SplitN(strings.TrimSuffix(line, "\n"), "\t", 4)
+		number, err := strconv.ParseUint(parts[min(1, len(parts)-1)], 10, 8)
+		if len(parts) < 4 || err != nil || number > MaxMap || taken[number] {
+			return nil, fmt.Errorf("the list of its stored fields is damaged at %.100q", line)
+		}
+		taken[number] = number > 0
+		fields = append(fields, Field{Path: parts[0], Map: byte(number), TypeArguments: parts[2], How: parts[3]})
+	}
+	return fields, nil
+}
+
+// FormatCatalog returns the value of CatalogKey.
+func FormatCatalog(fields []Field) (catalog []byte) {
+	for _, f := range fields {
+		catalog = fmt.Appendf(catalog, "%s\t%d\t%s\t%s\n", f.Path, f.Map, f.TypeArguments, f.How)
+	}
+	return catalog
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file fetches the records that the entries of the Java library refer to.
+
+package inspect
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/internal/format/fieldstate"
+	"github.com/gust-stream/gust/internal/state/javavalue"
+	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/stateapi/table"
+	"github.com/gust-stream/gust/thrift/extension"
+)
+
+// query is one get or one page of a scan. It keeps the first failure to read a record in err, and then reads no more of them.
+type query struct {
+	Reader
+	page     Page
+	catalogs map[relay.Task][]fieldstate.Field
+	classes  map[taskMap]javavalue.Classes
+	err      error
+}
+
+type taskMap struct {
+	task   relay.Task
+	number byte
+}
+
+func (r Reader) begin() *query {
+	return &query{Reader: r, page: Page{Entries: []Entry{}}, catalogs: map[relay.Task][]fieldstate.Field{}, classes: map[taskMap]javavalue.Classes{}}
+}
+
+// note takes from an answer the owner that Nimbus has chosen, and the tasks that it has not read.
+func (q *query) note(found Found) {
+	q.Scope, q.page.Topology, q.page.Owner = found.Scope, found.Scope.Topology, found.Scope.Owner
+	q.page.Unread = append(q.page.Unread, found.Unread...)
+}
+
+// record returns a record of one task, which is empty if the task lacks it.
+func (q *query) record(ctx context.Context, task relay.Task, key string) Raw {
+	if q.err != nil {
+		return Raw{}
+	}
+	request := GetRequest{Selection: Selection{Component: task.Component, Task: &task.Index}, Keys: [][]byte{[]byte(key)}}
+	found, err := Get().Ask(ctx, q.Nimbus, q.Scope, "", request)
+	for _, part := range found.Parts {
+		if part.Task == task && len(part.Entries) > 0 {
+			return part.Entries[0]
+		}
+	}
+	if q.err = err; len(found.Unread) > 0 {
+		q.err = relay.Errorf(extension.Unavailable, "%s", strings.Join(found.Unread, "; "))
+	}
+	return Raw{}
+}
+
+// classesOf returns a table of classes. Tables only grow, so one that is read after a value has all its classes.
+func (q *query) classesOf(ctx context.Context, task relay.Task, number byte) javavalue.Classes {
+	id := taskMap{task, number}
+	if q.classes[id] == nil {
+		q.classes[id] = javavalue.ParseClasses(q.record(ctx, task, fieldstate.ClassesKey(number)).Value)
+	}
+	return q.classes[id]
+}
+
+func (q *query) catalogOf(ctx context.Context, task relay.Task) []fieldstate.Field {
+	if _, known := q.catalogs[task]; !known {
+		q.setCatalog(task, q.record(ctx, task, fieldstate.CatalogKey).Value)
+	}
+	return q.catalogs[task]
+}
+
+func (q *query) setCatalog(task relay.Task, catalog []byte) {
+	var err error
+	if q.catalogs[task], err = fieldstate.ParseCatalog(catalog); err != nil {
+		q.err = cmp.Or(q.err, fmt.Errorf("%s: %w", task, err))
+	}
+}
+
+var errFound = errors.New("the snapshot was found")
+
+// wholeSnapshot reads a snapshot that is too long for one answer. Each commit may replace it, so it takes the pieces from a cut.
+func (q *query) wholeSnapshot(ctx context.Context, task relay.Task) (snapshot Raw, _ error) {
+	cut, err := relay.OpenCut(ctx, q.Nimbus, q.Scope)
+	if err != nil {
+		return snapshot, err
+	}
+	defer cut.Close(ctx)
+	i := slices.IndexFunc(cut.States, func(s relay.CutState) bool { return relay.TaskOf(s.Name) == task })
+	if i < 0 {
+		return snapshot, relay.Errorf(extension.Unavailable, "the state of %s is no longer in this site", task)
+	}
+	err = cut.Read(ctx, i, func(r relay.Record) error {
+		if r.Kind != relay.Image {
+			return nil
+		}
+		return table.EachOfImage(r.Data, r.Prefix, r.Depth, func(key, value []byte) error {
+			if string(key) != fieldstate.SnapshotKey {
+				return nil
+			}
+			snapshot = Raw{Value: bytes.Clone(value), Length: len(value)}
+			return errFound
+		})
+	})
+	if errors.Is(err, errFound) {
+		return snapshot, nil
+	}
+	return snapshot, err
+}
