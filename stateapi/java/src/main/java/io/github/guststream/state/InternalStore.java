@@ -30,6 +30,11 @@ public final class InternalStore implements Store {
         return new InternalStore(state);
     }
 
+    /** Has the spouts replay what the previous worker lost, also if this one opens no state. */
+    public static void replayEarly(Map<String, Object> conf, TopologyContext context) {
+        REPLAY.begin(conf, context);
+    }
+
     /** Reports that a task has received its first tuple from another component, so the rest of the topology has found this worker. */
     public static void inputArrived() {
         REPLAY.inputArrived();

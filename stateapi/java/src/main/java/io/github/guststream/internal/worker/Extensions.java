@@ -5,8 +5,10 @@ package io.github.guststream.internal.worker;
 import io.github.guststream.internal.fields.CommitWhenIdle;
 import io.github.guststream.internal.fields.FieldBolt;
 import io.github.guststream.internal.fields.FieldSettings;
+import io.github.guststream.internal.trident.TridentBolt;
 import java.io.IOException;
 import java.io.Serializable;
+import java.util.List;
 import java.util.Map;
 import org.apache.storm.Thrift;
 import org.apache.storm.daemon.StormCommon;
@@ -34,27 +36,34 @@ public final class Extensions {
         StormCommon.setInstance(new StormCommon() {
             @Override
             protected StormTopology systemTopologyImpl(Map<String, Object> conf, StormTopology topology) throws InvalidTopologyException {
-                return wrap(conf, super.systemTopologyImpl(conf, topology));
+                return wrap(conf, super.systemTopologyImpl(conf, topology), TridentBolt.components(conf, topology));
             }
         });
     }
 
     /** Storm builds the system topology several times, so this has no side effects and runs none of the topology's code. */
-    static StormTopology wrap(Map<String, Object> conf, StormTopology system) {
+    static StormTopology wrap(Map<String, Object> conf, StormTopology system, List<String> trident) {
         system.get_bolts().forEach((id, bolt) -> {
-            FieldSettings settings = FieldSettings.of(conf, id);
-            if (settings != null && !Utils.isSystemId(id) && !bolt.get_bolt_object().is_set_shell()) {
-                bolt.set_bolt_object(ComponentObject.serialized_java(Utils.javaSerialize(new WithFields(bolt, id, settings))));
+            FieldSettings settings = Utils.isSystemId(id) ? null : FieldSettings.of(conf, id);
+            if ((settings != null || trident.contains(id)) && !bolt.get_bolt_object().is_set_shell()) {
+                bolt.set_bolt_object(ComponentObject.serialized_java(Utils.javaSerialize(new Extended(bolt, id, settings, trident.contains(id)))));
             }
         });
         return system;
     }
 
     /** Turns into the bolt when its task deserializes it. */
-    private record WithFields(Bolt component, String id, FieldSettings settings) implements Serializable {
+    private record Extended(Bolt component, String id, FieldSettings settings, boolean trident) implements Serializable {
         private Object readResolve() {
+            if (trident) {
+                return new TridentBolt(component.get_bolt_object().get_serialized_java(), this::withFields);
+            }
             Object bolt = Utils.getSetComponentObject(component.get_bolt_object());
-            return FieldBolt.around((IBolt) (bolt instanceof JavaObject described ? Thrift.instantiateJavaObject(described) : bolt), id, settings);
+            return withFields((IBolt) (bolt instanceof JavaObject described ? Thrift.instantiateJavaObject(described) : bolt));
+        }
+
+        private IBolt withFields(IBolt bolt) {
+            return settings == null ? bolt : FieldBolt.around(bolt, id, settings);
         }
     }
 }

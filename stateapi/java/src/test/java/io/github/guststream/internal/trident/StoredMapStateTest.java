@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.trident;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.github.guststream.internal.codec.Codec;
+import io.github.guststream.internal.store.MemoryStore;
+import io.github.guststream.internal.store.Store;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.apache.storm.topology.FailedException;
+import org.apache.storm.trident.state.ValueUpdater;
+import org.apache.storm.trident.testing.MemoryMapState;
+import org.apache.storm.tuple.Values;
+import org.junit.jupiter.api.Test;
+
+/** Compares the state with Storm's, and checks what it keeps through crashes, replays and restarted txids. */
+@SuppressWarnings({"rawtypes", "unchecked"})
+class StoredMapStateTest {
+    private static final String NAME = "b-0/trident-state1";
+    private static final List<List<Object>> A = List.of(List.of("a"));
+    private static final ValueUpdater<Object> INCREMENT = old -> old == null ? 1L : (Long) old + 1;
+
+    private final List<String> warnings = new ArrayList<>();
+    private MemoryStore store = new MemoryStore();
+    private long cacheBytes = StoredMapState.CACHE_BYTES;
+    private long coordinator = 1;
+    private StoredMapState state;
+
+    /** Equal users can have different bytes. */
+    record User(int id, int visit) {
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof User user && user.id == id;
+        }
+
+        @Override
+        public int hashCode() {
+            return id;
+        }
+
+        @Override
+        public String toString() {
+            return "user " + id;
+        }
+    }
+
+    StoredMapStateTest() {
+        crash();
+    }
+
+    private void crash() {
+        store = store.reopen();
+        state = new StoredMapState(NAME, store, new Position(NAME, store, () -> coordinator, e -> warnings.add(e.getMessage())), cacheBytes);
+    }
+
+    private void batch(long txid, Runnable work) {
+        state.beginCommit(txid);
+        work.run();
+        state.commit(txid);
+    }
+
+    private Object count(long txid) {
+        batch(txid, () -> state.update(INCREMENT));
+        return state.get();
+    }
+
+    static void assertMentions(Object message, String... parts) {
+        Arrays.stream(parts).forEach(part -> assertTrue(message.toString().contains(part), message + " lacks " + part));
+    }
+
+    private static List<String> tuples(MemoryMapState<Object> map) {
+        List<String> all = new ArrayList<>();
+        map.getTuples().forEachRemaining(tuple -> all.add(tuple.toString()));
+        Collections.sort(all);
+        return all;
+    }
+
+    private static List<Object> key(Random random) {
+        int n = random.nextInt(3);
+        return List.of(new Values("w" + n), new Values(n), new Values((long) n), new Values("é", n, null), new Values(),
+                new Values(new User(n, random.nextInt())), new Values(n, new Values(n))).get(random.nextInt(7));
+    }
+
+    /** Runs a generated batch up to its commit, and returns all that it saw. */
+    private static List<String> attempt(MemoryMapState<Object> map, Long txid, long seed, boolean inPlace) {
+        Random random = new Random(seed);
+        ValueUpdater<Object> updater = !inPlace ? INCREMENT : old -> {
+            List<Integer> list = old == null ? new ArrayList<>() : (List<Integer>) old;
+            list.add(random.nextInt(100));
+            return list;
+        };
+        List<String> seen = new ArrayList<>();
+        map.beginCommit(txid);
+        for (int steps = random.nextInt(8); steps > 0; steps--) {
+            List<List<Object>> keys = IntStream.range(0, random.nextInt(5)).mapToObj(i -> key(random)).toList();
+            switch (random.nextInt(9)) {
+                case 0 -> seen.add(map.multiGet(keys) + " " + map.get());
+                case 1 -> map.multiPut(keys, keys.stream().map(key -> random.nextInt(4) == 0 ? null : updater.update(null)).toList());
+                case 2 -> map.multiRemove(keys);
+                case 3 -> seen.add(map.update(updater).toString());
+                case 4 -> map.set(updater.update(null));
+                case 5 -> seen.add("scan " + tuples(map));
+                case 6 -> map.multiGet(keys).forEach(updater::update);
+                default -> seen.add(map.multiUpdate(keys, Collections.nCopies(keys.size(), updater)).toString());
+            }
+        }
+        return seen;
+    }
+
+    private MemoryMapState<Object> startBoth(int seed) {
+        store = new MemoryStore();
+        cacheBytes = List.of(0L, 2000L, StoredMapState.CACHE_BYTES).get(seed % 3);
+        crash();
+        return new MemoryMapState<>(UUID.randomUUID().toString());
+    }
+
+    @Test
+    void equalsStormsStateWhenReplaysDiffer() {
+        for (int seed = 0; seed < 150; seed++) {
+            Random random = new Random(seed);
+            MemoryMapState<Object> storm = startBoth(seed);
+            for (long next = 1; next < 20; next += random.nextInt(2)) {
+                Long txid = seed % 10 == 0 ? null : next;
+                long program = random.nextLong();
+                assertEquals(attempt(storm, txid, program, false), attempt(state, txid, program, false), "seed " + seed);
+                storm.commit(txid);
+                state.commit(txid);
+                if (random.nextInt(4) == 0) {
+                    crash();
+                }
+                assertEquals(tuples(storm), tuples(state), "seed " + seed);
+            }
+        }
+        assertEquals(List.of(), warnings);
+    }
+
+    /** Storm's state runs each batch once, because it would count these replays twice. */
+    @Test
+    void updatesInPlaceAreExactThroughReplaysAndCrashes() {
+        for (int seed = 0; seed < 150; seed++) {
+            Random random = new Random(seed);
+            MemoryMapState<Object> storm = startBoth(seed);
+            for (long txid = 1; txid < 20; txid++) {
+                long program = random.nextLong();
+                List<String> expected = attempt(storm, txid, program, true);
+                storm.commit(txid);
+                assertEquals(expected, attempt(state, txid, program, true), "seed " + seed);
+                expected.removeIf(line -> line.startsWith("scan")); // As on Storm, a replay's scan sees the failed attempt.
+                while (random.nextBoolean()) {
+                    if (random.nextBoolean()) {
+                        state.commit(txid);
+                    }
+                    if (random.nextBoolean()) {
+                        crash();
+                    }
+                    assertEquals(expected, attempt(state, txid, program, true).stream().filter(line -> !line.startsWith("scan")).toList(), "seed " + seed);
+                }
+                state.commit(txid);
+                assertEquals(tuples(storm), tuples(state), "seed " + seed);
+            }
+        }
+    }
+
+    @Test
+    void commitWritesValuesTxidAndRemovalsAtOnce() {
+        batch(1, () -> state.multiPut(A, List.of(7L)));
+        batch(2, () -> {
+            state.multiRemove(A);
+            state.update(INCREMENT);
+            assertEquals(1, store.writes());
+        });
+        assertEquals(2, store.writes());
+        crash();
+        assertEquals(2L, count(3));
+        assertEquals(List.of("[$MEMORY-MAP-STATE-GLOBAL$, 2]"), tuples(state));
+        assertEquals(List.of(), warnings);
+    }
+
+    @Test
+    void storesTheDocumentedBytes() {
+        List<List<Object>> key = List.of(List.of("a", true));
+        batch(299, () -> state.multiPut(key, List.of(1L)));
+        batch(300, () -> state.multiPut(key, List.of(2L)));
+        assertEquals("[0, -84, 2, 2, 7, 4, 7, 2]", Arrays.toString(store.get(new byte[] {0x7F, 2, (byte) 0x81, 'a', 1, 2})));
+    }
+
+    @Test
+    void restartedTxidsAreNotTakenForReplays() {
+        count(1);
+        count(2);
+        crash();
+        state.advance(1);
+        state.flush();
+        crash();
+        assertEquals(3L, count(2));
+        assertEquals(3L, count(2));
+        assertEquals(1, warnings.size());
+        assertMentions(warnings, NAME, "from 2 to 1", "gust copy-transactional");
+    }
+
+    @Test
+    void aLateAttemptIsNotTakenForARestart() {
+        count(1);
+        count(2);
+        coordinator = 2;
+        assertThrows(FailedException.class, () -> count(1));
+        assertEquals(2L, count(2));
+    }
+
+    @Test
+    void reportsMissingBatches() {
+        count(4);
+        crash();
+        assertEquals(2L, count(9));
+        assertMentions(warnings, "starts empty at batch 4", "lacks the batches 5 to 8");
+    }
+
+    @Test
+    void queriesWriteOnlyWhatTheyChange() {
+        batch(1, () -> state.set(new AtomicLong(1)));
+        state.get();
+        state.flush();
+        assertEquals(1, store.writes());
+        ((AtomicLong) state.get()).set(5);
+        state.multiPut(A, List.of(1));
+        state.flush();
+        state.multiRemove(A);
+        state.flush();
+        crash();
+        assertEquals(List.of("[$MEMORY-MAP-STATE-GLOBAL$, 5]"), tuples(state));
+        batch(1, () -> assertNull(state.get()));
+    }
+
+    @Test
+    void theCacheIsBounded() {
+        Object value = new AtomicLong(3);
+        batch(1, () -> state.set(value));
+        assertTrue(value == state.get());
+        batch(2, () -> state.multiPut(A, List.of(new byte[(int) StoredMapState.CACHE_BYTES])));
+        assertFalse(value == state.get());
+        assertEquals("3", state.get().toString());
+    }
+
+    @Test
+    void badEntriesLeaveTheStateUntouched() {
+        count(1);
+        List<List<Object>> longKey = List.of(List.of("k".repeat(Store.MAX_KEY_BYTES)));
+        assertNull(state.multiGet(longKey).get(0));
+        Map.<String, Runnable>of("a thread", () -> state.multiPut(A, List.of(new Thread())), "a key takes", () -> state.multiPut(longKey, List.of(1)))
+                .forEach((cause, work) -> {
+                    assertMentions(assertThrows(TridentStateError.class, () -> batch(2, () -> {
+                        state.update(INCREMENT);
+                        work.run();
+                    })), NAME, cause, "remove gust.state.trident");
+                    crash();
+                    assertEquals(1L, state.get());
+                });
+    }
+
+    @Test
+    void damagedBytesAreReported() {
+        for (byte[] damaged : new byte[][] {{}, {0, -1}, {0, 1, 2, 7}, {0, 1, -1, -1, -1, -1, 7, 0}, {0, 1, 1, 99, 0}}) {
+            store.put(new Codec(null).encode("a"), damaged);
+            assertMentions(assertThrows(TridentStateError.class, () -> state.multiGet(A)), NAME, "damaged");
+        }
+        Metadata.LAST_BATCH.write(store, List.of("1"));
+        store.commit();
+        assertMentions(assertThrows(TridentStateError.class, this::crash), NAME, "damaged", "gust state import");
+    }
+}
