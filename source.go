@@ -17,7 +17,7 @@ import (
 //go:embed federation/sitestore/*.go federation/span/*.go federation/stream/query/*.go internal/control/workertoken/*.go
 //go:embed internal/disk/atomicfile/*.go internal/disk/backupcopy/*.go internal/disk/dirlock/*.go internal/disk/filecache/*.go
 //go:embed internal/disk/regularfile/*.go internal/disk/wal/*.go internal/format/javacompat/*.go internal/format/javaserial/*.go
-//go:embed internal/format/rescaleproto/*.go internal/format/statettl/*.go internal/format/stormversion/*.go internal/format/yamlfile/*.go
+//go:embed internal/format/rescaleproto/*.go internal/format/statettl/*.go internal/format/stormversion/*.go internal/format/textfile/*.go internal/format/yamlfile/*.go
 //go:embed internal/format/zstdframe/*.go internal/identity/certs/*.go internal/identity/connectorlogin/*.go internal/identity/jaas/*.go
 //go:embed internal/identity/kerberos/*.go internal/identity/keystore/*.go internal/identity/sasl/*.go internal/kafkaclient/*.go
 //go:embed internal/netio/accept/*.go internal/netio/lowlatency/*.go internal/netio/tlsconn/*.go internal/security/thriftauth/*.go

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -109,7 +108,7 @@ func number(text string) (any, error) {
 // float again when read; one that JSON cannot express (infinite, not a number) becomes null, as in Storm. A value of a type that
 // [Conf] does not list is an error that names its key.
 func (c Conf) JSON() ([]byte, error) {
-	b, err := appendMap(nil, c)
+	b, err := marshal(c)
 	if err != nil {
 		return nil, fmt.Errorf("conf as json: %w", err)
 	}
@@ -130,7 +129,7 @@ func Decode(value, into any) error {
 
 // valueJSON writes the value of one key.
 func valueJSON(key string, v any) ([]byte, error) {
-	b, err := appendValue(nil, v)
+	b, err := marshal(v)
 	if err != nil {
 		return nil, fmt.Errorf("conf as json: %w", under(err, key))
 	}
@@ -158,80 +157,54 @@ func under(err error, key string) error {
 	return err
 }
 
-func appendMap(b []byte, m map[string]any) ([]byte, error) {
-	b = append(b, '{')
-	for i, k := range slices.Sorted(maps.Keys(m)) {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		b = append(appendString(b, k), ':')
-		var err error
-		if b, err = appendValue(b, m[k]); err != nil {
-			return nil, under(err, k)
-		}
+func marshal(v any) ([]byte, error) {
+	v, err := inDialect(v)
+	if err != nil {
+		return nil, err
 	}
-	return append(b, '}'), nil
+	var out bytes.Buffer
+	encoder := json.NewEncoder(&out)
+	encoder.SetEscapeHTML(false)
+	err = encoder.Encode(v)
+	return bytes.TrimSuffix(out.Bytes(), []byte("\n")), err
 }
 
-func appendValue(b []byte, v any) ([]byte, error) {
+// inDialect returns a copy of a value for encoding/json, with its floats as Java writes them.
+func inDialect(v any) (_ any, err error) {
 	switch v := v.(type) {
-	case nil:
-		return append(b, "null"...), nil
-	case bool:
-		return strconv.AppendBool(b, v), nil
-	case int64:
-		return strconv.AppendInt(b, v, 10), nil
-	case int:
-		return strconv.AppendInt(b, int64(v), 10), nil
+	case nil, bool, int64, int, string:
+		return v, nil
 	case json.Number:
 		if !json.Valid([]byte(v)) {
 			return nil, &valueError{value: "an invalid number"}
 		}
-		return append(b, v...), nil
+		return v, nil
 	case float64:
 		if math.IsInf(v, 0) || math.IsNaN(v) {
-			return append(b, "null"...), nil
+			return nil, nil
 		}
-		return append(b, javacompat.Double(v)...), nil
-	case string:
-		return appendString(b, v), nil
+		return json.Number(javacompat.Double(v)), nil
 	case []any:
-		return appendList(b, v)
+		list := make([]any, len(v))
+		for i, e := range v {
+			if list[i], err = inDialect(e); err != nil {
+				return nil, under(err, strconv.Itoa(i))
+			}
+		}
+		return list, nil
 	case map[string]any:
-		return appendMap(b, v)
+		m := make(map[string]any, len(v))
+		for k, e := range v {
+			if m[k], err = inDialect(e); err != nil {
+				return nil, under(err, k)
+			}
+		}
+		return m, nil
 	case Conf:
-		return appendMap(b, v)
+		return inDialect(map[string]any(v))
 	default:
 		return nil, &valueError{value: fmt.Sprintf("a %T", v)}
 	}
-}
-
-func appendList(b []byte, list []any) ([]byte, error) {
-	b = append(b, '[')
-	for i, e := range list {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		var err error
-		if b, err = appendValue(b, e); err != nil {
-			return nil, under(err, strconv.Itoa(i))
-		}
-	}
-	return append(b, ']'), nil
-}
-
-// appendString quotes s for JSON without the escapes of HTML characters that encoding/json adds by default.
-func appendString(b []byte, s string) []byte {
-	if !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > '~' || r == '"' || r == '\\' }) { // as most are
-		return append(append(append(b, '"'), s...), '"')
-	}
-	var buf bytes.Buffer
-	enc := json.NewEncoder(&buf)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(s); err != nil { // a string always encodes
-		return strconv.AppendQuote(b, s)
-	}
-	return append(b, bytes.TrimSuffix(buf.Bytes(), []byte("\n"))...)
 }
 
 // kind names the type of a Conf value for an error text.

@@ -156,7 +156,7 @@ func (p *lenient) quoted(quote byte) (any, bool) {
 		case c == '"':
 			sb.WriteString(`\"`)
 		case c < ' ':
-			escaped := appendString(nil, string(rune(c)))
+			escaped, _ := marshal(string(rune(c))) // A string always encodes.
 			sb.Write(escaped[1 : len(escaped)-1])
 		default:
 			sb.WriteByte(c)

@@ -16,11 +16,10 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/encoding/unicode/utf32"
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/format/textfile"
 )
 
 const byteOrderMark = "\uFEFF"
@@ -68,29 +67,10 @@ func (t *text) detect(fallback encoding.Encoding) error {
 		return dataflow.Halt(errors.New("it is a spreadsheet or an archive; save it as text, which may be compressed with gzip"))
 	}
 	t.Reader = in
-	if e := encodingOf(head, fallback); e != nil {
+	if e := textfile.Encoding(head, fallback); e != nil {
 		t.Reader, t.plain = e.NewDecoder().Reader(in), false
 	}
 	return nil
-}
-
-// encodingOf returns nil for UTF-8. Without a byte order mark, it recognizes UTF-16 by the zeros in its first characters.
-func encodingOf(head []byte, fallback encoding.Encoding) encoding.Encoding {
-	begins := func(mark string) bool { return bytes.HasPrefix(head, []byte(mark)) }
-	unmarked := fallback == nil && len(head) == 4
-	switch {
-	case begins(byteOrderMark):
-		return nil
-	case begins("\xff\xfe\x00\x00"):
-		return utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM)
-	case begins("\x00\x00\xfe\xff"):
-		return utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM)
-	case begins("\xff\xfe"), unmarked && head[0] != 0 && head[1] == 0 && head[2] != 0:
-		return unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
-	case begins("\xfe\xff"), unmarked && head[0] == 0 && head[1] != 0 && head[3] != 0:
-		return unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
-	}
-	return fallback
 }
 
 // damaged halts the job for an error of the contents. An error of the file system may pass, and so only causes a rollback.

@@ -86,8 +86,7 @@ func LoadIdentity(cfg Config) (*Identity, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read the certificate of site %s: %w", name, err)
 		}
-		id.trusted[name] = x509.NewCertPool()
-		if !id.trusted[name].AppendCertsFromPEM(text) {
+		if id.trusted[name] = certs.PEMPool(text); id.trusted[name] == nil {
 			return nil, fmt.Errorf("read the certificate of site %s: %s contains no PEM certificate", name, p.Certificate)
 		}
 	}
@@ -123,10 +122,7 @@ func checkProtocol(s tls.ConnectionState) error {
 
 // nameOf returns the peer that a certificate chain authenticates. The chain must not be empty.
 func (id *Identity) nameOf(chain []*x509.Certificate) (string, error) {
-	intermediates := x509.NewCertPool()
-	for _, c := range chain[1:] {
-		intermediates.AddCert(c)
-	}
+	intermediates := certs.Pool(chain[1:])
 	for _, name := range chain[0].DNSNames {
 		if roots := id.trusted[name]; roots != nil {
 			_, err := chain[0].Verify(x509.VerifyOptions{

@@ -16,19 +16,20 @@ import (
 	"sync"
 
 	"golang.org/x/crypto/bcrypt"
+
+	"github.com/gust-stream/gust/internal/disk/filecache"
+	"github.com/gust-stream/gust/internal/format/textfile"
 )
 
 var errPassword = errors.New("this server wants a user's name and the right password")
 
 // passwords follow their file. bcrypt is slow on purpose, so a right password is remembered, and guesses take one processor at most.
 type passwords struct {
-	path    string
+	users   *filecache.Value[map[string]*entry]
 	salt    []byte
 	hashing chan struct{} // has a mark while bcrypt runs
 
-	mu    sync.Mutex
-	seen  os.FileInfo       // guarded by mu
-	users map[string]*entry // guarded by mu
+	mu sync.Mutex
 }
 
 type entry struct {
@@ -40,34 +41,26 @@ func byPassword(path string) (func(*http.Request) (Caller, error), error) {
 	if path == "" {
 		return nil, fmt.Errorf("%s needs the parameter file", passwordFilter)
 	}
-	p := &passwords{path: path, salt: []byte(rand.Text()), hashing: make(chan struct{}, 1)}
-	return p.identify, p.follow()
+	users := filecache.Parsed(path, os.ReadFile, func(text []byte) (map[string]*entry, error) { return parsePasswords(path, text) })
+	if _, err := users.Get(); err != nil {
+		return nil, fmt.Errorf("read passwords: %w", err)
+	}
+	return (&passwords{users: users, salt: []byte(rand.Text()), hashing: make(chan struct{}, 1)}).identify, nil
 }
 
-// follow reads the file if it has changed. While that fails there are no users. The caller has mu.
-func (p *passwords) follow() error {
-	info, err := os.Stat(p.path)
-	if err == nil && p.seen != nil && os.SameFile(info, p.seen) && info.ModTime().Equal(p.seen.ModTime()) && info.Size() == p.seen.Size() {
-		return nil
-	}
-	p.seen, p.users = nil, nil
-	text, err := os.ReadFile(p.path)
-	if err != nil {
-		return fmt.Errorf("read passwords: %w", err)
-	}
+func parsePasswords(path string, text []byte) (map[string]*entry, error) {
 	users := map[string]*entry{}
-	for i, line := range strings.Split(string(text), "\n") {
+	for i, line := range strings.Split(string(textfile.UTF8(text)), "\n") {
 		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
 			continue
 		}
 		name, hash, _ := strings.Cut(line, ":")
 		if _, err := bcrypt.Cost([]byte(hash)); err != nil || name == "" {
-			return fmt.Errorf("%s, line %d: want a name, a colon and a bcrypt hash, as htpasswd -B writes them", p.path, i+1)
+			return nil, fmt.Errorf("%s, line %d: want a name, a colon and a bcrypt hash, as htpasswd -B writes them", path, i+1)
 		}
 		users[name] = &entry{hash: []byte(hash)}
 	}
-	p.seen, p.users = info, users
-	return nil
+	return users, nil
 }
 
 func (p *passwords) identify(r *http.Request) (Caller, error) {
@@ -105,13 +98,14 @@ func (p *passwords) identify(r *http.Request) (Caller, error) {
 func (p *passwords) find(name string, digest []byte) (user *entry, exists, known bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if err := p.follow(); err != nil {
+	users, err := p.users.Get()
+	if err != nil {
 		return nil, false, false, err
 	}
-	if user := p.users[name]; user != nil {
+	if user := users[name]; user != nil {
 		return user, true, hmac.Equal(user.right, digest), nil
 	}
-	for _, other := range p.users {
+	for _, other := range users {
 		return other, false, false, nil
 	}
 	return &entry{}, false, false, nil

@@ -11,8 +11,14 @@ import (
 	"time"
 )
 
-// tick exceeds the resolution of the kernel's file times. A file that is younger can change again and keep its time.
-const tick = 20 * time.Millisecond
+// isSettled reports whether a file is older than the resolution of its file system's times. A younger one can change and keep its time.
+func isSettled(modified time.Time) bool {
+	resolution := 20 * time.Millisecond
+	if modified.Nanosecond() == 0 {
+		resolution = 2 * time.Second
+	}
+	return time.Since(modified).Abs() > resolution
+}
 
 // Value is the result of a function that reads files. It is safe for concurrent use.
 type Value[T any] struct {
@@ -39,7 +45,7 @@ func (v *Value[T]) Get() (T, error) {
 			settled = false
 			break
 		}
-		now, settled = append(now, info), settled && time.Since(info.ModTime()).Abs() > tick
+		now, settled = append(now, info), settled && isSettled(info.ModTime())
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()

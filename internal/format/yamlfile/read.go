@@ -8,10 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 )
+
+// laterVersion matches a directive such as "%YAML 1.2". Storm's parser accepts any version 1.x and reads the file as 1.1, and Go's refuses it.
+var laterVersion = regexp.MustCompile(`\A((?:(?:[ \t]*(?:#.*)?|%TAG.*)\n)*%YAML[ \t]+)1\.\d+`)
 
 // LineError is a fault, or a cause for a warning, in one line of a file.
 type LineError struct {
@@ -28,6 +32,7 @@ func Read(data []byte, expand func(text string) string) (root *yaml.Node, warnin
 	if expand != nil {
 		text = expand(text)
 	}
+	text = laterVersion.ReplaceAllString(text, "${1}1.1")
 	documents, err := parse(text)
 	switch {
 	case err != nil:

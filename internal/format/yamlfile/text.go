@@ -5,11 +5,10 @@
 package yamlfile
 
 import (
-	"bytes"
-	"encoding/binary"
 	"strings"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/gust-stream/gust/internal/format/textfile"
 )
 
 // strayBase plus a byte stands for that byte where it is not UTF-8. The range is for private use, so the parser passes it on, and
@@ -22,14 +21,7 @@ func Text(data []byte) string { return strings.Map(fromStray, decode(data)) }
 
 // decode is Text, but leaves the bytes that are not UTF-8 marked.
 func decode(data []byte) string {
-	if order := utf16Order(data); order != nil {
-		units := make([]uint16, len(data)/2)
-		for i := range units {
-			units[i] = order.Uint16(data[2*i:])
-		}
-		data = []byte(string(utf16.Decode(units)))
-	}
-	data = bytes.TrimPrefix(data, []byte("\uFEFF"))
+	data = textfile.UTF8(data)
 	var text strings.Builder
 	for len(data) > 0 {
 		r, size := utf8.DecodeRune(data)
@@ -40,19 +32,6 @@ func decode(data []byte) string {
 		data = data[size:]
 	}
 	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text.String())
-}
-
-// utf16Order recognizes UTF-16 by its byte order mark or by an ASCII character at the start; it returns nil for anything else.
-func utf16Order(data []byte) binary.ByteOrder {
-	switch {
-	case len(data) < 2 || len(data)%2 != 0:
-		return nil
-	case data[0] == 0xFF && data[1] == 0xFE, data[0] != 0 && data[1] == 0:
-		return binary.LittleEndian
-	case data[0] == 0xFE && data[1] == 0xFF, data[0] == 0 && data[1] != 0:
-		return binary.BigEndian
-	}
-	return nil
 }
 
 // fromStray reads a marked byte as Windows-1252, which differs from Latin-1 in the range 0x80 to 0x9F.

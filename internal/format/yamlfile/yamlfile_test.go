@@ -23,6 +23,7 @@ func TestEncodings(t *testing.T) {
 	for name, c := range map[string]struct{ file, warning string }{
 		"UTF-8":            {file: clean},
 		"ByteOrderMark":    {file: "\uFEFF" + clean},
+		"Version1.2":       {file: "# a\n\n%YAML 1.2\n---\n" + clean},
 		"CRLF":             {file: strings.ReplaceAll(clean, "\n", "\r\n")},
 		"CR":               {file: strings.ReplaceAll(clean, "\n", "\r")},
 		"UTF-16LE":         {file: inUTF16(binary.LittleEndian, "\uFEFF"+clean)},

@@ -6,12 +6,12 @@ package connectorlogin
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/identity/certs"
 )
 
 // maxFile limits the size of a file with certificates or a password.
@@ -52,8 +52,7 @@ func (s Settings) TLSConfig() (*tls.Config, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read CAFile: %w", err)
 		}
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(text) {
+		if config.RootCAs = certs.PEMPool(text); config.RootCAs == nil {
 			return nil, fmt.Errorf("CAFile %s has no certificate in PEM format", s.CAFile)
 		}
 	}

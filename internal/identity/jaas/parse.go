@@ -5,14 +5,13 @@
 package jaas
 
 import (
-	"bytes"
-	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
 	"unicode"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/gust-stream/gust/internal/format/textfile"
 )
 
 // parser consumes text. After the first error it has no text left, so that every loop ends.
@@ -24,7 +23,7 @@ type parser struct {
 
 // parse reads sections of the form: Name { module flag option=value ...; ... };.
 func parse(data []byte, property func(string) string) (File, error) {
-	text := strings.NewReplacer("\r\n", "\n", "\r", "\n", "\ufeff", "").Replace(decode(data))
+	text := strings.NewReplacer("\r\n", "\n", "\r", "\n", "\ufeff", "").Replace(string(textfile.UTF8(data)))
 	p := &parser{all: text, rest: text, property: property}
 	file := File{}
 	for p.skip(false); p.rest != ""; p.skip(false) {
@@ -46,24 +45,6 @@ func parse(data []byte, property func(string) string) (File, error) {
 		return nil, p.err
 	}
 	return file, nil
-}
-
-// decode converts UTF-16, which a byte order mark announces, to UTF-8.
-func decode(data []byte) string {
-	var order binary.ByteOrder
-	switch {
-	case bytes.HasPrefix(data, []byte{0xff, 0xfe}):
-		order = binary.LittleEndian
-	case bytes.HasPrefix(data, []byte{0xfe, 0xff}):
-		order = binary.BigEndian
-	default:
-		return string(data)
-	}
-	units := make([]uint16, len(data)/2)
-	for i := range units {
-		units[i] = order.Uint16(data[2*i:])
-	}
-	return string(utf16.Decode(units))
 }
 
 func (p *parser) entry() Entry {

@@ -24,7 +24,7 @@ type key struct {
 	version uint32
 }
 
-type keytabFile struct{ watched[[]key] }
+type keytabFile struct{ *watched[[]key] }
 
 // openKeytab reads nothing yet. The path "" means the default keytab.
 func openKeytab(path string, s *settings) *keytabFile {
@@ -32,7 +32,7 @@ func openKeytab(path string, s *settings) *keytabFile {
 	for _, prefix := range []string{"FILE:", "WRFILE:", "file://", "file:"} {
 		path = strings.TrimPrefix(path, prefix)
 	}
-	return &keytabFile{watched[[]key]{path: path, parse: parseKeytab}}
+	return &keytabFile{watch(path, parseKeytab)}
 }
 
 // parseKeytab returns the keys with the highest version first.
@@ -52,7 +52,7 @@ func parseKeytab(data []byte) (_ *[]key, err error) {
 
 // keysOf returns the permitted keys of the principals that fit a pattern, with the highest version first. There is at least one.
 func (f *keytabFile) keysOf(pattern name, s *settings) (keys []key, err error) {
-	all, err := f.get()
+	all, err := f.Get()
 	if err != nil {
 		return nil, fmt.Errorf("read the keytab: %w", err)
 	}

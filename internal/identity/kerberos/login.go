@@ -85,7 +85,7 @@ func NewLogin(entry jaas.Entry, krb5conf string) (*Login, error) {
 	if cacheErr != nil {
 		return nil, errors.Join(err, cacheErr)
 	}
-	l.cache = &watched[ticketCache]{path: path, parse: parseCache}
+	l.cache = watch(path, parseCache)
 	if _, cacheErr = l.readCache(); err != nil && cacheErr != nil {
 		return nil, errors.Join(err, cacheErr)
 	}
@@ -117,7 +117,7 @@ func (l *Login) readCache() (cache *ticketCache, err error) {
 	if l.cache == nil {
 		return nil, nil
 	}
-	if cache, err = l.cache.get(); err != nil {
+	if cache, err = l.cache.Get(); err != nil {
 		return nil, fmt.Errorf("no Kerberos ticket: %w; run kinit", err)
 	}
 	if l.client.parts != nil && !l.client.matches(cache.client) {

@@ -5,56 +5,26 @@
 package kerberos
 
 import (
-	"crypto/sha256"
 	"fmt"
-	"os"
-	"sync"
-	"time"
 
+	"github.com/gust-stream/gust/internal/disk/filecache"
 	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
-// settleTime is how old a file must be for its modification time to reveal the next change.
-const settleTime = 2 * time.Second
-
-// watched is the parsed content of a file. Each use costs one stat call.
+// watched is the parsed content of a file. Get returns the same pointer for as long as the content stays the same.
 type watched[T any] struct {
-	path  string
-	parse func([]byte) (*T, error)
+	*filecache.Value[*T]
 
-	mu    sync.Mutex
-	info  os.FileInfo       // nil until the file has settled; guarded by mu
-	sum   [sha256.Size]byte // guarded by mu
-	value *T                // guarded by mu
+	path string
 }
 
-// get returns the same pointer for as long as the content stays the same. A file that has become unreadable is an error, so removing
-// it takes effect.
-func (w *watched[T]) get() (*T, error) {
-	info, err := os.Stat(w.path)
-	if err != nil {
-		return nil, err
-	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.info != nil && os.SameFile(info, w.info) && info.Size() == w.info.Size() && info.ModTime().Equal(w.info.ModTime()) {
-		return w.value, nil
-	}
-	w.info = nil
-	settled := time.Since(info.ModTime()).Abs() > settleTime
-	data, err := regularfile.ReadAtMost(w.path, maxFileBytes)
-	if err != nil {
-		return nil, err
-	}
-	if sum := sha256.Sum256(data); sum != w.sum {
-		value, err := w.parse(data)
+func watch[T any](path string, parse func([]byte) (*T, error)) *watched[T] {
+	read := func(path string) ([]byte, error) { return regularfile.ReadAtMost(path, maxFileBytes) }
+	return &watched[T]{path: path, Value: filecache.Parsed(path, read, func(data []byte) (*T, error) {
+		value, err := parse(data)
 		if err != nil {
-			return nil, fmt.Errorf("%s %w", w.path, err)
+			return nil, fmt.Errorf("%s %w", path, err)
 		}
-		w.value, w.sum = value, sum
-	}
-	if settled {
-		w.info = info
-	}
-	return w.value, nil
+		return value, nil
+	})}
 }

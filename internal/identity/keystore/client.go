@@ -11,6 +11,7 @@ import (
 	"fmt"
 
 	"github.com/gust-stream/gust/internal/disk/filecache"
+	"github.com/gust-stream/gust/internal/identity/certs"
 )
 
 // Client returns the settings of a client that shows the certificate in key, or none where key has no path, and believes a server that
@@ -65,10 +66,7 @@ func verify(chain []*x509.Certificate, roots *x509.CertPool) error {
 	if len(chain) == 0 {
 		return errors.New("the server shows no certificate")
 	}
-	others := x509.NewCertPool()
-	for _, c := range chain[1:] {
-		others.AddCert(c)
-	}
+	others := certs.Pool(chain[1:])
 	if _, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: others}); err != nil {
 		return fmt.Errorf("check the server's certificate: %w", err)
 	}

@@ -16,6 +16,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/identity/certs"
 )
 
 // File is a key store and its password. PEM files have none.
@@ -71,11 +72,7 @@ func (f File) Trusted() (*x509.CertPool, error) {
 	if err != nil {
 		return nil, err
 	}
-	pool := x509.NewCertPool()
-	for _, c := range certificates {
-		pool.AddCert(c)
-	}
-	return pool, nil
+	return certs.Pool(certificates), nil
 }
 
 // TrustedCertificates is like Trusted, but returns a list.
