@@ -416,6 +416,9 @@ keys:
   - key: gust.state.trident
     checks: [{is: IsBoolean}]
     doc: Whether Trident's MemoryMapState is kept in keyed state. Set it for a topology. See docs/develop/trident-state.md.
+  - key: gust.state.fields.stored
+    checks: [{is: IsStringList}]
+    doc: Nimbus lists in a topology's conf the bolts that have field state from an earlier submit, so that their workers can report if they no longer use it. Do not set it.
   - key: gust.state.warnings
     checks: [{is: IsStringList}]
     doc: Nimbus sets this in a topology's conf if the submit leaves keyed state of an earlier one behind, and gust's commands print it. Do not set it.

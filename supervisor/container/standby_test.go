@@ -19,7 +19,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // standsBy is a "java" that writes a log as a JVM does before any class is loaded, and then behaves like a standby

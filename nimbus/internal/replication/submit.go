@@ -86,6 +86,7 @@ const (
 func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error {
 	delete(c.Conf, config.GustStateDrop) // Neither a submitter nor another site may set these keys.
 	delete(c.Conf, config.GustStateWarnings)
+	delete(c.Conf, config.GustStateFieldsStored)
 	if err := rc.checkLoads(ctx, c.Conf.String(config.TopologyName, "")); err != nil {
 		return err
 	}
@@ -149,6 +150,9 @@ func (rc *Controller) noteUnused(c *model.Code, tasks map[string]int32, known []
 		if line.Topology == c.Conf.String(config.TopologyName, "") && line.Owner == c.Submitter() {
 			states = append(states, line.Component)
 		}
+	}
+	if bolts := boltsWithFields(states); bolts != nil {
+		c.Conf[config.GustStateFieldsStored] = bolts
 	}
 	if warnings := unusedStates(c.Conf, tasks, states, time.Duration(rc.cfg.Conf.Int(config.GustStateRetainSecs, 0))*time.Second); warnings != nil {
 		c.Conf[config.GustStateWarnings] = warnings

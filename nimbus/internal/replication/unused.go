@@ -18,6 +18,16 @@ import (
 // maxUnused bounds the warnings, which become part of the topology's conf.
 const maxUnused = 20
 
+// boltsWithFields returns the bolts that have field state. With auto, only their workers can know whether they still use it.
+func boltsWithFields(states []string) (bolts []any) {
+	for _, state := range slices.Compact(slices.Sorted(slices.Values(states))) {
+		if bolt, ok := strings.CutSuffix(state, fieldstate.Suffix); ok {
+			bolts = append(bolts, bolt)
+		}
+	}
+	return bolts
+}
+
 // unusedStates returns a warning for each of a topology's states that no task would open. tasks has the number of tasks of each component.
 func unusedStates(conf config.Conf, tasks map[string]int32, states []string, retain time.Duration) (warnings []any) {
 	fields, _ := fieldstate.Parse(conf[config.GustStateFields]) // The choice of engines refuses a malformed value.

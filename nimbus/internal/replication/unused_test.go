@@ -22,6 +22,9 @@ func TestStatesThatAreLeftBehindAreNamed(t *testing.T) {
 	if len(got) != len(want) {
 		t.Fatalf("warnings: %q", got)
 	}
+	if bolts := fmt.Sprint(boltsWithFields(states)); bolts != "[count rank]" {
+		t.Errorf("bolts with field state: %s", bolts)
+	}
 	for i := range want {
 		if !strings.Contains(fmt.Sprint(got[i]), want[i]) {
 			t.Errorf("%s lacks %s", got[i], want[i])

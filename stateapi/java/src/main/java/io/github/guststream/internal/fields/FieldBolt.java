@@ -71,6 +71,9 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         Object user = Selection.userBolt(bolt);
         List<FieldChoice> choices = choose(user);
         if (choices.isEmpty()) {
+            if (conf.get(FieldSettings.STORED) instanceof List<?> stored && stored.contains(component)) {
+                warnings.leftBehind();
+            }
             bolt.prepare(conf, context, collector);
             return;
         }

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 /** What a topology's configuration says about one bolt's fields. With {@code auto}, there are no paths. */
 public record FieldSettings(boolean auto, List<String> paths, boolean dropOnChange) implements Serializable {
     static final String KEY = "gust.state.fields";
+    static final String STORED = "gust.state.fields.stored";
     static final String ON_CHANGE = "gust.state.on.change";
 
     /** Returns null if none of the bolt's fields is to be kept. Nimbus has checked the form of the value. */

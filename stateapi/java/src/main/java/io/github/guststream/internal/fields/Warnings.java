@@ -45,6 +45,11 @@ final class Warnings {
         once("thread " + path, List.of(path), (thread == null ? "another thread" : "the thread " + thread) + " changes it", OTHER_THREAD);
     }
 
+    void leftBehind() {
+        once("left behind", List.of(), "it starts from zero beside its stored field state, because auto keeps no field of this version",
+                "The stored state is untouched. Run gust explain for the reason, and name the fields in " + FieldSettings.KEY + ".");
+    }
+
     void abandoned(FieldException cause) {
         reporter.reportError(new FieldStateError(cause.withRemedy("The bolt goes on as on Storm, and none of its fields is stored from now on. List"
                 + " its other fields in " + FieldSettings.KEY + " in place of auto.").describe(component)));

@@ -127,6 +127,16 @@ class CommitsTest {
     }
 
     @Test
+    void storedStateThatAutoNoLongerUsesIsReported() {
+        task.paths = List.of();
+        task.start(new Counter());
+        assertEquals(List.of(), task.errors);
+        task.conf = Map.of(FieldSettings.STORED, List.of("count"));
+        task.start(new Counter());
+        Task.assertMentions(task.errors.get(0), "Bolt count", "starts from zero");
+    }
+
+    @Test
     void aBoltThatAutoChoseGoesOnWithoutFieldState() {
         task.settings = new FieldSettings(true, List.of(), false);
         Counter chosen = task.start(new Counter());
