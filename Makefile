@@ -4,7 +4,7 @@
 
 STORM_VERSION := 2.8.3
 STORM_HOME_DIR := build/storm-home/$(STORM_VERSION)
-OLDER_VERSIONS := 2.6.4 2.4.0
+OLDER_VERSIONS := 2.6.4 2.4.0 2.2.1
 ZOOKEEPER_VERSION := 3.9.4
 FLINK_VERSION := 2.3.0
 # The latest release for which there is a Kafka connector, and that connector.

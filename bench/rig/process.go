@@ -55,6 +55,19 @@ func (s *Site) KeepLittleFreeHeap(ctx context.Context, pid int) error {
 	return s.jcmd(ctx, pid, "VM.set_flag MinHeapFreeRatio 10", "VM.set_flag MaxHeapFreeRatio 30")
 }
 
+// LiveHeap returns the bytes that a JVM's reachable objects take.
+func (s *Site) LiveHeap(ctx context.Context, pid int) (int64, error) {
+	out, err := exec.CommandContext(ctx, filepath.Join(filepath.Dir(s.Java), "jcmd"), strconv.Itoa(pid), "GC.class_histogram").Output()
+	var objects, bytes int64
+	if _, total, _ := strings.Cut(string(out), "\nTotal"); err == nil {
+		_, err = fmt.Sscan(total, &objects, &bytes)
+	}
+	if err != nil {
+		return 0, fmt.Errorf("measure the heap of process %d: %w", pid, err)
+	}
+	return bytes, nil
+}
+
 func (s *Site) jcmd(ctx context.Context, pid int, commands ...string) error {
 	for _, command := range commands {
 		out, err := exec.CommandContext(ctx, filepath.Join(filepath.Dir(s.Java), "jcmd"), strconv.Itoa(pid), command).CombinedOutput()

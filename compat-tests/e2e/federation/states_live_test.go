@@ -192,3 +192,5 @@ func TestStateOfAGoBoltSlidesAndFailsOver(t *testing.T) {
 	must(t, us.Crash())
 	counts()
 }
+
+func TestFieldsSlideAndFailOver(t *testing.T) { slideAndFailOver(t, "PlainSums") }

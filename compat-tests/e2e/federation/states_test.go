@@ -25,9 +25,14 @@ type sums string
 
 func submitSums(t *testing.T, s *gustcluster.Site, more ...string) sums {
 	t.Helper()
+	return submitSumsOf(t, s, "Stateful", more...)
+}
+
+func submitSumsOf(t *testing.T, s *gustcluster.Site, class string, more ...string) sums {
+	t.Helper()
 	out := sums(t.TempDir())
 	args := []string{"sums", string(out), "compat.rows=200000", "compat.pause.ms=5", "topology.message.timeout.secs=10", "compat.fresh=1"}
-	must(t, s.JavaSubmit(t.Context(), "org.gust.compat.Stateful", append(args, more...)...))
+	must(t, s.JavaSubmit(t.Context(), "org.gust.compat."+class, append(args, more...)...))
 	out.whole(t)
 	return out
 }
@@ -82,11 +87,13 @@ func awaitText(t *testing.T, s *gustcluster.Site, line, text string) {
 	poll().Check(t, fmt.Sprintf("gust %s to say %q", line, text), func() (bool, error) { return strings.Contains(command(t, s, line), text), nil })
 }
 
-func TestStateSlidesAndFailsOver(t *testing.T) {
+func TestStateSlidesAndFailsOver(t *testing.T) { slideAndFailOver(t, "Stateful") }
+
+func slideAndFailOver(t *testing.T, class string) {
 	all := start(t, gustProvider+"gust.topology.sites: {sum: us}", "eu", "us", "asia")
 	eu, us, asia := all[0], all[1], all[2]
 	configure(t, asia, "gust.site.standby: us")
-	out := submitSums(t, eu, "gust.state.standby=wait")
+	out := submitSumsOf(t, eu, class, "gust.state.standby=wait")
 
 	t.Log(command(t, eu, "slide sums sum --to asia"))
 	awaitWorkers(t, us, 0)

@@ -7,6 +7,7 @@
 package state
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -40,6 +41,9 @@ type bolts struct {
 	conf    string                // the folder of clients' storm.yaml
 	workers func() ([]int, error) // the pids of its workers
 	out     string
+	// main is the main class, by default keyedState. amountTasks is the number of tasks of "amounts", by default one.
+	main        string
+	amountTasks int
 }
 
 // TestBoltsUnderGust has the state server where users have it, and kills that with all of gust but the workers.
@@ -82,7 +86,7 @@ func boltsOn(t *testing.T, cluster *gustcluster.Site) *bolts {
 
 func (b *bolts) submit(conf ...string) {
 	b.t.Helper()
-	if _, err := harness.Submit(b.ctx, b.cluster.Dir, harness.Submission{Main: keyedState, Args: b.args(conf...)}); err != nil {
+	if _, err := harness.Submit(b.ctx, b.cluster.Dir, harness.Submission{Main: cmp.Or(b.main, keyedState), Args: b.args(conf...)}); err != nil {
 		b.t.Fatal(err)
 	}
 }
@@ -242,7 +246,7 @@ func (b *bolts) judge(begin func()) kept {
 		b.t.Errorf("the sets have %d of %d acked numbers", len(seen), numbers)
 	}
 	sum := 0
-	for _, cells := range has("amounts", 1) {
+	for _, cells := range has("amounts", max(1, b.amountTasks)) {
 		amount, err := strconv.Atoi(cells[1])
 		if err != nil || amount < numbers/keys {
 			b.t.Errorf("%s has the amount %s, at least %d were acked: %v", cells[0], cells[1], numbers/keys, err)

@@ -5,6 +5,7 @@
 package state
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -88,7 +89,7 @@ func newMachinesIn(t *testing.T, dir string, network *netns.Network, more []stri
 // submit submits the topology, two workers large, with more conf.
 func (m *machines) submit(more ...string) {
 	m.t.Helper()
-	if err := m.site.JavaSubmit(m.ctx, keyedState, m.args(append(more, "topology.workers=2")...)...); err != nil {
+	if err := m.site.JavaSubmit(m.ctx, cmp.Or(m.main, keyedState), m.args(append(more, "topology.workers=2")...)...); err != nil {
 		m.t.Fatal(err)
 	}
 }

@@ -20,7 +20,9 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
-func TestJavaWorkersOfAUser(t *testing.T) {
+func TestJavaWorkersOfAUser(t *testing.T) { javaWorkersOfAUser(t, keyedState) }
+
+func javaWorkersOfAUser(t *testing.T, main string) {
 	// It runs a worker, its warm standby, and one JVM on each supervisor that makes a class-data archive.
 	gustcluster.Need(t, testbed.JVMBudget)
 	home, err := testbed.Home()
@@ -42,7 +44,7 @@ nimbus.thrift.tls.client.keystore.password: trusted
 		keytool -exportcert -rfc -keystore nobody.p12 -storepass trusted >> all.pem`)
 	stores.Dir = s.keys
 	noFault(t, err, stores.Run(), s.user("nobody").Give(s.out), os.WriteFile(s.conf+"/storm.yaml", conf, 0o600))
-	noFault(t, s.site.JavaSubmit(s.ctx, keyedState, s.args("topology.workers=1", "topology.max.spout.pending=200")...))
+	noFault(t, s.site.JavaSubmit(s.ctx, main, s.args("topology.workers=1", "topology.max.spout.pending=200")...))
 	s.acked(100)
 	workers, err := s.site.Workers()
 	noFault(t, err)

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package org.gust.compat;
+
+import java.util.List;
+import java.util.Map;
+import org.apache.storm.topology.TopologyBuilder;
+import org.gust.compat.part.ManyKeys;
+import org.gust.compat.part.PlainWordCount;
+import org.gust.compat.part.RateSpout;
+
+/**
+ * What the measurements of field state submit. {@code bench.bolt} is {@code map}, {@code ordered} or {@code keyed} for one of the
+ * {@link ManyKeys}; without it, the topology is a {@link PlainWordCount}. {@code bench.keep=true} turns field state on.
+ */
+public final class BenchFields {
+    private BenchFields() {}
+
+    public static void main(String[] args) throws Exception {
+        Job job = Job.of(args);
+        List<String> given = List.of(args);
+        if (given.contains("bench.keep=true")) {
+            job.conf.put("gust.state.fields", Map.of("count", List.of("counts")));
+        }
+        TopologyBuilder builder = new TopologyBuilder();
+        builder.setSpout("spout", new RateSpout());
+        if (given.contains("bench.bolt=map")) {
+            builder.setBolt("count", new ManyKeys.InHashMap()).shuffleGrouping("spout");
+        } else if (given.contains("bench.bolt=ordered")) {
+            builder.setBolt("count", new ManyKeys.InLinkedHashMap()).shuffleGrouping("spout");
+        } else if (given.contains("bench.bolt=keyed")) {
+            builder.setBolt("count", new ManyKeys.InKeyedState()).shuffleGrouping("spout");
+        } else {
+            builder = PlainWordCount.builder();
+        }
+        job.submit(builder.createTopology());
+    }
+}

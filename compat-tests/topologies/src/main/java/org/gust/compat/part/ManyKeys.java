@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package org.gust.compat.part;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.apache.storm.state.KeyValueState;
+import org.apache.storm.task.OutputCollector;
+import org.apache.storm.task.TopologyContext;
+import org.apache.storm.topology.BasicOutputCollector;
+import org.apache.storm.topology.OutputFieldsDeclarer;
+import org.apache.storm.topology.base.BaseBasicBolt;
+import org.apache.storm.topology.base.BaseStatefulBolt;
+import org.apache.storm.tuple.Tuple;
+
+/**
+ * Bolts that count words in a large state, for measurements. Each tuple adds keys until the state has all {@code bench.words}, with counts
+ * below 1,000. From then on the ledger is a {@link Tally}, whose times are each second's longest pause between two tuples.
+ */
+public final class ManyKeys {
+    private static final int STEP = 5000;
+    private static final long SECOND = 1_000_000_000L;
+
+    private final Tally tally;
+    private final int words;
+    /** A file that exists once all keys are committed. */
+    private final String filled;
+    private int added;
+    private long last;
+    private long longest;
+
+    private ManyKeys(Map<String, Object> conf, TopologyContext context) {
+        tally = new Tally(Ledger.open(conf, context), true);
+        words = WordStateBolt.words(conf);
+        filled = (String) conf.get("bench.filled");
+    }
+
+    private void count(String word, Function<String, Integer> get, BiConsumer<String, Integer> put) {
+        if (added == 0 && get.apply(WordStateBolt.word(words - 1, false)) != null) {
+            added = words;
+        } else if (added == 0 && filled != null && Files.exists(Path.of(filled))) {
+            throw new IllegalStateException("the state is lost");
+        }
+        for (int end = Math.min(words, added + STEP); added < end; added++) {
+            put.accept(WordStateBolt.word(added, false), added % 1000);
+        }
+        if (added < words) {
+            return;
+        }
+        put.accept(word, get.apply(word) + 1);
+        long now = System.nanoTime();
+        longest = last == 0 ? 0 : Math.max(longest, now - last);
+        if (now / SECOND != last / SECOND) {
+            tally.took(longest);
+            longest = 0;
+        }
+        last = now;
+        tally.one();
+    }
+
+    private abstract static class InField extends BaseBasicBolt {
+        private final Map<String, Integer> counts;
+        private transient ManyKeys keys;
+
+        InField(Map<String, Integer> counts) {
+            this.counts = counts;
+        }
+
+        @Override
+        public void prepare(Map<String, Object> conf, TopologyContext context) {
+            keys = new ManyKeys(conf, context);
+        }
+
+        @Override
+        public void execute(Tuple tuple, BasicOutputCollector collector) {
+            keys.count(tuple.getString(0), word -> counts.get(word), (word, count) -> counts.put(word, count));
+        }
+
+        @Override
+        public void declareOutputFields(OutputFieldsDeclarer declarer) {}
+    }
+
+    /** Its field becomes a compact map. */
+    public static final class InHashMap extends InField {
+        public InHashMap() {
+            super(new HashMap<>());
+        }
+    }
+
+    /** Its field needs snapshots. */
+    public static final class InLinkedHashMap extends InField {
+        public InLinkedHashMap() {
+            super(new LinkedHashMap<>());
+        }
+    }
+
+    /** The same bolt with Storm's API for state. */
+    public static final class InKeyedState extends BaseStatefulBolt<KeyValueState<String, Integer>> {
+        private transient KeyValueState<String, Integer> counts;
+        private transient ManyKeys keys;
+        private transient OutputCollector collector;
+
+        @Override
+        public void prepare(Map<String, Object> conf, TopologyContext context, OutputCollector collector) {
+            this.collector = collector;
+            keys = new ManyKeys(conf, context);
+        }
+
+        @Override
+        public void initState(KeyValueState<String, Integer> state) {
+            counts = state;
+        }
+
+        @Override
+        public void execute(Tuple tuple) {
+            keys.count(tuple.getString(0), counts::get, counts::put);
+            collector.ack(tuple);
+        }
+    }
+}
