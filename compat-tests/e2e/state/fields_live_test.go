@@ -34,7 +34,7 @@ func TestFieldsOnSeveralMachines(t *testing.T) {
 	m.acked(numbers)
 	final := m.judge(m.killWorkers)
 	m.replaysExplain(final)
-	if got := m.gust("state", "get", "keyed", "amounts", "key7"); !strings.Contains(got, strconv.Itoa(final.amounts["key7"])) {
+	if got := m.gust("state", "get", "keyed", "key7", "--component", "amounts"); !strings.Contains(got, strconv.Itoa(final.amounts["key7"])) {
 		t.Errorf("the amount is %d, and gust state get prints %q", final.amounts["key7"], got)
 	}
 	exports := t.TempDir()
