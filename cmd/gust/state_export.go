@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,13 +18,14 @@ import (
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/state/backup"
 	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/internal/state/s3"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/thrift/extension"
 )
 
 // locationHelp explains the argument LOCATION.
 const locationHelp = `LOCATION is a directory on this machine, or s3://BUCKET/PREFIX. Credentials for S3 come from
-AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials, and are not sent to the
+AWS's environment variables, an AWS profile or the machine's role, and are not sent to the
 cluster.`
 
 // maxTransferRate limits --mb-per-sec, so that it fits an int in bytes.
@@ -33,20 +33,20 @@ const maxTransferRate = 1 << 20
 
 // locationFlags are the flags of the commands that use a location with exports.
 type locationFlags struct {
-	endpoint string
-	rate     int
+	s3   s3.Options
+	rate int
 }
 
 func (f *locationFlags) register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.endpoint, "endpoint", "", "URL of an S3-compatible server (default $AWS_ENDPOINT_URL, else that of the AWS profile, else Amazon S3)")
+	cmd.Flags().StringVar(&f.s3.Endpoint, "endpoint", "", "URL of an S3-compatible server (default $AWS_ENDPOINT_URL, else that of the AWS profile, else Amazon S3)")
 	cmd.Flags().IntVar(&f.rate, "mb-per-sec", 0, "limit on the rate of the transfer, in MB a second (default no limit)")
 }
 
-func (f *locationFlags) open(location string) (backup.Store, error) {
+func (f *locationFlags) open(ctx context.Context, location string) (backup.Store, error) {
 	if f.rate < 0 || f.rate > maxTransferRate {
 		return nil, usagef("--mb-per-sec must be between 0 and %d", maxTransferRate)
 	}
-	return backup.Open(location, f.endpoint, os.Getenv)
+	return backup.Open(ctx, location, f.s3)
 }
 
 func (f *locationFlags) transfer(r *transferReport) backup.Options {
@@ -88,7 +88,7 @@ and continues.`,
 				return usagef("--every must be at least 1s")
 			}
 			e.scope.Topology, e.location = args[0], args[1]
-			if _, err := e.open(e.location); err != nil {
+			if _, err := e.open(cmd.Context(), e.location); err != nil {
 				return err
 			}
 			conf, _, err := e.load()
@@ -104,6 +104,8 @@ and continues.`,
 	e.registerWithJSON(cmd)
 	e.locationFlags.register(cmd)
 	cmd.Flags().StringVar(&e.scope.Owner, "owner", "", "owner of the states (default that of the running topology, else you)")
+	cmd.Flags().StringVar(&e.s3.Encryption, "sse", "", "server-side encryption in S3: AES256, aws:kms or aws:kms:dsse (default the bucket's)")
+	cmd.Flags().StringVar(&e.s3.KMSKey, "sse-kms-key-id", "", "id or ARN of the KMS key for --sse")
 	cmd.Flags().BoolVar(&e.full, "full", false, "write all data, and use none of earlier exports")
 	cmd.Flags().IntVar(&e.keep, "keep", 0, "number of this topology's exports to keep in LOCATION (default all)")
 	cmd.Flags().DurationVar(&e.every, "every", 0, "export repeatedly at this interval, such as 15m")
@@ -134,7 +136,7 @@ func (e *stateExport) repeat(cmd *cobra.Command, conf config.Conf) error {
 
 // once makes one export. It reads the credentials again, because temporary ones may have been renewed.
 func (e *stateExport) once(ctx context.Context, cmd *cobra.Command, conf config.Conf) error {
-	store, err := e.open(e.location)
+	store, err := e.open(cmd.Context(), e.location)
 	if err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ an export cannot be imported. It needs no cluster.
 		Example: "  gust state exports /backups/words\n  gust state exports s3://backups/words --verify --json",
 		Args:    usage(cobra.RangeArgs(1, 2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			store, err := f.open(args[0])
+			store, err := f.open(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}

@@ -56,7 +56,7 @@ Either all states are imported or none. The command returns when they have their
 }
 
 func (i *stateImport) run(cmd *cobra.Command, location string) error {
-	store, err := i.open(location)
+	store, err := i.open(cmd.Context(), location)
 	if err != nil {
 		return err
 	}

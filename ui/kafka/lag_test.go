@@ -93,7 +93,11 @@ func brokerWith[T kmsg.Response](spoil func(T)) func(net.Conn) {
 				spoil(own)
 			}
 			answer.SetVersion(head.Version)
-			body := answer.AppendTo(binary.BigEndian.AppendUint32(nil, head.Call))
+			body := binary.BigEndian.AppendUint32(nil, head.Call)
+			if answer.IsFlexible() && head.Key != kmsg.ApiVersions.Int16() {
+				body = append(body, 0) // no tags
+			}
+			body = answer.AppendTo(body)
 			_, _ = conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...))
 		}
 	}
@@ -116,7 +120,7 @@ func answers(port int32) map[kmsg.Key]kmsg.Response {
 		},
 	}
 	for key := range all {
-		versions.ApiKeys = append(versions.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: key.Int16(), MaxVersion: 99})
+		versions.ApiKeys = append(versions.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: key.Int16(), MaxVersion: key.Request().MaxVersion()})
 	}
 	return all
 }
@@ -206,15 +210,15 @@ func TestHostileBrokers(t *testing.T) {
 	}{
 		"HangsUp":        {says(""), nil, "it closed the connection"},
 		"WebServer":      {says("HTTP/1.1 400 " + secret), nil, "not Kafka's"},
-		"TwoGiB":         {says("\x7f\xff\xff\xff\x00\x00\x00\x01"), nil, "not Kafka's"},
-		"NegativeSize":   {says("\xff\xff\xff\xff\x00\x00\x00\x01"), nil, "not Kafka's"},
-		"HalfAFrame":     {says("\x00\x00\x01\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00"), nil, "not Kafka's"},
-		"EndlessList":    {says("\x00\x00\x00\x0a\x00\x00\x00\x01\x00\x00\x7f\xff\xff\xff"), nil, "not Kafka's"},
+		"TwoGiB":         {says("\x7f\xff\xff\xff\x00\x00\x00\x00"), nil, "not Kafka's"},
+		"NegativeSize":   {says("\xff\xff\xff\xff\x00\x00\x00\x00"), nil, "not Kafka's"},
+		"HalfAFrame":     {says("\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"), nil, "not Kafka's"},
+		"EndlessList":    {says("\x00\x00\x00\x0a\x00\x00\x00\x00\x00\x00\x7f\xff\xff\xff"), nil, "not Kafka's"},
 		"NoTLS":          {says("HTTP/1.1 400 " + secret), properties{"security.protocol": "SSL"}, "does not speak TLS"},
 		"TooOld":         {brokerWith(func(r *kmsg.ApiVersionsResponse) { r.ApiKeys = nil }), nil, "Kafka 1.0 or newer"},
 		"OddHost":        {brokerWith(func(r *kmsg.MetadataResponse) { r.Brokers[0].Host = "\x1b" + secret }), nil, "partition 0 of t has no leader"},
 		"OtherTopic":     {brokerWith(func(r *kmsg.MetadataResponse) { r.Topics[0].Topic = new(secret) }), nil, `"spoutLagResult":{}`},
-		"OddCoordinator": {brokerWith(func(r *kmsg.FindCoordinatorResponse) { r.Host = "/" + secret }), nil, "not Kafka's"},
+		"OddCoordinator": {brokerWith(func(r *kmsg.FindCoordinatorResponse) { r.NodeID, r.Host = 1, "/"+secret }), nil, "not Kafka's"},
 		"Forbidden":      {brokerWith(func(r *kmsg.OffsetFetchResponse) { r.ErrorCode = kerr.GroupAuthorizationFailed.Code }), nil, "GROUP_AUTHORIZATION_FAILED"},
 		"LeavesOut":      {brokerWith(func(r *kmsg.ListOffsetsResponse) { r.Topics[0].Topic = secret }), nil, "left out partition 0 of t"},
 		"FalseProof":     {brokerWith(func(r *kmsg.SASLAuthenticateResponse) { r.SASLAuthBytes = []byte(secret + ",,") }), login, "does not prove"},
@@ -266,7 +270,7 @@ func FuzzAnswers(f *testing.F) {
 		for _, answer := range answers(1) {
 			answer.SetVersion(4)
 			if metadata, ok := answer.(*kmsg.MetadataResponse); answer.ReadFrom(body) == nil && ok {
-				_, _ = layoutOf(metadata, []string{"t"})
+				_, _ = partitionsOf(metadata, []string{"t"})
 			}
 		}
 	})

@@ -31,6 +31,9 @@ import (
 
 // TestRestoreFromS3AfterTheLossOfTheCluster exports under load and on a schedule, and then also loses a machine of the new cluster.
 func TestRestoreFromS3AfterTheLossOfTheCluster(t *testing.T) {
+	if !s3test.Isolated(t) {
+		return
+	}
 	old := start(t, nil, "one", "two")
 	for name, value := range s3test.Start(t) { // Only the commands get these.
 		t.Setenv(name, value)

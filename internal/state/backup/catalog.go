@@ -94,14 +94,17 @@ func (c *Catalog) readManifest(ctx context.Context, id string) (*Manifest, error
 	return m, err
 }
 
-// CheckParts returns an error unless all parts of an export exist and have their sizes.
+// CheckParts returns an error unless all parts of an export exist, have their sizes and can be read.
 func (c *Catalog) CheckParts(m *Manifest) error {
+	archive, _ := c.store.(interface{ Archived(name string) bool })
 	for _, name := range slices.Sorted(maps.Keys(m.Parts)) {
 		switch size, ok := c.files[name]; {
 		case !ok:
 			return fmt.Errorf("%w: %s is missing", ErrDamaged, name)
 		case size != m.Parts[name].Size:
 			return fmt.Errorf("%w: %s has %d bytes instead of %d", ErrDamaged, name, size, m.Parts[name].Size)
+		case archive != nil && archive.Archived(name):
+			return fmt.Errorf("%s is in an archive storage class; restore the files first, as with aws s3api restore-object", name)
 		}
 	}
 	return nil

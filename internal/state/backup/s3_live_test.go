@@ -18,13 +18,20 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/internal/state/s3"
 	"github.com/gust-stream/gust/internal/testbed/s3test"
 )
 
 func TestOnS3(t *testing.T) {
+	if !s3test.Isolated(t) {
+		return
+	}
 	env, ctx := s3test.Start(t), t.Context()
 	open := func(prefix string, env map[string]string) Store {
-		store, err := Open("s3://"+s3test.Bucket+"/"+prefix, "", func(name string) string { return env[name] })
+		for name, value := range env {
+			t.Setenv(name, value)
+		}
+		store, err := Open(ctx, "s3://"+s3test.Bucket+"/"+prefix, s3.Options{})
 		noError(t, err)
 		return store
 	}

@@ -34,20 +34,19 @@ type Store interface {
 	String() string
 }
 
-// Open returns the store at a location, which is a directory or s3://BUCKET/PREFIX. endpoint, if not "", is the URL of the S3 server. It
-// reads the credentials, but contacts nobody.
-func Open(location, endpoint string, getenv func(string) string) (Store, error) {
+// Open returns the store at a location, which is a directory or s3://BUCKET/PREFIX.
+func Open(ctx context.Context, location string, o s3.Options) (Store, error) {
 	switch scheme, _, isURL := strings.Cut(location, "://"); {
 	case location == "":
 		return nil, errors.New("the location is empty; name a directory or s3://BUCKET/PREFIX")
 	case isURL && scheme == "s3":
-		return s3.Open(location, endpoint, getenv)
+		return s3.Open(ctx, location, o)
 	case isURL:
 		return nil, fmt.Errorf("a location cannot begin with %s://; name a directory or s3://BUCKET/PREFIX", scheme)
 	case strings.HasPrefix(strings.ToLower(location), "s3:"):
 		return nil, fmt.Errorf("%s is not of the form s3://BUCKET/PREFIX; for a directory of that name, write ./%[1]s", location)
-	case endpoint != "":
-		return nil, fmt.Errorf("an endpoint is given, but %s is a directory and not s3://BUCKET/PREFIX", location)
+	case o != s3.Options{}:
+		return nil, fmt.Errorf("an endpoint or an encryption is given, but %s is a directory and not s3://BUCKET/PREFIX", location)
 	}
 	return Dir(location), nil
 }

@@ -9,11 +9,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/state/s3"
 )
 
 func TestAMistypedBucketIsNotADirectory(t *testing.T) {
 	for location, refused := range map[string]bool{"s3:/backups/words": true, "s3:backups": true, "S3:/backups": true, "./s3:": false, "s3": false} {
-		if _, err := Open(location, "", func(string) string { return "" }); (err != nil) != refused {
+		if _, err := Open(t.Context(), location, s3.Options{}); (err != nil) != refused {
 			t.Errorf("%s: %v", location, err)
 		}
 	}
@@ -42,6 +44,18 @@ func TestADamagedNewestExportPointsToOlderOnes(t *testing.T) {
 	s.mustExport(t, store, ExportOptions{})
 	store.files[s.mustExport(t, store, ExportOptions{}).ID+manifestSuffix] = []byte("{")
 	if _, err := read(t.Context(), store, ""); err == nil || !strings.Contains(err.Error(), "--export") {
+		t.Errorf("got %v", err)
+	}
+}
+
+type archive struct{ Store }
+
+func (archive) Archived(name string) bool { return !strings.HasSuffix(name, manifestSuffix) }
+
+func TestAnExportWithArchivedPartsIsNotComplete(t *testing.T) {
+	store := newMemory()
+	randomStates(2, 1000).mustExport(t, store, ExportOptions{})
+	if _, err := read(t.Context(), archive{store}, ""); err == nil || !strings.Contains(err.Error(), "restore-object") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -6,198 +6,156 @@ package s3
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"encoding/xml"
+	"crypto/md5"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"net/http"
-	"net/url"
 	"strings"
-	"time"
+	"sync"
 
-	"github.com/gust-stream/gust/internal/sys/backoff"
-	"github.com/gust-stream/gust/internal/sys/clock"
-)
-
-const (
-	// tries is how often a request is made if the connection or the server fails. The pause in between grows from retryPause.
-	tries      = 5
-	retryPause = 500 * time.Millisecond
-	// requestTimeout limits one try.
-	requestTimeout = 15 * time.Minute
-	// maxListing and maxRefusal limit the XML of an answer.
-	maxListing = 16 << 20
-	maxRefusal = 64 << 10
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/aws/smithy-go"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
 // Bucket is the files below one prefix of a bucket. It is safe for concurrent use.
 type Bucket struct {
-	credentials
-	location, prefix, region string
-	root                     url.URL
-	client                   *http.Client
-	pause                    time.Duration
+	location, name, prefix string
+	options                Options
+	client                 *s3.Client
+	archived               sync.Map // by name, as of the last listing
 }
 
 // String returns the location.
 func (b *Bucket) String() string { return b.location }
 
-// Put stores a file.
+// Put stores a file, with the checksum that Object Lock requires.
 func (b *Bucket) Put(ctx context.Context, name string, data []byte) error {
-	return b.do(ctx, request{method: http.MethodPut, name: name, body: data})
+	sum := md5.Sum(data)
+	_, err := b.client.PutObject(ctx, &s3.PutObjectInput{
+		Bucket: &b.name, Key: new(b.prefix + name), Body: bytes.NewReader(data), ContentMD5: new(base64.StdEncoding.EncodeToString(sum[:])),
+		ServerSideEncryption: types.ServerSideEncryption(b.options.Encryption), SSEKMSKeyId: optional(b.options.KMSKey),
+	})
+	return b.explain(http.MethodPut, name, err)
 }
 
 // Delete removes a file, and succeeds if there is none.
 func (b *Bucket) Delete(ctx context.Context, name string) error {
-	if err := b.do(ctx, request{method: http.MethodDelete, name: name}); !errors.Is(err, fs.ErrNotExist) {
-		return err
+	_, err := b.client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &b.name, Key: new(b.prefix + name)})
+	if err = b.explain(http.MethodDelete, name, err); errors.Is(err, fs.ErrNotExist) {
+		return nil
 	}
-	return nil
+	return err
 }
 
 // ReadAt fills dst with the bytes of a file from offset on. The error of a missing file is fs.ErrNotExist, and that of a short one
 // io.ErrUnexpectedEOF.
 func (b *Bucket) ReadAt(ctx context.Context, name string, dst []byte, offset int64) error {
 	span := fmt.Sprintf("bytes=%d-%d", offset, offset+int64(len(dst))-1)
-	return b.do(ctx, request{method: http.MethodGet, name: name, span: span, read: func(answer *http.Response) error {
+	for try := 1; ; try++ { // The SDK does not repeat a request whose answer breaks off.
+		answer, err := b.client.GetObject(ctx, &s3.GetObjectInput{Bucket: &b.name, Key: new(b.prefix + name), Range: &span})
+		if err != nil {
+			return b.explain(http.MethodGet, name, err)
+		}
+		_, err = io.ReadFull(answer.Body, dst)
+		_ = answer.Body.Close() // it was only read
 		switch {
-		case answer.StatusCode != http.StatusPartialContent && offset > 0:
-			return &refusal{status: answer.StatusCode, Message: "the server does not support ranges"}
-		case answer.ContentLength >= 0 && answer.ContentLength < int64(len(dst)):
-			return &refusal{status: http.StatusRequestedRangeNotSatisfiable}
+		case answer.ContentRange == nil && offset > 0:
+			return b.explain(http.MethodGet, name, errors.New("the server does not support ranges"))
+		case answer.ContentLength != nil && *answer.ContentLength < int64(len(dst)):
+			return fmt.Errorf("read %s in %s: %w", name, b, io.ErrUnexpectedEOF)
+		case err == nil || try == tries:
+			return b.explain(http.MethodGet, name, err)
 		}
-		if _, err := io.ReadFull(answer.Body, dst); err != nil {
-			return errors.New("read the answer: " + err.Error()) // A broken connection must not look like a short file.
-		}
-		return nil
-	}})
+	}
 }
 
 // List returns the size of each file.
 func (b *Bucket) List(ctx context.Context) (map[string]int64, error) {
-	type listing struct {
-		XMLName               xml.Name `xml:"ListBucketResult"`
-		IsTruncated           bool
-		NextContinuationToken string
-		Contents              []struct {
-			Key  string
-			Size int64
-		}
-	}
 	sizes := map[string]int64{}
-	for query := (url.Values{"list-type": {"2"}, "prefix": {b.prefix}, "delimiter": {"/"}}); ; {
-		var page listing
-		err := b.do(ctx, request{method: http.MethodGet, query: query, read: func(answer *http.Response) error {
-			page = listing{}
-			return xml.NewDecoder(io.LimitReader(answer.Body, maxListing)).Decode(&page)
-		}})
+	query := &s3.ListObjectsV2Input{Bucket: &b.name, Prefix: &b.prefix, Delimiter: new("/")}
+	for {
+		page, err := b.client.ListObjectsV2(ctx, query)
 		if err != nil {
-			return nil, err
+			return nil, b.explain(http.MethodGet, "", err)
 		}
 		for _, file := range page.Contents {
-			sizes[strings.TrimPrefix(file.Key, b.prefix)] = file.Size
+			name := strings.TrimPrefix(aws.ToString(file.Key), b.prefix)
+			sizes[name] = aws.ToInt64(file.Size)
+			archived, err := b.isArchived(ctx, file)
+			if err != nil {
+				return nil, b.explain(http.MethodHead, name, err)
+			}
+			b.archived.Store(name, archived)
 		}
-		if !page.IsTruncated {
+		if page.IsTruncated != nil && !*page.IsTruncated {
 			return sizes, nil
 		}
-		if page.NextContinuationToken == "" || page.NextContinuationToken == query.Get("continuation-token") {
+		// The SDK's paginator would end here without an error, and a pruning would then delete parts that are in use.
+		if next := aws.ToString(page.NextContinuationToken); next == "" || next == aws.ToString(query.ContinuationToken) {
 			return nil, fmt.Errorf("the listing of %s is incomplete, and the server does not say how it continues", b)
 		}
-		query.Set("continuation-token", page.NextContinuationToken)
+		query.ContinuationToken = page.NextContinuationToken
 	}
 }
 
-// request concerns a file, or the bucket if name is "".
-type request struct {
-	method, name, span string
-	query              url.Values
-	body               []byte
-	read               func(*http.Response) error
+func (b *Bucket) isArchived(ctx context.Context, file types.Object) (bool, error) {
+	cold := file.StorageClass == types.ObjectStorageClassGlacier || file.StorageClass == types.ObjectStorageClassDeepArchive
+	if !cold && file.StorageClass != types.ObjectStorageClassIntelligentTiering {
+		return false, nil
+	}
+	head, err := b.client.HeadObject(ctx, &s3.HeadObjectInput{Bucket: &b.name, Key: file.Key})
+	if _, deleted := errors.AsType[*types.NotFound](err); deleted {
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	return (cold || head.ArchiveStatus != "") && !strings.Contains(aws.ToString(head.Restore), `ongoing-request="false"`), nil
 }
 
-// refusal is an error that the server has answered. It omits the other fields of the answer, which may repeat the credentials.
-type refusal struct {
-	Code, Message string
-	status        int
-	region        string
+// Archived reports whether, at the last listing, a file had to be restored before it could be read.
+func (b *Bucket) Archived(name string) bool {
+	archived, _ := b.archived.Load(name)
+	return archived == true
 }
 
-func (r *refusal) Error() string {
-	text := fmt.Sprintf("%.100s (HTTP status %d)", cmp.Or(r.Code, http.StatusText(r.status)), r.status)
-	if r.Message != "" {
-		text += fmt.Sprintf(": %.500s", r.Message)
-	}
-	if r.region != "" {
-		text += fmt.Sprintf("; set AWS_REGION to %.50s", r.region)
-	}
-	return text
+// requestError does not wrap its cause, so that a broken connection does not look like a short file.
+type requestError struct {
+	text string
+	kind error
 }
 
-func (r *refusal) Is(target error) bool {
-	return target == fs.ErrNotExist && r.status == http.StatusNotFound && r.Code != "NoSuchBucket" ||
-		target == io.ErrUnexpectedEOF && r.status == http.StatusRequestedRangeNotSatisfiable
-}
+func (f *requestError) Error() string { return f.text }
 
-func (r *refusal) temporary() bool {
-	return r.status >= http.StatusInternalServerError || r.status == http.StatusTooManyRequests || r.Code == "RequestTimeout"
-}
+func (f *requestError) Unwrap() error { return f.kind }
 
-// do makes a request, and repeats it after a temporary failure.
-func (b *Bucket) do(ctx context.Context, r request) error {
-	for try := 0; ; try++ {
-		err := b.try(ctx, r)
-		if err == nil {
-			return nil
-		}
-		if refused, ok := errors.AsType[*refusal](err); ok && !refused.temporary() || try == tries-1 ||
-			clock.Wait(ctx, backoff.Delay(b.pause, time.Minute, try)) != nil {
-			return fmt.Errorf("%s %s/%s: %w", r.method, strings.TrimSuffix(b.location, "/"), r.name, err)
-		}
-	}
-}
-
-func (b *Bucket) try(ctx context.Context, r request) error {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	u := b.root
-	if r.name != "" {
-		u.Path += "/" + b.prefix + r.name
-	}
-	u.Path = cmp.Or(u.Path, "/")
-	u.RawPath, u.RawQuery = strings.ReplaceAll(escape(u.Path), "%2F", "/"), strings.ReplaceAll(r.query.Encode(), "+", "%20")
-	q, err := http.NewRequestWithContext(ctx, r.method, u.String(), bytes.NewReader(r.body))
-	if err != nil {
-		return err
-	}
-	if r.span != "" {
-		q.Header.Set("Range", r.span)
-	}
-	b.sign(q, r.body, b.region, time.Now())
-	answer, err := b.client.Do(q)
-	if err != nil {
-		return errors.New(err.Error()) // A broken connection must not look like a short file.
-	}
-	defer func() { _ = answer.Body.Close() }() // it was only read
-	if answer.StatusCode >= http.StatusMultipleChoices {
-		return b.refusalOf(answer)
-	}
-	if r.read == nil {
+// explain shortens an error of the SDK, and removes the session token, which servers may repeat.
+func (b *Bucket) explain(method, name string, err error) error {
+	if err == nil {
 		return nil
 	}
-	return r.read(answer)
-}
-
-func (b *Bucket) refusalOf(answer *http.Response) *refusal {
-	refused := &refusal{status: answer.StatusCode}
-	_ = xml.NewDecoder(io.LimitReader(answer.Body, maxRefusal)).Decode(refused) // the status is enough
-	if region := answer.Header.Get("X-Amz-Bucket-Region"); region != b.region {
-		refused.region = region
+	f := &requestError{text: err.Error()}
+	refusal, refused := errors.AsType[smithy.APIError](err)
+	if answer, ok := errors.AsType[*smithyhttp.ResponseError](err); ok && refused {
+		status, message := answer.HTTPStatusCode(), refusal.ErrorMessage()
+		if token := answer.Response.Request.Header.Get("X-Amz-Security-Token"); token != "" {
+			message = strings.ReplaceAll(message, token, "[session token]")
+		}
+		f.text = fmt.Sprintf("%.100s (HTTP status %d): %.500s", refusal.ErrorCode(), status, message)
+		if region := answer.Response.Header.Get("X-Amz-Bucket-Region"); region != "" && region != b.client.Options().Region {
+			f.text += fmt.Sprintf("; set AWS_REGION to %.50s", region)
+		}
+		if status == http.StatusNotFound && refusal.ErrorCode() != "NoSuchBucket" {
+			f.kind = fs.ErrNotExist
+		} else if status == http.StatusRequestedRangeNotSatisfiable {
+			f.kind = io.ErrUnexpectedEOF
+		}
 	}
-	if b.token != "" {
-		refused.Message = strings.ReplaceAll(refused.Message, b.token, "[session token]")
-	}
-	return refused
+	return fmt.Errorf("%s %s/%s: %w", method, strings.TrimSuffix(b.location, "/"), name, f)
 }

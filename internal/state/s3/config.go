@@ -1,170 +1,136 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file finds the credentials, the region and the endpoint as AWS's own tools do.
+// This file creates the client from AWS's settings.
 
 package s3
 
 import (
 	"cmp"
-	"crypto/tls"
-	"crypto/x509"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"net/http"
 	"net/url"
-	"path/filepath"
+	"os"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/smithy-go/logging"
+
 	"github.com/gust-stream/gust/internal/disk/regularfile"
+	"github.com/gust-stream/gust/internal/format/textfile"
 )
 
 const (
 	defaultRegion = "us-east-1"
-	// maxSettings limits the size of a file with settings or certificates.
+	// tries is how often a request is made if the connection or the server fails.
+	tries = 5
+	// requestTimeout limits one try.
+	requestTimeout = 15 * time.Minute
+	// maxSettings limits the size of a file with settings.
 	maxSettings = 16 << 20
 )
 
-type credentials struct{ id, secret, token string }
+var bucketName = regexp.MustCompile(`^[\w.~-]+$`)
 
-// Open returns the Bucket for a location of the form s3://BUCKET/PREFIX. endpoint, if not "", overrides the configured URL of the server.
-func Open(location, endpoint string, getenv func(string) string) (*Bucket, error) {
-	bucket, prefix, _ := strings.Cut(strings.TrimPrefix(location, "s3://"), "/")
-	if bucket == "" || escape(bucket) != bucket {
+// Options are the settings beside AWS's own environment variables and files.
+type Options struct {
+	// Endpoint overrides the configured URL of the server.
+	Endpoint string
+	// Encryption is the server-side encryption of new files, and KMSKey its key. Without them, the bucket's default applies.
+	Encryption, KMSKey string
+}
+
+// Open returns the Bucket for a location of the form s3://BUCKET/PREFIX. It obtains the credentials, but does not contact the server.
+func Open(ctx context.Context, location string, o Options) (*Bucket, error) {
+	name, prefix, _ := strings.Cut(strings.TrimPrefix(location, "s3://"), "/")
+	switch {
+	case !bucketName.MatchString(name):
 		return nil, errors.New("the location needs the form s3://BUCKET/PREFIX, with a valid name of a bucket")
+	case !slices.Contains([]string{"", "AES256", "aws:kms", "aws:kms:dsse"}, o.Encryption):
+		return nil, fmt.Errorf("the encryption %q is none of AES256, aws:kms and aws:kms:dsse", o.Encryption)
+	case o.KMSKey != "" && !strings.HasPrefix(o.Encryption, "aws:kms"):
+		return nil, errors.New("a KMS key needs the encryption aws:kms or aws:kms:dsse")
 	}
-	name := cmp.Or(getenv("AWS_PROFILE"), "default")
-	profile, err := readProfile(name, getenv)
+	cfg, err := loadSettings(ctx)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("read the settings for S3: %w", err)
 	}
-	b := &Bucket{
-		location: location, region: cmp.Or(getenv("AWS_REGION"), getenv("AWS_DEFAULT_REGION"), profile["region"], defaultRegion),
-		credentials: credentials{getenv("AWS_ACCESS_KEY_ID"), getenv("AWS_SECRET_ACCESS_KEY"), getenv("AWS_SESSION_TOKEN")}, pause: retryPause,
-	}
+	b := &Bucket{location: location, name: name, options: o, client: s3.NewFromConfig(cfg, o.apply)}
 	if prefix = strings.Trim(prefix, "/"); prefix != "" {
 		b.prefix = prefix + "/"
 	}
-	if b.id == "" && b.secret == "" {
-		if profile["role_arn"] != "" {
-			return nil, fmt.Errorf("the AWS profile %q assumes a role, which gust cannot do; use aws configure export-credentials --format env", name)
+	if endpoint := b.client.Options().BaseEndpoint; endpoint != nil {
+		if u, err := url.Parse(*endpoint); err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" {
+			return nil, errors.New("the S3 endpoint needs the form https://HOST[:PORT] or http://HOST[:PORT]") // its text may hold a password
 		}
-		b.credentials = credentials{profile["aws_access_key_id"], profile["aws_secret_access_key"], profile["aws_session_token"]}
 	}
-	if b.id == "" || b.secret == "" {
-		return nil, fmt.Errorf("there are no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or put both into the profile %q "+
-			"in ~/.aws/credentials", name)
+	if (os.Getenv("AWS_ACCESS_KEY_ID") == "") != (os.Getenv("AWS_SECRET_ACCESS_KEY") == "") { // The SDK would silently use another identity.
+		err = errors.New("only one of the two variables is set")
+	} else {
+		_, err = cfg.Credentials.Retrieve(ctx)
 	}
-	endpoint = cmp.Or(endpoint, getenv("AWS_ENDPOINT_URL_S3"), getenv("AWS_ENDPOINT_URL"), profile["s3.endpoint_url"], profile["endpoint_url"])
-	if b.root, err = rootOf(endpoint, bucket, b.region); err != nil {
-		return nil, err
+	if err != nil {
+		return nil, fmt.Errorf("there are no credentials for S3; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE: %w", err)
 	}
-	b.client, err = newClient(cmp.Or(getenv("AWS_CA_BUNDLE"), profile["ca_bundle"]))
-	return b, err
+	return b, nil
 }
 
-// rootOf returns the URL of a bucket, without a final slash.
-func rootOf(endpoint, bucket, region string) (url.URL, error) {
-	if escape(region) != region {
-		return url.URL{}, fmt.Errorf("%q is not the name of a region", region)
+func (o Options) apply(client *s3.Options) {
+	client.BaseEndpoint = cmp.Or(optional(o.Endpoint), client.BaseEndpoint)
+	client.UsePathStyle = client.BaseEndpoint != nil
+	client.RetryMaxAttempts = cmp.Or(client.RetryMaxAttempts, tries)
+	// Many compatible servers lack the SDK's newer checksums. Put sends Content-MD5, and the files have checksums of their own.
+	client.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
+	client.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired
+	if configured, ok := client.HTTPClient.(*awshttp.BuildableClient); ok {
+		transport := configured.GetTransport()
+		transport.ResponseHeaderTimeout = 2 * time.Minute
+		stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // Data goes only to the configured server.
+		client.HTTPClient = &http.Client{Transport: transport, Timeout: requestTimeout, CheckRedirect: stay}
 	}
-	switch host := "s3." + region + ".amazonaws.com"; {
-	case endpoint == "" && strings.Contains(bucket, "."): // AWS's certificate would not match such a host
-		return url.URL{Scheme: "https", Host: host, Path: "/" + bucket}, nil
-	case endpoint == "":
-		return url.URL{Scheme: "https", Host: bucket + "." + host}, nil
-	}
-	u, err := url.Parse(endpoint)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" {
-		return url.URL{}, errors.New("the S3 endpoint needs the form https://HOST[:PORT] or http://HOST[:PORT]") // its text may hold a password
-	}
-	return url.URL{Scheme: u.Scheme, Host: u.Host, Path: strings.TrimSuffix(u.Path, "/") + "/" + bucket}, nil
 }
 
-func newClient(caBundle string) (*http.Client, error) {
-	transport := &http.Transport{
-		Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 8, IdleConnTimeout: 10 * time.Second, DisableCompression: true,
-		TLSHandshakeTimeout: 30 * time.Second, ResponseHeaderTimeout: 2 * time.Minute,
+// loadSettings passes AWS's files to the SDK through pipes. It takes only paths, and would misread a byte order mark or UTF-16.
+func loadSettings(ctx context.Context) (aws.Config, error) {
+	paths := []string{
+		cmp.Or(os.Getenv("AWS_CONFIG_FILE"), config.DefaultSharedConfigFilename()),
+		cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), config.DefaultSharedCredentialsFilename()),
 	}
-	if caBundle != "" {
-		text, err := regularfile.ReadAtMost(caBundle, maxSettings)
+	for i, path := range paths {
+		data, err := regularfile.ReadAtMost(path, maxSettings)
+		if err != nil && path != os.DevNull && !errors.Is(err, fs.ErrNotExist) {
+			return aws.Config{}, err
+		}
+		text := textfile.UTF8(data)
+		if slices.Equal(text, data) {
+			continue
+		}
+		r, w, err := os.Pipe()
 		if err != nil {
-			return nil, fmt.Errorf("read the CA bundle for S3: %w", err)
+			return aws.Config{}, err
 		}
-		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
-		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("the CA bundle %s has no certificate", caBundle)
-		}
+		defer func() { _ = r.Close() }() // This also ends the writer.
+		go func() {
+			_, _ = w.Write(text) // It fails only if the SDK has stopped reading.
+			_ = w.Close()
+		}()
+		paths[i] = fmt.Sprint("/dev/fd/", r.Fd())
 	}
-	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // data goes only to the configured server
-	return &http.Client{Transport: transport, CheckRedirect: stay}, nil
+	return config.LoadDefaultConfig(ctx, config.WithSharedConfigFiles(paths[:1:1]), config.WithSharedCredentialsFiles(paths[1:]),
+		config.WithDefaultRegion(defaultRegion), config.WithLogger(logging.Nop{}))
 }
 
-// readProfile returns a profile's settings from the configuration file and the credentials file. The latter takes precedence.
-func readProfile(name string, getenv func(string) string) (map[string]string, error) {
-	read := func(variable, file string) (map[string]map[string]string, error) {
-		path := getenv(variable)
-		if home := getenv("HOME"); path == "" && home != "" {
-			path = filepath.Join(home, ".aws", file)
-		}
-		if path == "" || path == "/dev/null" {
-			return map[string]map[string]string{}, nil
-		}
-		text, err := regularfile.ReadAtMost(path, maxSettings)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("read the settings for S3: %w", err)
-		}
-		return parseINI(string(text)), nil
+func optional(text string) *string {
+	if text == "" {
+		return nil
 	}
-	config, err := read("AWS_CONFIG_FILE", "config")
-	if err != nil {
-		return nil, err
-	}
-	secrets, err := read("AWS_SHARED_CREDENTIALS_FILE", "credentials")
-	if err != nil {
-		return nil, err
-	}
-	sections := []map[string]string{config["profile "+name], secrets[name]}
-	if name == "default" {
-		sections = append([]map[string]string{config[name]}, sections...)
-	} else if sections[0] == nil && sections[1] == nil {
-		return nil, fmt.Errorf("AWS_PROFILE is %q, but AWS's files have no such profile", name)
-	}
-	profile := map[string]string{}
-	for _, section := range sections {
-		maps.Copy(profile, section)
-	}
-	if endpoint := config["services "+profile["services"]]["s3.endpoint_url"]; endpoint != "" {
-		profile["s3.endpoint_url"] = endpoint
-	}
-	return profile, nil
-}
-
-// parseINI returns the settings of each section. An indented key below one without a value is named by both, as in "s3.endpoint_url".
-func parseINI(text string) map[string]map[string]string {
-	sections := map[string]map[string]string{}
-	section, parent := map[string]string{}, ""
-	for raw := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
-		line := strings.TrimSpace(raw)
-		key, value, isSetting := strings.Cut(line, "=")
-		key, value = strings.ToLower(strings.TrimSpace(key)), strings.TrimSpace(value)
-		switch {
-		case strings.HasPrefix(line, "["):
-			name, _, _ := strings.Cut(line[1:], "]")
-			if name = strings.Join(strings.Fields(name), " "); sections[name] == nil {
-				sections[name] = map[string]string{}
-			}
-			section, parent = sections[name], ""
-		case !isSetting || line[0] == '#' || line[0] == ';':
-		case parent != "" && (raw[0] == ' ' || raw[0] == '\t'):
-			section[parent+"."+key] = value
-		case value == "":
-			parent = key
-		default:
-			section[key], parent = value, ""
-		}
-	}
-	return sections
+	return &text
 }

@@ -10,17 +10,21 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/internal/state/s3"
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // Bucket is the name of the bucket that the server has.
 const Bucket = "backups"
 
-// Start runs a server until the test ends. It returns the environment with which clients reach it, and nothing else.
+// Start runs a server until the test ends. It returns the environment with which clients reach it. The test must be [Isolated].
 func Start(tb testing.TB) map[string]string {
 	tb.Helper()
 	must := func(err error) {
@@ -53,14 +57,16 @@ func Start(tb testing.TB) map[string]string {
 		"AWS_ENDPOINT_URL_S3": fmt.Sprintf("http://127.0.0.1:%d", ports[0]), "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": secret,
 		"AWS_SESSION_TOKEN": "", "AWS_PROFILE": "", "AWS_REGION": "us-east-1", "AWS_CONFIG_FILE": os.DevNull, "AWS_SHARED_CREDENTIALS_FILE": os.DevNull,
 	}
-	bucket, err := s3.Open("s3://"+Bucket, "", func(name string) string { return env[name] })
-	must(err)
+	client := s3.New(s3.Options{
+		BaseEndpoint: new(env["AWS_ENDPOINT_URL_S3"]), UsePathStyle: true, Region: "us-east-1", Retryer: aws.NopRetryer{},
+		Credentials: credentials.NewStaticCredentialsProvider("test", secret, ""),
+	})
 	ctx, cancel := context.WithTimeout(tb.Context(), 3*time.Minute)
 	defer cancel()
 	var last error
 	err = testbed.Await(ctx, "the S3 server", 200*time.Millisecond, func() (bool, error) {
-		_ = bucket.Put(ctx, "", nil) // This creates the bucket, unless an earlier try has.
-		last = bucket.Put(ctx, "ready", []byte("x"))
+		_, _ = client.CreateBucket(ctx, &s3.CreateBucketInput{Bucket: new(Bucket)}) // An earlier try may have created it.
+		_, last = client.PutObject(ctx, &s3.PutObjectInput{Bucket: new(Bucket), Key: new("ready"), Body: strings.NewReader("x")})
 		return last == nil, server.Ended()
 	})
 	if err != nil {
