@@ -44,6 +44,8 @@ type job struct {
 	name, area string
 	// clusters says that it starts whole clusters, and so waits more than it computes.
 	clusters bool
+	// greedy says that it keeps all processors of a small machine busy for minutes.
+	greedy bool
 	// notes says that its output is shown even if it passes.
 	notes bool
 	// binary is the program of a job that runs Go tests, built with flags. argv then has only its arguments.
@@ -73,8 +75,10 @@ func scriptJobs(second bool) []job {
 	if browser.clusters = true; !second {
 		browser.env = []string{"GUST_UI_SHORT=1"}
 	}
+	lint := script("lint", "scripts/lint", inputOther+`\.md$`)
+	lint.greedy = true
 	jobs := []job{
-		script("lint", "scripts/lint", inputOther+`\.md$`),
+		lint,
 		script("Go API of the releases", "scripts/apidiff", allCode, inputMatch+"^scripts/tools/apidiff/"),
 		script("web page: format, types, built files", "npm -s --prefix ui/web run check", inputMatch+"^ui/web/"),
 		script("Java library", "scripts/java-test", inputMatch+`\.java$|^stateapi/java/|^scripts/java-test`),

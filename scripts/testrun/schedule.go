@@ -50,6 +50,7 @@ type running struct {
 	jvms
 
 	clusters bool
+	greedy   bool
 	events   string // the path of its file of events
 	began    time.Time
 	waited   time.Duration // for JVMs
@@ -63,7 +64,7 @@ type running struct {
 func pick(jobs []job, under []*running, limit int) int {
 	active, queued, exclusive := map[bool]int{}, 0, false
 	for _, r := range under {
-		if exclusive = exclusive || r.held >= testbed.JVMBudget; r.queued() {
+		if exclusive = exclusive || r.greedy || r.held >= testbed.JVMBudget; r.queued() {
 			queued++
 		} else {
 			active[r.clusters]++
@@ -73,7 +74,7 @@ func pick(jobs []job, under []*running, limit int) int {
 		return -1
 	}
 	shares := []int{limit / 2, limit/2 + 1}
-	if exclusive { // that test needs most of the machine
+	if exclusive { // that job needs most of the machine
 		shares = []int{limit / 4}
 	}
 	for _, share := range shares {
@@ -111,7 +112,7 @@ func runAll(ctx context.Context, jobs []job, logs string, limit int, timeout tim
 		}
 		j := jobs[next]
 		ctx, cancel := context.WithCancelCause(ctx)
-		r := &running{clusters: j.clusters, events: j.file(logs, ".events"), began: time.Now(), expire: cancel}
+		r := &running{clusters: j.clusters, greedy: j.greedy, events: j.file(logs, ".events"), began: time.Now(), expire: cancel}
 		jobs, under = slices.Delete(jobs, next, next+1), append(under, r)
 		go func() {
 			defer cancel(nil)

@@ -113,6 +113,7 @@ func TestPick(t *testing.T) {
 		"in place of a job that waits": {[]*running{cluster, queued, unit, unit}, nextCluster},
 		"with a full queue":            {[]*running{cluster, queued, queued, unit, unit}, nextUnit},
 		"beside a test with all JVMs":  {[]*running{whole}, nextUnit},
+		"beside the linter":            {[]*running{{greedy: true}}, none},
 	} {
 		if got := pick([]job{{clusters: true}, {}}, c.under, 4); got != c.want {
 			t.Errorf("%s, job %d starts, want %d", name, got, c.want)

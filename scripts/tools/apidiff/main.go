@@ -10,6 +10,7 @@ import (
 	"go/types"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -48,6 +49,7 @@ func compare(oldDir, newDir string) error {
 	if err != nil {
 		return err
 	}
+	followInternalMoves(before)
 	maps.DeleteFunc(before.packages, func(path string, _ *types.Package) bool {
 		return slices.Contains(strings.Split(path, "/"), "internal")
 	})
@@ -77,6 +79,18 @@ func load(dir string, mode packages.LoadMode) (module, error) {
 		m.packages[p.PkgPath] = p.Types
 	}
 	return m, nil
+}
+
+// followInternalMoves gives their present paths to the internal packages that have moved and whose types occur in exported signatures.
+// No program outside the module could name the old paths.
+func followInternalMoves(before module) {
+	for from, to := range map[string]string{
+		"account": "sys/osuser", "audit": "security/audit", "histogram": "telemetry/histogram", "openfiles": "sys/fdlimit", "sasl": "identity/sasl",
+	} {
+		if old := before.packages[before.path+"/internal/"+from]; old != nil {
+			*old = *types.NewPackage(before.path+"/internal/"+to, filepath.Base(to))
+		}
+	}
 }
 
 // followMoves finds each old type whose name is now an alias of a type in another package of the module, and rewrites the old
