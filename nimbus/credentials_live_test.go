@@ -91,7 +91,7 @@ func TestCredentialPlugins(t *testing.T) {
 	}
 }
 
-// The first release ignored these keys.
+// Release 0.1.0 ignored these keys.
 func TestMissingCredentialPluginDoesNotStopSubmits(t *testing.T) {
 	s, _ := startCredentialSite(t, plugintest.NewHome(t), config.Conf{config.NimbusAutocredentialPluginsClasses: []any{"example.Missing"}})
 	s.submit("words", nil)

@@ -219,7 +219,7 @@ func missingPlugin(t *testing.T, home string) {
 	}
 }
 
-// The first release ignored the notifier's key, and needed neither Java nor a Storm home.
+// Release 0.1.0 ignored the notifier's key, and needed neither Java nor a Storm home.
 func TestNimbusStartsWithoutAnOptionalPlugin(t *testing.T) {
 	t.Parallel()
 	s := startPluginSite(t, t.TempDir(), config.Conf{config.NimbusTopologyActionNotifierPluginClass: "example.Absent"})

@@ -5,10 +5,12 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
@@ -31,7 +33,7 @@ const demoName = "demo"
 
 func newDemo() *cobra.Command {
 	var d daemonSettings
-	var jar, class string
+	var jar, class, save string
 	var seconds int
 	cmd := &cobra.Command{
 		Use:   "demo [--jar JAR --main CLASS]",
@@ -49,9 +51,12 @@ storm-home" does.
 With --jar and --main, the demo runs your topology instead. The main class receives the topology's
 name and a directory. To have counts shown, the tasks write files named COMPONENT/TASK.now into that
 directory, with a word, a tab and a count on each line.`,
-		Example: "  gust demo\n  gust demo --seconds 30",
+		Example: "  gust demo\n  gust demo --seconds 30\n  gust demo --save-jar words.jar",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if cmd.Flags().Changed("save-jar") {
+				return saveDemoJar(cmd, save)
+			}
 			if (jar == "") != (class == "") {
 				return usagef("--jar and --main go together; without both, gust demo runs its own word count")
 			}
@@ -87,10 +92,26 @@ directory, with a word, a tab and a count on each line.`,
 	flags := cmd.Flags()
 	flags.StringVar(&jar, "jar", "", "a topology JAR to run instead of the built-in word count")
 	flags.StringVar(&class, "main", "", "main class of the JAR")
+	flags.StringVar(&save, "save-jar", "", "only write the word count's JAR to this file")
 	flags.IntVar(&seconds, "seconds", 120, "seconds after which the demo ends by itself")
 	flags.Lookup("log-level").DefValue = "error"
 	d.level = "error"
 	return cmd
+}
+
+// saveDemoJar writes the built-in JAR. It replaces no other file.
+func saveDemoJar(cmd *cobra.Command, path string) error {
+	if cmd.Flags().NFlag() > 1 {
+		return usagef("--save-jar runs nothing, so it takes no other flag")
+	}
+	if old, err := os.ReadFile(path); !errors.Is(err, fs.ErrNotExist) && !bytes.Equal(old, jars.Demo()) {
+		return cmp.Or(err, fmt.Errorf("%s exists; choose another name", path))
+	}
+	if err := os.WriteFile(path, jars.Demo(), 0o644); err != nil {
+		return fmt.Errorf("save the demo's JAR: %w", err)
+	}
+	fmt.Fprintf(cmd.OutOrStdout(), "Wrote %s. Its main class, %s, takes a topology's name and a directory.\n", path, jars.DemoClass)
+	return nil
 }
 
 // isolateDemo keeps every conf but that of --config from the demo, since the others describe a real cluster.

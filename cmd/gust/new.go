@@ -16,13 +16,13 @@ import (
 func newProject() *cobra.Command {
 	var s settings
 	cmd := &cobra.Command{
-		Use:   "new python|go NAME",
-		Short: "Create a project in Python or Go, with a stateful word count and its test",
+		Use:   "new python|go|dataflow NAME",
+		Short: "Create a project in Python or Go, with a stateful topology and its test",
 		Long: `Creates the directory NAME with a topology of that name, a test and a README. The project contains a
 copy of gust's Python package or Go SDK, so neither has to be installed. Nothing is overwritten.`,
-		Example:   "  gust new python words\n  gust new go words",
+		Example:   "  gust new python words\n  gust new go words\n  gust new dataflow views",
 		Args:      usage(cobra.ExactArgs(2)),
-		ValidArgs: []string{"python", "go"},
+		ValidArgs: []string{"python", "go", "dataflow"},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			project, err := scaffold.New(args[0], args[1])
 			if err != nil {

@@ -13,6 +13,9 @@ import (
 // version and commit are set by the linker in the binaries of "make dist".
 var version, commit string //nolint:gochecknoglobals // the linker can set nothing else
 
+// lastRelease is the version from which builds count on if the repository has no tag for it.
+const lastRelease = "0.2.0"
+
 // build identifies the source of a binary. commit is empty if it is not known.
 type build struct{ version, commit string }
 
@@ -22,7 +25,11 @@ func thisBuild() build {
 		return build{version, commit}
 	}
 	info, _ := debug.ReadBuildInfo()
-	return recordedBuild(info)
+	b := recordedBuild(info)
+	if snapshot, untagged := strings.CutPrefix(b.version, "0.0.0-"); untagged {
+		b.version = lastRelease + "+" + strings.ReplaceAll(snapshot, "+", ".")
+	}
+	return b
 }
 
 // recordedBuild reads the build information, which may be nil. A build in a checkout records the commit. After "go install" of a commit

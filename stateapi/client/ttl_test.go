@@ -30,7 +30,7 @@ func expiring(t *testing.T, b *bed) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// OpenBatches sends the request that clients of the first release send.
+	// OpenBatches sends the request that clients of release 0.1.0 send.
 	if _, err := client.OpenBatches(t.Context(), client.Config{Socket: socket}, d); !errors.Is(err, stateapi.ErrEncoder) || !strings.Contains(err.Error(), "upgrade the client") {
 		t.Errorf("a client that knows no deadlines: %v", err)
 	}

@@ -29,7 +29,7 @@ const tailWait = time.Second
 // migrationHead holds the fields of a frame's head that only migrations use.
 type migrationHead struct {
 	Since uint64 `json:"since,omitempty"` // in kindFollow, identifies the attempt
-	// Interleave, in kindFollow, asks for the commits between the images. The first release neither sets nor heeds it.
+	// Interleave, in kindFollow, asks for the commits between the images. Release 0.1.0 neither sets nor heeds it.
 	Interleave bool `json:"interleave,omitempty"`
 
 	Shard int  `json:"shard,omitempty"` // the body is a chunk of an image of this shard

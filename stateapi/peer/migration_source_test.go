@@ -110,7 +110,7 @@ func TestOwnersWithNonsense(t *testing.T) {
 	}
 }
 
-// A target of the first release does not ask for interleaved commits, and would take them for chunks of an image.
+// A target of release 0.1.0 does not ask for interleaved commits, and would take them for chunks of an image.
 func TestOnlyTargetsThatAskGetInterleavedCommits(t *testing.T) {
 	t.Parallel()
 	ctx, stop := context.WithCancel(t.Context())

@@ -28,16 +28,6 @@ import (
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
-// localGust makes a new module take gust from the working tree.
-const localGust = `go() {
-	command go "$@" || return
-	if [ "$1 ${2-}" = "mod init" ]; then
-		command go mod edit -require github.com/gust-stream/gust@v0.0.0 -replace "github.com/gust-stream/gust=$GUST_SOURCE"
-		cp "$GUST_SOURCE/go.sum" .
-	fi
-}
-`
-
 // workspace is a developer's directory, with gust and storm on the path.
 type workspace struct {
 	t   *testing.T
@@ -45,10 +35,9 @@ type workspace struct {
 	env []string
 }
 
-// newWorkspace returns a directory that has the files which the pages show.
-func newWorkspace(t *testing.T, pages ...string) *workspace {
+// newWorkspace runs the commands that create the project "views", and adds the files which the pages show.
+func newWorkspace(t *testing.T, create string, pages ...string) *workspace {
 	t.Helper()
-	testbed.Input("../../../dataflow")
 	root, err := testbed.Root()
 	check(t, err)
 	binary := testbed.Gust(t)
@@ -56,6 +45,8 @@ func newWorkspace(t *testing.T, pages ...string) *workspace {
 	check(t, os.Symlink(binary, filepath.Join(bin, "gust")))
 	check(t, os.Symlink(binary, filepath.Join(bin, "storm")))
 	w := &workspace{t: t, dir: t.TempDir(), env: []string{"PATH=" + bin + ":" + os.Getenv("PATH"), "GUST_SOURCE=" + root, "GOFLAGS=-trimpath"}}
+	w.run(create)
+	w.dir = filepath.Join(w.dir, "views")
 	for _, page := range pages {
 		for _, file := range regexp.MustCompile("(?s)`([a-z_/]+\\.(?:go|csv))`:\n```[a-z]+\n(.*?)```\n").FindAllSubmatch(checkout(t, page), -1) {
 			w.write(string(file[1]), string(file[2]))
@@ -74,7 +65,7 @@ func (w *workspace) run(commands string) string {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), longestCommand)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "bash", "-ec", localGust+commands)
+	cmd := exec.CommandContext(ctx, "bash", "-ec", commands)
 	cmd.Dir, cmd.Env = w.dir, append(os.Environ(), w.env...)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -110,12 +101,12 @@ func TestDataflowTutorial(t *testing.T) {
 	kafkatest.Need(t)
 	gustcluster.Need(t, testbed.JVMBudget)
 	p := readPage(t, "docs/develop/dataflow.md")
-	w, text := newWorkspace(t, p.name), string(checkout(t, p.name))
+	w, text := newWorkspace(t, p.take("gust new"), p.name), string(checkout(t, p.name))
 	shown := regexp.MustCompile(`(?m)^\{"operator".*\n`).FindAllString(text, -1)
 	if out := w.run(p.take("--run")); len(shown) != 3 || !strings.HasSuffix(out, "\n"+strings.Join(shown, "")) {
 		t.Fatalf("the page shows %q, but the output is:\n%s", shown, out)
 	}
-	expect(t, w.run(p.take("go test")), `(?m)^ok\s+views`)
+	expect(t, w.run(p.take("go test")), `(?m)^ok\s+example.com/views`)
 	program := string(read(t, filepath.Join(w.dir, "stream/main.go")))
 	if lines := strings.Count(program, "\n"); lines >= 40 {
 		t.Errorf("the job for Kafka has %d lines", lines)
@@ -143,7 +134,7 @@ func TestDataflowTutorial(t *testing.T) {
 		}
 	}
 
-	w.run(p.take("go mod tidy"))
+	w.run(p.take("gust submit"))
 	check(t, broker.Produce(ctx, "ads", 0, regexp.MustCompile(`(?m)^\{.*`).FindAllString(p.take("kafka-console-producer.sh"), -1)...))
 	w.await(`^.*12:00:10Z","value":2}\n$`, topic("counts"))
 	show := p.take("gust topology")
@@ -181,7 +172,7 @@ func (w *workspace) expectDataflowShown(s *gustcluster.Site) {
 }
 
 func TestDataflowGuides(t *testing.T) {
-	w := newWorkspace(t, "docs/develop/dataflow-operators.md", "docs/develop/dataflow-connectors.md")
+	w := newWorkspace(t, "gust new dataflow views; rm views/*.go", "docs/develop/dataflow-operators.md", "docs/develop/dataflow-connectors.md")
 	w.write("guides_test.go", string(checkout(t, "compat-tests/install/manual/testdata/guides_test.go.txt")))
-	expect(t, w.run("go mod init guides; go mod tidy; go test"), `(?m)^ok\s+guides`)
+	expect(t, w.run("go test"), `(?m)^ok\s+example.com/views`)
 }

@@ -28,9 +28,9 @@ func TestPythonPage(t *testing.T) {
 func TestGoPage(t *testing.T) {
 	h, p := newLab(t, "laptop").bootDeveloper("laptop"), readPage(t, "docs/develop/go.md")
 	h.installPackage()
-	h.run("mkdir words; cd words")
+	h.run(p.take("gust new"))
 	h.writeShownFiles(p.name, "words")
-	expect(t, h.run(p.take("go mod init")), `(?m)^ok\s+words`)
+	expect(t, h.run(p.take("go test")), `(?m)^ok\s+example.com/words`)
 	expect(t, h.run(p.take("--run")), `count .*[1-9]`)
 	h.foreground("gust dev --dir ~/gust-dev", "gust ready")
 	h.run(p.take("gust submit"))

@@ -2,7 +2,7 @@
 
 //go:build live
 
-// This file follows the README, and install.md, quickstart.md and tour.md in docs/start.
+// This file follows the README, and install.md and quickstart.md in docs/start.
 
 package manual
 
@@ -65,25 +65,35 @@ func (h *host) checkPackage() {
 	h.run("! pgrep gust")
 }
 
-// quickstart runs the stateful JAR, and checks that its counts outlive the cluster.
+// quickstart follows that page, and checks that the counts outlive the cluster.
 func (h *host) quickstart() {
 	h.t.Helper()
 	p := readPage(h.t, "docs/start/quickstart.md")
 	h.foreground(p.take("gust demo"), demoCounts)()
 
-	const logs = "cat ~/gust-dev/logs/workers-artifacts/words-*/*/worker.log"
+	const results = "cat ~/gust-dev/results/count/*.now"
 	dev := p.take("gust dev")
 	interrupt := h.foreground(dev, "gust ready")
 	h.run(p.take("storm jar"))
-	h.awaitOutput(logs, `(?s)cows restored: 0.*words acked: 90`)
-	h.awaitOutput(p.take("storm list"), `(?s)words +ACTIVE.*\nwords +\S+ +count`)
+	h.awaitOutput(results, `wind\t\d{5}`)
+	h.awaitOutput(p.take("storm list"), `(?s)words +ACTIVE.*\nwords +\S+ +count.*wind.*\d{5}`)
 	expect(h.t, h.run(p.take("curl")), `"name": ?"words"`)
 
 	interrupt()
+	h.run("rm ~/gust-dev/results/count/*")
 	interrupt = h.foreground(dev, "gust ready")
-	h.awaitOutput(logs, `(?s)cows restored: [1-9]\d.*words acked`)
+	// From zero, five digits would take 15 s.
+	expect(h.t, h.run("until "+results+" 2>/dev/null | grep wind; do sleep 0.1; done"), `wind\t\d{5}`)
 	h.run(p.take("storm kill"))
 	h.awaitOutput("storm list", "No topologies")
+	h.run(p.take("gust run"))
+	h.awaitOutput("gust topology counts --json", `"acked": [1-9]`)
+	interrupt()
+
+	interrupt = h.foreground(p.take("--sites 3"), "gust ready.*site asia")
+	h.run(p.take("gust site ls"))
+	h.awaitOutput("gust topology counts --json", `"acked": [1-9]`)
+	h.run(p.take("gust slide"))
 	interrupt()
 }
 
@@ -96,23 +106,6 @@ func TestReadme(t *testing.T) {
 	h.run(p.take("apt install"))
 	demo := p.take("gust demo")
 	h.foreground(demo, demoCounts)()
-
-	tour := readPage(t, "docs/start/tour.md")
-	interrupt := h.foreground(tour.take("gust dev"), "gust ready")
-	expect(t, h.run(tour.take("storm jar")), `words +ACTIVE`)
-	h.awaitOutput("cat ~/gust-dev/logs/workers-artifacts/words-*/*/worker.log", `words acked`)
-	h.run(tour.take("storm kill"))
-	h.awaitOutput("storm list", "No topologies")
-	h.writeTutorial()
-	h.run(tour.take("gust run"))
-	h.awaitOutput("gust topology words --json", `"acked": [1-9]`)
-	interrupt()
-
-	interrupt = h.foreground(tour.take("--sites 3"), "gust ready.*site asia")
-	h.run(tour.take("gust site ls"))
-	h.awaitOutput("gust topology words --json", `"acked": [1-9]`)
-	h.run(tour.take("gust slide"))
-	interrupt()
 
 	h = l.bootDeveloper("go")
 	h.run(p.take("go install"))

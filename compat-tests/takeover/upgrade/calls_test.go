@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file makes one of gust's own Thrift calls between the first release and this source, in both directions.
+// This file makes one of gust's own Thrift calls between release 0.1.0 and this source, in both directions.
 
 package upgrade
 
@@ -26,7 +26,7 @@ func TestOwnCallsAcrossReleases(t *testing.T) {
 	t.Run("released server", func(t *testing.T) { releasedServer(t, caller) })
 }
 
-// releasedClient checks that error codes change nothing for the first release, including the calls that follow on the connection.
+// releasedClient checks that error codes change nothing for release 0.1.0, including the calls that follow on the connection.
 func releasedClient(t *testing.T, caller string) {
 	addr := serveCall(t, func(_ context.Context, request string) (string, error) {
 		switch request {
@@ -47,7 +47,7 @@ func releasedClient(t *testing.T, caller string) {
 	}
 }
 
-// releasedServer checks that a refusal of the first release arrives with its text and the empty code.
+// releasedServer checks that a refusal of release 0.1.0 arrives with its text and the empty code.
 func releasedServer(t *testing.T, caller string) {
 	server := exec.CommandContext(t.Context(), caller, "serve")
 	server.Stderr = os.Stderr

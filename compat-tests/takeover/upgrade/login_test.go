@@ -17,7 +17,7 @@ import (
 	"github.com/gust-stream/gust/internal/testbed/releasedapi"
 )
 
-// The first release gave its topologies the daemons' login. They go on, also with new workers, beside topologies with their own.
+// Release 0.1.0 gave its topologies the daemons' login. They go on, also with new workers, beside topologies with their own.
 func TestUpgradeUnderAZooKeeperLogin(t *testing.T) {
 	first := releasedapi.Binary(t, releasedapi.First)
 	today := testbed.Gust(t)

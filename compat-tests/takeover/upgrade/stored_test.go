@@ -75,7 +75,7 @@ func eachArchive(t *testing.T, test func(*testing.T, world, manifest)) {
 	})
 }
 
-// eachLaterArchive unpacks each archive but that of the first release, which holds only the three sites.
+// eachLaterArchive unpacks each archive but that of release 0.1.0, which holds only the three sites.
 func eachLaterArchive(t *testing.T, test func(t *testing.T, dir string)) {
 	t.Helper()
 	unpackEach(t, releasedapi.List(t, "releases")[1:], test)

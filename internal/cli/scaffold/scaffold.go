@@ -33,34 +33,46 @@ type Project struct {
 	Steps []string
 }
 
-// New assembles a project. The language is "python" or "go".
-func New(language, name string) (*Project, error) {
+// New assembles a project. The template is "python", "go" or "dataflow".
+func New(template, name string) (*Project, error) {
 	if !regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,63}$`).MatchString(name) {
 		return nil, fmt.Errorf("%q cannot name a project: a name begins with a letter, and has at most 64 letters, digits, - and _", name)
 	}
 	p := &Project{name: name, files: map[string][]byte{}}
 	var err error
-	switch language {
+	switch template {
 	case "python":
 		p.Steps = []string{"python3 -m unittest discover -s resources", "gust run topology.yaml --for 10s --state-dir state"}
 		err = errors.Join(p.copy("python/gust", "resources/gust"), p.copy("stateapi/python/gust_state", "resources/gust_state"))
 	case "go":
 		p.Steps = []string{"go test", "go build -o bin/" + name, "gust run bin/" + name + " --for 10s --state-dir state"}
-		err = p.copy(".", sdkDir)
-		p.files["go.sum"] = p.files[sdkDir+"/go.sum"]
+		err = p.addGoModule()
+	case "dataflow":
+		if name == "counts" || name == "third_party" {
+			return nil, fmt.Errorf("%q cannot name a dataflow project, because its program and one of its directories would have the same name", name)
+		}
+		p.Steps = []string{"go test", "go build", "./" + name + " --run", "cat counts/*.jsonl"}
+		err = p.addGoModule()
 	default:
-		return nil, fmt.Errorf("there is no template for %q; choose python or go", language)
+		return nil, fmt.Errorf("there is no template for %q; choose python, go or dataflow", template)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return p, p.fill("templates/" + language)
+	return p, p.fill("templates/" + template)
 }
 
-// copy adds a directory of the library, without the Go tests, and without Python packages further down.
+// addGoModule adds a go.mod, and the copy of the SDK that it refers to.
+func (p *Project) addGoModule() error {
+	err := p.copy(".", sdkDir)
+	p.files["go.sum"] = p.files[sdkDir+"/go.sum"]
+	return errors.Join(err, p.fill("templates/module"))
+}
+
+// copy adds a directory of the library, without Python packages further down.
 func (p *Project) copy(from, to string) error {
 	return each(gust.Source(), from, func(name string, data []byte) {
-		if !strings.HasSuffix(name, "_test.go") && !strings.Contains(name, "python/") {
+		if !strings.Contains(name, "python/") {
 			p.files[path.Join(to, name)] = data
 		}
 	})

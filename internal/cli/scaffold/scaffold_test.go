@@ -21,6 +21,9 @@ func TestTheGoSDKIsComplete(t *testing.T) {
 	has := map[string]bool{}
 	for name := range p.files {
 		has[path.Dir(name)] = true
+		if strings.HasPrefix(name, sdkDir) && strings.HasSuffix(name, "_test.go") {
+			t.Errorf("the test %s is embedded", name)
+		}
 	}
 	for name, data := range p.files {
 		if path.Ext(name) != ".go" {
@@ -32,7 +35,7 @@ func TestTheGoSDKIsComplete(t *testing.T) {
 		}
 		for _, spec := range file.Imports {
 			if pkg, own := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), "github.com/gust-stream/gust/"); own && !has[sdkDir+"/"+pkg] {
-				t.Errorf("%s imports %s: add %[2]s/*.go to source.go in the module's root", name, pkg)
+				t.Errorf("%s imports %s: run go run ./scripts/sdkfiles", name, pkg)
 			}
 		}
 	}
@@ -45,7 +48,7 @@ func TestBadNames(t *testing.T) {
 			t.Errorf("%q is accepted", name)
 		}
 	}
-	if _, err := New("rust", "words"); err == nil || !strings.Contains(err.Error(), "python or go") {
+	if _, err := New("rust", "words"); err == nil || !strings.Contains(err.Error(), "python, go or dataflow") {
 		t.Errorf("an unknown language gives %v", err)
 	}
 }
@@ -69,5 +72,19 @@ func TestNothingIsOverwritten(t *testing.T) {
 	}
 	if text, err := os.ReadFile(file); string(text) != "mine" {
 		t.Errorf("the file holds %q, %v", text, err)
+	}
+}
+
+func TestTheDataflowTutorialShowsTheProject(t *testing.T) {
+	t.Parallel()
+	page, unread := os.ReadFile("../../../docs/develop/dataflow.md")
+	p, err := New("dataflow", "views")
+	if err != nil || unread != nil {
+		t.Fatal(err, unread)
+	}
+	for _, name := range []string{"main.go", "main_test.go", "ads.csv"} {
+		if text := string(p.files[name]); text == "" || !strings.Contains(string(page), text) {
+			t.Errorf("the tutorial shows another %s", name)
+		}
 	}
 }

@@ -97,7 +97,7 @@ func (m *members) count(s replica) int {
 }
 
 // sources returns the Nimbuses from which a blob can be fetched, the leader first. An unfenced leader counts even if it is not
-// registered at all, because gust's first release does not register its blobs again after a restart.
+// registered at all, because gust 0.1.0 does not register its blobs again after a restart.
 func (m *members) sources(b *cluster.Blob) []string {
 	var found []string
 	for addr := range m.live {

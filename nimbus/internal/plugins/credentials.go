@@ -17,7 +17,7 @@ import (
 // ObtainCredentials returns the credentials of a topology that is being submitted, with the changes of the plug-ins. The caller must hold
 // no lock.
 //
-// While the plug-ins have never been loaded, it returns the credentials unchanged. The first release ignored their key, so a cluster that
+// While the plug-ins have never been loaded, it returns the credentials unchanged. Release 0.1.0 ignored their key, so a cluster that
 // lacks their classes must go on accepting topologies. The failure to load them is a problem already.
 func (r *Runner) ObtainCredentials(ctx context.Context, request autocreds.Request) (credentials map[string]string, err error) {
 	if !r.has(credentialService) {

@@ -61,7 +61,7 @@ func Named(conf config.Conf) ([]pluginhost.Plugin, error) {
 	return list, nil
 }
 
-// Optional reports whether Nimbus can work without all of these plug-ins. The first release ignored the keys of such plug-ins, so a conf
+// Optional reports whether Nimbus can work without all of these plug-ins. Release 0.1.0 ignored the keys of such plug-ins, so a conf
 // that names one whose class is missing must still start.
 func Optional(list []pluginhost.Plugin) bool {
 	return !slices.ContainsFunc(list, func(p pluginhost.Plugin) bool { return p.Service == schedulerService || p.Service == validatorService })

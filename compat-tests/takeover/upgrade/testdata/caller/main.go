@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command caller is compiled against the source of the first release, and plays that release's end of one of gust's own calls.
+// Command caller is compiled against the source of release 0.1.0, and plays that release's end of one of gust's own calls.
 //
 // "caller serve" prints its address and answers until its input ends. "caller ADDRESS REQUEST" makes the call and prints the outcome.
 package main
