@@ -321,3 +321,6 @@ export interface NamedStream extends Numbers<"published" | "retained" | "sent" |
   grants: { site: string }[] | null;
   subscribers: unknown[] | null;
 }
+
+/** boltOf returns the bolt whose kept fields or Trident state a line describes, and otherwise the line's component. */
+export const boltOf = (s: StateLine) => s.component.replace(/\/(fields|trident-[^/]*)$/, "");

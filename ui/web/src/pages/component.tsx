@@ -17,7 +17,7 @@ import { Splits, Stages } from "../parts/stages";
 import { ErrorAt, measures, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
 import { linked, number, Table, text } from "../parts/table";
 import { link, to } from "../route";
-import type { ComponentError, ComponentPage, Executor as ExecutorLine, Flow, StateLine, Stats } from "../types";
+import { boltOf, type ComponentError, type ComponentPage, type Executor as ExecutorLine, type Flow, type StateLine, type Stats } from "../types";
 
 export const useAbove = (topology: string): [string, string][] => [
   ["Topologies", "./topologies"],
@@ -30,7 +30,8 @@ export function Component({ query: { topology_id: topology = "", id = "", filter
   const path = api`topology/${topology}/component/${id}`;
   const answer = useStats<ComponentPage>(path);
   const flow = useApi<Flow>(api`topology/${topology}/flow`);
-  const states = useApi<{ states: StateLine[] | null }>(api`topology/${topology}/state`).data?.states?.filter((s) => s.component === id) ?? [];
+  const states =
+    useApi<{ states: StateLine[] | null }>(api`topology/${topology}/state`).data?.states?.filter((s) => s.component === id || boltOf(s) === id) ?? [];
   const now = flow.data?.components.find((c) => c.id === id);
   const dataflow = flow.data?.dataflow;
   const stage = dataflow?.stages.find((s) => s.id === id);
@@ -121,7 +122,7 @@ export function Component({ query: { topology_id: topology = "", id = "", filter
             <Errors topology={topology} rows={c.componentErrors} />
             <Profiling topology={topology} c={c} />
             {states.length > 0 && <States rows={states} running={() => topology} />}
-            {states.length > 0 && <Entries key={`${topology} ${id}`} topology={topology} components={[id]} />}
+            {states.length > 0 && <Entries key={`${topology} ${id}`} topology={topology} states={states} component={id} />}
             {c.requestedCpu != null && (
               <Card title="Requested for each executor">
                 <Facts

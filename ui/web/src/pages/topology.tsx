@@ -225,7 +225,7 @@ function StateTab({ t }: { t: TopologyPage }) {
         {({ states }) => (
           <>
             <States rows={states ?? []} running={() => t.id} />
-            {!!states?.length && <Entries key={t.id} topology={t.id} components={[...new Set(states.map((s) => s.component))]} />}
+            {!!states?.length && <Entries key={t.id} topology={t.id} states={states} />}
           </>
         )}
       </Loaded>

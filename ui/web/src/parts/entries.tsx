@@ -6,6 +6,7 @@ import { useRef, useState } from "preact/hooks";
 import { api, get, type Answer, type Fault } from "../api";
 import { submitted } from "../pages/search";
 import { search, type Query } from "../route";
+import { boltOf, type StateLine } from "../types";
 import { Card, Loaded } from "./basics";
 import { number, Table, text } from "./table";
 
@@ -13,7 +14,9 @@ import { number, Table, text } from "./table";
 interface Entry {
   component: string;
   task: number;
+  field?: string;
   key_text: string;
+  key_hex?: string;
   value_text: string;
   value_format: string;
   value_bytes: number;
@@ -27,12 +30,14 @@ interface Page {
   unread?: string[];
 }
 
-const formats = ["auto", "kryo", "json", "text", "hex", "int64-be", "int64-le"];
+const formats = ["auto", "gust", "kryo", "json", "text", "hex", "int64-be", "int64-le"];
 
 /** pageSize is that of a table, so that a page of a scan is not paged again. */
 const pageSize = 50;
 
-export function Entries({ topology, components }: { topology: string; components: string[] }) {
+export function Entries({ topology, states, component }: { topology: string; states: StateLine[]; component?: string }) {
+  const components = component ? [component] : [...new Set(states.map(boltOf))];
+  const hasFields = states.some((s) => s.component.endsWith("/fields"));
   const [shown, setShown] = useState<{ query: Query; answer: Answer<Page> }>();
   const latest = useRef<Query>({});
   const ask = (query: Query) => {
@@ -45,7 +50,13 @@ export function Entries({ topology, components }: { topology: string; components
     );
   };
   const start = submitted((field) =>
-    ask({ component: field("component"), value_format: field("format"), key: field("key"), limit: !field("key") && pageSize }),
+    ask({
+      component: field("component"),
+      field: hasFields && field("field"),
+      value_format: field("format"),
+      key: field("key"),
+      limit: !field("key") && pageSize,
+    }),
   );
   const draw = ({ entries, next, unread }: Page) => (
     <>
@@ -58,11 +69,15 @@ export function Entries({ topology, components }: { topology: string; components
         rows={entries}
         tools={next && <button onClick={() => ask({ ...shown!.query, after: next })}>Next entries</button>}
         columns={[
-          text("Key", (e) => e.key_text, { kind: "prose", show: (e) => <code>{e.key_text}</code> }),
+          text("Key", (e) => e.key_text, {
+            kind: "prose",
+            show: (e) => (e.key_text ? <code>{e.key_text + (e.key_hex ? ` (${e.key_hex})` : "")}</code> : "The whole field"),
+          }),
           text("Value", (e) => e.value_text, { kind: "prose", show: (e) => <code>{e.value_text + (e.truncated ? " (cut)" : "")}</code> }),
           text("Format", (e) => (e.value_class ? `${e.value_format} (${e.value_class})` : e.value_format)),
           number("Bytes", (e) => e.value_bytes),
           text("Component", (e) => e.component),
+          ...(hasFields ? [text<Entry>("Field", (e) => e.field ?? "")] : []),
           number("Task", (e) => e.task, undefined, { hint: "The task's index within its component, counted from 0." }),
         ]}
       />
@@ -78,6 +93,7 @@ export function Entries({ topology, components }: { topology: string; components
               <option value={name}>{name}</option>
             ))}
           </select>
+          {hasFields && <input type="search" name="field" aria-label="Field" placeholder="All fields" />}
           <input class="grow" type="search" name="key" aria-label="Key" placeholder="A key, or nothing to list all" />
           <label class="check">
             Values as

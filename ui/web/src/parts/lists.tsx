@@ -6,7 +6,7 @@ import { probe, useApi } from "../api";
 import * as f from "../format";
 import { useNameOf } from "../names";
 import { link, to } from "../route";
-import type { Conf, Nimbus, Overview, SiteEvent, StateLine, Supervisor, TopologySummary, Worker } from "../types";
+import { boltOf, type Conf, type Nimbus, type Overview, type SiteEvent, type StateLine, type Supervisor, type TopologySummary, type Worker } from "../types";
 import { useUsage } from "../usage";
 import { Loaded, Meter, Pill, Status } from "./basics";
 import { toneOf } from "./problems";
@@ -287,7 +287,7 @@ function copiesOf({ copies: c }: StateLine): [f.Tone, string] {
 export function States({ rows, running }: { rows: StateLine[]; running: (name: string) => string | undefined }) {
   const component = (s: StateLine) => {
     const id = running(s.topology);
-    return id ? <a href={to.component(id, s.component)}>{s.component}</a> : s.component;
+    return id ? <a href={to.component(id, boltOf(s))}>{s.component}</a> : s.component;
   };
   return (
     <Table<StateLine>
