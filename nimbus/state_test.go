@@ -90,6 +90,7 @@ func TestStatesOfOtherTasksAreRefusedOrDropped(t *testing.T) {
 		want string
 	}{
 		"count":  {line("count", 4, now, 0, 1), "count has keyed state of 4 tasks and is submitted with 2;"},
+		"fields": {line("count/fields", 4, now, 0), "or first run: gust state rescale wc count=2;"},
 		"window": {line("count/window", 4, now, 0), "count/window has keyed state of 4 tasks and is submitted with 2;"},
 	} {
 		if err := statestore.New(site.State).SetInventory(t.Context(), "gone", statestore.Inventory{Components: []statestore.StateComponent{test.line}}); err != nil {

@@ -5,6 +5,7 @@
 package fieldstate
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -72,4 +73,9 @@ func notAnIdentifier(name string) bool {
 func (s Settings) Covers(component string) bool {
 	paths, named := s.Components[component]
 	return s.Auto || named && (paths == nil || len(paths) > 0)
+}
+
+// HasTridentState reports whether a serialized bolt has a state that gust.state.trident would keep.
+func HasTridentState(bolt []byte) bool {
+	return bytes.Contains(bolt, []byte("org.apache.storm.trident.testing.MemoryMapState$Factory"))
 }

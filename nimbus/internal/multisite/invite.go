@@ -89,7 +89,11 @@ func (co *Coordinator) hasAnswered(id string, r span.Slide) bool {
 func (co *Coordinator) awaitStateful(ctx context.Context, r span.Slide) {
 	for asked := time.Now(); r.Component != "" && time.Since(asked) < statefulTimeout; {
 		t := cmp.Or(co.Model.ByID(r.Topology), co.Model.BySiteName(r.Topology))
-		if t == nil || !t.Readable() || t.MultiSite == nil || t.Code.Conf.String(config.TopologyStateProvider, gustProvider) != gustProvider {
+		if t == nil || !t.Readable() || t.MultiSite == nil {
+			return
+		}
+		c, _ := t.MultiSite.Plan.Component(r.Component) // The slide reports an unknown one.
+		if !c.KeepsFields && t.Code.Conf.String(config.TopologyStateProvider, gustProvider) != gustProvider {
 			return
 		}
 		if _, err := t.MultiSite.Slide(t.MultiSite.Here, r); !errors.Is(err, span.ErrNoState) || clock.Wait(ctx, statefulEvery) != nil {

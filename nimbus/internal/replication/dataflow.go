@@ -50,8 +50,9 @@ func newUpgrade(conf config.Conf, stages []topology.Stage, known []statestore.St
 // check returns why the dataflow cannot continue from the saved states, if it can tell.
 func (u upgrade) check() error {
 	refuse := func(format string, args ...any) error {
-		return apierr.Invalid("Dataflow %s cannot continue from its last checkpoint: "+format+". To start again without any state, run: gust state rm %s",
-			slices.Concat([]any{u.name}, args, []any{u.name})...)
+		return apierr.Invalid("Dataflow %s cannot continue from its last checkpoint: "+format+". The previous build can still continue from it. "+
+			"To start again without any state, submit under another name, or run: gust state rm %s --all-machines",
+			slices.Concat([]any{u.name}, args, []any{shellWord(u.name)})...)
 	}
 	var checkpointed, mirrored bool
 	for _, s := range u.stages {

@@ -123,6 +123,7 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 		return rc.checkUpgrade(c.Conf, topology.StagesOf(c.User), known)
 	}
 	rc.noteUnused(c, tasks, known)
+	noteEndless(c)
 	var drop []string
 	for _, line := range known {
 		component := componentOf(line.Component)
@@ -162,8 +163,9 @@ func (rc *Controller) noteUnused(c *model.Code, tasks map[string]int32, known []
 // tasksChanged refuses a submit that gives the component of a state another number of tasks, and names the commands that help.
 func tasksChanged(state statestore.StateComponent, component string, tasks int32) error {
 	name := shellWord(state.Topology)
-	return apierr.Invalid("Component %s has keyed state of %d tasks and is submitted with %d; to keep the state, first run: gust state rescale %s %s=%d; "+
-		"to start with empty state, set %s to %s, or remove it with gust state rm %s --component %s",
+	return apierr.Invalid("Component %s has keyed state of %d tasks and is submitted with %d; "+
+		"to keep the state, submit it with the former number, or first run: gust state rescale %s %s=%d; "+
+		"to start with empty state, set %s to %s, or remove it with gust state rm %s --component %s --all-machines",
 		state.Component, state.Tasks, tasks, name, shellWord(component), tasks, config.GustStateOnChange, dropChanged, name, shellWord(state.Component))
 }
 
@@ -200,7 +202,8 @@ func (rc *Controller) CheckFormerOwners(ctx context.Context, name, home, user st
 		for _, line := range report.Components {
 			if line.Topology == name && strings.HasPrefix(line.Owner, home+"/") && stateapi.UserOf(line.Owner) != user && rc.Retained(line) {
 				return apierr.Invalid("Topology %s of site %s has keyed state of the owner %s here, but its user is now %s; "+
-					"restore the former user in %s, or remove that state with gust state rm", name, home, line.Owner, user, config.GustFederationPeers)
+					"restore the former user in %s, or remove that state with gust state rm --all-machines",
+					name, home, line.Owner, user, config.GustFederationPeers)
 			}
 		}
 	}

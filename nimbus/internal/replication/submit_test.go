@@ -19,7 +19,7 @@ func TestSuggestedCommandsKeepNamesWhole(t *testing.T) {
 		rescale, remove, _ := strings.Cut(rescale, "; to start")
 		_, remove, _ = strings.Cut(strings.TrimSuffix(remove, "})"), "gust state rm ")
 		got, err := exec.CommandContext(t.Context(), "sh", "-c", "printf '%s|' "+rescale+" "+remove).Output()
-		if want := strings.ReplaceAll("my N|N=2|my N|--component|N|", "N", name); err != nil || string(got) != want {
+		if want := strings.ReplaceAll("my N|N=2|my N|--component|N|--all-machines|", "N", name); err != nil || string(got) != want {
 			t.Errorf("a shell reads the arguments in %q as %q (%v), want %q", text, got, err, want)
 		}
 	}
