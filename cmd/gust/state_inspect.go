@@ -28,7 +28,8 @@ func newStateList() *cobra.Command {
 		Use:   "ls",
 		Short: "List the keyed states of the site, or of one state server",
 		Long: `Lists the states that the supervisors last reported, with one line for each component and primary.
-Sizes are up to a minute old.
+Sizes are up to a minute old. The kept fields of a bolt are listed as BOLT/fields, and its Trident
+states as BOLT/trident-ID. For Java bolts, ENTRIES includes a few records of gust's own in each task.
 
 REPLICAS shows how many replicas there are in addition to the primary, and on how many supervisors.
 It also says if replicas are still being built, if the site has too few supervisors for them, or if

@@ -6,6 +6,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -13,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/staterepair"
 	"github.com/gust-stream/gust/internal/cli/statectl"
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/state/inspect"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -45,10 +47,7 @@ func (s *repairSettings) run(cmd *cobra.Command, args []string, here func(*state
 	if !local {
 		return s.viaNimbus(everywhere)
 	}
-	return s.with(cmd.Context(), func(c *statectl.Client) error {
-		defer s.sayOneMachine(cmd)
-		return here(c)
-	})
+	return s.with(cmd.Context(), here)
 }
 
 func (s *repairSettings) askNimbus(ctx context.Context, nimbus relay.Caller, op relay.Op[inspect.Selection, inspect.Outcome]) (inspect.Outcome, error) {
@@ -77,6 +76,7 @@ again to confirm the repair.` + machinesHelp,
 			}
 			damaged := false
 			err := s.run(cmd, args, func(c *statectl.Client) (err error) {
+				defer s.sayOneMachine(cmd)
 				damaged, err = c.Verify(cmd.OutOrStdout(), s.json)
 				return err
 			}, func(nimbus relay.Caller) error {
@@ -106,12 +106,13 @@ func newStateRestore() *cobra.Command {
 is damaged on disk is fetched from replicas on other machines. No committed data is lost, and tasks
 that have a state open wait until it is rebuilt.
 
-If a state is damaged everywhere, the command names it and exits with status 1. You can then delete
-it with "gust state rm", and its task starts with empty state.` + machinesHelp,
+If a state is damaged everywhere, the command names it and exits with status 1. You can then restore
+an export with "gust state import". Without one, "gust state rm" lets its task start with empty state.` + machinesHelp,
 		Example: "  gust state restore words\n  gust state restore words --component count --task 3",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return s.run(cmd, args, func(c *statectl.Client) error {
+				defer s.sayOneMachine(cmd)
 				return c.Restore(cmd.OutOrStdout(), s.filter.Filter, s.json)
 			}, func(nimbus relay.Caller) error {
 				outcome, err := s.askNimbus(cmd.Context(), nimbus, inspect.Restore())
@@ -134,7 +135,8 @@ func newStateRemove() *cobra.Command {
 		Short: "Permanently delete a topology's states",
 		Long: `Deletes the states of a topology, component or task, with their replicas. If a task has one of them
 open, or its supervisor is down, nothing is deleted without --force. A task whose state is deleted
-fails and restarts with empty state.
+fails and restarts with empty state. If the command covers only this machine, it lists the matching
+states that are left on the others.
 
 With --lost, the command instead abandons, in the whole site, the states whose supervisors are
 unreachable. The tasks that were waiting for them start with empty state.` + machinesHelp,
@@ -145,7 +147,7 @@ unreachable. The tasks that were waiting for them start with empty state.` + mac
 				return s.removeLost(cmd, args[0], force)
 			}
 			return s.run(cmd, args, func(c *statectl.Client) error {
-				return c.Remove(cmd.OutOrStdout(), s.filter.Filter, force, s.json)
+				return s.removeHere(cmd, c, force)
 			}, func(nimbus relay.Caller) error {
 				request := inspect.RemoveRequest{Selection: s.filter.Selection(s.machines.host), Force: force}
 				outcome, err := inspect.Remove().Ask(cmd.Context(), nimbus, s.filter.scope(), "", request)
@@ -160,6 +162,26 @@ unreachable. The tasks that were waiting for them start with empty state.` + mac
 	cmd.Flags().BoolVar(&force, "force", false, "also delete states that are open or whose supervisor is down; with --lost, also abandon stuck recoveries")
 	cmd.Flags().BoolVar(&lost, "lost", false, "abandon the states whose supervisors are unreachable, in the whole site")
 	return cmd
+}
+
+// removeHere removes states from one state server. If that is a supervisor's, it also says which ones the site still has.
+func (s *repairSettings) removeHere(cmd *cobra.Command, c *statectl.Client, force bool) error {
+	removed, err := c.Remove(s.filter.Filter, force)
+	result := map[string]any{"removed": len(removed)}
+	var notes []string
+	if s.dir == "" && s.socket == "" {
+		ctx, cancel := context.WithTimeout(cmd.Context(), 2*nimbusPatience)
+		defer cancel()
+		reports, unknown := s.reports(ctx)
+		left := statectl.LeftAfter(reports, s.filter.Filter, removed)
+		if notes = statectl.DescribeLeft(left, unknown); unknown == nil {
+			result["left"] = left
+		}
+	}
+	if err == nil {
+		err = s.tell(cmd, "removed "+termtext.Plural(len(removed), "state"), result)
+	}
+	return errors.Join(err, termtext.PrintLines(cmd.ErrOrStderr(), notes))
 }
 
 func (s *repairSettings) removeLost(cmd *cobra.Command, topology string, force bool) error {

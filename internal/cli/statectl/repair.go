@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/internal/state/inspect"
+	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/wire"
 )
 
@@ -40,21 +41,22 @@ func (c *Client) listSome(filter Filter) ([]wire.Info, error) {
 }
 
 // Remove deletes the matching states. Without force, it deletes nothing if a task has one of them open.
-func (c *Client) Remove(out io.Writer, filter Filter, force, asJSON bool) error {
+func (c *Client) Remove(filter Filter, force bool) (removed []stateapi.Name, _ error) {
 	infos, err := c.listSome(filter)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if i := slices.IndexFunc(infos, func(i wire.Info) bool { return i.Connected }); i >= 0 && !force {
-		return fmt.Errorf("task %d of %s has its state open; kill the topology first, or use --force. Nothing was removed", infos[i].Task, infos[i].Component)
+		return nil, fmt.Errorf("task %d of %s has its state open; kill the topology first, or use --force. Nothing was removed", infos[i].Task, infos[i].Component)
 	}
 	for i := range infos {
 		name := infos[i].Name
 		if _, err := c.Ask(wire.Remove, func(b *wire.Builder) { wire.AppendName(b, name) }); err != nil {
-			return fmt.Errorf("remove state of task %d of %s (%d of %d were removed): %w", name.Task, name.Component, i, len(infos), err)
+			return removed, fmt.Errorf("remove state of task %d of %s (%d of %d were removed): %w", name.Task, name.Component, i, len(infos), err)
 		}
+		removed = append(removed, name)
 	}
-	return PrintRemoved(out, inspect.Outcome{Done: len(infos)}, asJSON)
+	return removed, nil
 }
 
 // Restore rebuilds the matching states from disk or from their replicas. It continues after a state that cannot be restored.
