@@ -20,8 +20,8 @@ import (
 // tables has the entries of each task.
 type tables []map[string]string
 
-func newTables(tasks int, common map[string]string) (all tables) {
-	for range tasks {
+func threeTables(common map[string]string) (all tables) {
+	for range 3 {
 		all = append(all, maps.Clone(common))
 	}
 	return all
@@ -35,7 +35,7 @@ func javaString(text string) string { return string([]byte{0x80 + byte(len(text)
 func divide(t *testing.T, r *records, old tables, prepared []byte) (tables, []stateapi.Batch, error) {
 	t.Helper()
 	r.lines = map[string]map[string]bool{}
-	next := newTables(3, map[string]string{})
+	next := threeTables(map[string]string{})
 	to := &newStates{batches: []chan []byte{make(chan []byte, 8), make(chan []byte, 8), make(chan []byte, 8)}, prepared: make([]stateapi.Batch, 3)}
 	var err error
 	for task := 0; task < len(old) && r.encoder == fieldstate.Encoder; task++ {
@@ -76,7 +76,7 @@ func TestEveryTaskGetsAllClasses(t *testing.T) {
 	classes := fieldstate.ClassesKey(0)
 	for _, deadline := range []string{"", "\xff\xff\xff\xff"} {
 		old := tables{{classes: "B\nA\n" + deadline}, {classes: "A\nC\n" + deadline}}
-		want := newTables(3, map[string]string{classes: "A\nB\nC\nD\n" + deadline})
+		want := threeTables(map[string]string{classes: "A\nB\nC\nD\n" + deadline})
 		for word := range strings.FieldsSeq("a b c d e f") {
 			old[old.taskOf(word)][javaString(word)], want[want.taskOf(word)][javaString(word)] = word, word
 		}
@@ -97,7 +97,7 @@ func TestMapsAreRenumbered(t *testing.T) {
 		{"\xff\x00": catalog, "\xff\x02\x02": "A\n", "\xff\x03\x01": "\x06\x06", "\xff\x02\x00": "Former\n"},
 		{"\xff\x00": "counts\t200\t<K, V>\tmap\nseen\t1\t\tmap\n", "\xff\x02\x01": "B\n", "\xff\x02\xc8": "C\n"},
 	}
-	want := newTables(3, map[string]string{"\xff\x00": catalog, "\xff\x02\x01": "C\n", "\xff\x02\x02": "A\nB\n"})
+	want := threeTables(map[string]string{"\xff\x00": catalog, "\xff\x02\x01": "C\n", "\xff\x02\x02": "A\nB\n"})
 	for word := range strings.FieldsSeq("a b c d e f") {
 		from, to, key := old.taskOf(word), want.taskOf(word), javaString(word)
 		old[from]["\x01\xc8"[from:from+1]+key], want[to]["\x01"+key] = "count", "count"
@@ -110,7 +110,7 @@ func TestMapsAreRenumbered(t *testing.T) {
 func TestTridentIsDividedByItsGroupedFields(t *testing.T) {
 	global := javaString("$MEMORY-MAP-STATE-GLOBAL$")
 	old := tables{{"\xff\x04": "sum\n", "\xff\x05": "1\t8\n", global: "all"}, {"\xff\x04": "sum\n", "\xff\x05": "1\t9\n", "\xff\x06": "1\t9\tgWE=\n"}}
-	want := newTables(3, map[string]string{"\xff\x04": "sum\n", "\xff\x05": "1\t8\n1\t9\n", "\xff\x06": "1\t9\tgWE=\n"})
+	want := threeTables(map[string]string{"\xff\x04": "sum\n", "\xff\x05": "1\t8\n1\t9\n", "\xff\x06": "1\t9\tgWE=\n"})
 	want[0][global] = "all"
 	for word := range strings.FieldsSeq("a b c d e f") {
 		text := javaString(word)
