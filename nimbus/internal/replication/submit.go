@@ -155,7 +155,7 @@ func (rc *Controller) noteUnused(c *model.Code, tasks map[string]int32, known []
 	if bolts := boltsWithFields(states); bolts != nil {
 		c.Conf[config.GustStateFieldsStored] = bolts
 	}
-	if warnings := unusedStates(c.Conf, tasks, states, time.Duration(rc.cfg.Conf.Int(config.GustStateRetainSecs, 0))*time.Second); warnings != nil {
+	if warnings := unusedStates(c.Conf, c.User, tasks, states, time.Duration(rc.cfg.Conf.Int(config.GustStateRetainSecs, 0))*time.Second); warnings != nil {
 		c.Conf[config.GustStateWarnings] = warnings
 	}
 }

@@ -5,6 +5,7 @@
 package replication
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // maxUnused bounds the warnings, which become part of the topology's conf.
@@ -29,7 +31,7 @@ func boltsWithFields(states []string) (bolts []any) {
 }
 
 // unusedStates returns a warning for each of a topology's states that no task would open. tasks has the number of tasks of each component.
-func unusedStates(conf config.Conf, tasks map[string]int32, states []string, retain time.Duration) (warnings []any) {
+func unusedStates(conf config.Conf, topo *storm.StormTopology, tasks map[string]int32, states []string, retain time.Duration) (warnings []any) {
 	fields, _ := fieldstate.Parse(conf[config.GustStateFields]) // The choice of engines refuses a malformed value.
 	fate := "It stays stored"
 	if retain > 0 {
@@ -47,10 +49,23 @@ func unusedStates(conf config.Conf, tasks map[string]int32, states []string, ret
 			why = fmt.Sprintf("%s does not name the bolt %q, which starts from zero", config.GustStateFields, component)
 		case strings.HasPrefix(state, component+fieldstate.TridentInfix) && !conf.Bool(config.GustStateTrident, false):
 			why = config.GustStateTrident + " is not set, so Trident starts with empty state"
+		case strings.HasPrefix(state, component+fieldstate.TridentInfix) && !hasTridentState(topo, component, state):
+			why = fmt.Sprintf("the bolt %q no longer has it, and a state that Trident has given another number starts empty", component)
 		default:
 			continue
 		}
 		warnings = append(warnings, fmt.Sprintf("the state %q is left behind: %s. %s. To go on with it, kill the topology and submit it as before", state, why, fate))
 	}
 	return warnings
+}
+
+// hasTridentState reports whether a serialized bolt has a MemoryMapState and the id of a state. Java writes a string after its length.
+func hasTridentState(topo *storm.StormTopology, component, state string) bool {
+	bolt := topo.Bolts[component]
+	if bolt == nil {
+		return false
+	}
+	id, _, _ := strings.Cut(strings.TrimPrefix(state, component+fieldstate.TridentInfix), "-")
+	serialized := bolt.BoltObject.SerializedJava
+	return bytes.Contains(serialized, []byte("MemoryMapState$Factory")) && bytes.Contains(serialized, append([]byte{0, byte(len(id))}, id...))
 }
