@@ -2,7 +2,7 @@
 
 //go:build live
 
-// This file keeps a Trident topology's MemoryMapState through failed batches, killed workers, a resubmit and an import.
+// This file keeps a Trident topology's MemoryMapState through failed batches, killed workers, a rescale and an import.
 
 package state
 
@@ -39,10 +39,12 @@ func TestTridentStateIsExact(t *testing.T) {
 		r.awaitBatches()
 	}
 	r.stop()
-	if err := r.submit("topology.max.task.parallelism=1"); err == nil || !strings.Contains(err.Error(), "gust state rescale") {
+	const onePartition = "topology.max.task.parallelism=1"
+	if err := r.submit(onePartition); err == nil || !strings.Contains(err.Error(), "gust state rescale") {
 		t.Fatalf("a submit with fewer partitions: %v", err)
 	}
-	r.start("topology.workers=1")
+	r.gust("state", "rescale", r.name, "b-0=1")
+	r.start("topology.workers=1", onePartition)
 	r.awaitBatches()
 	r.stop()
 	last, surpluses := r.totals()
@@ -55,7 +57,7 @@ func TestTridentStateIsExact(t *testing.T) {
 	r.gust("state", "export", r.name, export)
 	r.name, r.out = "imported", t.TempDir()
 	r.gust("state", "import", r.name, export)
-	r.start("topology.workers=1", "transactional.zookeeper.root=/elsewhere")
+	r.start("topology.workers=1", onePartition, "transactional.zookeeper.root=/elsewhere")
 	r.awaitBatches()
 	if _, surpluses = r.totals(); slices.Min(surpluses) < last-1 || slices.Max(surpluses) > last { // The last batch may not have been committed.
 		t.Errorf("%d batches were exported, and the counts go on from %v", last, surpluses)
