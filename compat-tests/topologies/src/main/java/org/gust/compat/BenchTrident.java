@@ -8,11 +8,12 @@ import java.util.concurrent.TimeUnit;
 import org.apache.storm.Config;
 import org.apache.storm.task.TopologyContext;
 import org.apache.storm.trident.TridentTopology;
+import org.apache.storm.trident.operation.CombinerAggregator;
 import org.apache.storm.trident.operation.TridentCollector;
-import org.apache.storm.trident.operation.builtin.Count;
 import org.apache.storm.trident.spout.IBatchSpout;
 import org.apache.storm.trident.state.StateFactory;
 import org.apache.storm.trident.testing.MemoryMapState;
+import org.apache.storm.trident.tuple.TridentTuple;
 import org.apache.storm.tuple.Fields;
 import org.apache.storm.tuple.Values;
 import org.gust.compat.part.Ledger;
@@ -54,6 +55,24 @@ public final class BenchTrident {
             return (StateFactory) Class.forName("org.apache.storm.redis.trident.state.RedisMapState").getMethod("opaque", pool.getClass()).invoke(null, pool);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("storm-redis is not in topology.classpath", e);
+        }
+    }
+
+    /** Storm's own Count fails on its Redis state, whose JSON parser returns a small Long as an Integer. */
+    private static final class Count implements CombinerAggregator<Number> {
+        @Override
+        public Number init(TridentTuple tuple) {
+            return 1L;
+        }
+
+        @Override
+        public Number combine(Number a, Number b) {
+            return a.longValue() + b.longValue();
+        }
+
+        @Override
+        public Number zero() {
+            return 0L;
         }
     }
 
