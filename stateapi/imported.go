@@ -26,7 +26,8 @@ func (d *Definition) Accepts(encoder string) bool {
 	if kryo := KryoOf(encoder); kryo != "" {
 		return kryo == KryoOf(d.Encoder) || kryo == "4" && KryoOf(d.Encoder) == "3" // an import cannot tell these two apart
 	}
-	return !slices.Contains([]string{"bytes", "json", DataflowEncoder}, encoder)
+	// The Java provider tries "gust 1" first, and must be refused so that it turns to Kryo.
+	return !slices.Contains([]string{"bytes", "json", DataflowEncoder, "gust 1"}, encoder)
 }
 
 // KryoOf returns the major version of Kryo that an encoder names, or "".

@@ -17,6 +17,7 @@ func TestOnlyAnImportedStateAcceptsAnotherEncoder(t *testing.T) {
 		{imported, "org.example.Serializer", true},
 		{imported, "default; kryo 3", false},
 		{imported, "json", false},
+		{imported, "gust 1", false},
 		{"default; kryo 5", "default; kryo 5", true},
 		{"default; kryo 5", "default; kryo 5; topology.state.kryo.register [a.B]", false},
 		{"default; kryo 5", imported, false},

@@ -28,6 +28,9 @@ import (
 // Ready returns when a state may be opened, which for a multi-site topology also requires that its task runs in this site and
 // that its keys have arrived; see shard.Copies.
 func (c *Courier) Ready(ctx context.Context, def stateapi.Definition) (stateapi.Definition, error) {
+	if err := c.checkEncoder(ctx, def); err != nil {
+		return def, err
+	}
 	def, err := c.Copies.Ready(ctx, def)
 	if err != nil || isFiller(ctx) {
 		return def, err

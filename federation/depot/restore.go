@@ -104,9 +104,7 @@ func (c *Courier) restore(
 	hello.Restore = originOf(p.Span, p.component, p.hello.Task)
 	conn, err := c.dial(ctx, p.Host, hello)
 	if err != nil {
-		// Errors cross between sites as text.
-		none := strings.Contains(err.Error(), ErrNoReplica.Error()) || strings.Contains(err.Error(), tooOldToRestore)
-		if none && w.Fetched == (replica.Stamp{}) {
+		if isNoReplica(err) && w.Fetched == (replica.Stamp{}) {
 			return nil, 0, nil
 		}
 		return nil, 0, fmt.Errorf("ask site %s for its replica: %w", w.Fetch, err)
@@ -120,6 +118,11 @@ func (c *Courier) restore(
 	}
 	bytes, err = c.replaceKeys(ctx, session, l)
 	return &h.Stamp, bytes, err
+}
+
+// isNoReplica reports whether a gateway has answered that it has nothing to restore. Errors cross between sites as text.
+func isNoReplica(err error) bool {
+	return strings.Contains(err.Error(), ErrNoReplica.Error()) || strings.Contains(err.Error(), tooOldToRestore)
 }
 
 // recordSummary returns the part of a replica-set record that says which histories it accounts for. It keeps only the newest
