@@ -64,7 +64,7 @@ func libs(tb testing.TB) string {
 	return filepath.Join(home, "lib-worker", "*")
 }
 
-// compile compiles the plug-in with the Java files of this folder and another one, and gives the class path.
+// compile compiles the Java files of this directory and another one against the embedded library, and returns the class path.
 func compile(tb testing.TB, folder string, more ...string) string {
 	tb.Helper()
 	testbed.NeedJava(tb)
@@ -73,10 +73,12 @@ func compile(tb testing.TB, folder string, more ...string) string {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	path := strings.Join(append([]string{libs(tb)}, more...), ":")
+	library := filepath.Join(root, "internal", "runtimes", "jars", "gust-state.jar")
+	testbed.Input(library)
+	path := strings.Join(append([]string{library, libs(tb)}, more...), ":")
 	classes := tb.TempDir()
 	args := []string{"-J-XX:TieredStopAtLevel=1", "-nowarn", "-d", classes, "-cp", path}
-	for _, sources := range []string{filepath.Join(root, "stateapi", "java", "src", "main"), "java", folder} {
+	for _, sources := range []string{"java", folder} {
 		testbed.Input(sources)
 		err := filepath.WalkDir(sources, func(path string, d fs.DirEntry, err error) error {
 			if err == nil && !d.IsDir() && strings.HasSuffix(path, ".java") && !slices.Contains(args, path) {

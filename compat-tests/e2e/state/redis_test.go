@@ -22,7 +22,7 @@ const differences = `1 commit of a txid that nobody prepared: Redis accepted, in
 2 value after a prepare and commit under a txid not above the last committed one: Redis refused, in memory 1, gust 1
 3 a component and task of the same names in another topology: Redis 1, in memory null, gust null
 4 prepare after another worker has opened the state: Redis accepted, in memory accepted, gust refused
-5 opening under other registrations: Redis accepted, in memory accepted, gust refused
+5 opening under other registrations: Redis accepted, in memory accepted, gust accepted
 6 a list that was put and then got an element: Redis [], in memory [1], gust []
 7 a committed value after a restart of the worker: Redis 1, in memory null, gust 1
 8 a null value: Redis default, in memory refused, gust default

@@ -19,6 +19,7 @@ import (
 
 func TestStormReleases(t *testing.T) {
 	b := newServed(t, nil, false)
+	written := false
 	for _, c := range []struct{ release, kryo string }{{"2.4.0", "3"}, {"2.6.4", "5"}, {testbed.Version, "5"}} {
 		t.Run(c.release, func(t *testing.T) {
 			home := testbed.Need(t, func() (string, error) {
@@ -26,10 +27,10 @@ func TestStormReleases(t *testing.T) {
 			})
 			path := filepath.Join(home, "lib-worker", "*")
 			classes, _, _ := strings.Cut(compile(t, "java"), ":")
-			run := func(topology string) string {
+			run := func(topology, config string) string {
 				// The plug-in itself comes from the JAR: it was compiled against the oldest release, whose Kryo needs java.util open.
 				cmd := exec.Command("java", "-Xmx64m", "-XX:+UseSerialGC", "--add-opens=java.base/java.util=ALL-UNNAMED", "-Dorg.apache.logging.log4j.level=OFF",
-					"-cp", filepath.Join(home, "extlib", "gust-state.jar")+":"+classes+":"+path, "io.github.guststream.state.Small", b.socket, topology)
+					"-cp", filepath.Join(home, "extlib", "gust-state.jar")+":"+classes+":"+path, "io.github.guststream.state.Small", b.socket, topology, config)
 				var errs strings.Builder
 				cmd.Stderr = &errs
 				out, err := cmd.Output()
@@ -40,13 +41,18 @@ func TestStormReleases(t *testing.T) {
 			}
 			topology := "on-" + c.release
 			want := "{}\n1 [a, 2] null default\ndefault; kryo " + c.kryo + "\n"
-			if diff := cmp.Diff(want, run(topology)); diff != "" {
+			if diff := cmp.Diff(want, run(topology, `{"kryo": true}`)); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 			want = strings.Replace(want, "{}", "{list=[a, 2], none=null, word=1}", 1)
-			if diff := cmp.Diff(want, run(topology)); diff != "" {
-				t.Errorf("after a restart (-want +got):\n%s", diff)
+			if diff := cmp.Diff(want, run(topology, "")); diff != "" {
+				t.Errorf("after a restart without the setting (-want +got):\n%s", diff)
 			}
+			// All releases share one state in gust's own encoding. Only copying allows the null value.
+			if diff := cmp.Diff(want, run("shared", `{"copyValues": true}`)); diff != "" && written {
+				t.Errorf("the state of another release (-want +got):\n%s", diff)
+			}
+			written = true
 		})
 	}
 }

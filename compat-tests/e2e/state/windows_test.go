@@ -13,12 +13,22 @@ import (
 )
 
 func TestWindowsAfterACrashAtEachStepOfACheckpoint(t *testing.T) {
+	classes := compile(t, "java")
+	t.Run("gust's encoding", func(t *testing.T) { crashWindows(t, "-cp", classes) })
+	t.Run("Kryo", func(t *testing.T) {
+		options := []string{"-cp", classes, "-Dkryo=true"}
+		for _, name := range []string{"java.util", "java.util.concurrent", "java.util.concurrent.atomic"} {
+			options = append(options, "--add-opens=java.base/"+name+"=ALL-UNNAMED")
+		}
+		crashWindows(t, options...)
+	})
+}
+
+func crashWindows(t *testing.T, options ...string) {
+	t.Helper()
 	b := newServed(t, nil, false)
-	args := []string{"-Xmx128m", "-XX:+UseSerialGC", "-Dorg.apache.logging.log4j.level=OFF"}
-	for _, name := range []string{"java.util", "java.util.concurrent", "java.util.concurrent.atomic"} {
-		args = append(args, "--add-opens=java.base/"+name+"=ALL-UNNAMED")
-	}
-	cmd := exec.Command("java", append(args, "-cp", compile(t, "java"), "io.github.guststream.state.Windows", b.socket)...)
+	options = append(options, "-Xmx128m", "-XX:+UseSerialGC", "-Dorg.apache.logging.log4j.level=OFF")
+	cmd := exec.Command("java", append(options, "io.github.guststream.state.Windows", b.socket)...)
 	var errs strings.Builder
 	cmd.Stderr = &errs
 	out, err := cmd.Output()

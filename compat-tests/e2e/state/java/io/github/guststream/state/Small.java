@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import org.apache.storm.spout.CheckPointState;
 import org.apache.storm.state.DefaultStateSerializer;
 import org.apache.storm.state.Serializer;
 import org.apache.storm.utils.ConfigUtils;
@@ -22,6 +24,7 @@ public final class Small {
         Map<String, Object> conf = ConfigUtils.readStormConfig();
         conf.put("topology.name", args[1]);
         conf.put("topology.submitter.user", "alice");
+        conf.put("topology.state.provider.config", args[2]);
         TableState<String, Object> state = KeyValueStateProvider.open(args[0], "count-1", conf, Contexts.of(conf, "count"));
         TreeMap<String, Object> had = new TreeMap<>();
         state.forEach(entry -> had.put(entry.getKey(), entry.getValue()));
@@ -40,7 +43,8 @@ public final class Small {
     private static void encodesAsStorm(Map<String, Object> conf) {
         Serializer<Object> ours = Encoding.of(conf, Contexts.of(conf, "count")).keys();
         Serializer<Object> storms = new DefaultStateSerializer<>(conf, Contexts.of(conf, "count"));
-        List<Object> all = new ArrayList<>(List.of(9, 9.0, true));
+        List<Object> all = new ArrayList<>(List.of(9, 9.0, true, Optional.of("x"), new TreeMap<>(Map.of(1, 2)),
+                new CheckPointState(1, CheckPointState.State.COMMITTED)));
         for (int n = 0; n < 70; n++) {
             String text = "x".repeat(n);
             all.addAll(List.of(text, text + (char) 0, text + (char) 0x7F, text + (char) 0x80, (char) 0x141 + text));

@@ -61,6 +61,7 @@ public final class Windows implements StateProvider {
 
     @Override
     public State newState(String namespace, Map<String, Object> conf, TopologyContext context) {
+        conf.put("topology.state.provider.config", "{\"kryo\": " + Boolean.getBoolean("kryo") + "}");
         State state = KeyValueStateProvider.open(socket, namespace, conf, context);
         return proxy(KeyValueState.class, (self, method, args) -> {
             if (List.of("prepareCommit", "commit", "rollback").contains(method.getName()) && callsLeft-- == 0) {

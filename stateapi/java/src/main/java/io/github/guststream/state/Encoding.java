@@ -3,6 +3,7 @@
 package io.github.guststream.state;
 
 import com.esotericsoftware.kryo.Kryo;
+import io.github.guststream.internal.provider.KryoSerializer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -17,7 +18,6 @@ import java.util.Properties;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.apache.storm.state.DefaultStateSerializer;
 import org.apache.storm.state.Serializer;
 import org.apache.storm.task.TopologyContext;
 
@@ -67,13 +67,13 @@ record Encoding<K, V>(Serializer<K> keys, Serializer<V> values, String name) {
                 return new Side<>(made, serializer, false);
             }
             if (plain != null) {
-                Serializer<T> kryo = new DefaultStateSerializer<>(conf, context, List.of(Class.forName(plain)));
+                Serializer<T> kryo = new KryoSerializer<>(conf, context, List.of(Class.forName(plain)));
                 return new Side<>(Shortcuts.around(kryo, conf), "default of " + plain, true);
             }
         } catch (ReflectiveOperationException | ClassCastException e) {
             throw new IllegalArgumentException(PROVIDER_CONFIG + " names a class for " + which + "s that cannot be used: " + e, e);
         }
-        return new Side<>(Shortcuts.around(new DefaultStateSerializer<T>(conf, context), conf), "default", true);
+        return new Side<>(Shortcuts.around(new KryoSerializer<T>(conf, context, List.of()), conf), "default", true);
     }
 
     /** Kryo's major version: Storm 2.4 brings 3, 2.8 brings 5. */

@@ -114,6 +114,11 @@ final class Expiry {
         return reading(open.number(format));
     }
 
+    /** Returns a value followed by the last possible deadline. */
+    static byte[] forever(byte[] value) {
+        return ByteBuffer.allocate(value.length + SIZE).put(value).putInt(-1).array();
+    }
+
     /** Returns a value followed by its deadline, which is rounded up to a second. */
     byte[] withDeadline(byte[] value) {
         byte[] stored = Arrays.copyOf(value, value.length + SIZE);

@@ -13,7 +13,7 @@ public final class InternalStore implements Store {
 
     private final TaskState state;
 
-    private InternalStore(TaskState state) {
+    InternalStore(TaskState state) {
         this.state = state;
     }
 

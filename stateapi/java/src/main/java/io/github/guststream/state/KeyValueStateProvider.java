@@ -2,6 +2,8 @@
 
 package io.github.guststream.state;
 
+import io.github.guststream.internal.provider.ProviderSettings;
+import io.github.guststream.internal.provider.StateFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -30,12 +32,34 @@ public final class KeyValueStateProvider implements StateProvider {
     }
 
     static <K, V> TableState<K, V> open(String socket, String namespace, Map<String, Object> conf, TopologyContext context) {
-        Encoding<K, V> encoding = Encoding.of(conf, context);
+        Encoding<Object, Object> encoding = Encoding.of(conf, context);
         Definition definition = definition(namespace, conf, context, encoding.name());
         Expiry.Settings expiry = Expiry.Settings.of(conf, definition.component(), context.getThisComponentId());
-        TaskState state = new TaskState(socket, definition, patience(conf), false, expiry);
-        WindowStates.opened(namespace, state, context);
-        return new TableState<>(state, encoding, REJOIN);
+        ProviderSettings settings = ProviderSettings.of(conf, definition.component());
+        TaskState withCodec = settings.kryo() ? null : tryOpen(socket, definition(namespace, conf, context, StateFormat.ENCODER), conf, expiry);
+        TaskState state = withCodec != null ? withCodec : new TaskState(socket, definition, patience(conf), false, expiry);
+        try {
+            ServerStore store = new ServerStore(state, definition);
+            StateFormat format = withCodec != null ? StateFormat.ofCodec(store, context, settings.drop())
+                    : StateFormat.ofSerializers(store, context, encoding.keys(), encoding.values());
+            WindowStates.opened(namespace, state, context);
+            return new TableState<>(store, format, settings, REJOIN);
+        } catch (RuntimeException e) {
+            state.close();
+            throw e;
+        }
+    }
+
+    /** Opens or creates a state, or returns null if it exists with another encoder. */
+    private static TaskState tryOpen(String socket, Definition definition, Map<String, Object> conf, Expiry.Settings expiry) {
+        try {
+            return new TaskState(socket, definition, patience(conf), false, expiry);
+        } catch (StateException e) {
+            if (e.reason() != StateException.Reason.OTHER_ENCODER) {
+                throw e;
+            }
+            return null;
+        }
     }
 
     /** How long calls wait for an absent server, in nanoseconds: two thirds of the time after which Storm replays the tuple. */

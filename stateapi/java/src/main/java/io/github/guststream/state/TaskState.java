@@ -3,6 +3,7 @@
 package io.github.guststream.state;
 
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.Iterator;
 
@@ -104,6 +105,40 @@ final class TaskState implements AutoCloseable {
         if (key.length <= LONGEST_KEY) { // a longer one is not there
             dirty.delete(XxHash64.hash(key), key);
         }
+    }
+
+    boolean expires() {
+        return session.expiry() != null;
+    }
+
+    /** Returns one of the state's own records. Turning on a time to live gives it a deadline like any entry's, which is removed here. */
+    synchronized byte[] readRecord(byte[] key) {
+        byte[] stored = stored(key);
+        if (stored == null || !expires()) {
+            return stored;
+        }
+        byte[] value = Arrays.copyOf(stored, stored.length - Expiry.SIZE);
+        if (!Arrays.equals(stored, Expiry.forever(value))) {
+            writeRecord(key, value);
+        }
+        return value;
+    }
+
+    /** Commits a record that never expires, and leaves all other changes as they are. */
+    synchronized void writeRecord(byte[] key, byte[] value) {
+        Changes change = new Changes();
+        change.put(XxHash64.hash(key), key, expires() ? Expiry.forever(value) : value);
+        keep(session.write(change), change);
+    }
+
+    /** Deletes all entries in one commit. A prepared checkpoint loses its changes, but can still be committed. */
+    synchronized void clear() {
+        if (prepared != null) {
+            prepared = null;
+            prepare(txid);
+        }
+        entries().forEachRemaining(entry -> delete(entry.key()));
+        commitNow();
     }
 
     private void fits(String what, int length, int longest) {

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -31,10 +32,17 @@ public final class Codec {
     private final Set<Layout> verified = new HashSet<>();
     private final Set<Field> skipped = new HashSet<>();
     private int snapshotObjects;
+    private Substitution substitution;
 
     /** Creates a codec for values that stand alone. The table of classes is null for a new state. */
     public Codec(byte[] classes) {
         this(classes, new Originals(null), object -> { });
+    }
+
+    /** Creates a codec for values that stand alone, some of whose objects are stored as others. */
+    public Codec(byte[] classes, Substitution substitution) {
+        this(classes);
+        this.substitution = substitution;
     }
 
     /** Creates a codec for a bolt's fields. The visitor sees each mutable object before it is encoded. */
@@ -51,6 +59,24 @@ public final class Codec {
         }
         Layout layout = Layout.of(value.getClass());
         return layout.immutable && (layout.value != null || Layout.isScalar(layout.type));
+    }
+
+    /** Reports whether a value's class shows that it can never change. */
+    public static boolean isImmutable(Object value) {
+        return value instanceof Long || value instanceof String || value instanceof Integer || value == null || Layout.of(value.getClass()).immutable;
+    }
+
+    /** Encodes a value, and reports each mutable object in it with its number. */
+    public byte[] encodeParts(Object value, ObjIntConsumer<Object> parts) {
+        return withEnoughStack(() -> write(GraphWriter.Mode.VALUE, writer -> {
+            writer.root(value, 0);
+            writer.mutableObjects(parts);
+        }, GraphReader::value));
+    }
+
+    /** Decodes the result of {@link #encodeParts} around those of its objects that still exist, which are given by their numbers. */
+    public Object decodeAround(byte[] bytes, Map<Integer, Object> parts) {
+        return withEnoughStack(() -> new GraphReader(this, new Input(bytes, 0), false).valueAround(parts));
     }
 
     /** Encodes a value. The first value of each class is also decoded, so that a fault shows now and not during a recovery. */
@@ -155,6 +181,14 @@ public final class Codec {
                         : new CodecException(CodecException.Problem.UNSUPPORTED, "its objects are nested too deeply (" + e.getCause() + ")");
             }
         }
+    }
+
+    Object replace(Object object) {
+        return substitution == null ? object : substitution.replace(object);
+    }
+
+    Object resolve(Object decoded) {
+        return substitution == null ? decoded : substitution.resolve((Record) decoded);
     }
 
     ClassTable classTable() {

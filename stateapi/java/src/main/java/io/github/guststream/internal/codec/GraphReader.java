@@ -28,6 +28,7 @@ final class GraphReader {
     private final List<SerialStreams.Reader> streams = new ArrayList<>();
     private final List<Runnable> assignments = new ArrayList<>();
     private final List<Runnable> insertions = new ArrayList<>();
+    private Map<Integer, Object> existing = Map.of();
     private int cycles;
     private int depth;
 
@@ -43,6 +44,11 @@ final class GraphReader {
 
     Object value() {
         return whole(this::read);
+    }
+
+    Object valueAround(Map<Integer, Object> parts) {
+        existing = parts;
+        return value();
     }
 
     Map<String, Object> fields() {
@@ -153,7 +159,7 @@ final class GraphReader {
             case Tag.SERIALIZED -> serialized();
             default -> throw CodecException.damaged("unknown tag " + tag);
         };
-        value = codec.originals().restore(original, value);
+        value = existing.isEmpty() ? codec.originals().restore(original, value) : existing.getOrDefault(number, value);
         objects.set(number, value);
         complete.set(number);
         return value;
@@ -223,7 +229,7 @@ final class GraphReader {
     private Object byFields(int number, Object original) {
         ClassTable.Stored stored = codec.classTable().resolve(in.fixed(Long.BYTES));
         if (Record.class.isAssignableFrom(stored.layout().type)) {
-            return byConstructor(stored);
+            return codec.resolve(byConstructor(stored));
         }
         Object object = isA(original, stored.layout().type) ? original : stored.layout().allocate();
         objects.set(number, object);

@@ -14,6 +14,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ObjIntConsumer;
 
 /** Encodes one graph of objects. Each object is written once, and later occurrences refer to it by its number. */
 final class GraphWriter {
@@ -44,6 +45,14 @@ final class GraphWriter {
 
     int objects() {
         return count;
+    }
+
+    void mutableObjects(ObjIntConsumer<Object> each) {
+        numbers.forEach((object, number) -> {
+            if (!Layout.of(object.getClass()).immutable) {
+                each.accept(object, number);
+            }
+        });
     }
 
     /** Returns the classes that were written and have never been read back. */
@@ -102,13 +111,14 @@ final class GraphWriter {
 
     /** Writes anything but a scalar. Only a field is assignable, that is, can get its value after the rest has been read. */
     private void object(Object value, long path, boolean assignable) {
-        Layout layout = Layout.of(value.getClass());
+        Object stored = codec.replace(value);
+        Layout layout = Layout.of(stored.getClass());
         if (byName(value, layout, path)) {
             return;
         }
         int number = count;
         // Equal keys must have equal bytes whether or not their parts are shared.
-        Integer known = layout.value != null && layout.immutable ? null : numbers.putIfAbsent(value, number);
+        Integer known = (layout.value != null || stored != value) && layout.immutable ? null : numbers.putIfAbsent(value, number);
         if (known != null) {
             if (unfinished.contains(known) && !assignable) {
                 throw new CodecException(CodecException.Problem.UNSUPPORTED, "it holds a cycle through " + layout.type.getName() + " that cannot be read back");
@@ -123,11 +133,11 @@ final class GraphWriter {
         if (mode != Mode.VALUE && (!layout.immutable || layout.type == Object.class)) {
             name(value, path, Tag.ORIGINAL);
         }
-        boolean createdLast = layout.form == Layout.Form.VALUE || layout.form == Layout.Form.SERIALIZED || value instanceof Record;
+        boolean createdLast = layout.form == Layout.Form.VALUE || layout.form == Layout.Form.SERIALIZED || stored instanceof Record;
         if (createdLast) {
             unfinished.add(number);
         }
-        content(value, layout, path);
+        content(stored, layout, path);
         if (createdLast) {
             unfinished.remove(number);
         }
