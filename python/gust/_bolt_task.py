@@ -3,13 +3,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sized
+from collections.abc import Callable, Iterable, Sized
 from itertools import repeat
 from time import monotonic
 from typing import TYPE_CHECKING, Any
 
 from ._channel import Channel, Item, encode
-from ._task import FLUSH_SECONDS, SYNC, Task
+from ._task import FLUSH_SECONDS, SYNC, Task, call, check_ran
 from ._tuple import Source, Tuple, TupleID
 
 if TYPE_CHECKING:
@@ -81,7 +81,7 @@ class BaseBoltTask(Task):
 
     def tick(self) -> None:
         try:
-            self.component.tick()
+            call(self.component.tick)
         except Exception as error:
             self.caught(error)
 
@@ -109,15 +109,20 @@ class BoltTask(BaseBoltTask):
         # A stateful bolt's uncommitted changes, and how many of them were made before the current call.
         self.changes: Sized = ()
         self.mark = 0
+        self.used: Sized = ()  # the mutable values of its state that the current call has used
 
     def execute(self, tuples: list[Tuple]) -> None:
-        process, auto_ack, acks, changes = self.component.process, self.component.auto_ack, self.acks, self.changes
+        process: Callable[[Tuple], object] = self.component.process
+        auto_ack, acks, changes, used = self.component.auto_ack, self.acks, self.changes, self.used
         due = monotonic() + FLUSH_SECONDS
         for tup in tuples:
             self.current = tup
             self.mark = len(changes)
             try:
-                process(tup)
+                if (result := process(tup)) is not None:
+                    check_ran(result)
+                if used:
+                    self.settle()
             except Exception as error:
                 self.caught(error)
                 self.fail(tup)
@@ -128,6 +133,9 @@ class BoltTask(BaseBoltTask):
                 self.between_tuples()
                 due = monotonic() + FLUSH_SECONDS
         self.current = Inputs()
+
+    def settle(self) -> None:
+        """Stores the changes that the current call has made in place."""
 
     def between_tuples(self) -> None:
         """Runs about once a millisecond while there is input."""
@@ -178,7 +186,7 @@ class BatchTask(BaseBoltTask):
         del self._waiting[:count]
         self.current = Inputs(batch)
         try:
-            self.component.process_batch(batch.copy())
+            call(self.component.process_batch, batch.copy())
         except Exception as error:
             self.caught(error)
             for tup in batch:

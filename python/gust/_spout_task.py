@@ -8,7 +8,7 @@ from time import monotonic
 from typing import TYPE_CHECKING, Any
 
 from ._channel import Channel, Item
-from ._task import FLUSH_SECONDS, SYNC, Task
+from ._task import FLUSH_SECONDS, SYNC, Task, call
 
 if TYPE_CHECKING:
     from ._components import Spout
@@ -57,9 +57,9 @@ class SpoutTask(Task):
         if command == "next":
             self._next(argument)
         elif command == "activate":
-            self.component.activate()
+            call(self.component.activate)
         elif command == "deactivate":
-            self.component.deactivate()
+            call(self.component.deactivate)
         elif argument in self.pending:
             message_id, item = self.pending[argument]
             if command == "fail" and item is not None:
@@ -67,7 +67,7 @@ class SpoutTask(Task):
                 return
             del self.pending[argument]
             if message_id is not None:
-                (self.component.ack if command == "ack" else self.component.fail)(message_id)
+                call(self.component.ack if command == "ack" else self.component.fail, message_id)
 
     def _next(self, limit: int) -> None:
         """Asks the spout for tuples until it has none, has emitted the limit or has taken a millisecond."""
@@ -78,7 +78,7 @@ class SpoutTask(Task):
         enough = self._emitted + (1 if began < self._blocking_until else limit)
         while True:
             before = self._emitted
-            self.component.next_tuple()
+            call(self.component.next_tuple)
             now = monotonic()
             if self._emitted == before or self._emitted >= enough or now - began >= FLUSH_SECONDS:
                 break

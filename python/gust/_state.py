@@ -6,12 +6,17 @@ from __future__ import annotations
 from collections.abc import ItemsView, Iterable, Iterator, Mapping, MutableMapping, ValuesView
 from json.encoder import encode_basestring
 from operator import itemgetter
+from threading import get_ident
 from typing import Any, Protocol
 
 import gust_state
 from gust_state.expiry import DEADLINE_SIZE
 from gust_state.state import MAX_KEY, MAX_VALUE
 
+from ._followed import Followed
+from ._objects import SCALARS
+
+_WRONG_THREAD = "self.state is only for the thread that calls the bolt; pass results to process() or tick(), for example through a queue"
 _MAX_PREFETCHED_VALUE = 16 << 10  # bytes; hundreds of larger values would take too much memory
 
 
@@ -49,8 +54,8 @@ class Client(Protocol):
 class State(MutableMapping[Any, Any]):
     """The keyed state of a task, which works like a dict.
 
-    Values are encoded when they are assigned and decoded when they are read. After modifying a list or dict that you have read,
-    assign it again. len() and iteration read the whole state. Use it only from the thread that calls the bolt.
+    Changes to a list or dict that you have read or assigned are stored too. len() and iteration read the whole state. Any thread but
+    the one that calls the bolt gets a RuntimeError.
     """
 
     def __init__(self, client: Client, encoding: Encoding, expires: bool = False) -> None:
@@ -60,7 +65,8 @@ class State(MutableMapping[Any, Any]):
         self._json = type(encoding) is gust_state.JSON
         self._encode_key = encoding.key
         self._encode = encoding.value
-        self._decode = encoding.load_value
+        self._thread = get_ident()
+        self._followed = Followed(encoding, self._stored, self._write)
         # In both, None means that the key is absent. _known has the changes and what was prefetched since the last commit.
         self._changes: list[tuple[bytes, bytes | None]] = []
         self._known: dict[bytes, bytes | None] = {}
@@ -68,37 +74,39 @@ class State(MutableMapping[Any, Any]):
         self._misses: list[tuple[Any, bool]] | None = None
 
     def get(self, key: Any, default: Any = None) -> Any:
-        data = self._read(key, self._encode_key(key))
-        return default if data is None else self._decode(data)
+        encoded = self._encode_key(key)
+        data = self._read(key, encoded)
+        return default if data is None else self._followed.load(encoded, data)
 
     def add(self, key: Any, amount: Any = 1) -> Any:
         """Adds to the value of a key and returns the result. A missing key is set to the amount."""
         encoded = encode_basestring(key).encode() if self._json and type(key) is str else self._encode_key(key)
         data = self._known.get(encoded)
-        if data and self._json and type(amount) is int and data.isdigit():  # counting, without the cost of further calls
+        if data and self._json and type(amount) is int and data.isdigit() and get_ident() == self._thread:  # counting, with few calls
             count = int(data) + amount
             self._known[encoded] = data = b"%d" % count
             self._changes.append((encoded, data))
             return count
         data = self._read(key, encoded)
-        total = amount if data is None else self._decode(data) + amount
-        self._write(encoded, self._encode(total))
+        total = amount if data is None else self._followed.load(encoded, data) + amount
+        self._assign(encoded, total, self._encode(total))
         return total
 
     def __getitem__(self, key: Any) -> Any:
-        data = self._read(key, self._encode_key(key))
+        encoded = self._encode_key(key)
+        data = self._read(key, encoded)
         if data is None:
             raise KeyError(key)
-        return self._decode(data)
+        return self._followed.load(encoded, data)
 
     def __setitem__(self, key: Any, value: Any) -> None:
-        self._write(self._encode_key(key), self._encode(value))
+        self._assign(self._encode_key(key), value, self._encode(value))
 
     def __delitem__(self, key: Any) -> None:
         encoded = self._encode_key(key)
         if self._read(key, encoded) is None:
             raise KeyError(key)
-        self._write(encoded, None)
+        self._assign(encoded, None, None)
 
     def __contains__(self, key: object) -> bool:
         return self._read(key, self._encode_key(key)) is not None
@@ -120,15 +128,27 @@ class State(MutableMapping[Any, Any]):
 
     def clear(self) -> None:
         for key, _ in self._scan():
-            self._write(key, None)
+            self._assign(key, None, None)
 
     def _read(self, key: Any, encoded: bytes) -> bytes | None:
+        if get_ident() != self._thread:
+            raise RuntimeError(_WRONG_THREAD)
         if encoded in self._known:
             return self._known[encoded]
         data = self._client.get(encoded)
         if self._misses is not None:
             self._misses.append((key, data is None or len(data) <= _MAX_PREFETCHED_VALUE))
         return data
+
+    def _stored(self, key: bytes) -> bytes | None:
+        return self._known[key] if key in self._known else self._client.get(key)
+
+    def _assign(self, key: bytes, value: Any, data: bytes | None) -> None:
+        if get_ident() != self._thread:
+            raise RuntimeError(_WRONG_THREAD)
+        self._write(key, data)
+        if type(value) not in SCALARS or key in self._followed.entries:
+            self._followed.assigned(key, value, data)
 
     def _write(self, key: bytes, data: bytes | None) -> None:
         if len(key) > MAX_KEY or (data is not None and len(data) > self._max_value):
@@ -138,14 +158,16 @@ class State(MutableMapping[Any, Any]):
         self._changes.append((key, data))
 
     def _scan(self) -> Iterator[tuple[bytes, bytes]]:
-        """Yields the entries as they were at the start. The caller may change the state meanwhile."""
+        """Yields the keys that existed at the start and still do, with their present values. The caller may change the state meanwhile."""
+        if get_ident() != self._thread:
+            raise RuntimeError(_WRONG_THREAD)
         changed = dict(self._changes)
         for key, data in self._client.items():
-            if key not in changed:
-                yield key, data
+            if key not in changed and (present := self._known.get(key, data)) is not None:
+                yield key, present
         for key, changed_data in changed.items():
-            if changed_data is not None:
-                yield key, changed_data
+            if changed_data is not None and (present := self._stored(key)) is not None:
+                yield key, present
 
     def _prefetch(self, keys: list[Any]) -> None:
         try:
@@ -162,9 +184,11 @@ class State(MutableMapping[Any, Any]):
                 self._known.pop(key, None)
             del self._changes[mark:]
             self._known.update(self._changes)
+        self._followed.undo()
 
     def _commit(self) -> None:
         """Makes the changes durable. _forget must follow."""
+        self._followed.flush()
         if self._changes:
             self._client.update_encoded(dict(self._changes))
             self._client.commit()
@@ -192,12 +216,12 @@ class _Items(ItemsView[Any, Any]):
     _mapping: State
 
     def __iter__(self) -> Iterator[tuple[Any, Any]]:
-        encoding = self._mapping._encoding
-        return ((encoding.load_key(key), encoding.load_value(data)) for key, data in self._mapping._scan())
+        state = self._mapping
+        return ((state._encoding.load_key(key), state._followed.load(key, data)) for key, data in state._scan())
 
 
 class _Values(ValuesView[Any]):
     _mapping: State
 
     def __iter__(self) -> Iterator[Any]:
-        return (self._mapping._decode(data) for _, data in self._mapping._scan())
+        return (self._mapping._followed.load(key, data) for key, data in self._mapping._scan())

@@ -23,8 +23,9 @@ import gust_state
 import gust_state.expiry
 
 from ._bolt_task import BoltTask
-from ._channel import Channel, encode
+from ._channel import Channel, Item, encode
 from ._state import Client, Encoded, State
+from ._task import call
 from ._tuple import Tuple
 
 if TYPE_CHECKING:
@@ -32,6 +33,8 @@ if TYPE_CHECKING:
 
 # A bolt that has had no input for this long commits early, since the spouts may be waiting for its acks.
 _IDLE_SECONDS = 0.002
+# While other threads may ack changes to followed values, an idle bolt looks for their acks this often.
+_POLL_SECONDS = 0.1
 # With this many held acks it does not wait at all, because the commit is already shared by enough tuples.
 _MANY_ACKS = 1000
 # The keys of this many tuples are read in one request. For fewer, reading each key from shared memory is quicker.
@@ -49,6 +52,7 @@ class StatefulTask(BoltTask):
         self.acks = []
         self._thread = get_ident()
         self._releasing = Lock()  # keeps another thread from holding an ack just after the held ones were released
+        self._thread_acks: list[Item] = []  # from threads that may have changed a followed value; they wait for a whole commit
         self.open_client: Callable[[dict[str, Any], dict[str, Any], Encoded], Client] = gust_state.for_bolt
         self._since: float | None = None  # when the uncommitted work began
         self._key_positions: list[int] = []  # the values of a tuple that the bolt was last seen to use as keys
@@ -59,11 +63,13 @@ class StatefulTask(BoltTask):
         expires = bool(gust_state.expiry.configured(bolt.conf, bolt.context.component))
         self._state = bolt.state = State(self._client, bolt.encoding, expires)
         self.changes = self._state._changes
+        self.used = self._state._followed.used
         super().start()
         self._commit()
 
     def stop(self) -> None:
-        self.items.extend([encode({"command": "fail", "id": held}) for held in self.acks])
+        self.items.extend([encode({"command": "fail", "id": held}) for held in self.acks + self._thread_acks])
+        self._thread_acks.clear()
         self.acks.clear()
         try:
             super().stop()
@@ -94,6 +100,9 @@ class StatefulTask(BoltTask):
         if misses:
             self._key_positions = [position for position, value in enumerate(values) if (value, True) in misses]
 
+    def settle(self) -> None:
+        self._state._followed.settle()
+
     def between_tuples(self) -> None:
         if self._since is not None and monotonic() - self._since >= self.component.commit_seconds:
             self._commit()
@@ -103,23 +112,30 @@ class StatefulTask(BoltTask):
     def tick(self) -> None:
         self.mark = len(self.changes)
         try:
-            self.component.tick()
+            call(self.component.tick)
+            self.settle()
         except Exception as error:
             self.caught(error)
-        self.idle()
+        self._commit()
+        self._since = None
 
     def timeout(self) -> float | None:
         if self._since is None:
-            return None
+            expects_acks = self._thread_acks or (self._state._followed.entries and not self.component.auto_ack)
+            return _POLL_SECONDS if expects_acks else None
         return 0 if len(self.acks) >= _MANY_ACKS else _IDLE_SECONDS
 
     def idle(self) -> None:
-        self._commit()
+        if self._since is not None or self._thread_acks:
+            self._commit()
         self._since = None
 
     def _commit(self) -> None:
         if self.component.state is not self._state:
             raise RuntimeError("self.state has been replaced, so nothing would be stored; use self.state.clear() or self.state.update()")
+        with self._releasing:
+            self.acks += self._thread_acks
+            self._thread_acks.clear()
         self.channel.flush()
         self._state._commit()
         self._release()  # The spouts can then send more while the changes are being freed.
@@ -135,20 +151,26 @@ class StatefulTask(BoltTask):
     def caught(self, error: Exception) -> None:
         if isinstance(error, gust_state.StateError) and not isinstance(error, gust_state.TooLargeError):
             raise error  # the state is unusable, and the next tuple would fare no better
-        self._state._undo(self.mark)
+        self._undo()
         super().caught(error)
+
+    def _undo(self) -> None:
+        self._state._undo(self.mark)
+        self.mark = len(self.changes)  # An undo may write the changes of earlier calls.
 
     def ack(self, tup: Tuple) -> None:
         if tup is self.current or get_ident() == self._thread:
+            if self.used:
+                self._state._followed.settle(continues=True)
             self.mark = len(self.changes)  # the ack may depend on the changes so far, so they must not be undone
         if get_ident() == self._thread:
             super().ack(tup)
             return
         ids, tup._ids = tup._ids, ()
         with self._releasing:  # without changes, no commit may follow that would release the ack
-            (self.acks if self.changes else self.items).extend(ids)
+            (self._thread_acks if self._state._followed.entries else self.acks if self.changes else self.items).extend(ids)
 
     def fail(self, tup: Tuple) -> None:
         if tup is self.current and tup._ids:
-            self._state._undo(self.mark)
+            self._undo()
         super().fail(tup)

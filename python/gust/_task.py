@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import inspect
 import logging
 import time
 import traceback
@@ -31,6 +32,22 @@ def describe(error: BaseException | str) -> str:
     return str(error)
 
 
+def check_ran(result: object) -> None:
+    """Refuses the result of a callback whose body has not run, which a decorator can hide until the call."""
+    if inspect.isgenerator(result):
+        raise TypeError(f"{result.__qualname__} uses yield, so its body has not run; call self.emit() instead")
+    if inspect.iscoroutine(result) or inspect.isasyncgen(result):
+        if inspect.iscoroutine(result):
+            result.close()
+        raise TypeError(f"{result.__qualname__} is async, and was not awaited; call it with asyncio.run()")
+
+
+def call(callback: Callable[..., object], *arguments: Any) -> None:
+    """Calls one of the component's methods."""
+    if (result := callback(*arguments)) is not None:
+        check_ran(result)
+
+
 class Task:
     """Drives one component with the worker's messages."""
 
@@ -47,10 +64,10 @@ class Task:
         self._reports = 0
 
     def start(self) -> None:
-        self.component.setup()
+        call(self.component.setup)
 
     def stop(self) -> None:
-        self.component.close()
+        call(self.component.close)
 
     def handle(self, messages: list[Any]) -> None:
         """Processes messages from the worker."""

@@ -26,8 +26,8 @@ def test_state_is_a_mapping():
         assert "old" not in state and ("a", 2) in state and state.get("old", 7) == 7
         assert (state[1], state["1"], state[1.0]) == ("int", "str", "float")
         assert (state.add("n", -5), state.add("n", 0.5), state.pop("n")) == (-5, -4.5, -4.5)
-        state["kept"].append("not stored")
-        assert len(state) == 5 and [1] in state.values() and ("kept", [1]) in list(state.items())
+        state["kept"].append(2)
+        assert len(state) == 5 and [1, 2] in state.values() and ("kept", [1, 2]) in list(state.items())
         with pytest.raises(KeyError):
             del state["old"]
         for key in state:
@@ -36,7 +36,7 @@ def test_state_is_a_mapping():
 
     runner = BoltRunner(Script(steps), state={"old": 1, "kept": [1]})
     runner.send()
-    assert runner.state == {"kept": [1]}
+    assert runner.state == {"kept": [1, 2]}
 
 
 def test_add_uses_the_bolts_encoding():

@@ -3,6 +3,9 @@
 
 import json
 from json.encoder import encode_basestring
+from numbers import Integral
+
+from . import tagged
 
 
 class Bytes:
@@ -11,6 +14,8 @@ class Bytes:
     name = "bytes"
 
     def key(self, key):
+        if isinstance(key, Integral):
+            raise TypeError("with the encoding Bytes a key must be bytes, not a number; convert it, for example with to_bytes")
         return bytes(key)
 
     def value(self, value):
@@ -26,8 +31,8 @@ class Bytes:
 
 
 class JSON:
-    """Keys and values are JSON: strings, numbers, booleans, None, lists, dicts with string keys. A tuple comes back as a list, or as a
-    tuple where it is a key.
+    """Keys and values are JSON: strings, numbers, booleans, None, lists, dicts with string keys. A key may be a tuple. Values may also
+    hold the containers that the module tagged knows.
 
     Two keys are the same if their JSON is: 1 and "1" are two keys, and so are 1 and 1.0. NaN and infinities are refused.
     """
@@ -36,18 +41,25 @@ class JSON:
 
     def __init__(self):
         self._encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), sort_keys=True, allow_nan=False).encode
+        self._encode_value = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), allow_nan=False).encode
 
     def key(self, key):
         return (encode_basestring(key) if type(key) is str else self._encode(key)).encode()
 
     def value(self, value):
-        return b"%d" % value if type(value) is int else self._encode(value).encode()
+        if type(value) is int:
+            return b"%d" % value
+        if tagged.is_plain(value):
+            return self._encode_value(value).encode()
+        return tagged.PREFIX + self._encode_value(tagged.tag(value)).encode()
 
     def load_key(self, data):
         return self._tuples(json.loads(data))
 
     def load_value(self, data):
-        return int(data) if type(data) is bytes and data.isdigit() else json.loads(data)
+        if type(data) is bytes and data.isdigit():
+            return int(data)
+        return json.loads(data, object_hook=tagged.untag) if data[:1] == tagged.PREFIX else json.loads(data)
 
     @classmethod
     def _tuples(cls, key):
