@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcmd"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/ui"
@@ -76,13 +77,13 @@ func TestCompatibilityPageHasEveryCall(t *testing.T) {
 func TestCompatibilityPageHasEveryCommand(t *testing.T) {
 	t.Parallel()
 	var names []string
-	for _, cmd := range newStorm().Commands() {
+	for _, cmd := range stormcmd.NewStorm().Commands() {
 		if !cmd.Hidden {
 			names = append(names, cmd.Name())
 		}
 	}
 	for name, status := range listsAll(t, "Commands", names, []string{"help"}) {
-		if missing := slices.ContainsFunc(newMissingCommands(), func(c *cobra.Command) bool { return c.Name() == name }); missing != (status == "no") {
+		if missing := slices.ContainsFunc(stormcmd.NewMissingCommands(), func(c *cobra.Command) bool { return c.Name() == name }); missing != (status == "no") {
 			t.Errorf("the page says %q of storm %s", status, name)
 		}
 	}

@@ -2,7 +2,7 @@
 
 // Command gust runs Apache Storm topologies without Apache Storm's daemons.
 //
-// This package parses command lines and connects the other parts. Each file defines a subcommand, which reads the conf and
+// This package puts the commands together, and its internal packages define them. Each command reads the conf and
 // then starts a daemon or calls a client in internal/cli. When the binary is called as "storm", through a link, it accepts
 // the command line of Storm's own client, whose logic is in internal/cli/stormcli.
 //

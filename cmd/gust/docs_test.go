@@ -56,14 +56,14 @@ func TestPythonBoltPage(t *testing.T) {
 	if out, err := unit.CombinedOutput(); err != nil {
 		t.Errorf("the bolt's test: %v\n%s", err, out)
 	}
-	cmd := newRun()
+	cmd := newGust()
 	var out bytes.Buffer
 	cmd.SetOut(&out)
-	cmd.SetArgs([]string{filepath.Join(dir, "words.yaml"), "--for", "8s", "--json", "--log-level", "error"})
+	cmd.SetArgs([]string{"run", filepath.Join(dir, "words.yaml"), "--for", "8s", "--json", "--log-level", "error"})
 	if err := cmd.ExecuteContext(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	var done ran
+	var done struct{ Components []struct{ Acked, Failed, Errors int64 } }
 	if err := json.Unmarshal(out.Bytes(), &done); err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,8 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/daemoncmd"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
@@ -50,12 +52,12 @@ func TestFortyThousandExecutors(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer stop()
 	log := zaptest.NewLogger(t, zaptest.Level(zap.WarnLevel))
-	err = runDev(ctx, devSite{conf: conf, sources: sources, bind: "127.0.0.1", log: log}, func(ctx context.Context) error {
-		nimbus, err := dialNimbus(ctx, conf)
+	err = daemoncmd.RunDev(ctx, daemoncmd.DevSite{Conf: conf, Sources: sources, Bind: "127.0.0.1", Log: log}, func(ctx context.Context) error {
+		nimbus, err := command.DialNimbus(ctx, conf)
 		if err != nil {
 			return err
 		}
-		defer hangUp(nimbus)
+		defer command.HangUp(nimbus)
 		for _, name := range []string{"first", "second"} {
 			nimbustest.Submit(t, nimbus.NimbusClient, name, config.Conf{config.GustTopologyWorkerEngine: "java"},
 				nimbustest.WordCount(1, 10_000, each-10_000-2))

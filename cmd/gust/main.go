@@ -16,11 +16,19 @@ import (
 
 	"github.com/apache/thrift/lib/go/thrift"
 	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/daemoncmd"
+	"github.com/gust-stream/gust/cmd/gust/internal/setupcmd"
+	"github.com/gust-stream/gust/cmd/gust/internal/sitecmd"
+	"github.com/gust-stream/gust/cmd/gust/internal/statecmd"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcmd"
+	"github.com/gust-stream/gust/cmd/gust/internal/topologycmd"
 )
 
 func main() {
 	if os.Getpid() == 1 {
-		os.Exit(runAsInit(os.Args))
+		os.Exit(daemoncmd.RunAsInit(os.Args))
 	}
 	os.Exit(execute(os.Args))
 }
@@ -28,7 +36,7 @@ func main() {
 // execute runs a command line and returns the exit status: 0 done, 1 it went wrong, 2 wrong usage; "storm jar" returns
 // the status of the topology's main class.
 func execute(args []string) int {
-	if err := applyStormEnv(args); err != nil {
+	if err := stormcmd.ApplyStormEnv(args); err != nil {
 		fmt.Fprintf(os.Stderr, "%s: %v\n", filepath.Base(args[0]), err)
 		return 1
 	}
@@ -41,13 +49,13 @@ func execute(args []string) int {
 	}()
 	root := newGust()
 	if filepath.Base(args[0]) == "storm" {
-		root = newStorm()
+		root = stormcmd.NewStorm()
 	}
-	root.Version = thisBuild().String()
+	root.Version = command.ThisBuild().String()
 	root.SetArgs(args[1:])
 	err := root.ExecuteContext(ctx)
 	var exit *exec.ExitError
-	var code exitError
+	var code command.ExitError
 	switch {
 	case err == nil:
 		return 0
@@ -56,38 +64,12 @@ func execute(args []string) int {
 	case errors.As(err, &exit):
 		return max(exit.ExitCode(), 1)
 	}
-	fmt.Fprintf(os.Stderr, "%s: %s\n", root.Name(), readable(err))
-	if _, wrong := errors.AsType[usageError](err); wrong {
+	fmt.Fprintf(os.Stderr, "%s: %s\n", root.Name(), command.Readable(err))
+	if _, wrong := errors.AsType[command.UsageError](err); wrong {
 		return 2
 	}
 	return 1
 }
-
-// exitError is the exit status of a command that has said why itself.
-type exitError int
-
-func (e exitError) Error() string { return fmt.Sprintf("exit status %d", int(e)) }
-
-// usageError is a command line that makes no sense.
-type usageError struct{ error }
-
-func usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
-
-// usage makes the fault that a check of arguments finds a wrong usage, and shows how the command is called.
-func usage(check cobra.PositionalArgs) cobra.PositionalArgs {
-	return func(cmd *cobra.Command, args []string) error {
-		if err := check(cmd, args); err != nil {
-			if cmd.HasSubCommands() {
-				return usagef("%w; %s --help lists the commands", err, cmd.CommandPath())
-			}
-			return usagef("%w; usage: %s", err, cmd.UseLine())
-		}
-		return nil
-	}
-}
-
-// showHelp runs when a command of gust that has subcommands is called without one.
-func showHelp(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 
 // newGust is the command tree of "gust".
 func newGust() *cobra.Command {
@@ -102,36 +84,25 @@ own Go workers, which need no Java.
 commands of Storm's own client.`,
 		SilenceErrors: true, SilenceUsage: true,
 	}
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
-	storm := newStorm()
+	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return command.UsageError{Err: err} })
+	storm := stormcmd.NewStorm()
 	storm.Short = "Storm's client commands: jar, list, kill, ..."
 	root.Args = func(cmd *cobra.Command, args []string) error {
 		if found, _, _ := storm.Find(args); found != storm {
-			return usagef("%s is one of Storm's commands; run storm %[1]s, or gust storm %[1]s", args[0])
+			return command.Usagef("%s is one of Storm's commands; run storm %[1]s, or gust storm %[1]s", args[0])
 		}
-		return usage(cobra.NoArgs)(cmd, args)
+		return command.Usage(cobra.NoArgs)(cmd, args)
 	}
-	root.RunE = showHelp
-	addTitled(root, "Get started", newDemo(), newProject(), newDev(), newStormHome(), newDoctor(), newCopyTransactional())
-	submit := newSubmit()
-	submit.PreRun = warnOfUserConf
-	addTitled(root, "Run topologies", submit, newRun(), newExplain(), storm)
-	addTitled(root, "Watch a cluster", newTop(), newTopology(), newLogs(), newEvents())
-	addTitled(root, "Move work and manage keyed state", newMove(), newCopy(), newState())
-	addTitled(root, "Connect sites", newSite(), newSlide(), newStream())
-	addTitled(root, "Secure a cluster", newSecure())
-	addTitled(root, "Run daemons", newNimbus(), newSupervisor(), newZookeeper(), newUI(), newLogviewer(), newDRPC(), newGateway(), newWorker())
-	root.AddCommand(newVersion())
+	root.RunE = command.ShowHelp
+	command.AddTitled(root, "Get started", setupcmd.NewDemo(), setupcmd.NewProject(), daemoncmd.NewDev(), setupcmd.NewStormHome(), setupcmd.NewDoctor(), setupcmd.NewCopyTransactional())
+	submit := topologycmd.NewSubmit()
+	submit.PreRun = stormcmd.WarnOfUserConf
+	command.AddTitled(root, "Run topologies", submit, topologycmd.NewRun(), topologycmd.NewExplain(), storm)
+	command.AddTitled(root, "Watch a cluster", topologycmd.NewTop(), topologycmd.NewTopology(), topologycmd.NewLogs(), topologycmd.NewEvents())
+	command.AddTitled(root, "Move work and manage keyed state", topologycmd.NewMove(), topologycmd.NewCopy(), statecmd.NewState())
+	command.AddTitled(root, "Connect sites", sitecmd.NewSite(), sitecmd.NewSlide(), sitecmd.NewStream())
+	command.AddTitled(root, "Secure a cluster", setupcmd.NewSecure())
+	command.AddTitled(root, "Run daemons", daemoncmd.NewNimbus(), daemoncmd.NewSupervisor(), daemoncmd.NewZookeeper(), daemoncmd.NewUI(), daemoncmd.NewLogviewer(), daemoncmd.NewDRPC(), daemoncmd.NewGateway(), daemoncmd.NewWorker())
+	root.AddCommand(stormcmd.NewVersion())
 	return root
-}
-
-// addTitled adds commands that the help lists under one title.
-func addTitled(root *cobra.Command, title string, commands ...*cobra.Command) {
-	if !root.ContainsGroup(title) {
-		root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
-	}
-	for _, cmd := range commands {
-		cmd.GroupID = title
-	}
-	root.AddCommand(commands...)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcmd"
 	"github.com/gust-stream/gust/internal/testbed/releasedapi"
 )
 
@@ -32,6 +33,6 @@ func TestReleasedCommandsAndFlags(t *testing.T) {
 		}
 	}
 	walk("gust", newGust())
-	walk("storm", newStorm())
+	walk("storm", stormcmd.NewStorm())
 	releasedapi.Keeps(t, "commands", lines)
 }

@@ -13,6 +13,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/statecmd"
 	"github.com/gust-stream/gust/internal/cli/statectl"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/server"
@@ -48,11 +49,11 @@ func keepStates(t *testing.T, dir string) (stop func()) {
 func openState(t *testing.T, dir string, task int32) *statectl.Client {
 	t.Helper()
 	kept := make(chan *statectl.Client, 1)
-	s := stateSettings{dir: dir}
+	s := statecmd.StateSettings{Dir: dir}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
-		done <- s.with(ctx, func(c *statectl.Client) error {
+		done <- s.With(ctx, func(c *statectl.Client) error {
 			kept <- c
 			<-ctx.Done()
 			return nil
@@ -148,8 +149,8 @@ func TestAFlippedByteIsNamed(t *testing.T) {
 	stop()
 	stop = keepStates(t, dir)
 	defer func() { stop() }()
-	s := stateSettings{dir: dir}
-	if err := s.with(t.Context(), func(c *statectl.Client) error { _, err := c.Ask(wire.Snapshot, nil); return err }); err != nil {
+	s := statecmd.StateSettings{Dir: dir}
+	if err := s.With(t.Context(), func(c *statectl.Client) error { _, err := c.Ask(wire.Snapshot, nil); return err }); err != nil {
 		t.Fatal(err)
 	}
 	flipped := 0

@@ -224,6 +224,7 @@ func TestAnAilingTopology(t *testing.T) {
 
 	s.restartWorker(f.ID)
 	p.after("", `ailing: the worker on \S+ was restarted`)
+	type outcome struct{ Topology, Did, Error string }
 	var did outcome
 	if noFault(t, json.Unmarshal([]byte(s.gust("storm", "kill", "waits", "-w", "0", "--json")), &did)); did != (outcome{Topology: "waits", Did: "kill"}) {
 		t.Errorf("%+v", did)

@@ -208,7 +208,7 @@ func TestOnlyMonitorLinksPrometheus(t *testing.T) {
 	for _, s := range sources(t) {
 		for _, imported := range s.file.Imports {
 			library, own := strings.Contains(imported.Path.Value, "github.com/prometheus/"), strings.HasSuffix(imported.Path.Value, `/gust/monitor"`)
-			if s.pkg() != "monitor" && (library || own && s.pkg() != "cmd/gust") {
+			if s.pkg() != "monitor" && (library || own && !strings.HasPrefix(s.pkg(), "cmd/gust")) {
 				t.Errorf("%s imports %s: give package monitor a snapshot instead", s.path, imported.Path.Value)
 			}
 		}

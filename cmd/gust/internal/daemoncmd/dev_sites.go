@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust dev --sites": several sites that trust each other, in one process.
+
+package daemoncmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sites"
+)
+
+// siteStride is how far each site's ports lie above those of the one before.
+const siteStride = 1000
+
+func devSiteNames() []string { return []string{"eu", "us", "asia", "africa", "latam", "oceania"} }
+
+// runDevSites runs n sites, each in a directory of its name below dir. The first has the ports of the conf, so commands find it as any gust dev.
+func runDevSites(ctx context.Context, out io.Writer, first DevSite, n int) error {
+	names, dir := devSiteNames()[:n], filepath.Dir(first.ConfDir)
+	all := make([]DevSite, n)
+	for i, name := range names {
+		if err := sites.NewIdentity(filepath.Join(dir, name), name); err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+		all[i] = first.asSite(dir, names, i)
+		if err := all[i].openAudit(); err != nil {
+			return fmt.Errorf("site %s: %w", name, err)
+		}
+		all[i].openDRPC(ctx)
+		if err := errors.Join(validate(all[i].Conf, &config.Sources{}, config.AllDaemons), all[i].openLogviewer(ctx), all[i].openUI(ctx), all[i].openMonitor(ctx)); err != nil {
+			return fmt.Errorf("site %s: %w", name, err)
+		}
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	var mu sync.Mutex // guards n
+	for _, site := range all {
+		group.Go(func() error {
+			return RunDev(ctx, site, func(context.Context) (err error) {
+				mu.Lock()
+				defer mu.Unlock()
+				if n--; n == 0 { // who waits for "gust ready" finds them all
+					for _, site := range all {
+						err = errors.Join(err, announce(out, site))
+					}
+				}
+				return err
+			})
+		})
+	}
+	return group.Wait()
+}
+
+// asSite is the i-th of the named sites.
+func (s *DevSite) asSite(dir string, names []string, i int) DevSite {
+	home, shift := filepath.Join(dir, names[i]), int64(i*siteStride)
+	certificate, key := sites.Files(home, names[i])
+	var peers []any
+	for j, name := range names {
+		if certificate, _ := sites.Files(filepath.Join(dir, name), name); j != i {
+			peers = append(peers, map[string]any{
+				"name": name, "certificate": certificate, "may": []any{string(sites.Run), string(sites.Steer)},
+				"address": fmt.Sprint("localhost:", s.Conf.Int(config.GustFederationPort, 0)+int64(j*siteStride)),
+			})
+		}
+	}
+	own := config.Conf{
+		config.GustSiteName: names[i], config.GustSiteCertificate: certificate, config.GustSiteKey: key, config.GustFederationPeers: peers,
+		config.StormLocalDir: filepath.Join(home, "local"), config.StormLogDir: filepath.Join(home, "logs"),
+	}
+	for _, key := range []string{config.NimbusThriftPort, config.StormZookeeperPort, config.SupervisorThriftPort, config.GustFederationPort} {
+		own[key] = s.Conf.Int(key, 0) + shift
+	}
+	for _, key := range []string{config.SupervisorSlotsPorts, config.GustGatewayPorts} {
+		var ports []any
+		for _, port := range s.Conf.Ints(key) {
+			ports = append(ports, port+shift)
+		}
+		own[key] = ports
+	}
+	site := *s
+	site.shifted = shift != 0
+	site.Conf, site.Log, site.ConfDir = config.Merge(s.Conf, own), s.Log.Named(names[i]), filepath.Join(home, "conf")
+	for _, key := range []string{config.UiPort, config.LogviewerPort} {
+		site.Conf[key] = s.Conf.Int(key, 0) + shift // still nobody's choice, if it was none
+	}
+	for _, key := range []string{config.GustMetricsDevPort, config.DrpcPort, config.DrpcInvocationsPort, config.DrpcHttpPort, config.DrpcHttpsPort} {
+		if port := s.Conf.Int(key, 0); port > 0 {
+			site.Conf[key] = port + shift
+		}
+	}
+	site.Sources.ConfDir, site.Sources.Of = site.ConfDir, maps.Clone(s.Sources.Of)
+	for key := range own {
+		site.Sources.Of[key] = "dev"
+	}
+	return site
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust supervisor".
+
+package daemoncmd
+
+import (
+	"context"
+	"errors"
+	"runtime"
+
+	"github.com/spf13/cobra"
+	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/supervisor"
+)
+
+// NewSupervisor returns the command "supervisor".
+func NewSupervisor() *cobra.Command {
+	var d DaemonSettings
+	var viewLogs bool
+	cmd := &cobra.Command{
+		Use:   "supervisor",
+		Short: "Run a supervisor, which starts workers and keeps them running",
+		Long: `Runs a supervisor with the slots in supervisor.slots.ports. Its workers keep running when it stops,
+and the next supervisor with the same storm.local.dir adopts them.`,
+		Example: "  gust supervisor --config /etc/storm/storm.yaml --logviewer",
+		Args:    command.Usage(cobra.NoArgs),
+		RunE: d.RunE(config.GustMetricsSupervisorPort, func(ctx context.Context, p Process) error {
+			obstacle, err := command.LookForJava(p.sources)
+			if err != nil {
+				return err
+			}
+			if obstacle != "" {
+				p.log.Warn("conf", zap.String("warning", obstacle))
+			}
+			state, err := connectClusterAs(ctx, p.Conf, config.SupervisorChildopts, p.log)
+			if err != nil {
+				return Told(ctx, err)
+			}
+			defer state.Close()
+			s, err := buildSupervisor(p.Conf, p.sources, d.Bind, supervisor.Deps{
+				Cluster: state, Files: p.files.Share(), StateFiles: p.files.Share(), Audit: p.audit, Log: p.log,
+			}, false)
+			if err != nil {
+				return err
+			}
+			p.monitor.Supervisor(s, state, p.local())
+			group, ctx := errgroup.WithContext(ctx)
+			if viewLogs {
+				viewer, err := openLogviewer(ctx, p, d.Bind)
+				if err != nil {
+					return err
+				}
+				group.Go(func() error { return command.Quiet(viewer.Run(ctx)) })
+			}
+			group.Go(func() error { return p.serve(ctx, s.Run) })
+			return group.Wait()
+		}),
+	}
+	d.Register(cmd, "")
+	cmd.Flags().BoolVar(&viewLogs, "logviewer", false, "also run the logviewer in this process")
+	return cmd
+}
+
+// buildSupervisor makes a supervisor from the conf; it does not start it.
+func buildSupervisor(conf config.Conf, sources config.Sources, bind string, deps supervisor.Deps, dev bool,
+) (*supervisor.Supervisor, error) {
+	if runtime.GOOS != "linux" {
+		return nil, errors.New("a supervisor runs only on Linux; on this machine use gust run or storm local, or submit to a cluster")
+	}
+	cfg, err := supervisor.FromConf(conf, sources)
+	if err != nil {
+		return nil, err
+	}
+	cfg.BindHost, cfg.NoJava = bind, lacksJava(sources)
+	cfg.JavaVersions = command.JavaVersions(conf)
+	if dev { // its workers end with it, and read the completed storm.yaml that it writes
+		cfg.KillWorkersOnStop, cfg.ConfFile = true, ""
+	}
+	return supervisor.New(cfg, deps)
+}
+
+// lacksJava reports whether Java workers cannot start on this machine.
+func lacksJava(sources config.Sources) bool {
+	obstacle, err := command.LookForJava(sources)
+	return err != nil || obstacle != ""
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust zookeeper": the embedded cluster state as a process of its own.
+
+package daemoncmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"path/filepath"
+	"strconv"
+
+	"github.com/spf13/cobra"
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/sys/fdlimit"
+	"github.com/gust-stream/gust/zookeeper/server"
+)
+
+// NewZookeeper returns the command "zookeeper".
+func NewZookeeper() *cobra.Command {
+	var d DaemonSettings
+	var dir string
+	cmd := &cobra.Command{
+		Use:   "zookeeper",
+		Short: "Run gust's own ZooKeeper server",
+		Long: `Runs a ZooKeeper-compatible server for the cluster state on storm.zookeeper.port, and stores its
+files in --dir. It is a single server, for a cluster with one Nimbus where you do not want to
+operate an ensemble.
+
+It serves only TLS if storm.zookeeper.ssl.enable is true, and admits only the daemons and the
+cluster's topologies if gust.zookeeper.login.required is true.`,
+		Example: "  gust zookeeper --dir /var/lib/gust/zookeeper",
+		Args:    command.Usage(cobra.NoArgs),
+		RunE: d.RunE(config.GustMetricsZookeeperPort, func(ctx context.Context, p Process) error {
+			return ServeZookeeper(ctx, p, d.Bind, cmp.Or(dir, filepath.Join(p.local(), "zookeeper")))
+		}),
+	}
+	d.Register(cmd, "")
+	cmd.Flags().StringVar(&dir, "dir", "", "directory for the transaction log and snapshots (default zookeeper in storm.local.dir)")
+	return cmd
+}
+
+// ServeZookeeper runs the server with its files in dir until ctx ends.
+func ServeZookeeper(ctx context.Context, p Process, bind, dir string) error {
+	zk, err := newZookeeperServer(p.Conf, bind, dir, p.files, p.log)
+	if err != nil {
+		return err
+	}
+	addr, err := listenZookeeper(zk)
+	if err != nil {
+		return err
+	}
+	p.log.Info("cluster state listens", zap.Stringer("address", addr), zap.String("dir", dir))
+	p.monitor.Zookeeper(zk, dir)
+	return p.serve(ctx, zk.Run)
+}
+
+func newZookeeperServer(conf config.Conf, bind, dir string, files *fdlimit.Pool, log *zap.Logger) (*server.Server, error) {
+	port := strconv.FormatInt(conf.Int(config.StormZookeeperPort, 2181), 10)
+	encryption, err := zookeeperTLS(conf)
+	if err != nil {
+		return nil, err
+	}
+	logins, err := zookeeperLogins(conf)
+	if err != nil {
+		return nil, err
+	}
+	return server.New(server.Config{Addr: net.JoinHostPort(bind, port), Dir: dir, Files: files.Share(), TLS: encryption, Logins: logins}, log)
+}
+
+func listenZookeeper(zk *server.Server) (net.Addr, error) {
+	addr, err := zk.Listen()
+	if err != nil {
+		return nil, fmt.Errorf("open %s: %w", config.StormZookeeperPort, err)
+	}
+	return addr, nil
+}

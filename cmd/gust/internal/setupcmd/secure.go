@@ -1,0 +1,302 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust secure", apart from its subcommand "install".
+
+package setupcmd
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/internal/cli/secure"
+	"github.com/gust-stream/gust/internal/format/termtext"
+)
+
+// NewSecure returns the command "secure".
+func NewSecure() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "secure",
+		Short: "Create and manage the certificates and configuration of a secure cluster",
+		Long: `Sets up a cluster in which every port is authenticated and encrypted, without Kerberos. Run "init"
+once, copy each host's and each user's directory to its machine, and run "install" there.`,
+		Example: "  gust secure init --hosts nimbus1,worker1,worker2 --admins ada --users ann,bob\n  sudo gust secure install nimbus1\n  gust secure ls",
+		Args:    command.Usage(cobra.NoArgs), RunE: command.ShowHelp,
+	}
+	cmd.AddCommand(newSecureInit(), newSecureInstall(), newSecureAddHost(), newSecureAddUser(), newSecureRenew(), newSecureRevoke(), newSecureList())
+	return cmd
+}
+
+// secureFlags are the flags of the commands that work on a cluster's directory.
+type secureFlags struct {
+	command.Settings
+	dir  string
+	days int
+}
+
+// The steps that follow a change.
+const (
+	stepHosts = `Copy each of these hosts' directories to its host, run "sudo gust secure install DIRECTORY" there, and delete the copy.`
+	stepUsers = `Give each of these users their directory. They run "gust secure install DIRECTORY".`
+	stepAll   = `Copy every host's directory to its host again, and run "sudo gust secure install DIRECTORY" there.`
+)
+
+func (f *secureFlags) register(cmd *cobra.Command, signs bool) *cobra.Command {
+	cmd.Flags().StringVar(&f.dir, "dir", "gust-secure", "directory of the certificate authority, the hosts and the users")
+	f.RegisterJSON(cmd)
+	if signs {
+		cmd.Flags().IntVar(&f.days, "days", 365, "number of days for which the certificates are valid")
+		cmd.PreRunE = func(*cobra.Command, []string) error {
+			if most := 20 * 365; f.days < 1 || f.days > most {
+				return command.Usagef("--days must be between 1 and %d", most)
+			}
+			return nil
+		}
+	}
+	return cmd
+}
+
+// change opens the cluster's directory, and prints the entries and the next steps that do returns.
+func (f *secureFlags) change(cmd *cobra.Command, do func(*secure.Cluster) ([]secure.Entry, []string, error)) error {
+	cluster, err := secure.Open(f.dir)
+	if err != nil {
+		return err
+	}
+	entries, steps, err := do(cluster)
+	if err := errors.Join(err, cluster.Close()); err != nil {
+		return err
+	}
+	return f.print(cmd, entries, steps)
+}
+
+func (f *secureFlags) print(cmd *cobra.Command, entries []secure.Entry, steps []string) error {
+	if f.JSON {
+		return termtext.PrintJSON(cmd.OutOrStdout(), map[string]any{"certificates": entries, "nextSteps": append([]string{}, steps...)})
+	}
+	lines := termtext.Table("KIND\tNAME\tEXPIRES\tSTATUS\tDIRECTORY", entries, func(e *secure.Entry) []string {
+		kind, status := string(e.Kind), termtext.Plural(int(time.Until(e.Expires).Round(time.Hour).Hours()/24), "day")+" left"
+		if e.Admin {
+			kind = "admin"
+		}
+		if e.Revoked {
+			status = "revoked"
+		} else if time.Now().After(e.Expires) {
+			status = "expired"
+		}
+		return []string{kind, e.Name, e.Expires.Format(time.DateOnly), status, e.Dir}
+	})
+	if len(steps) > 0 {
+		lines = append(lines, "", "Next steps:")
+	}
+	for i, step := range steps {
+		lines = append(lines, fmt.Sprintf("%d. %s", i+1, step))
+	}
+	return termtext.PrintLines(cmd.OutOrStdout(), lines)
+}
+
+// hostMembers gives each host its aliases, which have the form HOST=NAME.
+func hostMembers(names, aliases []string) ([]secure.Member, error) {
+	var hosts []secure.Member
+	for _, name := range names {
+		hosts = append(hosts, secure.Member{Kind: secure.Host, Name: strings.TrimSpace(name)})
+	}
+	for _, alias := range aliases {
+		host, name, found := strings.Cut(alias, "=")
+		i := slices.IndexFunc(hosts, func(m secure.Member) bool { return m.Name == host })
+		if !found || i < 0 {
+			return nil, command.Usagef("--alias takes HOST=NAME, where HOST is one of the hosts, not %q", alias)
+		}
+		hosts[i].Aliases = append(hosts[i].Aliases, name)
+	}
+	return hosts, nil
+}
+
+func userMembers(names []string, admin bool) (users []secure.Member) {
+	for _, name := range names {
+		users = append(users, secure.Member{Kind: secure.User, Name: strings.TrimSpace(name), Admin: admin})
+	}
+	return users
+}
+
+const aliasUsage = "a further name or address in a host's certificate, as HOST=NAME; may be repeated"
+
+func newSecureInit() *cobra.Command {
+	var f secureFlags
+	var hosts, aliases, admins, users []string
+	var roles secure.Roles
+	cmd := &cobra.Command{
+		Use:   "init --hosts HOST,... --admins USER,...",
+		Short: "Create a certificate authority, and a directory for each host and each user",
+		Long: `Creates a certificate authority, the cluster's secrets, and one directory for each host and each user
+with its certificates and configuration. It never overwrites an authority, and only you can read the
+files. Name each host as the other hosts and the users reach it.
+
+Admins may do everything. Other users may submit topologies, and see and control only their own.`,
+		Example: "  gust secure init --hosts nimbus1,worker1,worker2 --admins ada --users ann,bob\n" +
+			"  gust secure init --hosts n1,n2,w1 --nimbus n1,n2 --alias n1=storm.example.com --admins ada --dir /safe/gust",
+		Args: command.Usage(cobra.NoArgs),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if len(hosts) == 0 || len(admins) == 0 {
+				return command.Usagef("--hosts and --admins are required; usage: %s", cmd.UseLine())
+			}
+			members, err := hostMembers(hosts, aliases)
+			if err != nil {
+				return err
+			}
+			if len(roles.Nimbus) == 0 {
+				roles.Nimbus = []string{members[0].Name}
+			}
+			if len(roles.Zookeeper) == 0 {
+				roles.Zookeeper = roles.Nimbus[:1:1]
+			}
+			users = slices.DeleteFunc(users, func(name string) bool { return slices.Contains(admins, name) })
+			cluster, err := secure.Create(f.dir, slices.Concat(members, userMembers(admins, true), userMembers(users, false)), roles, f.days)
+			if err != nil {
+				return err
+			}
+			return errors.Join(f.print(cmd, cluster.List(), []string{
+				stepHosts,
+				fmt.Sprintf("Start ZooKeeper on %s, Nimbus on %s, and the other daemons where you want them.",
+					strings.Join(roles.Zookeeper, ", "), strings.Join(roles.Nimbus, ", ")),
+				stepUsers,
+				fmt.Sprintf("Keep %s off the cluster's hosts, and back it up. You need it to add hosts and users and to renew certificates.", f.dir),
+			}), cluster.Close())
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringSliceVar(&hosts, "hosts", nil, "names or addresses of all hosts that run a daemon")
+	flags.StringSliceVar(&roles.Nimbus, "nimbus", nil, "the hosts that run Nimbus (default the first host)")
+	flags.StringSliceVar(&roles.Zookeeper, "zookeeper", nil, "the hosts that run ZooKeeper (default the first Nimbus host)")
+	flags.StringSliceVar(&roles.DRPC, "drpc", nil, "the hosts that run a DRPC server")
+	flags.StringArrayVar(&aliases, "alias", nil, aliasUsage)
+	flags.StringSliceVar(&admins, "admins", nil, "users who may do everything")
+	flags.StringSliceVar(&users, "users", nil, "users who may run their own topologies")
+	return f.register(cmd, true)
+}
+
+func newSecureAddHost() *cobra.Command {
+	var f secureFlags
+	var aliases []string
+	var nimbus, drpc bool
+	cmd := &cobra.Command{
+		Use:     "add-host HOST...",
+		Short:   "Create the directory of a further host",
+		Long:    "Creates a host's certificates and configuration. Unless it runs Nimbus or a DRPC server, the other hosts need no change.",
+		Example: "  gust secure add-host worker3 worker4\n  gust secure add-host nimbus2 --nimbus --alias nimbus2=10.0.0.12",
+		Args:    command.Usage(cobra.MinimumNArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			members, err := hostMembers(args, aliases)
+			if err != nil {
+				return err
+			}
+			roles, steps := secure.Roles{}, []string{stepHosts}
+			if nimbus {
+				roles.Nimbus = args
+			}
+			if drpc {
+				roles.DRPC = args
+			}
+			if nimbus || drpc {
+				steps = []string{stepAll, "Restart the daemons, and have the users install their directories again, so that all know the new host."}
+			}
+			return f.change(cmd, func(c *secure.Cluster) ([]secure.Entry, []string, error) {
+				entries, err := c.Add(members, roles, f.days)
+				return entries, steps, err
+			})
+		},
+	}
+	cmd.Flags().StringArrayVar(&aliases, "alias", nil, aliasUsage)
+	cmd.Flags().BoolVar(&nimbus, "nimbus", false, "add the hosts to nimbus.seeds")
+	cmd.Flags().BoolVar(&drpc, "drpc", false, "add the hosts to drpc.servers")
+	return f.register(cmd, true)
+}
+
+func newSecureAddUser() *cobra.Command {
+	var f secureFlags
+	var admin bool
+	cmd := &cobra.Command{
+		Use:     "add-user USER...",
+		Short:   "Create the directory of a further user",
+		Long:    "Creates a user's certificate and configuration. Unless the user is an admin, the hosts need no change.",
+		Example: "  gust secure add-user carl\n  gust secure add-user grace --admin --days 90",
+		Args:    command.Usage(cobra.MinimumNArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			steps := []string{stepUsers}
+			if admin {
+				steps = append(steps, stepAll, "Restart the daemons, so that they read the new list of admins.")
+			}
+			return f.change(cmd, func(c *secure.Cluster) ([]secure.Entry, []string, error) {
+				entries, err := c.Add(userMembers(args, admin), secure.Roles{}, f.days)
+				return entries, steps, err
+			})
+		},
+	}
+	cmd.Flags().BoolVar(&admin, "admin", false, "let the users do everything")
+	return f.register(cmd, true)
+}
+
+func newSecureRenew() *cobra.Command {
+	var f secureFlags
+	return f.register(&cobra.Command{
+		Use:   "renew [HOST|USER]...",
+		Short: "Give hosts and users new keys and certificates",
+		Long: `Renews the certificates of the named hosts and users, or of all. The old ones stay valid until they
+expire, so you can install the new ones one machine at a time. Daemons use them without a restart.`,
+		Example: "  gust secure renew\n  gust secure renew worker1 ann --days 90",
+		Args:    cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return f.change(cmd, func(c *secure.Cluster) (entries []secure.Entry, steps []string, err error) {
+				entries, err = c.Renew(args, f.days)
+				if slices.ContainsFunc(entries, func(e secure.Entry) bool { return e.Kind == secure.Host }) {
+					steps = append(steps, stepHosts+" The daemons need no restart.")
+				}
+				if slices.ContainsFunc(entries, func(e secure.Entry) bool { return e.Kind == secure.User }) {
+					steps = append(steps, stepUsers)
+				}
+				return entries, steps, err
+			})
+		},
+	}, true)
+}
+
+func newSecureRevoke() *cobra.Command {
+	var f secureFlags
+	return f.register(&cobra.Command{
+		Use:   "revoke USER",
+		Short: "Lock a user out",
+		Long: `Puts all certificates of a user on the revocation list in the hosts' directories. Once a host's
+directory is installed again, its daemons refuse new connections of that user, without a restart. The
+user's topologies keep running. To replace a stolen key, revoke the user and then add the user again.`,
+		Example: "  gust secure revoke bob",
+		Args:    command.Usage(cobra.ExactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return f.change(cmd, func(c *secure.Cluster) ([]secure.Entry, []string, error) {
+				entry, err := c.Revoke(args[0])
+				steps := []string{stepAll + " Until then, that host still accepts the user.", "Kill the user's topologies if they should not keep running."}
+				if entry.Admin {
+					steps = append(steps, "Restart the daemons, so that they read the new list of admins.")
+				}
+				return []secure.Entry{entry}, steps, err
+			})
+		},
+	}, false)
+}
+
+func newSecureList() *cobra.Command {
+	var f secureFlags
+	return f.register(&cobra.Command{
+		Use:     "ls",
+		Short:   "List the certificates and when they expire",
+		Long:    `Lists the newest certificate of each host and user. "gust doctor" checks those that are installed on a machine.`,
+		Example: "  gust secure ls\n  gust secure ls --json | jq -r '.certificates[] | [.expires, .name] | @tsv' | sort",
+		Args:    command.Usage(cobra.NoArgs),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return f.change(cmd, func(c *secure.Cluster) ([]secure.Entry, []string, error) { return c.List(), nil, nil })
+		},
+	}, false)
+}

@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "storm jar" and "storm local": they run the main class of a topology with Storm on the class path.
+
+package stormcmd
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/cli/stormcli"
+	"github.com/gust-stream/gust/internal/cli/stormcli/artifacts"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
+)
+
+// JarLine is a parsed command line of "storm jar" or "storm local".
+type JarLine struct {
+	command.Settings
+	Jar, Class string
+	Args       []string
+	jars       []string
+	artifacts  artifacts.Request
+	server     bool     // the class path has storm-server
+	JvmOptions []string // beside those of every client
+	provider   string   // the JAR of the state provider, while run has written it
+	ConfDir    string   // in place of the one that the conf was read from; "" keeps that
+	Quiet      bool     // what the JVM prints is shown only when it fails
+}
+
+const localCluster = "org.apache.storm.LocalCluster"
+
+const jarHelp = "The options may stand anywhere before a \"--\"; everything else goes to the main class. STORM_JAR_JVM_OPTS holds further options\n" +
+	"for the JVM, and JAVA_HOME selects it. storm-env.sh in the conf directory may set both."
+
+func newJar() *cobra.Command {
+	var line JarLine
+	cmd := &cobra.Command{
+		Use:   "jar TOPOLOGY-JAR MAIN-CLASS [ARG ...]",
+		Short: "Run a topology's main class, which submits the JAR",
+		Long: "Runs the main class with Storm's client JARs, the conf and the topology's JAR on the class path, so that StormSubmitter\n" +
+			"uploads the JAR, together with those of --jars and --artifacts.\n\n" + jarHelp,
+		Example: "  storm jar app.jar com.example.WordCount words -c topology.workers=2\n" +
+			"  storm jar app.jar com.example.Orders --artifacts 'org.apache.kafka:kafka-clients:3.9.0^org.slf4j:slf4j-api'",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			line.Jar, line.Class, line.Args = args[0], args[1], args[2:]
+			return line.Run(cmd.Context())
+		},
+	}
+	line.register(cmd)
+	cmd.Flags().BoolVar(&line.server, "storm-server-classpath", false, "run the main class with storm-server too, which workers do not have")
+	return cmd
+}
+
+func newLocal() *cobra.Command {
+	line := JarLine{Class: localCluster, server: true}
+	var seconds int32
+	var debug, zookeeper string
+	cmd := &cobra.Command{
+		Use:   "local TOPOLOGY-JAR MAIN-CLASS [ARG ...]",
+		Short: "Run a topology's main class against Storm's LocalCluster, in one JVM",
+		Long: "Works like \"storm jar\", but StormSubmitter submits to a simulated cluster inside the JVM, which stops after --local-ttl.\n" +
+			"\"gust dev\" runs a real cluster on this machine instead.\n\n" + jarHelp,
+		Example: "  storm local app.jar com.example.WordCount words --local-ttl 60",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := atLeast(cmd, "local-ttl", seconds, 0); err != nil {
+				return err
+			}
+			line.Jar, line.Args = args[0], args[1:]
+			line.JvmOptions = []string{fmt.Sprint("-Dstorm.local.sleeptime=", seconds)}
+			if debug != "" {
+				line.JvmOptions = append(line.JvmOptions, "-agentlib:jdwp="+debug)
+			}
+			if zookeeper != "" {
+				line.JvmOptions = append(line.JvmOptions, "-Dstorm.local.zookeeper="+zookeeper)
+			}
+			return line.Run(cmd.Context())
+		},
+	}
+	line.register(cmd)
+	flags := cmd.Flags()
+	flags.Int32Var(&seconds, "local-ttl", 20, "seconds for which the cluster runs after the main method has returned")
+	flags.StringVar(&debug, "java-debug", "", "parameters of -agentlib:jdwp, such as transport=dt_socket,server=y,address=localhost:8000")
+	flags.StringVar(&zookeeper, "local-zookeeper", "", "`HOST[:PORT]` of a ZooKeeper server to use instead of one inside the JVM")
+	return cmd
+}
+
+// register adds what "storm jar" and "storm local" have in common.
+func (l *JarLine) register(cmd *cobra.Command) {
+	l.Settings.Register(cmd)
+	cmd.DisableFlagParsing = true
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if len(args) < 2 {
+			return command.Usagef("storm %[1]s needs a topology JAR and a main class; see storm %[1]s --help", cmd.Name())
+		}
+		return nil
+	}
+	flags, request := cmd.Flags(), &l.artifacts
+	flags.Func("jars", "JARs to ship beside the topology's own, as `FILE,...`", func(list string) error {
+		l.jars = append(l.jars, strings.FieldsFunc(list, func(r rune) bool { return r == ',' })...)
+		return nil
+	})
+	flags.StringVar(&request.Artifacts, "artifacts", "", "Maven artifacts to ship with their dependencies, as `GROUP:ARTIFACT:VERSION,...`; ^GROUP:ARTIFACT after one excludes a dependency")
+	flags.StringVar(&request.Repositories, "artifactRepositories", "", "repositories to use beside Maven Central, as `NAME^URL,...`")
+	flags.StringVar(&request.LocalRepository, "mavenLocalRepositoryDirectory", "", "`DIR` that keeps the downloads (default ~/.m2/repository)")
+	flags.StringVar(&request.ProxyURL, "proxyUrl", "", "`URL` of a proxy for the downloads")
+	flags.StringVar(&request.ProxyUsername, "proxyUsername", "", "user name at the proxy")
+	flags.StringVar(&request.ProxyPassword, "proxyPassword", "", "password at the proxy")
+}
+
+// Run runs the main class in a JVM.
+func (l *JarLine) Run(ctx context.Context) error {
+	for _, file := range append([]string{l.Jar}, l.jars...) {
+		if info, err := os.Stat(file); err != nil {
+			return fmt.Errorf("topology JAR: %w", err)
+		} else if info.IsDir() {
+			return fmt.Errorf("topology JAR: %s is a directory", file)
+		}
+	}
+	conf, sources, err := l.Load()
+	if err != nil {
+		return err
+	}
+	if err := command.NeedJava(ctx, sources); err != nil {
+		return err
+	}
+	if l.ConfDir != "" {
+		sources.ConfDir = l.ConfDir
+	}
+	if l.Class == localCluster && conf.String(config.TopologyStateProvider, "") == stormcli.GustProvider {
+		fmt.Fprintln(os.Stderr, "warning: a LocalCluster has no supervisor that keeps state, so", stormcli.InMemoryProvider, "is used instead of gust's provider")
+		l.Options = append(l.Options, config.TopologyStateProvider+"="+stormcli.InMemoryProvider)
+	}
+	if l.Class == localCluster && (conf[config.GustStateFields] != nil || conf.Bool(config.GustStateTrident, false)) {
+		fmt.Fprintln(os.Stderr, "warning: a LocalCluster keeps neither fields nor Trident state; use gust dev to try them")
+	}
+	if l.provider, err = stormcli.WriteProviderJar(); err != nil { // only a main class that refers to the provider's class needs it
+		fmt.Fprintln(os.Stderr, "warning: gust's state provider is not on the class path:", err)
+	} else {
+		defer os.Remove(l.provider) //nolint:errcheck // it is a temporary file
+	}
+	argv, err := l.command(ctx, conf, sources)
+	if err != nil {
+		return err
+	}
+	began := time.Now()
+	if err := runProgram(ctx, argv, l.Quiet); err != nil || l.Class == localCluster {
+		return err
+	}
+	printStateWarnings(ctx, conf, began)
+	return nil
+}
+
+// printStateWarnings does not wait long for Nimbus, because a main class need not have submitted anything.
+func printStateWarnings(ctx context.Context, conf config.Conf, since time.Time) {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	if nimbus, err := command.DialNimbus(ctx, conf); err == nil {
+		defer nimbus.Close() //nolint:errcheck // the answers have been read
+		termtext.PrintWarnings(os.Stderr, stormcli.StateWarnings(ctx, nimbus, since))
+	}
+}
+
+// runProgram runs a program of the user's on this process's standard streams. Its exit status becomes that of the command. If quiet is
+// set, its output is shown only when it fails.
+func runProgram(ctx context.Context, argv []string, quiet bool) error {
+	child := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	var said bytes.Buffer
+	child.Stdin, child.Stdout, child.Stderr = os.Stdin, os.Stdout, os.Stderr
+	if quiet {
+		child.Stdout, child.Stderr = &said, &said
+	}
+	child.Cancel = func() error { return child.Process.Signal(os.Interrupt) }
+	if err := child.Run(); err != nil {
+		if _, exited := errors.AsType[*exec.ExitError](err); exited {
+			fmt.Fprint(os.Stderr, said.String()) // the program has said why
+			return err
+		}
+		return fmt.Errorf("run %s: %w", argv[0], err)
+	}
+	return nil
+}
+
+// command is the JVM's command line, in the form that Storm's own script gives it.
+func (l *JarLine) command(ctx context.Context, conf config.Conf, sources config.Sources) ([]string, error) {
+	overrides, err := config.ParseOverrides(l.Options)
+	if err != nil {
+		return nil, command.UsageError{Err: err}
+	}
+	termtext.PrintWarnings(os.Stderr, config.TopologyWarnings(overrides))
+	options, err := config.StormOptions(overrides)
+	if err != nil {
+		return nil, err
+	}
+	userOptions := stormcli.JVMOptions(os.Getenv("STORM_JAR_JVM_OPTS"))
+	path, dependencies, err := l.classpath(ctx, sources)
+	if err != nil {
+		return nil, err
+	}
+	home := sources.StormHome
+	argv := slices.Concat([]string{javaCommand()}, userOptions, l.JvmOptions)
+	for _, property := range append(kerberosOptions(conf),
+		"-Ddaemon.name=", "-Dstorm.options="+options, "-Dstorm.home="+home, "-Dstorm.log.dir="+config.LogDir(conf, home),
+		"-Djava.library.path="+conf.String("java.library.path", ""), "-Dstorm.conf.file="+l.ConfFile,
+	) {
+		name, _, _ := strings.Cut(property, "=") // STORM_JAR_JVM_OPTS overrides these, as in Storm
+		if !slices.ContainsFunc(userOptions, func(option string) bool { return strings.HasPrefix(option, name+"=") }) {
+			argv = append(argv, property)
+		}
+	}
+	argv = append(argv, "-Dstorm.jar="+l.Jar, "-Dstorm.dependency.jars="+strings.Join(l.jars, ","),
+		"-Dstorm.dependency.artifacts="+dependencies, "-cp", path, l.Class)
+	return append(argv, l.Args...), nil
+}
+
+// kerberosOptions gives a JVM the Kerberos configuration that gust's own commands use. Java ignores KRB5_CONFIG, and reads only one file.
+func kerberosOptions(conf config.Conf) []string {
+	for _, path := range append([]string{thriftauth.Krb5Conf(conf)}, filepath.SplitList(os.Getenv("KRB5_CONFIG"))...) {
+		if _, err := os.Stat(path); err == nil {
+			return []string{"-Djava.security.krb5.conf=" + path}
+		}
+	}
+	return nil
+}
+
+// classpath resolves the artifacts. It returns the class path, and the JSON object that tells StormSubmitter which artifacts to upload.
+func (l *JarLine) classpath(ctx context.Context, sources config.Sources) (path, dependencies string, err error) {
+	home := sources.StormHome
+	entries := filepath.SplitList(clientClasspath(home))
+	if l.server {
+		if entries, err = stormhome.ServerClasspath(home, false); err != nil {
+			return "", "", err
+		}
+	}
+	resolved, err := artifacts.Resolver{StormHome: home, Java: javaCommand(), Progress: os.Stderr}.Resolve(ctx, l.artifacts)
+	if err != nil {
+		return "", "", err
+	}
+	entries = append(append(entries, l.Jar, sources.ConfDir), l.jars...)
+	files := map[string]string{}
+	for _, artifact := range resolved {
+		files[artifact.Coordinates] = artifact.Path
+		entries = append(entries, artifact.Path)
+	}
+	object, err := json.Marshal(files)
+	entries = slices.DeleteFunc(append(entries, l.provider), func(entry string) bool { return entry == "" })
+	return strings.Join(entries, string(os.PathListSeparator)), string(object), err
+}
+
+func javaCommand() string {
+	if home := os.Getenv("JAVA_HOME"); home != "" {
+		return filepath.Join(home, "bin", "java")
+	}
+	return "java"
+}

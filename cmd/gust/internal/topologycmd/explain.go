@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust explain": which component runs on which workers, and why.
+
+package topologycmd
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcmd"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/cli/discovery"
+	"github.com/gust-stream/gust/internal/cli/stormcli"
+	"github.com/gust-stream/gust/internal/cli/submit"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/thrift/leader"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
+	"github.com/gust-stream/gust/topology/engine"
+)
+
+// explained is one row of the answer.
+type explained struct {
+	Component string        `json:"component"`
+	Engine    engine.Engine `json:"engine"`
+	Kind      engine.Kind   `json:"kind"`
+	Reason    string        `json:"reason"`
+	Command   []string      `json:"command,omitempty"`
+	// Stage is set for the components of a dataflow.
+	Stage *explainedStage `json:"stage,omitempty"`
+	// State is set for the Java components of a running topology.
+	State *explainedState `json:"state,omitempty"`
+}
+
+// NewExplain returns the command "explain".
+func NewExplain() *cobra.Command {
+	var s command.Settings
+	var from source
+	var noFields bool
+	cmd := &cobra.Command{
+		Use:   "explain TOPOLOGY|FILE",
+		Short: "Show which components run on Go workers and which on Java workers, and why",
+		Long: `Shows the kind of worker that runs each component, and the reason. The argument is the name of a
+running topology, or the YAML file or Go program of one that has not been submitted.
+
+To override the choice, set gust.topology.worker.engine to auto, java or go, for the topology or for
+one component.
+
+For a running Java topology, it also lists the fields that a crash would erase, how gust would keep
+each or why it cannot, and the configuration that keeps them. This needs Java 17, Storm's libraries
+and the right to download the topology's JAR. None of the topology's code runs.
+
+For a dataflow, it shows each stage with its tasks and operators, and whether its results are exactly
+once or at least once.`,
+		Example: "  gust explain words\n  gust explain words.yaml --json\n  gust explain ./wordcount -c gust.topology.worker.engine=java",
+		Args:    command.Usage(cobra.ExactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if isPath(args[0]) {
+				from.File = args[0]
+				overrides, err := config.ParseOverrides(s.Options)
+				if err != nil {
+					return command.UsageError{Err: err}
+				}
+				d, err := from.read(cmd.Context(), overrides)
+				if err != nil {
+					return err
+				}
+				return explainFile(&s, cmd, d)
+			}
+			return s.Ask(cmd.Context(), func(n *leader.Nimbus) error { return explainRunning(&s, cmd, n, args[0], !noFields) })
+		},
+	}
+	s.RegisterWithJSON(cmd)
+	from.register(cmd)
+	cmd.Flags().BoolVar(&noFields, "no-fields", false, NoFieldsUsage)
+	return cmd
+}
+
+// explainFile decides as Nimbus would with this machine's conf.
+func explainFile(s *command.Settings, cmd *cobra.Command, d *submit.Topology) error {
+	conf, sources, err := s.Load()
+	if err != nil {
+		return err
+	}
+	conf = config.Merge(conf, d.Conf)
+	user, err := topology.Normalize(conf, d.Storm)
+	if err != nil {
+		return stormcli.Explain(err)
+	}
+	system, err := topology.System(conf, user)
+	if err != nil {
+		return stormcli.Explain(err)
+	}
+	plan, err := engine.Decide(engine.Input{Conf: conf, Topology: system, Homes: []string{sources.StormVersion}})
+	if err != nil {
+		return stormcli.Explain(err)
+	}
+	return printPlan(s, cmd.OutOrStdout(), plan, system, discovery.Report{})
+}
+
+// explainRunning asks Nimbus for what it decided and gives the reasons for it.
+func explainRunning(s *command.Settings, cmd *cobra.Command, nimbus *leader.Nimbus, name string, withFields bool) error {
+	ctx := cmd.Context()
+	summary, err := nimbus.GetTopologySummaryByName(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer stormcmd.SayUnscheduled(cmd.ErrOrStderr(), summary)
+	id := summary.ID
+	conf, err := stormcli.TopologyConf(ctx, nimbus, id)
+	if err != nil {
+		return err
+	}
+	system, err := nimbus.GetTopology(ctx, id)
+	if err != nil {
+		return err
+	}
+	in := engine.Input{Conf: conf, Topology: system}
+	site, err := nimbus.GetClusterInfo(ctx)
+	if err != nil {
+		return err
+	}
+	for _, supervisor := range site.Supervisors {
+		in.Homes = append(in.Homes, supervisor.Version)
+	}
+	if needsJar(system) {
+		jar, err := downloadJar(ctx, nimbus, id)
+		if err != nil {
+			return err
+		}
+		in.Jar = jar
+	}
+	plan, err := engine.Decide(in)
+	if err != nil {
+		return err
+	}
+	decided := conf.Map(config.GustTopologyEngines)
+	for component, choice := range plan.Components {
+		runs := engine.Java
+		if decided[component] == string(engine.Go) {
+			runs = engine.Go
+		}
+		if choice.Engine != runs && choice.Engine != engine.Both {
+			choice.Reason = fmt.Sprintf("Nimbus chose this at submission; this version of gust would choose %s: %s", choice.Engine, choice.Reason)
+			choice.Engine = runs
+			plan.Components[component] = choice
+		}
+	}
+	var fields discovery.Report
+	if withFields {
+		if fields, err = discoverFields(s, cmd, discovery.Input{Nimbus: nimbus, ID: id, Conf: conf, Topology: system}); err != nil {
+			return err
+		}
+	}
+	return printPlan(s, cmd.OutOrStdout(), plan, system, fields)
+}
+
+// needsJar says whether the reasons lie in the JAR.
+func needsJar(t *storm.StormTopology) bool {
+	inJava := func(o *storm.ComponentObject) bool {
+		_, err := engine.ReadChild(o)
+		return err == nil && o.SerializedJava != nil
+	}
+	for _, s := range t.Spouts {
+		if inJava(s.SpoutObject) {
+			return true
+		}
+	}
+	for _, b := range t.Bolts {
+		if inJava(b.BoltObject) {
+			return true
+		}
+	}
+	return false
+}
+
+// downloadJar reads a topology's JAR out of the blob store.
+func downloadJar(ctx context.Context, nimbus *leader.Nimbus, id string) (*zip.Reader, error) {
+	key := id + "-stormjar.jar"
+	begin, err := nimbus.BeginBlobDownload(ctx, key)
+	if err != nil {
+		return nil, fmt.Errorf("download %s: %w", key, stormcli.Explain(err))
+	}
+	var data bytes.Buffer
+	for {
+		part, err := nimbus.DownloadBlobChunk(ctx, begin.Session)
+		if err != nil {
+			return nil, fmt.Errorf("download %s: %w", key, stormcli.Explain(err))
+		}
+		if len(part) == 0 {
+			break
+		}
+		data.Write(part)
+	}
+	jar, err := zip.NewReader(bytes.NewReader(data.Bytes()), int64(data.Len()))
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
+		return nil, fmt.Errorf("%s: %w", key, err)
+	}
+	return jar, nil
+}
+
+// printPlan prints the user's components, then the system's. The text for a dataflow has its stages instead.
+func printPlan(s *command.Settings, out io.Writer, plan engine.Plan, t *storm.StormTopology, fields discovery.Report) error {
+	stages, order := explainStages(t)
+	if len(order) > 0 && !s.JSON {
+		return printStages(out, stages, order, plan.Components[order[0]].Reason)
+	}
+	var rows []explained
+	for _, id := range slices.SortedFunc(maps.Keys(plan.Components), func(a, b string) int {
+		if sa, sb := strings.HasPrefix(a, "__"), strings.HasPrefix(b, "__"); sa != sb {
+			if sb {
+				return -1
+			}
+			return 1
+		}
+		return strings.Compare(a, b)
+	}) {
+		c := plan.Components[id]
+		row := explained{Component: id, Engine: c.Engine, Kind: c.Kind, Reason: c.Reason, Stage: stages[id]}
+		if c.Child != nil {
+			row.Command = c.Child.Command
+		}
+		if state := fields.Components[id]; state != nil {
+			row.State = &explainedState{state, fields.Configuration}
+		}
+		rows = append(rows, row)
+	}
+	if s.JSON {
+		return termtext.PrintJSON(out, rows)
+	}
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "Component\tEngine\tWhy")
+	for _, r := range rows {
+		fmt.Fprintf(table, "%s\t%s\t%s\n", r.Component, r.Engine, r.Reason)
+	}
+	return errors.Join(table.Flush(), printFields(out, fields))
+}
+
+// isPath tells a file or directory from the name of a topology, which has no dot, and a slash only behind its site.
+func isPath(text string) bool {
+	if site, name, ok := strings.Cut(text, "/"); ok && name != "" && sites.CheckName(site) == nil {
+		if _, err := os.Lstat(site); err != nil {
+			text = name
+		}
+	}
+	return strings.ContainsAny(text, "/\\.")
+}

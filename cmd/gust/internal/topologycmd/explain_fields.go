@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is the part of "gust explain" about the fields that a crash would erase.
+
+package topologycmd
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/cli/discovery"
+	"github.com/gust-stream/gust/internal/cli/doctor"
+	"github.com/gust-stream/gust/internal/format/termtext"
+)
+
+// NoFieldsUsage is the help for --no-fields.
+const NoFieldsUsage = "do not download and analyse JARs to find the fields that a crash would erase"
+
+// explainedState is the state of one Java component. The JSON is an array of components, so each repeats the topology's configuration.
+type explainedState struct {
+	*discovery.Component
+	Configuration map[string]any `json:"configuration,omitempty"`
+}
+
+// discoverFields completes the input with what this machine and Nimbus say about themselves.
+func discoverFields(s *command.Settings, cmd *cobra.Command, in discovery.Input) (_ discovery.Report, err error) {
+	if _, in.Sources, err = s.Load(); err != nil {
+		return discovery.Report{}, err
+	}
+	if text, err := in.Nimbus.GetNimbusConf(cmd.Context()); err == nil { // Not every user may read it.
+		conf, err := config.ParseJSON([]byte(text))
+		in.OnStorm = err == nil && !doctor.IsGust(conf)
+	}
+	in.Progress = cmd.ErrOrStderr()
+	return discovery.Discover(cmd.Context(), in), cmd.Context().Err()
+}
+
+func printFields(out io.Writer, report discovery.Report) error {
+	title := "\nState in fields\n"
+	for _, line := range report.Lines() {
+		if _, err := fmt.Fprintf(out, "%s  %s\n", title, termtext.Harmless(line)); err != nil {
+			return err
+		}
+		title = ""
+	}
+	return nil
+}

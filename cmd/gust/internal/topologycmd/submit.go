@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust submit": a topology goes to Nimbus without Java.
+
+package topologycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcmd"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/cli/submit"
+	"github.com/gust-stream/gust/internal/format/termtext"
+)
+
+// NewSubmit returns the command "submit".
+func NewSubmit() *cobra.Command {
+	var s command.Settings
+	var from source
+	var inactive, dryRun bool
+	cmd := &cobra.Command{
+		Use:   "submit FILE",
+		Short: "Submit a topology from a YAML file or a Go program, without Java",
+		Long: `Submits a topology to Nimbus. FILE is either a YAML file that describes shell components, in Flux's
+format or in gust's shorter one, or a program that was built with gust's Go SDK. The resources
+directory, which holds the scripts that the components run, is uploaded with it. So are the
+Python dependencies that gust.python.dependencies names, which the supervisors install.
+
+Values given with -c go into the topology's configuration. They also apply to this command, so they
+can say where Nimbus is.`,
+		Example: "  gust submit words.yaml\n" +
+			"  gust submit words.yaml --name words2 --resources scripts -c topology.workers=2\n" +
+			"  gust submit words.yaml --filter dev.properties --env-filter --dry-run\n" +
+			"  gust submit ./wordcount\n" +
+			"  gust submit ./wordcount-linux --describe-with ./wordcount    # from a Mac",
+		Args: command.Usage(cobra.ExactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			from.File = args[0]
+			overrides, err := config.ParseOverrides(s.Options)
+			if err != nil {
+				return command.UsageError{Err: err}
+			}
+			d, err := from.read(cmd.Context(), overrides)
+			if err != nil {
+				return err
+			}
+			termtext.PrintWarnings(cmd.ErrOrStderr(), d.Warnings)
+			if dryRun {
+				return explainFile(&s, cmd, d)
+			}
+			return submitTopology(&s, cmd, d, inactive)
+		},
+	}
+	s.RegisterWithJSON(cmd)
+	from.register(cmd)
+	cmd.Flags().StringVar(&from.Describer, "describe-with", "", "a build of the same Go program that runs on this machine, if FILE does not")
+	cmd.Flags().BoolVarP(&inactive, "inactive", "i", false, "submit the topology deactivated, so that its spouts do not emit yet")
+	cmd.Flags().BoolVarP(&dryRun, "dry-run", "d", false, "check the topology and show where its components would run, but submit nothing")
+	return cmd
+}
+
+func submitTopology(s *command.Settings, cmd *cobra.Command, d *submit.Topology, inactive bool) error {
+	ctx := cmd.Context()
+	conf, _, err := s.Load()
+	if err != nil {
+		return err
+	}
+	submit.AddSecret(conf, d.Conf)
+	nimbus, err := command.AwaitNimbus(ctx, conf, command.StoreTimeout(conf))
+	if err != nil {
+		return err
+	}
+	defer command.HangUp(nimbus)
+	options := submit.Options{Inactive: inactive, Warnings: cmd.ErrOrStderr(), Progress: cmd.ErrOrStderr()}
+	if s.JSON {
+		options.Progress = io.Discard
+	}
+	if whole := config.Merge(conf, d.Conf); len(whole.Strings(config.TopologyAutoCredentials)) > 0 {
+		if options.Credentials, err = stormcmd.CollectCredentials(ctx, s, whole); err != nil {
+			fmt.Fprintln(cmd.ErrOrStderr(), "warning:", err)
+		}
+	}
+	done, err := submit.Send(ctx, nimbus, d, options)
+	if err != nil {
+		return err
+	}
+	if s.JSON {
+		return termtext.PrintJSON(cmd.OutOrStdout(), done)
+	}
+	if d.Python != nil {
+		fmt.Fprintf(cmd.ErrOrStderr(), "The workers start once the Python dependencies are installed. If pip fails, \"gust topology %s\" shows its error.\n", done.Name)
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Submitted topology: %s (%s, %d files, %d bytes)\n", done.Name, done.ID, done.Files, done.Bytes)
+	return err
+}
+
+// source holds the arguments that say where a topology comes from.
+type source struct{ submit.Source }
+
+func (s *source) register(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringVar(&s.Name, "name", "", "name of the topology (default the name in the file)")
+	flags.StringVar(&s.Resources, "resources", "", "directory with the components' scripts (default \"resources\" beside the file, if there is one)")
+	flags.StringVarP(&s.Filter, "filter", "f", "", "file of properties that replace ${name} in the YAML file")
+	flags.BoolVarP(&s.EnvFilter, "env-filter", "e", false, "replace ${ENV-name} in the YAML file by environment variables")
+}
+
+// read loads the topology, and reports contradictory arguments as wrong usage.
+func (s *source) read(ctx context.Context, overrides config.Conf) (*submit.Topology, error) {
+	t, err := s.Read(ctx, overrides)
+	if _, wrong := errors.AsType[submit.ArgumentError](err); wrong {
+		return nil, command.UsageError{Err: err}
+	}
+	return t, err
+}
