@@ -5,6 +5,7 @@ package container
 // This file builds a worker's command line from a Command.
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -46,6 +47,9 @@ func (c Command) Build() (*Invocation, error) {
 	}
 	env := c.environment()
 	args := []string{"-server"}
+	if slices.Contains(c.launcherArgs(), "--extend") && stormversion.Parse(cmp.Or(c.release().Version, version)).Before(2, 4) {
+		args = append(args, "-XX:+IgnoreUnrecognizedVMOptions") // The default options of these releases are for Java 8.
+	}
 	args = append(args, archive...)
 	args = append(args, options...)
 	args = append(args,

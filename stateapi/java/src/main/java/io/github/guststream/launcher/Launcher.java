@@ -15,11 +15,17 @@ import org.gust.launcher.Twin;
 public final class Launcher {
     private static final int OLDEST_JAVA = 17;
 
+    private static boolean repaired;
+
     private Launcher() {}
 
     public static void main(String[] args) throws Throwable {
         String[] rest = Arrays.copyOfRange(args, 1, args.length);
         try {
+            if (!repaired && Runtime.version().feature() >= OLDEST_JAVA && Arrays.asList(args).contains("--extend")) {
+                repaired = true;
+                Class.forName("io.github.guststream.internal.worker.OldZooKeeper").getMethod("repair").invoke(null);
+            }
             if (args[0].equals("--standby")) {
                 String[] afterRelease = args.clone();
                 afterRelease[0] = Launcher.class.getName();

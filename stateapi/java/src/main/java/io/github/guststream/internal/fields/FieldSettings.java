@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /** What a topology's configuration says about one bolt's fields. With {@code auto}, there are no paths. */
 public record FieldSettings(boolean auto, List<String> paths, boolean dropOnChange) implements Serializable {
-    static final String KEY = "gust.state.fields";
+    public static final String KEY = "gust.state.fields";
     static final String STORED = "gust.state.fields.stored";
     static final String ON_CHANGE = "gust.state.on.change";
 

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.Serializable;
 import java.util.List;
 import java.util.Map;
+import org.apache.storm.Constants;
 import org.apache.storm.Thrift;
 import org.apache.storm.daemon.StormCommon;
 import org.apache.storm.generated.Bolt;
@@ -43,9 +44,10 @@ public final class Extensions {
 
     /** Storm builds the system topology several times, so this has no side effects and runs none of the topology's code. */
     static StormTopology wrap(Map<String, Object> conf, StormTopology system, List<String> trident) {
+        boolean hasFields = conf.get(FieldSettings.KEY) != null;
         system.get_bolts().forEach((id, bolt) -> {
             FieldSettings settings = Utils.isSystemId(id) ? null : FieldSettings.of(conf, id);
-            if ((settings != null || trident.contains(id)) && !bolt.get_bolt_object().is_set_shell()) {
+            if ((hasFields && !id.equals(Constants.SYSTEM_COMPONENT_ID) || trident.contains(id)) && !bolt.get_bolt_object().is_set_shell()) {
                 bolt.set_bolt_object(ComponentObject.serialized_java(Utils.javaSerialize(new Extended(bolt, id, settings, trident.contains(id)))));
             }
         });
@@ -59,7 +61,7 @@ public final class Extensions {
                 return new TridentBolt(component.get_bolt_object().get_serialized_java(), this::withFields);
             }
             Object bolt = Utils.getSetComponentObject(component.get_bolt_object());
-            return withFields((IBolt) (bolt instanceof JavaObject described ? Thrift.instantiateJavaObject(described) : bolt));
+            return new ReplayingBolt(withFields((IBolt) (bolt instanceof JavaObject described ? Thrift.instantiateJavaObject(described) : bolt)));
         }
 
         private IBolt withFields(IBolt bolt) {
