@@ -99,6 +99,9 @@ public final class Analysis {
             if (role == Role.COLLECTOR || role == Role.KEYED_STATE || !changed || !assigned && isViewOfSibling(owner, name)) {
                 continue;
             }
+            if (owner == bolt && assigned && isTemporary(name, field.member().type())) {
+                continue;
+            }
             if (role != Role.TUPLE && !role.isState() || holdsOnlyTools(owner, name)) {
                 if (assigned && !heap.nullChecked.contains(owner.field(name))) {
                     found.add(new Finding(prefix + name, How.REFUSED, "execute sets it up, and might not do so again once other fields are restored"));
@@ -204,6 +207,10 @@ public final class Analysis {
             return "it holds a reading of System.nanoTime, which means nothing in another JVM";
         } else if (field.signature().matches("Z|.*Boolean;") && SETUP_FLAG.matcher(name).matches()) {
             return "by its name it records a setup that a new worker must repeat";
+        } else if (field.signature().matches("Z|L[\\w/]*Boolean;") && heap.executeStartsThread) {
+            return "it may record that execute has started a thread, which a new worker must start again";
+        } else if (objects.stream().anyMatch(o -> o.type.equals("java/util/WeakHashMap"))) {
+            return "it is a WeakHashMap, which may lose its entries at any time";
         } else if (!owner.isAssigned(name, Phase.EXECUTE)
                 && objects.stream().anyMatch(o -> o.origin != null && !classes.isConcrete(o.type) && !Containers.isContainer(o.type, classes))) {
             return "its class is chosen at run time";
@@ -239,6 +246,12 @@ public final class Analysis {
         return !objects.isEmpty() && objects.stream().allMatch(object -> !classes.role(object.type).isState() && classes.role(object.type) != Role.TUPLE
                 || heap.reach(object.targets(Instance.ELEMENTS), null, part -> Classes.isJdk(part.type) || classes.role(part.type) == Role.TOOL).stream()
                         .anyMatch(part -> classes.role(part.type) == Role.TOOL));
+    }
+
+    /** A field that serves as a local variable is no state, unless its thread or its library's client goes on working. */
+    private boolean isTemporary(String name, String type) {
+        Role role = classes.role(type);
+        return heap.temporary.getOrDefault(bolt.field(name), false) && role != Role.THREAD && (role != Role.CONNECTION || Classes.isJdk(type));
     }
 
     /** A view or a lambda shows the restored content of the field that it refers to, because snapshots are restored in place. */

@@ -23,7 +23,10 @@ final class Containers {
     private static final Pattern LIBRARY = Pattern.compile("java/util/(Map|Collection|Iterator)|.*/common/collect/(Multimap|Table)");
     private static final Pattern CHANGES = Pattern.compile("(add|put|set|remove|retain|replace|clear|compute|merge|offer|poll|push|pop|take|drain|sort|fill"
             + "|shuffle|swap|rotate|reverse|append|insert|delete|inc|incr|increment|decrement|accumulate|accept|combine|update|adjust|record|reset|roll|flip"
+            + "|forcePut"
             + "|or(?!Else)|and|xor|getAnd|compareAnd|weakCompareAnd|lazySet|\\w+ThenReset|enqueue|dequeue|\\$plus\\$eq|\\$minus\\$eq)([A-Z].*)?");
+    /** These classes of Commons Collections add what {@code get} does not find. */
+    private static final Pattern LAZY = Pattern.compile(".*/Lazy(Map|SortedMap|List)");
     private static final Pattern LOOKUPS = Pattern.compile("get|count|equals|deepEquals|hash.*|toString|compare(To)?|append|(is|non)Null|frequency"
             + "|(contains|remove|retain|floor|ceiling|higher|lower|head|tail|sub).*|.*[iI]ndexOf|binarySearch");
     private static final Pattern VIEWS = Pattern.compile("values|keys|elements|entries|reversed|row|column|.*[iI]terator|(key|entry|element|cell)Set"
@@ -45,6 +48,14 @@ final class Containers {
     /** Judges by its name whether a method changes its receiver. */
     static boolean changes(Member method) {
         return CHANGES.matcher(method.name()).matches();
+    }
+
+    /** A field updater or a VarHandle changes its first argument. */
+    static void updateIndirectly(Call call) {
+        String owner = call.method().owner();
+        if ((owner.endsWith("FieldUpdater") || owner.equals("java/lang/invoke/VarHandle")) && changes(call.method()) && !call.arguments().isEmpty()) {
+            call.arguments().get(0).each(target -> target.write(Instance.ELEMENTS, call.phase()));
+        }
     }
 
     static boolean isContainer(String type, Classes classes) {
@@ -89,7 +100,8 @@ final class Containers {
         String name = method.name();
         String type = method.type();
         boolean stores = method.isConstructor() || changes(method) && !method.owner().equals("java/util/Optional");
-        if (stores) {
+        updateIndirectly(call);
+        if (stores || name.equals("get") && LAZY.matcher(receiver.type).matches()) {
             receiver.write(Instance.ELEMENTS, call.phase());
         }
         if (method.isConstructor() && !Classes.isJdk(method.owner()) && !method.owner().equals("org/apache/storm/tuple/Values")) {

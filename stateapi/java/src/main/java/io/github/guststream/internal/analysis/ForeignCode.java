@@ -29,6 +29,7 @@ final class ForeignCode {
         Role role = classes.role(method.owner());
         Instance result = heap.unknown(call.caller().place(call.site()), "", method.type());
         call.result().add(result);
+        heap.executeStartsThread |= role == Role.THREAD && call.phase() == Phase.EXECUTE && method.name().matches("start|schedule.*");
         if (role == Role.COLLECTOR) {
             call.arguments().forEach(argument -> argument.flowTo(heap.escape(Heap.EMITTED)));
             return;
@@ -40,6 +41,7 @@ final class ForeignCode {
             call.arguments().forEach(argument -> argument.each(object ->
                     classes.fields(object.type).forEach(field -> object.field(field.member().name()).flowTo(heap.escape("open to reflection")))));
         }
+        Containers.updateIndirectly(call);
         if (receiver != null && role.isState() && (role == Role.CACHE || Containers.changes(method))) {
             receiver.write(Instance.ELEMENTS, call.phase());
             if (!method.name().equals("accept")) { // A consumer that is given a tuple rarely keeps it.

@@ -28,6 +28,9 @@ final class Heap {
     final Map<String, Node> escapes = new LinkedHashMap<>();
     /** The fields that are compared with null, as those are that are created at their first use. */
     final Set<Node> nullChecked = new HashSet<>();
+    /** For each field that is read, whether every method assigns it before that, as it would a local variable. */
+    final Map<Node, Boolean> temporary = new HashMap<>();
+    boolean executeStartsThread;
 
     private final Map<List<Object>, Instance> objects = new HashMap<>();
     private final Queue<Runnable> work = new ArrayDeque<>();

@@ -165,6 +165,7 @@ final class Interpreter {
         }
         Node field = object.read(key, type);
         field.flowTo(out);
+        heap.temporary.merge(field, statement.result().justAssigned, Boolean::logicalAnd);
         if (statement.result().comparedWithNull) {
             heap.nullChecked.add(field);
         }

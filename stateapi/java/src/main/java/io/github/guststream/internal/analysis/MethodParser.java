@@ -10,6 +10,9 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.objectweb.asm.Handle;
 import org.objectweb.asm.Label;
 import org.objectweb.asm.MethodVisitor;
@@ -19,6 +22,7 @@ import org.objectweb.asm.Opcodes;
 final class MethodParser extends MethodVisitor implements Opcodes {
     /** How the instructions from I2L to DCMPG change the height of the stack. */
     private static final int[] CONVERSIONS = {1, 0, 1, -1, -1, 0, 0, 1, 1, -1, 0, -1, 0, 0, 0, -3, -1, -1, -3, -3};
+    private static final int MAX_ASSIGNED = 64;
     private static final String ARRAY = "[Ljava/lang/Object;";
     private static final Member ELEMENT = new Member(ARRAY, Instance.ELEMENTS, List.of(), Classes.OBJECT);
 
@@ -31,6 +35,8 @@ final class MethodParser extends MethodVisitor implements Opcodes {
     private final List<Label[]> tryBlocks = new ArrayList<>();
     private final List<Block> handlers = new ArrayList<>();
     private Block block = new Block();
+    /** Blocks share these sets, so they are never changed. */
+    private Set<Member> assigned = Set.of();
     private boolean fallsThrough = true;
     private boolean understood = true;
 
@@ -75,6 +81,7 @@ final class MethodParser extends MethodVisitor implements Opcodes {
             catches |= range[2] == label;
         }
         enter(blockAt(label));
+        assigned = catches || block.assigned == null ? Set.of() : block.assigned;
         stack.clear();
         for (int i = 0; i < (catches ? 1 : block.stackHeight); i++) {
             stack.add(catches ? nothing : new Variable(block, -1 - i));
@@ -91,6 +98,7 @@ final class MethodParser extends MethodVisitor implements Opcodes {
             block.slots.put(-1 - i, stack.get(i));
         }
         next.predecessors.add(block);
+        next.assigned = next.assigned == null ? assigned : next.assigned.stream().filter(assigned::contains).collect(Collectors.toSet());
         next.stackHeight = stack.size();
     }
 
@@ -216,8 +224,14 @@ final class MethodParser extends MethodVisitor implements Opcodes {
     public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
         Member field = Member.of(owner, name, descriptor);
         switch (opcode) {
-            case GETFIELD -> add(Kind.LOAD, field, List.of(owner), field.type());
-            case PUTFIELD -> add(Kind.STORE, field, List.of(owner, field.type()), "V");
+            case GETFIELD -> {
+                add(Kind.LOAD, field, List.of(owner), field.type());
+                statements.get(statements.size() - 1).result().justAssigned = assigned.contains(field);
+            }
+            case PUTFIELD -> {
+                add(Kind.STORE, field, List.of(owner, field.type()), "V");
+                assigned = Stream.concat(Stream.of(field), assigned.stream().limit(MAX_ASSIGNED)).collect(Collectors.toSet());
+            }
             case GETSTATIC -> add(Kind.LOAD_STATIC, field, List.of(), field.type());
             default -> add(Kind.STORE_STATIC, field, List.of(field.type()), "V");
         }

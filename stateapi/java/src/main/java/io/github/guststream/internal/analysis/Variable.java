@@ -19,9 +19,13 @@ final class Variable {
         final List<Block> predecessors = new ArrayList<>(2);
         final Map<Integer, Variable> slots = new HashMap<>(2);
         int stackHeight;
+        /** The fields that the method has assigned on every way to here, or null if no way is known yet. */
+        Set<Member> assigned;
     }
 
     boolean comparedWithNull;
+    /** Whether it is read from a field that the same call has certainly assigned. */
+    boolean justAssigned;
 
     private final Block block;
     private final int slot;

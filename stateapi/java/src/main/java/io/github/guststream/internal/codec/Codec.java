@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
@@ -123,16 +124,15 @@ public final class Codec {
         return withEnoughStack(() -> write(GraphWriter.Mode.SNAPSHOT, writer -> writer.fields(fields), GraphReader::fields));
     }
 
-    /** Decodes a snapshot into the {@link Originals}, and returns the value for each field. If it fails, they may be partly restored. */
-    public Map<String, Object> restore(byte[] snapshot) {
-        Map<String, Object> fields = withEnoughStack(() -> new GraphReader(this, new Input(snapshot, 0), true).fields());
+    /** Decodes a snapshot into the {@link Originals}, and assigns each field its value. If it fails, they may be partly restored. */
+    public void restore(byte[] snapshot, BiConsumer<String, Object> assign) {
+        withEnoughStack(() -> new GraphReader(this, new Input(snapshot, 0), true).fields(assign));
         originals.redirectAliases();
-        return fields;
     }
 
     /** Decodes a snapshot into new objects. */
     public Map<String, Object> inspect(byte[] snapshot) {
-        return withEnoughStack(() -> new GraphReader(this, new Input(snapshot, 0), false).fields());
+        return withEnoughStack(() -> new GraphReader(this, new Input(snapshot, 0), false).inspect());
     }
 
     /** Fails unless all stored classes fit today's. Decoding checks only those that it meets. */

@@ -9,12 +9,12 @@ import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /** Decodes one graph that a {@link GraphWriter} has written. */
@@ -31,6 +31,7 @@ final class GraphReader {
     private Map<Integer, Object> existing = Map.of();
     private int cycles;
     private int depth;
+    private boolean inspecting;
 
     /** A reference to an object that does not exist until its content has been read. */
     private record Pending(int number) {}
@@ -51,7 +52,18 @@ final class GraphReader {
         return value();
     }
 
+    /** Reads a snapshot that the bolt does not have, so that a comparator which consults the bolt may fail. */
+    Map<String, Object> inspect() {
+        inspecting = true;
+        return fields();
+    }
+
     Map<String, Object> fields() {
+        return fields((path, value) -> { });
+    }
+
+    /** The fields are assigned before the sorted containers get their final order. */
+    Map<String, Object> fields(BiConsumer<String, Object> assign) {
         return whole(() -> {
             if (in.next() != Tag.CONTAINER || in.next() != ContainerType.HASH_MAP.ordinal()) {
                 throw CodecException.damaged("it is not a snapshot");
@@ -66,6 +78,7 @@ final class GraphReader {
                     throw unreadable(e).in(path);
                 }
             }
+            assignments.add(() -> values.forEach(assign));
             return values;
         });
     }
@@ -196,10 +209,12 @@ final class GraphReader {
         }
         // Keys that are part of a cycle may still lack the fields that order or hash them, and a comparator may consult a field that comes later.
         if (incomplete && type.inspectsElements()) {
-            insertions.add(() -> fill(container, content));
+            if (!(inspecting && order instanceof Comparator<?>)) {
+                insertions.add(() -> Filling.fill(container, content));
+            }
             fillProvisionally(container, content);
         } else {
-            fill(container, content);
+            Filling.fill(container, content);
         }
         return container;
     }
@@ -207,22 +222,9 @@ final class GraphReader {
     // A record's constructor or the hash code of an enclosing key may look at the container before the graph is complete.
     private static void fillProvisionally(Object container, List<Object> content) {
         try {
-            fill(container, content);
+            Filling.fill(container, content);
         } catch (RuntimeException expected) {
             // The second attempt reports a failure that lasts.
-        }
-    }
-
-    @SuppressWarnings("unchecked")
-    private static void fill(Object container, List<Object> content) {
-        if (container instanceof Map<?, ?> map) {
-            map.clear();
-            for (int i = 0; i < content.size(); i += 2) {
-                ((Map<Object, Object>) map).put(content.get(i), content.get(i + 1));
-            }
-        } else {
-            ((Collection<?>) container).clear();
-            ((Collection<Object>) container).addAll(content);
         }
     }
 

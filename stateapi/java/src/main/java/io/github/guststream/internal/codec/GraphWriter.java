@@ -116,6 +116,10 @@ final class GraphWriter {
         if (byName(value, layout, path)) {
             return;
         }
+        if (layout.form == Layout.Form.REFUSED && mode != Mode.SURVEY && codec.originals().hasBolt()) {
+            stored = Refusals.copyOfView(value);
+            layout = Layout.of(stored.getClass());
+        }
         int number = count;
         // Equal keys must have equal bytes whether or not their parts are shared.
         Integer known = (layout.value != null || stored != value) && layout.immutable ? null : numbers.putIfAbsent(value, number);
@@ -149,7 +153,8 @@ final class GraphWriter {
             out.put(Tag.ENUM).string(constant.getDeclaringClass().getName()).string(constant.name());
             return true;
         }
-        for (Field constant : layout.constants) {
+        Field sentinel = codec.originals().sentinel(value);
+        for (Field constant : sentinel == null ? layout.constants : List.of(sentinel)) {
             if (Layout.get(constant, null) == value) {
                 out.put(Tag.CONSTANT).string(constant.getDeclaringClass().getName()).string(constant.getName());
                 return true;

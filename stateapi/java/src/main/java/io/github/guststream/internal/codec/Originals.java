@@ -30,17 +30,20 @@ import java.util.concurrent.atomic.LongAdder;
  */
 public final class Originals {
     private static final int MAX_ALIAS_DEPTH = 6;
+    private static final Set<String> FILLING_METHODS = Set.of("put", "add", "addAll", "addLast", "offer", "clear");
 
     private final Object bolt;
     private final Map<Object, Long> names = new IdentityHashMap<>();
     private final Map<Long, Object> objects = new HashMap<>();
     private final Map<Object, Object> replaced = new IdentityHashMap<>();
+    private final Map<Object, Field> sentinels = new IdentityHashMap<>();
 
     /** Begins with the bolt and the marks that its own fields hold. The bolt may be null. */
     public Originals(Object bolt) {
         this.bolt = bolt;
         if (bolt != null) {
             add(bolt, 0);
+            findSentinels();
             for (Field field : Layout.of(bolt.getClass()).fields) {
                 Object value = Layout.get(field, bolt);
                 if (value != null && isMark(value)) {
@@ -50,8 +53,33 @@ public final class Originals {
         }
     }
 
+    private void findSentinels() {
+        for (Class<?> c = bolt.getClass(); !Layout.isJdk(c); c = c.getSuperclass()) {
+            for (Field field : c.getDeclaredFields()) {
+                boolean constant = Modifier.isStatic(field.getModifiers()) && Modifier.isFinal(field.getModifiers());
+                Object value = constant && field.trySetAccessible() ? Layout.get(field, null) : null;
+                if (value != null && value.getClass() == Object.class) {
+                    sentinels.put(value, field);
+                }
+            }
+        }
+    }
+
+    /** Returns the bolt's constant that holds a plain Object, which has nothing but its identity, or null. */
+    Field sentinel(Object object) {
+        return object.getClass() == Object.class ? sentinels.get(object) : null;
+    }
+
+    boolean hasBolt() {
+        return bolt != null;
+    }
+
     boolean isMark(Object object) {
-        return object == bolt || Layout.of(object.getClass()).form == Layout.Form.MARKED;
+        try {
+            return object == bolt || Layout.of(object.getClass()).form == Layout.Form.MARKED;
+        } catch (LinkageError e) {
+            return false; // Its class refers to an optional dependency that the JAR lacks.
+        }
     }
 
     boolean isBolt(Object object) {
@@ -90,6 +118,11 @@ public final class Originals {
     @SuppressWarnings("unchecked")
     private static boolean copy(Object from, Object to) {
         Layout layout = Layout.of(to.getClass());
+        if (layout.hasJdkState() && overridesFilling(layout.type)) {
+            Arrays.stream(layout.fields).filter(f -> Modifier.isTransient(f.getModifiers()) && Layout.get(f, from) == null)
+                    .forEach(f -> Layout.set(f, from, Layout.get(f, to)));
+            return false;
+        }
         try {
             if (to instanceof Map<?, ?> map) {
                 // Two wrappers may share one map, so its content is taken before it is cleared.
@@ -113,6 +146,12 @@ public final class Originals {
             Arrays.stream(layout.fields).filter(f -> !Modifier.isTransient(f.getModifiers())).forEach(f -> Layout.set(f, to, Layout.get(f, from)));
         }
         return true;
+    }
+
+    /** A subclass whose {@code put} sums or counts would do so again for what is restored. */
+    private static boolean overridesFilling(Class<?> type) {
+        return !Layout.isJdk(type)
+                && (Arrays.stream(type.getDeclaredMethods()).anyMatch(m -> FILLING_METHODS.contains(m.getName())) || overridesFilling(type.getSuperclass()));
     }
 
     @SuppressWarnings("unchecked")

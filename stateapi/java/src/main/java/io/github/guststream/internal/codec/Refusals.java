@@ -3,6 +3,11 @@
 package io.github.guststream.internal.codec;
 
 import java.time.format.DateTimeFormatter;
+import java.util.AbstractMap;
+import java.util.ArrayList;
+import java.util.ConcurrentModificationException;
+import java.util.List;
+import java.util.Map;
 import java.util.Timer;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
@@ -37,6 +42,21 @@ final class Refusals {
     static boolean isStateless(Class<?> type) {
         return type == DateTimeFormatter.class || Logger.class.isAssignableFrom(type) || type.getName().equals("org.apache.log4j.Logger")
                 || type == java.util.logging.Logger.class;
+    }
+
+    /** Copies a sublist or a map's entry, which rankings often hold. It refuses anything else. */
+    static Object copyOfView(Object view) {
+        Class<?> type = view.getClass();
+        if (Layout.isJdk(type) && view instanceof Map.Entry<?, ?> entry) {
+            return new AbstractMap.SimpleEntry<>(entry);
+        } else if (!Layout.isJdk(type) || !(view instanceof List<?>)) {
+            throw refuse(type);
+        }
+        try {
+            return new ArrayList<>((List<?>) view);
+        } catch (ConcurrentModificationException e) {
+            throw new CodecException(CodecException.Problem.UNSUPPORTED, "it holds a sublist of a list that has changed since", e);
+        }
     }
 
     static CodecException refuse(Class<?> type) {

@@ -69,7 +69,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         executor = Thread.currentThread();
         warnings = new Warnings(component, conf, collector);
         Object user = Selection.userBolt(bolt);
-        List<FieldChoice> choices = choose(user);
+        List<FieldChoice> choices = choose(user, conf.get(FieldSettings.KEY) instanceof Map<?, ?>);
         if (choices.isEmpty()) {
             if (conf.get(FieldSettings.STORED) instanceof List<?> stored && stored.contains(component)) {
                 warnings.leftBehind();
@@ -80,7 +80,9 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         acks = new HoldingCollector(collector);
         bolt.prepare(conf, context, acks);
         try {
-            state = new FieldState(component, user, choices, () -> environment.stores.apply(conf, context));
+            // A helper that the configuration has switched off has no fields to keep.
+            List<FieldChoice> present = choices.stream().filter(choice -> !settings.auto() || FieldPath.hasOwner(user, choice.path())).toList();
+            state = new FieldState(component, user, present, () -> environment.stores.apply(conf, context));
         } catch (FieldException | CodecException e) {
             cannotKeep(e);
             return;
@@ -95,12 +97,15 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         commit(0);
     }
 
-    private List<FieldChoice> choose(Object user) {
+    private List<FieldChoice> choose(Object user, boolean boltIsNamed) {
         try {
             return environment.choices.apply(user);
         } catch (FieldException e) {
             if (!settings.auto()) {
                 throw fatal(e);
+            }
+            if (boltIsNamed) {
+                warnings.skipped(e);
             }
             LOG.info(e.withRemedy("None of its fields is kept.").describe(component));
             return List.of();

@@ -27,6 +27,12 @@ final class FieldPath {
         }
     }
 
+    /** Reports whether none of the objects on the way to a field is null. */
+    static boolean hasOwner(Object bolt, String path) {
+        String owner = path.substring(0, Math.max(0, path.lastIndexOf('.')));
+        return owner.isEmpty() || hasOwner(bolt, owner) && new FieldPath(bolt, owner).get() != null;
+    }
+
     String path() {
         return path;
     }
@@ -79,7 +85,7 @@ final class FieldPath {
     private Field find(Class<?> type, String name) {
         List<String> names = new ArrayList<>();
         for (Class<?> c = type; c != null && !c.getModule().isNamed(); c = c.getSuperclass()) {
-            for (Field field : c.getDeclaredFields()) {
+            for (Field field : declaredFields(c)) {
                 boolean shared = Modifier.isStatic(field.getModifiers());
                 if (field.getName().equals(name) && shared) {
                     throw new FieldException(path, "it is static, so all tasks of a worker share it", "Remove it from " + FieldSettings.KEY + ".");
@@ -93,6 +99,14 @@ final class FieldPath {
         }
         String hint = names.stream().min(Comparator.comparingInt(other -> distance(name, other))).map(best -> "Did you mean " + best + "? ").orElse("");
         throw new FieldException(path, type.getName() + " has no field " + name, hint + "Correct " + FieldSettings.KEY + "; gust explain lists the fields.");
+    }
+
+    private Field[] declaredFields(Class<?> type) {
+        try {
+            return type.getDeclaredFields();
+        } catch (NoClassDefFoundError e) {
+            throw new FieldException(path, type.getName() + " has a field of the missing class " + e.getMessage(), "Add that class to the topology's JAR.");
+        }
     }
 
     /** Computes the Levenshtein distance. */

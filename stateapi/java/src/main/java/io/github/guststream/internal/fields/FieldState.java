@@ -87,7 +87,9 @@ final class FieldState {
         stored.values().stream().filter(line -> line.map() != Catalog.SNAPSHOT).forEach(this::restoreMap);
         snapshot = store.get(Keys.snapshot());
         if (snapshot != null) {
-            codec.restore(snapshot).forEach((path, value) -> Optional.ofNullable(fields.get(path)).ifPresent(kept -> kept.field.set(value)));
+            // Some bolts compare a field with a string literal by identity.
+            codec.restore(snapshot, (path, value) -> Optional.ofNullable(fields.get(path))
+                    .ifPresent(kept -> kept.field.set(value instanceof String text ? text.intern() : value)));
         }
         fields.values().stream().filter(kept -> kept.map == null && kept.obstacle == null).forEach(this::replaceMap);
         writeCatalog();

@@ -50,6 +50,11 @@ final class Warnings {
                 "The stored state is untouched. Run gust explain for the reason, and name the fields in " + FieldSettings.KEY + ".");
     }
 
+    void skipped(FieldException cause) {
+        reporter.reportError(new FieldStateError(cause.withRemedy("The bolt runs as on Storm, and auto keeps none of its fields. Run gust explain, and"
+                + " name in " + FieldSettings.KEY + " those that can be kept.").describe(component)));
+    }
+
     void abandoned(FieldException cause) {
         reporter.reportError(new FieldStateError(cause.withRemedy("The bolt goes on as on Storm, and none of its fields is stored from now on. List"
                 + " its other fields in " + FieldSettings.KEY + " in place of auto.").describe(component)));

@@ -43,6 +43,11 @@ class ChangesTest {
                 "", "sink.on(k);");
         String guava = "org.apache.storm.shade.com.google.common.";
         expect("Multiset", "words SNAPSHOT", guava + "collect.Multiset<String> words = " + guava + "collect.HashMultiset.create();", "", "words.add(k);");
+        expect("BiMap", "ids SNAPSHOT", guava + "collect.BiMap<String, Long> ids = " + guava + "collect.HashBiMap.create();", "", "ids.forcePut(k, 1L);");
+        expect("Updater", "sum SNAPSHOT", "%1$s sum = new %1$s();".formatted(guava + "util.concurrent.AtomicDouble"), "", "sum.addAndGet(1);");
+        expect("SometimesAssigned", "all SNAPSHOT", "List<String> all;", "", "if (k.isEmpty()) all = new ArrayList<>(); all.add(k);");
+        expect("AssignedInTry", "all SNAPSHOT", "List<Object> all;", "", "try { all = t.getValues(); } catch (Exception e) { } all.add(k);");
+        expect("AssignedInLoop", "all SNAPSHOT", "List<Object> all;", "", "while (t.size() > 1) all = t.getValues(); all.add(k);");
         expect("Bloom", "seen SNAPSHOT", guava + "hash.BloomFilter<Long> seen;",
                 "seen = " + guava + "hash.BloomFilter.create(" + guava + "hash.Funnels.longFunnel(), 100);", "seen.put(1L);");
         expect("Rotating", "m SNAPSHOT", "org.apache.storm.utils.RotatingMap<String, Long> m = new org.apache.storm.utils.RotatingMap<>(2);",
@@ -63,6 +68,11 @@ class ChangesTest {
                 "long now = System.nanoTime(); due = now + 5; spent = System.nanoTime() - now;");
         expect("Expiring", "m NOT_COVERED", "org.apache.storm.utils.TimeCacheMap<String, Long> m;", "m = new org.apache.storm.utils.TimeCacheMap<>(1);",
                 "m.put(k, 1L);");
+        expect("Temporaries", "n SNAPSHOT", "StringTokenizer words; java.util.regex.Matcher m; Tuple input; int n;", "",
+                "input = t; words = new StringTokenizer(input.getString(0)); while (words.hasMoreTokens()) {"
+                + "m = java.util.regex.Pattern.compile(k).matcher(words.nextToken()); if (m.find()) n++; }");
+        expect("Started", "on NOT_COVERED, n SNAPSHOT", "boolean on; int n;", "", "if (!on) new Thread().start(); on = true; n++;");
+        expect("Weak", "m NOT_COVERED", "Map<String, Long> m = new WeakHashMap<>();", "", "m.put(k, 1L);");
         expect("Flag", "initialized NOT_COVERED", "boolean initialized;", "", "initialized = true;");
         expect("Static", "Static.ALL NOT_COVERED, Static.n NOT_COVERED", "static int n; static final List<String> ALL = new ArrayList<>();", "",
                 "n++; ALL.add(k);");

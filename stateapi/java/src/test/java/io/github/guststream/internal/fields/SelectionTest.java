@@ -12,6 +12,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.storm.coordination.CoordinatedBolt;
+import org.apache.storm.task.IOutputCollector;
+import org.apache.storm.task.OutputCollector;
 import org.apache.storm.topology.WindowedBoltExecutor;
 import org.apache.storm.tuple.Tuple;
 import org.junit.jupiter.api.Test;
@@ -61,6 +63,16 @@ class SelectionTest {
         Task.assertMentions(refusal(new Join(), "pending"), "field pending", "a tuple");
         Task.assertMentions(refusal(new Join(), "collector"), "a collector");
         assertEquals(List.of(new FieldChoice("counts", null)), choose(new Join(), "counts"));
+    }
+
+    @Test
+    void skippingABoltIsAnErrorOnlyIfItWasNamed() {
+        List<String> errors = new ArrayList<>();
+        OutputCollector collector = new OutputCollector(Task.fake(IOutputCollector.class, (method, args) -> errors.add(args[0].toString())));
+        FieldBolt.around(new Join(), "join", AUTO).prepare(Map.of(FieldSettings.KEY, "auto"), null, collector);
+        assertEquals(List.of(), errors);
+        FieldBolt.around(new Join(), "join", AUTO).prepare(Map.of(FieldSettings.KEY, Map.of("join", "auto")), null, collector);
+        Task.assertMentions(errors.toString(), "Bolt join, field pending", "a tuple", "gust explain");
     }
 
     @Test
