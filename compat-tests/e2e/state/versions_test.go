@@ -48,7 +48,7 @@ func TestStormReleases(t *testing.T) {
 			if diff := cmp.Diff(want, run(topology, "")); diff != "" {
 				t.Errorf("after a restart without the setting (-want +got):\n%s", diff)
 			}
-			// All releases share one state in gust's own encoding. Only copying allows the null value.
+			// All releases share one state in gust's own encoding.
 			if diff := cmp.Diff(want, run("shared", `{"copyValues": true}`)); diff != "" && written {
 				t.Errorf("the state of another release (-want +got):\n%s", diff)
 			}

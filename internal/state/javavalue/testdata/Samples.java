@@ -114,7 +114,8 @@ public final class Samples {
         for (Object value : List.of(one, new LinkedHashMap<>(one), new TreeMap<>(one), new ConcurrentHashMap<>(one), Collections.synchronizedMap(one))) {
             print("value", value, "{'a':1}");
         }
-        for (Object value : List.of(IntStream.of(1, 4).summaryStatistics(), LongStream.of(1, 4).summaryStatistics(), DoubleStream.of(1, 4).summaryStatistics())) {
+        for (Object value : List.of(IntStream.of(1, 4).summaryStatistics(), LongStream.of(1, 4).summaryStatistics(),
+                DoubleStream.of(1, 4).summaryStatistics())) {
             print("value", value, "{'count':2,'min':1,'max':4,'sum':5}");
         }
         print("value", new Values(new char[] {'a'}, new boolean[] {true, false}, Double.NaN, "a\ud800"), "[['a'],[true,false],'NaN','a\ufffd']");

@@ -77,7 +77,7 @@ public final class WordStateBolt extends BaseStatefulBolt<KeyValueState<String, 
         byte[] value = new byte[1 << 10];
         for (int i = 1; i <= entries; i++) {
             random.nextBytes(value);
-            state.put("ballast-" + i, value);
+            state.put("ballast-" + i, value.clone());
             if (i % 8192 == 0) {
                 state.commit();
             }

@@ -36,8 +36,7 @@ public class ObjectState<K, V> extends InMemoryKeyValueState<K, V> {
 
     @Override
     public synchronized void put(K key, V value) {
-        checkNull(value, "value");
-        byte[] bytes = resolve(key, true);
+        byte[] bytes = keys.resolve(key, true);
         if (copying) {
             store.put(bytes, format.encodeValue(value));
         } else {
@@ -47,7 +46,7 @@ public class ObjectState<K, V> extends InMemoryKeyValueState<K, V> {
 
     @Override
     public synchronized V get(K key) {
-        return read(resolve(key, false), !copying);
+        return read(keys.resolve(key, false), !copying);
     }
 
     @Override
@@ -58,7 +57,7 @@ public class ObjectState<K, V> extends InMemoryKeyValueState<K, V> {
 
     @Override
     public synchronized V delete(K key) {
-        byte[] bytes = resolve(key, false);
+        byte[] bytes = keys.resolve(key, false);
         V value = read(bytes, false);
         erase(bytes);
         return value;
@@ -102,19 +101,6 @@ public class ObjectState<K, V> extends InMemoryKeyValueState<K, V> {
     @Override
     public String toString() {
         return store.toString();
-    }
-
-    // A state that Kryo has written may hold nulls already, and its bolt may rely on them.
-    private void checkNull(Object object, String what) {
-        if (object == null && !copying && format.usesCodec()) {
-            throw new NullPointerException("Like Storm's default state, the " + store + " takes no null " + what
-                    + ". For a bolt that was written for Redis, set \"copyValues\": true in " + ProviderSettings.KEY + ".");
-        }
-    }
-
-    private byte[] resolve(K key, boolean adding) {
-        checkNull(key, "key");
-        return keys.resolve(key, adding);
     }
 
     @SuppressWarnings("unchecked")

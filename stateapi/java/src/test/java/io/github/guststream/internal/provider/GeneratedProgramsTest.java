@@ -62,14 +62,14 @@ class GeneratedProgramsTest {
 
         Object key() {
             int n = random.nextInt(3);
-            Object[] keys = {null, "k" + n, n, (long) n, new UUID(n, n), new Date(n), List.of("a", n), Arrays.asList("a", n), new Values("a", n),
+            Object[] keys = {"k" + n, n, (long) n, new UUID(n, n), new Date(n), List.of("a", n), Arrays.asList("a", n), new Values("a", n),
                 new LinkedList<>(List.of("a", n)), new Name("a" + n), new Name("A" + n), Set.of(n, 9), new TreeSet<>(Set.of(n, 9)), Map.of(n, 1),
                 new HashMap<>(Map.of(n, 1)), URI.create("x://a/" + n), URI.create("X://A/" + n), new GlobalStreamId("a", "s" + n)};
             return keys[random.nextInt(keys.length)];
         }
 
         Object value() {
-            Object[] values = {null, random.nextLong(), new ArrayList<>(), new TreeSet<>(), new ArrayDeque<>(), new Basket(new ArrayList<>()),
+            Object[] values = {random.nextLong(), new ArrayList<>(), new TreeSet<>(), new ArrayDeque<>(), new Basket(new ArrayList<>()),
                 Optional.of(new LinkedList<>()), Collections.synchronizedList(new ArrayList<>()), new AtomicLong(), new LongAdder(), Locale.UK,
                 new StringBuilder(), ZonedDateTime.parse("2020-01-01T00:00Z[UTC]"), new ArrayList<>(List.of(1, 2, 3)).subList(0, 2)};
             return values[random.nextInt(values.length)];
@@ -95,28 +95,24 @@ class GeneratedProgramsTest {
 
         String step(int n) {
             int slot = random.nextInt(kept.length);
-            try {
-                switch (random.nextInt(12)) {
-                    case 0, 1 -> state.put(key(), value());
-                    case 2 -> state.put(key(), kept[slot] = value());
-                    case 3 -> kept[slot] = state.get(key(), "absent");
-                    case 4 -> kept[slot] = inner(state.get(key()));
-                    case 5 -> kept[slot] = state.delete(key());
-                    case 6, 7 -> change(kept[slot], n);
-                    case 8 -> iterate(key(), key(), n);
-                    case 9 -> {
-                        Object key = key();
-                        state.put(key, change(state.get(key, value()), n));
-                    }
-                    case 10 -> checkpoint(n);
-                    default -> {
-                        return String.valueOf(change(state.get(key()), n));
-                    }
+            switch (random.nextInt(12)) {
+                case 0, 1 -> state.put(key(), value());
+                case 2 -> state.put(key(), kept[slot] = value());
+                case 3 -> kept[slot] = state.get(key(), "absent");
+                case 4 -> kept[slot] = inner(state.get(key()));
+                case 5 -> kept[slot] = state.delete(key());
+                case 6, 7 -> change(kept[slot], n);
+                case 8 -> iterate(key(), key(), n);
+                case 9 -> {
+                    Object key = key();
+                    state.put(key, change(state.get(key, value()), n));
                 }
-                return Arrays.toString(kept);
-            } catch (NullPointerException e) {
-                return "refused";
+                case 10 -> checkpoint(n);
+                default -> {
+                    return String.valueOf(change(state.get(key()), n));
+                }
             }
+            return Arrays.toString(kept);
         }
 
         void checkpoint(int txid) {
@@ -163,6 +159,21 @@ class GeneratedProgramsTest {
                 assertEquals(storm.content(), gust.content(), "seed " + seed + ", restart after step " + n);
             }
         }
+    }
+
+    // Storm's default state throws, but Redis and gust's releases accept them.
+    @Test
+    void nullsAreStored() {
+        MemoryCheckpoints store = new MemoryCheckpoints();
+        KeyValueState<Object, Object> state = store.open("", Long.MAX_VALUE);
+        state.put("a", new ArrayList<>());
+        state.put("a", null);
+        state.put(null, 1);
+        assertNull(state.get("a"));
+        state.commit();
+        Map<Object, Object> stored = new HashMap<>();
+        store.open("", Long.MAX_VALUE).forEach(entry -> stored.put(entry.getKey(), entry.getValue()));
+        assertEquals("{null=1, a=null}", stored.toString());
     }
 
     @Test
