@@ -238,6 +238,9 @@ func TestNimbusWithoutASessionSaysSo(t *testing.T) {
 	toldOfZooKeeper(t, err, "cannot reach ZooKeeper")
 	_, err = c.GetLeader(t.Context())
 	toldOfZooKeeper(t, err, "cannot reach ZooKeeper")
+	if err := c.SendSupervisorWorkerHeartbeats(t.Context(), &storm.SupervisorWorkerHeartbeats{}); !strings.Contains(fmt.Sprint(err), "not the leader") {
+		t.Errorf("it keeps the heartbeats from the next leader: %v", err)
+	}
 	if set, _ := c.GetSupervisorAssignments(t.Context(), "sup-1"); set != nil {
 		t.Errorf("supervisors are told %v", set)
 	}

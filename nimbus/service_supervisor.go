@@ -30,11 +30,11 @@ func (n *Nimbus) GetLeader(context.Context) (*storm.NimbusSummary, error) {
 	return nil, nil
 }
 
-// SendSupervisorWorkerHeartbeats records the heartbeats that a supervisor has collected. A standby refuses them, so that the
-// supervisor looks for the leader, and a Nimbus that is taking over discards them.
+// SendSupervisorWorkerHeartbeats records the heartbeats that a supervisor has collected. A standby and a Nimbus that is cut off
+// from ZooKeeper refuse them, so that the supervisor looks for the leader. A Nimbus that is taking over discards them.
 func (n *Nimbus) SendSupervisorWorkerHeartbeats(_ context.Context, beats *storm.SupervisorWorkerHeartbeats) error {
 	if !n.Ready() || beats == nil {
-		if leader := n.election.OtherLeader(); leader != "" {
+		if leader := n.election.OtherLeader(); leader != "" || n.cluster.Epoch() == 0 {
 			return apierr.NotLeader(leader)
 		}
 		return nil

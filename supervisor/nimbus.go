@@ -92,7 +92,9 @@ func (n *nimbus) give(c *leader.Nimbus, err error) {
 func (n *nimbus) confirm(ctx context.Context) error {
 	return n.call(ctx, func(ctx context.Context, c *leader.Nimbus) error {
 		named, err := c.LeaderAddr(ctx)
-		if err != nil {
+		if isAnswer(err) { // It may be cut off from ZooKeeper, while another one leads.
+			return fmt.Errorf("nimbus at %s knows no leader: %s", c.Addr(), err.Error())
+		} else if err != nil {
 			return err
 		}
 		if named != c.Addr() {

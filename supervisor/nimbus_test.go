@@ -141,3 +141,20 @@ func TestDownload(t *testing.T) {
 		}
 	}
 }
+
+func TestNimbusThatKnowsNoLeaderIsGivenUp(t *testing.T) {
+	t.Parallel()
+	seed, stop := serveNimbus(t, "127.0.0.1:0")
+	defer stop()
+	n := newNimbus(Config{NimbusSeeds: []string{"127.0.0.1"}, NimbusPort: seed.addr.Port})
+	defer n.close()
+	if err := callOnce(t, n); err != nil {
+		t.Fatal(err)
+	}
+	seed.mu.Lock()
+	seed.cutOff = true
+	seed.mu.Unlock()
+	if err := n.confirm(t.Context()); err == nil || len(n.idle) > 0 {
+		t.Errorf("%d connections are kept: %v", len(n.idle), err)
+	}
+}

@@ -94,7 +94,8 @@ func (s *Supervisor) adopt(ctx context.Context, id string, number int, a *storm.
 	if p == nil {
 		p = newPort(number, s)
 	}
-	topology, err := s.blobs.Adopt(ctx, p.request(a))
+	// This only reads the disk. A cancellation would look like damage, and a healthy worker would be killed.
+	topology, err := s.blobs.Adopt(context.WithoutCancel(ctx), p.request(a))
 	if err != nil {
 		logger.Warn("files of a running worker's topology are damaged; the worker will be restarted", zap.Error(err))
 		return false

@@ -5,6 +5,7 @@ package supervisor
 // This file kills supervisors, with and without their workers, and checks what the next one makes of it.
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -227,5 +228,28 @@ func TestPushBeatsAPollThatWasAskedBefore(t *testing.T) {
 	}
 	if !sup.polled(old, sup.countPushes()) || len(sup.assignments) != 0 {
 		t.Error("an answer that was asked for after the push was not taken")
+	}
+}
+
+func TestASupervisorThatIsStoppedDuringItsStartKillsNoWorker(t *testing.T) {
+	t.Parallel()
+	site := newSite(t, 1, nil)
+	sup, stop := site.start(patient)
+	site.Nimbus.submit(topology, nil)
+	site.assign(sup.ID(), topology, site.plan.Ports[0])
+	_, pid := site.oneWorker(true)
+	stop()
+
+	for range 5 {
+		stopped, closeState, err := site.plan.supervisor(t.Context(), site.log, patient)
+		site.ok(err)
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		_ = stopped.Run(ctx) // It may report the cancellation.
+		closeState()
+	}
+	site.start(patient)
+	if _, same := site.oneWorker(true); same != pid {
+		t.Errorf("worker %d was replaced by %d", pid, same)
 	}
 }

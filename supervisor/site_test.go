@@ -11,6 +11,7 @@ import (
 	"compress/gzip"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"maps"
@@ -351,6 +352,7 @@ type fakeNimbus struct {
 	peers       map[string]bool // addresses that heartbeats came from
 	polls       int
 	leader      *net.TCPAddr // who leads; nil: this one
+	cutOff      bool         // from ZooKeeper
 }
 
 func newFakeNimbus() *fakeNimbus {
@@ -447,6 +449,9 @@ func (n *fakeNimbus) pollCount() int {
 func (n *fakeNimbus) GetLeader(context.Context) (*storm.NimbusSummary, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if n.cutOff {
+		return nil, errors.New("no session")
+	}
 	at := n.addr
 	if n.leader != nil {
 		at = n.leader
