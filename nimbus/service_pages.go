@@ -152,7 +152,7 @@ func (n *Nimbus) GetSupervisorPageInfo(ctx context.Context, id, host string, sys
 		}
 		page.SupervisorSummaries = append(page.SupervisorSummaries, n.summaries.Supervisor(sup, info, len(used[sup]), read))
 		for _, t := range topologies {
-			if !t.RunsOn(sup) {
+			if !t.RunsOn(sup) || !seen(t.ID) {
 				continue
 			}
 			now, err := n.statistics.Local(ctx, t)
@@ -160,11 +160,6 @@ func (n *Nimbus) GetSupervisorPageInfo(ctx context.Context, id, host string, sys
 				return nil, err
 			}
 			here := slices.DeleteFunc(workerSummaries(t, now, sys), func(w *storm.WorkerSummary) bool { return w.GetSupervisorID() != sup })
-			for _, w := range here {
-				if !seen(t.ID) {
-					w.ComponentToNumTasks = nil
-				}
-			}
 			page.WorkerSummaries = append(page.WorkerSummaries, here...)
 		}
 	}

@@ -100,7 +100,7 @@ func TestRights(t *testing.T) {
 	b.expect(http.StatusForbidden, "", "GET topology/"+id, as, "colleague")
 	b.expect(http.StatusOK, `"user":"reader"`, "GET topology/eu%2Fwords", as, "reader")
 	b.expect(http.StatusInternalServerError, "NotAlive", "GET topology/us%2Fwords", as, "admin")
-	b.expect(http.StatusOK, `"componentNumTasks":null`, "GET supervisor?id=s1", as, "colleague")
+	b.expect(http.StatusOK, `"workers":[]`, "GET supervisor?id=s1", as, "colleague")
 	b.expect(http.StatusOK, `"componentNumTasks":{`, "GET supervisor?id=s1", as, "reader")
 	for user, want := range map[string]int{"colleague": 0, "reader": 1, "admin": 2} {
 		if _, body, _ := b.do("GET events", as, user); strings.Count(body, `"of `) != want {

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -33,11 +34,7 @@ func (s *Server) supervisorPage(ctx context.Context, r *http.Request) (any, erro
 		return nil, err
 	}
 	seen := s.seen(ctx)
-	for _, w := range page.WorkerSummaries {
-		if !seen(w.GetTopologyID()) {
-			w.ComponentToNumTasks = nil
-		}
-	}
+	page.WorkerSummaries = slices.DeleteFunc(page.WorkerSummaries, func(w *storm.WorkerSummary) bool { return !seen(w.GetTopologyID()) })
 	return with(s.supervisors(page.SupervisorSummaries), object{"workers": each(page.WorkerSummaries, s.workerObject)}), nil
 }
 
