@@ -93,6 +93,7 @@ func (r Request) build(ctx context.Context, python, work string) (string, error)
 		return "", err
 	}
 	_, err := r.run(ctx, "pip install", source, filepath.Join(env, "bin", "python3"), "-I", "-m", "pip", "install",
+		"--prefix", env, "--root", "/", "--target", "", "--no-user", // pip's settings could install elsewhere
 		"--no-input", "--disable-pip-version-check", "--progress-bar", "off", "-r", Main)
 	if err != nil {
 		return "", err

@@ -27,6 +27,8 @@ const (
 
 	holdersDir    = "holders"
 	removedPrefix = "removed-"
+	// earlierInfix joins a holder and the key of an environment that it had before.
+	earlierInfix = ".earlier-"
 )
 
 // Cache is a directory of environments. Any number of goroutines and processes may use it at once.
@@ -75,8 +77,16 @@ func (c Cache) Ensure(ctx context.Context, r Request) (string, error) {
 			return "", err
 		}
 	}
-	return env, link(env, filepath.Join(c.Dir, holdersDir, r.Holder), dir)
+	holder := filepath.Join(c.Dir, holdersDir, r.Holder)
+	if earlier, err := os.Readlink(holder); err == nil && earlier != env { // After an update of Python, running workers still use it.
+		if err := link(earlier, holder+earlierInfix+keyOf(earlier), dir); err != nil {
+			return "", err
+		}
+	}
+	return env, link(env, holder, dir)
 }
+
+func keyOf(env string) string { return filepath.Base(filepath.Dir(filepath.Dir(env))) }
 
 // Of returns the environment that Ensure has last returned to a holder, also in an earlier process.
 func (c Cache) Of(holder string) (string, error) {
@@ -161,8 +171,8 @@ func (c Cache) Sweep(now time.Time, exists func(holder string) bool) error {
 		} else if err != nil {
 			return err
 		}
-		held[filepath.Base(filepath.Dir(filepath.Dir(env)))] = true // the day begins now if this was the last holder
-		if !exists(holder.Name()) {
+		held[keyOf(env)] = true // the day begins now if this was the last holder
+		if !exists(strings.TrimSuffix(holder.Name(), earlierInfix+keyOf(env))) {
 			faults = append(faults, os.RemoveAll(name))
 		}
 	}

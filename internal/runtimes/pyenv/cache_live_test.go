@@ -132,3 +132,21 @@ func TestWhatSeparatesEnvironments(t *testing.T) {
 		t.Error("another owner, or a variable that pip reads, gives the same environment")
 	}
 }
+
+func TestAHolderKeepsEachEnvironmentWhateverPipIsSetTo(t *testing.T) {
+	t.Parallel()
+	cache, r := Cache{Dir: t.TempDir()}, request(t, new(atomic.Int32), "greeting")
+	var all []string
+	for _, variables := range []map[string]string{{"PIP_PREFIX": t.TempDir(), "PIP_ROOT": t.TempDir()}, {"PIP_TARGET": t.TempDir(), "PIP_USER": "1"}} {
+		r.Variables = variables
+		env, err := cache.Ensure(t.Context(), r)
+		check(t, err)
+		all = append(all, env)
+	}
+	for range 2 {
+		check(t, cache.Sweep(time.Now().Add(2*keepUnused), func(holder string) bool { return holder == r.Holder }))
+	}
+	for _, env := range all {
+		check(t, exec.CommandContext(t.Context(), filepath.Join(env, "bin", "python"), "-c", "import greeting").Run())
+	}
+}
