@@ -100,8 +100,11 @@ func (s Server) masters(ctx context.Context) (nodes []string, err error) {
 
 // standalone reports whether a server that has refused CLUSTER SLOTS is no node of a cluster.
 func standalone(conn redis.Conn, refusal string) bool {
-	if !strings.HasPrefix(refusal, "NOPERM") {
-		return strings.Contains(refusal, "cluster support disabled") || strings.Contains(refusal, "unknown command")
+	if info, _ := redis.String(conn.Do("INFO", "cluster")); strings.Contains(info, "cluster_enabled:") { // It may be refused too.
+		return strings.Contains(info, "cluster_enabled:0")
+	}
+	if strings.Contains(refusal, "cluster support disabled") || strings.Contains(refusal, "unknown command") {
+		return true
 	}
 	facts, _ := redis.Values(conn.Do("HELLO", 2)) // Every user may send it. After an error there are no facts.
 	return slices.ContainsFunc(facts, func(fact any) bool {
