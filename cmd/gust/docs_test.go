@@ -63,7 +63,9 @@ func TestPythonBoltPage(t *testing.T) {
 	if err := cmd.ExecuteContext(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	var done struct{ Components []struct{ Acked, Failed, Errors int64 } }
+	var done struct {
+		Components []struct{ Acked, Failed, Errors int64 }
+	}
 	if err := json.Unmarshal(out.Bytes(), &done); err != nil {
 		t.Fatal(err)
 	}

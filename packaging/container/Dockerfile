@@ -13,8 +13,9 @@ RUN apt-get update \
 
 ENV STORM_HOME=/apache-storm STORM_CONF_DIR=/conf STORM_DATA_DIR=/data STORM_LOG_DIR=/logs LANG=C.UTF-8
 
+# BuildKit sets this. With another builder on ARM, pass --build-arg TARGETARCH=arm64.
 ARG TARGETARCH
-ADD dist/gust-storm_*_linux_${TARGETARCH}.tar.gz /opt/
+ADD dist/gust-storm_*_linux_${TARGETARCH:-amd64}.tar.gz /opt/
 COPY packaging/container/docker-entrypoint.sh /docker-entrypoint.sh
 
 # The user and the paths are those of the official image. Every uid may write to /data and /logs. The links storm-local and logs

@@ -43,7 +43,7 @@ func (l *lab) buildImage() *image {
 		}).awaitExit(0)
 		im.layers = filepath.Join(dir, "upper") + ":" + im.layers
 	}
-	dockerfile := strings.NewReplacer("\\\n", "", "${TARGETARCH}", runtime.GOARCH).Replace(string(checkout(t, "packaging/container/Dockerfile")))
+	dockerfile := strings.NewReplacer("\\\n", "", "${TARGETARCH:-amd64}", runtime.GOARCH).Replace(string(checkout(t, "packaging/container/Dockerfile")))
 	for line := range strings.Lines(dockerfile) {
 		instruction, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 		words := strings.Fields(rest)
