@@ -15,18 +15,19 @@ import (
 	"github.com/gust-stream/gust/bench/rig"
 )
 
-// tridentLoads has one vocabulary that fits the state's cache, and one that misses it nearly always.
-var tridentLoads = []struct {
+type tridentLoad struct {
 	id, title string
 	words     int
-}{
-	{"trident-small", "1,000 keys", 1000},
-	{"trident-large", "1 million keys", keyedWords},
+}
+
+// tridentLoads has one vocabulary that fits the state's cache, and one that misses it nearly always.
+func tridentLoads() []tridentLoad {
+	return []tridentLoad{{"trident-small", "1,000 keys", 1000}, {"trident-large", "1 million keys", keyedWords}}
 }
 
 func tridentState() Group {
 	group := Group{ID: "trident", Name: "Trident state", Measure: measureTrident}
-	for _, l := range tridentLoads {
+	for _, l := range tridentLoads() {
 		row := func(state, beside string, factor float64, target string) report.Row {
 			return report.Row{
 				ID: l.id + "-" + state, Title: "Trident word count, batches of 10,000 words, " + l.title + ", no replica, beside " + beside,
@@ -62,7 +63,7 @@ func (s *side) countWithTrident(ctx context.Context, rep int) error {
 	if err := s.AwaitArchive(limited); err != nil {
 		return err
 	}
-	for _, l := range tridentLoads {
+	for _, l := range tridentLoads() {
 		for _, state := range []string{inMemory, inGust, inRedis} {
 			wanted := s.wantsAny(l.id+"-"+state) || state == inGust && s.wantsAny(l.id+"-"+inMemory, l.id+"-"+inRedis)
 			if !wanted {

@@ -45,7 +45,8 @@ func (r Report) Lines() (lines []string) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(r.Configuration)) {
 		value, _ := json.Marshal(r.Configuration[key]) // It holds only what came from JSON, which is valid both in YAML and after -c.
-		lines = append(lines, fmt.Sprintf("  %s: %s", key, value))
+		lines = append(lines, fmt.Sprintf("  %s: %s", key, value),
+			fmt.Sprintf("  or, after storm jar: -c '%s=%s'", key, strings.ReplaceAll(string(value), "'", `'\''`)))
 	}
 	return lines
 }

@@ -103,7 +103,7 @@ and continues.`,
 		},
 	}
 	e.RegisterWithJSON(cmd)
-	e.locationFlags.register(cmd)
+	e.register(cmd)
 	cmd.Flags().StringVar(&e.scope.Owner, "owner", "", "owner of the states (default that of the running topology, else you)")
 	cmd.Flags().StringVar(&e.s3.Encryption, "sse", "", "server-side encryption in S3: AES256, aws:kms or aws:kms:dsse (default the bucket's)")
 	cmd.Flags().StringVar(&e.s3.KMSKey, "sse-kms-key-id", "", "id or ARN of the KMS key for --sse")

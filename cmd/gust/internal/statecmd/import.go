@@ -47,7 +47,7 @@ Either all states are imported or none. The command returns when they have their
 		},
 	}
 	i.RegisterWithJSON(cmd)
-	i.locationFlags.register(cmd)
+	i.register(cmd)
 	cmd.Flags().StringVar(&i.scope.Owner, "owner", "", "user who will submit the topology (default you)")
 	cmd.Flags().StringVar(&i.id, "export", "", "id of the export (default the newest)")
 	cmd.Flags().BoolVar(&i.force, "force", false, "replace all keyed states that the topology has")

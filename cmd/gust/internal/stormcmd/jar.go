@@ -101,7 +101,7 @@ func newLocal() *cobra.Command {
 
 // register adds what "storm jar" and "storm local" have in common.
 func (l *JarLine) register(cmd *cobra.Command) {
-	l.Settings.Register(cmd)
+	l.Register(cmd)
 	cmd.DisableFlagParsing = true
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) < 2 {
