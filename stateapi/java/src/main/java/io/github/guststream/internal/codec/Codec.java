@@ -30,6 +30,7 @@ public final class Codec {
     private final Originals originals;
     private final Consumer<Object> visitor;
     private final Output out = new Output();
+    private final Orders orders = new Orders();
     private final Set<Layout> verified = new HashSet<>();
     private final Set<Field> skipped = new HashSet<>();
     private int snapshotObjects;
@@ -143,6 +144,10 @@ public final class Codec {
     /** Reports whether the table of classes has grown since the last call. */
     public boolean classesChanged() {
         return classTable.takeChanged();
+    }
+
+    Orders orders() {
+        return orders;
     }
 
     public byte[] classes() {

@@ -238,7 +238,7 @@ final class GraphWriter {
     private void container(Object value, ContainerType type, long path) {
         out.put(Tag.CONTAINER).put(type.ordinal());
         if (type.hasOrder()) {
-            write(type.order(value), below(path, -2));
+            write(codec.orders().of(type, value), below(path, -2));
         }
         if (value instanceof Collection<?> collection) {
             elements(toArray(collection), path);
