@@ -54,10 +54,6 @@ func readPlan(ctx context.Context, dir string, local localstate.GoWorker) (*plan
 		delete(machine, key)
 	}
 	p := &plan{conf: config.Merge(machine, conf)}
-	// This supervisor decides when the worker is killed, whatever Nimbus has put into the topology's conf.
-	if secs, ok := machine[config.SupervisorWorkerShutdownSleepSecs]; ok {
-		p.conf[config.SupervisorWorkerShutdownSleepSecs] = secs
-	}
 	// The tasks must be those that Nimbus has numbered, so the machine's conf has no say in them.
 	if p.system, err = topology.System(conf, user); err != nil {
 		return nil, fmt.Errorf("%s: %w", localstate.TopologyCode, err)

@@ -180,13 +180,3 @@ func TestProfiles(t *testing.T) {
 		t.Error("an unknown action was served")
 	}
 }
-
-func TestTheMachineDecidesHowLongAnEndMayTake(t *testing.T) {
-	t.Parallel()
-	s := newSite(t, map[string]any{config.SupervisorWorkerShutdownSleepSecs: int64(3)})
-	s.local.Conf[config.SupervisorWorkerShutdownSleepSecs] = int64(10)
-	p, err := readPlan(t.Context(), s.layout.Topology(s.args.TopologyID), s.local)
-	if s.ok(err); p.conf.Int(config.SupervisorWorkerShutdownSleepSecs, 0) != 10 {
-		t.Errorf("components get %v s", p.conf[config.SupervisorWorkerShutdownSleepSecs])
-	}
-}
