@@ -300,7 +300,9 @@ test("a Flux file is drawn, and a bad one is told", async () => {
     await click("Draw", page, "button");
   };
   await click("Flux viewer");
-  await page.getByLabel("Choose a file").setInputFiles(fileURLToPath(new URL("../../../compat-tests/parity/engine/flux/testdata/groupings.yaml", import.meta.url)));
+  await page
+    .getByLabel("Choose a file")
+    .setInputFiles(fileURLToPath(new URL("../../../compat-tests/parity/engine/flux/testdata/groupings.yaml", import.meta.url)));
   await see("groupings · 8 components · 9 streams");
   const frame = card("Dataflow").getByRole("group");
   const overflows = () => frame.evaluate((e) => e.scrollHeight > e.clientHeight);
