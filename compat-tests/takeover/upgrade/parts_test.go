@@ -114,7 +114,7 @@ func newNotes(t *testing.T) notes {
 	children := testbed.NeedMultilang(t)
 	dir := t.TempDir()
 	t.Setenv("UPGRADE_OUT", dir)
-	t.Setenv("PYTHONPATH", strings.Join([]string{root + "/compat-tests/upgrade/testdata", root + "/stateapi/python", children}, ":"))
+	t.Setenv("PYTHONPATH", strings.Join([]string{root + "/compat-tests/takeover/upgrade/testdata", root + "/stateapi/python", children}, ":"))
 	return notes(dir)
 }
 

@@ -87,7 +87,7 @@ func TestBadRequirements(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"a\n-r requirements.txt": "line 2: ", "-r ./requirements.txt": "includes itself", "-r gone.txt": "gone.txt: no such file",
-		"gone-1.whl": "gone-1.whl: no such file", "-e .": "pip wheel", ".": "pip wheel", "a\x00=\x00": "not a text file", "-f gone": "no such file",
+		"gone-1.whl": "gone-1.whl: no such file", "-e .": "pip wheel", ".": "pip wheel", "a=\x00\x00": "not a text file", "-f gone": "no such file",
 	} {
 		if _, err := Read(project(t, map[string]string{Main: text})); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q gives %v, want %q", text, err, want)

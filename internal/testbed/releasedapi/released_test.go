@@ -39,7 +39,7 @@ func TestReleasedJavaNames(t *testing.T) {
 	testbed.NeedJava(t)
 	home := testbed.Need(t, testbed.Home)
 	classes := t.TempDir()
-	javac := []string{"javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", home + "/lib-worker/*", "-d", classes}
+	javac := []string{"javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", home + "/lib-worker/*:../../runtimes/jars/gust-state.jar", "-d", classes}
 	for _, module := range []string{"stateapi", "federation/stream"} {
 		testbed.Input("../../../" + module + "/java/src")
 		javac = append(javac, glob(t, "../../../"+module+"/java/src/main/java/io/github/guststream/*/*.java")...)
