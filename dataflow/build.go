@@ -51,6 +51,7 @@ func (df *Dataflow) build() (*graph.Graph, error) {
 	if mistakes := df.check(); len(mistakes) > 0 {
 		return nil, fmt.Errorf("dataflow %q is not valid:\n%w", df.name, errors.Join(mistakes...))
 	}
+	df.excludeOwnOutput()
 	g := &graph.Graph{
 		Name: df.name, Interval: df.CheckpointInterval, Timeout: df.CheckpointTimeout,
 		Memory: df.Memory, Replicas: df.Replicas, Removed: slices.Clone(df.Removed),
@@ -61,6 +62,21 @@ func (df *Dataflow) build() (*graph.Graph, error) {
 		df.layOut(g, heads, n)
 	}
 	return g, nil
+}
+
+// excludeOwnOutput names the directories of the file sinks to the file sources.
+func (df *Dataflow) excludeOwnOutput() {
+	var dirs []string
+	for _, n := range df.nodes {
+		if sink, ok := n.connector.(interface{ OutputDirectory() string }); ok {
+			dirs = append(dirs, sink.OutputDirectory())
+		}
+	}
+	for _, n := range df.nodes {
+		if source, ok := n.connector.(interface{ ExcludeOutput(dirs []string) }); ok {
+			source.ExcludeOutput(dirs)
+		}
+	}
 }
 
 // layOut adds the stage that begins with first to g, and the edges that leave it.

@@ -6,10 +6,7 @@ package dataflow
 
 import (
 	"bytes"
-	"cmp"
-	standard "encoding/json"
-
-	"github.com/segmentio/encoding/json"
+	"reflect"
 )
 
 // Format converts between records and their bytes in another system. Its methods are called concurrently.
@@ -20,36 +17,20 @@ type Format[T any] interface {
 	Append(dst []byte, value *T) ([]byte, error)
 }
 
-// JSON returns the format in which a record is one JSON value, by the rules of package encoding/json.
-func JSON[T any]() Format[T] { return jsonFormat[T]{} }
+// JSON returns the format in which a record is one JSON value, by the rules of package encoding/json. In addition, it reads a
+// [time.Duration] from a string such as "1.5s", and writes the unexported fields of a [Result]'s key.
+func JSON[T any]() Format[T] {
+	t := reflect.TypeFor[T]()
+	_, isResult := any(new(T)).(anyResult)
+	isResult = isResult && t.PkgPath() == reflect.TypeFor[Window]().PkgPath() // and not a type that embeds one
+	return &jsonFormat[T]{fields: jsonFieldsOf(t), revealsKey: isResult && hidesFields(t.Field(1).Type)}
+}
 
 // Bytes returns the format in which a record is its bytes.
 func Bytes() Format[[]byte] { return bytesFormat{} }
 
 // Text returns the format in which a record is its bytes as a string.
 func Text() Format[string] { return textFormat{} }
-
-type jsonFormat[T any] struct{}
-
-// maxJSONDepth is the deepest nesting that package encoding/json accepts.
-const maxJSONDepth = 10_000
-
-func (jsonFormat[T]) Decode(data []byte, value *T) error {
-	// The faster library has no limit on nesting, and a stack overflow would end the worker.
-	if len(data) > maxJSONDepth && bytes.Count(data, []byte("["))+bytes.Count(data, []byte("{")) > maxJSONDepth {
-		return standard.Unmarshal(data, value)
-	}
-	err := json.Unmarshal(data, value)
-	if err != nil {
-		// The faster library's messages often lack the cause, such as the format that a time must have.
-		return cmp.Or(standard.Unmarshal(data, new(T)), err)
-	}
-	return nil
-}
-
-func (jsonFormat[T]) Append(dst []byte, value *T) ([]byte, error) {
-	return json.Append(dst, value, json.EscapeHTML|json.SortMapKeys)
-}
 
 type bytesFormat struct{}
 

@@ -15,12 +15,13 @@ import (
 
 // sourceSpec is what the tasks of one source share.
 type sourceSpec[T any] struct {
-	source    Source[T]
-	info      SourceInfo
-	out       Stream[T]
-	timeOf    func(T) time.Time
-	rules     eventtime.Rules
-	idleAfter time.Duration
+	source       Source[T]
+	info         SourceInfo
+	out          Stream[T]
+	timeOf       func(T) time.Time
+	rules        eventtime.Rules
+	idleAfter    time.Duration
+	lateByWindow bool
 }
 
 // From adds a source to the dataflow, and returns its records. The name identifies the source's positions across builds of the job.
@@ -37,7 +38,7 @@ func From[T any](df *Dataflow, name string, source Source[T], options ...Option)
 	n.stage.stateType, n.blocking, n.timed = "source/1 with positions of "+info.Kind, info.Blocking, o.bounded || info.Marks
 	spec.setEventTime(n, o)
 	n.refuseReplicas(info.Nondeterministic)
-	n.localOnly = info.LocalOnly
+	n.localOnly, n.connector = info.LocalOnly, source
 	if info.AtLeastOnce {
 		n.stage.guarantee = atLeastOnce
 		n.refuseReplicas("it cannot replay its records exactly")
@@ -57,10 +58,12 @@ func (spec *sourceSpec[T]) setEventTime(n *node, o *options) {
 		n.failf("its records have the type %v, but EventTime was given a %T", reflect.TypeFor[T](), o.timeOf)
 	case o.timeOf == nil && o.bounded && !spec.info.Timestamps && !spec.info.Marks:
 		n.failf("the source gives no times to its records, so it needs EventTime in place of OutOfOrderness")
+	case !n.timed && o.lateByWindow:
+		n.failf("LateByWindow needs event time; add the option EventTime or OutOfOrderness")
 	case !n.timed && (o.idleAfter != 0 || o.jump != 0):
 		n.failf("IdleAfter and MaxJump need event time; add the option EventTime or OutOfOrderness")
 	}
-	spec.idleAfter = o.idleAfter
+	spec.idleAfter, spec.lateByWindow = o.idleAfter, o.lateByWindow
 	spec.rules = eventtime.Rules{
 		Bound: o.bound.Milliseconds(), Jump: cmp.Or(o.jump, max(time.Hour, o.bound)).Milliseconds(),
 		Unordered: !o.bounded || o.bound == Unordered,
@@ -68,7 +71,7 @@ func (spec *sourceSpec[T]) setEventTime(n *node, o *options) {
 }
 
 // Late returns the side output with the late records of a source. s must be the result of [From]. The records have no event time. Without
-// this side output, late records are only counted.
+// this side output, late records are counted and reported. With it, every record beyond the bound is late, unless the source has [LateByWindow].
 func Late[T any](s Stream[T]) Stream[T] {
 	n := s.node()
 	if s.out.late == nil {

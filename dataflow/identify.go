@@ -35,7 +35,7 @@ func Identify[T any](s Stream[T], name string) Stream[Identified[T]] {
 		var data []byte
 		return func(values []T, results []string) (err error) {
 			for i := range values {
-				if data, err = c.Append(data[:0], &values[i]); err != nil {
+				if data, err = c.AppendCanonical(data[:0], &values[i]); err != nil {
 					return fmt.Errorf("operator %q: encode a record: %w", name, err)
 				}
 				results[i] = string(data)

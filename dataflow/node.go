@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"runtime"
+	"slices"
 
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
@@ -36,6 +37,8 @@ type node struct {
 	mistakes         []error
 	// localOnly says why the operator cannot run on a cluster, or is "".
 	localOnly string
+	// connector is the Source or the Sink, if the operator is one.
+	connector any
 }
 
 // fail records a mistake, which Build reports with the operator's name. It ignores nil.
@@ -127,7 +130,7 @@ func inputOf[T any](s Stream[T], e exchange[T]) input {
 		sender := e.newSender(t, edge)
 		t.senders[edge] = sender
 		return graph.Consumer[T](func(values []T, times []int64) error {
-			if err := t.interrupted(); err != nil {
+			if err := t.interrupted(); err != nil || slices.Contains(t.closed, edge) {
 				return err
 			}
 			t.sent += int64(len(values))

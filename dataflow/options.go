@@ -23,6 +23,7 @@ type options struct {
 	// bounded says that EventTime or OutOfOrderness was given.
 	bounded                bool
 	bound, idleAfter, jump time.Duration
+	lateByWindow           bool
 }
 
 // Unordered is the bound of a source whose records may come in any order. Its event time advances only by [Output.Mark], and when its
@@ -51,7 +52,7 @@ func (n *node) setTasks(count int) {
 }
 
 // EventTime gives a source event time. timeOf returns the time of a record, of which whole milliseconds count. A record may be up to bound
-// older than the newest one before it in its split. Older records are late: they are counted, and go only to the side output [Late].
+// older than the newest one before it in its split. An older record is late unless its windows are still open: see [Late] and [LateByWindow].
 // A decoded record whose time is the zero time, as when JSON lacks the field, is a bad record: see [Rejected].
 func EventTime[T any](timeOf func(T) time.Time, bound time.Duration) Option {
 	return Option{"EventTime", func(n *node, o *options) {
@@ -72,6 +73,12 @@ func OutOfOrderness(bound time.Duration) Option {
 		}
 		o.bounded, o.bound = true, bound
 	}}
+}
+
+// LateByWindow lets a record beyond the bound enter tumbling and sliding windows that its split has not finished, although the job reads
+// [Late]. A job without that side output always follows this rule.
+func LateByWindow() Option {
+	return Option{"LateByWindow", func(_ *node, o *options) { o.lateByWindow = true }}
 }
 
 // IdleAfter lets event time advance without a split that has had no records for d. When the split has records again, those in the period

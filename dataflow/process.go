@@ -5,8 +5,10 @@ package dataflow
 // This file defines process functions, which have state and timers for each key.
 
 import (
+	"reflect"
 	"time"
 
+	"github.com/gust-stream/gust/dataflow/internal/codec"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/keyed"
 )
@@ -58,9 +60,9 @@ func Process[K comparable, T, S, O any](s KeyedStream[K, T], name string, f Proc
 	readKeyed(b, s, in)
 	var sides []AnySideOutput
 	results := finishKeyed(b, stateType, func(t *task, out graph.Consumer[O]) keyed.Operator {
-		c := &ProcessContext[K, S, O]{out: keyed.Buffer[O]{To: out}}
+		c := &ProcessContext[K, S, O]{out: keyed.Buffer[O]{To: out, Detach: codec.Detacher[O](reflect.TypeFor[S]())}}
 		for _, side := range sides {
-			c.sides = append(c.sides, sideBuffer{side, side.connect(t)})
+			c.sides = append(c.sides, sideBuffer{side, side.connect(t, reflect.TypeFor[S]())})
 		}
 		return create(t, func(call *keyed.Call[K, S]) keyed.Function[T] {
 			c.call = call
@@ -99,7 +101,8 @@ func (c *ProcessContext[K, S, O]) Now() time.Time { return time.UnixMilli(c.call
 // Ended reports whether the input has ended. All remaining timers fire then, so a timer that always sets the next one must stop.
 func (c *ProcessContext[K, S, O]) Ended() bool { return c.call.Ended() }
 
-// Emit adds a result to the main output. Nothing that it points to may be changed afterwards, so copy any slice or map of the state.
+// Emit adds a result to the main output. A result that could share a slice, a map or a pointer with the state is copied, provided that
+// it can be encoded. Nothing else that it points to may be changed afterwards.
 func (c *ProcessContext[K, S, O]) Emit(result O) { c.out.Add(result, c.call.Time) }
 
 // State returns the key's state, to be read and changed in place during this call. If the key has none, it creates the zero value.

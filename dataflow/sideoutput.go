@@ -6,7 +6,9 @@ package dataflow
 
 import (
 	"fmt"
+	"reflect"
 
+	"github.com/gust-stream/gust/dataflow/internal/codec"
 	"github.com/gust-stream/gust/dataflow/internal/keyed"
 )
 
@@ -19,7 +21,7 @@ type AnySideOutput interface {
 	// attach makes it an output of n, and reports whether that was possible.
 	attach(n *node) bool
 	// connect returns its buffer for one task.
-	connect(t *task) resultBuffer
+	connect(t *task, state reflect.Type) resultBuffer
 }
 
 // Emitter is a pointer to a [ProcessContext] of any type.
@@ -68,8 +70,8 @@ func (s *SideOutput[T]) attach(n *node) bool {
 	return false
 }
 
-func (s *SideOutput[T]) connect(t *task) resultBuffer {
-	return &keyed.Buffer[T]{To: emitter(t, s.stream)}
+func (s *SideOutput[T]) connect(t *task, state reflect.Type) resultBuffer {
+	return &keyed.Buffer[T]{To: emitter(t, s.stream), Detach: codec.Detacher[T](state)}
 }
 
 func (c *ProcessContext[K, S, O]) side(s AnySideOutput) (resultBuffer, int64) {

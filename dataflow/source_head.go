@@ -31,6 +31,7 @@ type sourceHead[T any] struct {
 	*sourceSpec[T]
 	sourceState
 	discovery
+	lateness
 	task   *task
 	timed  bool
 	reader Reader[T]
@@ -72,6 +73,11 @@ type splitState[T any] struct {
 	silentSince time.Time
 	idle, ended bool
 	backlog     int64
+	// flowing says that the last Read had records.
+	flowing bool
+	// dropped counts the late records that no side output has taken, and warnAt is the earliest time for the next warning of them.
+	dropped int64
+	warnAt  time.Time
 	// position is the latest that is known, and saved is the split's entry in the last snapshot.
 	position, saved []byte
 }
@@ -79,6 +85,9 @@ type splitState[T any] struct {
 func newSourceHead[T any](t *task, spec *sourceSpec[T]) *sourceHead[T] {
 	main := spec.out.out
 	h := &sourceHead[T]{sourceSpec: spec, task: t, timed: main.timed, emit: emitter(t, spec.out), splits: map[string]*splitState[T]{}}
+	if main.late == nil || spec.lateByWindow {
+		h.findEdges(main)
+	}
 	if main.late != nil {
 		h.emitLate = emitter(t, Stream[T]{main.late})
 	}
@@ -140,14 +149,19 @@ func (h *sourceHead[T]) wakeBy(t time.Time) {
 
 // readSome reads the splits in turn until none has records or the step is long enough, and reports whether there may be more.
 func (h *sourceHead[T]) readSome() (more bool, err error) {
-	budget := h.budget
+	budget, horizon := h.budget, h.horizon()
 	for empty := 0; empty < len(h.live); {
 		if budget <= 0 {
 			return true, nil
 		}
 		h.turn %= len(h.live)
 		s := h.live[h.turn]
+		if s.flowing && s.clock.Watermark() > horizon {
+			h.turn, empty, more = h.turn+1, empty+1, true
+			continue
+		}
 		count, err := h.read(s)
+		s.flowing = count > 0
 		switch {
 		case err != nil:
 			return false, err
@@ -165,7 +179,7 @@ func (h *sourceHead[T]) readSome() (more bool, err error) {
 		}
 		empty, budget = 0, budget-max(count, stepRecords/stepReads)
 	}
-	return false, nil
+	return more, nil
 }
 
 // read calls a split's Read once, and returns the number of records that it added or rejected.
@@ -211,8 +225,11 @@ func (h *sourceHead[T]) accept(s *splitState[T], values []T, times []int64) erro
 	now, future := h.now.UnixMilli(), s.clock.Future
 	kept := s.clock.Admit(times, now)
 	for next := kept; next < len(values); {
-		if h.report.Late++; h.emitLate != nil {
-			h.late.add(&values[next], times[next])
+		if keep, err := h.behind(s, values[next:next+1], times[next:next+1]); err != nil {
+			return err
+		} else if keep {
+			values[kept], times[kept] = values[next], times[next]
+			kept++
 		}
 		next++
 		count := s.clock.Admit(times[next:], now)

@@ -6,7 +6,7 @@ package dataflow
 //
 // The invariant is that the task never emits a record in a time that it has stated. An active split admits no record in what it has
 // finished, and the task states only what all active splits have finished. Any other split, whether idle, new or restored, takes over the
-// statement before it is read, so its records in those times are late.
+// statement before it is read, so its records in those times are late. source_late.go has the one exception.
 //
 // While a split may still wake up or appear, the task must not state the future, although a split that has ended or has declared its range
 // has finished it. So it states no more than its furthest split has reached, and what it inherits from other tasks.
@@ -129,4 +129,19 @@ func outside(split Split) progress.Ranges {
 		to = split.To.UnixMilli()
 	}
 	return progress.Between(from, to).Complement()
+}
+
+// maxLead is how far in event time a split is read ahead of another one of its task.
+const maxLead = time.Hour
+
+// horizon returns the event time beyond which splits pause, because their records would only wait in the state. Only a split that is
+// delivering records makes others pause, so a silent one blocks nothing. Neither does a back-fill that has declared its period.
+func (h *sourceHead[T]) horizon() int64 {
+	horizon := progress.End
+	for _, s := range h.live {
+		if t := s.clock.Watermark(); s.flowing && s.To.IsZero() && t != progress.Start {
+			horizon = min(horizon, t+maxLead.Milliseconds())
+		}
+	}
+	return horizon
 }

@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/eventtime"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
@@ -47,7 +48,7 @@ type splitList struct {
 
 func (h *sourceHead[T]) Open(ctx context.Context) error {
 	h.background.open(ctx)
-	h.now = h.task.Now()
+	h.now, h.reportError = h.task.Now(), ambient.From(ctx).Report
 	h.heardAt, h.listedAt, h.listAt = h.now, h.now, h.now.Add(h.info.Discover)
 	saved, restored, err := h.restore()
 	if err != nil {

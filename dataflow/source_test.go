@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 )
@@ -215,4 +216,35 @@ func TestProgressWaitsForTheListingsOfOtherTasks(t *testing.T) {
 	r.now = r.expect(progress.Before(5000), progress.Before(10)).WakeAt
 	rigEqual(t, *onTime, []int64{100, 110})
 	r.expect(progress.Before(5000), progress.Before(5000))
+}
+
+func TestASplitFarAheadWaitsOnlyForOneThatDelivers(t *testing.T) {
+	const count, day = 20_000, 86_400_000
+	df := New("job")
+	got := rigCollect(From(df, "in", Generate(2, 2*count, func(split int, first int64, values, times []int64) {
+		for i := range values {
+			values[i], times[i] = int64(split), int64(split)*day+first
+		}
+	}), Tasks(1), OutOfOrderness(0)), "out")
+	newRig(t, df).expect(nil, progress.All())
+	var ahead int64
+	for _, split := range (*got)[:count] {
+		ahead += split
+	}
+	if len(*got) != 2*count || ahead > stepRecords {
+		t.Errorf("%d records, and %d of the second day in the first half", len(*got), ahead)
+	}
+}
+
+func TestDroppedRecordsAreReportedWithTheirSplit(t *testing.T) {
+	source, df := newFakeSource("a", "b"), New("job")
+	Discard(From(df, "in", source, EventTime(time.UnixMilli, 0)))
+	r := newRig(t, df)
+	var reports []error
+	r.graph = ambient.Surround(r.graph, ambient.Worker{}, func(_, _ int, err error) { reports = append(reports, err) })
+	r.must(r.restart())
+	source.add("b", 100, 110, 50, 60)
+	r.step(nil)
+	rigEqual(t, len(reports), 1)
+	rigFails(t, reports[0], `split "b"`)
 }

@@ -64,6 +64,8 @@ type task struct {
 	// slow says that the stage waits for another system for each record.
 	slow bool
 	sent int64
+	// closed has the edges for which the record that is being emitted is too late.
+	closed []int
 	// interrupted returns an error once the task is about to be closed, so that a long step ends early.
 	interrupted func() error
 }

@@ -62,7 +62,7 @@ func To[T any](s Stream[T], name string, sink Sink[T], options ...Option) {
 	}
 	n.setTasks(cmp.Or(applyOptions(n, options).tasks, info.Tasks, 2))
 	n.refuseReplicas(info.Nondeterministic)
-	n.localOnly = info.LocalOnly
+	n.localOnly, n.connector = info.LocalOnly, sink
 	n.stage.stateType, n.stage.guarantee = "sink/1", atLeastOnce
 	if info.Transactional {
 		n.stage.stateType += " with transactions of " + info.Kind

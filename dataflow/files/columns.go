@@ -173,10 +173,31 @@ func (o csvOptions) parseTime(cell []byte, field reflect.Value) error {
 	value := strings.TrimSpace(string(cell))
 	for _, layout := range layouts {
 		if t, err := time.ParseInLocation(layout, value, cmp.Or(o.location, time.UTC)); err == nil {
+			if err := o.checkZone(t, layout, value); err != nil {
+				return err
+			}
 			target, _ := reflect.TypeAssert[*time.Time](field.Addr())
 			*target = t
 			return nil
 		}
 	}
 	return fmt.Errorf("%.50q is not a time like %q; set its format with files.TimeLayout", cell, cmp.Or(o.timeLayout, time.DateTime))
+}
+
+// checkZone refuses a time for which package time has guessed: it takes an unknown abbreviation for UTC, and shifts a time of day that
+// the location skips when its clocks go forward.
+func (o csvOptions) checkZone(t time.Time, layout, value string) error {
+	switch {
+	case t.Location() == time.UTC, strings.Contains(layout, "Z07"), strings.Contains(layout, "-07"):
+	case strings.Contains(layout, "MST"):
+		if name, _ := t.Zone(); t.Location() != o.location && name != "GMT" && name != "+00" {
+			return fmt.Errorf("%.50q has the unknown zone %s; give files.TimeLayout a location that uses it", value, name)
+		}
+	case strings.Contains(layout, "04"):
+		_, offset := t.Zone()
+		if written, err := time.Parse(layout, value); err == nil && written.Unix() != t.Unix()+int64(offset) {
+			return fmt.Errorf("%.50q does not exist in %v, whose clocks skip it", value, o.location)
+		}
+	}
+	return nil
 }

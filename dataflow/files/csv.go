@@ -129,7 +129,8 @@ func columnKey(name string) string {
 func (f *csvFormat[T]) skip(record []byte) bool {
 	for _, c := range record {
 		if c != f.separator && !isPadding(c) {
-			return bytes.Equal(record, f.header)
+			// With one column, a line that equals the header can well be a value.
+			return bytes.Equal(record, f.header) && (len(f.columns) > 1 || f.Decode(record, new(T)) != nil)
 		}
 	}
 	return true

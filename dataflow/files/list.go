@@ -30,9 +30,11 @@ func (s *source[T]) Splits(ctx context.Context) ([]dataflow.Split, error) {
 	var splits []dataflow.Split
 	for _, path := range slices.Sorted(maps.Keys(found)) {
 		info := found[path]
-		if read, ok := s.finished[path]; ok && read.size != info.Size() {
-			return nil, dataflow.Halt(fmt.Errorf("the file %s has changed since it was read: it had %d bytes, and now has %d; "+
-				"put its new records into a file with a new name, and remove this one or undo the change", path, read.size, info.Size()))
+		if s.isOutput(path) {
+			continue
+		}
+		if err := s.checkFinished(path, info); err != nil {
+			return nil, err
 		}
 		// A time far in the future comes from a wrong clock, and must not keep the file from being read.
 		if time.Since(info.ModTime()).Abs() >= s.watch {
@@ -42,23 +44,23 @@ func (s *source[T]) Splits(ctx context.Context) ([]dataflow.Split, error) {
 	return splits, nil
 }
 
-// finishedFile is a file whose split has ended. No reader will look at it again, so each listing checks its size.
-type finishedFile[T any] struct {
-	reader *reader[T]
-	size   int64
+// ExcludeOutput receives the directories of the dataflow's file sinks when it is built.
+func (s *source[T]) ExcludeOutput(dirs []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.outputs = dirs
 }
 
-func (r *reader[T]) noteFinished(path string, size int64) {
-	r.source.mu.Lock()
-	defer r.source.mu.Unlock()
-	r.source.finished[path] = finishedFile[T]{r, size}
-}
-
-// forgetFinished leaves it to the next reader's checkpoint to say which files are finished.
-func (r *reader[T]) forgetFinished() {
-	r.source.mu.Lock()
-	defer r.source.mu.Unlock()
-	maps.DeleteFunc(r.source.finished, func(_ string, f finishedFile[T]) bool { return f.reader == r })
+// isOutput reports whether a file has the directory and the name of the dataflow's own output.
+func (s *source[T]) isOutput(path string) bool {
+	if named, _ := filepath.Match("part-??????????-[0-9]*-????????????*", filepath.Base(path)); !named {
+		return false
+	}
+	parent, err := os.Stat(filepath.Dir(path))
+	return err == nil && slices.ContainsFunc(s.outputs, func(dir string) bool {
+		info, err := os.Stat(dir)
+		return err == nil && os.SameFile(info, parent)
+	})
 }
 
 // list returns the files that path names. A path that exists is never taken for a pattern.

@@ -83,13 +83,13 @@ func (r *reader[T]) Assign(split dataflow.Split, stored []byte) (_ dataflow.Spli
 func (r *reader[T]) Ended(split dataflow.Split, stored []byte) error {
 	end, err := decodePosition(stored)
 	if err == nil {
-		r.noteFinished(split.ID, end.Size)
+		r.noteFinished(split.ID, end)
 	}
 	return err
 }
 
 func (r *reader[T]) Close() (err error) {
-	r.forgetFinished()
+	r.forget()
 	for f := range r.open {
 		err = errors.Join(err, f.close())
 	}
@@ -133,6 +133,9 @@ func (f *fileReader[T]) read(out output[T]) error {
 		if err := f.open(); err != nil {
 			return err
 		}
+		if skipped, err := f.skipIfKnown(out); skipped || err != nil {
+			return err
+		}
 	}
 	limit := f.scanner.at.Offset + maxStep
 	if err := f.catchUp(limit); err != nil {
@@ -148,7 +151,7 @@ func (f *fileReader[T]) read(out output[T]) error {
 		case errors.Is(err, io.EOF):
 			out.SetBacklog(0)
 			out.End()
-			f.reader.noteFinished(f.path, f.text.info.Size())
+			f.reader.noteFinished(f.path, f.position())
 			return f.close()
 		case err != nil:
 			return err
@@ -199,6 +202,22 @@ func (f *fileReader[T]) open() (err error) {
 		f.catchingUp = false
 	}
 	return nil
+}
+
+// skipIfKnown ends the split of a file that has just been opened, if it is known under another path.
+func (f *fileReader[T]) skipIfKnown(out output[T]) (bool, error) {
+	earlier, at, err := f.reader.claim(f.path, f.text.info)
+	if earlier == "" || err != nil || f.saved.Place.Offset > 0 {
+		return false, err
+	}
+	f.reader.task.Log.Info("skipping a file that was read under another name", zap.String("file", f.path), zap.String("earlier", earlier))
+	out.SetBacklog(0)
+	out.End()
+	err = f.close()
+	at.Place.Lines = aliasLines
+	f.saved = at
+	f.reader.noteFinished(f.path, at)
+	return true, err
 }
 
 // catchUp reads towards the saved place. Unless it gets there, it returns at the offset limit or beyond.

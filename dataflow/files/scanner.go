@@ -33,7 +33,7 @@ type place struct {
 type scanner struct {
 	in        io.Reader
 	maxRecord int
-	// eol ends a line: '\n', or '\r' if the first line ends in that alone. separator is that of a CSV file, in which quotes can hide an eol, or 0.
+	// eol ends a line: '\n', or '\r' if the first lines end in that alone. separator is that of a CSV file, in which quotes can hide an eol, or 0.
 	eol, separator byte
 	// buffer[start:] has not been consumed. at.Sum covers the text up to buffer[summed], and the rest of at up to buffer[start].
 	buffer        []byte
@@ -56,11 +56,27 @@ func newScanner(in io.Reader, maxRecord int) (*scanner, error) {
 		return nil, err
 	}
 	if first := bytes.IndexAny(s.buffer, "\r\n"); first >= 0 {
-		if after := bytes.TrimLeft(s.buffer[first:], "\r"); len(after) > 0 && after[0] != '\n' {
+		if after := bytes.TrimLeft(s.buffer[first:], "\r"); len(after) > 0 && after[0] != '\n' && !hasLineFeeds(s.buffer) {
 			s.eol = '\r'
 		}
 	}
 	return s, nil
+}
+
+// hasLineFeeds reports whether line feeds separate the lines of a text. Those at its end and between quotes do not count.
+func hasLineFeeds(text []byte) bool {
+	quoted, within := false, false
+	for _, c := range bytes.TrimRight(text, "\r\n") {
+		switch {
+		case c == '"':
+			quoted, within = !quoted, false
+		case c == '\n' && !quoted:
+			return true
+		case c == '\n':
+			within = true
+		}
+	}
+	return within && len(text) < bufferSize // the last quote is never closed
 }
 
 // place returns the point after what has been consumed.

@@ -123,6 +123,9 @@ func (s *sink[T]) Describe() (dataflow.SinkInfo, error) {
 	return dataflow.SinkInfo{Kind: "files", Transactional: true, LocalOnly: localOnly(s.dir)}, s.err
 }
 
+// OutputDirectory lets the dataflow keep its sources from reading the output.
+func (s *sink[T]) OutputDirectory() string { return s.dir }
+
 func (s *sink[T]) Open(_ context.Context, task dataflow.Task, handle []byte) (dataflow.Writer[T], error) {
 	owner := sha256.Sum256(fmt.Appendf(nil, "%q%q", task.Dataflow, task.Operator))
 	w := &writer[T]{sink: s, index: task.Index, log: task.Log, out: bufio.NewWriterSize(nil, 64<<10)}

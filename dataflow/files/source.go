@@ -71,13 +71,15 @@ type source[T any] struct {
 	begin func(*scanner) (layout[T], error)
 	err   error
 
-	// mu guards the files that the open readers have finished, in this run or an earlier one.
-	mu       sync.Mutex
-	finished map[string]finishedFile[T]
+	// mu guards the files that the open readers have begun, in this run or an earlier one, and the directories of the sinks.
+	mu      sync.Mutex
+	known   map[string]*knownFile[T]
+	byStamp map[stamp][]string
+	outputs []string
 }
 
 func newSource[T any](path string, options []SourceOption) *source[T] {
-	s := &source[T]{path: filepath.Clean(path), finished: map[string]finishedFile[T]{}}
+	s := &source[T]{path: filepath.Clean(path), known: map[string]*knownFile[T]{}, byStamp: map[stamp][]string{}}
 	s.maxRecord = 1 << 20
 	if path == "" {
 		s.err = errors.New("the path is empty")

@@ -15,7 +15,7 @@ import (
 // ErrMalformed reports bytes that are not the encoding of a value of the type.
 var ErrMalformed = errors.New("malformed value")
 
-// Codec encodes values of one type. An encoding is self-delimiting, and equal values have equal encodings. Pass pointers into slices or
+// Codec encodes values of one type. An encoding is self-delimiting, and keeps shared pointers and maps shared. Pass pointers into slices or
 // long-lived structs, because a pointer to a local variable moves that variable to the heap.
 type Codec[T any] struct {
 	// Append appends the encoding of *v to dst.
@@ -27,7 +27,8 @@ type Codec[T any] struct {
 	// Flat says that T contains no pointers.
 	Flat bool
 
-	coder *coder
+	// plain is like coder, but repeats what is shared.
+	coder, plain *coder
 }
 
 // For derives the codec of a type. It encodes booleans, numbers, strings, arrays, slices, maps, pointers, time.Time and all fields of
@@ -39,13 +40,23 @@ func For[T any]() (Codec[T], error) {
 	if err != nil {
 		return Codec[T]{}, fmt.Errorf("type %v cannot be encoded: %w", t, err)
 	}
+	plain := c
+	if mayShare(t) {
+		c = tracking(plain)
+	}
 	return Codec[T]{
-		Append:    func(dst []byte, v *T) ([]byte, error) { return c.append(dst, unsafe.Pointer(v), 0) },
-		Decode:    func(src []byte, v *T) ([]byte, error) { return c.decode(src, unsafe.Pointer(v), 0) },
+		Append:    func(dst []byte, v *T) ([]byte, error) { return c.append(dst, unsafe.Pointer(v), level{}) },
+		Decode:    func(src []byte, v *T) ([]byte, error) { return c.decode(src, unsafe.Pointer(v), level{}) },
 		Signature: c.signature,
 		Flat:      isFlat(t),
 		coder:     c,
+		plain:     plain,
 	}, nil
+}
+
+// AppendCanonical is like Append, but repeats what is shared, so that equal values have equal encodings.
+func (c Codec[T]) AppendCanonical(dst []byte, v *T) ([]byte, error) {
+	return c.plain.append(dst, unsafe.Pointer(v), level{})
 }
 
 // AppendAll appends the encodings of the values, without their number.
@@ -57,7 +68,7 @@ func (c Codec[T]) AppendAll(dst []byte, values []T) (_ []byte, err error) {
 		return dst, nil
 	}
 	for i := 0; i < len(values) && err == nil; i++ {
-		dst, err = c.coder.append(dst, unsafe.Pointer(&values[i]), 0)
+		dst, err = c.coder.append(dst, unsafe.Pointer(&values[i]), level{})
 	}
 	return dst, err
 }
@@ -65,7 +76,7 @@ func (c Codec[T]) AppendAll(dst []byte, values []T) (_ []byte, err error) {
 // DecodeAll fills values, and returns the bytes that follow them.
 func (c Codec[T]) DecodeAll(src []byte, values []T) (rest []byte, err error) {
 	for i := 0; i < len(values) && err == nil; i++ {
-		src, err = c.coder.decode(src, unsafe.Pointer(&values[i]), 0)
+		src, err = c.coder.decode(src, unsafe.Pointer(&values[i]), level{})
 	}
 	return src, err
 }

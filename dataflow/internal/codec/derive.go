@@ -23,8 +23,8 @@ var errDepth = fmt.Errorf("the value contains itself, or is nested more than %d 
 
 // coder encodes the value at an address.
 type coder struct {
-	append func(dst []byte, p unsafe.Pointer, depth int) ([]byte, error)
-	decode func(src []byte, p unsafe.Pointer, depth int) ([]byte, error)
+	append func(dst []byte, p unsafe.Pointer, at level) ([]byte, error)
+	decode func(src []byte, p unsafe.Pointer, at level) ([]byte, error)
 	// indirect estimates the memory that the value points to. It is nil if there is none.
 	indirect  func(p unsafe.Pointer, depth int) int
 	signature string
@@ -52,6 +52,8 @@ func (d deriver) derive(t reflect.Type) (*coder, error) {
 	switch kind := t.Kind(); {
 	case t == reflect.TypeFor[time.Time]():
 		*c = timeCoder()
+	case isList(t):
+		*c, err = d.listCoder(t)
 	case encodesItself(t):
 		*c = marshalerCoder(t)
 	case kind <= reflect.Complex128 || kind == reflect.String:
@@ -64,8 +66,10 @@ func (d deriver) derive(t reflect.Type) (*coder, error) {
 		*c, err = d.sliceCoder(t)
 	case kind == reflect.Map:
 		*c, err = d.mapCoder(t)
+		*c = shareable(t, *c)
 	case kind == reflect.Pointer:
 		*c, err = d.pointerCoder(t)
+		*c = shareable(t, *c)
 	default:
 		err = fmt.Errorf("%v has no encoding; use a concrete type, or add the methods MarshalBinary and UnmarshalBinary", t)
 	}
@@ -93,15 +97,15 @@ func (d deriver) structCoder(t reflect.Type) (coder, error) {
 	}
 	c := coder{
 		signature: "{" + strings.Join(names, "; ") + "}",
-		append: func(dst []byte, p unsafe.Pointer, depth int) (_ []byte, err error) {
+		append: func(dst []byte, p unsafe.Pointer, at level) (_ []byte, err error) {
 			for i := 0; i < len(parts) && err == nil; i++ {
-				dst, err = parts[i].append(dst, unsafe.Add(p, parts[i].offset), depth)
+				dst, err = parts[i].append(dst, unsafe.Add(p, parts[i].offset), at)
 			}
 			return dst, err
 		},
-		decode: func(src []byte, p unsafe.Pointer, depth int) (_ []byte, err error) {
+		decode: func(src []byte, p unsafe.Pointer, at level) (_ []byte, err error) {
 			for i := 0; i < len(parts) && err == nil; i++ {
-				src, err = parts[i].decode(src, unsafe.Add(p, parts[i].offset), depth)
+				src, err = parts[i].decode(src, unsafe.Add(p, parts[i].offset), at)
 			}
 			return src, err
 		},
@@ -125,8 +129,8 @@ func (d deriver) arrayCoder(t reflect.Type) (coder, error) {
 	n := t.Len()
 	return coder{
 		signature: "[" + strconv.Itoa(n) + "]" + e.signature,
-		append:    func(dst []byte, p unsafe.Pointer, depth int) ([]byte, error) { return e.appendRun(dst, p, n, depth) },
-		decode:    func(src []byte, p unsafe.Pointer, depth int) ([]byte, error) { return e.decodeRun(src, p, n, depth) },
+		append:    func(dst []byte, p unsafe.Pointer, at level) ([]byte, error) { return e.appendRun(dst, p, n, at) },
+		decode:    func(src []byte, p unsafe.Pointer, at level) ([]byte, error) { return e.decodeRun(src, p, n, at) },
 		indirect:  func(p unsafe.Pointer, depth int) int { return e.indirectRun(p, n, depth) },
 	}, nil
 }
@@ -144,17 +148,17 @@ func (d deriver) elementsOf(t reflect.Type) (elements, error) {
 	return elements{coder: c, size: int(t.Elem().Size()), raw: c.signature == "uint8"}, err
 }
 
-func (e elements) appendRun(dst []byte, p unsafe.Pointer, n, depth int) (_ []byte, err error) {
+func (e elements) appendRun(dst []byte, p unsafe.Pointer, n int, at level) (_ []byte, err error) {
 	if e.raw {
 		return append(dst, unsafe.Slice((*byte)(p), n)...), nil
 	}
 	for i := 0; i < n && err == nil; i++ {
-		dst, err = e.append(dst, unsafe.Add(p, i*e.size), depth)
+		dst, err = e.append(dst, unsafe.Add(p, i*e.size), at)
 	}
 	return dst, err
 }
 
-func (e elements) decodeRun(src []byte, p unsafe.Pointer, n, depth int) (_ []byte, err error) {
+func (e elements) decodeRun(src []byte, p unsafe.Pointer, n int, at level) (_ []byte, err error) {
 	if e.raw {
 		if len(src) < n {
 			return nil, ErrMalformed
@@ -162,7 +166,7 @@ func (e elements) decodeRun(src []byte, p unsafe.Pointer, n, depth int) (_ []byt
 		return src[copy(unsafe.Slice((*byte)(p), n), src):], nil
 	}
 	for i := 0; i < n && err == nil; i++ {
-		src, err = e.decode(src, unsafe.Add(p, i*e.size), depth)
+		src, err = e.decode(src, unsafe.Add(p, i*e.size), at)
 	}
 	return src, err
 }

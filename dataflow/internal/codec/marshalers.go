@@ -33,14 +33,14 @@ func encodesItself(t reflect.Type) bool {
 func marshalerCoder(t reflect.Type) coder {
 	c := coder{
 		signature: "binary",
-		append: func(dst []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+		append: func(dst []byte, p unsafe.Pointer, _ level) ([]byte, error) {
 			data, err := marshal(reflect.NewAt(t, p).Interface())
 			if err != nil {
 				return dst, fmt.Errorf("encode a %v: %w", t, err)
 			}
 			return appendText(dst, data), nil
 		},
-		decode: func(src []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+		decode: func(src []byte, p unsafe.Pointer, _ level) ([]byte, error) {
 			data, rest, err := cutText(src)
 			if err != nil {
 				return nil, err

@@ -21,9 +21,9 @@ var errEmptyElements = errors.New("a slice of elements without data has no encod
 
 // cutCount reads the beginning of a pointer, slice or map. count is -1 for nil. It cannot exceed the remaining bytes by more than the one
 // value that may be empty, so memory follows the bytes that were received.
-func cutCount(src []byte, depth int) (count int, rest []byte, err error) {
+func cutCount(src []byte, at level) (count int, rest []byte, err error) {
 	stated, n := binary.Uvarint(src)
-	if n <= 0 || stated > uint64(len(src)-n)+2 || depth >= maxDepth {
+	if n <= 0 || stated > uint64(len(src)-n)+2 || at.depth >= maxDepth {
 		return 0, nil, ErrMalformed
 	}
 	return int(stated) - 1, src[n:], nil
@@ -34,19 +34,20 @@ func (d deriver) pointerCoder(t reflect.Type) (coder, error) {
 	c, err := d.derive(elem)
 	return coder{
 		signature: "*" + c.signature,
-		append: func(dst []byte, p unsafe.Pointer, depth int) ([]byte, error) {
+		append: func(dst []byte, p unsafe.Pointer, at level) ([]byte, error) {
 			switch target := *(*unsafe.Pointer)(p); {
-			case depth >= maxDepth:
+			case at.depth >= maxDepth:
 				return dst, errDepth
 			case target == nil:
 				return append(dst, 0), nil
 			default:
-				return c.append(append(dst, 2), target, depth+1)
+				at.note(target, elem.Size(), elem)
+				return c.append(append(dst, 2), target, at.deeper())
 			}
 		},
-		decode: func(src []byte, p unsafe.Pointer, depth int) ([]byte, error) {
+		decode: func(src []byte, p unsafe.Pointer, at level) ([]byte, error) {
 			*(*unsafe.Pointer)(p) = nil
-			count, src, err := cutCount(src, depth)
+			count, src, err := cutCount(src, at)
 			if err != nil || count < 0 {
 				return src, err
 			}
@@ -54,7 +55,7 @@ func (d deriver) pointerCoder(t reflect.Type) (coder, error) {
 				return nil, ErrMalformed
 			}
 			*(*unsafe.Pointer)(p) = reflect.New(elem).UnsafePointer()
-			return c.decode(src, *(*unsafe.Pointer)(p), depth+1)
+			return c.decode(src, *(*unsafe.Pointer)(p), at.deeper())
 		},
 		indirect: func(p unsafe.Pointer, depth int) int {
 			if target := *(*unsafe.Pointer)(p); target != nil {
@@ -78,19 +79,20 @@ func (d deriver) sliceCoder(t reflect.Type) (coder, error) {
 	}
 	return coder{
 		signature: "[]" + e.signature,
-		append: func(dst []byte, p unsafe.Pointer, depth int) ([]byte, error) {
+		append: func(dst []byte, p unsafe.Pointer, at level) ([]byte, error) {
 			switch s := (*sliceHeader)(p); {
-			case depth >= maxDepth:
+			case at.depth >= maxDepth:
 				return dst, errDepth
 			case s.data == nil:
 				return append(dst, 0), nil
 			default:
-				return e.appendRun(binary.AppendUvarint(dst, uint64(s.length)+1), s.data, s.length, depth+1)
+				at.note(s.data, uintptr(s.length*e.size), nil)
+				return e.appendRun(binary.AppendUvarint(dst, uint64(s.length)+1), s.data, s.length, at.deeper())
 			}
 		},
-		decode: func(src []byte, p unsafe.Pointer, depth int) ([]byte, error) {
+		decode: func(src []byte, p unsafe.Pointer, at level) ([]byte, error) {
 			*(*sliceHeader)(p) = sliceHeader{}
-			count, src, err := cutCount(src, depth)
+			count, src, err := cutCount(src, at)
 			switch {
 			case err != nil || count < 0:
 				return src, err
@@ -99,9 +101,9 @@ func (d deriver) sliceCoder(t reflect.Type) (coder, error) {
 			case e.raw:
 				*(*[]byte)(p) = make([]byte, count)
 			default:
-				return e.decodeGrowing(src, t, p, count, depth+1)
+				return e.decodeGrowing(src, t, p, count, at.deeper())
 			}
-			return e.decodeRun(src, (*sliceHeader)(p).data, count, depth+1)
+			return e.decodeRun(src, (*sliceHeader)(p).data, count, at.deeper())
 		},
 		indirect: func(p unsafe.Pointer, depth int) int {
 			s := (*sliceHeader)(p)
@@ -112,12 +114,12 @@ func (d deriver) sliceCoder(t reflect.Type) (coder, error) {
 
 // decodeGrowing appends count elements to an empty slice. It allocates in steps, because each of many nested slices could claim all the
 // remaining bytes.
-func (e elements) decodeGrowing(src []byte, t reflect.Type, p unsafe.Pointer, count, depth int) (_ []byte, err error) {
+func (e elements) decodeGrowing(src []byte, t reflect.Type, p unsafe.Pointer, count int, at level) (_ []byte, err error) {
 	const firstStep = 32
 	for s := (*sliceHeader)(p); s.length < count && err == nil; {
 		step := min(count-s.length, max(s.length, firstStep))
 		reflect.NewAt(t, p).Elem().Grow(step)
-		src, err = e.decodeRun(src, unsafe.Add(s.data, s.length*e.size), step, depth)
+		src, err = e.decodeRun(src, unsafe.Add(s.data, s.length*e.size), step, at)
 		s.length += step
 	}
 	return src, err
@@ -127,10 +129,12 @@ func (e elements) decodeGrowing(src []byte, t reflect.Type, p unsafe.Pointer, co
 type entries struct {
 	of         reflect.Type
 	key, value *coder
+	// timeKeys says that the keys contain times, and refers that the entries contain pointers or maps.
+	timeKeys, refers bool
 }
 
 func (d deriver) mapCoder(t reflect.Type) (_ coder, err error) {
-	e := entries{of: t}
+	e := entries{of: t, timeKeys: comparesTimes(t.Key()), refers: mayShare(reflect.SliceOf(t.Key())) || mayShare(reflect.SliceOf(t.Elem()))}
 	if e.key, err = d.derive(t.Key()); err != nil {
 		return coder{}, err
 	}
@@ -151,20 +155,26 @@ func (e entries) each(m reflect.Value, visit func(key, value unsafe.Pointer) err
 	return err
 }
 
-func (e entries) append(dst []byte, p unsafe.Pointer, depth int) ([]byte, error) {
+func (e entries) append(dst []byte, p unsafe.Pointer, at level) ([]byte, error) {
 	m := reflect.NewAt(e.of, p).Elem()
 	switch {
-	case depth >= maxDepth:
+	case at.depth >= maxDepth:
 		return dst, errDepth
 	case m.IsNil():
 		return append(dst, 0), nil
+	}
+	if err := e.checkTimeKeys(m, at); err != nil {
+		return dst, err
+	}
+	if e.refers && at.seen != nil {
+		return e.appendShared(dst, m, at.deeper())
 	}
 	encoded := make([][]byte, 0, m.Len())
 	var buffer []byte
 	err := e.each(m, func(key, value unsafe.Pointer) (err error) {
 		start := len(buffer)
-		if buffer, err = e.key.append(buffer, key, depth+1); err == nil {
-			buffer, err = e.value.append(buffer, value, depth+1)
+		if buffer, err = e.key.append(buffer, key, at.deeper()); err == nil {
+			buffer, err = e.value.append(buffer, value, at.deeper())
 		}
 		encoded = append(encoded, buffer[start:])
 		return err
@@ -177,20 +187,20 @@ func (e entries) append(dst []byte, p unsafe.Pointer, depth int) ([]byte, error)
 	return dst, err
 }
 
-func (e entries) decode(src []byte, p unsafe.Pointer, depth int) ([]byte, error) {
+func (e entries) decode(src []byte, p unsafe.Pointer, at level) ([]byte, error) {
 	m := reflect.NewAt(e.of, p).Elem()
 	m.SetZero()
-	count, src, err := cutCount(src, depth)
+	count, src, err := cutCount(src, at)
 	if err != nil || count < 0 {
 		return src, err
 	}
 	m.Set(reflect.MakeMap(e.of))
 	key, value := reflect.New(e.of.Key()), reflect.New(e.of.Elem())
 	for range count {
-		if src, err = e.key.decode(src, key.UnsafePointer(), depth+1); err != nil {
+		if src, err = e.key.decode(src, key.UnsafePointer(), at.deeper()); err != nil {
 			return nil, err
 		}
-		if src, err = e.value.decode(src, value.UnsafePointer(), depth+1); err != nil {
+		if src, err = e.value.decode(src, value.UnsafePointer(), at.deeper()); err != nil {
 			return nil, err
 		}
 		m.SetMapIndex(key.Elem(), value.Elem())

@@ -2,13 +2,12 @@
 
 package codec
 
-// This file encodes numbers, strings and times. A byte or a boolean is one byte, other integers are varints, and floating-point numbers
+// This file encodes numbers and strings. A byte or a boolean is one byte, other integers are varints, and floating-point numbers
 // are their little-endian bits. A string is its length as a varint, followed by its bytes.
 
 import (
 	"encoding/binary"
 	"reflect"
-	"time"
 	"unsafe"
 )
 
@@ -31,13 +30,13 @@ func bytesCoder[W uint8 | uint32 | uint64](count int) func() coder {
 	size := int(unsafe.Sizeof(W(0)))
 	return func() coder {
 		return coder{
-			append: func(dst []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+			append: func(dst []byte, p unsafe.Pointer, _ level) ([]byte, error) {
 				for _, word := range unsafe.Slice((*W)(p), count) {
 					dst = binary.LittleEndian.AppendUint64(dst, uint64(word))[:len(dst)+size]
 				}
 				return dst, nil
 			},
-			decode: func(src []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+			decode: func(src []byte, p unsafe.Pointer, _ level) ([]byte, error) {
 				if len(src) < count*size {
 					return nil, ErrMalformed
 				}
@@ -54,10 +53,10 @@ func bytesCoder[W uint8 | uint32 | uint64](count int) func() coder {
 
 func signedCoder[N int | int16 | int32 | int64]() coder {
 	return coder{
-		append: func(dst []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+		append: func(dst []byte, p unsafe.Pointer, _ level) ([]byte, error) {
 			return binary.AppendVarint(dst, int64(*(*N)(p))), nil
 		},
-		decode: func(src []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+		decode: func(src []byte, p unsafe.Pointer, _ level) ([]byte, error) {
 			value, n := binary.Varint(src)
 			if n <= 0 || int64(N(value)) != value {
 				return nil, ErrMalformed
@@ -70,10 +69,10 @@ func signedCoder[N int | int16 | int32 | int64]() coder {
 
 func unsignedCoder[N uint | uint16 | uint32 | uint64 | uintptr]() coder {
 	return coder{
-		append: func(dst []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+		append: func(dst []byte, p unsafe.Pointer, _ level) ([]byte, error) {
 			return binary.AppendUvarint(dst, uint64(*(*N)(p))), nil
 		},
-		decode: func(src []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+		decode: func(src []byte, p unsafe.Pointer, _ level) ([]byte, error) {
 			value, n := binary.Uvarint(src)
 			if n <= 0 || uint64(N(value)) != value {
 				return nil, ErrMalformed
@@ -86,8 +85,8 @@ func unsignedCoder[N uint | uint16 | uint32 | uint64 | uintptr]() coder {
 
 func boolCoder() coder {
 	return coder{
-		append: func(dst []byte, p unsafe.Pointer, _ int) ([]byte, error) { return append(dst, *(*byte)(p)), nil },
-		decode: func(src []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+		append: func(dst []byte, p unsafe.Pointer, _ level) ([]byte, error) { return append(dst, *(*byte)(p)), nil },
+		decode: func(src []byte, p unsafe.Pointer, _ level) ([]byte, error) {
 			if len(src) == 0 || src[0] > 1 {
 				return nil, ErrMalformed
 			}
@@ -99,8 +98,10 @@ func boolCoder() coder {
 
 func stringCoder() coder {
 	return coder{
-		append: func(dst []byte, p unsafe.Pointer, _ int) ([]byte, error) { return appendText(dst, *(*string)(p)), nil },
-		decode: func(src []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+		append: func(dst []byte, p unsafe.Pointer, _ level) ([]byte, error) {
+			return appendText(dst, *(*string)(p)), nil
+		},
+		decode: func(src []byte, p unsafe.Pointer, _ level) ([]byte, error) {
 			text, rest, err := cutText(src)
 			*(*string)(p) = string(text)
 			return rest, err
@@ -120,57 +121,4 @@ func cutText(src []byte) (text, rest []byte, err error) {
 	}
 	end := n + int(length)
 	return src[n:end], src[end:], nil
-}
-
-// The zones of an encoded time.
-const (
-	zoneUTC = iota
-	zoneLocal
-	zoneFixed
-	zones
-)
-
-// timeCoder encodes a time as its Unix seconds, and then its nanoseconds times the number of zones plus its zone. A fixed zone is followed
-// by its offset in seconds. A named location therefore keeps its offset at that time, but not its name or its rules.
-func timeCoder() coder {
-	return coder{signature: "time", append: appendTime, decode: decodeTime}
-}
-
-func appendTime(dst []byte, p unsafe.Pointer, _ int) ([]byte, error) {
-	t := *(*time.Time)(p)
-	dst = binary.AppendVarint(dst, t.Unix())
-	nanos := uint64(t.Nanosecond()) * zones
-	switch t.Location() {
-	case time.UTC:
-		return binary.AppendUvarint(dst, nanos+zoneUTC), nil
-	case time.Local:
-		return binary.AppendUvarint(dst, nanos+zoneLocal), nil
-	}
-	_, offset := t.Zone()
-	return binary.AppendVarint(binary.AppendUvarint(dst, nanos+zoneFixed), int64(offset)), nil
-}
-
-func decodeTime(src []byte, p unsafe.Pointer, _ int) ([]byte, error) {
-	seconds, n := binary.Varint(src)
-	if n <= 0 {
-		return nil, ErrMalformed
-	}
-	nanos, m := binary.Uvarint(src[n:])
-	if m <= 0 || nanos/zones >= uint64(time.Second) {
-		return nil, ErrMalformed
-	}
-	src = src[n+m:]
-	t := time.Unix(seconds, int64(nanos/zones))
-	switch nanos % zones {
-	case zoneUTC:
-		t = t.UTC()
-	case zoneFixed:
-		offset, n := binary.Varint(src)
-		if n <= 0 {
-			return nil, ErrMalformed
-		}
-		t, src = t.In(time.FixedZone("", int(offset))), src[n:]
-	}
-	*(*time.Time)(p) = t
-	return src, nil
 }

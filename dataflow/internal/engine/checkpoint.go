@@ -271,9 +271,10 @@ func (t *task) setDirty(bytes int64) {
 }
 
 // throttle pauses the sources while the job is inactive, or any worker has more changes than it may keep in memory.
+// They also wait until all operators of this worker are open, because the tasks of a file source share what they have restored.
 func (e *Engine) throttle(a *attempt) {
 	a.full = a.huge > 0 || a.dirty+a.sealed > e.config.Memory/2
-	if paused := !e.active || a.full || a.anyHas(flagFull); paused != a.paused {
+	if paused := !e.active || !a.open || a.full || a.anyHas(flagFull); paused != a.paused {
 		a.paused = paused
 		for _, t := range a.sources {
 			e.consider(t)

@@ -11,6 +11,8 @@ package eventtime
 //   - The first record has nothing to be compared with. It is believed if the second is not far behind it, or if there is no second.
 //   - Sparse data may never have such a run. When the split falls silent, the second latest of the times that are far ahead is believed,
 //     which no single record can falsify. So is a time that follows such a record after as long a silence as their difference says.
+//
+// A time that leaps ahead of the wall clock, in a split that was not ahead of it, is judged in the same way even if it is within Rules.Jump.
 
 import (
 	"slices"
@@ -24,6 +26,9 @@ const Limit int64 = 1 << 60
 
 // Run is the number of consecutive records that confirm a jump.
 const Run = 16
+
+// minSlack is the difference between two clocks that is always tolerated.
+const minSlack = 1000
 
 // Rules are the settings of a source.
 type Rules struct {
@@ -57,6 +62,8 @@ type Clock struct {
 	low, high int64
 	// heard is the processing time of the last record.
 	heard int64
+	// slack is how far a record may leap ahead of the wall clock. It is at most Rules.Jump.
+	slack int64
 }
 
 // New returns the clock of a split. state is zero for a new split, and now is the processing time.
@@ -66,7 +73,7 @@ func New(rules Rules, state State, now int64) *Clock {
 		rules.Bound, rules.Jump = 2*Limit+1, 2*Limit+1
 		state.Started, state.Ahead = true, nil
 	}
-	c := &Clock{rules: rules, state: state, heard: now}
+	c := &Clock{rules: rules, state: state, heard: now, slack: min(max(rules.Bound, minSlack), rules.Jump)}
 	c.refresh()
 	return c
 }
@@ -116,7 +123,7 @@ func (c *Clock) Admit(times []int64, now int64) int {
 	i := 0
 	for ; i < len(times); i++ {
 		if c.state.Started && len(c.state.Ahead) == 0 {
-			if i += c.admitOrdinary(times[i:]); i == len(times) {
+			if i += c.admitOrdinary(times[i:], now); i == len(times) {
 				break
 			}
 		}
@@ -129,7 +136,7 @@ func (c *Clock) Admit(times []int64, now int64) int {
 }
 
 // admitOrdinary admits the leading records that are neither late nor far ahead, and returns their number.
-func (c *Clock) admitOrdinary(times []int64) int {
+func (c *Clock) admitOrdinary(times []int64, now int64) int {
 	low, high, newest, count := c.low, c.high, c.state.Newest, len(times)
 	for i, t := range times {
 		if t < low || t >= high {
@@ -137,7 +144,7 @@ func (c *Clock) admitOrdinary(times []int64) int {
 			break
 		}
 		if t > newest {
-			if t-newest > c.rules.Jump {
+			if t-newest > c.slack && (t-newest > c.rules.Jump || c.leaps(newest, t, now)) {
 				count = i
 				break
 			}
@@ -151,16 +158,17 @@ func (c *Clock) admitOrdinary(times []int64) int {
 // admit judges any record, and reports whether it is on time.
 func (c *Clock) admit(t, now int64) bool {
 	s := &c.state
-	if !s.Started && len(s.Ahead) > 0 && t >= s.Ahead[0]-c.rules.Jump && c.plausible(s.Ahead[0], now) {
+	if !s.Started && len(s.Ahead) > 0 && t >= s.Ahead[0]-c.rules.Jump && c.plausible(s.Ahead[0], now) && !c.leaps(t, s.Ahead[0], now) {
 		c.believeFirst()
 	}
 	if t < c.low || s.Declared.Contains(t) {
 		return false
 	}
-	reach := c.low + c.rules.Jump
+	newest := c.low
 	if s.Started {
-		reach = max(c.low, s.Newest) + c.rules.Jump
+		newest = max(c.low, s.Newest)
 	}
+	reach := newest + c.rules.Jump
 	if c.rules.WallClock {
 		silence := max(now-c.heard, 0)
 		reach += silence
@@ -169,7 +177,7 @@ func (c *Clock) admit(t, now int64) bool {
 		}
 	}
 	switch {
-	case t <= reach:
+	case t <= reach && !c.leaps(newest, t, now):
 		s.Ahead = s.Ahead[:0]
 		c.believe(t)
 	case !s.Started:
@@ -182,6 +190,11 @@ func (c *Clock) admit(t, now int64) bool {
 		}
 	}
 	return true
+}
+
+// leaps reports whether a step from one time to another overtakes the wall clock, as a record from a fast clock does.
+func (c *Clock) leaps(from, to, now int64) bool {
+	return c.rules.WallClock && from <= now+c.slack && to > max(from, now)+c.slack
 }
 
 // plausible reports whether the wall clock allows event time to jump to t.
@@ -207,15 +220,15 @@ func (c *Clock) jump(now int64) {
 		s.Ahead = slices.Delete(s.Ahead, 0, 1)
 		return
 	}
-	c.catchUp(earliest)
+	c.catchUp(earliest, now)
 }
 
 // catchUp believes t, and then the times of the run that are within reach of it.
-func (c *Clock) catchUp(t int64) {
+func (c *Clock) catchUp(t, now int64) {
 	s := &c.state
 	c.believe(t)
 	slices.Sort(s.Ahead)
-	for len(s.Ahead) > 0 && s.Ahead[0]-s.Newest <= c.rules.Jump {
+	for len(s.Ahead) > 0 && s.Ahead[0]-s.Newest <= c.rules.Jump && !c.leaps(s.Newest, s.Ahead[0], now) {
 		c.believe(s.Ahead[0])
 		s.Ahead = slices.Delete(s.Ahead, 0, 1)
 	}
@@ -232,7 +245,7 @@ func (c *Clock) pending(now int64) (t int64, ok bool) {
 			latest, second = max(latest, t), max(second, min(latest, t))
 		}
 	}
-	if t = second; !c.state.Started {
+	if t = second; !c.state.Started && !c.leaps(now, latest, now) {
 		t = latest
 	}
 	return t, t != progress.Start
@@ -247,6 +260,6 @@ func (c *Clock) Undecided(now int64) bool {
 // Settle decides on the records that are not believed yet. It is called when no further record has come for a while.
 func (c *Clock) Settle(now int64) {
 	if t, ok := c.pending(now); ok {
-		c.catchUp(t)
+		c.catchUp(t, now)
 	}
 }

@@ -119,3 +119,12 @@ func TestSparseLiveDataRecoversFromARestart(t *testing.T) {
 		t.Errorf("the watermark is %d", c.Watermark())
 	}
 }
+
+func TestOneFastClockMakesNothingLate(t *testing.T) {
+	for at := range 4 {
+		c := New(Rules{Bound: 10, Jump: 3_600_000, WallClock: true}, State{}, now)
+		if late := feed(c, now, slices.Insert(series(now-4, 5), at, now+60_000)...); late != nil || c.Watermark() != now-10 {
+			t.Errorf("at %d: watermark %d and late records %v", at, c.Watermark(), late)
+		}
+	}
+}

@@ -39,6 +39,8 @@ type cache[K comparable, S any] struct {
 	context graph.Context
 	stage   *Stage[K]
 	states  codec.Codec[S]
+	// check, if not nil, refuses a state that would not mean the same after decoding.
+	check func(*S) error
 	// entries are in the order in which they were loaded, and table has the index of each key's entry. Entries are large, so this keeps the
 	// table's empty slots cheap, and it puts the keys of the same period next to each other.
 	entries []entry[K, S]
@@ -179,7 +181,10 @@ func (c *cache[K, S]) snapshot(changes *stateapi.Batch) error {
 				changes.Delete(name)
 			}
 		} else {
-			if c.data, err = c.states.Append(appendTimes(c.data[:0], e.reminded[:]), &e.state); err != nil {
+			if c.data, err = c.states.Append(appendTimes(c.data[:0], e.reminded[:]), &e.state); err == nil && c.check != nil {
+				err = c.check(&e.state)
+			}
+			if err != nil {
 				return fmt.Errorf("encode the state of the key %.200s: %w", fmt.Sprint(e.key), err)
 			}
 			if err := putState(changes, name, c.data, &c.key); err != nil {

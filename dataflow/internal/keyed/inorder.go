@@ -12,13 +12,14 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gust-stream/gust/dataflow/internal/codec"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 )
 
 // queuedState is the state of one key. waiting is sorted by time.
 type queuedState[T, S any] struct {
 	own     processState[S]
-	waiting []Stamped[T]
+	waiting codec.List[Stamped[T]]
 }
 
 // sortingProcess is the operator.
@@ -27,13 +28,17 @@ type sortingProcess[K comparable, T, S any] struct {
 
 	caller  caller[K, T, S]
 	records *lane[K, T]
+	ready   []Stamped[T]
 }
 
 func planInOrder[S any, K comparable, T any](records *lane[K, T], options ProcessOptions) NewProcess[K, T, S] {
-	states := codecOf[queuedState[T, S]](records.stage)
+	states, check := codecOf[queuedState[T, S]](records.stage), codecOf[S](records.stage).Checker()
 	return func(c graph.Context, bind func(*Call[K, S]) Function[T]) Operator {
 		p := &sortingProcess[K, T, S]{records: records}
 		p.perKey = newPerKey(c, records.stage, states, p)
+		if check != nil {
+			p.check = func(s *queuedState[T, S]) error { return check(&s.own.value) }
+		}
 		attach(&p.caller, p.perKey, options, bind)
 		return p
 	}
@@ -45,23 +50,25 @@ func (p *sortingProcess[K, T, S]) Process(_ int, b graph.Batch) error {
 		return foreignBatch(b)
 	}
 	return eachRow(p.perKey, rows, func(i int, s *queuedState[T, S]) {
-		s.waiting = insertByTime(s.waiting, Stamped[T]{rows.times[i], rows.values[i]})
+		insertByTime(&s.waiting, Stamped[T]{rows.times[i], rows.values[i]})
 	})
 }
 
 func (p *sortingProcess[K, T, S]) due(s *queuedState[T, S]) (event, processing int64, empty bool) {
-	if event, processing, empty = p.caller.due(&s.own); len(s.waiting) > 0 {
-		event, empty = min(event, s.waiting[0].time), false
+	if event, processing, empty = p.caller.due(&s.own); !s.waiting.Empty() {
+		event, empty = min(event, s.waiting.First().time), false
 	}
 	return event, processing, empty
 }
 
 func (p *sortingProcess[K, T, S]) fire(key K, s *queuedState[T, S], k clock, t int64) {
-	if k != eventClock || len(s.waiting) == 0 || s.waiting[0].time != t {
+	if k != eventClock || s.waiting.Empty() || s.waiting.First().time != t {
 		p.caller.fire(key, &s.own, k, t)
 		return
 	}
-	ready, err := p.sorted(s.waiting[:countUpTo(s.waiting, t)])
+	p.ready = p.ready[:0]
+	eachWithin(&s.waiting, t, t, func(r *Stamped[T]) { p.ready = append(p.ready, *r) })
+	ready, err := p.sorted(p.ready)
 	if err != nil {
 		p.caller.call.Fail(fmt.Errorf("encode a record: %w", err))
 	}
@@ -74,7 +81,8 @@ func (p *sortingProcess[K, T, S]) fire(key K, s *queuedState[T, S], k clock, t i
 	for ; i < len(ready); i++ {
 		p.caller.deliver(key, &s.own, &ready[i].value, t)
 	}
-	s.waiting = dropUpTo(s.waiting, t)
+	clear(p.ready)
+	dropUpTo(&s.waiting, t)
 }
 
 // sorted returns the records in the order of their encodings.
@@ -84,7 +92,7 @@ func (p *sortingProcess[K, T, S]) sorted(records []Stamped[T]) (_ []Stamped[T], 
 	}
 	encodings, indexes := make([][]byte, len(records)), make([]int, len(records))
 	for i := range records {
-		if encodings[i], err = p.records.values.Append(nil, &records[i].value); err != nil {
+		if encodings[i], err = p.records.values.AppendCanonical(nil, &records[i].value); err != nil {
 			return nil, err
 		}
 		indexes[i] = i

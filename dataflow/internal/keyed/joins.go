@@ -7,8 +7,8 @@ package keyed
 import (
 	"fmt"
 	"slices"
-	"sort"
 
+	"github.com/gust-stream/gust/dataflow/internal/codec"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 )
@@ -70,9 +70,15 @@ func WindowJoin[K comparable, L, R, O any](
 	}
 }
 
+// timedSides is the state of one key in an interval join.
+type timedSides[L, R any] struct {
+	left  codec.List[Stamped[L]]
+	right codec.List[Stamped[R]]
+}
+
 // intervalJoin keeps the records of each side, sorted by time, until no partner for them can arrive.
 type intervalJoin[K comparable, L, R, O any] struct {
-	*perKey[K, sides[Stamped[L], Stamped[R]]]
+	*perKey[K, timedSides[L, R]]
 	left         *lane[K, L]
 	right        *lane[K, R]
 	lower, upper int64
@@ -84,7 +90,7 @@ type intervalJoin[K comparable, L, R, O any] struct {
 func IntervalJoin[K comparable, L, R, O any](
 	s *Stage[K], leftKey func(L) K, rightKey func(R) K, lower, upper int64, join func(L, R) O,
 ) (Input[L], Input[R], Plan[O]) {
-	left, right, states := newLane[L](s, recordBatch), newLane[R](s, recordBatch), codecOf[sides[Stamped[L], Stamped[R]]](s)
+	left, right, states := newLane[L](s, recordBatch), newLane[R](s, recordBatch), codecOf[timedSides[L, R]](s)
 	return recordInput(left, leftKey, toFrontier), recordInput(right, rightKey, toFrontier), Plan[O]{
 		StateType: fmt.Sprintf("interval join/1; from %d to %d; key %s; left %s; right %s",
 			lower, upper, s.keys.Signature, left.values.Signature, right.values.Signature),
@@ -98,62 +104,65 @@ func IntervalJoin[K comparable, L, R, O any](
 
 func (j *intervalJoin[K, L, R, O]) Process(input int, b graph.Batch) error {
 	if rows := j.left.rowsOf(b); input == 0 && rows != nil {
-		return eachRow(j.perKey, rows, func(i int, s *sides[Stamped[L], Stamped[R]]) {
+		return eachRow(j.perKey, rows, func(i int, s *timedSides[L, R]) {
 			t := rows.times[i]
-			for _, r := range within(s.right, t+j.lower, t+j.upper) {
+			eachWithin(&s.right, t+j.lower, t+j.upper, func(r *Stamped[R]) {
 				j.out.Add(j.join(rows.values[i], r.value), max(t, r.time))
-			}
-			s.left = insertByTime(s.left, Stamped[L]{t, rows.values[i]})
+			})
+			insertByTime(&s.left, Stamped[L]{t, rows.values[i]})
 		})
 	}
 	if rows := j.right.rowsOf(b); input == 1 && rows != nil {
-		return eachRow(j.perKey, rows, func(i int, s *sides[Stamped[L], Stamped[R]]) {
+		return eachRow(j.perKey, rows, func(i int, s *timedSides[L, R]) {
 			t := rows.times[i]
-			for _, l := range within(s.left, t-j.upper, t-j.lower) {
+			eachWithin(&s.left, t-j.upper, t-j.lower, func(l *Stamped[L]) {
 				j.out.Add(j.join(l.value, rows.values[i]), max(t, l.time))
-			}
-			s.right = insertByTime(s.right, Stamped[R]{t, rows.values[i]})
+			})
+			insertByTime(&s.right, Stamped[R]{t, rows.values[i]})
 		})
 	}
 	return foreignBatch(b)
 }
 
-// countUpTo returns the number of records whose time is t or earlier.
-func countUpTo[T any](records []Stamped[T], t int64) int {
-	return sort.Search(len(records), func(i int) bool { return records[i].time > t })
-}
-
-func within[T any](records []Stamped[T], first, last int64) []Stamped[T] {
-	return records[countUpTo(records, first-1):countUpTo(records, last)]
-}
-
-func insertByTime[T any](records []Stamped[T], record Stamped[T]) []Stamped[T] {
-	return slices.Insert(records, countUpTo(records, record.time), record)
-}
-
-func dropUpTo[T any](records []Stamped[T], t int64) []Stamped[T] {
-	n := countUpTo(records, t)
-	if n == len(records) {
-		return nil
+// eachWithin visits the records whose times are from first to last, inclusively.
+func eachWithin[T any](records *codec.List[Stamped[T]], first, last int64, visit func(*Stamped[T])) {
+	for p := records.Search(func(r *Stamped[T]) bool { return r.time >= first }); ; p = records.Next(p) {
+		r := records.At(p)
+		if r == nil || r.time > last {
+			return
+		}
+		visit(r)
 	}
-	clear(records[:n])
-	return records[n:]
 }
 
-func (j *intervalJoin[K, L, R, O]) due(s *sides[Stamped[L], Stamped[R]]) (event, processing int64, empty bool) {
+func insertByTime[T any](records *codec.List[Stamped[T]], record Stamped[T]) {
+	records.Insert(records.Search(func(r *Stamped[T]) bool { return r.time > record.time }), record)
+}
+
+func dropUpTo[T any](records *codec.List[Stamped[T]], t int64) {
+	for !records.Empty() && records.First().time <= t {
+		records.Delete(codec.Place{})
+	}
+	if records.Empty() {
+		*records = codec.List[Stamped[T]]{}
+	}
+}
+
+func (j *intervalJoin[K, L, R, O]) due(s *timedSides[L, R]) (event, processing int64, empty bool) {
 	event = progress.End
-	if len(s.left) > 0 {
-		event = s.left[0].time + j.upper
+	if !s.left.Empty() {
+		event = s.left.First().time + j.upper
 	}
-	if len(s.right) > 0 {
-		event = min(event, s.right[0].time-j.lower)
+	if !s.right.Empty() {
+		event = min(event, s.right.First().time-j.lower)
 	}
-	return event, progress.End, len(s.left)+len(s.right) == 0
+	return event, progress.End, s.left.Empty() && s.right.Empty()
 }
 
-func (j *intervalJoin[K, L, R, O]) fire(_ K, s *sides[Stamped[L], Stamped[R]], _ clock, _ int64) {
+func (j *intervalJoin[K, L, R, O]) fire(_ K, s *timedSides[L, R], _ clock, _ int64) {
 	complete := min(j.input, rangeLimit) - 1
-	s.left, s.right = dropUpTo(s.left, complete-j.upper), dropUpTo(s.right, complete+j.lower)
+	dropUpTo(&s.left, complete-j.upper)
+	dropUpTo(&s.right, complete+j.lower)
 }
 
 // frontier is that of the input, because a result is no earlier than the record that completes it. The task ends only when it has

@@ -7,8 +7,8 @@ package keyed
 import (
 	"errors"
 	"fmt"
-	"slices"
 
+	"github.com/gust-stream/gust/dataflow/internal/codec"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 )
@@ -40,7 +40,7 @@ type processState[S any] struct {
 	// latest is the greatest event time of the key's calls, and used is the time from which the expiry counts.
 	latest, used int64
 	// timers are sorted, for each clock.
-	timers [2][]int64
+	timers [2]codec.List[int64]
 }
 
 // Call is what a process function can do during one call. One task uses the same Call for all its calls.
@@ -134,15 +134,21 @@ func (c *Call[K, S]) DeleteProcessingTimer(at int64) { c.unset(processingClock, 
 func (c *Call[K, S]) set(k clock, at int64) {
 	if err := checkTime(at); err != nil {
 		c.Fail(fmt.Errorf("set a timer: %w", err))
-	} else if i, found := slices.BinarySearch(c.state.timers[k], at); !found {
-		c.state.timers[k] = slices.Insert(c.state.timers[k], i, at)
+	} else if i, found := findTimer(&c.state.timers[k], at); !found {
+		c.state.timers[k].Insert(i, at)
 	}
 }
 
 func (c *Call[K, S]) unset(k clock, at int64) {
-	if i, found := slices.BinarySearch(c.state.timers[k], at); found {
-		c.state.timers[k] = slices.Delete(c.state.timers[k], i, i+1)
+	if i, found := findTimer(&c.state.timers[k], at); found {
+		c.state.timers[k].Delete(i)
 	}
+}
+
+func findTimer(timers *codec.List[int64], at int64) (place codec.Place, found bool) {
+	place = timers.Search(func(t *int64) bool { return *t >= at })
+	t := timers.At(place)
+	return place, t != nil && *t == at
 }
 
 // caller calls a process function. It has the rules of perKey.
@@ -172,10 +178,13 @@ func Process[S any, K comparable, T any](s *Stage[K], key func(T) K, options Pro
 	if options.InOrder {
 		return recordInput(records, key, toFrontier), stateType + "; in order " + records.values.Signature, planInOrder[S](records, options)
 	}
-	states := codecOf[processState[S]](s)
+	states, check := codecOf[processState[S]](s), codecOf[S](s).Checker()
 	return recordInput(records, key, toFrontier), stateType, func(c graph.Context, bind func(*Call[K, S]) Function[T]) Operator {
 		p := &process[K, T, S]{records: records}
 		p.perKey = newPerKey(c, s, states, &p.caller)
+		if check != nil {
+			p.check = func(s *processState[S]) error { return check(&s.value) }
+		}
 		attach(&p.caller, p.perKey, options, bind)
 		return p
 	}
@@ -205,13 +214,13 @@ func (p *caller[K, T, S]) deliver(key K, s *processState[S], record *T, t int64)
 	if c.Key, c.Time, c.state, c.last = key, t, s, false; c.options.Untimed {
 		c.Time = 0
 	}
-	if !s.set && len(s.timers[eventClock])+len(s.timers[processingClock]) == 0 {
+	if !s.set && s.timers[eventClock].Empty() && s.timers[processingClock].Empty() {
 		s.latest = c.Time
 	}
 	// The state may have expired without its timer having fired yet. An earlier timer must still see it. A record's own time is no proof
 	// of the expiry, because it may be wrong, or earlier records may follow it.
-	now, timers := c.expiryTime(), s.timers[c.expiryClock()]
-	if expiry := p.expiry(s); now >= expiry && (c.options.ByClock || *c.input >= expiry) && (len(timers) == 0 || timers[0] > expiry) {
+	now, timers := c.expiryTime(), &s.timers[c.expiryClock()]
+	if expiry := p.expiry(s); now >= expiry && (c.options.ByClock || *c.input >= expiry) && (timers.Empty() || *timers.First() > expiry) {
 		c.ClearState()
 	}
 	s.latest, s.used = max(s.latest, c.Time), max(s.used, now)
@@ -228,9 +237,9 @@ func (p *caller[K, T, S]) expiry(s *processState[S]) int64 {
 
 func (p *caller[K, T, S]) due(s *processState[S]) (event, processing int64, empty bool) {
 	due := dueTimes{progress.End, progress.End}
-	for k, timers := range &s.timers {
-		if len(timers) > 0 {
-			due[k] = timers[0]
+	for k := range &s.timers {
+		if timers := &s.timers[k]; !timers.Empty() {
+			due[k] = *timers.First()
 		}
 	}
 	empty = !s.set && min(due[eventClock], due[processingClock]) == progress.End
@@ -242,11 +251,11 @@ func (p *caller[K, T, S]) due(s *processState[S]) (event, processing int64, empt
 func (p *caller[K, T, S]) fire(key K, s *processState[S], k clock, t int64) {
 	c := &p.call
 	c.Key, c.state, c.last = key, s, k == processingClock && c.Ended()
-	if len(s.timers[k]) == 0 || s.timers[k][0] != t {
+	if s.timers[k].Empty() || *s.timers[k].First() != t {
 		c.ClearState()
 		return
 	}
-	s.timers[k] = s.timers[k][1:]
+	s.timers[k].Delete(codec.Place{})
 	callback := p.function.OnTimer
 	if c.Time = t; k == processingClock {
 		callback, c.Time = p.function.OnProcessingTimer, max(s.latest, *c.output)

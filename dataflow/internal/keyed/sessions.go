@@ -6,8 +6,8 @@ package keyed
 
 import (
 	"fmt"
-	"slices"
 
+	"github.com/gust-stream/gust/dataflow/internal/codec"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 )
@@ -21,7 +21,7 @@ type session[A any] struct {
 
 // sessions is the operator. The state of a key is its open sessions, sorted by time.
 type sessions[K comparable, T, A, O any] struct {
-	*perKey[K, []session[A]]
+	*perKey[K, codec.List[session[A]]]
 	lanes  foldLanes[K, T, A]
 	gap    int64
 	fold   Fold[T, A]
@@ -34,7 +34,7 @@ type sessions[K comparable, T, A, O any] struct {
 func Sessions[K comparable, T, A, O any](
 	s *Stage[K], key func(T) K, gap int64, kind string, fold Fold[T, A], result func(key K, window progress.Range, acc *A) O,
 ) (Input[T], Plan[O]) {
-	lanes, states := newFoldLanes(s, fold), codecOf[[]session[A]](s)
+	lanes, states := newFoldLanes(s, fold), codecOf[codec.List[session[A]]](s)
 	return lanes.input(key, fold, nil), Plan[O]{
 		StateType: fmt.Sprintf("sessions/1; gap %d; key %s; %s %s", gap, s.keys.Signature, kind, lanes.partials.values.Signature),
 		New: func(c graph.Context, out graph.Consumer[O]) Operator {
@@ -47,12 +47,12 @@ func Sessions[K comparable, T, A, O any](
 
 func (o *sessions[K, T, A, O]) Process(_ int, b graph.Batch) error {
 	if rows := o.lanes.partials.rowsOf(b); rows != nil {
-		return eachRow(o.perKey, rows, func(i int, open *[]session[A]) {
+		return eachRow(o.perKey, rows, func(i int, open *codec.List[session[A]]) {
 			o.fold.merge(o.extend(open, rows.times[i]), o.at[:], rows.values[i:i+1], nil)
 		})
 	}
 	if rows := o.lanes.records.rowsOf(b); rows != nil {
-		return eachRow(o.perKey, rows, func(i int, open *[]session[A]) {
+		return eachRow(o.perKey, rows, func(i int, open *codec.List[session[A]]) {
 			o.fold.add(o.extend(open, rows.times[i]), o.at[:], rows.values[i:i+1], rows.times[i:i+1])
 		})
 	}
@@ -60,42 +60,36 @@ func (o *sessions[K, T, A, O]) Process(_ int, b graph.Batch) error {
 }
 
 // extend makes a session include the time t, returns its accumulator, and sets o.at to the slot of that.
-func (o *sessions[K, T, A, O]) extend(open *[]session[A], t int64) []A {
-	list, end := *open, t+o.gap
-	// i becomes the first session that ends at t or later.
-	i := 0
-	for to := len(list); i < to; {
-		if middle := (i + to) / 2; list[middle].end < t {
-			i = middle + 1
-		} else {
-			to = middle
-		}
+func (o *sessions[K, T, A, O]) extend(open *codec.List[session[A]], t int64) []A {
+	reaches := func(s *session[A]) bool { return s.end >= t }
+	place, end := open.Search(reaches), t+o.gap
+	s := open.At(place)
+	if s == nil || s.start > end {
+		o.at[0] = freshSlot
+		return open.Insert(place, session[A]{start: t, end: end}).acc[:]
 	}
-	if i == len(list) || list[i].start > end {
-		*open, o.at[0] = slices.Insert(list, i, session[A]{start: t, end: end}), freshSlot
-		return (*open)[i].acc[:]
-	}
-	s := &list[i]
 	s.start, s.end, o.at[0] = min(s.start, t), max(s.end, end), 0
-	if i+1 < len(list) && list[i+1].start <= end {
-		s.end = list[i+1].end
-		o.fold.merge(s.acc[:], o.at[:], list[i+1].acc[:], nil)
-		*open = slices.Delete(list, i+1, i+2)
+	place = open.Next(place)
+	if next := open.At(place); next != nil && next.start <= end {
+		s.end = next.end
+		o.fold.merge(s.acc[:], o.at[:], next.acc[:], nil)
+		open.Delete(place)
+		s = open.At(open.Search(reaches))
 	}
 	return s.acc[:]
 }
 
-func (o *sessions[K, T, A, O]) due(open *[]session[A]) (event, processing int64, empty bool) {
-	if len(*open) == 0 {
+func (o *sessions[K, T, A, O]) due(open *codec.List[session[A]]) (event, processing int64, empty bool) {
+	if open.Empty() {
 		return progress.End, progress.End, true
 	}
-	return (*open)[0].end, progress.End, false
+	return open.First().end, progress.End, false
 }
 
-func (o *sessions[K, T, A, O]) fire(key K, open *[]session[A], _ clock, _ int64) {
-	s := &(*open)[0]
+func (o *sessions[K, T, A, O]) fire(key K, open *codec.List[session[A]], _ clock, _ int64) {
+	s := open.First()
 	o.out.Add(o.result(key, progress.Range{From: s.start, To: s.end}, &s.acc[0]), s.end-1)
-	*s, *open = session[A]{}, (*open)[1:]
+	open.Delete(codec.Place{})
 }
 
 // frontier is the result time of the earliest session that is open or could still begin.

@@ -173,7 +173,9 @@ func (m *meter) set(bytes int64) { m.bytes, m.next = bytes, m.updates+min(m.upda
 // Buffer collects results for a consumer.
 type Buffer[O any] struct {
 	// To receives the results.
-	To     graph.Consumer[O]
+	To graph.Consumer[O]
+	// Detach, if not nil, replaces a result by a copy that shares nothing with the state.
+	Detach func(*O)
 	values []O
 	times  []int64
 	err    error
@@ -185,6 +187,9 @@ const bufferLength = 256
 // Add adds a result. The next Flush returns any error.
 func (b *Buffer[O]) Add(value O, time int64) {
 	b.values, b.times = append(b.values, value), append(b.times, time)
+	if b.Detach != nil {
+		b.Detach(&b.values[len(b.values)-1])
+	}
 	if len(b.values) == bufferLength {
 		b.err = b.Flush()
 	}

@@ -97,6 +97,19 @@ func admit(p paced) (inTime, late []event) {
 	return inTime, late
 }
 
+// inOpenWindows returns the records whose tumbling window their split has not finished.
+func inOpenWindows(p paced, size int64) (open []event) {
+	for _, split := range p {
+		var newest int64
+		for _, e := range split {
+			if newest = max(newest, e.Time); e.Time-e.Time%size+size > newest-bound {
+				open = append(open, e)
+			}
+		}
+	}
+	return open
+}
+
 func reference(left, right paced) (want []string) {
 	lefts, late := admit(left)
 	rights, _ := admit(right)
@@ -125,10 +138,12 @@ func reference(left, right paced) (want []string) {
 			sums[w] += e.Value
 		}
 		sums[window{"timers", e.Key, e.Time + 3}] = sumUntil(lefts, e.Key, e.Time+3)
-		for _, r := range rights {
+		for _, r := range inOpenWindows(right, 10) {
 			if r.Key == e.Key && r.Time/10 == e.Time/10 {
 				want = append(want, line("join", e.Value, r.Value))
 			}
+		}
+		for _, r := range rights {
 			if r.Key == e.Key && r.Time >= e.Time-4 && r.Time <= e.Time+6 {
 				want = append(want, line("interval", e.Value, r.Value))
 			}

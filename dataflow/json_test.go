@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dataflow
+
+// This file compares the format JSON with package encoding/json on generated input, and tests its additions.
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+type jsonSample struct {
+	S    string
+	I    int64
+	Tiny int8 `json:"k,omitempty"`
+	U    uint64
+	F    float32
+	B    bool
+	T    time.Time
+	N    json.Number
+	R    json.RawMessage
+	P    *int
+	A    any
+	L    []int
+	O    struct{ S, I string }
+}
+
+func generateObject(rng *rand.Rand, depth int) string {
+	names := strings.Fields(`s S i k K \u212a u f b t n r p a l o o o other Tiny é`)
+	values := strings.Fields(`"" "a" "0123456789abcdef" "0123456\"89,}" "012345é789" "\ud83d" "2026-01-01T00:00:00+01:00" 0 -0 1 -1 128 1.5 1e2 1e40 01 1.
+		9223372036854775807 9223372036854775808 89014103211118510720 true false null null [] [1,2] {}`)
+	members := make([]string, 1+rng.IntN(3))
+	for i := range members {
+		value := values[rng.IntN(len(values))]
+		if depth > 0 && rng.IntN(5) == 0 {
+			value = generateObject(rng, depth-1)
+		}
+		members[i] = `"` + names[rng.IntN(len(names))] + `":` + value
+	}
+	return "{" + strings.Join(members, ",") + "}"
+}
+
+func compareJSON(t *testing.T, format Format[jsonSample], data []byte) {
+	t.Helper()
+	var got, want jsonSample
+	if err, wantErr := format.Decode(data, &got), json.Unmarshal(data, &want); fmt.Sprint(err) != fmt.Sprint(wantErr) || !reflect.DeepEqual(got, want) {
+		t.Fatalf("%q gives %+v and %v, want %+v and %v", data, got, err, want, wantErr)
+	}
+}
+
+func TestJSONOnGeneratedInput(t *testing.T) {
+	const noise = " \n\x00\xff\"\\,:{}[]0-.e"
+	rng, format := rand.New(rand.NewPCG(1, 2)), JSON[jsonSample]()
+	rigEqual(t, jsonFieldsOf(reflect.TypeFor[jsonSample]()) != nil, true)
+	for range 30_000 {
+		data := []byte(generateObject(rng, 2))
+		at := rng.IntN(len(data) + 1)
+		compareJSON(t, format, data)
+		compareJSON(t, format, data[:at])
+		compareJSON(t, format, slices.Insert(data, at, noise[rng.IntN(len(noise))]))
+	}
+}
+
+func FuzzJSON(f *testing.F) {
+	format := JSON[jsonSample]()
+	f.Add([]byte(`{"s":"a","i":1,"o":{"s":"b"},"l":[1]}`))
+	f.Fuzz(func(t *testing.T, data []byte) { compareJSON(t, format, data) })
+}
+
+func TestJSONReadsDurationsAsStrings(t *testing.T) {
+	type laps struct{ Laps []time.Duration }
+	for _, n := range []int{2, 2 * maxRewrites} {
+		var got laps
+		rigEqual(t, JSON[laps]().Decode([]byte(`{"laps": [`+strings.Repeat(`"1.5µs" , `, n)+`1500]}`), &got), nil)
+		rigEqual(t, got.Laps, slices.Repeat([]time.Duration{1500}, n+1))
+	}
+}
+
+func TestJSONNamesTheKeyOfAResult(t *testing.T) {
+	type visit struct{ user string }
+	format, result := JSON[Result[visit, float64]](), Result[visit, float64]{Key: visit{"ann"}}
+	if data, err := format.Append(nil, &result); !strings.Contains(string(data), `"key":{"user":"ann"},"start"`) {
+		t.Errorf("got %s and %v", data, err)
+	}
+	result.Value = math.NaN()
+	_, err := format.Append(nil, &result)
+	rigFails(t, err, "NaN", "ann")
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dataflow
+
+// This file handles the records whose time their split has finished.
+//
+// An edge to windows carries only the whole windows of what the task has stated, and the task states no more than the split has finished.
+// A record outside the split's whole windows can therefore still take that edge, whatever the other splits have done.
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/dataflow/internal/graph"
+)
+
+// warnEvery is the least time between two warnings of one split's dropped records, and between two reports of one task.
+const warnEvery = 30 * time.Second
+
+// lateness is what a source's task needs for such records.
+type lateness struct {
+	// keyedEdges and sinkEdges are those that the main output leads to. They are empty if the bound alone decides what is late.
+	keyedEdges, sinkEdges []int
+	// reportError, if not nil, shows an error as a problem of the stage. reportAt is the earliest time for the next one.
+	reportError func(error)
+	reportAt    time.Time
+}
+
+func (h *sourceHead[T]) findEdges(from *outlet) {
+	for _, r := range from.readers {
+		switch {
+		case r.input == nil:
+			for _, out := range r.node.outlets {
+				h.findEdges(out)
+			}
+		case r.node.stage.kind == graph.Sink:
+			h.sinkEdges = append(h.sinkEdges, h.task.edges[r])
+		default:
+			h.keyedEdges = append(h.keyedEdges, h.task.edges[r])
+		}
+	}
+}
+
+// closedEdges returns the keyed edges that can no longer take a split's record of the time t.
+func (h *sourceHead[T]) closedEdges(s *splitState[T], t int64) (closed []int) {
+	if len(h.keyedEdges) == 0 || outside(s.Split).Contains(t) {
+		return h.keyedEdges
+	}
+	finished := s.clock.Finished()
+	for _, edge := range h.keyedEdges {
+		if round := h.task.graph.Edges[edge].Round; round == nil || round(finished).Contains(t) {
+			closed = append(closed, edge)
+		}
+	}
+	return closed
+}
+
+// behind takes a batch of one record, and reports whether all its windows are open. Otherwise the record is late, and behind passes it to
+// those operators that can still use it.
+func (h *sourceHead[T]) behind(s *splitState[T], values []T, times []int64) (keep bool, err error) {
+	closed := h.closedEdges(s, times[0])
+	if len(closed) == 0 && len(h.keyedEdges) > 0 {
+		return true, nil
+	}
+	if h.report.Late++; h.emitLate != nil {
+		h.late.add(&values[0], times[0])
+	} else {
+		h.warnOfDrop(s, times[0])
+	}
+	if len(closed) == len(h.keyedEdges) {
+		return false, nil
+	}
+	// No other record may be held in the stage while edges are closed.
+	if err := h.task.release(true); err != nil {
+		return false, err
+	}
+	h.task.closed = slices.Concat(closed, h.sinkEdges)
+	defer func() { h.task.closed = nil }()
+	if err := h.emit(values, times); err != nil {
+		return false, err
+	}
+	return false, h.task.release(true)
+}
+
+func (h *sourceHead[T]) warnOfDrop(s *splitState[T], t int64) {
+	if s.dropped++; h.now.Before(s.warnAt) {
+		return
+	}
+	const advice = "raise the bound for out-of-order records, or read dataflow.Late"
+	s.warnAt = h.now.Add(warnEvery)
+	h.task.Log().Warn("dropping late records; "+advice,
+		zap.String("split", s.ID), zap.Int64("dropped", s.dropped), zap.Time("record_time", time.UnixMilli(t).UTC()))
+	if h.reportError != nil && !h.now.Before(h.reportAt) {
+		h.reportAt = s.warnAt
+		h.reportError(fmt.Errorf("late records of split %q are dropped; %s", s.ID, advice))
+	}
+}
