@@ -27,7 +27,7 @@ type jsonFormat[T any] struct {
 	revealsKey bool
 }
 
-// maxRewrites is the number of durations in one record that are rewritten as numbers. Each costs a pass over the record.
+// maxRewrites is the number of durations in one record from which the lenient decoder takes over. Each rewrite costs a pass over the record.
 const maxRewrites = 64
 
 func (f *jsonFormat[T]) Decode(data []byte, value *T) error {
@@ -37,7 +37,7 @@ func (f *jsonFormat[T]) Decode(data []byte, value *T) error {
 		}
 	}
 	var zero T
-	for range maxRewrites {
+	for n := 0; n != maxRewrites || hasLongNumber(data); n++ {
 		*value = zero
 		err := json.Unmarshal(data, value)
 		if data = rewriteDuration(data, err); data == nil {
@@ -46,6 +46,17 @@ func (f *jsonFormat[T]) Decode(data []byte, value *T) error {
 	}
 	*value = zero
 	return lenient.Unmarshal(data, value)
+}
+
+// hasLongNumber reports whether data has a run of digits that the lenient decoder could wrap around.
+func hasLongNumber(data []byte) bool {
+	digits := 0
+	return slices.ContainsFunc(data, func(c byte) bool {
+		if digits++; c < '0' || c > '9' {
+			digits = 0
+		}
+		return digits == 20
+	})
 }
 
 // rewriteDuration returns data with a number in place of the duration that err is about, or nil. Release 0.2.0 wrote durations as strings.

@@ -80,6 +80,7 @@ func TestJSONReadsDurationsAsStrings(t *testing.T) {
 		var got laps
 		rigEqual(t, JSON[laps]().Decode([]byte(`{"laps": [`+strings.Repeat(`"1.5µs" , `, n)+`1500]}`), &got), nil)
 		rigEqual(t, got.Laps, slices.Repeat([]time.Duration{1500}, n+1))
+		rigFails(t, JSON[laps]().Decode([]byte(`{"laps": [`+strings.Repeat(`"1s", `, n)+`25000000000000000000]}`), &got), "25000000000000000000")
 	}
 }
 
