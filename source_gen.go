@@ -10,12 +10,12 @@ import "embed"
 //go:embed cluster/*[^t].go cluster/client.go cluster/format.go
 //go:embed cluster/statestore/*[^t].go
 //go:embed config/*[^t].go config/lenient.go config/redact.go config/support.go
-//go:embed dataflow/*[^t].go dataflow/format.go dataflow/halt.go dataflow/output.go dataflow/sideoutput.go
+//go:embed dataflow/*[^t].go dataflow/format.go dataflow/halt.go dataflow/json_fast.go dataflow/output.go dataflow/sideoutput.go
 //go:embed dataflow/bridge/*[^t].go dataflow/bridge/bolt.go dataflow/bridge/component.go dataflow/bridge/spout.go
 //go:embed dataflow/dataflowtest/*[^t].go dataflow/dataflowtest/input.go dataflow/dataflowtest/output.go
 //go:embed dataflow/files/*[^t].go dataflow/files/list.go dataflow/files/text.go
 //go:embed dataflow/internal/ambient/*[^t].go dataflow/internal/ambient/ambient.go
-//go:embed dataflow/internal/codec/*[^t].go
+//go:embed dataflow/internal/codec/*[^t].go dataflow/internal/codec/list.go
 //go:embed dataflow/internal/each/*[^t].go
 //go:embed dataflow/internal/engine/*[^t].go dataflow/internal/engine/attempt.go dataflow/internal/engine/checkpoint.go dataflow/internal/engine/host.go dataflow/internal/engine/inherit.go dataflow/internal/engine/layout.go
 //go:embed dataflow/internal/eventtime/*[^t].go

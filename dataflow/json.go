@@ -79,6 +79,10 @@ func (f *jsonFormat[T]) Append(dst []byte, value *T) ([]byte, error) {
 		record = result.withRevealedKey()
 	}
 	data, err := json.Marshal(record)
+	if e, ok := errors.AsType[*json.MarshalerError](err); ok && (e.Type == reflect.TypeFor[time.Time]() || e.Type == reflect.TypeFor[*time.Time]()) {
+		// One wrong timestamp can put a window beyond the year 9999, which must not halt the job.
+		data, err = lenient.Marshal(record)
+	}
 	if e, ok := errors.AsType[*json.UnsupportedValueError](err); ok && e.Value.CanFloat() { // any other such value is a cycle
 		err = fmt.Errorf("%w, in the record %s", err, abbreviate(fmt.Sprintf("%+v", *value)))
 	}
