@@ -20,6 +20,12 @@ keys:
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: true
     doc: Whether Java spouts with topology.max.spout.pending time out the tuples that a rebalance has lost as soon as the new workers are up. A topology may set it.
+  - key: gust.worker.java.fast
+    checks: [{is: IsBoolean}]
+    doc: Whether Java workers use gust's queues, acking and waiting in place of Storm's. It is off unless it is set. Set it for a topology, or on Nimbus for all that are submitted afterwards. See docs/operate/fast-path.md.
+  - key: gust.worker.java.fast.obstacles
+    checks: [{is: IsStringList}]
+    doc: Nimbus lists in a topology's conf why some of its workers would run without the fast path, and gust explain prints it. Do not set it.
   - key: gust.worker.java.home.map
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.String}]
     doc: The Java home for the workers of each Storm release, by version, where it is not JAVA_HOME. An entry counts for all releases with its first two numbers. See docs/start/storm-home.md.

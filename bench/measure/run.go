@@ -26,7 +26,8 @@ type Group struct {
 // Groups are all rows, in the order of the table.
 func Groups() []Group {
 	return []Group{
-		control(), workers(), failover(), leaders(), calls(), passes(), resourcePass(), goWorkers(), stateTable(), stateBolts(), tridentState(), fieldState(), recovery(), rescaling(), stateBackup(), outage(), moves(), rebalances(), betweenSites(),
+		control(), workers(), failover(), leaders(), calls(), passes(), resourcePass(), goWorkers(), stateTable(), stateBolts(), tridentState(), fieldState(),
+		fastPath(), recovery(), rescaling(), stateBackup(), outage(), moves(), rebalances(), betweenSites(),
 		withLogSearch(monitoring()), firstRun(), scale(), drpcCalls(), dataflows(), kerberosLogins(),
 	}
 }

@@ -88,6 +88,7 @@ func scriptJobs(second bool) []job {
 	if second {
 		jobs = append(jobs,
 			script("Python package, live", "scripts/python-test -m live", python, allCode),
+			script("Java fast path", "scripts/java-test -Dtest=**/fast/*Test -Dgust.topologies=500 -Dgust.interleavings=2000", inputMatch+"^stateapi/java/"),
 			script("builds for macOS and ARM", "scripts/cross-build", allCode))
 	}
 	return jobs

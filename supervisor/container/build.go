@@ -47,7 +47,8 @@ func (c Command) Build() (*Invocation, error) {
 	}
 	env := c.environment()
 	args := []string{"-server"}
-	if slices.Contains(c.launcherArgs(), "--extend") && stormversion.Parse(cmp.Or(c.release().Version, version)).Before(2, 4) {
+	release := cmp.Or(c.release().Version, version)
+	if slices.Contains(c.launcherArgs(release), "--extend") && stormversion.Parse(release).Before(2, 4) {
 		args = append(args, "-XX:+IgnoreUnrecognizedVMOptions") // The default options of these releases are for Java 8.
 	}
 	args = append(args, archive...)
@@ -62,7 +63,7 @@ func (c Command) Build() (*Invocation, error) {
 	if c.TwinJar != "" && c.TwinJar != c.StateJar {
 		args[len(args)-1] += ":" + c.TwinJar
 	}
-	args = append(args, c.launcherArgs()...)
+	args = append(args, c.launcherArgs(release)...)
 	args = append(args, main, c.Topology.ID, c.SupervisorID)
 	// Workers before 2.0.0 send no heartbeats to the supervisor and take no such argument.
 	if !stormversion.Parse(version).Before(2, 0) {

@@ -76,13 +76,15 @@ func (c Command) frameworkClassPath(version string) (path []string, own bool, er
 const launcherClass = "io.github.guststream.launcher.Launcher"
 
 // launcherArgs returns what precedes the worker's main class. A worker to which gust adds nothing starts exactly as on Storm.
-func (c Command) launcherArgs() []string {
+func (c Command) launcherArgs(release string) []string {
 	var options []string
 	if c.TwinJar != "" {
 		options = append(options, "--standby")
 	}
 	if c.Topology.Conf[config.GustStateFields] != nil || c.Topology.Conf.Bool(config.GustStateTrident, false) {
 		options = append(options, "--extend")
+	} else if c.Topology.Conf.Bool(config.GustWorkerJavaFast, false) && stormversion.HasFastPath(release) {
+		options = append(options, "--try-extend")
 	}
 	if options == nil {
 		return nil

@@ -47,6 +47,9 @@ func (s snapshot) judgeTopology(t running, in Input, java int) (f Finding, usesJ
 	case theirs[1] > ours[1] && usesJava:
 		f.note(Differs, fmt.Sprintf("it was submitted with Storm %s, and would run on the older %s here", version, own), sameRelease(version))
 	}
+	if usesJava && stormversion.HasFastPath(own) && !t.conf.Has(config.GustWorkerJavaFast) {
+		f.note(Works, "its Java workers would move tuples faster on gust with "+config.GustWorkerJavaFast+": true", "")
+	}
 	if stormversion.OfLine(in.Conf.Map(config.GustWorkerJavaHomeMap), own) != "" {
 		java = 0 // its workers have a Java of their own
 	}

@@ -40,7 +40,7 @@ type Blobs interface {
 func (ch *Chooser) ForSubmit(s *model.Submission) error {
 	jar := &jarFS{open: func() (*os.File, error) { return os.Open(s.Jar) }}
 	defer jar.close()
-	c, err := ch.withEngines(s.State.Code, jar)
+	c, err := ch.withEngines(ch.withFastPathDefault(s.State.Code), jar)
 	if err != nil {
 		return err
 	}
@@ -68,6 +68,10 @@ func (ch *Chooser) ForRebalance(id string, c *model.Code) (*model.Code, error) {
 // running topology keep their engines where possible.
 func (ch *Chooser) withEngines(c *model.Code, jar fs.FS) (*model.Code, error) {
 	if err := ch.checkFieldState(c.Conf, c.User, ch.Model.Supervisors()); err != nil {
+		return nil, apierr.AsInvalid(err)
+	}
+	c, err := ch.withFastPathObstacles(c, ch.Model.Supervisors())
+	if err != nil {
 		return nil, apierr.AsInvalid(err)
 	}
 	plan, err := engine.Decide(engine.Input{

@@ -31,21 +31,27 @@ func (ch *Chooser) checkFieldState(conf config.Conf, topo *storm.StormTopology, 
 		if cluster.NoJava(info) {
 			continue
 		}
-		wanted := cmp.Or(topo.GetStormVersion(), ch.Conf.String(config.SupervisorWorkerDefaultVersion, ""), info.GetVersion())
-		release, _ := stormversion.Choose(ch.Conf.Map(config.SupervisorWorkerVersionClasspathMap), info.GetVersion(), wanted)
-		switch java, keeps := cluster.FieldStateJava(info, release.Version); {
+		release := ch.releaseOn(info, topo)
+		switch java, keeps := cluster.FieldStateJava(info, release); {
 		case !keeps:
 			return fmt.Errorf("%s needs keyed state and a gust newer than 0.2.0 on every supervisor; upgrade the one on %s, or set %s: true there",
 				key, info.Hostname, config.GustStateEnabled)
-		case !fieldstate.WorksOn(release.Version):
+		case !fieldstate.WorksOn(release):
 			return fmt.Errorf("%s works on Storm 2.2 to 2.8, and the workers on %s would run Storm %s; submit with one of those releases and give "+
-				"the supervisors its libraries (see gust storm-home), or remove the key", key, info.Hostname, release.Version)
+				"the supervisors its libraries (see gust storm-home), or remove the key", key, info.Hostname, release)
 		case java != 0 && java < fieldstate.OldestJava:
 			return fmt.Errorf("%s needs Java %d or later, and the workers on %s would run on Java %d; set JAVA_HOME or %s for that supervisor. "+
 				"The JAR need not be compiled again", key, fieldstate.OldestJava, info.Hostname, java, config.GustWorkerJavaHomeMap)
 		}
 	}
 	return nil
+}
+
+// releaseOn returns the version of Storm with which a supervisor would run a topology's workers.
+func (ch *Chooser) releaseOn(info *storm.SupervisorInfo, topo *storm.StormTopology) string {
+	wanted := cmp.Or(topo.GetStormVersion(), ch.Conf.String(config.SupervisorWorkerDefaultVersion, ""), info.GetVersion())
+	release, _ := stormversion.Choose(ch.Conf.Map(config.SupervisorWorkerVersionClasspathMap), info.GetVersion(), wanted)
+	return release.Version
 }
 
 // fieldStateKey checks both keys against the topology's bolts, and returns one that applies to any of them, or "".

@@ -188,9 +188,12 @@ func runDemo(ctx context.Context, cmd *cobra.Command, d *daemoncmd.DaemonSetting
 	if err != nil {
 		return err
 	}
+	if !conf.Has(config.GustWorkerJavaFast) {
+		run.options = []string{config.GustWorkerJavaFast + "=true"}
+	}
 	var kill func() error
 	if run.keepsFields(ctx, conf, sources) {
-		run.options, kill = []string{config.GustStateFields + `={"count": ["counts"]}`}, run.killWorker
+		run.options, kill = append(run.options, config.GustStateFields+`={"count": ["counts"]}`), run.killWorker
 	}
 	out := cmd.OutOrStdout()
 	fmt.Fprintf(out, "Starting the cluster state, Nimbus and a supervisor in one process ...\n")

@@ -44,6 +44,8 @@ type explained struct {
 	Stage *explainedStage `json:"stage,omitempty"`
 	// State is set for the Java components of a running topology.
 	State *explainedState `json:"state,omitempty"`
+	// FastPath is set for the same components.
+	FastPath *explainedFastPath `json:"fast_path,omitempty"`
 }
 
 // NewExplain returns the command "explain".
@@ -62,7 +64,8 @@ one component.
 
 For a running Java topology, it also lists the fields that a crash would erase, how gust would keep
 each or why it cannot, and the configuration that keeps them. This needs Java 17, Storm's libraries
-and the right to download the topology's JAR. None of the topology's code runs.
+and the right to download the topology's JAR. None of the topology's code runs. It says
+whether the fast path is on, and why any workers run without it.
 
 For a dataflow, it shows each stage with its tasks and operators, and whether its results are exactly
 once or at least once.`,
@@ -109,7 +112,7 @@ func explainFile(s *command.Settings, cmd *cobra.Command, d *submit.Topology) er
 	if err != nil {
 		return stormcli.Explain(err)
 	}
-	return printPlan(s, cmd.OutOrStdout(), plan, system, discovery.Report{})
+	return printPlan(s, cmd.OutOrStdout(), plan, system, discovery.Report{}, nil)
 }
 
 // explainRunning asks Nimbus for what it decided and gives the reasons for it.
@@ -166,7 +169,7 @@ func explainRunning(s *command.Settings, cmd *cobra.Command, nimbus *leader.Nimb
 			return err
 		}
 	}
-	return printPlan(s, cmd.OutOrStdout(), plan, system, fields)
+	return printPlan(s, cmd.OutOrStdout(), plan, system, fields, fastPathOf(conf))
 }
 
 // needsJar says whether the reasons lie in the JAR.
@@ -214,7 +217,7 @@ func downloadJar(ctx context.Context, nimbus *leader.Nimbus, id string) (*zip.Re
 }
 
 // printPlan prints the user's components, then the system's. The text for a dataflow has its stages instead.
-func printPlan(s *command.Settings, out io.Writer, plan engine.Plan, t *storm.StormTopology, fields discovery.Report) error {
+func printPlan(s *command.Settings, out io.Writer, plan engine.Plan, t *storm.StormTopology, fields discovery.Report, fast *explainedFastPath) error {
 	stages, order := explainStages(t)
 	if len(order) > 0 && !s.JSON {
 		return printStages(out, stages, order, plan.Components[order[0]].Reason)
@@ -234,6 +237,9 @@ func printPlan(s *command.Settings, out io.Writer, plan engine.Plan, t *storm.St
 		if c.Child != nil {
 			row.Command = c.Child.Command
 		}
+		if c.Engine == engine.Java {
+			row.FastPath = fast
+		}
 		if state := fields.Components[id]; state != nil {
 			row.State = &explainedState{state, fields.Configuration}
 		}
@@ -247,7 +253,7 @@ func printPlan(s *command.Settings, out io.Writer, plan engine.Plan, t *storm.St
 	for _, r := range rows {
 		fmt.Fprintf(table, "%s\t%s\t%s\n", r.Component, r.Engine, r.Reason)
 	}
-	return errors.Join(table.Flush(), printFields(out, fields))
+	return errors.Join(table.Flush(), printFastPath(out, rows), printFields(out, fields))
 }
 
 // isPath tells a file or directory from the name of a topology, which has no dot, and a slash only behind its site.

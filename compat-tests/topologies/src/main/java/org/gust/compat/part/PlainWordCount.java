@@ -10,6 +10,8 @@ import java.util.stream.Stream;
 import org.apache.storm.spout.SpoutOutputCollector;
 import org.apache.storm.task.TopologyContext;
 import org.apache.storm.topology.BasicOutputCollector;
+import org.apache.storm.topology.IBasicBolt;
+import org.apache.storm.topology.IRichSpout;
 import org.apache.storm.topology.OutputFieldsDeclarer;
 import org.apache.storm.topology.TopologyBuilder;
 import org.apache.storm.topology.base.BaseBasicBolt;
@@ -23,11 +25,21 @@ public final class PlainWordCount {
     private PlainWordCount() {}
 
     public static TopologyBuilder builder() {
+        return builder(new Sentences());
+    }
+
+    /** The spout's last field is the sentence. With {@code bench.tally}, the last bolt has a ledger too, which counts words. */
+    public static TopologyBuilder builder(IRichSpout spout) {
+        return counting(spout, new Split(), 2);
+    }
+
+    /** Counts the field {@code word} of what a bolt makes of a spout's tuples. */
+    static TopologyBuilder counting(IRichSpout spout, IBasicBolt first, int executors) {
         TopologyBuilder builder = new TopologyBuilder();
-        builder.setSpout("spout", new Sentences());
-        builder.setBolt("split", new Split(), 2).shuffleGrouping("spout");
-        builder.setBolt("count", new Count(), 2).fieldsGrouping("split", new Fields("word"));
-        builder.setBolt("sum", new Sum(), 2).shuffleGrouping("count");
+        builder.setSpout("spout", spout);
+        builder.setBolt("split", first, executors).shuffleGrouping("spout");
+        builder.setBolt("count", new Count(), executors).fieldsGrouping("split", new Fields("word"));
+        builder.setBolt("sum", new Sum(), executors).shuffleGrouping("count");
         return builder;
     }
 
@@ -70,7 +82,7 @@ public final class PlainWordCount {
     private static final class Split extends BaseBasicBolt {
         @Override
         public void execute(Tuple tuple, BasicOutputCollector collector) {
-            for (String word : tuple.getString(0).split(" ")) {
+            for (String word : tuple.getString(tuple.size() - 1).split(" ")) {
                 collector.emit(new Values(word));
             }
         }
@@ -100,10 +112,19 @@ public final class PlainWordCount {
 
     private static final class Sum extends BaseBasicBolt {
         private long sum;
+        private transient Tally tally;
+
+        @Override
+        public void prepare(Map<String, Object> conf, TopologyContext context) {
+            tally = conf.containsKey("bench.tally") ? new Tally(Ledger.open(conf, context), false) : null;
+        }
 
         @Override
         public void execute(Tuple tuple, BasicOutputCollector collector) {
             sum += tuple.getInteger(1);
+            if (tally != null) {
+                tally.one();
+            }
         }
 
         @Override

@@ -9,8 +9,9 @@ import org.gust.launcher.Twin;
 /**
  * Prepares a JVM and then runs the worker's own main class in it.
  *
- * <p>Usage: {@code Launcher [--standby] [--extend] MAIN_CLASS ARGUMENT...}. With {@code --standby}, the JVM loads a worker's classes and waits
+ * <p>Usage: {@code Launcher [--standby] [--extend | --try-extend] MAIN_CLASS ARGUMENT...}. With {@code --standby}, the JVM loads a worker's classes and waits
  * until its supervisor releases it. With {@code --extend}, the worker gets the extensions that its topology's configuration asks for.
+ * With {@code --try-extend}, it runs without them if its Java is too old.
  */
 public final class Launcher {
     private static final int OLDEST_JAVA = 17;
@@ -32,6 +33,13 @@ public final class Launcher {
                 Twin.main(afterRelease);
             } else if (args[0].equals("--extend")) {
                 extend();
+                main(rest);
+            } else if (args[0].equals("--try-extend")) {
+                if (Runtime.version().feature() >= OLDEST_JAVA) {
+                    extend();
+                } else {
+                    System.err.println("This worker runs without the fast path, which needs Java " + OLDEST_JAVA + " or later.");
+                }
                 main(rest);
             } else {
                 Class.forName(args[0]).getMethod("main", String[].class).invoke(null, (Object) rest);

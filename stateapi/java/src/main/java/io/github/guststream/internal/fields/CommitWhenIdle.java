@@ -39,10 +39,29 @@ public final class CommitWhenIdle implements IWaitStrategy {
 
     @Override
     public int idle(int idleCounter) throws InterruptedException {
+        return commit() ? 0 : wrapped.idle(idleCounter);
+    }
+
+    public IWaitStrategy wrapped() {
+        return wrapped;
+    }
+
+    /** Does what is due for the calling executor's tasks, and reports whether that has released acks. */
+    public static boolean commit() {
         boolean acked = false;
         for (FieldBolt task : tasks()) {
             acked |= task.idle();
         }
-        return acked ? 0 : wrapped.idle(idleCounter);
+        return acked;
+    }
+
+    /** Reports whether acks of the calling executor wait for a commit. */
+    public static boolean holdsAcks() {
+        for (FieldBolt task : tasks()) {
+            if (task.holdsAcks()) {
+                return true;
+            }
+        }
+        return false;
     }
 }

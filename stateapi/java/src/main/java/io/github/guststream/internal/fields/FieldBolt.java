@@ -149,6 +149,10 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         }
     }
 
+    boolean holdsAcks() {
+        return acks.isWaiting();
+    }
+
     /** Does what is due while the executor's queue is empty, and reports whether that has released acks. */
     boolean idle() {
         if (state == null) {

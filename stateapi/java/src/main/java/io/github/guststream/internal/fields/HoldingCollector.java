@@ -2,15 +2,17 @@
 
 package io.github.guststream.internal.fields;
 
+import io.github.guststream.internal.fast.TreeId;
 import java.util.ArrayList;
 import java.util.List;
-import org.apache.storm.task.IOutputCollector;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.storm.task.OutputCollector;
 import org.apache.storm.tuple.Tuple;
 
 /** The collector that the bolt gets. It holds the acks of anchored tuples until a commit covers them. Any thread may use it. */
 final class HoldingCollector extends OutputCollector {
-    private final IOutputCollector storm;
+    private final OutputCollector storm;
+    private final Thread executor = Thread.currentThread();
     /** Tuples to ack and {@link Failure}s, in the bolt's order. */
     private List<Object> held = new ArrayList<>();
     private volatile boolean waiting;
@@ -18,13 +20,18 @@ final class HoldingCollector extends OutputCollector {
 
     private record Failure(Tuple tuple) {}
 
-    HoldingCollector(IOutputCollector storm) {
+    HoldingCollector(OutputCollector storm) {
         super(storm);
         this.storm = storm;
     }
 
     static boolean isAnchored(Tuple tuple) {
-        return !tuple.getMessageId().getAnchorsToIds().isEmpty();
+        return tuple.getMessageId() instanceof TreeId || !tuple.getMessageId().getAnchorsToIds().isEmpty();
+    }
+
+    @Override
+    public List<Integer> emit(String stream, Tuple anchor, List<Object> values) {
+        return storm.emit(stream, anchor, values); // This spares the list of anchors.
     }
 
     @Override
@@ -45,6 +52,9 @@ final class HoldingCollector extends OutputCollector {
     private synchronized boolean hold(Object outcome) {
         if (holding && !waiting) {
             waiting = true;
+            if (Thread.currentThread() != executor) {
+                LockSupport.unpark(executor); // On the fast path, an idle executor does not poll.
+            }
         }
         return holding && held.add(outcome);
     }

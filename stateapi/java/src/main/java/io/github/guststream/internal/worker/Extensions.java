@@ -2,6 +2,7 @@
 
 package io.github.guststream.internal.worker;
 
+import io.github.guststream.internal.fast.FastTransport;
 import io.github.guststream.internal.fields.CommitWhenIdle;
 import io.github.guststream.internal.fields.FieldBolt;
 import io.github.guststream.internal.fields.FieldSettings;
@@ -31,7 +32,8 @@ public final class Extensions {
         ConfigUtils.setInstance(new ConfigUtils() {
             @Override
             public Map<String, Object> readSupervisorStormConfImpl(Map<String, Object> conf, String topologyId) throws IOException {
-                return CommitWhenIdle.configure(super.readSupervisorStormConfImpl(conf, topologyId));
+                Map<String, Object> read = CommitWhenIdle.configure(super.readSupervisorStormConfImpl(conf, topologyId));
+                return Boolean.TRUE.equals(read.get("gust.worker.java.fast")) ? FastTransport.configure(read) : read;
             }
         });
         StormCommon.setInstance(new StormCommon() {

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file compares Java workers on one cluster. Each side warms up alone and is then frozen, so that the samples can alternate.
+
+package measure
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/gust-stream/gust/bench/rig"
+)
+
+const (
+	fastWarmUp = 30 * time.Second
+	// fastThaw lets a worker's timers catch up after it was frozen.
+	fastThaw   = 500 * time.Millisecond
+	fastSample = 4 * time.Second
+)
+
+// workerSide is one topology of a comparison.
+type workerSide struct {
+	name string
+	conf []string
+	pids []int
+}
+
+func (s *workerSide) signal(signal syscall.Signal) (err error) {
+	for _, pid := range s.pids {
+		err = errors.Join(err, syscall.Kill(pid, signal))
+	}
+	return err
+}
+
+// fastDuration returns how long each side runs.
+func (r *Run) fastDuration() time.Duration {
+	return max(r.WarmUp, fastWarmUp) + time.Duration(r.Reps)*(fastThaw+fastSample)
+}
+
+func (r *Run) sidesOf(job fastJob) (sides []*workerSide) {
+	if r.Side != "gust" {
+		sides = append(sides, &workerSide{name: "stock"})
+	}
+	if r.Side != "gust" && r.Wanted[job.id+"-tuned"] {
+		sides = append(sides, &workerSide{name: "tuned", conf: []string{
+			"topology.producer.batch.size=100", "topology.transfer.batch.size=100", "topology.bolt.wait.park.microsec=500",
+			"topology.bolt.wait.strategy=org.apache.storm.policy.WaitStrategyPark",
+		}})
+	}
+	if !r.skips(rig.Gust) {
+		sides = append(sides, &workerSide{name: "fast", conf: append([]string{"gust.worker.java.fast=true"}, job.fastOnly...)})
+	}
+	return sides
+}
+
+func (r *Run) compareWorkers(ctx context.Context, job fastJob) error {
+	sides := r.sidesOf(job)
+	shape := rig.Shape{Slots: 2 * len(sides), Conf: []string{
+		"supervisor.worker.timeout.secs: 600", "nimbus.task.timeout.secs: 600", "storm.zookeeper.session.timeout: 600000", "gust.worker.cds.enabled: false",
+	}}
+	return r.with(ctx, rig.Three, shape, func(c *rig.Cluster) error {
+		if _, err := c.Start(ctx); err != nil {
+			return err
+		}
+		for _, side := range sides {
+			if err := r.warmUpSide(ctx, c, job, side); err != nil {
+				return err
+			}
+		}
+		for i := range r.Reps * len(sides) {
+			if err := r.sampleSide(ctx, c, job, sides[i%len(sides)]); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (r *Run) warmUpSide(ctx context.Context, c *rig.Cluster, job fastJob, side *workerSide) error {
+	others, err := c.Workers()
+	if err != nil {
+		return err
+	}
+	conf := []string{"compat.out=" + filepath.Join(c.Out(), side.name), "topology.max.spout.pending=2000", "topology.message.timeout.secs=600"}
+	if err := c.SubmitByJar(ctx, job.main, side.name, slices.Concat(conf, side.conf, job.conf)...); err != nil {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, stepLimit)
+	defer cancel()
+	if _, err := c.AwaitAck(limited, side.name+"/"+job.ledger, time.Time{}); err != nil {
+		return err
+	}
+	all, err := c.Workers()
+	side.pids = slices.DeleteFunc(all, func(pid int) bool { return slices.Contains(others, pid) })
+	return errors.Join(err, pause(ctx, max(r.WarmUp, fastWarmUp)), side.signal(syscall.SIGSTOP))
+}
+
+func (r *Run) sampleSide(ctx context.Context, c *rig.Cluster, job fastJob, side *workerSide) error {
+	if err := errors.Join(side.signal(syscall.SIGCONT), pause(ctx, fastThaw)); err != nil {
+		return err
+	}
+	before, failed := rig.CPU(side.pids...)
+	from := time.Now()
+	failed = errors.Join(failed, pause(ctx, fastSample))
+	after, err := rig.CPU(side.pids...)
+	to := time.Now()
+	if err := errors.Join(failed, err, side.signal(syscall.SIGSTOP)); err != nil {
+		return err
+	}
+	cores := (after - before).Seconds() / to.Sub(from).Seconds()
+	r.Samples.Add(job.id+"-cpu "+side.name, cores)
+	if job.id == "fast-idle" {
+		return nil
+	}
+	rate, took, err := countedIn(c, side.name, job.ledger, from, to)
+	if err != nil {
+		return err
+	}
+	r.Samples.Add(job.id+" "+side.name, rate)
+	if slices.Sort(took); len(took) > 0 {
+		r.Samples.AddTime(job.id+"-median "+side.name, took[len(took)/2])
+		r.Samples.AddTime(job.id+"-p99 "+side.name, took[len(took)*99/100])
+	}
+	r.Say("%s, %s: %.0f a second on %.2f cores", job.id, side.name, rate, cores)
+	return nil
+}
+
+// countedIn returns the rate and the latencies of all of a component's tasks.
+func countedIn(c *rig.Cluster, topology, component string, from, to time.Time) (sum float64, took []time.Duration, _ error) {
+	ledgers, err := c.Ledgers(topology, component)
+	for _, l := range ledgers {
+		rate, err := l.Rate(from, to)
+		if err != nil || l.Failed > 0 {
+			return 0, nil, errors.Join(err, fmt.Errorf("%s has %d failed tuples", l.File, l.Failed))
+		}
+		sum, took = sum+rate, append(took, l.TookIn(from, to)...)
+	}
+	return sum, took, err
+}

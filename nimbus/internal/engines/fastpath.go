@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file records in a topology's conf whether its Java workers use the fast path, and why some cannot.
+
+package engines
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
+	"github.com/gust-stream/gust/internal/format/stormversion"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// namedHosts is the most hosts that one obstacle names.
+const namedHosts = 5
+
+// withFastPathDefault gives the cluster's setting to a topology that has none.
+func (ch *Chooser) withFastPathDefault(c *model.Code) *model.Code {
+	if c.Conf[config.GustWorkerJavaFast] != nil || !ch.Conf.Bool(config.GustWorkerJavaFast, false) {
+		return c
+	}
+	next := *c
+	next.Conf = config.Merge(c.Conf, config.Conf{config.GustWorkerJavaFast: true})
+	return &next
+}
+
+// withFastPathObstacles lists the supervisors whose workers would stay stock. That is no reason to refuse, because both kinds work together.
+func (ch *Chooser) withFastPathObstacles(c *model.Code, supervisors map[string]*storm.SupervisorInfo) (*model.Code, error) {
+	if id := componentWithKey(c.User, config.GustWorkerJavaFast); id != "" {
+		return nil, fmt.Errorf("the component %q sets %s in its own configuration; set it for the topology instead", id, config.GustWorkerJavaFast)
+	}
+	hosts := map[string][]string{}
+	if c.Conf.Bool(config.GustWorkerJavaFast, false) {
+		for _, info := range supervisors {
+			if why := fastPathObstacle(info, ch.releaseOn(info, c.User)); why != "" {
+				hosts[why] = append(hosts[why], info.Hostname)
+			}
+		}
+	}
+	if len(hosts) == 0 && !c.Conf.Has(config.GustWorkerJavaFastObstacles) {
+		return c, nil
+	}
+	obstacles := []any{}
+	for _, why := range slices.Sorted(maps.Keys(hosts)) {
+		names := slices.Compact(slices.Sorted(slices.Values(hosts[why])))
+		where := strings.Join(names[:min(len(names), namedHosts)], ", ")
+		if len(names) > namedHosts {
+			where += fmt.Sprintf(" and %d more", len(names)-namedHosts)
+		}
+		obstacles = append(obstacles, fmt.Sprintf("Java workers on %s run without the fast path%s", where, why))
+	}
+	next := *c
+	next.Conf = config.Merge(c.Conf, config.Conf{config.GustWorkerJavaFastObstacles: obstacles})
+	return &next, nil
+}
+
+func fastPathObstacle(info *storm.SupervisorInfo, release string) string {
+	switch java, known := cluster.FieldStateJava(info, release); {
+	case cluster.NoJava(info):
+		return ""
+	case !stormversion.HasFastPath(release):
+		return ", because it needs Storm 2.4 to 2.8 and they have Storm " + release
+	case !known:
+		return fmt.Sprintf(", unless they have Java %d or later and a gust newer than 0.2.0", fieldstate.OldestJava)
+	case java != 0 && java < fieldstate.OldestJava:
+		return fmt.Sprintf(", because it needs Java %d or later and they have Java %d", fieldstate.OldestJava, java)
+	}
+	return ""
+}
+
+// componentWithKey returns a component whose own conf has the key, or "".
+func componentWithKey(topo *storm.StormTopology, key string) string {
+	commons := map[string]*storm.ComponentCommon{}
+	for id, spout := range topo.Spouts {
+		commons[id] = spout.Common
+	}
+	for id, bolt := range topo.Bolts {
+		commons[id] = bolt.Common
+	}
+	for _, id := range slices.Sorted(maps.Keys(commons)) {
+		if own, err := config.ParseJSON([]byte(commons[id].GetJSONConf())); err == nil && own.Has(key) {
+			return id
+		}
+	}
+	return ""
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file tests what a topology's conf says about the fast path.
+
+package engines
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+func TestTheFastPathAndItsObstacles(t *testing.T) {
+	t.Parallel()
+	ch := &Chooser{Conf: config.Conf{config.GustWorkerJavaFast: true}}
+	for _, c := range []struct {
+		own         any
+		java        int
+		storm, want string
+	}{
+		{nil, 17, "2.4.0", "true []"},
+		{false, 11, "2.2.1", "false []"},
+		{nil, 17, "2.2.1", "on one run without the fast path, because it needs Storm 2.4 to 2.8 and they have Storm 2.2.1"},
+		{true, 21, "3.0.0", "they have Storm 3.0.0"},
+		{true, 11, "2.6.4", "they have Java 11"},
+	} {
+		info := &storm.SupervisorInfo{Hostname: "one", Version: &c.storm}
+		cluster.SetFieldStateJava(info, map[string]int{"": c.java})
+		conf := config.Conf{config.GustWorkerJavaFast: c.own, config.GustWorkerJavaFastObstacles: []any{"stale"}}
+		code := ch.withFastPathDefault(&model.Code{Conf: conf, User: &storm.StormTopology{}})
+		code, err := ch.withFastPathObstacles(code, map[string]*storm.SupervisorInfo{"a": info})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(code.Conf[config.GustWorkerJavaFast], code.Conf[config.GustWorkerJavaFastObstacles]); !strings.Contains(got, c.want) {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
+func TestAComponentCannotChooseTheFastPath(t *testing.T) {
+	t.Parallel()
+	spouts := map[string]*storm.SpoutSpec{"words": {Common: &storm.ComponentCommon{JSONConf: new(`{"gust.worker.java.fast": false}`)}}}
+	_, err := new(Chooser).withFastPathObstacles(&model.Code{User: &storm.StormTopology{Spouts: spouts}}, nil)
+	if !strings.Contains(fmt.Sprint(err), `"words" sets gust.worker.java.fast`) {
+		t.Errorf("got %v", err)
+	}
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fast;
+
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.storm.tuple.AddressedTuple;
+import org.apache.storm.tuple.Tuple;
+
+/** The queue of one executor. Storm's executor refers to it, so it is also how a task finds the other parts of the fast path. */
+final class ExecutorQueue extends WakingQueue {
+    /** Takes an executor's entries, on its thread. */
+    interface Receiver {
+        /** Handles at most the entries that are there now, and returns their number. */
+        int receive(ExitCondition condition);
+    }
+
+    final FastWorker worker;
+    final int firstTask;
+    final Utilization utilization = new Utilization();
+    private Receiver receiver;
+
+    ExecutorQueue(String name, int size, int overflowLimit, FastWorker worker, int firstTask) {
+        super(name, size, overflowLimit, worker.waker);
+        this.worker = worker;
+        this.firstTask = firstTask;
+    }
+
+    /** Returns the receiver, which the first of the executor's tasks makes. */
+    Receiver receiver(Supplier<Receiver> make) {
+        if (receiver == null) {
+            receiver = make.get();
+        }
+        return receiver;
+    }
+
+    /** A tuple for the first task, which is mostly the only one, needs no address. */
+    boolean offer(int task, Tuple tuple) {
+        return tryPublish(task == firstTask ? tuple : new AddressedTuple(task, tuple));
+    }
+
+    @Override
+    public int consume(Consumer executor, ExitCondition condition) {
+        return size() == 0 ? 0 : receiver.receive(condition);
+    }
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fast;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.storm.Config;
+import org.apache.storm.Constants;
+import org.apache.storm.daemon.StormCommon;
+import org.apache.storm.daemon.worker.BackPressureTracker;
+import org.apache.storm.daemon.worker.WorkerState;
+import org.apache.storm.messaging.IConnectionCallback;
+import org.apache.storm.messaging.TaskMessage;
+import org.apache.storm.serialization.KryoTupleSerializer;
+import org.apache.storm.task.WorkerTopologyContext;
+import org.apache.storm.tuple.AddressedTuple;
+import org.apache.storm.tuple.Tuple;
+import org.apache.storm.tuple.TupleImpl;
+import org.apache.storm.utils.JCQueue;
+import org.apache.storm.utils.ObjectReader;
+
+/** What the executors of one worker share. The constructor changes nothing in Storm's worker, and {@link #install} changes everything. */
+final class FastWorker {
+    private static final long ACTIVATION_POLL = TimeUnit.MILLISECONDS.toNanos(5);
+
+    final Waker waker = new Waker();
+    /** The origin of trees that have begun in other workers. Its task is a local bolt's, in whose name anybody may write to the ackers. */
+    final Tree.Origin elsewhere;
+    private final WorkerState state;
+    private final WorkerTopologyContext context;
+    private final Map<List<Long>, ExecutorQueue> queues = new HashMap<>();
+    /** The index is the task plus one, because Storm's system task is -1. */
+    private final ExecutorQueue[] byTask;
+    private final WakingQueue transfer;
+    private final AtomicBoolean[] remoteBackPressure;
+    private final ThreadLocal<KryoTupleSerializer> serializer;
+    private final Thread timer = new Thread(this::run, "gust-waker");
+
+    FastWorker(WorkerState state) {
+        this.state = state;
+        context = state.getWorkerTopologyContext();
+        remoteBackPressure = Seam.REMOTE_BACK_PRESSURE.get(Seam.TRANSFER.get(state));
+        byTask = new ExecutorQueue[remoteBackPressure.length + 1];
+        serializer = ThreadLocal.withInitial(() -> new KryoTupleSerializer(state.getTopologyConf(), context));
+        transfer = new WakingQueue(state.getTransferQueue().getQueueName(), setting(Config.TOPOLOGY_TRANSFER_BUFFER_SIZE), 0, waker);
+        state.getExecutorReceiveQueueMap().forEach((executor, stock) -> queues.put(executor, new ExecutorQueue(stock.getQueueName(),
+                setting(Config.TOPOLOGY_EXECUTOR_RECEIVE_BUFFER_SIZE), setting(Config.TOPOLOGY_EXECUTOR_OVERFLOW_LIMIT), this, executor.get(0).intValue())));
+        int bolt = state.getLocalTaskIds().stream().filter(this::isUsersBolt).findFirst().orElse(0); // Without one, no tree has local tuples.
+        elsewhere = new Tree.Origin(bolt, null, new AckerMessages(context, bolt, this::sendRegardless));
+    }
+
+    private int setting(String key) {
+        return ObjectReader.getInt(state.getTopologyConf().get(key));
+    }
+
+    private boolean isUsersBolt(int task) {
+        return state.getTopology().get_bolts().containsKey(context.getComponentId(task));
+    }
+
+    /** Must be called before the worker listens, and before it makes its executors. */
+    void install(IConnectionCallback callback) {
+        queues.forEach((executor, queue) -> {
+            state.getExecutorReceiveQueueMap().put(executor, queue).close();
+            StormCommon.executorIdToTasks(executor).forEach(task -> replaceQueue(task, queue));
+        });
+        state.getTransferQueue().close();
+        Seam.TRANSFER_QUEUE.set(Seam.TRANSFER.get(state), transfer);
+        transfer.metrics.register(state.getMetricRegistry(), transfer.getQueueName(), Constants.SYSTEM_COMPONENT_ID, (int) Constants.SYSTEM_TASK_ID);
+        Seam.LOCAL_TRANSFER.set(callback, new Arrivals(elsewhere, Seam.LOCAL_TRANSFER.get(callback), waker));
+        Gauges gauges = new Gauges(state, queues.values().stream().filter(queue -> isUsersBolt(queue.firstTask)).toList());
+        Seam.CLUSTER_STATE.set(state, gauges.addedToHeartbeats(Seam.CLUSTER_STATE.get(state)));
+        Components.wrap(state.getSystemTopology());
+        timer.setDaemon(true);
+        timer.start();
+    }
+
+    private void replaceQueue(int task, ExecutorQueue queue) {
+        byTask[task + 1] = queue;
+        Seam.TASK_QUEUES.<Map<Integer, JCQueue>>get(state).put(task, queue);
+        Seam.TRACKED_QUEUE.set(Seam.TRACKER.<BackPressureTracker>get(state).getBackpressureState(task), queue);
+        queue.metrics.register(state.getMetricRegistry(), "receive-queue", context.getComponentId(task), task);
+    }
+
+    private void run() {
+        // Storm looks at the connections only once a second. It has begun to open them by the time that it has an executor.
+        while (state.getIsWorkerActive().getCount() > 0 && !timer.isInterrupted()) {
+            if (!state.getLocalReceiveQueues().isEmpty() && state.areAllConnectionsReady()) {
+                state.getIsWorkerActive().countDown();
+            }
+            LockSupport.parkNanos(ACTIVATION_POLL);
+        }
+        waker.run(() -> {
+            long arrivals = transfer.metrics.countArrivals();
+            for (ExecutorQueue queue : queues.values()) {
+                arrivals += queue.metrics.countArrivals();
+            }
+            return arrivals;
+        });
+    }
+
+    void stop() {
+        timer.interrupt();
+    }
+
+    /** Returns null for a task of another worker. */
+    ExecutorQueue queueOf(int task) {
+        return byTask[task + 1];
+    }
+
+    TaskMessage serialize(Tuple tuple, int task) {
+        return new TaskMessage(task, serializer.get().serialize(tuple));
+    }
+
+    /** Only the transfer thread sends, because a connection may block, and because that thread follows migrations. */
+    boolean offerRemote(TaskMessage message) {
+        return !remoteBackPressure[message.task()].get() && transfer.tryPublish(message);
+    }
+
+    /** Sends to an acker for a caller that has no outbox in which the tuple could wait. */
+    private void sendRegardless(TupleImpl tuple, int task) {
+        ExecutorQueue queue = queueOf(task);
+        if (queue == null) {
+            transfer.entries.add(serialize(tuple, task));
+        } else {
+            queue.entries.add(new AddressedTuple(task, tuple));
+        }
+    }
+}

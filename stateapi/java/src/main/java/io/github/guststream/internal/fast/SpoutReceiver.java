@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fast;
+
+import org.apache.storm.daemon.Acker;
+import org.apache.storm.daemon.Task;
+import org.apache.storm.executor.TupleInfo;
+import org.apache.storm.executor.spout.SpoutExecutor;
+import org.apache.storm.spout.SpoutOutputCollector;
+import org.apache.storm.tuple.AddressedTuple;
+import org.apache.storm.tuple.Tuple;
+import org.apache.storm.utils.JCQueue;
+import org.apache.storm.utils.RotatingMap;
+import org.apache.storm.utils.Time;
+
+/**
+ * Gives an executor's spouts their acks and failures, from local trees and from the ackers. Trees are entered in Storm's map of pending tuples, so
+ * Storm still limits their number and times them out by its ticks.
+ */
+final class SpoutReceiver implements ExecutorQueue.Receiver {
+    final SpoutExecutor executor;
+    final ExecutorQueue queue;
+    final Outbox outbox;
+    private final RotatingMap<Long, TupleInfo> pending;
+    private final Task[] tasks;
+
+    private SpoutReceiver(SpoutExecutor executor, ExecutorQueue queue) {
+        this.executor = executor;
+        this.queue = queue;
+        outbox = new Outbox(executor, queue);
+        pending = Seam.SPOUT_PENDING.get(executor);
+        tasks = new Task[executor.getTaskIds().size()];
+        Waiting waiting = new Waiting(executor, queue);
+        Seam.SPOUT_WAIT.set(executor, waiting.forSpout(Seam.SPOUT_WAIT.get(executor)));
+        Seam.SPOUT_BACK_PRESSURE_WAIT.set(executor, waiting.forRoom(Seam.SPOUT_BACK_PRESSURE_WAIT.get(executor)));
+    }
+
+    /** Adds a task to the receiver of its executor, and returns the collector that it gets in place of Storm's. */
+    static SpoutOutputCollector attach(SpoutOutputCollector storm) {
+        Object inner = Seam.SPOUT_COLLECTOR.get(storm);
+        SpoutExecutor executor = Seam.SPOUT_EXECUTOR.get(inner);
+        Task task = Seam.SPOUT_TASK.get(inner);
+        ExecutorQueue queue = (ExecutorQueue) executor.getReceiveQueue();
+        SpoutReceiver receiver = (SpoutReceiver) queue.receiver(() -> new SpoutReceiver(executor, queue));
+        receiver.tasks[task.getTaskId() - queue.firstTask] = task;
+        return new SpoutOutputCollector(new SpoutCollector(storm, receiver, task));
+    }
+
+    /** The map is not thread-safe, so another thread's tuple goes through the queue, where it precedes its result. */
+    void track(TupleInfo info) {
+        if (outbox.isOwnThread()) {
+            pending.put(info.getRootId(), info);
+        } else {
+            queue.entries.add(info);
+        }
+    }
+
+    @Override
+    public int receive(JCQueue.ExitCondition condition) {
+        int limit = queue.size(); // An inactive spout comes here only every 100 ms.
+        int count = 0;
+        for (; count < limit && !Thread.currentThread().isInterrupted(); count++) {
+            Object entry = queue.entries.take();
+            if (entry instanceof Tree.Result result) {
+                handle(result.root(), result.event());
+            } else if (entry instanceof TupleInfo info) {
+                track(info);
+            } else {
+                deliver(entry instanceof AddressedTuple addressed ? addressed : new AddressedTuple(queue.firstTask, (Tuple) entry));
+            }
+        }
+        return count;
+    }
+
+    private void deliver(AddressedTuple addressed) {
+        switch (addressed.tuple.getSourceStreamId()) {
+            case Acker.ACKER_ACK_STREAM_ID -> handle(addressed.tuple.getLong(0), Tree.Event.ACK);
+            case Acker.ACKER_FAIL_STREAM_ID -> handle(addressed.tuple.getLong(0), Tree.Event.FAIL);
+            default -> executor.accept(addressed);
+        }
+    }
+
+    private void handle(Long root, Tree.Event event) {
+        TupleInfo info = pending.remove(root);
+        if (info == null) {
+            return;
+        }
+        // The acker's own figure would omit the time before the tree was announced.
+        Long millis = info.getTimestamp() == 0 ? null : Time.deltaMs(info.getTimestamp());
+        Task task = tasks[info.getTaskId() - queue.firstTask];
+        switch (event) {
+            case ACK -> executor.ackSpoutMsg(executor, task, millis, info);
+            case FAIL -> executor.failSpoutMsg(executor, task, millis, info, "FAIL-STREAM");
+            default -> pending.put(root, info);
+        }
+    }
+
+    /** Forgets a tuple whose emit has thrown, as Storm neither acks nor fails it. Another thread's tuple times out. */
+    void forget(long root) {
+        if (outbox.isOwnThread()) {
+            pending.remove(root);
+        }
+    }
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fast;
+
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
+import java.util.function.Consumer;
+
+/**
+ * The part of a tuple tree that is in this worker. It counts its open tuples, and whoever makes it holds the first count.
+ *
+ * <p>A spout's tree that never leaves the worker reports to the spout. Any other sends its acker one ack, which is the XOR of the edges that
+ * entered and left. Only tuples refer to a tree, so one that is never acked leaves nothing behind.
+ */
+final class Tree {
+    private static final AtomicIntegerFieldUpdater<Tree> OPEN = AtomicIntegerFieldUpdater.newUpdater(Tree.class, "open");
+
+    /**
+     * Where trees begin. {@code spout} takes their {@link Result}s, and is null for trees that arrive from elsewhere. {@code ackers} serves callers
+     * that have no collector.
+     */
+    record Origin(int task, Consumer<Result> spout, Ackers ackers) {}
+
+    enum Event { ACK, FAIL, RESET_TIMEOUT }
+
+    record Result(long root, Event event) {}
+
+    final long root;
+    final Origin origin;
+    private volatile int open;
+    private volatile boolean failed;
+    // These two change under the tree's lock while a count is held, so whoever releases the last count sees them.
+    private boolean knownToAcker;
+    private long edges;
+
+    Tree(Origin origin, long root, long enteringEdge) {
+        this.origin = origin;
+        this.root = root;
+        edges = enteringEdge;
+        knownToAcker = origin.spout == null;
+        OPEN.lazySet(this, 1);
+    }
+
+    static long randomId() {
+        return ThreadLocalRandom.current().nextLong();
+    }
+
+    /** Takes a count, unless the tree is finished. If it were opened again, its second ack would cancel its first. */
+    boolean retain() {
+        for (int count = open; count > 0; count = open) {
+            if (OPEN.compareAndSet(this, count, count + 1)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    void release(Ackers ackers) {
+        if (OPEN.decrementAndGet(this) == 0 && !failed) {
+            if (knownToAcker) {
+                ackers.ack(root, edges);
+            } else {
+                origin.spout.accept(new Result(root, Event.ACK));
+            }
+        }
+    }
+
+    /** Records an edge that enters or leaves, for a caller that holds a count. The first announces a spout's tree, with an edge for the local part. */
+    void addEdge(long edge, Ackers ackers) {
+        long localPart;
+        synchronized (this) {
+            edges ^= edge;
+            if (knownToAcker) {
+                return;
+            }
+            knownToAcker = true;
+            localPart = randomId();
+            edges ^= localPart;
+        }
+        ackers.init(origin.task, root, localPart);
+    }
+
+    void fail(Ackers ackers) {
+        if (failed) {
+            return;
+        }
+        failed = true;
+        if (origin.spout == null) {
+            ackers.fail(root);
+        } else {
+            origin.spout.accept(new Result(root, Event.FAIL));
+        }
+    }
+
+    void resetTimeout(Ackers ackers) {
+        if (origin.spout != null) {
+            origin.spout.accept(new Result(root, Event.RESET_TIMEOUT));
+        }
+        if (isKnownToAcker()) {
+            ackers.resetTimeout(root);
+        }
+    }
+
+    private synchronized boolean isKnownToAcker() {
+        return knownToAcker;
+    }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fast;
+
+import io.github.guststream.internal.fields.CommitWhenIdle;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.storm.Config;
+import org.apache.storm.executor.Executor;
+import org.apache.storm.policy.IWaitStrategy;
+import org.apache.storm.policy.WaitStrategyPark;
+import org.apache.storm.policy.WaitStrategyProgressive;
+import org.apache.storm.utils.ObjectReader;
+
+/** The wait strategies of an executor. A strategy that is not one of Storm's is still called wherever the executor would otherwise park. */
+final class Waiting {
+    private static final long SHORTEST_PAUSE = TimeUnit.MICROSECONDS.toNanos(60);
+    private static final int DOUBLINGS = 4;
+    private static final long COMMIT_PAUSE = TimeUnit.MICROSECONDS.toNanos(500);
+
+    private interface Strategy extends IWaitStrategy {
+        @Override
+        default void prepare(Map<String, Object> conf, WaitSituation situation) {}
+    }
+
+    private final ExecutorQueue queue;
+    private final Executor executor;
+
+    Waiting(Executor executor, ExecutorQueue queue) {
+        this.executor = executor;
+        this.queue = queue;
+    }
+
+    /** A bolt commits its fields, and parks until it is woken. */
+    IWaitStrategy forInput(IWaitStrategy configured) {
+        IWaitStrategy own = configured instanceof CommitWhenIdle commits ? commits.wrapped() : configured;
+        Strategy pause = isStorms(own) ? count -> park(CommitWhenIdle.holdsAcks() ? COMMIT_PAUSE : WakingQueue.LONGEST_PARK, count) : own::idle;
+        return (Strategy) count -> {
+            queue.waker.wakeAll();
+            return CommitWhenIdle.commit() ? 0 : untilWoken(pause, count);
+        };
+    }
+
+    /** A spout is polled as often as it is configured, but an ack ends the pause. */
+    IWaitStrategy forSpout(IWaitStrategy configured) {
+        Strategy pause = configured.getClass() == WaitStrategyProgressive.class ? parkingForSleep(configured) : configured::idle;
+        return (Strategy) count -> {
+            queue.waker.wakeAll();
+            return untilWoken(pause, count);
+        };
+    }
+
+    private Strategy parkingForSleep(IWaitStrategy progressive) {
+        long awake = setting(Config.TOPOLOGY_SPOUT_WAIT_PROGRESSIVE_LEVEL1_COUNT) + setting(Config.TOPOLOGY_SPOUT_WAIT_PROGRESSIVE_LEVEL2_COUNT);
+        long sleep = TimeUnit.MILLISECONDS.toNanos(setting(Config.TOPOLOGY_SPOUT_WAIT_PROGRESSIVE_LEVEL3_SLEEP_MILLIS));
+        return count -> count < awake ? progressive.idle(count) : park(sleep, count);
+    }
+
+    /** Under back-pressure the executor polls, because the queue that it waits for may be in another worker. */
+    IWaitStrategy forRoom(IWaitStrategy configured) {
+        Strategy pause = isStorms(configured) ? count -> park(SHORTEST_PAUSE << count, Math.min(count + 1, DOUBLINGS)) : configured::idle;
+        return (Strategy) count -> {
+            queue.waker.wakeAll();
+            return measured(Utilization.Activity.BLOCKED, pause, count);
+        };
+    }
+
+    private int untilWoken(Strategy pause, int count) throws InterruptedException {
+        queue.signal.willPark();
+        try {
+            return queue.size() == 0 && executor.getPendingEmits().isEmpty() ? measured(Utilization.Activity.IDLE, pause, count) : count;
+        } finally {
+            queue.signal.resumed();
+        }
+    }
+
+    private int measured(Utilization.Activity activity, Strategy pause, int count) throws InterruptedException {
+        queue.utilization.begin(activity, System.nanoTime());
+        int next = pause.idle(count);
+        queue.utilization.begin(Utilization.Activity.BUSY, System.nanoTime());
+        return next;
+    }
+
+    private long setting(String key) {
+        return ObjectReader.getLong(executor.getTopoConf().get(key));
+    }
+
+    private static int park(long nanos, int nextCount) {
+        LockSupport.parkNanos(nanos);
+        return nextCount;
+    }
+
+    private static boolean isStorms(IWaitStrategy strategy) {
+        return strategy.getClass() == WaitStrategyProgressive.class || strategy.getClass() == WaitStrategyPark.class;
+    }
+}

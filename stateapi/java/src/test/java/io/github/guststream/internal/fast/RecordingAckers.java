@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fast;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** An acker for one root, and that root's spout. */
+final class RecordingAckers implements Ackers {
+    final Tree.Origin spout = new Tree.Origin(1, result -> note("spout " + result.event(), 0), this);
+    final Tree.Origin elsewhere = new Tree.Origin(2, null, this);
+    final List<String> messages = new ArrayList<>();
+    long value;
+
+    private synchronized void note(String message, long edges) {
+        messages.add(message);
+        value ^= edges;
+    }
+
+    @Override
+    public void init(int spoutTask, long root, long edges) {
+        note("init", edges);
+    }
+
+    @Override
+    public void ack(long root, long edges) {
+        note("ack", edges);
+    }
+
+    @Override
+    public void fail(long root) {
+        note("fail", 0);
+    }
+
+    @Override
+    public void resetTimeout(long root) {
+        note("reset", 0);
+    }
+}
