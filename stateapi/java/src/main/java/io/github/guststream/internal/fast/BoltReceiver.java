@@ -10,12 +10,15 @@ import org.apache.storm.task.IBolt;
 import org.apache.storm.task.OutputCollector;
 import org.apache.storm.tuple.AddressedTuple;
 import org.apache.storm.tuple.TupleImpl;
+import org.apache.storm.tuple.Values;
 import org.apache.storm.utils.ConfigUtils;
 import org.apache.storm.utils.JCQueue;
 import org.apache.storm.utils.Time;
 
 /** Gives an executor's tuples to its bolts. Storm's executor delivers the ticks, and all tuples where hooks or the debug log watch. */
 final class BoltReceiver implements ExecutorQueue.Receiver {
+    private static final int PREFETCH = 32;
+
     private record Member(IBolt bolt, Task task, BoltStatistics statistics) {}
 
     private final BoltExecutor executor;
@@ -24,6 +27,8 @@ final class BoltReceiver implements ExecutorQueue.Receiver {
     private final Member[] members;
     private final BooleanSupplier sampler;
     private final boolean debug;
+    /** It keeps the compiler from dropping the reads of {@link #prefetch}. */
+    private int prefetched;
 
     private BoltReceiver(BoltExecutor executor, ExecutorQueue queue) {
         this.executor = executor;
@@ -57,6 +62,9 @@ final class BoltReceiver implements ExecutorQueue.Receiver {
         int count = 0;
         for (; count < limit && condition.keepRunning() && !Thread.currentThread().isInterrupted(); count++) {
             Object entry = queue.entries.take();
+            if (count % PREFETCH == 0) {
+                prefetch(Math.min(limit - count - 1, PREFETCH));
+            }
             if (entry instanceof AddressedTuple addressed) {
                 deliver(addressed.dest, (TupleImpl) addressed.tuple);
             } else {
@@ -64,6 +72,18 @@ final class BoltReceiver implements ExecutorQueue.Receiver {
             }
         }
         return count;
+    }
+
+    /** Reads the next tuples, which are in another core's cache. In a loop of their own, the waits for them overlap. */
+    private void prefetch(int count) {
+        int sum = 0;
+        for (int i = 0; i < count; i++) {
+            if (queue.entries.peek(i) instanceof TupleImpl tuple) {
+                sum += tuple.getValues() instanceof Values ? 1 : 0;
+                sum += tuple.getMessageId() instanceof TreeId id ? id.prefetch() : 0;
+            }
+        }
+        prefetched = sum;
     }
 
     private void deliver(int task, TupleImpl tuple) {

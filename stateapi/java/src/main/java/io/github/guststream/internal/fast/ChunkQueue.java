@@ -112,6 +112,12 @@ final class ChunkQueue {
         return entry;
     }
 
+    /** Returns the entry that is so many places behind the oldest, or null if the consumer cannot see it cheaply. */
+    Object peek(int places) {
+        long slot = taken.getPlain(MIDDLE) - headFirst + places;
+        return slot < chunkSize ? SLOT.getAcquire(headSlots, (int) slot) : null;
+    }
+
     /** Returns how many entries have ever been added. */
     long added() {
         Chunk last = tail;

@@ -27,7 +27,7 @@ import org.apache.storm.utils.Utils;
 
 /** Chooses the tasks that get an emitted tuple, and counts it. Storm does so itself where hooks or the debug log watch, and for faulty emits. */
 final class Router {
-    private record Route(String stream, Target[] targets) {}
+    private record Route(String stream, Target[] targets, TaskMetric emitted, TaskMetric transferred) {}
 
     /** One subscriber. {@code fields} holds the positions of a fields grouping, and is null where Storm's {@code grouper} chooses. */
     private record Target(CustomStreamGrouping grouper, int[] fields, Integer[] tasks) {}
@@ -53,7 +53,8 @@ final class Router {
             Map<String, LoadAwareCustomStreamGrouping> groupers = subscribed == null ? Map.of() : subscribed;
             if (!executor.getIsDebug() && !groupers.containsValue(GrouperFactory.DIRECT)) {
                 routes.put(stream, new Route(stream, groupers.entrySet().stream()
-                        .map(each -> target(stream, each.getKey(), groupings.get(stream).get(each.getKey()), each.getValue())).toArray(Target[]::new)));
+                        .map(each -> target(stream, each.getKey(), groupings.get(stream).get(each.getKey()), each.getValue())).toArray(Target[]::new),
+                        new TaskMetric(executor, task, "__emit-count-" + stream, null), new TaskMetric(executor, task, "__transfer-count-" + stream, null)));
             }
         });
         usual = routes.get(Utils.DEFAULT_STREAM_ID);
@@ -98,7 +99,7 @@ final class Router {
             }
         }
         if (sampler.getAsBoolean()) {
-            count(route.stream, chosen.size());
+            count(route, chosen.size());
         }
         return chosen;
     }
@@ -107,11 +108,16 @@ final class Router {
         return task.getOutgoingTasks(target, stream, values);
     }
 
-    private void count(String stream, int transferred) {
-        executor.getStats().emittedTuple(stream);
-        executor.getStats().transferredTuples(stream, transferred);
-        task.getTaskMetrics().emittedTuple(stream);
-        task.getTaskMetrics().transferredTuples(stream, transferred);
+    private void count(Route route, int transferred) {
+        executor.getStats().emittedTuple(route.stream);
+        executor.getStats().transferredTuples(route.stream, transferred);
+        long rate = executor.getStats().getRate();
+        if (!route.emitted.add(rate, 0)) {
+            task.getTaskMetrics().emittedTuple(route.stream);
+        }
+        if (!route.transferred.add(rate * transferred, 0)) {
+            task.getTaskMetrics().transferredTuples(route.stream, transferred);
+        }
     }
 
     TupleImpl tuple(String stream, List<Object> values, MessageId id) {

@@ -50,6 +50,10 @@ public final class TreeId extends MessageId {
         return only == null ? trees : new Trees(List.of(only), List.of());
     }
 
+    int prefetch() {
+        return only == null ? 0 : (int) only.root;
+    }
+
     boolean isOpen() {
         return state == OPEN;
     }

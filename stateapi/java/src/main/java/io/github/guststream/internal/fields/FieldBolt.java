@@ -42,6 +42,8 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
     private Warnings warnings;
     private CommitPace pace;
     private Thread executor;
+    /** The tasks with field state in this executor, this one included. */
+    private List<FieldBolt> neighbours;
     /** It is null if the bolt runs as on Storm. */
     private FieldState state;
     private boolean executed;
@@ -93,7 +95,8 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
             throw fatal(e); // Even with auto, a bolt must not start from zero beside its stored state.
         }
         pace = new CommitPace(environment.clock.getAsLong());
-        CommitWhenIdle.tasks().add(this);
+        neighbours = CommitWhenIdle.tasks();
+        neighbours.add(this);
         commit(0);
     }
 
@@ -130,7 +133,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         executing = false;
         // The executor may never be idle, and its other tasks may get no further tuple.
         long now = environment.clock.getAsLong();
-        for (FieldBolt task : CommitWhenIdle.tasks()) {
+        for (FieldBolt task : neighbours) {
             if (task.state != null && task.pace.isDue(now) && (task.executed || task.acks.isWaiting())) {
                 task.commit(BUSY_COMPARISONS);
             }
@@ -192,7 +195,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
             } else {
                 warnings.otherThread(e.field(), null);
                 long now = environment.clock.getAsLong();
-                pace.committed(now, now - start, CommitWhenIdle.tasks().size());
+                pace.committed(now, now - start, neighbours.size());
             }
             return false;
         } catch (FieldException e) {
@@ -204,7 +207,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         }
         executed = false;
         acks.release(covered);
-        pace.committed(environment.clock.getAsLong(), state.encodingNanos(), CommitWhenIdle.tasks().size());
+        pace.committed(environment.clock.getAsLong(), state.encodingNanos(), neighbours.size());
         warnings.afterCommit(state);
         return true;
     }
