@@ -81,6 +81,9 @@ func (s *Site) WriteConfOf(daemon string) error {
 	return nil
 }
 
+// FastPath is the line that turns the Java fast path on. Every site has it if the variable GUST_TEST_FAST_PATH is set.
+const FastPath = "gust.worker.java.fast: true"
+
 // lines returns the launcher's own entries of a daemon's storm.yaml.
 func (s *Site) lines(daemon string) []string {
 	host, supervises := s.Supervisors[daemon]
@@ -99,6 +102,9 @@ func (s *Site) lines(daemon string) []string {
 	if supervises {
 		lines = append(lines, "supervisor.slots.ports: "+strings.ReplaceAll(fmt.Sprint(s.SlotPorts(daemon)), " ", ", "),
 			fmt.Sprint("supervisor.thrift.port: ", s.SupervisorPort(daemon)))
+	}
+	if os.Getenv("GUST_TEST_FAST_PATH") != "" {
+		lines = append(lines, FastPath)
 	}
 	if s.Plain {
 		return append(lines, `dev.zookeeper.path: "`+filepath.Join(s.Dir, "zookeeper")+`"`)

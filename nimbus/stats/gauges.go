@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file decodes the gauges that Go workers add to a heartbeat.
+// This file decodes the gauges that workers add to a heartbeat.
 
 package stats
 
@@ -39,15 +39,17 @@ func (b *Beat) addGauges(text []byte, limit int) {
 		if counts == nil {
 			continue
 		}
-		if g.Busy != nil {
-			*g.Busy = min(max(*g.Busy, 0), 1)
+		for _, share := range []*float64{g.Busy, g.ThreadBusy} {
+			if share != nil {
+				*share = min(max(*share, 0), 1)
+			}
 		}
 		g.Queued, g.Why = min(max(g.Queued, 0), maxQueued), fmt.Sprintf("%.*s", monitor.LongestWhy, g.Why)
 		counts.gauge = &g
 	}
 }
 
-// Gauge returns what a Go worker has measured of the executor. It is nil for a Java worker, and for nil.
+// Gauge returns what the worker has measured of the executor. It is nil for a Java worker without the fast path, and for nil.
 func (c *Counts) Gauge() *monitor.Gauge {
 	if c == nil {
 		return nil

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file defines what a Go worker adds to its statistics. Storm's have counts and latencies only, which say nothing of queues
-// and children.
+// This file defines what Go workers and the Java fast path add to their statistics. Storm's have counts and latencies only, which say nothing
+// of queues and children.
 
 package monitor
 
@@ -26,6 +26,8 @@ type Gauge struct {
 	Task int32 `json:"task"`
 	// Busy is the share of the time since the last report in which its busiest child process worked. It is nil unless it is a shell bolt.
 	Busy *float64 `json:"busy,omitempty"`
+	// ThreadBusy is the same share for its own thread. Only Java workers on the fast path report it, and they report no Busy.
+	ThreadBusy *float64 `json:"thread_busy,omitempty"`
 	// Queued is the number of tuples that wait for it or are being processed. Full says that its senders have to wait.
 	Queued int64 `json:"queued,omitempty"`
 	Full   bool  `json:"full,omitempty"`

@@ -6,6 +6,7 @@ import io.github.guststream.internal.fast.FastTransport;
 import io.github.guststream.internal.fields.CommitWhenIdle;
 import io.github.guststream.internal.fields.FieldBolt;
 import io.github.guststream.internal.fields.FieldSettings;
+import io.github.guststream.internal.fields.Preloading;
 import io.github.guststream.internal.trident.TridentBolt;
 import java.io.IOException;
 import java.io.Serializable;
@@ -33,6 +34,9 @@ public final class Extensions {
             @Override
             public Map<String, Object> readSupervisorStormConfImpl(Map<String, Object> conf, String topologyId) throws IOException {
                 Map<String, Object> read = CommitWhenIdle.configure(super.readSupervisorStormConfImpl(conf, topologyId));
+                if (read.get(FieldSettings.KEY) != null) {
+                    Preloading.start();
+                }
                 return Boolean.TRUE.equals(read.get("gust.worker.java.fast")) ? FastTransport.configure(read) : read;
             }
         });
