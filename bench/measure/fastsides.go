@@ -117,7 +117,7 @@ func (r *Run) sampleSide(ctx context.Context, c *rig.Cluster, job fastJob, side 
 	if job.id == "fast-idle" {
 		return nil
 	}
-	rate, took, err := countedIn(c, side.name, job.ledger, from, to)
+	rate, took, err := rateOfTasks(c, side.name, job.ledger, from, to)
 	if err != nil {
 		return err
 	}
@@ -130,8 +130,8 @@ func (r *Run) sampleSide(ctx context.Context, c *rig.Cluster, job fastJob, side 
 	return nil
 }
 
-// countedIn returns the rate and the latencies of all of a component's tasks.
-func countedIn(c *rig.Cluster, topology, component string, from, to time.Time) (sum float64, took []time.Duration, _ error) {
+// rateOfTasks returns the rate and the latencies of all of a component's tasks.
+func rateOfTasks(c *rig.Cluster, topology, component string, from, to time.Time) (sum float64, took []time.Duration, _ error) {
 	ledgers, err := c.Ledgers(topology, component)
 	for _, l := range ledgers {
 		rate, err := l.Rate(from, to)
