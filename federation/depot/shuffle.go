@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file shuffles entries before they are sent. A table is read in the order of its hashes. A table that grows by keys in
-// that order has them all at one end of a segment, which makes insertion many times slower.
+// This file shuffles entries before they are sent. A table is read in the order of its hashes. A site that runs gust 0.2.0 or
+// older inserts keys in that order many times more slowly.
 
 package depot
 

@@ -47,6 +47,13 @@ func (s *Stats) AddAll(o Stats) {
 	s.recordsOnly = s.recordsOnly || o.recordsOnly
 }
 
+// Scaled returns the Stats of a given number of entries that are like these.
+func (s *Stats) Scaled(entries int) Stats {
+	scaled, n := *s, max(s.Entries, 1)
+	scaled.Entries, scaled.packed, scaled.records = entries, s.packed*entries/n, s.records*entries/n
+	return scaled
+}
+
 // Measure returns the Stats of a segment's entries.
 func Measure(seg []byte) (Stats, error) {
 	if err := checkHeader(seg); err != nil {

@@ -138,6 +138,7 @@ func (c *change) insert(hash uint64, key []byte, v segment.Value) error {
 		switch result {
 		case segment.Added:
 			t.count(wordEntries, 1)
+			t.front.last, t.front.before = hash, t.front.last
 			return nil
 		case segment.Replaced:
 			if old != (run{}) {
@@ -145,6 +146,13 @@ func (c *change) insert(hash uint64, key []byte, v segment.Value) error {
 			}
 			return nil
 		case segment.Full, segment.Unfit: // it has to grow
+		}
+		if tries == 0 && result == segment.Full {
+			if changed, err := t.spread(hash, seg); err != nil {
+				return err
+			} else if changed {
+				continue
+			}
 		}
 		if err := t.grow(e, seg, entrySize{len(key), len(v.Bytes), v.Flags}, tries > 0); err != nil {
 			return err

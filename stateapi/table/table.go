@@ -41,6 +41,7 @@ type Table struct {
 	options  Options
 	inflater *inflater
 	hints    hints
+	front    front
 	// stillSparse has the directory entries of the segments that shrink could not make compact.
 	stillSparse map[uint64]bool
 }
