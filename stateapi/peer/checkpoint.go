@@ -74,7 +74,8 @@ func (k *Keeper) loadCheckpoint() (from uint64, err error) {
 		return 0, nil //nolint:nilerr // the primaries send the replicas again
 	}
 	if c.Version < 1 || c.Version > layout {
-		return 0, fmt.Errorf("%s has layout version %d, but this release reads only up to %d; remove %s to have its replicas rebuilt",
+		return 0, fmt.Errorf("%s has layout version %d, but this release reads only up to %d; "+
+			"start the newer release again, or move %s away to have its replicas rebuilt",
 			path, c.Version, layout, k.dir)
 	}
 	k.baseFile, k.saved = c.BaseFile, c.From

@@ -257,24 +257,33 @@ func sum(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Casta
 // applyDurably journals and applies a request, and returns when it is on disk. If also is not nil, it runs under mu directly after the
 // request is applied, before any other request.
 func (k *Keeper) applyDurably(ctx context.Context, h head, body []byte, also func()) ([]item, error) {
+	answers, end, err := k.applyUnsynced(h, body, also)
+	if err != nil {
+		return nil, err
+	}
+	return k.answerAfterSync(ctx, answers, end)
+}
+
+// applyUnsynced journals and applies a request. It also returns the end of its entry in the journal.
+func (k *Keeper) applyUnsynced(h head, body []byte, also func()) ([]item, uint64, error) {
 	h.ID = 0
 	encoded, err := json.Marshal(h)
 	if err != nil {
-		return nil, fmt.Errorf("encode a journal entry of a replica: %w", err)
+		return nil, 0, fmt.Errorf("encode a journal entry of a replica: %w", err)
 	}
 	if err := h.check(); err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	if h.hasParts() {
 		if _, err := split(h.Items, body); err != nil {
-			return nil, err
+			return nil, 0, err
 		}
 	}
 	k.mu.Lock()
 	start, end, err := k.journal.Append(tagOf(h.Task.Name), binary.LittleEndian.AppendUint32(nil, uint32(len(encoded))), encoded, body)
 	if err != nil {
 		k.mu.Unlock()
-		return nil, fmt.Errorf("write to the journal of the replica store: %w", k.signalIfFull(err))
+		return nil, 0, fmt.Errorf("write to the journal of the replica store: %w", k.signalIfFull(err))
 	}
 	answers, err := k.apply(h, body, part{Position: start, Offset: 4 + len(encoded)})
 	if t := k.tasks[h.Task.Name]; t != nil && !h.isOwn() {
@@ -285,9 +294,11 @@ func (k *Keeper) applyDurably(ctx context.Context, h head, body []byte, also fun
 		also()
 	}
 	k.mu.Unlock()
-	if err != nil {
-		return nil, err
-	}
+	return answers, end, err
+}
+
+// answerAfterSync returns answers once the journal is on disk up to end.
+func (k *Keeper) answerAfterSync(ctx context.Context, answers []item, end uint64) ([]item, error) {
 	if err := k.journal.Sync(ctx, end); err != nil {
 		return nil, fmt.Errorf("sync the journal of the replica store: %w", err)
 	}

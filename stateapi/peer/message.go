@@ -32,6 +32,7 @@ const (
 	kindHello   = "hello"   // the first frame, which names the dialer and the generation of its connections
 	kindSync    = "sync"    // bring replicas in sync without sending keys
 	kindAppend  = "append"  // append a change; the body has the shards' parts of its batch, in order
+	kindBacklog = "backlog" // append several changes to one shard; the host journals each as a kindAppend
 	kindInstall = "install" // replace a replica: frames of images, then a last frame with the prepared part
 	kindFetch   = "fetch"   // seal replicas and send them: their metadata, frames of each shard, a last frame
 	kindCheck   = "check"   // like kindSurvey, but verify the replicas first; a damaged one is not Complete
@@ -61,6 +62,8 @@ type head struct {
 	Task   stateapi.Definition `json:"task,omitzero"`
 	Record replica.Record      `json:"record,omitzero"` // append, carry
 	Items  []item              `json:"items,omitempty"`
+
+	Backlog []backlogEntry `json:"backlog,omitempty"` // backlog
 
 	Word *replica.Word `json:"word,omitempty"` // record, and requests that begin an epoch: the sender's replica-set record
 

@@ -35,6 +35,7 @@ type install struct {
 	bytes   int            // the size of the parts in queue
 
 	progress catchUpProgress
+	singly   bool // the host takes only one change in a request
 }
 
 type queued struct {
@@ -181,25 +182,22 @@ func (t *task) catchUp(ctx context.Context, primary *replica.Owner, bulk *link, 
 		t.mu.Lock()
 		queue := in.queue
 		in.queue, in.bytes = nil, 0
-		in.progress = catchUpProgress{pass: in.progress.pass + 1, heard: time.Now()}
+		in.progress = catchUpProgress{pass: in.progress.pass + 1, heard: time.Now(), roundTrip: in.progress.roundTrip}
 		it := item{Shard: at.shard, Position: primary.Position(at.shard)}
 		if current := primary.Current(); !t.writing && current.Touches(at.shard) {
 			it.Current = current.Number
 		}
 		t.mu.Unlock()
-		for _, q := range queue {
-			it := item{Shard: at.shard, Previous: q.previous, Size: len(q.part)}
-			h := head{Kind: kindAppend, Task: t.def, Record: q.record, Items: []item{it}}
-			if _, err := t.callInEpoch(ctx, primary, at, bulk, h, q.part); err != nil {
-				return err
-			}
-			t.noteProgress(func() { in.progress = in.progress.taken(len(in.queue), time.Now()) })
+		if err := t.sendBacklog(ctx, primary, bulk, at, in, queue); err != nil {
+			return err
 		}
+		asked := time.Now()
 		epoch, err := t.callInEpoch(ctx, primary, at, bulk, head{Kind: kindSync, Task: t.def, Items: []item{it}}, nil)
 		if err != nil {
 			return err
 		}
 		t.mu.Lock()
+		in.progress.roundTrip = time.Since(asked)
 		there := len(in.queue) == 0 && primary.Position(at.shard).Last == it.Position.Last
 		if there && t.primary == primary {
 			primary.Holds(at.peer, at.shard, in.stripe)
@@ -218,7 +216,7 @@ func (t *task) catchUp(ctx context.Context, primary *replica.Owner, bulk *link, 
 // callInEpoch sends a request about one shard under the newest epoch, and returns that epoch. If the replica does not accept the request
 // and a newer epoch has begun meanwhile, it tries again.
 func (t *task) callInEpoch(
-	ctx context.Context, primary *replica.Owner, at replicaID, l *link, h head, body []byte,
+	ctx context.Context, primary *replica.Owner, at replicaID, l *link, h head, body ...[]byte,
 ) (epoch uint64, err error) {
 	for {
 		newest, ok := t.epochOf(primary, at)
@@ -232,7 +230,7 @@ func (t *task) callInEpoch(
 		if h.beginsEpoch() {
 			h.Word = t.currentRecord()
 		}
-		if err = expect(ctx, l, h, body); !errors.Is(err, errNotTaken) {
+		if err = expect(ctx, l, h, body...); !errors.Is(err, errNotTaken) {
 			return epoch, err
 		}
 	}

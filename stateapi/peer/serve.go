@@ -196,6 +196,8 @@ func (v *serverConn) answer(ctx context.Context, h head, body []byte, taken *inc
 		return v.serveMigration(ctx, h)
 	case kindSync, kindAppend, kindAnchor, kindReplace:
 		items, err = v.host.applyDurably(ctx, h, body, nil)
+	case kindBacklog:
+		items, err = v.host.applyBacklog(ctx, h, body)
 	case kindSurvey:
 		items, err = v.host.survey(ctx, h)
 	case kindCheck:

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/stateapi"
 )
 
 // slowListener delays everything that its connections write.
@@ -37,12 +38,17 @@ func (c slowConn) Write(b []byte) (int, error) {
 
 func TestALearnerThatIsSlowerThanTheClientCatchesUp(t *testing.T) {
 	t.Parallel()
-	m := moving{newSite(t, 1, 1), &bolt{t: t, def: definition(), truth: map[string]string{}}}
+	learnerCatchesUp(t, definition(), 5*time.Millisecond, 0)
+}
+
+func learnerCatchesUp(t *testing.T, def stateapi.Definition, answerDelay, pause time.Duration) {
+	t.Helper()
+	m := moving{newSite(t, 1, 1), &bolt{t: t, def: def, truth: map[string]string{}}}
 	m.assign("m0")
 	b := m.bolt
 	b.open(m.machines["m0"])
 	b.commit(1, values(1, 100))
-	m.answerDelay = 5 * time.Millisecond
+	m.answerDelay = answerDelay
 	m.start("m1")
 	writing, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -52,6 +58,9 @@ func TestALearnerThatIsSlowerThanTheClientCatchesUp(t *testing.T) {
 		for i := 0; err == nil && writing.Err() == nil; i++ {
 			b.truth["key-1"] = fmt.Sprint("write ", i)
 			_, err = b.m.store.Write(t.Context(), b.session, batchOf(map[string]string{"key-1": b.truth["key-1"]}))
+			if pause > 0 {
+				_ = clock.Wait(writing, pause) // the loop checks the context
+			}
 		}
 		ended <- err
 	}()

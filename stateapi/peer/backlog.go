@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file sends a learner the changes that have queued up behind its snapshot, many in one round trip and one sync of its disk.
+
+package peer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// A request ends with the change that brings it to one of these limits. The first keeps its head below maxHead.
+const maxBacklogChanges, maxBacklogBytes = 2048, 4 << 20
+
+// backlogEntry is one change of a request of kindBacklog. The body has their parts in order.
+type backlogEntry struct {
+	Record   replica.Record `json:"record"`
+	Previous uint64         `json:"previous,omitempty"`
+	Size     int            `json:"size,omitempty"`
+}
+
+// backlogRequest returns a request for the first changes of a queue. Its body has one part for each.
+func backlogRequest(def stateapi.Definition, shard int, queue []queued, singly bool) (h head, body [][]byte) {
+	if q := queue[0]; singly || len(queue) == 1 {
+		return head{Kind: kindAppend, Task: def, Record: q.record, Items: []item{{Shard: shard, Previous: q.previous, Size: len(q.part)}}}, [][]byte{q.part}
+	}
+	h = head{Kind: kindBacklog, Task: def, Items: []item{{Shard: shard}}}
+	for size := 0; len(body) < min(len(queue), maxBacklogChanges) && size < maxBacklogBytes; {
+		q := queue[len(body)]
+		h.Backlog, body, size = append(h.Backlog, backlogEntry{q.record, q.previous, len(q.part)}), append(body, q.part), size+len(q.part)
+	}
+	return h, body
+}
+
+// sendBacklog sends the changes of one pass of catchUp.
+func (t *task) sendBacklog(ctx context.Context, primary *replica.Owner, bulk *link, at replicaID, in *install, queue []queued) error {
+	for len(queue) > 0 {
+		h, body := backlogRequest(t.def, at.shard, queue, in.singly)
+		_, err := t.callInEpoch(ctx, primary, at, bulk, h, body...)
+		if h.Kind == kindBacklog && errors.Is(err, errRefused) {
+			in.singly = true // A host of gust 0.2.0 does not know the request. Any other refusal will be repeated.
+			continue
+		} else if err != nil {
+			return err
+		}
+		queue = queue[len(body):]
+		t.noteProgress(func() {
+			// The last request counts as one change, so that the next pass is empty instead of only half as long.
+			if in.progress = in.progress.taken(len(in.queue), time.Now()); len(queue) > 0 {
+				in.progress.sent += len(body) - 1
+			}
+		})
+	}
+	return nil
+}
+
+// applyBacklog appends changes up to the first that the replica does not take, and gives the answer to the last. A request may be
+// repeated, because a replica ignores the changes that it has.
+func (k *Keeper) applyBacklog(ctx context.Context, h head, body []byte) (answers []item, err error) {
+	items := make([]item, len(h.Backlog))
+	if len(h.Items) != 1 || len(items) == 0 || len(items) > maxBacklogChanges {
+		return nil, fmt.Errorf("a backlog of %d changes for %d shards: %w", len(items), len(h.Items), stateapi.ErrCorrupt)
+	}
+	for i, c := range h.Backlog {
+		items[i] = item{Shard: h.Items[0].Shard, Epoch: h.Items[0].Epoch, Previous: c.Previous, Size: c.Size}
+	}
+	parts, err := split(items, body)
+	if err != nil {
+		return nil, err
+	}
+	var end uint64
+	for i, c := range h.Backlog {
+		answers, end, err = k.applyUnsynced(head{Kind: kindAppend, Task: h.Task, Record: c.Record, Items: items[i : i+1]}, parts[i], nil)
+		if err != nil {
+			return nil, err
+		}
+		if answers[0].Verdict != replica.Taken {
+			break
+		}
+	}
+	return k.answerAfterSync(ctx, answers, end)
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package peer
+
+import (
+	"bytes"
+	"testing"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+func TestAHostTakesABacklogUpToItsFirstGap(t *testing.T) {
+	t.Parallel()
+	k, ctx, def := NewKeeper(t.TempDir(), zap.NewNop()), t.Context(), stateapi.Definition{Tasks: 1, Shards: 1}
+	if err := k.Open(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := k.install(ctx, head{Kind: kindInstall, Task: def, Items: []item{{}}}, nil, nil); err != nil {
+		t.Fatal(err)
+	}
+	var queue []queued
+	for n := range uint64(2 * maxBacklogChanges) {
+		queue = append(queue, queued{replica.Record{Kind: replica.Write, Number: n + 1, Shards: 1}, n, make([]byte, emptyPart)})
+	}
+	queue[100].previous++
+	h, parts := backlogRequest(def, 0, queue, false)
+	body := bytes.Join(parts, nil)
+	for range 2 {
+		answers, err := k.applyBacklog(ctx, h, body)
+		if last := k.tasks[def.Name].shards[0].Last; err != nil || answers[0].Verdict != replica.Gap || last != 100 || len(parts) != maxBacklogChanges {
+			t.Errorf("it has %d of %d changes: %+v, %v", last, len(parts), answers, err)
+		}
+	}
+	for _, size := range []int{-1, 1 << 31} {
+		h.Backlog[1].Size = size
+		if _, err := k.applyBacklog(ctx, h, body); err == nil {
+			t.Errorf("a part of %d bytes was accepted", size)
+		}
+	}
+	if err := k.Close(ctx); err != nil {
+		t.Error(err)
+	}
+}
