@@ -158,6 +158,8 @@ func addComponent(out *scrape, c *component, labels ...string) {
 		out.add("gust_bolt_failed_tuples_total", float64(s.Failed), labels...)
 		out.add("gust_bolt_execute_seconds_total", s.ExecuteMillis/1000, labels...)
 		out.add("gust_bolt_process_seconds_total", s.ProcessMillis/1000, labels...)
+	}
+	if c.measured {
 		out.add("gust_bolt_capacity_ratio", c.capacity, labels...)
 	}
 }

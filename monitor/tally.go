@@ -32,6 +32,8 @@ type component struct {
 	ofSpouts, ofBolts stats.Sum
 	executors         int
 	capacity          float64
+	// measured is false while no executor of a bolt reports, so that capacity is unknown.
+	measured bool
 }
 
 // componentsOf lists the components that have series, by name: the user's and the ackers.
@@ -61,7 +63,7 @@ func (t *tally) take(now *stats.Topology, room int) map[string]*component {
 			t.components[label] = &component{}
 		}
 		c := t.components[label]
-		c.executors, c.capacity, shown[label], byName[name] = 0, 0, c, c
+		c.executors, c.capacity, c.measured, shown[label], byName[name] = 0, 0, false, c, c
 	}
 	for i := range now.Executors {
 		e := &now.Executors[i]
@@ -76,7 +78,7 @@ func (t *tally) take(now *stats.Topology, room int) map[string]*component {
 			c.spout = true
 			c.ofSpouts.Add(t.rise(e))
 		} else {
-			c.bolt, c.capacity = true, max(c.capacity, e.Capacity())
+			c.bolt, c.measured, c.capacity = true, true, max(c.capacity, e.Capacity())
 			c.ofBolts.Add(t.rise(e))
 		}
 	}

@@ -22,7 +22,12 @@ type Blobs struct {
 	// Short counts the other blobs that a running Nimbus has lacked for too long, and Behind has the addresses of those Nimbuses.
 	Short  int
 	Behind []string
+	// Conflicts lists the replicas that were replaced although they may be newer.
+	Conflicts []BlobConflict
 }
+
+// BlobConflict is a file in which a Nimbus has kept its replica of a blob. Its name is the blob's key.
+type BlobConflict struct{ Nimbus, File string }
 
 // maxMissingKeys limits the keys that a problem names.
 const maxMissingKeys = 3
@@ -34,6 +39,17 @@ func (l check) blobs() {
 			Kind: "blobs-missing", Severity: monitor.Critical, What: "no running Nimbus has the latest version of " + count(len(b.Missing), "blob"),
 			Why:    "their holders are down or have lost their disks; among them: " + strings.Join(b.Missing[:min(len(b.Missing), maxMissingKeys)], ", "),
 			Advice: "start the other Nimbuses; otherwise upload or delete the blobs with storm blobstore, and submit their topologies again",
+		})
+	}
+	if len(b.Conflicts) > 0 {
+		var files []string
+		for _, c := range b.Conflicts[:min(len(b.Conflicts), maxMissingKeys)] {
+			files = append(files, fmt.Sprintf("%.*s on %s", longestLine, c.File, c.Nimbus))
+		}
+		l.add(nil, monitor.Problem{
+			Kind: "blobs-conflict", Severity: monitor.Critical, What: "the Nimbuses had different versions of a blob, and the older one may be in use",
+			Why:    "the cluster state did not say which is newer, so the leader's is used; the others were kept, among them " + strings.Join(files, ", "),
+			Advice: "if a file has the right version, upload it with storm blobstore update, or repeat its topology's last rebalance; then move it out of that directory",
 		})
 	}
 	if b.Short > 0 {

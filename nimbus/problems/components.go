@@ -62,6 +62,51 @@ func (l check) components(t *Topology) {
 			l.recentError(t, c, c.Kind)
 		}
 	}
+	for _, s := range t.Stalls {
+		l.stalled(t, s)
+	}
+}
+
+// stalled reports a stall, unless it follows from another problem of the same component or of one that comes after it.
+func (l check) stalled(t *Topology, s Stall) {
+	after := downstream(t.Flow, s.Component)
+	p := monitor.Problem{
+		Kind: "stalled", Severity: monitor.Warning, Where: monitor.Where{Component: s.Component}, Since: l.Now.Add(-s.Wait).UnixMilli(),
+		What: "bolt " + s.Component + " does not get to its tuples", Why: fmt.Sprintf("some have waited for it for %v or longer", s.Wait.Round(time.Second)),
+		Advice: "take a stack dump on its worker's page in the web UI to see what it waits for, and read the worker.log",
+	}
+	for i := range t.Flow.Components {
+		c := &t.Flow.Components[i]
+		if c.ID != s.Component && !after[c.ID] {
+			continue
+		}
+		later := slices.ContainsFunc(t.Stalls, func(o Stall) bool { return o.Component == c.ID }) && c.ID != s.Component && !downstream(t.Flow, c.ID)[s.Component]
+		if later || c.BackPressure && c.Capacity >= working || slices.ContainsFunc(t.Crashes, func(crash Crash) bool { return crash.Component == c.ID }) {
+			return
+		}
+		if c.Kind == monitor.Spout {
+			p.What = "the tuples of spout " + c.ID + " are not completed"
+			p.Why = fmt.Sprintf("some have been pending for %v or longer, which is far above its usual latency", s.Wait.Round(time.Second))
+			p.Advice = "look for a dead worker, or a bolt that hangs, has become slow or does not ack; a worker's page in the web UI takes a stack dump"
+		}
+	}
+	l.keep(t, p, swings)
+}
+
+// downstream returns the components that id feeds, directly or indirectly.
+func downstream(f *monitor.Flow, id string) map[string]bool {
+	takers, found := map[string][]string{}, map[string]bool{}
+	for i := range f.Edges {
+		takers[f.Edges[i].From] = append(takers[f.Edges[i].From], f.Edges[i].To)
+	}
+	for next := []string{id}; len(next) > 0; next = next[1:] {
+		for _, to := range takers[next[0]] {
+			if !found[to] {
+				found[to], next = true, append(next, to)
+			}
+		}
+	}
+	return found
 }
 
 // recentError reports a component's last error, if that is recent. noun says what the component is.

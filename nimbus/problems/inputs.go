@@ -69,6 +69,7 @@ type Topology struct {
 
 	Workers    []Worker
 	Crashes    []Crash
+	Stalls     []Stall
 	Stragglers []Straggler
 	Borders    []Border
 	States     []State
@@ -103,6 +104,12 @@ type Crash struct {
 	Port            int32
 	Restarts        int
 	Why             string
+}
+
+// Stall is a spout whose tuples have been pending for at least Wait, or a bolt for which tuples have waited that long.
+type Stall struct {
+	Component string
+	Wait      time.Duration
 }
 
 // Straggler is an executor that slows its component down. The topology in Where may be left empty.

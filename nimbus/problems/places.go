@@ -78,7 +78,8 @@ func (l check) topology(t *Topology) {
 	switch {
 	case t.Broken != "":
 		l.add(t, monitor.Problem{
-			Kind: "broken", Severity: monitor.Critical, What: "the topology cannot be scheduled", Why: t.Broken, Advice: "kill it and submit it again",
+			Kind: "broken", Severity: monitor.Critical, What: "the topology cannot be scheduled", Why: t.Broken,
+			Advice: "start a Nimbus that has its latest blobs, or restore them (docs/operate/backup.md); otherwise kill it and submit it again",
 		})
 	case t.Unplaced > 0:
 		l.add(t, monitor.Problem{
@@ -178,9 +179,33 @@ func (l check) border(t *Topology, b Border) {
 	if b.Blocked {
 		p.Severity, p.What = monitor.Critical, "the buffer for site "+b.Site+" is full, and senders wait"
 	}
+	if cycle := stuckCycle(t.Flow, b); cycle != nil {
+		p.Kind, p.What = "border-deadlock", "a cycle through site "+b.Site+" has stopped with a full buffer"
+		p.Why = strings.Join(cycle, ", ") + " feed each other, so each can wait for the next forever"
+		p.Advice = "deactivate the topology, and restart the gateways with a higher gust.gateway.buffer.mb until the cycle has drained; " +
+			"to prevent it, keep these bolts in one site, or name one of their streams in gust.shed"
+	}
 	if b.Blocked || b.Why != "" {
 		l.add(t, p)
 	}
+}
+
+// stuckCycle returns the bolts of a cycle in which no tuples cross a border that is connected but full, or nil.
+func stuckCycle(f *monitor.Flow, b Border) (cycle []string) {
+	for i := 0; i < len(f.Edges) && b.Blocked && b.Why == "" && cycle == nil; i++ {
+		e := &f.Edges[i]
+		leadsThere := func(c monitor.Component) bool { return c.ID == e.To && slices.Contains(c.Sites, b.Site) }
+		if !e.CrossesSites || e.Rate > 0 || e.Silent || !slices.ContainsFunc(f.Components, leadsThere) {
+			continue
+		}
+		for id := range downstream(f, e.To) {
+			if downstream(f, id)[e.From] {
+				cycle = append(cycle, id)
+			}
+		}
+	}
+	slices.Sort(cycle)
+	return cycle
 }
 
 func (l check) shedding(t *Topology, b Border) {

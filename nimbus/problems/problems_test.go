@@ -63,3 +63,29 @@ func TestOneTopologyDoesNotFillTheList(t *testing.T) {
 		t.Errorf("%d problems, the last is %+v", len(list), list[len(list)-1])
 	}
 }
+
+func TestStallsAndDeadlocksNameTheirCause(t *testing.T) {
+	t.Parallel()
+	line := []monitor.Edge{{From: "spout", To: "a"}, {From: "a", To: "b", CrossesSites: true}}
+	back, full := monitor.Edge{From: "b", To: "a", CrossesSites: true}, []problems.Border{{Site: "us", Blocked: true}}
+	for _, c := range []struct {
+		edges   []monitor.Edge
+		borders []problems.Border
+		stalls  []problems.Stall
+		want    string
+	}{
+		{line, nil, []problems.Stall{{Component: "spout"}}, "stalled/t/spout"},
+		{line, nil, []problems.Stall{{Component: "spout"}, {Component: "a"}, {Component: "b"}}, "stalled/t/b"},
+		{line, full, nil, "border-blocked/t/us"},
+		{[]monitor.Edge{line[1], back}, full, nil, "border-deadlock/t/us"},
+		{[]monitor.Edge{{From: "a", To: "b", CrossesSites: true, Rate: 5}, back}, full, nil, "border-blocked/t/us"},
+	} {
+		flow := &monitor.Flow{Topology: monitor.Topology{ID: "t"}, Edges: c.edges, Components: []monitor.Component{
+			{ID: "spout", Kind: monitor.Spout}, {ID: "a", Sites: []string{"eu"}}, {ID: "b", Sites: []string{"us"}},
+		}}
+		list := new(problems.Watch).Look(&problems.Site{Topologies: []problems.Topology{{Flow: flow, Borders: c.borders, Stalls: c.stalls}}})
+		if len(list) != 1 || list[0].Key != c.want {
+			t.Errorf("want only %s: %+v", c.want, list)
+		}
+	}
+}

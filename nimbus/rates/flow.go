@@ -18,9 +18,6 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// fewTuples is the fewest tuples between two heartbeats from which a capacity can be computed.
-const fewTuples = 100
-
 // hidden reports whether a component or stream is internal: a system one, a checkpoint one, or the border.
 func hidden(id string) bool {
 	return stats.IsSystem(id) || strings.HasPrefix(id, "$checkpoint") || id == topology.BorderID
@@ -29,10 +26,11 @@ func hidden(id string) bool {
 // Graph returns the components and edges of a topology, without sizes and rates.
 func Graph(t *storm.StormTopology) monitor.Flow {
 	f := monitor.Flow{Components: []monitor.Component{}, Edges: []monitor.Edge{}, Slots: []monitor.Slot{}}
+	f.Rates = unknownRates()
 	for id, bolt := range t.Bolts {
 		for in, g := range bolt.Common.Inputs {
 			if !hidden(id) && !hidden(in.ComponentId) && !hidden(in.StreamId) {
-				f.Edges = append(f.Edges, monitor.Edge{From: in.ComponentId, To: id, Stream: in.StreamId, Grouping: grouping(g), Fields: g.Fields})
+				f.Edges = append(f.Edges, monitor.Edge{From: in.ComponentId, To: id, Stream: in.StreamId, Grouping: grouping(g), Fields: g.Fields, Silent: true})
 			}
 		}
 	}
@@ -46,7 +44,7 @@ func Graph(t *storm.StormTopology) monitor.Flow {
 	list := func(kind string, ids []string) {
 		for _, id := range ids {
 			if !listed[id] && !hidden(id) {
-				listed[id], f.Components = true, append(f.Components, monitor.Component{ID: id, Kind: kind})
+				listed[id], f.Components = true, append(f.Components, monitor.Component{ID: id, Kind: kind, Rates: unknownRates()})
 			}
 		}
 	}
@@ -74,7 +72,7 @@ type Facts struct {
 	// Down holds the workers known to be dead, and Blocked the sites whose border buffer accepts no more tuples.
 	Down    map[*stats.Worker]bool
 	Blocked map[string]bool
-	// Limits returns the limits of a component. It is called only if a bolt is busy.
+	// Limits returns the limits of a component. It is called only if a bolt is busy or tuples wait.
 	Limits func(component string) Limits
 	// Shell reports whether a bolt runs in a child process. It may be nil.
 	Shell func(component string) bool
@@ -83,10 +81,10 @@ type Facts struct {
 // Fill puts the slots and the rates of the last reading into a Graph whose components have their sizes.
 func (m *Meter) Fill(f *monitor.Flow, facts Facts) {
 	components, edges := map[string]*monitor.Component{}, map[[3]string]*monitor.Edge{}
-	strains := map[string]*strain{}
+	strains, tracked := map[string]*strain{}, map[string]bool{}
 	for i := range f.Components {
 		c := &f.Components[i]
-		components[c.ID], strains[c.ID], c.Silent = c, &strain{}, c.Executors
+		components[c.ID], strains[c.ID], c.Silent, c.Rates = c, &strain{}, c.Executors, monitor.Rates{}
 	}
 	for i := range f.Edges {
 		e := &f.Edges[i]
@@ -106,6 +104,9 @@ func (m *Meter) Fill(f *monitor.Flow, facts Facts) {
 			continue
 		}
 		rate.addTo(c)
+		if c.Kind == monitor.Spout && (rate.sum.CompleteMillis > 0 || e.Counts.Emitted(trackingStream) > 0) {
+			tracked[c.ID] = true
+		}
 		if c.Kind == monitor.Bolt {
 			rate.addLoad(e, c, strains[c.ID], facts.Shell)
 		}
@@ -115,7 +116,10 @@ func (m *Meter) Fill(f *monitor.Flow, facts Facts) {
 			}
 		}
 	}
-	total(f)
+	if !m.Dataflow {
+		m.findStalls(f, components, facts)
+	}
+	total(f, tracked)
 	if m.Dataflow {
 		m.fillDataflow(f, components, facts)
 	} else {
@@ -154,33 +158,54 @@ func (e executor) addTo(c *monitor.Component) {
 	c.Latency += (taken.CompleteMillis + taken.ExecuteMillis) / e.secs
 }
 
-// capacity returns the fraction of time that an executor spent in execute. Workers time one tuple in twenty and weight it
-// twentyfold, so a few slow tuples could exceed 100%. With few tuples it therefore uses the last ten minutes.
+// capacity returns the fraction of time that an executor spent in execute. A single slow sample may be an outlier, which is weighted
+// like twenty tuples, so the last ten minutes stand in for it.
 func (e executor) capacity(of *stats.Executor) float64 {
-	if e.sum.Executed > 0 && e.sum.Executed < fewTuples {
+	if rate := of.Counts.SampleRate(); rate > 1 && e.sum.Executed > 0 && e.samples(rate) < 2 {
 		return of.Capacity()
 	}
-	return e.sum.ExecuteMillis / 1000 / e.secs
+	share := e.sum.ExecuteMillis / 1000 / e.secs
+	if e.sparse != nil {
+		return min(share, 1)
+	}
+	return share
 }
 
-// total finishes the components and adds them up.
-func total(f *monitor.Flow) {
+func unknownRates() monitor.Rates {
+	return monitor.Rates{Unknown: monitor.UnknownRates{Emitted: true, Acked: true, Failed: true, Latency: true, Capacity: true}}
+}
+
+// total finishes the components and adds them up. tracked has the spouts whose tuples ackers track. The others have no latency.
+func total(f *monitor.Flow, tracked map[string]bool) {
+	f.Rates = unknownRates()
+	completed, stuck := 0.0, false
 	for i := range f.Components {
 		c := &f.Components[i]
 		slices.Sort(c.Sites)
-		f.Emitted, f.Capacity = f.Emitted+c.Emitted, max(f.Capacity, c.Capacity)
+		if c.Silent == c.Executors {
+			c.Rates = unknownRates()
+			continue
+		}
+		f.Emitted, f.Capacity, f.Unknown.Emitted = f.Emitted+c.Emitted, max(f.Capacity, c.Capacity), false
 		tuples := c.Executed
 		if c.Kind == monitor.Spout {
-			tuples, f.Acked, f.Failed, f.Latency = c.Acked, f.Acked+c.Acked, f.Failed+c.Failed, f.Latency+c.Latency
+			if tracked[c.ID] {
+				tuples, completed = c.Acked, completed+c.Acked
+			}
+			f.Acked, f.Failed, f.Latency = f.Acked+c.Acked, f.Failed+c.Failed, f.Latency+c.Latency
+			f.Unknown.Acked, f.Unknown.Failed, c.Unknown.Capacity = false, false, true
+		} else {
+			f.Unknown.Capacity, stuck = false, stuck || c.Unknown.Capacity
 		}
 		c.Rates, c.Executed = finished(c.Rates, tuples), round(c.Executed)
 	}
-	f.Rates = finished(f.Rates, f.Acked)
+	f.Unknown.Capacity = f.Unknown.Capacity || stuck && f.Capacity == 0
+	f.Rates = finished(f.Rates, completed)
 }
 
 func finished(r monitor.Rates, tuples float64) monitor.Rates {
-	out := monitor.Rates{Emitted: round(r.Emitted), Acked: round(r.Acked), Failed: round(r.Failed), Capacity: round(r.Capacity)}
-	if tuples > 0 {
+	out := monitor.Rates{Emitted: round(r.Emitted), Acked: round(r.Acked), Failed: round(r.Failed), Capacity: round(r.Capacity), Unknown: r.Unknown}
+	if out.Unknown.Latency = tuples == 0; tuples > 0 {
 		out.Latency = round(r.Latency / tuples)
 	}
 	return out
@@ -195,7 +220,7 @@ func round(x float64) float64 {
 }
 
 func finishEdge(e *monitor.Edge, from, to *monitor.Component, facts Facts) {
-	e.Rate, e.Failed = round(e.Rate), round(e.Failed)
+	e.Rate, e.Failed, e.Silent = round(e.Rate), round(e.Failed), to.Unknown.Emitted
 	e.CrossesSites = len(from.Sites) > 0 && len(to.Sites) > 0 && (len(from.Sites) > 1 || !slices.Equal(from.Sites, to.Sites))
 	blocked := slices.Contains(from.Sites, facts.Site) && slices.ContainsFunc(to.Sites, func(site string) bool { return facts.Blocked[site] })
 	e.BackPressure = to.BackPressure || blocked

@@ -70,7 +70,13 @@ func (h *History) Add(f *monitor.Flow, now time.Time) {
 }
 
 func pointOf(r monitor.Rates) [5]small {
-	return [5]small{shrink(r.Emitted), shrink(r.Acked), shrink(r.Failed), shrink(r.Latency), shrink(r.Capacity)}
+	point := [5]small{shrink(r.Emitted), shrink(r.Acked), shrink(r.Failed), shrink(r.Latency), shrink(r.Capacity)}
+	for i, unknown := range [5]bool{r.Unknown.Emitted, r.Unknown.Acked, r.Unknown.Failed, r.Unknown.Latency, r.Unknown.Capacity} {
+		if unknown {
+			point[i] = 0
+		}
+	}
+	return point
 }
 
 // Columns returns the points of a component, or of the topology for "", that are later than after (in seconds since 1970). It inserts an

@@ -20,6 +20,8 @@ type strain struct {
 	measured float64
 	// processMillis is the longest process latency of the executors whose capacity is an estimate.
 	processMillis float64
+	// possible is the highest capacity that the measurements allow for, given that a sample may just have been missed.
+	possible float64
 }
 
 // addLoad adds an executor's capacity and queue length to its bolt. For a shell bolt it also adds the busy time of the child processes
@@ -27,6 +29,9 @@ type strain struct {
 func (e executor) addLoad(of *stats.Executor, c *monitor.Component, s *strain, isShell func(string) bool) {
 	capacity, children := e.capacity(of), 0.0
 	s.measured = max(s.measured, capacity)
+	if n := e.samples(of.Counts.SampleRate()); e.sparse != nil && n >= 2 {
+		s.possible = max(s.possible, capacity*(n+1)/n)
+	}
 	if g := of.Counts.Gauge(); g != nil {
 		c.Queued, c.BackPressure = c.Queued+g.Queued, c.BackPressure || g.Full
 		if g.Busy != nil {
@@ -43,10 +48,10 @@ func (e executor) addLoad(of *stats.Executor, c *monitor.Component, s *strain, i
 }
 
 // pending returns the mean number of tuples that a bolt has taken and not acked, which is their rate times their process latency,
-// and that latency. Where too few tuples were sampled since the last heartbeat, the last ten minutes stand in.
+// and that latency. Where no tuple was sampled lately, the last ten minutes stand in.
 func (e executor) pending(of *stats.Executor) (tuples, millis float64) {
 	sum, secs := sumOf(e.inputs), e.secs
-	if sum.Executed < fewTuples {
+	if sum.Executed == 0 || sum.Acked == 0 {
 		sum, secs = sumOf(inputsOf(of.Counts, stats.TenMinutes)), float64(of.RecentSecs())
 		if sum.Executed == 0 || secs <= 0 || e.idleSecs > missedSamples*of.Counts.SampleRate()*secs/float64(sum.Executed) {
 			return 0, 0

@@ -33,6 +33,9 @@ type Meter struct {
 	last      *stats.Topology
 	workers   map[workerKey]*worker
 	executors []executor // of last, in its order
+	// queues follows the input of each bolt on Java workers.
+	queues map[string]*inferredQueue
+	stalls []Stall
 }
 
 type workerKey struct {
@@ -63,10 +66,12 @@ type Restart struct {
 // executor has the counts that the next rates start from, and the last rates.
 type executor struct {
 	counts *stats.Counts
-	// secs is the time in which sum and inputs were counted; 0 if nothing is known.
-	secs   float64
-	sum    stats.Sum
-	inputs []input
+	// interval is the time from which its rates come. Its secs are 0 if nothing is known.
+	interval
+	// sparse has the parts of that interval if the last heartbeat alone had too few samples.
+	sparse []interval
+	// waiting follows a spout's pending tuples, or the queue of a bolt on a Go worker.
+	waiting backlog
 	// idleSecs is for how long no tuple was counted.
 	idleSecs float64
 }
@@ -183,16 +188,17 @@ func (e executor) next(now *stats.Executor, span int32) executor {
 			for i := range inputs {
 				inputs[i].Sum, _ = minus(inputs[i].Sum, before[inputs[i].Input])
 			}
-			next := executor{counts: now.Counts, secs: float64(span), sum: sum, inputs: inputs}
+			next := executor{counts: now.Counts, waiting: e.waiting}
+			next.interval, next.sparse = widen(e.sparse, interval{float64(span), sum, inputs}, now.Counts.SampleRate())
 			if sumOf(inputs).Executed == 0 {
-				next.idleSecs = e.idleSecs + next.secs
+				next.idleSecs = e.idleSecs + float64(span)
 			}
 			return next
 		}
 	}
-	return executor{
-		counts: now.Counts, secs: float64(max(now.RecentSecs(), 0)), sum: now.Counts.Sum(stats.TenMinutes, false), inputs: inputsOf(now.Counts, stats.TenMinutes),
-	}
+	return executor{counts: now.Counts, interval: interval{
+		secs: float64(max(now.RecentSecs(), 0)), sum: now.Counts.Sum(stats.TenMinutes, false), inputs: inputsOf(now.Counts, stats.TenMinutes),
+	}}
 }
 
 func inputsOf(c *stats.Counts, w stats.Window) (inputs []input) {

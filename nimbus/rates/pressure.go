@@ -32,7 +32,7 @@ func findBackPressure(f *monitor.Flow, strains map[string]*strain, limits func(c
 	var senders map[string][]string
 	for i := range f.Components {
 		bolt := &f.Components[i]
-		if bolt.Capacity < full || bolt.BackPressure {
+		if max(bolt.Capacity, strains[bolt.ID].possible) < full || bolt.BackPressure {
 			continue
 		}
 		if senders == nil {
@@ -45,6 +45,10 @@ func findBackPressure(f *monitor.Flow, strains map[string]*strain, limits func(c
 		spouts := slices.DeleteFunc(slices.Clone(f.Components), func(c monitor.Component) bool {
 			return c.Kind != monitor.Spout || !feeders[c.ID] || c.Silent == 0 && c.Emitted == 0 && c.Acked+c.Failed == 0
 		})
+		if bolt.Capacity < full { // The samples leave it open, so it takes a long line to decide.
+			bolt.BackPressure = slices.ContainsFunc(spouts, func(spout monitor.Component) bool { return spout.Latency >= max(longWait, longLine*bolt.Latency) })
+			continue
+		}
 		if s := strains[bolt.ID]; round(s.measured) < full {
 			bolt.BackPressure = slices.ContainsFunc(spouts, func(spout monitor.Component) bool {
 				return heldUp(&spout, limits(spout.ID).Pending, s.processMillis)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file exposes a bolt's counters by input stream.
+// This file exposes an executor's counters by stream.
 
 package stats
 
@@ -21,4 +21,28 @@ func (c *Counts) Inputs(w Window) iter.Seq2[Input, Sum] {
 			}
 		}
 	}
+}
+
+// Outputs yields how many tuples were emitted on each stream since the worker's start. It yields nothing if c is nil.
+func (c *Counts) Outputs() iter.Seq2[string, int64] {
+	return func(yield func(string, int64) bool) {
+		if c == nil {
+			return
+		}
+		for i := range c.streams {
+			if s := &c.streams[i]; !s.id.input && !yield(s.id.name, s.cells[AllTime].counts[emitted]) {
+				return
+			}
+		}
+	}
+}
+
+// Emitted returns what Outputs yields for one stream.
+func (c *Counts) Emitted(stream string) int64 {
+	for name, n := range c.Outputs() {
+		if name == stream {
+			return n
+		}
+	}
+	return 0
 }

@@ -31,6 +31,8 @@ type Gauge struct {
 	// Queued is the number of tuples that wait for it or are being processed. Full says that its senders have to wait.
 	Queued int64 `json:"queued,omitempty"`
 	Full   bool  `json:"full,omitempty"`
+	// Pending is the number of a spout's tuples that are neither acked nor failed.
+	Pending int64 `json:"pending,omitempty"`
 	// Restarts counts the children of one of its tasks that ended in quick succession, and Why says why the last one did.
 	Restarts int    `json:"restarts,omitempty"`
 	Why      string `json:"why,omitempty"`

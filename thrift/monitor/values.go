@@ -25,6 +25,8 @@ type Rates struct {
 	Latency float64 `json:"latency_ms"`
 	// Capacity is the part of its time that the busiest executor spent in execute.
 	Capacity float64 `json:"capacity"`
+	// Unknown marks the fields that are zero only because nothing was measured. They are null in JSON.
+	Unknown UnknownRates `json:"unknown,omitzero"`
 }
 
 // Topology summarizes a topology across all its sites. Acked, Failed and Latency are those of its spouts.
@@ -97,6 +99,8 @@ type Edge struct {
 	// Rate and Failed are the rates at which the bolt executes and fails tuples of this stream.
 	Rate   float64 `json:"rate"`
 	Failed float64 `json:"failed"`
+	// Silent means that the bolt has no current statistics. Rate and Failed are then null in JSON.
+	Silent bool `json:"silent,omitempty"`
 	// BackPressure means that the bolt has back-pressure, or that the edge crosses a blocked border.
 	BackPressure bool `json:"back_pressure"`
 	CrossesSites bool `json:"crosses_sites,omitempty"`

@@ -20,6 +20,9 @@ import (
 
 // core is one executor without what its kind does. All but inbox, wake and the atomics belong to the executor's goroutine.
 type core struct {
+	// unsettled is the number of a spout's pending tuples when it last read its inbox.
+	unsettled atomic.Int64
+
 	engine    *Engine
 	self      runner
 	component string

@@ -43,7 +43,7 @@ func (e *Engine) Gauges() []monitor.Gauge {
 		if c.gone.Load() || strings.HasPrefix(c.component, "__") {
 			continue
 		}
-		g := monitor.Gauge{Task: c.first}
+		g := monitor.Gauge{Task: c.first, Pending: c.unsettled.Load()}
 		if !c.takesTrees {
 			g.Queued, g.Full = int64(c.inbox.Size()), c.inbox.Over()
 		}

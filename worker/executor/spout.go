@@ -85,8 +85,15 @@ func (s *spout) track(t *task, o *out, to []int32, id any, values []any, sampled
 	s.notifyAcker(t, acker.Message{Root: root, Value: edges, Task: t.id, Kind: acker.Init})
 }
 
+func (s *spout) publishPending() {
+	if n := int64(s.pending.Len()); n != s.unsettled.Load() {
+		s.unsettled.Store(n)
+	}
+}
+
 // answers works through what ackers said.
 func (s *spout) answers() {
+	defer s.publishPending()
 	for s.more() {
 		b := s.in.taken[s.in.batch]
 		for s.in.at < len(b.Trees) {

@@ -30,7 +30,18 @@ func figure(x float64) string {
 }
 
 func rateCells(r monitor.Rates) []string {
-	return []string{figure(r.Emitted), figure(r.Acked), figure(r.Failed), figure(r.Latency) + "ms", percent(r.Capacity)}
+	u := r.Unknown
+	return []string{
+		dashIf(u.Emitted, figure(r.Emitted)), dashIf(u.Acked, figure(r.Acked)), dashIf(u.Failed, figure(r.Failed)),
+		dashIf(u.Latency, figure(r.Latency)+"ms"), dashIf(u.Capacity, percent(r.Capacity)),
+	}
+}
+
+func dashIf(unknown bool, text string) string {
+	if unknown {
+		return "-"
+	}
+	return text
 }
 
 func secondsText(n int32) string { return (time.Duration(n) * time.Second).String() }
@@ -51,9 +62,19 @@ func topologyTable(all []monitor.Topology) []string {
 
 func topologyLines(t *monitor.Topology) []string {
 	rates := "no worker has reported statistics yet"
-	if t.Time != 0 {
-		rates = fmt.Sprintf("%s emitted, %s acked and %s failed per second, complete latency %s ms (%s)",
-			figure(t.Emitted), figure(t.Acked), figure(t.Failed), figure(t.Latency), termtext.Time(t.Time))
+	latency := figure(t.Latency) + " ms"
+	if t.Unknown.Latency {
+		latency = "unknown"
+	}
+	switch {
+	case t.Time == 0:
+	case t.Unknown.Emitted:
+		rates = "no worker has current statistics; the last are from " + termtext.Time(t.Time)
+	case t.Unknown.Acked:
+		rates = fmt.Sprintf("%s emitted per second; no spout has current statistics (%s)", figure(t.Emitted), termtext.Time(t.Time))
+	default:
+		rates = fmt.Sprintf("%s emitted, %s acked and %s failed per second, complete latency %s (%s)",
+			figure(t.Emitted), figure(t.Acked), figure(t.Failed), latency, termtext.Time(t.Time))
 	}
 	return []string{termtext.Linef("%s (%s): %s for %s, %s, %s", t.Name, t.ID, t.Status, secondsText(t.Uptime), termtext.Plural(t.Workers, "worker"), termtext.Plural(t.Executors, "executor")), rates}
 }
@@ -83,7 +104,8 @@ func edgeTable(all []monitor.Edge) []string {
 		if e.BackPressure {
 			note = "held up"
 		}
-		return []string{e.From, e.To, e.Stream, strings.TrimSpace(e.Grouping + " " + strings.Join(e.Fields, ",")), figure(e.Rate), figure(e.Failed), note}
+		rate, failed := dashIf(e.Silent, figure(e.Rate)), dashIf(e.Silent, figure(e.Failed))
+		return []string{e.From, e.To, e.Stream, strings.TrimSpace(e.Grouping + " " + strings.Join(e.Fields, ",")), rate, failed, note}
 	})
 }
 
@@ -137,13 +159,14 @@ func sparkLines(h *monitor.History, width int) (lines []string) {
 				highest = max(highest, *p)
 			}
 		}
+		unknown := !slices.ContainsFunc(points, func(p *float64) bool { return p != nil })
 		spark := []rune(strings.Repeat(" ", len(points)))
 		for j, p := range points {
 			if p != nil {
 				spark[j] = bars[int(max(*p, 0)/max(highest, 1e-9)*float64(len(bars)-1))]
 			}
 		}
-		lines = append(lines, termtext.Linef("%-10s %-11s %s", h.Series[i], "max "+figure(highest), string(spark)))
+		lines = append(lines, termtext.Linef("%-10s %-11s %s", h.Series[i], "max "+dashIf(unknown, figure(highest)), string(spark)))
 	}
 	return lines
 }

@@ -192,6 +192,9 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 	}
 	snapshot.Cramped = strings.Contains(t.SchedulerStatus, "no free slot")
 	k.meter.Fill(snapshot.Flow, known)
+	for _, s := range k.meter.Stalls() {
+		snapshot.Stalls = append(snapshot.Stalls, problems.Stall(s))
+	}
 	return snapshot, nil
 }
 

@@ -27,7 +27,7 @@ const (
 	// viewTimeout bounds a caller's wait for a view. Nobody waits for a point of the history, and a late one is better than none.
 	viewTimeout, pointTimeout = 8 * time.Second, 30 * time.Second
 	// checkEvery is the longest time without a view.
-	checkEvery = 30 * time.Second
+	checkEvery = 10 * time.Second
 	// maxProblems bounds the list of a site.
 	maxProblems = 1000
 )

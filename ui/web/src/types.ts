@@ -162,14 +162,17 @@ export interface Problem {
   advice: string;
 }
 
-export type Rates = Numbers<"emitted" | "acked" | "failed" | "latency_ms" | "capacity">;
+/** A figure that was not measured is null. */
+type Measured<Key extends string> = Record<Key, number | null>;
+
+export type Rates = Measured<"emitted" | "acked" | "failed" | "latency_ms" | "capacity">;
 
 export interface Overview {
   topologies: (Rates & { id: string; time: number })[];
   problems: Problem[];
 }
 
-export interface FlowNode extends Rates, Numbers<"executors" | "silent" | "executed"> {
+export interface FlowNode extends Rates, Numbers<"executors" | "silent">, Measured<"executed"> {
   id: string;
   kind: "spout" | "bolt";
   sites?: string[];
@@ -178,7 +181,7 @@ export interface FlowNode extends Rates, Numbers<"executors" | "silent" | "execu
   error?: { time: number; text: string };
 }
 
-export interface FlowEdge extends Numbers<"rate" | "failed"> {
+export interface FlowEdge extends Measured<"rate" | "failed"> {
   from: string;
   to: string;
   stream: string;

@@ -15,7 +15,10 @@ import type { ClusterSummary, Conf, Overview, Owner, StateLine, Supervisor, Work
 
 export function Cluster() {
   const overview = useApi<Overview>("overview");
-  const sum = (key: "emitted" | "acked" | "failed") => overview.data!.topologies.reduce((total, t) => total + t[key], 0);
+  const sum = (key: "emitted" | "acked" | "failed") => {
+    const all = overview.data!.topologies;
+    return all.length > 0 && all.every((t) => t[key] === null) ? null : all.reduce((total, t) => total + (t[key] ?? 0), 0);
+  };
   const c = useApi<ClusterSummary>(probe).data;
   return (
     <>
@@ -37,7 +40,7 @@ export function Cluster() {
               <Tile name="Emitted" value={f.rate(sum("emitted"))}>
                 {f.rate(sum("acked"))} acked
               </Tile>
-              <Tile name="Failed" value={f.rate(sum("failed"))} tone={sum("failed") > 0 && "bad"} />
+              <Tile name="Failed" value={f.rate(sum("failed"))} tone={!!sum("failed") && "bad"} />
             </>
           )}
         </Tiles>

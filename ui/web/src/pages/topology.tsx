@@ -14,7 +14,7 @@ import { Entries } from "../parts/entries";
 import { Configuration, Events, States, useResources, Workers } from "../parts/lists";
 import { Problems } from "../parts/problems";
 import { Checkpoints, DataflowTiles, Phases, Splits, Stages } from "../parts/stages";
-import { ErrorAt, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
+import { measured, ErrorAt, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
 import { linked, number, Table, text } from "../parts/table";
 import { here, link, route, to } from "../route";
 import { idOf, type ComponentLine, type Flow, type Graph, type Sites, type StateLine, type TopologyPage, type Worker } from "../types";
@@ -143,7 +143,7 @@ function StormDataflow({ t }: { t: TopologyPage }) {
       emitted: perSecond(c.emitted),
       acked: perSecond(c.acked),
       failed: perSecond(c.failed),
-      latency_ms: Number(c.executeLatency ?? c.completeLatency),
+      latency_ms: measured(c, c.spoutId === undefined ? "executeLatency" : "completeLatency"),
       capacity: Number(c.capacity ?? 0),
     }));
     const emitted = new Map(components.map((c) => [c.id, c.emitted]));

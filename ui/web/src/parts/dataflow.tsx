@@ -12,7 +12,7 @@ import { box } from "./layout";
 const errorShown = 5 * 60_000;
 
 export function Dataflow({ topology, graph: { components, edges, dataflow } }: { topology: string; graph: Graph }) {
-  const most = Math.max(1, ...edges.map((e) => e.rate));
+  const most = Math.max(1, ...edges.map((e) => e.rate ?? 0));
   const stages = new Map(dataflow?.stages.map((s) => [s.id, s]));
   const boxes = components.map((c) => ({
     id: c.id,
@@ -21,7 +21,7 @@ export function Dataflow({ topology, graph: { components, edges, dataflow } }: {
   const lines = edges.map((e): Line => ({
     ...e,
     look: `${edgeTone(e)} ${e.crosses_sites ? "far" : ""}`,
-    width: 1.5 + (18 * e.rate) / most,
+    width: 1.5 + (18 * (e.rate ?? 0)) / most,
     title: describeEdge(e),
     label: [f.rate(e.rate), f.clip(e.stream === "default" ? e.grouping.replace("_or_shuffle", "") : e.stream, 9)],
   }));
@@ -51,7 +51,7 @@ export function Dataflow({ topology, graph: { components, edges, dataflow } }: {
   return <Drawing boxes={boxes} lines={lines} legend={legend} />;
 }
 
-const edgeTone = (e: FlowEdge) => (e.back_pressure ? "warn" : e.failed > 0 ? "bad" : "accent");
+const edgeTone = (e: FlowEdge) => (e.back_pressure ? "warn" : e.failed ? "bad" : "accent");
 
 function describeEdge(e: FlowEdge): string {
   const grouping = e.grouping + (e.fields ? ` (${e.fields.join(", ")})` : "");
@@ -64,14 +64,9 @@ function Node({ c, stage, transform, href }: { c: FlowNode; stage?: Stage; trans
   const bolt = c.kind === "bolt" || !!stage;
   const capacity = stage?.busy ?? c.capacity;
   const erred = c.error && Date.now() - c.error.time < errorShown;
-  const flags = [
-    c.silent > 0 && `${c.silent} not reporting`,
-    c.back_pressure && "back-pressure",
-    c.failed > 0 && `${f.rate(c.failed)} fail`,
-    erred && "errors",
-  ];
+  const flags = [c.silent > 0 && `${c.silent} not reporting`, c.back_pressure && "back-pressure", !!c.failed && `${f.rate(c.failed)} fail`, erred && "errors"];
   const flag = f.clip(flags.filter(Boolean).join(" · "), 28);
-  const tone = c.silent >= c.executors ? "plain" : bolt ? f.capacityTone(capacity) : "accent";
+  const tone = c.silent >= c.executors || (bolt && capacity === null) ? "plain" : bolt ? f.capacityTone(capacity ?? 0) : "accent";
   const time = !stage ? f.latency(c.latency_ms) : stage.ended ? "ended" : `lag ${f.lag(stage.lag_ms)}`;
   const numbers = `${f.rate(stage?.in_rate ?? (bolt ? c.executed : c.emitted))} · ${time}`;
   const words = [`${stage?.kind ?? c.kind} ${c.id}`, f.plural(c.executors, "executor"), numbers, bolt && `capacity ${f.percent(capacity)}`, ...flags].filter(
@@ -95,7 +90,7 @@ function Node({ c, stage, transform, href }: { c: FlowNode; stage?: Stage; trans
         {bolt ? (
           <>
             <rect class="track" x={12} y={60} width={bar} height={6} rx={3} />
-            <rect class="fill" x={12} y={60} width={bar * Math.min(1, capacity)} height={6} rx={3} />
+            <rect class="fill" x={12} y={60} width={bar * Math.min(1, capacity ?? 0)} height={6} rx={3} />
             <text x={box.width - 12} y={67} class="right toned">
               {f.percent(capacity)}
             </text>

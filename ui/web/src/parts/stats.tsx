@@ -40,19 +40,28 @@ export const measures = {
   executed: ["Executed", "Tuples received and executed."],
   executeLatency: ["Execute latency (ms)", "The mean time in execute."],
   processLatency: ["Process latency (ms)", "The mean time from a tuple's arrival to its ack."],
-  completeLatency: ["Complete latency (ms)", "The mean time until a tuple's whole tree is acked; 0 without acking."],
+  completeLatency: ["Complete latency (ms)", "The mean time until a tuple's whole tree is acked; unknown without acking."],
   acked: ["Acked", "Tuples acked."],
   failed: ["Failed", "Tuples that were failed or timed out."],
 } satisfies Record<keyof Stats, [string, string]>;
+
+/** measured is one of Storm's figures, or null. Storm's routes give 0 for the mean of no tuples. */
+export function measured(row: Stats, key: keyof Stats): number | null {
+  const value = Number(row[key] ?? 0);
+  if (value) return value;
+  if (key === "completeLatency") return null;
+  if (key.endsWith("Latency")) return (key === "executeLatency" ? row.executed : row.acked) ? 0 : null;
+  return row.emitted == null && row[key] == null && row.executed == null && row.acked == null ? null : 0;
+}
 
 /** statsColumns are those of the measures that the rows have. */
 export function statsColumns<Row extends Stats>(rows: Row[]): Column<Row>[] {
   const keys = (Object.keys(measures) as (keyof Stats)[]).filter((key) => rows.some((row) => key in row));
   return keys.map((key) => {
     const [name, hint] = measures[key];
-    const value = (row: Row) => Number(row[key] ?? 0);
+    const value = (row: Row) => measured(row, key);
     const column = number(name, value, key.endsWith("Latency") ? f.fixed : f.count, { hint });
-    if (key === "capacity") column.show = (row) => <Meter part={value(row)}>{f.fixed(value(row))}</Meter>;
+    if (key === "capacity") column.show = (row) => <Meter part={value(row) ?? 0}>{f.fixed(value(row))}</Meter>;
     if (key === "failed") column.show = (row) => <span class={value(row) ? "bad" : ""}>{f.count(value(row))}</span>;
     return column;
   });
@@ -82,13 +91,13 @@ export function RateTiles({ now, bolt, spout }: { now: Rates; bolt?: boolean; sp
     <>
       <Tile name="Emitted" value={f.rate(now.emitted)} />
       <Tile name="Acked" value={f.rate(now.acked)} />
-      <Tile name="Failed" value={f.rate(now.failed)} tone={now.failed > 0 && "bad"}>
-        {now.failed > 0 && `${f.compact((100 * now.failed) / (now.failed + now.acked))}% of all`}
+      <Tile name="Failed" value={f.rate(now.failed)} tone={!!now.failed && "bad"}>
+        {!!now.failed && `${f.compact((100 * now.failed) / (now.failed + (now.acked ?? 0)))}% of all`}
       </Tile>
       <Tile name={bolt ? "Execute latency" : "Complete latency"} value={f.latency(now.latency_ms)} />
       {!spout && (
         <Tile name={bolt ? "Capacity" : "Busiest bolt"} value={f.percent(now.capacity)}>
-          <Meter part={now.capacity} />
+          <Meter part={now.capacity ?? 0} />
         </Tile>
       )}
     </>

@@ -24,8 +24,8 @@ export function text<Row>(name: string, value: (row: Row) => Value, more?: Parti
   return { name, value, ...more };
 }
 
-export function number<Row>(name: string, value: (row: Row) => number | undefined, format = count, more?: Partial<Column<Row>>): Column<Row> {
-  return { name, value, kind: "number", show: (row) => format(value(row)), ...more };
+export function number<Row>(name: string, value: (row: Row) => number | null | undefined, format = count, more?: Partial<Column<Row>>): Column<Row> {
+  return { name, value: (row) => value(row) ?? undefined, kind: "number", show: (row) => format(value(row)), ...more };
 }
 
 export function linked<Row>(name: string, value: (row: Row) => Value, href: (row: Row) => string, more?: Partial<Column<Row>>): Column<Row> {
