@@ -86,3 +86,24 @@ func TestASingleTupleMakesNoHotKey(t *testing.T) {
 		t.Errorf("%d tuples, keys %v", n, keys)
 	}
 }
+
+func TestLostAndLargeTotalsAreReportedOnce(t *testing.T) {
+	var w Watch
+	for i, step := range []struct {
+		err  error
+		want bool
+	}{
+		{w.Hears(Mark{1, 1}), false},
+		{w.Hears(Mark{1, 5}), false},
+		{w.Hears(Mark{2, 5}), true},
+		{w.Hears(Mark{2, 6}), false},
+		{w.Holds(manyKeys - 1), false},
+		{w.Holds(manyKeys), true},
+		{w.Holds(manyKeys + 1), false},
+		{w.Holds(2 * manyKeys), true},
+	} {
+		if (step.err != nil) != step.want {
+			t.Errorf("step %d: %v", i, step.err)
+		}
+	}
+}

@@ -43,6 +43,9 @@ func NewTotals(c topology.Copies, fields []string) *Totals {
 	return t
 }
 
+// Keys returns how many keys it holds.
+func (t *Totals) Keys() int { return len(t.parts) }
+
 // Check refuses a tuple whose value cannot be merged.
 func (t *Totals) Check(values []any) error {
 	if _, ok := number(values[t.value]); !ok {

@@ -78,6 +78,9 @@ func (t *task) pass(stream int, from copies.Mark, anchor *tuple.Tuple, more []*t
 			return err
 		}
 		values = totals.Add(from, values)
+		if err := t.copying.watch.Holds(totals.Keys()); err != nil {
+			t.Report(err)
+		}
 	}
 	o := &t.outs[stream]
 	if t.chosen, err = o.route.Choose(values, t.chosen[:0]); err != nil {
@@ -118,6 +121,11 @@ func (t *task) mergeIn(in *tuple.Tuple) {
 	case err1 != nil || err2 != nil || err3 != nil || err4 != nil:
 		t.malformed(in)
 	case outcome == open:
+		if c := t.copying; c.declared.Merge.Folds() {
+			if err := c.watch.Hears(copies.Mark{Life: life, Number: number}); err != nil {
+				t.Report(err)
+			}
+		}
 		t.passAll(copies.Mark{Life: life, Number: number}, in, emits, true)
 	default:
 		if len(line) > 0 && number >= line[0].number && number <= t.copying.lastTurn {

@@ -44,6 +44,7 @@ type copying struct {
 	busy     int
 	line     []*turn // of merge ordered, oldest first, numbered without gaps
 	lastTurn int64
+	watch    copies.Watch
 
 	// Of a copy.
 	original int32 // 0 in an original
