@@ -126,7 +126,7 @@ func (w *Worker) followAssignment(ctx context.Context, shares <-chan *share) err
 			}
 		}
 	}
-	<-time.After(2 * drain(w.local.Conf)) // for tuples that are still to be sent on
+	<-time.After(2 * drain(killGrace(w.local.Conf))) // for tuples that are still to be sent on
 	return ended(cmp.Or(ctx.Err(), fmt.Errorf("%w: its executors have moved", errReassigned)))
 }
 

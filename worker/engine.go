@@ -5,7 +5,9 @@ package worker
 // This file is where the frame and the executors meet.
 
 import (
+	"cmp"
 	"context"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -60,6 +62,8 @@ type Setup struct {
 	Bind string
 	// Conf is the topology's conf over the supervisor's.
 	Conf config.Conf
+	// KillGrace is how long this worker's supervisor lets it take to end, or 0 if that is not known. Conf usually has Nimbus's value.
+	KillGrace time.Duration
 	// Topology is the topology with the system's components, Tasks says which component each task belongs to.
 	Topology *storm.StormTopology
 	Tasks    topology.Tasks
@@ -81,4 +85,11 @@ type Setup struct {
 	ComponentLog func(component string, task int32) *zap.Logger
 	// Events takes the lines of event loggers, Metrics those of the metrics consumer that logs.
 	Events, Metrics func(line string)
+}
+
+// TimeToEnd returns KillGrace, or else the supervisor.worker.shutdown.sleep.secs of Conf.
+func (s Setup) TimeToEnd() time.Duration { return cmp.Or(s.KillGrace, killGrace(s.Conf)) }
+
+func killGrace(conf config.Conf) time.Duration {
+	return time.Duration(conf.Int(config.SupervisorWorkerShutdownSleepSecs, 3)) * time.Second
 }

@@ -66,7 +66,7 @@ func newNode(s Setup, registry component.Registry) (*node, error) {
 		TopologyID: s.TopologyID, Host: s.Host, Port: s.Port, Conf: s.Conf, Topology: s.Topology, Tasks: s.Tasks, Executors: s.Executors,
 		Registry: registry, Credentials: s.Credentials, Resources: s.Resources, Pids: s.Pids, Report: s.Report, Log: s.Log, ComponentLog: s.ComponentLog,
 		LocalDir: s.LocalDir, Events: s.Events, Metrics: s.Metrics, Moved: s.Moved,
-		Remote: n.peers, Sources: sources.Of, Blocked: n.server.SetBlocked, Drain: drain(s.Conf),
+		Remote: n.peers, Sources: sources.Of, Blocked: n.server.SetBlocked, Drain: drain(s.TimeToEnd()), KillWait: s.KillGrace,
 	})
 	return n, err
 }
@@ -81,9 +81,7 @@ func classNames(s Setup) kryo.Names {
 }
 
 // drain is how long tuples under way are waited for at the end: a third of what the whole end may take.
-func drain(conf config.Conf) time.Duration {
-	return time.Duration(conf.Int(config.SupervisorWorkerShutdownSleepSecs, 3)) * time.Second / 3
-}
+func drain(timeToEnd time.Duration) time.Duration { return timeToEnd / 3 }
 
 // firstWait is the pause after the first attempt to connect, which doubles. It is below storm.messaging.netty.min_wait_ms: workers that start
 // together miss each other by milliseconds, and no spout opens before all are connected.

@@ -59,7 +59,7 @@ func run(ctx context.Context, args []string, factory Factory) (int, error) {
 	asked, unwatch := watchSignal()
 	defer unwatch()
 	ended := make(chan struct{})
-	go forceEnd(w.ending, ended, w.log, time.Duration(local.Conf.Int(config.SupervisorWorkerShutdownSleepSecs, 3))*time.Second)
+	go forceEnd(w.ending, ended, w.log, killGrace(local.Conf))
 	w.asked = asked
 	err = w.Run(ctx)
 	close(ended)

@@ -5,6 +5,7 @@ package bridge
 // This file runs a child process, and applies its messages on the goroutine that waits for them.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -28,6 +29,7 @@ type child struct {
 // childConfig describes a task's child process. topology has the component's streams.
 func (h *home) childConfig(command []string, topology *storm.StormTopology) (multilang.Config, error) {
 	settings, err := multilang.ParseSettings(h.Conf)
+	settings.KillWait = cmp.Or(h.worker.KillWait, settings.KillWait)
 	for _, warning := range settings.Warnings {
 		h.log.Warn("a setting of a child process has no effect", zap.String("why", warning))
 	}

@@ -58,6 +58,8 @@ type Config struct {
 	Events, Metrics func(line string)
 	// Drain bounds how long tuples under way are waited for after the spouts were stopped, and after that the components' ends. 0 is a second.
 	Drain time.Duration
+	// KillWait is the time between asking a child to end and killing it. If it is 0, the conf decides.
+	KillWait time.Duration
 }
 
 // Counts are what a component's tasks of this worker have done.

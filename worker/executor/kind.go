@@ -5,6 +5,7 @@ package executor
 // This file finds out what runs a component.
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -121,6 +122,7 @@ func (b *builder) nurse(r runner) error {
 	for _, key := range engine.Lacking(n.core.conf) {
 		b.warn(key + " has no effect on a Go worker")
 	}
+	settings.KillWait = cmp.Or(b.config.KillWait, settings.KillWait)
 	b.killWait = max(b.killWait, settings.KillWait)
 	for _, t := range n.core.tasks {
 		c := &child{task: t, config: multilang.Config{

@@ -7,6 +7,7 @@ package ambient
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
@@ -21,6 +22,8 @@ type Worker struct {
 	Origin string
 	// Resources is the directory in which child processes run, and Pids the one in which they note their process ids.
 	Resources, Pids string
+	// KillWait is the time between asking a child process to end and killing it. If it is 0, the conf decides.
+	KillWait time.Duration
 	// Report, if not nil, shows an error as that of the task, without stopping anything.
 	Report func(error)
 }

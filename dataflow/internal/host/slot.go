@@ -78,7 +78,7 @@ func (j *Job) newSlot(setup worker.Setup) (*slot, error) {
 	}
 	s.mesh = mesh.New(mesh.Config{Job: fmt.Sprintf("%s/%d", setup.TopologyID, l.replica), Self: s.self, Guard: guard, Log: s.log})
 	name := setup.Conf.String(config.TopologyName, j.Graph.Name)
-	here := ambient.Worker{Topology: setup.TopologyID, Conf: setup.Conf, Resources: setup.Resources, Pids: setup.Pids}
+	here := ambient.Worker{Topology: setup.TopologyID, Conf: setup.Conf, Resources: setup.Resources, Pids: setup.Pids, KillWait: setup.KillGrace}
 	here.Origin = clusterOrigin(setup.TopologyID, setup.Conf)
 	s.engine = engine.New(engine.Config{
 		Graph: ambient.Surround(j.Graph, here, s.report), Name: name, Replica: l.replica, Self: s.self, Incarnation: rand.Uint64(),
@@ -108,7 +108,7 @@ func (s *slot) Run(ctx context.Context) error {
 	defer unlink()
 	linking.Go(func() { s.mesh.Run(linked, listener, s.engine) })
 	// The worker is ended by force after supervisor.worker.shutdown.sleep.secs, and needs a part of that to close the operators.
-	grace := time.Duration(s.setup.Conf.Int(config.SupervisorWorkerShutdownSleepSecs, 3)) * time.Second * 2 / 3
+	grace := s.setup.TimeToEnd() * 2 / 3
 	err = runUntil(ctx, s.engine, grace)
 	if errors.Is(err, errNoLastCheckpoint) {
 		s.log.Warn("stopped without a last checkpoint; the records since the previous one will be read again", zap.Duration("waited", grace))
