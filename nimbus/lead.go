@@ -94,7 +94,7 @@ func (n *Nimbus) readModel(ctx context.Context) error {
 		}
 		n.log.Error("cannot read the supervisors' registrations", zap.Error(err)) // Each change and each periodic round reads them again.
 	}
-	n.detector.Reset(n.now())
+	n.detector.Reset(n.now(), n.election.SessionAge())
 	n.model.Load(topologies, supervisors, n.now())
 	n.election.MarkLeading()
 	return nil

@@ -17,7 +17,8 @@ import (
 
 // Nimbuses returns the names of all Nimbuses.
 func (s *Site) Nimbuses() []string {
-	return append([]string{Nimbus}, slices.Sorted(maps.Keys(s.Standbys))...)
+	others := slices.DeleteFunc(slices.Sorted(maps.Keys(s.Standbys)), func(name string) bool { return name == Nimbus })
+	return append([]string{Nimbus}, others...)
 }
 
 func (s *Site) nimbusHost(name string) string { return cmp.Or(s.Standbys[name], s.Center, "localhost") }

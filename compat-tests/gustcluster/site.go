@@ -67,6 +67,7 @@ type Options struct {
 	// Center is the address of Nimbus and the cluster state, "" for localhost.
 	Center string
 	// Standbys are further Nimbuses by name, each with a loopback address of its own. Center must then be such an address too.
+	// An entry for Nimbus itself separates it from the cluster state.
 	Standbys map[string]string
 	// Stock are the daemons that are Apache Storm's. It may be changed between starts.
 	Stock map[string]bool

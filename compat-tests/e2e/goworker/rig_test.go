@@ -40,6 +40,8 @@ type rig struct {
 	dir  string // of all that gust writes
 	port int    // of Nimbus
 	out  string // folder in which spouts note acks
+	// seeds are the hosts of the Nimbuses, if those are not on localhost.
+	seeds []string
 }
 
 // quick are entries of storm.yaml: statistics at once, and no JVM beside the tests.
@@ -94,8 +96,12 @@ func (r *rig) end(stop func() error) {
 func (r *rig) ask(call func(ctx context.Context, n *leader.Nimbus) error) error {
 	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
 	defer cancel()
+	seeds := r.seeds
+	if seeds == nil {
+		seeds = []string{"localhost"}
+	}
 	n, err := leader.Dial(ctx, leader.Config{
-		Seeds: []string{"localhost"}, Port: r.port, RPC: rpc.ClientConfig{ConnectTimeout: patience, CallTimeout: patience},
+		Seeds: seeds, Port: r.port, RPC: rpc.ClientConfig{ConnectTimeout: patience, CallTimeout: patience},
 	})
 	if err != nil {
 		return err

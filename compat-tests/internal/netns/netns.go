@@ -112,9 +112,12 @@ func (n *Network) Link(a, b string, seed uint64) (l *netem.Link, ofA, ofB string
 }
 
 // Cut has all that a machine sends to this one go astray. heal ends that.
-func (n *Network) Cut(name string) (heal func()) {
-	run(n.t, "ip", "-n", n.space(name), "neighbour", "replace", n.Center, "lladdr", "02:00:00:00:00:01", "dev", "eth0", "nud", "permanent")
-	return func() { run(n.t, "ip", "-n", n.space(name), "neighbour", "delete", n.Center, "dev", "eth0") }
+func (n *Network) Cut(name string) (heal func()) { return n.CutFrom(name, n.Center) }
+
+// CutFrom is like Cut for what a machine sends to any one address.
+func (n *Network) CutFrom(name, address string) (heal func()) {
+	run(n.t, "ip", "-n", n.space(name), "neighbour", "replace", address, "lladdr", "02:00:00:00:00:01", "dev", "eth0", "nud", "permanent")
+	return func() { run(n.t, "ip", "-n", n.space(name), "neighbour", "delete", address, "dev", "eth0") }
 }
 
 // Unplug cuts a machine off from all others, while its processes run on. plug ends that.

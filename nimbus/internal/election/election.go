@@ -104,6 +104,9 @@ func (el *Elector) enter(ctx context.Context) error {
 		return err
 	}
 	el.mine = candidacy{entry: entry, epoch: epoch}
+	if el.connectedIn != epoch {
+		el.connected, el.connectedIn = time.Now(), epoch
+	}
 	el.wake()
 	return nil
 }
@@ -211,6 +214,9 @@ func (el *Elector) betterCandidate(ctx context.Context) string {
 	}
 	return better
 }
+
+// SessionAge returns for how long this Nimbus has had its session without an interruption. Only Deps.TakeOver may call it.
+func (el *Elector) SessionAge() time.Duration { return time.Since(el.connected) }
 
 // MarkLeading makes this Nimbus answer as the leader. Deps.TakeOver calls it once the model is loaded.
 func (el *Elector) MarkLeading() {

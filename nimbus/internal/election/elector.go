@@ -82,6 +82,9 @@ type Elector struct {
 	// Only the goroutine that follows the election uses the remaining fields.
 
 	mine candidacy
+	// connected is when this Nimbus first entered the election in the session epoch connectedIn.
+	connected   time.Time
+	connectedIn int64
 	// followed is the last other leader, until this Nimbus takes over.
 	followed cluster.Candidate
 	// yields holds the recent times at which this Nimbus let another go first.

@@ -53,6 +53,8 @@ type heartbeats struct {
 	reached map[string]time.Time
 	// started is the time of the takeover, from which the start-up grace is measured.
 	started time.Time
+	// stoodBy is for how long this Nimbus had been connected to ZooKeeper at the takeover.
+	stoodBy time.Duration
 	// since is the earliest time from which silence counts. A takeover or a pause of this process advances it.
 	since time.Time
 }
@@ -71,8 +73,8 @@ func newHeartbeats(now time.Time) *heartbeats {
 	}
 }
 
-// Reset forgets all heartbeats and reports. It is called when this Nimbus becomes the leader.
-func (l *heartbeats) Reset(now time.Time) {
+// Reset forgets all heartbeats and reports. It is called when this Nimbus becomes the leader, with the age of its session.
+func (l *heartbeats) Reset(now time.Time, stoodBy time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	clear(l.beats)
@@ -82,7 +84,7 @@ func (l *heartbeats) Reset(now time.Time) {
 	clear(l.supervisors)
 	clear(l.rosters)
 	clear(l.reached)
-	l.started, l.since = now, now
+	l.started, l.since, l.stoodBy = now, now, stoodBy
 }
 
 // restartSilences counts all silences from now. It is called after this process was paused and could not receive heartbeats.
@@ -265,6 +267,13 @@ func (l *heartbeats) leading(now time.Time) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return now.Sub(l.started)
+}
+
+// connected implements silences.
+func (l *heartbeats) connected(now time.Time) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return now.Sub(l.started) + l.stoodBy
 }
 
 // HeardSince reports whether an executor has sent a heartbeat after the given moment.

@@ -63,3 +63,11 @@ func (fd *Detector) AcceptsWork(node string, now time.Time) bool {
 	silence, reported := fd.SupervisorSilence(node, now)
 	return !reported || silence < fd.cfg.Detection
 }
+
+// Overdue reports whether a supervisor is silent although it has no claim to the grace after a takeover: it has reported since, or
+// has had the time to register and has not done so.
+func (fd *Detector) Overdue(node string, registered bool, now time.Time) bool {
+	silence, reported := fd.SupervisorSilence(node, now)
+	return silence >= fd.cfg.Detection && fd.PeerSilence(node, now) >= fd.cfg.Detection &&
+		(reported || !registered && fd.connected(now) >= fd.cfg.TaskTimeout)
+}

@@ -54,7 +54,7 @@ func TestARosterAcceptsOnlyAssignedExecutors(t *testing.T) {
 	check("a foreign executor", 3, []int32{1, 3}, 1)
 	check("a foreign executor again", 4, []int32{1, 3}, 1)
 	check("the first worker again", 5, []int32{1, 2}, 1, 2)
-	fd.Reset(now)
+	fd.Reset(now, 0)
 	check("after a takeover", 6, []int32{1, 2}, 1, 2)
 	assign("a", "b", "b")
 	check("after a reassignment", 7, []int32{1, 2}, 1)

@@ -39,6 +39,9 @@ type silences interface {
 	PeerSilence(node string, now time.Time) time.Duration
 	// leading is the time since this Nimbus began to lead.
 	leading(now time.Time) time.Duration
+	// connected is the time for which ZooKeeper is known to have been up, so that supervisors could register. It includes this
+	// Nimbus's time as a standby.
+	connected(now time.Time) time.Duration
 }
 
 // detect finds the lost supervisors and the dead executors.
@@ -50,7 +53,7 @@ func detect(topologies []*model.Topology, present func(node string) bool, h sile
 	j := model.Verdict{Lost: map[string]bool{}, Suspects: map[string]bool{}, Dead: map[string]map[storm.ExecutorID]bool{}}
 	for node, silence := range nodeSilence(topologies, h, l.detection-probeAhead(l.detection), now) {
 		own, reported := h.SupervisorSilence(node, now)
-		if !reported && (present(node) || h.leading(now) < l.task) {
+		if !reported && (present(node) || h.connected(now) < l.task) {
 			continue
 		}
 		switch quiet := min(own, silence, h.PeerSilence(node, now)); {

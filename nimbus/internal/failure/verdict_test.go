@@ -38,12 +38,14 @@ type story struct {
 	workerTimeout                     int64
 	mute                              int // placements without a heartbeat before this one
 	peer                              float64
+	stoodBy                           time.Duration
 }
 
 func (s story) verdict() model.Verdict {
 	now := time.Now()
 	ago := func(secs float64) time.Time { return now.Add(-time.Duration(secs * float64(time.Second))) }
 	l := newHeartbeats(ago(s.leads))
+	l.Reset(ago(s.leads), s.stoodBy)
 	if s.supervisor >= 0 {
 		l.supervisorBeat("sup-1", ago(s.supervisor))
 	}
@@ -93,6 +95,10 @@ func TestVerdict(t *testing.T) {
 		"RegisteredButMuteForLong": {story: story{leads: 600, placed: 900, worker: -1, supervisor: -1}, dead: true},
 		"AbsentAfterStart":         {story: story{leads: 29, placed: 900, worker: -1, supervisor: -1, absent: true}},
 		"AbsentForLongAfterStart":  {story: story{leads: 31, placed: 900, worker: -1, supervisor: -1, absent: true}, lost: true, dead: true},
+		"LostWithTheLeader":        {story: story{leads: 5, stoodBy: time.Hour, placed: 900, worker: -1, supervisor: -1, absent: true}, lost: true, dead: true},
+		"AbsentJustAfterFailover":  {story: story{leads: 4.5, stoodBy: time.Hour, placed: 900, worker: -1, supervisor: -1, absent: true}, suspect: true},
+		"DiedAloneWithTheLeader":   {story: story{leads: 9, stoodBy: time.Hour, placed: 900, worker: 1, supervisor: -1, absent: true}},
+		"RegisteredAfterFailover":  {story: story{leads: 9, stoodBy: time.Hour, placed: 900, worker: -1, supervisor: -1}},
 		"ReportedWithoutItsWorker": {story: story{leads: 10, placed: 900, worker: -1, supervisor: 1}},
 		"ReportedWithoutForLong":   {story: story{leads: 31, placed: 900, worker: -1, supervisor: 1}, dead: true},
 	} {

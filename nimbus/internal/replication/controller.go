@@ -46,6 +46,7 @@ type Deps struct {
 
 // Detector is what this package needs from package failure.
 type Detector interface {
+	Overdue(node string, registered bool, now time.Time) bool
 	PeerSilence(node string, now time.Time) time.Duration
 	PollInterval() time.Duration
 	SupervisorSilence(node string, now time.Time) (silence time.Duration, reported bool)
