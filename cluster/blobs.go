@@ -47,6 +47,8 @@ type BlobContent struct {
 	Meta []byte `json:"meta"`
 	// Writer is the address of the Nimbus that accepted this version.
 	Writer string `json:"writer"`
+	// Recovered means that no client has written this version: the Writer found it on its disk, so another Nimbus may have a newer one.
+	Recovered bool `json:"recovered,omitempty"`
 }
 
 // BlobHolder is a Nimbus that has a version of a blob.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/nimbus/internal/parttest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -175,4 +177,49 @@ func TestTheLeaderEvictsAKilledStandby(t *testing.T) {
 	nimbustest.Until(t, "the leader watches the standby", func() bool { return logs.FilterMessageSnippet("watching the port").Len() > 0 })
 	b.CrashNimbus()
 	nimbustest.Until(t, "the leader is alone", func() bool { return a.BlobFacts().Nimbuses == 1 })
+}
+
+func TestANimbusThatMissedManyDeletionsBringsNoBlobBack(t *testing.T) {
+	t.Parallel()
+	a, b := startWithWords(t)
+	stopStandby(t, a, b)
+	ctx := t.Context()
+	parttest.Must(t, a.Client(t).DeleteBlob(ctx, "words"))
+	deletions, err := a.State.BlobDeletions(ctx)
+	for i := range 999 {
+		deletions = append(deletions, cluster.BlobDeletion{Key: strconv.Itoa(i)})
+	}
+	parttest.Must(t, errors.Join(err, znode.SetJSON(ctx, a.State.Nodes(), "/gust-blob-deletions", deletions),
+		a.State.AddBlobDeletion(ctx, cluster.BlobDeletion{Key: "one too many"})))
+	a.StopNimbus()
+	if b.StartNimbus(t, patient); onDisk(b, "words") {
+		t.Error("the blob is back")
+	}
+}
+
+func TestAReplicaThatMayBeNewerIsKeptAndReported(t *testing.T) {
+	t.Parallel()
+	for name, listed := range map[string]bool{"Wiped": false, "Undescribed": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			a, b := startWithWords(t)
+			stopStandby(t, a, b)
+			parttest.Must(t, updateWords(t, a.Client(t), "new"))
+			a.StopNimbus()
+			if parttest.Must(t, a.State.RemoveBlob(t.Context(), "words")); listed {
+				parttest.Must(t, a.State.AddBlob(t.Context(), "words", cluster.NimbusID{Host: "gone", Port: 1}, 2))
+			}
+			b.StartNimbus(t, patient)
+			a.RejoinNimbus(t, patient)
+			awaitProblems(t, b, "blobs-conflict", true)
+			awaitWords(t, a, "old")
+			files, _ := filepath.Glob(filepath.Join(a.Conf.String(config.StormLocalDir, ""), "blob-conflicts", "*", "words"))
+			if kept, err := os.ReadFile(files[0]); string(kept) != "new" {
+				t.Fatalf("it has kept %q: %v", kept, err)
+			}
+			parttest.Must(t, errors.Join(updateWords(t, b.Client(t), "new"), os.Remove(files[0])))
+			awaitWords(t, a, "new")
+			awaitProblems(t, b, "blobs-conflict", false)
+		})
+	}
 }

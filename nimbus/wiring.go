@@ -6,6 +6,7 @@ package nimbus
 
 import (
 	"context"
+	"path/filepath"
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
@@ -71,7 +72,7 @@ func (n *Nimbus) createParts() {
 	n.catalog = catalog.New(catalog.Config{MonitorEvery: cfg.MonitorEvery})
 	n.blobsync = blobsync.New(blobsync.Config{
 		Seeds: len(cfg.Conf.Strings(config.NimbusSeeds)), SyncEvery: time.Duration(cfg.Conf.Int(config.NimbusCodeSyncFreqSecs, 120)) * time.Second,
-		Nimbuses: cfg.clients.nimbuses,
+		Nimbuses: cfg.clients.nimbuses, ConflictDir: filepath.Join(cfg.LocalDir, "blob-conflicts"),
 	})
 	n.summaries = &summary.Builder{Conf: cfg.Conf, Model: n.model, Blobs: n.blobsync, Now: n.now}
 	n.cleaner = cleanup.New(cleanup.Config{

@@ -83,10 +83,13 @@ const SupervisorLives Call = "gustSupervisorLives"
 // BlobReplica is the call with which a Nimbus asks another for the size, checksum and metadata of its replica of a blob.
 const BlobReplica Call = "getGustBlobReplica1"
 
+// BlobConflicts is the call with which a Nimbus asks another for the replicas of blobs that it has set aside.
+const BlobConflicts Call = "getGustBlobConflicts1"
+
 // maxRequest returns the size limit of the call's request, in bytes.
 func (c Call) maxRequest() int {
 	switch c {
-	case Work, BlobReplica:
+	case Work, BlobReplica, BlobConflicts:
 		return 1 << 10
 	case Move, PackSitePart:
 		return 4 << 10

@@ -41,8 +41,9 @@ func (p *peers) replica(ctx context.Context, addr, key string) (content *cluster
 	return content, err
 }
 
-// Serve makes a processor answer the call with which Nimbuses compare their replicas.
+// Serve makes a processor answer the calls with which Nimbuses compare their replicas.
 func (r *Replicator) Serve(p thrift.TProcessor) {
+	conflictsCall().Serve(p, func(context.Context, struct{}) ([]string, error) { return r.ownConflicts(), nil })
 	replicaCall().Serve(p, func(ctx context.Context, key string) (*cluster.BlobContent, error) {
 		content, _ := r.Catalog.Describe(ctx, key) // a damaged replica counts as missing
 		return content, nil

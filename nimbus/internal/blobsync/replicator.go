@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/problems"
 )
 
 const (
@@ -39,6 +40,8 @@ type Config struct {
 	SyncEvery time.Duration
 	// Nimbuses secures the calls to other Nimbuses. It may be nil.
 	Nimbuses *thriftauth.Client
+	// ConflictDir receives the replicas that are replaced although they may be newer.
+	ConflictDir string
 }
 
 // Deps holds the collaborators of a Replicator. They must be set before any method is called.
@@ -99,6 +102,10 @@ type Replicator struct {
 	surveyed atomic.Int64
 	// fetches keeps two downloads of one blob from overlapping.
 	fetches singleflight.Group
+	// conflicts is what collectConflicts has found last, or nil.
+	conflicts atomic.Pointer[[]problems.BlobConflict]
+	// agreed holds the members that last had all blobs and no conflicts. Only the loop uses it.
+	agreed *members
 
 	// surveying is held during a survey, and guards changes. It is taken before the catalog's lock.
 	surveying sync.Mutex
@@ -121,6 +128,8 @@ type replica struct {
 	blob *cluster.Blob
 	// held is true if the local content is the latest, and is registered.
 	held bool
+	// wasHeld is true if that was so at some time in this session, so that any other version is a later one.
+	wasHeld bool
 	// short is the time since which a running Nimbus has lacked the latest version, or zero.
 	short time.Time
 }
@@ -213,7 +222,14 @@ func (r *Replicator) round(ctx context.Context, verify bool) (settled bool, err 
 	}
 	r.remindStorm(ctx, m)
 	err = errors.Join(fetchErr, r.publishUncontested(ctx, m))
-	return len(r.keys(unsettled)) == 0, err
+	settled = len(r.keys(unsettled)) == 0
+	if verify || r.agreed != m {
+		r.agreed = nil
+		if settled = !r.collectConflicts(ctx, m) && settled; settled && r.Leader.Ready() {
+			r.agreed = m
+		}
+	}
+	return settled, err
 }
 
 func lacking(s replica) bool   { return !s.held }
@@ -256,7 +272,7 @@ func (r *Replicator) note(b *cluster.Blob, held bool) {
 	if r.known == nil {
 		return // The first survey will read it.
 	}
-	s := replica{blob: b, held: held}
+	s := replica{blob: b, held: held, wasHeld: held || r.known[b.Key].wasHeld}
 	if m.count(s) < len(m.live) {
 		if s.short = r.known[b.Key].short; s.short.IsZero() {
 			s.short = time.Now()

@@ -121,6 +121,9 @@ func (r *Replicator) await(ctx context.Context, keys []string, required func() i
 func (r *Replicator) Status() problems.Blobs {
 	m := r.members.Load()
 	status := problems.Blobs{Nimbuses: r.Running()}
+	if conflicts := r.conflicts.Load(); conflicts != nil {
+		status.Conflicts = *conflicts
+	}
 	for key, s := range r.keys(unsettled) {
 		fetchable := len(m.sources(s.blob)) > 0
 		if !s.held && fetchable {

@@ -57,7 +57,7 @@ func (bc *Catalog) Publish(ctx context.Context, key string, store func() error) 
 		if err := store(); err != nil {
 			return apierr.FromBlobStore(key, err)
 		}
-		err := bc.register(ctx, key)
+		err := bc.register(ctx, key, false)
 		if err == nil {
 			return nil
 		}
@@ -73,12 +73,15 @@ func (bc *Catalog) Register(ctx context.Context, key string) error {
 		if !bc.Blobs.Has(key) {
 			return nil
 		}
-		return bc.register(ctx, key)
+		return bc.register(ctx, key, true)
 	})
 }
 
-func (bc *Catalog) register(ctx context.Context, key string) error {
+func (bc *Catalog) register(ctx context.Context, key string, recovered bool) error {
 	content, _ := bc.Describe(ctx, key) // a damaged blob is registered without a description
+	if content != nil {
+		content.Recovered = recovered
+	}
 	if err := bc.Store.PublishBlob(ctx, key, bc.Self(), content); err != nil {
 		return fmt.Errorf("announce blob %q: %w", key, err)
 	}
