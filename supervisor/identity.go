@@ -43,7 +43,7 @@ func loadID(layout localstate.Layout, stateDir string, log *zap.Logger) (string,
 		return holder, keepID(own, holder)
 	case holder != "" && holder != id:
 		return "", fmt.Errorf("the keyed state in %s belongs to supervisor %s, and would be deleted by this one, %s; "+
-			"remove %s to continue as that supervisor, or move the state's directory away if it is not needed", stateDir, holder, id, own.Dir())
+			"move %s away to continue as that supervisor, or move the state's directory away if it is not needed", stateDir, holder, id, own.Dir())
 	case holder != "":
 		return id, nil
 	}

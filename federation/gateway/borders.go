@@ -130,7 +130,8 @@ func (g *Gateway) warnOfOrphanedBuffers() {
 	entries, _ := os.ReadDir(g.cfg.Dir) // the borders report an unreadable directory
 	for _, e := range entries {
 		if e.IsDir() && g.borderOf(e.Name()) == nil {
-			g.Log.Warn("found tuple buffers of an unknown topology; delete the directory if that topology has ended",
+			g.Log.Warn("found tuple buffers of an unknown topology; they are sent if it returns, as after a restore of the cluster state; "+
+				"if it has ended, move the directory away to keep its undelivered tuples",
 				zap.String("dir", filepath.Join(g.cfg.Dir, e.Name())))
 		}
 	}

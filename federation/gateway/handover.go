@@ -197,7 +197,7 @@ func (g *Gateway) adoptTuples(ctx context.Context, conn net.Conn, id string) (to
 func (g *Gateway) adopt(ctx context.Context, id string, batches [][]byte) error {
 	b := g.borderOf(id)
 	if b == nil {
-		return fmt.Errorf("site %s does not run topology %.200s; delete its buffers if it has ended", g.cfg.Site.Name, id)
+		return fmt.Errorf("site %s does not run topology %.200s; its buffers are kept in case it returns, and can be moved away if it has ended", g.cfg.Site.Name, id)
 	}
 	ctx, cancel := context.WithTimeout(ctx, chunkTimeout)
 	defer cancel()

@@ -88,7 +88,7 @@ func (o *ownedStream) admit(site string, s Subscription, from Cursor) (*feed, er
 	}
 	switch {
 	case taken >= maxSubscribers:
-		return nil, refusef("site %s already has %d subscribers of %s; remove one with gust stream unsubscribe",
+		return nil, refusef("site %s already has %d subscribers of %s; read under the name of one of them, or give up one and its position with gust stream unsubscribe",
 			site, taken, o.name)
 	case from.ID == o.terms.ID:
 		f.next.row = min(max(from.Row, 0), e.end)
