@@ -17,11 +17,13 @@ import (
 
 // These are gust's keys in a supervisor's scheduler meta. Storm's schedulers ignore keys that they do not know.
 const (
-	frameMeta  = "gust.thrift.max_buffer_size"
-	beatMeta   = "gust.worker.heartbeat.frequency.secs"
-	javaMeta   = "gust.java"
-	limitsMeta = "gust.limits.fault"
-	fieldsMeta = "gust.state.fields.java"
+	frameMeta       = "gust.thrift.max_buffer_size"
+	stateMemoryMeta = "gust.state.memory.used.mb"
+	standbyMeta     = "gust.worker.standby"
+	beatMeta        = "gust.worker.heartbeat.frequency.secs"
+	javaMeta        = "gust.java"
+	limitsMeta      = "gust.limits.fault"
+	fieldsMeta      = "gust.state.fields.java"
 )
 
 // javaMissing is the only value of javaMeta.
@@ -106,3 +108,19 @@ func SetLimitsFault(info *storm.SupervisorInfo, why string) {
 
 // LimitsFault returns what SetLimitsFault has noted, or "".
 func LimitsFault(info *storm.SupervisorInfo) string { return info.SchedulerMeta[limitsMeta] }
+
+// SetExtraMemory notes in a supervisor's entry how many MB its keyed state takes, and whether it gives each Java worker a warm standby JVM.
+func SetExtraMemory(info *storm.SupervisorInfo, stateMB uint64, standbyJVMs bool) {
+	if stateMB > 0 {
+		setMeta(info, stateMemoryMeta, strconv.FormatUint(stateMB, 10))
+	}
+	if standbyJVMs {
+		setMeta(info, standbyMeta, "true")
+	}
+}
+
+// ExtraMemory returns what SetExtraMemory has recorded.
+func ExtraMemory(info *storm.SupervisorInfo) (stateMB uint64, standbyJVMs bool) {
+	stateMB, _ = strconv.ParseUint(info.SchedulerMeta[stateMemoryMeta], 10, 32) // A missing entry gives 0.
+	return stateMB, info.SchedulerMeta[standbyMeta] != ""
+}

@@ -34,6 +34,16 @@ func TestMoveWaitsForItsTarget(t *testing.T) {
 		site.CrashNimbus()
 		site.StartNimbus(t, nil)
 	}
+	var rival string
+	submitMeanwhile := func(a cluster.Announcement) {
+		c := site.Client(t)
+		rival = nimbustest.Submit(t, c, "rival", config.Conf{config.TopologyWorkers: int64(1)}, nimbustest.WordCount(1, 1, 1))
+		nimbustest.Until(t, "the rival waits for a slot", func() bool {
+			summary, err := c.GetTopologySummary(t.Context(), rival)
+			return err == nil && strings.Contains(summary.GetSchedStatus(), "no free slot")
+		})
+		answer("")(a)
+	}
 	restart(cluster.Announcement{}) // so that it has read the target's newest entry
 	for _, c := range []struct {
 		then func(cluster.Announcement)
@@ -42,7 +52,7 @@ func TestMoveWaitsForItsTarget(t *testing.T) {
 	}{
 		{answer("no files"), cluster.MoveGivenUp, "no files"},
 		{restart, cluster.MoveGivenUp, "the nimbus that announced it"},
-		{answer(""), cluster.ExecutorsMoved, "operator"},
+		{submitMeanwhile, cluster.ExecutorsMoved, "operator"},
 	} {
 		client, ended := site.Client(t), make(chan error, 1)
 		go func() {
@@ -71,4 +81,5 @@ func TestMoveWaitsForItsTarget(t *testing.T) {
 		})
 	}
 	nimbustest.Until(t, "the target has the work", func() bool { return target.Executors(id) > 0 })
+	nimbustest.Until(t, "the rival has the old slot", func() bool { return source.Executors(rival) > 0 })
 }

@@ -71,6 +71,11 @@ func (s *Supervisor) info() *storm.SupervisorInfo {
 	if secs := s.cfg.Conf.Int(config.WorkerHeartbeatFrequencySecs, 1); secs > 1 {
 		cluster.SetWorkerBeatPeriod(info, secs)
 	}
+	states, bytes := s.States(), uint64(0)
+	for i := range states {
+		bytes += states[i].Bytes
+	}
+	cluster.SetExtraMemory(info, bytes>>20, s.cfg.Conf.Bool(config.GustWorkerTwinEnabled, false))
 	if why := s.groups.Fault(); why != "" {
 		cluster.SetLimitsFault(info, fmt.Sprintf("%.*s", monitor.LongestWhy, why))
 	}

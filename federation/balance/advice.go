@@ -118,6 +118,12 @@ func (s Site) offer(peer string, w span.Work, excess float64) (offer, bool) {
 	// These figures are for one task. Its input must cross the link, and its output may have to come back.
 	cores, mbits := w.Cores/here, (w.In+w.Out)/here*cmp.Or(s.TupleBytes[w.Topology], usualTuple)*8/1e6
 	tasks := min(here, math.Ceil(excess/cores), math.Floor(seen.Terms.Spare/cores))
+	if room := seen.Terms.Room; room != nil && w.MemoryMB > 0 {
+		tasks = min(tasks, math.Floor(room.MemoryMB/w.MemoryMB))
+	}
+	if room := seen.Terms.Room; room != nil && w.CPU > 0 {
+		tasks = min(tasks, math.Floor(room.CPU/w.CPU))
+	}
 	if contract.Mbits > 0 {
 		tasks = min(tasks, math.Floor(contract.Mbits/mbits))
 	}

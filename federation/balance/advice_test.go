@@ -37,6 +37,10 @@ func TestAdvise(t *testing.T) {
 		"narrow link":                  {func(s *Site) { s.Contracts = map[string]Contract{"us": {Pay: 3, Mbits: 2.5}} }, "3 filter us"},
 		"state stays":                  {func(s *Site) { s.Spans[0].Plan.Components[1].Stateful = true }, "8 chatty us"},
 		"another site's":               {func(s *Site) { s.Spans[0].Home = "us" }, ""},
+		"too little memory": {func(s *Site) {
+			s.Work[0].MemoryMB, s.Work[1].MemoryMB = 128, 128
+			s.Peers["us"] = span.Seen{Terms: span.Terms{Run: true, Spare: 9, Price: 1, Room: &span.Room{MemoryMB: 300}}}
+		}, "8 filter asia"},
 	} {
 		s := Site{
 			Config: Config{Cores: 8, Contracts: map[string]Contract{"us": {Pay: 3}, "asia": {Pay: 3}}}, Name: "eu", Spans: []span.Span{ownOf("eu")},

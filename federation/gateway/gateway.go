@@ -145,6 +145,8 @@ type Gateway struct {
 	load *balance.Site
 	// slots is the number of free slots, or nil while it is not needed or not known.
 	slots *int
+	// room is the same for the free resources.
+	room *span.Room
 	// peerViews has the last view of each peer. It is kept when the peer becomes unreachable.
 	peerViews map[string]span.View
 	// refused says, by peer and topology id, why a step that the peer's view called for was not taken.

@@ -92,3 +92,24 @@ func TestTheBordersSpoutIsInNoList(t *testing.T) {
 		}
 	}
 }
+
+func TestNoTaskSlidesToASiteThatLacksItsMemory(t *testing.T) {
+	t.Parallel()
+	testbed.Long(t)
+	eu, us := startPairWith(t, func(name string, conf config.Conf, peer map[string]any) {
+		if peer["may"] = []any{"run"}; name == "us" {
+			conf[config.StormScheduler] = "org.apache.storm.scheduler.resource.ResourceAwareScheduler"
+		}
+	})
+	eu.Supervisor(t, "e", 6700)
+	us.Supervisor(t, "u", 6700)
+	conf := config.Conf{config.GustTopologySites: map[string]any{"*": "eu"}, config.TopologyComponentResourcesOffheapMemoryMb: int64(5000)}
+	conf[config.TopologyWorkerMaxHeapSizeMb] = int64(6000)
+	nimbustest.Submit(t, eu.Client(t), "words", conf, nimbustest.WordCount(1, 1, 1))
+	r := span.Slide{Topology: "words", Component: "count", To: "us", DryRun: true}
+	nimbustest.Until(t, "the terms of us", func() bool { return eu.gateway.requestSlide(t.Context(), r) == nil })
+	r.DryRun = false
+	if err := eu.gateway.requestSlide(t.Context(), r); !strings.Contains(fmt.Sprint(err), "has 4096 MB of memory left, and the tasks request 5128 MB") {
+		t.Errorf("the slide gives %v", err)
+	}
+}

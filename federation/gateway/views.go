@@ -68,7 +68,7 @@ func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
 		view.Terms.TakeoverSecs = int((g.cfg.Election.Timeout + takeoverMargin) / time.Second)
 	}
 	if view.Terms.Run {
-		view.Terms.Slots = g.slots
+		view.Terms.Slots, view.Terms.Room = g.slots, g.room
 	}
 	if g.load != nil {
 		view.Terms.Spare = g.load.Spare(peer)

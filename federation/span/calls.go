@@ -29,6 +29,9 @@ type Work struct {
 	Cores float64 `json:"cores"`
 	In    float64 `json:"in"`
 	Out   float64 `json:"out"`
+	// MemoryMB and CPU are what one of its executors requests.
+	MemoryMB float64 `json:"memory_mb,omitempty"`
+	CPU      float64 `json:"cpu,omitempty"`
 }
 
 // Proved wraps a request that only the site's own daemons may make. Nimbus's port is open to clients, and a site part contains the

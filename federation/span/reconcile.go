@@ -41,6 +41,8 @@ type Terms struct {
 	Workers int `json:"workers,omitempty"`
 	// Slots is the number of free slots. It is reported only while the site has a site part without tasks, and knows the number.
 	Slots *int `json:"free_slots,omitempty"`
+	// Room is nil unless the site schedules by resources and knows what it has left.
+	Room *Room `json:"room,omitempty"`
 	// Spare is the additional load in cores that the site accepts under its contract with the peer, at Price for each core.
 	Spare float64 `json:"spare_cores"`
 	Price float64 `json:"price"`

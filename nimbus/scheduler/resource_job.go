@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/topology"
 )
 
@@ -42,6 +43,9 @@ type item struct {
 // job is a topology during a pass. Its items have the same indices as the wish's executors.
 type job struct {
 	*wish
+	// standbyJVMs says that its conf asks for warm standby JVMs.
+	standbyJVMs bool
+
 	rules
 	id     string
 	index  int32
@@ -89,6 +93,7 @@ func (l *ledger) readJob(i int, t *Topology) {
 		j.demand = &Demand{}
 	}
 	j.rules, j.fixed = rulesFrom(j.demand.Conf), j.demand.User == nil
+	j.standbyJVMs = j.demand.Conf.Bool(config.GustWorkerTwinEnabled, false)
 	if j.fixed && j.unplaced > 0 {
 		j.status = "Not scheduled: the topology's resource requests are unknown"
 	}

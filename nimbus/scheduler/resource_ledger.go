@@ -7,6 +7,8 @@ package scheduler
 import (
 	"math"
 	"slices"
+
+	"github.com/gust-stream/gust/topology"
 )
 
 // amounts holds one amount of each resource: memory in MB, CPU in percent of a core, and then those of ledger.generic.
@@ -89,6 +91,14 @@ func newLedger(p *pass, in Input) *ledger {
 	l := &ledger{pass: p, cfg: in.Resources, jobs: make([]job, len(in.Topologies)), quotas: map[string]int{}}
 	l.cfg.MinWorkerCPU = roundDown(l.cfg.MinWorkerCPU)
 	l.readSupervisors(in.Supervisors)
+	for i := range in.Supervisors {
+		s := &in.Supervisors[i]
+		n := l.supervisors[p.index[s.ID]]
+		n.standbyJVMs = s.StandbyJVMs
+		for _, request := range s.Reserved {
+			l.hold(n, request)
+		}
+	}
 	for i := range in.Topologies {
 		l.readJob(i, &in.Topologies[i])
 	}
@@ -108,10 +118,7 @@ func newLedger(p *pass, in Input) *ledger {
 		l.putAll(j, kept)
 		for at, request := range j.demand.Held {
 			if n, ok := p.index[at.Node]; ok {
-				held, _ := l.amountsOf(request)
-				for r, amount := range held {
-					l.supervisors[n].charge(r, amount)
-				}
+				l.hold(l.supervisors[n], request)
 			}
 		}
 	}
@@ -119,6 +126,27 @@ func newLedger(p *pass, in Input) *ledger {
 		n.vacantAtFirst = n.vacant
 	}
 	return l
+}
+
+// hold charges a supervisor for something that is not an executor of this pass.
+func (l *ledger) hold(n *group, request topology.Request) {
+	held, _ := l.amountsOf(request)
+	for r, amount := range held {
+		n.charge(r, amount)
+	}
+}
+
+// standbyJVM is the memory of a warm standby JVM in MB.
+const standbyJVM = 110
+
+// unrequested returns the memory beyond its request that an executor brings to the supervisor of slot s: the keyed state that it has to
+// recover, and the standby JVM of a worker that it opens.
+func (l *ledger) unrequested(j *job, it *item, s slotRef) float64 {
+	mem := float64(it.state.Lost >> 20)
+	if l.slots[s].count == 0 && it.engine == "" && j.flow == nil && (j.standbyJVMs || l.workers[s].node.standbyJVMs) {
+		mem += standbyJVM
+	}
+	return mem
 }
 
 func (l *ledger) newAmounts() amounts { return make(amounts, firstGeneric+len(l.generic)) }
@@ -191,7 +219,7 @@ func (l *ledger) fits(j *job, it *item, s slotRef) bool {
 	if it.perNode > 0 && int(j.tallies[tally{componentOnNode, n.index, it.index}]) >= it.perNode {
 		return false
 	}
-	return mem <= n.free[memory] && cores <= n.free[cpu] && l.mayHold(n, it)
+	return mem+l.unrequested(j, it, s) <= n.free[memory] && cores <= n.free[cpu] && l.mayHold(n, it)
 }
 
 // mayJoin reports whether an executor may share the worker on slot s, which first has opened.
@@ -277,7 +305,7 @@ func (l *ledger) book(j *job, it *item, s slotRef, sign float64) {
 	if w.node == nil || j.fixed {
 		return
 	}
-	w.node.charge(memory, sign*mem)
+	w.node.charge(memory, sign*(mem+l.unrequested(j, it, s)))
 	w.node.charge(cpu, sign*cores)
 	for r := firstGeneric; r < len(it.need); r++ {
 		w.node.charge(r, sign*it.need[r])

@@ -34,6 +34,7 @@ type group struct {
 	balance       amounts
 	fetching      int64
 	vacantAtFirst int
+	standbyJVMs   bool
 
 	// The next fields belong to the current search. executors counts those of its topology. known is true if the group is in
 	// search.own, and listed if it is a supervisor that has a fixed place before or after the ranked ones.

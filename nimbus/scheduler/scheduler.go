@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/gust-stream/gust/topology"
 )
 
 // Executor is a range of tasks that run in one thread. Both Start and End are inclusive.
@@ -48,6 +50,10 @@ type Supervisor struct {
 	Rack string
 	// Resources is what it offers, under the names of SupervisorInfo.resources_map.
 	Resources map[string]float64
+	// Reserved is the part of that which no new executor may get, such as the memory of keyed state.
+	Reserved []topology.Request
+	// StandbyJVMs says that it gives each Java worker a warm standby JVM, whatever the topology's conf says.
+	StandbyJVMs bool
 }
 
 // Topology is what one topology wants and has.

@@ -103,3 +103,5 @@ func TestADataflowsStatesWaitForTheLastCheckpoint(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func (*flowParts) Schedule() {}

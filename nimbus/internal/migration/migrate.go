@@ -111,10 +111,10 @@ func (mg *Migrator) newMigration(t *model.Topology, m plan) *migration {
 func (mg *Migrator) announce(ctx context.Context, h *migration) error {
 	mg.mu.Lock()
 	defer mg.mu.Unlock()
+	mg.current.Store(h) // From here on, scheduling passes leave the target free.
 	if err := mg.Store.Announce(ctx, h.announcement); err != nil {
 		return err
 	}
-	mg.current.Store(h)
 	mg.Replication.Wake()
 	mg.addEvent(cluster.MoveAnnounced, h.announcement, h.why)
 	return nil
@@ -125,6 +125,7 @@ func (mg *Migrator) withdraw(ctx context.Context) {
 	mg.mu.Lock()
 	defer mg.mu.Unlock()
 	mg.current.Store(nil)
+	mg.Scheduling.Schedule() // A topology may be waiting for the slot that is free now.
 	mg.Replication.Wake()
 	if !mg.Leader.Ready() || ctx.Err() != nil || mg.stopping.Load() {
 		return // The next leader removes the announcement and records the event.

@@ -99,3 +99,5 @@ func TestTheAssignmentChangesOnlyOnceTheStatesAreMirrored(t *testing.T) {
 		})
 	}
 }
+
+func (*parts) Schedule() {}

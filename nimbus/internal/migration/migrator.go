@@ -77,6 +77,7 @@ type Replication interface {
 type Scheduling interface {
 	Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slot, fromScratch bool, now time.Time) model.Reassignment
 	RoomFor(t *model.Topology, executors []storm.ExecutorID) func(model.Slot) bool
+	Schedule()
 	SupervisorRacks() map[string]string
 	WriteAssignment(ctx context.Context, c model.Reassignment) error
 }

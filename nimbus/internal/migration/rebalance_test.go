@@ -42,7 +42,7 @@ func TestARebalanceSwitchesAfterTheMirroringHoweverThatEnds(t *testing.T) {
 			began := time.Now()
 			now := began
 			migrator.Deps = migration.Deps{
-				Model: m, Store: parttest.ZooKeeper(t)(), Replication: p, Events: &events, Leader: parttest.Leader{}, Log: zap.NewNop(),
+				Model: m, Store: parttest.ZooKeeper(t)(), Replication: p, Scheduling: p, Events: &events, Leader: parttest.Leader{}, Log: zap.NewNop(),
 				Now: func() time.Time {
 					now = now.Add(c.least/4 + time.Second)
 					return now

@@ -56,16 +56,16 @@ func (co *Coordinator) Slide(ctx context.Context, r span.Slide) (none span.Slid,
 		if co.hasAnswered(slid.ID, r) {
 			return slid, nil
 		}
-		ready, full, err := co.invite(ctx, slid.ID, r)
+		ready, lack, err := co.invite(ctx, slid.ID, r)
 		switch {
 		case err != nil:
 			return none, err
 		case ready:
 			return co.slide(ctx, r)
-		case !full:
+		case lack == "":
 			fullFor = 0
 		case fullFor >= fullTimeout:
-			return none, apierr.Invalid("Site %s has no free slot; no task of topology %s has moved", r.To, r.Topology)
+			return none, apierr.Invalid("Site %s %s; no task of topology %s has moved", r.To, lack, r.Topology)
 		default:
 			fullFor += inviteRetry
 		}
@@ -102,31 +102,35 @@ func (co *Coordinator) awaitStateful(ctx context.Context, r span.Slide) {
 	}
 }
 
-// invite makes the target of a slide a member, and reports whether it is ready or has no free slot. A slide from an unreachable site
+// invite makes the target of a slide a member, and reports whether it is ready, or what it lacks. A slide from an unreachable site
 // is always ready.
-func (co *Coordinator) invite(ctx context.Context, id string, r span.Slide) (ready, full bool, _ error) {
+func (co *Coordinator) invite(ctx context.Context, id string, r span.Slide) (ready bool, lack string, _ error) {
 	here := co.cfg.Site.Name
 	if r.To == here {
-		return true, false, nil
+		return true, "", nil
 	}
 	report, err := co.Sites.Report(ctx)
 	if err != nil {
-		return false, false, err
+		return false, "", err
 	}
 	co.mu.Lock()
 	defer co.mu.Unlock()
 	t := co.Model.ByID(id)
 	if t == nil {
-		return false, false, apierr.UnknownID(id)
+		return false, "", apierr.UnknownID(id)
 	}
 	at, slots := t.MultiSite.Plan.Placement, report.Terms[r.To].Slots
 	switch _, up := report.Terms[r.From]; {
 	case r.From != "" && r.From != here && !up:
-		return true, false, nil
+		return true, "", nil
 	case !at.Has(r.To):
-		return false, false, co.place(ctx, id, t.MultiSite.Invite(r.To))
+		return false, "", co.place(ctx, id, t.MultiSite.Invite(r.To))
 	case !slices.ContainsFunc(report.Parts, func(p span.Part) bool { return p.Topology == id && p.Site == r.To && p.Placement != "" }):
-		return false, false, nil
+		return false, "", nil
 	}
-	return at.Runs(r.To) || slots != nil && *slots > 0, slots != nil && *slots == 0, nil
+	lack = report.Terms[r.To].Room.Lacks(t.MultiSite.Plan, r, t.Code.Requests, t.Base.ComponentExecutors)
+	if !at.Runs(r.To) && slots != nil && *slots == 0 {
+		lack = "has no free slot"
+	}
+	return lack == "" && (at.Runs(r.To) || slots != nil), lack, nil
 }

@@ -195,7 +195,8 @@ func (co *Coordinator) Work(ctx context.Context, _ struct{}) ([]span.Work, error
 				continue
 			}
 			if last := len(all) - 1; last < 0 || all[last].Topology != t.ID || all[last].Component != e.Component {
-				all = append(all, span.Work{Topology: t.ID, Component: e.Component})
+				request := t.Code.Requests[e.Component]
+				all = append(all, span.Work{Topology: t.ID, Component: e.Component, MemoryMB: request.Memory(), CPU: request.CPU})
 			}
 			w, secs := &all[len(all)-1], float64(max(e.RecentSecs(), 1))
 			w.Cores += sum.ExecuteMillis / 1000 / secs

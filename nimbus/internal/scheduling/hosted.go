@@ -99,6 +99,7 @@ func (sl *Loop) passWithPlugin(ctx context.Context, fromScratch string) error {
 		return nil
 	}
 	in := sl.input(topologies, j, "", now)
+	sl.reserveTarget(&in, topologies, j)
 	if all {
 		sl.reportLost(sl.verdict, j)
 		sl.verdict, in.Blacklist = j, sl.blacklist

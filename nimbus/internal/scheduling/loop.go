@@ -101,6 +101,7 @@ type Leader interface {
 
 // Migration is what this package needs from package migration.
 type Migration interface {
+	Current() *model.Migration
 	IsSlow(node string) bool
 	MoveStates(ctx context.Context, before, after *model.Topology, due time.Time, switchOver func())
 }

@@ -62,6 +62,7 @@ func (sl *Loop) passOnce(ctx context.Context, fromScratch string) (again bool, e
 		return false, nil // Another pass is requested when the racks are known.
 	}
 	in.Blacklist = sl.blacklist
+	sl.reserveTarget(&in, topologies, j)
 	sl.Replication.AddSchedulerInput(ctx, &in, topologies, j.Lost)
 	out, err := scheduler.Schedule(in)
 	if err != nil {

@@ -116,6 +116,8 @@ const detection = 5 * time.Second
 // noMigrations is a cluster without slow supervisors.
 type noMigrations struct{ Migration }
 
+func (noMigrations) Current() *model.Migration { return nil }
+
 func (noMigrations) IsSlow(string) bool { return false }
 
 func BenchmarkFullPass(b *testing.B) {

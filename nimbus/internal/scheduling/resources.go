@@ -29,6 +29,10 @@ func (sl *Loop) addResources(in *scheduler.Input, topologies []*model.Topology) 
 	for i := range in.Supervisors {
 		if s := &in.Supervisors[i]; infos[s.ID] != nil {
 			s.Resources = infos[s.ID].ResourcesMap
+			stateMB, standbyJVMs := cluster.ExtraMemory(infos[s.ID])
+			if s.StandbyJVMs = standbyJVMs; stateMB > 0 {
+				s.Reserved = []topology.Request{{OffHeap: float64(stateMB)}}
+			}
 		}
 	}
 	for i, t := range topologies {
