@@ -89,7 +89,10 @@ func measureFailover(ctx context.Context, r *Run) error {
 // lose measures one loss.
 func (r *Run) lose(ctx context.Context, l loss, rep int) error {
 	shape := rig.Shape{Slots: 1, Hosts: []string{"localhost", "127.0.0.2"}, Conf: l.conf}
-	return r.with(ctx, l.kind, shape, func(c *rig.Cluster) error {
+	return r.with(ctx, l.kind, shape, func(c *rig.Cluster) (failure error) {
+		defer func() {
+			failure = errors.Join(failure, c.SaveLogs(ctx, fmt.Sprintf("%s-%s-%d", l.row, sideOf(l.kind), rep+1), failure != nil))
+		}()
 		if _, err := c.Start(ctx); err != nil {
 			return err
 		}
