@@ -164,7 +164,8 @@ func TestPartialPartitions(t *testing.T) {
 			has := func(end string) bool {
 				return slices.ContainsFunc(links, func(link string) bool { return strings.HasSuffix(link, end) })
 			}
-			if !has("leader-zk") && !has("-leader") || has("leader-zk") && !has("standby-zk") && !has("primary-standby") {
+			stepsAside := has("all-leader") && !has("all-zk")
+			if stepsAside || !has("leader-zk") && !has("-leader") || has("leader-zk") && !has("standby-zk") && !has("primary-standby") {
 				p.awaitCalm("supervisor-lost", "worker-dead", "state-recovering")
 			}
 			for _, heal := range heals {

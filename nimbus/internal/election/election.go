@@ -77,6 +77,12 @@ func (el *Elector) Reload() {
 	el.wake()
 }
 
+// StepAside lets the next candidate lead, if there is one, because no supervisor reaches this Nimbus.
+func (el *Elector) StepAside() {
+	el.isolated.Store(true)
+	el.wake()
+}
+
 // resign gives up leadership, so that no call is answered from the model any more. It reports whether this Nimbus was the leader.
 func (el *Elector) resign() bool {
 	el.resigning.Lock()
@@ -135,9 +141,12 @@ func (el *Elector) follow(ctx context.Context) error {
 	if err := el.publish(ctx, candidates); err != nil {
 		return err
 	}
-	switch {
+	switch isolated := el.isolated.Swap(false); {
 	case place > 0:
 		el.standBy(candidates[0])
+	case len(candidates) > 1 && isolated && el.resign():
+		el.Log.Error("no registered supervisor reaches this nimbus; letting another lead", zap.String("nimbus", candidates[1].Addr()))
+		return el.enter(ctx)
 	case len(candidates) > 1 && !el.failingSince.IsZero() && time.Since(el.failingSince) > takeoverPatience:
 		el.Log.Error("this nimbus cannot take over; letting another lead", zap.String("nimbus", candidates[1].Addr()))
 		return el.enter(ctx)

@@ -76,6 +76,8 @@ type Elector struct {
 	// wakeup makes Run check the election again, and reload makes it take over again if it leads.
 	wakeup chan struct{}
 	reload atomic.Bool
+	// isolated makes it let another candidate lead.
+	isolated atomic.Bool
 	// resigning is held while leader changes, so that a resignation cannot unload the model of the next takeover.
 	resigning sync.Mutex
 

@@ -34,6 +34,9 @@ type Deps struct {
 	Scheduling  Scheduling
 	Log         *zap.Logger
 	Now         func() time.Time
+
+	// Isolated, if not nil, is called when this leader seems to be cut off from all supervisors. It must not block.
+	Isolated func()
 }
 
 // Events is the event log.
@@ -67,6 +70,8 @@ type Detector struct {
 	suspects chan map[string]bool
 	// lastPoll reveals a pause of this process. Only the scheduling loop's goroutine uses it.
 	lastPoll time.Time
+	// excused is when there was last no supervisor to hear, or Isolated was called. The same goroutine uses it.
+	excused time.Time
 	// decoders holds idle *beatDecoder values.
 	decoders sync.Pool
 }

@@ -47,6 +47,8 @@ type heartbeats struct {
 	floors, hostFloors map[string]floor
 	// supervisors holds each supervisor's last heartbeat since the takeover.
 	supervisors map[string]time.Time
+	// newest is the time of the last heartbeat of any supervisor.
+	newest time.Time
 	// rosters holds the workers of each supervisor's last heartbeat. The slices are never changed.
 	rosters map[string][]rosterWorker
 	// reached holds when a witness last reached each supervisor.
@@ -134,7 +136,7 @@ func (l *heartbeats) supervisorBeat(node string, now time.Time) (silence time.Du
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	last, heard := l.supervisors[node]
-	l.supervisors[node] = now
+	l.supervisors[node], l.newest = now, now
 	return now.Sub(model.Later(last, l.since)), !heard
 }
 

@@ -35,6 +35,7 @@ func (fd *Detector) Poll() (j model.Verdict, ok bool) {
 	}
 	j = fd.Verdict(now)
 	fd.suspect(j.Suspects)
+	fd.checkIsolation(now)
 	return j, true
 }
 
@@ -44,7 +45,10 @@ func (fd *Detector) Verdict(now time.Time) model.Verdict {
 	supervisors := fd.Model.Supervisors()
 	present := func(node string) bool { return supervisors[node] != nil }
 	l := timeouts{detection: fd.cfg.Detection, task: fd.cfg.TaskTimeout, launch: fd.cfg.LaunchTimeout, recovery: fd.cfg.RecoveryTimeout}
-	return detect(fd.Model.All(), present, fd.heartbeats, l, now)
+	topologies := fd.Model.All()
+	j := detect(topologies, present, fd.heartbeats, l, now)
+	fd.withholdDoubtful(j, topologies, now)
+	return j
 }
 
 // compensatePause restarts all silences if a poll is overdue, because this process was then paused and may have missed heartbeats.

@@ -46,6 +46,7 @@ type Deps struct {
 
 // Detector is what this package needs from package failure.
 type Detector interface {
+	InDoubt(node string, now time.Time) bool
 	Overdue(node string, registered bool, now time.Time) bool
 	PeerSilence(node string, now time.Time) time.Duration
 	PollInterval() time.Duration

@@ -124,7 +124,9 @@ func (s *recordSet) alive(infos map[string]*storm.SupervisorInfo, h hostSilences
 	var live []replica.Candidate
 	for id, until := range s.until {
 		// Only the patience of load reaches further than grace.
-		if _, host := s.peers[id]; !now.Before(until) || until.Sub(now) > grace && h.Overdue(id, host || infos[id] != nil, now) {
+		_, host := s.peers[id]
+		expired := !now.Before(until) || until.Sub(now) > grace && h.Overdue(id, host || infos[id] != nil, now)
+		if expired && (!host || !h.InDoubt(id, now)) {
 			delete(s.until, id)
 			delete(s.last, id)
 			continue
@@ -259,6 +261,7 @@ func (s *recordSet) applied(steps []statestore.Update) {
 // hostSilences is the part of the failure detector that tells which replica hosts are alive.
 type hostSilences interface {
 	SupervisorSilence(node string, now time.Time) (silence time.Duration, reported bool)
+	InDoubt(node string, now time.Time) bool
 	Overdue(node string, registered bool, now time.Time) bool
 	PeerSilence(node string, now time.Time) time.Duration
 }
