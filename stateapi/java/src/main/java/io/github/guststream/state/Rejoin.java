@@ -32,9 +32,10 @@ final class Rejoin {
 
     private final AtomicBoolean begun = new AtomicBoolean();
     private final AtomicBoolean stepped = new AtomicBoolean(); // recovery has come further since the last look
+    private final CheckpointWatch watch = new CheckpointWatch();
     private volatile long prepared = NONE; // the newest checkpoint that a task here has begun; with the first, recovery is over
 
-    /** Starts the work in a thread that ends by itself; only the first call does. */
+    /** Starts the work in a thread, which stays only in the checkpoint spout's worker; only the first call does. */
     void begin(Map<String, Object> conf, TopologyContext context) {
         if (begun.getAndSet(true) || !isWanted(conf, context) || context.getComponentTasks(CheckpointSpout.CHECKPOINT_COMPONENT_ID).isEmpty()) {
             return;
@@ -44,6 +45,9 @@ final class Rejoin {
                 run(conf, context);
             } catch (Exception | LinkageError e) {
                 LOG.warn("what was lost with the worker before this one waits for its time-out", e);
+            }
+            if (context.getThisWorkerTasks().containsAll(context.getComponentTasks(CheckpointSpout.CHECKPOINT_COMPONENT_ID))) {
+                watch.run(conf, context);
             }
         }, "gust-rejoin");
         thread.setDaemon(true);
@@ -76,6 +80,7 @@ final class Rejoin {
 
     /** Tells the same of the checkpoint spout, by what it saves. */
     void saved(CheckPointState checkpoint) {
+        watch.saved(checkpoint);
         if (checkpoint.getState() == CheckPointState.State.PREPARING) {
             preparing(checkpoint.getTxid());
         } else {
@@ -153,7 +158,7 @@ final class Rejoin {
         return tasks;
     }
 
-    private static long number(Map<String, Object> conf, String key, long otherwise) {
+    static long number(Map<String, Object> conf, String key, long otherwise) {
         return conf.get(key) instanceof Number number ? number.longValue() : otherwise;
     }
 }
