@@ -135,6 +135,7 @@ func (a *Acceptor) accept(token []byte) (_ accepted, err error) {
 }
 
 // openTicket decrypts a ticket. It tries every version of the key, because Active Directory's version numbers often differ from a keytab's.
+// As in Java, the ticket may be for an alias, which is another name with the same key. The name is not encrypted, so it proves nothing.
 func (a *Acceptor) openTicket(encoded []byte) (part ticketPart, err error) {
 	var sealed sealedTicket
 	if err := decode(encoded, tagTicket, &sealed); err != nil {
@@ -145,6 +146,15 @@ func (a *Acceptor) openTicket(encoded []byte) (part ticketPart, err error) {
 		return part, err
 	}
 	server := name{sealed.Server.NameString, sealed.Realm}
+	for _, k := range keys {
+		if k.KeyType != sealed.Part.EType || !k.owner.matches(name{k.owner.parts, server.realm}) {
+			continue
+		}
+		if plain, err := decrypt(sealed.Part.Cipher, k.EncryptionKey, keyusage.KDC_REP_TICKET); err == nil {
+			err = decode(plain, tagTicketPart, &part)
+			return part, err
+		}
+	}
 	named := slices.DeleteFunc(slices.Clone(keys), func(k key) bool { return !k.owner.matches(server) })
 	if len(named) == 0 {
 		return part, fmt.Errorf("the ticket is for %.200q, but this server is %s; check the host name, the service name and the realm that the client uses",
@@ -152,15 +162,6 @@ func (a *Acceptor) openTicket(encoded []byte) (part ticketPart, err error) {
 	}
 	if err := a.settings.checkType("the ticket for "+named[0].owner.String(), sealed.Part.EType); err != nil {
 		return part, err
-	}
-	for _, k := range named {
-		if k.KeyType != sealed.Part.EType {
-			continue
-		}
-		if plain, err := decrypt(sealed.Part.Cipher, k.EncryptionKey, keyusage.KDC_REP_TICKET); err == nil {
-			err = decode(plain, tagTicketPart, &part)
-			return part, err
-		}
 	}
 	return part, fmt.Errorf("no key in the server's keytab decrypts the ticket, which has key version %d and encryption type %d, while the keytab's "+
 		"newest version is %d; run kinit if the ticket is older, and otherwise export the keytab of %s again",

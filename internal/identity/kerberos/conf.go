@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -73,9 +74,16 @@ func (s *settings) enabled(name string) bool {
 	return !slices.Contains([]string{"false", "no", "n", "off", "0", "nil"}, strings.ToLower(s.option(name)))
 }
 
-// readDuration accepts seconds, h:m[:s], and forms such as 1d 12h.
+// unitWords matches a unit of time that is spelled out. MIT's library reads only its first letter.
+var unitWords = regexp.MustCompile(`(day|hour|hr|minute|min|second|sec)s?`)
+
+// readDuration accepts seconds, [d-]h:m[:s], and forms such as "1d 12h" and "10 hours".
 func (s *settings) readDuration(name string, into *time.Duration) error {
-	text := strings.ReplaceAll(s.option(name), " ", "")
+	text := strings.Join(strings.Fields(strings.ToLower(s.option(name))), "")
+	text = unitWords.ReplaceAllStringFunc(text, func(word string) string { return word[:1] })
+	if strings.Contains(text, ":") {
+		text = strings.Replace(text, "-", "d", 1)
+	}
 	if text == "" {
 		return nil
 	}

@@ -117,3 +117,18 @@ func TestRules(t *testing.T) {
 		wantError(t, err, want)
 	}
 }
+
+func TestDurations(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"10 hours": "10h0m0s", "24H": "24h0m0s", "7 Days": "168h0m0s", "1 hr\t30 mins": "1h30m0s", "90 seconds": "1m30s", "1-02:03:04": "26h3m4s",
+		"36:00": "36h0m0s", "1 month": "", "hours": "", "-1:00": "",
+	} {
+		s, err := readSettings(write(t, t.TempDir()+"/krb5.conf", "[libdefaults]\nticket_lifetime = "+text))
+		if want == "" {
+			wantError(t, err, "must be a duration")
+		} else if err != nil || s.lifetime.String() != want {
+			t.Errorf("%q is not read as %s: %v", text, want, err)
+		}
+	}
+}

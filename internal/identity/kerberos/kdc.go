@@ -91,7 +91,7 @@ func (c kdcClient) logIn(ctx context.Context, client name, keys []key) (*ticket,
 			value, err := encode(0, stamp)
 			return types.PAData{PADataType: patype.PA_ENC_TIMESTAMP, PADataValue: value}, err
 		}
-		if t, err = c.exchange(ctx, request); !refusedWith(err, errorcode.KDC_ERR_PREAUTH_FAILED) {
+		if t, err = c.exchange(ctx, request); !isWrongKey(err) {
 			break
 		}
 	}

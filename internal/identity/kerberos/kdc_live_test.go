@@ -175,6 +175,41 @@ func TestRotatedKeytabs(t *testing.T) {
 	must(t, connect(ctx, before, a))
 }
 
+func TestAWrongKeytabLocksNoAccount(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
+	k, ctx := kdctest.Start(t), t.Context()
+	outdated, current := k.Keytab(t, "ann"), k.Keytab(t, "ann")
+	k.Rotate(t, current, "ann")
+	must(t, k.Admin("addpol -maxfailure 4 strict"), k.Admin("modprinc -policy strict ann"))
+	wantFailures := func(count int) {
+		t.Helper()
+		said, err := k.Run("kadmin.local", "-q", "getprinc ann")
+		if must(t, err); !strings.Contains(said, fmt.Sprintln("Failed password attempts:", count)) {
+			t.Fatalf("want %d failed attempts:\n%s", count, said)
+		}
+	}
+	var l *Login
+	for range 10 { // as after restarts of a daemon
+		l = keytabLogin(t, k.Conf, outdated, "ann")
+		wantError(t, l.Check(ctx), "does not have the principal's current key")
+	}
+	wantFailures(1)
+
+	must(t, os.Chtimes(outdated, time.Time{}, time.Now().Add(time.Second)))
+	wantError(t, l.Check(ctx), "replaced or touched")
+	wantFailures(2)
+
+	t.Setenv("TMPDIR", os.DevNull) // no file can be written
+	l.kdc.now = ahead(time.Hour)
+	for range 3 {
+		wantError(t, l.Check(ctx), "replaced or touched")
+	}
+	wantFailures(3)
+
+	l.kdc.now = time.Now
+	must(t, os.Rename(current, outdated), l.Check(ctx))
+}
+
 func TestRealms(t *testing.T) {
 	t.Parallel()
 	home, other, ctx := kdctest.Start(t), kdctest.StartRealm(t, "OTHER.TEST"), t.Context()

@@ -133,6 +133,19 @@ func TestExchange(t *testing.T) {
 	}
 }
 
+func TestTicketForAnAlias(t *testing.T) {
+	t.Parallel()
+	a := testAcceptor(t)
+	token := firstToken(t, issue(t, "ann@R", "HTTP/alias@R", a.now()), a.now())
+	if principal, _, err := a.Negotiate(token); err != nil || principal != "ann@R" {
+		t.Error(principal, err)
+	}
+	other, err := NewAcceptor(write(t, t.TempDir()+"/keytab", keytabWith(t, filledKey('x'))), "HTTP/host")
+	must(t, err)
+	_, _, err = other.Negotiate(token)
+	wantError(t, err, "but this server is HTTP/host@R")
+}
+
 func TestTokensThatAreRefused(t *testing.T) {
 	t.Parallel()
 	a := testAcceptor(t)

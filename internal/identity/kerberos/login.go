@@ -47,6 +47,7 @@ type Login struct {
 	turn         chan struct{}
 	granting     *ticket      // guarded by turn
 	grantingFrom *ticketCache // guarded by turn
+	refused      refusedKeys  // guarded by turn
 
 	mu   sync.Mutex
 	held map[string]heldTicket // by service/host; guarded by mu
@@ -294,7 +295,7 @@ func (l *Login) refreshGranting(ctx context.Context, cache *ticketCache) (err er
 	case cache == nil && (!valid || now.After(old.refresh)):
 		var keys []key
 		if keys, err = l.keytab.keysOf(l.client, l.kdc.settings); err == nil {
-			fresh, err = l.kdc.logIn(ctx, l.client, keys)
+			fresh, err = l.logIn(ctx, keys)
 		}
 	case old == nil:
 		return fmt.Errorf("the ticket cache %s has no ticket-granting ticket; run kinit", l.cache.path)
