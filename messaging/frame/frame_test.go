@@ -11,6 +11,7 @@ import (
 	"io"
 	"math/big"
 	"os"
+	"reflect"
 	"runtime"
 	"strings"
 	"testing"
@@ -357,12 +358,10 @@ func TestRefusedTuples(t *testing.T) {
 		"Anchors":       {"0404ffffffff0f01", "4294967295 announced"},
 		"HalfAnchor":    {"04040101020304", "1 announced, 4 bytes left"},
 		"HalfValues":    {"0404000203", "malformed values"},
-		"Trailing":      {"0404000109", "1 bytes after"},
 		"NoInteger":     {"0401000203836102", "a value of class 3 in an acker message"},
 		"NullId":        {"0401008309010001", "an acker message without a root id"},
 		"FourValues":    {"040100050902", "an acker message with 4 values"},
 		"NullValues":    {"04010000", "an acker message with -1 values"},
-		"AfterTree":     {"040100040902090202020a", "1 bytes after a tuple"},
 		"ShortAck":      {"04010001", "0 values on stream __ack_init, which has 3 fields"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -376,6 +375,19 @@ func TestRefusedTuples(t *testing.T) {
 			}
 		})
 	}
+	t.Run("TraceContextIsNoFault", func(t *testing.T) {
+		t.Parallel()
+		for _, plain := range []string{"04040001", "04010004090209020202"} {
+			b, err := hex.DecodeString(plain + "0119" + strings.Repeat("ab", 25)) // a tag, a length and a context
+			if err != nil {
+				t.Fatal(err)
+			}
+			want, _ := frame.NewTuples(table, nil).Read(b[:len(plain)/2])
+			if got, err := frame.NewTuples(table, nil).Read(b); err != nil || !reflect.DeepEqual(got, want) {
+				t.Errorf("%+v, %v; want %+v", got, err, want)
+			}
+		}
+	})
 	t.Run("UnknownClass", func(t *testing.T) {
 		t.Parallel()
 		b, err := hex.DecodeString("040401" + "0100000000000000" + "0200000000000000" + "021801")

@@ -6,7 +6,6 @@ package frame
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -101,7 +100,8 @@ func NewTuples(sources *Sources, names kryo.Names) *Tuples {
 }
 
 // Read reads the payload of a Task frame. Where only the values cannot be read the tuple comes along with the error, without values, so
-// that it can be failed.
+// that it can be failed. Like Storm's reader, it ignores what follows the values. Storm relies on that to extend the format, and 3.2
+// appends a trace context.
 func (r *Tuples) Read(payload []byte) (*tuple.Tuple, error) {
 	d := &r.kryo
 	d.Reset(payload)
@@ -126,23 +126,13 @@ func (r *Tuples) Read(payload []byte) (*tuple.Tuple, error) {
 		if err != nil {
 			return nil, fmt.Errorf("tuple of task %d, stream %s: %w", src.Task, src.Stream, err)
 		}
-		return t, errors.Join(r.atEnd(), SetTree(t, vs, n))
+		return t, SetTree(t, vs, n)
 	}
 	if t.Values, err = d.Values(); err != nil {
 		t.Values = nil
 		return t, fmt.Errorf("tuple of task %d, stream %s: %w", src.Task, src.Stream, err)
 	}
-	if err := r.atEnd(); err != nil {
-		return nil, err
-	}
 	return t, CheckSystem(t)
-}
-
-func (r *Tuples) atEnd() error {
-	if n := r.kryo.Rest(); n != 0 {
-		return fmt.Errorf("%w: %d bytes after a tuple", ErrMalformed, n)
-	}
-	return nil
 }
 
 func (r *Tuples) anchors(t *tuple.Tuple) error {

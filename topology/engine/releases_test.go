@@ -25,14 +25,19 @@ func TestDecideByRelease(t *testing.T) {
 		change      func(*bench)
 		onJava      string // the reason, or "" if the shell bolt runs on Go
 	}{
-		"Compression":     {"3.0.0", "3.0.0", set(config.TopologyTupleCompressionEnable, true), ""},
-		"Feedback":        {"3.0.0", "", set(config.TopologyUpstreamFeedbackEnable, true), "topology.upstream.feedback.enable is on"},
-		"FeedbackOn2":     {"2.8.3", "2.8.3", set(config.TopologyUpstreamFeedbackEnable, true), ""},
-		"Jitter":          {"3.0.0", "3.0.0", set(config.TopologyStatsEwmaEnable, true), "topology.stats.ewma.enable"},
-		"LateTuples":      {"2.8.3", "3.1.0", late, "late tuples of words"},
-		"LateTuplesOn2":   {"2.8.3", "2.8.3", late, ""},
-		"MappedToOlder":   {"3.0.0", "2.6.4", mapped("2.4.0"), "classpath.map gives it Storm 2.4.0"},
-		"MappedFromOlder": {"2.4.0", "2.8.3", mapped("2.8.3"), ""},
+		"Compression": {"3.0.0", "3.0.0", set(config.TopologyTupleCompressionEnable, true), ""},
+		"Feedback":    {"3.0.0", "", set(config.TopologyUpstreamFeedbackEnable, true), "topology.upstream.feedback.enable is on"},
+		"FeedbackOn2": {"2.8.3", "2.8.3", set(config.TopologyUpstreamFeedbackEnable, true), ""},
+		"Jitter":      {"3.0.0", "3.0.0", set(config.TopologyStatsEwmaEnable, true), "topology.stats.ewma.enable"},
+		"Tracing":     {"3.2.0", "3.2.0", set("topology.tracing.tracer", "a.Tracer"), "topology.tracing.tracer"},
+		"HostNames": {"3.1.0", "3.1.0", func(b *bench) {
+			b.conf[config.StormMessagingNettyTlsEnable], b.conf["storm.messaging.netty.tls.hostnameVerification"] = true, true
+		}, "hostnameVerification"},
+		"HostNamesWithoutTLS": {"3.1.0", "3.1.0", set("storm.messaging.netty.tls.hostnameVerification", true), ""},
+		"LateTuples":          {"2.8.3", "3.1.0", late, "late tuples of words"},
+		"LateTuplesOn2":       {"2.8.3", "2.8.3", late, ""},
+		"MappedToOlder":       {"3.0.0", "2.6.4", mapped("2.4.0"), "classpath.map gives it Storm 2.4.0"},
+		"MappedFromOlder":     {"2.4.0", "2.8.3", mapped("2.8.3"), ""},
 	} {
 		b := mixed(t)
 		b.topology.StormVersion, b.conf[config.TopologyWorkers] = &c.built, int64(2)
