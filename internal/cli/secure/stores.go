@@ -26,6 +26,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/identity/certs"
 	"github.com/gust-stream/gust/internal/identity/keystore"
+	"github.com/gust-stream/gust/internal/security/workerauth"
 )
 
 // The files in the directory of a host or a user, apart from the conf.
@@ -46,7 +47,7 @@ const (
 	// daemonUser is the common name of every host's certificate, so that a new host changes no other host's conf.
 	daemonUser = "gust-daemon"
 	// workerName has a space, which userPattern does not match.
-	workerName  = "gust worker"
+	workerName  = workerauth.CommonName
 	userPattern = "^([^ ]+)$"
 	// trustPassword is no secret, as a trust store has no key. Java insists on having one.
 	trustPassword  = "changeit"

@@ -120,12 +120,14 @@ func (c *digestClient) Step(challenge []byte) (response []byte, done bool, err e
 // DigestServer returns the server's side of a DIGEST-MD5 exchange. With host "", it accepts any host in the client's digest URI.
 // password is called at most once, with an untrusted name, and returns that user's password and principal.
 func DigestServer(service, host string, password func(user string) (password, principal string, err error)) Server {
-	return &digestServer{service: service, host: host, password: password, realm: cmp.Or(host, "default"), nonce: rand.Text()}
+	return BoundDigestServer(service, host, password, nil)
 }
 
 type digestServer struct {
 	service, host, realm, nonce string
 	password                    func(user string) (password, principal string, err error)
+
+	binding []byte // see BoundDigestServer
 
 	stage    stage
 	identity Identity
@@ -171,6 +173,9 @@ func (s *digestServer) verify(response []byte) ([]byte, error) {
 	}
 	if !equal(got["response"], d.hash("AUTHENTICATE")) {
 		return nil, fmt.Errorf("%w: wrong password for %.64q", ErrDenied, principal)
+	}
+	if err := checkBinding(d.cnonce, s.binding); err != nil {
+		return nil, err
 	}
 	s.identity = Identity{Principal: principal}
 	if d.authzid != d.user && d.authzid != principal {

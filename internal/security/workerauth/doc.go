@@ -12,6 +12,9 @@
 //	client  a SASL frame with the response, which proves that it knows the secret
 //	server  a SASL frame with rspauth, which proves the same, and SASLComplete
 //
+// With both, a client binds its response to the TLS connection, so that a holder of the workers' certificate cannot relay it to another
+// worker. Storm's workers neither bind their responses nor check a binding.
+//
 // Storm's server reports back-pressure and load to clients that have not authenticated yet, so the client skips those frames. The
 // server accepts no other frames than the two above. Nothing is stored, and a failure at any step only ends the connection.
 package workerauth

@@ -33,6 +33,9 @@ func admit(conn io.ReadWriter, server sasl.Server) error {
 	}
 	for response := []byte{}; ; {
 		challenge, done, err := server.Step(response)
+		if errors.Is(err, sasl.ErrRelayed) {
+			return err
+		}
 		if err != nil {
 			return fmt.Errorf("the client does not know this topology's secret: %w", err)
 		}

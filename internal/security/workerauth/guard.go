@@ -65,6 +65,9 @@ type protection struct {
 
 func (p *protection) client(conn net.Conn) (net.Conn, error) {
 	return p.secure(conn, true, func(conn net.Conn) error {
+		if p.tls != nil {
+			return login(conn, sasl.BoundDigestClient(digestService, digestHost, p.user, p.password, bindingOf(conn)))
+		}
 		return login(conn, sasl.DigestClient(digestService, digestHost, p.user, p.password, ""))
 	})
 }
@@ -73,7 +76,7 @@ func (p *protection) server(conn net.Conn) (net.Conn, error) {
 	return p.secure(conn, false, func(conn net.Conn) error {
 		// As in Storm, any user name is accepted. Java encodes the topology's name in the character set of its machine.
 		password := func(user string) (string, string, error) { return p.password, user, nil }
-		return admit(conn, sasl.DigestServer(digestService, digestHost, password))
+		return admit(conn, sasl.BoundDigestServer(digestService, digestHost, password, bindingOf(conn)))
 	})
 }
 

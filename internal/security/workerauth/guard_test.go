@@ -104,6 +104,40 @@ func TestWhoMayConnect(t *testing.T) {
 	}
 }
 
+func TestALoginIsValidOnlyOnItsOwnConnection(t *testing.T) {
+	stores := pkitest.New(t).Must(t, "worker", pkitest.Valid).Workers()
+	for _, protocol := range []string{"TLSv1.2", "TLSv1.3"} {
+		stores[config.StormMessagingNettyTlsSslProtocols] = protocol
+		worker, proxy := guardOf(t, config.Merge(stores, secret("a:b"))), guardOf(t, stores)
+		if err := connect(t, worker, worker); err != nil {
+			t.Fatal(err)
+		}
+		// The proxy has the certificate but not the secret, and copies the bytes between two connections.
+		admitted := errors.New("the worker was not reached")
+		target := Guard{Server: func(raw net.Conn) (net.Conn, error) {
+			_, admitted = worker.Server(raw)
+			return nil, io.EOF
+		}}
+		_ = connect(t, worker, Guard{Server: func(raw net.Conn) (net.Conn, error) {
+			front, err := proxy.Server(raw)
+			if err != nil {
+				return nil, err
+			}
+			return nil, connect(t, Guard{Client: func(raw net.Conn) (net.Conn, error) {
+				back, err := proxy.Client(raw)
+				if err == nil {
+					go func() { _, _ = io.Copy(back, front) }()
+					_, _ = io.Copy(front, back)
+				}
+				return nil, io.EOF
+			}}, target)
+		}})
+		if !strings.Contains(fmt.Sprint(admitted), "another TLS connection") {
+			t.Errorf("%s: the worker answers a relayed login with %v", protocol, admitted)
+		}
+	}
+}
+
 func TestRenewedStoresAreUsed(t *testing.T) {
 	ca := pkitest.New(t)
 	g := guardOf(t, ca.Must(t, "worker", pkitest.Expired).Workers())

@@ -15,7 +15,19 @@ import (
 	"github.com/gust-stream/gust/internal/netio/tlsconn"
 )
 
-// encryption holds the TLS settings of both sides. As in Storm, each side checks who signed the other's certificate, but not its name.
+// bindingOf returns a value that only the two ends of a TLS connection share (RFC 9266). It is nil without TLS, and for TLS 1.2 without
+// the extended master secret, which two ends in Go always use.
+func bindingOf(conn net.Conn) []byte {
+	secured, ok := conn.(*tlsconn.Conn)
+	if !ok {
+		return nil
+	}
+	state := secured.ConnectionState()
+	binding, _ := state.ExportKeyingMaterial("EXPORTER-Channel-Binding", nil, 32) // nil after an error
+	return binding
+}
+
+// encryption holds the TLS settings of both sides. As in Storm 2, each side checks who signed the other's certificate, but not its name.
 type encryption struct {
 	client, server *tls.Config
 	// ciphers names the permitted cipher suites. If it is empty, Go's defaults are permitted.
