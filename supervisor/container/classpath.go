@@ -35,6 +35,9 @@ func (c Command) classPath(version string, options []string) (path string, archi
 	if own {
 		libs = len(c.Host.libs())
 	}
+	if c.MaskingJar != "" {
+		framework = slices.Insert(framework, libs, c.MaskingJar)
+	}
 	if c.StateJar != "" {
 		// The JAR goes before extlib, which may hold the provider of an older gust, but after lib-worker, with which an archive must begin.
 		framework = slices.Insert(framework, libs, c.StateJar)

@@ -44,11 +44,11 @@ func (c Command) writeGoWorker(layout localstate.Layout) error {
 }
 
 // withoutDaemonSecrets returns a copy of the supervisor's conf without the secrets that a Java worker does not get either. The daemons'
-// ZooKeeper login stays for a topology that has none, and for a program, whose worker may be of a release that knows no other.
+// ZooKeeper login stays for a topology that has none, and for a program of gust 0.1.0, whose worker knows no other.
 func (c Command) withoutDaemonSecrets() config.Conf {
 	conf, public, own := config.Merge(c.Host.Conf, nil), config.ForWorkers(c.Host.Conf), c.Topology.Conf
 	needsLogin := cluster.TopologyLogin(own) == "" || own.String(config.StormZookeeperSuperACL, "") == "" ||
-		own.String(config.GustTopologyGoBinary, "") != ""
+		own.String(config.GustTopologyGoBinary, "") != "" && !own.Bool(config.GustTopologyGoSecure, false)
 	for _, key := range c.Host.Private {
 		if _, open := public[key]; !open && (key != config.StormZookeeperAuthPayload || !needsLogin) {
 			delete(conf, key)

@@ -79,7 +79,8 @@ func TestGoWorkerGetsNoSecretsOfTheDaemons(t *testing.T) {
 		topology config.Conf
 		hasLogin bool
 	}{
-		"own login": {own, false}, "no login": {nil, true}, "program": {config.Merge(own, config.Conf{config.GustTopologyGoBinary: "app"}), true},
+		"own login": {own, false}, "no login": {nil, true}, "program of 0.1.0": {config.Merge(own, config.Conf{config.GustTopologyGoBinary: "app"}), true},
+		"program of 0.2.0": {config.Merge(own, config.Conf{config.GustTopologyGoBinary: "app", config.GustTopologyGoSecure: true}), false},
 	} {
 		cmd := Command{Host: host}
 		cmd.Topology.Conf = c.topology

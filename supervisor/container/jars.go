@@ -11,7 +11,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/internal/runtimes/jars"
 	"github.com/gust-stream/gust/localstate"
@@ -24,6 +26,23 @@ func stateJar(layout localstate.Layout) (string, error) {
 		return "", fmt.Errorf("write the JAR of the state provider: %w", err)
 	}
 	return path, nil
+}
+
+// maskingJar writes the JAR that keeps passwords out of worker.log and returns its path, or "" if the worker's conf has none.
+func maskingJar(layout localstate.Layout, cmd *Command) (string, error) {
+	for _, conf := range []config.Conf{cmd.Host.Conf, cmd.Topology.Conf} {
+		for key, value := range conf {
+			if value == nil || !slices.Contains([]string{".password", ".secret", ".payload"}, filepath.Ext(key)) {
+				continue
+			}
+			path, err := placeJar(layout, "gust-masking", jars.Masking())
+			if err != nil {
+				return "", fmt.Errorf("write the JAR that masks passwords: %w", err)
+			}
+			return path, nil
+		}
+	}
+	return "", nil
 }
 
 // placeJar writes a JAR that the workers of all users can read. Its name depends on its content, so that an upgraded gust

@@ -172,6 +172,9 @@ func (l *Launcher) resolve(cmd *Command) (path string, invocation *Invocation, u
 		if err := provideConf(l.cfg.Layout, cmd, l.cfg.Users != nil); err != nil {
 			return "", nil, nil, err
 		}
+		if cmd.MaskingJar, err = maskingJar(l.cfg.Layout, cmd); err != nil {
+			return "", nil, nil, err
+		}
 		if cmd.StateJar, err = stateJar(l.cfg.Layout); err != nil {
 			return "", nil, nil, err
 		}

@@ -18,6 +18,9 @@ var demo string
 //go:embed gust-plugins.jar
 var plugins string
 
+//go:embed gust-masking.jar
+var masking string
+
 // State returns the library for Java workers: the launcher, the state provider and field state.
 func State() []byte { return []byte(state) }
 
@@ -26,3 +29,6 @@ func Demo() []byte { return []byte(demo) }
 
 // Plugins returns the JAR of the plug-in host.
 func Plugins() []byte { return []byte(plugins) }
+
+// Masking returns the JAR that makes a Java worker mask passwords when it logs its conf.
+func Masking() []byte { return []byte(masking) }

@@ -30,6 +30,7 @@ func projects() map[string]string {
 	return map[string]string{
 		"internal/runtimes/jars/gust-state.jar": "stateapi/java", "internal/runtimes/jars/gust-demo.jar": "internal/runtimes/jars/demo",
 		"internal/runtimes/jars/gust-plugins.jar": "internal/runtimes/jars/plugins",
+		"internal/runtimes/jars/gust-masking.jar": "internal/runtimes/jars/masking",
 	}
 }
 
