@@ -176,7 +176,7 @@ func (c *secureCluster) ports(t *testing.T) {
 		}
 	}
 	report := c.nimbus.run(t, "gust doctor --daemons nimbus,zookeeper,ui,drpc")
-	if strings.Contains(report, "  warning  ") || !strings.Contains(report, "is valid until") {
+	if strings.Count(report, "  warning  ") != strings.Count(report, "known vulnerabilities of Storm") || !strings.Contains(report, "is valid until") {
 		t.Errorf("gust doctor says:\n%s", report)
 	}
 }

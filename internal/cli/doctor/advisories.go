@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file lists the known vulnerabilities in the parts of Storm that run under gust, which are the workers, the client and plug-ins.
+
+package doctor
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/stormversion"
+)
+
+// versionNumbers holds the three numbers of a version.
+type versionNumbers [3]int
+
+// parseNumbers ignores what follows the numbers. A missing third one counts as 0.
+func parseNumbers(version string) (r versionNumbers, ok bool) {
+	count, _ := fmt.Sscanf(version, "%d.%d.%d", &r[0], &r[1], &r[2])
+	return r, count >= 2
+}
+
+func (r versionNumbers) before(other versionNumbers) bool { return slices.Compare(r[:], other[:]) < 0 }
+
+// advisory is a published vulnerability of storm-client.
+type advisory struct {
+	id, risk string
+	// fixed is the release from which all have the fix. backports are the first releases with it in older lines.
+	fixed     versionNumbers
+	backports []versionNumbers
+}
+
+// advisories follows the CVE records of November 2026. The last two records name only Storm 3.0, but 2.x has the code that they describe.
+func advisories() []advisory {
+	return []advisory{
+		{"CVE-2021-40865", "anyone who reaches a worker's port can run code in it", versionNumbers{2, 2, 1}, []versionNumbers{{1, 2, 4}, {2, 1, 1}}},
+		{"CVE-2026-35337", "a submitter's Kerberos credential can run code in the JVM that reads it", versionNumbers{2, 8, 6}, nil},
+		{"CVE-2026-82435", "anyone who reaches a worker's port can exhaust its memory", versionNumbers{3, 1, 0}, nil},
+		{"CVE-2026-82436", "Storm's state serializer creates objects of any class that the state store names", versionNumbers{3, 1, 0}, nil},
+	}
+}
+
+func (a advisory) affects(r versionNumbers) bool {
+	return r.before(a.fixed) && !slices.ContainsFunc(a.backports, func(b versionNumbers) bool { return r[0] == b[0] && r[1] == b[1] && !r.before(b) })
+}
+
+// checkAdvisories warns of each vulnerable Storm release on this machine.
+func checkAdvisories(in Input) (findings []Finding) {
+	if !in.runs(config.DaemonNimbus | config.DaemonSupervisor) {
+		return nil
+	}
+	if home := in.Sources.StormHome; home != "" {
+		findings = judgeAdvisories(in.Sources.StormVersion, config.WorkerLibs(home), "STORM_HOME")
+	}
+	const key = config.SupervisorWorkerVersionClasspathMap
+	paths := config.Conf(in.Conf.Map(key))
+	for _, version := range slices.Sorted(maps.Keys(paths)) {
+		if stormversion.Parse(version) != stormversion.Parse(in.Sources.StormVersion) { // otherwise the entry is not used
+			dirs := filepath.SplitList(strings.ReplaceAll(paths.String(version, ""), "/*", ""))
+			findings = append(findings, judgeAdvisories(version, dirs, key)...)
+		}
+	}
+	return findings
+}
+
+// judgeAdvisories returns at most one finding for the release whose JARs are in dirs. setting is what selects that release.
+func judgeAdvisories(version string, dirs []string, setting string) []Finding {
+	f := Finding{Area: Security, Subject: "known vulnerabilities of Storm " + version, Verdict: Works}
+	action := `Run "gust storm-home VERSION --dir DIR" for a release with the fixes, name it in ` + setting + ", and restart the daemons and workers. " +
+		"Storm 3 needs Java 25. Until then, close the workers' ports to untrusted hosts."
+	r, known := parseNumbers(version)
+	for _, a := range advisories() {
+		if known && a.affects(r) {
+			f.note(Warning, fmt.Sprintf("%s: %s (fixed in %d.%d.%d)", a.id, a.risk, a.fixed[0], a.fixed[1], a.fixed[2]), action)
+		}
+	}
+	for _, dir := range dirs { // Operators often replace Log4j alone, so the JAR counts and not Storm's version.
+		jars, _ := filepath.Glob(filepath.Join(dir, "log4j-core-2.*.jar"))
+		for _, jar := range jars {
+			log4Shell := advisory{fixed: versionNumbers{2, 15, 0}, backports: []versionNumbers{{2, 3, 1}, {2, 12, 2}}}
+			if r, ok := parseNumbers(strings.TrimPrefix(filepath.Base(jar), "log4j-core-")); ok && log4Shell.affects(r) {
+				f.note(Warning, "CVE-2021-44228: logged text can run code through "+filepath.Base(jar)+" (fixed in Storm 2.4.0)", action)
+			}
+		}
+	}
+	if f.Verdict == Works {
+		return nil
+	}
+	return []Finding{f}
+}

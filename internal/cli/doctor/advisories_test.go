@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file tests the warnings about weaknesses of Storm's own code.
+
+package doctor
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/config"
+)
+
+func TestKnownVulnerabilities(t *testing.T) {
+	t.Parallel()
+	numbers := func(in Input) string {
+		ids := regexp.MustCompile(`CVE-\d+-\d+`).FindAllString(fmt.Sprint(checkSecurity(t.Context(), in)), -1)
+		return regexp.MustCompile(`CVE-\d+-`).ReplaceAllString(strings.Join(ids, " "), "")
+	}
+	for version, want := range map[string]string{
+		"2.2.0": "40865 35337 82435 82436", "2.1.1": "35337 82435 82436", "2.8.3": "35337 82435 82436",
+		"2.8.10": "82435 82436", "3.0.0-SNAPSHOT": "82435 82436", "3.1.0": "", "unknown": "",
+	} {
+		in := input(t, nil)
+		in.Sources.StormHome, in.Sources.StormVersion = t.TempDir(), version
+		if got := numbers(in); got != want {
+			t.Errorf("Storm %s has %q, want %q", version, got, want)
+		}
+	}
+	lib := t.TempDir()
+	for _, jar := range []string{"/log4j-core-2.11.2.jar", "/log4j-core-2.17.1.jar"} {
+		if err := os.WriteFile(lib+jar, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	in := input(t, config.Conf{config.SupervisorWorkerVersionClasspathMap: map[string]any{"2.3.0": lib + "/*"}})
+	in.Sources.StormHome = ""
+	if got := numbers(in); got != "35337 82435 82436 44228" {
+		t.Errorf("a further release has %q", got)
+	}
+}
+
+func TestUnboundLoginsOfJavaWorkers(t *testing.T) {
+	t.Parallel()
+	in := input(t, config.Conf{
+		config.NimbusAuthorizer: "a.B", config.StormMessagingNettyAuthentication: true, config.StormMessagingNettyTlsEnable: true,
+	})
+	for home, want := range map[string]bool{"": false, t.TempDir(): true} {
+		in.Sources.StormHome = home
+		if found := fmt.Sprint(checkSecurity(t.Context(), in)); strings.Contains(found, "logins of Java workers") != want {
+			t.Errorf("with the Storm home %q: %s", home, found)
+		}
+	}
+}
