@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/security/authz"
+	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
@@ -120,6 +121,7 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 	if err != nil {
 		return nil, err
 	}
+	workerauth.AcceptNamelessCertificate(n.cfg.Conf, submitted)
 	saved, err := savedConf(defaults, submitted, topo, sub)
 	if err != nil {
 		return nil, apierr.AsInvalid(err)
@@ -145,7 +147,8 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 	if err := multisite.CheckShipping(t, options.Creds); err != nil {
 		return nil, err
 	}
-	s := &model.Submission{ID: sub.id, State: t}
+	n.addSecurityWarnings(ctx, c)
+	s := &model.Submission{ID: sub.id, State: t, HomeUser: t.AuthenticatedOwner()}
 	if options.Creds != nil {
 		s.Creds = &storm.Credentials{Creds: maps.Clone(options.Creds.Creds), TopoOwner: options.Creds.TopoOwner}
 	}
@@ -208,6 +211,9 @@ func (n *Nimbus) store(ctx context.Context, s *model.Submission) error {
 	}
 	return n.multisite.Exclusive(func() error {
 		if err := n.multisite.Allocate(s.State); err != nil {
+			return err
+		}
+		if err := n.replication.ClaimName(ctx, s.State, s.HomeUser); err != nil {
 			return err
 		}
 		return n.writeTopology(ctx, s)

@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
@@ -76,6 +77,7 @@ func (s siteIntake) Topology(ctx context.Context, d span.Delivery, part span.Sha
 		return nil, apierr.Invalid("'%s' cannot be the id of topology %s of site %s", sub.id, sub.name, d.Peer)
 	}
 	rekey(sub.id, shipped, user)
+	workerauth.AcceptNamelessCertificate(n.cfg.Conf, shipped)
 	conf := withSite(n.cfg.Conf, shipped, sub)
 	conf[config.TopologySubmitterUser] = stateapi.SiteOwner(d.Peer, sub.owner) // Keyed states are named by owner, and outlive the id.
 	c, err := model.NewCode(conf, user)
@@ -106,7 +108,7 @@ func (s siteIntake) Topology(ctx context.Context, d span.Delivery, part span.Sha
 	if t.MultiSite == nil || user.Spouts[topology.BorderID] == nil || !reflect.DeepEqual(t.MultiSite.Plan, part.Plan) || !sub.placement.Has(t.MultiSite.Here) {
 		return nil, apierr.Invalid("Tasks and streams of topology %s come out differently in site %s; compare the sites' versions of gust", sub.name, n.cfg.Site.Name)
 	}
-	return t, nil
+	return t, n.replication.CheckHomeUser(ctx, t, part.User)
 }
 
 // rekey rewrites a site part's blob keys to keys of its own, and keeps their local names. The part can thus neither read nor replace

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/internal/testbed/digesttest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -66,4 +67,37 @@ func TestSitePartsPassBetweenSitesWithAuthorizers(t *testing.T) {
 	if _, refused := errors.AsType[*storm.AuthorizationException](err); !refused {
 		t.Errorf("bob's download: %v", err)
 	}
+}
+
+func TestAPeersUserDoesNotGetAnothersState(t *testing.T) {
+	t.Parallel()
+	eu, us := startPair(t, "run")
+	eu.authorize(t)
+	submit := func(user string) (id string, kill func()) {
+		c := storm.NewNimbusClient(digesttest.Dial(t, eu.Addr(), user, ""))
+		id = nimbustest.Submit(t, c, "words", config.Conf{config.GustTopologySites: map[string]any{"count": "us"}}, nimbustest.WordCount(1, 1, 1))
+		return id, func() {
+			must(t, c.KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
+			eu.awaitStatus(t, id, 0)
+			us.awaitStatus(t, id, 0)
+		}
+	}
+	id, kill := submit("bob") // It leaves no state, so its name is free afterwards.
+	us.awaitSitePart(t, id)
+	kill()
+
+	id, kill = submit("ann")
+	us.openState(t, id, "count")
+	nimbustest.Until(t, "ann's state", func() bool {
+		holdings, err := sitestore.New(us.State).Holdings(t.Context())
+		return err == nil && len(holdings) > 0
+	})
+	kill()
+
+	_, kill = submit("bob")
+	eu.awaitFlowReason(t, "belongs to the user ann of site eu")
+	kill()
+
+	id, _ = submit("ann")
+	us.awaitSitePart(t, id)
 }

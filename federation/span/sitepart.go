@@ -38,6 +38,8 @@ type Share struct {
 	// Revision is the home's Span.Revision. Files and Credentials are at least as new as it.
 	Revision int64  `json:"revision"`
 	Files    []File `json:"files"`
+	// User is the topology's owner in its home. It is "" if the submitter was not authenticated, or if the home runs gust 0.2.0 or older.
+	User string `json:"user,omitempty"`
 	// Credentials are sent only to a site that the submitter trusts.
 	Credentials map[string]string `json:"credentials,omitempty"`
 }

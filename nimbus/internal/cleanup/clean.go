@@ -47,6 +47,9 @@ func (cl *Cleaner) Run(ctx context.Context) error {
 				if err := cl.expireStateReports(ctx); err != nil && ctx.Err() == nil {
 					cl.Log.Warn("cannot remove expired inventories of keyed state", zap.Error(err))
 				}
+				if err := cl.expireUploads(ctx); err != nil && ctx.Err() == nil {
+					cl.Log.Warn("cannot remove unused dependencies", zap.Error(err))
+				}
 			}
 		}
 	}
@@ -176,7 +179,9 @@ func (cl *Cleaner) dropDependencies(ctx context.Context, id string) {
 		return // Only the code lists the dependencies, so they are kept.
 	}
 	owner := ended.Submitter()
-	for _, key := range ended.User.DependencyJars {
+	// A client may be about to reuse an artifact whose key has only its coordinates.
+	artifacts := slices.DeleteFunc(slices.Clone(ended.User.DependencyArtifacts), func(key string) bool { return !singleUpload.MatchString(key) })
+	for _, key := range slices.Concat(ended.User.DependencyJars, artifacts) {
 		if !strings.HasPrefix(key, dependencyPrefix) || cl.Catalog.UserOf(key) != "" || !cl.MayDelete(ctx, owner, key) {
 			continue
 		}

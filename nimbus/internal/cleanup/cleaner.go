@@ -114,6 +114,8 @@ type Cleaner struct {
 	gone map[string]time.Time
 	// absent lists the supervisors that had pending notifications but were not registered at the last round.
 	absent []string
+	// unused holds the time at which each dependency of a single submit was first seen without a topology.
+	unused map[string]time.Time
 }
 
 // New returns a Cleaner. It starts nothing.

@@ -232,4 +232,14 @@ type Submission struct {
 	Creds *storm.Credentials
 	// Blobs holds the files of the blobs that come with a site part, by key.
 	Blobs map[string]string
+	// HomeUser is the topology's AuthenticatedOwner in its home site.
+	HomeUser string
+}
+
+// AuthenticatedOwner returns the topology's owner, or "" if its submitter was not authenticated.
+func (t *Topology) AuthenticatedOwner() string {
+	if t.Base.GetPrincipal() == "" {
+		return ""
+	}
+	return t.Base.GetOwner()
 }

@@ -60,7 +60,7 @@ func (co *Coordinator) PackPart(ctx context.Context, asked span.Proved[span.Addr
 	if t == nil || !t.AtHome() || !t.Readable() {
 		return none, apierr.UnknownID(asked.Request.ID)
 	}
-	part := span.Share{Plan: t.MultiSite.Plan, Active: t.MultiSite.Order.Active, Revision: t.MultiSite.Revision}
+	part := span.Share{Plan: t.MultiSite.Plan, Active: t.MultiSite.Order.Active, Revision: t.MultiSite.Revision, User: t.AuthenticatedOwner()}
 	if part.Conf, err = span.Shipped(t.Code.Conf, co.cfg.Conf).JSON(); err != nil {
 		return none, err
 	}
@@ -213,7 +213,7 @@ func (co *Coordinator) admit(ctx context.Context, d *delivery) (wanted map[int]i
 		return wanted, co.Allocate(t)
 	}
 	t.MultiSite.Revision, t.MultiSite.Bytes = d.part.Revision, d.bytes
-	s := &model.Submission{ID: t.ID, Jar: d.Files[span.JarFile], State: t, Blobs: map[string]string{}}
+	s := &model.Submission{ID: t.ID, Jar: d.Files[span.JarFile], State: t, Blobs: map[string]string{}, HomeUser: d.part.User}
 	for i, key := range partKeys(t)[span.FirstBlob:] {
 		s.Blobs[key] = d.Files[span.FirstBlob+i]
 	}

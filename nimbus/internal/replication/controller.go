@@ -78,6 +78,8 @@ type Scheduling interface {
 // Sites is the part of the sites' znodes that this package uses.
 type Sites interface {
 	Report(ctx context.Context) (sitestore.Report, error)
+	HomeUser(ctx context.Context, home, name string) (string, error)
+	SetHomeUser(ctx context.Context, home, name, user string) error
 	SetHoldings(ctx context.Context, holdings []span.Holding) error
 }
 

@@ -207,7 +207,7 @@ func (l *JarLine) command(ctx context.Context, conf config.Conf, sources config.
 		return nil, err
 	}
 	userOptions := stormcli.JVMOptions(os.Getenv("STORM_JAR_JVM_OPTS"))
-	path, dependencies, err := l.classpath(ctx, sources)
+	path, dependencies, err := l.classpath(ctx, conf, sources)
 	if err != nil {
 		return nil, err
 	}
@@ -238,7 +238,7 @@ func kerberosOptions(conf config.Conf) []string {
 }
 
 // classpath resolves the artifacts. It returns the class path, and the JSON object that tells StormSubmitter which artifacts to upload.
-func (l *JarLine) classpath(ctx context.Context, sources config.Sources) (path, dependencies string, err error) {
+func (l *JarLine) classpath(ctx context.Context, conf config.Conf, sources config.Sources) (path, dependencies string, err error) {
 	home := sources.StormHome
 	entries := filepath.SplitList(clientClasspath(home))
 	if l.server {
@@ -252,8 +252,9 @@ func (l *JarLine) classpath(ctx context.Context, sources config.Sources) (path, 
 	}
 	entries = append(append(entries, l.Jar, sources.ConfDir), l.jars...)
 	files := map[string]string{}
+	hasUsers := conf.Bool(config.NimbusThriftClientUseTls, false) || thriftauth.Authenticates(conf, thriftauth.Nimbus)
 	for _, artifact := range resolved {
-		files[artifact.Coordinates] = artifact.Path
+		files[artifact.UploadName(hasUsers)] = artifact.Path
 		entries = append(entries, artifact.Path)
 	}
 	object, err := json.Marshal(files)

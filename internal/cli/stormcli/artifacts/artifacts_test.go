@@ -68,3 +68,11 @@ func TestParseList(t *testing.T) {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
 	}
 }
+
+func TestEachBuildOfASnapshotIsUploaded(t *testing.T) {
+	t.Parallel()
+	snapshot := Artifact{Coordinates: "g:a:jar:1-SNAPSHOT"}
+	if first, second := snapshot.UploadName(false), snapshot.UploadName(false); first == second {
+		t.Errorf("two submits share the blob of %s", first)
+	}
+}
