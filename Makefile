@@ -119,6 +119,7 @@ test-dist: setup ## the same for this machine only, into build/dist, for the tes
 debian-root: ## install Debian into build/debian, for the tests of the manual
 	@scripts/setup --debootstrap
 	@scripts/debian-root build/debian
+	@scripts/debian-kernel build/debian build/debian-kernel
 
 # What the tests need is made in three lanes: one compiles, one waits for Maven and one for npm.
 test-packages: setup

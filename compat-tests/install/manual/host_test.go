@@ -43,7 +43,16 @@ func newLab(t *testing.T, names ...string) *lab {
 	t.Helper()
 	testbed.NeedRoot(t, "to boot hosts in namespaces")
 	gustcluster.Need(t, testbed.JVMBudget)
-	l := &lab{t: t, network: netns.New(t, names...), hostsFile: filepath.Join(t.TempDir(), "hosts"), jar: buildApp(t)}
+	l := newLabWithoutJava(t, names...)
+	l.jar = buildApp(t)
+	return l
+}
+
+// newLabWithoutJava is for tests that run no Java topology, and so need not wait for the machine's JVMs.
+func newLabWithoutJava(t *testing.T, names ...string) *lab {
+	t.Helper()
+	testbed.NeedRoot(t, "to boot hosts in namespaces")
+	l := &lab{t: t, network: netns.New(t, names...), hostsFile: filepath.Join(t.TempDir(), "hosts")}
 	l.debian = testbed.Need(t, func() (string, error) {
 		return testbed.Find("GUST_DEBIAN", filepath.Join("build", "debian"), "", "make debian-root")
 	})
