@@ -55,7 +55,7 @@ import "embed"
 //go:embed internal/identity/certs/*[^t].go
 //go:embed internal/identity/connectorlogin/*[^t].go
 //go:embed internal/identity/jaas/*[^t].go
-//go:embed internal/identity/kerberos/*[^t].go
+//go:embed internal/identity/kerberos/*[^t].go internal/identity/kerberos/lockout.go
 //go:embed internal/identity/keystore/*[^t].go internal/identity/keystore/client.go
 //go:embed internal/identity/sasl/*[^t].go internal/identity/sasl/digest.go
 //go:embed internal/kafkaclient/*[^t].go
