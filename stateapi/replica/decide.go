@@ -4,7 +4,11 @@
 
 package replica
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/gust-stream/gust/stateapi"
+)
 
 // Decide returns the next record, given Nimbus's view and the reports that have arrived since the last decision. It returns the same record
 // if nothing changes.
@@ -146,10 +150,11 @@ func (c Config) hasReplicas() bool {
 }
 
 // move makes the task's supervisor the primary, if the state can be recovered there. A state that was configured without replicas and has
-// lost its primary begins empty, as Redundancy.Warning told its submitter.
+// lost its primary begins empty, as Redundancy.Warning told its submitter. That of a dataflow waits, because the job would take the
+// loss of all its states for a first start and repeat its output.
 func (w Word) move(s Site, v View) Word {
 	next, ok := w.Config.Succeed(s, v.Home)
-	if !ok && w.Copies == 0 && !w.Config.hasReplicas() && !s.alive(w.Config.Owner) && !v.disputed {
+	if !ok && w.Copies == 0 && !w.Config.hasReplicas() && !s.alive(w.Config.Owner) && !v.disputed && w.Def.Encoder != stateapi.DataflowEncoder {
 		return w.withNewHistory(s, v, v.Home)
 	}
 	if ok {

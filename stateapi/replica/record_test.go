@@ -5,6 +5,7 @@
 package replica_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -145,6 +146,20 @@ func TestAStateWithoutReplicas(t *testing.T) {
 	s.view.Home = "c"
 	s.decide()
 	s.expectPrimary("c", true, s.record.Config.Epoch) // as its submitter was told
+}
+
+func TestADataflowWithoutReplicasWaitsForItsMachine(t *testing.T) {
+	t.Parallel()
+	s := begin(t, 0, "a", "b")
+	s.record.Def.Encoder, s.view.Home = stateapi.DataflowEncoder, "b"
+	s.live("b")
+	if s.decide(); s.record.Config.Owner != "a" || !slices.Equal(s.record.Missing, []replica.Peer{"a"}) {
+		t.Fatalf("the record is %+v", s.record)
+	}
+	s.live("a", "b")
+	s.decide()
+	s.reportInSync()
+	s.expectPrimary("b", false, 7)
 }
 
 func TestALostDisk(t *testing.T) {
