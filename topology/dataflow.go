@@ -32,6 +32,14 @@ const (
 	RemovedKey = "gust.dataflow.removed"
 )
 
+// Nimbus writes these keys into a dataflow's conf at each submit.
+const (
+	// IdentityKey has the same value for all submits of one name and owner in one cluster, and for no others.
+	IdentityKey = "gust.dataflow.identity"
+	// LoadKey changes with each import or rescale of the dataflow's state. It is empty if there was none.
+	LoadKey = "gust.dataflow.load"
+)
+
 // MaxDataflowReplicas is the highest number of times that a dataflow can run.
 const MaxDataflowReplicas = 2
 

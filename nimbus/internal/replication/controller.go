@@ -91,6 +91,8 @@ type States interface {
 	Hosts(ctx context.Context) (map[string]statestore.Host, error)
 	Inventories(ctx context.Context) (map[string]statestore.Inventory, error)
 	Inventory(ctx context.Context, supervisorID string) (statestore.Inventory, error)
+	Key(ctx context.Context) ([]byte, error)
+	Record(ctx context.Context, name stateapi.Name) (statestore.Record, error)
 	Records(ctx context.Context) (records []statestore.Record, after uint64, err error)
 	Loads(ctx context.Context) ([]statestore.Load, error)
 	RemoveLoad(ctx context.Context, id string) error

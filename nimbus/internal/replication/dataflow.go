@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The check that a new build of a dataflow can continue from the checkpoint of an earlier one. This file does no I/O.
+// The check that a new build of a dataflow can continue from the checkpoint of an earlier one.
 //
 // The dataflow's workers make the same check on the states themselves, and halt if it fails. This one is only earlier, so it accepts
 // whatever it cannot tell from the supervisors' inventories.
@@ -8,6 +8,10 @@
 package replication
 
 import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -97,13 +101,42 @@ func (u upgrade) drops() (entries []any) {
 }
 
 // checkUpgrade refuses a dataflow that cannot continue from the known states. Otherwise it notes in conf which of them are dropped.
-func (rc *Controller) checkUpgrade(conf config.Conf, stages []topology.Stage, known []statestore.StateComponent) error {
+func (rc *Controller) checkUpgrade(ctx context.Context, conf config.Conf, stages []topology.Stage, known []statestore.StateComponent) error {
 	u := newUpgrade(conf, stages, known, rc.currentSnapshot().components)
 	if err := u.check(); err != nil {
 		return err
 	}
 	if drops := u.drops(); drops != nil {
 		conf[config.GustStateDrop] = drops
+	}
+	return rc.identify(ctx, conf, stages)
+}
+
+// identify notes in conf what a dataflow's sinks need to distinguish their own checkpoint from a restored or a copied one. The replication
+// key serves as the cluster's identity, because two clusters can have the same host names.
+func (rc *Controller) identify(ctx context.Context, conf config.Conf, stages []topology.Stage) error {
+	key, err := rc.States.Key(ctx)
+	if err != nil {
+		return fmt.Errorf("identify the dataflow: %w", err)
+	}
+	name := stateapi.Name{Topology: conf.String(config.TopologyName, ""), Owner: conf.String(config.TopologySubmitterUser, "")}
+	digest := func(load string) string {
+		sum := sha256.Sum256(fmt.Appendf(nil, "dataflow %x %q %q %q", key, name.Topology, name.Owner, load))
+		return hex.EncodeToString(sum[:8])
+	}
+	if conf[topology.IdentityKey], conf[topology.LoadKey] = "", ""; key != nil {
+		conf[topology.IdentityKey] = digest("")
+	}
+	for _, s := range stages {
+		name.Component = s.Component
+		record, err := rc.States.Record(ctx, name)
+		if err != nil {
+			return fmt.Errorf("identify the dataflow: %w", err)
+		}
+		if record.Config.Load != "" {
+			conf[topology.LoadKey] = digest(record.Config.Load)
+			break
+		}
 	}
 	return nil
 }

@@ -120,7 +120,7 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 		}
 	}
 	if c.Conf.String(config.GustTopologyWorkerEngine, "") == topology.DataflowEngine {
-		return rc.checkUpgrade(c.Conf, topology.StagesOf(c.User), known)
+		return rc.checkUpgrade(ctx, c.Conf, topology.StagesOf(c.User), known)
 	}
 	rc.noteUnused(c, tasks, known)
 	noteEndless(c)
