@@ -24,10 +24,10 @@ export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 
 # Only the area "manual" installs packages on a Debian root, and two areas need no part beyond those of the first tier.
 MANUAL_PARTS := $(if $(filter-out manual,$(AREA)),,debian-root test-dist)
-LIVE_PARTS := $(if $(filter checks fuzz,$(AREA)),,storm-older storm-redis storm-hdfs zookeeper kdc s3 jres)
+LIVE_PARTS := $(if $(filter checks fuzz,$(AREA)),,storm-older storm-redis storm-hdfs zookeeper kafka-older kdc s3 jres)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kdc s3 flink topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root check test test-all test-packages test-go-parts test-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root check test test-all test-packages test-go-parts test-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -71,6 +71,9 @@ zookeeper: setup ## lay out Apache ZooKeeper from Maven, for the tests on an ens
 
 kafka: setup ## lay out a Kafka broker and Storm's spout for it from Maven, for the live tests
 	@scripts/kafka $(STORM_VERSION) build/kafka
+
+kafka-older: setup ## lay out a broker of Kafka 3.9 from Maven, for the live tests
+	@[ -d build/kafka-3/broker ] || scripts/maven-jars build/kafka-3/broker --without=org.rocksdb org.apache.kafka:kafka_2.13:3.9.1
 
 kdc: setup ## install MIT Kerberos, for the live tests and the benchmarks of secure clusters
 	@scripts/setup --kdc

@@ -67,6 +67,9 @@ func (o *Output[T]) Decode(format Format[T], data []byte, offset int64, t time.T
 	}
 	o.source.decoding, o.source.stamping = false, false
 	if err != nil {
+		if f, ok := format.(interface{ ExplainRejection(err error) error }); ok {
+			err = f.ExplainRejection(err)
+		}
 		o.values = o.values[:last]
 		o.Reject(data, offset, err)
 		return

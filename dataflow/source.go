@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/dataflow/internal/graph"
 )
 
 // Source describes where records come from. Its data is divided into splits, such as partitions or files, each of which one task reads in
@@ -39,6 +41,9 @@ type SourceInfo struct {
 	Blocking bool
 	// AtLeastOnce says that the source cannot return to a position exactly, so records may be repeated after a rollback.
 	AtLeastOnce bool
+	// StartsAtPresent says that a split without a position begins wherever its data ends at that moment. A new job then takes a
+	// checkpoint before it reads, so that a rollback returns to the same place.
+	StartsAtPresent bool
 	// Nondeterministic, if not empty, says why two replicas could read different records, as in "it starts at the latest offset".
 	Nondeterministic string
 	// LocalOnly, if not empty, says why the source works only in a local run, as in "its path is relative". A submit is then refused.
@@ -67,6 +72,12 @@ type Task struct {
 	// JobID tells the job from others of the same name, such as those in other clusters. It is set only for a transactional sink, and not by
 	// package dataflowtest. It is kept in the checkpoints, so it stays the same through restarts and upgrades.
 	JobID string
+	// Restored tells a transactional sink that its handle comes from an export or a backup, and so may have been committed long ago. Copied
+	// says that it also comes from a job with another JobID, which may still be running, and whose transactions must not be aborted.
+	Restored, Copied bool
+	// Confirm, if not nil, returns an error if another process has taken over the task. Only Sink.Open may call it, after it has listed the
+	// transactions to abort and before it aborts them. A process that was paused then cannot abort those of its successor.
+	Confirm func() error
 	// Index counts the operator's Count tasks from 0, and Replica counts the dataflow's replicas from 0.
 	Index, Count, Replica int
 	// Wake tells a source's task that a split has something to read. It may be called from any goroutine, and does not block.
@@ -100,6 +111,16 @@ type SplitReader[T any] interface {
 type BacklogReporter interface {
 	// Backlog returns the number of records that the split has not read yet, for display. It must not block.
 	Backlog() int64
+}
+
+// Unreachable is the backlog of a split whose system does not answer. Such a split does not become idle, and is shown as a problem.
+const Unreachable = graph.Unreachable
+
+// StalenessReporter may be implemented by a [SplitReader] that learns its backlog by polling, at least every two seconds. The split then
+// becomes idle only when a poll has confirmed that it is empty.
+type StalenessReporter interface {
+	// Staleness returns the time since the last successful poll began. It must not block.
+	Staleness() time.Duration
 }
 
 // CommitListener may be implemented by a [Reader] that reports its progress to another system, such as a consumer group.

@@ -109,6 +109,13 @@ func (h *sourceHead[T]) Process(int, graph.Batch) error { return nil }
 
 func (h *sourceHead[T]) Step(inherited progress.Ranges) (graph.Status, error) {
 	h.now, h.wakeAt = h.task.Now(), time.Time{}
+	if h.unanchored {
+		var status graph.Status
+		if h.savedTask == nil {
+			status.Dirty = h.task.Memory() + 1 // which starts a checkpoint
+		}
+		return status, nil
+	}
 	if err := h.discover(inherited); err != nil {
 		return graph.Status{}, err
 	}

@@ -53,7 +53,7 @@ func (h *sourceHead[T]) vet(inherited progress.Ranges) progress.Ranges {
 
 // silent notes that a split has nothing to read. Silence is counted from such a call, so that back-pressure makes no split idle.
 func (h *sourceHead[T]) silent(s *splitState[T]) {
-	if s.backlog > 0 {
+	if s.backlog > 0 || s.backlog == Unreachable {
 		h.heard(s)
 		return
 	}
@@ -70,7 +70,26 @@ func (h *sourceHead[T]) silent(s *splitState[T]) {
 	if now := h.now.UnixMilli(); s.clock.Undecided(now) && lasted(settleAfter) {
 		s.clock.Settle(now)
 	}
-	s.idle = h.idleAfter > 0 && lasted(h.idleAfter)
+	s.idle = h.idleAfter > 0 && lasted(h.idleAfter) && h.confirmedEmpty(s)
+}
+
+// A poll confirms for maxStaleness that a split is empty. A task that waits for one looks again after recheckAfter.
+const maxStaleness, recheckAfter = 3 * time.Second, 200 * time.Millisecond
+
+// confirmedEmpty reports whether a split that has been silent for IdleAfter is known to have had no records at the end of that time.
+func (h *sourceHead[T]) confirmedEmpty(s *splitState[T]) bool {
+	polled, ok := s.reader.(StalenessReporter)
+	if !ok {
+		return true
+	}
+	confirmed := polled.Staleness() <= min(maxStaleness, h.now.Sub(s.silentSince)-h.idleAfter)
+	if reporter, ok := s.reader.(BacklogReporter); ok && reporter.Backlog() > 0 { // the poll may have ended since the last Read
+		confirmed = false
+	}
+	if !confirmed {
+		h.wakeBy(h.now.Add(recheckAfter))
+	}
+	return confirmed
 }
 
 // advance extends the task's statement, and reports whether the task wants to inherit.

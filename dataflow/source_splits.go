@@ -58,7 +58,7 @@ func (h *sourceHead[T]) Open(ctx context.Context) error {
 	if err != nil {
 		return h.wrap("open", err)
 	}
-	h.reader = reader
+	h.reader, h.unanchored = reader, h.info.StartsAtPresent && !restored
 	ids := slices.Sorted(maps.Keys(saved))
 	for _, id := range ids {
 		if listener, ok := reader.(EndListener); ok && saved[id].Ended {

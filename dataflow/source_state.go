@@ -56,6 +56,8 @@ type sourceState struct {
 	// savedTask is the task's entry in the last snapshot, and positions has that snapshot's positions if the reader listens for commits.
 	savedTask []byte
 	positions map[string][]byte
+	// unanchored says that the task must not read, because no committed checkpoint has its first positions.
+	unanchored bool
 }
 
 // restore reads the state, and reports whether there was any.
@@ -139,7 +141,7 @@ func putChanged[E any](changes *stateapi.Batch, c codec.Codec[E], key string, en
 
 func (h *sourceHead[T]) Committed(int64) error {
 	positions := h.positions
-	h.positions = nil
+	h.positions, h.unanchored = nil, false
 	if listener, ok := h.reader.(CommitListener); ok && len(positions) > 0 {
 		return h.wrap("report a commit", listener.Committed(positions))
 	}

@@ -12,8 +12,7 @@ package dataflow
 //
 // The next Snapshot replaces the handle, which is safe because Commit has returned by then.
 //
-// The state also has Task.JobID, by which the sink finds its transactions. Until the first checkpoint has stored it, it is the origin that
-// the host provides. A crash does not change that, and an upgrade changes only the origin.
+// The state also has Task.JobID, by which the sink finds its transactions. sink_identity.go explains where it comes from.
 
 import (
 	"bytes"
@@ -29,11 +28,8 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// The state keys of a transactional sink's handle and of its Task.JobID.
-const (
-	handleKey = "h"
-	jobIDKey  = "j"
-)
+// handleKey is the state key of a transactional sink's handle.
+const handleKey = "h"
 
 // The guarantees of sources and sinks.
 const (
@@ -86,8 +82,8 @@ type sinkHead[T any] struct {
 	prepared  []byte
 	unflushed bool
 	written   int64
-	// newJobID is the Task.JobID that the next snapshot must store, or "".
-	newJobID string
+	// saved is the identity in the state, and current is the one that the next snapshot must have.
+	saved, current identity
 }
 
 func (h *sinkHead[T]) wrap(action string, err error) error {
@@ -107,13 +103,13 @@ func (h *sinkHead[T]) Open(ctx context.Context) error {
 	}
 	task := h.task.public()
 	if h.transactional {
-		id, found, err := h.task.State().Get(nil, []byte(jobIDKey))
-		if err != nil {
+		if h.saved, err = readIdentity(h.task.State()); err != nil {
 			return h.wrap("read the state", err)
 		}
-		if task.JobID = string(id); !found {
-			h.newJobID = ambient.From(ctx).Origin
-			task.JobID = h.newJobID
+		h.current, task.Restored = h.saved.at(ambient.From(ctx))
+		task.JobID, task.Copied = h.current.job, task.Restored && h.current.job != h.saved.job
+		if c, ok := h.task.Context.(graph.Confirmer); ok {
+			task.Confirm = c.Confirm
 		}
 	}
 	writer, err := h.sink.Open(ctx, task, handle)
@@ -159,9 +155,9 @@ func (h *sinkHead[T]) Snapshot(checkpoint int64, changes *stateapi.Batch) error 
 	if err := h.flush(); err != nil || !h.transactional {
 		return err
 	}
-	if h.newJobID != "" {
-		changes.Put([]byte(jobIDKey), []byte(h.newJobID))
-		h.newJobID = ""
+	if h.saved != h.current {
+		h.current.put(changes)
+		h.saved = h.current
 	}
 	handle, err := h.transactions.Prepare(checkpoint)
 	switch {

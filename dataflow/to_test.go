@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/codec"
 )
 
@@ -51,11 +52,38 @@ func TestTheJobIDFollowsTheCheckpoints(t *testing.T) {
 	if got := run(moved); got != first {
 		t.Errorf("the job %q has continued as %q", first, got)
 	}
+	clone := t.TempDir()
+	rigEqual(t, os.CopyFS(clone, os.DirFS(moved)), nil)
+	if got := run(clone); got == first {
+		t.Errorf("a copy has kept the ID %q", got)
+	}
 	if got := run(dir); got != first {
 		t.Errorf("a job without a checkpoint has the ID %q, and cannot abort the transactions of %q", got, first)
 	}
 	if got := run(t.TempDir()); got == first {
 		t.Errorf("two jobs have the ID %q", got)
+	}
+}
+
+func TestIdentities(t *testing.T) {
+	for name, c := range map[string]struct {
+		saved           identity
+		home, load, job string
+		restored        bool
+	}{
+		"a new sink":            {identity{}, "here", "1", "new", false},
+		"an upgrade":            {identity{"old", "here", "1"}, "here", "1", "old", false},
+		"a restore":             {identity{"old", "here", "1"}, "here", "2", "old", true},
+		"a copy":                {identity{"old", "there", ""}, "here", "1", "new", true},
+		"an upgrade from 0.2.0": {identity{job: "old"}, "here", "", "old", false},
+		"an export of 0.2.0":    {identity{job: "old"}, "here", "1", "new", true},
+		"a Nimbus of 0.2.0":     {identity{"old", "here", "1"}, "", "", "old", false},
+	} {
+		w := ambient.Worker{Origin: "new", Home: c.home, Load: c.load}
+		next, restored := c.saved.at(w)
+		if again, twice := next.at(w); next.job != c.job || restored != c.restored || again != next || twice {
+			t.Errorf("%s: got %v and %v, and then %v and %v", name, next, restored, again, twice)
+		}
 	}
 }
 

@@ -30,6 +30,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
@@ -107,10 +108,10 @@ func (t *transaction) final() string  { return filepath.Join(t.Dir, t.Name) }
 type writer[T any] struct {
 	*sink[T]
 
-	// prefix begins the names of all hidden files of the task.
-	prefix string
-	index  int
-	log    *zap.Logger
+	// prefix begins the names of all hidden files of the task, and shared also those of other jobs with the same names.
+	prefix, shared string
+	index          int
+	log            *zap.Logger
 	// earlier is the number of committed files that the directory had when the writer was opened.
 	earlier int
 	// file has the data of the open transaction.
@@ -129,21 +130,28 @@ func (s *sink[T]) OutputDirectory() string { return s.dir }
 func (s *sink[T]) Open(_ context.Context, task dataflow.Task, handle []byte) (dataflow.Writer[T], error) {
 	owner := sha256.Sum256(fmt.Appendf(nil, "%q%q", task.Dataflow, task.Operator))
 	w := &writer[T]{sink: s, index: task.Index, log: task.Log, out: bufio.NewWriterSize(nil, 64<<10)}
-	w.prefix = fmt.Sprintf(".gust-%x-%d-", owner[:8], task.Index)
+	job := sha256.Sum256([]byte(task.JobID))
+	w.shared = fmt.Sprintf(".gust-%x-%d-", owner[:8], task.Index)
+	w.prefix = fmt.Sprintf("%s%x-", w.shared, job[:6])
 	if handle != nil {
 		t := new(transaction)
 		if json.Unmarshal(handle, t) != nil || t.Version != handleVersion || !filepath.IsLocal(t.Stem) || !filepath.IsLocal(t.Name) {
 			return nil, dataflow.Halt(errors.New("the file's handle in the checkpoint is damaged, or was written by a newer version of gust"))
 		}
-		if err := t.recommit(); err != nil {
+		// After an export, the job has removed the marker, and a consumer may have taken the file.
+		if err := t.recommit(); task.Restored && errors.Is(err, engine.ErrHalted) {
+			w.log.Warn("the last output file of the restored checkpoint is not there; continuing without it", zap.String("file", t.final()))
+		} else if err != nil {
 			return nil, err
 		}
-		w.committed = t
+		if !task.Copied {
+			w.committed = t
+		}
 	}
 	if err := makeDir(filepath.Clean(s.dir)); err != nil {
 		return nil, fmt.Errorf("create the output directory: %w", err)
 	}
-	if err := w.removeLeftovers(); err != nil {
+	if err := w.removeLeftovers(task); err != nil {
 		return nil, fmt.Errorf("remove unfinished output: %w", err)
 	}
 	return w, nil
@@ -162,23 +170,35 @@ func makeDir(dir string) error {
 }
 
 // removeLeftovers removes the task's unfinished output, and counts the committed files of all tasks.
-func (w *writer[T]) removeLeftovers() error {
+func (w *writer[T]) removeLeftovers(task dataflow.Task) error {
 	entries, err := os.ReadDir(w.dir)
 	if err != nil {
 		return err
 	}
+	var leftovers []string
 	for _, entry := range entries {
 		name := entry.Name()
 		if strings.HasPrefix(name, "part-") {
 			w.earlier++
 		}
-		if strings.HasPrefix(name, w.prefix) && (w.committed == nil || name != w.committed.Stem+markerSuffix) {
-			if err := remove(filepath.Join(w.dir, name)); err != nil {
-				return err
-			}
+		// The files of release 0.2.0 do not name their job. They are the task's own if its checkpoint has such a name.
+		own := strings.HasPrefix(name, w.prefix) || w.committed != nil && w.lacksJob(w.committed.Stem) && w.lacksJob(name)
+		if own && (w.committed == nil || name != w.committed.Stem+markerSuffix) {
+			leftovers = append(leftovers, filepath.Join(w.dir, name))
 		}
 	}
-	return nil
+	if leftovers != nil && task.Confirm != nil {
+		err = task.Confirm()
+	}
+	for i := 0; i < len(leftovers) && err == nil; i++ {
+		err = remove(leftovers[i])
+	}
+	return err
+}
+
+func (w *writer[T]) lacksJob(name string) bool {
+	rest, ok := strings.CutPrefix(name, w.shared)
+	return ok && !strings.Contains(rest, "-")
 }
 
 func remove(path string) error {

@@ -11,9 +11,12 @@ import (
 	"strings"
 	"testing"
 
+	"go.uber.org/zap"
+
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/stateapi"
 )
 
 func tryOpen(t *testing.T, dir string, handle []byte) (dataflow.TransactionalWriter[string], error) {
@@ -117,4 +120,23 @@ func TestPowerCuts(t *testing.T) {
 	disk.Reboot()
 	open(t, dir, nil)
 	expectVisible(t, dir, "a b", 0)
+}
+
+func TestCopiesAndReplacedWritersRemoveNothing(t *testing.T) {
+	dir := t.TempDir()
+	w := open(t, dir, nil)
+	exported := prepare(t, w, 1, "a")
+	must(t, w.Commit(exported))
+	taken, err := filepath.Glob(filepath.Join(dir, "part-*"))
+	must(t, err, os.Remove(taken[0]), w.Commit(prepare(t, w, 2, "b")))
+	handle := prepare(t, w, 3, "c")
+	s := Sink(dir, dataflow.Text())
+	_, err = s.Open(t.Context(), dataflow.Task{Dataflow: "job", Operator: "out", JobID: "copy", Restored: true, Copied: true, Log: zap.NewNop()}, exported)
+	must(t, err)
+	_, err = s.Open(t.Context(), dataflow.Task{Dataflow: "job", Operator: "out", Confirm: func() error { return stateapi.ErrFenced }}, nil)
+	if !errors.Is(err, stateapi.ErrFenced) {
+		t.Errorf("got %v", err)
+	}
+	must(t, w.Commit(handle))
+	expectVisible(t, dir, "b c", 1)
 }

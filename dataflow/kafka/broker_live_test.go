@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	if _, err := kafkatest.Jars(); err != nil {
 		os.Exit(testbed.MissingMain(err.Error())) //nolint:forbidigo // TestMain sets the exit code
 	}
-	release, held := testbed.HoldJVMs(1)
+	release, held := testbed.HoldJVMs(3) // the single broker is idle during TestThreeBrokers
 	if held != nil {
 		panic(held)
 	}
@@ -52,10 +52,10 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-func newTopic(t *testing.T, partitions int32) string {
+func newTopic(t *testing.T, partitions int32, settings ...string) string {
 	t.Helper()
 	topic := fmt.Sprint(strings.ReplaceAll(t.Name(), "/", "."), "-", time.Now().UnixNano())
-	must(t, broker.CreateTopic(t.Context(), topic, partitions))
+	must(t, broker.CreateTopic(t.Context(), topic, partitions, settings...))
 	return topic
 }
 

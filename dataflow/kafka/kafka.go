@@ -5,10 +5,15 @@ package kafka
 // This file defines clusters, records and options.
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
 
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/internal/kafkaclient"
 )
 
@@ -60,6 +65,7 @@ type sourceOptions struct {
 	group                string
 	discover             time.Duration
 	bounded, skipRemoved bool
+	skipTombstones       bool
 }
 
 func startAt(start int64) SourceOption {
@@ -72,7 +78,7 @@ func startAt(start int64) SourceOption {
 	}}
 }
 
-// FromLatest starts a new job at the end of each partition. The default is the beginning. Once the job has a checkpoint, it always
+// FromLatest starts a new job at the end of each partition. The default is the beginning. The job takes a checkpoint before it reads, always
 // continues from there, and reads partitions that are added later from their beginning.
 func FromLatest() SourceOption { return startAt(kafkaclient.Latest) }
 
@@ -110,10 +116,20 @@ func Discover(interval time.Duration) SourceOption {
 }
 
 // SkipRemoved continues at the beginning of a partition that no longer has the next offset, and logs a warning. By default the job halts,
-// because records have been lost: retention has removed them, or the topic was truncated or created again.
+// because records have been lost: retention has removed them, or the topic was truncated or created again. A truncated partition
+// continues where it was cut.
 func SkipRemoved() SourceOption {
 	return SourceOption{func(o *sourceOptions) error {
 		o.skipRemoved = true
+		return nil
+	}}
+}
+
+// SkipTombstones leaves out the records that have no value, which delete their keys from a compacted topic. By default, [RecordSource] marks
+// them, and [Source] passes nil to its format and logs a warning. JSON rejects such a record, and Text reads it as "".
+func SkipTombstones() SourceOption {
+	return SourceOption{func(o *sourceOptions) error {
+		o.skipTombstones = true
 		return nil
 	}}
 }
@@ -125,6 +141,18 @@ type sinkOptions struct {
 	atOnce, skipExpired bool
 	prefix              string
 	timeout             time.Duration
+	maxBatch            int32
+}
+
+// MaxBatchBytes limits a batch of records, and so each record, before compression. The default is the topic's max.message.bytes, up to
+// 16 MiB. A sink that may not read that setting begins with 1 MB, and halves it at each rollback that a refused batch causes.
+func MaxBatchBytes(n int) SinkOption {
+	return SinkOption{func(o *sinkOptions) error {
+		if o.maxBatch = int32(n); n < minBatch || n > maxBuffered {
+			return fmt.Errorf("MaxBatchBytes is %d, but must be from %d to %d", n, minBatch, maxBuffered)
+		}
+		return nil
+	}}
 }
 
 // AtOnce writes records immediately and without transactions. After a rollback, some of them are written again.
@@ -164,4 +192,14 @@ func SkipExpired() SinkOption {
 		o.skipExpired = true
 		return nil
 	}}
+}
+
+// reporter returns a function that logs a problem which a task survives, and on a cluster also shows it as an error of the stage.
+func reporter(ctx context.Context, task dataflow.Task) func(error) {
+	report := ambient.From(ctx).Report
+	return func(err error) {
+		if task.Log.Warn("continuing in spite of a problem with Kafka", zap.Error(err)); report != nil {
+			report(err)
+		}
+	}
 }

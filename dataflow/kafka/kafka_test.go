@@ -34,6 +34,7 @@ func TestMistakes(t *testing.T) {
 		"needs User":               source(Cluster{Brokers: "k:1", Mechanism: "PLAIN", User: "ann"}, "a"),
 		"only one of FromLatest":   source(plain, "a", FromLatest(), FromTime(time.Now())),
 		"both Bounded and":         source(plain, "a", Bounded(), Discover(time.Second)),
+		"MaxBatchBytes is 10,":     sink("a", MaxBatchBytes(10)),
 		"has no transactions":      sink("a", AtOnce(), SkipExpired()),
 		"TransactionTimeout is 0s": sink("a", TransactionTimeout(0)),
 	} {
@@ -62,10 +63,10 @@ func TestTransactionalIDsDiffer(t *testing.T) {
 
 func TestStoredFormats(t *testing.T) {
 	const stored = "\x01\x00\x00\x00\x00\x00\x00\x00\x07\xff\xff\xff\xff\xff\xff\xff\xff0123456789abcdef"
-	if p, err := decodePosition([]byte(stored)); err != nil || p.Next != 7 || p.End != noEnd || string(p.Topic[:]) != "0123456789abcdef" {
+	if p, err := decodePosition([]byte(stored)); err != nil || p.Next != 7 || p.Epoch != -1 || p.End != noEnd || string(p.Topic[:]) != "0123456789abcdef" {
 		t.Errorf("got %v and %v", p, err)
 	}
-	for _, bad := range []string{"", stored[:20], "\x02" + stored[1:]} {
+	for _, bad := range []string{"", stored[:20], "\x02" + stored[1:], "\x03" + stored[1:] + "1234"} {
 		if _, err := decodePosition([]byte(bad)); err == nil {
 			t.Errorf("%q is accepted", bad)
 		}
@@ -77,6 +78,29 @@ func TestStoredFormats(t *testing.T) {
 	for _, bad := range []string{handle[:20], strings.Replace(handle, ":1", ":2", 1), strings.Replace(handle, ":2", ":3", 1)} {
 		if _, err := decodeTransaction([]byte(bad)); err == nil {
 			t.Errorf("%q is accepted", bad)
+		}
+	}
+}
+
+func TestFatesOfAHandle(t *testing.T) {
+	for name, c := range map[string]struct {
+		began, latest int64
+		state         string
+		from          provenance
+		want          fate
+	}{
+		"open":                      {5, 5, ongoing, copied, pending},
+		"being committed":           {5, 5, "PrepareCommit", own, published},
+		"timed out":                 {5, 5, "CompleteAbort", restored, aborted},
+		"a later one is open":       {5, 6, ongoing, restored, published},
+		"a later one was aborted":   {5, 6, "CompleteAbort", restored, published},
+		"initialized again":         {5, -1, "Empty", own, unclear},
+		"undated and open":          {0, 6, ongoing, own, pending},
+		"undated, of another job":   {0, 6, ongoing, renamed, unclear},
+		"undated, perhaps outdated": {0, 6, "CompleteAbort", restored, unclear},
+	} {
+		if got := (&transaction{Began: c.began}).judge(&description{State: c.state, StartTimestamp: c.latest}, c.from); got != c.want {
+			t.Errorf("%s: got %d, want %d", name, got, c.want)
 		}
 	}
 }

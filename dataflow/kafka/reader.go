@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"go.uber.org/zap"
@@ -22,7 +23,7 @@ import (
 )
 
 const (
-	positionVersion = 1
+	positionVersion = 2
 	// noEnd is the end of a partition in a source that is not bounded.
 	noEnd = -1
 )
@@ -31,9 +32,18 @@ const (
 type position struct {
 	Next, End int64
 	Topic     kafkaclient.TopicID
+	// Epoch is the leader epoch of the record before Next. Version 1 lacks it.
+	Epoch int32
+}
+
+func (p *position) inLog() kafkaclient.Position {
+	return kafkaclient.Position{Next: p.Next, Epoch: p.Epoch, Topic: p.Topic}
 }
 
 func decodePosition(data []byte) (p position, err error) {
+	if len(data) > 0 && data[0] == 1 {
+		data = slices.Concat([]byte{positionVersion}, data[1:], []byte{0xff, 0xff, 0xff, 0xff})
+	}
 	if len(data) != 1+binary.Size(p) || data[0] != positionVersion {
 		return p, errors.New("its position in the checkpoint is damaged, or was written by a newer version of gust")
 	}
@@ -46,7 +56,9 @@ type reader[T any] struct {
 	log      *zap.Logger
 	consumer *kafkaclient.Consumer
 	stop     func()
-	// ids, bounds and starts describe the task's partitions as Open found them, so that Assign need not wait for a broker.
+	report   func(error)
+	ctx      context.Context //nolint:containedctx // it interrupts Assign, which takes none
+	// ids, bounds and starts describe the task's partitions as Open found them, so that Assign waits for a broker only at the start.
 	ids    map[kafkaclient.Partition]kafkaclient.TopicID
 	bounds map[kafkaclient.Partition]kafkaclient.Bounds
 	starts map[kafkaclient.Partition]int64
@@ -54,16 +66,16 @@ type reader[T any] struct {
 }
 
 func (s *source[T]) Open(ctx context.Context, task dataflow.Task) (dataflow.Reader[T], error) {
+	report := reporter(ctx, task)
 	consumer, err := kafkaclient.NewConsumer(kafkaclient.ConsumerConfig{
-		Cluster: s.cluster, Group: s.group, Recycle: true, Wake: task.Wake,
-		Warn: func(err error) { task.Log.Warn("a request to Kafka failed and will be repeated", zap.Error(err)) },
+		Cluster: s.cluster, Group: s.group, Recycle: true, Wake: task.Wake, Warn: report,
 	})
 	if err != nil {
 		return nil, err
 	}
-	r := &reader[T]{source: s, log: task.Log, consumer: consumer, queues: map[string]*kafkaclient.Queue{}}
-	if err := r.survey(ctx, task); err != nil {
-		consumer.Client.Close()
+	r := &reader[T]{source: s, log: task.Log, report: report, ctx: ctx, consumer: consumer, queues: map[string]*kafkaclient.Queue{}}
+	if err := consumer.Link.Probe(ctx); err != nil {
+		consumer.Close()
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -72,7 +84,11 @@ func (s *source[T]) Open(ctx context.Context, task dataflow.Task) (dataflow.Read
 	r.stop = func() {
 		cancel()
 		wg.Wait()
-		consumer.Client.Close()
+		consumer.Close()
+	}
+	if err := r.survey(ctx, task); err != nil {
+		r.stop()
+		return nil, err
 	}
 	return r, nil
 }
@@ -107,10 +123,17 @@ func (r *reader[T]) Assign(split dataflow.Split, stored []byte) (dataflow.SplitR
 		return nil, dataflow.Halt(fmt.Errorf("%q is not the name of a partition", split.ID))
 	}
 	p := kafkaclient.Partition{Topic: split.ID[:cut], Number: int32(number)}
-	s := &partitionReader[T]{skipRemoved: r.source.skipRemoved}
+	s := &partitionReader[T]{sourceOptions: &r.source.sourceOptions}
+	if !r.source.marksTombstones {
+		s.warnOfTombstones = sync.OnceFunc(func() {
+			r.log.Warn("decoding tombstones as empty values; "+tombstoneAdvice, zap.Stringer("partition", p))
+		})
+	}
 	s.format = r.source.formatFor(&s.current)
 	if stored == nil {
-		s.position = r.firstPosition(p, split.Added)
+		if s.position, err = r.firstPosition(p, split.Added); err != nil {
+			return nil, err
+		}
 	} else if s.position, err = decodePosition(stored); err != nil {
 		return nil, dataflow.Halt(fmt.Errorf("continue %v: %w", p, err))
 	} else if !slices.Contains(r.source.topics, p.Topic) {
@@ -125,20 +148,26 @@ func (r *reader[T]) Assign(split dataflow.Split, stored []byte) (dataflow.SplitR
 	} else if s.End == noEnd {
 		s.End = r.bounds[p].End
 	}
-	s.queue = r.consumer.Add(p, s.Next, r.bounds[p].End)
+	s.queue = r.consumer.Add(p, s.inLog(), r.bounds[p].High)
 	r.queues[split.ID] = s.queue
 	return s, nil
 }
 
 // firstPosition returns the start of a partition that no checkpoint has. One that was created after Open starts at 0.
-func (r *reader[T]) firstPosition(p kafkaclient.Partition, added bool) position {
-	at := position{Next: r.bounds[p].First, End: noEnd, Topic: r.ids[p]}
+func (r *reader[T]) firstPosition(p kafkaclient.Partition, added bool) (position, error) {
+	at := position{Next: r.bounds[p].First, End: noEnd, Topic: r.ids[kafkaclient.Partition{Topic: p.Topic}], Epoch: kafkaclient.NoEpoch}
 	if offset, ok := r.starts[p]; ok && offset >= 0 && !added {
 		at.Next = offset
 	} else if r.source.start != kafkaclient.Earliest && !added {
 		at.Next = r.bounds[p].End
 	}
-	return at
+	if r.source.start != kafkaclient.Latest || added {
+		return at, nil
+	}
+	earlier, _ := r.source.latest.LoadOrStore(p.String(), at)
+	at, _ = earlier.(position)
+	err := r.verify(p, &at)
+	return at, err
 }
 
 // verify checks that a partition can continue at a position from a checkpoint, and moves the position if the user has allowed that.
@@ -148,33 +177,28 @@ func (r *reader[T]) verify(p kafkaclient.Partition, at *position) error {
 		// A broker that has just started may not know the partition yet, so this does not halt the job.
 		return fmt.Errorf("the checkpoint has a position in %v, but the topic has no such partition; was it created again?", p)
 	}
-	err := bounds.Check(p, at.Next)
-	var none kafkaclient.TopicID
-	id := r.ids[p]
-	if at.Topic != none && id != none && at.Topic != id {
-		err = fmt.Errorf("the topic %q was deleted and created again, so the offset %d of %v has no meaning", p.Topic, at.Next, p)
-	}
-	if at.Topic = id; err == nil {
-		return nil
+	next, err := kafkaclient.Resume(r.ctx, r.consumer.Client, p, at.inLog(), r.ids[p], bounds)
+	if at.Next, at.Epoch, at.Topic = next.Next, next.Epoch, next.Topic; !errors.Is(err, kafkaclient.ErrOutOfRange) {
+		return err
 	}
 	if !r.source.skipRemoved {
 		return removed(err)
 	}
-	r.log.Warn("skipping to the beginning of a partition", zap.Error(err))
-	at.Next = bounds.First
+	r.report(fmt.Errorf("continuing at the offset %d: %w", at.Next, err))
 	at.End = min(at.End, bounds.End)
 	return nil
 }
 
 func removed(err error) error {
-	return dataflow.Halt(fmt.Errorf("%w; to continue at the partition's beginning, add the option kafka.SkipRemoved", err))
+	return dataflow.Halt(fmt.Errorf("%w; to continue with the records that are left, add the option kafka.SkipRemoved", err))
 }
 
 func (r *reader[T]) Committed(positions map[string][]byte) error {
 	for id, stored := range positions {
+		r.source.latest.Delete(id)
 		at, err := decodePosition(stored)
 		if queue := r.queues[id]; queue != nil && err == nil {
-			queue.Commit(at.Next)
+			queue.Commit(at.Next, at.Epoch)
 		}
 	}
 	return nil
@@ -187,11 +211,13 @@ func (r *reader[T]) Close() error {
 
 type partitionReader[T any] struct {
 	position
+	*sourceOptions
 
 	// queue is nil if the partition was ended by Assign.
-	queue       *kafkaclient.Queue
-	format      dataflow.Format[T]
-	skipRemoved bool
+	queue  *kafkaclient.Queue
+	format dataflow.Format[T]
+	// warnOfTombstones is nil if the format marks them.
+	warnOfTombstones func()
 	// fetched has the records that were taken from the queue and not read yet.
 	fetched []*kgo.Record
 	current *kgo.Record
@@ -212,15 +238,22 @@ func (s *partitionReader[T]) Read(out *dataflow.Output[T]) error {
 		}
 		r := s.fetched[0]
 		if s.End != noEnd && r.Offset >= s.End {
-			s.Next = s.End
+			s.Next, s.Epoch = s.End, kafkaclient.NoEpoch
 			break
 		}
-		if !r.Attrs.IsControl() {
-			s.current = r
+		switch s.current = r; {
+		case r.Attrs.IsControl():
+		case r.Value != nil:
 			out.Decode(s.format, r.Value, r.Offset, r.Timestamp)
 			room--
+		case !s.skipTombstones:
+			if s.warnOfTombstones != nil {
+				s.warnOfTombstones()
+			}
+			out.Decode(tombstoneFormat[T]{s.format}, nil, r.Offset, r.Timestamp)
+			room--
 		}
-		s.Next, s.fetched = r.Offset+1, s.fetched[1:]
+		s.Next, s.Epoch, s.fetched = r.Offset+1, r.LeaderEpoch, s.fetched[1:]
 		r.Recycle()
 	}
 	if out.SetBacklog(s.Backlog()); s.ended() {
@@ -232,7 +265,12 @@ func (s *partitionReader[T]) Read(out *dataflow.Output[T]) error {
 	return nil
 }
 
+func (s *partitionReader[T]) Staleness() time.Duration { return s.queue.Staleness() }
+
 func (s *partitionReader[T]) Backlog() int64 {
+	if !s.ended() && s.Staleness() >= kafkaclient.OutageAfter {
+		return dataflow.Unreachable
+	}
 	if s.End != noEnd {
 		return max(s.End-s.Next, 0)
 	}

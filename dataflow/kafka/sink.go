@@ -10,11 +10,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/internal/kafkaclient"
@@ -68,6 +72,8 @@ type sink[T any] struct {
 	err    error
 	// more has further options for the producers. Tests use it to choose an older protocol.
 	more []kgo.Opt
+	// refused is the last limit on batches that was too high for the brokers, or 0.
+	refused atomic.Int32
 }
 
 func newSink[T any](cluster Cluster, topic string, hasFormat bool, options []SinkOption) *sink[T] {
@@ -85,8 +91,8 @@ func newSink[T any](cluster Cluster, topic string, hasFormat bool, options []Sin
 	if !hasFormat {
 		s.err = errors.Join(s.err, errNoFormat)
 	}
-	if s.atOnce && s.sinkOptions != (sinkOptions{atOnce: true}) {
-		s.err = errors.Join(s.err, errors.New("a sink with AtOnce has no transactions, so the other options do not apply"))
+	if s.atOnce && s.sinkOptions != (sinkOptions{atOnce: true, maxBatch: s.maxBatch}) {
+		s.err = errors.Join(s.err, errors.New("a sink with AtOnce has no transactions, so their options do not apply"))
 	}
 	s.prefix, s.timeout = cmp.Or(s.prefix, "gust"), cmp.Or(s.timeout, 15*time.Minute)
 	return s
@@ -97,33 +103,59 @@ func (s *sink[T]) Describe() (dataflow.SinkInfo, error) {
 }
 
 func (s *sink[T]) Open(ctx context.Context, task dataflow.Task, handle []byte) (dataflow.Writer[T], error) {
-	client, err := s.newClient()
+	link, err := kafkaclient.NewLink(s.cluster)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := kafkaclient.Partitions(ctx, client, []string{s.topic}); err != nil {
-		client.Close()
-		return nil, err
+	ctx, cancel := context.WithCancel(ctx)
+	w := &writer[T]{sink: s, ctx: ctx, cancel: cancel, link: link, report: reporter(ctx, task)}
+	if err := w.connect(); err != nil {
+		return nil, errors.Join(err, w.Close())
 	}
-	w := &writer[T]{sink: s, ctx: ctx}
 	if s.atOnce {
-		w.client = client
 		return w, nil
 	}
-	client.Close()
 	return openTransactions(w, task, handle)
 }
 
-func (s *sink[T]) newClient(more ...kgo.Opt) (*kgo.Client, error) {
-	options := append([]kgo.Opt{kgo.DefaultProduceTopic(s.topic), kgo.MaxBufferedBytes(maxBuffered), kgo.StopProducerOnDataLossDetected()}, s.more...)
-	return kafkaclient.New(s.cluster, append(options, more...)...)
+func (w *writer[T]) connect() (err error) {
+	if err := w.link.Probe(w.ctx); err != nil {
+		return err
+	}
+	w.background.Go(func() { w.link.Run(w.ctx, w.report) })
+	// Brokers offer version 5 of EndTxn even if their transaction.version is too low for it, and then never complete the transaction.
+	versions := kversion.Stable()
+	versions.SetMaxKeyVersion(int16(kmsg.EndTxn), 4)
+	if w.admin, err = w.link.NewClient(append([]kgo.Opt{kgo.MaxVersions(versions)}, w.sink.more...)...); err != nil {
+		return err
+	}
+	if _, err := kafkaclient.Partitions(w.ctx, w.admin, []string{w.sink.topic}); err != nil {
+		return err
+	}
+	if w.batch, err = w.sink.batchLimit(w.ctx, w.admin); err == nil && w.sink.atOnce {
+		w.client, err = w.newProducer()
+	}
+	return err
+}
+
+func (w *writer[T]) newProducer(more ...kgo.Opt) (*kgo.Client, error) {
+	return w.link.NewClient(slices.Concat([]kgo.Opt{
+		kgo.DefaultProduceTopic(w.sink.topic), kgo.MaxBufferedBytes(maxBuffered), kgo.ProducerBatchMaxBytes(w.batch), kgo.StopProducerOnDataLossDetected(),
+	}, w.sink.more, more)...)
 }
 
 // writer produces records with one client.
 type writer[T any] struct {
-	sink   *sink[T]
-	ctx    context.Context //nolint:containedctx // it interrupts the calls of dataflow.Writer, which take none
-	client *kgo.Client
+	sink       *sink[T]
+	ctx        context.Context //nolint:containedctx // it interrupts the calls of dataflow.Writer, which take none
+	cancel     func()
+	background sync.WaitGroup
+	report     func(error)
+	link       *kafkaclient.Link
+	// admin is no producer, and so initializes nothing.
+	admin, client *kgo.Client
+	// batch is the limit for a batch, in bytes.
+	batch int32
 	// buffer is the unused rest of a block of memory for values.
 	buffer []byte
 	// failure is the first error of any record.
@@ -150,8 +182,11 @@ func (w *writer[T]) Write(values []T, _ []int64) error {
 	return w.failed()
 }
 
-func (w *writer[T]) delivered(_ *kgo.Record, err error) {
-	if err != nil {
+func (w *writer[T]) delivered(r *kgo.Record, err error) {
+	if err != nil && w.failure.Load() == nil {
+		if errors.Is(err, kerr.MessageTooLarge) || errors.Is(err, kerr.RecordListTooLarge) {
+			err = w.tooLarge(r, err)
+		}
 		failure := err // only this copy escapes, so a delivered record allocates nothing
 		w.failure.CompareAndSwap(nil, &failure)
 	}
@@ -164,7 +199,7 @@ func (w *writer[T]) failed() error {
 	}
 	err := fmt.Errorf("write to the Kafka topic %q: %w", w.sink.topic, *failure)
 	switch {
-	case errors.Is(err, kerr.MessageTooLarge), errors.Is(err, kerr.InvalidRecord), errors.Is(err, kerr.InvalidTimestamp):
+	case errors.Is(err, kerr.InvalidRecord), errors.Is(err, kerr.InvalidTimestamp):
 		return dataflow.Halt(err) // the same record would be written again
 	case errors.Is(err, kerr.ProducerFenced), errors.Is(err, kerr.InvalidProducerEpoch):
 		return fmt.Errorf("%w (the transaction has timed out, or another job uses the same IDs; see kafka.TransactionalIDPrefix)", err)
@@ -182,6 +217,13 @@ func (w *writer[T]) Flush() error {
 }
 
 func (w *writer[T]) Close() error {
-	w.client.Close()
+	w.cancel()
+	for _, client := range []*kgo.Client{w.client, w.admin} {
+		if client != nil {
+			client.Close()
+		}
+	}
+	w.background.Wait()
+	w.link.Close()
 	return nil
 }

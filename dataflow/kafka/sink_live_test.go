@@ -7,6 +7,7 @@ package kafka
 // This file interrupts the sink's transactions at each step. A writer that is neither used nor closed stands for a crashed process.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -31,7 +32,13 @@ func textSink(topic string, options ...SinkOption) *sink[string] {
 
 func tryOpen(t *testing.T, s dataflow.Sink[string], job string, handle []byte) (dataflow.TransactionalWriter[string], error) {
 	t.Helper()
-	w, err := s.Open(t.Context(), dataflow.Task{Dataflow: job, Operator: "out", Log: zap.NewNop()}, handle)
+	return openTask(t, s, dataflow.Task{Dataflow: job}, handle)
+}
+
+func openTask(t *testing.T, s dataflow.Sink[string], task dataflow.Task, handle []byte) (dataflow.TransactionalWriter[string], error) {
+	t.Helper()
+	task.Dataflow, task.Operator, task.Log = cmp.Or(task.Dataflow, "job"), "out", cmp.Or(task.Log, zap.NewNop())
+	w, err := s.Open(t.Context(), task, handle)
 	if err == nil {
 		t.Cleanup(func() { must(t, w.Close()) })
 	}
@@ -61,7 +68,9 @@ func prepare(t *testing.T, w dataflow.TransactionalWriter[string], values ...str
 
 func TestRecoveries(t *testing.T) {
 	t.Parallel()
-	for name, more := range map[string][]kgo.Opt{"Kafka4": nil, "Kafka3": {kgo.MaxVersions(kversion.V3_6_0())}} {
+	for name, more := range map[string][]kgo.Opt{
+		"Kafka4": nil, "Kafka3": {kgo.MaxVersions(kversion.V3_6_0())}, "Kafka2": {kgo.MaxVersions(kversion.V2_7_0())},
+	} {
 		t.Run(name, func(t *testing.T) {
 			topic := newTopic(t, 2)
 			s := textSink(topic)

@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -31,6 +32,7 @@ func Source[T any](cluster Cluster, topics string, format dataflow.Format[T], op
 func RecordSource[T any](cluster Cluster, topics string, format dataflow.Format[T], options ...SourceOption) dataflow.Source[Record[T]] {
 	s := newSource[Record[T]](cluster, topics, format != nil, options)
 	s.formatFor = func(current **kgo.Record) dataflow.Format[Record[T]] { return recordFormat[T]{format, current} }
+	s.marksTombstones = true
 	return s
 }
 
@@ -40,13 +42,16 @@ type source[T any] struct {
 	cluster Cluster
 	topics  []string
 	// formatFor returns the format of one split. *current is the record whose value is being decoded.
-	formatFor func(current **kgo.Record) dataflow.Format[T]
-	err       error
+	formatFor       func(current **kgo.Record) dataflow.Format[T]
+	marksTombstones bool
+	err             error
 
 	// mu guards the last list of partitions, which the tasks of a process share.
 	mu     sync.Mutex
 	listed []dataflow.Split
 	when   time.Time
+	// latest has the position that FromLatest has chosen for each partition, until a checkpoint has it.
+	latest sync.Map
 }
 
 func newSource[T any](cluster Cluster, topics string, hasFormat bool, options []SourceOption) *source[T] {
@@ -75,7 +80,7 @@ func newSource[T any](cluster Cluster, topics string, hasFormat bool, options []
 var errNoFormat = errors.New("the format is nil")
 
 func (s *source[T]) Describe() (dataflow.SourceInfo, error) {
-	info := dataflow.SourceInfo{Kind: "kafka", Timestamps: true, Discover: s.discover}
+	info := dataflow.SourceInfo{Kind: "kafka", Timestamps: true, Discover: s.discover, StartsAtPresent: s.start == kafkaclient.Latest}
 	switch {
 	case s.start == kafkaclient.Latest:
 		info.Nondeterministic = "it starts at the latest offsets"
@@ -100,7 +105,15 @@ func (s *source[T]) Splits(ctx context.Context) ([]dataflow.Split, error) {
 	if listed != nil && !due {
 		return slices.Clone(listed), nil
 	}
-	client, err := kafkaclient.New(s.cluster)
+	link, err := kafkaclient.NewLink(s.cluster)
+	if err != nil {
+		return nil, err
+	}
+	defer link.Close()
+	if err := link.Probe(ctx); err != nil {
+		return nil, err
+	}
+	client, err := link.NewClient()
 	if err != nil {
 		return nil, err
 	}
@@ -144,4 +157,14 @@ func (f recordFormat[T]) Decode(data []byte, into *Record[T]) error {
 
 func (f recordFormat[T]) Append(dst []byte, r *Record[T]) ([]byte, error) {
 	return f.value.Append(dst, &r.Value)
+}
+
+const tombstoneAdvice = "add the option kafka.SkipTombstones, or check Record.Tombstone of kafka.RecordSource"
+
+// tombstoneFormat decodes a record without a value.
+type tombstoneFormat[T any] struct{ dataflow.Format[T] }
+
+// ExplainRejection is called by dataflow.Output.Decode.
+func (tombstoneFormat[T]) ExplainRejection(err error) error {
+	return fmt.Errorf("it is a tombstone, which has no value (%w); %s", err, tombstoneAdvice)
 }

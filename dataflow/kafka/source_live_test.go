@@ -10,12 +10,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/dataflow"
@@ -78,7 +78,7 @@ func TestLatestIsResolvedOnceAndNewPartitionsAreReadWhole(t *testing.T) {
 	job.Await("the group's offsets", func() bool {
 		offsets, err := kafkaclient.Committed(t.Context(), broker.Client, topic, partitions)
 		must(t, err)
-		return offsets[partitions[0]] == 2 && offsets[partitions[1]] == 1 && offsets[partitions[2]] == 3
+		return offsets[partitions[0]].Next == 2 && offsets[partitions[1]].Next == 1 && offsets[partitions[2]].Next == 3
 	})
 	expectRead(t, job, got, "a", "b", "c", "d", "e")
 }
@@ -136,9 +136,7 @@ func TestRemovedOffsetHalts(t *testing.T) {
 	job, got = read(t, state, topic, SkipRemoved())
 	expectRead(t, job, got, "b")
 
-	_, err := (&kmsg.DeleteTopicsRequest{TimeoutMillis: 60_000, Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: &topic}}}).RequestWith(t.Context(), broker.Client)
-	broker.Client.PurgeTopicsFromClient(topic)
-	must(t, err, broker.CreateTopic(t.Context(), topic, 1), broker.Produce(t.Context(), topic, 0, "w", "x", "y", "z"))
+	must(t, broker.RecreateTopic(t.Context(), topic, 1), broker.Produce(t.Context(), topic, 0, "w", "x", "y", "z"))
 	halts("deleted and created again")
 }
 
@@ -149,9 +147,11 @@ func TestConsumerNeverSkips(t *testing.T) {
 	must(t, broker.Produce(t.Context(), topic, 0, "removed", "a"), broker.DeleteRecords(t.Context(), topic, 0, 1))
 	c, err := kafkaclient.NewConsumer(kafkaclient.ConsumerConfig{Cluster: Brokers(broker.Plain), Wake: func() {}, Warn: func(error) {}})
 	must(t, err)
-	t.Cleanup(c.Client.Close)
-	queue := c.Add(kafkaclient.Partition{Topic: topic}, 0, 0)
-	go c.Run(t.Context())
+	t.Cleanup(c.Close)
+	queue := c.Add(kafkaclient.Partition{Topic: topic}, kafkaclient.Position{Epoch: kafkaclient.NoEpoch}, 0)
+	var running sync.WaitGroup
+	running.Go(func() { c.Run(t.Context()) })
+	t.Cleanup(running.Wait)
 	var records []*kgo.Record
 	err = testbed.Await(t.Context(), "a fetch", 10*time.Millisecond, func() (bool, error) {
 		records, err = queue.Take()

@@ -5,33 +5,31 @@ package kafka
 // This file commits a sink's records in two phases, together with the checkpoints.
 //
 // Kafka has no prepare. A transaction whose records are all delivered is left open instead, and the checkpoint keeps its handle: the
-// transactional ID, the producer ID and the epoch. With those, any process can commit it by an EndTxn request, and Kafka accepts that request
-// again for as long as nothing else has happened under the ID. Initializing a producer aborts the ID's open transaction and raises the epoch.
+// transactional ID, the producer ID, the epoch and the time at which it began. With those, any process can commit it (handles.go).
 //
 // The invariant is that an ID is neither written to nor initialized while a recovery could find its handle. Those are the handles of the
-// last committed checkpoint and of the prepared one. The open transaction needs a third ID, so each task has three.
+// last committed checkpoint and of the prepared one. The open transaction needs a third ID, so each writer has three.
 //
-//   - After a crash while writing, or after Prepare if the checkpoint is dropped, Open gets the older handle. It commits that again, and
-//     initializes the two other IDs, which aborts their transactions and fences the old process.
-//   - After a crash between the checkpoint's commit and Commit, Open gets the new handle, and commits it for the first time.
-//   - Open leaves the handle's own ID alone until a later checkpoint is committed, so that a second recovery can repeat the first.
-//
-// Therefore a refusal always means that something else has ended the transaction, or that Kafka has forgotten it, and the job halts.
+// Initializing an ID aborts its open transaction, and Kafka offers no way to make that conditional. Each writer therefore has IDs of its
+// own, with a random part, and finds what its predecessors have left open by listing the transactions (leftovers.go). Brokers before
+// Kafka 3.0 cannot list them, so there the writers of a task share three IDs.
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"github.com/twmb/franz-go/pkg/kversion"
 	"go.uber.org/zap"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/internal/kafkaclient"
@@ -51,6 +49,10 @@ type transaction struct {
 	Slot     int    `json:"slot"`
 	Producer int64  `json:"producer"`
 	Epoch    int16  `json:"epoch"`
+	// Release 0.2.0 wrote none of the other fields. Run is the random end of Stem, and Began is in milliseconds of the coordinator's clock.
+	Run   string `json:"run,omitempty"`
+	Began int64  `json:"began,omitempty"`
+	Topic string `json:"topic,omitempty"`
 }
 
 func (t *transaction) id() string { return fmt.Sprintf("%s-%d", t.Stem, t.Slot) }
@@ -74,49 +76,59 @@ type transactionalWriter[T any] struct {
 	// The writer's client is that of the open transaction, or nil.
 	*writer[T]
 
-	log  *zap.Logger
-	stem string
+	task dataflow.Task
+	// stem ends with run, which is empty unless the brokers can list and describe transactions.
+	stem, run string
+	// prepares counts the calls of Prepare.
+	prepares atomic.Int64
 	// clients has the initialized producer of each slot, or nil.
 	clients                   [idsPerTask]*kgo.Client
 	committed, prepared, open *transaction
 }
 
-func openTransactions[T any](plain *writer[T], task dataflow.Task, handle []byte) (_ dataflow.Writer[T], err error) {
-	w := &transactionalWriter[T]{writer: plain, log: task.Log, stem: stem(plain.sink.prefix, plain.sink.topic, task)}
-	stems := []string{w.stem}
-	if handle != nil {
-		if w.committed, err = decodeTransaction(handle); err != nil {
-			return nil, err
-		}
-		if err := w.commitByHandle(w.committed); err != nil {
-			return nil, err
-		}
-		if w.committed.Stem != w.stem { // an upgrade has changed the topic or the prefix
-			stems = append(stems, w.committed.Stem)
-		}
-	}
-	var group errgroup.Group
-	for _, stem := range stems {
-		for slot := range idsPerTask {
-			t := &transaction{Stem: stem, Slot: slot}
-			if w.committed != nil && t.id() == w.committed.id() {
-				continue
-			}
-			group.Go(func() error {
-				client, err := w.initialize(t)
-				if stem == w.stem {
-					w.clients[slot] = client
-				} else if err == nil {
-					client.Close()
-				}
-				return err
-			})
-		}
-	}
-	if err := group.Wait(); err != nil {
+func openTransactions[T any](plain *writer[T], task dataflow.Task, handle []byte) (dataflow.Writer[T], error) {
+	w := &transactionalWriter[T]{writer: plain, task: task, stem: stem(plain.sink.prefix, plain.sink.topic, task)}
+	if err := w.restore(handle); err != nil {
 		return nil, errors.Join(err, w.Close())
 	}
 	return w, nil
+}
+
+func (w *transactionalWriter[T]) restore(handle []byte) error {
+	left := &leftovers{client: w.admin, report: w.report, task: w.task, topic: w.sink.topic, stems: []string{w.stem}}
+	if lists, err := kafkaclient.Supports(w.ctx, w.admin, kmsg.ListTransactions); err != nil {
+		return err
+	} else if lists {
+		w.run = "-" + strings.ToLower(rand.Text()[:10])
+		w.stem += w.run
+	}
+	if handle != nil {
+		t, err := decodeTransaction(handle)
+		if err != nil {
+			return err
+		}
+		from := provenanceOf(t, w.task, w.sink.topic)
+		if err := w.commitByHandle(t, from); err != nil {
+			return err
+		}
+		if earlier := strings.TrimSuffix(t.Stem, t.Run); from >= copied {
+			left.original = earlier
+		} else { // it differs if an upgrade has changed the topic or the prefix
+			w.committed, left.stems = t, slices.Compact(append(left.stems, earlier))
+		}
+	}
+	if left.current = w.stem; w.run == "" {
+		if err := left.abortUnlisted(w.ctx, w.committed); err != nil {
+			return err
+		}
+	} else {
+		if err := left.abortListed(w.ctx); err != nil {
+			return err
+		}
+		w.background.Go(func() { left.watch(w.ctx, &w.prepares) })
+	}
+	_, err := w.nextTransaction() // a wrong ACL or timeout must show before the first record
+	return err
 }
 
 // initialize creates the producer of an ID, which aborts the ID's open transaction and fences its earlier producers.
@@ -124,7 +136,7 @@ func (w *transactionalWriter[T]) initialize(t *transaction) (*kgo.Client, error)
 	var client *kgo.Client
 	err := kafkaclient.Retry(w.ctx, func(ctx context.Context) (err error) {
 		// Each try has a new client, because a client remembers that it got no producer ID.
-		if client, err = w.sink.newClient(kgo.TransactionalID(t.id()), kgo.TransactionTimeout(w.sink.timeout)); err != nil {
+		if client, err = w.newProducer(kgo.TransactionalID(t.id()), kgo.TransactionTimeout(w.sink.timeout)); err != nil {
 			return err
 		}
 		if _, _, err = client.ProducerID(ctx); err != nil {
@@ -154,16 +166,22 @@ func (w *transactionalWriter[T]) Write(values []T, times []int64) error {
 	return w.writer.Write(values, times)
 }
 
-// begin opens a transaction under an ID that no recovery needs.
-func (w *transactionalWriter[T]) begin() (err error) {
-	t := &transaction{Version: handleVersion, Stem: w.stem}
+// nextTransaction chooses an ID that no recovery needs, and gives it a producer.
+func (w *transactionalWriter[T]) nextTransaction() (t *transaction, err error) {
+	t = &transaction{Version: handleVersion, Stem: w.stem, Run: w.run, Topic: w.sink.topic}
 	for w.committed != nil && w.committed.Slot == t.Slot || w.prepared != nil && w.prepared.Slot == t.Slot {
 		t.Slot++
 	}
 	if w.clients[t.Slot] == nil {
-		if w.clients[t.Slot], err = w.initialize(t); err != nil {
-			return err
-		}
+		w.clients[t.Slot], err = w.initialize(t)
+	}
+	return t, err
+}
+
+func (w *transactionalWriter[T]) begin() error {
+	t, err := w.nextTransaction()
+	if err != nil {
+		return err
 	}
 	client := w.clients[t.Slot]
 	if err = client.BeginTransaction(); err == nil {
@@ -177,6 +195,7 @@ func (w *transactionalWriter[T]) begin() (err error) {
 }
 
 func (w *transactionalWriter[T]) Prepare(int64) ([]byte, error) {
+	w.prepares.Add(1)
 	t := w.open
 	if t == nil {
 		return nil, nil
@@ -189,6 +208,11 @@ func (w *transactionalWriter[T]) Prepare(int64) ([]byte, error) {
 		return nil, fmt.Errorf("prepare the Kafka transaction %q: %w", t.id(), err)
 	} else if producer != t.Producer || epoch != t.Epoch {
 		return nil, fmt.Errorf("the Kafka transaction %q was aborted before the checkpoint", t.id())
+	}
+	if w.run != "" {
+		if err := t.noteBeginning(w.ctx, w.client); err != nil {
+			return nil, fmt.Errorf("prepare the Kafka transaction %q: %w", t.id(), err)
+		}
 	}
 	w.prepared, w.open, w.client = t, nil, nil
 	return json.Marshal(t)
@@ -203,67 +227,12 @@ func (w *transactionalWriter[T]) Commit([]byte) error {
 	if client := w.clients[t.Slot]; client.EndTransaction(w.ctx, kgo.TryCommit) != nil {
 		client.Close()
 		w.clients[t.Slot] = nil
-		if err := w.commitByHandle(t); err != nil {
+		if err := w.commitByHandle(t, own); err != nil {
 			return err
 		}
 	}
 	w.committed, w.prepared = t, nil
 	return nil
-}
-
-// commitByHandle commits a transaction without its producer. It succeeds if the transaction is committed already.
-//
-// From version 5 on (Kafka 4, KIP-890), EndTxn raises the epoch, and so the brokers recognize a repeated request only if it is on the same
-// side of that version as the first. The handle cannot say which was used, so both are tried. Neither can end another transaction, because
-// the ID has had no other.
-func (w *transactionalWriter[T]) commitByHandle(t *transaction) error {
-	err := w.end(w.ctx, t, true)
-	if isGone(err) {
-		versions := kversion.Stable()
-		versions.SetMaxKeyVersion(int16(kmsg.EndTxn), 4)
-		err = w.end(w.ctx, t, true, kgo.MaxVersions(versions))
-	}
-	switch {
-	case err == nil:
-		return nil
-	case !isGone(err):
-		return fmt.Errorf("commit the Kafka transaction %q: %w", t.id(), err)
-	case errors.Is(err, kerr.InvalidProducerIDMapping):
-		err = fmt.Errorf("the brokers no longer know the transaction %q of the last checkpoint, so its records may be missing from the topic; "+
-			"the job was stopped for longer than transactional.id.expiration.ms, or this is another Kafka cluster (%w)", t.id(), err)
-	default:
-		err = fmt.Errorf("the Kafka transaction %q of the last checkpoint has expired, so its records may be missing from the topic; "+
-			"it was not committed within the transaction timeout of %v, or another job uses the same ID (%w)", t.id(), w.sink.timeout, err)
-	}
-	if w.sink.skipExpired {
-		w.log.Warn("skipping a transaction that cannot be committed", zap.Error(err))
-		return nil
-	}
-	return dataflow.Halt(fmt.Errorf("%w; to continue nevertheless, add the option kafka.SkipExpired", err))
-}
-
-// isGone reports whether the answer to EndTxn says that the transaction is no longer the ID's current one.
-func isGone(err error) bool {
-	return errors.Is(err, kerr.InvalidTxnState) || errors.Is(err, kerr.ProducerFenced) || errors.Is(err, kerr.InvalidProducerEpoch) ||
-		errors.Is(err, kerr.InvalidProducerIDMapping) || errors.Is(err, kerr.TransactionAbortable)
-}
-
-// end sends EndTxn from a client that is no producer, and so initializes nothing.
-func (w *transactionalWriter[T]) end(ctx context.Context, t *transaction, commit bool, options ...kgo.Opt) error {
-	client, err := kafkaclient.New(w.sink.cluster, options...)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	request := kmsg.NewPtrEndTxnRequest()
-	request.TransactionalID, request.ProducerID, request.ProducerEpoch, request.Commit = t.id(), t.Producer, t.Epoch, commit
-	return kafkaclient.Retry(ctx, func(ctx context.Context) error {
-		response, err := request.RequestWith(ctx, client)
-		if err != nil {
-			return err
-		}
-		return kerr.ErrorForCode(response.ErrorCode)
-	})
 }
 
 // Close aborts the open transaction, which no checkpoint has. Otherwise it would hold back the topic's consumers until it times out.
@@ -276,9 +245,10 @@ func (w *transactionalWriter[T]) Close() error {
 	if w.open != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(w.ctx), abortLimit)
 		defer cancel()
-		if err := w.end(ctx, w.open, false); err != nil && !isGone(err) {
-			w.log.Info("leaving an open transaction to the next start or to its timeout", zap.Error(err))
+		if err := kafkaclient.Retry(ctx, func(ctx context.Context) error { return w.open.end(ctx, w.admin, false) }); err != nil && !isGone(err) {
+			w.task.Log.Info("leaving an open transaction to the next start or to its timeout", zap.Error(err))
 		}
 	}
-	return nil
+	w.client = nil
+	return w.writer.Close()
 }

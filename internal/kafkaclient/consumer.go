@@ -8,6 +8,7 @@ package kafkaclient
 // A queue that stays full for a second has its partition paused, so that it does not hold up the others.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,7 +41,8 @@ type ConsumerConfig struct {
 
 // Consumer reads the committed records of the partitions that it is given. It joins no group. It is safe for concurrent use.
 type Consumer struct {
-	// Client may be used for other requests too.
+	// Client may be used for other requests too, after Link.Probe.
+	Link    *Link
 	Client  *kgo.Client
 	config  ConsumerConfig
 	emptied chan struct{}
@@ -56,8 +58,13 @@ type Consumer struct {
 type Queue struct {
 	consumer  *Consumer
 	partition Partition
-	// end is the highest known end of the partition, and commit is the offset for the group, or -1.
-	end, commit atomic.Int64
+	// end is the highest known end of the partition, and confirmed is when its leader was last asked for that, as a time since added.
+	end, confirmed atomic.Int64
+	added          time.Time
+
+	commitMu sync.Mutex
+	// commit is the position for the group. Its offset is -1 if there is none.
+	commit Position
 
 	// Consumer.mu guards the remaining fields.
 	records []*kgo.Record
@@ -66,7 +73,7 @@ type Queue struct {
 	paused, stopped bool
 }
 
-// NewConsumer creates a consumer. Its caller must close Client, after Run has returned.
+// NewConsumer creates a consumer. Its caller must close it, after Run has returned.
 func NewConsumer(config ConsumerConfig) (*Consumer, error) {
 	options := []kgo.Opt{
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
@@ -76,22 +83,40 @@ func NewConsumer(config ConsumerConfig) (*Consumer, error) {
 	if config.Recycle {
 		options = append(options, kgo.WithPools(new(pools)))
 	}
-	client, err := New(config.Cluster, options...)
+	link, err := NewLink(config.Cluster)
 	if err != nil {
 		return nil, err
 	}
-	return &Consumer{Client: client, config: config, emptied: make(chan struct{}, 1), queues: map[Partition]*Queue{}}, nil
+	client, err := link.NewClient(options...)
+	if err != nil {
+		link.Close()
+		return nil, err
+	}
+	return &Consumer{Link: link, Client: client, config: config, emptied: make(chan struct{}, 1), queues: map[Partition]*Queue{}}, nil
 }
 
-// Add starts to fetch a partition at an offset. end is the partition's end, as far as the caller knows.
-func (c *Consumer) Add(p Partition, offset, end int64) *Queue {
-	q := &Queue{consumer: c, partition: p, next: offset}
+// Close closes the connections.
+func (c *Consumer) Close() {
+	c.Client.Close()
+	c.Link.Close()
+}
+
+// Fail ends the consumer with an error, which the queues return.
+func (c *Consumer) Fail(err error) {
+	c.mu.Lock()
+	c.err = cmp.Or(c.err, err)
+	c.mu.Unlock()
+	c.config.Wake()
+}
+
+// Add starts to fetch a partition at a position. end is the partition's end, as far as the caller knows.
+func (c *Consumer) Add(p Partition, at Position, end int64) *Queue {
+	q := &Queue{consumer: c, partition: p, next: at.Next, added: time.Now(), commit: Position{Next: -1, Topic: at.Topic}}
 	q.end.Store(end)
-	q.commit.Store(-1)
 	c.mu.Lock()
 	c.queues[p] = q
 	c.mu.Unlock()
-	c.Client.AddConsumePartitions(map[string]map[int32]kgo.Offset{p.Topic: {p.Number: kgo.NewOffset().At(offset)}})
+	c.Client.AddConsumePartitions(map[string]map[int32]kgo.Offset{p.Topic: {p.Number: kgo.NewOffset().At(at.Next).WithEpoch(at.Epoch)}})
 	return q
 }
 
@@ -99,7 +124,9 @@ func (c *Consumer) Add(p Partition, offset, end int64) *Queue {
 func (c *Consumer) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	wg.Go(func() { c.monitor(ctx) })
+	wg.Go(func() { c.Link.Run(ctx, c.config.Warn) })
+	wg.Go(func() { c.keepCommitting(ctx) })
+	wg.Go(func() { c.followEnds(ctx) })
 	timer := time.NewTimer(pauseAfter)
 	defer timer.Stop()
 	for {
@@ -134,6 +161,10 @@ func (c *Consumer) distribute(fetches kgo.Fetches) error {
 		if c.err != nil || q != nil && q.stopped {
 			return
 		}
+		// The client moves a first offset that lies behind an open transaction back to the beginning of that.
+		for q != nil && len(f.Records) > 0 && f.Records[0].Offset < q.next && f.HighWatermark >= q.next {
+			f.Records = f.Records[1:]
+		}
 		_, lost := errors.AsType[*kgo.ErrDataLoss](f.Err)
 		switch {
 		case q != nil && (lost || errors.Is(f.Err, kerr.OffsetOutOfRange) || q.wasMoved(&f.FetchPartition)):
@@ -141,7 +172,7 @@ func (c *Consumer) distribute(fetches kgo.Fetches) error {
 		case f.Err != nil:
 			c.err = fmt.Errorf("fetch %v: %w", p, f.Err)
 		case q != nil && len(f.Records) > 0:
-			q.raiseEnd(f.LastStableOffset)
+			q.raiseEnd(f.HighWatermark)
 			q.next = f.Records[len(f.Records)-1].Offset + 1
 			if len(q.records) > 0 {
 				q.records = append(q.records, f.Records...)
@@ -224,7 +255,7 @@ func (q *Queue) empty() []*kgo.Record {
 	return records
 }
 
-// End returns the highest known end of the partition's committed records.
+// End returns the highest known end of the partition, including the records behind an open transaction.
 func (q *Queue) End() int64 { return q.end.Load() }
 
 // raiseEnd reports whether the end has grown.
@@ -236,5 +267,20 @@ func (q *Queue) raiseEnd(end int64) bool {
 	}
 }
 
-// Commit sets the offset that is sent to the group within about a second.
-func (q *Queue) Commit(offset int64) { q.commit.Store(offset) }
+// Staleness returns the age of the leader's last confirmation of End.
+func (q *Queue) Staleness() time.Duration {
+	return time.Since(q.added) - time.Duration(q.confirmed.Load())
+}
+
+// Commit sets the offset and the leader epoch that are sent to the group within about a second.
+func (q *Queue) Commit(offset int64, epoch int32) {
+	q.commitMu.Lock()
+	defer q.commitMu.Unlock()
+	q.commit.Next, q.commit.Epoch = offset, epoch
+}
+
+func (q *Queue) toCommit() Position {
+	q.commitMu.Lock()
+	defer q.commitMu.Unlock()
+	return q.commit
+}

@@ -6,44 +6,34 @@ package kafkaclient
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 const (
-	commitEvery = time.Second
-	// endsEvery and renewEvery count ticks of commitEvery. Offsets are committed again even if they are unchanged, because Kafka expires
-	// those of a group without members.
-	endsEvery, renewEvery = 5, 600
+	commitEvery, endsEvery = time.Second, time.Second
+	// renewEvery counts ticks of commitEvery. Offsets are committed again even if they are unchanged, because Kafka expires those of a
+	// group without members.
+	renewEvery = 600
+	// endsLimit keeps a partition without a leader from delaying the others.
+	endsLimit = 5 * time.Second
 	// lastCommitLimit is how long closing may wait for the last commit.
 	lastCommitLimit = time.Second
 )
 
-func (c *Consumer) monitor(ctx context.Context) {
-	ticker := time.NewTicker(commitEvery)
-	defer ticker.Stop()
-	sent := map[Partition]int64{}
-	var commitFailed, endsFailed bool
-	// warn reports only the first of a series of failures.
-	warn := func(failed *bool, err error) {
-		if err != nil && !*failed && ctx.Err() == nil {
-			c.config.Warn(err)
-		}
-		*failed = err != nil
-	}
-	for tick := 1; ctx.Err() == nil; tick++ {
-		select {
-		case <-ctx.Done():
-			continue
-		case <-ticker.C:
-		}
+func (c *Consumer) keepCommitting(ctx context.Context) {
+	sent, due := map[Partition]Position{}, time.Time{}
+	for tick := 1; clock.Wait(ctx, commitEvery) == nil; tick++ {
 		if tick%renewEvery == 0 {
 			clear(sent)
 		}
-		warn(&commitFailed, c.commitChanged(ctx, sent))
-		if tick%endsEvery == 0 {
-			warn(&endsFailed, c.followEnds(ctx))
+		if err := c.commitChanged(ctx, sent); err != nil && ctx.Err() == nil && time.Now().After(due) {
+			due = time.Now().Add(remindEvery)
+			c.config.Warn(err)
 		}
 	}
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastCommitLimit)
@@ -60,15 +50,15 @@ func (c *Consumer) allQueues() map[Partition]*Queue {
 }
 
 // commitChanged commits the offsets that differ from those in sent, and adds them there.
-func (c *Consumer) commitChanged(ctx context.Context, sent map[Partition]int64) error {
+func (c *Consumer) commitChanged(ctx context.Context, sent map[Partition]Position) error {
 	if c.config.Group == "" {
 		return nil
 	}
-	changed := map[Partition]int64{}
+	changed := map[Partition]Position{}
 	for p, q := range c.allQueues() {
 		old, ok := sent[p]
-		if offset := q.commit.Load(); offset >= 0 && (!ok || offset != old) {
-			changed[p] = offset
+		if at := q.toCommit(); at.Next >= 0 && (!ok || at != old) {
+			changed[p] = at
 		}
 	}
 	if err := Commit(ctx, c.Client, c.config.Group, changed); err != nil {
@@ -78,14 +68,26 @@ func (c *Consumer) commitChanged(ctx context.Context, sent map[Partition]int64) 
 	return nil
 }
 
-// followEnds keeps the backlog current while nothing is fetched because of back-pressure.
-func (c *Consumer) followEnds(ctx context.Context) error {
-	queues := c.allQueues()
-	ends, err := Offsets(ctx, c.Client, slices.Collect(maps.Keys(queues)), Latest)
-	for p, q := range queues {
-		if q.raiseEnd(ends[p]) {
-			c.config.Wake()
+// followEnds keeps the backlog current while nothing is fetched, because of back-pressure or an open transaction, and reports a partition
+// whose leader does not answer.
+func (c *Consumer) followEnds(ctx context.Context) {
+	for due := time.Now(); clock.Wait(ctx, endsEvery) == nil; {
+		queues, asked := c.allQueues(), time.Now()
+		limited, cancel := context.WithTimeout(ctx, endsLimit)
+		ends, err := listOffsets(limited, c.Client, slices.Collect(maps.Keys(queues)), Latest, uncommitted)
+		cancel()
+		for p, q := range queues {
+			end, ok := ends[p]
+			switch silent := q.Staleness() >= OutageAfter; {
+			case ok:
+				grown := q.raiseEnd(end)
+				if q.confirmed.Store(int64(asked.Sub(q.added))); grown || silent {
+					c.config.Wake()
+				}
+			case silent && ctx.Err() == nil && time.Now().After(due):
+				due = time.Now().Add(remindEvery)
+				c.config.Warn(fmt.Errorf("the Kafka partition %v has no reachable leader: %w", p, err))
+			}
 		}
 	}
-	return err
 }

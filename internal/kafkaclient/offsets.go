@@ -6,6 +6,7 @@ package kafkaclient
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -66,15 +67,24 @@ const (
 	Latest   = -1
 )
 
+// The isolation levels of a request.
+const uncommitted, committed = 0, 1
+
+var errLeftOut = errors.New("the brokers left out a partition")
+
 // Offsets returns the offset of each partition's first record from a time on, in milliseconds since the Unix epoch, or -1 if there is none.
 // Together with an error, it returns the offsets that it did get.
 func Offsets(ctx context.Context, client *kgo.Client, partitions []Partition, at int64) (map[Partition]int64, error) {
+	return listOffsets(ctx, client, partitions, at, committed)
+}
+
+func listOffsets(ctx context.Context, client *kgo.Client, partitions []Partition, at int64, isolation int8) (map[Partition]int64, error) {
 	offsets := map[Partition]int64{}
 	if len(partitions) == 0 {
 		return offsets, nil
 	}
 	request := kmsg.NewPtrListOffsetsRequest()
-	request.IsolationLevel = 1 // read_committed
+	request.IsolationLevel = isolation
 	for topic, numbers := range byTopic(partitions) {
 		t := kmsg.ListOffsetsRequestTopic{Topic: topic}
 		for _, number := range numbers {
@@ -97,7 +107,7 @@ func Offsets(ctx context.Context, client *kgo.Client, partitions []Partition, at
 		}
 	}
 	if err == nil && len(offsets) < len(partitions) {
-		err = errors.New("the brokers left out a partition")
+		err = errLeftOut
 	}
 	if err != nil {
 		return offsets, fmt.Errorf("list offsets: %w", err)
@@ -105,16 +115,17 @@ func Offsets(ctx context.Context, client *kgo.Client, partitions []Partition, at
 	return offsets, nil
 }
 
-// Bounds are the offsets that a partition has: from First up to, but not including, End.
-type Bounds struct{ First, End int64 }
+// Bounds are the offsets that a partition has: from First up to, but not including, High. Those from End on wait for an open
+// transaction.
+type Bounds struct{ First, End, High int64 }
 
 // ErrOutOfRange says that a partition does not have the offset at which it should be read.
-var ErrOutOfRange = errors.New("retention has removed records that were not read, or the partition was truncated")
+var ErrOutOfRange = errors.New("records have been lost to retention, a truncation or a deletion")
 
 // Check returns an error that wraps [ErrOutOfRange] if reading cannot continue at offset.
 func (b Bounds) Check(p Partition, offset int64) error {
-	if offset < b.First || offset > b.End {
-		return fmt.Errorf("the next offset of %v is %d, but the partition begins at %d and ends at %d: %w", p, offset, b.First, b.End, ErrOutOfRange)
+	if offset < b.First || offset > b.High {
+		return fmt.Errorf("the next offset of %v is %d, but the partition begins at %d and ends at %d: %w", p, offset, b.First, b.High, ErrOutOfRange)
 	}
 	return nil
 }
@@ -128,16 +139,20 @@ func BoundsOf(ctx context.Context, client *kgo.Client, partitions []Partition) (
 			return err
 		}
 		ends, err := Offsets(ctx, client, partitions, Latest)
+		if err != nil {
+			return err
+		}
+		highs, err := listOffsets(ctx, client, partitions, Latest, uncommitted)
 		for p, end := range ends {
-			bounds[p] = Bounds{firsts[p], max(firsts[p], end)}
+			bounds[p] = Bounds{firsts[p], max(firsts[p], end), highs[p]}
 		}
 		return err
 	})
 }
 
 // Committed returns the offsets that a group has committed. It leaves out the partitions that have none.
-func Committed(ctx context.Context, client *kgo.Client, group string, partitions []Partition) (map[Partition]int64, error) {
-	offsets := map[Partition]int64{}
+func Committed(ctx context.Context, client *kgo.Client, group string, partitions []Partition) (map[Partition]Position, error) {
+	offsets := map[Partition]Position{}
 	if len(partitions) == 0 {
 		return offsets, nil
 	}
@@ -157,7 +172,7 @@ func Committed(ctx context.Context, client *kgo.Client, group string, partitions
 					return err
 				}
 				if p.Offset >= 0 {
-					offsets[Partition{t.Topic, p.Partition}] = p.Offset
+					offsets[Partition{t.Topic, p.Partition}] = Position{p.Offset, p.LeaderEpoch, topicOfNote(p.Metadata)}
 				}
 			}
 		}
@@ -170,14 +185,14 @@ func Committed(ctx context.Context, client *kgo.Client, group string, partitions
 }
 
 // Commit stores offsets for a group without joining it. The brokers refuse that while the group has members.
-func Commit(ctx context.Context, client *kgo.Client, group string, offsets map[Partition]int64) error {
+func Commit(ctx context.Context, client *kgo.Client, group string, offsets map[Partition]Position) error {
 	if len(offsets) == 0 {
 		return nil
 	}
 	topics := map[string][]kmsg.OffsetCommitRequestTopicPartition{}
-	for partition, offset := range offsets {
+	for partition, at := range offsets {
 		p := kmsg.NewOffsetCommitRequestTopicPartition()
-		p.Partition, p.Offset = partition.Number, offset
+		p.Partition, p.Offset, p.LeaderEpoch, p.Metadata = partition.Number, at.Next, at.Epoch, new(topicNote+hex.EncodeToString(at.Topic[:]))
 		topics[partition.Topic] = append(topics[partition.Topic], p)
 	}
 	request := kmsg.NewPtrOffsetCommitRequest()

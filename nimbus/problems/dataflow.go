@@ -36,6 +36,7 @@ func (l check) dataflow(t *Topology) {
 		l.straggler(t, s)
 	}
 	for i := range d.Stages {
+		l.unreachableSource(t, &d.Stages[i])
 		if stage := &d.Stages[i]; stage.Bottleneck && !slices.ContainsFunc(t.Stragglers, func(s Straggler) bool { return s.Component == stage.ID }) {
 			l.bottleneck(t, stage)
 		}
@@ -59,7 +60,11 @@ func (l check) halted(t *Topology, r *monitor.Replica, alone bool) {
 
 func (l check) checkpoints(t *Topology, r *monitor.Replica, replicated bool) {
 	limit := max(r.TimeoutMillis, checkpointPatience.Milliseconds())
-	if r.WaitMillis < limit/2 {
+	warnAt := max(limit/3, checkpointPatience.Milliseconds()/2)
+	if r.Phase == monitor.Running {
+		warnAt = limit / 4
+	}
+	if r.WaitMillis < warnAt {
 		return
 	}
 	p := monitor.Problem{
@@ -75,6 +80,16 @@ func (l check) checkpoints(t *Topology, r *monitor.Replica, replicated bool) {
 		p.Severity = monitor.Critical
 	}
 	l.add(t, p)
+}
+
+func (l check) unreachableSource(t *Topology, s *monitor.Stage) {
+	if s.Unreachable > 0 {
+		l.add(t, monitor.Problem{
+			Kind: "source-unreachable", Severity: monitor.Critical, Where: monitor.Where{Component: s.ID}, What: "source " + s.ID + " cannot reach its input",
+			Why:    fmt.Sprintf("there is no answer for %d of its %d splits, so its backlog is unknown", s.Unreachable, s.Splits),
+			Advice: "check the system that it reads from, and the network; the stage's error has the cause",
+		})
+	}
 }
 
 func (l check) bottleneck(t *Topology, s *monitor.Stage) {

@@ -28,9 +28,10 @@ func TestProblemsOfDataflows(t *testing.T) {
 	}{
 		"busy, and nothing is acked":  {replicas: replicas{replica(1, monitor.Running, 1)}},
 		"ended":                       {replicas: replicas{replica(1, monitor.Ended, 0)}},
-		"a short recovery":            {replicas: replicas{replica(1, monitor.Recovering, 29)}},
+		"a short recovery":            {replicas: replicas{replica(1, monitor.Recovering, 19)}},
+		"a long recovery":             {replicas: replicas{replica(1, monitor.Recovering, 20)}, want: "warning: the dataflow commits no checkpoints"},
 		"a start, with a short limit": {replicas: replicas{{Phase: monitor.Starting, WaitMillis: 15_000, TimeoutMillis: 1000}}},
-		"a slow checkpoint":           {replicas: replicas{replica(1, monitor.Running, 30)}, want: "warning: the dataflow commits no checkpoints"},
+		"a slow checkpoint":           {replicas: replicas{replica(1, monitor.Running, 15)}, want: "warning: the dataflow commits no checkpoints"},
 		"a loop of errors": {
 			replicas: replicas{replica(1, monitor.Recovering, 60)}, erred: true,
 			want: "critical: the dataflow commits no checkpoints; warning: stage count reported an error",

@@ -71,7 +71,7 @@ func boundStage(s *monitor.Stage) {
 	}
 	r := &s.Records
 	within(maxTasks, &s.Tasks, &s.Reporting)
-	within(maxCount, &r.In, &r.Out, &r.Late, &r.Rejected, &r.Future, &s.Cached, &s.Splits, s.Backlog)
+	within(maxCount, &r.In, &r.Out, &r.Late, &r.Rejected, &r.Future, &s.Cached, &s.Splits, &s.Unreachable, s.Backlog)
 	within(maxCount, &s.InRate, &s.OutRate, &s.Load)
 	within(1, &s.Busy, &s.Blocked)
 	s.Progress = boundProgress(s.Progress)

@@ -168,6 +168,8 @@ type Stage struct {
 	// Splits counts the splits of a source that have not ended, and Backlog the unread records of those that know their number.
 	Splits  int64  `json:"splits,omitempty"`
 	Backlog *int64 `json:"backlog,omitempty"`
+	// Unreachable counts the splits whose system does not answer. Backlog is nil if there are any.
+	Unreachable int64 `json:"unreachable,omitempty"`
 }
 
 // Add includes further tasks of the same stage. It changes nothing that part points to.
@@ -183,9 +185,12 @@ func (s *Stage) Add(part *Stage) {
 	s.Reporting, s.Cached, s.Splits = s.Reporting+part.Reporting, s.Cached+part.Cached, s.Splits+part.Splits
 	s.InRate, s.OutRate, s.Load = s.InRate+part.InRate, s.OutRate+part.OutRate, s.Load+part.Load
 	s.Busy, s.Blocked = max(s.Busy, part.Busy), max(s.Blocked, part.Blocked)
-	if s.Backlog == nil {
+	switch s.Unreachable += part.Unreachable; {
+	case s.Unreachable > 0:
+		s.Backlog = nil
+	case s.Backlog == nil:
 		s.Backlog = part.Backlog
-	} else if part.Backlog != nil {
+	case part.Backlog != nil:
 		s.Backlog = new(*s.Backlog + *part.Backlog)
 	}
 }

@@ -8,7 +8,6 @@ package dataflow
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,24 +15,12 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/e2e/dataflow/rig"
 	"github.com/gust-stream/gust/internal/state/backup"
-	"github.com/gust-stream/gust/internal/testbed"
 )
-
-func (j *job) state(args ...string) {
-	j.t.Helper()
-	gust, err := testbed.Binary()
-	j.Must(err)
-	cmd := exec.CommandContext(j.t.Context(), gust, append([]string{"state"}, args...)...)
-	cmd.Env = append(cmd.Environ(), "STORM_CONF_DIR="+filepath.Join(j.Dir, "conf"))
-	if out, err := cmd.CombinedOutput(); err != nil {
-		j.t.Fatalf("%v: %v\n%s", args, err, out)
-	}
-}
 
 func TestExactAfterARestore(t *testing.T) {
 	old, dir := submit(t, rig.Start(t, rig.Options{Supervisors: []string{"one", "two"}}), "sums", ""), t.TempDir()
 	for range 20 { // Checkpoints follow each other so closely that some exports fall into one.
-		old.state("export", old.name, dir)
+		old.StateCommand("export", old.name, dir)
 	}
 	old.progress()
 	old.Must(old.Crash())
@@ -50,7 +37,7 @@ func TestExactAfterARestore(t *testing.T) {
 	first := reference()[slices.IndexFunc(reference(), func(l string) bool { return strings.HasPrefix(l, "window 100ms at 0,") })]
 
 	j := &job{Cluster: rig.Start(t, rig.Options{Supervisors: []string{"one", "two"}}), t: t, name: "restored", dir: old.dir}
-	j.state("import", j.name, dir)
+	j.StateCommand("import", j.name, dir)
 	j.Must(j.submit(""))
 	j.Must(os.WriteFile(filepath.Join(j.dir, finishFile), nil, 0o600))
 	got, read, want := map[string]int{}, map[string]bool{}, reference()

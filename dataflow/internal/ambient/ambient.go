@@ -18,8 +18,10 @@ type Worker struct {
 	// Topology is the topology's id, and Conf is its configuration.
 	Topology string
 	Conf     config.Conf
-	// Origin tells this submit or local run from those of other jobs with the same name. A restart of the process does not change it.
+	// Origin distinguishes this job from others with the same name. A restart of the process does not change it.
 	Origin string
+	// Home identifies the place of the job's state, and differs for a copy of it. Load changes with each import. Either may be empty.
+	Home, Load string
 	// Resources is the directory in which child processes run, and Pids the one in which they note their process ids.
 	Resources, Pids string
 	// KillWait is the time between asking a child process to end and killing it. If it is 0, the conf decides.

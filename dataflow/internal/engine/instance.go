@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/recovery"
+	"github.com/gust-stream/gust/stateapi"
 )
 
 // instance is an operator with its context. It outlives its attempt if that ends with a last checkpoint.
@@ -49,6 +50,19 @@ func (o *instance) Now() time.Time {
 		return now()
 	}
 	return o.engine.driver.now()
+}
+
+// Confirm implements graph.Confirmer. Only a change reaches the replica hosts, which know of a successor on another machine. A recovery
+// drops this one if a crash leaves it prepared, because no source prepares before all operators are open.
+func (o *instance) Confirm() error {
+	t := o.task
+	txid := t.attempt.txid.At(t.attempt.txid.Checkpoint() + 1)
+	var batch stateapi.Batch
+	batch.Put([]byte(keyTxID), txid.Append(nil))
+	if err := t.store.Prepare(int64(txid), batch.Bytes()); err != nil {
+		return fmt.Errorf("confirm that the task has not been replaced: %w", err)
+	}
+	return t.store.Rollback()
 }
 
 func (o *instance) Wake() {

@@ -90,6 +90,12 @@ type Context interface {
 	Log() *zap.Logger
 }
 
+// Confirmer is a Context whose task can be replaced by another process.
+type Confirmer interface {
+	// Confirm returns an error if that has happened. It may be called only in the Open of a sink.
+	Confirm() error
+}
+
 // State reads the committed state of a task. An operator keeps every changed entry, and a mark for every deleted one, in its cache until
 // the checkpoint that contains the change is committed. It therefore never needs to read uncommitted data, and never reads an entry that a
 // commit is changing.
@@ -112,12 +118,15 @@ type Report struct {
 	Splits []Split
 }
 
+// Unreachable is the backlog of a split that cannot be read at present.
+const Unreachable = -2
+
 // Split is the state of one split of a source.
 type Split struct {
 	ID string
 	// Frontier is the time before which the split has finished everything.
 	Frontier int64
-	// Backlog is the number of records that the split has not read yet, or -1 if that is unknown.
+	// Backlog is the number of records that the split has not read yet, -1 if that is unknown, or Unreachable.
 	Backlog     int64
 	Idle, Ended bool
 }

@@ -86,6 +86,8 @@ func (g *gauges) render(stats engine.Stats, now time.Time) *monitor.DataflowGaug
 			part.Splits, splits[t.Stage] = part.Splits+1, append(splits[t.Stage], g.split(t.Stage, s))
 			if s.Backlog >= 0 {
 				part.Backlog = new(*cmp.Or(part.Backlog, new(int64)) + s.Backlog)
+			} else if s.Backlog == graph.Unreachable {
+				part.Unreachable++
 			}
 		}
 		out.Stages[t.Stage].Add(part)

@@ -119,3 +119,14 @@ func TestGaugesMeasureTheWaitForACommit(t *testing.T) {
 		}
 	}
 }
+
+func TestOneUnreachableSplitMakesTheBacklogUnknown(t *testing.T) {
+	t.Parallel()
+	var stats engine.Stats
+	for i, backlog := range []int64{0, graph.Unreachable, 0} {
+		stats.Tasks = append(stats.Tasks, engine.TaskStats{Index: i, Report: graph.Report{Splits: []graph.Split{{Backlog: backlog}}}})
+	}
+	if s := timedGauges(twice()).render(stats, time.Unix(10, 0)).Stages[0]; s.Backlog != nil || s.Unreachable != 1 {
+		t.Errorf("got %+v", s)
+	}
+}

@@ -47,6 +47,7 @@ func (j *Job) Run(ctx context.Context, o local.Options, progress, summary io.Wri
 		return sum, err
 	}
 	defer func() { err = errors.Join(err, server.Stop()) }()
+	here.Home = localHome(o.StateDir)
 	abandoned, err := abandonedStates(g, server.Store().Namespaces())
 	if err != nil {
 		return sum, fmt.Errorf("cannot continue from the checkpoint in %s: %w", o.StateDir, err)

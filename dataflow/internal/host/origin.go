@@ -10,11 +10,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
+	"syscall"
 
 	"github.com/gust-stream/gust/config"
 )
 
-// clusterOrigin identifies a submit. A topology's id has the second of its submit, which two clusters can have in common.
+// clusterOrigin identifies a submit to a Nimbus that provides no identity. A topology's id has the second of its submit, which
+// two clusters can have in common.
 func clusterOrigin(topologyID string, conf config.Conf) string {
 	return origin("cluster", topologyID, fmt.Sprint(conf.Strings(config.NimbusSeeds)))
 }
@@ -31,6 +34,16 @@ func localOrigin(stateDir string) (string, error) {
 		return "", fmt.Errorf("find the working directory: %w", err)
 	}
 	return origin("local", machine, dir), nil
+}
+
+// localHome identifies a state directory by its inode, which a rename keeps and a copy does not. It returns "" if there is none.
+func localHome(stateDir string) string {
+	if info, err := os.Stat(stateDir); err == nil {
+		if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+			return strconv.FormatUint(stat.Ino, 10)
+		}
+	}
+	return ""
 }
 
 func origin(parts ...string) string {

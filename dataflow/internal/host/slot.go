@@ -5,6 +5,7 @@ package host
 // This file runs the tasks of one slot as the engine of a Go worker.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,7 @@ import (
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/stateapi/client"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/worker"
 )
 
@@ -79,7 +81,8 @@ func (j *Job) newSlot(setup worker.Setup) (*slot, error) {
 	s.mesh = mesh.New(mesh.Config{Job: fmt.Sprintf("%s/%d", setup.TopologyID, l.replica), Self: s.self, Guard: guard, Log: s.log})
 	name := setup.Conf.String(config.TopologyName, j.Graph.Name)
 	here := ambient.Worker{Topology: setup.TopologyID, Conf: setup.Conf, Resources: setup.Resources, Pids: setup.Pids, KillWait: setup.KillGrace}
-	here.Origin = clusterOrigin(setup.TopologyID, setup.Conf)
+	here.Home, here.Load = setup.Conf.String(topology.IdentityKey, ""), setup.Conf.String(topology.LoadKey, "")
+	here.Origin = cmp.Or(here.Home, clusterOrigin(setup.TopologyID, setup.Conf))
 	s.engine = engine.New(engine.Config{
 		Graph: ambient.Surround(j.Graph, here, s.report), Name: name, Replica: l.replica, Self: s.self, Incarnation: rand.Uint64(),
 		Network: s.mesh, Retry: true, Report: s.report, Log: s.log,

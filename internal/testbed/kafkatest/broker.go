@@ -27,6 +27,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"software.sslmate.com/src/go-pkcs12"
 
+	"github.com/gust-stream/gust/internal/kafkaclient"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -47,9 +48,11 @@ type Options struct {
 	Java []string
 	// Properties has further lines for the broker's configuration.
 	Properties []string
+	// Jars is the result of [Jars], which is the default, or of [OlderJars].
+	Jars string
 }
 
-// Broker is a cluster of one broker.
+// Broker is a cluster of one broker, or the result of [StartCluster].
 type Broker struct {
 	// Process is replaced by Restart.
 	*testbed.Process
@@ -61,18 +64,33 @@ type Broker struct {
 	// Client is connected to Plain. It produces to the partition that a record names.
 	Client *kgo.Client
 
+	// Nodes has the brokers of a cluster, whose IDs count from 1.
+	Nodes []*Broker
+
 	command testbed.Command
+	// link is set for a cluster, and unlink closes it.
+	link   *kafkaclient.Link
+	unlink func()
 }
 
 // Start starts a broker that ends with this process at the latest, and waits until it answers.
 func Start(ctx context.Context, o Options) (*Broker, error) {
-	jars, err := Jars()
+	ports, err := testbed.Ports(portsPerBroker)
 	if err != nil {
 		return nil, err
 	}
-	ports, err := testbed.Ports(4)
-	if err != nil {
-		return nil, err
+	return start(ctx, o, ports)
+}
+
+// portsPerBroker counts a broker's listeners, of which the controller's is the last.
+const portsPerBroker = 4
+
+func start(ctx context.Context, o Options, ports []int) (_ *Broker, err error) {
+	jars := o.Jars
+	if jars == "" {
+		if jars, err = Jars(); err != nil {
+			return nil, err
+		}
 	}
 	host := cmp.Or(o.Host, "127.0.0.1")
 	at := func(i int) string { return fmt.Sprint(host, ":", ports[i]) }
@@ -106,6 +124,9 @@ func Start(ctx context.Context, o Options) (*Broker, error) {
 }
 
 func (b *Broker) newClient() (*kgo.Client, error) {
+	if b.link != nil {
+		return b.link.NewClient(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	}
 	return kgo.NewClient(kgo.SeedBrokers(b.Plain), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(100*time.Millisecond))
 }
 
@@ -129,7 +150,10 @@ func (b *Broker) Restart(ctx context.Context) error {
 
 // Close kills the broker.
 func (b *Broker) Close() {
-	b.Client.Close()
+	if b.Client.Close(); b.link != nil {
+		b.unlink()
+	}
+	closeAll(b.Nodes)
 	if b.Process != nil {
 		b.Kill()
 	}
@@ -188,6 +212,11 @@ func writeKeys(dir, host string) error {
 // Jars returns the directory in which Kafka is laid out.
 func Jars() (string, error) {
 	return testbed.Find("GUST_KAFKA", "build/kafka", "broker", "make kafka")
+}
+
+// OlderJars returns the directory in which Kafka 3.9 is laid out.
+func OlderJars() (string, error) {
+	return testbed.Find("", "build/kafka-3", "broker", "make kafka-older")
 }
 
 // Need states that the test needs Kafka.

@@ -5,8 +5,11 @@ package kafkatest
 // This file changes, fills and reads topics.
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -17,13 +20,17 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
-// CreateTopic creates a topic without a retention time, and waits until its partitions have a leader.
-func (b *Broker) CreateTopic(ctx context.Context, topic string, partitions int32) error {
+// CreateTopic creates a topic without a retention time, and waits until its partitions have a leader. A setting is KEY=VALUE.
+func (b *Broker) CreateTopic(ctx context.Context, topic string, partitions int32, settings ...string) error {
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Topics = []kmsg.CreateTopicsRequestTopic{{
-		Topic: topic, NumPartitions: partitions, ReplicationFactor: 1,
+		Topic: topic, NumPartitions: partitions, ReplicationFactor: int16(max(len(b.Nodes), 1)),
 		Configs: []kmsg.CreateTopicsRequestTopicConfig{{Name: "retention.ms", Value: new("-1")}},
 	}}
+	for _, setting := range settings {
+		key, value, _ := strings.Cut(setting, "=")
+		request.Topics[0].Configs = append(request.Topics[0].Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
+	}
 	response, err := request.RequestWith(ctx, b.Client)
 	if err == nil {
 		err = kerr.ErrorForCode(response.Topics[0].ErrorCode)
@@ -32,6 +39,16 @@ func (b *Broker) CreateTopic(ctx context.Context, topic string, partitions int32
 		return fmt.Errorf("create the topic %s: %w", topic, err)
 	}
 	return b.awaitPartitions(ctx, topic, partitions)
+}
+
+// RecreateTopic deletes a topic, and creates another of the same name.
+func (b *Broker) RecreateTopic(ctx context.Context, topic string, partitions int32) error {
+	request := &kmsg.DeleteTopicsRequest{TimeoutMillis: 60_000, Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: &topic}}}
+	if _, err := request.RequestWith(ctx, b.Client); err != nil {
+		return fmt.Errorf("delete the topic %s: %w", topic, err)
+	}
+	b.Client.PurgeTopicsFromClient(topic)
+	return b.CreateTopic(ctx, topic, partitions)
 }
 
 // GrowTopic raises the number of a topic's partitions.
@@ -50,9 +67,24 @@ func (b *Broker) GrowTopic(ctx context.Context, topic string, partitions int32) 
 
 func (b *Broker) awaitPartitions(ctx context.Context, topic string, count int32) error {
 	return testbed.Await(ctx, "the partitions of "+topic, 20*time.Millisecond, func() (bool, error) {
+		for _, node := range b.Nodes { // each learns of the change by itself
+			if found, err := describe(ctx, node.Client.SeedBrokers()[0], topic); err != nil || len(found.Partitions) != int(count) {
+				return false, node.Ended()
+			}
+		}
 		bounds, err := b.bounds(ctx, topic)
 		return err == nil && len(bounds) == int(count), b.Ended()
 	})
+}
+
+func describe(ctx context.Context, from kmsg.Requestor, topic string) (*kmsg.MetadataResponseTopic, error) {
+	response, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}).RequestWith(ctx, from)
+	if err != nil {
+		return nil, err
+	}
+	found := &response.Topics[0]
+	slices.SortFunc(found.Partitions, func(a, b kmsg.MetadataResponseTopicPartition) int { return cmp.Compare(a.Partition, b.Partition) })
+	return found, kerr.ErrorForCode(found.ErrorCode)
 }
 
 func (b *Broker) bounds(ctx context.Context, topic string) (map[kafkaclient.Partition]kafkaclient.Bounds, error) {
@@ -120,7 +152,7 @@ func (b *Broker) ReadCommitted(ctx context.Context, topic string) ([]*kgo.Record
 
 // fetch sends one request. Unlike a consumer, it also returns the offset after aborted records.
 func (b *Broker) fetch(ctx context.Context, p kafkaclient.Partition, offset int64) ([]*kgo.Record, int64, error) {
-	ids, err := kafkaclient.Partitions(ctx, b.Client, []string{p.Topic})
+	topic, err := describe(ctx, b.Client, p.Topic)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -128,8 +160,8 @@ func (b *Broker) fetch(ctx context.Context, p kafkaclient.Partition, offset int6
 	part.Partition, part.FetchOffset, part.PartitionMaxBytes = p.Number, offset, 8<<20
 	request := kmsg.NewPtrFetchRequest()
 	request.IsolationLevel = 1
-	request.Topics = []kmsg.FetchRequestTopic{{Topic: p.Topic, TopicID: ids[p], Partitions: []kmsg.FetchRequestTopicPartition{part}}}
-	response, err := request.RequestWith(ctx, b.Client.Broker(1))
+	request.Topics = []kmsg.FetchRequestTopic{{Topic: p.Topic, TopicID: topic.TopicID, Partitions: []kmsg.FetchRequestTopicPartition{part}}}
+	response, err := request.RequestWith(ctx, b.Client.Broker(int(topic.Partitions[p.Number].Leader)))
 	if err != nil {
 		return nil, 0, err
 	}

@@ -41,7 +41,10 @@ type Config struct {
 	Latest bool
 	// SkipRemoved continues at the beginning of a partition that no longer has the group's offset, for example because of retention.
 	// By default, the task reports an error and does not read that partition until the offset is corrected.
+	// A truncated partition continues where it was cut. A topic that was created again is always read from its beginning.
 	SkipRemoved bool
+	// SkipTombstones leaves out the records that have no value. By default they are emitted, with a nil value.
+	SkipTombstones bool
 	// MaxUncommitted limits the records that a partition emits, counted from its oldest one that is not acked. The default is 100,000.
 	MaxUncommitted int
 	// MaxRetries is how often a failed tuple is emitted again before the spout reports it and gives it up. The default, 0, means no limit.

@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/kafkaclient"
 	"github.com/gust-stream/gust/internal/testbed"
@@ -93,13 +95,20 @@ func (f *fixture) produce(partition int32, values ...string) {
 	must(f.t, f.Produce(f.t.Context(), f.Topics, partition, values...))
 }
 
+func (f *fixture) commit(at kafkaclient.Position) {
+	f.t.Helper()
+	must(f.t, kafkaclient.Retry(f.t.Context(), func(ctx context.Context) error {
+		return kafkaclient.Commit(ctx, f.Client, f.Group, map[kafkaclient.Partition]kafkaclient.Position{{Topic: f.Topics}: at})
+	}))
+}
+
 func (f *fixture) awaitOffset(want int64) {
 	f.t.Helper()
 	p := kafkaclient.Partition{Topic: f.Topics}
 	patient.Until(f.t, fmt.Sprint("the offset ", want), func() bool {
 		offsets, err := kafkaclient.Committed(f.t.Context(), f.Client, f.Group, []kafkaclient.Partition{p})
 		must(f.t, err)
-		return offsets[p] == want
+		return offsets[p].Next == want
 	})
 }
 
@@ -111,6 +120,7 @@ func TestSpout(t *testing.T) {
 	t.Cleanup(broker.Close)
 	for name, test := range map[string]func(*fixture){
 		"replays": replays, "latest": latest, "removed": removed, "retries": givesUp, "blocked": blocked, "worker": inAWorker,
+		"recreated": recreated, "unstable": unstable, "tombstones": tombstones,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -157,15 +167,52 @@ func latest(f *fixture) {
 
 func removed(f *fixture) {
 	f.produce(0, "a", "b", "c")
-	must(f.t, kafkaclient.Retry(f.t.Context(), func(ctx context.Context) error {
-		return kafkaclient.Commit(ctx, f.Client, f.Group, map[kafkaclient.Partition]int64{{Topic: f.Topics}: 1})
-	}), f.DeleteRecords(f.t.Context(), f.Topics, 0, 2))
+	f.commit(kafkaclient.Position{Next: 1, Epoch: kafkaclient.NoEpoch})
+	must(f.t, f.DeleteRecords(f.t.Context(), f.Topics, 0, 2))
 	k := startTask(f.t, f.Config)
 	k.expectError("is 1, but the partition begins at 2")
 	k.expect()
 	k.Close()
 	f.SkipRemoved = true
 	startTask(f.t, f.Config).expect("c")
+}
+
+// recreated acks a tuple of the old topic late, so that its offset is committed for the new one.
+func recreated(f *fixture) {
+	f.produce(0, "old")
+	k := startTask(f.t, f.Config)
+	id := k.expect("old")[0]
+	must(f.t, f.RecreateTopic(f.t.Context(), f.Topics, 1))
+	f.produce(0, "a", "b")
+	k.Ack(id)
+	f.awaitOffset(1)
+	k.expect("a", "b")
+	k.expectError("created again")
+}
+
+// unstable starts at an offset behind an open transaction, as a consumer that read uncommitted records leaves it.
+func unstable(f *fixture) {
+	producer, err := kafkaclient.New(f.Cluster, kgo.TransactionalID(f.Group), kgo.TransactionTimeout(10*time.Minute))
+	must(f.t, err)
+	defer producer.Close()
+	must(f.t, producer.BeginTransaction(), producer.ProduceSync(f.t.Context(), &kgo.Record{Topic: f.Topics, Value: []byte("read")}).FirstErr())
+	must(f.t, f.GrowTopic(f.t.Context(), f.Topics, 2))
+	f.produce(0, "a")
+	f.produce(1, "other")
+	f.commit(kafkaclient.Position{Next: 1, Epoch: kafkaclient.NoEpoch})
+	k := startTask(f.t, f.Config)
+	k.expect("other")
+	must(f.t, producer.EndTransaction(f.t.Context(), kgo.TryCommit))
+	k.expect("a")
+	must(f.t, k.errors...)
+}
+
+func tombstones(f *fixture) {
+	f.SkipTombstones = true
+	must(f.t, f.Client.ProduceSync(f.t.Context(), &kgo.Record{Topic: f.Topics, Key: []byte("k")}).FirstErr())
+	f.produce(0, "")
+	startTask(f.t, f.Config).expect("")
+	f.awaitOffset(1)
 }
 
 func givesUp(f *fixture) {

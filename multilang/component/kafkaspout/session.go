@@ -6,6 +6,7 @@ package kafkaspout
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -34,7 +35,7 @@ func (s *spout) startSession() (*session, error) {
 	var wg sync.WaitGroup
 	wg.Go(func() { n.consumer.Run(ctx) })
 	wg.Go(func() {
-		taken := map[kafkaclient.Partition]bool{}
+		taken := map[kafkaclient.Partition]kafkaclient.TopicID{}
 		for {
 			if err := s.discover(ctx, n, taken); err != nil && ctx.Err() == nil {
 				n.warn(err)
@@ -49,7 +50,7 @@ func (s *spout) startSession() (*session, error) {
 	n.stop = func() {
 		cancel()
 		wg.Wait()
-		n.consumer.Client.Close()
+		n.consumer.Close()
 	}
 	return n, nil
 }
@@ -63,8 +64,11 @@ func (n *session) warn(err error) {
 }
 
 // discover starts the task's partitions that are not in taken, and adds them there.
-func (s *spout) discover(ctx context.Context, n *session, taken map[kafkaclient.Partition]bool) error {
+func (s *spout) discover(ctx context.Context, n *session, taken map[kafkaclient.Partition]kafkaclient.TopicID) error {
 	client := n.consumer.Client
+	if err := n.consumer.Link.Probe(ctx); err != nil {
+		return err
+	}
 	all, err := kafkaclient.Partitions(ctx, client, kafkaclient.List(s.Topics))
 	if err != nil {
 		return err
@@ -73,8 +77,13 @@ func (s *spout) discover(ctx context.Context, n *session, taken map[kafkaclient.
 		s.original = all
 	}
 	var fresh []kafkaclient.Partition
-	for p := range all {
-		if !taken[p] && p.Rank()%s.count == s.index {
+	for p, id := range all {
+		was, ok := taken[p]
+		if kafkaclient.Recreated(was, id) {
+			n.consumer.Fail(fmt.Errorf("the topic %q was deleted and created again", p.Topic))
+			return nil
+		}
+		if !ok && p.Rank()%s.count == s.index {
 			fresh = append(fresh, p)
 		}
 	}
@@ -86,33 +95,38 @@ func (s *spout) discover(ctx context.Context, n *session, taken map[kafkaclient.
 	if err != nil {
 		return err
 	}
-	starts := map[kafkaclient.Partition]int64{}
+	starts := map[kafkaclient.Partition]kafkaclient.Position{}
 	for p, b := range bounds {
-		offset, committed := offsets[p]
-		if _, original := s.original[p]; !committed && original && s.Latest {
-			offset = b.End
-		} else if !committed {
-			offset = b.First
+		at, committed := offsets[p]
+		if !committed {
+			at = kafkaclient.Position{Next: b.First, Epoch: kafkaclient.NoEpoch}
+			if id, original := s.original[p]; original && s.Latest && id == all[p] {
+				at.Next = b.End
+			}
 		}
-		if err := b.Check(p, offset); err != nil && !s.SkipRemoved {
+		start, err := kafkaclient.Resume(ctx, client, p, at, all[p], b)
+		switch {
+		case err == nil:
+		case !errors.Is(err, kafkaclient.ErrOutOfRange):
+			return err
+		case s.SkipRemoved || kafkaclient.Recreated(at.Topic, all[p]): // Kafka itself deletes a group's offsets with their topic
+			n.warn(fmt.Errorf("continuing at the offset %d: %w", start.Next, err))
+		default:
 			n.warn(fmt.Errorf("%w; set SkipRemoved, or reset the offset of the group %q", err, s.Group))
 			continue
-		} else if err != nil {
-			n.warn(fmt.Errorf("skipping to the beginning: %w", err))
-			offset = b.First
 		}
-		starts[p] = offset
+		starts[p] = start
 	}
 	// The first offsets are committed before any tuple is emitted. Otherwise a task that crashes early would choose a later end.
 	if err := kafkaclient.Retry(ctx, func(ctx context.Context) error { return kafkaclient.Commit(ctx, client, s.Group, starts) }); err != nil {
 		return err
 	}
-	for p, offset := range starts {
-		queue := n.consumer.Add(p, offset, bounds[p].End)
-		queue.Commit(offset)
-		taken[p] = true
+	for p, at := range starts {
+		queue := n.consumer.Add(p, at, bounds[p].High)
+		queue.Commit(at.Next, at.Epoch)
+		taken[p] = at.Topic
 		select {
-		case n.found <- &partition{queue: queue, acked: offset}:
+		case n.found <- &partition{queue: queue}:
 		case <-ctx.Done():
 			return ctx.Err()
 		}

@@ -53,8 +53,6 @@ type partition struct {
 	// fetched has the records that were taken from the queue and not emitted yet.
 	fetched []*kgo.Record
 	window  []*entry
-	// acked is the offset before which all records are done.
-	acked int64
 }
 
 // entry is a record in a window. Its record is nil once it is done.
@@ -62,6 +60,7 @@ type entry struct {
 	partition *partition
 	record    *kgo.Record
 	offset    int64
+	epoch     int32
 	failures  int
 	due       time.Time
 }
@@ -127,9 +126,9 @@ func (s *spout) read(p *partition, room int) (_ int, err error) {
 				return room, err
 			}
 		}
-		e := &entry{partition: p, record: p.fetched[0], offset: p.fetched[0].Offset}
+		e := &entry{partition: p, record: p.fetched[0], offset: p.fetched[0].Offset, epoch: p.fetched[0].LeaderEpoch}
 		p.fetched, p.window = p.fetched[1:], append(p.window, e)
-		if e.record.Attrs.IsControl() {
+		if e.record.Attrs.IsControl() || s.SkipTombstones && e.record.Value == nil {
 			e.finish()
 		} else {
 			s.emit(e)
@@ -185,11 +184,14 @@ func (s *spout) retry(e *entry) {
 func (e *entry) finish() {
 	p := e.partition
 	e.record = nil
+	var last *entry
 	for len(p.window) > 0 && p.window[0].record == nil {
-		p.acked = p.window[0].offset + 1
+		last = p.window[0]
 		p.window[0], p.window = nil, p.window[1:]
 	}
-	p.queue.Commit(p.acked)
+	if last != nil {
+		p.queue.Commit(last.offset+1, last.epoch)
+	}
 }
 
 // take removes and returns the pending record of a tuple. It returns nil for a tuple of an earlier session.

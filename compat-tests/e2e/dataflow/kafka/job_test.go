@@ -37,13 +37,38 @@ func TestMain(m *testing.M) {
 func build() *dataflow.Dataflow {
 	cluster, name := kafka.Brokers(rig.Setting("BROKER")), rig.Setting("NAME")
 	df := dataflow.New(name)
+	if ailment := rig.Setting("AILMENT"); ailment != "" {
+		return ailing(df, cluster, ailment)
+	}
 	df.CheckpointInterval, df.KeyGroups, df.Workers = 100*time.Millisecond, 4, 2
 	source := rig.WatchedSource[int64]{Source: kafka.Source(cluster, name+"-in", dataflow.JSON[int64]())}
 	numbers := dataflow.From(df, "in", source, dataflow.OutOfOrderness(0), dataflow.Tasks(2))
 	keyed := dataflow.KeyBy(numbers, func(n int64) int64 { return n % keys })
 	sums := dataflow.Aggregate(keyed, "sum", dataflow.Tumbling(window*time.Millisecond), dataflow.Sum(func(n int64) int64 { return n }))
 	lines := dataflow.Map(sums, func(r dataflow.Result[int64, int64]) string { return line(r.Start.UnixMilli(), r.Key, r.Value) })
+	if out := rig.Setting("OUT"); out != "" {
+		name = out
+	}
 	dataflow.To(lines, "out", rig.WatchedSink[string]{Sink: kafka.Sink(cluster, name+"-out", dataflow.Text())})
+	return df
+}
+
+// ailing completes a job that copies the times in the topic of its ailment, with the default timeouts.
+func ailing(df *dataflow.Dataflow, cluster kafka.Cluster, ailment string) *dataflow.Dataflow {
+	source := kafka.Source(cluster, ailment, dataflow.JSON[int64]())
+	if ailment == "silent-sink" {
+		source = dataflow.Slice([]int64{1})
+	}
+	times := dataflow.Map(dataflow.From(df, "in", source, dataflow.EventTime(time.UnixMilli, 0), dataflow.Tasks(1)), func(n int64) int64 {
+		switch ailment {
+		case "panic":
+			panic("boom")
+		case "stuck":
+			select {}
+		}
+		return n
+	})
+	dataflow.To(times, "out", kafka.Sink(cluster, "out", dataflow.JSON[int64]()), dataflow.Tasks(1))
 	return df
 }
 

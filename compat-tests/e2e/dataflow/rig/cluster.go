@@ -151,6 +151,18 @@ func Submit(ctx context.Context, s *gustcluster.Site, name string, settings map[
 	return nil
 }
 
+// StateCommand runs "gust state" with arguments.
+func (c *Cluster) StateCommand(args ...string) {
+	c.t.Helper()
+	gust, err := testbed.Binary()
+	c.Must(err)
+	cmd := exec.CommandContext(c.t.Context(), gust, append([]string{"state"}, args...)...)
+	cmd.Env = append(cmd.Environ(), "STORM_CONF_DIR="+filepath.Join(c.Dir, "conf"))
+	if out, err := cmd.CombinedOutput(); err != nil {
+		c.t.Fatalf("%v: %v\n%s", args, err, out)
+	}
+}
+
 // Kill kills a job, and waits until its workers have ended.
 func (c *Cluster) Kill(name string) {
 	c.t.Helper()
