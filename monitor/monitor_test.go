@@ -266,3 +266,14 @@ func TestHostilePeersKeepNoScrapeOut(t *testing.T) {
 		}
 	}
 }
+
+func TestASilentBoltHasNoCapacity(t *testing.T) {
+	t.Parallel()
+	var counted tally
+	for _, reported := range []*stats.Counts{counts(t, 100, 1), nil} {
+		now := &stats.Topology{Executors: []stats.Executor{{Component: "c", Worker: &stats.Worker{Uptime: 10}, Counts: reported}}}
+		if c := counted.take(now, mostComponents)["c"]; !c.bolt || c.measured != (reported != nil) {
+			t.Errorf("with statistics: %t: %+v", reported != nil, c)
+		}
+	}
+}

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package top
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+func TestUnknownFiguresAreNotZero(t *testing.T) {
+	t.Parallel()
+	rates := monitor.Rates{Emitted: 5, Unknown: monitor.UnknownRates{Latency: true, Capacity: true}}
+	var out strings.Builder
+	err := PrintTopology(&out, &monitor.Flow{
+		Topology:   monitor.Topology{Time: 1, Rates: rates},
+		Components: []monitor.Component{{ID: "words", Kind: monitor.Spout, Executors: 1, Rates: rates}},
+		Edges:      []monitor.Edge{{Grouping: "shuffle", Silent: true}},
+	})
+	for _, want := range []string{"complete latency unknown", "words spout 1 5 0 0 - -", "shuffle - -"} {
+		if err != nil || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
+			t.Errorf("no %q, %v:\n%s", want, err, out.String())
+		}
+	}
+}
