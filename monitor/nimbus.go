@@ -159,6 +159,10 @@ func addComponent(out *scrape, c *component, labels ...string) {
 		out.add("gust_bolt_execute_seconds_total", s.ExecuteMillis/1000, labels...)
 		out.add("gust_bolt_process_seconds_total", s.ProcessMillis/1000, labels...)
 	}
+	if c.queues.measured > 0 {
+		out.add("gust_bolt_queued_tuples", c.queues.tuples, labels...)
+		out.add("gust_bolt_full_queues", c.queues.full, labels...)
+	}
 	if c.measured {
 		out.add("gust_bolt_capacity_ratio", c.capacity, labels...)
 	}

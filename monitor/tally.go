@@ -34,6 +34,19 @@ type component struct {
 	capacity          float64
 	// measured is false while no executor of a bolt reports, so that capacity is unknown.
 	measured bool
+	queues   queues
+}
+
+// queues sums up the queues of the executors whose workers measure them.
+type queues struct{ measured, full, tuples float64 }
+
+func (q *queues) add(e *stats.Executor) {
+	if g := e.Counts.Gauge(); g != nil {
+		q.measured, q.tuples = q.measured+1, q.tuples+float64(g.Queued)
+		if g.Full {
+			q.full++
+		}
+	}
 }
 
 // componentsOf lists the components that have series, by name: the user's and the ackers.
@@ -63,7 +76,7 @@ func (t *tally) take(now *stats.Topology, room int) map[string]*component {
 			t.components[label] = &component{}
 		}
 		c := t.components[label]
-		c.executors, c.capacity, c.measured, shown[label], byName[name] = 0, 0, false, c, c
+		c.executors, c.capacity, c.measured, c.queues, shown[label], byName[name] = 0, 0, false, queues{}, c, c
 	}
 	for i := range now.Executors {
 		e := &now.Executors[i]
@@ -80,6 +93,7 @@ func (t *tally) take(now *stats.Topology, room int) map[string]*component {
 		} else {
 			c.bolt, c.measured, c.capacity = true, true, max(c.capacity, e.Capacity())
 			c.ofBolts.Add(t.rise(e))
+			c.queues.add(e)
 		}
 	}
 	return shown

@@ -28,16 +28,21 @@ type strain struct {
 // to the latency, in the same unit as addTo.
 func (e executor) addLoad(of *stats.Executor, c *monitor.Component, s *strain, isShell func(string) bool) {
 	capacity, children := e.capacity(of), 0.0
-	s.measured = max(s.measured, capacity)
-	if n := e.samples(of.Counts.SampleRate()); e.sparse != nil && n >= 2 {
+	g := of.Counts.Gauge()
+	onGo := g != nil && g.ThreadBusy == nil
+	if g != nil && !onGo {
+		capacity = *g.ThreadBusy
+	} else if n := e.samples(of.Counts.SampleRate()); e.sparse != nil && n >= 2 {
 		s.possible = max(s.possible, capacity*(n+1)/n)
 	}
-	if g := of.Counts.Gauge(); g != nil {
+	s.measured = max(s.measured, capacity)
+	if g != nil {
 		c.Queued, c.BackPressure = c.Queued+g.Queued, c.BackPressure || g.Full
 		if g.Busy != nil {
 			children, s.measured = *g.Busy, max(s.measured, *g.Busy)
 		}
-	} else if pending, millis := e.pending(of); pending > 0 && isShell != nil && isShell(c.ID) {
+	}
+	if pending, millis := e.pending(of); !onGo && pending > 0 && isShell != nil && isShell(c.ID) {
 		// A child process with one pending tuple on average counts as fully busy. That is an upper bound, because tuples may arrive in
 		// bursts or be held for a batch.
 		children = min(pending/float64(of.Tasks()), 1)

@@ -3,6 +3,8 @@
 package rates_test
 
 import (
+	"encoding/binary"
+	"slices"
 	"testing"
 	"time"
 
@@ -11,11 +13,12 @@ import (
 	"github.com/gust-stream/gust/nimbus/rates"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/nimbus/stats/statstest"
+	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // onJava is a bolt whose execute takes no time, and which has acked n tuples after millis each.
-func onJava(t *testing.T, w stats.Worker, n int64, millis float64) stats.Executor {
+func onJava(t *testing.T, w stats.Worker, n int64, millis float64, gauges ...byte) stats.Executor {
 	t.Helper()
 	counted := statstest.Steady(false, n, millis)
 	counted.Specific.Bolt.ExecuteMsAvg = statstest.Steady(false, n, 0).Specific.Bolt.ExecuteMsAvg
@@ -25,11 +28,24 @@ func onJava(t *testing.T, w stats.Worker, n int64, millis float64) stats.Executo
 	if err != nil {
 		t.Fatal(err)
 	}
-	beat, err := stats.Decode(plain, 1<<20)
+	field := binary.BigEndian.AppendUint16([]byte{byte(thrift.STRING)}, monitor.GaugesField)
+	beat, err := stats.Decode(slices.Concat(binary.BigEndian.AppendUint32(field, uint32(len(gauges))), gauges, plain), 1<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return stats.Executor{First: w.Port, Last: w.Port, Component: "split", Worker: &w, Counts: beat.Executors[storm.ExecutorID{1, 1}]}
+}
+
+func TestTheFastPathMeasuresThreadsButNotChildren(t *testing.T) {
+	t.Parallel()
+	gauges := []byte(`{"executors": [{"task": 1, "thread_busy": 0.25, "queued": 7, "full": true}]}`)
+	for shell, want := range map[bool][2]float64{false: {0.25, 7}, true: {1, 27}} {
+		f := read(&rates.Meter{}, rates.Facts{Now: time.Unix(100, 0), Shell: func(string) bool { return shell }, Limits: func(string) rates.Limits { return rates.Limits{} }},
+			onJava(t, stats.Worker{Port: 2, Time: 100, Uptime: 100}, 2000, 1000, gauges...))
+		if bolt := f.Components[1]; [2]float64{bolt.Capacity, float64(bolt.Queued)} != want || !bolt.BackPressure {
+			t.Errorf("shell %t: %+v", shell, bolt)
+		}
+	}
 }
 
 func TestShellBoltsOnJavaWorkers(t *testing.T) {

@@ -54,10 +54,13 @@ func (e *Executor) Uptime() int32 {
 func (e *Executor) RecentSecs() int32 { return min(e.Uptime(), 600) }
 
 // Capacity returns the fraction of the last ten minutes that a bolt spent in execute. Near 1, the bolt is a bottleneck. A shell bolt
-// works outside execute, so for one on a Go worker it returns how busy its child processes were since the previous heartbeat.
+// works outside execute, so for one on a Go worker it returns how busy its child processes were since the previous heartbeat. On the
+// Java fast path it returns the same of the executor, because Storm times execute in whole milliseconds.
 func (e *Executor) Capacity() float64 {
 	if g := e.Counts.Gauge(); g != nil && g.Busy != nil {
 		return *g.Busy
+	} else if g != nil && g.ThreadBusy != nil {
+		return *g.ThreadBusy
 	}
 	return mean(e.Counts.Sum(TenMinutes, false).ExecuteMillis, int64(e.RecentSecs())*1000)
 }

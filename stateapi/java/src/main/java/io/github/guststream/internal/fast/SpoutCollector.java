@@ -4,6 +4,7 @@ package io.github.guststream.internal.fast;
 
 import java.util.Collections;
 import java.util.List;
+import org.apache.storm.daemon.Acker;
 import org.apache.storm.daemon.StormCommon;
 import org.apache.storm.daemon.Task;
 import org.apache.storm.executor.TupleInfo;
@@ -81,7 +82,10 @@ final class SpoutCollector implements ISpoutOutputCollector {
 
     private void emitTracked(List<Integer> targets, List<Object> values, TupleInfo info) {
         info.setRootId(Tree.randomId());
-        info.setTimestamp(executor.samplerCheck() ? Time.currentTimeMillis() : 0);
+        if (executor.samplerCheck()) {
+            info.setTimestamp(Time.currentTimeMillis());
+            executor.getStats().emittedTuple(Acker.ACKER_INIT_STREAM_ID); // By this count, Nimbus notices tuples that never complete.
+        }
         receiver.track(info);
         try {
             if (allRemote(targets)) {

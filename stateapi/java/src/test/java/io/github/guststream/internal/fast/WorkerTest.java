@@ -198,7 +198,8 @@ class WorkerTest {
             Workers.await("the bolt throws", () -> workers.crashed.get() && script.results.size() == 3);
             script.bolts.remove("first");
             script.emit(9);
-            script.take(); // The spout and the first bolt have counted all before it.
+            Workers.await("the spout has counted it", () -> workers.executor("spout").getStats().renderStats().get_emitted().get(":all-time")
+                    .get("__ack_init") == 5);
             Workers.await("it is counted", () -> workers.states.get(0).getMetricRegistry().getTaskCounters(script.contexts.get("first").getThisTaskId())
                     .get("__execute-count-spout:default").getCount() == 5);
         }
@@ -210,6 +211,7 @@ class WorkerTest {
             org.apache.storm.stats.CommonStats stats = workers.executor(name).getStats();
             seen.add(name + stats.getAcked().getTimeCounts().get(":all-time") + stats.getFailed().getTimeCounts().get(":all-time")
                     + stats.renderStats().get_transferred().getOrDefault(":all-time", Map.of()).get("default")
+                    + stats.renderStats().get_emitted().getOrDefault(":all-time", Map.of()).get("__ack_init")
                     + (stats instanceof BoltExecutorStats bolt ? bolt.getExecuted().getTimeCounts().get(":all-time") : ""));
         });
         return seen.stream().filter(line -> !line.matches(".*(__ack_|__skipped|__gust).*")).sorted().toList();
