@@ -125,6 +125,9 @@ func amount(unit Unit, v float64) string {
 	case unit == Calls:
 		return fmt.Sprintf("%.0f calls", v)
 	case unit == Cores:
+		if v >= 0.995 {
+			return fmt.Sprintf("%.2f cores", v)
+		}
 		return fmt.Sprintf("%.2g %% of a core", v*100)
 	case unit == PerSecond && v >= 1e6:
 		return fmt.Sprintf("%.2f million/s", v/1e6)

@@ -84,6 +84,7 @@ public final class BenchTrident {
         @Override
         public void open(Map<String, Object> conf, TopologyContext context) {
             ledger = Ledger.open(conf, "count", context.getThisTaskId());
+            ledger.line("open", TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis()));
             words = ((Number) conf.get("bench.words")).intValue();
         }
 
