@@ -6,8 +6,9 @@ package codec
 
 import (
 	"bytes"
+	"encoding/hex"
 	"fmt"
-	"math/rand"
+	"math/rand" //nolint:depguard // testing/quick takes this generator
 	"reflect"
 	"slices"
 	"strings"
@@ -40,7 +41,7 @@ func TestTimesKeepTheirZones(t *testing.T) {
 		}
 		decoded(t, map[time.Time]int{day.UTC(): 1})
 	}
-	if got := fmt.Sprintf("%x", roundTrip(t, time.Unix(3, 1).In(time.FixedZone("", 60)), time.Time{})); got != "060578" {
+	if got := hex.EncodeToString(roundTrip(t, time.Unix(3, 1).In(time.FixedZone("", 60)), time.Time{})); got != "060578" {
 		t.Errorf("a fixed zone has the encoding %s", got)
 	}
 }

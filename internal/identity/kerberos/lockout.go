@@ -72,7 +72,7 @@ func (l *Login) fingerprint(keys []key) string {
 	sum := sha256.New()
 	fmt.Fprintln(sum, l.client)
 	for _, k := range keys {
-		fmt.Fprintln(sum, k.KeyValue)
+		fmt.Fprintln(sum, hex.EncodeToString(k.KeyValue))
 	}
 	if info, err := os.Stat(l.keytab.path); err == nil {
 		fmt.Fprintln(sum, info.ModTime().UnixNano())
