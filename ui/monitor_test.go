@@ -87,7 +87,7 @@ func TestWhatGoesOnNow(t *testing.T) {
 		_, body, _ := b.do("GET topology/eu%2Fwords/history?component=split", as, "reader")
 		return strings.Contains(body, "100],[")
 	})
-	expect(http.StatusOK, `"from":"spout","to":"split","stream":"default","grouping":"shuffle","rate":100,`, "topology/"+id+"/flow")
+	expect(http.StatusOK, `"from":"spout","to":"split","stream":"default","grouping":"shuffle","back_pressure":false,"rate":100,`, "topology/"+id+"/flow")
 	expect(http.StatusOK, `"data":[[],[],[],[],[],[]]`, "topology/"+id+"/history?after=99999999999")
 	expect(http.StatusBadRequest, "after takes", "topology/"+id+"/history?after=x")
 	expect(http.StatusNotFound, "no component", "topology/"+id+"/history?component=x")
