@@ -346,6 +346,7 @@ func TestTwinOfStorm(t *testing.T) {
 	must(t, os.WriteFile(filepath.Join(s.host.ConfDir, "storm.yaml"), []byte("{}\n"), 0o600))
 	s.run(t)
 	cmd := s.command()
+	cmd.Awaited = true // at a low priority, it would get a hundredth of a processor beside other tests
 	cmd.Topology.Conf = config.Conf{config.TopologyWorkerChildopts: "-Xmx128m -Xlog:gc:artifacts/gc.log"}
 	standby, _ := s.prepare(t, cmd)
 	artifacts := s.layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)

@@ -114,8 +114,8 @@ public final class Twin {
                 }
                 long worked = System.nanoTime() - begun;
                 if (worked >= SLICE_NANOS) {
-                    // Ends early when the word comes.
-                    released.await(worked * REST, TimeUnit.NANOSECONDS);
+                    // Ends early when the word comes. A much longer slice was spent waiting for a processor, which is a pause already.
+                    released.await(Math.min(worked, 2 * SLICE_NANOS) * REST, TimeUnit.NANOSECONDS);
                     begun = System.nanoTime();
                 }
             }
