@@ -129,7 +129,7 @@ test-packages: setup
 	@scripts/setup --shellcheck
 
 test-go-parts:
-	@GOGC=400 $(MAKE) -s -j1 build released
+	@. scripts/go-settings && GOGC=400 $(MAKE) -s -j1 build released
 	@scripts/lint --tools
 
 test-other-parts: test-packages

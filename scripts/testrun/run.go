@@ -79,9 +79,12 @@ func (j job) run(ctx context.Context, logs string) (r result) {
 }
 
 // command returns a command that ends with ctx, together with its children. A test that hangs first prints its goroutines.
+//
+// It has a session of its own, because Linux divides the processors among sessions first. In a common one, all jobs together would get
+// as much as one worker, and a process with a low priority would starve beside the compilers of other jobs.
 func command(ctx context.Context, dir string, argv ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
-	cmd.Dir, cmd.SysProcAttr = dir, &syscall.SysProcAttr{Setpgid: true}
+	cmd.Dir, cmd.SysProcAttr = dir, &syscall.SysProcAttr{Setsid: true}
 	cmd.Cancel = func() error {
 		if errors.Is(context.Cause(ctx), errHangs) && strings.HasSuffix(argv[0], ".test") && cmd.Process.Signal(syscall.SIGQUIT) == nil {
 			<-time.After(5 * time.Second)
