@@ -108,7 +108,7 @@ func complete(t *testing.T, name string, q question, home string) question {
 		t.Fatal(err)
 	}
 	q.ID, q.Worker, q.Port = "t-"+name, "w-"+name, 6701
-	q.Conf = config.Merge(config.Merge(defaults, config.Conf{config.StormLocalDir: "/local"}), q.Conf)
+	q.Conf = config.Merge(config.Merge(defaults, config.Conf{config.StormLocalDir: t.TempDir()}), q.Conf) // Storm creates directories there
 	q.Topology = config.Merge(defaults, q.Topology)
 	properties := map[string]string{"storm.home": home, "storm.log.dir": "/logs", "storm.options": "", "storm.conf.file": ""}
 	maps.Copy(properties, q.Properties)
@@ -126,7 +126,8 @@ func complete(t *testing.T, name string, q question, home string) question {
 // ours answers the question as gust does.
 func ours(t *testing.T, q question) answer {
 	t.Helper()
-	dir := "/local/supervisor/stormdist/" + q.ID
+	local := q.Conf.String(config.StormLocalDir, "")
+	dir := local + "/supervisor/stormdist/" + q.ID
 	confDir := os.Getenv("STORM_CONF_DIR")
 	if confDir == "" {
 		confDir = filepath.Join(q.Properties["storm.home"], "conf")
@@ -134,7 +135,7 @@ func ours(t *testing.T, q question) answer {
 	cmd := container.Command{
 		Host: container.Host{
 			Conf: q.Conf, JavaHome: os.Getenv("JAVA_HOME"), StormHome: q.Properties["storm.home"], StormVersion: "2.8.3",
-			ConfDir: confDir, LogDir: "/logs", LocalDir: "/local", Artifacts: "/logs/workers-artifacts",
+			ConfDir: confDir, LogDir: "/logs", LocalDir: local, Artifacts: "/logs/workers-artifacts",
 			ExtClassPath: os.Getenv("STORM_EXT_CLASSPATH"), StormOptions: q.Properties["storm.options"],
 			StormConfFile: q.Properties["storm.conf.file"], OSName: "Linux", OSArch: "amd64",
 		},
