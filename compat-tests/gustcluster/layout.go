@@ -106,6 +106,9 @@ func (s *Site) lines(daemon string) []string {
 	if os.Getenv("GUST_TEST_FAST_PATH") != "" {
 		lines = append(lines, FastPath)
 	}
+	if s.underTest { // by default, a Java bolt polls a thousand times after each tuple before it sleeps
+		lines = append(lines, "topology.bolt.wait.progressive.level2.count: 1")
+	}
 	if s.Plain {
 		return append(lines, `dev.zookeeper.path: "`+filepath.Join(s.Dir, "zookeeper")+`"`)
 	}

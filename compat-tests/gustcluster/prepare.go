@@ -32,6 +32,7 @@ func Prepare(tb testing.TB, o Options) *Site {
 		testbed.Need(tb, testbed.Stock)
 	}
 	Need(tb, cmp.Or(o.JVMs, min(max(2, 1+len(o.Stock)), testbed.JVMBudget)))
+	o.underTest = true
 	s, err := New(o)
 	if err != nil {
 		tb.Fatal(err)

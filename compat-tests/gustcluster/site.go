@@ -82,6 +82,9 @@ type Options struct {
 	// More are further lines of every storm.yaml, MoreOf of one daemon's. They replace the launcher's own lines for the same keys.
 	More   []string
 	MoreOf map[string][]string
+
+	// underTest is set by Prepare. The sites of benchmarks keep Storm's defaults.
+	underTest bool
 }
 
 // Site is a cluster on this machine.

@@ -67,7 +67,7 @@ func Ask(tb testing.TB, sources, main string, questions [][]byte) [][]byte {
 
 func compile(ctx context.Context, tb testing.TB, sources, lib, classes string) {
 	tb.Helper()
-	args := []string{"-J-XX:TieredStopAtLevel=1", "-nowarn", "-d", classes, "-cp", lib}
+	args := []string{"-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-proc:none", "-nowarn", "-d", classes, "-cp", lib}
 	err := filepath.WalkDir(sources, func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() && strings.HasSuffix(path, ".java") {
 			args = append(args, path)

@@ -146,7 +146,7 @@ func openSession(ctx context.Context, t *testing.T, cluster *gustcluster.Site) (
 	if err := os.WriteFile(filepath.Join(conf, "storm.yaml"), []byte(yaml), 0o644); err != nil {
 		return nil, err
 	}
-	if out, err := exec.CommandContext(ctx, "javac", "-nowarn", "-d", classes, filepath.Join("java", "Commands.java")).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(ctx, "javac", "-J-XX:TieredStopAtLevel=1", "-nowarn", "-d", classes, filepath.Join("java", "Commands.java")).CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("compile the driver: %w\n%s", err, out)
 	}
 	me, err := user.Current()

@@ -58,7 +58,7 @@ func stock(t *testing.T, files []string) []string {
 	lib := fetched(t)
 	classes := t.TempDir()
 	path := classes + ":" + lib + "/*:" + stockjava.Lib(t) + "/*"
-	if out, err := exec.CommandContext(t.Context(), "javac", "-nowarn", "-d", classes, "-cp", path, "java/FluxDriver.java").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "javac", "-J-XX:TieredStopAtLevel=1", "-nowarn", "-d", classes, "-cp", path, "java/FluxDriver.java").CombinedOutput(); err != nil {
 		t.Fatalf("compile the driver: %v\n%s", err, out)
 	}
 	run := exec.CommandContext(t.Context(), "java", append([]string{"-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", path, "FluxDriver", properties}, files...)...)
