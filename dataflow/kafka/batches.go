@@ -3,6 +3,10 @@
 package kafka
 
 // This file fits a sink's batches to the limit of its topic.
+//
+// The client applies its limit to each record before compression, while the brokers apply theirs to the compressed batch. For a topic with
+// a low limit, the client therefore keeps its default, and the writer flushes before it has produced more than the topic allows. A larger
+// record thus has a batch of its own, and is accepted if it shrinks enough.
 
 import (
 	"cmp"
@@ -20,8 +24,8 @@ import (
 const (
 	// defaultBatch is the lowest default that max.message.bytes has had, and minBatch is the least that the client accepts.
 	defaultBatch, minBatch = 1_000_012, 512
-	// A batch of one record has at most batchOverhead bytes beside the data, and headerOverhead for each header.
-	batchOverhead, headerOverhead = 100, 10
+	// A batch, a record and a header have at most so many bytes beside their data.
+	batchOverhead, recordOverhead, headerOverhead = 70, 30, 10
 )
 
 // batchLimit returns the size of the largest batch that the sink may write.
@@ -54,14 +58,40 @@ func (s *sink[T]) batchLimit(ctx context.Context, client *kgo.Client) (int32, er
 	return max(limit, minBatch), nil
 }
 
-// tooLarge explains why a record was refused for its size or that of its batch. The job halts unless smaller batches can help.
-func (w *writer[T]) tooLarge(r *kgo.Record, err error) error {
+// flushesBatches reports whether the writer limits the batches, and not its client.
+func (w *writer[T]) flushesBatches() bool { return w.sink.maxBatch == 0 && w.batch < defaultBatch }
+
+func (w *writer[T]) clientLimit() int32 {
+	if w.flushesBatches() {
+		return defaultBatch
+	}
+	return w.batch
+}
+
+// makeRoom flushes unless a record fits one batch together with all since the last flush.
+func (w *writer[T]) makeRoom(r *kgo.Record) error {
+	size := sizeOf(r) + recordOverhead
+	if w.unflushed > 0 && batchOverhead+w.unflushed+size > int(w.batch) {
+		if err := w.Flush(); err != nil {
+			return err
+		}
+	}
+	w.unflushed += size
+	return nil
+}
+
+func sizeOf(r *kgo.Record) int {
 	size := len(r.Key) + len(r.Value)
 	for _, header := range r.Headers {
 		size += len(header.Key) + len(header.Value) + headerOverhead
 	}
-	switch {
-	case size+batchOverhead > int(w.batch):
+	return size
+}
+
+// tooLarge explains why a record was refused for its size or that of its batch. The job halts unless smaller batches can help.
+func (w *writer[T]) tooLarge(r *kgo.Record, err error) error {
+	switch size := sizeOf(r); {
+	case batchOverhead+recordOverhead+size > int(w.batch):
 		w.sink.refused.Store(0)
 		return dataflow.Halt(fmt.Errorf("a record of %d bytes does not fit a batch of %d; raise the topic's max.message.bytes, "+
 			"or kafka.MaxBatchBytes if the record fits once it is compressed: %w", size, w.batch, err))

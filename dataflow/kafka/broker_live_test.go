@@ -45,7 +45,7 @@ func TestMain(m *testing.M) {
 	defer func() { _ = os.RemoveAll(dir) }()
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
-	if broker, err = kafkatest.Start(ctx, kafkatest.Options{Dir: dir}); err != nil {
+	if broker, err = kafkatest.Start(ctx, kafkatest.Options{Dir: dir, Properties: authorizer}); err != nil {
 		panic(err)
 	}
 	defer broker.Close()

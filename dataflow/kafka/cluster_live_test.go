@@ -54,6 +54,7 @@ func repeatTests(t *testing.T) {
 		"outdated": TestAnOutdatedHandleCommitsNothing, "undated": TestAHandleWithoutATimeIsCommitted, "replaced": TestAReplacedWriterAbortsNothing,
 		"rollback": TestARollbackAbortsTheOpenTransaction, "batches": TestBatchesFitTheTopic, "idle": TestAPartitionBehindATransactionIsNotIdle,
 		"leftovers": TestLeftoversAreAbortedOrNamed, "latest": TestLatestSurvivesAnEarlyCrash, "tombstones": TestTombstones,
+		"compressed": TestARecordMayFitOnlyWhenCompressed, "elsewhere": TestAHandleWithoutATopicLeavesOtherTopicsAlone,
 	} {
 		t.Run(name, test)
 	}

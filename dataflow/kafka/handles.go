@@ -12,6 +12,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -64,6 +65,7 @@ const (
 	published
 	aborted
 	forgotten
+	foreign // it may be open, but in the topic of the job of which this one is a copy
 )
 
 type description = kmsg.DescribeTransactionsResponseTransactionState
@@ -120,7 +122,7 @@ func (t *transaction) judge(d *description, from provenance) fate {
 
 // settle commits the transaction if it is pending.
 func (w *transactionalWriter[T]) settle(ctx context.Context, t *transaction, from provenance) (fate, error) {
-	if w.run == "" {
+	if !w.lists {
 		return w.settleUnseen(ctx, t, from)
 	}
 	d, err := describe(ctx, w.admin, t.id())
@@ -130,13 +132,27 @@ func (w *transactionalWriter[T]) settle(ctx context.Context, t *transaction, fro
 	if f := t.judge(d, from); err != nil || f != pending {
 		return f, err
 	}
-	if t.Began == 0 && from != own && time.Since(time.UnixMilli(d.StartTimestamp)) < abandonedAfter {
+	unidentified := t.Began == 0 && from != own
+	switch {
+	case unidentified && from >= copied && !writesTo(d, w.sink.topic):
+		return foreign, nil
+	case unidentified && time.Since(time.UnixMilli(d.StartTimestamp)) < abandonedAfter:
 		return pending, errors.New("the job from which the checkpoint comes may still be writing to it")
 	}
-	if err = t.end(ctx, w.admin, true); isGone(err) {
+	switch err = t.end(ctx, w.admin, true); {
+	case isGone(err):
 		err = errors.New("it has ended meanwhile") // the next try finds out how
+	case err == nil && unidentified:
+		// An abort could lose the checkpoint's records, while a later transaction has only records that the job writes again anyway.
+		w.report(fmt.Errorf("the restored checkpoint does not say when its transaction %q began, so the open one of %s was committed; "+
+			"if that is a later one, its records will be in the topic twice, like all that followed the export",
+			t.id(), time.UnixMilli(d.StartTimestamp).UTC().Format(time.RFC3339)))
 	}
 	return published, err
+}
+
+func writesTo(d *description, topic string) bool {
+	return slices.ContainsFunc(d.Topics, func(t kmsg.DescribeTransactionsResponseTransactionStateTopic) bool { return t.Topic == topic })
 }
 
 // settleUnseen is settle for brokers that cannot describe a transaction. They accept a repeated commit until the ID is used again.
@@ -167,7 +183,7 @@ func (w *transactionalWriter[T]) commitByHandle(t *transaction, from provenance)
 	switch {
 	case err != nil:
 		return fmt.Errorf("commit the Kafka transaction %q: %w", t.id(), err)
-	case f == published:
+	case f == published, f == foreign:
 		return nil
 	case f != aborted && from != own:
 		w.report(fmt.Errorf("the brokers cannot confirm the commit of the transaction %q of the restored checkpoint; "+

@@ -144,8 +144,9 @@ type sinkOptions struct {
 	maxBatch            int32
 }
 
-// MaxBatchBytes limits a batch of records, and so each record, before compression. The default is the topic's max.message.bytes, up to
-// 16 MiB. A sink that may not read that setting begins with 1 MB, and halves it at each rollback that a refused batch causes.
+// MaxBatchBytes limits a batch of records, and so each record, before compression. By default, batches fit the topic's max.message.bytes,
+// up to 16 MiB, and a record of up to 1 MB needs to fit only once it is compressed. A sink that may not read that setting begins with 1 MB,
+// and halves it at each rollback that a refused batch causes.
 func MaxBatchBytes(n int) SinkOption {
 	return SinkOption{func(o *sinkOptions) error {
 		if o.maxBatch = int32(n); n < minBatch || n > maxBuffered {

@@ -69,7 +69,7 @@ func (l *leftovers) list(ctx context.Context) (mine, related []string) {
 		}
 		for _, t := range response.TransactionStates {
 			switch id := t.TransactionalID; {
-			case strings.HasPrefix(id, l.current):
+			case strings.TrimRight(id, "0123456789") == l.current+"-":
 			case slices.ContainsFunc(l.stems, func(stem string) bool { return l.covers(stem, id) }):
 				mine = append(mine, id)
 			case l.original != "" && l.covers(l.original, id), l.task.Index == 0 && strings.Contains(id, fmt.Sprintf("-%.100s-", l.task.Dataflow)):
@@ -105,7 +105,7 @@ func (l *leftovers) abortListed(ctx context.Context) error {
 	return abortEach(ctx, mine, l.abort)
 }
 
-// abortUnlisted initializes all IDs of the task but that of keep, which may be nil.
+// abortUnlisted initializes all shared IDs of the task but that of keep, which may be nil.
 func (l *leftovers) abortUnlisted(ctx context.Context, keep *transaction) error {
 	var ids []string
 	for _, stem := range l.stems {
@@ -175,12 +175,8 @@ func (l *leftovers) watch(ctx context.Context, prepares *atomic.Int64) {
 
 // openInTopic returns the ID's transaction if that is known to be open and to have records in the sink's topic.
 func (l *leftovers) openInTopic(ctx context.Context, id string) *description {
-	if d, err := describe(ctx, l.client, id); err == nil && d != nil && d.State == ongoing {
-		for _, t := range d.Topics {
-			if t.Topic == l.topic {
-				return d
-			}
-		}
+	if d, err := describe(ctx, l.client, id); err == nil && d != nil && d.State == ongoing && writesTo(d, l.topic) {
+		return d
 	}
 	return nil
 }

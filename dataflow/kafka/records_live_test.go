@@ -62,6 +62,22 @@ func TestBatchesFitTheTopic(t *testing.T) {
 	expectCommitted(t, topic, small...)
 }
 
+func TestARecordMayFitOnlyWhenCompressed(t *testing.T) {
+	t.Parallel()
+	values := []string{strings.Repeat("x", 900_000)}
+	for range 500 {
+		values = append(values, noise(1000))
+	}
+	values = append(values, strings.Repeat("y", 300_000), noise(90_000))
+	topic := newTopic(t, 1, "max.message.bytes=100000")
+	w := open(t, textSink(topic), nil)
+	must(t, w.Commit(prepare(t, w, values...)))
+	expectCommitted(t, topic, values...)
+	if err := errors.Join(w.Write([]string{"a", noise(200_000)}, nil), w.Flush()); !errors.Is(err, engine.ErrHalted) {
+		t.Errorf("a record that cannot be compressed gave %v", err)
+	}
+}
+
 func TestAPartitionBehindATransactionIsNotIdle(t *testing.T) {
 	t.Parallel()
 	free, held, empty := newTopic(t, 1), newTopic(t, 1), newTopic(t, 1)

@@ -7,6 +7,7 @@ package kafka
 // This file tests sinks whose handle is a copy or is outdated, and sinks that have been replaced.
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -79,6 +80,22 @@ func TestAHandleWithoutATimeIsCommitted(t *testing.T) {
 	w = open(t, textSink(topic), handle)
 	must(t, w.Commit(prepare(t, w, "b")))
 	expectCommitted(t, topic, "a", "b")
+}
+
+func TestAHandleWithoutATopicLeavesOtherTopicsAlone(t *testing.T) {
+	t.Parallel()
+	topic := newTopic(t, 1)
+	old := textSink(topic)
+	old.more = []kgo.Opt{kgo.MaxVersions(kversion.V2_7_0())}
+	w := open(t, old, nil)
+	exported := bytes.Replace(prepare(t, w, "a"), fmt.Appendf(nil, `,"topic":%q`, topic), nil, 1)
+	must(t, w.Commit(exported), w.Commit(prepare(t, w, "b")))
+	write(t, w, "lost") // under the ID and the epoch of the exported handle
+	_, err := openTask(t, textSink(newTopic(t, 1)), dataflow.Task{JobID: "other", Restored: true, Copied: true}, exported)
+	must(t, err)
+	w = open(t, old, nil)
+	must(t, w.Commit(prepare(t, w, "c")))
+	expectCommitted(t, topic, "a", "b", "c")
 }
 
 func TestAReplacedWriterAbortsNothing(t *testing.T) {

@@ -140,7 +140,8 @@ func (w *writer[T]) connect() (err error) {
 
 func (w *writer[T]) newProducer(more ...kgo.Opt) (*kgo.Client, error) {
 	return w.link.NewClient(slices.Concat([]kgo.Opt{
-		kgo.DefaultProduceTopic(w.sink.topic), kgo.MaxBufferedBytes(maxBuffered), kgo.ProducerBatchMaxBytes(w.batch), kgo.StopProducerOnDataLossDetected(),
+		kgo.DefaultProduceTopic(w.sink.topic), kgo.MaxBufferedBytes(maxBuffered), kgo.ProducerBatchMaxBytes(w.clientLimit()),
+		kgo.StopProducerOnDataLossDetected(),
 	}, w.sink.more, more)...)
 }
 
@@ -156,6 +157,8 @@ type writer[T any] struct {
 	admin, client *kgo.Client
 	// batch is the limit for a batch, in bytes.
 	batch int32
+	// unflushed counts the bytes since the last flush, if flushesBatches.
+	unflushed int
 	// buffer is the unused rest of a block of memory for values.
 	buffer []byte
 	// failure is the first error of any record.
@@ -176,6 +179,11 @@ func (w *writer[T]) Write(values []T, _ []int64) error {
 		}
 		if w.buffer = used[len(used):]; r.Timestamp.IsZero() {
 			r.Timestamp = now
+		}
+		if w.flushesBatches() {
+			if err := w.makeRoom(r); err != nil {
+				return err
+			}
 		}
 		w.client.Produce(w.ctx, r, done)
 	}
@@ -208,7 +216,7 @@ func (w *writer[T]) failed() error {
 }
 
 func (w *writer[T]) Flush() error {
-	if w.client != nil {
+	if w.unflushed = 0; w.client != nil {
 		if err := w.client.Flush(w.ctx); err != nil {
 			return fmt.Errorf("write to the Kafka topic %q: %w", w.sink.topic, err)
 		}

@@ -12,7 +12,8 @@ package kafka
 //
 // Initializing an ID aborts its open transaction, and Kafka offers no way to make that conditional. Each writer therefore has IDs of its
 // own, with a random part, and finds what its predecessors have left open by listing the transactions (leftovers.go). Brokers before
-// Kafka 3.0 cannot list them, so there the writers of a task share three IDs.
+// Kafka 3.0 cannot list them, so there the writers of a task share three IDs without that part. They also do so if the ACLs allow no
+// others, as those may that were written for release 0.2.0.
 
 import (
 	"context"
@@ -77,8 +78,10 @@ type transactionalWriter[T any] struct {
 	*writer[T]
 
 	task dataflow.Task
-	// stem ends with run, which is empty unless the brokers can list and describe transactions.
+	// stem ends with run, which is empty if the task's writers share their IDs.
 	stem, run string
+	// lists says that the brokers can list and describe transactions.
+	lists bool
 	// prepares counts the calls of Prepare.
 	prepares atomic.Int64
 	// clients has the initialized producer of each slot, or nil.
@@ -89,18 +92,18 @@ type transactionalWriter[T any] struct {
 func openTransactions[T any](plain *writer[T], task dataflow.Task, handle []byte) (dataflow.Writer[T], error) {
 	w := &transactionalWriter[T]{writer: plain, task: task, stem: stem(plain.sink.prefix, plain.sink.topic, task)}
 	if err := w.restore(handle); err != nil {
+		if errors.Is(err, kerr.TransactionalIDAuthorizationFailed) {
+			err = fmt.Errorf("%w; allow writes to the sink's transactional IDs, for example by a prefixed ACL for %q", err, plain.sink.prefix+"-")
+		}
 		return nil, errors.Join(err, w.Close())
 	}
 	return w, nil
 }
 
-func (w *transactionalWriter[T]) restore(handle []byte) error {
+func (w *transactionalWriter[T]) restore(handle []byte) (err error) {
 	left := &leftovers{client: w.admin, report: w.report, task: w.task, topic: w.sink.topic, stems: []string{w.stem}}
-	if lists, err := kafkaclient.Supports(w.ctx, w.admin, kmsg.ListTransactions); err != nil {
+	if w.lists, err = kafkaclient.Supports(w.ctx, w.admin, kmsg.ListTransactions); err != nil {
 		return err
-	} else if lists {
-		w.run = "-" + strings.ToLower(rand.Text()[:10])
-		w.stem += w.run
 	}
 	if handle != nil {
 		t, err := decodeTransaction(handle)
@@ -117,18 +120,39 @@ func (w *transactionalWriter[T]) restore(handle []byte) error {
 			w.committed, left.stems = t, slices.Compact(append(left.stems, earlier))
 		}
 	}
+	if err := w.chooseIDs(); err != nil {
+		return err
+	}
 	if left.current = w.stem; w.run == "" {
 		if err := left.abortUnlisted(w.ctx, w.committed); err != nil {
 			return err
 		}
-	} else {
+	}
+	if w.lists {
 		if err := left.abortListed(w.ctx); err != nil {
 			return err
 		}
 		w.background.Go(func() { left.watch(w.ctx, &w.prepares) })
 	}
-	_, err := w.nextTransaction() // a wrong ACL or timeout must show before the first record
+	_, err = w.nextTransaction() // a wrong ACL or timeout must show before the first record
 	return err
+}
+
+// chooseIDs gives the writer IDs of its own, if the brokers can list them and allow them.
+func (w *transactionalWriter[T]) chooseIDs() error {
+	if !w.lists {
+		return nil
+	}
+	shared := w.stem
+	w.run = "-" + strings.ToLower(rand.Text()[:10])
+	w.stem += w.run
+	_, err := w.nextTransaction()
+	if !errors.Is(err, kerr.TransactionalIDAuthorizationFailed) {
+		return err
+	}
+	w.task.Log.Info("using fixed transactional IDs, because the ACLs allow none with a random part", zap.String("prefix", shared))
+	w.stem, w.run = shared, ""
+	return nil
 }
 
 // initialize creates the producer of an ID, which aborts the ID's open transaction and fences its earlier producers.
@@ -209,7 +233,7 @@ func (w *transactionalWriter[T]) Prepare(int64) ([]byte, error) {
 	} else if producer != t.Producer || epoch != t.Epoch {
 		return nil, fmt.Errorf("the Kafka transaction %q was aborted before the checkpoint", t.id())
 	}
-	if w.run != "" {
+	if w.lists {
 		if err := t.noteBeginning(w.ctx, w.client); err != nil {
 			return nil, fmt.Errorf("prepare the Kafka transaction %q: %w", t.id(), err)
 		}
