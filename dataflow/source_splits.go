@@ -34,6 +34,8 @@ type discovery struct {
 	vetted   progress.Ranges
 	// quietUntil is the time by which the other tasks know of the splits that this one has found.
 	quietUntil time.Time
+	// reviewed says that the reader has been told of the last listing.
+	reviewed bool
 	// recent has the IDs of the splits that ended last.
 	recent []string
 }
@@ -154,12 +156,18 @@ func (h *sourceHead[T]) end(s *splitState[T]) error {
 
 // discover starts a listing of the splits when one is due, and adopts the result of one that is complete.
 func (h *sourceHead[T]) discover(inherited progress.Ranges) error {
+	if !h.reviewed {
+		h.reviewed = true
+		if r, ok := h.reader.(interface{ ReviewListing() }); ok {
+			r.ReviewListing()
+		}
+	}
 	if h.info.Discover <= 0 {
 		return nil
 	}
 	select {
 	case list := <-h.listing:
-		h.listing, h.listAt = nil, h.now.Add(h.info.Discover)
+		h.listing, h.listAt, h.reviewed = nil, h.now.Add(h.info.Discover), false
 		if errors.Is(list.err, engine.ErrHalted) {
 			return h.wrap("list the splits", list.err)
 		}

@@ -173,19 +173,16 @@ func (o csvOptions) parseTime(cell []byte, field reflect.Value) error {
 	value := strings.TrimSpace(string(cell))
 	for _, layout := range layouts {
 		if t, err := time.ParseInLocation(layout, value, cmp.Or(o.location, time.UTC)); err == nil {
-			if err := o.checkZone(t, layout, value); err != nil {
-				return err
-			}
 			target, _ := reflect.TypeAssert[*time.Time](field.Addr())
 			*target = t
-			return nil
+			return o.checkZone(t, layout, value)
 		}
 	}
 	return fmt.Errorf("%.50q is not a time like %q; set its format with files.TimeLayout", cell, cmp.Or(o.timeLayout, time.DateTime))
 }
 
 // checkZone refuses a time for which package time has guessed: it takes an unknown abbreviation for UTC, and shifts a time of day that
-// the location skips when its clocks go forward.
+// the location skips when its clocks go forward. A time that occurs twice is in all correct data of that night, so it is only errAmbiguous.
 func (o csvOptions) checkZone(t time.Time, layout, value string) error {
 	switch {
 	case t.Location() == time.UTC, strings.Contains(layout, "Z07"), strings.Contains(layout, "-07"):
@@ -198,6 +195,20 @@ func (o csvOptions) checkZone(t time.Time, layout, value string) error {
 		if written, err := time.Parse(layout, value); err == nil && written.Unix() != t.Unix()+int64(offset) {
 			return fmt.Errorf("%.50q does not exist in %v, whose clocks skip it", value, o.location)
 		}
+		if occursTwice(t, offset) {
+			return fmt.Errorf("%.50q occurs twice in %v, and is read as %s, so %w; write times with their offsets", value, o.location, t.Format("MST"), errAmbiguous)
+		}
 	}
 	return nil
+}
+
+// errAmbiguous says that a parser has set its field, but had to guess.
+var errAmbiguous = errors.New("it and others like it may be wrong")
+
+// occursTwice reports whether the clocks show a time again after they have gone back.
+func occursTwice(t time.Time, offset int) bool {
+	start, end := t.ZoneBounds()
+	_, before := start.Add(-time.Second).Zone()
+	_, after := end.Zone()
+	return !start.IsZero() && t.Unix()-start.Unix() < int64(before-offset) || !end.IsZero() && end.Unix()-t.Unix() <= int64(offset-after)
 }

@@ -27,6 +27,7 @@ type csvFormat[T any] struct {
 	header  []byte
 	columns []*column
 	fields  [][]byte
+	doubt   error
 }
 
 // readHeader consumes the lines up to the header. If separator is 0, it tries the usual ones.
@@ -57,7 +58,7 @@ func readHeader[T any](s *scanner, columns []*column, separator byte) (layout[T]
 			s.consume(best.size, best.lines)
 			s.separator = best.separator
 			f := &csvFormat[T]{separator: best.separator, header: bytes.Clone(best.text), columns: best.columns}
-			return layout[T]{format: f, skip: f.skip, titles: tried}, nil
+			return layout[T]{format: f, skip: f.skip, titles: tried, doubt: &f.doubt}, nil
 		}
 		if trimLine(rest[:lineSize]) != nil {
 			if tried++; closest.text == nil || best.found > closest.found {
@@ -152,8 +153,12 @@ func (f *csvFormat[T]) Decode(data []byte, value *T) (err error) {
 		if c == nil || c.optional && len(fields[i]) == 0 {
 			continue
 		}
-		if err := c.parse(fields[i], into.FieldByIndex(c.index)); err != nil {
+		switch err := c.parse(fields[i], into.FieldByIndex(c.index)); {
+		case err == nil:
+		case !errors.Is(err, errAmbiguous):
 			return fmt.Errorf("column %q: %w", c.name, err)
+		case f.doubt == nil:
+			f.doubt = fmt.Errorf("column %q: %w", c.name, err)
 		}
 	}
 	return nil

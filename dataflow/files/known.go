@@ -3,9 +3,13 @@
 package files
 
 // This file recognizes the files that the tasks of this process have begun, whatever has become of their paths. A renamed file keeps its
-// size and its time of modification, and the checksum in its position confirms it.
+// size and its time of modification, and the checksum in its position confirms it. gzip keeps the time too, and stores the same checksum.
+//
+// The path decides which task reads a file, and tasks in different processes tell each other nothing. A task can therefore only report
+// that one of its files has got a name which belongs to another process.
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -13,8 +17,11 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"slices"
+	"strings"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
 // aliasLines, as the number of lines in a position, marks a path that was skipped as another name of a known file.
@@ -26,6 +33,26 @@ func stampOf(info fs.FileInfo) stamp { return stamp{info.Size(), info.ModTime().
 
 func (p position) stamp() stamp { return stamp{p.Size, p.Modified} }
 
+// zippedStamp identifies a compressed file by the checksum of its text. No file has such a size.
+func zippedStamp(sum uint32, modified int64) stamp { return stamp{^int64(sum), modified} }
+
+// stampsOf returns the stamps under which a file may be known.
+func stampsOf(path string, info fs.FileInfo) []stamp {
+	stamps := []stamp{stampOf(info)}
+	if !strings.HasSuffix(path, ".gz") {
+		return stamps
+	}
+	// Whoever reads the file reports its errors.
+	if file, err := regularfile.Open(path); err == nil {
+		var trailer [8]byte
+		_, err := file.ReadAt(trailer[:], info.Size()-int64(len(trailer)))
+		if errors.Join(err, file.Close()) == nil {
+			stamps = append(stamps, zippedStamp(binary.LittleEndian.Uint32(trailer[:]), stamps[0].modified))
+		}
+	}
+	return stamps
+}
+
 type knownFile[T any] struct {
 	reader *reader[T]
 	at     position
@@ -34,10 +61,22 @@ type knownFile[T any] struct {
 	finished bool
 }
 
+func (f *knownFile[T]) stamps() []stamp {
+	switch {
+	case f == nil:
+		return nil
+	case f.finished:
+		return []stamp{f.at.stamp(), zippedStamp(f.at.Place.Sum, f.at.Modified)}
+	}
+	return []stamp{f.at.stamp()}
+}
+
 // remember needs s.mu.
 func (s *source[T]) remember(path string, f *knownFile[T]) {
-	if old := s.known[path]; old == nil || old.at.stamp() != f.at.stamp() {
-		s.byStamp[f.at.stamp()] = append(s.byStamp[f.at.stamp()], path)
+	for _, stamp := range f.stamps() {
+		if !slices.Contains(s.known[path].stamps(), stamp) {
+			s.byStamp[stamp] = append(s.byStamp[stamp], path)
+		}
 	}
 	s.known[path] = f
 }
@@ -54,9 +93,12 @@ func (r *reader[T]) forget() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	maps.DeleteFunc(s.known, func(_ string, f *knownFile[T]) bool { return f.reader == r })
+	delete(s.tasks, r.task.Index)
 	clear(s.byStamp)
 	for path, f := range s.known {
-		s.byStamp[f.at.stamp()] = append(s.byStamp[f.at.stamp()], path)
+		for _, stamp := range f.stamps() {
+			s.byStamp[stamp] = append(s.byStamp[stamp], path)
+		}
 	}
 }
 
@@ -100,22 +142,70 @@ func (r *reader[T]) claim(path string, info fs.FileInfo) (earlier string, at pos
 	s := r.source
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, other := range s.byStamp[stampOf(info)] {
-		f := s.known[other]
-		if other == path || f.at.Place.Lines == aliasLines {
-			continue
-		}
-		same := f.open != nil && os.SameFile(f.open, info)
-		if f.at.Place.Offset > 0 {
-			// An equal file beside the known one is a file of its own.
-			if now, statErr := os.Stat(other); errors.Is(statErr, fs.ErrNotExist) || statErr == nil && os.SameFile(now, info) {
-				same, err = s.begins(path, f.at.Place)
+	at = position{Size: info.Size(), Modified: stampOf(info).modified}
+	if earlier, err = s.earlierName(path, info); earlier != "" {
+		at.Place = s.known[earlier].at.Place
+	} else {
+		s.remember(path, &knownFile[T]{reader: r, at: at, open: info})
+	}
+	return earlier, at, err
+}
+
+// earlierName returns another path under which a file is known, or "". It needs s.mu.
+func (s *source[T]) earlierName(path string, info fs.FileInfo) (_ string, err error) {
+	for _, stamp := range stampsOf(path, info) {
+		for _, other := range s.byStamp[stamp] {
+			f := s.known[other]
+			if other == path || f.at.Place.Lines == aliasLines {
+				continue
+			}
+			same := f.open != nil && os.SameFile(f.open, info)
+			if f.at.Place.Offset > 0 {
+				// An equal file beside the known one is a file of its own.
+				if now, statErr := os.Stat(other); errors.Is(statErr, fs.ErrNotExist) || statErr == nil && os.SameFile(now, info) {
+					same, err = s.begins(path, f.at.Place)
+				}
+			}
+			if same || err != nil {
+				return other, err
 			}
 		}
-		if same || err != nil {
-			return other, f.at, err
+	}
+	return "", nil
+}
+
+// ReviewListing reports the files of this task that are also listed under a path which a task of another process reads. The source's
+// task calls it after each listing, once all tasks of the process are open.
+func (r *reader[T]) ReviewListing() {
+	s := r.source
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.tasks) >= r.task.Count {
+		return
+	}
+	own := map[stamp][]string{}
+	var foreign []string
+	for path, info := range s.listed {
+		switch task := int(numberOf(path) % uint64(r.task.Count)); {
+		case task == r.task.Index:
+			own[stampOf(info)] = append(own[stampOf(info)], path)
+		case !s.tasks[task] && !r.reviewed[path] && info.Size() > 0:
+			foreign, r.reviewed[path] = append(foreign, path), true
 		}
 	}
-	s.remember(path, &knownFile[T]{reader: r, at: position{Size: info.Size(), Modified: stampOf(info).modified}, open: info})
-	return "", position{}, nil
+	for _, path := range foreign {
+		info := s.listed[path]
+		earlier, err := s.earlierName(path, info)
+		if err != nil || earlier != "" && s.known[earlier].reader != r {
+			continue // the task that has the file reports it
+		}
+		links := own[stampOf(info)]
+		if i := slices.IndexFunc(links, func(link string) bool { return os.SameFile(s.listed[link], info) }); i >= 0 {
+			earlier = links[i]
+		}
+		if earlier != "" {
+			r.warn(fmt.Errorf("the file %s is another name of %s and belongs to another worker, so its records may be read twice; "+
+				"move files out of the input instead of renaming them, or give the source dataflow.Tasks(1)", path, earlier))
+		}
+	}
 }

@@ -13,6 +13,9 @@ import (
 	"time"
 	_ "time/tzdata"
 
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/jobtest"
@@ -69,6 +72,72 @@ func TestZonesAreNotGuessed(t *testing.T) {
 		got, err := readAll(t, CSV[stamped], "time\n2026-03-29 "+cell, TimeLayout("2006-01-02 "+"15:04 MST"[:len(cell)], berlin))
 		if text := fmt.Sprint(got.values, got.bad, err); !strings.Contains(text, want) {
 			t.Errorf("%s: got %s, want %s", cell, text, want)
+		}
+	}
+}
+
+func TestAFileIsNotReadAgainWhenItIsCompressed(t *testing.T) {
+	dir, state, then := t.TempDir(), new(engine.Memory), time.Unix(1000, 0)
+	run := func(want ...string) {
+		t.Helper()
+		df := jobtest.New("copy")
+		out := jobtest.Collect(dataflow.From(df, "in", Lines(dir, dataflow.Text())), "out")
+		if err := jobtest.Start(t, df, state, false).Wait(); err != nil || !slices.Equal(out.Values(), want) {
+			t.Fatalf("got %v and %v, want %v", out.Values(), err, want)
+		}
+	}
+	must(t, os.Chtimes(save(t, dir+"/log", "a\n"), then, then))
+	run("a")
+	must(t, os.Chtimes(save(t, dir+"/log.gz", zipped("a\n")), then, then), os.Remove(dir+"/log"))
+	run()
+	run()
+	must(t, os.Rename(dir+"/log.gz", dir+"/log.1.gz"), os.Chtimes(save(t, dir+"/other.gz", zipped("a\nb\n")), then, then))
+	run("a", "b")
+}
+
+func TestARenameBeyondTheWorkerIsReported(t *testing.T) {
+	for name, rename := range map[string]func(from, to string) error{"rename": os.Rename, "link": os.Link} {
+		for tasks, want := range map[int]int{1: 1, 2: 0} {
+			dir := t.TempDir()
+			var paths [2][]string
+			for i := range 20 {
+				path := fmt.Sprint(dir, "/", i)
+				paths[numberOf(path)%2] = append(paths[numberOf(path)%2], path)
+			}
+			path, s := save(t, paths[0][0], "a\n"), Lines(dir, dataflow.Text())
+			end, err := step(t, s, path, nil, -1, new(batches[string]))
+			must(t, err, rename(path, paths[1][0]))
+			save(t, paths[1][1], "b\n")
+			core, logs := observer.New(zap.WarnLevel)
+			var first *reader[string]
+			for index := range tasks {
+				r, err := s.Open(t.Context(), dataflow.Task{Index: tasks - 1 - index, Count: 2, Log: zap.New(core)})
+				must(t, err)
+				first, _ = r.(*reader[string])
+			}
+			must(t, first.Ended(dataflow.Split{ID: path}, end))
+			for range 2 {
+				_, err = s.Splits(t.Context())
+				must(t, err)
+				first.ReviewListing()
+			}
+			if logs.Len() != want || want > 0 && !strings.Contains(fmt.Sprint(logs.All()[0].ContextMap()), paths[1][0]+" is another name of "+path) {
+				t.Errorf("a %s with %d local tasks gave %v", name, tasks, logs.All())
+			}
+		}
+	}
+}
+
+func TestARepeatedHourCausesAWarning(t *testing.T) {
+	berlin, err := time.LoadLocation("Europe/Berlin")
+	must(t, err)
+	for cell, want := range map[string]int{"01:59:59": 0, "02:00:00": 1, "02:59:59": 1, "03:00:00": 0, "02:30:00+01:00": 0} {
+		df, path := jobtest.New("copy"), save(t, t.TempDir()+"/in", "time\n"+strings.Repeat("2026-10-25 "+cell+"\n", 2))
+		out := jobtest.Collect(dataflow.From(df, "in", CSV[stamped](path, TimeLayout("", berlin))), "out")
+		core, logs := observer.New(zap.WarnLevel)
+		must(t, df.Run(t.Context(), dataflow.RunOptions{Log: zap.New(core)}))
+		if logs.Len() != want || len(out.Values()) != 2 || out.Values()[0].Time.IsZero() {
+			t.Errorf("%s gave %v and %v", cell, out.Values(), logs.All())
 		}
 	}
 }

@@ -28,6 +28,7 @@ func (s *source[T]) Splits(ctx context.Context) ([]dataflow.Split, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var splits []dataflow.Split
+	s.listed = map[string]fs.FileInfo{}
 	for _, path := range slices.Sorted(maps.Keys(found)) {
 		info := found[path]
 		if s.isOutput(path) {
@@ -38,11 +39,14 @@ func (s *source[T]) Splits(ctx context.Context) ([]dataflow.Split, error) {
 		}
 		// A time far in the future comes from a wrong clock, and must not keep the file from being read.
 		if time.Since(info.ModTime()).Abs() >= s.watch {
-			splits = append(splits, dataflow.Split{ID: path, Number: uint64(crc32.ChecksumIEEE([]byte(path)))})
+			splits = append(splits, dataflow.Split{ID: path, Number: numberOf(path)})
+			s.listed[path] = info
 		}
 	}
 	return splits, nil
 }
+
+func numberOf(path string) uint64 { return uint64(crc32.ChecksumIEEE([]byte(path))) }
 
 // ExcludeOutput receives the directories of the dataflow's file sinks when it is built.
 func (s *source[T]) ExcludeOutput(dirs []string) {

@@ -21,6 +21,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/ambient"
 )
 
 const (
@@ -58,6 +59,16 @@ type reader[T any] struct {
 	source *source[T]
 	task   dataflow.Task
 	open   map[*fileReader[T]]bool
+	// report, if not nil, shows an error as a problem of the stage.
+	report func(error)
+	// reviewed has the paths of other processes that ReviewListing has looked at.
+	reviewed map[string]bool
+}
+
+func (r *reader[T]) warn(err error) {
+	if r.task.Log.Warn("continuing in spite of a problem with a file", zap.Error(err)); r.report != nil {
+		r.report(err)
+	}
 }
 
 func (s *source[T]) Open(ctx context.Context, task dataflow.Task) (dataflow.Reader[T], error) {
@@ -67,7 +78,10 @@ func (s *source[T]) Open(ctx context.Context, task dataflow.Task) (dataflow.Read
 			task.Log.Warn("the input directory has no files, apart from any with hidden or temporary names", zap.String("directory", s.path))
 		}
 	}
-	return &reader[T]{source: s, task: task, open: map[*fileReader[T]]bool{}}, nil
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.tasks[task.Index] = true
+	return &reader[T]{source: s, task: task, open: map[*fileReader[T]]bool{}, report: ambient.From(ctx).Report, reviewed: map[string]bool{}}, nil
 }
 
 func (r *reader[T]) Assign(split dataflow.Split, stored []byte) (_ dataflow.SplitReader[T], err error) {
@@ -164,6 +178,10 @@ func (f *fileReader[T]) read(out output[T]) error {
 		default:
 			f.numbered.Format, f.numbered.line = f.layout.format, r.line
 			out.Decode(&f.numbered, r.data, r.line, time.Time{})
+			if doubt := f.layout.doubt; doubt != nil && *doubt != nil {
+				f.reader.warn(fmt.Errorf("%s, line %d: %w", f.path, r.line, *doubt))
+				f.layout.doubt = nil
+			}
 		}
 		room--
 	}

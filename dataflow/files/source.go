@@ -7,6 +7,7 @@ package files
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"sync"
 	"time"
@@ -61,6 +62,8 @@ type layout[T any] struct {
 	skip func(record []byte) bool
 	// titles is the number of lines above the header.
 	titles int
+	// doubt, if not nil, points to the first cell that the format has had to guess, or to nil.
+	doubt *error
 }
 
 type source[T any] struct {
@@ -76,10 +79,13 @@ type source[T any] struct {
 	known   map[string]*knownFile[T]
 	byStamp map[stamp][]string
 	outputs []string
+	// mu also guards the indexes of the open readers, and the files of the last listing.
+	tasks  map[int]bool
+	listed map[string]fs.FileInfo
 }
 
 func newSource[T any](path string, options []SourceOption) *source[T] {
-	s := &source[T]{path: filepath.Clean(path), known: map[string]*knownFile[T]{}, byStamp: map[stamp][]string{}}
+	s := &source[T]{path: filepath.Clean(path), known: map[string]*knownFile[T]{}, byStamp: map[stamp][]string{}, tasks: map[int]bool{}}
 	s.maxRecord = 1 << 20
 	if path == "" {
 		s.err = errors.New("the path is empty")
