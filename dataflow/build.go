@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/dataflow/internal/graph"
+	"github.com/gust-stream/gust/dataflow/internal/progress"
 	"github.com/gust-stream/gust/dataflow/internal/sealed"
 )
 
@@ -113,6 +114,7 @@ func (df *Dataflow) layOut(g *graph.Graph, heads []*node, first *node) {
 	}
 	stage.New = func(c graph.Context) graph.Operator {
 		t := &task{Context: c, name: first.name, graph: g, edges: edges, consumers: map[*outlet]any{}, senders: make([]flusher, len(g.Edges))}
+		t.stragglers = make([]func(int64, progress.Ranges) []int64, len(g.Edges))
 		t.head = spec.newHead(t)
 		return t
 	}

@@ -61,7 +61,7 @@ func readKeyed[K comparable, T any](b *keyedBuilder[K], s KeyedStream[K, T], in 
 	df := s.stream.node().df
 	b.checks.require(s.key != nil, fmt.Sprintf("key function for %T", *new(T)))
 	b.spec.inputs = append(b.spec.inputs, inputOf(s.stream, exchange[T]{
-		round: in.Round, decode: in.Decode,
+		round: in.Round, decode: in.Decode, stragglers: in.Stragglers,
 		newSender: func(t *task, edge int) graph.Sender[T] {
 			return in.NewSender(t, edge, t.receivers(edge), !df.DisableCombiner)
 		},

@@ -111,6 +111,8 @@ type exchange[T any] struct {
 	// round and decode are those of graph.Edge.
 	round  func(progress.Ranges) progress.Ranges
 	decode func(data []byte) (graph.Batch, error)
+	// stragglers is that of keyed.Input.
+	stragglers func(t int64, finished progress.Ranges) []int64
 	// newSender creates the end of an edge in the sending task t. t.receivers(edge) is the number of tasks at the other end.
 	newSender func(t *task, edge int) graph.Sender[T]
 }
@@ -128,10 +130,13 @@ func inputOf[T any](s Stream[T], e exchange[T]) input {
 	s.node()
 	return input{from: s.out, round: e.round, decode: e.decode, connect: func(t *task, edge int) any {
 		sender := e.newSender(t, edge)
-		t.senders[edge] = sender
+		t.senders[edge], t.stragglers[edge] = sender, e.stragglers
 		return graph.Consumer[T](func(values []T, times []int64) error {
-			if err := t.interrupted(); err != nil || slices.Contains(t.closed, edge) {
+			if err := t.interrupted(); err != nil {
 				return err
+			}
+			if slices.Contains(t.closed, edge) {
+				return sendStragglers(sender, values, t.ajar[edge])
 			}
 			t.sent += int64(len(values))
 			return sender.Consume(values, times)

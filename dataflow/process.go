@@ -101,8 +101,8 @@ func (c *ProcessContext[K, S, O]) Now() time.Time { return time.UnixMilli(c.call
 // Ended reports whether the input has ended. All remaining timers fire then, so a timer that always sets the next one must stop.
 func (c *ProcessContext[K, S, O]) Ended() bool { return c.call.Ended() }
 
-// Emit adds a result to the main output. A result that could share a slice, a map or a pointer with the state is copied, provided that
-// it can be encoded. Nothing else that it points to may be changed afterwards.
+// Emit adds a result to the main output. A result that could share a slice, a map or a pointer with the state is copied. Nothing else
+// that it points to may be changed afterwards.
 func (c *ProcessContext[K, S, O]) Emit(result O) { c.out.Add(result, c.call.Time) }
 
 // State returns the key's state, to be read and changed in place during this call. If the key has none, it creates the zero value.

@@ -58,8 +58,37 @@ func (h *sourceHead[T]) closedEdges(s *splitState[T], t int64) (closed []int) {
 	return closed
 }
 
+// ajarEdges returns task.ajar for a split's record of the time t, or nil if no closed edge leads to an open window of it.
+func (h *sourceHead[T]) ajarEdges(s *splitState[T], closed []int, t int64) (ajar map[int][]int64) {
+	for _, edge := range closed {
+		stragglers := h.task.stragglers[edge]
+		if stragglers == nil || outside(s.Split).Contains(t) {
+			continue
+		}
+		if times := stragglers(t, s.clock.Finished()); times != nil {
+			if ajar == nil {
+				ajar = map[int][]int64{}
+			}
+			ajar[edge] = times
+		}
+	}
+	return ajar
+}
+
+// sendStragglers sends each record once with each time.
+func sendStragglers[T any](sender graph.Sender[T], values []T, times []int64) error {
+	for i := range values {
+		for j := range times {
+			if err := sender.Consume(values[i:i+1], times[j:j+1]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // behind takes a batch of one record, and reports whether all its windows are open. Otherwise the record is late, and behind passes it to
-// those operators that can still use it.
+// those operators and sliding windows that can still use it.
 func (h *sourceHead[T]) behind(s *splitState[T], values []T, times []int64) (keep bool, err error) {
 	closed := h.closedEdges(s, times[0])
 	if len(closed) == 0 && len(h.keyedEdges) > 0 {
@@ -70,15 +99,16 @@ func (h *sourceHead[T]) behind(s *splitState[T], values []T, times []int64) (kee
 	} else {
 		h.warnOfDrop(s, times[0])
 	}
-	if len(closed) == len(h.keyedEdges) {
+	ajar := h.ajarEdges(s, closed, times[0])
+	if len(closed) == len(h.keyedEdges) && ajar == nil {
 		return false, nil
 	}
 	// No other record may be held in the stage while edges are closed.
 	if err := h.task.release(true); err != nil {
 		return false, err
 	}
-	h.task.closed = slices.Concat(closed, h.sinkEdges)
-	defer func() { h.task.closed = nil }()
+	h.task.closed, h.task.ajar = slices.Concat(closed, h.sinkEdges), ajar
+	defer func() { h.task.closed, h.task.ajar = nil, nil }()
 	if err := h.emit(values, times); err != nil {
 		return false, err
 	}

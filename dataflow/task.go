@@ -66,6 +66,9 @@ type task struct {
 	sent int64
 	// closed has the edges for which the record that is being emitted is too late.
 	closed []int
+	// ajar has the times with which that record still enters some windows behind a closed edge, and stragglers computes them for each edge.
+	ajar       map[int][]int64
+	stragglers []func(t int64, finished progress.Ranges) []int64
 	// interrupted returns an error once the task is about to be closed, so that a long step ends early.
 	interrupted func() error
 }

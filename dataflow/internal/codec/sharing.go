@@ -177,15 +177,33 @@ func (c Codec[T]) Checker() func(*T) error {
 	return nil
 }
 
-func (c Codec[T]) checkPointers(v *T) error {
+// extentsOf returns the memory of a value in the order of its addresses.
+func (c Codec[T]) extentsOf(v *T) ([]extent, error) {
 	at := level{seen: &references{extents: []extent{}}}
 	at.note(unsafe.Pointer(v), unsafe.Sizeof(*v), nil)
-	if _, err := c.plain.append(nil, unsafe.Pointer(v), at); err != nil {
+	_, err := c.plain.append(nil, unsafe.Pointer(v), at)
+	slices.SortFunc(at.seen.extents, func(a, b extent) int { return cmp.Compare(a.from, b.from) })
+	return at.seen.extents, err
+}
+
+// Overlaps reports whether two parts of a value, such as two slices, have memory in common, which decoding would separate.
+func (c Codec[T]) Overlaps(v *T) bool {
+	extents, _ := c.extentsOf(v) // the next encoding reports the error
+	for i := 1; i < len(extents); i++ {
+		if extents[i].from < extents[i-1].to {
+			return true
+		}
+	}
+	return false
+}
+
+func (c Codec[T]) checkPointers(v *T) error {
+	extents, err := c.extentsOf(v)
+	if err != nil {
 		return err
 	}
-	slices.SortFunc(at.seen.extents, func(a, b extent) int { return cmp.Compare(a.from, b.from) })
 	var furthest extent
-	for _, x := range at.seen.extents {
+	for _, x := range extents {
 		if pointee := cmp.Or(x.pointee, furthest.pointee); pointee != nil && x.from < furthest.to {
 			return fmt.Errorf("a *%v points into another part of the value, and would point to a copy after a restart; keep an index or a copy", pointee)
 		}
@@ -196,27 +214,35 @@ func (c Codec[T]) checkPointers(v *T) error {
 	return nil
 }
 
-// Detacher returns a function for one goroutine that replaces a value by a deep copy, unless the value cannot be encoded. It returns nil
-// if a T cannot refer to any part of a value of the type owner.
+// Detacher returns a function for one goroutine that replaces a value by a deep copy. It returns nil if a T cannot refer to any part of a
+// value of the type owner.
 func Detacher[T any](owner reflect.Type) func(*T) {
 	owned, refers := partsOf(owner), false
 	for t := range partsOf(reflect.TypeFor[T]()) {
 		if kind := t.Kind(); kind == reflect.Pointer || kind == reflect.Slice || kind == reflect.Map {
 			refers = refers || owned[t.Elem()] > 0
+		} else if kind == reflect.Interface {
+			refers = true
 		}
 	}
-	c, err := For[T]()
-	if err != nil || !refers {
+	if !refers {
 		return nil
+	}
+	fallback := &cloner{owned: owned, copies: map[original]reflect.Value{}}
+	c, err := For[T]()
+	if err != nil {
+		return func(v *T) { fallback.detach(reflect.ValueOf(v).Elem()) }
 	}
 	var data []byte
 	var clone T
 	return func(v *T) {
-		if data, err = c.Append(data[:0], v); err != nil {
-			return
+		if data, err = c.Append(data[:0], v); err == nil {
+			_, err = c.Decode(data, &clone)
 		}
-		if _, err = c.Decode(data, &clone); err == nil {
+		if err == nil {
 			*v = clone
+		} else {
+			fallback.detach(reflect.ValueOf(v).Elem())
 		}
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"fmt"
 	"unsafe"
 
+	"go.uber.org/zap"
+
 	"github.com/gust-stream/gust/dataflow/internal/codec"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/stateapi"
@@ -41,6 +43,8 @@ type cache[K comparable, S any] struct {
 	states  codec.Codec[S]
 	// check, if not nil, refuses a state that would not mean the same after decoding.
 	check func(*S) error
+	// overlaps, if not nil, finds a state whose slices share memory. That is harmless unless they are changed, so it is only a warning.
+	overlaps func(*S) bool
 	// entries are in the order in which they were loaded, and table has the index of each key's entry. Entries are large, so this keeps the
 	// table's empty slots cheap, and it puts the keys of the same period next to each other.
 	entries []entry[K, S]
@@ -160,6 +164,17 @@ func (c *cache[K, S]) resize(e *entry[K, S]) {
 	e.unmeasured = false
 }
 
+// A search for overlapping slices costs as much as an encoding. It looks at sampledKeys keys, in at least one of sampledEvery checkpoints.
+const sampledKeys, sampledEvery = 16, 64
+
+func (c *cache[K, S]) warnOfOverlap(e *entry[K, S]) {
+	if g := c.generation; c.overlaps != nil && (g&(g-1) == 0 || g%sampledEvery == 0) && c.overlaps(&e.state) {
+		c.overlaps = nil
+		c.context.Log().Warn("two slices in a key's state share elements, but will be separate after a restart; "+
+			"if they are changed, keep indexes or copies instead", zap.String("key", fmt.Sprintf("%.200s", fmt.Sprint(e.key))))
+	}
+}
+
 // snapshot writes the current generation, and begins the next.
 func (c *cache[K, S]) snapshot(changes *stateapi.Batch) error {
 	for i, index := range c.changed {
@@ -189,6 +204,9 @@ func (c *cache[K, S]) snapshot(changes *stateapi.Batch) error {
 			}
 			if err := putState(changes, name, c.data, &c.key); err != nil {
 				return err
+			}
+			if i < sampledKeys {
+				c.warnOfOverlap(e)
 			}
 		}
 		e.stored = !e.empty

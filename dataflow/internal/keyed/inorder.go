@@ -32,13 +32,11 @@ type sortingProcess[K comparable, T, S any] struct {
 }
 
 func planInOrder[S any, K comparable, T any](records *lane[K, T], options ProcessOptions) NewProcess[K, T, S] {
-	states, check := codecOf[queuedState[T, S]](records.stage), codecOf[S](records.stage).Checker()
+	states, own := codecOf[queuedState[T, S]](records.stage), codecOf[S](records.stage)
 	return func(c graph.Context, bind func(*Call[K, S]) Function[T]) Operator {
 		p := &sortingProcess[K, T, S]{records: records}
 		p.perKey = newPerKey(c, records.stage, states, p)
-		if check != nil {
-			p.check = func(s *queuedState[T, S]) error { return check(&s.own.value) }
-		}
+		inspect(&p.cache, own, func(s *queuedState[T, S]) *S { return &s.own.value })
 		attach(&p.caller, p.perKey, options, bind)
 		return p
 	}

@@ -42,7 +42,9 @@ func WindowJoin[K comparable, L, R, O any](
 			accs[s.index()].right = append(accs[s.index()].right, values[i])
 		}
 	}
-	return recordInput(left, leftKey, shape.round), recordInput(right, rightKey, shape.round), Plan[O]{
+	lefts, rights := recordInput(left, leftKey, shape.round), recordInput(right, rightKey, shape.round)
+	lefts.Stragglers, rights.Stragglers = shape.stragglers, shape.stragglers
+	return lefts, rights, Plan[O]{
 		StateType: fmt.Sprintf("window join/1; %v; key %s; left %s; right %s", shape, s.keys.Signature, left.values.Signature, right.values.Signature),
 		New: func(c graph.Context, out graph.Consumer[O]) Operator {
 			w := newWindows(c, both, shape, out)

@@ -178,15 +178,23 @@ func Process[S any, K comparable, T any](s *Stage[K], key func(T) K, options Pro
 	if options.InOrder {
 		return recordInput(records, key, toFrontier), stateType + "; in order " + records.values.Signature, planInOrder[S](records, options)
 	}
-	states, check := codecOf[processState[S]](s), codecOf[S](s).Checker()
+	states, own := codecOf[processState[S]](s), codecOf[S](s)
 	return recordInput(records, key, toFrontier), stateType, func(c graph.Context, bind func(*Call[K, S]) Function[T]) Operator {
 		p := &process[K, T, S]{records: records}
 		p.perKey = newPerKey(c, s, states, &p.caller)
-		if check != nil {
-			p.check = func(s *processState[S]) error { return check(&s.value) }
-		}
+		inspect(&p.cache, own, func(s *processState[S]) *S { return &s.value })
 		attach(&p.caller, p.perKey, options, bind)
 		return p
+	}
+}
+
+// inspect has a cache look for what would not survive a restart in the user's part of its states.
+func inspect[K comparable, E, S any](c *cache[K, E], own codec.Codec[S], part func(*E) *S) {
+	if check := own.Checker(); check != nil {
+		c.check = func(e *E) error { return check(part(e)) }
+	}
+	if !own.Flat {
+		c.overlaps = func(e *E) bool { return own.Overlaps(part(e)) }
 	}
 }
 

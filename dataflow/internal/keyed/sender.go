@@ -79,7 +79,7 @@ func (l foldLanes[K, T, A]) decode(data []byte) (graph.Batch, error) {
 func (l foldLanes[K, T, A]) input(key func(T) K, fold Fold[T, A], shape *Shape) Input[T] {
 	in := Input[T]{Round: toFrontier, Decode: l.decode}
 	if shape != nil {
-		in.Round = shape.round
+		in.Round, in.Stragglers = shape.round, shape.stragglers
 	}
 	in.NewSender = func(c graph.Context, edge, groups int, combine bool) graph.Sender[T] {
 		s := &foldSender[K, T, A]{key: key, fold: fold, partials: l.partials.newScatter(c, edge, groups)}
@@ -119,7 +119,7 @@ func (s *foldSender[K, T, A]) Consume(values []T, times []int64) (err error) {
 
 // route gives rows to the combiner, unless there is none or it is switched off.
 func route[K comparable, V, A any](c *combiner[K, A], direct *scatter[K, V], keys []K, values []V, times []int64, fold step[V, A]) error {
-	if c == nil || c.bypasses(len(keys)) {
+	if c == nil || c.bypasses(len(keys)) || len(times) > 0 && isStraggler(times[0]) {
 		direct.add(keys, values, times)
 		return nil
 	}

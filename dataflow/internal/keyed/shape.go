@@ -55,6 +55,9 @@ func (s Shape) samePane(times []int64) (start int64, n int, err error) {
 
 // resultsOf returns the times from the first to the last result of the windows that contain a pane.
 func (s Shape) resultsOf(pane int64) progress.Range {
+	if isStraggler(pane) {
+		return progress.Range{From: pane - stragglerBase - 1, To: pane - stragglerBase}
+	}
 	return progress.Range{From: s.nextEnd(pane) - 1, To: s.lastStart(pane) + s.size}
 }
 

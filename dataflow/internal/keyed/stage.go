@@ -32,6 +32,9 @@ type Input[T any] struct {
 	// Round and Decode are those of graph.Edge.
 	Round  func(progress.Ranges) progress.Ranges
 	Decode func(data []byte) (graph.Batch, error)
+	// Stragglers, if not nil, takes the time of a record that is too late for some of its windows, and what its split has finished. The
+	// record enters the other windows if it is consumed once with each of the returned times, in batches that have no other times.
+	Stragglers func(t int64, finished progress.Ranges) []int64
 	// NewSender creates the sending end of an edge to the given number of key groups. combine allows it to use a combiner.
 	NewSender func(c graph.Context, edge, groups int, combine bool) graph.Sender[T]
 }

@@ -92,6 +92,11 @@ func Aggregate[K comparable, T, A, O any](
 // source that an upgrade has added. It is counted as late, because a second result would have the identity of the first.
 func addRows[K comparable, V, A, O any](w *windows[K, A, O], rows *columns[K, V], fold step[V, A]) error {
 	for from := 0; from < len(rows.times); {
+		if isStraggler(rows.times[from]) {
+			addStraggler(w, rows, from, fold)
+			from++
+			continue
+		}
 		start, n, err := w.shape.samePane(rows.times[from:])
 		if err != nil {
 			return err
@@ -140,12 +145,10 @@ func (w *windows[K, A, O]) nextWindow() bool {
 		return false
 	}
 	for _, x := range w.ready.Intersect(w.fired.Complement()) {
-		end := w.shape.nextEnd(min(max(x.From, -rangeLimit), rangeLimit))
-		if i, _ := w.search(end - w.shape.size); i < len(w.list) {
-			if end = max(end, w.shape.nextEnd(w.list[i].start)); end > x.From && end <= x.To {
-				w.fired, w.cursor = w.fired.Union(progress.Between(x.From, end-1)), cursor{active: true, end: end}
-				return true
-			}
+		end := w.firstFilled(w.shape.nextEnd(min(max(x.From, -rangeLimit), rangeLimit)))
+		if end != progress.End && end > x.From && end <= x.To {
+			w.fired, w.cursor = w.fired.Union(progress.Between(x.From, end-1)), cursor{active: true, end: end}
+			return true
 		}
 		w.fired = w.fired.Union(progress.Ranges{x})
 	}
@@ -157,11 +160,13 @@ func (w *windows[K, A, O]) fire() (work int, err error) {
 	c := &w.cursor
 	first, _ := w.search(c.end - w.shape.size)
 	last, _ := w.search(c.end)
+	ownFirst, ownLast := w.stragglersOf(c.end)
 	if len(w.pending) == 0 {
-		if err := w.prepare(w.list[first:last]); err != nil {
+		list := append(w.list[first:last:last], w.list[ownFirst:ownLast]...) //nolint:gocritic // it copies only if there are stragglers
+		if err := w.prepare(list); err != nil {
 			return 0, err
 		}
-		work = w.merged.len * (last - first)
+		work = w.merged.len * len(list)
 	}
 	work += 1 + w.emit()
 	if len(w.pending) > 0 {
@@ -169,11 +174,16 @@ func (w *windows[K, A, O]) fire() (work int, err error) {
 	}
 	w.merged.reset()
 	if c.from, c.emitted = c.to, 0; c.from == orderEnd {
-		w.fired, *c = w.fired.Union(progress.Between(c.end-1, c.end)), cursor{}
+		end := c.end
+		w.fired, *c = w.fired.Union(progress.Between(end-1, end)), cursor{}
 		w.remove(first, last, func(start int64) bool {
 			results := w.shape.resultsOf(start)
 			return w.fired.Covers(results.From, results.To)
 		})
+		if ownFirst < ownLast {
+			ownFirst, ownLast = w.stragglersOf(end)
+			w.remove(ownFirst, ownLast, func(int64) bool { return true })
+		}
 	}
 	return work, nil
 }
