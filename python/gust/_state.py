@@ -3,7 +3,9 @@
 
 from __future__ import annotations
 
-from collections.abc import ItemsView, Iterable, Iterator, Mapping, MutableMapping, ValuesView
+import logging
+from collections.abc import Callable, ItemsView, Iterable, Iterator, Mapping, MutableMapping, ValuesView
+from copy import deepcopy
 from json.encoder import encode_basestring
 from operator import itemgetter
 from threading import get_ident
@@ -17,6 +19,7 @@ from ._followed import Followed
 from ._objects import SCALARS
 
 _WRONG_THREAD = "self.state is only for the thread that calls the bolt; pass results to process() or tick(), for example through a queue"
+_MIXED_KEYS = "self.state has numbers of several types as keys, such as %r; unlike in a dict, 1, 1.0 and True are different keys, so convert them"
 _MAX_PREFETCHED_VALUE = 16 << 10  # bytes; hundreds of larger values would take too much memory
 
 
@@ -63,7 +66,10 @@ class State(MutableMapping[Any, Any]):
         self._encoding = encoding
         self._max_value = MAX_VALUE - DEADLINE_SIZE if expires else MAX_VALUE
         self._json = type(encoding) is gust_state.JSON
-        self._encode_key = encoding.key
+        self._encode_key: Callable[[Any], bytes] = self._json_key if self._json else encoding.key
+        # The types of the keys so far that a dict could take for a key of another type, or None once that has been reported.
+        self._whole_numbers: set[type] | None = set()
+        self._truth_values: set[type] = set()
         self._encode = encoding.value
         self._thread = get_ident()
         self._followed = Followed(encoding, self._stored, self._write)
@@ -129,6 +135,45 @@ class State(MutableMapping[Any, Any]):
     def clear(self) -> None:
         for key, _ in self._scan():
             self._assign(key, None, None)
+
+    def copy(self) -> dict[Any, Any]:
+        """Returns the entries as a dict, which shares the values with the state."""
+        return dict(self.items())
+
+    __copy__ = copy
+
+    def __deepcopy__(self, memo: dict[int, Any]) -> dict[Any, Any]:
+        return deepcopy(self.copy(), memo)
+
+    def __or__(self, other: Mapping[Any, Any]) -> dict[Any, Any]:
+        return {**self.copy(), **other}
+
+    def __ror__(self, other: Mapping[Any, Any]) -> dict[Any, Any]:
+        return {**other, **self.copy()}
+
+    def __ior__(self, other: Mapping[Any, Any]) -> State:  # type: ignore[misc]  # unlike "|", it must keep the state
+        self.update(other)
+        return self
+
+    def _json_key(self, key: Any) -> bytes:
+        kind = type(key)
+        if kind is str:
+            return encode_basestring(key).encode()
+        if kind is int or kind is bool or (kind is float and key.is_integer()):
+            self._note_number(key)
+        return self._encoding.key(key)
+
+    def _note_number(self, key: float) -> None:
+        """Warns once of keys such as 1 and 1.0. Stored states have them as different keys, so they cannot become one."""
+        if self._whole_numbers is None:
+            return
+        if type(key) is not bool:
+            self._whole_numbers.add(type(key))
+        if key in (0, 1):
+            self._truth_values.add(type(key))
+        if len(self._whole_numbers) > 1 or len(self._truth_values) > 1:
+            self._whole_numbers = None
+            logging.getLogger("gust").warning(_MIXED_KEYS, key)
 
     def _read(self, key: Any, encoded: bytes) -> bytes | None:
         if get_ident() != self._thread:

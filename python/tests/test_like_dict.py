@@ -201,3 +201,23 @@ def test_a_wrapped_body_that_has_not_run_is_refused(body):
         assert (runner.acked, len(runner.errors)) == ([], 2)
     with pytest.raises(TypeError, match=body.__name__):
         SpoutRunner(type("Example", (gust.Spout,), methods)()).next_tuple()
+
+
+@pytest.mark.parametrize("duplicate", [copy.copy, copy.deepcopy, lambda s: s.copy(), lambda s: s | {}, lambda s: {} | s])
+def test_a_copy_is_a_dict_of_its_own(duplicate):
+    def process(bolt, tup):
+        before = duplicate(bolt.state)
+        bolt.state |= {"n": 2}
+        before["other"] = 3
+        bolt.emit(before)
+
+    runner = runner_of(process, {"n": 1})
+    assert (runner.send(), runner.state) == ([[{"n": 1, "other": 3}]], {"n": 2})
+
+
+@pytest.mark.parametrize(("keys", "warnings"), [([1, 1.0, 2, 2.0], 1), ([True, 1], 1), ([3.0, 4], 1), ([1, 1.5, "1"], 0), ([True, 2], 0)])
+def test_numbers_that_a_dict_takes_for_one_key_cause_a_warning(keys, warnings, caplog):
+    runner = runner_of(lambda bolt, tup: bolt.state.add(tup[0]))
+    runner.send_many([[key] for key in keys])
+    assert len(runner.acked) == len(keys)
+    assert sum("different keys" in record.getMessage() for record in caplog.records) == warnings
