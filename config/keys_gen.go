@@ -501,24 +501,26 @@ const (
 	// StormLogDir: Directory of the log files; null means "logs" in the Storm home.
 	StormLogDir = "storm.log.dir"
 	// StormLog4j2ConfDir: Directory of worker.xml, which configures the logging of workers; relative to the Storm home.
-	StormLog4j2ConfDir                                 = "storm.log4j2.conf.dir"
-	StormMessagingNettyAuthentication                  = "storm.messaging.netty.authentication"
-	StormMessagingNettyBufferHighWatermark             = "storm.messaging.netty.buffer.high.watermark"
-	StormMessagingNettyBufferLowWatermark              = "storm.messaging.netty.buffer.low.watermark"
-	StormMessagingNettyBufferSize                      = "storm.messaging.netty.buffer_size"
-	StormMessagingNettyClientWorkerThreads             = "storm.messaging.netty.client_worker_threads"
-	StormMessagingNettyFlushCheckIntervalMs            = "storm.messaging.netty.flush.check.interval.ms"
-	StormMessagingNettyFlushTimeoutMs                  = "storm.messaging.netty.flush_timeout_ms"
-	StormMessagingNettyMaxWaitMs                       = "storm.messaging.netty.max_wait_ms"
-	StormMessagingNettyMinWaitMs                       = "storm.messaging.netty.min_wait_ms"
-	StormMessagingNettyServerWorkerThreads             = "storm.messaging.netty.server_worker_threads"
-	StormMessagingNettySocketBacklog                   = "storm.messaging.netty.socket.backlog"
-	StormMessagingNettyTlsCiphers                      = "storm.messaging.netty.tls.ciphers"
-	StormMessagingNettyTlsClientKeystorePassword       = "storm.messaging.netty.tls.client.keystore.password"
-	StormMessagingNettyTlsClientKeystorePath           = "storm.messaging.netty.tls.client.keystore.path"
-	StormMessagingNettyTlsClientTruststorePassword     = "storm.messaging.netty.tls.client.truststore.password"
-	StormMessagingNettyTlsClientTruststorePath         = "storm.messaging.netty.tls.client.truststore.path"
-	StormMessagingNettyTlsEnable                       = "storm.messaging.netty.tls.enable"
+	StormLog4j2ConfDir                             = "storm.log4j2.conf.dir"
+	StormMessagingNettyAuthentication              = "storm.messaging.netty.authentication"
+	StormMessagingNettyBufferHighWatermark         = "storm.messaging.netty.buffer.high.watermark"
+	StormMessagingNettyBufferLowWatermark          = "storm.messaging.netty.buffer.low.watermark"
+	StormMessagingNettyBufferSize                  = "storm.messaging.netty.buffer_size"
+	StormMessagingNettyClientWorkerThreads         = "storm.messaging.netty.client_worker_threads"
+	StormMessagingNettyFlushCheckIntervalMs        = "storm.messaging.netty.flush.check.interval.ms"
+	StormMessagingNettyFlushTimeoutMs              = "storm.messaging.netty.flush_timeout_ms"
+	StormMessagingNettyMaxWaitMs                   = "storm.messaging.netty.max_wait_ms"
+	StormMessagingNettyMinWaitMs                   = "storm.messaging.netty.min_wait_ms"
+	StormMessagingNettyServerWorkerThreads         = "storm.messaging.netty.server_worker_threads"
+	StormMessagingNettySocketBacklog               = "storm.messaging.netty.socket.backlog"
+	StormMessagingNettyTlsCiphers                  = "storm.messaging.netty.tls.ciphers"
+	StormMessagingNettyTlsClientKeystorePassword   = "storm.messaging.netty.tls.client.keystore.password"
+	StormMessagingNettyTlsClientKeystorePath       = "storm.messaging.netty.tls.client.keystore.path"
+	StormMessagingNettyTlsClientTruststorePassword = "storm.messaging.netty.tls.client.truststore.password"
+	StormMessagingNettyTlsClientTruststorePath     = "storm.messaging.netty.tls.client.truststore.path"
+	StormMessagingNettyTlsEnable                   = "storm.messaging.netty.tls.enable"
+	// StormMessagingNettyTlsHostnameVerification: Whether Java workers of Storm 3.1 and later check the host name in each other's certificates. Go workers do not.
+	StormMessagingNettyTlsHostnameVerification         = "storm.messaging.netty.tls.hostnameVerification"
 	StormMessagingNettyTlsKeystorePassword             = "storm.messaging.netty.tls.keystore.password"
 	StormMessagingNettyTlsKeystorePath                 = "storm.messaging.netty.tls.keystore.path"
 	StormMessagingNettyTlsRequireOpenSsl               = "storm.messaging.netty.tls.require.open.ssl"
@@ -812,10 +814,12 @@ const (
 	TopologySubmitterPrincipal                    = "topology.submitter.principal"
 	TopologySubmitterUser                         = "topology.submitter.user"
 	// TopologySubprocessTimeoutSecs: Seconds after which a child process that has not answered is considered dead; unset means supervisor.worker.timeout.secs.
-	TopologySubprocessTimeoutSecs           = "topology.subprocess.timeout.secs"
-	TopologyTasks                           = "topology.tasks"
-	TopologyTestingAlwaysTrySerialize       = "topology.testing.always.try.serialize"
-	TopologyTickTupleFreqSecs               = "topology.tick.tuple.freq.secs"
+	TopologySubprocessTimeoutSecs     = "topology.subprocess.timeout.secs"
+	TopologyTasks                     = "topology.tasks"
+	TopologyTestingAlwaysTrySerialize = "topology.testing.always.try.serialize"
+	TopologyTickTupleFreqSecs         = "topology.tick.tuple.freq.secs"
+	// TopologyTracingTracer: Class with which Java workers of Storm 3.2 and later trace tuples. A trace ends at a Go worker.
+	TopologyTracingTracer                   = "topology.tracing.tracer"
 	TopologyTransactionalId                 = "topology.transactional.id"
 	TopologyTransferBatchSize               = "topology.transfer.batch.size"
 	TopologyTransferBufferSize              = "topology.transfer.buffer.size"
@@ -1405,11 +1409,13 @@ var keyTable = [...]keySpec{
 	{key: StormCompressionGzipMaxDecompressedBytes, field: "STORM_COMPRESSION_GZIP_MAX_DECOMPRESSED_BYTES", class: classConfig, def: "104857600", storm3: true, checks: []check{{is: "IsPositiveNumber"}}},
 	{key: StormCompressionZstdLevel, field: "STORM_COMPRESSION_ZSTD_LEVEL", class: classConfig, def: "3", storm3: true, checks: []check{{is: "CustomValidator", a: []string{"ZstdLevelValidator"}}}},
 	{key: StormCompressionZstdMaxDecompressedBytes, field: "STORM_COMPRESSION_ZSTD_MAX_DECOMPRESSED_BYTES", class: classConfig, def: "104857600", storm3: true, checks: []check{{is: "IsPositiveNumber"}}},
+	{key: StormMessagingNettyTlsHostnameVerification, field: "STORM_MESSAGING_NETTY_TLS_HOSTNAME_VERIFICATION", class: classConfig, def: "true", storm3: true, checks: []check{{is: "IsBoolean"}}},
 	{key: TopologyEventloggerMaxRetainedFiles, field: "TOPOLOGY_EVENTLOGGER_MAX_RETAINED_FILES", class: classConfig, def: "", storm3: true, checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
 	{key: TopologyEventloggerRotationSizeMb, field: "TOPOLOGY_EVENTLOGGER_ROTATION_SIZE_MB", class: classConfig, def: "", storm3: true, checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
 	{key: TopologyProducerBatchDynamic, field: "TOPOLOGY_PRODUCER_BATCH_DYNAMIC", class: classConfig, def: "false", storm3: true, checks: []check{{is: "IsBoolean"}}},
 	{key: TopologyStatsEwmaEnable, field: "TOPOLOGY_STATS_EWMA_ENABLE", class: classConfig, def: "false", storm3: true, checks: []check{{is: "IsBoolean"}}},
 	{key: TopologyStatsEwmaSmoothingFactor, field: "TOPOLOGY_STATS_EWMA_SMOOTHING_FACTOR", class: classConfig, def: "0.0625", storm3: true, checks: []check{{is: "CustomValidator", a: []string{"ZeroOneOpenIntervalValidator"}}}},
+	{key: TopologyTracingTracer, field: "TOPOLOGY_TRACING_TRACER", class: classConfig, def: "", storm3: true, checks: []check{{is: "IsString"}}},
 	{key: TopologyTupleCompressionEnable, field: "TOPOLOGY_TUPLE_COMPRESSION_ENABLE", class: classConfig, def: "false", storm3: true, checks: []check{{is: "IsBoolean"}}},
 	{key: TopologyTupleCompressionMaxDecompressedBytes, field: "TOPOLOGY_TUPLE_COMPRESSION_MAX_DECOMPRESSED_BYTES", class: classConfig, def: "10485760", storm3: true, checks: []check{{is: "IsPositiveNumber"}}},
 	{key: TopologyTupleCompressionThreshold, field: "TOPOLOGY_TUPLE_COMPRESSION_THRESHOLD", class: classConfig, def: "1460", storm3: true, checks: []check{{is: "IsPositiveNumber", zero: true}}},
@@ -1552,36 +1558,36 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 529, 528, 530, 531, 592, 591, 590, 532, 573, 575, 571, 574, 572, 570, 587,
-	539, 540, 577, 543, 541, 542, 576, 544, 548, 547, 545, 546, 527, 550, 553, 564, 561, 549, 563, 559,
-	551, 560, 552, 562, 558, 604, 602, 603, 605, 599, 606, 601, 600, 520, 521, 522, 523, 597, 598, 514,
-	586, 537, 589, 538, 536, 588, 610, 613, 616, 608, 632, 607, 615, 618, 625, 627, 609, 629, 619, 631,
-	622, 611, 612, 617, 614, 630, 620, 621, 626, 624, 623, 628, 524, 534, 535, 569, 533, 566, 565, 568,
-	567, 581, 580, 585, 593, 596, 595, 583, 579, 578, 584, 582, 594, 525, 526, 511, 519, 513, 515, 516,
-	517, 518, 512, 556, 554, 557, 555, 435, 433, 637, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369,
+	405, 136, 179, 182, 293, 531, 530, 532, 533, 594, 593, 592, 534, 575, 577, 573, 576, 574, 572, 589,
+	541, 542, 579, 545, 543, 544, 578, 546, 550, 549, 547, 548, 529, 552, 555, 566, 563, 551, 565, 561,
+	553, 562, 554, 564, 560, 606, 604, 605, 607, 601, 608, 603, 602, 522, 523, 524, 525, 599, 600, 516,
+	588, 539, 591, 540, 538, 590, 612, 615, 618, 610, 634, 609, 617, 620, 627, 629, 611, 631, 621, 633,
+	624, 613, 614, 619, 616, 632, 622, 623, 628, 626, 625, 630, 526, 536, 537, 571, 535, 568, 567, 570,
+	569, 583, 582, 587, 595, 598, 597, 585, 581, 580, 586, 584, 596, 527, 528, 513, 521, 515, 517, 518,
+	519, 520, 514, 558, 556, 559, 557, 435, 433, 639, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369,
 	363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268,
-	416, 417, 325, 328, 446, 267, 337, 324, 270, 508, 509, 510, 421, 332, 218, 277, 336, 329, 144, 327,
+	416, 417, 325, 328, 446, 267, 337, 324, 270, 510, 511, 512, 421, 332, 218, 277, 336, 329, 144, 327,
 	143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163,
 	148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469,
 	390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274,
 	212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 495, 496, 497, 309, 308, 307, 304,
-	302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 638, 310, 239,
-	241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260,
-	253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477,
-	478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164,
-	187, 432, 205, 276, 633, 634, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192,
-	287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411,
-	412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173,
-	172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295,
-	26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117,
-	78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30,
-	73, 93, 49, 50, 498, 499, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129,
-	62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 500, 88, 48, 41, 44, 39, 43,
-	42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56,
-	33, 34, 64, 501, 502, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 503, 504, 505,
-	0, 635, 506, 507, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108,
-	493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386,
-	387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428, 636,
+	302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 640, 310, 239,
+	241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 498, 255, 254, 250,
+	260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459,
+	477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147,
+	164, 187, 432, 205, 276, 635, 636, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220,
+	192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410,
+	411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176,
+	173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294,
+	295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121,
+	117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32,
+	30, 73, 93, 49, 50, 499, 500, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94,
+	129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 501, 88, 48, 41, 44, 39,
+	43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35,
+	56, 33, 34, 64, 502, 503, 65, 99, 100, 103, 19, 4, 87, 504, 82, 86, 85, 95, 96, 505,
+	506, 507, 0, 637, 508, 509, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109,
+	107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385,
+	384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428, 638,
 }
 
 // idleGroups are the keys that have no effect in gust.

@@ -16,6 +16,12 @@ keys:
     class: Config
     checks: [{is: IsPositiveNumber}]
     default: 104857600
+  - key: storm.messaging.netty.tls.hostnameVerification
+    class: Config
+    field: STORM_MESSAGING_NETTY_TLS_HOSTNAME_VERIFICATION
+    checks: [{is: IsBoolean}]
+    default: true
+    doc: Whether Java workers of Storm 3.1 and later check the host name in each other's certificates. Go workers do not.
   - key: topology.eventlogger.max.retained.files
     class: Config
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
@@ -35,6 +41,10 @@ keys:
     type: number
     checks: [{is: CustomValidator, validatorClass: ZeroOneOpenIntervalValidator}]
     default: 0.0625
+  - key: topology.tracing.tracer
+    class: Config
+    checks: [{is: IsString}]
+    doc: Class with which Java workers of Storm 3.2 and later trace tuples. A trace ends at a Go worker.
   - key: topology.tuple.compression.enable
     class: Config
     checks: [{is: IsBoolean}]

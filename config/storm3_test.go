@@ -34,6 +34,8 @@ func TestKeysOfStorm3AreChecked(t *testing.T) {
 		"must be between 1 and 19":                          {StormCompressionZstdLevel: int64(22)},
 		"open interval (0, 1), got: 1.5":                    {TopologyStatsEwmaSmoothingFactor: 1.5},
 		"TOPOLOGY_TUPLE_COMPRESSION_ENABLE must be of type": {TopologyTupleCompressionEnable: "yes"},
+		"TLS_HOSTNAME_VERIFICATION must be of type":         {StormMessagingNettyTlsHostnameVerification: "no"},
+		"TOPOLOGY_TRACING_TRACER must be of type":           {TopologyTracingTracer: true},
 	} {
 		if err := ValidateTopology(conf); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%v gives %v, want %q", conf, err, says)

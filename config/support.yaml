@@ -505,6 +505,7 @@ workers:
   - storm.messaging.netty.min_wait_ms
   - storm.messaging.netty.server_worker_threads
   - storm.messaging.netty.socket.backlog
+  - storm.messaging.netty.tls.hostnameVerification
   - storm.messaging.netty.tls.require.open.ssl
   - storm.messaging.netty.transfer.batch.size
   - storm.nimbus.retry.interval.millis
@@ -556,6 +557,7 @@ workers:
   - topology.stats.ewma.enable
   - topology.stats.ewma.smoothing.factor
   - topology.testing.always.try.serialize
+  - topology.tracing.tracer
   - topology.transactional.id
   - topology.transfer.batch.size
   - topology.transfer.buffer.size

@@ -12,7 +12,6 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
@@ -30,7 +29,6 @@ func (n *Nimbus) warnOfConf(t *model.Topology) {
 			own[key] = value
 		}
 	}
-	delete(own, workerauth.HostnameVerificationKey) // Nimbus may have set it, and package config does not know it.
 	warnings := append(own.Strings(config.GustStateWarnings), config.TopologyWarnings(own)...)
 	if !n.plugins.Schedules() || !config.JavaScheduled(t.Code.Conf) { // A Java scheduler may read any key.
 		warnings = append(warnings, n.cfg.Scheduler.Warnings(own, t.Code.Conf, t.Code.Tasks)...)

@@ -18,22 +18,16 @@ import (
 // stormsPolicies is the package of Storm's own wait strategies, which change no result.
 const stormsPolicies = "org.apache.storm.policy."
 
-// These keys are those of Storm 3.1 and 3.2.
-const (
-	hostnameVerificationKey = "storm.messaging.netty.tls.hostnameVerification"
-	tracerKey               = "topology.tracing.tracer"
-)
-
 // Lacking returns the keys of a conf that ask for something that only Java workers do. A Go worker runs a component without them.
 func Lacking(conf config.Conf) []string {
 	keys, _ := lackingReporters(conf)
-	for _, key := range []string{config.TopologyWorkerMetrics, config.TopologyAutoCredentials, tracerKey} {
+	for _, key := range []string{config.TopologyWorkerMetrics, config.TopologyAutoCredentials, config.TopologyTracingTracer} {
 		if !empty(conf[key]) {
 			keys = append(keys, key)
 		}
 	}
-	if conf.Bool(config.StormMessagingNettyTlsEnable, false) && conf.Bool(hostnameVerificationKey, false) {
-		keys = append(keys, hostnameVerificationKey)
+	if conf.Bool(config.StormMessagingNettyTlsEnable, false) && conf.Bool(config.StormMessagingNettyTlsHostnameVerification, false) {
+		keys = append(keys, config.StormMessagingNettyTlsHostnameVerification)
 	}
 	if conf.Bool(config.TopologyStatsEwmaEnable, false) {
 		keys = append(keys, config.TopologyStatsEwmaEnable)

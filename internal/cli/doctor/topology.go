@@ -15,7 +15,6 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/cli/stormcli"
 	"github.com/gust-stream/gust/internal/format/stormversion"
-	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/topology/engine"
@@ -65,7 +64,7 @@ func (s snapshot) noteConf(f *Finding, conf config.Conf) {
 	// Nimbus copies some of its own keys into a topology's conf. Those are judged with storm.yaml.
 	own := maps.Clone(conf)
 	maps.DeleteFunc(own, func(key string, value any) bool {
-		return reflect.DeepEqual(value, s.conf[key]) || value == config.Redacted || key == workerauth.HostnameVerificationKey
+		return reflect.DeepEqual(value, s.conf[key]) || value == config.Redacted || key == config.StormMessagingNettyTlsHostnameVerification
 	})
 	// Storm's keys have passed the same checks at the submit, and Nimbus has rewritten some of them since.
 	if err := config.ValidateOwn(own); err != nil {

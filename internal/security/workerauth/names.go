@@ -9,24 +9,20 @@ import (
 	"github.com/gust-stream/gust/internal/identity/keystore"
 )
 
-const (
-	// HostnameVerificationKey has Java workers check the name in each other's certificates. Storm 3.1 added it, and it is true by default.
-	HostnameVerificationKey = "storm.messaging.netty.tls.hostnameVerification"
-	// CommonName is that of the certificates which "gust secure" makes for workers. Every topology can read their keys, so they name
-	// no host and cannot pass for a daemon's. The topology's secret identifies a worker instead.
-	CommonName = "gust worker"
-)
+// CommonName is that of the certificates which "gust secure" makes for workers. Every topology can read their keys, so they name
+// no host and cannot pass for a daemon's. The topology's secret identifies a worker instead.
+const CommonName = "gust worker"
 
 // AcceptNamelessCertificate turns the check of host names off in a topology's own conf, if its workers will use a certificate of
 // "gust secure" and it does not set the key itself.
 func AcceptNamelessCertificate(machine, own config.Conf) {
 	const key = config.StormMessagingNettyTlsKeystorePath
 	path := machine.String(key, "")
-	if path == "" || own.String(key, path) != path || own.Has(HostnameVerificationKey) {
+	if path == "" || own.String(key, path) != path || own.Has(config.StormMessagingNettyTlsHostnameVerification) {
 		return
 	}
 	pair, err := keystore.File{Path: path, Password: machine.String(config.StormMessagingNettyTlsKeystorePassword, "")}.Key()
 	if err == nil && pair.Leaf != nil && pair.Leaf.Subject.CommonName == CommonName { // Other stores may exist only on supervisors.
-		own[HostnameVerificationKey] = false
+		own[config.StormMessagingNettyTlsHostnameVerification] = false
 	}
 }
