@@ -26,7 +26,7 @@ func parseNumbers(version string) (r versionNumbers, ok bool) {
 
 func (r versionNumbers) before(other versionNumbers) bool { return slices.Compare(r[:], other[:]) < 0 }
 
-// advisory is a published vulnerability of storm-client.
+// advisory is a published vulnerability of storm-client or of Log4j.
 type advisory struct {
 	id, risk string
 	// fixed is the release from which all have the fix. backports are the first releases with it in older lines.
@@ -41,6 +41,14 @@ func advisories() []advisory {
 		{"CVE-2026-35337", "a submitter's Kerberos credential can run code in the JVM that reads it", versionNumbers{2, 8, 6}, nil},
 		{"CVE-2026-82435", "anyone who reaches a worker's port can exhaust its memory", versionNumbers{3, 1, 0}, nil},
 		{"CVE-2026-82436", "Storm's state serializer creates objects of any class that the state store names", versionNumbers{3, 1, 0}, nil},
+	}
+}
+
+// log4jAdvisories has the versions of log4j-core. The second one completes the fix of the first.
+func log4jAdvisories() []advisory {
+	return []advisory{
+		{"CVE-2021-44228", "logged text can run code", versionNumbers{2, 15, 0}, []versionNumbers{{2, 3, 1}, {2, 12, 2}}},
+		{"CVE-2021-45046", "text in a logged thread context can run code", versionNumbers{2, 16, 0}, []versionNumbers{{2, 3, 1}, {2, 12, 3}}},
 	}
 }
 
@@ -81,9 +89,10 @@ func judgeAdvisories(version string, dirs []string, setting string) []Finding {
 	for _, dir := range dirs { // Operators often replace Log4j alone, so the JAR counts and not Storm's version.
 		jars, _ := filepath.Glob(filepath.Join(dir, "log4j-core-2.*.jar"))
 		for _, jar := range jars {
-			log4Shell := advisory{fixed: versionNumbers{2, 15, 0}, backports: []versionNumbers{{2, 3, 1}, {2, 12, 2}}}
-			if r, ok := parseNumbers(strings.TrimPrefix(filepath.Base(jar), "log4j-core-")); ok && log4Shell.affects(r) {
-				f.note(Warning, "CVE-2021-44228: logged text can run code through "+filepath.Base(jar)+" (fixed in Storm 2.4.0)", action)
+			r, ok := parseNumbers(strings.TrimPrefix(filepath.Base(jar), "log4j-core-"))
+			if i := slices.IndexFunc(log4jAdvisories(), func(a advisory) bool { return a.affects(r) }); ok && i >= 0 {
+				a := log4jAdvisories()[i]
+				f.note(Warning, fmt.Sprintf("%s: %s through %s (fixed in Storm 2.4.0)", a.id, a.risk, filepath.Base(jar)), action)
 			}
 		}
 	}

@@ -31,14 +31,14 @@ func TestKnownVulnerabilities(t *testing.T) {
 		}
 	}
 	lib := t.TempDir()
-	for _, jar := range []string{"/log4j-core-2.11.2.jar", "/log4j-core-2.17.1.jar"} {
+	for _, jar := range []string{"/log4j-core-2.11.2.jar", "/log4j-core-2.12.4.jar", "/log4j-core-2.15.0.jar", "/log4j-core-2.17.1.jar"} {
 		if err := os.WriteFile(lib+jar, nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	in := input(t, config.Conf{config.SupervisorWorkerVersionClasspathMap: map[string]any{"2.3.0": lib + "/*"}})
 	in.Sources.StormHome = ""
-	if got := numbers(in); got != "35337 82435 82436 44228" {
+	if got := numbers(in); got != "35337 82435 82436 44228 45046" {
 		t.Errorf("a further release has %q", got)
 	}
 }
