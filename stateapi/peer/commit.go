@@ -161,7 +161,7 @@ func (t *task) finish() error {
 		return fmt.Errorf("encode the replication progress: %w", err)
 	}
 	t.peers.Store.SetMark(t.def.Name, data)
-	t.parts = nil
+	t.parts, t.hasData = nil, true
 	t.notify()
 	return nil
 }

@@ -91,6 +91,25 @@ func TestDamagedStateWithoutReplicas(t *testing.T) {
 	b.check()
 }
 
+// TestTheLossOfAStateWithoutReplicasIsReported checks that it begins a new history, which Nimbus records as an event.
+func TestTheLossOfAStateWithoutReplicasIsReported(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, 0, 1)
+	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
+	b.open(s.machines["m0"])
+	b.commit(1, values(1, 10))
+	first := s.record().Config.Begun
+	s.until("the record says that the state has data", func() bool { return s.record().Config.Epoch > first })
+	s.lose("m0")
+	s.start("m0")
+	clear(b.truth)
+	b.open(s.machines["m0"])
+	b.commit(1, values(9, 10))
+	if b.check(); s.record().Config.Begun == first {
+		t.Error("the state has begun again within its history")
+	}
+}
+
 // harms are the ways in which something outside gust can damage a file.
 var harms = map[string]func(path string) error{
 	"Emptied":   func(path string) error { return os.Truncate(path, 0) }, // the file then ends on an image boundary

@@ -114,7 +114,7 @@ func (t *task) open(c replica.Config, r shard.Resumed) error {
 		return err
 	}
 	t.primary = replica.NewOwner(m.At, m.Number, last.Record)
-	t.config = c
+	t.config, t.hasData = c, len(r.Mark) > 0 || len(r.Changes) > 0
 	t.apply()
 	t.sendDue()
 	return nil
@@ -132,7 +132,7 @@ func advance(at []replica.Position, r replica.Record) {
 
 // stepDown closes the state on this machine. Whoever is waiting for a change gets stateapi.ErrFenced. The caller holds mu.
 func (t *task) stepDown() {
-	t.primary, t.parts, t.prepared, t.writing = nil, nil, nil, false
+	t.primary, t.parts, t.prepared, t.writing, t.hasData = nil, nil, nil, false, false
 	for _, in := range t.installs {
 		in.cancel()
 	}

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -26,6 +27,7 @@ type task struct {
 
 	recovered uint64       // the epoch for which a recovery has reached the disk; used only by run
 	migration replica.Heir // the outcome of the last migration to this machine; used only by run
+	announced time.Time    // when Nimbus was last told that a new state has data; used only by run
 
 	mu      sync.Mutex     // guards all below; taken before peers.mu, never after
 	asked   bool           // a client wants the state here
@@ -37,6 +39,7 @@ type task struct {
 	primary *replica.Owner // nil unless the state is open here
 	adopted uint64         // the epoch for which a recovery has brought the state into memory
 	newer   uint64         // the highest epoch that a replica has named when refusing this machine
+	hasData bool           // a change of the open state is on this machine's disk
 
 	writing  bool                  // the change in progress is not on this machine's disk yet, so it must not be sent
 	parts    [][]byte              // the batch of the change in progress, by shard
@@ -186,6 +189,8 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 		ready = t.primary.Ready()
 	}
 	recoded := open && c.Need > c.Data && t.primary.Coded()
+	// In its first epoch, a state that is missing from the disk is taken for a new one. With replicas, that epoch ends by itself.
+	unannounced := t.hasData && c.Epoch == c.Begun && !slices.ContainsFunc(c.Learners, func(p []replica.Peer) bool { return len(p) > 0 })
 	t.mu.Unlock()
 	err := t.peers.saveRecords(ctx)
 	switch {
@@ -211,6 +216,11 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 		return t.report(ctx, replica.Report{Epoch: c.Epoch, Ready: ready})
 	case recoded:
 		return t.report(ctx, replica.Report{Epoch: c.Epoch, Recoded: true})
+	case unannounced && time.Since(t.announced) < reportPause: // each commit causes a step
+		return time.After(reportPause)
+	case unannounced:
+		t.announced = time.Now()
+		return t.report(ctx, replica.Report{Epoch: c.Epoch, HasState: true})
 	default:
 		return nil
 	}

@@ -138,8 +138,9 @@ func (c Config) HasState(epoch uint64) (Config, bool) {
 	if c.Epoch != epoch {
 		return c, false
 	}
-	if c.Doubted {
-		c.Epoch++ // within one epoch, supervisors notice only a change of Opened
+	// Within one epoch, supervisors notice only a change of Opened. Above Begun, a primary that lacks the state reports its loss.
+	if c.Doubted || c.Epoch == c.Begun {
+		c.Epoch++
 	}
 	c.Opened, c.Former, c.Doubted = true, "", false
 	return c, true
