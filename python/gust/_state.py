@@ -19,7 +19,7 @@ from ._followed import Followed
 from ._objects import SCALARS
 
 _WRONG_THREAD = "self.state is only for the thread that calls the bolt; pass results to process() or tick(), for example through a queue"
-_MIXED_KEYS = "self.state has numbers of several types as keys, such as %r; unlike in a dict, 1, 1.0 and True are different keys, so convert them"
+_MIXED_KEYS = "self.state has keys of several number types, such as %r; unlike in a dict, 1, 1.0 and True are different keys"
 _MAX_PREFETCHED_VALUE = 16 << 10  # bytes; hundreds of larger values would take too much memory
 
 
@@ -151,7 +151,7 @@ class State(MutableMapping[Any, Any]):
     def __ror__(self, other: Mapping[Any, Any]) -> dict[Any, Any]:
         return {**other, **self.copy()}
 
-    def __ior__(self, other: Mapping[Any, Any]) -> State:  # type: ignore[misc]  # unlike "|", it must keep the state
+    def __ior__(self, other: Mapping[Any, Any]) -> State:
         self.update(other)
         return self
 
