@@ -56,7 +56,7 @@ func samplingError(tuples, rate float64) float64 { return 5 * math.Sqrt(max(tupl
 func pendingOf(e *stats.Executor, finished float64, limit func() int64) float64 {
 	tracked, rate := float64(e.Counts.Emitted(trackingStream)), e.Counts.SampleRate()
 	margin := (rate - 1) * float64(e.Tasks())
-	if g := e.Counts.Gauge(); g != nil && g.ThreadBusy == nil { // The gauges of the Java fast path lack the pending tuples.
+	if g := e.Counts.Gauge(); g != nil {
 		return float64(g.Pending) - margin
 	}
 	if tracked == 0 {

@@ -2,6 +2,7 @@
 
 package io.github.guststream.internal.fast;
 
+import io.github.guststream.internal.worker.ForwardingBolt;
 import java.io.Serializable;
 import java.util.Map;
 import org.apache.storm.ICredentialsListener;
@@ -17,7 +18,6 @@ import org.apache.storm.task.IBolt;
 import org.apache.storm.task.OutputCollector;
 import org.apache.storm.task.ShellBolt;
 import org.apache.storm.task.TopologyContext;
-import org.apache.storm.tuple.Tuple;
 import org.apache.storm.utils.Utils;
 
 /** Wraps every spout and bolt, Storm's own included, so that it gets gust's collector. Storm's would ack local trees to an acker that lacks them. */
@@ -47,35 +47,25 @@ final class Components {
         }
     }
 
-    private interface Wrapper extends ICredentialsListener {
-        Object inner();
+    private static final class FastBolt extends ForwardingBolt {
+        FastBolt(IBolt bolt) {
+            super(bolt);
+        }
 
         @Override
-        default void setCredentials(Map<String, String> credentials) {
-            if (inner() instanceof ICredentialsListener listener) {
+        public void prepare(Map<String, Object> conf, TopologyContext context, OutputCollector collector) {
+            bolt.prepare(conf, context, BoltReceiver.attach(bolt, collector));
+        }
+    }
+
+    private record FastSpout(ISpout inner) implements ISpout, ICredentialsListener {
+        @Override
+        public void setCredentials(Map<String, String> credentials) {
+            if (inner instanceof ICredentialsListener listener) {
                 listener.setCredentials(credentials);
             }
         }
-    }
 
-    private record FastBolt(IBolt inner) implements IBolt, Wrapper {
-        @Override
-        public void prepare(Map<String, Object> conf, TopologyContext context, OutputCollector collector) {
-            inner.prepare(conf, context, BoltReceiver.attach(inner, collector));
-        }
-
-        @Override
-        public void execute(Tuple tuple) {
-            inner.execute(tuple);
-        }
-
-        @Override
-        public void cleanup() {
-            inner.cleanup();
-        }
-    }
-
-    private record FastSpout(ISpout inner) implements ISpout, Wrapper {
         @Override
         public void open(Map<String, Object> conf, TopologyContext context, SpoutOutputCollector collector) {
             inner.open(conf, context, SpoutReceiver.attach(collector));

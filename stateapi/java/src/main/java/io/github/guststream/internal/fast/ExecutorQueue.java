@@ -18,6 +18,8 @@ final class ExecutorQueue extends WakingQueue {
     final FastWorker worker;
     final int firstTask;
     final Utilization utilization = new Utilization();
+    /** It is null unless the executor has opened a spout. */
+    volatile PendingTuples pending;
     private Receiver receiver;
 
     ExecutorQueue(String name, int size, int overflowLimit, FastWorker worker, int firstTask) {

@@ -71,7 +71,7 @@ final class FastWorker {
         Seam.TRANSFER_QUEUE.set(Seam.TRANSFER.get(state), transfer);
         transfer.metrics.register(state.getMetricRegistry(), transfer.getQueueName(), Constants.SYSTEM_COMPONENT_ID, (int) Constants.SYSTEM_TASK_ID);
         Seam.LOCAL_TRANSFER.set(callback, new Arrivals(elsewhere, Seam.LOCAL_TRANSFER.get(callback), waker));
-        Gauges gauges = new Gauges(state, queues.values().stream().filter(queue -> isUsersBolt(queue.firstTask)).toList());
+        Gauges gauges = new Gauges(state, queues.values().stream().filter(queue -> isUsersBolt(queue.firstTask)).toList(), queues.values());
         Seam.CLUSTER_STATE.set(state, gauges.addedToHeartbeats(Seam.CLUSTER_STATE.get(state)));
         Components.wrap(state.getSystemTopology());
         timer.setDaemon(true);

@@ -5,6 +5,7 @@ package io.github.guststream.internal.fast;
 import com.codahale.metrics.Gauge;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
@@ -19,23 +20,28 @@ import org.apache.storm.thrift.protocol.TProtocol;
 import org.apache.storm.thrift.protocol.TType;
 import org.apache.storm.utils.ObjectReader;
 
-/** Reports the busy time and the queues of the bolts' executors: to Storm's metrics, and to Nimbus in the form that Go workers use. */
+/**
+ * Reports the busy time and the queues of the bolts' executors: to Storm's metrics, and to Nimbus in the form that Go workers use. Nimbus also gets
+ * the number of each spout's pending tuples, by which it notices those that never complete.
+ */
 final class Gauges {
     /** The field of a heartbeat that Go's package thrift/monitor defines. Storm skips it. */
     private static final TField FIELD = new TField("gauges", TType.STRING, (short) 1000);
     /** Senders refill a queue at intervals, so it is seldom full to the last place. */
     private static final double FULL = 0.9;
 
-    private final List<ExecutorQueue> queues;
+    private final List<ExecutorQueue> bolts;
+    private final Collection<ExecutorQueue> all;
     private final int everySecs;
     private final long[] busyBefore;
     private long reported = System.nanoTime();
 
-    Gauges(WorkerState state, List<ExecutorQueue> queues) {
-        this.queues = queues;
+    Gauges(WorkerState state, List<ExecutorQueue> bolts, Collection<ExecutorQueue> all) {
+        this.all = all;
+        this.bolts = bolts;
         everySecs = ObjectReader.getInt(state.getConf().get(Config.EXECUTOR_METRICS_FREQUENCY_SECS));
-        busyBefore = new long[queues.size()];
-        for (ExecutorQueue queue : queues) {
+        busyBefore = new long[bolts.size()];
+        for (ExecutorQueue queue : bolts) {
             Map.of("__gust-busy-ms", Utilization.Activity.BUSY, "__gust-backpressure-ms", Utilization.Activity.BLOCKED).forEach((name, activity) -> {
                 Gauge<Long> millis = () -> TimeUnit.NANOSECONDS.toMillis(queue.utilization.total(activity, System.nanoTime()));
                 state.getMetricRegistry().gauge(name, millis, state.getTaskToComponent().get(queue.firstTask), queue.firstTask);
@@ -60,12 +66,14 @@ final class Gauges {
     private synchronized String json(long now) {
         StringJoiner text = new StringJoiner(",", "{\"every_secs\":" + everySecs + ",\"executors\":[", "]}");
         for (int i = 0; i < busyBefore.length; i++) {
-            ExecutorQueue queue = queues.get(i);
+            ExecutorQueue queue = bolts.get(i);
             long busy = queue.utilization.total(Utilization.Activity.BUSY, now);
             text.add("{\"task\":" + queue.firstTask + ",\"thread_busy\":" + (float) (busy - busyBefore[i]) / Math.max(now - reported, 1)
                     + ",\"queued\":" + queue.size() + ",\"full\":" + (queue.getQueueLoad() >= FULL) + "}");
             busyBefore[i] = busy;
         }
+        all.stream().filter(queue -> queue.pending != null)
+                .forEach(queue -> text.add("{\"task\":" + queue.firstTask + ",\"pending\":" + queue.pending.size() + "}"));
         reported = now;
         return text.toString();
     }

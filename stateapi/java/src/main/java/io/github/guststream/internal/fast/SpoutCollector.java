@@ -81,10 +81,10 @@ final class SpoutCollector implements ISpoutOutputCollector {
     }
 
     private void emitTracked(List<Integer> targets, List<Object> values, TupleInfo info) {
-        info.setRootId(Tree.randomId());
+        info.setRootId(receiver.pending.newRoot());
         if (executor.samplerCheck()) {
             info.setTimestamp(Time.currentTimeMillis());
-            executor.getStats().emittedTuple(Acker.ACKER_INIT_STREAM_ID); // By this count, Nimbus notices tuples that never complete.
+            executor.getStats().emittedTuple(Acker.ACKER_INIT_STREAM_ID); // It shows Nimbus that tuples are tracked, which a latency of 0 ms cannot.
         }
         receiver.track(info);
         try {
@@ -136,7 +136,7 @@ final class SpoutCollector implements ISpoutOutputCollector {
 
     @Override
     public long getPendingCount() {
-        return storm.getPendingCount();
+        return receiver.pending.size();
     }
 
     @Override

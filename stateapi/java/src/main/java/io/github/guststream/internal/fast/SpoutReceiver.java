@@ -10,25 +10,26 @@ import org.apache.storm.spout.SpoutOutputCollector;
 import org.apache.storm.tuple.AddressedTuple;
 import org.apache.storm.tuple.Tuple;
 import org.apache.storm.utils.JCQueue;
-import org.apache.storm.utils.RotatingMap;
 import org.apache.storm.utils.Time;
 
 /**
- * Gives an executor's spouts their acks and failures, from local trees and from the ackers. Trees are entered in Storm's map of pending tuples, so
+ * Gives an executor's spouts their acks and failures, from local trees and from the ackers. Trees are entered in {@link PendingTuples}, so
  * Storm still limits their number and times them out by its ticks.
  */
 final class SpoutReceiver implements ExecutorQueue.Receiver {
     final SpoutExecutor executor;
     final ExecutorQueue queue;
     final Outbox outbox;
-    private final RotatingMap<Long, TupleInfo> pending;
+    final PendingTuples pending;
     private final Task[] tasks;
 
     private SpoutReceiver(SpoutExecutor executor, ExecutorQueue queue) {
         this.executor = executor;
         this.queue = queue;
         outbox = new Outbox(executor, queue);
-        pending = Seam.SPOUT_PENDING.get(executor);
+        pending = new PendingTuples(Seam.SPOUT_PENDING.get(executor));
+        Seam.SPOUT_PENDING.set(executor, pending);
+        queue.pending = pending;
         tasks = new Task[executor.getTaskIds().size()];
         Waiting waiting = new Waiting(executor, queue);
         Seam.SPOUT_WAIT.set(executor, waiting.forSpout(Seam.SPOUT_WAIT.get(executor)));
@@ -49,7 +50,7 @@ final class SpoutReceiver implements ExecutorQueue.Receiver {
     /** The map is not thread-safe, so another thread's tuple goes through the queue, where it precedes its result. */
     void track(TupleInfo info) {
         if (outbox.isOwnThread()) {
-            pending.put(info.getRootId(), info);
+            pending.add(info);
         } else {
             queue.entries.add(info);
         }
@@ -76,12 +77,13 @@ final class SpoutReceiver implements ExecutorQueue.Receiver {
         switch (addressed.tuple.getSourceStreamId()) {
             case Acker.ACKER_ACK_STREAM_ID -> handle(addressed.tuple.getLong(0), Tree.Event.ACK);
             case Acker.ACKER_FAIL_STREAM_ID -> handle(addressed.tuple.getLong(0), Tree.Event.FAIL);
+            case Acker.ACKER_RESET_TIMEOUT_STREAM_ID -> handle(addressed.tuple.getLong(0), Tree.Event.RESET_TIMEOUT);
             default -> executor.accept(addressed);
         }
     }
 
-    private void handle(Long root, Tree.Event event) {
-        TupleInfo info = pending.remove(root);
+    private void handle(long root, Tree.Event event) {
+        TupleInfo info = pending.take(root);
         if (info == null) {
             return;
         }
@@ -91,14 +93,14 @@ final class SpoutReceiver implements ExecutorQueue.Receiver {
         switch (event) {
             case ACK -> executor.ackSpoutMsg(executor, task, millis, info);
             case FAIL -> executor.failSpoutMsg(executor, task, millis, info, "FAIL-STREAM");
-            default -> pending.put(root, info);
+            default -> pending.add(info);
         }
     }
 
     /** Forgets a tuple whose emit has thrown, as Storm neither acks nor fails it. Another thread's tuple times out. */
     void forget(long root) {
         if (outbox.isOwnThread()) {
-            pending.remove(root);
+            pending.take(root);
         }
     }
 }

@@ -4,7 +4,6 @@ package io.github.guststream.internal.worker;
 
 import io.github.guststream.state.InternalStore;
 import java.util.Map;
-import org.apache.storm.ICredentialsListener;
 import org.apache.storm.task.IBolt;
 import org.apache.storm.task.OutputCollector;
 import org.apache.storm.task.TopologyContext;
@@ -12,12 +11,11 @@ import org.apache.storm.tuple.Tuple;
 import org.apache.storm.utils.Utils;
 
 /** Starts early replay in any worker of a topology with field state. A worker that has only stateless bolts or an acker loses tuples too. */
-final class ReplayingBolt implements IBolt, ICredentialsListener {
-    private final IBolt bolt;
+final class ReplayingBolt extends ForwardingBolt {
     private boolean hadInput;
 
     ReplayingBolt(IBolt bolt) {
-        this.bolt = bolt;
+        super(bolt);
     }
 
     @Override
@@ -33,17 +31,5 @@ final class ReplayingBolt implements IBolt, ICredentialsListener {
             InternalStore.inputArrived();
         }
         bolt.execute(tuple);
-    }
-
-    @Override
-    public void setCredentials(Map<String, String> credentials) {
-        if (bolt instanceof ICredentialsListener listener) {
-            listener.setCredentials(credentials);
-        }
-    }
-
-    @Override
-    public void cleanup() {
-        bolt.cleanup();
     }
 }

@@ -53,6 +53,7 @@ class WorkerTest {
             script.emits.add(collector -> script.results.add("pending " + collector.getPendingCount()));
             Tuple tuple = script.take();
             assertEquals(TupleImpl.class, tuple.getClass());
+            assertTrue(heartbeat(workers, "spout").contains("{\"task\":" + queue(workers, "spout").firstTask + ",\"pending\":1}"));
             script.collectors.get("first").ack(tuple);
             script.expect("ack 1", "pending 0");
             assertEquals(0, queue(workers, "__acker").entries.added());
@@ -76,6 +77,23 @@ class WorkerTest {
             first.ack(slow);
             resume.release();
             script.expect("ack 1", "fail 3", "ack 2");
+        }
+    }
+
+    @Test
+    void aResetInAnotherWorkerReachesTheSpout() throws Exception {
+        try (Workers workers = script.start(Map.of(), true, false)) {
+            script.bolts.put("first", PASS);
+            List.of(1, 2, 3).forEach(script::emit);
+            List<Tuple> tuples = List.of(script.take(), script.take(), script.take());
+            OutputCollector second = script.collectors.get("second");
+            workers.tick("spout");
+            second.resetTimeout(tuples.get(0));
+            second.ack(tuples.get(1));
+            script.expect("ack 2"); // The reset has taken the same way before it.
+            workers.tick("spout");
+            second.ack(tuples.get(0));
+            script.expect("ack 2", "fail 3", "ack 1");
         }
     }
 
@@ -128,11 +146,7 @@ class WorkerTest {
                 assertTrue(script.emits.size() > 400, "the spout has " + script.emits.size() + " left");
                 assertTrue(workers.executor("first").getPendingEmits().size() <= 3);
                 Workers.await("a call that has not returned counts", () -> (Long) gauge(workers, "second", "__gust-busy-ms") > 200);
-                ClusterWorkerHeartbeat beat = new ClusterWorkerHeartbeat("id", Map.of(), 1, 2);
-                Seam.CLUSTER_STATE.<IStormClusterState>get(workers.executor("second").getWorkerData()).workerHeartbeat("id", "node", 0L, beat);
-                byte[] stored = Utils.serialize(workers.heartbeats.get(0));
-                assertEquals(beat, Utils.deserialize(stored, ClusterWorkerHeartbeat.class));
-                assertTrue(new String(Utils.gunzip(stored), StandardCharsets.ISO_8859_1).contains("\"full\":true"));
+                assertTrue(heartbeat(workers, "second").contains("\"full\":true"));
                 permits.release(500);
                 Workers.await("all are acked", () -> script.results.stream().filter(result -> result.startsWith("ack")).count() == 500);
             }
@@ -171,7 +185,7 @@ class WorkerTest {
         topology.get_bolts().get("second").set_bolt_object(ComponentObject.shell(new ShellComponent("python3", "bolt.py")));
         Components.wrap(topology);
         Map.of("first", Scripted.Step.class, "second", ShellBolt.class).forEach((bolt, type) -> assertTrue(
-                Utils.getSetComponentObject(topology.get_bolts().get(bolt).get_bolt_object()).toString().startsWith("FastBolt[inner=" + type.getName())));
+                Utils.getSetComponentObject(topology.get_bolts().get(bolt).get_bolt_object()).toString().startsWith("FastBolt around " + type.getName())));
     }
 
     @Test
@@ -230,6 +244,15 @@ class WorkerTest {
             script.emit(1);
             Workers.await("both emits reach the event logger", () -> queue(workers, "__eventlogger").entries.added() == 2);
         }
+    }
+
+    /** Returns the bytes of a heartbeat of a component's worker, which Storm must still be able to read. */
+    private static String heartbeat(Workers workers, String component) {
+        ClusterWorkerHeartbeat beat = new ClusterWorkerHeartbeat("id", Map.of(), 1, 2);
+        Seam.CLUSTER_STATE.<IStormClusterState>get(workers.executor(component).getWorkerData()).workerHeartbeat("id", "node", 0L, beat);
+        byte[] stored = Utils.serialize(workers.heartbeats.remove(0));
+        assertEquals(beat, Utils.deserialize(stored, ClusterWorkerHeartbeat.class));
+        return new String(Utils.gunzip(stored), StandardCharsets.ISO_8859_1);
     }
 
     private static ExecutorQueue queue(Workers workers, String component) {

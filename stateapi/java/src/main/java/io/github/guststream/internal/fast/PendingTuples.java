@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fast;
+
+import java.util.Map;
+import org.apache.storm.executor.TupleInfo;
+import org.apache.storm.utils.RotatingMap;
+
+/**
+ * The tuples of a spout's executor that await their result. The newest are in an array that the low bits of their roots index, which spares the
+ * hashing. They move to Storm's map when their place is needed, and at each tick, so Storm still times them out.
+ *
+ * <p>Storm's executor calls only {@link #size} and {@link #rotate}, because {@link SpoutReceiver} takes all messages of the ackers.
+ */
+final class PendingTuples extends RotatingMap<Long, TupleInfo> {
+    static final int PLACES = 4096;
+    private static final int MASK = PLACES - 1;
+
+    private final RotatingMap<Long, TupleInfo> older;
+    private final TupleInfo[] newest = new TupleInfo[PLACES];
+    private int inArray;
+    private int inMap;
+    private int roots;
+
+    PendingTuples(RotatingMap<Long, TupleInfo> storms) {
+        super(2);
+        older = storms;
+    }
+
+    /** Returns a random root for the next place. Any thread may call this, because two roots may share a place. */
+    long newRoot() {
+        return Tree.randomId() & ~MASK | roots++ & MASK;
+    }
+
+    void add(TupleInfo info) {
+        int place = (int) info.getRootId() & MASK;
+        vacate(place);
+        newest[place] = info;
+        inArray++;
+    }
+
+    private void vacate(int place) {
+        TupleInfo info = newest[place];
+        if (info != null) {
+            newest[place] = null;
+            inArray--;
+            older.put(info.getRootId(), info);
+            inMap++;
+        }
+    }
+
+    /** Removes a tuple, and returns null if it is not pending. */
+    TupleInfo take(long root) {
+        int place = (int) root & MASK;
+        TupleInfo info = newest[place];
+        if (info != null && info.getRootId() == root) {
+            newest[place] = null;
+            inArray--;
+            return info;
+        }
+        info = older.remove(root);
+        inMap = older.size();
+        return info;
+    }
+
+    @Override
+    public Map<Long, TupleInfo> rotate() {
+        for (int place = 0; place < PLACES; place++) {
+            vacate(place);
+        }
+        Map<Long, TupleInfo> expired = older.rotate();
+        inMap = older.size();
+        return expired;
+    }
+
+    /** Other threads may call this, unlike Storm's, and get a recent value. Tuples that time out count until the last of them has failed. */
+    @Override
+    public int size() {
+        return inArray + inMap;
+    }
+}
