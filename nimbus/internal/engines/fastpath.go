@@ -33,8 +33,8 @@ func (ch *Chooser) withFastPathDefault(c *model.Code) *model.Code {
 
 // withFastPathObstacles lists the supervisors whose workers would stay stock. That is no reason to refuse, because both kinds work together.
 func (ch *Chooser) withFastPathObstacles(c *model.Code, supervisors map[string]*storm.SupervisorInfo) (*model.Code, error) {
-	if id := componentWithKey(c.User, config.GustWorkerJavaFast); id != "" {
-		return nil, fmt.Errorf("the component %q sets %s in its own configuration; set it for the topology instead", id, config.GustWorkerJavaFast)
+	if err := refuseInComponents(c.User, config.GustWorkerJavaFast); err != nil {
+		return nil, err
 	}
 	hosts := map[string][]string{}
 	if c.Conf.Bool(config.GustWorkerJavaFast, false) {
@@ -75,8 +75,8 @@ func fastPathObstacle(info *storm.SupervisorInfo, release string) string {
 	return ""
 }
 
-// componentWithKey returns a component whose own conf has the key, or "".
-func componentWithKey(topo *storm.StormTopology, key string) string {
+// refuseInComponents returns an error if a component's own conf has one of the keys, which only a whole topology can set.
+func refuseInComponents(topo *storm.StormTopology, keys ...string) error {
 	commons := map[string]*storm.ComponentCommon{}
 	for id, spout := range topo.Spouts {
 		commons[id] = spout.Common
@@ -85,9 +85,10 @@ func componentWithKey(topo *storm.StormTopology, key string) string {
 		commons[id] = bolt.Common
 	}
 	for _, id := range slices.Sorted(maps.Keys(commons)) {
-		if own, err := config.ParseJSON([]byte(commons[id].GetJSONConf())); err == nil && own.Has(key) {
-			return id
+		own, _ := config.ParseJSON([]byte(commons[id].GetJSONConf())) // The submit has checked it.
+		if i := slices.IndexFunc(keys, own.Has); i >= 0 {
+			return fmt.Errorf("the component %q sets %s in its own configuration; set it for the topology instead", id, keys[i])
 		}
 	}
-	return ""
+	return nil
 }

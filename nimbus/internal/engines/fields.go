@@ -71,14 +71,11 @@ func fieldStateKey(conf config.Conf, topo *storm.StormTopology) (key string, _ e
 			return "", fmt.Errorf("%s names the bolt %q, which is not written in Java; remove it, and use keyed state in its code", config.GustStateFields, id)
 		}
 	}
+	if err := refuseInComponents(topo, config.GustStateFields, config.GustStateTrident); err != nil {
+		return "", err
+	}
 	for _, id := range bolts {
 		bolt := topo.Bolts[id]
-		own, _ := config.ParseJSON([]byte(bolt.Common.GetJSONConf())) // The submit has checked it.
-		for _, misplaced := range []string{config.GustStateFields, config.GustStateTrident} {
-			if own.Has(misplaced) {
-				return "", fmt.Errorf("the bolt %q sets %s in its own configuration; set it for the topology instead", id, misplaced)
-			}
-		}
 		if settings.Covers(id) && !bolt.BoltObject.IsSetShell() {
 			key = config.GustStateFields
 		} else if conf.Bool(config.GustStateTrident, false) && bytes.Contains(bolt.BoltObject.SerializedJava, []byte("org.apache.storm.trident.")) {

@@ -19,7 +19,7 @@ func TestFieldStateIsCheckedAtTheSubmit(t *testing.T) {
 	bolt := func(object storm.ComponentObject) *storm.Bolt {
 		return &storm.Bolt{BoltObject: &object, Common: &storm.ComponentCommon{}}
 	}
-	topo := &storm.StormTopology{Spouts: map[string]*storm.SpoutSpec{"words": {}}, Bolts: map[string]*storm.Bolt{
+	topo := &storm.StormTopology{Spouts: map[string]*storm.SpoutSpec{"words": {Common: &storm.ComponentCommon{}}}, Bolts: map[string]*storm.Bolt{
 		"count": bolt(storm.ComponentObject{SerializedJava: []byte{1}}), "split": bolt(storm.ComponentObject{Shell: &storm.ShellComponent{}}),
 	}}
 	modern := map[string]int{"": 17}
