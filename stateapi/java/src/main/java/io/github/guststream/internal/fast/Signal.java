@@ -11,6 +11,8 @@ final class Signal {
     private static final int PARKED = 1;
     /** The consumer is parked, and the {@link Waker} knows that it has work. */
     private static final int DEFERRED = 2;
+    /** The consumer has been unparked, and waits for a core. */
+    private static final int WOKEN = -1;
     private static final AtomicIntegerFieldUpdater<Signal> STATE = AtomicIntegerFieldUpdater.newUpdater(Signal.class, "state");
 
     private final Waker waker;
@@ -27,11 +29,13 @@ final class Signal {
     }
 
     void resumed() {
-        state = RUNNING;
+        if (STATE.getAndSet(this, RUNNING) == WOKEN) {
+            waker.woken.decrementAndGet();
+        }
     }
 
     boolean isRunning() {
-        return state == RUNNING;
+        return state <= RUNNING;
     }
 
     /** Wakes the consumer within about a millisecond, whatever the caller does next. */
@@ -42,8 +46,12 @@ final class Signal {
     }
 
     void wakeNow() {
-        if (state != RUNNING && STATE.getAndSet(this, RUNNING) != RUNNING) {
-            LockSupport.unpark(consumer);
+        for (int seen = state; seen > RUNNING; seen = state) {
+            if (STATE.compareAndSet(this, seen, WOKEN)) {
+                waker.woken.incrementAndGet();
+                LockSupport.unpark(consumer);
+                return;
+            }
         }
     }
 

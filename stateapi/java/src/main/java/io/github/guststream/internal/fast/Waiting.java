@@ -37,7 +37,7 @@ final class Waiting {
         IWaitStrategy own = configured instanceof CommitWhenIdle commits ? commits.wrapped() : configured;
         Strategy pause = isStorms(own) ? count -> park(CommitWhenIdle.holdsAcks() ? COMMIT_PAUSE : WakingQueue.LONGEST_PARK, count) : own::idle;
         return (Strategy) count -> {
-            queue.waker.wakeAll();
+            queue.waker.fillCores();
             return CommitWhenIdle.commit() ? 0 : untilWoken(pause, count);
         };
     }
@@ -46,7 +46,7 @@ final class Waiting {
     IWaitStrategy forSpout(IWaitStrategy configured) {
         Strategy pause = configured.getClass() == WaitStrategyProgressive.class ? parkingForSleep(configured) : configured::idle;
         return (Strategy) count -> {
-            queue.waker.wakeAll();
+            queue.waker.fillCores();
             return untilWoken(pause, count);
         };
     }

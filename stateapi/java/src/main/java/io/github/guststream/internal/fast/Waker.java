@@ -5,6 +5,7 @@ package io.github.guststream.internal.fast;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
@@ -17,7 +18,10 @@ final class Waker {
     private static final long REVIEW = TimeUnit.MILLISECONDS.toNanos(50);
     /** The mean time between two entries, over all queues, below which a worker counts as busy. */
     private static final long BUSY_GAP = TimeUnit.MICROSECONDS.toNanos(50);
+    private static final int OTHER_CORES = Math.max(Runtime.getRuntime().availableProcessors() - 1, 1);
 
+    /** Counts the consumers that have been unparked and do not run yet. */
+    final AtomicInteger woken = new AtomicInteger();
     private final Queue<Signal> deferred = new ConcurrentLinkedQueue<>();
     private volatile boolean batching;
 
@@ -34,6 +38,17 @@ final class Waker {
 
     void wakeAll() {
         for (Signal signal = deferred.poll(); signal != null; signal = deferred.poll()) {
+            signal.wakeIfDeferred();
+        }
+    }
+
+    /** An executor that has run out of work calls this. While enough others wait for a core, more wake-ups would only make the batches smaller. */
+    void fillCores() {
+        while (woken.get() < OTHER_CORES) {
+            Signal signal = deferred.poll();
+            if (signal == null) {
+                return;
+            }
             signal.wakeIfDeferred();
         }
     }
