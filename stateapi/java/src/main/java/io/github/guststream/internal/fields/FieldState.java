@@ -44,6 +44,7 @@ final class FieldState {
         private final FieldPath field;
         private String obstacle;
         private StoredMap map;
+        private SharedParts parts;
 
         Kept(FieldPath field, String obstacle) {
             this.field = field;
@@ -281,6 +282,19 @@ final class FieldState {
         fields.forEach((path, kept) -> {
             if (kept.map != null && kept.map.table().otherWriter() != null) {
                 action.accept(path, kept.map.table().otherWriter());
+            }
+        });
+    }
+
+    /** Calls an action with the path and the object's class for each map whose values are found to share an object that changes. */
+    void forSharedParts(BiConsumer<String, Class<?>> action) {
+        fields.forEach((path, kept) -> {
+            if (kept.map != null && kept.map.table().pinnedSlots() > 1) {
+                kept.parts = kept.parts == null ? new SharedParts(originals) : kept.parts;
+                Class<?> changed = kept.parts.changedPart(kept.map.table());
+                if (changed != null) {
+                    action.accept(path, changed);
+                }
             }
         });
     }

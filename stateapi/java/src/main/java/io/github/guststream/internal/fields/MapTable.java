@@ -128,6 +128,11 @@ final class MapTable {
         return pinned.size();
     }
 
+    /** Returns some of the mutable values on the heap, without counting them as handed out. */
+    synchronized List<Object> mutableValues(int limit) {
+        return pinned.stream().filter(slot -> !slot.removed).limit(limit).map(slot -> slot.value).toList();
+    }
+
     synchronized Object get(Object key, Object otherwise) {
         Slot slot = find(key);
         return slot == null ? otherwise : handOut(slot);

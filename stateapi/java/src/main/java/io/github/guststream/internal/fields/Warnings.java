@@ -45,6 +45,11 @@ final class Warnings {
         once("thread " + path, List.of(path), (thread == null ? "another thread" : "the thread " + thread) + " changes it", OTHER_THREAD);
     }
 
+    private void sharedPart(String path, Class<?> type) {
+        once("shared " + path, List.of(path), "several of its values hold the same " + type.getTypeName() + ", which changes, and after a restart each"
+                + " value has a copy of its own", "Keep that object only in a field of the bolt, or make the map a LinkedHashMap, which is stored as a whole.");
+    }
+
     void leftBehind() {
         once("left behind", List.of(), "it starts from zero beside its stored field state, because auto keeps no field of this version",
                 "The stored state is untouched. Run gust explain for the reason, and name the fields in " + FieldSettings.KEY + ".");
@@ -62,6 +67,7 @@ final class Warnings {
 
     void afterCommit(FieldState state) {
         state.forOtherWriters(this::otherThread);
+        state.forSharedParts(this::sharedPart);
         if (state.snapshot() != null && state.snapshot().length > Codec.MAX_BYTES / 2) {
             once("large", state.snapshotFields().keySet(), "its snapshot takes " + (state.snapshot().length >> 20) + " of at most " + (Codec.MAX_BYTES >> 20)
                     + " MiB", FieldException.SHRINK);
