@@ -6,6 +6,7 @@ package problems
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -147,9 +148,29 @@ func (l check) failing(t *Topology, c *monitor.Component, failers []string) {
 	l.keep(t, p, bursts)
 }
 
+// mainGrouping returns the grouping of a bolt's busiest inputs, or "" if they have several.
+func mainGrouping(f *monitor.Flow, bolt string) (grouping string) {
+	most := math.Inf(-1)
+	for i := range f.Edges {
+		switch e := &f.Edges[i]; {
+		case e.To != bolt || e.Rate < most:
+		case e.Rate > most:
+			most, grouping = e.Rate, e.Grouping
+		case e.Grouping != grouping:
+			grouping = ""
+		}
+	}
+	return grouping
+}
+
 func (l check) overloaded(t *Topology, c *monitor.Component) {
 	advice := "make it faster, or submit it with more tasks: each has an executor of its own already"
-	if c.Tasks > c.Executors {
+	switch grouping := mainGrouping(t.Flow, c.ID); {
+	case grouping == "global":
+		advice = "make it faster, or aggregate in a bolt before it: its global grouping sends every tuple to one task"
+	case grouping == "all" && c.Tasks <= c.Executors:
+		advice = "make it faster, or send it fewer tuples: its all grouping sends every tuple to each task"
+	case c.Tasks > c.Executors:
 		advice = fmt.Sprintf("give it more executors: storm rebalance %s -e %s=%d", t.Flow.Name, c.ID, min(c.Tasks, 2*c.Executors))
 	}
 	why := fmt.Sprintf("its busiest executor works %.0f%% of the time", 100*min(c.Capacity, 1))

@@ -64,6 +64,31 @@ func TestOneTopologyDoesNotFillTheList(t *testing.T) {
 	}
 }
 
+func TestAnOverloadedBoltIsOfferedMoreTasksOnlyIfTheyHelp(t *testing.T) {
+	t.Parallel()
+	global, shuffle := monitor.Edge{To: "b", Grouping: "global", Rate: 40}, monitor.Edge{To: "b", Grouping: "shuffle", Rate: 40}
+	for _, c := range []struct {
+		edges []monitor.Edge
+		tasks int
+		want  string
+	}{
+		{[]monitor.Edge{global}, 1, "global grouping"},
+		{[]monitor.Edge{global}, 4, "global grouping"},
+		{[]monitor.Edge{{To: "b", Grouping: "shuffle", Rate: 1}, global}, 1, "global grouping"},
+		{[]monitor.Edge{global, shuffle}, 1, "more tasks"},
+		{[]monitor.Edge{{To: "other", Grouping: "global", Rate: 90}, shuffle}, 4, "more executors"},
+		{[]monitor.Edge{{To: "b", Grouping: "all"}}, 1, "all grouping"},
+	} {
+		bolt := monitor.Component{ID: "b", Kind: monitor.Bolt, Executors: 1, Tasks: c.tasks}
+		bolt.Capacity, bolt.BackPressure = 1, true
+		flow := &monitor.Flow{Topology: monitor.Topology{ID: "t"}, Edges: c.edges, Components: []monitor.Component{bolt}}
+		list := new(problems.Watch).Look(&problems.Site{Topologies: []problems.Topology{{Flow: flow}}})
+		if len(list) != 1 || !strings.Contains(list[0].Advice, c.want) {
+			t.Errorf("want %q for %+v: %+v", c.want, c.edges, list)
+		}
+	}
+}
+
 func TestStallsAndDeadlocksNameTheirCause(t *testing.T) {
 	t.Parallel()
 	line := []monitor.Edge{{From: "spout", To: "a"}, {From: "a", To: "b", CrossesSites: true}}
