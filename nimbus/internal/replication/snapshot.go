@@ -204,7 +204,8 @@ func (rc *Controller) CompatibleTargets(t *model.Topology, id storm.ExecutorID, 
 
 // DegradedStates returns, by component, the keyed states of a topology that are unavailable, in conflict or short of replicas.
 func (rc *Controller) DegradedStates(t *model.Topology) []problems.State {
-	return rc.currentSnapshot().degraded[stateapi.Name{Topology: t.Name(), Owner: t.StateOwner()}]
+	states := rc.currentSnapshot().degraded[stateapi.Name{Topology: t.Name(), Owner: t.StateOwner()}]
+	return excuseUnused(t.Code.Conf, t.Code.System, states)
 }
 
 // StatefulComponents returns a function that reports whether a component has keyed state in this site. It returns nil until the

@@ -13,8 +13,11 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 // maxUnused bounds the warnings, which become part of the topology's conf.
@@ -32,31 +35,62 @@ func boltsWithFields(states []string) (bolts []any) {
 
 // unusedStates returns a warning for each of a topology's states that no task would open. tasks has the number of tasks of each component.
 func unusedStates(conf config.Conf, topo *storm.StormTopology, tasks map[string]int32, states []string, retain time.Duration) (warnings []any) {
-	fields, _ := fieldstate.Parse(conf[config.GustStateFields]) // The choice of engines refuses a malformed value.
 	fate := "It stays stored"
 	if retain > 0 {
-		fate = fmt.Sprintf("It is deleted %.0f s after its last use (%s)", retain.Seconds(), config.GustStateRetainSecs)
+		fate = fmt.Sprintf("It is deleted %s after its last use (%s)", inWords(retain), config.GustStateRetainSecs)
 	}
 	for _, state := range slices.Compact(slices.Sorted(slices.Values(states))) {
-		component := stateapi.ComponentOf(state, func(component string) bool { return tasks[component] > 0 })
-		var why string
-		switch {
-		case strings.HasPrefix(state, "$") || len(warnings) == maxUnused:
-			continue
-		case tasks[component] == 0:
-			why = fmt.Sprintf("the topology has no component %q any more, and a renamed one starts with empty state", component)
-		case state == component+fieldstate.Suffix && !fields.Covers(component):
-			why = fmt.Sprintf("%s does not name the bolt %q, which starts from zero", config.GustStateFields, component)
-		case strings.HasPrefix(state, component+fieldstate.TridentInfix) && !conf.Bool(config.GustStateTrident, false):
-			why = config.GustStateTrident + " is not set, so Trident starts with empty state"
-		case strings.HasPrefix(state, component+fieldstate.TridentInfix) && !hasTridentState(topo, component, state):
-			why = fmt.Sprintf("the bolt %q no longer has it, and a state that Trident has given another number starts empty", component)
-		default:
-			continue
+		if why := whyUnused(conf, topo, func(component string) bool { return tasks[component] > 0 }, state); why != "" && len(warnings) < maxUnused {
+			warnings = append(warnings, fmt.Sprintf("the state %q is left behind: %s. %s. To go on with it, kill the topology and submit it as before", state, why, fate))
 		}
-		warnings = append(warnings, fmt.Sprintf("the state %q is left behind: %s. %s. To go on with it, kill the topology and submit it as before", state, why, fate))
 	}
 	return warnings
+}
+
+// whyUnused returns why no task opens a state, or "".
+func whyUnused(conf config.Conf, topo *storm.StormTopology, exists func(component string) bool, state string) string {
+	fields, _ := fieldstate.Parse(conf[config.GustStateFields]) // The choice of engines refuses a malformed value.
+	switch component := stateapi.ComponentOf(state, exists); {
+	case strings.HasPrefix(state, "$"):
+	case !exists(component):
+		return fmt.Sprintf("the topology has no component %q any more, and a renamed one starts with empty state", component)
+	case state == component+fieldstate.Suffix && !fields.Covers(component):
+		return fmt.Sprintf("%s does not name the bolt %q, which starts from zero", config.GustStateFields, component)
+	case strings.HasPrefix(state, component+fieldstate.TridentInfix) && !conf.Bool(config.GustStateTrident, false):
+		return config.GustStateTrident + " is not set, so Trident starts with empty state"
+	case strings.HasPrefix(state, component+fieldstate.TridentInfix) && !hasTridentState(topo, component, state):
+		return fmt.Sprintf("the bolt %q no longer has it, and a state that Trident has given another number starts empty", component)
+	}
+	return ""
+}
+
+// excuseUnused returns the states without the missing replicas of those that the topology has left behind, which are not its problem.
+func excuseUnused(conf config.Conf, topo *storm.StormTopology, states []problems.State) []problems.State {
+	if topo == nil || conf.String(config.GustTopologyWorkerEngine, "") == topology.DataflowEngine {
+		return states
+	}
+	exists := func(id string) bool { return topo.Bolts[id] != nil || topo.Spouts[id] != nil }
+	states = slices.Clone(states)
+	for i := range states {
+		if s := &states[i]; s.Bare+s.Short > 0 && whyUnused(conf, topo, exists, s.Component) != "" {
+			s.Bare, s.Short = 0, 0
+		}
+	}
+	return states
+}
+
+// inWords writes a duration in the largest unit that divides it.
+func inWords(d time.Duration) string {
+	const day = 24 * time.Hour
+	switch {
+	case d%day == 0:
+		return termtext.Plural(int(d/day), "day")
+	case d%time.Hour == 0:
+		return termtext.Plural(int(d/time.Hour), "hour")
+	case d%time.Minute == 0:
+		return termtext.Plural(int(d/time.Minute), "minute")
+	}
+	return d.String()
 }
 
 // hasTridentState reports whether a serialized bolt has a MemoryMapState and the id of a state. Java writes a string after its length.

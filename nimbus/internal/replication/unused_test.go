@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 func TestStatesThatAreLeftBehindAreNamed(t *testing.T) {
@@ -30,6 +32,29 @@ func TestStatesThatAreLeftBehindAreNamed(t *testing.T) {
 		if !strings.Contains(fmt.Sprint(got[i]), want[i]) {
 			t.Errorf("%s lacks %s", got[i], want[i])
 		}
+	}
+}
+
+func TestTheRetentionTimeIsReadable(t *testing.T) {
+	t.Parallel()
+	for seconds, want := range map[int]string{604800: "7 days", 3600: "1 hour", 5400: "90 minutes", 90: "1m30s"} {
+		got := fmt.Sprint(unusedStates(config.Conf{}, &storm.StormTopology{}, nil, []string{"old"}, time.Duration(seconds)*time.Second))
+		if !strings.Contains(got, "deleted "+want+" after") {
+			t.Errorf("%s lacks %s", got, want)
+		}
+	}
+}
+
+func TestAStateThatIsLeftBehindLacksNoReplica(t *testing.T) {
+	t.Parallel()
+	topo := &storm.StormTopology{Bolts: map[string]*storm.Bolt{"count": {}}}
+	states := []problems.State{{Component: "count", Bare: 2}, {Component: "count/fields", Short: 2}, {Component: "old/fields", Bare: 2, Conflicting: 1}}
+	got := excuseUnused(config.Conf{}, topo, states)
+	if got[0].Bare != 2 || got[1].Short != 0 || got[2].Bare != 0 || got[2].Conflicting != 1 || states[2].Bare != 2 {
+		t.Errorf("%+v became %+v", states, got)
+	}
+	if got := excuseUnused(config.Conf{config.GustTopologyWorkerEngine: topology.DataflowEngine}, topo, states); got[2].Bare != 2 {
+		t.Errorf("the states of a dataflow became %+v", got)
 	}
 }
 
