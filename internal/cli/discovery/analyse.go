@@ -54,6 +54,12 @@ type Input struct {
 func Discover(ctx context.Context, in Input) Report {
 	components := javaComponents(in.Conf, in.Topology)
 	pending := slices.DeleteFunc(slices.Collect(maps.Values(components)), func(c *Component) bool { return c.Trident != nil })
+	if !in.OnStorm {
+		settings, _ := fieldstate.Parse(in.Conf[config.GustStateFields]) // Nimbus has checked it.
+		for id, c := range components {
+			c.named = settings.Components[id]
+		}
+	}
 	if len(pending) > 0 {
 		if err := analyse(ctx, in, pending); err != nil {
 			for _, c := range pending {
@@ -118,7 +124,7 @@ func runAnalysis(ctx context.Context, java string, args []string, components []*
 	defer cancel()
 	var questions, stderr bytes.Buffer
 	for _, c := range components {
-		fmt.Fprintln(&questions, strings.Join(c.classes, " "))
+		fmt.Fprintf(&questions, "%s\t%s\n", strings.Join(c.classes, " "), strings.Join(c.named, " "))
 	}
 	cmd := exec.CommandContext(ctx, java, args...)
 	cmd.Stdin, cmd.Stderr, cmd.WaitDelay = &questions, &stderr, time.Minute

@@ -22,7 +22,25 @@ const (
 	maxClassName   = 1024
 )
 
-var className = regexp.MustCompile(`^[\pL_$][\pL\pN_$.]*$`)
+var (
+	className = regexp.MustCompile(`^[\pL_$][\pL\pN_$.]*$`)
+	// executorName matches the classes that Storm's client puts around the user's bolt.
+	executorName = regexp.MustCompile(`^org\.apache\.storm\.topology\.(\w+BoltExecutor|CheckpointTupleForwarder)$`)
+)
+
+// WrappedClass returns the class of the user's bolt if Storm's client has wrapped it in an executor, and otherwise "".
+func WrappedClass(bolt *storm.Bolt) string {
+	if bolt == nil || bolt.BoltObject == nil {
+		return ""
+	}
+	classes := serializedClasses(bolt.BoltObject.SerializedJava)
+	// Before the user's bolt, an executor has only the JDK's collections.
+	own := slices.IndexFunc(classes, func(name string) bool { return !executorName.MatchString(name) && !strings.HasPrefix(name, "java.") })
+	if own <= 0 || !executorName.MatchString(classes[0]) {
+		return ""
+	}
+	return classes[own]
+}
 
 // javaComponents returns the user's components that run on Java workers. Of Trident's, it returns those that mention MemoryMapState.
 func javaComponents(conf config.Conf, t *storm.StormTopology) map[string]*Component {

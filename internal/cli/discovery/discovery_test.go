@@ -58,6 +58,24 @@ func TestReport(t *testing.T) {
 	}
 }
 
+func TestABoltWhoseOnlyNamedFieldIsUnknownGetsAnEmptyList(t *testing.T) {
+	conf := config.Conf{config.GustStateFields: map[string]any{"log": []any{"lines"}}}
+	wantText(t, newReport(map[string]*Component{"log": {Unknown: map[string][]string{"lines": {}}}}, conf, false), `{"log":[]}`, "!did you mean")
+}
+
+func TestWrappedClass(t *testing.T) {
+	const in = "org.apache.storm.topology."
+	for want, bolt := range map[string]*storm.Bolt{
+		"Shop$Count": boltOf(in+"CheckpointTupleForwarder", in+"BaseStatefulBoltExecutor", "java.util.HashMap", in+"BasicBoltExecutor", "Shop$Count"),
+		"app.Window": boltOf(in+"WindowedBoltExecutor", "app.Window", in+"base.BaseWindowedBolt"),
+		"":           boltOf("app.Plain", "app.Helper"),
+	} {
+		if got := WrappedClass(bolt); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 // blobStore has one content for all keys.
 type blobStore struct {
 	storm.Nimbus
@@ -95,9 +113,13 @@ func TestDiscover(t *testing.T) {
 	for name, c := range map[string]struct {
 		store          blobStore
 		home, javaHome string
+		named          any
 		want           []string
 	}{
-		"analysed":   {store: blobStore{content: jars.Demo()}, want: []string{`{"count":["counts"]}`, "a windowed bolt", "app.Absent is missing"}},
+		"analysed": {store: blobStore{content: jars.Demo()}, want: []string{`{"count":["counts"]}`, "a windowed bolt", "app.Absent is missing"}},
+		"misspelt": {store: blobStore{content: jars.Demo()}, named: map[string]any{"count": []any{"cuonts"}}, want: []string{
+			`{"count":["counts"]}`, `field cuonts: named in the configuration, but the bolt has no such`, `did you mean "counts"?`,
+		}},
 		"no access":  {store: blobStore{refusal: &storm.AuthorizationException{Msg: "denied"}}, want: []string{"may not download t-1-stormjar.jar"}},
 		"no blob":    {store: blobStore{refusal: &storm.KeyNotFoundException{}}, want: []string{"does not exist"}},
 		"no archive": {store: blobStore{content: []byte("text")}, want: []string{"ZipException"}},
@@ -108,7 +130,10 @@ func TestDiscover(t *testing.T) {
 			temporary := t.TempDir()
 			t.Setenv("TMPDIR", temporary)
 			t.Setenv("JAVA_HOME", cmp.Or(c.javaHome, os.Getenv("JAVA_HOME")))
-			r := Discover(t.Context(), Input{Nimbus: &c.store, ID: "t-1", Topology: topology, Sources: config.Sources{StormHome: cmp.Or(c.home, home)}})
+			r := Discover(t.Context(), Input{
+				Nimbus: &c.store, ID: "t-1", Conf: config.Conf{config.GustStateFields: c.named}, Topology: topology,
+				Sources: config.Sources{StormHome: cmp.Or(c.home, home)},
+			})
 			wantText(t, r, append(c.want, "gust.state.trident: true", "!__acker")...)
 			if left, err := os.ReadDir(temporary); len(left) > 0 || err != nil {
 				t.Errorf("files left: %v, %v", left, err)

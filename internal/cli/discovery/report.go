@@ -40,6 +40,8 @@ type TridentState struct {
 type Component struct {
 	Class  string  `json:"class,omitempty"`
 	Fields []Field `json:"fields,omitempty"`
+	// Unknown has the paths that the configuration names and the class lacks, each with the paths that exist in its place.
+	Unknown map[string][]string `json:"unknown,omitempty"`
 	// Refusal says why none of its fields can be kept.
 	Refusal string `json:"refusal,omitempty"`
 	// Error says why it was not analysed.
@@ -47,6 +49,7 @@ type Component struct {
 	Trident *TridentState `json:"trident,omitempty"`
 
 	classes []string
+	named   []string
 	spout   bool
 }
 
@@ -81,8 +84,9 @@ func newReport(components map[string]*Component, conf config.Conf, onStorm bool)
 			}
 		}
 		named := settings.Components[id]
-		if missing := c.markKept(named, settings.Covers(id) && named == nil); len(missing) > 0 {
-			wanted[id] = slices.Concat(named, missing)
+		known := slices.DeleteFunc(append([]string{}, named...), func(path string) bool { return c.Unknown[path] != nil })
+		if missing := c.markKept(known, settings.Covers(id) && named == nil); len(missing)+len(c.Unknown) > 0 {
+			wanted[id] = append(known, missing...)
 			r.Configuration[config.GustStateFields] = wanted
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/gust-stream/gust/internal/format/spelling"
 )
 
 // Lines describes the report, and ends with the configuration to paste. A topology without Java components has no lines.
@@ -52,6 +54,10 @@ func (r Report) Lines() (lines []string) {
 }
 
 func (c *Component) lines(id string) (lines []string) {
+	for _, path := range slices.Sorted(maps.Keys(c.Unknown)) {
+		lines = append(lines, fmt.Sprintf("%s, field %s: named in the configuration, but the bolt has no such instance field and cannot start%s",
+			id, path, spelling.Hint(path, c.Unknown[path])))
+	}
 	for _, f := range c.Fields {
 		var status string
 		switch {

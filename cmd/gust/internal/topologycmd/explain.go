@@ -251,7 +251,7 @@ func printPlan(s *command.Settings, out io.Writer, plan engine.Plan, t *storm.St
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "Component\tEngine\tWhy")
 	for _, r := range rows {
-		fmt.Fprintf(table, "%s\t%s\t%s\n", r.Component, r.Engine, r.Reason)
+		fmt.Fprintf(table, "%s\t%s\t%s\n", r.Component, r.Engine, withUserClass(r.Reason, t.Bolts[r.Component]))
 	}
 	return errors.Join(table.Flush(), printFastPath(out, rows), printFields(out, fields))
 }

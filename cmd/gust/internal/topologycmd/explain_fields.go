@@ -7,6 +7,7 @@ package topologycmd
 import (
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/internal/cli/discovery"
 	"github.com/gust-stream/gust/internal/cli/doctor"
 	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // NoFieldsUsage is the help for --no-fields.
@@ -37,6 +39,15 @@ func discoverFields(s *command.Settings, cmd *cobra.Command, in discovery.Input)
 	}
 	in.Progress = cmd.ErrOrStderr()
 	return discovery.Discover(cmd.Context(), in), cmd.Context().Err()
+}
+
+// withUserClass names the user's bolt in a reason that names only the executor around it. The JSON has that class in the component's state.
+func withUserClass(reason string, bolt *storm.Bolt) string {
+	class := discovery.WrappedClass(bolt)
+	if executor, ok := strings.CutPrefix(reason, "Java class "); ok && class != "" && !strings.Contains(executor, " ") {
+		return "Java class " + class
+	}
+	return reason
 }
 
 func printFields(out io.Writer, report discovery.Report) error {

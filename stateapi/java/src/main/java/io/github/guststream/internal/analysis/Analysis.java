@@ -141,6 +141,24 @@ public final class Analysis {
                 .map(this::refusal).filter(Objects::nonNull).findFirst().orElse(null);
     }
 
+    /** If a path names no instance field, this returns the paths that exist in place of its wrong step. It returns null if the field may exist. */
+    List<String> alternativesTo(String path) {
+        List<Instance> owners = List.of(bolt);
+        String prefix = "";
+        for (String step : path.split("\\.")) {
+            if (owners.isEmpty() || owners.stream().anyMatch(owner -> owner.origin != null || !classes.isConcrete(owner.type))) {
+                return null; // Only the worker sees the object's class.
+            }
+            List<String> names = owners.stream().flatMap(owner -> classes.fields(owner.type).stream()).map(f -> f.member().name()).distinct().toList();
+            if (!names.contains(step)) {
+                return names.stream().map(prefix::concat).toList();
+            }
+            owners = owners.stream().flatMap(owner -> owner.targets(step).stream()).distinct().toList();
+            prefix += step + ".";
+        }
+        return null;
+    }
+
     private record Location(List<Instance> chain, ClassInfo.Field field) {}
 
     private Stream<Location> locate(List<Instance> chain, String path) {

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.StringJoiner;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.zip.ZipFile;
@@ -17,7 +18,8 @@ import java.util.zip.ZipFile;
 /**
  * The program behind {@code gust explain} and {@code gust doctor}. Its arguments are a topology's JARs, which must not be on its class path.
  *
- * <p>Each line of its input has the class names in one serialized component, in their order and separated by spaces. It answers each with one line of JSON.
+ * <p>Each line of its input has the class names in one serialized component, in their order and separated by spaces. After a tab, it may have the
+ * paths that the configuration names. It answers each with one line of JSON.
  */
 public final class Survey {
     private static final Pattern EXECUTORS = Pattern.compile("org\\.apache\\.storm\\.topology\\."
@@ -32,7 +34,8 @@ public final class Survey {
         }
         ClassLoader files = resourcesOf(jars);
         PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
-        new String(System.in.readAllBytes(), StandardCharsets.UTF_8).lines().forEach(line -> out.println(describe(files, List.of(line.split(" ")))));
+        new String(System.in.readAllBytes(), StandardCharsets.UTF_8).lines().map(line -> line.split("\t")).forEach(parts ->
+                out.println(describe(files, List.of(parts[0].split(" ")), parts.length > 1 ? List.of(parts[1].split(" ")) : List.of())));
     }
 
     /** Unlike a URLClassLoader, the result cannot load the JARs' classes, and does not follow their manifests and indexes to other places. */
@@ -51,7 +54,7 @@ public final class Survey {
         };
     }
 
-    static String describe(ClassLoader files, List<String> serialized) {
+    static String describe(ClassLoader files, List<String> serialized, List<String> named) {
         // The executors' own fields hold only the JDK's collections.
         String type = serialized.stream().filter(name -> !EXECUTORS.matcher(name).matches() && !name.startsWith("java.")).findFirst().orElse("");
         String start = "{\"class\":" + quote(type);
@@ -60,10 +63,22 @@ public final class Survey {
             return start + ",\"refusal\":" + quote(refusal) + "}";
         }
         try {
-            return start + ",\"fields\":" + Analysis.of(files, type, serialized).changedFields().stream().map(Survey::toJson).toList() + "}";
+            Analysis analysis = Analysis.of(files, type, serialized);
+            return start + ",\"fields\":" + analysis.changedFields().stream().map(Survey::toJson).toList() + ",\"unknown\":" + unknown(analysis, named) + "}";
         } catch (AnalysisException e) {
             return start + ",\"error\":" + quote(e.getMessage()) + "}";
         }
+    }
+
+    private static String unknown(Analysis analysis, List<String> named) {
+        StringJoiner object = new StringJoiner(",", "{", "}");
+        for (String path : named) {
+            List<String> alternatives = analysis.alternativesTo(path);
+            if (alternatives != null) {
+                object.add(quote(path) + ":" + alternatives.stream().map(Survey::quote).toList());
+            }
+        }
+        return object.toString();
     }
 
     private static String toJson(Finding finding) {
