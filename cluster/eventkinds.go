@@ -55,6 +55,33 @@ const (
 	StateLost EventKind = "state lost"
 )
 
+// The kinds of events that record what users have done, and the steps of updates and rollbacks.
+const (
+	// TopologySubmitted and TopologyKilled name the user in their Why.
+	TopologySubmitted EventKind = "submitted"
+	TopologyKilled    EventKind = "killed"
+	// StateLoaded reports that keyed states were imported or rescaled.
+	StateLoaded EventKind = "state loaded"
+	// UpdateBegun reports that Nimbus has accepted an update or a rollback, and UpdateGivenUp that the old version continues instead.
+	UpdateBegun   EventKind = "update begun"
+	UpdateGivenUp EventKind = "update given up"
+	// VersionSwitched reports that a new version has replaced the old one.
+	VersionSwitched EventKind = "switched"
+	// TopologyUpdated and TopologyRolledBack report that the new version is healthy, and VersionFailed that it has not become so.
+	TopologyUpdated    EventKind = "updated"
+	TopologyRolledBack EventKind = "rolled back"
+	VersionFailed      EventKind = "version failed"
+)
+
+// The kinds of events of a drain.
+const (
+	// DrainBegun and DrainUndone name the user in their Why.
+	DrainBegun  EventKind = "drain begun"
+	DrainUndone EventKind = "drain undone"
+	// HostDrained reports that the machine can be switched off.
+	HostDrained EventKind = "drained"
+)
+
 // The kinds of events that report a problem. Their Why has the place and the cause.
 const (
 	// CannotStart reports a worker whose files cannot be fetched.

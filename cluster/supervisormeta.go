@@ -23,6 +23,7 @@ const (
 	beatMeta        = "gust.worker.heartbeat.frequency.secs"
 	javaMeta        = "gust.java"
 	limitsMeta      = "gust.limits.fault"
+	versionMeta     = "gust.version"
 	fieldsMeta      = "gust.state.fields.java"
 )
 
@@ -124,3 +125,9 @@ func ExtraMemory(info *storm.SupervisorInfo) (stateMB uint64, standbyJVMs bool) 
 	stateMB, _ = strconv.ParseUint(info.SchedulerMeta[stateMemoryMeta], 10, 32) // A missing entry gives 0.
 	return stateMB, info.SchedulerMeta[standbyMeta] != ""
 }
+
+// SetGustVersion notes gust's version in a supervisor's entry, whose own version is that of Storm.
+func SetGustVersion(info *storm.SupervisorInfo, version string) { setMeta(info, versionMeta, version) }
+
+// GustVersion returns what SetGustVersion has noted. It is "" for Storm's supervisors, and for gust's up to 0.2.0.
+func GustVersion(info *storm.SupervisorInfo) string { return info.SchedulerMeta[versionMeta] }

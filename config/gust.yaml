@@ -20,6 +20,27 @@ keys:
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: true
     doc: Whether Java spouts with topology.max.spout.pending time out the tuples that a rebalance has lost as soon as the new workers are up. A topology may set it.
+  - key: gust.topology.update
+    checks: [{is: IsBoolean}]
+    doc: Whether a submit replaces the running topology of the same name. Give it to storm jar with -c. See docs/operate/updating.md.
+  - key: gust.update.removed
+    checks: [{is: IsStringOrStringList}]
+    doc: Components with keyed state that an update removes. The state of a dataflow's operator is deleted, and any other stays stored.
+  - key: gust.update.drain.secs
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}]
+    doc: Longest time for which an update waits for the tuples of the old version. If it is not set, that is the old version's message timeout.
+  - key: gust.update.healthy.secs
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}]
+    doc: Seconds for which a new version must run without trouble to count as healthy, or 10 if it is not set.
+  - key: gust.update.deadline.secs
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}]
+    doc: Seconds after its start at which a new version that still has trouble has failed, or 120 if it is not set.
+  - key: gust.update.rollback
+    checks: [{is: IsBoolean}]
+    doc: Whether Nimbus rolls back a new version that has failed. It does unless this is false.
+  - key: gust.update.client
+    checks: [{is: IsString}]
+    doc: The mark by which storm jar recognizes the updates that its main class has submitted. Do not set it.
   - key: gust.worker.java.fast
     checks: [{is: IsBoolean}]
     doc: Whether Java workers use gust's queues, acking and waiting in place of Storm's. It is off unless it is set. Set it for a topology, or on Nimbus for all that are submitted afterwards. See docs/operate/fast-path.md.

@@ -281,6 +281,8 @@ const (
 	GustTopologySplitHeadroom = "gust.topology.split.headroom"
 	// GustTopologyTrustedSites: The other sites that receive a topology's credentials. A multi-site topology with credentials is refused if this is unset.
 	GustTopologyTrustedSites = "gust.topology.trusted.sites"
+	// GustTopologyUpdate: Whether a submit replaces the running topology of the same name. Give it to storm jar with -c. See docs/operate/updating.md.
+	GustTopologyUpdate = "gust.topology.update"
 	// GustTopologyWorkerEngine: Which workers run a topology: auto, java or go. With auto, components that need no Java run on Go workers. A component's configuration may set it too. A dataflow sets it to dataflow, which cannot be changed. See docs/develop/worker-engines.md.
 	GustTopologyWorkerEngine = "gust.topology.worker.engine"
 	// GustUiJsonp: Whether Storm's REST routes honour the callback parameter (JSONP). Any web page that a user opens can then read whatever that user may read. See docs/reference/rest.md.
@@ -289,6 +291,18 @@ const (
 	GustUiLagStores = "gust.ui.lag.stores"
 	// GustUnenforcedKeys: Storm keys that request a protection without which the daemons should run, usually because gust lacks it. Each is logged as a warning. See docs/start/migrate-from-storm.md.
 	GustUnenforcedKeys = "gust.unenforced.keys"
+	// GustUpdateClient: The mark by which storm jar recognizes the updates that its main class has submitted. Do not set it.
+	GustUpdateClient = "gust.update.client"
+	// GustUpdateDeadlineSecs: Seconds after its start at which a new version that still has trouble has failed, or 120 if it is not set.
+	GustUpdateDeadlineSecs = "gust.update.deadline.secs"
+	// GustUpdateDrainSecs: Longest time for which an update waits for the tuples of the old version. If it is not set, that is the old version's message timeout.
+	GustUpdateDrainSecs = "gust.update.drain.secs"
+	// GustUpdateHealthySecs: Seconds for which a new version must run without trouble to count as healthy, or 10 if it is not set.
+	GustUpdateHealthySecs = "gust.update.healthy.secs"
+	// GustUpdateRemoved: Components with keyed state that an update removes. The state of a dataflow's operator is deleted, and any other stays stored.
+	GustUpdateRemoved = "gust.update.removed"
+	// GustUpdateRollback: Whether Nimbus rolls back a new version that has failed. It does unless this is false.
+	GustUpdateRollback = "gust.update.rollback"
 	// GustWorkerCdsEnabled: Whether workers start from an archive of loaded classes (class data sharing), made once per Storm home and JDK.
 	GustWorkerCdsEnabled = "gust.worker.cds.enabled"
 	// GustWorkerCgroupCpuCap: Whether a worker in a cgroup is throttled at its CPU share even while the machine has idle cores. See docs/operate/resource-limits.md.
@@ -1428,6 +1442,13 @@ var keyTable = [...]keySpec{
 	{key: GustWorkerTwinEnabled, field: "GUST_WORKER_TWIN_ENABLED", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustWorkerCgroupCpuCap, field: "GUST_WORKER_CGROUP_CPU_CAP", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustRebalanceReplayEarly, field: "GUST_REBALANCE_REPLAY_EARLY", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
+	{key: GustTopologyUpdate, field: "GUST_TOPOLOGY_UPDATE", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
+	{key: GustUpdateRemoved, field: "GUST_UPDATE_REMOVED", class: classGust, def: "", checks: []check{{is: "IsStringOrStringList"}}},
+	{key: GustUpdateDrainSecs, field: "GUST_UPDATE_DRAIN_SECS", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
+	{key: GustUpdateHealthySecs, field: "GUST_UPDATE_HEALTHY_SECS", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
+	{key: GustUpdateDeadlineSecs, field: "GUST_UPDATE_DEADLINE_SECS", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
+	{key: GustUpdateRollback, field: "GUST_UPDATE_ROLLBACK", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
+	{key: GustUpdateClient, field: "GUST_UPDATE_CLIENT", class: classGust, def: "", checks: []check{{is: "IsString"}}},
 	{key: GustWorkerJavaFast, field: "GUST_WORKER_JAVA_FAST", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
 	{key: GustWorkerJavaFastObstacles, field: "GUST_WORKER_JAVA_FAST_OBSTACLES", class: classGust, def: "", checks: []check{{is: "IsStringList"}}},
 	{key: GustWorkerJavaHomeMap, field: "GUST_WORKER_JAVA_HOME_MAP", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.lang.String"}}}},
@@ -1558,36 +1579,37 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 531, 530, 532, 533, 594, 593, 592, 534, 575, 577, 573, 576, 574, 572, 589,
-	541, 542, 579, 545, 543, 544, 578, 546, 550, 549, 547, 548, 529, 552, 555, 566, 563, 551, 565, 561,
-	553, 562, 554, 564, 560, 606, 604, 605, 607, 601, 608, 603, 602, 522, 523, 524, 525, 599, 600, 516,
-	588, 539, 591, 540, 538, 590, 612, 615, 618, 610, 634, 609, 617, 620, 627, 629, 611, 631, 621, 633,
-	624, 613, 614, 619, 616, 632, 622, 623, 628, 626, 625, 630, 526, 536, 537, 571, 535, 568, 567, 570,
-	569, 583, 582, 587, 595, 598, 597, 585, 581, 580, 586, 584, 596, 527, 528, 513, 521, 515, 517, 518,
-	519, 520, 514, 558, 556, 559, 557, 435, 433, 639, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369,
-	363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268,
-	416, 417, 325, 328, 446, 267, 337, 324, 270, 510, 511, 512, 421, 332, 218, 277, 336, 329, 144, 327,
-	143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163,
-	148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469,
-	390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274,
-	212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 495, 496, 497, 309, 308, 307, 304,
-	302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 640, 310, 239,
-	241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 498, 255, 254, 250,
-	260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459,
-	477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147,
-	164, 187, 432, 205, 276, 635, 636, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220,
-	192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410,
-	411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176,
-	173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294,
-	295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121,
-	117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32,
-	30, 73, 93, 49, 50, 499, 500, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94,
-	129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 501, 88, 48, 41, 44, 39,
-	43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35,
-	56, 33, 34, 64, 502, 503, 65, 99, 100, 103, 19, 4, 87, 504, 82, 86, 85, 95, 96, 505,
-	506, 507, 0, 637, 508, 509, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109,
-	107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385,
-	384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428, 638,
+	405, 136, 179, 182, 293, 538, 537, 539, 540, 601, 600, 599, 541, 582, 584, 580, 583, 581, 579, 596,
+	548, 549, 586, 552, 550, 551, 585, 553, 557, 556, 554, 555, 536, 559, 562, 573, 570, 558, 572, 568,
+	560, 569, 561, 571, 567, 613, 611, 612, 614, 608, 615, 610, 609, 529, 530, 531, 532, 606, 607, 516,
+	595, 546, 598, 547, 545, 597, 619, 622, 625, 617, 641, 616, 624, 627, 634, 636, 618, 638, 628, 640,
+	631, 620, 621, 626, 623, 639, 629, 630, 635, 633, 632, 637, 533, 543, 544, 578, 542, 575, 574, 577,
+	576, 590, 589, 594, 602, 605, 604, 592, 588, 587, 593, 591, 517, 603, 534, 535, 513, 523, 521, 519,
+	520, 518, 522, 528, 515, 524, 525, 526, 527, 514, 565, 563, 566, 564, 435, 433, 646, 371, 370, 372,
+	354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353,
+	441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 510, 511, 512, 421,
+	332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150,
+	159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217,
+	341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439,
+	437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476,
+	495, 496, 497, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322,
+	97, 284, 215, 237, 647, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258,
+	257, 256, 249, 498, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455,
+	456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480,
+	481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 642, 643, 487, 285, 488, 223, 222, 489,
+	286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409,
+	414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178,
+	234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191,
+	423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124,
+	122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23,
+	20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 499, 500, 89, 84, 67, 10, 111, 53,
+	54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98,
+	106, 501, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127,
+	113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 502, 503, 65, 99, 100, 103, 19, 4, 87,
+	504, 82, 86, 85, 95, 96, 505, 506, 507, 0, 644, 508, 509, 9, 31, 15, 68, 69, 70, 36,
+	59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389,
+	383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292,
+	6, 189, 60, 427, 429, 428, 645,
 }
 
 // idleGroups are the keys that have no effect in gust.

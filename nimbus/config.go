@@ -50,6 +50,8 @@ type Config struct {
 	CertificateUser *regexp.Regexp
 	// Version is the Storm release that this Nimbus reports.
 	Version string
+	// GustVersion is the version of this program.
+	GustVersion string
 	// NoJava is true if this machine cannot start Java workers. It is assumed of supervisors too, until one registers.
 	NoJava    bool
 	Scheduler scheduler.Kind

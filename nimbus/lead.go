@@ -43,6 +43,8 @@ func (n *Nimbus) takeOver(ctx context.Context, entry string) error {
 		zap.Duration("took", n.now().Sub(began)))
 	n.scheduling.Schedule()
 	n.credentials.Wake()
+	n.rollout.Wake()
+	n.drain.Wake()
 	return nil
 }
 
@@ -84,7 +86,7 @@ func (n *Nimbus) readModel(ctx context.Context) error {
 	if err := n.verifyACLs(ctx, topologies); err != nil {
 		return err
 	}
-	if err := n.states.EnsureKey(ctx); err != nil {
+	if err := cmp.Or(n.states.EnsureKey(ctx), n.rollout.Load(ctx, topologies), n.drain.Load(ctx)); err != nil {
 		return err
 	}
 	supervisors, err := n.cluster.Supervisors(ctx)

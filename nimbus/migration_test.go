@@ -3,6 +3,7 @@
 package nimbus_test
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -82,4 +83,50 @@ func TestMoveWaitsForItsTarget(t *testing.T) {
 	}
 	nimbustest.Until(t, "the target has the work", func() bool { return target.Executors(id) > 0 })
 	nimbustest.Until(t, "the rival has the old slot", func() bool { return source.Executors(rival) > 0 })
+}
+
+// TestAMoveKeepsItsTargetThroughARecovery loses another worker of the same topology during a move, and then submits a rival.
+func TestAMoveKeepsItsTargetThroughARecovery(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{})
+	one := config.Conf{config.TopologyWorkers: int64(1)}
+	source := site.Supervisor(t, "source", 6700)
+	id := nimbustest.Submit(t, site.Client(t), "wc", config.Conf{config.TopologyWorkers: int64(2)}, nimbustest.WordCount(1, 1, 1))
+	doomed := site.Supervisor(t, "doomed", 6700)
+	nimbustest.Until(t, "the topology runs", func() bool { return source.Executors(id) > 0 && doomed.Executors(id) > 0 })
+	target := site.Supervisor(t, "target", 6701)
+	target.Stop()
+	target.MaxFrame = 1 << 20 // this marks it as a gust supervisor
+	target.Restart(t)
+	site.CrashNimbus()
+	site.StartNimbus(t, nil)
+	a, err := site.State.Assignment(t.Context(), id)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := move.Request{Topology: "wc", To: "target"}
+	for e, at := range a.ExecutorNodePort {
+		if at.Node == "source" {
+			r.Task = int32(e[0])
+		}
+	}
+	client, ended := site.Client(t), make(chan error, 1)
+	go func() { ended <- errorOf(move.Ask(t.Context(), client, r)) }()
+	var announced cluster.Announcement
+	nimbustest.Until(t, "the move is announced", func() bool {
+		announced, _ = site.State.Announcement(t.Context()) // it is read again
+		return announced.ID != ""
+	})
+	spare := site.Supervisor(t, "zspare", 6700)
+	doomed.Stop()
+	nimbustest.Until(t, "the dead executors have the spare slot", func() bool { return spare.Executors(id) > 0 })
+	c := site.Client(t)
+	rival := nimbustest.Submit(t, c, "rival", one, nimbustest.WordCount(1, 1, 1))
+	nimbustest.Until(t, "the rival waits for a slot", func() bool {
+		summary, err := c.GetTopologySummary(t.Context(), rival)
+		return err == nil && strings.Contains(summary.GetSchedStatus(), "no free slot")
+	})
+	if err := errors.Join(site.State.AnswerMove(t.Context(), cluster.MoveAnswer{ID: announced.ID}), <-ended); err != nil {
+		t.Fatal(err)
+	}
 }

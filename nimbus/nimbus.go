@@ -29,6 +29,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/catalog"
 	"github.com/gust-stream/gust/nimbus/internal/cleanup"
 	"github.com/gust-stream/gust/nimbus/internal/credentials"
+	"github.com/gust-stream/gust/nimbus/internal/drain"
 	"github.com/gust-stream/gust/nimbus/internal/election"
 	"github.com/gust-stream/gust/nimbus/internal/engines"
 	"github.com/gust-stream/gust/nimbus/internal/eventlog"
@@ -40,6 +41,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/internal/replication"
+	"github.com/gust-stream/gust/nimbus/internal/rollout"
 	"github.com/gust-stream/gust/nimbus/internal/scaleout"
 	"github.com/gust-stream/gust/nimbus/internal/scheduling"
 	"github.com/gust-stream/gust/nimbus/internal/states"
@@ -83,6 +85,8 @@ type Nimbus struct {
 	replication *replication.Controller
 	stateCalls  *states.Service
 	migration   *migration.Migrator
+	rollout     *rollout.Controller
+	drain       *drain.Drainer
 	multisite   *multisite.Coordinator
 	scaleout    *scaleout.Controller
 	statistics  *statistics.Cache

@@ -94,8 +94,8 @@ func TestLostSupervisor(t *testing.T) {
 		if e.Number != uint64(i+1) {
 			t.Errorf("event %d has number %d", i+1, e.Number)
 		}
-		// These two events depend on timing: slots may be short for a moment, and a heartbeat may be late.
-		if e.Kind != cluster.ExecutorsWaiting && e.Kind != cluster.SupervisorBack {
+		// These events depend on timing: slots may be short for a moment, a heartbeat may be late, and a submit is written a second later.
+		if e.Kind != cluster.ExecutorsWaiting && e.Kind != cluster.SupervisorBack && e.Kind != cluster.TopologySubmitted {
 			kinds = append(kinds, string(e.Kind)+" "+e.Supervisor)
 		}
 		if e.Kind == cluster.ExecutorsMoved && (e.Topology != id || e.Executors != 4 || e.Why != "their supervisor is lost") {

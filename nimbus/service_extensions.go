@@ -9,6 +9,8 @@ import (
 
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/control/clusterview"
+	"github.com/gust-stream/gust/internal/control/machines"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/nimbus/internal/guard"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -21,6 +23,12 @@ import (
 func (n *Nimbus) processor() *storm.NimbusProcessor {
 	p := storm.NewNimbusProcessor(n)
 	move.Serve(p, n.migration.Move)
+	update.Call().Serve(p, n.rollout.Update)
+	update.RollbackCall().Serve(p, n.rollout.Rollback)
+	update.HistoryCall().Serve(p, n.rollout.History)
+	update.ExpectCall().Serve(p, n.rollout.Expect)
+	machines.DrainCall().Serve(p, n.drain.Drain)
+	machines.ListCall().Serve(p, n.drain.List)
 	scaleout.Call().Serve(p, n.scaleout.Request)
 	span.ShareCall().Serve(p, n.packPart)
 	span.DeliveryCall().Serve(p, n.multisite.DeliverPart)

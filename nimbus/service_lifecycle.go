@@ -41,8 +41,12 @@ func (n *Nimbus) KillTopologyWithOpts(ctx context.Context, name string, options 
 		r.WaitSecs = options.WaitSecs
 	}
 	if err := n.transitName(ctx, t, r); err != nil {
+		if next := n.model.ByVersionID(t.ID); next != nil && next.ID != t.ID { // An update has switched since the lookup.
+			return apierr.Refuse("topology %s has been updated just now; kill it again", name)
+		}
 		return err
 	}
+	n.events.AddRoutine(cluster.Event{Kind: cluster.TopologyKilled, Topology: t.ID, Why: "by " + intake{n}.Caller(ctx)})
 	entry := &storm.LSTopoHistory{TopologyID: t.ID, TimeStamp: n.now().Unix(), Users: logUsers(t.Code.Conf), Groups: logGroups(t.Code.Conf)}
 	if err := n.history.add(entry); err != nil {
 		n.log.Warn("cannot add a killed topology to the history", zap.String("topology_id", t.ID), zap.Error(err))
@@ -276,6 +280,9 @@ func (n *Nimbus) named(ctx context.Context, name string) (*model.Topology, error
 
 // transitName applies an event to a topology that a client named.
 func (n *Nimbus) transitName(ctx context.Context, t *model.Topology, r lifecycle.Request) error {
+	if err := n.rollout.CheckIdle(t); err != nil && r.Event != lifecycle.Kill {
+		return err
+	}
 	err := n.multisite.Order(ctx, t, func() error { return n.scheduling.Transition(ctx, t.ID, r) }, func(o *span.Order) { multisite.AddToOrder(o, r) })
 	if _, gone := errors.AsType[*storm.NotAliveException](err); gone {
 		return apierr.UnknownName(t.Name())

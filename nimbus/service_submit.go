@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"time"
 
@@ -18,14 +17,13 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/internal/security/workerauth"
-	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/replication"
+	"github.com/gust-stream/gust/nimbus/internal/rollout"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -38,12 +36,13 @@ func (n *Nimbus) SubmitTopology(ctx context.Context, name, jar, jsonConf string,
 	return n.SubmitTopologyWithOpts(ctx, name, jar, jsonConf, topo, &storm.SubmitOptions{InitialStatus: storm.TopologyInitialStatus_ACTIVE})
 }
 
-// IsTopologyNameAllowed reports whether a topology of this name could be submitted now.
-func (n *Nimbus) IsTopologyNameAllowed(_ context.Context, name string) (bool, error) {
+// IsTopologyNameAllowed reports whether a topology of this name could be submitted now, as a new one or as an expected update.
+func (n *Nimbus) IsTopologyNameAllowed(ctx context.Context, name string) (bool, error) {
 	if err := n.election.CheckLoaded(); err != nil {
 		return false, err
 	}
-	return admission.CheckName(name) == nil && n.model.ByName(name) == nil, nil
+	t := n.model.ByName(name)
+	return admission.CheckName(name) == nil && (t == nil || n.rollout.Expects(ctx, t)), nil
 }
 
 // SubmitTopologyWithOpts submits a topology. On success everything is stored durably. After an error nothing is stored, unless the
@@ -58,20 +57,15 @@ func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf
 	if err := admission.CheckName(name); err != nil {
 		return err
 	}
+	request := rollout.Submit{Name: name, Jar: jar, Conf: jsonConf, Topology: topo, Options: options}
 	if n.model.ByName(name) != nil {
+		if asksForUpdate(jsonConf) {
+			return n.rollout.Replace(ctx, request)
+		}
 		return apierr.NameTaken(name)
 	}
-	s, err := n.prepare(ctx, name, jsonConf, topo, options)
+	s, err := intake{n}.Admit(ctx, request)
 	if err != nil {
-		return err
-	}
-	if s.Jar, err = n.inbox.jar(jar); err != nil {
-		return err
-	}
-	if !uploadedBy(s.Jar, n.guard.User(ctx)) {
-		return n.guard.Record(ctx, name, apierr.Denied(fmt.Sprintf("The JAR was not uploaded by %s", authz.CallerOf(ctx))))
-	}
-	if err := n.engines.ForSubmit(s); err != nil {
 		return err
 	}
 	if err := n.credentials.Obtain(ctx, s); err != nil {
@@ -85,6 +79,7 @@ func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf
 	if err := n.store(ctx, s); err != nil {
 		return err
 	}
+	n.events.AddRoutine(cluster.Event{Kind: cluster.TopologySubmitted, Topology: s.ID, Why: "by " + intake{n}.Caller(ctx)})
 	n.replication.WarnOfFewReplicas(s.State)
 	n.warnOfConf(s.State)
 	return nil
@@ -225,35 +220,13 @@ func (n *Nimbus) store(ctx context.Context, s *model.Submission) error {
 // registered and replicated in between, and the next leader's cleaner deletes those of an interrupted submit.
 func (n *Nimbus) writeTopology(ctx context.Context, s *model.Submission) error {
 	defer n.model.ExpectBlobs(s.ID)()
-	conf, encoded, err := s.State.Code.Encode(ctx, cluster.FormatOf(n.cfg.Conf))
-	if err != nil {
-		return err
-	}
 	owner := ""
 	if n.guard.User(ctx) != "" { // For a site part, the caller is the gateway and not the owner.
 		owner = s.State.Base.GetOwner()
 	}
-	meta, err := authz.NormalizeBlobMeta(nil, owner, authz.BlobAll)
+	registered, err := intake{n}.putBlobs(ctx, s, owner)
 	if err != nil {
 		return err
-	}
-	contents := []blobstore.Content{
-		{Key: model.JarKey(s.ID), Meta: meta, File: s.Jar}, {Key: model.ConfKey(s.ID), Meta: meta, Data: conf}, {Key: model.CodeKey(s.ID), Meta: meta, Data: encoded},
-	}
-	for key, file := range s.Blobs {
-		contents = append(contents, blobstore.Content{Key: key, Meta: meta, File: file})
-	}
-	err = n.blobs.Put(ctx, contents...)
-	if errors.Is(err, fs.ErrNotExist) {
-		return apierr.Invalid("Uploaded JAR '%s' does not exist", s.Jar)
-	}
-	if err != nil {
-		return fmt.Errorf("store topology %s: %w", s.ID, err)
-	}
-	registered, err := n.replicateTopology(ctx, s)
-	if err != nil {
-		n.catalog.Withdraw(ctx, s.ID)
-		return fmt.Errorf("replicate the blobs of topology %s: %w", s.ID, err)
 	}
 	if err := n.register(ctx, s, registered); err != nil {
 		return fmt.Errorf("store topology %s: %w", s.ID, err)

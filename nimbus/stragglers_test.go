@@ -114,7 +114,7 @@ func TestStragglersAreTold(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, e := range events {
-		if e.Topology == quiet {
+		if e.Topology == quiet && e.Kind != cluster.TopologySubmitted {
 			t.Errorf("nobody asked for %+v", e)
 		}
 	}

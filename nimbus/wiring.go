@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/catalog"
 	"github.com/gust-stream/gust/nimbus/internal/cleanup"
 	"github.com/gust-stream/gust/nimbus/internal/credentials"
+	"github.com/gust-stream/gust/nimbus/internal/drain"
 	"github.com/gust-stream/gust/nimbus/internal/election"
 	"github.com/gust-stream/gust/nimbus/internal/engines"
 	"github.com/gust-stream/gust/nimbus/internal/eventlog"
@@ -28,6 +29,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/internal/replication"
+	"github.com/gust-stream/gust/nimbus/internal/rollout"
 	"github.com/gust-stream/gust/nimbus/internal/scaleout"
 	"github.com/gust-stream/gust/nimbus/internal/scheduling"
 	"github.com/gust-stream/gust/nimbus/internal/states"
@@ -54,6 +56,8 @@ func (n *Nimbus) createParts() {
 	})
 	n.stateCalls = states.New(states.Config{Site: cfg.Site.Name, Supervisors: cfg.clients.supervisors})
 	n.migration = migration.New(migration.Config{Conf: cfg.Conf, StragglersEvery: cfg.StragglersEvery})
+	n.rollout = rollout.New(rollout.Config{Conf: cfg.Conf, Supervisors: cfg.clients.supervisors})
+	n.drain = drain.New(drain.Config{Conf: cfg.Conf, GustVersion: cfg.GustVersion})
 	n.multisite = multisite.New(multisite.Config{
 		Conf: cfg.Conf, GatewayPorts: cfg.GatewayPorts, Host: cfg.Host, Site: cfg.Site,
 	})
@@ -123,6 +127,14 @@ func (n *Nimbus) connectParts() {
 		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Leader: n.election, Replication: n.replication,
 		Scheduling: n.scheduling, Statistics: n.statistics, Log: n.log, Now: n.now, Find: n.named,
 	}
+	n.rollout.Deps = rollout.Deps{
+		Model: n.model, Store: n.cluster, Blobs: n.blobs, Catalog: n.catalog, Credentials: n.credentials, Detector: n.detector, Events: n.events,
+		Intake: intake{n}, Leader: n.election, Replication: n.replication, Scheduling: n.scheduling, Statistics: n.statistics, Log: n.log, Now: n.now,
+	}
+	n.drain.Deps = drain.Deps{
+		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Leader: n.election, Migration: n.migration,
+		Replication: n.replication, Scheduling: n.scheduling, Log: n.log, Now: n.now, Caller: intake{n}.Caller,
+	}
 	n.multisite.Deps = multisite.Deps{
 		Model: n.model, Store: n.cluster, Blobs: n.blobs, Catalog: n.catalog, Events: n.events, Leader: n.election,
 		Replication: n.replication, Scheduling: n.scheduling, Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now,
@@ -171,6 +183,8 @@ func (n *Nimbus) jobs() []job {
 		n.blobsync,
 		n.events,
 		n.migration,
+		n.rollout,
+		n.drain,
 		n.health,
 		n.scaleout,
 	}

@@ -28,6 +28,8 @@ type Config struct {
 	// StormHome is the Storm installation that workers run from, and StormVersion is the version of its jars. ConfDir is
 	// the directory of storm.yaml, which goes on the workers' class path.
 	StormHome, StormVersion, ConfDir string
+	// GustVersion is the version of this program, which the supervisor's registration shows.
+	GustVersion string
 	// ConfFile is the absolute path of the file that was read in place of storm.yaml, "" if there is none. Java workers read it too.
 	ConfFile string
 	// Layout gives the paths of the supervisor's files. LogDir is storm.log.dir.

@@ -5,6 +5,7 @@ package supervisor
 // This file keeps the supervisor's entry in the cluster state.
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -68,6 +69,7 @@ func (s *Supervisor) info() *storm.SupervisorInfo {
 		ServerPort:    &port,
 	}
 	cluster.SetMaxFrame(info, maxFrame)
+	cluster.SetGustVersion(info, cmp.Or(s.cfg.GustVersion, "unknown"))
 	if secs := s.cfg.Conf.Int(config.WorkerHeartbeatFrequencySecs, 1); secs > 1 {
 		cluster.SetWorkerBeatPeriod(info, secs)
 	}

@@ -64,6 +64,8 @@ type port struct {
 	saved    *storm.LocalAssignment
 	// since is the start time of the newest assignment, and launchedSince that of the last launch.
 	since, launchedSince int64
+	// successorUntil is when the preparation for an update expires.
+	successorUntil time.Time
 
 	// workerSince is the start time of the assignment that the worker serves, or 0 if there is none or it is not known.
 	workerSince atomic.Int64
@@ -208,6 +210,7 @@ func (p *port) tick() {
 	}
 	p.enforceLimits()
 	p.sweepPython()
+	p.expireSuccessor()
 	for _, w := range p.alive {
 		beat, err := w.process.Heartbeat()
 		if err != nil {

@@ -85,6 +85,7 @@ func (s *Supervisor) rules() map[string]authz.Rule {
 		string(extension.SupervisorLives): {Name: "supervisorLives", Operation: push, Tokens: authz.NoTokens},
 		string(extension.ReadState):       {Name: "readState", Operation: push, Exception: authz.Extension, Tokens: authz.NoTokens},
 		string(extension.ChangeState):     {Name: "changeState", Operation: push, Exception: authz.Extension, Tokens: authz.NoTokens},
+		string(extension.PrepareUpdate):   {Name: "prepareUpdate", Operation: push, Exception: authz.Extension, Tokens: authz.NoTokens},
 		string(extension.WorkersEnding):   {Name: "workersEnding", Operation: push, Exception: authz.Extension, Daemons: true, Tokens: authz.NoTokens},
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/internal/control/assignfence"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/control/workertoken"
 	"github.com/gust-stream/gust/internal/disk/dirlock"
 	"github.com/gust-stream/gust/internal/security/audit"
@@ -159,6 +160,7 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 	processor := storm.NewSupervisorProcessor(&service{s})
 	witness.Serve(processor, s.lives)
 	endingCall().Serve(processor, s.answerEnding)
+	update.PrepareCall().Serve(processor, s.prepareUpdate)
 	relay.Serve(processor, s.states)
 	assignfence.Guard(processor, &service{s}, s.askNow)
 	settings.server.Files = deps.Files

@@ -30,6 +30,8 @@ const (
 	GuaranteeKey = "gust.dataflow.guarantee"
 	// RemovedKey, in the topology's conf, lists the stages of an earlier build whose state is abandoned.
 	RemovedKey = "gust.dataflow.removed"
+	// RemovableKey, in the topology's conf, is true if the program's workers also abandon the stages that Nimbus adds to RemovedKey.
+	RemovableKey = "gust.dataflow.removable"
 )
 
 // Nimbus writes these keys into a dataflow's conf at each submit.

@@ -28,6 +28,8 @@ type route struct {
 	right httpd.Right
 	// reads marks a route that needs ChangeTopology only because of what it reveals. It is no action.
 	reads bool
+	// changes makes a route with another right an action.
+	changes bool
 	// anyUser asks for no right, only for the login.
 	anyUser bool
 	// storm marks a route of Storm's: it answers 500 for every fault but those of access, and may be asked by JSONP.
@@ -37,7 +39,7 @@ type route struct {
 	since string
 }
 
-func (r route) isAction() bool { return r.right == httpd.ChangeTopology && !r.reads }
+func (r route) isAction() bool { return r.changes || r.right == httpd.ChangeTopology && !r.reads }
 
 // routes are all that there are, by the patterns of http.ServeMux.
 func (s *Server) routes() map[string]route {
@@ -56,6 +58,7 @@ func (s *Server) routes() map[string]route {
 	maps.Copy(routes, s.monitorRoutes())
 	maps.Copy(routes, s.logRoutes())
 	maps.Copy(routes, s.entryRoutes())
+	maps.Copy(routes, s.operateRoutes())
 	for right, answers := range s.stormRoutes() {
 		for pattern, answer := range answers {
 			routes[pattern] = route{answer: answer, right: right, storm: true}

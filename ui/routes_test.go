@@ -126,6 +126,9 @@ func TestRoutes(t *testing.T) {
 	for pattern := range b.entryRoutes() { // and supervisors: TestStatesFromAClientMachine in cmd/gust
 		delete(unasked, pattern)
 	}
+	for pattern := range b.operateRoutes() { // and Nimbus: operate_test.go
+		delete(unasked, pattern)
+	}
 	datadriven.RunTest(t, "testdata/routes.txt", func(_ *testing.T, d *datadriven.TestData) string {
 		_, pattern := b.handler().Handler(httptest.NewRequestWithContext(ctx, d.Cmd, d.Input, http.NoBody))
 		delete(unasked, pattern)

@@ -31,6 +31,8 @@ type Config struct {
 	// HTTP's Timeout also bounds the making of an answer.
 	HTTP       httpd.Config
 	Authorizer *httpd.Authorizer
+	// GustVersion is the version of this program.
+	GustVersion string
 
 	conf      config.Conf // for the keys that answers repeat
 	logviewer logLinks

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/worker/transfer"
 )
 
 // followStorm passes on whether the topology is active, once all connections were there.
@@ -40,6 +41,9 @@ func (w *Worker) applyState(base *storm.StormBase) {
 	w.log.Info("topology state", zap.Bool("active", active))
 	w.applyBase(base)
 	w.engine.SetActive(active)
+	if draining := cluster.IsDraining(base); w.draining.Swap(draining) != draining {
+		transfer.Wake(w.drainChanged)
+	}
 }
 
 // debugOf gives the share of tuples that each component shows to event loggers, in percent. Storm keeps that of the whole

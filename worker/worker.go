@@ -42,6 +42,11 @@ type Worker struct {
 	ending   chan struct{}    // closed when the executors are told to end
 	moved    chan struct{}    // room for one: statistics are due, since they are of other executors
 
+	// draining is true while the topology waits for an update, and drainChanged signals a change. drained is what the statistics say of that.
+	draining     atomic.Bool
+	drainChanged chan struct{}
+	drained      atomic.Pointer[bool]
+
 	// Set by start, before any goroutine that reads them.
 	cluster  *cluster.State
 	plan     *plan
@@ -73,6 +78,7 @@ func newWorker(args Args, local localstate.GoWorker, logs *logs, factory Factory
 		},
 		factory: factory, logs: logs, log: logs.logger().Named("worker"), started: time.Now(),
 		upstream: newUpstream(conf, host, args.SupervisorPort, local.Private...), ending: make(chan struct{}), moved: make(chan struct{}, 1),
+		drainChanged: make(chan struct{}, 1),
 	}
 }
 
@@ -208,6 +214,7 @@ func (w *Worker) serve(ctx context.Context) error {
 	background.Go(func() { w.beatLocally(beside) })
 	background.Go(func() { w.beatRemotely(beside) })
 	background.Go(func() { w.reportStats(running) })
+	background.Go(func() { w.reportDrain(ctx) })
 	background.Go(func() { paceCollector(ctx) })
 	background.Go(func() { w.settle(ctx) })
 	profiles := &profiler{dir: w.layout.Worker(w.args.WorkerID), log: w.log}

@@ -95,12 +95,14 @@ commands of Storm's own client.`,
 	}
 	root.RunE = command.ShowHelp
 	command.AddTitled(root, "Get started", setupcmd.NewDemo(), setupcmd.NewProject(), daemoncmd.NewDev(), setupcmd.NewStormHome(), setupcmd.NewDoctor(), setupcmd.NewCopyTransactional())
-	submit := topologycmd.NewSubmit()
-	submit.PreRun = stormcmd.WarnOfUserConf
-	command.AddTitled(root, "Run topologies", submit, topologycmd.NewRun(), topologycmd.NewExplain(), storm)
-	command.AddTitled(root, "Watch a cluster", topologycmd.NewTop(), topologycmd.NewTopology(), topologycmd.NewLogs(), topologycmd.NewEvents())
-	command.AddTitled(root, "Move work and manage keyed state", topologycmd.NewMove(), topologycmd.NewCopy(), statecmd.NewState())
-	command.AddTitled(root, "Connect sites", sitecmd.NewSite(), sitecmd.NewSlide(), sitecmd.NewStream())
+	clients := func(commands ...*cobra.Command) []*cobra.Command {
+		return stormcmd.AsClients([]string{"run", "storm", "serve", "verify", "restore", "init", "spout", "bolt"}, commands...)
+	}
+	command.AddTitled(root, "Run topologies",
+		clients(topologycmd.NewSubmit(), topologycmd.NewHistory(), topologycmd.NewRollback(), topologycmd.NewRun(), topologycmd.NewExplain(), storm)...)
+	command.AddTitled(root, "Watch a cluster", clients(topologycmd.NewTop(), topologycmd.NewTopology(), topologycmd.NewLogs(), topologycmd.NewEvents())...)
+	command.AddTitled(root, "Move work and manage keyed state", clients(topologycmd.NewMove(), topologycmd.NewDrain(), topologycmd.NewCopy(), statecmd.NewState())...)
+	command.AddTitled(root, "Connect sites", clients(sitecmd.NewSite(), sitecmd.NewSlide(), sitecmd.NewStream())...)
 	command.AddTitled(root, "Secure a cluster", setupcmd.NewSecure())
 	command.AddTitled(root, "Run daemons", daemoncmd.NewNimbus(), daemoncmd.NewSupervisor(), daemoncmd.NewZookeeper(), daemoncmd.NewUI(), daemoncmd.NewLogviewer(), daemoncmd.NewDRPC(), daemoncmd.NewGateway(), daemoncmd.NewWorker())
 	root.AddCommand(stormcmd.NewVersion())

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/thrift/witness"
@@ -42,6 +43,9 @@ type Supervisor struct {
 	mute bool
 	// cut suppresses its own heartbeats; guarded by mu.
 	cut bool
+	// readiness is its answer to the preparation of an update, and prepared is the latest request; guarded by mu.
+	readiness update.Readiness
+	prepared  update.Preparation
 }
 
 // Supervisor registers a supervisor that sends a heartbeat every 100 ms, for itself and for all executors assigned to it.
@@ -77,6 +81,7 @@ func (v *Supervisor) start(tb testing.TB) {
 	tb.Helper()
 	processor := storm.NewSupervisorProcessor(v)
 	witness.Serve(processor, v.reaches)
+	update.PrepareCall().Serve(processor, v.prepare)
 	server := rpc.New(rpc.Config{Addr: v.host + ":0", MaxRequest: v.MaxFrame}, processor, v.site.Log.Named(v.ID))
 	addr, err := server.Listen()
 	if err != nil {
@@ -134,6 +139,28 @@ func (v *Supervisor) Cut() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.cut = true
+}
+
+// Answer sets what it tells Nimbus about the preparation of an update. Previous makes it keep the workers of the old version.
+func (v *Supervisor) Answer(r update.Readiness) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.readiness = r
+}
+
+// Prepared returns the latest preparation that Nimbus has asked for.
+func (v *Supervisor) Prepared() update.Preparation {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.prepared
+}
+
+func (v *Supervisor) prepare(_ context.Context, p update.Preparation) (update.Readiness, error) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	r := v.readiness
+	v.prepared, r.Previous = p, p.Previous != "" && (r.Previous || v.pushed[p.Previous] != nil)
+	return r, nil
 }
 
 // reaches says whether another supervisor of the site answers this one.

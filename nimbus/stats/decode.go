@@ -23,6 +23,8 @@ type Beat struct {
 	Executors map[storm.ExecutorID]*Counts
 	// Dataflow is nil unless the worker runs a dataflow.
 	Dataflow *monitor.DataflowGauges
+	// Drained is that of monitor.Gauges.
+	Drained *bool
 	// Size is how much memory it takes, roughly, in bytes.
 	Size int
 }

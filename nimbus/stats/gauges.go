@@ -26,7 +26,7 @@ func (b *Beat) addGauges(text []byte, limit int) {
 		return
 	}
 	b.Size += 2 * len(text)
-	b.EverySecs = min(max(gauges.EverySecs, 0), maxEverySecs)
+	b.EverySecs, b.Drained = min(max(gauges.EverySecs, 0), maxEverySecs), gauges.Drained
 	if b.Dataflow = gauges.Dataflow; b.Dataflow != nil {
 		boundDataflow(b.Dataflow)
 	}

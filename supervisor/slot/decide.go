@@ -5,7 +5,6 @@ package slot
 // This file holds the transitions from each state.
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -182,9 +181,9 @@ func (m *Machine) hold(a *storm.LocalAssignment) *holding {
 
 // releaseUnused releases the files of topologies that are neither running nor wanted here any more.
 func (m *Machine) releaseUnused() {
-	next := cmp.Or(m.want, m.expected)
 	for _, id := range slices.Sorted(maps.Keys(m.held)) {
-		if (next == nil || next.TopologyID != id) && (m.cur == nil || m.cur.TopologyID != id) {
+		needs := func(a *storm.LocalAssignment) bool { return a != nil && a.TopologyID == id }
+		if !needs(m.want) && !needs(m.expected) && !needs(m.cur) {
 			delete(m.held, id)
 			m.do(Release{TopologyID: id})
 		}

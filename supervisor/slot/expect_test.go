@@ -4,6 +4,7 @@ package slot
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -46,5 +47,34 @@ func TestExpected(t *testing.T) {
 		if strings.Join(got, " ") != c.actions || m.Readiness() != c.readiness {
 			t.Errorf("%s: %v, readiness %d", name, got, m.Readiness())
 		}
+	}
+}
+
+func TestSuccession(t *testing.T) {
+	t.Parallel()
+	old, next := &storm.LocalAssignment{TopologyID: "old"}, &storm.LocalAssignment{TopologyID: "next"}
+	m := New(DefaultConfig())
+	step := func(ev Event) (names []string) {
+		for _, action := range m.Step(0, ev) {
+			names = append(names, strings.TrimPrefix(fmt.Sprintf("%T", action), "slot."))
+		}
+		return names
+	}
+	step(Assigned{Assignment: old})
+	if got := step(Succession{Assignment: next}); !slices.Contains(got, "Localize") || slices.Contains(got, "Release") || m.Readiness() != Unready {
+		t.Fatalf("beside another assignment: %v, readiness %d", got, m.Readiness())
+	}
+	if step(Expected{}); m.Successor() != next {
+		t.Fatal("the end of a migration has ended the succession")
+	}
+	if got := step(Succession{}); !slices.Contains(got, "Release") || m.Successor() != nil || m.Wanted() != old {
+		t.Fatalf("after it was given up: %v", got)
+	}
+	step(Succession{Assignment: next})
+	if step(Assigned{}); m.Successor() != next {
+		t.Fatal("the end of the old version has ended the succession")
+	}
+	if got := step(Assigned{Assignment: next}); slices.Contains(got, "Localize") || slices.Contains(got, "Release") || m.Successor() != nil {
+		t.Fatalf("when the successor is assigned: %v", got)
 	}
 }

@@ -25,8 +25,9 @@ type Machine struct {
 	// want is what Nimbus assigned last, cur is what the worker was launched for and what is saved.
 	want, cur *storm.LocalAssignment
 	since     int64 // the start time of want; see Assigned.Since
-	// expected is what Nimbus has announced for a port without an assignment, see expect.go.
+	// expected is what Nimbus has announced for this port, and succeeds is true if that came as a Succession; see expect.go.
 	expected *storm.LocalAssignment
+	succeeds bool
 	// held are the topologies whose files this slot has a reference on: those of want, cur and expected.
 	held   map[string]*holding
 	worker *worker
@@ -183,7 +184,10 @@ func (m *Machine) Deadline() (time.Duration, bool) {
 	case WaitingForBlobUpdate:
 		consider(m.held[m.cur.TopologyID].giveUp)
 	}
-	if next := cmp.Or(m.want, m.expected); next != nil {
+	for _, next := range [...]*storm.LocalAssignment{m.want, m.expected} {
+		if next == nil {
+			continue
+		}
 		if h := m.held[next.TopologyID]; !h.ready && h.attempt == 0 {
 			consider(h.retryAt)
 		}
@@ -198,6 +202,8 @@ func (m *Machine) learn(ev Event) {
 		m.assigned(ev)
 	case Expected:
 		m.expect(ev.Assignment)
+	case Succession:
+		m.succeed(ev.Assignment)
 	case Adopted:
 		m.adopted(ev)
 	case Localized:

@@ -45,13 +45,19 @@ func (m *Machine) tendStandby() {
 	}
 	if m.standby == nil && m.standbyDue() && m.now >= m.standbyAt {
 		m.count++
-		m.standby = &standby{seq: m.count, assignment: cmp.Or(m.cur, m.expected), since: m.now, first: m.cur == nil}
+		m.standby = &standby{seq: m.count, assignment: m.cur, since: m.now}
+		if m.expectedHere() {
+			m.standby.assignment, m.standby.first = m.expected, true
+		}
 		m.do(Prepare{Seq: m.count, Assignment: m.standby.assignment, Awaited: m.standby.first})
 	}
 }
 
 // standbyFits reports whether the standby JVM still matches the assignment and the files of the next launch.
 func (m *Machine) standbyFits() bool {
+	if m.succeeds && m.expectedHere() && m.held[m.expected.TopologyID].limits.Java { // The successor takes the place of the worker's own standby.
+		return m.standby.first && Equivalent(m.expected, m.standby.assignment)
+	}
 	first := m.standby.first && (m.state == Empty || m.state == WaitingForBlobLocalization)
 	if !first && m.state != Running && m.state != KillAndRelaunch {
 		return false
@@ -89,7 +95,7 @@ func (m *Machine) standbyDeadline() (time.Duration, bool) {
 // because it would only compete with the worker for CPU.
 func (m *Machine) takeStandby(a *storm.LocalAssignment) int {
 	t := m.standby
-	if t == nil {
+	if t == nil || t.first && Equivalent(t.assignment, m.Successor()) { // A successor's standby outlasts a restart of the old worker.
 		return 0
 	}
 	if !t.up || !m.standbyFits() || !Equivalent(a, t.assignment) {

@@ -18,6 +18,27 @@ const (
 	Slide Call = "gustSlide1"
 )
 
+// These calls replace a running topology by another version (package internal/control/update).
+const (
+	// Update submits a new version, and Rollback returns to an earlier one.
+	Update   Call = "gustUpdate1"
+	Rollback Call = "gustRollback1"
+	// GetVersions returns the versions of a topology.
+	GetVersions Call = "getGustVersions1"
+	// ExpectUpdate announces that a Java client will submit a new version.
+	ExpectUpdate Call = "gustExpectUpdate1"
+	// PrepareUpdate is answered by supervisors, which get ready for the workers of the new version.
+	PrepareUpdate Call = "gustPrepareUpdate1"
+)
+
+// These calls concern the machines of a cluster (package internal/control/machines).
+const (
+	// Drain takes a machine out of service, or brings it back.
+	Drain Call = "gustDrain1"
+	// GetMachines returns the drained machines and the versions of the daemons.
+	GetMachines Call = "getGustMachines1"
+)
+
 // The UI and the commands make these calls, which only read (monitor.Call).
 const (
 	// GetOverview returns the current condition of the cluster.
@@ -99,7 +120,7 @@ func (c Call) maxRequest() int {
 		return 256 << 10
 	case DeliverSitePart:
 		return 1 << 20
-	case Step:
+	case Step, Update, PrepareUpdate:
 		return 4 << 20
 	default:
 		return 16 << 10

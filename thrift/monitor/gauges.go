@@ -18,6 +18,8 @@ type Gauges struct {
 	Executors []Gauge `json:"executors,omitempty"`
 	// Dataflow is nil unless the topology is a dataflow.
 	Dataflow *DataflowGauges `json:"dataflow,omitempty"`
+	// Drained is nil unless the spouts are deactivated for an update. It then says whether the worker has no tuple left.
+	Drained *bool `json:"drained,omitempty"`
 }
 
 // Gauge is the condition of one executor.

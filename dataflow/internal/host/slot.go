@@ -83,8 +83,14 @@ func (j *Job) newSlot(setup worker.Setup) (*slot, error) {
 	here := ambient.Worker{Topology: setup.TopologyID, Conf: setup.Conf, Resources: setup.Resources, Pids: setup.Pids, KillWait: setup.KillGrace}
 	here.Home, here.Load = setup.Conf.String(topology.IdentityKey, ""), setup.Conf.String(topology.LoadKey, "")
 	here.Origin = cmp.Or(here.Home, clusterOrigin(setup.TopologyID, setup.Conf))
+	g := ambient.Surround(j.Graph, here, s.report)
+	for _, operator := range setup.Conf.Strings(topology.RemovedKey) { // An update or a rollback may have added some.
+		if !slices.Contains(g.Removed, operator) {
+			g.Removed = append(slices.Clip(g.Removed), operator)
+		}
+	}
 	s.engine = engine.New(engine.Config{
-		Graph: ambient.Surround(j.Graph, here, s.report), Name: name, Replica: l.replica, Self: s.self, Incarnation: rand.Uint64(),
+		Graph: g, Name: name, Replica: l.replica, Self: s.self, Incarnation: rand.Uint64(),
 		Network: s.mesh, Retry: true, Report: s.report, Log: s.log,
 		Stores: trackedStores{slot: s, Stores: &stores{
 			graph: j.Graph, socket: socket, name: name, owner: setup.Conf.String(config.TopologySubmitterUser, ""), replica: l.replica, log: s.log,

@@ -16,10 +16,12 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/cli/stormcli"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/leader"
+	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -54,27 +56,11 @@ func Send(ctx context.Context, nimbus *leader.Nimbus, d *Topology, o Options) (R
 	} else if !ok {
 		return Result{}, fmt.Errorf("a topology named %s cannot be submitted: %w", d.Name, whyNotAllowed(ctx, nimbus, d.Name))
 	}
-	if err := checkDataflow(ctx, nimbus, d); err != nil {
-		return Result{}, err
-	}
-	if err := checkPython(ctx, nimbus, d); err != nil {
-		return Result{}, err
-	}
-	jar, err := os.CreateTemp("", "gust-submit-*.jar")
-	if err != nil {
-		return Result{}, fmt.Errorf("pack the resources: %w", err)
-	}
-	defer os.Remove(jar.Name()) //nolint:errcheck // a file in the system's own place for temporary files
-	defer jar.Close()           //nolint:errcheck // it was read to its end or is given up
-	done := Result{Name: d.Name}
-	if done.Packed, err = d.Pack(jar); err != nil {
-		return Result{}, err
-	}
-	termtext.PrintWarnings(o.Warnings, done.Warnings)
-	location, err := Upload(ctx, nimbus, jar, o.Progress)
+	packed, location, err := packAndUpload(ctx, nimbus, d, o)
 	if err != nil {
 		return Result{}, err
 	}
+	done := Result{Name: d.Name, Packed: packed}
 	text, err := d.Conf.JSON()
 	if err != nil {
 		return Result{}, fmt.Errorf("conf of the topology: %w", err)
@@ -105,6 +91,45 @@ func Send(ctx context.Context, nimbus *leader.Nimbus, d *Topology, o Options) (R
 	return done, nil
 }
 
+// packAndUpload checks that the cluster can run a topology, and returns the location of its JAR there.
+func packAndUpload(ctx context.Context, nimbus *leader.Nimbus, d *Topology, o Options) (_ Packed, location string, _ error) {
+	if err := checkDataflow(ctx, nimbus, d); err != nil {
+		return Packed{}, "", err
+	}
+	if err := checkPython(ctx, nimbus, d); err != nil {
+		return Packed{}, "", err
+	}
+	jar, err := os.CreateTemp("", "gust-submit-*.jar")
+	if err != nil {
+		return Packed{}, "", fmt.Errorf("pack the resources: %w", err)
+	}
+	defer os.Remove(jar.Name()) //nolint:errcheck // a file in the system's own place for temporary files
+	defer jar.Close()           //nolint:errcheck // it was read to its end or is given up
+	packed, err := d.Pack(jar)
+	if err != nil {
+		return Packed{}, "", err
+	}
+	termtext.PrintWarnings(o.Warnings, packed.Warnings)
+	location, err = Upload(ctx, nimbus, jar, o.Progress)
+	return packed, location, err
+}
+
+// UpdateRequest uploads a topology's resources, and returns the request that makes it the next version of the running one. Call AddSecret
+// first.
+func UpdateRequest(ctx context.Context, nimbus *leader.Nimbus, d *Topology, o Options) (r update.Request, err error) {
+	r = update.Request{Topology: d.Name, Inactive: o.Inactive, Credentials: o.Credentials}
+	text, err := d.Conf.JSON()
+	if err != nil {
+		return r, fmt.Errorf("conf of the topology: %w", err)
+	}
+	r.Conf = string(text)
+	if r.Code, err = rpc.Encode(ctx, d.Storm); err != nil {
+		return r, fmt.Errorf("encode the topology: %w", err)
+	}
+	_, r.Jar, err = packAndUpload(ctx, nimbus, d, o)
+	return r, err
+}
+
 // whyNotAllowed finds out why Nimbus refuses a name, because Nimbus answers only yes or no.
 func whyNotAllowed(ctx context.Context, nimbus storm.Nimbus, name string) error {
 	if topology.CheckName(name) != nil {
@@ -123,7 +148,7 @@ func whyNotAllowed(ctx context.Context, nimbus storm.Nimbus, name string) error 
 	case summary.Status == storm.TopologyStatus_KILLED.String():
 		return errors.New("one of that name was killed and is still draining; submit again when storm list no longer shows it")
 	}
-	return errors.New("one of that name is already running; kill it, or choose another name with --name")
+	return errors.New("one of that name is already running; kill it, or choose another name with --name, or replace it with --update")
 }
 
 // replicationWarning returns the warning that Nimbus records as an event when keyed state cannot be replicated as configured.

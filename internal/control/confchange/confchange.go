@@ -46,7 +46,8 @@ func scopeOf(key string) scope {
 		config.TopologySpreadComponents, config.TopologyIsolateMachines, config.TopologyWorkerMaxHeapSizeMb:
 		return placement
 	case config.TopologyPriority, config.TopologyRasConstraintMaxStateSearch, config.TopologyRasConstraintMaxTimeSecs,
-		config.TopologyMinReplicationCount, config.TopologyMaxReplicationWaitTimeSec, config.GustStragglerPolicy, config.GustRebalanceReplayEarly:
+		config.TopologyMinReplicationCount, config.TopologyMaxReplicationWaitTimeSec, config.GustStragglerPolicy, config.GustRebalanceReplayEarly,
+		config.GustTopologyUpdate:
 		return nimbusOnly
 	}
 	return allWorkers

@@ -124,7 +124,7 @@ func (cl *Cleaner) removeLeftovers(ctx context.Context) error {
 func (cl *Cleaner) topologiesWithData(ctx context.Context) (map[string]bool, error) {
 	ids := map[string]bool{}
 	for _, key := range cl.Blobs.Keys() {
-		if id, ok := model.TopologyOfKey(key); ok {
+		if id, ok := model.TopologyOfKey(key); ok && !cl.Model.KeepsBlobs(id) {
 			ids[id] = true
 		}
 	}
@@ -156,8 +156,12 @@ func (cl *Cleaner) remove(ctx context.Context, id string) error {
 			return fmt.Errorf("clean up after topology %s: %w", id, err)
 		}
 	}
-	cl.dropDependencies(ctx, id)
-	for _, key := range cl.Catalog.KeysOf(id) {
+	var keys []string
+	if !cl.Model.KeepsBlobs(id) { // A rollback needs those of an earlier version.
+		cl.dropDependencies(ctx, id)
+		keys = cl.Catalog.KeysOf(id)
+	}
+	for _, key := range keys {
 		if err := cl.Catalog.Remove(ctx, key); err != nil && !apierr.IsKeyNotFound(err) {
 			return fmt.Errorf("clean up after topology %s: %w", id, err)
 		}
@@ -178,11 +182,11 @@ func (cl *Cleaner) dropDependencies(ctx context.Context, id string) {
 	if err != nil {
 		return // Only the code lists the dependencies, so they are kept.
 	}
-	owner := ended.Submitter()
+	owner, kept := ended.Submitter(), cl.Model.KeptDependencies()
 	// A client may be about to reuse an artifact whose key has only its coordinates.
 	artifacts := slices.DeleteFunc(slices.Clone(ended.User.DependencyArtifacts), func(key string) bool { return !singleUpload.MatchString(key) })
 	for _, key := range slices.Concat(ended.User.DependencyJars, artifacts) {
-		if !strings.HasPrefix(key, dependencyPrefix) || cl.Catalog.UserOf(key) != "" || !cl.MayDelete(ctx, owner, key) {
+		if !strings.HasPrefix(key, dependencyPrefix) || kept[key] || cl.Catalog.UserOf(key) != "" || !cl.MayDelete(ctx, owner, key) {
 			continue
 		}
 		if err := cl.Catalog.Remove(ctx, key); err != nil && !apierr.IsKeyNotFound(err) {

@@ -22,7 +22,7 @@ var singleUpload = regexp.MustCompile(`^` + dependencyPrefix + `.*-[0-9a-f]{8}(-
 // expireUploads removes such dependencies once they have been unused for as long as the inbox keeps the JAR of a submit. It does nothing
 // while the dependencies of any topology are unknown.
 func (cl *Cleaner) expireUploads(ctx context.Context) error {
-	used := map[string]bool{}
+	used := cl.Model.KeptDependencies()
 	known := map[string]bool{}
 	for _, t := range cl.Model.All() {
 		if !t.Readable() {
@@ -35,7 +35,7 @@ func (cl *Cleaner) expireUploads(ctx context.Context) error {
 	}
 	now, unused := cl.Now(), map[string]time.Time{}
 	for _, key := range cl.Blobs.Keys() {
-		if id, ok := model.TopologyOfKey(key); ok && !known[id] {
+		if id, ok := model.TopologyOfKey(key); ok && !known[id] && !cl.Model.KeepsBlobs(id) {
 			return nil // That topology is being submitted or removed, or is retained after a loss of the cluster state.
 		}
 		if !used[key] && singleUpload.MatchString(key) {

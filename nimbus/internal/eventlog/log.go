@@ -42,10 +42,29 @@ func New(state Store, log *zap.Logger) *Log {
 
 // Add queues an event and sets its time to now.
 func (e *Log) Add(event cluster.Event) {
+	e.queue(event)
+	e.wakeUp()
+}
+
+// routinePause is how long a routine event may wait for others.
+const routinePause = time.Second
+
+// AddRoutine is like Add for events that can come by the hundred, such as those of submits, which frequent writes would slow down.
+func (e *Log) AddRoutine(event cluster.Event) {
+	if first := e.queue(event); first {
+		time.AfterFunc(routinePause, e.wakeUp)
+	}
+}
+
+func (e *Log) queue(event cluster.Event) (first bool) {
 	event.Time = time.Now().UnixMilli()
 	e.mu.Lock()
+	defer e.mu.Unlock()
 	e.queued = append(e.queued, event)
-	e.mu.Unlock()
+	return len(e.queued) == 1
+}
+
+func (e *Log) wakeUp() {
 	select {
 	case e.wake <- struct{}{}:
 	default:

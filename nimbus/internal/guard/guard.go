@@ -8,11 +8,13 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"strings"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/security/authz"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
@@ -96,15 +98,31 @@ func (g *Guard) byRequest(find func(request) *model.Topology) finder {
 	}
 }
 
+// requestedName is nameOnly for one of gust's own calls.
+func requestedName(ctx context.Context, args []byte) (authz.Target, error) {
+	text, _ := authz.FirstString(ctx, args)
+	var r request
+	_ = json.NewDecoder(strings.NewReader(text)).Decode(&r) // the authorizer is asked even if the request is malformed
+	return authz.Target{Name: r.Topology, Conf: config.Conf{config.TopologyName: r.Topology}}, nil
+}
+
+// CheckUpdate refuses a caller who may submit, but who could not kill the topology that the submit would replace.
+func (g *Guard) CheckUpdate(ctx context.Context, t *model.Topology) error {
+	if g.Authorizes() && !g.Allows(ctx, killTopology, g.confOf(t)) {
+		return g.Record(ctx, t.Name(), apierr.Denied(fmt.Sprintf("update on topology %s is not authorized for %s", t.Name(), authz.CallerOf(ctx))))
+	}
+	return nil
+}
+
 // Seen returns a function that reports whether the caller may see a topology, for one call that lists many. A topology that has ended is
-// left to administrators.
+// left to administrators, unless it is an earlier version of one that runs.
 func (g *Guard) Seen(ctx context.Context) func(id string) bool {
 	known := map[string]bool{}
 	return func(id string) bool {
 		ok, asked := known[id]
 		if !asked {
 			var conf config.Conf
-			if t := g.Model.ByID(id); t != nil {
+			if t := g.Model.ByVersionID(id); t != nil {
 				conf = g.confOf(t)
 			}
 			ok = g.Allows(ctx, authz.SeeTopology, conf)

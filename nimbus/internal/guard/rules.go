@@ -12,6 +12,9 @@ import (
 	"github.com/gust-stream/gust/thrift/extension"
 )
 
+// killTopology is the operation that the replacement of a running topology needs.
+const killTopology = "killTopology"
+
 // Rules returns the rules by method. A method that is missing here is refused to everybody.
 func (g *Guard) Rules() map[string]authz.Rule {
 	rules := g.stormRules()
@@ -53,8 +56,8 @@ func (g *Guard) stormRules() map[string]authz.Rule {
 		"getComponentPendingProfileActions": {Operation: "getComponentPendingProfileActions", Target: g.byID},
 		"getLogConfig":                      {Operation: "getLogConfig", Target: g.byID},
 
-		"killTopology":         {Operation: "killTopology", Exception: 2, Target: g.byName, Changes: true},
-		"killTopologyWithOpts": {Operation: "killTopology", Exception: 2, Target: g.byName, Changes: true},
+		"killTopology":         {Operation: killTopology, Exception: 2, Target: g.byName, Changes: true},
+		"killTopologyWithOpts": {Operation: killTopology, Exception: 2, Target: g.byName, Changes: true},
 		"activate":             {Operation: "activate", Exception: 2, Target: g.byName, Changes: true},
 		"deactivate":           {Operation: "deactivate", Exception: 2, Target: g.byName, Changes: true},
 		"rebalance":            {Operation: "rebalance", Exception: 3, Target: g.byName, Changes: true},
@@ -99,11 +102,23 @@ func (g *Guard) ownRules() map[extension.Call]authz.Rule {
 		}
 		return cmp.Or(g.Model.BySiteName(r.Name), g.Model.ByID(r.Name))
 	})
+	versioned := g.byRequest(func(r request) *model.Topology {
+		return cmp.Or(g.Model.BySiteName(r.Topology), g.Model.ByVersionID(r.Topology))
+	})
 	const report = "sendSupervisorWorkerHeartbeats"
 	return map[extension.Call]authz.Rule{
 		extension.Move:     {Name: "move", Operation: authz.ChangeTopology, Target: named, Changes: true},
 		extension.ScaleOut: {Name: "copy", Operation: authz.ChangeTopology, Target: named, Changes: true},
 		extension.Slide:    {Name: "slide", Operation: authz.ChangeTopology, Target: slid, Changes: true},
+
+		// CheckUpdate decides about the topology that an update replaces.
+		extension.Update:       {Name: "update", Operation: "submitTopology", Target: requestedName, Changes: true},
+		extension.ExpectUpdate: {Name: "expectUpdate", Operation: "fileUpload"},
+		extension.Rollback:     {Name: "rollback", Operation: killTopology, Target: named, Changes: true},
+		extension.GetVersions:  {Name: "getVersions", Operation: authz.SeeTopology, Target: versioned},
+
+		extension.Drain:       {Name: "drain", Operation: authz.Administer, Tokens: authz.NoTokens, Changes: true},
+		extension.GetMachines: {Name: "getMachines", Operation: authz.SeeCluster},
 
 		extension.GetFlow:     {Name: "getFlow", Operation: authz.SeeTopology, Target: queried},
 		extension.GetHistory:  {Name: "getHistory", Operation: authz.SeeTopology, Target: queried},

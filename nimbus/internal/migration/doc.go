@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package migration moves running executors and their keyed state to another supervisor of the same site, either for "gust move" or
-// because their machine is slow. It also moves the keyed states of a rebalance (rebalance.go). One migration runs at a time. The tasks of
+// Package migration moves running executors and their keyed state to another supervisor of the same site, for "gust move" or
+// because their machine is slow or drained. It also moves the keyed states of a rebalance (rebalance.go). One migration runs at a time. The tasks of
 // a dataflow can also move within a supervisor, and have a switch of their own (dataflow.go).
 //
 // The invariant is that the assignment alone decides where an executor runs and, in the end, where the primary of its state is.

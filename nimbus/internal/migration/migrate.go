@@ -25,7 +25,7 @@ import (
 // migrate runs a migration, unless another is in progress. After an error, the model's assignment is unchanged.
 func (mg *Migrator) migrate(ctx context.Context, m plan) error {
 	if !mg.busy.TryLock() {
-		return extension.WithCode(extension.Conflict, errors.New("another migration is in progress; try again when it has finished"))
+		return errBusy
 	}
 	defer mg.busy.Unlock()
 	return mg.runSteps(ctx, m)
@@ -59,13 +59,12 @@ func (mg *Migrator) Current() *model.Migration {
 
 // runSteps runs the steps of a migration. The caller holds busy. If a step fails, an event gives the reason.
 func (mg *Migrator) runSteps(ctx context.Context, m plan) error {
-	t := mg.Model.ByID(m.topology)
-	if t == nil || !m.fits(t, model.UsedPorts(mg.Model.All())) {
-		return errChangedMeanwhile
+	h, err := mg.reserve(m)
+	if err != nil {
+		return err
 	}
-	h := mg.newMigration(t, m)
 	defer mg.withdraw(ctx)
-	err := mg.announce(ctx, h)
+	err = mg.announce(ctx, h)
 	if err == nil {
 		err = mg.awaitTarget(ctx, h)
 	}
@@ -80,7 +79,27 @@ func (mg *Migrator) runSteps(ctx context.Context, m plan) error {
 	return nil
 }
 
-var errChangedMeanwhile = errors.New("the topology or its slots have changed meanwhile")
+var (
+	errChangedMeanwhile = errors.New("the topology or its slots have changed meanwhile")
+	// errOutdated is the same before anything has been announced, so that the caller can simply plan again.
+	errOutdated = fmt.Errorf("%w", errChangedMeanwhile)
+	errBusy     = extension.WithCode(extension.Conflict, errors.New("another migration is in progress; try again when it has finished"))
+)
+
+// reserve makes a plan the current migration if it is still valid. No scheduling pass runs meanwhile, and later ones leave its target free.
+func (mg *Migrator) reserve(m plan) (h *migration, _ error) {
+	err := mg.Model.Change(m.topology, func(t *model.Topology) error {
+		if t == nil || !m.fits(t, model.UsedPorts(mg.Model.All())) {
+			return errOutdated
+		}
+		h = mg.newMigration(t, m)
+		mg.mu.Lock()
+		defer mg.mu.Unlock()
+		mg.current.Store(h)
+		return nil
+	})
+	return h, err
+}
 
 // newMigration builds the announcement. It includes a worker for the target to prepare only if the slot is free and its supervisor
 // supports that.
@@ -111,7 +130,6 @@ func (mg *Migrator) newMigration(t *model.Topology, m plan) *migration {
 func (mg *Migrator) announce(ctx context.Context, h *migration) error {
 	mg.mu.Lock()
 	defer mg.mu.Unlock()
-	mg.current.Store(h) // From here on, scheduling passes leave the target free.
 	if err := mg.Store.Announce(ctx, h.announcement); err != nil {
 		return err
 	}
@@ -177,6 +195,10 @@ func (mg *Migrator) awaitTarget(ctx context.Context, h *migration) error {
 			return errors.New(states.Fault)
 		case mg.Model.Supervisors()[h.to.Node] == nil || !mg.Detector.AcceptsWork(h.to.Node, mg.Now()):
 			return errors.New("the target is unreachable")
+		case mg.Model.IsDrained(h.to.Node):
+			return errors.New("the target is being drained")
+		case h.drains && !mg.Model.IsDrained(h.from.Node):
+			return errors.New("the drain has been undone")
 		case t == nil || !h.fits(t, model.UsedPorts(mg.Model.All())):
 			return errChangedMeanwhile
 		case slotReady && states != nil && states.Mirrored:

@@ -22,6 +22,8 @@ type plan struct {
 	executors []storm.ExecutorID
 	from, to  model.Slot
 	why       string
+	// drains is true if it serves a drain, and ends with that.
+	drains bool
 	// host is the machine of the target, and is set only for a dataflow.
 	host string
 }

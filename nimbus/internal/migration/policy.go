@@ -76,7 +76,7 @@ func (mg *Migrator) candidates(name string) map[string][]int64 {
 		if name == "" {
 			meant = !mg.IsSlow(node)
 		}
-		if meant && mg.Detector.AcceptsWork(node, now) && !mg.Model.IsBlacklisted(node) {
+		if meant && mg.Detector.AcceptsWork(node, now) && !mg.Model.IsBlacklisted(node) && !mg.Model.IsDrained(node) {
 			open[node] = info.Meta
 		}
 	}

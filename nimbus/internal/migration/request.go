@@ -20,6 +20,9 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
+// maxReplans is how often a move chooses another target because a scheduling pass has just taken the first.
+const maxReplans = 3
+
 // Move migrates the executors that an operator has named, one after another, or for a dataflow one worker's after another's. It skips
 // those that are already on the target.
 func (mg *Migrator) Move(ctx context.Context, r move.Request) ([]move.Moved, error) {
@@ -32,7 +35,7 @@ func (mg *Migrator) Move(ctx context.Context, r move.Request) ([]move.Moved, err
 		return nil, err
 	}
 	moved := []move.Moved{}
-	for len(left) > 0 {
+	for replans := 0; len(left) > 0; {
 		if t = mg.Model.ByID(t.ID); t == nil {
 			return nil, apierr.UnknownName(r.Topology)
 		}
@@ -58,6 +61,10 @@ func (mg *Migrator) Move(ctx context.Context, r move.Request) ([]move.Moved, err
 		m.why = "an operator asked for it"
 		if err == nil {
 			err = mg.migrate(ctx, m)
+		}
+		if errors.Is(err, errOutdated) && replans < maxReplans {
+			replans++
+			continue
 		}
 		if err != nil && len(moved) > 0 {
 			err = fmt.Errorf("%w; others have moved, see gust events", err)

@@ -45,8 +45,11 @@ type Model struct {
 	nimbuses    []*storm.NimbusSummary
 	leader      string // the leader's host:port:tlsPort
 	blacklisted map[string]bool
+	drains      Drains
 	// retained holds the ids of unknown topologies whose blobs must not be deleted.
 	retained map[string]bool
+	// versions holds the histories by name, and kept by the ids of their versions that do not run.
+	versions, kept map[string]*Versions
 }
 
 // New returns an empty model that is not loaded. site is the name of this site, or "".
@@ -61,6 +64,8 @@ func New(site string) *Model {
 		incoming:    map[string]bool{},
 		supervisors: map[string]*storm.SupervisorInfo{},
 		blacklisted: map[string]bool{},
+		versions:    map[string]*Versions{},
+		kept:        map[string]*Versions{},
 	}
 }
 

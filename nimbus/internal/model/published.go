@@ -48,7 +48,7 @@ func (m *Model) PublishedOnHost(host string) []*Published {
 
 // publish updates the indexes when next replaces old. Either may be nil. The caller holds mu.
 func (m *Model) publish(old, next *Topology) {
-	if old != nil && next != nil && old.Assignment == next.Assignment && old.WorkerAssignment() == next.WorkerAssignment() {
+	if old != nil && next != nil && old.Assignment == next.Assignment && old.WorkerAssignment() == next.WorkerAssignment() && old.Held == next.Held {
 		return
 	}
 	if old != nil && old.Assignment != nil {
@@ -57,7 +57,7 @@ func (m *Model) publish(old, next *Topology) {
 			m.byHost.remove(host, old.ID)
 		}
 	}
-	if next != nil && next.Assignment != nil {
+	if next != nil && next.Assignment != nil && !next.Held {
 		p := &Published{ID: next.ID, Assignment: next.WorkerAssignment()}
 		for node, host := range next.Assignment.NodeHost {
 			m.byNode.add(node, p)

@@ -52,6 +52,9 @@ type Topology struct {
 	// Status is the scheduling status that users see. It is built from SchedulerStatus and Unplaced, which are the last pass's results.
 	Status, SchedulerStatus string
 	Unplaced                []scheduler.Executor
+	// Held is true while the workers of the previous version are ending. The topology has its slots, but supervisors and keyed states do
+	// not follow its assignment yet.
+	Held bool
 	// Broken is the error with which the blobs could not be read, or nil. A broken topology keeps its slots but is not scheduled.
 	Broken error
 }

@@ -115,6 +115,8 @@ type Controller struct {
 
 	// wakeup makes Run read the supervisors' reports and reconcile the records.
 	wakeup chan struct{}
+	// holdingsWanted queues the calls of Holdings.
+	holdingsWanted chan chan<- *model.Holdings
 	// snapshot is the result of the last reconciliation. It is nil before the first one.
 	snapshot atomic.Pointer[snapshot]
 	// unregistered is when an unregistered supervisor last sent a heartbeat, in Unix nanoseconds. The survey waits for such supervisors.
@@ -124,4 +126,6 @@ type Controller struct {
 }
 
 // New returns a Controller that has read no records. It starts nothing.
-func New(cfg Config) *Controller { return &Controller{cfg: cfg, wakeup: make(chan struct{}, 1)} }
+func New(cfg Config) *Controller {
+	return &Controller{cfg: cfg, wakeup: make(chan struct{}, 1), holdingsWanted: make(chan chan<- *model.Holdings, 64)}
+}

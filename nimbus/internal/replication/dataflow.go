@@ -104,7 +104,7 @@ func (u upgrade) drops() (entries []any) {
 func (rc *Controller) checkUpgrade(ctx context.Context, conf config.Conf, stages []topology.Stage, known []statestore.StateComponent) error {
 	u := newUpgrade(conf, stages, known, rc.currentSnapshot().components)
 	if err := u.check(); err != nil {
-		return err
+		return rc.adviseUpdate(u.name, err, ". To delete the state of a missing operator in the update, add --remove OPERATOR")
 	}
 	if drops := u.drops(); drops != nil {
 		conf[config.GustStateDrop] = drops

@@ -7,12 +7,14 @@ package replication
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
@@ -63,6 +65,9 @@ func (rc *Controller) applyLoads(ctx context.Context, s *recordSet) error {
 		}
 		rc.Log.Info("keyed states were imported", zap.String("topology", load.Topology), zap.Int("states", len(load.States)),
 			zap.Int("removed", len(load.Remove)))
+		rc.Events.Add(cluster.Event{Kind: cluster.StateLoaded, Why: fmt.Sprintf(
+			"the keyed state of %s of topology %s was imported or rescaled", countTasks(len(load.States)), load.Topology,
+		)})
 	}
 	rc.loads.cleared.Store(doubts + 1)
 	return nil

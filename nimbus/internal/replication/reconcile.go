@@ -174,7 +174,7 @@ func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (er
 		s.migration = nil
 		rc.Wake()
 	}
-	s.sides = &sides{find: rc.Model.ByName, infos: supervisors, migration: s.migration}
+	s.sides, s.exodus = &sides{find: rc.Model.ByName, infos: supervisors, migration: s.migration}, rc.newExodus()
 	if err := rc.applyLoads(ctx, s); err != nil {
 		return err
 	}
@@ -185,6 +185,7 @@ func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (er
 	s.applied(steps)
 	rc.publish(s.snapshot())
 	updateProgress(s.migration, s.records)
+	rc.answerHoldings(s)
 	rc.reportSteps(steps, s.claims)
 	rc.reportConflicts(s)
 	return errors.Join(rc.publishHoldings(ctx, s), rc.dropSettled(ctx, s))
@@ -194,7 +195,7 @@ func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (er
 // wanted.Copies is -1 if the topology is not running. drop is true if the submit ordered the state to be removed.
 func (rc *Controller) wantedFor(d *stateapi.Definition) (node replica.Peer, wanted replica.Redundancy, drop bool) {
 	t := rc.Migration.ForKeyedState(rc.Model.ByName(d.Topology))
-	if t == nil || !t.Readable() || t.Code.Submitter() != d.Owner {
+	if t == nil || t.Held || !t.Readable() || t.Code.Submitter() != d.Owner {
 		return "", replica.Redundancy{Copies: -1}, false
 	}
 	wanted, _ = redundancyOf(t.Code.Conf) // the submit has checked it

@@ -44,6 +44,8 @@ type recordSet struct {
 
 	// sides keeps the states of a dataflow's two replicas on different hosts. It is replaced in each round, and may be nil.
 	sides *sides
+	// exodus is like sides, and keeps replicas off drained hosts.
+	exodus *exodus
 
 	// left returns the value that a record's Left should have, and fetch the Fetch for a state that is created now.
 	left  func(replica.Word) string
@@ -177,7 +179,7 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 		if v.Copies < 0 {
 			v.Copies, v.Data = k.Copies, k.Data
 		}
-		v.Live = s.sides.mark(&k.Def, v.Live, v.Copies)
+		v.Live = s.sides.mark(&k.Def, s.exodus.mark(v.Live, v.Copies), v.Copies)
 		own := reported[name]
 		switch c := s.confirm(k.Word, own, v.Home != ""); {
 		case c == awaited:

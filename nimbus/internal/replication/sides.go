@@ -140,7 +140,7 @@ func (s *sides) mark(d *stateapi.Definition, live []replica.Candidate, replicas 
 	}
 	marked := slices.Clone(live)
 	for i, avoided := range avoidedHosts(d.Topology, key.replica, s.describe(t, live), max(replicas, 1)+1) {
-		marked[i].Avoided = avoided
+		marked[i].Avoided = marked[i].Avoided || avoided
 	}
 	if s.known == nil {
 		s.known = map[sideKey]markedHosts{}
@@ -154,7 +154,7 @@ func (s *sides) describe(t *model.Topology, live []replica.Candidate) []sidedHos
 	hosts := make([]sidedHost, len(live))
 	for i, c := range live {
 		id := string(c.Peer)
-		h := sidedHost{machine: id, zone: cmp.Or(c.Domain, id), runs: noSide, full: c.Full}
+		h := sidedHost{machine: id, zone: cmp.Or(c.Domain, id), runs: noSide, full: c.Full || c.Avoided}
 		if info := s.infos[id]; info != nil {
 			h.machine, h.zone = info.Hostname, cmp.Or(info.SchedulerMeta[model.RackMeta], h.zone)
 		}

@@ -6,8 +6,10 @@ package replication
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -19,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -260,4 +263,24 @@ func (s *recordSet) degraded() map[stateapi.Name][]problems.State {
 		out[key] = append(out[key], c)
 	}
 	return out
+}
+
+// holdingsWithin limits the wait of Holdings.
+const holdingsWithin = 10 * time.Second
+
+// Holdings counts the keyed states of each supervisor, as the records have them after the next reconciliation.
+func (rc *Controller) Holdings(ctx context.Context) (*model.Holdings, error) {
+	ctx, cancel := context.WithTimeout(ctx, holdingsWithin)
+	defer cancel()
+	answer := make(chan *model.Holdings, 1)
+	for ask := rc.holdingsWanted; ; ask = nil {
+		select {
+		case ask <- answer:
+			rc.Wake()
+		case all := <-answer:
+			return all, nil
+		case <-ctx.Done():
+			return nil, extension.WithCode(extension.Unavailable, errors.New("the records of keyed state are not readable now; try again"))
+		}
+	}
 }

@@ -6,6 +6,7 @@ package replication
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -132,7 +133,7 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 			continue
 		}
 		if c.Conf.String(config.GustStateOnChange, refuseChange) != dropChanged {
-			return tasksChanged(line, component, now)
+			return rc.adviseUpdate(name, tasksChanged(line, component, now), "")
 		}
 		drop = append(drop, component)
 	}
@@ -167,6 +168,14 @@ func tasksChanged(state statestore.StateComponent, component string, tasks int32
 		"to keep the state, submit it with the former number, or first run: gust state rescale %s %s=%d; "+
 		"to start with empty state, set %s to %s, or remove it with gust state rm %s --component %s --all-machines",
 		state.Component, state.Tasks, tasks, name, shellWord(component), tasks, config.GustStateOnChange, dropChanged, name, shellWord(state.Component))
+}
+
+// adviseUpdate completes the refusal of a submit if a topology of that name runs, which makes the submit an update.
+func (rc *Controller) adviseUpdate(name string, refusal error, more string) error {
+	if invalid, ok := errors.AsType[*storm.InvalidTopologyException](refusal); ok && rc.Model.ByName(name) != nil {
+		return apierr.Invalid("%s. An update cannot rescale or convert state, and those commands need the topology to be killed first%s", invalid.Msg, more)
+	}
+	return refusal
 }
 
 // shellWord quotes a name, if necessary, so that a shell reads it as one word and expands nothing in it.

@@ -62,6 +62,8 @@ type question struct {
 	// seen holds all topologies of the model, including those that the plug-in is not shown.
 	seen       map[string]*model.Topology
 	rebalances int
+	// migration is the one whose target was reserved, or nil.
+	migration *model.Migration
 	// heldBack is true if a slot was withheld because a worker has died on it.
 	heldBack bool
 }
@@ -99,10 +101,12 @@ func (sl *Loop) passWithPlugin(ctx context.Context, fromScratch string) error {
 		return nil
 	}
 	in := sl.input(topologies, j, "", now)
-	sl.reserveTarget(&in, topologies, j)
+	if len(j.Dead) == 0 { // Their recovery matters more, and the plug-in cannot be asked twice.
+		sl.reserveTarget(&in, topologies)
+	}
 	if all {
 		sl.reportLost(sl.verdict, j)
-		sl.verdict, in.Blacklist = j, sl.blacklist
+		sl.verdict, in.Blacklist = j, sl.faults()
 		out, err := scheduler.Schedule(in) // Only its blacklist is used, from which it releases supervisors if slots are short.
 		if err != nil {
 			return err
@@ -132,7 +136,7 @@ func (sl *Loop) needsWork(t *model.Topology, j model.Verdict) bool {
 // questionFor builds what Storm's Nimbus would give its scheduler: the assignments of live executors, and the supervisors without the
 // ports of dead ones. A topology that the plug-in cannot or need not see is left out, together with its ports.
 func (sl *Loop) questionFor(topologies []*model.Topology, in *scheduler.Input, j model.Verdict) *question {
-	q := &question{verdict: j, seen: make(map[string]*model.Topology, len(topologies)), rebalances: sl.hosted.rebalances}
+	q := &question{verdict: j, seen: make(map[string]*model.Topology, len(topologies)), rebalances: sl.hosted.rebalances, migration: sl.Migration.Current()}
 	hidden := map[scheduler.Slot]bool{}
 	for i, t := range topologies {
 		q.seen[t.ID] = t

@@ -56,6 +56,9 @@ func (sl *Loop) consult(ctx context.Context) error {
 
 // outdated reports whether slots or executors have changed since a question was built, other than by the removal of a topology.
 func (sl *Loop) outdated(q *question) bool {
+	if m := sl.Migration.Current(); m != nil && m != q.migration {
+		return true
+	}
 	return q.rebalances != sl.hosted.rebalances || slices.ContainsFunc(sl.Model.All(), func(t *model.Topology) bool {
 		before := q.seen[t.ID]
 		if before == nil {

@@ -61,10 +61,9 @@ func (sl *Loop) passOnce(ctx context.Context, fromScratch string) (again bool, e
 	if !sl.addRacks(&in) && fromScratch == "" {
 		return false, nil // Another pass is requested when the racks are known.
 	}
-	in.Blacklist = sl.blacklist
-	sl.reserveTarget(&in, topologies, j)
+	in.Blacklist = sl.faults()
 	sl.Replication.AddSchedulerInput(ctx, &in, topologies, j.Lost)
-	out, err := scheduler.Schedule(in)
+	out, err := sl.scheduleAroundTarget(&in, topologies, j)
 	if err != nil {
 		return false, err
 	}
@@ -96,14 +95,25 @@ func (sl *Loop) passOnce(ctx context.Context, fromScratch string) (again bool, e
 	return out.Again, nil
 }
 
-// input builds the scheduler's input from the model.
+// faults returns the blacklist without the drained supervisors, whose absence from a pass is no fault.
+func (sl *Loop) faults() scheduler.Blacklist {
+	if len(sl.Model.Drains()) == 0 {
+		return sl.blacklist
+	}
+	b := maps.Clone(sl.blacklist)
+	maps.DeleteFunc(b, func(node string, _ scheduler.Record) bool { return sl.Model.IsDrained(node) })
+	return b
+}
+
+// input builds the scheduler's input from the model. It leaves out drained supervisors, so their workers stay but they get no new ones.
 func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, fromScratch string, now time.Time) scheduler.Input {
 	in := scheduler.Input{
 		Now: int64(now.Sub(sl.started) / time.Second), Kind: sl.cfg.Scheduler, Limits: sl.cfg.Blacklist,
 		Topologies: make([]scheduler.Topology, len(topologies)),
 	}
+	drains := sl.Model.Drains()
 	for id, info := range sl.Model.Supervisors() {
-		if !sl.Detector.AcceptsWork(id, now) {
+		if !sl.Detector.AcceptsWork(id, now) || drains.Covers(id, info.Hostname) {
 			continue
 		}
 		s := scheduler.Supervisor{ID: id, Host: info.Hostname, Slow: sl.Migration.IsSlow(id), Ports: make([]int32, 0, len(info.Meta))}

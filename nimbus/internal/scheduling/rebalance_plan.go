@@ -134,9 +134,8 @@ func (sl *Loop) try(ctx context.Context, t *model.Topology, j model.Verdict) (_ 
 	tr.in = sl.input(topologies, j, t.ID, tr.now)
 	tr.in.Blacklist = sl.blacklist
 	sl.addRacks(&tr.in)
-	sl.reserveTarget(&tr.in, topologies, j)
 	sl.Replication.AddSchedulerInput(ctx, &tr.in, topologies, j.Lost)
-	tr.out, err = scheduler.Schedule(tr.in)
+	tr.out, err = sl.scheduleAroundTarget(&tr.in, topologies, j)
 	return tr, err
 }
 

@@ -103,10 +103,7 @@ func (sl *Loop) removeTopology(ctx context.Context, id string) error {
 		return err
 	}
 	batch := sl.Store.Batch()
-	batch.RemoveAssignment(id)
-	batch.RemoveCredentials(id)
-	batch.RemoveLogConfig(id)
-	batch.RemoveStorm(id)
+	removeZnodes(batch, id)
 	endMultiSite(batch, t)
 	if err := batch.Commit(ctx); err != nil {
 		return err
@@ -117,6 +114,13 @@ func (sl *Loop) removeTopology(ctx context.Context, id string) error {
 	sl.Log.Info("topology removed", zap.String("topology_id", id))
 	sl.Schedule()
 	return nil
+}
+
+func removeZnodes(batch *cluster.Batch, id string) {
+	batch.RemoveAssignment(id)
+	batch.RemoveCredentials(id)
+	batch.RemoveLogConfig(id)
+	batch.RemoveStorm(id)
 }
 
 // runDue applies the delayed events that are due. A failed event is queued again, because it must not be lost.

@@ -191,7 +191,7 @@ export function listen() {
     };
     source.addEventListener("nimbus", () => refresh(() => true));
     source.addEventListener("status", () => refresh(() => true));
-    source.addEventListener("events", () => refresh((path) => path.endsWith("events")));
+    source.addEventListener("events", () => refresh((path) => /(events|versions|machines)$/.test(path)));
     for (const name of ["stats", "problems"]) {
       source.addEventListener(name, (event) => {
         const concerned = about(event);

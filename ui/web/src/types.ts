@@ -327,3 +327,40 @@ export interface NamedStream extends Numbers<"published" | "retained" | "sent" |
 
 /** boltOf returns the bolt whose kept fields or Trident state a line describes, and otherwise the line's component. */
 export const boltOf = (s: StateLine) => s.component.replace(/\/(fields|trident-[^/]*)$/, "");
+
+export interface Version {
+  number: number;
+  id?: string;
+  kind: string;
+  restores?: number;
+  time: number;
+  by?: string;
+  changes?: string[];
+  status: string;
+  why?: string;
+}
+
+export interface Versions {
+  topology: string;
+  current: number;
+  versions: Version[];
+}
+
+export interface Drain {
+  host: string;
+  since?: number;
+  by?: string;
+  done: boolean;
+  workers: number;
+  states: number;
+  idle_states?: number;
+  obstacles?: string[];
+  stuck?: boolean;
+}
+
+export interface Machines {
+  drains: Drain[];
+  nimbus_version?: string;
+  ui_version?: string;
+  supervisor_versions: Record<string, string>;
+}

@@ -537,6 +537,35 @@ test("a topology without a slot is among the events; it is killed, and its page 
   await page.locator("optgroup[label=Ended] option", { hasText: /^first-/ }).waitFor({ state: "attached" });
 });
 
+test("an update is listed and rolled back, Debug says that it cannot sample, and a drain is refused, forced and undone", async () => {
+  for (const colour of ["red", "green"]) await cluster.submit("views", "idle", { "gust.topology.update": true, "gust.update.healthy.secs": 1, colour });
+  const id = await cluster.idOf("idle");
+  await load(`topology?id=${id}&tab=versions`);
+  await see("colour", card("Versions").getByRole("row", { name: "running" }));
+  await click("Debug", page, "button");
+  await see("Nothing can be sampled in idle");
+  await click("Close", page, "button");
+  await audit("versions");
+  await confirm("Roll back");
+  await click("Go to the running topology with the same name.");
+  await see("rollback to 1", card("Versions"));
+  await confirm("Kill", { Wait: 0 });
+  await slotsFree(1);
+
+  const { host, id: supervisor } = (await cluster.get("supervisor/summary")).supervisors[0];
+  await open(`supervisor?host=${q(host)}`);
+  await see((await cluster.get("machines")).supervisor_versions[supervisor], card("Supervisor summary"));
+  await click("Drain", page, "button");
+  await click("Drain", page.getByRole("dialog"), "button");
+  await see("no other supervisor has a free slot", page.getByRole("alert"));
+  await click("Cancel", page, "button");
+  await cluster.gust("drain", host, "--force", "--no-wait");
+  await see("cannot drain", card("Drains"));
+  await audit("drains");
+  await confirm("Undo drain");
+  await card("Drains").waitFor({ state: "detached" });
+});
+
 test("2,000 executors and 300 topologies leave the document small", long, async (t) => {
   await page.goto("about:blank");
   await cluster.submit("wide", "wide");

@@ -121,6 +121,10 @@ export class Cluster {
     await this.submit("", name, {}, file);
   }
 
+  async gust(...args) {
+    await run(binary, args, { env: this.env });
+  }
+
   async get(route) {
     return (await fetch(`${this.url}api/v1/${route}`)).json();
   }

@@ -61,7 +61,7 @@ func buildNimbus(conf config.Conf, sources config.Sources, bind string, deps nim
 		return nil, err
 	}
 	cfg.NoJava = lacksJava(sources)
-	cfg.ConfDir = sources.ConfDir
+	cfg.ConfDir, cfg.GustVersion = sources.ConfDir, command.ThisBuild().Version
 	deps.Blobs = blobstore.New(filepath.Join(config.BlobRoot(conf, sources.StormHome), "blobs"), deps.Log)
 	return nimbus.New(cfg, deps), nil
 }

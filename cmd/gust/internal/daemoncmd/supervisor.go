@@ -77,7 +77,7 @@ func buildSupervisor(conf config.Conf, sources config.Sources, bind string, deps
 		return nil, err
 	}
 	cfg.BindHost, cfg.NoJava = bind, lacksJava(sources)
-	cfg.JavaVersions = command.JavaVersions(conf)
+	cfg.JavaVersions, cfg.GustVersion = command.JavaVersions(conf), command.ThisBuild().Version
 	if dev { // its workers end with it, and read the completed storm.yaml that it writes
 		cfg.KillWorkersOnStop, cfg.ConfFile = true, ""
 	}

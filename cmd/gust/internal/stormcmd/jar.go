@@ -7,6 +7,7 @@ package stormcmd
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,9 +24,11 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/cli/stormcli"
 	"github.com/gust-stream/gust/internal/cli/stormcli/artifacts"
+	"github.com/gust-stream/gust/internal/cli/versions"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 	"github.com/gust-stream/gust/internal/security/thriftauth"
+	"github.com/gust-stream/gust/thrift/leader"
 )
 
 // JarLine is a parsed command line of "storm jar" or "storm local".
@@ -53,8 +56,10 @@ func newJar() *cobra.Command {
 		Use:   "jar TOPOLOGY-JAR MAIN-CLASS [ARG ...]",
 		Short: "Run a topology's main class, which submits the JAR",
 		Long: "Runs the main class with Storm's client JARs, the conf and the topology's JAR on the class path, so that StormSubmitter\n" +
-			"uploads the JAR, together with those of --jars and --artifacts.\n\n" + jarHelp,
+			"uploads the JAR, together with those of --jars and --artifacts. With -c gust.topology.update=true, it replaces the running\n" +
+			"topology of the same name, and the command returns when the new version is healthy or has been rolled back.\n\n" + jarHelp,
 		Example: "  storm jar app.jar com.example.WordCount words -c topology.workers=2\n" +
+			"  storm jar app.jar com.example.WordCount words -c gust.topology.update=true\n" +
 			"  storm jar app.jar com.example.Orders --artifacts 'org.apache.kafka:kafka-clients:3.9.0^org.slf4j:slf4j-api'",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			line.Jar, line.Class, line.Args = args[0], args[1], args[2:]
@@ -153,6 +158,13 @@ func (l *JarLine) Run(ctx context.Context) error {
 	} else {
 		defer os.Remove(l.provider) //nolint:errcheck // it is a temporary file
 	}
+	if overrides, _ := config.ParseOverrides(l.Options); l.Class != localCluster && overrides.Bool(config.GustTopologyUpdate, false) { // Load has checked them
+		return l.runUpdate(ctx, conf, sources)
+	}
+	return l.runMain(ctx, conf, sources)
+}
+
+func (l *JarLine) runMain(ctx context.Context, conf config.Conf, sources config.Sources) error {
 	argv, err := l.command(ctx, conf, sources)
 	if err != nil {
 		return err
@@ -163,6 +175,25 @@ func (l *JarLine) Run(ctx context.Context) error {
 	}
 	printStateWarnings(ctx, conf, began)
 	return nil
+}
+
+// runUpdate is runMain for a main class whose submits may replace running topologies. It waits for the verdict on those.
+func (l *JarLine) runUpdate(ctx context.Context, conf config.Conf, sources config.Sources) error {
+	dial := func(ctx context.Context) (*leader.Nimbus, error) { return command.AwaitNimbus(ctx, conf, time.Minute) }
+	stop, err := versions.Expect(ctx, dial)
+	defer stop()
+	if versions.Unsupported(err) {
+		fmt.Fprintln(os.Stderr, "warning:", versions.Explain("", err))
+		return l.runMain(ctx, conf, sources)
+	} else if err != nil {
+		return err
+	}
+	client, began := "storm-jar-"+rand.Text(), time.Now()
+	l.Options = append(l.Options, config.GustUpdateClient+"="+client)
+	if err := l.runMain(ctx, conf, sources); err != nil {
+		return err
+	}
+	return versions.FollowClient(ctx, dial, client, began, os.Stderr)
 }
 
 // printStateWarnings does not wait long for Nimbus, because a main class need not have submitted anything.

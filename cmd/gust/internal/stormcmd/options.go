@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -138,10 +139,23 @@ func (r *repeated) Set(value string) error {
 	return nil
 }
 
-// WarnOfUserConf tells a user of a gust command that the storm command would talk to another cluster.
-func WarnOfUserConf(cmd *cobra.Command, _ []string) {
-	if dir := stormcli.UserConfDir(); dir != "" && os.Getenv("STORM_CONF_DIR") == "" && !cmd.Flags().Changed("config") {
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: unlike storm, %s does not read %s; set STORM_CONF_DIR=%s if it should\n",
-			cmd.CommandPath(), filepath.Join(dir, "storm.yaml"), dir)
+// AsClients makes commands of gust, with their subcommands, find their conf as Storm's client commands do. It returns them. except names
+// the subcommands that belong to a host rather than to a user.
+func AsClients(except []string, commands ...*cobra.Command) []*cobra.Command {
+	for _, cmd := range commands {
+		if slices.Contains(except, cmd.Name()) {
+			continue
+		}
+		if AsClients(except, cmd.Commands()...); cmd.RunE == nil {
+			continue
+		}
+		run := cmd.RunE
+		cmd.RunE = func(cmd *cobra.Command, args []string) error {
+			if err := chooseConf(cmd, userConf); err != nil {
+				return err
+			}
+			return run(cmd, args)
+		}
 	}
+	return commands
 }

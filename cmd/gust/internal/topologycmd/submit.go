@@ -23,7 +23,8 @@ import (
 func NewSubmit() *cobra.Command {
 	var s command.Settings
 	var from source
-	var inactive, dryRun bool
+	var inactive bool
+	var u updateFlags
 	cmd := &cobra.Command{
 		Use:   "submit FILE",
 		Short: "Submit a topology from a YAML file or a Go program, without Java",
@@ -33,10 +34,16 @@ directory, which holds the scripts that the components run, is uploaded with it.
 Python dependencies that gust.python.dependencies names, which the supervisors install.
 
 Values given with -c go into the topology's configuration. They also apply to this command, so they
-can say where Nimbus is.`,
+can say where Nimbus is.
+
+With --update, the topology replaces the running one of the same name and continues with its keyed
+state. Nimbus checks it and the supervisors prepare it while the old version runs. The command
+returns when the new version is healthy, and fails if it was refused or has been rolled back.`,
 		Example: "  gust submit words.yaml\n" +
 			"  gust submit words.yaml --name words2 --resources scripts -c topology.workers=2\n" +
 			"  gust submit words.yaml --filter dev.properties --env-filter --dry-run\n" +
+			"  gust submit words.yaml --update --dry-run    # ask Nimbus what would change\n" +
+			"  gust submit words.yaml --update\n" +
 			"  gust submit ./wordcount\n" +
 			"  gust submit ./wordcount-linux --describe-with ./wordcount    # from a Mac",
 		Args: command.Usage(cobra.ExactArgs(1)),
@@ -51,21 +58,28 @@ can say where Nimbus is.`,
 				return err
 			}
 			termtext.PrintWarnings(cmd.ErrOrStderr(), d.Warnings)
-			if dryRun {
+			u.update = u.update || d.Conf.Bool(config.GustTopologyUpdate, false)
+			switch {
+			case !u.update && (len(u.remove) > 0 || u.noWait):
+				return command.Usagef("--remove and --no-wait need --update")
+			case !u.update && u.dryRun:
 				return explainFile(&s, cmd, d)
 			}
-			return submitTopology(&s, cmd, d, inactive)
+			return submitTopology(&s, cmd, d, inactive, u)
 		},
 	}
 	s.RegisterWithJSON(cmd)
 	from.register(cmd)
 	cmd.Flags().StringVar(&from.Describer, "describe-with", "", "a build of the same Go program that runs on this machine, if FILE does not")
 	cmd.Flags().BoolVarP(&inactive, "inactive", "i", false, "submit the topology deactivated, so that its spouts do not emit yet")
-	cmd.Flags().BoolVarP(&dryRun, "dry-run", "d", false, "check the topology and show where its components would run, but submit nothing")
+	cmd.Flags().BoolVarP(&u.dryRun, "dry-run", "d", false,
+		"check the topology and show where its components would run, or with --update what would change, but submit nothing")
+	cmd.Flags().BoolVarP(&u.update, "update", "u", false, "replace the running topology of that name, if there is one")
+	u.register(cmd)
 	return cmd
 }
 
-func submitTopology(s *command.Settings, cmd *cobra.Command, d *submit.Topology, inactive bool) error {
+func submitTopology(s *command.Settings, cmd *cobra.Command, d *submit.Topology, inactive bool, u updateFlags) error {
 	ctx := cmd.Context()
 	conf, _, err := s.Load()
 	if err != nil {
@@ -85,6 +99,9 @@ func submitTopology(s *command.Settings, cmd *cobra.Command, d *submit.Topology,
 		if options.Credentials, err = stormcmd.CollectCredentials(ctx, s, whole); err != nil {
 			fmt.Fprintln(cmd.ErrOrStderr(), "warning:", err)
 		}
+	}
+	if u.update {
+		return u.send(cmd, s, conf, nimbus, d, options)
 	}
 	done, err := submit.Send(ctx, nimbus, d, options)
 	if err != nil {

@@ -7,6 +7,7 @@ import { api, probe, useApi } from "../api";
 import * as f from "../format";
 import { useSupervisors, useTopologies } from "../names";
 import { Card, Facts, Head, Loaded, Meter, Note, Tile, Tiles } from "../parts/basics";
+import { DrainButton, Drains, useMachines } from "../parts/drains";
 import { Configuration, Events, Nimbuses, States, Supervisors, Topologies, useResources, Workers } from "../parts/lists";
 import { Problems } from "../parts/problems";
 import { linked, number, Table } from "../parts/table";
@@ -20,9 +21,20 @@ export function Cluster() {
     return all.length > 0 && all.every((t) => t[key] === null) ? null : all.reduce((total, t) => total + (t[key] ?? 0), 0);
   };
   const c = useApi<ClusterSummary>(probe).data;
+  const own = useMachines()?.ui_version;
   return (
     <>
-      <Head title="Cluster" beside={c && <small>Storm {c.stormVersion}</small>} />
+      <Head
+        title="Cluster"
+        beside={
+          c && (
+            <small>
+              Storm {c.stormVersion}
+              {own && ` · served by gust ${own}`}
+            </small>
+          )
+        }
+      />
       <Problems answer={overview} />
       {c && (
         <Tiles>
@@ -85,6 +97,7 @@ export function SupervisorList() {
     <>
       <Head title="Supervisors" />
       <Problems answer={useApi<Overview>("overview")} only={(p) => !!p.supervisor && !p.topology} />
+      <Drains />
       <Loaded answer={useSupervisors()}>{({ supervisors }) => <Supervisors rows={supervisors} />}</Loaded>
     </>
   );
@@ -101,8 +114,10 @@ export function SupervisorPage({ query: { id, host } }: PageProps) {
             Log files
           </a>
         )}
+        {!!answer.data?.supervisors.length && <DrainButton host={id ?? host!} />}
       </Head>
       <Problems answer={useApi<Overview>("overview")} only={(p) => (id ? p.supervisor === id : p.host === host)} />
+      <Drains only={[id ?? "", name ?? "", ...(answer.data?.supervisors.map((s) => s.id) ?? [])]} />
       <Loaded answer={answer}>
         {({ supervisors, workers }) =>
           supervisors.length === 0 ? (

@@ -54,7 +54,7 @@ export function Component({ query: { topology_id: topology = "", id = "", filter
             Event log
           </a>
         )}
-        {c && <Debug path={path} name={id} on={c.debug} percent={c.samplingPct} />}
+        {c && <Debug path={path} name={id} on={c.debug} percent={c.samplingPct} dataflow={!!dataflow} loggers={!!c.eventLogLink} />}
       </Head>
       <Problems inside answer={flow} only={(p) => p.component === id} />
       {now && (

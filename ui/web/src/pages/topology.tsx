@@ -16,12 +16,21 @@ import { Problems } from "../parts/problems";
 import { Checkpoints, DataflowTiles, Phases, Splits, Stages } from "../parts/stages";
 import { measured, ErrorAt, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
 import { linked, number, Table, text } from "../parts/table";
+import { VersionTable } from "../parts/versions";
 import { here, link, route, to } from "../route";
 import { idOf, type ComponentLine, type Flow, type Graph, type Sites, type StateLine, type TopologyPage, type Worker } from "../types";
 import { SearchForm } from "./search";
 import { Borders, Parts } from "./sites";
 
-const tabs = { "": "Overview", workers: "Workers", state: "State and sites", events: "Events", logs: "Logs", configuration: "Configuration" };
+const tabs = {
+  "": "Overview",
+  workers: "Workers",
+  state: "State and sites",
+  versions: "Versions",
+  events: "Events",
+  logs: "Logs",
+  configuration: "Configuration",
+};
 
 export function Topology({ query: { id = "", tab = "" } }: PageProps) {
   const answer = useStats<TopologyPage>(api`topology/${id}`);
@@ -40,7 +49,7 @@ export function Topology({ query: { id = "", tab = "" } }: PageProps) {
   return (
     <>
       <Head title={t?.name ?? (f.nameOf(id) || "Topology")} above={[["Topologies", "./topologies"]]} beside={beside}>
-        {t && <TopologyActions t={t} />}
+        {t && <TopologyActions t={t} dataflow={!!flow.data?.dataflow} />}
       </Head>
       <Choice label="Topology tabs" look="tabs" of={Object.entries(tabs).map(([key, name]) => [name, here({ tab: key }), key === tab])} />
       {tab === "events" ? (
@@ -50,6 +59,7 @@ export function Topology({ query: { id = "", tab = "" } }: PageProps) {
           {(t) => {
             if (tab === "workers") return <WorkersTab t={t} />;
             if (tab === "state") return <StateTab t={t} />;
+            if (tab === "versions") return <VersionTable id={t.id} />;
             if (tab === "logs") return <LogsTab t={t} />;
             if (tab === "configuration") return <Configuration title="Topology configuration" conf={t.configuration} />;
             return <OverviewTab t={t} flow={flow} />;
@@ -68,7 +78,8 @@ function Ended({ id }: { id: string }) {
     <>
       <Head title={name || "Topology"} above={[["Topologies", "./topologies"]]} />
       <p class="note alone">
-        No topology with the id {id} is running. {next && <a href={to.topology(next.id)}>Go to the running topology with the same name.</a>}
+        No topology with the id {id} is running.{" "}
+        {next && <a href={link("topology", { id: next.id, tab: route.value.query.tab })}>Go to the running topology with the same name.</a>}
       </p>
       {id && <Events path={api`topology/${id}/events`} />}
       <SearchForm query={{ id }} />

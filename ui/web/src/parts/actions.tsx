@@ -6,10 +6,10 @@ import { act, api, probe, useApi } from "../api";
 import { count, moment, plural } from "../format";
 import { idOf, type ClusterSummary, type ComponentPage, type TopologyPage } from "../types";
 import { Loaded } from "./basics";
-import { Action, Field, NumberField } from "./dialog";
+import { Action, Field, NumberField, Unavailable } from "./dialog";
 import { Table, text } from "./table";
 
-export function TopologyActions({ t }: { t: TopologyPage }) {
+export function TopologyActions({ t, dataflow }: { t: TopologyPage; dataflow: boolean }) {
   const path = api`topology/${t.id}`;
   const settled = t.status === "ACTIVE" || t.status === "INACTIVE";
   const wait = <NumberField label="Wait" hint="seconds, with the spouts stopped" name="wait" value={t.msgTimeout} min={0} />;
@@ -25,7 +25,14 @@ export function TopologyActions({ t }: { t: TopologyPage }) {
         </Action>
       )}
       <Rebalance t={t} disabled={!settled} wait={wait} />
-      <Debug path={path} name={t.name} on={t.debug} percent={t.samplingPct} topology={t} />
+      <Debug
+        path={path}
+        name={t.name}
+        on={t.debug}
+        percent={t.samplingPct}
+        dataflow={dataflow}
+        loggers={t.configuration["topology.eventlogger.executors"] !== 0}
+      />
       <Action label="Kill" danger question={`Kill ${t.name}?`} done={`${t.name} is killed.`} run={(field) => act(`${path}/kill/${Number(field("wait"))}`)}>
         <p>Its workers stop after the wait. This cannot be undone; to run the topology again, resubmit it.</p>
         {wait}
@@ -67,7 +74,7 @@ function Rebalance({ t, disabled, wait }: { t: TopologyPage; disabled: boolean; 
 }
 
 /** Debug turns the sampling of tuples on or off, for the topology or the component at `path`. */
-export function Debug(p: { path: string; name: string; on: boolean; percent: number; topology?: TopologyPage }) {
+export function Debug(p: { path: string; name: string; on: boolean; percent: number; dataflow: boolean; loggers: boolean }) {
   if (p.on) {
     return (
       <Action label="Stop debug" question={`Stop debugging ${p.name}?`} done="Debugging is off." run={() => act(`${p.path}/debug/disable/0`)}>
@@ -75,12 +82,18 @@ export function Debug(p: { path: string; name: string; on: boolean; percent: num
       </Action>
     );
   }
+  if (p.dataflow || !p.loggers) {
+    return (
+      <Unavailable label="Debug" title={`Nothing can be sampled in ${p.name}`}>
+        {p.dataflow
+          ? "A dataflow has no event loggers, which write the sampled tuples."
+          : "The topology has no running event logger, which writes the sampled tuples. Update it with topology.eventlogger.executors set to 1 or more."}
+      </Unavailable>
+    );
+  }
   return (
     <Action label="Debug" question={`Debug ${p.name}?`} done="Debugging is on." run={(field) => act(`${p.path}/debug/enable/${Number(field("percent"))}`)}>
       <p>A sample of the emitted tuples is written to events.log, with their values.</p>
-      {p.topology?.configuration["topology.eventlogger.executors"] === 0 && (
-        <p class="banner warn">Nothing will be written: this topology was submitted with topology.eventlogger.executors 0.</p>
-      )}
       <NumberField label="Sample" hint="percent" name="percent" value={p.percent} min={1} max={100} />
     </Action>
   );

@@ -53,6 +53,28 @@ export function Action(p: ActionProps) {
   );
 }
 
+/** Unavailable takes the place of an action that would have no effect, and gives the reason. */
+export function Unavailable(p: { label: string; title: string; children: Children }) {
+  const allowed = useApi<Session>("session").data?.actionsEnabled;
+  const [open, setOpen] = useState(false);
+  if (!allowed) return null;
+  return (
+    <>
+      <button aria-haspopup="dialog" onClick={() => setOpen(true)}>
+        {p.label}
+      </button>
+      {open && (
+        <Dialog title={p.title} onClose={() => setOpen(false)}>
+          <p>{p.children}</p>
+          <div class="row end">
+            <button onClick={closeDialog}>Close</button>
+          </div>
+        </Dialog>
+      )}
+    </>
+  );
+}
+
 function Confirmation(now: ActionProps & { onClose: () => void }) {
   // What is confirmed is what was asked: news from the cluster change neither the fields nor what the button does.
   const [p] = useState(now);

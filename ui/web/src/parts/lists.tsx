@@ -10,6 +10,7 @@ import { boltOf, type Conf, type Nimbus, type Overview, type SiteEvent, type Sta
 import { useUsage } from "../usage";
 import { Loaded, Meter, Pill, Status } from "./basics";
 import { toneOf } from "./problems";
+import { DrainPill, drainStatus, useMachines } from "./drains";
 import { linked, number, Table, text } from "./table";
 
 /** useResources says whether the cluster shows CPU and generic resources (scheduler.display.resource). */
@@ -75,6 +76,8 @@ export function Topologies({ rows, brief }: { rows: TopologySummary[]; brief?: b
 
 export function Supervisors({ rows }: { rows: Supervisor[] }) {
   const resources = useResources();
+  const machines = useMachines();
+  const drain = (s: Supervisor) => machines?.drains.find((d) => d.host === s.host || d.host === s.id);
   const used = (name: string, of: (s: Supervisor) => [number, number]) =>
     number<Supervisor>(name, (s) => of(s)[0], f.count, {
       show: (s) => (
@@ -100,6 +103,7 @@ export function Supervisors({ rows }: { rows: Supervisor[] }) {
           (s) => to.supervisor(s.id),
         ),
         text("Blacklisted", (s) => (s.blacklisted ? "blacklisted" : ""), { optional: true, show: (s) => s.blacklisted && <Pill tone="bad">blacklisted</Pill> }),
+        text("Drain", (s) => drainStatus(drain(s)), { optional: true, show: (s) => <DrainPill of={drain(s)} /> }),
         number("Uptime", (s) => s.uptimeSeconds, f.duration),
         used("Used slots", (s) => [s.slotsUsed, s.slotsTotal]),
         number("Free slots", (s) => s.slotsFree),
@@ -111,6 +115,7 @@ export function Supervisors({ rows }: { rows: Supervisor[] }) {
         resources && text("Used generic", (s) => s.usedGenericResources, { optional: true }),
         resources && text("Free generic", (s) => s.availGenericResources, { optional: true }),
         text("Version", (s) => s.version),
+        text("gust", (s) => machines?.supervisor_versions[s.id], { optional: true }),
         linked(
           "Log",
           () => "log",
@@ -122,6 +127,7 @@ export function Supervisors({ rows }: { rows: Supervisor[] }) {
 }
 
 export function Nimbuses() {
+  const machines = useMachines();
   return (
     <Loaded answer={useApi<{ nimbuses: Nimbus[] }>("nimbus/summary")}>
       {({ nimbuses }) => (
@@ -134,6 +140,7 @@ export function Nimbuses() {
             text("Status", (n) => n.status, { show: (n) => <Status status={n.status} /> }),
             number("Uptime", (n) => Number(n.nimbusUpTimeSeconds), f.duration),
             text("Version", (n) => n.version),
+            text("gust", (n) => (n.status === "Leader" ? machines?.nimbus_version : ""), { optional: true }),
             linked(
               "Log",
               () => "log",
@@ -230,10 +237,11 @@ export function Configuration({ title, conf }: { title: string; conf: Conf }) {
 function eventTone(kind: string): f.Tone {
   if (["supervisor lost", "no room", "no copies"].includes(kind)) return "bad";
   if (["cannot start", "crash loop", "state full", "state unreachable"].includes(kind)) return "bad";
-  if (["limits unenforced", "out of memory", "plug-in failed", "assignment refused", "state conflict", "state lost"].includes(kind)) return "bad";
-  if (["straggler", "few copies", "move given up", "move recovers"].includes(kind)) return "warn";
+  if (["limits unenforced", "out of memory", "plug-in failed", "assignment refused", "state conflict", "state lost", "version failed"].includes(kind))
+    return "bad";
+  if (["straggler", "few copies", "move given up", "move recovers", "update given up", "rolled back"].includes(kind)) return "warn";
   if (["evicted", "few blob replicas", "new leader", "gateway failover"].includes(kind)) return "warn";
-  return ["supervisor back", "straggler cured"].includes(kind) ? "good" : "plain";
+  return ["supervisor back", "straggler cured", "updated", "drained"].includes(kind) ? "good" : "plain";
 }
 
 function eventDetails({ straggler: s, moves = [] }: SiteEvent): string {

@@ -29,6 +29,7 @@ func main() {
 		t.Bolt("score", bolt(2*time.Millisecond, 29, "the model's server did not answer within 200 ms")).Parallelism(4).From("parse").Shuffle().Output("n")
 		t.Bolt("store", bolt(0, 0, "")).Parallelism(2).From("enrich").Fields("n").From("score").Fields("n").Output("n")
 	case "hostile":
+		t.Set("topology.eventlogger.executors", 1)
 		t.Spout("constructor", spout(5)).Output("n").Stream(hostile, "n")
 		t.Bolt(hostile, bolt(0, 2, hostile+"\n<script>pwned=1</script>")).From("constructor").Shuffle().FromStream("constructor", hostile).Shuffle().Output("n")
 	case "wide":

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file marks the StormBase of a topology that finishes its tuples before an update.
+
+package cluster
+
+import (
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// Draining returns the base of an active topology with its spouts deactivated for an update. The previous status, which an inactive
+// topology has no other use for, is the mark.
+func Draining(base *storm.StormBase) *storm.StormBase {
+	next := *base
+	next.Status, next.PrevStatus = storm.TopologyStatus_INACTIVE, new(storm.TopologyStatus_ACTIVE)
+	return &next
+}
+
+// IsDraining reports whether a base, which may be nil, comes from [Draining].
+func IsDraining(base *storm.StormBase) bool {
+	return base != nil && base.Status == storm.TopologyStatus_INACTIVE && base.GetPrevStatus() == storm.TopologyStatus_ACTIVE
+}

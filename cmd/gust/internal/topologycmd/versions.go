@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust history", "gust rollback" and the part of "gust submit" that updates a topology.
+
+package topologycmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/cli/submit"
+	"github.com/gust-stream/gust/internal/cli/versions"
+	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/thrift/leader"
+)
+
+// updateFlags are the options of an update or a rollback.
+type updateFlags struct {
+	update, dryRun, noWait bool
+	remove                 []string
+}
+
+func (u *updateFlags) register(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&u.remove, "remove", nil,
+		"a `COMPONENT` with keyed state that the new version lacks; the state of a dataflow's operator is deleted; may be repeated")
+	cmd.Flags().BoolVar(&u.noWait, "no-wait", false, "return once Nimbus has accepted the new version, without waiting until it is healthy")
+}
+
+// send submits a topology as an update.
+func (u *updateFlags) send(cmd *cobra.Command, s *command.Settings, conf config.Conf, nimbus *leader.Nimbus, d *submit.Topology, o submit.Options) error {
+	if len(u.remove) > 0 {
+		var all []any
+		for _, component := range slices.Concat(d.Conf.Strings(config.GustUpdateRemoved), u.remove) {
+			all = append(all, component)
+		}
+		d.Conf[config.GustUpdateRemoved] = all
+	}
+	r, err := submit.UpdateRequest(cmd.Context(), nimbus, d, o)
+	if err != nil {
+		return err
+	}
+	r.DryRun = u.dryRun
+	plan, err := update.Call().Ask(cmd.Context(), nimbus.NimbusClient, r)
+	if err != nil {
+		return versions.Explain(d.Name, err)
+	}
+	return u.follow(cmd, s, conf, plan)
+}
+
+// follow prints a plan, and waits for its outcome unless there is none to wait for.
+func (u *updateFlags) follow(cmd *cobra.Command, s *command.Settings, conf config.Conf, plan update.Plan) error {
+	result := struct {
+		update.Plan
+		Outcome *versions.Outcome `json:"outcome,omitempty"`
+	}{Plan: plan}
+	progress := io.Discard
+	if !s.JSON {
+		progress = cmd.ErrOrStderr()
+		termtext.PrintWarnings(progress, plan.Warnings)
+		if err := termtext.PrintLines(cmd.OutOrStdout(), versions.PlanLines(plan, u.dryRun)); err != nil {
+			return err
+		}
+	}
+	var failure error
+	if !u.dryRun && !u.noWait && !plan.Cancels && plan.Running > 0 {
+		dial, err := command.NimbusDialer(conf, time.Minute)
+		if err != nil {
+			return err
+		}
+		outcome, err := versions.Follow(cmd.Context(), dial, plan.Topology, plan.Next.ID, progress)
+		if err != nil {
+			return err
+		}
+		if result.Outcome, failure = &outcome, outcome.Err(); failure == nil && !s.JSON {
+			fmt.Fprintf(cmd.OutOrStdout(), "Version %d of %s is running and healthy (%s).\n", plan.Next.Number, plan.Topology, plan.Next.ID)
+		}
+	}
+	if s.JSON {
+		return errors.Join(termtext.PrintJSON(cmd.OutOrStdout(), result), failure)
+	}
+	return failure
+}
+
+// NewHistory returns the command "history".
+func NewHistory() *cobra.Command {
+	var s command.Settings
+	cmd := &cobra.Command{
+		Use:   "history TOPOLOGY",
+		Short: "List the versions of a topology, and who has changed what",
+		Long: `Lists the last five versions of a running topology, with the newest last, and an update that is in
+progress or was given up. "gust rollback" returns to one of them. The history ends when the topology
+is killed.`,
+		Example: "  gust history words\n  gust history words --json | jq '.versions[-1].status'",
+		Args:    command.Usage(cobra.ExactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return s.Ask(cmd.Context(), func(nimbus *leader.Nimbus) error {
+				h, err := update.HistoryCall().Ask(cmd.Context(), nimbus.NimbusClient, update.Query{Topology: args[0]})
+				switch {
+				case versions.Unsupported(err):
+					return versions.Explain(args[0], err)
+				case err != nil:
+					return err
+				case s.JSON:
+					return termtext.PrintJSON(cmd.OutOrStdout(), h)
+				}
+				return termtext.PrintLines(cmd.OutOrStdout(), versions.HistoryLines(h))
+			})
+		},
+	}
+	s.RegisterWithJSON(cmd)
+	return cmd
+}
+
+// NewRollback returns the command "rollback".
+func NewRollback() *cobra.Command {
+	var s command.Settings
+	var u updateFlags
+	var to int
+	cmd := &cobra.Command{
+		Use:   "rollback TOPOLOGY",
+		Short: "Return a topology to the code and configuration of an earlier version",
+		Long: `Replaces the running version by a copy of an earlier one, in the same way as an update. By default
+that is the newest one that differs from the running version and has not failed. If an update has
+not replaced the running version yet, the command cancels it instead.
+
+Keyed state is not rolled back. The earlier code continues with what the later code has written.`,
+		Example: "  gust rollback words\n  gust rollback words --to 3 --dry-run",
+		Args:    command.Usage(cobra.ExactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("to") && to < 1 {
+				return command.Usagef("--to takes the number of a version, as gust history lists it")
+			}
+			conf, _, err := s.Load()
+			if err != nil {
+				return err
+			}
+			nimbus, err := command.AwaitNimbus(cmd.Context(), conf, command.StoreTimeout(conf))
+			if err != nil {
+				return err
+			}
+			defer command.HangUp(nimbus)
+			plan, err := update.RollbackCall().Ask(cmd.Context(), nimbus.NimbusClient, update.Rollback{Topology: args[0], To: to, Remove: u.remove, DryRun: u.dryRun})
+			if err != nil {
+				return versions.Explain(args[0], err)
+			}
+			return u.follow(cmd, &s, conf, plan)
+		},
+	}
+	s.RegisterWithJSON(cmd)
+	u.register(cmd)
+	cmd.Flags().IntVar(&to, "to", 0, "number of the version to return to")
+	cmd.Flags().BoolVarP(&u.dryRun, "dry-run", "d", false, "show what would change, without changing anything")
+	return cmd
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// What is left on the drained machines, and whether it has somewhere to go.
+
+package drain
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/gust-stream/gust/internal/control/machines"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// workerID identifies a worker.
+type workerID struct {
+	topology string
+	slot     model.Slot
+}
+
+// failure is why and when the migration of a worker was abandoned.
+type failure struct {
+	why string
+	at  time.Time
+}
+
+// worker is a worker on a drained machine.
+type worker struct {
+	workerID
+	t    *model.Topology
+	host string
+	// waits is true while its topology is busy with something that ends by itself. obstacle is why else it cannot move now, or "".
+	waits    bool
+	obstacle string
+}
+
+// survey is one look at the cluster.
+type survey struct {
+	drains   model.Drains
+	holdings *model.Holdings
+	hostOf   func(node string) string
+	// workers are in the order in which they move.
+	workers []worker
+}
+
+// survey finds the workers that drains concern, and gives each a slot in thought.
+func (d *Drainer) survey(drains model.Drains, holdings *model.Holdings) *survey {
+	s, open := &survey{drains: drains, holdings: holdings, hostOf: d.Model.HostOf}, d.Migration.Targets()
+	maps.DeleteFunc(open, func(node string, _ []int64) bool { return drains.Covers(node, s.hostOf(node)) })
+	for _, t := range d.Model.All() {
+		for slot := range model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment)) {
+			if host := t.Assignment.NodeHost[slot.Node]; drains.Covers(slot.Node, host) {
+				s.workers = append(s.workers, worker{workerID: workerID{t.ID, slot}, t: t, host: host})
+			}
+		}
+	}
+	rank := func(w worker) int { // Dataflows come last, because they can do without a free slot.
+		if w.t.IsDataflow() {
+			return 1
+		}
+		return 0
+	}
+	slices.SortFunc(s.workers, func(a, b worker) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.slot.Node, b.slot.Node), cmp.Compare(a.slot.Port, b.slot.Port))
+	})
+	for i := range s.workers {
+		d.judge(&s.workers[i], open)
+	}
+	return s
+}
+
+// judge finds out whether a worker can move now. It takes the slot that the worker would get out of open.
+func (d *Drainer) judge(w *worker, open map[string][]int64) {
+	t := w.t
+	switch status := t.Base.Status; {
+	case status == storm.TopologyStatus_KILLED, status == storm.TopologyStatus_REBALANCING:
+		w.waits = true
+	case !t.Readable():
+		w.obstacle = "the topology's blobs are not readable"
+	case d.Model.Supervisors()[w.slot.Node] == nil || !d.Detector.AcceptsWork(w.slot.Node, d.Now()):
+		w.obstacle = "its supervisor is unreachable"
+	default:
+		to, err := d.Migration.Destination(t, w.slot, open)
+		if err != nil {
+			w.obstacle = err.Error()
+			return
+		}
+		if !t.HasSlot(to) {
+			open[to.Node] = slices.DeleteFunc(slices.Clone(open[to.Node]), func(port int64) bool { return port == to.Port })
+		}
+		w.waits = t.Held || d.Model.VersionsOf(t).Pending() != nil
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		if f, ok := d.failed[w.workerID]; ok && d.Now().Sub(f.at) < retryAfter {
+			w.obstacle = f.why
+		}
+	}
+}
+
+// maxObstacles limits the obstacles of workers that are listed for one machine.
+const maxObstacles = 10
+
+// progress describes the drain of one host or supervisor.
+func (s *survey) progress(name string) machines.Drain {
+	order := s.drains[name]
+	p := machines.Drain{Host: name, Since: order.Since, By: order.By}
+	blockedWorkers, blockedStates := 0, 0
+	for _, w := range s.workers {
+		if w.slot.Node != name && w.host != name {
+			continue
+		}
+		if p.Workers++; w.obstacle == "" {
+			continue
+		}
+		if blockedWorkers++; blockedWorkers <= maxObstacles {
+			p.Obstacles = append(p.Obstacles, fmt.Sprintf("the worker of %s on port %d cannot move: %s", w.t.Name(), w.slot.Port, w.obstacle))
+		}
+	}
+	others, needed := 0, 0
+	for _, node := range s.holdings.Hosts {
+		if !s.drains.Covers(node, s.hostOf(node)) {
+			others++
+		}
+	}
+	for node, h := range s.holdings.ByNode {
+		if node == "" || node != name && s.hostOf(node) != name {
+			continue
+		}
+		p.States, p.Idle = p.States+h.Used, p.Idle+h.Idle
+		for replicas, states := range h.Replicas {
+			if replicas > 0 && others <= replicas {
+				blockedStates, needed = blockedStates+states, max(needed, replicas+1)
+			}
+		}
+	}
+	if blockedStates > 0 {
+		p.Obstacles = append(p.Obstacles, fmt.Sprintf("its keyed states need %d supervisors for their primaries and replicas, and the others with room number %d",
+			needed, others))
+	}
+	// The primaries of a worker that cannot move stay with it, so only the workers count then.
+	p.Stuck = blockedWorkers == p.Workers && (blockedWorkers > 0 || blockedStates > 0 && blockedStates == p.States)
+	p.Done = order.Done && p.Workers+p.States == 0
+	return p
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The migrations that empty a worker on a drained machine.
+
+package migration
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// Targets returns the ports of the supervisors to which the workers of a drained machine may go.
+func (mg *Migrator) Targets() map[string][]int64 {
+	open, now := map[string][]int64{}, mg.Now()
+	for node, info := range mg.Model.Supervisors() {
+		if mg.Detector.AcceptsWork(node, now) && !mg.Model.IsBlacklisted(node) && !mg.Model.IsDrained(node) {
+			open[node] = info.Meta
+		}
+	}
+	return open
+}
+
+// Destination returns the slot among open to which Evacuate would take a worker, or the reason why there is none. It changes nothing.
+func (mg *Migrator) Destination(t *model.Topology, from model.Slot, open map[string][]int64) (model.Slot, error) {
+	m, err := mg.planWorker(t, from, open)
+	return m.to, err
+}
+
+// planWorker plans the first migration of a worker. It prefers machines that are not slow. The worker takes a free slot, so that the
+// topology keeps its shape, but the tasks of a dataflow join its other workers if there is none.
+func (mg *Migrator) planWorker(t *model.Topology, from model.Slot, open map[string][]int64) (m plan, err error) {
+	executors := slices.SortedFunc(slices.Values(model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment))[from]), model.CompareExecutors)
+	if len(executors) == 0 {
+		return m, errOutdated
+	}
+	// An executor that takes its whole worker along decides, if there is one.
+	first := executors[max(0, slices.IndexFunc(executors, func(id storm.ExecutorID) bool { return t.Code.User.Bolts[t.Components[id]] == nil }))]
+	free, quick := map[string][]int64{}, map[string][]int64{}
+	for node, ports := range open {
+		free[node] = slices.DeleteFunc(slices.Clone(ports), func(port int64) bool { return t.HasSlot(model.Slot{Node: node, Port: port}) })
+		if !mg.IsSlow(node) {
+			quick[node] = free[node]
+		}
+	}
+	for _, among := range [...]map[string][]int64{quick, free} {
+		if t.IsDataflow() {
+			m, err = mg.planDataflow(t, executors, among, 0)
+		} else {
+			m, err = mg.planWithRoom(t, first, among)
+		}
+		if err == nil {
+			return m, nil
+		}
+	}
+	if t.IsDataflow() {
+		m, err = mg.planDataflow(t, executors, maps.Clone(open), 0)
+	}
+	if errors.Is(err, errNoPlace) && !t.IsDataflow() {
+		err = errors.New("no other supervisor has a free slot")
+	}
+	return m, err
+}
+
+// Evacuate migrates all executors of a worker. Bolts on a Go worker go one by one, which loses no tuple. again is true if it has only met
+// another migration or a change of the topology, and has announced nothing.
+func (mg *Migrator) Evacuate(ctx context.Context, t *model.Topology, from model.Slot) (again bool, _ error) {
+	m, err := mg.planWorker(t, from, mg.Targets())
+	for to := m.to; err == nil; {
+		m.why, m.drains = "their machine is being drained", true
+		if err = mg.migrate(ctx, m); err != nil {
+			break
+		}
+		if t = mg.Model.ByID(t.ID); t == nil || !t.HasSlot(from) || !mg.Model.IsDrained(from.Node) {
+			return false, nil
+		}
+		next := slices.MinFunc(model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment))[from], model.CompareExecutors)
+		if m, err = mg.planWithRoom(t, next, map[string][]int64{to.Node: {to.Port}}); err != nil {
+			m, err = mg.planWithRoom(t, next, mg.Targets())
+		}
+	}
+	return errors.Is(err, errBusy) || errors.Is(err, errOutdated), err
+}

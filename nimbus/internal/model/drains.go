@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The machines that operators have taken out of service.
+
+package model
+
+// Drain is the stored order to keep a machine empty.
+type Drain struct {
+	// Since is in milliseconds since 1970.
+	Since int64  `json:"since"`
+	By    string `json:"by,omitempty"`
+	// Done is set once the machine has been empty.
+	Done bool `json:"done,omitempty"`
+}
+
+// Drains holds the drains by host name or supervisor id. It is replaced, never modified.
+type Drains map[string]Drain
+
+// Covers reports whether a supervisor on a host is drained.
+func (d Drains) Covers(node, host string) bool {
+	_, byID := d[node]
+	_, byHost := d[host]
+	return byID || byHost
+}
+
+// SetDrains replaces the drains.
+func (m *Model) SetDrains(d Drains) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.drains = d
+}
+
+// Drains returns the drains.
+func (m *Model) Drains() Drains {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.drains
+}
+
+// IsDrained reports whether a supervisor must get no work.
+func (m *Model) IsDrained(node string) bool {
+	d := m.Drains()
+	return len(d) > 0 && d.Covers(node, m.HostOf(node))
+}
+
+// Holding counts the keyed states that have their primary or a replica on a supervisor.
+type Holding struct {
+	// Used counts those of running tasks, and Idle the others.
+	Used, Idle int
+	// Replicas maps the numbers of replicas that the used ones ask for to how many do so.
+	Replicas map[int]int
+}
+
+// Holdings describes where keyed states are.
+type Holdings struct {
+	// ByNode is indexed by supervisor. It and Hosts must not be changed.
+	ByNode map[string]*Holding
+	// Hosts lists the supervisors that can take replicas.
+	Hosts []string
+	// Copying is true while a state of a running task has fewer replicas than it asks for, and is getting more.
+	Copying bool
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Moving replicas off drained machines. This file does no I/O.
+
+package replication
+
+import (
+	"slices"
+
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// exodus marks the drained hosts as ones to avoid, during one round of decisions.
+type exodus struct {
+	drained func(node string) bool
+	// known is indexed by the first element of a list of hosts, because the states share a few such lists.
+	known map[*replica.Candidate]remainingHosts
+}
+
+// remainingHosts is a list of hosts with the drained ones marked, and the number of others that take replicas.
+type remainingHosts struct {
+	marked []replica.Candidate
+	others int
+}
+
+// mark returns live with the drained hosts marked, if the others suffice for a primary and this many replicas. A replica otherwise stays
+// where it is, because a drain must not cost redundancy. The receiver may be nil.
+func (e *exodus) mark(live []replica.Candidate, replicas int) []replica.Candidate {
+	if e == nil || len(live) == 0 {
+		return live
+	}
+	r, ok := e.known[&live[0]]
+	if !ok {
+		r.marked = slices.Clone(live)
+		for i, c := range live {
+			if r.marked[i].Avoided = e.drained(string(c.Peer)); !r.marked[i].Avoided && !c.Full {
+				r.others++
+			}
+		}
+		e.known[&live[0]] = r
+	}
+	if r.others <= replicas {
+		return live
+	}
+	return r.marked
+}
+
+func (rc *Controller) newExodus() *exodus {
+	if len(rc.Model.Drains()) == 0 {
+		return nil
+	}
+	return &exodus{drained: rc.Model.IsDrained, known: map[*replica.Candidate]remainingHosts{}}
+}
+
+// countHoldings counts the states of each host. used reports whether a running task has a state.
+func (s *recordSet) countHoldings(used func(*stateapi.Definition) bool) *model.Holdings {
+	all := &model.Holdings{ByNode: map[string]*model.Holding{}}
+	for _, c := range s.live {
+		if !c.Full {
+			all.Hosts = append(all.Hosts, string(c.Peer))
+		}
+	}
+	for _, k := range s.records {
+		c, inUse := k.Config, used(&k.Def)
+		lists := slices.Concat(c.Copies, c.Joining, c.Learners)
+		if !c.Opened {
+			lists = slices.Concat(lists, c.Sources, [][]replica.Peer{{c.Former}})
+		}
+		peers := append(slices.Concat(lists...), c.Owner)
+		slices.Sort(peers)
+		for _, p := range slices.Compact(peers) {
+			h := all.ByNode[string(p)]
+			if h == nil {
+				h = &model.Holding{Replicas: map[int]int{}}
+				all.ByNode[string(p)] = h
+			}
+			if inUse {
+				h.Used++
+				h.Replicas[k.Copies]++
+			} else {
+				h.Idle++
+			}
+		}
+		for i := range min(len(c.Copies), len(c.Learners), len(c.Joining)) {
+			all.Copying = all.Copying || inUse && len(c.Copies[i]) < k.Copies && len(c.Learners[i])+len(c.Joining[i]) > 0
+		}
+	}
+	return all
+}
+
+// answerHoldings gives those who wait in Holdings the outcome of the round that has just ended.
+func (rc *Controller) answerHoldings(s *recordSet) {
+	var all *model.Holdings
+	for {
+		select {
+		case answer := <-rc.holdingsWanted:
+			if all == nil {
+				all = s.countHoldings(func(d *stateapi.Definition) bool {
+					t := rc.Model.ByName(d.Topology)
+					return t != nil && t.Readable() && t.Code.Submitter() == d.Owner && t.NodeOfState(d) != ""
+				})
+			}
+			answer <- all
+		default:
+			return
+		}
+	}
+}

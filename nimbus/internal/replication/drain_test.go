@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Tests of replicas on drained machines.
+
+package replication
+
+import (
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+func TestAReplicaLeavesADrainedHostOnlyWhenItsSuccessorIsComplete(t *testing.T) {
+	t.Parallel()
+	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
+	s := newRecordSet()
+	s.load([]statestore.Record{{Word: replica.Word{Def: def, Copies: 1, Config: replica.Config{
+		Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Joining: [][]replica.Peer{nil}, Learners: [][]replica.Peer{nil},
+	}}}}, 0, time.Time{})
+	round := func(live ...replica.Peer) (onB int, c replica.Config) {
+		s.live, s.exodus = nil, &exodus{drained: func(node string) bool { return node == "b" }, known: map[*replica.Candidate]remainingHosts{}}
+		for _, p := range live {
+			s.live = append(s.live, replica.Candidate{Peer: p})
+		}
+		s.applied(s.decide(nil, func(*stateapi.Definition) (replica.Peer, replica.Redundancy, bool) {
+			return "a", replica.Redundancy{Copies: 1}, false
+		}))
+		if h := s.countHoldings(func(*stateapi.Definition) bool { return true }).ByNode["b"]; h != nil {
+			onB = h.Used
+		}
+		return onB, s.records[def.Name].Config
+	}
+	if onB, c := round("a", "b"); onB != 1 || c.Epoch != 3 {
+		t.Fatalf("without another host: %+v", c)
+	}
+	if onB, c := round("a", "b", "c"); onB != 1 || len(c.Copies[0]) != 1 || len(c.Learners[0]) != 1 {
+		t.Fatalf("while the other host learns: %+v", c)
+	}
+	k := s.records[def.Name]
+	k.Config, _ = k.Config.Reported("a", map[int][]replica.Peer{0: {"c"}})
+	k.view = replica.View{}
+	if onB, c := round("a", "b", "c"); onB != 0 || len(c.Copies[0]) != 1 {
+		t.Fatalf("when it is complete: %+v", c)
+	}
+}

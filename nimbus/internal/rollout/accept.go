@@ -1,0 +1,364 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Step 1: the checks of a new version, and storing it as the next one.
+
+package rollout
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/extension"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
+)
+
+// order is what the caller of accept knows about a new version.
+type order struct {
+	kind update.Kind
+	by   string
+	// target is the version to which a rollback returns, and failure is why the running one has failed if that is automatic.
+	target  *model.Version
+	failure string
+	// removed lists the components with keyed state that may be missing.
+	removed []string
+	dryRun  bool
+}
+
+// reasonOf returns the text of an error for people.
+func reasonOf(err error) string {
+	if invalid, ok := errors.AsType[*storm.InvalidTopologyException](err); ok {
+		return invalid.Msg
+	}
+	return err.Error()
+}
+
+// refusal makes clear that a topology is unharmed by an error, which may be nil. It leaves alone those that do not concern the new version.
+func refusal(t *model.Topology, err error) error {
+	_, denied := errors.AsType[*storm.AuthorizationException](err)
+	if err == nil || denied || errors.Is(err, cluster.ErrOutcomeUnknown) || extension.CodeOf(err) == extension.Unavailable {
+		return err
+	}
+	return apierr.Invalid("Topology %s stays as it is: %s", t.Name(), reasonOf(err))
+}
+
+// update checks and accepts a submit that replaces t, whose history is v.
+func (c *Controller) update(ctx context.Context, t *model.Topology, v *model.Versions, s Submit, dryRun bool) (_ update.Plan, err error) {
+	defer func() { err = refusal(t, err) }()
+	if err := cmp.Or(c.Intake.Authorize(ctx, t), checkRunning(t, v, update.Updated)); err != nil {
+		return update.Plan{}, err
+	}
+	conf, err := config.ParseJSON([]byte(s.Conf))
+	if err != nil {
+		return update.Plan{}, fmt.Errorf("the new conf is not valid: %w", err)
+	}
+	o := order{kind: update.Updated, by: c.Intake.Caller(ctx), removed: conf.Strings(config.GustUpdateRemoved), dryRun: dryRun}
+	if t.IsDataflow() && len(o.removed) > 0 {
+		if err := declareRemoved(conf, o.removed); err != nil {
+			return update.Plan{}, err
+		}
+		text, err := conf.JSON()
+		if err != nil {
+			return update.Plan{}, err
+		}
+		s.Conf = string(text)
+	}
+	admitted, err := c.Intake.Admit(ctx, s)
+	if err == nil && !dryRun {
+		err = c.Credentials.Obtain(ctx, admitted)
+	}
+	if err != nil {
+		return update.Plan{}, err
+	}
+	return c.accept(ctx, t, v, admitted, o)
+}
+
+// declareRemoved adds operators to those whose state a dataflow abandons.
+func declareRemoved(conf config.Conf, operators []string) error {
+	declared := conf.Strings(topology.RemovedKey)
+	all := make([]any, 0, len(declared)+len(operators))
+	for _, name := range declared {
+		all = append(all, name)
+	}
+	for _, name := range operators {
+		if slices.Contains(declared, name) {
+			continue
+		}
+		if !conf.Bool(topology.RemovableKey, false) {
+			return fmt.Errorf("the program was built with an older gust, and would not start without the operator %q; list that in its Dataflow.Removed", name)
+		}
+		all = append(all, name)
+	}
+	conf[topology.RemovedKey] = all
+	return nil
+}
+
+// rollBack checks and accepts a copy of an earlier version of t.
+func (c *Controller) rollBack(ctx context.Context, t *model.Topology, v *model.Versions, target *model.Version, o order) (update.Plan, error) {
+	if err := checkRunning(t, v, o.kind); err != nil {
+		return update.Plan{}, err
+	}
+	code, err := c.readCode(ctx, target)
+	if err != nil {
+		return update.Plan{}, err
+	}
+	if t.IsDataflow() {
+		missing := missingComponents(t.Code, code)
+		if o.kind == update.Reverted {
+			o.removed = missing // Only the failed version has written their states.
+		}
+		for _, operator := range missing {
+			if !slices.Contains(o.removed, operator) {
+				return update.Plan{}, fmt.Errorf("version %d lacks the operator %q; to delete its state, add --remove %[2]q", target.Number, operator)
+			}
+		}
+		if err := declareRemoved(code.Conf, o.removed); err != nil {
+			return update.Plan{}, err
+		}
+	}
+	delete(code.Conf, config.GustUpdateClient)
+	s, err := c.Intake.Readmit(ctx, t, code)
+	if err != nil {
+		return update.Plan{}, err
+	}
+	s.State.Base.NumWorkers, s.State.Base.ComponentExecutors = target.Workers, target.Executors
+	s.State.SetCode(s.State.Code)
+	o.target = target
+	return c.accept(ctx, t, v, s, o)
+}
+
+func (c *Controller) readCode(ctx context.Context, x *model.Version) (code *model.Code, err error) {
+	if err = c.Intake.FetchBlobs(ctx, x.ID); err == nil {
+		code, err = c.Catalog.ReadCode(ctx, x.ID)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the blobs of version %d are not readable: %w", x.Number, err)
+	}
+	return code, nil
+}
+
+// checkRunning returns why a topology with the history v cannot be replaced now.
+func checkRunning(t *model.Topology, v *model.Versions, kind update.Kind) error {
+	if x := inProgress(v); x != nil && (x.Status != update.Starting || kind == update.Updated) {
+		return fmt.Errorf("its version %d, by %s, is still %s; wait for that, or undo it with gust rollback", x.Number, x.By, x.Status)
+	}
+	return checkStatus(t)
+}
+
+func checkStatus(t *model.Topology) error {
+	switch {
+	case t.MultiSite != nil:
+		return errSites
+	case !t.Readable():
+		return fmt.Errorf("its blobs are not readable (%w); kill it and submit it again", t.Broken)
+	case t.Base.Status == storm.TopologyStatus_KILLED:
+		return errors.New("it has been killed")
+	case t.Base.Status == storm.TopologyStatus_REBALANCING:
+		return errors.New("it is being rebalanced")
+	}
+	return nil
+}
+
+var errSites = errors.New("a topology that spans sites cannot be updated in place; kill it and submit it again")
+
+// accept makes the checks that compare a submission with the running topology t, and stores it as the next version.
+func (c *Controller) accept(ctx context.Context, t *model.Topology, v *model.Versions, s *model.Submission, o order) (plan update.Plan, err error) {
+	history, next := historyOf(t, v), s.State
+	x := &model.Version{
+		Version: update.Version{
+			Number: history.Current().Number + 1, Kind: o.kind, Time: c.Now().UnixMilli(), By: o.by,
+			Client: fmt.Sprintf("%.64s", next.Code.Conf.String(config.GustUpdateClient, "")),
+		},
+		Workers: next.Base.NumWorkers, Executors: next.Base.ComponentExecutors, Blobs: model.NamedBlobs(next.Code.Conf, next.Code.User),
+		Inactive: next.Base.Status == storm.TopologyStatus_INACTIVE,
+	}
+	if x.Origin = x.Number; o.target != nil {
+		x.Origin, x.Restores = o.target.Origin, o.target.Number
+	}
+	if s.Creds != nil {
+		x.Credentials = s.Creds.Creds
+	}
+	plan = update.Plan{Topology: t.Name(), Running: history.Current().Number}
+	if plan.Warnings, x.Discards, err = c.checkStates(ctx, t, next, o); err != nil {
+		return plan, err
+	}
+	if x.Changes, err = c.compare(ctx, t, s); err != nil {
+		return plan, err
+	}
+	err = c.change(t.ID, v, func(t *model.Topology) error {
+		a, err := c.place(ctx, t, next)
+		if wanted := min(int(next.Base.NumWorkers), len(next.Executors)); err == nil && len(a.WorkerResources) < wanted && !topology.ResourceAware(c.cfg.Conf) {
+			plan.Warnings = append(plan.Warnings, fmt.Sprintf("the cluster has slots for only %d of its %d workers", len(a.WorkerResources), wanted))
+		}
+		return err
+	})
+	if err == nil && !o.dryRun {
+		x.ID, x.Status, history.Next = s.ID, update.Preparing, x
+		if o.failure != "" {
+			history.Current().Status, history.Current().Why = update.Failed, o.failure
+		}
+		err = c.store(ctx, t.ID, v, history, s)
+	}
+	plan.Next = x.Version
+	return plan, err
+}
+
+// store stores the blobs of a submission, and then the history next in the place of was.
+func (c *Controller) store(ctx context.Context, id string, was, next *model.Versions, s *model.Submission) error {
+	defer c.Model.ExpectBlobs(s.ID)()
+	batch := c.Store.Batch()
+	if err := c.Intake.StoreBlobs(ctx, s, batch); err != nil {
+		return err
+	}
+	ctx, cancel := detached(ctx)
+	defer cancel()
+	err := c.change(id, was, func(t *model.Topology) error {
+		if err := checkStatus(t); err != nil {
+			return err
+		}
+		if err := c.save(ctx, batch, next); err != nil {
+			return err
+		}
+		if failed := next.Current(); next.Next.Kind == update.Reverted {
+			c.addEvent(cluster.VersionFailed, id, fmt.Sprintf("version %d: %s", failed.Number, failed.Why))
+		}
+		c.addEvent(cluster.UpdateBegun, id, describe(next.Next))
+		return nil
+	})
+	if err != nil && !errors.Is(err, cluster.ErrOutcomeUnknown) {
+		c.Catalog.Withdraw(ctx, s.ID)
+	}
+	c.Wake()
+	return err
+}
+
+// describe names a version in an event.
+func describe(x *model.Version) string {
+	text := fmt.Sprintf("version %d", x.Number)
+	if x.Restores > 0 {
+		text += fmt.Sprintf(", a rollback to version %d", x.Restores)
+	}
+	return text + ", by " + x.By
+}
+
+// place returns the assignment that next would get now, if all supervisors concerned can take part. It is called within change.
+func (c *Controller) place(ctx context.Context, t, next *model.Topology) (*storm.Assignment, error) {
+	a, err := c.Scheduling.PlaceSuccessor(ctx, t, next)
+	if err != nil {
+		return nil, err
+	}
+	for _, node := range nodesOf(t.Assignment, a) {
+		if !c.reachable(node) {
+			return nil, unreachableError(cmp.Or(c.Model.HostOf(node), node))
+		}
+		if info := c.Model.Supervisors()[node]; info != nil && cluster.GustVersion(info) == "" {
+			return nil, fmt.Errorf("the supervisor on %s is Apache Storm's or an older gust, which cannot prepare for an update; upgrade it first", info.Hostname)
+		}
+	}
+	return a, nil
+}
+
+// unreachableError names the host of a supervisor that Nimbus needs for an update and does not hear.
+type unreachableError string
+
+func (e unreachableError) Error() string { return "the supervisor on " + string(e) + " is unreachable" }
+
+func (c *Controller) reachable(node string) bool {
+	return c.Model.Supervisors()[node] != nil && c.Detector.AcceptsWork(node, c.Now())
+}
+
+// nodesOf returns the sorted supervisors of assignments, which may be nil.
+func nodesOf(assignments ...*storm.Assignment) []string {
+	nodes := map[string]bool{}
+	for _, a := range assignments {
+		for _, slot := range model.SlotsByExecutor(a) {
+			nodes[slot.Node] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(nodes))
+}
+
+// recordsWithin is how long an update waits for a new leader to read the replica-set records.
+const recordsWithin = 10 * time.Second
+
+// checkStates refuses a version that would not find the keyed states of t, unless the order says that it need not. It returns warnings
+// about those that it leaves behind, and the components whose states it deletes. The checks of a submit have compared the numbers of tasks.
+func (c *Controller) checkStates(ctx context.Context, t, next *model.Topology, o order) (warnings, discards []string, _ error) {
+	stateful := c.Replication.StatefulComponents()
+	for began := c.Now(); stateful == nil && c.Now().Sub(began) < recordsWithin && clock.Wait(ctx, slowPoll) == nil; {
+		stateful = c.Replication.StatefulComponents()
+	}
+	switch {
+	case next.MultiSite != nil:
+		return nil, nil, errSites
+	case next.StateOwner() != t.StateOwner():
+		return nil, nil, apierr.Denied(fmt.Sprintf("topology %s and its keyed state belong to %s, and only that user can update it", t.Name(), t.StateOwner()))
+	case next.IsDataflow() != t.IsDataflow():
+		return nil, nil, errors.New("only one of the two versions is a dataflow")
+	case stateful == nil:
+		return nil, nil, extension.WithCode(extension.Unavailable, errors.New("the new leader has not read yet where keyed states are; try again"))
+	}
+	warnings = next.Code.Conf.Strings(config.GustStateWarnings)
+	missing := missingComponents(t.Code, next.Code)
+	for _, id := range o.removed {
+		if next.TaskCount(id) > 0 {
+			return nil, nil, fmt.Errorf("the component %q is declared as removed, but the new version has it", id)
+		} else if !slices.Contains(missing, id) {
+			warnings = append(warnings, fmt.Sprintf("the component %q is declared as removed, but the running version does not have it", id))
+		}
+	}
+	for _, id := range missing {
+		if t.IsDataflow() {
+			if !slices.Contains(next.Code.Conf.Strings(topology.RemovedKey), id) {
+				return nil, nil, fmt.Errorf("the operator %q is missing from the new build; keep its name, or delete its state with --remove %[1]q", id)
+			}
+			discards = append(discards, id)
+		} else if o.kind == update.Updated && stateful(t, id) && !slices.Contains(o.removed, id) {
+			return nil, nil, fmt.Errorf("the component %q has keyed state and is missing from the new version; keep its name, or leave the state behind "+
+				"with --remove %[1]q, or with -c %s=%[1]s for storm jar", id, config.GustUpdateRemoved)
+		}
+	}
+	if !t.IsDataflow() && next.Code.Conf.String(config.GustStateOnChange, "") == "drop" {
+		for _, id := range userComponents(next.Code) {
+			if stateful(t, id) && next.TaskCount(id) != t.TaskCount(id) {
+				discards = append(discards, id)
+			}
+		}
+	}
+	if len(discards) > 0 {
+		warnings = append(warnings, fmt.Sprintf("the keyed state of %s is deleted at the switch, so this version is not rolled back automatically",
+			strings.Join(discards, ", ")))
+	}
+	return warnings, discards, nil
+}
+
+// userComponents returns the sorted ids of the spouts and bolts that the user has declared, or the names of a dataflow's operators.
+func userComponents(code *model.Code) (ids []string) {
+	for _, stage := range topology.StagesOf(code.User) {
+		ids = append(ids, stage.Name)
+	}
+	if ids == nil {
+		ids = slices.AppendSeq(slices.Collect(maps.Keys(code.User.Spouts)), maps.Keys(code.User.Bolts))
+		ids = slices.DeleteFunc(ids, func(id string) bool { return id == topology.CheckpointID })
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// missingComponents returns the userComponents of old that next lacks.
+func missingComponents(old, next *model.Code) []string {
+	kept := userComponents(next)
+	return slices.DeleteFunc(userComponents(old), func(id string) bool { return slices.Contains(kept, id) })
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Step 3: the wait for the tuples of the old version.
+//
+// Go workers report when they have none left. Java workers do not, and their counters are sampled and seconds old. If the topology tracks
+// its tuples, the wait for those is therefore a multiple of its complete latency, and a tuple that takes longer is replayed by the next
+// version. Untracked tuples would be lost, so the wait then lasts until the workers' counters stand still.
+
+package rollout
+
+import (
+	"context"
+	"time"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/stats"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
+	"github.com/gust-stream/gust/tuple"
+)
+
+const (
+	// latencies is that multiple, and shortestWait is the time that a Java spout needs to notice its deactivation.
+	latencies    = 3
+	shortestWait = 200 * time.Millisecond
+	// settleTime is how long all workers must report that they are idle, because a tuple may be between two of them.
+	settleTime = 30 * time.Millisecond
+	// checkpointWait limits the wait with stateful Java bolts. They ack only at checkpoints, which are deactivated with the other spouts.
+	checkpointWait = 500 * time.Millisecond
+	// brokenWait limits the wait for a version that cannot finish its tuples anyway.
+	brokenWait = 2 * time.Second
+)
+
+// drain is the progress of that wait.
+type drain struct {
+	began time.Time
+	// limit is its longest duration. estimate is the time to allow the workers that do not report, or 0 if there is no such figure.
+	limit, estimate time.Duration
+	// acked is true if the old version has completed tuples recently.
+	acked bool
+	// counted holds the last statistics of the workers that do not report.
+	counted map[model.Slot]count
+}
+
+// count is what a worker had handled at an uptime. still is true if that was no more than in its previous statistics.
+type count struct {
+	uptime  int32
+	handled int64
+	still   bool
+}
+
+// beginDrain deactivates the spouts, if there is anything to wait for.
+func (d *driver) beginDrain(ctx context.Context, t *model.Topology, v *model.Versions) error {
+	now, err := d.Statistics.Local(ctx, t)
+	if err != nil {
+		return err
+	}
+	spouts := spoutTotals(t, now, stats.TenMinutes)
+	w := &drain{acked: spouts.Acked > 0, counted: map[model.Slot]count{}}
+	if w.acked && t.TaskCount(tuple.AckerComponent) > 0 {
+		w.estimate = shortestWait + time.Duration(latencies*spouts.CompleteMillis/float64(spouts.Acked)*float64(time.Millisecond))
+	}
+	w.limit = d.seconds(d.next, config.GustUpdateDrainSecs, int64(d.seconds(t, config.TopologyMessageTimeoutSecs, 30)/time.Second))
+	if t.Code.User.Spouts[topology.CheckpointID] != nil {
+		w.limit = min(w.limit, checkpointWait)
+	}
+	if v.Current().Status != update.Running || d.workerTrouble(t, now, time.Minute).fatal || len(t.LocalSlots()) < len(t.Executors) {
+		w.limit = min(w.limit, brokenWait)
+	}
+	return d.change(t.ID, v, func(t *model.Topology) error {
+		switch {
+		case t.IsDataflow(), t.Base.Status != storm.TopologyStatus_ACTIVE && !cluster.IsDraining(t.Base):
+			w.limit = 0
+		case !cluster.IsDraining(t.Base):
+			if err := d.Scheduling.WriteBase(ctx, t.ID, cluster.Draining(t.Base)); err != nil {
+				return err
+			}
+		}
+		w.began, d.drain = d.Now(), w
+		return nil
+	})
+}
+
+// awaitDrain returns "" once the switch may follow.
+func (d *driver) awaitDrain(ctx context.Context, t *model.Topology) (waiting string, err error) {
+	waited := d.Now().Sub(d.drain.began)
+	if waited >= d.drain.limit {
+		return "", nil
+	}
+	now, err := d.Statistics.Local(ctx, t)
+	if err != nil {
+		return "", err
+	}
+	if d.lasted("idle", d.drain.done(now, waited)) >= settleTime {
+		return "", nil
+	}
+	return "waiting for the tuples of the old version", nil
+}
+
+// done reports whether the statistics, read after waiting for some time, say that no tuple is left.
+func (w *drain) done(now *stats.Topology, waited time.Duration) bool {
+	handled := map[*stats.Worker]int64{}
+	for _, e := range now.Executors {
+		if e.Counts != nil && !stats.IsSystem(e.Component) {
+			sum := e.Counts.Sum(stats.AllTime, false)
+			handled[e.Worker] += sum.Emitted + sum.Executed
+		}
+	}
+	done := true
+	for _, worker := range now.Workers {
+		slot := model.Slot{Node: worker.Supervisor, Port: int64(worker.Port)}
+		last, seen := w.counted[slot]
+		if !seen || last.uptime != worker.Uptime {
+			last = count{uptime: worker.Uptime, handled: handled[worker], still: seen && last.handled == handled[worker]}
+			w.counted[slot] = last
+		}
+		switch {
+		case worker.Drained != nil:
+			done = done && *worker.Drained
+		case w.estimate > 0:
+			done = done && waited >= w.estimate
+		default:
+			done = done && last.still
+		}
+	}
+	return done
+}
+
+// spoutTotals adds up the user's spouts.
+func spoutTotals(t *model.Topology, now *stats.Topology, window stats.Window) (sum stats.Sum) {
+	for id, component := range now.Components(window, false) {
+		if t.Code.User.Spouts[id] != nil && id != topology.CheckpointID {
+			sum.Add(component.Sum)
+		}
+	}
+	return sum
+}

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Step 6: the verdict on a new version, and its automatic rollback.
+
+package rollout
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/stats"
+	"github.com/gust-stream/gust/thrift/extension"
+	"github.com/gust-stream/gust/thrift/monitor"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/tuple"
+)
+
+const (
+	healthPoll = 250 * time.Millisecond
+	// These are the defaults of gust.update.healthy.secs and gust.update.deadline.secs.
+	healthySecs  = 10
+	deadlineSecs = 120
+	// manyFailures is the number of failed tuples from which a version that completes none has failed before its deadline.
+	manyFailures = 100
+	// manyRollbacks is the same for the rollbacks of a dataflow. The loss of a machine causes fewer.
+	manyRollbacks = 5
+	// errorMemory is how long an error counts against a component that has done no work. It is above the longest pause between two restarts.
+	errorMemory = 40 * time.Second
+	// revertWithin is how long an automatic rollback is tried while something is in its way that usually passes.
+	revertWithin = 2 * time.Minute
+)
+
+// trouble is why a version is not healthy now. It is the zero value if there is none, and fatal if waiting will not help.
+type trouble struct {
+	why   string
+	fatal bool
+}
+
+// worse returns the trouble that matters more, or else the first.
+func worse(a, b trouble) trouble {
+	if a.why == "" || b.fatal && !a.fatal {
+		return b
+	}
+	return a
+}
+
+// judge looks at the running version once.
+func (d *driver) judge(ctx context.Context, t *model.Topology, v *model.Versions) (waiting string, err error) {
+	if t.Base.Status == storm.TopologyStatus_KILLED {
+		return "it has been killed", nil
+	}
+	now, err := d.Statistics.Local(ctx, t)
+	if err != nil {
+		return "", err
+	}
+	window, age := d.seconds(t, config.GustUpdateHealthySecs, healthySecs), d.Now().Sub(d.began)
+	found := d.workerTrouble(t, now, window)
+	if t.IsDataflow() {
+		found = worse(found, d.dataflowTrouble(now))
+	}
+	observed := d.lasted("up", found.why == "") >= window
+	if !t.IsDataflow() {
+		work, err := d.idleErrors(ctx, t, now)
+		if err != nil {
+			return "", err
+		}
+		spouts := spoutTotals(t, now, stats.AllTime)
+		work = worse(work, tupleTrouble(spouts))
+		work.fatal = work.fatal && observed // The first seconds prove nothing.
+		found = worse(found, work)
+		// Tuples that go nowhere fail only after one to two timeouts.
+		stuck := v.Current().AcksExpected && t.TaskCount(tuple.AckerComponent) > 0 && spouts.Emitted > 0 && spouts.Acked == 0
+		if found.why == "" && stuck && age < 2*d.seconds(t, config.TopologyMessageTimeoutSecs, 30)+window {
+			return "no tuple has completed yet", nil
+		}
+	}
+	switch {
+	case found.why == "" && observed:
+		return "", d.settle(ctx, t, v, update.Running, "")
+	case found.why == "":
+		return fmt.Sprintf("its workers are up, and must stay healthy for %v", window), nil
+	case found.fatal || age > d.seconds(t, config.GustUpdateDeadlineSecs, deadlineSecs):
+		return d.fail(ctx, t, v, found.why)
+	}
+	return found.why, nil
+}
+
+// workerTrouble looks at the workers and their child processes. A single death counts for the time of window.
+func (d *driver) workerTrouble(t *model.Topology, now *stats.Topology, window time.Duration) (found trouble) {
+	if !t.Readable() {
+		return trouble{why: "its blobs are not readable"}
+	}
+	if missing := len(t.Executors) - len(t.LocalSlots()); missing > 0 {
+		found.why = fmt.Sprintf("%d of its executors have no slot", missing)
+	}
+	var silent []string
+	workers := model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment))
+	for _, slot := range slices.SortedFunc(maps.Keys(workers), func(a, b model.Slot) int { return model.CompareExecutors(workers[a][0], workers[b][0]) }) {
+		host, deaths, first := t.Assignment.NodeHost[slot.Node], d.Detector.DeathsOf(t.ID, slot, d.Now()), workers[slot][0]
+		switch n := len(deaths.Times); {
+		case n > 0 && d.Now().Sub(deaths.Times[n-1]) < window:
+			found = worse(found, trouble{fmt.Sprintf("its worker on %s:%d has died: %s", host, slot.Port, deaths.Why), n >= monitor.CrashLoop})
+		case deaths.Obstacle != "":
+			found = worse(found, trouble{why: fmt.Sprintf("its worker on %s:%d cannot start: %s", host, slot.Port, deaths.Obstacle)})
+		case !d.Detector.HeardSince(t.ID, first, t.PlacedAt[first]) || !d.Detector.AcceptsWork(slot.Node, d.Now()):
+			silent = append(silent, host)
+		}
+	}
+	for _, e := range now.Executors {
+		if g := e.Counts.Gauge(); g != nil && g.Restarts > 0 {
+			found = worse(found, trouble{fmt.Sprintf("the process of %s has died: %s", e.Component, g.Why), g.Restarts >= monitor.CrashLoop})
+		}
+	}
+	if len(silent) > 0 {
+		found = worse(found, trouble{why: "no heartbeat has come from its workers on " + listOf(silent)})
+	}
+	return found
+}
+
+// idleErrors finds a component on a Go worker that reports errors and has done no work. One that is linked in restarts without its worker.
+func (d *driver) idleErrors(ctx context.Context, t *model.Topology, now *stats.Topology) (found trouble, _ error) {
+	faulty, err := d.Store.Faulty(ctx, t.ID)
+	if err != nil && !apierr.Damaged(ctx, err) {
+		return found, err
+	}
+	components := now.Components(stats.AllTime, false)
+	for _, id := range slices.Sorted(maps.Keys(faulty)) {
+		if c := components[id]; t.Code.Conf.Map(config.GustTopologyEngines)[id] == nil || c != nil && c.Emitted+c.Acked > 0 {
+			continue
+		}
+		reported, err := d.Store.Errors(ctx, t.ID, id)
+		if err != nil && !apierr.Damaged(ctx, err) {
+			return found, err
+		}
+		if len(reported) > 0 && d.Now().Sub(time.Unix(int64(reported[0].ErrorTimeSecs), 0)) < errorMemory {
+			why := fmt.Sprintf("%s has done no work, and reports: %.*s", id, monitor.LongestWhy, rootcause.Of(reported[0].Error))
+			found = worse(found, trouble{why, len(reported) >= monitor.CrashLoop})
+		}
+	}
+	return found, nil
+}
+
+// tupleTrouble looks at the spouts' totals since the start.
+func tupleTrouble(spouts stats.Sum) trouble {
+	if spouts.Failed <= spouts.Acked {
+		return trouble{}
+	}
+	return trouble{"more of its tuples fail than complete", spouts.Acked == 0 && spouts.Failed >= manyFailures}
+}
+
+// dataflowTrouble looks at the phase of each replica of a dataflow.
+func (d *driver) dataflowTrouble(now *stats.Topology) (found trouble) {
+	rollbacks := d.rollbacks
+	for _, r := range now.Dataflow(func(*stats.Worker) bool { return true }).Replicas {
+		why := strings.TrimSuffix(fmt.Sprintf("the job is %s: %s", r.Phase, r.Reason), ": ")
+		d.rollbacks = max(d.rollbacks, r.Rollbacks)
+		if r.Phase != monitor.Running && r.Phase != monitor.Ended {
+			found = worse(found, trouble{why, r.Phase == monitor.Halted || r.Rollbacks >= manyRollbacks})
+		} else if r.Rollbacks > rollbacks {
+			found = worse(found, trouble{"the job keeps rolling back to its last checkpoint", r.Rollbacks >= manyRollbacks})
+		}
+	}
+	return found
+}
+
+// settle stores the verdict on the running version.
+func (d *driver) settle(ctx context.Context, t *model.Topology, v *model.Versions, status update.Status, why string) error {
+	return d.change(t.ID, v, func(*model.Topology) error {
+		next := v.Clone()
+		x := next.Current()
+		x.Status, x.Why = status, why
+		if err := d.save(ctx, d.Store.Batch(), next); err != nil {
+			return err
+		}
+		switch {
+		case status == update.Failed:
+			d.addEvent(cluster.VersionFailed, t.ID, fmt.Sprintf("version %d: %s", x.Number, why))
+		case x.Restores > 0:
+			d.addEvent(cluster.TopologyRolledBack, t.ID, describe(x)+", is healthy")
+		default:
+			d.addEvent(cluster.TopologyUpdated, t.ID, describe(x)+", is healthy")
+		}
+		return nil
+	})
+}
+
+// fail begins the rollback of a version that has failed, or records why there is none.
+func (d *driver) fail(ctx context.Context, t *model.Topology, v *model.Versions, why string) (waiting string, err error) {
+	var kept string
+	switch x, previous := v.Current(), &v.List[max(0, len(v.List)-2)]; {
+	case x.Kind != update.Updated:
+		kept = "it is a rollback itself"
+	case !t.Code.Conf.Bool(config.GustUpdateRollback, d.cfg.Conf.Bool(config.GustUpdateRollback, true)):
+		kept = config.GustUpdateRollback + " is false"
+	case len(x.Discards) > 0:
+		kept = "it has deleted the keyed state of " + strings.Join(x.Discards, ", ")
+	case previous.Status == update.Failed:
+		kept = "the previous version had failed too"
+	default:
+		_, err = d.rollBack(ctx, t, v, previous, order{kind: update.Reverted, by: "nimbus", failure: why})
+		if err == nil || errors.Is(err, errChanged) || errors.Is(err, cluster.ErrOutcomeUnknown) || !d.Leader.Ready() {
+			return why, cmp.Or(ctx.Err(), err)
+		}
+		_, unreachable := errors.AsType[unreachableError](err)
+		passes := unreachable || t.Base.Status == storm.TopologyStatus_REBALANCING || extension.CodeOf(err) == extension.Unavailable
+		if kept = reasonOf(err); passes && d.lasted("rollback", true) < revertWithin {
+			return why + "; the rollback has to wait, because " + kept, nil
+		}
+	}
+	return "", d.settle(ctx, t, v, update.Failed, why+"; it is not rolled back, because "+kept)
+}

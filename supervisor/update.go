@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file prepares ports for the next version of a topology, and tells Nimbus when the old version's workers are gone. Nothing is
+// stored, because Nimbus repeats its call until the update has ended.
+
+package supervisor
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/supervisor/slot"
+	"github.com/gust-stream/gust/thrift/extension"
+	"github.com/gust-stream/gust/thrift/monitor"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// prepareUpdate passes each port its part of a preparation, and combines their answers.
+func (s *Supervisor) prepareUpdate(ctx context.Context, r update.Preparation) (all update.Readiness, _ error) {
+	for number, a := range r.Workers {
+		if a == nil || a.TopologyID != r.Topology || slices.Contains(a.Executors, nil) {
+			return all, extension.WithCode(extension.Invalid, fmt.Errorf("the worker for port %d is malformed", number))
+		}
+		if err := checkAssignment(a.TopologyID, &storm.Assignment{Owner: a.Owner}); err != nil {
+			return all, extension.WithCode(extension.Invalid, err)
+		}
+	}
+	ports, unsure := s.portsFor(r)
+	all.Fetching, all.Previous = unsure && len(r.Workers) > 0, unsure && r.Previous != ""
+	answers := make(chan update.Readiness, len(ports))
+	for _, p := range ports {
+		p.post(func() slot.Event {
+			answers <- p.prepareUpdate(r)
+			return nil
+		})
+	}
+	for range ports {
+		select {
+		case a := <-answers:
+			all.Fetching, all.Warming, all.Previous = all.Fetching || a.Fetching, all.Warming || a.Warming, all.Previous || a.Previous
+			all.Obstacle = max(all.Obstacle, a.Obstacle)
+		case <-ctx.Done():
+			return all, ctx.Err()
+		}
+	}
+	return all, nil
+}
+
+// portsFor returns all ports, including the configured ones that a preparation is the first to use. unsure is true if this supervisor has
+// only just started, and cannot tell yet what it runs.
+func (s *Supervisor) portsFor(r update.Preparation) (ports []*port, unsure bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.assignments[r.Previous] != nil {
+		s.askNow() // The push that removes it may have been lost.
+	}
+	if s.start == nil || !s.cleared || s.assignments == nil {
+		return nil, true
+	}
+	for number := range r.Workers {
+		if s.cfg.Enabled && slices.Contains(s.cfg.Ports, number) {
+			s.port(number)
+		}
+	}
+	return slices.Collect(maps.Values(s.ports)), false
+}
+
+// prepareUpdate runs in the port's goroutine. A port that prepares for something else counts as ready, because it would only be slower.
+func (p *port) prepareUpdate(r update.Preparation) (answer update.Readiness) {
+	for _, a := range [...]*storm.LocalAssignment{p.machine.Wanted(), p.machine.Current()} {
+		answer.Previous = answer.Previous || a != nil && a.TopologyID == r.Previous
+	}
+	had, next := p.machine.Successor(), r.Workers[p.number]
+	if p.stopping || had == nil && next == nil || had != nil && had.TopologyID != r.Topology {
+		return answer
+	}
+	p.step(slot.Succession{Assignment: next})
+	if p.machine.Successor() == nil {
+		return answer
+	}
+	if had == nil {
+		p.log.Info("preparing for the next version of a topology", zap.String("topology_id", r.Topology))
+	}
+	p.successorUntil = time.Now().Add(update.Lease)
+	standby, readiness := p.standbys[p.machine.Twin()], p.machine.Readiness()
+	answer.Fetching, answer.Warming = readiness == slot.Unready, readiness == slot.Twinning && (standby == nil || !standby.warm.Load())
+	answer.Obstacle = fmt.Sprintf("%.*s", monitor.LongestObstacle, p.machine.SuccessorObstacle())
+	return answer
+}
+
+// expireSuccessor discards what the port has prepared for an update of which Nimbus no longer speaks.
+func (p *port) expireSuccessor() {
+	if p.machine.Successor() != nil && time.Now().After(p.successorUntil) {
+		p.step(slot.Succession{})
+	}
+}

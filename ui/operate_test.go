@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file asks the routes for versions and drains.
+
+package ui
+
+import (
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/nimbus/nimbustest"
+)
+
+func TestVersionsAndDrains(t *testing.T) {
+	t.Parallel()
+	site, id := withWords(t, nil)
+	b := serveSite(t, site, nil, func(cfg *Config, _ *Deps) { cfg.GustVersion = "9.9" })
+	b.expect(http.StatusOK, `"current":1`, "GET topology/"+id+"/versions")
+	b.expect(http.StatusNotFound, "", "GET topology/none-1-1/versions")
+	b.expect(http.StatusNotFound, "no earlier version", "POST topology/"+id+"/rollback")
+	b.expect(http.StatusForbidden, "csrfToken", "POST machines/drain", "Origin", "http://other.example")
+	drain := func(status int, says, body string) {
+		t.Helper()
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+b.listener.Addr().String()+"/api/v1/machines/drain", strings.NewReader(body))
+		must(t, err)
+		r.Close = true
+		answer, err := (&http.Client{Timeout: nimbustest.Limit}).Do(r)
+		must(t, err)
+		text, err := io.ReadAll(answer.Body)
+		if must(t, err, answer.Body.Close()); answer.StatusCode != status || !strings.Contains(string(text), says) {
+			t.Errorf("%s: %s %s", body, answer.Status, text)
+		}
+	}
+	drain(http.StatusBadRequest, "want a body", `{}`)
+	drain(http.StatusNotFound, "no running supervisor", `{"host": "s2"}`)
+	drain(http.StatusConflict, "free slot", `{"host": "s1"}`)
+	drain(http.StatusOK, `"stuck":true`, `{"host": "s1", "force": true}`)
+	b.expect(http.StatusOK, `"host":"s1"`, "GET machines")
+	drain(http.StatusOK, `"host":"s1"`, `{"host": "s1", "undo": true}`)
+	b.expect(http.StatusOK, `{"drains":[],"supervisor_versions":{},"ui_version":"9.9"}`, "GET machines")
+}

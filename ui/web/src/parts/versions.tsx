@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The versions of a topology, and the rollback to one of them.
+
+import { act, api, useApi } from "../api";
+import { moment, type Tone } from "../format";
+import type { Version, Versions } from "../types";
+import { Loaded, Pill } from "./basics";
+import { Action } from "./dialog";
+import { number, Table, text } from "./table";
+
+const tones: Record<string, Tone> = { running: "good", replaced: "plain", failed: "bad", abandoned: "bad" };
+
+export function VersionTable({ id }: { id: string }) {
+  const action = (h: Versions, v: Version) => {
+    const run = (to?: number) => act(api`topology/${id}/rollback`, { to });
+    if (v.number < h.current) {
+      return (
+        <Action label="Roll back" danger question={`Return ${h.topology} to version ${v.number}?`} done="The rollback has begun." run={() => run(v.number)}>
+          <p>Its code and configuration replace the running version, under a new id. Keyed state is not rolled back.</p>
+        </Action>
+      );
+    }
+    return (
+      v.number > h.current &&
+      v.kind === "update" &&
+      v.status !== "abandoned" && (
+        <Action label="Cancel update" question={`Cancel the update of ${h.topology}?`} done="The update is cancelled." run={() => run()}>
+          <p>Version {h.current} keeps running.</p>
+        </Action>
+      )
+    );
+  };
+  return (
+    <Loaded answer={useApi<Versions>(api`topology/${id}/versions`)}>
+      {(h) => (
+        <Table<Version>
+          title="Versions"
+          rows={[...h.versions].reverse()}
+          columns={[
+            number("Version", (v) => v.number),
+            text("Status", (v) => v.status, { show: (v) => <Pill tone={tones[v.status] ?? "warn"}>{v.status}</Pill> }),
+            text("Time", (v) => v.time, { show: (v) => moment(v.time) }),
+            text("By", (v) => v.by, { optional: true }),
+            text("Kind", (v) => (v.restores ? `${v.kind} to ${v.restores}` : v.kind)),
+            text("Changes", (v) => v.changes?.join("; "), { kind: "prose", optional: true, show: (v) => v.changes?.map((change) => <div>{change}</div>) }),
+            text("Reason", (v) => v.why, { kind: "prose", optional: true }),
+            h.versions.length > 1 && text("Actions", () => "", { show: (v) => action(h, v) }),
+          ]}
+        />
+      )}
+    </Loaded>
+  );
+}
