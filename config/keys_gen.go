@@ -1660,7 +1660,7 @@ var idleGroups = []idleGroup{
 		SupervisorWorkerVersionLogwriterMap,
 		TopologyWorkerLogwriterChildopts,
 	}},
-	{reason: "gust's web UI does not divide its tables into pages", keys: []string{
+	{reason: "gust's web UI always shows 50 rows on a page", keys: []string{
 		UiPagination,
 	}},
 	{reason: "Storm 2 does not use this key either", keys: []string{

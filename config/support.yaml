@@ -623,7 +623,7 @@ without_effect:
     keys:
       - supervisor.worker.version.logwriter.map
       - topology.worker.logwriter.childopts
-  - reason: gust's web UI does not divide its tables into pages
+  - reason: gust's web UI always shows 50 rows on a page
     keys:
       - ui.pagination
   - reason: Storm 2 does not use this key either
