@@ -81,7 +81,7 @@ func (s *Site) WriteConfOf(daemon string) error {
 	return nil
 }
 
-// FastPath is the line that turns the Java fast path on. Every site has it if the variable GUST_TEST_FAST_PATH is set.
+// FastPath is the line that turns the Java fast path on. Every site with gust's Nimbus has it if the variable GUST_TEST_FAST_PATH is set.
 const FastPath = "gust.worker.java.fast: true"
 
 // lines returns the launcher's own entries of a daemon's storm.yaml.
@@ -103,7 +103,7 @@ func (s *Site) lines(daemon string) []string {
 		lines = append(lines, "supervisor.slots.ports: "+strings.ReplaceAll(fmt.Sprint(s.SlotPorts(daemon)), " ", ", "),
 			fmt.Sprint("supervisor.thrift.port: ", s.SupervisorPort(daemon)))
 	}
-	if os.Getenv("GUST_TEST_FAST_PATH") != "" {
+	if os.Getenv("GUST_TEST_FAST_PATH") != "" && !s.Stock[Nimbus] {
 		lines = append(lines, FastPath)
 	}
 	if s.underTest { // by default, a Java bolt polls a thousand times after each tuple before it sleeps
