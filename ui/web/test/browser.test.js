@@ -506,7 +506,8 @@ test("a Nimbus that is slow, dead or Storm's is told, and the page comes back", 
   await see("The UI server does not answer.");
   await cluster.ui(port);
   await live();
-  await confirm("Debug"); // with the new server's token
+  await confirm("Deactivate"); // with the new server's token
+  await confirm("Activate");
 
   // Package ui tests that it answers so for Storm's Nimbus and for an older gust's.
   await page.route(/\/(overview|flow|history|live)$/, (route) => route.fulfill({ status: 501, json: { errorMessage: "too old" } }));
