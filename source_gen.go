@@ -15,13 +15,13 @@ import "embed"
 //go:embed dataflow/dataflowtest/*[^t].go dataflow/dataflowtest/input.go dataflow/dataflowtest/output.go
 //go:embed dataflow/files/*[^t].go dataflow/files/list.go dataflow/files/text.go
 //go:embed dataflow/internal/ambient/*[^t].go dataflow/internal/ambient/ambient.go
-//go:embed dataflow/internal/codec/*[^t].go dataflow/internal/codec/list.go
+//go:embed dataflow/internal/codec/*[^t].go dataflow/internal/codec/convert.go dataflow/internal/codec/list.go
 //go:embed dataflow/internal/each/*[^t].go
-//go:embed dataflow/internal/engine/*[^t].go dataflow/internal/engine/attempt.go dataflow/internal/engine/checkpoint.go dataflow/internal/engine/host.go dataflow/internal/engine/inherit.go dataflow/internal/engine/layout.go
+//go:embed dataflow/internal/engine/*[^t].go dataflow/internal/engine/attempt.go dataflow/internal/engine/checkpoint.go dataflow/internal/engine/convert.go dataflow/internal/engine/host.go dataflow/internal/engine/inherit.go dataflow/internal/engine/layout.go
 //go:embed dataflow/internal/eventtime/*[^t].go
 //go:embed dataflow/internal/graph/*[^t].go
 //go:embed dataflow/internal/host/*[^t].go dataflow/internal/host/layout.go dataflow/internal/host/report.go dataflow/internal/host/slot.go
-//go:embed dataflow/internal/keyed/*[^t].go dataflow/internal/keyed/keytext.go dataflow/internal/keyed/layout.go
+//go:embed dataflow/internal/keyed/*[^t].go dataflow/internal/keyed/convert.go dataflow/internal/keyed/keytext.go dataflow/internal/keyed/layout.go
 //go:embed dataflow/internal/mesh/*[^t].go dataflow/internal/mesh/connect.go
 //go:embed dataflow/internal/progress/*[^t].go
 //go:embed dataflow/internal/recovery/*[^t].go
@@ -48,6 +48,7 @@ import "embed"
 //go:embed internal/format/rescaleproto/*[^t].go
 //go:embed internal/format/spelling/*[^t].go
 //go:embed internal/format/statettl/*[^t].go
+//go:embed internal/format/statetype/*[^t].go
 //go:embed internal/format/stormversion/*[^t].go
 //go:embed internal/format/textfile/*[^t].go
 //go:embed internal/format/yamlfile/*[^t].go internal/format/yamlfile/text.go

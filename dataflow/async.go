@@ -10,6 +10,7 @@ package dataflow
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"time"
 
 	"github.com/gust-stream/gust/dataflow/internal/graph"
@@ -18,11 +19,11 @@ import (
 // MapAsync is like [Map] for a function that waits for another system. Each task runs up to limit calls at once, and passes on the results
 // in the order of its records. A checkpoint waits for the calls that are running.
 //
-// A call that returns an error, or that has not returned after timeout, makes the job roll back. To carry on instead, let call use a shorter
-// deadline of its own and return a substitute.
+// A call that returns an error, or that has not returned after timeout, makes the job roll back. [Stream.Retry] repeats it first, and
+// [Failed] sets its record aside instead.
 func MapAsync[T, U any](s Stream[T], limit int, timeout time.Duration, call func(ctx context.Context, value T) (U, error)) Stream[U] {
 	n := addStateless(s, "MapAsync")
-	n.blocking = true
+	n.blocking, n.fallible, n.retries = true, reflect.TypeFor[T](), &Retries{Attempts: 1}
 	n.require(call != nil, "function")
 	n.refuseReplicas("it calls another system, whose answers can change")
 	if limit < 1 {
@@ -33,7 +34,8 @@ func MapAsync[T, U any](s Stream[T], limit int, timeout time.Duration, call func
 	}
 	var out Stream[U]
 	fuse(n, s, func(t *task) graph.Consumer[T] {
-		c := &caller[T, U]{name: n.name, limit: limit, timeout: timeout, call: call, wake: t.Wake, emit: emitter(t, out)}
+		c := &caller[T, U]{limit: limit, timeout: timeout, call: call, wake: t.Wake, emit: emitter(t, out)}
+		c.retries, c.failures = n.retries, newFailures[T](t, n)
 		t.helpers, t.slow = append(t.helpers, c), true
 		return c.consume
 	})
@@ -42,10 +44,11 @@ func MapAsync[T, U any](s Stream[T], limit int, timeout time.Duration, call func
 }
 
 type caller[T, U any] struct {
-	name       string
 	limit      int
 	timeout    time.Duration
 	call       func(context.Context, T) (U, error)
+	retries    *Retries
+	failures   *failures[T]
 	wake       func()
 	emit       graph.Consumer[U]
 	background background
@@ -56,11 +59,10 @@ type caller[T, U any] struct {
 type pendingCall[T, U any] struct {
 	value T
 	time  int64
-	// over is closed when the call has returned, has timed out or was interrupted. returned is closed before it in the first case only.
-	over     <-chan struct{}
-	returned chan struct{}
-	result   U
-	err      error
+	// over is closed when the last attempt has returned, has timed out or was interrupted.
+	over   chan struct{}
+	result U
+	err    error
 }
 
 func (c *caller[T, U]) open(ctx context.Context) error {
@@ -84,23 +86,37 @@ func (c *caller[T, U]) consume(values []T, times []int64) error {
 }
 
 func (c *caller[T, U]) start(value T, t int64) {
-	ctx, cancel := context.WithTimeout(c.background.ctx, c.timeout)
-	context.AfterFunc(ctx, c.wake)
-	p := &pendingCall[T, U]{value: value, time: t, over: ctx.Done(), returned: make(chan struct{})}
+	p := &pendingCall[T, U]{value: value, time: t, over: make(chan struct{})}
 	c.queue = append(c.queue, p)
-	go func() {
-		defer cancel()
-		defer close(p.returned)
-		defer blame(c.name, []T{value}, new(int), &p.err)
-		var err error
-		if p.result, err = c.call(ctx, value); err != nil {
-			p.err = c.failure(value, err)
-		}
-	}()
+	go func(ctx context.Context) {
+		defer c.wake()
+		defer close(p.over)
+		defer c.failures.rescue(&p.value, &p.err)
+		p.err = c.retries.repeat(ctx, func() (err error) {
+			p.result, err = c.attempt(ctx, value)
+			return err
+		})
+	}(c.background.ctx)
 }
 
-func (c *caller[T, U]) failure(value T, err error) error {
-	return fmt.Errorf("operator %q, on the record %s: %w", c.name, abbreviate(fmt.Sprintf("%+v", value)), err)
+// attempt makes one call, and returns when it has timed out or was interrupted even if it ignores its context.
+func (c *caller[T, U]) attempt(ctx context.Context, value T) (none U, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	var result U
+	var err error
+	returned := make(chan struct{})
+	go func() {
+		defer close(returned)
+		defer c.failures.rescue(&value, &err)
+		result, err = c.call(ctx, value)
+	}()
+	select {
+	case <-returned:
+		return result, err
+	case <-ctx.Done():
+		return none, fmt.Errorf("the call did not return within %v: %w", c.timeout, context.DeadlineExceeded)
+	}
 }
 
 func (c *caller[T, U]) release(all bool) error {
@@ -118,15 +134,19 @@ func (c *caller[T, U]) shorten(length int) error {
 		switch {
 		case c.background.ctx.Err() != nil:
 			return c.background.ctx.Err()
-		case !isClosed(p.returned):
-			return c.failure(p.value, fmt.Errorf("the call did not return within %v: %w", c.timeout, context.DeadlineExceeded))
-		case p.err != nil:
-			return p.err
+		case p.err == nil:
+			c.results.add(&p.result, p.time)
+		default:
+			if err := c.failures.add(p.value, p.time, p.err); err != nil {
+				return err
+			}
 		}
-		c.results.add(&p.result, p.time)
 		c.queue[0], c.queue = nil, c.queue[1:]
 	}
-	return c.results.drain(c.emit)
+	if err := c.results.drain(c.emit); err != nil {
+		return err
+	}
+	return c.failures.flush()
 }
 
 func isClosed(c <-chan struct{}) bool {

@@ -85,6 +85,7 @@ func (df *Dataflow) layOut(g *graph.Graph, heads []*node, first *node) {
 	spec := first.stage
 	stage := graph.Stage{
 		Name: first.name, Kind: spec.kind, Tasks: spec.tasks, StateType: spec.stateType, Guarantee: spec.guarantee, Timed: first.timed, Rescale: spec.rescale,
+		Convert: spec.converter(), Migrations: spec.signatures(),
 	}
 	if stage.Tasks == 0 {
 		stage.Tasks = df.KeyGroups

@@ -42,6 +42,8 @@ func From[T any](df *Dataflow, name string, source Source[T], options ...Option)
 	if info.AtLeastOnce {
 		n.stage.guarantee = atLeastOnce
 		n.refuseReplicas("it cannot replay its records exactly")
+	} else {
+		n.stage.rescale = rescaleSource
 	}
 	if info.Discover > 0 {
 		n.refuseReplicas("it discovers splits while it runs, and each replica would find them at a different moment")

@@ -61,7 +61,7 @@ func readKeyed[K comparable, T any](b *keyedBuilder[K], s KeyedStream[K, T], in 
 	df := s.stream.node().df
 	b.checks.require(s.key != nil, fmt.Sprintf("key function for %T", *new(T)))
 	b.spec.inputs = append(b.spec.inputs, inputOf(s.stream, exchange[T]{
-		round: in.Round, decode: in.Decode, stragglers: in.Stragglers,
+		round: in.Round, decode: in.Decode, stragglers: in.Stragglers, admits: in.Admits,
 		newSender: func(t *task, edge int) graph.Sender[T] {
 			return in.NewSender(t, edge, t.receivers(edge), !df.DisableCombiner)
 		},
@@ -71,7 +71,7 @@ func readKeyed[K comparable, T any](b *keyedBuilder[K], s KeyedStream[K, T], in 
 // finishKeyed adds the operator, and returns its main output.
 func finishKeyed[K comparable, O any](b *keyedBuilder[K], stateType string, create func(t *task, out graph.Consumer[O]) keyed.Operator) Stream[O] {
 	var out Stream[O]
-	b.spec.stateType, b.spec.rescale = stateType, b.stage.Rescaler
+	b.spec.stateType, b.spec.rescale, b.spec.convert = stateType, b.stage.Rescaler, b.stage.Convert
 	b.spec.newHead = func(t *task) head { return create(t, emitter(t, out)) }
 	n := addKeyed(b.spec)
 	n.fail(b.stage.Err())

@@ -15,8 +15,10 @@ import (
 	"runtime"
 	"slices"
 
+	"github.com/gust-stream/gust/dataflow/internal/codec"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
+	"github.com/gust-stream/gust/internal/format/statetype"
 )
 
 // node is one operator.
@@ -39,6 +41,11 @@ type node struct {
 	localOnly string
 	// connector is the Source or the Sink, if the operator is one.
 	connector any
+	// fallible is the type of the operator's records if it can have the side output Failed, and failed is that output once it was asked for.
+	fallible reflect.Type
+	failed   *outlet
+	// retries is nil unless the operator is a MapAsync.
+	retries *Retries
 }
 
 // fail records a mistake, which Build reports with the operator's name. It ignores nil.
@@ -104,6 +111,9 @@ type stageSpec struct {
 	newHead func(t *task) head
 	// rescale is that of graph.Stage.
 	rescale func(from, to int) graph.Rescaler
+	// convert is nil unless the types in the state can change. migrations has the user's functions for that.
+	convert    func(stored []*statetype.Type, migrations []codec.Migration) (graph.Conversion, error)
+	migrations []codec.Migration
 }
 
 // exchange describes how records of type T reach an operator that has state.
@@ -111,8 +121,9 @@ type exchange[T any] struct {
 	// round and decode are those of graph.Edge.
 	round  func(progress.Ranges) progress.Ranges
 	decode func(data []byte) (graph.Batch, error)
-	// stragglers is that of keyed.Input.
+	// stragglers and admits are those of keyed.Input.
 	stragglers func(t int64, finished progress.Ranges) []int64
+	admits     func(t int64, finished progress.Ranges) bool
 	// newSender creates the end of an edge in the sending task t. t.receivers(edge) is the number of tasks at the other end.
 	newSender func(t *task, edge int) graph.Sender[T]
 }
@@ -122,13 +133,14 @@ type input struct {
 	from    *outlet
 	round   func(progress.Ranges) progress.Ranges
 	decode  func(data []byte) (graph.Batch, error)
+	admits  func(t int64, finished progress.Ranges) bool
 	connect func(t *task, edge int) any
 }
 
 // inputOf describes an input that reads s.
 func inputOf[T any](s Stream[T], e exchange[T]) input {
 	s.node()
-	return input{from: s.out, round: e.round, decode: e.decode, connect: func(t *task, edge int) any {
+	return input{from: s.out, round: e.round, decode: e.decode, admits: e.admits, connect: func(t *task, edge int) any {
 		sender := e.newSender(t, edge)
 		t.senders[edge], t.stragglers[edge] = sender, e.stragglers
 		return graph.Consumer[T](func(values []T, times []int64) error {

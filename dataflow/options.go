@@ -33,7 +33,8 @@ const Unordered time.Duration = math.MaxInt64
 // maxTasks limits the number of tasks of one operator.
 const maxTasks = 4096
 
-// Tasks sets the number of tasks of a source or a sink. It cannot change after the first submit.
+// Tasks sets the number of tasks of a source or a sink. A new number needs an update or a rescale of the state, and is refused for a
+// source that is at least once.
 func Tasks(count int) Option {
 	return Option{"Tasks", func(n *node, o *options) {
 		if count < 1 {

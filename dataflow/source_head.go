@@ -85,8 +85,8 @@ type splitState[T any] struct {
 func newSourceHead[T any](t *task, spec *sourceSpec[T]) *sourceHead[T] {
 	main := spec.out.out
 	h := &sourceHead[T]{sourceSpec: spec, task: t, timed: main.timed, emit: emitter(t, spec.out), splits: map[string]*splitState[T]{}}
-	if main.late == nil || spec.lateByWindow {
-		h.findEdges(main)
+	if h.findEdges(main); main.late != nil && !spec.lateByWindow && h.admits == nil {
+		h.keyedEdges, h.sinkEdges = nil, nil
 	}
 	if main.late != nil {
 		h.emitLate = emitter(t, Stream[T]{main.late})

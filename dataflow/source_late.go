@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/dataflow/internal/graph"
+	"github.com/gust-stream/gust/dataflow/internal/progress"
 )
 
 // warnEvery is the least time between two warnings of one split's dropped records, and between two reports of one task.
@@ -24,6 +25,8 @@ const warnEvery = 30 * time.Second
 type lateness struct {
 	// keyedEdges and sinkEdges are those that the main output leads to. They are empty if the bound alone decides what is late.
 	keyedEdges, sinkEdges []int
+	// admits has the keyed.Input.Admits of each keyed edge that has one.
+	admits map[int]func(t int64, finished progress.Ranges) bool
 	// reportError, if not nil, shows an error as a problem of the stage. reportAt is the earliest time for the next one.
 	reportError func(error)
 	reportAt    time.Time
@@ -40,6 +43,12 @@ func (h *sourceHead[T]) findEdges(from *outlet) {
 			h.sinkEdges = append(h.sinkEdges, h.task.edges[r])
 		default:
 			h.keyedEdges = append(h.keyedEdges, h.task.edges[r])
+			if r.input.admits != nil {
+				if h.admits == nil {
+					h.admits = map[int]func(int64, progress.Ranges) bool{}
+				}
+				h.admits[h.task.edges[r]] = r.input.admits
+			}
 		}
 	}
 }
@@ -51,6 +60,9 @@ func (h *sourceHead[T]) closedEdges(s *splitState[T], t int64) (closed []int) {
 	}
 	finished := s.clock.Finished()
 	for _, edge := range h.keyedEdges {
+		if admits := h.admits[edge]; admits != nil && admits(t, finished) {
+			continue
+		}
 		if round := h.task.graph.Edges[edge].Round; round == nil || round(finished).Contains(t) {
 			closed = append(closed, edge)
 		}

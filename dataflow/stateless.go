@@ -15,34 +15,41 @@ import (
 func Map[T, U any](s Stream[T], f func(T) U) Stream[U] {
 	n := addStateless(s, "Map")
 	n.require(f != nil, "function")
-	return transform(n, s, func(*task) func([]T, []U) error {
-		return func(values []T, results []U) error { return applyEach(n.name, f, values, results) }
+	var out Stream[U]
+	compute := func(values []T, results []U) error { return applyEach(n.name, f, values, results) }
+	fuseFallible(n, s, &out, func(t *task) graph.Consumer[T] { return transformer(compute, emitter(t, out)) }, func(value T, emit func(U)) error {
+		emit(f(value))
+		return nil
 	})
+	out = outputOf[U](n)
+	return out
 }
 
 // transform connects an operator that has one result for each record. create returns the function that computes them for one task.
 func transform[T, U any](n *node, s Stream[T], create func(t *task) func(values []T, results []U) error) Stream[U] {
 	var out Stream[U]
-	fuse(n, s, func(t *task) graph.Consumer[T] {
-		compute, emit, length := create(t), emitter(t, out), batchLength[U]()
-		var results []U
-		return func(values []T, times []int64) error {
-			for len(values) > 0 {
-				count := min(len(values), length)
-				results = slices.Grow(results[:0], count)[:count]
-				if err := compute(values[:count], results); err != nil {
-					return err
-				}
-				if err := emit(results, times[:count]); err != nil {
-					return err
-				}
-				values, times = values[count:], times[count:]
-			}
-			return nil
-		}
-	})
+	fuse(n, s, func(t *task) graph.Consumer[T] { return transformer(create(t), emitter(t, out)) })
 	out = outputOf[U](n)
 	return out
+}
+
+func transformer[T, U any](compute func(values []T, results []U) error, emit graph.Consumer[U]) graph.Consumer[T] {
+	length := batchLength[U]()
+	var results []U
+	return func(values []T, times []int64) error {
+		for len(values) > 0 {
+			count := min(len(values), length)
+			results = slices.Grow(results[:0], count)[:count]
+			if err := compute(values[:count], results); err != nil {
+				return err
+			}
+			if err := emit(results, times[:count]); err != nil {
+				return err
+			}
+			values, times = values[count:], times[count:]
+		}
+		return nil
+	}
 }
 
 // records is a buffer of records with their event times.
@@ -67,7 +74,7 @@ func Filter[T any](s Stream[T], keep func(T) bool) Stream[T] {
 	n := addStateless(s, "Filter")
 	n.require(keep != nil, "function")
 	var out Stream[T]
-	fuse(n, s, func(t *task) graph.Consumer[T] {
+	fuseFallible(n, s, &out, func(t *task) graph.Consumer[T] {
 		emit, d := emitter(t, out), &divider[T]{name: n.name, test: keep}
 		return func(values []T, times []int64) error {
 			if err := d.judge(values); err != nil {
@@ -75,6 +82,11 @@ func Filter[T any](s Stream[T], keep func(T) bool) Stream[T] {
 			}
 			return d.pass(true, values, times, emit)
 		}
+	}, func(value T, emit func(T)) error {
+		if keep(value) {
+			emit(value)
+		}
+		return nil
 	})
 	out = outputOf[T](n)
 	return out
@@ -152,7 +164,7 @@ func FlatMap[T, U any](s Stream[T], f func(value T, emit func(U))) Stream[U] {
 	n := addStateless(s, "FlatMap")
 	n.require(f != nil, "function")
 	var out Stream[U]
-	fuse(n, s, func(t *task) graph.Consumer[T] {
+	fuseFallible(n, s, &out, func(t *task) graph.Consumer[T] {
 		m := &flatMapper[T, U]{name: n.name, f: f, next: emitter(t, out), length: batchLength[U]()}
 		m.emit = m.add
 		return func(values []T, times []int64) error {
@@ -161,6 +173,9 @@ func FlatMap[T, U any](s Stream[T], f func(value T, emit func(U))) Stream[U] {
 			}
 			return m.results.drain(m.next)
 		}
+	}, func(value T, emit func(U)) error {
+		f(value, emit)
+		return nil
 	})
 	out = outputOf[U](n)
 	return out

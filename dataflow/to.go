@@ -67,10 +67,12 @@ func To[T any](s Stream[T], name string, sink Sink[T], options ...Option) {
 	if info.Transactional || info.Idempotent {
 		n.stage.guarantee = exactlyOnce
 	}
+	n.stage.rescale = rescaleSink
 	n.stage.newHead = func(t *task) head { return &sinkHead[T]{task: t, sink: sink, transactional: info.Transactional} }
 }
 
 type sinkHead[T any] struct {
+	retirement
 	task          *task
 	sink          Sink[T]
 	transactional bool
@@ -110,6 +112,9 @@ func (h *sinkHead[T]) Open(ctx context.Context) error {
 		task.JobID, task.Copied = h.current.job, task.Restored && h.current.job != h.saved.job
 		if c, ok := h.task.Context.(graph.Confirmer); ok {
 			task.Confirm = c.Confirm
+		}
+		if err := h.settleRetired(ctx, task); err != nil {
+			return err
 		}
 	}
 	writer, err := h.sink.Open(ctx, task, handle)
@@ -159,6 +164,7 @@ func (h *sinkHead[T]) Snapshot(checkpoint int64, changes *stateapi.Batch) error 
 		h.current.put(changes)
 		h.saved = h.current
 	}
+	h.deleteRetired(changes)
 	handle, err := h.transactions.Prepare(checkpoint)
 	switch {
 	case err != nil:
@@ -173,6 +179,7 @@ func (h *sinkHead[T]) Snapshot(checkpoint int64, changes *stateapi.Batch) error 
 }
 
 func (h *sinkHead[T]) Committed(int64) error {
+	h.forgetRetired(h.task.Log())
 	handle := h.prepared
 	if h.prepared = nil; len(handle) == 0 {
 		return nil

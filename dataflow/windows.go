@@ -17,6 +17,9 @@ type Windows struct {
 	size, slide, offset time.Duration
 	// sessions says that size is the gap.
 	sessions bool
+	// Calendar windows have a number of days or of months, and no size.
+	location     *time.Location
+	days, months int
 }
 
 // Tumbling returns windows that follow each other without overlap. They start at the multiples of size since the Unix epoch. Each fires as
@@ -31,15 +34,18 @@ func Sliding(size, slide time.Duration) Windows { return Windows{size: size, sli
 // the last. It fires when all event time up to and including its end is complete.
 func Sessions(gap time.Duration) Windows { return Windows{size: gap, sessions: true} }
 
-// Offset returns tumbling or sliding windows that start d later. For example, days in the time zone UTC+8 are
-// Tumbling(24 * time.Hour).Offset(-8 * time.Hour).
+// Offset returns windows that start d later. For example, Tumbling(time.Hour).Offset(30 * time.Minute) starts one at half past each hour.
+// Sessions cannot have an offset.
 func (w Windows) Offset(d time.Duration) Windows {
 	w.offset += d
 	return w
 }
 
-// shape checks tumbling or sliding windows.
+// shape checks windows other than sessions.
 func (b *keyedBuilder[K]) shape(w Windows) keyed.Shape {
+	if w.days != 0 || w.months != 0 {
+		return b.calendar(w)
+	}
 	size := b.positiveMillis("window size", w.size)
 	slide := size
 	if w.slide != w.size {

@@ -12,4 +12,6 @@ const (
 	LabelKey = "\x00\xfflabel"
 	// MaxLabel limits the length of that value, in bytes.
 	MaxLabel = 200
+	// LabelCut follows the part of a longer description that fits.
+	LabelCut = "... (hash "
 )

@@ -24,6 +24,9 @@ const (
 	ReplicaKey = "gust.dataflow.replica"
 	// StateLabelKey, in a component's conf, describes the type of the stage's state.
 	StateLabelKey = "gust.dataflow.state.label"
+	// StateTypesKey, in the conf of a component that can convert the state of an earlier build, has a line with the whole description of its
+	// state, and then two with the types of each migration function.
+	StateTypesKey = "gust.dataflow.state.types"
 	// OperatorsKey, in a component's conf, lists the operators of the stage.
 	OperatorsKey = "gust.dataflow.operators"
 	// GuaranteeKey, in a component's conf, is "exactly once" or "at least once" for a source or a sink, and otherwise empty.
@@ -52,6 +55,8 @@ type Stage struct {
 	// Tasks is the number of tasks that the program has declared. Each has an executor and a keyed state of its own.
 	Tasks      int32
 	StateLabel string
+	// StateTypes is the value of StateTypesKey.
+	StateTypes string
 }
 
 // StageComponent returns the id of the component that runs a replica of a stage. The first replica has the stage's own name, so it
@@ -74,6 +79,7 @@ func StagesOf(t *storm.StormTopology) []Stage {
 		if name := own.String(StageKey, ""); name != "" {
 			stages = append(stages, Stage{
 				Component: c.id, Name: name, Replica: int(own.Int(ReplicaKey, 0)), Tasks: c.executors(), StateLabel: own.String(StateLabelKey, ""),
+				StateTypes: own.String(StateTypesKey, ""),
 			})
 		}
 	}

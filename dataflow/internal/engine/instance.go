@@ -139,6 +139,9 @@ func (v *view) Get(dst, key []byte) ([]byte, bool, error) {
 	if v.task.hidden {
 		return dst, false, nil
 	}
+	if value, ok := v.task.converted[string(key)]; ok {
+		return append(dst, value...), true, nil
+	}
 	return v.task.store.Get(dst, key)
 }
 
@@ -149,6 +152,9 @@ func (v *view) Each(visit func(key, value []byte) error) error {
 	return v.task.store.Each(func(key, value []byte) error {
 		if len(key) > 0 && key[0] == 0 {
 			return nil
+		}
+		if converted, ok := v.task.converted[string(key)]; ok {
+			value = converted
 		}
 		return visit(key, value)
 	})

@@ -2,7 +2,7 @@
 
 package engine
 
-// This file rewrites the engine's own records when a dataflow's number of key groups changes.
+// This file rewrites the engine's own records when the number of a stage's tasks changes. The values of such a stage are converted too.
 //
 // Every task stores the build that wrote its checkpoint, and a recovery may read it from any of them. The record is therefore rewritten in
 // all stages, also in those whose tasks stay as they are. The new tasks of a stage all get the records of its first old task.
@@ -28,7 +28,7 @@ func NewRescaler(g *graph.Graph, stage string, from, to int) (graph.Rescaler, er
 	case i < 0 || g.Stages[i].Tasks != to:
 		return nil, fmt.Errorf("this build has no operator %q with %d tasks", stage, to)
 	case g.Stages[i].Rescale == nil:
-		return nil, fmt.Errorf("%q had %d tasks and now has %d, but the number of tasks of a source or a sink cannot change", stage, from, to)
+		return nil, fmt.Errorf("%q had %d tasks and now has %d, but this source cannot divide its state; rename it, and list the old name in Dataflow.Removed", stage, from, to)
 	}
 	r.stage, r.operator = &g.Stages[i], g.Stages[i].Rescale(from, to)
 	return r, nil
@@ -40,6 +40,8 @@ type rescaler struct {
 	// stage and operator are nil if the number of tasks stays the same.
 	stage    *graph.Stage
 	operator graph.Rescaler
+	// convert is nil unless the state has the type of an earlier build.
+	convert graph.Conversion
 	// txids has the checkpoint of each old task. refusal is the operator's first error, which a changed type would explain.
 	txids   [][]byte
 	refusal error
@@ -61,8 +63,11 @@ func (r *rescaler) Survey(task int, key, value []byte) error {
 func (r *rescaler) checkType(stored []byte) error {
 	build, err := recovery.DecodeBuild(stored)
 	for _, old := range build {
-		if old.Name == r.stage.Name && old.StateType != r.stage.StateType {
-			return fmt.Errorf("the state has the type %q, but this build needs %q", old.StateType, r.stage.StateType)
+		if old.Name != r.stage.Name || old.StateType == r.stage.StateType || r.convert != nil {
+			continue
+		}
+		if r.convert, err = conversion(r.stage, old.StateType); err != nil {
+			return fmt.Errorf("the state has the type %q, but this build needs %q: %w", old.StateType, r.stage.StateType, err)
 		}
 	}
 	return err
@@ -93,6 +98,13 @@ func (r *rescaler) Route(task int, key, value []byte, emit graph.Emit) (err erro
 	case r.operator == nil:
 		emit(task, key, value)
 	case len(key) > 0 && key[0] != 0:
+		if r.convert != nil {
+			if converted, err := r.convert(key, value); err != nil {
+				return fmt.Errorf("convert the state: %w", err)
+			} else if converted != nil {
+				value = converted
+			}
+		}
 		return r.operator.Route(task, key, value, emit)
 	case task == 0:
 		for next := range r.to {
@@ -102,13 +114,13 @@ func (r *rescaler) Route(task int, key, value []byte, emit graph.Emit) (err erro
 	return nil
 }
 
-// rewrite gives the keyed stages of a stored build their new numbers of tasks.
+// rewrite gives the stages of a stored build their new numbers of tasks, and those that are rescaled their new types.
 func (r *rescaler) rewrite(stored []byte) ([]byte, error) {
 	build, err := recovery.DecodeBuild(stored)
 	for i, old := range build {
 		for _, s := range r.graph.Stages {
-			if s.Rescale != nil && s.Name == old.Name && s.StateType == old.StateType {
-				build[i].Tasks = s.Tasks
+			if s.Rescale != nil && s.Name == old.Name && s.Tasks != old.Tasks {
+				build[i].Tasks, build[i].StateType = s.Tasks, s.StateType
 			}
 		}
 	}

@@ -193,6 +193,10 @@ func (e *Engine) decide(a *attempt) {
 // gather combines the reports of all workers.
 func (e *Engine) gather(a *attempt) (recovery.Input, error) {
 	in := recovery.Input{Build: e.build, Removed: e.graph.Removed}
+	in.Convertible = func(stage int, stateType string) error {
+		_, err := conversion(&e.graph.Stages[stage], stateType)
+		return err
+	}
 	for _, s := range e.build {
 		in.Reports = append(in.Reports, make([]recovery.Report, s.Tasks))
 	}
@@ -237,8 +241,14 @@ func (e *Engine) openOperator(t *task) {
 	ctx, cancel := context.WithCancel(context.Background())
 	t.instance = e.newInstance(t, cancel)
 	t.hidden = a.decision.Fresh[t.stage.index] && t.found.Committed != 0
+	stored := a.decision.Convert[t.stage.index]
 	e.callFor(t, "", func() (err error) {
 		defer catch(&err)
+		if stored != "" {
+			if err := t.convert(stored); err != nil {
+				return err
+			}
+		}
 		if t.hidden {
 			// The abandoned state is deleted by the first checkpoint, so it is still there if the upgrade is undone before that.
 			if err := t.store.Each(func(key, _ []byte) error { t.changes.Delete(key); return nil }); err != nil {

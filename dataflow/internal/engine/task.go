@@ -38,11 +38,13 @@ type task struct {
 	found      recovery.Report
 	foundBuild recovery.Build
 	hidden     bool // the store still has a state that the user has abandoned
-	instance   *instance
-	links      []link // by edge
-	changes    stateapi.Batch
-	status     graph.Status // of the last step
-	turn       turn
+	// converted has the entries that the store still has in the types of an earlier build.
+	converted map[string][]byte
+	instance  *instance
+	links     []link // by edge
+	changes   stateapi.Batch
+	status    graph.Status // of the last step
+	turn      turn
 
 	queue  []item
 	head   int          // the first item of queue that has not been taken

@@ -90,7 +90,7 @@ func (t *task) work() (err error) {
 	defer catch(&err)
 	u, op := &t.turn, t.instance.operator
 	if u.committed != 0 {
-		t.hidden, u.mute = false, true
+		t.hidden, t.converted, u.mute = false, nil, true
 		if err := op.Committed(u.committed); err != nil {
 			return fmt.Errorf("complete checkpoint %d: %w", u.committed, err)
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/dataflow/internal/progress"
+	"github.com/gust-stream/gust/internal/format/statetype"
 )
 
 // Graph is a checked dataflow. Every process of a job builds the same one, and nothing changes it afterwards.
@@ -45,8 +46,11 @@ type Stage struct {
 	Tasks int
 	// Operators names all operators of the stage, for display.
 	Operators []string
-	// StateType describes how the stage's state is encoded. State that was written with another description is refused.
-	StateType string
+	// StateType describes how the stage's state is encoded. State that was written with another description is refused, unless Convert
+	// accepts that. Convert may be nil. Migrations describes the user's functions on which it relies.
+	StateType  string
+	Convert    func(stateType string) (Conversion, error)
+	Migrations []statetype.Migration
 	// Blocking says that calls to the operator may wait for other systems, so they must not occupy a goroutine that runs other tasks.
 	Blocking bool
 	// Guarantee is "exactly once" or "at least once" for a source or a sink, for display.
@@ -55,9 +59,13 @@ type Stage struct {
 	Timed bool
 	// New creates the operator of one task. It opens nothing.
 	New func(Context) Operator
-	// Rescale divides the state that a keyed stage has written with one number of tasks among another. It is nil for sources and sinks.
+	// Rescale divides the state that the stage has written with one number of tasks among another. It is nil if that is impossible.
 	Rescale func(from, to int) Rescaler
 }
+
+// Conversion returns the value that an entry of an earlier build has in this one, or nil if that is the same. It keeps no reference to its
+// arguments, and may be called from any goroutine.
+type Conversion func(key, value []byte) ([]byte, error)
 
 // Routing says how an edge's records find their task.
 type Routing uint8

@@ -129,10 +129,18 @@ func (j *Job) Storm(conf map[string]any) (*storm.StormTopology, error) {
 // common describes the component of one replica of a stage.
 func (j *Job) common(stage, replica int) (*storm.ComponentCommon, error) {
 	s := &j.Graph.Stages[stage]
-	conf, err := json.Marshal(map[string]any{
+	own := map[string]any{
 		config.TopologyTasks: s.Tasks, topology.StageKey: s.Name, topology.ReplicaKey: replica, topology.StateLabelKey: labelOf(s),
 		topology.OperatorsKey: s.Operators, topology.GuaranteeKey: s.Guarantee,
-	})
+	}
+	if s.Convert != nil {
+		types := []string{s.StateType}
+		for _, m := range s.Migrations {
+			types = append(types, m.From, m.To)
+		}
+		own[topology.StateTypesKey] = strings.Join(types, "\n")
+	}
+	conf, err := json.Marshal(own)
 	if err != nil {
 		return nil, fmt.Errorf("conf of operator %q: %w", s.Name, err)
 	}
@@ -168,7 +176,7 @@ func labelOf(s *graph.Stage) string {
 		return text
 	default:
 		sum := sha256.Sum256([]byte(text))
-		suffix := fmt.Sprintf("... (hash %x)", sum[:hashLength])
+		suffix := fmt.Sprintf("%s%x)", stateapi.LabelCut, sum[:hashLength])
 		return strings.ToValidUTF8(text[:stateapi.MaxLabel-len(suffix)], "") + suffix
 	}
 }

@@ -38,8 +38,9 @@ func newLayout(g *graph.Graph, s *worker.Setup) (*layout, error) {
 	for i := range g.Stages {
 		own := &g.Stages[i]
 		id := topology.StageComponent(own.Name, l.replica)
-		want := topology.Stage{Component: id, Name: own.Name, Replica: l.replica, Tasks: int32(own.Tasks), StateLabel: labelOf(own)}
-		if !slices.Contains(submitted, want) {
+		if !slices.ContainsFunc(submitted, func(s topology.Stage) bool {
+			return s.Component == id && s.Tasks == int32(own.Tasks) && s.StateLabel == labelOf(own)
+		}) {
 			return nil, fmt.Errorf("operator %q of this worker differs from what was submitted; %s", own.Name, advice)
 		}
 		l.first = append(l.first, int32(slices.Index(s.Tasks, id)+1))

@@ -30,8 +30,22 @@ func blamePair[L, R any](left *L, right *R) {
 func WindowJoin[K comparable, L, R, O any](
 	s *Stage[K], leftKey func(L) K, rightKey func(R) K, shape Shape, join func(progress.Range, L, R) O,
 ) (Input[L], Input[R], Plan[O]) {
+	count := func(a *sides[L, R]) uint64 { return uint64(len(a.left)) * uint64(len(a.right)) }
+	return planWindowJoin(s, leftKey, rightKey, shape, "window join", count, func(_ K, window progress.Range, a *sides[L, R], n uint64) O {
+		l, r := &a.left[n/uint64(len(a.right))], &a.right[n%uint64(len(a.right))]
+		defer blamePair(l, r)
+		return join(window, *l, *r)
+	})
+}
+
+// planWindowJoin plans a join whose count and result are those of windows.
+func planWindowJoin[K comparable, L, R, O any](
+	s *Stage[K], leftKey func(L) K, rightKey func(R) K, shape Shape, kind string,
+	count func(*sides[L, R]) uint64, result func(K, progress.Range, *sides[L, R], uint64) O,
+) (Input[L], Input[R], Plan[O]) {
 	left, right, both := newLane[L](s, recordBatch), newLane[R](s, recordBatch), newLane[sides[L, R]](s, partialBatch)
 	storesWindows(both, shape)
+	converts[sides[L, R], sides[firstType, secondType]](s, s.convertSegments)
 	addLeft := func(accs []sides[L, R], at []slot, values []L, _ []int64) {
 		for i, s := range at {
 			accs[s.index()].left = append(accs[s.index()].left, values[i])
@@ -45,19 +59,14 @@ func WindowJoin[K comparable, L, R, O any](
 	lefts, rights := recordInput(left, leftKey, shape.round), recordInput(right, rightKey, shape.round)
 	lefts.Stragglers, rights.Stragglers = shape.stragglers, shape.stragglers
 	return lefts, rights, Plan[O]{
-		StateType: fmt.Sprintf("window join/1; %v; key %s; left %s; right %s", shape, s.keys.Signature, left.values.Signature, right.values.Signature),
+		StateType: fmt.Sprintf("%s/1; %v; key %s; left %s; right %s", kind, shape, s.keys.Signature, left.values.Signature, right.values.Signature),
 		New: func(c graph.Context, out graph.Consumer[O]) Operator {
 			w := newWindows(c, both, shape, out)
 			w.merge = merging(func(a, b sides[L, R]) sides[L, R] {
 				return sides[L, R]{append(a.left, b.left...), append(a.right, b.right...)}
 			})
 			w.clone = func(a sides[L, R]) sides[L, R] { return sides[L, R]{slices.Clip(a.left), slices.Clip(a.right)} }
-			w.count = func(a *sides[L, R]) uint64 { return uint64(len(a.left)) * uint64(len(a.right)) }
-			w.result = func(_ K, window progress.Range, a *sides[L, R], n uint64) O {
-				l, r := &a.left[n/uint64(len(a.right))], &a.right[n%uint64(len(a.right))]
-				defer blamePair(l, r)
-				return join(window, *l, *r)
-			}
+			w.count, w.result = count, result
 			w.take = func(input int, b graph.Batch) error {
 				if rows := left.rowsOf(b); input == 0 && rows != nil {
 					return addRows(w, rows, addLeft)
@@ -93,6 +102,7 @@ func IntervalJoin[K comparable, L, R, O any](
 	s *Stage[K], leftKey func(L) K, rightKey func(R) K, lower, upper int64, join func(L, R) O,
 ) (Input[L], Input[R], Plan[O]) {
 	left, right, states := newLane[L](s, recordBatch), newLane[R](s, recordBatch), codecOf[timedSides[L, R]](s)
+	converts[timedSides[L, R], timedSides[firstType, secondType]](s, convertKeys)
 	return recordInput(left, leftKey, toFrontier), recordInput(right, rightKey, toFrontier), Plan[O]{
 		StateType: fmt.Sprintf("interval join/1; from %d to %d; key %s; left %s; right %s",
 			lower, upper, s.keys.Signature, left.values.Signature, right.values.Signature),
@@ -151,12 +161,17 @@ func dropUpTo[T any](records *codec.List[Stamped[T]], t int64) {
 }
 
 func (j *intervalJoin[K, L, R, O]) due(s *timedSides[L, R]) (event, processing int64, empty bool) {
+	return s.due(j.lower, j.upper)
+}
+
+// due returns the earliest time that the last possible partner of a record can have.
+func (s *timedSides[L, R]) due(lower, upper int64) (event, processing int64, empty bool) {
 	event = progress.End
 	if !s.left.Empty() {
-		event = s.left.First().time + j.upper
+		event = s.left.First().time + upper
 	}
 	if !s.right.Empty() {
-		event = min(event, s.right.First().time-j.lower)
+		event = min(event, s.right.First().time-lower)
 	}
 	return event, progress.End, s.left.Empty() && s.right.Empty()
 }

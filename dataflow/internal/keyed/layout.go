@@ -17,7 +17,7 @@ package keyed
 //
 // A page extends to the next page of its pane. The accumulator of a key is the merge of those in its page's segments, oldest first.
 //
-// Sessions, interval joins and process functions store these entries:
+// Sessions, interval joins, joins with a table, windows with updates and process functions store these entries:
 //
 //	'f'                   the frontiers of the input and of the output, as a list of times
 //	'k' key               the list of the times of the key's reminders on both clocks, and its state

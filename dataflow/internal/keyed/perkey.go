@@ -49,6 +49,8 @@ type perKey[K comparable, S any] struct {
 	agendas [2]agenda[K]
 	// untimed says that the times of records mean nothing, so none is late, and the frontiers are not stored.
 	untimed bool
+	// takesLate says that the operator itself decides on the rows that are behind the frontier.
+	takesLate bool
 	// input and output are the frontiers, and stored has those of the last checkpoint.
 	input, output int64
 	stored        [2]int64
@@ -85,7 +87,7 @@ func eachRow[K comparable, S, V any](o *perKey[K, S], rows *columns[K, V], handl
 			if err := checkTime(rows.times[i]); err != nil {
 				return err
 			}
-			if rows.times[i] < o.input {
+			if rows.times[i] < o.input && !o.takesLate {
 				o.late++
 				continue
 			}

@@ -176,9 +176,11 @@ func Process[S any, K comparable, T any](s *Stage[K], key func(T) K, options Pro
 		stateType += "; expiry by the clock"
 	}
 	if options.InOrder {
+		converts[queuedState[T, S], queuedState[secondType, firstType]](s, convertKeys)
 		return recordInput(records, key, toFrontier), stateType + "; in order " + records.values.Signature, planInOrder[S](records, options)
 	}
 	states, own := codecOf[processState[S]](s), codecOf[S](s)
+	converts[processState[S], processState[firstType]](s, convertKeys)
 	return recordInput(records, key, toFrontier), stateType, func(c graph.Context, bind func(*Call[K, S]) Function[T]) Operator {
 		p := &process[K, T, S]{records: records}
 		p.perKey = newPerKey(c, s, states, &p.caller)

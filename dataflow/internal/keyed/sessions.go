@@ -35,6 +35,7 @@ func Sessions[K comparable, T, A, O any](
 	s *Stage[K], key func(T) K, gap int64, kind string, fold Fold[T, A], result func(key K, window progress.Range, acc *A) O,
 ) (Input[T], Plan[O]) {
 	lanes, states := newFoldLanes(s, fold), codecOf[codec.List[session[A]]](s)
+	converts[codec.List[session[A]], codec.List[session[firstType]]](s, convertKeys)
 	return lanes.input(key, fold, nil), Plan[O]{
 		StateType: fmt.Sprintf("sessions/1; gap %d; key %s; %s %s", gap, s.keys.Signature, kind, lanes.partials.values.Signature),
 		New: func(c graph.Context, out graph.Consumer[O]) Operator {

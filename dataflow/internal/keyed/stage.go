@@ -13,6 +13,7 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/codec"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
+	"github.com/gust-stream/gust/internal/format/statetype"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -35,6 +36,8 @@ type Input[T any] struct {
 	// Stragglers, if not nil, takes the time of a record that is too late for some of its windows, and what its split has finished. The
 	// record enters the other windows if it is consumed once with each of the returned times, in batches that have no other times.
 	Stragglers func(t int64, finished progress.Ranges) []int64
+	// Admits, if not nil, reports whether the operator takes a record of the time t, although the record's split has finished that.
+	Admits func(t int64, finished progress.Ranges) bool
 	// NewSender creates the sending end of an edge to the given number of key groups. combine allows it to use a combiner.
 	NewSender func(c graph.Context, edge, groups int, combine bool) graph.Sender[T]
 }
@@ -73,6 +76,8 @@ type Stage[K comparable] struct {
 	err    error
 	// rescaleWindows is nil unless the state consists of panes.
 	rescaleWindows func(from, to int) graph.Rescaler
+	// convert returns the conversion of the entries that hold values of the given earlier types.
+	convert func(stored []*statetype.Type, migrations []codec.Migration) (graph.Conversion, error)
 }
 
 // NewStage describes the operator with the given name. blame describes a panic in a user's function; its record may be nil.

@@ -23,7 +23,7 @@ func (s Shape) depth() int64 { return (s.size + s.slide - 1) / s.slide }
 // stragglers is the Stragglers of an input to these windows.
 func (s Shape) stragglers(t int64, finished progress.Ranges) (times []int64) {
 	depth := s.depth()
-	if limit := stragglerSpan / 2 / depth; t <= -limit || t >= limit || finished.Covers(t-s.size, t+s.size) {
+	if limit := stragglerSpan / 2 / depth; s.calendar != nil || t <= -limit || t >= limit || finished.Covers(t-s.size, t+s.size) {
 		return nil
 	}
 	for back, start := int64(0), s.lastStart(t); start+s.size > t; back, start = back+1, start-s.slide {
@@ -52,7 +52,7 @@ func addStraggler[K comparable, V, A, O any](w *windows[K, A, O], rows *columns[
 // firstFilled returns the end of the first window that has records, among those that end at end or later.
 func (w *windows[K, A, O]) firstFilled(end int64) int64 {
 	filled := progress.End
-	if i, _ := w.search(end - w.shape.size); i < len(w.list) && !isStraggler(w.list[i].start) {
+	if i, _ := w.search(w.shape.startOf(end)); i < len(w.list) && !isStraggler(w.list[i].start) {
 		filled = max(end, w.shape.nextEnd(w.list[i].start))
 	}
 	if i, _ := w.search(stragglerBase + min(max(end, -stragglerSpan), stragglerSpan)); i < len(w.list) {

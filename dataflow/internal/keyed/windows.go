@@ -68,6 +68,7 @@ func Aggregate[K comparable, T, A, O any](
 ) (Input[T], Plan[O]) {
 	lanes := newFoldLanes(s, fold)
 	storesWindows(lanes.partials, shape)
+	converts[A, firstType](s, s.convertSegments)
 	return lanes.input(key, fold, &shape), Plan[O]{
 		StateType: fmt.Sprintf("windows/1; %v; key %s; %s %s", shape, s.keys.Signature, kind, lanes.partials.values.Signature),
 		New: func(c graph.Context, out graph.Consumer[O]) Operator {
@@ -158,7 +159,7 @@ func (w *windows[K, A, O]) nextWindow() bool {
 // fire advances the cursor, and returns a measure of the work that it has done.
 func (w *windows[K, A, O]) fire() (work int, err error) {
 	c := &w.cursor
-	first, _ := w.search(c.end - w.shape.size)
+	first, _ := w.search(w.shape.startOf(c.end))
 	last, _ := w.search(c.end)
 	ownFirst, ownLast := w.stragglersOf(c.end)
 	if len(w.pending) == 0 {
@@ -220,7 +221,7 @@ func (w *windows[K, A, O]) prepare(list []*pane[K, A]) error {
 
 // emit emits pending results, and returns their number. If each accumulator has one result, it emits them all.
 func (w *windows[K, A, O]) emit() (emitted int) {
-	window := progress.Range{From: w.cursor.end - w.shape.size, To: w.cursor.end}
+	window := progress.Range{From: w.shape.startOf(w.cursor.end), To: w.cursor.end}
 	keys, accs, i := w.merged.keys, w.merged.values, 0
 	defer annotateKey(keys, &i)
 	if w.count == nil {

@@ -31,6 +31,8 @@ type Input struct {
 	Previous Build
 	// Known is the highest checkpoint that any of the processes remembers having committed.
 	Known int64
+	// Convertible returns why a stage of Build cannot convert a state of another type, or nil. If it is nil itself, none can.
+	Convertible func(stage int, stateType string) error
 }
 
 // Decision says where the job continues.
@@ -39,11 +41,13 @@ type Decision struct {
 	Commit TxID
 	// Fresh says for each stage whether it starts empty, whatever its stores have.
 	Fresh []bool
+	// Convert has the type of each stage's stored state if it must be converted, and otherwise "".
+	Convert []string
 }
 
 // Decide returns the decision, or an error that says why the job must not run. After an error, no store may be changed.
 func Decide(in Input) (Decision, error) {
-	d := Decision{Fresh: make([]bool, len(in.Build))}
+	d := Decision{Fresh: make([]bool, len(in.Build)), Convert: make([]string, len(in.Build))}
 	for _, reports := range in.Reports {
 		for _, r := range reports {
 			d.Commit = max(d.Commit, r.Committed)
@@ -52,7 +56,7 @@ func Decide(in Input) (Decision, error) {
 	// The prepared batches of another build are dropped, because it may have had stages that have not prepared.
 	if next := preparedByAll(in.Reports); next.Checkpoint() == d.Commit.Checkpoint()+1 && next.writtenBy(in.Build) {
 		d.Commit = next
-	} else if err := errors.Join(match(in, d.Fresh), reconcile(in, d)); err != nil {
+	} else if err := errors.Join(match(in, d), reconcile(in, d)); err != nil {
 		return Decision{}, err
 	}
 	if n := d.Commit.Checkpoint(); n < in.Known {
@@ -72,10 +76,10 @@ func preparedByAll(all [][]Report) TxID {
 	return id
 }
 
-// match compares the stages of two builds by name, and marks those that start empty.
-func match(in Input, fresh []bool) error {
+// match compares the stages of two builds by name, and marks those that start empty or convert their state.
+func match(in Input, d Decision) error {
 	for i, s := range in.Build {
-		fresh[i] = !slices.Contains(in.Previous, s)
+		d.Fresh[i] = !slices.Contains(in.Previous, s)
 	}
 	var errs []error
 	for _, old := range in.Previous {
@@ -90,6 +94,15 @@ func match(in Input, fresh []bool) error {
 			problem = fmt.Sprintf("has state for %d tasks, but this build gives it %d", old.Tasks, in.Build[i].Tasks)
 		default:
 			problem = fmt.Sprintf("has state of type %q, but this build needs %q", old.StateType, in.Build[i].StateType)
+			if in.Convertible == nil {
+				break
+			}
+			err := in.Convertible(i, old.StateType)
+			if err == nil {
+				d.Fresh[i], d.Convert[i] = false, old.StateType
+				continue
+			}
+			problem += fmt.Sprintf(" (%v)", err)
 		}
 		errs = append(errs, fmt.Errorf("operator %q %s; undo the change, or %s in Dataflow.Removed to abandon its state", old.Name, problem, remedy))
 	}

@@ -16,6 +16,25 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
+func TestChangedTypesAreJudgedByTheWorkersRules(t *testing.T) {
+	const head = "process/1; key string; state "
+	next := topology.Stage{StateLabel: head + "{A int64}", StateTypes: head + "{A int64}\nstring\nint64"}
+	for label, want := range map[string]string{
+		head + "{A int32; B bool}":                     "",
+		head + "{A string}":                            "",
+		head + "{A bool; B" + stateapi.LabelCut + "0)": "",
+		head + "{A bool}":                              "field A: bool cannot become int64",
+		"sessions/1; gap 5; k" + stateapi.LabelCut:     "only the types",
+	} {
+		if got := typeProblem(label, next); (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%s: %s", label, got)
+		}
+	}
+	if next.StateTypes = ""; typeProblem(head+"{A int32}", next) == "" {
+		t.Error("a program that cannot convert state was accepted")
+	}
+}
+
 func TestUpgradeOfADataflow(t *testing.T) {
 	t.Parallel()
 	stage := func(name string, replica int, tasks int32, label string) topology.Stage {

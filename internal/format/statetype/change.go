@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package statetype
+
+// This file decides which changes of a type keep the meaning of its stored values.
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+)
+
+// Migration has the signatures of the argument and the result of a user's migration function.
+type Migration struct{ From, To string }
+
+// applies reports whether the function converts one type to another.
+func (m Migration) applies(from, to *Type) bool {
+	own, err := Parse(m.From)
+	result, resultErr := Parse(m.To)
+	return err == nil && resultErr == nil && Equal(own, from) && Equal(result, to)
+}
+
+// Check returns why values of one type cannot be converted to another, or nil.
+func Check(from, to *Type, migrations []Migration) error {
+	return (&checker{migrations, map[pair]bool{}}).check(from, to)
+}
+
+type checker struct {
+	migrations []Migration
+	assumed    map[pair]bool
+}
+
+func (c *checker) check(from, to *Type) error {
+	if c.assumed[pair{from, to}] || Equal(from, to) || slices.ContainsFunc(c.migrations, func(m Migration) bool { return m.applies(from, to) }) {
+		return nil
+	}
+	c.assumed[pair{from, to}] = true
+	switch {
+	case Widens(from.Kind, to.Kind):
+		return nil
+	case from.Kind != to.Kind || from.Length != to.Length || from.Kind != reflect.Struct && from.Elem == nil:
+		return fmt.Errorf("%.100s cannot become %.100s", from.Text, to.Text)
+	case from.Kind == reflect.Struct:
+		return c.checkFields(from, to)
+	case from.Key != nil && !Equal(from.Key, to.Key) && !Widens(from.Key.Kind, to.Key.Kind):
+		return fmt.Errorf("the key of a map cannot change from %.100s to %.100s", from.Key.Text, to.Key.Text)
+	}
+	return c.check(from.Elem, to.Elem)
+}
+
+// checkFields refuses what looks like a renamed field, whose values would otherwise be lost in silence.
+func (c *checker) checkFields(from, to *Type) error {
+	kept := 0
+	for _, old := range from.Fields {
+		if next := to.Field(old.Name); next != nil {
+			kept++
+			if err := c.check(old.Type, next); err != nil {
+				return fmt.Errorf("field %s: %w", old.Name, err)
+			}
+			continue
+		}
+		for _, added := range to.Fields {
+			if from.Field(added.Name) == nil && (Equal(old.Type, added.Type) || Widens(old.Type.Kind, added.Type.Kind)) {
+				return fmt.Errorf("the field %s is gone and %s is new, which may be a rename; if it is not, make these changes in two updates",
+					old.Name, added.Name)
+			}
+		}
+	}
+	if kept == 0 && len(from.Fields) > 0 {
+		return errors.New("none of the stored fields is kept")
+	}
+	return nil
+}
+
+// Widens reports whether to is another kind of number that can hold every value of from. An int counts as 64 bits.
+func Widens(from, to reflect.Kind) bool {
+	type number struct {
+		digits        int
+		signed, float bool
+	}
+	numbers := map[reflect.Kind]number{
+		reflect.Int8: {7, true, false}, reflect.Int16: {15, true, false}, reflect.Int32: {31, true, false},
+		reflect.Int64: {63, true, false}, reflect.Int: {63, true, false},
+		reflect.Uint8: {8, false, false}, reflect.Uint16: {16, false, false}, reflect.Uint32: {32, false, false},
+		reflect.Uint64: {64, false, false}, reflect.Uint: {64, false, false},
+		reflect.Float32: {24, true, true}, reflect.Float64: {53, true, true},
+	}
+	a, known := numbers[from]
+	b := numbers[to]
+	return known && from != to && a.digits <= b.digits && (b.signed || !a.signed) && (b.float || !a.float)
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package statetype
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestCompare(t *testing.T) {
+	t.Parallel()
+	const process = "process/1; key string; state "
+	migrations := []Migration{{From: "{Text string}", To: "{Number int64}"}}
+	for _, c := range []struct{ stored, needed, problem string }{
+		{process + "{A int32}", process + "{B string; A int64}", ""},
+		{process + "{A int32; B *^0; C string}", process + "{A float64; B *^0}", ""},
+		{process + "map[int8][]{Text string}", process + "map[int16][]{Number int64}", ""},
+		{process + "int32; in order {A time}", process + "int64; in order {A time; B binary}", ""},
+		{"windows/1; size 5 slide 5 offset 0; key {A bool}; top 3 []uint8", "windows/1; size 5 slide 5 offset 0; key {A bool}; top 3 []int16", ""},
+		{process + "{A {B int64}}", process + "{A {B int32}}", "field A: field B: int64 cannot become int32"},
+		{process + "int64", process + "float64", "cannot become"},
+		{process + "int8", process + "uint64", "cannot become"},
+		{process + "uint64", process + "int64", "cannot become"},
+		{process + "time", process + "binary", "cannot become"},
+		{process + "[2]int8", process + "[3]int8", "cannot become"},
+		{process + "{A bool; Count int32}", process + "{A bool; Total int64}", "may be a rename"},
+		{process + "{A bool}", process + "{B string}", "none of the stored fields"},
+		{process + "map[{A bool; B bool}]bool", process + "map[{A bool}]bool", "key of a map"},
+		{process + "int32", process + "int64; in order bool", "only the types"},
+		{"process/1; key int32; state bool", "process/1; key int64; state bool", "only the types"},
+		{"sessions/1; gap 5; key bool; sum int32", "sessions/1; gap 6; key bool; sum int64", "only the types"},
+		{"sessions/1; gap 5; key bool; sum int32", "sessions/1; gap 5; key bool; max int64", "only the types"},
+		{"windows/1; key string; identities of {A bool} int64", "windows/1; key string; identities of {A bool; B bool} int64", "only the types"},
+		{"source/1 with positions of int32", "source/1 with positions of int64", "only the types"},
+	} {
+		_, err := Compare(c.stored, c.needed, migrations)
+		if (err == nil) != (c.problem == "") || !strings.Contains(fmt.Sprint(err), c.problem) {
+			t.Errorf("%s to %s: %v", c.stored, c.needed, err)
+		}
+		for n := range len(c.stored) {
+			if err := CompareStart(c.stored[:n], c.needed); err != nil && c.problem == "" {
+				t.Errorf("%q to %s: %v", c.stored[:n], c.needed, err)
+			}
+		}
+	}
+	if CompareStart("sessions/1; gap 5; key bool; sum {A bo", "sessions/1; gap 6; key bool; sum {A bool}") == nil {
+		t.Error("another gap was accepted")
+	}
+}
+
+func FuzzCompare(f *testing.F) {
+	f.Add("p; state {A map[int8]*^0; B [2][]time}", "p; state {A map[int16]*^0}")
+	f.Add("p; s "+strings.Repeat("*", 100000), "p; s ^0")
+	f.Fuzz(func(t *testing.T, stored, needed string) {
+		if _, err := Compare(stored, needed, nil); err == nil {
+			if _, err := Compare(stored, stored, nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		_ = CompareStart(stored, needed)
+	})
+}
