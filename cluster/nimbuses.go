@@ -6,10 +6,13 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"strconv"
 	"strings"
+
+	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -54,6 +57,57 @@ func (s *State) WatchNimbuses(ctx context.Context, changed func()) error {
 // SetNimbus writes a Nimbus's own summary, which lives as long as this session. It is not fenced. The znode is named after the host,
 // as in Storm, unless a Nimbus with another port has that name. Readers ignore the names.
 func (s *State) SetNimbus(ctx context.Context, summary *storm.NimbusSummary) error {
+	return Versioned{State: s}.SetNimbus(ctx, summary)
+}
+
+// Versioned is a State whose Nimbus adds gust's version to its summary, in a field that Storm skips.
+type Versioned struct {
+	*State
+	Version string
+}
+
+// versionField is the id of that field.
+const versionField = 1000
+
+// versionedSummary is a summary with that field, which comes first, as in gaugedBeat.
+type versionedSummary struct {
+	*storm.NimbusSummary
+	gust string
+}
+
+func (v *versionedSummary) Write(ctx context.Context, out thrift.TProtocol) (err error) {
+	if v.gust != "" {
+		err = errors.Join(out.WriteFieldBegin(ctx, "gust", thrift.STRING, versionField), out.WriteString(ctx, v.gust), out.WriteFieldEnd(ctx))
+	}
+	return errors.Join(err, v.NimbusSummary.Write(ctx, out))
+}
+
+// Read leaves a summary without the field empty.
+func (v *versionedSummary) Read(ctx context.Context, in thrift.TProtocol) error {
+	_, kind, id, err := in.ReadFieldBegin(ctx)
+	if err != nil || kind != thrift.STRING || id != versionField {
+		return err
+	}
+	if v.gust, err = in.ReadString(ctx); err != nil {
+		return err
+	}
+	return v.NimbusSummary.Read(ctx, in)
+}
+
+// NimbusVersions returns gust's version on each Nimbus that is up and reports it, by host:port.
+func (s Versioned) NimbusVersions(ctx context.Context) (map[string]string, error) {
+	all, err := readAll(ctx, s.State, nimbusesDir, func() *versionedSummary { return &versionedSummary{NimbusSummary: storm.NewNimbusSummary()} })
+	versions := map[string]string{}
+	for _, v := range all {
+		if v.gust != "" {
+			versions[fmt.Sprintf("%s:%d", v.Host, v.Port)] = v.gust
+		}
+	}
+	return versions, err
+}
+
+// SetNimbus is State.SetNimbus with the version.
+func (s Versioned) SetNimbus(ctx context.Context, summary *storm.NimbusSummary) error {
 	node, err := znode.Child(nimbusesDir, summary.Host)
 	if err != nil {
 		return err
@@ -71,7 +125,7 @@ func (s *State) SetNimbus(ctx context.Context, summary *storm.NimbusSummary) err
 	if earlier != nil || taken && other.Port != summary.Port {
 		node = withPort
 	}
-	data, err := s.format.Encode(ctx, summary)
+	data, err := s.format.Encode(ctx, &versionedSummary{summary, s.Version})
 	if err != nil {
 		return err
 	}

@@ -26,6 +26,18 @@ keys:
   - key: gust.update.removed
     checks: [{is: IsStringOrStringList}]
     doc: Components with keyed state that an update removes. The state of a dataflow's operator is deleted, and any other stays stored.
+  - key: gust.update.renamed
+    checks: [{is: IsStringOrStringList}]
+    doc: Components that an update renames, each as OLD=NEW. Their keyed states move to the new names.
+  - key: gust.update.keys
+    checks: [{is: IsString}]
+    doc: The format of the keys of the states that an update rescales, if it cannot be inferred. See docs/operate/rescaling-state.md.
+  - key: gust.update.keys.trusted
+    checks: [{is: IsBoolean}]
+    doc: Whether an update may rescale the state of a bolt that has one task, whose keys cannot be checked.
+  - key: gust.update.keys.integer.bits
+    checks: [{is: IsInteger}]
+    doc: 32 or 64, the size of the grouped integers of the states that an update rescales, if it cannot be inferred.
   - key: gust.update.drain.secs
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
     doc: Longest time for which an update waits for the tuples of the old version. If it is not set, that is the old version's message timeout.
@@ -505,6 +517,9 @@ docs:
   nimbus.executors.perTopology: Maximum number of executors of a topology.
   nimbus.file.copy.expiration.secs: Seconds of inactivity after which a chunked upload or download is abandoned.
   nimbus.groups: Groups whose members may submit topologies.
+  nimbus.even.rebalance.idle.supervisor.enabled: Whether Nimbus moves workers to a supervisor that has none. It applies to the default scheduler. See docs/operate/draining.md.
+  nimbus.even.rebalance.idle.supervisor.min.stable.rounds: For how many times supervisor.monitor.frequency.secs a supervisor must have been available before workers move back to it.
+  nimbus.even.rebalance.max.free.per.topology: Most workers of one topology that move to idle supervisors in one round, or 0 for an even share.
   nimbus.inbox.jar.expiration.secs: Age in seconds at which an uploaded JAR that no topology uses is deleted.
   nimbus.monitor.freq.secs: Seconds between two rounds of scheduling and cleaning up.
   nimbus.queue.size: How many connections may wait for Nimbus before further ones are refused.

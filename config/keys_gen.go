@@ -299,8 +299,16 @@ const (
 	GustUpdateDrainSecs = "gust.update.drain.secs"
 	// GustUpdateHealthySecs: Seconds for which a new version must run without trouble to count as healthy, or 10 if it is not set.
 	GustUpdateHealthySecs = "gust.update.healthy.secs"
+	// GustUpdateKeys: The format of the keys of the states that an update rescales, if it cannot be inferred. See docs/operate/rescaling-state.md.
+	GustUpdateKeys = "gust.update.keys"
+	// GustUpdateKeysIntegerBits: 32 or 64, the size of the grouped integers of the states that an update rescales, if it cannot be inferred.
+	GustUpdateKeysIntegerBits = "gust.update.keys.integer.bits"
+	// GustUpdateKeysTrusted: Whether an update may rescale the state of a bolt that has one task, whose keys cannot be checked.
+	GustUpdateKeysTrusted = "gust.update.keys.trusted"
 	// GustUpdateRemoved: Components with keyed state that an update removes. The state of a dataflow's operator is deleted, and any other stays stored.
 	GustUpdateRemoved = "gust.update.removed"
+	// GustUpdateRenamed: Components that an update renames, each as OLD=NEW. Their keyed states move to the new names.
+	GustUpdateRenamed = "gust.update.renamed"
 	// GustUpdateRollback: Whether Nimbus rolls back a new version that has failed. It does unless this is false.
 	GustUpdateRollback = "gust.update.rollback"
 	// GustWorkerCdsEnabled: Whether workers start from an archive of loaded classes (class data sharing), made once per Storm home and JDK.
@@ -372,14 +380,17 @@ const (
 	// NimbusCleanupInboxFreqSecs: Seconds between two rounds of deleting old uploads.
 	NimbusCleanupInboxFreqSecs = "nimbus.cleanup.inbox.freq.secs"
 	// NimbusCodeSyncFreqSecs: Seconds between two checks of a standby Nimbus that it holds all blobs.
-	NimbusCodeSyncFreqSecs                           = "nimbus.code.sync.freq.secs"
-	NimbusCredentialRenewersClasses                  = "nimbus.credential.renewers.classes"
-	NimbusCredentialRenewersFreqSecs                 = "nimbus.credential.renewers.freq.secs"
-	NimbusDaemonUser                                 = "nimbus.daemon.user"
-	NimbusDaemonUsers                                = "nimbus.daemon.users"
-	NimbusEvenRebalanceIdleSupervisorEnabled         = "nimbus.even.rebalance.idle.supervisor.enabled"
+	NimbusCodeSyncFreqSecs           = "nimbus.code.sync.freq.secs"
+	NimbusCredentialRenewersClasses  = "nimbus.credential.renewers.classes"
+	NimbusCredentialRenewersFreqSecs = "nimbus.credential.renewers.freq.secs"
+	NimbusDaemonUser                 = "nimbus.daemon.user"
+	NimbusDaemonUsers                = "nimbus.daemon.users"
+	// NimbusEvenRebalanceIdleSupervisorEnabled: Whether Nimbus moves workers to a supervisor that has none. It applies to the default scheduler. See docs/operate/draining.md.
+	NimbusEvenRebalanceIdleSupervisorEnabled = "nimbus.even.rebalance.idle.supervisor.enabled"
+	// NimbusEvenRebalanceIdleSupervisorMinStableRounds: For how many times supervisor.monitor.frequency.secs a supervisor must have been available before workers move back to it.
 	NimbusEvenRebalanceIdleSupervisorMinStableRounds = "nimbus.even.rebalance.idle.supervisor.min.stable.rounds"
-	NimbusEvenRebalanceMaxFreePerTopology            = "nimbus.even.rebalance.max.free.per.topology"
+	// NimbusEvenRebalanceMaxFreePerTopology: Most workers of one topology that move to idle supervisors in one round, or 0 for an even share.
+	NimbusEvenRebalanceMaxFreePerTopology = "nimbus.even.rebalance.max.free.per.topology"
 	// NimbusExecutorsPerTopology: Maximum number of executors of a topology.
 	NimbusExecutorsPerTopology = "nimbus.executors.perTopology"
 	// NimbusFileCopyExpirationSecs: Seconds of inactivity after which a chunked upload or download is abandoned.
@@ -1444,6 +1455,10 @@ var keyTable = [...]keySpec{
 	{key: GustRebalanceReplayEarly, field: "GUST_REBALANCE_REPLAY_EARLY", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustTopologyUpdate, field: "GUST_TOPOLOGY_UPDATE", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
 	{key: GustUpdateRemoved, field: "GUST_UPDATE_REMOVED", class: classGust, def: "", checks: []check{{is: "IsStringOrStringList"}}},
+	{key: GustUpdateRenamed, field: "GUST_UPDATE_RENAMED", class: classGust, def: "", checks: []check{{is: "IsStringOrStringList"}}},
+	{key: GustUpdateKeys, field: "GUST_UPDATE_KEYS", class: classGust, def: "", checks: []check{{is: "IsString"}}},
+	{key: GustUpdateKeysTrusted, field: "GUST_UPDATE_KEYS_TRUSTED", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
+	{key: GustUpdateKeysIntegerBits, field: "GUST_UPDATE_KEYS_INTEGER_BITS", class: classGust, def: "", checks: []check{{is: "IsInteger"}}},
 	{key: GustUpdateDrainSecs, field: "GUST_UPDATE_DRAIN_SECS", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
 	{key: GustUpdateHealthySecs, field: "GUST_UPDATE_HEALTHY_SECS", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
 	{key: GustUpdateDeadlineSecs, field: "GUST_UPDATE_DEADLINE_SECS", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
@@ -1579,37 +1594,37 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 538, 537, 539, 540, 601, 600, 599, 541, 582, 584, 580, 583, 581, 579, 596,
-	548, 549, 586, 552, 550, 551, 585, 553, 557, 556, 554, 555, 536, 559, 562, 573, 570, 558, 572, 568,
-	560, 569, 561, 571, 567, 613, 611, 612, 614, 608, 615, 610, 609, 529, 530, 531, 532, 606, 607, 516,
-	595, 546, 598, 547, 545, 597, 619, 622, 625, 617, 641, 616, 624, 627, 634, 636, 618, 638, 628, 640,
-	631, 620, 621, 626, 623, 639, 629, 630, 635, 633, 632, 637, 533, 543, 544, 578, 542, 575, 574, 577,
-	576, 590, 589, 594, 602, 605, 604, 592, 588, 587, 593, 591, 517, 603, 534, 535, 513, 523, 521, 519,
-	520, 518, 522, 528, 515, 524, 525, 526, 527, 514, 565, 563, 566, 564, 435, 433, 646, 371, 370, 372,
-	354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353,
-	441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 510, 511, 512, 421,
-	332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150,
-	159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217,
-	341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439,
-	437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476,
-	495, 496, 497, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322,
-	97, 284, 215, 237, 647, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258,
-	257, 256, 249, 498, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455,
-	456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480,
-	481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 642, 643, 487, 285, 488, 223, 222, 489,
-	286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409,
-	414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178,
-	234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191,
-	423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124,
-	122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23,
-	20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 499, 500, 89, 84, 67, 10, 111, 53,
-	54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98,
-	106, 501, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127,
-	113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 502, 503, 65, 99, 100, 103, 19, 4, 87,
-	504, 82, 86, 85, 95, 96, 505, 506, 507, 0, 644, 508, 509, 9, 31, 15, 68, 69, 70, 36,
-	59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389,
-	383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292,
-	6, 189, 60, 427, 429, 428, 645,
+	405, 136, 179, 182, 293, 542, 541, 543, 544, 605, 604, 603, 545, 586, 588, 584, 587, 585, 583, 600,
+	552, 553, 590, 556, 554, 555, 589, 557, 561, 560, 558, 559, 540, 563, 566, 577, 574, 562, 576, 572,
+	564, 573, 565, 575, 571, 617, 615, 616, 618, 612, 619, 614, 613, 533, 534, 535, 536, 610, 611, 516,
+	599, 550, 602, 551, 549, 601, 623, 626, 629, 621, 645, 620, 628, 631, 638, 640, 622, 642, 632, 644,
+	635, 624, 625, 630, 627, 643, 633, 634, 639, 637, 636, 641, 537, 547, 548, 582, 546, 579, 578, 581,
+	580, 594, 593, 598, 606, 609, 608, 596, 592, 591, 597, 595, 517, 607, 538, 539, 513, 527, 525, 523,
+	524, 520, 522, 521, 518, 519, 526, 532, 515, 528, 529, 530, 531, 514, 569, 567, 570, 568, 435, 433,
+	650, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366,
+	367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270,
+	510, 511, 512, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166,
+	146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141,
+	338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442,
+	436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431,
+	430, 219, 291, 476, 495, 496, 497, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214,
+	213, 321, 323, 322, 97, 284, 215, 237, 651, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244,
+	243, 251, 259, 258, 257, 256, 249, 498, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451,
+	454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265,
+	447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 646, 647, 487, 285,
+	488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194,
+	221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407,
+	408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231,
+	283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8,
+	123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77,
+	66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 499, 500, 89, 84,
+	67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204,
+	128, 16, 17, 98, 106, 501, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58,
+	102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 502, 503, 65, 99, 100,
+	103, 19, 4, 87, 504, 82, 86, 85, 95, 96, 505, 506, 507, 0, 648, 508, 509, 9, 31, 15,
+	68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377,
+	378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301,
+	226, 225, 227, 292, 6, 189, 60, 427, 429, 428, 649,
 }
 
 // idleGroups are the keys that have no effect in gust.
@@ -1721,11 +1736,6 @@ var idleGroups = []idleGroup{
 		StormOciNscdDir,
 		StormOciResourcesLocalDir,
 		StormOciResourcesLocalizer,
-	}},
-	{reason: "Nimbus does not move workers to an idle supervisor by itself; use gust move or storm rebalance", keys: []string{
-		NimbusEvenRebalanceIdleSupervisorEnabled,
-		NimbusEvenRebalanceIdleSupervisorMinStableRounds,
-		NimbusEvenRebalanceMaxFreePerTopology,
 	}},
 }
 

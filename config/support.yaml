@@ -186,6 +186,9 @@ honoured:
   - nimbus.credential.renewers.classes
   - nimbus.credential.renewers.freq.secs
   - nimbus.daemon.users
+  - nimbus.even.rebalance.idle.supervisor.enabled
+  - nimbus.even.rebalance.idle.supervisor.min.stable.rounds
+  - nimbus.even.rebalance.max.free.per.topology
   - nimbus.executors.perTopology
   - nimbus.file.copy.expiration.secs
   - nimbus.groups
@@ -685,8 +688,3 @@ without_effect:
       - storm.oci.nscd.dir
       - storm.oci.resources.local.dir
       - storm.oci.resources.localizer
-  - reason: Nimbus does not move workers to an idle supervisor by itself; use gust move or storm rebalance
-    keys:
-      - nimbus.even.rebalance.idle.supervisor.enabled
-      - nimbus.even.rebalance.idle.supervisor.min.stable.rounds
-      - nimbus.even.rebalance.max.free.per.topology

@@ -34,7 +34,7 @@ func rescaled(t *testing.T, state *engine.Memory, from, to *graph.Graph) *engine
 		}
 	}
 	for stage, s := range from.Stages {
-		r, err := engine.NewRescaler(to, s.Name, s.Tasks, to.Stages[stage].Tasks)
+		r, err := engine.NewRescaler(to, s.Name, s.Tasks, to.Stages[stage].Tasks, nil)
 		must(err)
 		batches := make([]stateapi.Batch, to.Stages[stage].Tasks)
 		emit := func(task int, key, value []byte) { batches[task].Put(key, value) }

@@ -45,7 +45,7 @@ func (i intake) Admit(ctx context.Context, r rollout.Submit) (*model.Submission,
 	if err := admission.CheckName(r.Name); err != nil {
 		return nil, err
 	}
-	s, err := n.prepare(ctx, r.Name, r.Conf, r.Topology, r.Options)
+	s, err := n.prepare(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,11 @@ func (i intake) Readmit(ctx context.Context, t *model.Topology, earlier *model.C
 		return nil, fmt.Errorf("open the JAR of that version: %w", err)
 	}
 	defer func() { _ = jar.Close() }() // only its name is used
-	sub := submission{id: n.newID(t.Name()), name: t.Name(), owner: t.Base.GetOwner(), principal: t.Base.GetPrincipal()}
+	stem := t.Name()
+	if t.MultiSite != nil {
+		stem += "-" + n.cfg.Site.Name
+	}
+	sub := submission{id: n.newID(stem), name: t.Name(), owner: t.Base.GetOwner(), principal: t.Base.GetPrincipal(), replaces: true}
 	earlier.Conf[config.StormId] = sub.id
 	if err := n.admission.CheckWhole(earlier.Conf, earlier.User, n.blobs.Has); err != nil {
 		return nil, err

@@ -17,6 +17,8 @@ import (
 
 // submission holds the properties of a new topology that Nimbus determines itself.
 type submission struct {
+	// replaces is true for the next version of a running topology.
+	replaces bool
 	// placement is set for a site part, whose home site has computed it.
 	placement span.Placement
 	id        string

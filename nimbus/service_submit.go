@@ -86,12 +86,13 @@ func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf
 }
 
 // prepare checks a submission in Storm's order and makes everything that will be stored.
-func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm.StormTopology, options *storm.SubmitOptions) (*model.Submission, error) {
+func (n *Nimbus) prepare(ctx context.Context, r rollout.Submit) (*model.Submission, error) {
+	name, topo, options := r.Name, r.Topology, r.Options
 	status, err := admission.InitialStatus(options.InitialStatus)
 	if err != nil {
 		return nil, err
 	}
-	submitted, err := config.ParseJSON([]byte(jsonConf))
+	submitted, err := config.ParseJSON([]byte(r.Conf))
 	if err != nil {
 		return nil, apierr.Invalid("The conf of topology %s is not valid: %v", name, err)
 	}
@@ -108,7 +109,7 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 		}
 		stem += "-" + n.cfg.Site.Name // The id must be unique across sites.
 	}
-	sub := submission{id: n.newID(stem), name: name}
+	sub := submission{id: n.newID(stem), name: name, replaces: r.Replaces}
 	if sub.owner, sub.principal, err = n.submitter(ctx); err != nil {
 		return nil, n.guard.Record(ctx, name, err)
 	}
@@ -155,7 +156,7 @@ func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c
 	if err := n.multisite.CheckOwner(home, sub.owner); err != nil {
 		return nil, err
 	}
-	if err := n.replication.CheckTaskCounts(ctx, c); err != nil {
+	if err := n.replication.CheckTaskCounts(ctx, c, sub.replaces); err != nil {
 		return nil, err
 	}
 	t = &model.Topology{ID: sub.id}

@@ -34,6 +34,12 @@ func current() map[string]string { return map[string]string{"gust.version": "tes
 
 func startUpdated(t *testing.T) *updated {
 	t.Helper()
+	return startUpdatedWith(t, nil)
+}
+
+// startUpdatedWith adds to the conf of the first version.
+func startUpdatedWith(t *testing.T, conf config.Conf) *updated {
+	t.Helper()
 	u := &updated{t: t, Site: nimbustest.Start(t, nimbustest.Options{Quiet: true, Conf: config.Conf{
 		config.NimbusTopologyBlobstoreDeletionDelayMs: int64(0), config.NimbusMonitorFreqSecs: int64(1),
 		config.GustUpdateHealthySecs: int64(1), config.GustUpdateDrainSecs: int64(1),
@@ -41,7 +47,7 @@ func startUpdated(t *testing.T) *updated {
 	for _, id := range []string{"one", "two"} {
 		u.supervisors = append(u.supervisors, u.SupervisorOn(t, id, nimbustest.Host, current(), 6700, 6701))
 	}
-	u.first = nimbustest.Submit(t, u.Client(t), "words", config.Conf{config.TopologyWorkers: int64(2)}, nimbustest.WordCount(1, 2, 2))
+	u.first = nimbustest.Submit(t, u.Client(t), "words", config.Merge(config.Conf{config.TopologyWorkers: int64(2)}, conf), nimbustest.WordCount(1, 2, 2))
 	u.awaitPushed(u.first)
 	return u
 }
@@ -156,15 +162,42 @@ func expectError(t *testing.T, err error, want string) {
 func TestUpdateSurvivesANewLeaderAtEachStep(t *testing.T) {
 	t.Parallel()
 	u := startUpdated(t)
+	u.loseLeaders(func() string { return u.begin(lingering()) })
+	u.awaitEvent(cluster.TopologyUpdated, "version 2, by 127.0.0.1")
+}
+
+func TestRollbackSurvivesANewLeaderAtEachStep(t *testing.T) {
+	t.Parallel()
+	u := startUpdatedWith(t, lingering())
+	u.first = u.begin(nil)
+	u.await(update.Running)
+	u.loseLeaders(func() string {
+		plan, err := u.rollback(update.Rollback{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return plan.Next.ID
+	})
+	u.awaitEvent(cluster.TopologyRolledBack, "a rollback to version 1")
+}
+
+// lingering is the conf of a version that stays in each step until the test lets it go on.
+func lingering() config.Conf {
+	return config.Conf{config.GustUpdateDrainSecs: int64(3600), config.GustUpdateHealthySecs: int64(2)}
+}
+
+// loseLeaders restarts Nimbus at each step of what begin has accepted.
+func (u *updated) loseLeaders(begin func() (id string)) {
+	t := u.t
 	before, slow := u.slots(u.first), u.supervisors[1]
 	slow.Answer(update.Readiness{Fetching: true})
-	id := u.begin(config.Conf{config.GustUpdateDrainSecs: int64(3600), config.GustUpdateHealthySecs: int64(2)})
+	id := begin()
 	nimbustest.Until(t, "the supervisor prepares", func() bool { return slow.Prepared().Topology == id && len(slow.Prepared().Workers) == 1 })
 	u.restart()
 	if base := u.expectOnly(u.first); base.Status != storm.TopologyStatus_ACTIVE {
 		t.Errorf("the old version is %v before the new one is ready", base.Status)
 	}
-	expectError(t, errorOf(u.ask(nil, nimbustest.WordCount(1, 2, 2))), "its version 2, by 127.0.0.1, is still preparing")
+	expectError(t, errorOf(u.ask(nil, nimbustest.WordCount(1, 2, 2))), "by 127.0.0.1, is still preparing")
 	expectError(t, u.Client(t).Deactivate(t.Context(), "words"), "is being replaced")
 
 	slow.Answer(update.Readiness{Previous: true})
@@ -188,7 +221,8 @@ func TestUpdateSurvivesANewLeaderAtEachStep(t *testing.T) {
 	u.await(update.Stopping)
 	u.restart()
 	nimbustest.Until(t, "Nimbus waits for the slow supervisor", func() bool {
-		return strings.Contains(u.history().Versions[1].Why, "old workers") && len(u.supervisors[0].Pushed()) == 0
+		versions := u.history().Versions
+		return strings.Contains(versions[len(versions)-1].Why, "old workers") && len(u.supervisors[0].Pushed()) == 0
 	})
 	polled, err := u.Client(t).GetSupervisorAssignments(t.Context(), "one")
 	if err != nil || len(polled.StormAssignment) > 0 {
@@ -205,7 +239,6 @@ func TestUpdateSurvivesANewLeaderAtEachStep(t *testing.T) {
 	if after := u.slots(id); !maps.EqualFunc(before, after, func(a, b storm.NodeInfo) bool { return a.Equals(&b) }) {
 		t.Errorf("the slots have changed from %v to %v", before, after)
 	}
-	u.awaitEvent(cluster.TopologyUpdated, "version 2, by 127.0.0.1")
 }
 
 func TestUpdatesThatAreRefusedChangeNothing(t *testing.T) {

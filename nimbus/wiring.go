@@ -89,8 +89,9 @@ func (n *Nimbus) createParts() {
 func (n *Nimbus) connectParts() {
 	sites := sitestore.New(n.cluster)
 	self := func() cluster.NimbusID { return n.self }
+	versioned := cluster.Versioned{State: n.cluster, Version: n.cfg.GustVersion}
 	n.election.Deps = election.Deps{
-		Model: n.model, Store: n.cluster, Blobs: n.blobsync, Events: n.events, Scheduling: n.scheduling, Log: n.log, Self: self,
+		Model: n.model, Store: versioned, Blobs: n.blobsync, Events: n.events, Scheduling: n.scheduling, Log: n.log, Self: self,
 		Summary: n.ownEntry, TakeOver: n.takeOver, ProbeTLS: n.cfg.tlsOnly(),
 	}
 	n.detector.Deps = failure.Deps{
@@ -130,9 +131,10 @@ func (n *Nimbus) connectParts() {
 	n.rollout.Deps = rollout.Deps{
 		Model: n.model, Store: n.cluster, Blobs: n.blobs, Catalog: n.catalog, Credentials: n.credentials, Detector: n.detector, Events: n.events,
 		Intake: intake{n}, Leader: n.election, Replication: n.replication, Scheduling: n.scheduling, Statistics: n.statistics, Log: n.log, Now: n.now,
+		States: n.stateCalls.Own(), MultiSite: n.multisite, Sites: sites,
 	}
 	n.drain.Deps = drain.Deps{
-		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Leader: n.election, Migration: n.migration,
+		Model: n.model, Store: versioned, Detector: n.detector, Events: n.events, Leader: n.election, Migration: n.migration,
 		Replication: n.replication, Scheduling: n.scheduling, Log: n.log, Now: n.now, Caller: intake{n}.Caller,
 	}
 	n.multisite.Deps = multisite.Deps{

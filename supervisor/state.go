@@ -71,5 +71,6 @@ func newStateHost(cfg Config, state ClusterState, log *zap.Logger) *statehost.Ho
 	return statehost.New(statehost.Config{
 		Server: cfg.State, Hostname: cfg.Hostname, BindHost: cfg.BindHost,
 		Port: cfg.Copies.Port, CopyBytes: cfg.Copies.CopyBytes, Site: cfg.Copies.Site, Domain: cfg.Copies.Domain, TLS: cfg.Copies.TLS,
+		Program: cfg.programOf,
 	}, state, log)
 }

@@ -9,12 +9,17 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/runtimes/pyenv"
+	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -99,4 +104,33 @@ func (p *port) expireSuccessor() {
 	if p.machine.Successor() != nil && time.Now().After(p.successorUntil) {
 		p.step(slot.Succession{})
 	}
+}
+
+// programOf returns the command that runs the Go program of a topology whose files are on this machine.
+func (c Config) programOf(ctx context.Context, topologyID string) (*exec.Cmd, error) {
+	if err := checkAssignment(topologyID, &storm.Assignment{}); err != nil {
+		return nil, err
+	}
+	conf, err := localstate.ReadConf(c.Layout.Topology(topologyID))
+	if err != nil {
+		return nil, err
+	}
+	name := conf.String(config.GustTopologyGoBinary, "")
+	if !filepath.IsLocal(name) {
+		return nil, fmt.Errorf("topology %s has no program among its resources", topologyID)
+	}
+	user, err := c.Users.Of(conf.String(config.TopologySubmitterUser, ""))
+	if err != nil {
+		return nil, err
+	}
+	dir := c.Layout.TopologyResources(topologyID)
+	if err := makeExecutable(dir, name); err != nil {
+		return nil, err
+	}
+	cmd := exec.CommandContext(ctx, filepath.Join(dir, name))
+	cmd.Dir, cmd.SysProcAttr, cmd.Env = dir, user.Process(), user.Environ(c.inherited())
+	for key, value := range pyenv.Variables(conf.Map(config.TopologyEnvironment)) {
+		cmd.Env = append(cmd.Env, key+"="+value)
+	}
+	return cmd, nil
 }

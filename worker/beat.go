@@ -65,7 +65,7 @@ type dataflowEngine interface {
 
 // gauges returns the measurements of the executors, if the engine takes any.
 func (w *Worker) gauges() monitor.Gauges {
-	gauges := monitor.Gauges{EverySecs: int32(w.times.stats / time.Second), Drained: w.drained.Load()}
+	gauges := monitor.Gauges{EverySecs: int32(w.times.stats / time.Second), Drained: new(w.drained.Load())}
 	if engine, ok := w.engine.(interface{ Gauges() []monitor.Gauge }); ok {
 		gauges.Executors = engine.Gauges()
 	}

@@ -26,17 +26,16 @@ func (w *Worker) reportDrain(ctx context.Context) {
 		case <-w.drainChanged:
 		case <-poll:
 		}
-		var drained *bool
 		if poll, quiet = nil, quiet+1; !w.draining.Load() {
 			quiet = 0
 		} else {
 			if slices.ContainsFunc(w.gauges().Executors, func(g monitor.Gauge) bool { return g.Pending > 0 || g.Queued > 0 }) {
 				quiet = 0
 			}
-			// One look is not enough, because a tuple may be on its way to an executor that was asked earlier.
-			poll, drained = time.After(drainPoll), new(quiet > 1)
+			poll = time.After(drainPoll)
 		}
-		if was := w.drained.Swap(drained); (was == nil) != (drained == nil) || was != nil && *was != *drained {
+		// One look is not enough, because a tuple may be on its way to an executor that was asked earlier.
+		if drained := quiet > 1; w.drained.Swap(drained) != drained {
 			transfer.Wake(w.moved)
 		}
 	}

@@ -45,7 +45,7 @@ type Worker struct {
 	// draining is true while the topology waits for an update, and drainChanged signals a change. drained is what the statistics say of that.
 	draining     atomic.Bool
 	drainChanged chan struct{}
-	drained      atomic.Pointer[bool]
+	drained      atomic.Bool
 
 	// Set by start, before any goroutine that reads them.
 	cluster  *cluster.State

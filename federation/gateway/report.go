@@ -75,6 +75,7 @@ func (g *Gateway) report() sitestore.Report {
 			} else if theirs, held := view.Placements[s.ID]; held {
 				part.Placement = theirs.Version()
 			}
+			part.Drained = s.Order.Draining && view.Drained[s.ID] == s.Order.Number
 			part.Stats = g.stats.freshnessOf(site, s.ID)
 			g.addReplicaStatus(s, &part)
 			r.Parts = append(r.Parts, part)

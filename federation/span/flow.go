@@ -42,6 +42,8 @@ type Part struct {
 	Stats Heard `json:"stats,omitzero"`
 	// Refused is the reason why the member refuses its site part or a change to it.
 	Refused string `json:"refused,omitempty"`
+	// Drained means that the member's workers have finished their tuples for an update.
+	Drained bool `json:"drained,omitempty"`
 	// Copies are the member's replicas of other sites' keyed states, by task.
 	Copies map[int32]Copy `json:"copies,omitempty"`
 	// Bringing, Copied, Brought and Why repeat the placement's fields. They are set only in this site's own part.

@@ -20,6 +20,8 @@ type View struct {
 	// Held has the peer's topologies that this site has admitted, and Refused the reasons for those that it has refused.
 	Held    map[string]Order  `json:"held,omitempty"`
 	Refused map[string]string `json:"refused,omitempty"`
+	// Drained has the Span.Drained of the held topologies, unless it is 0.
+	Drained map[string]int64 `json:"drained,omitempty"`
 	// Placements, Flows, Keyed and Keeping cover all topologies of which both sites are members. Keyed is the reporting site's entry of
 	// Span.Keyed.
 	Placements map[string]Placement `json:"placements,omitempty"`
@@ -62,6 +64,12 @@ func ViewFor(here, peer string, spans []Span) View {
 		switch {
 		case s.Home == peer:
 			v.Held[s.ID] = s.Order
+			if s.Drained != 0 && v.Drained == nil {
+				v.Drained = map[string]int64{}
+			}
+			if s.Drained != 0 {
+				v.Drained[s.ID] = s.Drained
+			}
 		case s.Home == here && s.Plan.Placement.Has(peer):
 			v.Offered[s.ID] = s.Order
 			if s.Revision != 0 {

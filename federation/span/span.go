@@ -47,6 +47,8 @@ type Span struct {
 	Copy  CopyMode `json:"copy,omitempty"`
 	// Answered is the last slide with a Request that this site has stored.
 	Answered *Answered `json:"answered,omitempty"`
+	// Drained is the Number of the order for which this site's workers have no tuple left; see Order.Draining.
+	Drained int64 `json:"drained,omitempty"`
 	// Ended means that the topology was removed from this site. The record stays while the home still offers the topology, which would
 	// otherwise be admitted again.
 	Ended bool `json:"ended,omitempty"`
@@ -70,6 +72,8 @@ type Order struct {
 
 	Active bool               `json:"active"`
 	Kill   *storm.KillOptions `json:"kill,omitempty"`
+	// Draining means that the spouts are deactivated for an update, and that the members report when their tuples are done.
+	Draining bool `json:"draining,omitempty"`
 	// Rebalance merges all rebalances so far. Rebalanced is the Number of the order that contained the last one.
 	Rebalance  *storm.RebalanceOptions `json:"rebalance,omitempty"`
 	Rebalanced int64                   `json:"rebalanced,omitempty"`

@@ -189,7 +189,7 @@ func (p *pass) dataflowStatus(w *wish) string {
 	}
 	status := fullyScheduled
 	if workers := min(f.Workers, len(w.place)); len(w.used) < workers {
-		status += fmt.Sprintf(" on %d of %d workers; a rebalance adds the others if there is room for them", len(w.used), workers)
+		status += fmt.Sprintf(" on %d of %d workers; it gets the others when there is room for them", len(w.used), workers)
 	}
 	if f.replicas > 1 {
 		if rack := commonRack(p.racksOf(w)); rack != "" {

@@ -23,8 +23,9 @@ type Beat struct {
 	Executors map[storm.ExecutorID]*Counts
 	// Dataflow is nil unless the worker runs a dataflow.
 	Dataflow *monitor.DataflowGauges
-	// Drained is that of monitor.Gauges.
-	Drained *bool
+	// Drained and Checkpoint are those of monitor.Gauges.
+	Drained    *bool
+	Checkpoint *int64
 	// Size is how much memory it takes, roughly, in bytes.
 	Size int
 }
@@ -64,7 +65,7 @@ func (reused *Decoder) Decode(data []byte, limit int) (*Beat, error) {
 	d := decoder{data: data, limit: limit, beat: &Beat{Executors: map[storm.ExecutorID]*Counts{}}, names: reused.names, streams: reused.streams}
 	defer func() { reused.streams = d.streams }()
 	complete := false
-	var gauges []byte
+	var gauges, drain []byte
 	for kind, id := d.field(); kind != tStop; kind, id = d.field() {
 		switch {
 		case id == 2 && kind == tMap:
@@ -79,6 +80,8 @@ func (reused *Decoder) Decode(data []byte, limit int) (*Beat, error) {
 			d.beat.Uptime = d.seconds(kind)
 		case id == monitor.GaugesField && kind == tString:
 			gauges = d.text()
+		case id == monitor.DrainField && kind == tString:
+			drain = d.text()
 		default:
 			d.skip(kind, 0)
 		}
@@ -91,6 +94,7 @@ func (reused *Decoder) Decode(data []byte, limit int) (*Beat, error) {
 		return nil, d.err
 	}
 	d.beat.addGauges(gauges, limit)
+	d.beat.addDrain(drain)
 	return d.beat, nil
 }
 

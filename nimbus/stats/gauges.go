@@ -19,6 +19,15 @@ const (
 	maxEverySecs = 86400
 )
 
+// addDrain adds what a Java worker reports of a drain, if that is readable.
+func (b *Beat) addDrain(text []byte) {
+	const longest = 256
+	var gauges monitor.Gauges
+	if len(text) > 0 && len(text) <= longest && json.Unmarshal(text, &gauges) == nil {
+		b.Drained, b.Checkpoint = gauges.Drained, gauges.Checkpoint
+	}
+}
+
 // addGauges gives each executor its gauge. Gauges that are not readable, or for which the limit of Size leaves no room, are left out.
 func (b *Beat) addGauges(text []byte, limit int) {
 	var gauges monitor.Gauges

@@ -26,8 +26,9 @@ type Worker struct {
 	EverySecs int32
 	// Dataflow is that of its Beat. It is never changed.
 	Dataflow *monitor.DataflowGauges
-	// Drained is that of its Beat too.
-	Drained *bool
+	// Drained and Checkpoint are those of its Beat too.
+	Drained    *bool
+	Checkpoint *int64
 	// OnHeap and OffHeap are the memory that it was given in MB, CPU is in percent of a core.
 	OnHeap, OffHeap, CPU float64
 }

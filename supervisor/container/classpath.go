@@ -86,13 +86,21 @@ func (c Command) launcherArgs(release string) []string {
 	}
 	if c.Topology.Conf[config.GustStateFields] != nil || c.Topology.Conf.Bool(config.GustStateTrident, false) {
 		options = append(options, "--extend")
-	} else if c.Topology.Conf.Bool(config.GustWorkerJavaFast, false) && stormversion.HasFastPath(release) {
+	} else if (c.Topology.Conf.Bool(config.GustWorkerJavaFast, false) || c.drainsExactly()) && stormversion.HasFastPath(release) {
 		options = append(options, "--try-extend")
 	}
 	if options == nil {
 		return nil
 	}
 	return slices.Insert(options, 0, launcherClass)
+}
+
+// drainsExactly reports whether the worker should tell Nimbus when its tuples are done in an update. Its topology must have asked for
+// something of gust's.
+func (c Command) drainsExactly() bool {
+	conf := c.Topology.Conf
+	return c.StateJar != "" &&
+		(conf.Bool(config.GustTopologyUpdate, false) || strings.HasPrefix(conf.String(config.TopologyStateProvider, ""), "io.github.guststream."))
 }
 
 // mainClass returns the class from supervisor.worker.version.main.map, or else the default of that major version.

@@ -18,8 +18,10 @@ type Gauges struct {
 	Executors []Gauge `json:"executors,omitempty"`
 	// Dataflow is nil unless the topology is a dataflow.
 	Dataflow *DataflowGauges `json:"dataflow,omitempty"`
-	// Drained is nil unless the spouts are deactivated for an update. It then says whether the worker has no tuple left.
+	// Drained says whether the spouts are deactivated for an update, and the worker has no tuple left. It is nil if the worker cannot tell.
 	Drained *bool `json:"drained,omitempty"`
+	// Checkpoint is, during such a drain, the id of the last checkpoint of which the worker's checkpoint spout has completed a step.
+	Checkpoint *int64 `json:"checkpoint,omitempty"`
 }
 
 // Gauge is the condition of one executor.
@@ -39,3 +41,6 @@ type Gauge struct {
 	Restarts int    `json:"restarts,omitempty"`
 	Why      string `json:"why,omitempty"`
 }
+
+// DrainField is the field of a heartbeat in which a Java worker reports Drained and Checkpoint, in the same form.
+const DrainField = 1001

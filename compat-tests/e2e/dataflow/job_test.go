@@ -16,12 +16,15 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/e2e/dataflow/rig"
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/internal/format/rescaleproto"
 )
 
 func TestMain(m *testing.M) {
@@ -34,6 +37,8 @@ const (
 	dirSetting     = "DIR"
 	variantSetting = "VARIANT"
 	finishFile     = "finish"
+	holdFile       = "hold"
+	refuseFile     = "refuse"
 )
 
 const (
@@ -63,6 +68,9 @@ func line(window time.Duration, start int64, key int, sum int64) string {
 // build returns the job. Its variants are later builds of it, and one with a sink that is not exactly once.
 func build() *dataflow.Dataflow {
 	dir, variant := rig.Setting(dirSetting), rig.Setting(variantSetting)
+	if slices.Contains(os.Args, rescaleproto.Flag) {
+		meetRescaleTraps(dir)
+	}
 	df := dataflow.New("sums")
 	df.CheckpointInterval, df.KeyGroups, df.Workers = 100*time.Millisecond, 4, 2
 	events := dataflow.From(df, "events", rig.WatchedSource[event]{Source: paced{dir}}, dataflow.OutOfOrderness(0))
@@ -78,6 +86,8 @@ func build() *dataflow.Dataflow {
 	switch variant {
 	case "with-extra", "more-groups":
 		dataflow.Discard(sums("extra", longWindow))
+	case "renamed-extra":
+		dataflow.Discard(sums("other", longWindow))
 	case "retyped-extra":
 		dataflow.Discard(dataflow.Aggregate(keyed, "extra", dataflow.Tumbling(longWindow), dataflow.Sum(func(e event) float64 { return float64(e.Value) })))
 	case "replaced-extra":
@@ -88,6 +98,16 @@ func build() *dataflow.Dataflow {
 		df.KeyGroups++
 	}
 	return df
+}
+
+// meetRescaleTraps stops the first program that finds holdFile, whose name then has its pid, and fails any while there is refuseFile.
+func meetRescaleTraps(dir string) {
+	if os.Rename(filepath.Join(dir, holdFile), filepath.Join(dir, holdFile+"."+strconv.Itoa(os.Getpid()))) == nil {
+		_ = syscall.Kill(os.Getpid(), syscall.SIGSTOP) // a process may always signal itself
+	}
+	if _, err := os.Stat(filepath.Join(dir, refuseFile)); err == nil {
+		panic("this program divides nothing")
+	}
 }
 
 // paced is a replayable source. It reads slowly and keeps back its last record, until its directory has finishFile.

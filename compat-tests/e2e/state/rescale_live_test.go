@@ -20,8 +20,8 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
-	"github.com/gust-stream/gust/internal/cli/rescale"
 	deadlines "github.com/gust-stream/gust/internal/format/statettl"
+	"github.com/gust-stream/gust/internal/rescale"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/table"

@@ -9,6 +9,7 @@ package engine
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -17,9 +18,9 @@ import (
 )
 
 // NewRescaler returns the graph.Rescaler for all entries of a stage that had from tasks and is to have to. If the numbers are equal,
-// the stage need not be in g.
-func NewRescaler(g *graph.Graph, stage string, from, to int) (graph.Rescaler, error) {
-	r := &rescaler{graph: g, to: to, txids: make([][]byte, from)}
+// the stage need not be in g. renamed has the new name of each stage that has one.
+func NewRescaler(g *graph.Graph, stage string, from, to int, renamed map[string]string) (graph.Rescaler, error) {
+	r := &rescaler{graph: g, renamed: renamed, to: to, txids: make([][]byte, from)}
 	if from == to {
 		return r, nil
 	}
@@ -35,8 +36,9 @@ func NewRescaler(g *graph.Graph, stage string, from, to int) (graph.Rescaler, er
 }
 
 type rescaler struct {
-	graph *graph.Graph
-	to    int
+	graph   *graph.Graph
+	renamed map[string]string
+	to      int
 	// stage and operator are nil if the number of tasks stays the same.
 	stage    *graph.Stage
 	operator graph.Rescaler
@@ -63,7 +65,7 @@ func (r *rescaler) Survey(task int, key, value []byte) error {
 func (r *rescaler) checkType(stored []byte) error {
 	build, err := recovery.DecodeBuild(stored)
 	for _, old := range build {
-		if old.Name != r.stage.Name || old.StateType == r.stage.StateType || r.convert != nil {
+		if cmp.Or(r.renamed[old.Name], old.Name) != r.stage.Name || old.StateType == r.stage.StateType || r.convert != nil {
 			continue
 		}
 		if r.convert, err = conversion(r.stage, old.StateType); err != nil {
@@ -114,12 +116,13 @@ func (r *rescaler) Route(task int, key, value []byte, emit graph.Emit) (err erro
 	return nil
 }
 
-// rewrite gives the stages of a stored build their new numbers of tasks, and those that are rescaled their new types.
+// rewrite gives the stages of a stored build their new names and numbers of tasks, and those that are rescaled their new types.
 func (r *rescaler) rewrite(stored []byte) ([]byte, error) {
 	build, err := recovery.DecodeBuild(stored)
 	for i, old := range build {
+		build[i].Name = cmp.Or(r.renamed[old.Name], old.Name)
 		for _, s := range r.graph.Stages {
-			if s.Rescale != nil && s.Name == old.Name && s.Tasks != old.Tasks {
+			if s.Rescale != nil && s.Name == build[i].Name && s.Tasks != old.Tasks {
 				build[i].Tasks, build[i].StateType = s.Tasks, s.StateType
 			}
 		}

@@ -33,7 +33,7 @@ func (j *Job) RescaleStage(in io.Reader, out io.Writer) error {
 	if json.Unmarshal(f.Body, &q) != nil || q.Version != rescaleproto.Version || q.From < 1 {
 		return fmt.Errorf("this program does not understand the request %.200q; build it with the release of gust that you run", f.Body)
 	}
-	r, err := engine.NewRescaler(j.Graph, q.Stage, q.From, q.To)
+	r, err := engine.NewRescaler(j.Graph, q.Stage, q.From, q.To, q.Renamed)
 	if err != nil {
 		return err
 	}

@@ -43,6 +43,8 @@ type List struct {
 	// Nimbus is gust's version on the leader, and Supervisors the same by supervisor id, for those that report it.
 	Nimbus      string            `json:"nimbus_version,omitempty"`
 	Supervisors map[string]string `json:"supervisor_versions"`
+	// Nimbuses is the same for all Nimbuses, by host:port.
+	Nimbuses map[string]string `json:"nimbus_versions,omitempty"`
 }
 
 // DrainCall returns the call that begins or ends a drain. It returns once that is stored.

@@ -45,6 +45,8 @@ type Request struct {
 	Stage   string `json:"stage"`
 	From    int    `json:"from"`
 	To      int    `json:"to"`
+	// Renamed has the new name of each stage that has one. Stage is a new name.
+	Renamed map[string]string `json:"renamed,omitempty"`
 }
 
 // Frame is one message. Task is the index of an old task in Survey and Route, and of a new one in Entries.

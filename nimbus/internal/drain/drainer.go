@@ -53,6 +53,7 @@ type Deps struct {
 type Store interface {
 	znode.Session
 	Batch() *cluster.Batch
+	NimbusVersions(ctx context.Context) (map[string]string, error)
 }
 
 // Detector is what this package needs from package failure.
@@ -222,6 +223,7 @@ func (d *Drainer) List(ctx context.Context, _ struct{}) (machines.List, error) {
 	if err := d.Leader.AssertLeader(); err != nil {
 		return list, err
 	}
+	list.Nimbuses, _ = d.Store.NimbusVersions(ctx) // The drains matter more.
 	for node, info := range d.Model.Supervisors() {
 		if version := cluster.GustVersion(info); version != "" {
 			list.Supervisors[node] = version

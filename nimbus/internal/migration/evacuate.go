@@ -40,9 +40,8 @@ func (mg *Migrator) planWorker(t *model.Topology, from model.Slot, open map[stri
 	}
 	// An executor that takes its whole worker along decides, if there is one.
 	first := executors[max(0, slices.IndexFunc(executors, func(id storm.ExecutorID) bool { return t.Code.User.Bolts[t.Components[id]] == nil }))]
-	free, quick := map[string][]int64{}, map[string][]int64{}
-	for node, ports := range open {
-		free[node] = slices.DeleteFunc(slices.Clone(ports), func(port int64) bool { return t.HasSlot(model.Slot{Node: node, Port: port}) })
+	free, quick := withoutSlotsOf(t, open), map[string][]int64{}
+	for node := range open {
 		if !mg.IsSlow(node) {
 			quick[node] = free[node]
 		}
@@ -70,18 +69,29 @@ func (mg *Migrator) planWorker(t *model.Topology, from model.Slot, open map[stri
 // another migration or a change of the topology, and has announced nothing.
 func (mg *Migrator) Evacuate(ctx context.Context, t *model.Topology, from model.Slot) (again bool, _ error) {
 	m, err := mg.planWorker(t, from, mg.Targets())
-	for to := m.to; err == nil; {
-		m.why, m.drains = "their machine is being drained", true
-		if err = mg.migrate(ctx, m); err != nil {
-			break
-		}
-		if t = mg.Model.ByID(t.ID); t == nil || !t.HasSlot(from) || !mg.Model.IsDrained(from.Node) {
-			return false, nil
-		}
-		next := slices.MinFunc(model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment))[from], model.CompareExecutors)
-		if m, err = mg.planWithRoom(t, next, map[string][]int64{to.Node: {to.Port}}); err != nil {
-			m, err = mg.planWithRoom(t, next, mg.Targets())
-		}
+	if m.why, m.drains = "their machine is being drained", true; err == nil {
+		err = mg.migrateWorker(ctx, m)
 	}
 	return errors.Is(err, errBusy) || errors.Is(err, errOutdated), err
+}
+
+// migrateWorker runs the first migration of a worker, and then those of the executors that it has left behind.
+func (mg *Migrator) migrateWorker(ctx context.Context, first plan) error {
+	for m := first; ; {
+		if err := mg.migrate(ctx, m); err != nil {
+			return err
+		}
+		t := mg.Model.ByID(first.topology)
+		if t == nil || !t.HasSlot(first.from) || first.drains && !mg.Model.IsDrained(first.from.Node) {
+			return nil
+		}
+		next := slices.MinFunc(model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment))[first.from], model.CompareExecutors)
+		var err error
+		if m, err = mg.planWithRoom(t, next, map[string][]int64{first.to.Node: {first.to.Port}}); err != nil {
+			m, err = mg.planWithRoom(t, next, mg.Targets())
+		}
+		if m.why, m.drains = first.why, first.drains; err != nil {
+			return err
+		}
+	}
 }

@@ -103,6 +103,8 @@ type Migrator struct {
 	before atomic.Pointer[model.Topology]
 	// slow holds when each supervisor was last found to be slow. The map is replaced, never modified.
 	slow atomic.Pointer[map[string]time.Time]
+	// arranged has the ids of the dataflows that lack a worker because an operator has moved its tasks.
+	arranged sync.Map
 	// stopping is set when the context of Run ends. Calls continue for a moment after that, but records and events are no longer written.
 	stopping atomic.Bool
 }
@@ -113,5 +115,8 @@ func New(cfg Config) *Migrator { return &Migrator{cfg: cfg} }
 // Run detects stragglers and migrates them off slow machines until ctx ends.
 func (mg *Migrator) Run(ctx context.Context) error {
 	context.AfterFunc(ctx, func() { mg.stopping.Store(true) })
+	var returns sync.WaitGroup
+	defer returns.Wait()
+	returns.Go(func() { mg.watchReturns(ctx) })
 	return mg.watchStragglers(ctx)
 }

@@ -72,6 +72,7 @@ func (mg *Migrator) Move(ctx context.Context, r move.Request) ([]move.Moved, err
 		if err != nil {
 			return nil, fmt.Errorf("move task %d of %s: %w", left[0][0], t.Components[left[0]], err)
 		}
+		mg.noteMove(t)
 		moved = append(moved, move.Moved{
 			Executors: m.executors, From: move.Place(model.PlaceOf(t.Assignment, m.from)),
 			To: move.Place{Supervisor: m.to.Node, Host: mg.Model.HostOf(m.to.Node), Port: m.to.Port},

@@ -22,6 +22,11 @@ type Version struct {
 	Blobs     []string         `json:"blobs,omitempty"`
 	// Discards lists the components whose state it deletes.
 	Discards []string `json:"discards,omitempty"`
+	// Converts is true if the keyed states may have to be rescaled or renamed before it starts. Renamed has the new name of each component
+	// of the version before that has one. Unconverted is why that has failed, or why a member site lacks it. Its workers then never start.
+	Converts    bool              `json:"converts,omitempty"`
+	Renamed     map[string]string `json:"renamed,omitempty"`
+	Unconverted string            `json:"unconverted,omitempty"`
 
 	// Inactive and Credentials come with the submit, and are kept until the switch.
 	Inactive    bool              `json:"inactive,omitempty"`

@@ -86,6 +86,7 @@ type Replication interface {
 type Scheduling interface {
 	Schedule()
 	Transition(ctx context.Context, id string, r lifecycle.Request) error
+	WriteBase(ctx context.Context, id string, base *storm.StormBase) error
 }
 
 // Sites is the part of the sites' znodes that this package uses.

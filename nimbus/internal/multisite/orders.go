@@ -54,7 +54,7 @@ func AddToOrder(o *span.Order, r lifecycle.Request) {
 		}
 		o.Rebalance, o.Rebalanced = &sum, o.Number
 	default:
-		o.Active = r.Event == lifecycle.Activate
+		o.Active, o.Draining = r.Event == lifecycle.Activate, false
 	}
 }
 
@@ -114,6 +114,9 @@ func (co *Coordinator) catchUp(ctx context.Context, t *model.Topology, o span.Or
 		if err := co.Store.SetLogConfig(ctx, t.ID, o.Levels); err != nil {
 			return err
 		}
+	}
+	if o.Draining {
+		return co.beginDrain(ctx, t.ID)
 	}
 	turn := lifecycle.Inactivate
 	if o.Active {

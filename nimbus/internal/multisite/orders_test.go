@@ -73,3 +73,5 @@ func TestAnOrderIsStoredOnlyAfterItWasApplied(t *testing.T) {
 		t.Errorf("the stored record is %+v, %v", stored, err)
 	}
 }
+
+func (*transitions) WriteBase(context.Context, string, *storm.StormBase) error { return nil }

@@ -41,6 +41,7 @@ func (co *Coordinator) Run(ctx context.Context) error {
 			if t.MultiSite == nil || !t.Readable() {
 				continue
 			}
+			co.reportDrain(ctx, t)
 			keyed := t.MultiSite.Plan.Those(func(id string) bool { return stateful(t, id) })
 			if slices.Equal(keyed, t.MultiSite.Keyed[t.MultiSite.Here]) {
 				continue

@@ -29,6 +29,8 @@ type upgrade struct {
 	name    string
 	stages  []topology.Stage
 	removed []string
+	// replaces is true in an update, which rescales the states.
+	replaces bool
 	// saved holds the most recently opened inventory line of each component that has a state.
 	saved map[string]statestore.StateComponent
 }
@@ -64,7 +66,7 @@ func (u upgrade) check() error {
 		line, found := u.saved[s.Component]
 		switch problem := typeProblem(line.Label, s); {
 		case !found:
-		case line.Tasks != s.Tasks:
+		case line.Tasks != s.Tasks && !u.replaces:
 			return refuse("operator %q had %d tasks and now has %d. To change their number, first run: gust state rescale %s --program NEW-BUILD",
 				s.Name, line.Tasks, s.Tasks, shellWord(u.name))
 		case problem != "":
@@ -79,6 +81,9 @@ func (u upgrade) check() error {
 		stage, _, _ := strings.Cut(component, "@")
 		kept := slices.ContainsFunc(u.stages, func(s topology.Stage) bool { return s.Name == stage })
 		if u.saved[component].Label != "" && !kept && !slices.Contains(u.removed, stage) {
+			if u.replaces {
+				return apierr.Invalid("the operator %q has state and is missing from this build; keep its name, or add --rename %[1]q=NEW or --remove %[1]q", stage)
+			}
 			return refuse("operator %q has state and is missing from this build; keep its name, or declare that it was removed", stage)
 		}
 	}
@@ -128,10 +133,11 @@ func (u upgrade) drops() (entries []any) {
 }
 
 // checkUpgrade refuses a dataflow that cannot continue from the known states. Otherwise it notes in conf which of them are dropped.
-func (rc *Controller) checkUpgrade(ctx context.Context, conf config.Conf, stages []topology.Stage, known []statestore.StateComponent) error {
+func (rc *Controller) checkUpgrade(ctx context.Context, conf config.Conf, stages []topology.Stage, known []statestore.StateComponent, replaces bool) error {
 	u := newUpgrade(conf, stages, known, rc.currentSnapshot().components)
+	u.replaces = replaces
 	if err := u.check(); err != nil {
-		return rc.adviseUpdate(u.name, err, ". To delete the state of a missing operator in the update, add --remove OPERATOR")
+		return err
 	}
 	if drops := u.drops(); drops != nil {
 		conf[config.GustStateDrop] = drops

@@ -6,7 +6,6 @@ package replication
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
@@ -82,9 +82,9 @@ const (
 )
 
 // CheckTaskCounts refuses a topology in which a component has a different number of tasks than its existing keyed states, because
-// tasks would find each other's keys. If the conf says so, it orders those states to be dropped instead. It modifies c, which must
-// not be shared yet.
-func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error {
+// tasks would find each other's keys. If the conf says so, it orders those states to be dropped instead. With replaces, c is an
+// update, which rescales and renames the states before it starts. It modifies c, which must not be shared yet.
+func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code, replaces bool) error {
 	delete(c.Conf, config.GustStateDrop) // Neither a submitter nor another site may set these keys.
 	delete(c.Conf, config.GustStateWarnings)
 	delete(c.Conf, config.GustStateFieldsStored)
@@ -103,10 +103,14 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 	if err := checkTTL(c.Conf, tasks); err != nil {
 		return err
 	}
+	renamed, err := update.ParseRenamed(c.Conf.Strings(config.GustUpdateRenamed))
+	if err != nil {
+		return apierr.Invalid("%s: %v", config.GustUpdateRenamed, err)
+	}
 	var known []statestore.StateComponent
 	for node, report := range reports {
 		known = append(known, slices.DeleteFunc(report.Components, func(line statestore.StateComponent) bool {
-			return !rc.Retained(line) || rc.superseded(node, line)
+			return replaces && isRenamed(line.Component, renamed, tasks) || !rc.Retained(line) || rc.superseded(node, line)
 		})...)
 	}
 	componentOf := func(state string) string {
@@ -121,7 +125,7 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 		}
 	}
 	if c.Conf.String(config.GustTopologyWorkerEngine, "") == topology.DataflowEngine {
-		return rc.checkUpgrade(ctx, c.Conf, topology.StagesOf(c.User), known)
+		return rc.checkUpgrade(ctx, c.Conf, topology.StagesOf(c.User), known, replaces)
 	}
 	rc.noteUnused(c, tasks, known)
 	noteEndless(c)
@@ -132,10 +136,11 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 		if line.Topology != name || line.Owner != owner || now == 0 || now == line.Tasks || slices.Contains(drop, component) {
 			continue
 		}
-		if c.Conf.String(config.GustStateOnChange, refuseChange) != dropChanged {
-			return rc.adviseUpdate(name, tasksChanged(line, component, now), "")
+		if c.Conf.String(config.GustStateOnChange, refuseChange) == dropChanged {
+			drop = append(drop, component)
+		} else if !replaces {
+			return tasksChanged(line, component, now)
 		}
-		drop = append(drop, component)
 	}
 	if len(drop) > 0 {
 		slices.Sort(drop)
@@ -143,6 +148,13 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 		c.Conf[config.GustStateDrop] = dropEntries(drop, tasks)
 	}
 	return nil
+}
+
+// isRenamed reports whether a state belongs to a component that has a new name, or to the second replica of such an operator.
+func isRenamed(state string, renamed map[string]string, tasks map[string]int32) bool {
+	component := stateapi.ComponentOf(state, func(id string) bool { return renamed[id] != "" || tasks[id] > 0 })
+	stage, _, _ := strings.Cut(component, "@")
+	return tasks[component] == 0 && (renamed[component] != "" || renamed[stage] != "")
 }
 
 // noteUnused puts a warning into the conf for each known state that the topology leaves behind.
@@ -168,14 +180,6 @@ func tasksChanged(state statestore.StateComponent, component string, tasks int32
 		"to keep the state, submit it with the former number, or first run: gust state rescale %s %s=%d; "+
 		"to start with empty state, set %s to %s, or remove it with gust state rm %s --component %s --all-machines",
 		state.Component, state.Tasks, tasks, name, shellWord(component), tasks, config.GustStateOnChange, dropChanged, name, shellWord(state.Component))
-}
-
-// adviseUpdate completes the refusal of a submit if a topology of that name runs, which makes the submit an update.
-func (rc *Controller) adviseUpdate(name string, refusal error, more string) error {
-	if invalid, ok := errors.AsType[*storm.InvalidTopologyException](refusal); ok && rc.Model.ByName(name) != nil {
-		return apierr.Invalid("%s. An update cannot rescale or convert state, and those commands need the topology to be killed first%s", invalid.Msg, more)
-	}
-	return refusal
 }
 
 // shellWord quotes a name, if necessary, so that a shell reads it as one word and expands nothing in it.

@@ -75,6 +75,7 @@ func (c *Controller) update(ctx context.Context, t *model.Topology, v *model.Ver
 		}
 		s.Conf = string(text)
 	}
+	s.Replaces = true
 	admitted, err := c.Intake.Admit(ctx, s)
 	if err == nil && !dryRun {
 		err = c.Credentials.Obtain(ctx, admitted)
@@ -114,8 +115,9 @@ func (c *Controller) rollBack(ctx context.Context, t *model.Topology, v *model.V
 	if err != nil {
 		return update.Plan{}, err
 	}
+	renamed := restoreNames(v, target, t.Code, code)
 	if t.IsDataflow() {
-		missing := missingComponents(t.Code, code)
+		missing := slices.DeleteFunc(missingComponents(t.Code, code), func(id string) bool { return renamed[id] != "" })
 		if o.kind == update.Reverted {
 			o.removed = missing // Only the failed version has written their states.
 		}
@@ -159,8 +161,10 @@ func checkRunning(t *model.Topology, v *model.Versions, kind update.Kind) error 
 
 func checkStatus(t *model.Topology) error {
 	switch {
-	case t.MultiSite != nil:
-		return errSites
+	case t.MultiSite != nil && !t.AtHome():
+		return fmt.Errorf("it spans sites, and can be updated only from its home, %s", t.MultiSite.Home)
+	case t.MultiSite != nil && t.MultiSite.Plan.Placement.Bringing != nil:
+		return errors.New("some of its tasks are sliding to another site")
 	case !t.Readable():
 		return fmt.Errorf("its blobs are not readable (%w); kill it and submit it again", t.Broken)
 	case t.Base.Status == storm.TopologyStatus_KILLED:
@@ -170,8 +174,6 @@ func checkStatus(t *model.Topology) error {
 	}
 	return nil
 }
-
-var errSites = errors.New("a topology that spans sites cannot be updated in place; kill it and submit it again")
 
 // accept makes the checks that compare a submission with the running topology t, and stores it as the next version.
 func (c *Controller) accept(ctx context.Context, t *model.Topology, v *model.Versions, s *model.Submission, o order) (plan update.Plan, err error) {
@@ -191,10 +193,21 @@ func (c *Controller) accept(ctx context.Context, t *model.Topology, v *model.Ver
 		x.Credentials = s.Creds.Creds
 	}
 	plan = update.Plan{Topology: t.Name(), Running: history.Current().Number}
-	if plan.Warnings, x.Discards, err = c.checkStates(ctx, t, next, o); err != nil {
+	if x.Renamed, err = renamesOf(t.Code, next.Code); err != nil {
+		return plan, err
+	}
+	if plan.Warnings, x.Discards, err = c.checkStates(ctx, t, next, x.Renamed, o); err != nil {
 		return plan, err
 	}
 	if x.Changes, err = c.compare(ctx, t, s); err != nil {
+		return plan, err
+	}
+	if t.MultiSite != nil {
+		err = c.checkSites(ctx, t, next, x)
+	} else {
+		err = c.checkConversion(ctx, t, next, x)
+	}
+	if err != nil {
 		return plan, err
 	}
 	err = c.change(t.ID, v, func(t *model.Topology) error {
@@ -261,7 +274,7 @@ func (c *Controller) place(ctx context.Context, t, next *model.Topology) (*storm
 	}
 	for _, node := range nodesOf(t.Assignment, a) {
 		if !c.reachable(node) {
-			return nil, unreachableError(cmp.Or(c.Model.HostOf(node), node))
+			return nil, unreachableError("the supervisor on " + cmp.Or(c.Model.HostOf(node), node))
 		}
 		if info := c.Model.Supervisors()[node]; info != nil && cluster.GustVersion(info) == "" {
 			return nil, fmt.Errorf("the supervisor on %s is Apache Storm's or an older gust, which cannot prepare for an update; upgrade it first", info.Hostname)
@@ -270,10 +283,10 @@ func (c *Controller) place(ctx context.Context, t, next *model.Topology) (*storm
 	return a, nil
 }
 
-// unreachableError names the host of a supervisor that Nimbus needs for an update and does not hear.
+// unreachableError names a supervisor or a site that Nimbus needs for an update and does not hear.
 type unreachableError string
 
-func (e unreachableError) Error() string { return "the supervisor on " + string(e) + " is unreachable" }
+func (e unreachableError) Error() string { return string(e) + " is unreachable" }
 
 func (c *Controller) reachable(node string) bool {
 	return c.Model.Supervisors()[node] != nil && c.Detector.AcceptsWork(node, c.Now())
@@ -294,15 +307,15 @@ func nodesOf(assignments ...*storm.Assignment) []string {
 const recordsWithin = 10 * time.Second
 
 // checkStates refuses a version that would not find the keyed states of t, unless the order says that it need not. It returns warnings
-// about those that it leaves behind, and the components whose states it deletes. The checks of a submit have compared the numbers of tasks.
-func (c *Controller) checkStates(ctx context.Context, t, next *model.Topology, o order) (warnings, discards []string, _ error) {
+// about those that it leaves behind, and the components whose states it deletes.
+func (c *Controller) checkStates(ctx context.Context, t, next *model.Topology, renamed map[string]string, o order) (warnings, discards []string, _ error) {
 	stateful := c.Replication.StatefulComponents()
 	for began := c.Now(); stateful == nil && c.Now().Sub(began) < recordsWithin && clock.Wait(ctx, slowPoll) == nil; {
 		stateful = c.Replication.StatefulComponents()
 	}
 	switch {
-	case next.MultiSite != nil:
-		return nil, nil, errSites
+	case (next.MultiSite == nil) != (t.MultiSite == nil):
+		return nil, nil, errors.New("only one of the two versions spans sites")
 	case next.StateOwner() != t.StateOwner():
 		return nil, nil, apierr.Denied(fmt.Sprintf("topology %s and its keyed state belong to %s, and only that user can update it", t.Name(), t.StateOwner()))
 	case next.IsDataflow() != t.IsDataflow():
@@ -311,7 +324,7 @@ func (c *Controller) checkStates(ctx context.Context, t, next *model.Topology, o
 		return nil, nil, extension.WithCode(extension.Unavailable, errors.New("the new leader has not read yet where keyed states are; try again"))
 	}
 	warnings = next.Code.Conf.Strings(config.GustStateWarnings)
-	missing := missingComponents(t.Code, next.Code)
+	missing := slices.DeleteFunc(missingComponents(t.Code, next.Code), func(id string) bool { return renamed[id] != "" })
 	for _, id := range o.removed {
 		if next.TaskCount(id) > 0 {
 			return nil, nil, fmt.Errorf("the component %q is declared as removed, but the new version has it", id)
@@ -322,12 +335,13 @@ func (c *Controller) checkStates(ctx context.Context, t, next *model.Topology, o
 	for _, id := range missing {
 		if t.IsDataflow() {
 			if !slices.Contains(next.Code.Conf.Strings(topology.RemovedKey), id) {
-				return nil, nil, fmt.Errorf("the operator %q is missing from the new build; keep its name, or delete its state with --remove %[1]q", id)
+				return nil, nil, fmt.Errorf("the operator %q is missing from the new build; keep its name, or add --rename %[1]q=NEW, or delete its state with --remove %[1]q", id)
 			}
 			discards = append(discards, id)
-		} else if o.kind == update.Updated && stateful(t, id) && !slices.Contains(o.removed, id) {
-			return nil, nil, fmt.Errorf("the component %q has keyed state and is missing from the new version; keep its name, or leave the state behind "+
-				"with --remove %[1]q, or with -c %s=%[1]s for storm jar", id, config.GustUpdateRemoved)
+		} else if o.kind == update.Updated && (stateful(t, id) || keyedInAnySite(t, id)) && !slices.Contains(o.removed, id) {
+			return nil, nil, fmt.Errorf("the component %q has keyed state and is missing from the new version; keep its name, take the state along with "+
+				"--rename %[1]q=NEW, or leave it behind with --remove %[1]q; for storm jar, use -c %s=%[1]s=NEW or -c %[3]s=%[1]s",
+				id, config.GustUpdateRenamed, config.GustUpdateRemoved)
 		}
 	}
 	if !t.IsDataflow() && next.Code.Conf.String(config.GustStateOnChange, "") == "drop" {

@@ -94,6 +94,9 @@ func (c *Controller) Rollback(ctx context.Context, r update.Rollback) (update.Pl
 	if err != nil {
 		return update.Plan{}, err
 	}
+	if t.MultiSite != nil && !t.AtHome() { // It has no history here.
+		return update.Plan{}, refusal(t, checkStatus(t))
+	}
 	by := c.Intake.Caller(ctx)
 	if next := v.Pending(); next != nil && r.To == 0 && next.Kind == update.Updated {
 		plan := update.Plan{Topology: t.Name(), Running: v.Current().Number, Next: next.Version, Cancels: true}

@@ -170,7 +170,7 @@ func definitionOf(user *storm.StormTopology, id string) []any {
 func confChanges(old, next config.Conf) (lines []string) {
 	unmentioned := []string{
 		config.StormId, config.TopologyWorkers, config.StormZookeeperTopologyAuthPayload, config.GustStateWarnings, config.GustStateDrop,
-		config.GustStateFieldsStored, config.GustTopologyUpdate, config.GustUpdateClient, config.GustUpdateRemoved,
+		config.GustStateFieldsStored, config.GustTopologyUpdate, config.GustUpdateClient, config.GustUpdateRemoved, config.GustUpdateRenamed,
 	}
 	text := func(conf config.Conf, key string) string {
 		if _, set := conf[key]; !set {

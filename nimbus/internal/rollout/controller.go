@@ -13,7 +13,10 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/security/thriftauth"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -40,8 +43,11 @@ type Deps struct {
 	Events      Events
 	Intake      Intake
 	Leader      Leader
+	MultiSite   MultiSite
 	Replication Replication
+	Sites       Sites
 	Scheduling  Scheduling
+	States      relay.Caller
 	Statistics  Statistics
 	Log         *zap.Logger
 	Now         func() time.Time
@@ -92,6 +98,8 @@ type Submit struct {
 	Name, Jar, Conf string
 	Topology        *storm.StormTopology
 	Options         *storm.SubmitOptions
+	// Replaces is true if it is the next version of a running topology.
+	Replaces bool
 }
 
 // Intake is the code of submits, which Nimbus lends to this package.
@@ -117,6 +125,19 @@ type Leader interface {
 	AssertLeader() error
 	Ready() bool
 	Reload()
+}
+
+// MultiSite is what this package needs from package multisite.
+type MultiSite interface {
+	Allocate(t *model.Topology) error
+	Exclusive(do func() error) error
+	Order(ctx context.Context, t *model.Topology, do func() error, note func(*span.Order)) error
+	Plan(id, name, home string, placement span.Placement, c *model.Code, active bool) (*model.MultiSite, error)
+}
+
+// Sites is the part of the sites' znodes that this package uses.
+type Sites interface {
+	Report(ctx context.Context) (sitestore.Report, error)
 }
 
 // Replication is what this package needs from package replication.

@@ -2,14 +2,19 @@
 
 // Step 3: the wait for the tuples of the old version.
 //
-// Go workers report when they have none left. Java workers do not, and their counters are sampled and seconds old. If the topology tracks
+// Go workers report when they have none left, and so do Java workers that have gust's launcher. Their checkpoints go on meanwhile, and the
+// wait lasts until one has followed the last tuple.
+//
+// Other Java workers do not report, and their counters are sampled and seconds old. If the topology tracks
 // its tuples, the wait for those is therefore a multiple of its complete latency, and a tuple that takes longer is replayed by the next
 // version. Untracked tuples would be lost, so the wait then lasts until the workers' counters stand still.
 
 package rollout
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
@@ -28,8 +33,11 @@ const (
 	shortestWait = 200 * time.Millisecond
 	// settleTime is how long all workers must report that they are idle, because a tuple may be between two of them.
 	settleTime = 30 * time.Millisecond
-	// checkpointWait limits the wait with stateful Java bolts. They ack only at checkpoints, which are deactivated with the other spouts.
+	// checkpointWait limits the wait with stateful bolts in such workers. They ack only at checkpoints, which are deactivated with the spouts.
 	checkpointWait = 500 * time.Millisecond
+	// checkpointsBehind is how far the id of the checkpoints must advance once all workers are idle. The next one may have begun already, the
+	// one after that follows all tuples, and the third shows that this one is committed.
+	checkpointsBehind = 3
 	// brokenWait limits the wait for a version that cannot finish its tuples anyway.
 	brokenWait = 2 * time.Second
 )
@@ -39,8 +47,15 @@ type drain struct {
 	began time.Time
 	// limit is its longest duration. estimate is the time to allow the workers that do not report, or 0 if there is no such figure.
 	limit, estimate time.Duration
+	// fixed is true if the wait lasts until its limit.
+	fixed bool
 	// acked is true if the old version has completed tuples recently.
 	acked bool
+	// checkpoints is true if the wait includes a checkpoint. idleAt is the id that they had when all workers had become idle, or nil.
+	checkpoints bool
+	idleAt      *int64
+	// traffic is the number of tuples that had crossed between sites at the time of the report in which no buffer had any, or else 0.
+	traffic, trafficAt int64
 	// counted holds the last statistics of the workers that do not report.
 	counted map[model.Slot]count
 }
@@ -65,14 +80,19 @@ func (d *driver) beginDrain(ctx context.Context, t *model.Topology, v *model.Ver
 	}
 	w.limit = d.seconds(d.next, config.GustUpdateDrainSecs, int64(d.seconds(t, config.TopologyMessageTimeoutSecs, 30)/time.Second))
 	if t.Code.User.Spouts[topology.CheckpointID] != nil {
-		w.limit = min(w.limit, checkpointWait)
+		if w.checkpoints = !slices.ContainsFunc(now.Workers, func(w *stats.Worker) bool { return w.Drained == nil }); !w.checkpoints {
+			w.limit = min(w.limit, checkpointWait)
+		}
 	}
 	if v.Current().Status != update.Running || d.workerTrouble(t, now, time.Minute).fatal || len(t.LocalSlots()) < len(t.Executors) {
 		w.limit = min(w.limit, brokenWait)
 	}
+	if t.IsDataflow() { // A checkpoint that is taken while windows fire cannot be divided, so the sources pause as they do in a kill.
+		w.limit, w.fixed = min(w.limit, brokenWait), true
+	}
 	return d.change(t.ID, v, func(t *model.Topology) error {
 		switch {
-		case t.IsDataflow(), t.Base.Status != storm.TopologyStatus_ACTIVE && !cluster.IsDraining(t.Base):
+		case t.Held, t.IsDataflow() && !v.Next.Converts, t.Base.Status != storm.TopologyStatus_ACTIVE && !cluster.IsDraining(t.Base):
 			w.limit = 0
 		case !cluster.IsDraining(t.Base):
 			if err := d.Scheduling.WriteBase(ctx, t.ID, cluster.Draining(t.Base)); err != nil {
@@ -94,10 +114,22 @@ func (d *driver) awaitDrain(ctx context.Context, t *model.Topology) (waiting str
 	if err != nil {
 		return "", err
 	}
-	if d.lasted("idle", d.drain.done(now, waited)) >= settleTime {
+	idle := d.drain.done(now, waited)
+	if settled := d.lasted("idle", idle) >= settleTime; d.drain.flushed(now, idle) && settled && !d.drain.fixed {
 		return "", nil
 	}
 	return "waiting for the tuples of the old version", nil
+}
+
+// flushed reports whether a checkpoint has been taken since the workers have become idle, or none is needed.
+func (w *drain) flushed(now *stats.Topology, idle bool) bool {
+	at := slices.IndexFunc(now.Workers, func(w *stats.Worker) bool { return w.Checkpoint != nil })
+	if !idle || at < 0 {
+		w.idleAt = nil
+		return !w.checkpoints
+	}
+	w.idleAt = cmp.Or(w.idleAt, now.Workers[at].Checkpoint)
+	return *now.Workers[at].Checkpoint >= *w.idleAt+checkpointsBehind
 }
 
 // done reports whether the statistics, read after waiting for some time, say that no tuple is left.

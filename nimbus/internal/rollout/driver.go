@@ -18,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/control/workertoken"
 	"github.com/gust-stream/gust/internal/sys/clock"
@@ -104,11 +105,16 @@ func (c *Controller) drive(ctx context.Context, name string) {
 				c.Log.Warn("a step of an update has failed; retrying", zap.String("topology_id", x.ID), zap.Error(err))
 			}
 		}
-		c.mu.Lock()
-		c.driven[name] = progress{x.ID, waiting}
-		c.mu.Unlock()
+		c.report(name, x.ID, waiting)
 		_ = clock.Wait(ctx, pause) // the loop checks the context
 	}
+}
+
+// report notes what the version with an id is waiting for.
+func (c *Controller) report(name, id, waiting string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.driven[name] = progress{id, waiting}
 }
 
 // step does what is due. It returns what the version is waiting for, and when to call it again.
@@ -134,12 +140,21 @@ func (d *driver) approach(ctx context.Context, t *model.Topology, v *model.Versi
 		} else if waiting != "" {
 			return waiting, slowPoll, nil
 		}
-		if err := d.beginDrain(ctx, t, v); err != nil {
+		if err := cmp.Or(d.beginDrain(ctx, t, v), d.orderDrain(ctx, t.ID, true)); err != nil {
+			d.drain = nil
 			return "", 0, err
 		}
 	}
 	if waiting, err = d.awaitDrain(ctx, t); waiting != "" || err != nil {
 		return waiting, 4 * quickPoll, err
+	}
+	if t.MultiSite == nil {
+		return "", 0, d.switchOver(ctx, t, v)
+	}
+	if waiting, err = d.awaitBuffers(ctx, t); err != nil {
+		return "", 0, d.giveUp(ctx, t, v, err)
+	} else if waiting != "" {
+		return waiting, slowPoll, nil
 	}
 	return "", 0, d.switchOver(ctx, t, v)
 }
@@ -154,6 +169,9 @@ func (d *driver) giveUp(ctx context.Context, t *model.Topology, v *model.Version
 
 // abandon gives up the pending version of a history. It reactivates the topology first, so that a crash cannot leave it deactivated.
 func (c *Controller) abandon(ctx context.Context, id string, v *model.Versions, why string) error {
+	if err := c.orderDrain(ctx, id, false); err != nil {
+		return err
+	}
 	return c.change(id, v, func(t *model.Topology) error {
 		if cluster.IsDraining(t.Base) {
 			base := *t.Base
@@ -221,7 +239,13 @@ func (d *driver) plan(ctx context.Context, t *model.Topology, v *model.Versions)
 		if err != nil {
 			return err
 		}
-		d.next = &model.Topology{ID: v.Next.ID, Base: &storm.StormBase{
+		var record *model.MultiSite
+		if t.MultiSite != nil {
+			if record, err = d.MultiSite.Plan(v.Next.ID, t.Name(), t.MultiSite.Home, span.Placement{}, code, true); err != nil {
+				return err
+			}
+		}
+		d.next = &model.Topology{ID: v.Next.ID, MultiSite: record, Base: &storm.StormBase{
 			Name: t.Name(), NumWorkers: v.Next.Workers, ComponentExecutors: v.Next.Executors, Owner: t.Base.Owner, Principal: t.Base.Principal,
 			ComponentDebug: map[string]*storm.DebugOptions{}, LaunchTimeSecs: t.Base.LaunchTimeSecs,
 		}}
@@ -266,19 +290,19 @@ func preparations(id string, a *storm.Assignment, former []string, previous stri
 // switchOver is step 4.
 func (d *driver) switchOver(ctx context.Context, t *model.Topology, v *model.Versions) error {
 	var reason error
-	err := d.change(t.ID, v, func(t *model.Topology) (err error) {
+	err := d.changeWithSites(t, v, func(t *model.Topology) (err error) {
 		next, base := *d.next, *d.next.Base
 		next.Base, base.Status, base.LaunchTimeSecs = &base, storm.TopologyStatus_ACTIVE, new(int32(d.Now().Unix()))
 		if v.Next.Inactive || t.Base.Status == storm.TopologyStatus_INACTIVE && !cluster.IsDraining(t.Base) {
 			base.Status = storm.TopologyStatus_INACTIVE
 		}
-		if reason = checkStatus(t); reason == nil {
+		if reason = cmp.Or(checkStatus(t), d.allocate(&next)); reason == nil {
 			next.Assignment, reason = d.place(ctx, t, &next)
 		}
 		if reason != nil {
 			return nil //nolint:nilerr // the version is given up below, outside the lock
 		}
-		next.FullAssignment = next.Assignment
+		next.FullAssignment = next.WithOtherSites(next.Assignment)
 		history, batch := switched(v, t, d.drain.acked), d.Intake.BatchFor(&next)
 		if err := cmp.Or(d.stageCredentials(ctx, batch, t, &next, v.Next), d.Store.RemoveProfileRequests(ctx, t.ID)); err != nil {
 			return err
@@ -359,13 +383,25 @@ func (d *driver) awaitStop(ctx context.Context, t *model.Topology, v *model.Vers
 	if len(ending) > 0 {
 		return "waiting for the old workers on " + listOf(ending), nil
 	}
+	var failure string
+	if t.MultiSite != nil {
+		if waiting = d.absentMembers(ctx, t); waiting != "" && d.lasted("members", true) < admitWithin {
+			return waiting, clock.Wait(ctx, slowPoll)
+		}
+		failure = waiting
+	}
+	if v.Current().Converts && t.Readable() {
+		if failure, err = d.convert(ctx, t, v.Current()); err != nil {
+			return "", err
+		}
+	}
 	return "", d.change(t.ID, v, func(t *model.Topology) error {
 		if err := d.Scheduling.Vacate(ctx, t, unreachable); err != nil {
 			return err
 		}
 		next := v.Clone()
-		next.Current().Status, next.Current().Awaits = update.Starting, nil
-		if err := d.save(ctx, d.Store.Batch(), next); err != nil {
+		next.Current().Status, next.Current().Awaits, next.Current().Unconverted = update.Starting, nil, failure
+		if err := d.save(ctx, d.Store.Batch(), next); err != nil || failure != "" {
 			return err
 		}
 		d.Scheduling.Release(t.ID)

@@ -36,7 +36,8 @@ const (
 	manyFailures = 100
 	// manyRollbacks is the same for the rollbacks of a dataflow. The loss of a machine causes fewer.
 	manyRollbacks = 5
-	// errorMemory is how long an error counts against a component that has done no work. It is above the longest pause between two restarts.
+	// errorMemory is how long an error counts against a component that has done no work, and a death against a version that has completed
+	// no tuple. It is above the longest pause between two restarts.
 	errorMemory = 40 * time.Second
 	// revertWithin is how long an automatic rollback is tried while something is in its way that usually passes.
 	revertWithin = 2 * time.Minute
@@ -61,14 +62,24 @@ func (d *driver) judge(ctx context.Context, t *model.Topology, v *model.Versions
 	if t.Base.Status == storm.TopologyStatus_KILLED {
 		return "it has been killed", nil
 	}
+	if why := v.Current().Unconverted; why != "" {
+		return d.fail(ctx, t, v, why)
+	}
 	now, err := d.Statistics.Local(ctx, t)
 	if err != nil {
 		return "", err
 	}
 	window, age := d.seconds(t, config.GustUpdateHealthySecs, healthySecs), d.Now().Sub(d.began)
-	found := d.workerTrouble(t, now, window)
+	memory := window
+	if !t.IsDataflow() && spoutTotals(t, now, stats.AllTime).Acked == 0 { // A JVM can seem up for longer than the window before it dies again.
+		memory = max(window, errorMemory)
+	}
+	found := d.workerTrouble(t, now, memory)
 	if t.IsDataflow() {
 		found = worse(found, d.dataflowTrouble(now))
+	}
+	if t.MultiSite != nil {
+		found = worse(found, trouble{why: d.absentMembers(ctx, t)})
 	}
 	observed := d.lasted("up", found.why == "") >= window
 	if !t.IsDataflow() {
@@ -200,11 +211,11 @@ func (d *driver) settle(ctx context.Context, t *model.Topology, v *model.Version
 func (d *driver) fail(ctx context.Context, t *model.Topology, v *model.Versions, why string) (waiting string, err error) {
 	var kept string
 	switch x, previous := v.Current(), &v.List[max(0, len(v.List)-2)]; {
-	case x.Kind != update.Updated:
+	case x.Kind == update.Reverted, x.Kind == update.Restored && !t.Held: // A held version has never started, and has changed nothing.
 		kept = "it is a rollback itself"
-	case !t.Code.Conf.Bool(config.GustUpdateRollback, d.cfg.Conf.Bool(config.GustUpdateRollback, true)):
+	case !t.Held && !t.Code.Conf.Bool(config.GustUpdateRollback, d.cfg.Conf.Bool(config.GustUpdateRollback, true)):
 		kept = config.GustUpdateRollback + " is false"
-	case len(x.Discards) > 0:
+	case !t.Held && len(x.Discards) > 0:
 		kept = "it has deleted the keyed state of " + strings.Join(x.Discards, ", ")
 	case previous.Status == update.Failed:
 		kept = "the previous version had failed too"

@@ -44,7 +44,7 @@ func (c *Controller) Load(ctx context.Context, topologies []*model.Topology) err
 			c.Log.Error("the history of a topology is not readable; keeping the blobs of its versions", zap.String("topology", name), zap.Error(err))
 			c.retainAll(name)
 		default:
-			all, held[v.Current().ID] = append(all, v), v.Current().Status == update.Stopping
+			all, held[v.Current().ID] = append(all, v), v.Current().Status == update.Stopping || v.Current().Unconverted != ""
 		}
 	}
 	for _, t := range topologies {

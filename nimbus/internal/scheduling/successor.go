@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/control/confchange"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -111,9 +112,13 @@ func sameDemand(old, next *model.Topology) bool {
 // StageSuccessor adds the removal of old, and the creation of next with its assignment, to a batch.
 func (sl *Loop) StageSuccessor(ctx context.Context, batch *cluster.Batch, old, next *model.Topology) {
 	removeZnodes(batch, old.ID)
+	if next.MultiSite != nil {
+		endMultiSite(batch, old)
+		sitestore.SetSpan(batch, &next.MultiSite.Span)
+	}
 	batch.MakeTopology(next.ID)
 	batch.SetStorm(ctx, next.ID, next.Base)
-	batch.SetAssignment(ctx, next.ID, next.Assignment)
+	batch.SetAssignment(ctx, next.ID, next.WorkerAssignment())
 }
 
 // Succeed applies such a batch to the model, and has the supervisors stop the workers of old. next is held until Release. It must be called

@@ -41,7 +41,7 @@ func (s *Service) enter(ctx context.Context, scope relay.Scope, options func() (
 	if err != nil {
 		return nil, nil, err
 	}
-	free, _ := s.Model.Reserve(scope.Topology)
+	free := s.reserve(ctx, scope)
 	if free == nil {
 		unlock()
 		return nil, nil, relay.Errorf(extension.Conflict, "topology %s is running; kill it and wait until it is gone, or use another name", scope.Topology)

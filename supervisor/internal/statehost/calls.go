@@ -27,6 +27,7 @@ const (
 // operations registers what a supervisor answers.
 func (h *Host) operations(m *relay.Mux) {
 	h.inspectOperations(m)
+	h.programOperations(m)
 	relay.Keep().Handle(m, h.keep)
 	relay.End().Handle(m, h.end)
 	relay.Hold().Handle(m, h.hold)
@@ -56,11 +57,12 @@ type transferID struct {
 	id    string
 }
 
-// transfer is this machine's part of a cut or of a load.
+// transfer is this machine's part of a cut or of a load, or a run of a program.
 type transfer struct {
 	used    time.Time // guarded by calls.mu
 	release func() bool
 	readers map[relay.Task]*cutReader // not changed after the transfer is added
+	program *program                  // likewise
 
 	mu      sync.Mutex // guards the fields below
 	writers map[relay.Task]*loadWriter
@@ -168,6 +170,10 @@ func (c *calls) drop(unwanted func(transferID, *transfer) bool) {
 func (t *transfer) close() {
 	if t.release != nil {
 		t.release()
+	}
+	if t.program != nil {
+		t.program.kill()
+		t.program.wait()
 	}
 	for _, r := range t.readers {
 		r.cut.Close()

@@ -10,6 +10,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"sync"
 	"time"
@@ -55,6 +56,8 @@ type Config struct {
 	Domain string
 	// TLS encrypts the connections to other supervisors and to the gateway. It may be nil.
 	TLS *peer.TLS
+	// Program returns the command that runs the Go program of the topology with an id, as the user of its workers.
+	Program func(ctx context.Context, topologyID string) (*exec.Cmd, error)
 }
 
 // Cluster is what a Host needs of the cluster state. *cluster.State implements it and documents the methods.

@@ -361,6 +361,7 @@ export interface Drain {
 export interface Machines {
   drains: Drain[];
   nimbus_version?: string;
+  nimbus_versions?: Record<string, string>;
   ui_version?: string;
   supervisor_versions: Record<string, string>;
 }

@@ -5,6 +5,9 @@
 package statecmd
 
 import (
+	"context"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,15 +16,19 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/internal/cli/rescale"
+	"github.com/gust-stream/gust/internal/cli/submit"
+	"github.com/gust-stream/gust/internal/format/rescaleproto"
 	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/rescale"
 	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/topology"
 )
 
 // stateRescale is one invocation of "gust state rescale".
 type stateRescale struct {
 	command.Settings
 	options rescale.Options
+	program string
 }
 
 func newStateRescale() *cobra.Command {
@@ -30,7 +37,8 @@ func newStateRescale() *cobra.Command {
 		Use:   "rescale TOPOLOGY [BOLT=TASKS...]",
 		Short: "Divide keyed state among another number of tasks",
 		Long: `Moves each entry of a bolt's state to the task that a fields grouping chooses for its key among the
-new number of tasks. Kill the topology first, and submit it with the new numbers afterwards.
+new number of tasks. Kill the topology first, and submit it with the new numbers afterwards. An update
+of a running topology rescales its state by itself, and does not need this command.
 
 The keys must be the values that the bolt's input is grouped by. The command checks that every key is
 on the task to which the grouping sends it today, and otherwise refuses and shows such a key.
@@ -55,7 +63,7 @@ again. The supervisors need room for both while it runs.`,
 	r.RegisterWithJSON(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&r.options.Scope.Owner, "owner", "", "user who submitted the topology (default you)")
-	flags.StringVar(&r.options.Program, "program", "", "the new build of a dataflow, which must run on this machine")
+	flags.StringVar(&r.program, "program", "", "the new build of a dataflow, which must run on this machine")
 	flags.StringVar(&r.options.Keys, "keys", "", "format of the keys: "+strings.Join(rescale.KeyFormats(), ", ")+" (default inferred from the keys)")
 	flags.Int32Var(&r.options.IntegerBits, "integer-bits", 0, "32 or 64: the size of the grouped integers in the tuples (default inferred from the keys)")
 	flags.BoolVar(&r.options.TrustKeys, "trust-keys", false, "rescale a bolt that has one task, although its keys cannot be checked")
@@ -77,9 +85,9 @@ func (r *stateRescale) parse(args []string) error {
 		o.Tasks[arg[:at]] = int32(tasks)
 	}
 	switch {
-	case (len(o.Tasks) == 0) == (o.Program == ""):
+	case (len(o.Tasks) == 0) == (r.program == ""):
 		return command.Usagef("name either the bolts with their new numbers of tasks, as in count=8, or the new build of a dataflow with --program")
-	case o.Program != "" && (o.Keys != "" || o.IntegerBits != 0 || o.TrustKeys):
+	case r.program != "" && (o.Keys != "" || o.IntegerBits != 0 || o.TrustKeys):
 		return command.Usagef("--keys, --integer-bits and --trust-keys do not apply to a dataflow, whose program knows its keys")
 	case o.IntegerBits != 0 && o.IntegerBits != 32 && o.IntegerBits != 64:
 		return command.Usagef("--integer-bits must be 32 or 64")
@@ -91,6 +99,9 @@ func (r *stateRescale) parse(args []string) error {
 
 func (r *stateRescale) run(cmd *cobra.Command, nimbus relay.Caller) error {
 	began := time.Now()
+	if err := r.describeProgram(cmd.Context()); err != nil {
+		return err
+	}
 	report, stop := reportProgress(cmd.Context(), cmd.ErrOrStderr(), "rescaling", describeEntries)
 	r.options.Progress = report.countEntries
 	result, err := rescale.Run(cmd.Context(), nimbus, r.options)
@@ -113,6 +124,25 @@ func (r *stateRescale) run(cmd *cobra.Command, nimbus relay.Caller) error {
 	}
 	lines = append(lines, termtext.Linef("rescaled in %.1f s; now submit %s with the new numbers of tasks", seconds, result.Topology))
 	return termtext.PrintLines(cmd.OutOrStdout(), lines)
+}
+
+// describeProgram completes the options for a dataflow, whose program runs on this machine.
+func (r *stateRescale) describeProgram(ctx context.Context) error {
+	if r.program == "" {
+		return nil
+	}
+	described, err := submit.Describe(ctx, r.program)
+	if err != nil {
+		return err
+	}
+	path, err := filepath.Abs(r.program)
+	r.options.Program = &rescale.Program{
+		Name: r.program, Stages: topology.StagesOf(described.Storm),
+		Start: func(ctx context.Context) (rescaleproto.Process, error) {
+			return rescaleproto.Start(ctx, exec.CommandContext(ctx, path))
+		},
+	}
+	return err
 }
 
 func describeEntries(n uint64) string {

@@ -64,7 +64,7 @@ without this command, and under a new leader. Run the command again to follow it
 		},
 	}
 	s.RegisterWithJSON(cmd)
-	cmd.Flags().BoolVar(&r.Undo, "undo", false, "let the machine get work again; running workers do not move back")
+	cmd.Flags().BoolVar(&r.Undo, "undo", false, "let the machine get work again")
 	cmd.Flags().BoolVar(&r.Force, "force", false, "begin even if some workers or replicas have nowhere to go; those stay until there is room")
 	cmd.Flags().BoolVarP(&r.DryRun, "dry-run", "d", false, "show what would have to move and whether it can, without changing anything")
 	cmd.Flags().BoolVar(&noWait, "no-wait", false, "return once Nimbus has accepted the drain")

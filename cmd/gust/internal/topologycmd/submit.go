@@ -37,13 +37,15 @@ Values given with -c go into the topology's configuration. They also apply to th
 can say where Nimbus is.
 
 With --update, the topology replaces the running one of the same name and continues with its keyed
-state. Nimbus checks it and the supervisors prepare it while the old version runs. The command
-returns when the new version is healthy, and fails if it was refused or has been rolled back.`,
+state, which is rescaled if a component has another number of tasks. Nimbus checks the new version
+and the supervisors prepare it while the old one runs. The command returns when the new version is
+healthy, and fails if it was refused or has been rolled back.`,
 		Example: "  gust submit words.yaml\n" +
 			"  gust submit words.yaml --name words2 --resources scripts -c topology.workers=2\n" +
 			"  gust submit words.yaml --filter dev.properties --env-filter --dry-run\n" +
 			"  gust submit words.yaml --update --dry-run    # ask Nimbus what would change\n" +
 			"  gust submit words.yaml --update\n" +
+			"  gust submit words.yaml --update --rename count=totals\n" +
 			"  gust submit ./wordcount\n" +
 			"  gust submit ./wordcount-linux --describe-with ./wordcount    # from a Mac",
 		Args: command.Usage(cobra.ExactArgs(1)),
@@ -60,8 +62,8 @@ returns when the new version is healthy, and fails if it was refused or has been
 			termtext.PrintWarnings(cmd.ErrOrStderr(), d.Warnings)
 			u.update = u.update || d.Conf.Bool(config.GustTopologyUpdate, false)
 			switch {
-			case !u.update && (len(u.remove) > 0 || u.noWait):
-				return command.Usagef("--remove and --no-wait need --update")
+			case !u.update && (len(u.settings(nil)) > 0 || u.noWait):
+				return command.Usagef("--remove, --rename, --keys, --integer-bits, --trust-keys and --no-wait need --update")
 			case !u.update && u.dryRun:
 				return explainFile(&s, cmd, d)
 			}
@@ -76,6 +78,7 @@ returns when the new version is healthy, and fails if it was refused or has been
 		"check the topology and show where its components would run, or with --update what would change, but submit nothing")
 	cmd.Flags().BoolVarP(&u.update, "update", "u", false, "replace the running topology of that name, if there is one")
 	u.register(cmd)
+	u.registerConversion(cmd)
 	return cmd
 }
 

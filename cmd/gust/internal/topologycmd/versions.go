@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"time"
 
@@ -25,7 +26,11 @@ import (
 // updateFlags are the options of an update or a rollback.
 type updateFlags struct {
 	update, dryRun, noWait bool
-	remove                 []string
+	remove, rename         []string
+	// keys, integerBits and trustKeys are those of "gust state rescale".
+	keys        string
+	integerBits int64
+	trustKeys   bool
 }
 
 func (u *updateFlags) register(cmd *cobra.Command) {
@@ -34,15 +39,43 @@ func (u *updateFlags) register(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&u.noWait, "no-wait", false, "return once Nimbus has accepted the new version, without waiting until it is healthy")
 }
 
+// registerConversion adds the flags that say how an update converts keyed state.
+func (u *updateFlags) registerConversion(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringArrayVar(&u.rename, "rename", nil, "`OLD=NEW`: a component that the update renames, and whose keyed state goes along; may be repeated")
+	flags.StringVar(&u.keys, "keys", "", "format of the keys of the states that the update rescales (default inferred from the keys)")
+	flags.Int64Var(&u.integerBits, "integer-bits", 0, "32 or 64: the size of the grouped integers of those states (default inferred from the keys)")
+	flags.BoolVar(&u.trustKeys, "trust-keys", false, "let the update rescale a bolt that has one task, although its keys cannot be checked")
+}
+
+// settings returns the keys for which the flags stand, given the topology's conf.
+func (u *updateFlags) settings(conf config.Conf) config.Conf {
+	settings := config.Conf{}
+	for key, more := range map[string][]string{config.GustUpdateRemoved: u.remove, config.GustUpdateRenamed: u.rename} {
+		if len(more) == 0 {
+			continue
+		}
+		var all []any
+		for _, entry := range slices.Concat(conf.Strings(key), more) {
+			all = append(all, entry)
+		}
+		settings[key] = all
+	}
+	if u.keys != "" {
+		settings[config.GustUpdateKeys] = u.keys
+	}
+	if u.integerBits != 0 {
+		settings[config.GustUpdateKeysIntegerBits] = u.integerBits
+	}
+	if u.trustKeys {
+		settings[config.GustUpdateKeysTrusted] = true
+	}
+	return settings
+}
+
 // send submits a topology as an update.
 func (u *updateFlags) send(cmd *cobra.Command, s *command.Settings, conf config.Conf, nimbus *leader.Nimbus, d *submit.Topology, o submit.Options) error {
-	if len(u.remove) > 0 {
-		var all []any
-		for _, component := range slices.Concat(d.Conf.Strings(config.GustUpdateRemoved), u.remove) {
-			all = append(all, component)
-		}
-		d.Conf[config.GustUpdateRemoved] = all
-	}
+	maps.Copy(d.Conf, u.settings(d.Conf))
 	r, err := submit.UpdateRequest(cmd.Context(), nimbus, d, o)
 	if err != nil {
 		return err

@@ -140,7 +140,7 @@ export function Nimbuses() {
             text("Status", (n) => n.status, { show: (n) => <Status status={n.status} /> }),
             number("Uptime", (n) => Number(n.nimbusUpTimeSeconds), f.duration),
             text("Version", (n) => n.version),
-            text("gust", (n) => (n.status === "Leader" ? machines?.nimbus_version : ""), { optional: true }),
+            text("gust", (n) => machines?.nimbus_versions?.[`${n.host}:${n.port}`], { optional: true }),
             linked(
               "Log",
               () => "log",

@@ -18,7 +18,7 @@ public final class BenchState {
         job.conf.remove(Config.TOPOLOGY_MAX_SPOUT_PENDING); // tuples are acked at checkpoints only
         TopologyBuilder builder = new TopologyBuilder();
         builder.setSpout("spout", new RateSpout(), 1);
-        builder.setBolt("count", new WordStateBolt(), 1).fieldsGrouping("spout", new Fields("value"));
+        builder.setBolt("count", new WordStateBolt(), job.given("bench.tasks", 1L)).fieldsGrouping("spout", new Fields("value"));
         job.submit(builder.createTopology());
     }
 }

@@ -52,6 +52,12 @@ final class Job {
         return ((Number) rows).intValue();
     }
 
+    /** Returns an entry of the command line, whose whole numbers are Longs. */
+    @SuppressWarnings("unchecked")
+    <T> T given(String key, T fallback) {
+        return (T) given.getOrDefault(key, fallback);
+    }
+
     void submit(StormTopology topology) throws Exception {
         conf.putAll(given);
         StormSubmitter.submitTopology(name, conf, topology);

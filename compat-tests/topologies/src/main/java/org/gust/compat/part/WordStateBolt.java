@@ -4,6 +4,7 @@ package org.gust.compat.part;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.apache.storm.state.KeyValueState;
@@ -12,6 +13,7 @@ import org.apache.storm.task.TopologyContext;
 import org.apache.storm.topology.OutputFieldsDeclarer;
 import org.apache.storm.topology.base.BaseStatefulBolt;
 import org.apache.storm.tuple.Tuple;
+import org.apache.storm.utils.TupleUtils;
 
 /**
  * Counts words in keyed state, for measurements. A state without them gets all {@code bench.words} first, so that it has its
@@ -26,6 +28,8 @@ public final class WordStateBolt extends BaseStatefulBolt<KeyValueState<String, 
     private transient Tally tally;
     private transient KeyValueState<String, Long> counts;
     private transient int executed;
+    private transient int index;
+    private transient int tasks;
 
     static int words(Map<String, Object> conf) {
         return ((Number) conf.getOrDefault("bench.words", 0)).intValue();
@@ -45,6 +49,8 @@ public final class WordStateBolt extends BaseStatefulBolt<KeyValueState<String, 
     public void prepare(Map<String, Object> conf, TopologyContext context, OutputCollector collector) {
         this.collector = collector;
         this.conf = conf;
+        index = context.getThisTaskIndex();
+        tasks = context.getComponentTasks(context.getThisComponentId()).size();
         tally = new Tally(Ledger.open(conf, context), true);
     }
 
@@ -55,14 +61,25 @@ public final class WordStateBolt extends BaseStatefulBolt<KeyValueState<String, 
         int words = words(conf);
         boolean texts = texts(conf);
         String filled = (String) conf.get("bench.filled"); // a file that says that the words were committed
-        if (words > 0 && state.get(word(0, texts)) == null) {
+        int first = 0;
+        while (!owns(word(first, texts))) {
+            first++;
+        }
+        if (words > 0 && state.get(word(first, texts)) == null) {
             if (filled != null && Files.exists(Path.of(filled))) {
                 throw new IllegalStateException("the state is lost");
             }
             for (int i = 0; i < words; i++) {
-                state.put(word(i, texts), texts ? i : 0L);
+                String word = word(i, texts);
+                if (owns(word)) {
+                    state.put(word, texts ? i : 0L);
+                }
             }
         }
+    }
+
+    private boolean owns(String word) {
+        return tasks == 1 || TupleUtils.chooseTaskIndex(List.of(word), tasks) == index;
     }
 
     /** Gives a new state so many MB more, in values of 1 KB that nobody reads. */

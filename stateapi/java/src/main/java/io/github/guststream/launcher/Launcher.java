@@ -38,7 +38,8 @@ public final class Launcher {
                 if (Runtime.version().feature() >= OLDEST_JAVA) {
                     extend();
                 } else {
-                    System.err.println("This worker runs without the fast path, which needs Java " + OLDEST_JAVA + " or later.");
+                    System.err.println("This worker runs without the fast path, which needs Java " + OLDEST_JAVA
+                            + " or later. So does the exact drain in an update.");
                 }
                 main(rest);
             } else {

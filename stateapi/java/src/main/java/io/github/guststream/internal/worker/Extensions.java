@@ -2,6 +2,8 @@
 
 package io.github.guststream.internal.worker;
 
+import io.github.guststream.internal.drain.Drain;
+import io.github.guststream.internal.drain.Spouts;
 import io.github.guststream.internal.fast.FastTransport;
 import io.github.guststream.internal.fields.CommitWhenIdle;
 import io.github.guststream.internal.fields.FieldBolt;
@@ -30,6 +32,7 @@ public final class Extensions {
 
     /** The launcher calls this before the worker's main class. */
     public static void install() {
+        Drain.install();
         ConfigUtils.setInstance(new ConfigUtils() {
             @Override
             public Map<String, Object> readSupervisorStormConfImpl(Map<String, Object> conf, String topologyId) throws IOException {
@@ -43,7 +46,9 @@ public final class Extensions {
         StormCommon.setInstance(new StormCommon() {
             @Override
             protected StormTopology systemTopologyImpl(Map<String, Object> conf, StormTopology topology) throws InvalidTopologyException {
-                return wrap(conf, super.systemTopologyImpl(conf, topology), TridentBolt.components(conf, topology));
+                StormTopology system = wrap(conf, super.systemTopologyImpl(conf, topology), TridentBolt.components(conf, topology));
+                Spouts.wrap(system);
+                return system;
             }
         });
     }

@@ -43,7 +43,7 @@ func (r *run) stage(ctx context.Context, c *change) error {
 		for i := range count {
 			def := c.def
 			def.Task, s.batches[i] = int32(first+i), make(chan []byte, 8)
-			w := r.load.State(def, "")
+			w := r.load.State(def, r.nodeOf(def))
 			group.Go(func() error { return s.write(ctx, i, w, c.progress) })
 		}
 		group.Go(func() (err error) {

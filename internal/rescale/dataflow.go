@@ -1,46 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has a dataflow's program divide the states of its stages. Package regroup describes the protocol.
+// This file has a dataflow's program divide the states of its stages. Package rescaleproto describes the protocol.
 
 package rescale
 
 import (
 	"bufio"
-	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/internal/cli/submit"
 	"github.com/gust-stream/gust/internal/format/rescaleproto"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/topology"
 )
 
-// planDataflow plans a change for every stage, because each task records the numbers of tasks of all stages.
-func (r *run) planDataflow(ctx context.Context) (changes []*change, _ error) {
-	program, err := submit.Describe(ctx, r.Program)
-	if err != nil {
-		return nil, err
-	}
-	stages, shared := topology.StagesOf(program.Storm), false
+// Program is the new build of a dataflow.
+type Program struct {
+	// Name stands for it in errors.
+	Name   string
+	Stages []topology.Stage
+	// Start starts it with rescaleproto.Flag. The process ends with ctx.
+	Start func(ctx context.Context) (rescaleproto.Process, error)
+}
+
+// planDataflow plans a change for every stage, because each task records the names and the numbers of tasks of all stages.
+func (r *run) planDataflow() (changes []*change, _ error) {
+	stages, shared := r.Program.Stages, false
 	if stages == nil {
-		return nil, fmt.Errorf("%s is not a dataflow; name the bolts to rescale, as in count=8", r.Program)
+		return nil, fmt.Errorf("%s is not a dataflow; name the bolts to rescale, as in count=8", r.Program.Name)
 	}
 	for _, component := range componentsOf(r.old.states) {
-		name, _, _ := strings.Cut(component, "@") // the second replica
+		renamed := cmp.Or(r.renamed()[component], component)
+		name, _, _ := strings.Cut(renamed, "@") // the second replica
 		var tasks int32
 		if i := slices.IndexFunc(stages, func(s topology.Stage) bool { return s.Name == name }); i >= 0 {
 			tasks, shared = stages[i].Tasks, true
@@ -52,39 +53,32 @@ func (r *run) planDataflow(ctx context.Context) (changes []*change, _ error) {
 		if c.def.Encoder != stateapi.DataflowEncoder {
 			return nil, c.refuse(errors.New("its state is not that of a dataflow"))
 		}
+		c.rename(renamed)
 		c.fill = func(ctx context.Context, to *newStates) (uint64, error) { return r.runProgram(ctx, c, name, to) }
 		changes = append(changes, c)
 	}
 	if !shared {
-		return nil, fmt.Errorf("%s has none of the operators that have state: %s", r.Program, strings.Join(componentsOf(r.old.states), ", "))
+		return nil, fmt.Errorf("%s has none of the operators that have state: %s", r.Program.Name, strings.Join(componentsOf(r.old.states), ", "))
 	}
 	return changes, nil
 }
 
+// renamed returns the new name of each component that has one.
+func (r *run) renamed() map[string]string {
+	if r.Target == nil {
+		return nil
+	}
+	return r.Target.Renamed
+}
+
 // runProgram passes the old entries of a stage through the program.
 func (r *run) runProgram(ctx context.Context, c *change, stage string, to *newStates) (entries uint64, _ error) {
-	path, err := filepath.Abs(r.Program)
-	if err != nil {
-		return 0, err
-	}
-	answers, theirs, err := os.Pipe()
-	if err != nil {
-		return 0, err
-	}
-	defer func() { _ = answers.Close() }() // it is only read
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	var stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, path, rescaleproto.Flag)
-	cmd.ExtraFiles, cmd.Stderr, cmd.WaitDelay = []*os.File{theirs}, &stderr, time.Second
-	requests, err := cmd.StdinPipe()
-	if err == nil {
-		err = cmd.Start()
+	process, err := r.Program.Start(ctx)
+	if err != nil {
+		return 0, fmt.Errorf("start %s: %w", r.Program.Name, err)
 	}
-	if err := errors.Join(err, theirs.Close()); err != nil {
-		return 0, fmt.Errorf("start %s: %w", r.Program, err)
-	}
-	defer context.AfterFunc(ctx, func() { _ = answers.Close() })()
 	var group errgroup.Group
 	stopOn := func(err error) error {
 		if err != nil && !programEnded(err) {
@@ -93,22 +87,22 @@ func (r *run) runProgram(ctx context.Context, c *change, stage string, to *newSt
 		return err
 	}
 	group.Go(func() (err error) {
-		entries, err = r.sendStage(ctx, c, stage, rescaleproto.NewWriter(requests))
+		entries, err = r.sendStage(ctx, c, stage, rescaleproto.NewWriter(process))
 		return stopOn(err)
 	})
-	group.Go(func() error { return stopOn(receiveStage(ctx, bufio.NewReader(answers), int(c.To), to)) })
+	group.Go(func() error { return stopOn(receiveStage(ctx, bufio.NewReader(process), int(c.To), to)) })
 	err = group.Wait()
-	exit := cmd.Wait()
+	output := process.Wait()
 	if cause := context.Cause(ctx); cause != nil {
 		return 0, cause
 	}
 	if !programEnded(err) {
 		return entries, err
 	}
-	if strings.Contains(stderr.String(), "not defined: "+rescaleproto.Flag[1:]) {
-		return 0, fmt.Errorf("%s was built with a release of gust that cannot rescale; build it again", r.Program)
+	if strings.Contains(output, "not defined: "+rescaleproto.Flag[1:]) {
+		return 0, fmt.Errorf("%s was built with a release of gust that cannot rescale; build it again", r.Program.Name)
 	}
-	return 0, fmt.Errorf("%s: %.2000s (%v)", r.Program, strings.TrimSpace(stderr.String()), exit) //nolint:errorlint // its exit status is not ours
+	return 0, fmt.Errorf("%s: %s", r.Program.Name, output)
 }
 
 // endedError marks the failure of a pipe to the program, whose own message then gives the reason.
@@ -128,7 +122,7 @@ func ofPipe(err error) error {
 
 // sendStage writes all frames to the program, and returns the number of old entries.
 func (r *run) sendStage(ctx context.Context, c *change, stage string, w *rescaleproto.Writer) (uint64, error) {
-	request, err := json.Marshal(rescaleproto.Request{Version: rescaleproto.Version, Stage: stage, From: int(c.From), To: int(c.To)})
+	request, err := json.Marshal(rescaleproto.Request{Version: rescaleproto.Version, Stage: stage, From: int(c.From), To: int(c.To), Renamed: r.renamed()})
 	if err != nil {
 		return 0, err
 	}

@@ -23,7 +23,7 @@ import (
 const (
 	// workersTimeout is how long the workers of a killed topology may take to end, and workersPause is the interval of looking.
 	workersTimeout = 2 * time.Minute
-	workersPause   = 200 * time.Millisecond
+	workersPause   = 50 * time.Millisecond
 	// readers is the number of states that are read at once.
 	readers = 8
 )
@@ -42,15 +42,18 @@ type oldStates struct {
 	// late has, for a state that missed the commit of a checkpoint which others have committed, the changes of that checkpoint. A nil value
 	// is a deletion.
 	late []map[string][]byte
+	// inUse is set if the topology still changes the states, so that each reading may find other entries.
+	inUse bool
 }
 
-func openOldStates(ctx context.Context, c relay.Caller, scope relay.Scope) (*oldStates, error) {
+// openOldStates waits until no worker has a state open. held permits a topology whose workers have not started yet.
+func openOldStates(ctx context.Context, c relay.Caller, scope relay.Scope, held bool) (*oldStates, error) {
 	for deadline := time.Now().Add(workersTimeout); ; {
 		listing, err := relay.List().Ask(ctx, c, scope, "", struct{}{})
 		if err != nil {
 			return nil, err
 		}
-		if listing.Running {
+		if listing.Running && !held {
 			return nil, fmt.Errorf("topology %s is running; kill it, and wait until storm list no longer shows it", scope.Topology)
 		}
 		cut, err := relay.OpenCut(ctx, c, scope)
@@ -105,7 +108,7 @@ func (o *oldStates) open(ctx context.Context) (*relay.Cut, error) {
 		return nil, err
 	}
 	if !slices.EqualFunc(o.states, cut.States, func(a, b relay.CutState) bool {
-		return a.Definition == b.Definition && a.Session == b.Session && a.Commit == b.Commit && !b.Connected
+		return a.Definition == b.Definition && (o.inUse || a.Session == b.Session && a.Commit == b.Commit && !b.Connected)
 	}) {
 		cut.Close(ctx)
 		return nil, errChanged
@@ -160,7 +163,7 @@ func (o *oldStates) read(ctx context.Context, cut *relay.Cut, i int, yield func(
 			return table.EachOfImage(r.Data, r.Prefix, r.Depth, current)
 		case r.Kind == relay.Prepared:
 			prepared = bytes.Clone(r.Data)
-		case late == nil:
+		case late == nil && !o.inUse:
 			return errChanged
 		}
 		return nil

@@ -50,7 +50,7 @@ func divide(t *testing.T, r *records, old tables, prepared []byte) (tables, []st
 			}
 			return prepared, err
 		}
-		_, err = (&run{}).route(t.Context(), newPlacer(format, r.encoder, int32(len(old)), 3), task, r.carry(task, read), to)
+		_, err = (&run{}).route(t.Context(), newPlacer(format, r.encoder, int32(len(old)), 3).place, task, r.carry(task, read), to)
 		prepared = nil
 	}
 	err = cmp.Or(err, r.finish(t.Context(), to))

@@ -16,7 +16,7 @@ import (
 // MaxTasks is the highest number of tasks that a topology can have.
 const MaxTasks = 32767
 
-// Options say what to rescale. Either Tasks or Program is set.
+// Options say what to rescale. Tasks, Program or Target is set, or the last two for an update of a dataflow.
 type Options struct {
 	Scope relay.Scope
 	// Tasks has the new number of tasks of each bolt.
@@ -28,7 +28,9 @@ type Options struct {
 	// TrustKeys permits rescaling the state of a single task, whose keys cannot be checked.
 	TrustKeys bool
 	// Program is the new build of a dataflow.
-	Program string
+	Program *Program
+	// Target is the version of a topology that is about to start. The caller has seen to it that no worker runs.
+	Target *Target
 	// Progress, if not nil, is told how many entries have been moved, and roughly how many there are. It may be called concurrently.
 	Progress func(done, total uint64)
 }
@@ -43,8 +45,10 @@ type Result struct {
 // Component describes the states of one component that were rescaled.
 type Component struct {
 	Component string `json:"component"`
-	From      int32  `json:"from"`
-	To        int32  `json:"to"`
+	// Renamed is the component's new name, if it has one.
+	Renamed string `json:"renamed,omitempty"`
+	From    int32  `json:"from"`
+	To      int32  `json:"to"`
 	// Entries counts the committed entries of the old states.
 	Entries uint64 `json:"entries"`
 	// Keys is the format of a bolt's keys.
@@ -63,23 +67,19 @@ type run struct {
 
 // Run rescales a topology's states, and returns when the topology can be submitted with the new numbers of tasks.
 func Run(ctx context.Context, c relay.Caller, o Options) (Result, error) {
-	old, err := openOldStates(ctx, c, o.Scope)
+	old, err := openOldStates(ctx, c, o.Scope, o.Target != nil)
 	if err != nil {
 		return Result{}, err
 	}
 	r := &run{Options: o, old: old}
 	result := Result{Topology: old.scope.Topology, Owner: old.scope.Owner, Components: []Component{}}
-	plan := r.planBolts
-	if o.Program != "" {
-		plan = r.planDataflow
-	}
-	changes, err := plan(ctx)
-	if err != nil || !slices.ContainsFunc(changes, func(c *change) bool { return c.From != c.To }) {
+	changes, err := r.plan(ctx)
+	if err != nil || !slices.ContainsFunc(changes, (*change).alters) {
 		return result, err
 	}
 	options := relay.LoadOptions{Force: true}
 	for _, c := range changes {
-		options.Components = append(options.Components, c.Component.Component)
+		options.Components = append(options.Components, c.Component.Component, c.def.Component)
 		r.total += c.estimate * uint64(waves(c.To))
 	}
 	if r.load, err = relay.BeginLoad(ctx, c, old.scope, options); err != nil {
@@ -90,7 +90,7 @@ func Run(ctx context.Context, c relay.Caller, o Options) (Result, error) {
 		if err := r.stage(ctx, c); err != nil {
 			return result, c.refuse(err)
 		}
-		if c.From != c.To {
+		if c.alters() {
 			result.Components = append(result.Components, c.Component)
 		}
 	}
@@ -104,6 +104,17 @@ func Run(ctx context.Context, c relay.Caller, o Options) (Result, error) {
 		return result, fmt.Errorf("the state is rescaled, but may not be ready for a submit yet: %w", err)
 	}
 	return result, nil
+}
+
+// plan returns the work for each component.
+func (r *run) plan(ctx context.Context) ([]*change, error) {
+	switch {
+	case r.Program != nil:
+		return r.planDataflow()
+	case r.Target != nil:
+		return r.planTarget(ctx)
+	}
+	return r.planBolts(ctx)
 }
 
 // advance counts entries that have been read for the new states.

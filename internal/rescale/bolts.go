@@ -35,42 +35,50 @@ func (r *run) planBolts(ctx context.Context) (changes []*change, _ error) {
 			return nil, err
 		case c.From == c.To:
 			continue
-		case strings.HasPrefix(part, "window"):
-			return nil, fmt.Errorf("cannot rescale %s: it is a windowed bolt, and Storm stores its windows by task and not by key", bolt)
+		}
+		if err := r.planDivision(ctx, c, part); err != nil {
+			return nil, err
 		}
 		changes = append(changes, c)
 	}
-	for _, c := range changes {
-		clocks, err := r.old.readClocks(ctx, c)
-		if err != nil {
-			return nil, c.refuse(err)
-		}
-		records, err := r.old.readRecords(ctx, c, clocks)
-		if err != nil {
-			return nil, c.refuse(err)
-		}
-		format, err := r.inferFormat(ctx, c, clocks, records)
-		if err != nil {
-			return nil, c.refuse(err)
-		}
-		c.Keys = format.name
-		c.fill = func(ctx context.Context, to *newStates) (uint64, error) {
-			if err := clocks.start(ctx, to); err != nil {
-				return 0, err
-			}
-			var entries atomic.Uint64
-			err := r.old.each(ctx, c, func(ctx context.Context, task int, read reading) error {
-				n, err := r.route(ctx, newPlacer(format, c.def.Encoder, c.From, c.To), task, clocks.carry(task, records.carry(task, read)), to)
-				entries.Add(n)
-				return err
-			})
-			if err != nil {
-				return 0, err
-			}
-			return entries.Load(), records.finish(ctx, to)
-		}
-	}
 	return changes, nil
+}
+
+// planDivision checks that the states of a bolt can be divided, and completes their change. part names an additional state of the bolt.
+func (r *run) planDivision(ctx context.Context, c *change, part string) error {
+	if strings.HasPrefix(part, "window") {
+		return fmt.Errorf("cannot rescale %s: it is a windowed bolt, and Storm stores its windows by task and not by key",
+			strings.TrimSuffix(c.Component.Component, "/"+part))
+	}
+	clocks, err := r.old.readClocks(ctx, c)
+	if err != nil {
+		return c.refuse(err)
+	}
+	records, err := r.old.readRecords(ctx, c, clocks)
+	if err != nil {
+		return c.refuse(err)
+	}
+	format, err := r.inferFormat(ctx, c, clocks, records)
+	if err != nil {
+		return c.refuse(err)
+	}
+	c.Keys = format.name
+	c.fill = func(ctx context.Context, to *newStates) (uint64, error) {
+		if err := clocks.start(ctx, to); err != nil {
+			return 0, err
+		}
+		var entries atomic.Uint64
+		err := r.old.each(ctx, c, func(ctx context.Context, task int, read reading) error {
+			n, err := r.route(ctx, newPlacer(format, c.def.Encoder, c.From, c.To).place, task, clocks.carry(task, records.carry(task, read)), to)
+			entries.Add(n)
+			return err
+		})
+		if err != nil {
+			return 0, err
+		}
+		return entries.Load(), records.finish(ctx, to)
+	}
+	return nil
 }
 
 // inferFormat reads some keys of each task, and returns the format that explains why they are there.
@@ -113,8 +121,11 @@ func (r *run) inferFormat(ctx context.Context, c *change, k clocks, records *rec
 	return keys.choose(candidates)
 }
 
+// placement returns the new task of a key that was found on an old one.
+type placement func(task int, key []byte) (int, error)
+
 // route checks all keys of one old task, and sends those of some new tasks. It returns the number of committed entries.
-func (r *run) route(ctx context.Context, p *placer, task int, read reading, to *newStates) (entries uint64, _ error) {
+func (r *run) route(ctx context.Context, place placement, task int, read reading, to *newStates) (entries uint64, _ error) {
 	batches := make([]stateapi.Batch, len(to.batches))
 	uncounted := 0
 	flush := func(i int) error {
@@ -126,7 +137,7 @@ func (r *run) route(ctx context.Context, p *placer, task int, read reading, to *
 	}
 	prepared, err := read(func(key, value []byte) error {
 		entries, uncounted = entries+1, uncounted+1
-		next, err := p.place(task, key)
+		next, err := place(task, key)
 		if err != nil || !to.has(next) {
 			return err
 		}
@@ -146,7 +157,7 @@ func (r *run) route(ctx context.Context, p *placer, task int, read reading, to *
 		return entries, err
 	}
 	return entries, stateapi.Operations(prepared, func(op byte, key, value []byte) error {
-		next, err := p.place(task, key)
+		next, err := place(task, key)
 		if err == nil && to.has(next) {
 			to.prepare(next, op, key, value)
 		}

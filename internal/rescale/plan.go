@@ -29,6 +29,16 @@ type change struct {
 	fill func(ctx context.Context, to *newStates) (entries uint64, err error)
 }
 
+// alters reports whether the states get another number of tasks or another name.
+func (c *change) alters() bool { return c.From != c.To || c.Renamed != "" }
+
+// rename gives the new states the name of another component, or of the same.
+func (c *change) rename(component string) {
+	if c.def.Component = component; component != c.Component.Component {
+		c.Renamed = component
+	}
+}
+
 func (c *change) refuse(err error) error {
 	return fmt.Errorf("cannot rescale %s, and nothing was changed: %w", c.Component.Component, err)
 }

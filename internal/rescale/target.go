@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file fits the states of a topology to its next version. The work follows from the states that exist, and not from the previous
+// version, so it can be repeated after a crash at any point.
+
+package rescale
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/stateapi"
+)
+
+// Target describes the version of a topology that is to use the states.
+type Target struct {
+	// Tasks has the number of tasks of each of its components, or 0 to leave the number of a component's states as it is.
+	Tasks map[string]int32
+	// Renamed has the new name of each component that has one. No name is both old and new.
+	Renamed map[string]string
+	// Node returns the supervisor of the task that will open a state, or "".
+	Node func(def stateapi.Definition) string
+}
+
+// of returns what a state's component is called in the target, the name of an additional state within its task, and its number of tasks.
+func (t *Target) of(state string) (name, part string, tasks int32) {
+	component := stateapi.ComponentOf(state, func(component string) bool {
+		_, has := t.Tasks[component]
+		return has || t.Renamed[component] != ""
+	})
+	next, rest := cmp.Or(t.Renamed[component], component), state[len(component):]
+	return next + rest, strings.TrimPrefix(rest, "/"), t.Tasks[next]
+}
+
+// Changes describes what must be done to states so that they fit. The error names a state that is in the way of a renamed one.
+func (t *Target) Changes(states []relay.State) (changes []Component, _ error) {
+	for _, s := range states {
+		name, _, tasks := t.of(s.Component)
+		c := Component{Component: s.Component, From: s.Tasks, To: cmp.Or(tasks, s.Tasks)}
+		if name != s.Component {
+			c.Renamed = name
+		}
+		if c.From == c.To && c.Renamed == "" || slices.Contains(changes, c) {
+			continue
+		}
+		if slices.ContainsFunc(states, func(other relay.State) bool { return other.Component == c.Renamed }) {
+			return nil, fmt.Errorf("cannot rename %s to %s, which has keyed state from an earlier version; remove that with gust state rm", s.Component, name)
+		}
+		changes = append(changes, c)
+	}
+	return changes, nil
+}
+
+// Check returns why the states of a topology's bolts could not be fitted to o.Target, as far as a sample of their keys shows. The topology
+// may be running.
+func Check(ctx context.Context, c relay.Caller, o Options) error {
+	cut, err := relay.OpenCut(ctx, c, o.Scope)
+	if err != nil {
+		return err
+	}
+	cut.Close(ctx)
+	r := &run{Options: o, old: &oldStates{caller: c, scope: cut.Scope, states: cut.States, late: make([]map[string][]byte, len(cut.States)), inUse: true}}
+	_, err = r.planTarget(ctx)
+	return err
+}
+
+// planTarget plans a change for each state of a bolt that does not fit the target.
+func (r *run) planTarget(ctx context.Context) (changes []*change, _ error) {
+	for _, component := range componentsOf(r.old.states) {
+		name, part, tasks := r.Target.of(component)
+		differs := func(s relay.CutState) bool { return s.Component == component && tasks != 0 && s.Tasks != tasks }
+		if name == component && !slices.ContainsFunc(r.old.states, differs) {
+			continue
+		}
+		c, err := newChange(r.old.states, component, tasks)
+		if err != nil {
+			return nil, err
+		}
+		if c.rename(name); c.From == c.To {
+			c.fill = func(ctx context.Context, to *newStates) (uint64, error) { return r.copyStates(ctx, c, to) }
+		} else if err := r.planDivision(ctx, c, part); err != nil {
+			return nil, err
+		}
+		changes = append(changes, c)
+	}
+	return changes, nil
+}
+
+// copyStates leaves each entry with its task.
+func (r *run) copyStates(ctx context.Context, c *change, to *newStates) (uint64, error) {
+	var entries atomic.Uint64
+	err := r.old.each(ctx, c, func(ctx context.Context, task int, read reading) error {
+		n, err := r.route(ctx, func(task int, _ []byte) (int, error) { return task, nil }, task, read, to)
+		entries.Add(n)
+		return err
+	})
+	return entries.Load(), err
+}
+
+// nodeOf returns the supervisor on which a new state is staged, or "" for any. A task finds its state soonest on its own.
+func (r *run) nodeOf(def stateapi.Definition) string {
+	if r.Target == nil || !slices.Contains(r.load.Nodes, r.Target.Node(def)) {
+		return ""
+	}
+	return r.Target.Node(def)
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// A member's part in an update, which is to finish its tuples and to say so. nimbus/internal/rollout/sites.go describes the protocol.
+
+package multisite
+
+import (
+	"context"
+	"slices"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/stats"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// beginDrain deactivates the spouts of a site part for an update.
+func (co *Coordinator) beginDrain(ctx context.Context, id string) error {
+	return co.Model.Change(id, func(t *model.Topology) error {
+		if t == nil || t.Base.Status != storm.TopologyStatus_ACTIVE {
+			return nil
+		}
+		return co.Scheduling.WriteBase(ctx, id, cluster.Draining(t.Base))
+	})
+}
+
+// reportDrain stores whether the workers of a draining site part are done. Those that cannot tell count as done.
+func (co *Coordinator) reportDrain(ctx context.Context, t *model.Topology) {
+	if t.AtHome() || !t.MultiSite.Order.Draining {
+		return
+	}
+	now, err := co.Statistics.Local(ctx, t)
+	var drained int64
+	if err == nil && !slices.ContainsFunc(now.Workers, func(w *stats.Worker) bool { return w.Drained != nil && !*w.Drained }) {
+		drained = t.MultiSite.Order.Number
+	}
+	if drained != t.MultiSite.Drained {
+		err = co.Exclusive(func() error { return co.changeRecord(ctx, t.ID, func(s *span.Span) { s.Drained = drained }) })
+	}
+	if err != nil && ctx.Err() == nil {
+		co.Log.Warn("cannot report the progress of a drain to the home site; retrying", zap.String("topology_id", t.ID), zap.Error(err))
+	}
+}

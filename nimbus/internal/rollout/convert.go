@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Rescaling and renaming keyed states for a new version: the check in step 1, and the work in step 5. Package rescale does both.
+
+package rollout
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/format/rescaleproto"
+	"github.com/gust-stream/gust/internal/rescale"
+	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/thrift/extension"
+	"github.com/gust-stream/gust/topology"
+)
+
+// convertWithin is how long a conversion is repeated while supervisors fail it. The topology is paused for that time.
+const convertWithin = time.Minute
+
+// renamesOf returns the renames that the conf of next asks for. One that an earlier update has made already is left out, so that a
+// deployment script can keep it.
+func renamesOf(old, next *model.Code) (map[string]string, error) {
+	renamed, err := update.ParseRenamed(next.Conf.Strings(config.GustUpdateRenamed))
+	before, after := userComponents(old), userComponents(next)
+	for _, from := range slices.Sorted(maps.Keys(renamed)) {
+		switch to := renamed[from]; {
+		case !slices.Contains(after, to) || slices.Contains(after, from):
+			return nil, fmt.Errorf("to rename %q to %q, the new version must have only the latter", from, to)
+		case slices.Contains(before, to) == slices.Contains(before, from):
+			return nil, fmt.Errorf("to rename %q to %q, the running version must have only the former", from, to)
+		case slices.Contains(before, to):
+			delete(renamed, from)
+		}
+	}
+	return renamed, err
+}
+
+// restoreNames returns the renames that lead from the running version back to target, and puts them into the conf of its code. That also
+// gets the running version's hints about keys, which have served to rescale them in the other direction.
+func restoreNames(v *model.Versions, target *model.Version, running, code *model.Code) map[string]string {
+	renamed, entries := map[string]string{}, []any{}
+	for _, id := range missingComponents(running, code) {
+		name := id
+		for i := len(v.List) - 1; v.List[i].Number > target.Number; i-- {
+			for from, to := range v.List[i].Renamed {
+				if to == name {
+					name = from
+					break
+				}
+			}
+		}
+		if slices.Contains(missingComponents(code, running), name) {
+			renamed[id], entries = name, append(entries, id+"="+name)
+		}
+	}
+	if code.Conf[config.GustUpdateRenamed] = entries; len(entries) == 0 {
+		delete(code.Conf, config.GustUpdateRenamed)
+	}
+	for _, key := range []string{config.GustUpdateKeys, config.GustUpdateKeysIntegerBits} {
+		if running.Conf[key] != nil {
+			code.Conf[key] = running.Conf[key]
+		}
+	}
+	return renamed
+}
+
+// conversion returns the options that fit the states to the topology t, which is the version x.
+func (c *Controller) conversion(t *model.Topology, x *model.Version) rescale.Options {
+	conf := t.Code.Conf
+	target := &rescale.Target{
+		Tasks: map[string]int32{}, Renamed: map[string]string{}, Node: func(def stateapi.Definition) string { return string(t.NodeOfState(&def)) },
+	}
+	for component := range t.FirstTask {
+		if target.Tasks[component] = t.TaskCount(component); conf.String(config.GustStateOnChange, "") == "drop" {
+			target.Tasks[component] = 0
+		}
+	}
+	o := rescale.Options{
+		Scope: relay.Scope{Topology: t.Name(), Owner: t.StateOwner()}, Target: target, Keys: conf.String(config.GustUpdateKeys, ""),
+		IntegerBits: int32(conf.Int(config.GustUpdateKeysIntegerBits, 0)), TrustKeys: conf.Bool(config.GustUpdateKeysTrusted, false) || x.Restores > 0,
+	}
+	if maps.Copy(target.Renamed, x.Renamed); !t.IsDataflow() {
+		return o
+	}
+	for from, to := range x.Renamed {
+		target.Renamed[topology.StageComponent(from, 1)] = topology.StageComponent(to, 1)
+	}
+	o.Program = &rescale.Program{
+		Name: "the dataflow's program", Stages: topology.StagesOf(t.Code.User),
+		Start: func(ctx context.Context) (rescaleproto.Process, error) {
+			nodes := slices.DeleteFunc(nodesOf(t.Assignment), func(node string) bool { return !c.reachable(node) })
+			if len(nodes) == 0 {
+				return nil, relay.Errorf(extension.Unavailable, "none of its supervisors is reachable")
+			}
+			return relay.RunProgram(ctx, c.States, o.Scope, nodes[0], t.ID)
+		},
+	}
+	return o
+}
+
+// dueChanges returns what has to be done to the states as they are now.
+func (c *Controller) dueChanges(ctx context.Context, o rescale.Options) ([]rescale.Component, error) {
+	listing, err := relay.List().Ask(ctx, c.States, o.Scope, "", struct{}{})
+	if err != nil {
+		return nil, err
+	}
+	return o.Target.Changes(listing.States)
+}
+
+// checkConversion refuses a version for which the states of t cannot be converted. Otherwise it notes in x what will be done to them.
+func (c *Controller) checkConversion(ctx context.Context, t, next *model.Topology, x *model.Version) error {
+	o, stateful := c.conversion(next, x), c.Replication.StatefulComponents()
+	switch {
+	case o.Keys != "" && !slices.Contains(rescale.KeyFormats(), o.Keys):
+		return fmt.Errorf("%s must be one of %v", config.GustUpdateKeys, rescale.KeyFormats())
+	case o.IntegerBits != 0 && o.IntegerBits != 32 && o.IntegerBits != 64:
+		return fmt.Errorf("%s must be 32 or 64", config.GustUpdateKeysIntegerBits)
+	}
+	// A component may open its first state between now and the switch.
+	x.Converts = len(x.Renamed) > 0 || t.Held || slices.ContainsFunc(userComponents(next.Code), func(id string) bool {
+		before := t.TaskCount(id)
+		return before != next.TaskCount(id) && (before > 0 || stateful == nil || stateful(t, id))
+	})
+	if !x.Converts || x.Kind == update.Reverted {
+		return nil
+	}
+	changes, err := c.dueChanges(ctx, o)
+	if err != nil || len(changes) == 0 {
+		return err
+	}
+	for _, change := range slices.Backward(changes) {
+		if next.IsDataflow() && change.Renamed != "" {
+			err = cmp.Or(err, checkStage(t, next, change))
+		}
+		x.Changes = slices.Insert(x.Changes, 0, fmt.Sprintf("%.*s", maxChangeBytes, describeChange(change)))
+	}
+	if x.Changes = x.Changes[:min(len(x.Changes), 2*maxChanges)]; next.IsDataflow() {
+		return err
+	}
+	if err := rescale.Check(ctx, c.States, o); err != nil {
+		return fmt.Errorf("%w; see docs/operate/updating.md", err)
+	}
+	return nil
+}
+
+// checkStage refuses the rename of a source or a sink, which other systems know by its name, and of an operator whose type changes too.
+func checkStage(t, next *model.Topology, change rescale.Component) error {
+	confOf := func(t *model.Topology, component string) config.Conf {
+		if bolt := t.Code.User.Bolts[component]; bolt != nil {
+			conf, _ := config.ParseJSON([]byte(bolt.Common.GetJSONConf())) // the submit has checked it
+			return conf
+		}
+		return nil
+	}
+	before, after := confOf(t, change.Component), confOf(next, change.Renamed)
+	switch label := before.String(topology.StateLabelKey, ""); {
+	case next.Code.User.Spouts[change.Renamed] != nil || after.String(topology.GuaranteeKey, "") != "":
+		return fmt.Errorf("%q is a source or a sink, whose state cannot be renamed", change.Component)
+	case before != nil && after != nil && label != after.String(topology.StateLabelKey, ""):
+		return fmt.Errorf("the state of operator %q has another type in the new build; rename it and change its type in two updates", change.Component)
+	}
+	return nil
+}
+
+func describeChange(c rescale.Component) string {
+	text := "keyed state of " + c.Component + ":"
+	if c.Renamed != "" {
+		text += " renamed to " + c.Renamed
+	}
+	if c.From != c.To {
+		text += fmt.Sprintf(" divided from %d among %d tasks", c.From, c.To)
+	}
+	return text
+}
+
+// convert fits the states to the held topology t. failure is why that cannot be done, and err why it should be tried again.
+func (d *driver) convert(ctx context.Context, t *model.Topology, x *model.Version) (failure string, err error) {
+	o := d.conversion(t, x)
+	o.Progress = func(done, total uint64) {
+		d.report(t.Name(), x.ID, fmt.Sprintf("converting its keyed state: %d of %d entries", done, total))
+	}
+	changes, err := d.dueChanges(ctx, o)
+	if err == nil && len(changes) > 0 {
+		o.Progress(0, 0)
+		_, err = rescale.Run(ctx, d.States, o)
+	}
+	code := extension.CodeOf(err)
+	passes := code == extension.Unavailable || code == extension.Conflict || errors.Is(err, cluster.ErrOutcomeUnknown)
+	if err == nil || ctx.Err() != nil || !d.Leader.Ready() || passes && (x.Kind == update.Reverted || d.lasted("conversion", true) < convertWithin) {
+		return "", err
+	}
+	return fmt.Sprintf("%.1000s", err), nil
+}

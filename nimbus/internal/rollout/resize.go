@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// An update to the running code with other parallelisms.
+
+package rollout
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// Resize begins an update of the topology with a name to its own code and conf, in which some components have other numbers of tasks, each
+// with an executor of its own. Their keyed states are rescaled. by is the author for the history. It authorizes nobody.
+func (c *Controller) Resize(ctx context.Context, name, by string, tasks map[string]int32, dryRun bool) (_ update.Plan, err error) {
+	t, v := c.Model.WithVersions(name)
+	if t == nil {
+		return update.Plan{}, apierr.UnknownName(name)
+	}
+	defer func() { err = refusal(t, err) }()
+	if err := checkRunning(t, v, update.Updated); err != nil {
+		return update.Plan{}, err
+	}
+	if t.IsDataflow() {
+		return update.Plan{}, errors.New("only its program sets the numbers of tasks of a dataflow")
+	}
+	code, err := c.readCode(ctx, historyOf(t, v).Current())
+	if err == nil {
+		code, err = resized(code, tasks)
+	}
+	if err != nil {
+		return update.Plan{}, err
+	}
+	s, err := c.Intake.Readmit(ctx, t, code)
+	if err != nil {
+		return update.Plan{}, err
+	}
+	s.State.Base.NumWorkers, s.State.Base.ComponentExecutors = t.Base.NumWorkers, maps.Clone(t.Base.ComponentExecutors)
+	maps.Copy(s.State.Base.ComponentExecutors, tasks)
+	s.State.SetCode(s.State.Code)
+	return c.accept(ctx, t, v, s, order{kind: update.Updated, by: by, dryRun: dryRun})
+}
+
+// resized changes code, which must not be shared, and returns what follows from it.
+func resized(code *model.Code, tasks map[string]int32) (*model.Code, error) {
+	for _, key := range []string{config.GustUpdateClient, config.GustUpdateRemoved, config.GustUpdateRenamed} {
+		delete(code.Conf, key)
+	}
+	for id, count := range tasks {
+		var common *storm.ComponentCommon
+		if bolt := code.User.Bolts[id]; bolt != nil {
+			common = bolt.Common
+		} else if spout := code.User.Spouts[id]; spout != nil {
+			common = spout.Common
+		}
+		switch limit := code.Conf.Int(config.TopologyMaxTaskParallelism, int64(count)); {
+		case common == nil:
+			return nil, fmt.Errorf("it has no component %q", id)
+		case count < 1 || int64(count) > limit:
+			return nil, fmt.Errorf("%s cannot have %d tasks; the least is 1, and the most is %s", id, count, config.TopologyMaxTaskParallelism)
+		case code.Conf.String(config.GustStateOnChange, "") == "drop":
+			return nil, fmt.Errorf("%s is drop, so the change could delete keyed state", config.GustStateOnChange)
+		}
+		own, _ := config.ParseJSON([]byte(common.GetJSONConf())) // it may have none
+		text, err := config.Merge(own, config.Conf{config.TopologyTasks: int64(count)}).JSON()
+		if err != nil {
+			return nil, err
+		}
+		common.JSONConf, common.ParallelismHint = new(string(text)), &count
+	}
+	return model.NewCode(code.Conf, code.User)
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.drain;
+
+import java.lang.reflect.Field;
+import java.util.Arrays;
+import java.util.Map;
+import org.apache.storm.daemon.worker.WorkerState;
+import org.apache.storm.spout.CheckpointSpout;
+import org.apache.storm.utils.JCQueue;
+
+/** Tells whether a worker still has tuples that no spout tracks. */
+record Activity(WorkerState state) {
+    /** Takes the worker from a callback that has captured it. It returns null if this is another callback. */
+    static Activity of(Runnable callback) {
+        for (Field captured : callback.getClass().getDeclaredFields()) {
+            try {
+                if (captured.getType() == WorkerState.class && captured.trySetAccessible()) {
+                    return new Activity((WorkerState) captured.get(callback));
+                }
+            } catch (IllegalAccessException e) {
+                throw new IllegalStateException(e);
+            }
+        }
+        return null;
+    }
+
+    /** Counts the worker's tasks of the user's spouts. */
+    long spoutTasks() {
+        return state.getLocalTaskIds().stream().map(state.getTaskToComponent()::get)
+                .filter(id -> state.getTopology().get_spouts().containsKey(id) && PausingSpout.applies(id)).count();
+    }
+
+    /** With checkpoints, the queues never stay empty. Nimbus then waits for one more of those, which follows all tuples. */
+    boolean isIdle() {
+        if (state.getTopology().get_spouts().containsKey(CheckpointSpout.CHECKPOINT_COMPONENT_ID)) {
+            return true;
+        }
+        return isEmpty(state.getTransferQueue()) && state.getExecutorReceiveQueueMap().values().stream().allMatch(Activity::isEmpty)
+                && Thread.getAllStackTraces().entrySet().stream().noneMatch(Activity::executes);
+    }
+
+    private static boolean isEmpty(JCQueue queue) {
+        return queue.size() == 0 && queue.isEmptyOverflow();
+    }
+
+    /** A look at the stacks costs nothing while the topology runs, unlike a flag around each call. */
+    private static boolean executes(Map.Entry<Thread, StackTraceElement[]> thread) {
+        return thread.getKey().getName().contains("-executor[") && Arrays.stream(thread.getValue()).anyMatch(frame -> frame.getMethodName().equals("execute"));
+    }
+}

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.drain;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.storm.assignments.ILocalAssignmentsBackend;
+import org.apache.storm.cluster.ClusterStateContext;
+import org.apache.storm.cluster.ClusterUtils;
+import org.apache.storm.cluster.IStormClusterState;
+import org.apache.storm.generated.ClusterWorkerHeartbeat;
+import org.apache.storm.generated.StormBase;
+import org.apache.storm.generated.TopologyStatus;
+import org.apache.storm.thrift.TException;
+import org.apache.storm.thrift.protocol.TField;
+import org.apache.storm.thrift.protocol.TProtocol;
+import org.apache.storm.thrift.protocol.TType;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Follows the topology's status through the worker's own connection to the cluster state, and adds the drain's progress to its statistics. */
+public final class Drain {
+    /** The JVM has one worker, whose spouts find this as they are deserialized. */
+    static final Drain OF_WORKER = new Drain();
+
+    private static final Logger LOG = LoggerFactory.getLogger(Drain.class);
+    /** The field of a heartbeat that Go's package thrift/monitor defines. Storm skips it. */
+    private static final TField FIELD = new TField("drain", TType.STRING, (short) 1001);
+    private static final long POLL_MILLIS = 5;
+
+    final List<PausingSpout> spouts = new CopyOnWriteArrayList<>();
+    volatile boolean draining;
+    /** The id of the last checkpoint of which a step has completed, or -1. */
+    volatile long checkpoint = -1;
+
+    private final Semaphore changed = new Semaphore(0);
+    private volatile Activity activity;
+
+    // The monitor guards the remaining fields, and keeps the reads and writes of the cluster state in order.
+    private IStormClusterState cluster;
+    private String topologyId;
+    private boolean removed;
+    private Heartbeat last;
+    private String progress = "{\"drained\":false}";
+
+    private record Heartbeat(String topologyId, String node, Long port, ClusterWorkerHeartbeat beat) {}
+
+    private Drain() {}
+
+    /** Must be called before the worker connects to the cluster state. That is the JVM's first connection. */
+    public static void install() {
+        AtomicBoolean first = new AtomicBoolean(true);
+        ClusterUtils.setInstance(new ClusterUtils() {
+            @Override
+            public IStormClusterState mkStormClusterStateImpl(Object storage, ILocalAssignmentsBackend backend, ClusterStateContext context) throws Exception {
+                IStormClusterState made = super.mkStormClusterStateImpl(storage, backend, context);
+                return first.getAndSet(false) ? OF_WORKER.around(made) : made;
+            }
+        });
+    }
+
+    private synchronized IStormClusterState around(IStormClusterState storms) {
+        cluster = storms;
+        Thread reporter = new Thread(this::run, "gust-drain");
+        reporter.setDaemon(true);
+        reporter.start();
+        return (IStormClusterState) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {IStormClusterState.class}, (self, method, args) -> {
+            if (method.getName().equals("stormBase")) {
+                return readBase((String) args[0], (Runnable) args[1]);
+            } else if (method.getName().equals("workerHeartbeat")) {
+                write(new Heartbeat((String) args[0], (String) args[1], (Long) args[2], (ClusterWorkerHeartbeat) args[3]));
+                return null;
+            }
+            try {
+                return method.invoke(storms, args);
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            }
+        });
+    }
+
+    /** Storm's callback only queues a task for a timer that sleeps for up to a second, so the reporter is woken too. */
+    private synchronized StormBase readBase(String id, Runnable callback) {
+        if (callback != null && activity == null) {
+            activity = Activity.of(callback);
+            changed.release();
+        }
+        topologyId = id;
+        StormBase base = cluster.stormBase(id, callback == null ? null : () -> {
+            changed.release();
+            callback.run();
+        });
+        removed = base == null;
+        if (removed) {
+            return null;
+        }
+        boolean marked = base.get_status() == TopologyStatus.INACTIVE && base.get_prev_status() == TopologyStatus.ACTIVE;
+        if (marked != draining) {
+            LOG.info(marked ? "The spouts pause for an update" : "The update has been given up");
+            draining = marked;
+            changed.release();
+        }
+        if (marked) {
+            base.set_status(TopologyStatus.ACTIVE);
+        }
+        return base;
+    }
+
+    private synchronized void write(Heartbeat heartbeat) {
+        last = heartbeat;
+        String text = progress;
+        ClusterWorkerHeartbeat beat = heartbeat.beat();
+        cluster.workerHeartbeat(heartbeat.topologyId(), heartbeat.node(), heartbeat.port(),
+                new ClusterWorkerHeartbeat(beat.get_storm_id(), beat.get_executor_stats(), beat.get_time_secs(), beat.get_uptime_secs()) {
+                    @Override
+                    public void write(TProtocol out) throws TException {
+                        out.writeFieldBegin(FIELD); // The binary protocol does not mark the beginning of a struct.
+                        out.writeString(text);
+                        out.writeFieldEnd();
+                        beat.write(out);
+                    }
+                });
+    }
+
+    private void run() {
+        try {
+            for (int quiet = 0; ; ) {
+                boolean woken = changed.tryAcquire(draining ? POLL_MILLIS : Long.MAX_VALUE, TimeUnit.MILLISECONDS);
+                // One look is not enough, because a tuple may be on its way to an executor that was asked earlier.
+                quiet = draining && isIdle() ? quiet + 1 : 0;
+                report(woken, quiet > 1);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private boolean isIdle() {
+        Activity worker = activity;
+        return worker != null && spouts.size() >= worker.spoutTasks() && spouts.stream().allMatch(PausingSpout::isDone) && worker.isIdle();
+    }
+
+    private synchronized void report(boolean reread, boolean idle) {
+        String written = progress;
+        try {
+            if (reread && topologyId != null) {
+                readBase(topologyId, null);
+            }
+            progress = "{\"drained\":" + (draining && idle) + (draining && checkpoint >= 0 ? ",\"checkpoint\":" + checkpoint : "") + "}";
+            if (!progress.equals(written) && last != null && !removed) {
+                write(last);
+            }
+        } catch (RuntimeException e) {
+            LOG.debug("The progress of the drain is not reported", e);
+            progress = written;
+        }
+    }
+}
