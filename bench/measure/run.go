@@ -27,7 +27,7 @@ type Group struct {
 func Groups() []Group {
 	return []Group{
 		control(), workers(), failover(), leaders(), calls(), passes(), resourcePass(), goWorkers(), stateTable(), stateBolts(), tridentState(), fieldState(),
-		fastPath(), recovery(), rescaling(), stateBackup(), outage(), moves(), rebalances(), betweenSites(),
+		fastPath(), recovery(), rescaling(), stateBackup(), outage(), moves(), rebalances(), updates(), betweenSites(),
 		withLogSearch(monitoring()), firstRun(), scale(), drpcCalls(), dataflows(), kerberosLogins(),
 	}
 }

@@ -13,8 +13,8 @@ import (
 )
 
 // SubmitProgram runs "gust submit" with one more environment variable, given as NAME=VALUE.
-func (c *Cluster) SubmitProgram(ctx context.Context, program, variable string) error {
-	return c.client(ctx, c.site.Home, []string{"env", variable, c.site.Gust, "submit", program})
+func (c *Cluster) SubmitProgram(ctx context.Context, program, variable string, flags ...string) error {
+	return c.client(ctx, c.site.Home, append([]string{"env", variable, c.site.Gust, "submit", program}, flags...))
 }
 
 // GoWorkersOf returns the pids of the Go workers of supervisor i.

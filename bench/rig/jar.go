@@ -45,6 +45,16 @@ func (c *Cluster) RemoveState(ctx context.Context, topology string) error {
 	return c.client(ctx, c.site.Home, []string{c.site.Gust, "state", "rm", "--force", topology})
 }
 
+// Command runs a command of gust's against the cluster.
+func (c *Cluster) Command(ctx context.Context, args ...string) error {
+	return c.client(ctx, c.site.Home, append([]string{c.site.Gust}, args...))
+}
+
+// UpdateByJar is SubmitByJar for an update on gust. It returns when the new version is healthy.
+func (c *Cluster) UpdateByJar(ctx context.Context, main, name string, more ...string) error {
+	return c.Command(ctx, append([]string{"storm", "jar", "-c", "gust.topology.update=true", c.site.Jar, main, name, c.Out()}, more...)...)
+}
+
 func (c *Cluster) client(ctx context.Context, home string, argv []string) error {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Env = append(os.Environ(), "STORM_CONF_DIR="+c.launcher.ClientConf(), "STORM_HOME="+home)

@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file measures how long acks stop while a stateful topology is replaced by its next version.
+
+package measure
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/gust-stream/gust/bench/flow"
+	"github.com/gust-stream/gust/bench/report"
+	"github.com/gust-stream/gust/bench/rig"
+	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+const (
+	updateJar     = "update-jar"
+	updateStorm   = "update-jar-storm"
+	updateRescale = "update-rescale"
+	updatePython  = "update-python"
+	updateFlow    = "update-flow"
+	// steadyFor is how long acks are watched before an update, and after the first of the new version.
+	steadyFor = time.Second
+)
+
+func updates() Group {
+	row := func(id, title string, limit time.Duration) report.Row {
+		return report.Row{ID: id, Title: title, Gust: id, Unit: report.Seconds, Factor: limit.Seconds(), Target: fmt.Sprint("at most ", limit)}
+	}
+	rows := []report.Row{
+		row(updateJar, "update of a stateful JAR with 1 million keys: longest time without an ack", 2*time.Second),
+		{
+			ID: updateStorm, Title: "the same, beside kill -w 0 and storm jar with Redis state", Stock: updateStorm, Gust: updateJar,
+			Unit: report.Seconds, Factor: 0.1, Target: "at most 1/10",
+		},
+		row(updateRescale, "the same, from 4 to 8 stateful tasks", 5*time.Second),
+		row(updatePython, "update of a Python word count with 1 million keys: longest time without an ack", time.Second),
+		row(updateFlow, "update of a dataflow: longest pause of the results", time.Second),
+		row(drainHost, "drain of a host with four workers and 512 MB of state: longest time without an ack", 2*time.Second),
+	}
+	return Group{ID: "updates", Name: "updates and drains", Rows: rows, Measure: func(ctx context.Context, r *Run) (failures error) {
+		for _, part := range []struct {
+			wanted  bool
+			measure func(context.Context) error
+		}{
+			{r.Wanted[updateStorm] && !r.skips(rig.Stock), r.redeployOnStorm},
+			{(r.Wanted[updateJar] || r.Wanted[updateStorm] || r.Wanted[updateRescale]) && !r.skips(rig.Three), r.updateJar},
+			{r.Wanted[updatePython] && !r.skips(rig.Three), r.updatePython},
+			{r.Wanted[updateFlow] && !r.skips(rig.Three), r.updateFlow},
+			{r.Wanted[drainHost] && !r.skips(rig.Three), r.drainHost},
+		} {
+			if part.wanted {
+				failures = errors.Join(failures, part.measure(ctx))
+			}
+		}
+		return failures
+	}}
+}
+
+// updateShape has a second supervisor for the replicas. The health check is short, because it does not affect the pause.
+func updateShape(more ...string) rig.Shape {
+	return rig.Shape{Slots: 1, Hosts: []string{"localhost", "127.0.0.2"}, Conf: append(more, "gust.update.healthy.secs: 1")}
+}
+
+// ackGap waits until a topology's spouts have acks from steadyFor after a moment. It returns the longest time without one since from, and
+// how many tuples have failed. With renewed, those acks must come from a spout that has opened after from.
+func ackGap(ctx context.Context, c *rig.Cluster, name string, from, after time.Time, renewed bool) (gap time.Duration, failed int, err error) {
+	ctx, cancel := context.WithTimeout(ctx, stepLimit)
+	defer cancel()
+	err = testbed.Await(ctx, "acks of "+name, 200*time.Millisecond, func() (done bool, _ error) {
+		spouts, err := c.Ledgers(name, spoutID)
+		acks := []time.Time{from}
+		gap, failed = 0, 0
+		for _, l := range spouts {
+			failed += l.Failed
+			for _, m := range l.Marks {
+				if m.At.After(from) {
+					acks = append(acks, m.At)
+				}
+				done = done || (!renewed || l.Opened.After(from)) && m.At.Sub(l.Marks[0].At) > steadyFor && m.At.Sub(after) > steadyFor
+			}
+		}
+		slices.SortFunc(acks, time.Time.Compare)
+		for i := range acks[1:] {
+			gap = max(gap, acks[i+1].Sub(acks[i]))
+		}
+		return done, err
+	})
+	return gap, failed, err
+}
+
+// replace takes one sample of the pause that do causes, unless series is "".
+func (r *Run) replace(ctx context.Context, c *rig.Cluster, series, name string, do func() error) error {
+	if c.Kind.IsGust() {
+		if err := awaitReplicas(ctx, c); err != nil {
+			return err
+		}
+	}
+	began := time.Now()
+	if err := do(); err != nil {
+		return err
+	}
+	gap, failed, err := ackGap(ctx, c, name, began, began, true)
+	if err == nil && failed > 0 && c.Kind.IsGust() {
+		err = fmt.Errorf("%d tuples have failed in an update of %s", failed, name)
+	}
+	if err == nil && series != "" {
+		r.Samples.AddTime(series, gap)
+		r.Say("%s: no ack for %.2f s", series, gap.Seconds())
+	}
+	return err
+}
+
+func jarConf(c *rig.Cluster, tasks int) []string {
+	return []string{
+		"compat.out=" + filepath.Join(c.Out(), updateJar), "bench.words=1000000", "bench.rate=2000", fmt.Sprint("bench.tasks=", tasks),
+		"topology.state.checkpoint.interval.ms=100",
+	}
+}
+
+func (r *Run) updateJar(ctx context.Context) error {
+	return r.with(ctx, rig.Three, updateShape(), func(c *rig.Cluster) error {
+		submit := func(tasks int) func() error {
+			return func() error {
+				conf := append(jarConf(c, tasks), "topology.state.provider=io.github.guststream.state.KeyValueStateProvider")
+				return c.UpdateByJar(ctx, rig.StateMain, updateJar, conf...)
+			}
+		}
+		if _, err := c.Start(ctx); err != nil {
+			return err
+		}
+		began := time.Now()
+		err := errors.Join(c.AwaitArchive(ctx), submit(4)())
+		if err == nil {
+			_, _, err = ackGap(ctx, c, updateJar, began, began, true)
+		}
+		for rep := 0; rep < r.WorkerReps && err == nil && (r.Wanted[updateJar] || r.Wanted[updateStorm]); rep++ {
+			err = r.replace(ctx, c, updateJar, updateJar, submit(4))
+		}
+		for rep := 0; rep < r.WorkerReps && err == nil && r.Wanted[updateRescale]; rep++ {
+			if rep > 0 {
+				err = r.replace(ctx, c, "", updateJar, submit(4))
+			}
+			if err == nil {
+				err = r.replace(ctx, c, updateRescale, updateJar, submit(8))
+			}
+		}
+		return err
+	})
+}
+
+// redeployOnStorm kills through Thrift, and submits as soon as the name is free, so Storm is not charged for the JVM of "storm kill".
+func (r *Run) redeployOnStorm(ctx context.Context) error {
+	return r.with(ctx, rig.Stock, rig.Shape{Slots: 1}, func(c *rig.Cluster) error {
+		redis, err := r.Site.NewRedis(ctx)
+		if err != nil {
+			return err
+		}
+		defer redis.Kill()
+		submit := func() error {
+			return c.SubmitByJar(ctx, rig.StateMain, updateJar, append(jarConf(c, 4), redis.Conf()...)...)
+		}
+		if _, err := c.Start(ctx); err != nil {
+			return err
+		}
+		nimbus, err := c.Client(ctx)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = nimbus.Close() }() // it has answered
+		began := time.Now()
+		if err = submit(); err == nil {
+			_, _, err = ackGap(ctx, c, updateJar, began, began, true)
+		}
+		for rep := 0; rep < r.LongReps && err == nil; rep++ {
+			err = r.replace(ctx, c, updateStorm, updateJar, func() error {
+				if err := nimbus.KillTopologyWithOpts(ctx, updateJar, &storm.KillOptions{WaitSecs: new(int32)}); err != nil {
+					return err
+				}
+				free := func() (bool, error) { return nimbus.IsTopologyNameAllowed(ctx, updateJar) }
+				return errors.Join(testbed.Await(ctx, "the name to be free", 20*time.Millisecond, free), submit())
+			})
+		}
+		return err
+	})
+}
+
+func (r *Run) updatePython(ctx context.Context) error {
+	l := load{script: "count_kept.py", spouts: 1, splits: 1, workers: 1, pending: 10_000, conf: map[string]any{
+		"bench.words": 1_000_000, "bench.rate": 2000, "gust.topology.update": true,
+	}}
+	return r.with(ctx, rig.Three, updateShape("gust.worker.cds.enabled: false"), func(c *rig.Cluster) error {
+		bundle, err := r.Site.NewBundle(ctx)
+		if err != nil {
+			return err
+		}
+		if _, err := c.Start(ctx); err != nil {
+			return err
+		}
+		submit := func() error { return r.submitLoad(ctx, c, bundle, updatePython, l, l.topology(c.Kind, bundle)) }
+		began := time.Now()
+		if err = submit(); err == nil {
+			_, _, err = ackGap(ctx, c, updatePython, began, began, true)
+		}
+		for rep := 0; rep < r.WorkerReps && err == nil; rep++ {
+			err = r.replace(ctx, c, updatePython, updatePython, submit)
+		}
+		return err
+	})
+}
+
+// submitLoad submits a topology with the Go program, and waits until Nimbus has finished if that was an update.
+func (r *Run) submitLoad(ctx context.Context, c *rig.Cluster, b *rig.Bundle, name string, l load, code *storm.StormTopology) error {
+	conf, err := l.confOf(r, c.Kind, c, name)
+	if err != nil {
+		return err
+	}
+	nimbus, err := c.Client(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = nimbus.Close() }() // it has answered
+	location, err := upload(ctx, nimbus, b.Go)
+	if err != nil {
+		return err
+	}
+	if err := nimbus.SubmitTopology(ctx, name, location, conf, code); err != nil {
+		return fmt.Errorf("submit: %w", err)
+	}
+	return testbed.Await(ctx, "a healthy version", 200*time.Millisecond, func() (bool, error) {
+		h, err := update.HistoryCall().Ask(ctx, nimbus.NimbusClient, update.Query{Topology: name})
+		return err == nil && h.Versions[len(h.Versions)-1].Status.Settled(), err
+	})
+}
+
+func (r *Run) updateFlow(ctx context.Context) error {
+	f := &flows{Run: r, programs: r.Site.NewFlowPrograms()}
+	job := flow.Job{Workers: 2, Replicas: 1, Sources: 2, Each: math.MaxInt64, Keys: ysb().keys, Pace: 1000, Window: 10 * time.Millisecond}
+	return f.onCluster(ctx, 2, job, func(ctx context.Context, j *running) error {
+		program, err := f.programs.Go(ctx, flowProgram)
+		settings, err2 := json.Marshal(j.job)
+		if err := errors.Join(err, err2, j.until(ctx, settling)); err != nil {
+			return err
+		}
+		for range r.WorkerReps {
+			asked := j.now()
+			if err := j.SubmitProgram(ctx, program, flow.Variable+"="+string(settings), "--update", "-c", "gust.update.healthy.secs=1"); err != nil {
+				return err
+			}
+			all, _, err := j.after(ctx, j.now())
+			if err != nil {
+				return err
+			}
+			gap := longestPause(all, job.Keys, asked)
+			r.Samples.AddTime(updateFlow, gap)
+			r.Say("%s: no result for %.2f s", updateFlow, gap.Seconds())
+		}
+		return nil
+	})
+}
