@@ -24,10 +24,10 @@ export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 
 # Only the area "manual" installs packages on a Debian root, and two areas need no part beyond those of the first tier.
 MANUAL_PARTS := $(if $(filter-out manual,$(AREA)),,debian-root test-dist)
-LIVE_PARTS := $(if $(filter checks fuzz,$(AREA)),,storm-older storm-redis storm-hdfs zookeeper kafka-older kdc s3 jres flink-table)
+LIVE_PARTS := $(if $(filter checks fuzz,$(AREA)),,storm-older storm-redis storm-hdfs zookeeper kafka-older kdc s3 jres flink-table connector-parts)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root check test test-all test-packages test-go-parts test-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table connector-parts topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root check test test-all test-packages test-go-parts test-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -80,6 +80,10 @@ kdc: setup ## install MIT Kerberos, for the live tests and the benchmarks of sec
 
 s3: ## install an S3-compatible server with micromamba, for the live tests of exports
 	@scripts/seaweedfs build/seaweedfs
+
+connector-parts: setup ## install PostgreSQL, a schema registry, Apache Avro and DuckDB, for the live tests of dataflow connectors
+	@scripts/setup --postgres
+	@scripts/connector-parts build/connectors
 
 flink-table: setup ## lay out Apache Flink with its SQL from Maven, for the live tests of dataflow operators
 	@[ -f build/flink/table/flink-clients-$(FLINK_VERSION).jar ] || scripts/maven-jars build/flink/table org.slf4j:slf4j-simple:1.7.36 \

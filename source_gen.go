@@ -14,6 +14,7 @@ import "embed"
 //go:embed dataflow/bridge/*[^t].go dataflow/bridge/bolt.go dataflow/bridge/component.go dataflow/bridge/spout.go
 //go:embed dataflow/dataflowtest/*[^t].go dataflow/dataflowtest/input.go dataflow/dataflowtest/output.go
 //go:embed dataflow/files/*[^t].go dataflow/files/list.go dataflow/files/text.go
+//go:embed dataflow/files/parquet/*[^t].go dataflow/files/parquet/format.go
 //go:embed dataflow/internal/ambient/*[^t].go dataflow/internal/ambient/ambient.go
 //go:embed dataflow/internal/codec/*[^t].go dataflow/internal/codec/convert.go dataflow/internal/codec/list.go
 //go:embed dataflow/internal/each/*[^t].go
@@ -27,6 +28,12 @@ import "embed"
 //go:embed dataflow/internal/recovery/*[^t].go
 //go:embed dataflow/internal/sealed/*[^t].go
 //go:embed dataflow/kafka/*[^t].go
+//go:embed dataflow/kafka/avro/*[^t].go dataflow/kafka/avro/format.go
+//go:embed dataflow/kafka/internal/schemas/*[^t].go dataflow/kafka/internal/schemas/client.go dataflow/kafka/internal/schemas/format.go
+//go:embed dataflow/kafka/kerberos/*[^t].go
+//go:embed dataflow/kafka/oauth/*[^t].go
+//go:embed dataflow/kafka/protobuf/*[^t].go dataflow/kafka/protobuf/format.go
+//go:embed dataflow/postgres/*[^t].go
 //go:embed dataflow/redis/*[^t].go
 //go:embed federation/balance/*[^t].go
 //go:embed federation/sites/*[^t].go

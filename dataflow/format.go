@@ -6,6 +6,7 @@ package dataflow
 
 import (
 	"bytes"
+	"errors"
 	"reflect"
 )
 
@@ -16,6 +17,10 @@ type Format[T any] interface {
 	// Append appends the encoding of *value to dst.
 	Append(dst []byte, value *T) ([]byte, error)
 }
+
+// ErrUnavailable is wrapped by the error of a format that depends on another system and cannot reach it. The job then rolls back and tries
+// again, instead of rejecting the record or halting.
+var ErrUnavailable = errors.New("temporarily unavailable")
 
 // JSON returns the format in which a record is one JSON value, by the rules of package encoding/json. In addition, it reads a
 // [time.Duration] from a string such as "1.5s", and writes the unexported fields of a [Result]'s key.

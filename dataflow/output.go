@@ -7,6 +7,7 @@ package dataflow
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 )
@@ -81,7 +82,9 @@ func (o *Output[T]) Decode(format Format[T], data []byte, offset int64, t time.T
 // job with an error that names the split and the offset. It keeps no reference to data.
 func (o *Output[T]) Reject(data []byte, offset int64, reason error) {
 	o.taken++
-	if o.err == nil {
+	if o.err == nil && errors.Is(reason, ErrUnavailable) {
+		o.err = o.source.wrap(fmt.Sprintf("decode the offset %d of split %q", offset, o.split.ID), reason)
+	} else if o.err == nil {
 		o.err = o.source.reject(BadRecord{Split: o.split.ID, Offset: offset, Data: bytes.Clone(data), Reason: reason.Error()}, reason)
 	}
 }

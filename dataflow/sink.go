@@ -29,6 +29,8 @@ type SinkInfo struct {
 	Kind string
 	// Tasks is the default number of tasks. 0 means 2.
 	Tasks int
+	// MaxTasks, unless it is 0, is the most tasks that the sink can have.
+	MaxTasks int
 	// Transactional says that Open returns a TransactionalWriter.
 	Transactional bool
 	// Idempotent says that writing a record again has no further effect.
@@ -49,6 +51,13 @@ type Writer[T any] interface {
 	Flush() error
 	// Close releases the writer. It must neither commit nor abort a transaction that has been prepared.
 	Close() error
+}
+
+// HandleSizer may be implemented by a [TransactionalWriter] whose handles contain its records. A handle may have 64 MiB, so the job takes a
+// checkpoint early when the next one grows large, and pauses its sources if that is not enough.
+type HandleSizer interface {
+	// HandleBytes estimates the size of the handle that Prepare would return now.
+	HandleBytes() int64
 }
 
 // TransactionalWriter is a [Writer] whose output becomes visible in two phases. Each checkpoint calls Prepare, and then Commit if all tasks

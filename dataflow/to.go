@@ -57,6 +57,9 @@ func To[T any](s Stream[T], name string, sink Sink[T], options ...Option) {
 		}
 	}
 	n.setTasks(cmp.Or(applyOptions(n, options).tasks, info.Tasks, 2))
+	if info.MaxTasks > 0 && n.stage.tasks > info.MaxTasks {
+		n.failf("it has %d tasks, but this kind of sink can have at most %d", n.stage.tasks, info.MaxTasks)
+	}
 	n.refuseReplicas(info.Nondeterministic)
 	n.localOnly, n.connector = info.LocalOnly, sink
 	n.stage.stateType, n.stage.guarantee = "sink/1", atLeastOnce
@@ -138,7 +141,11 @@ func (h *sinkHead[T]) Process(_ int, batch graph.Batch) error {
 }
 
 func (h *sinkHead[T]) Step(finished progress.Ranges) (graph.Status, error) {
-	return graph.Status{Finished: finished}, nil
+	status := graph.Status{Finished: finished}
+	if sizer, ok := h.writer.(HandleSizer); ok {
+		status.Dirty = 2 * sizer.HandleBytes() // The writer and the checkpoint each have a copy. So the sources pause at 48 MiB at the latest.
+	}
+	return status, nil
 }
 
 func (h *sinkHead[T]) Idle() error {

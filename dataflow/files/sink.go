@@ -45,7 +45,7 @@ type SinkOption struct{ apply func(*sinkOptions) error }
 
 type sinkOptions struct{ extension, header string }
 
-// Extension sets the end of the names of a sink's files. The default is ".jsonl".
+// Extension sets the end of the names of a sink's files. The default is ".jsonl", or that of the [FileFormat].
 func Extension(extension string) SinkOption {
 	return SinkOption{func(o *sinkOptions) error {
 		if o.extension = extension; len(extension) > 100 || strings.ContainsAny(extension, "/\x00") {
@@ -69,13 +69,27 @@ func Header(line string) SinkOption {
 //
 // The output of earlier runs stays in the directory. A job that starts without a checkpoint logs a warning if it finds any.
 func Sink[T any](dir string, format dataflow.Format[T], options ...SinkOption) dataflow.Sink[T] {
-	s := &sink[T]{dir: dir, format: format}
-	s.extension = ".jsonl"
-	if dir == "" {
-		s.err = errors.New("the directory's path is empty")
+	s := newSink[T](dir, lines[T]{format: format}, options)
+	s.format = lines[T]{format: format, header: s.header}
+	return s
+}
+
+// FileSink is like [Sink] for a format of whole files, such as that of package parquet.
+func FileSink[T any](dir string, format FileFormat[T], options ...SinkOption) dataflow.Sink[T] {
+	s := newSink(dir, format, options)
+	if s.header != "" {
+		s.err = errors.Join(s.err, errors.New("the option Header applies only to files of lines"))
 	}
-	if format == nil {
-		s.err = errors.Join(s.err, errNoFormat)
+	return s
+}
+
+func newSink[T any](dir string, format FileFormat[T], options []SinkOption) *sink[T] {
+	s := &sink[T]{dir: dir, format: format, err: errNoFormat}
+	if format != nil {
+		s.extension, s.err = format.Describe()
+	}
+	if dir == "" {
+		s.err = errors.Join(s.err, errors.New("the directory's path is empty"))
 	}
 	for _, option := range options {
 		if option.apply != nil {
@@ -89,7 +103,7 @@ type sink[T any] struct {
 	sinkOptions
 
 	dir    string
-	format dataflow.Format[T]
+	format FileFormat[T]
 	err    error
 }
 
@@ -117,6 +131,7 @@ type writer[T any] struct {
 	// file has the data of the open transaction.
 	file                      *os.File
 	out                       *bufio.Writer
+	encoder                   Encoder[T]
 	committed, prepared, open *transaction
 }
 
@@ -243,26 +258,20 @@ func (w *writer[T]) begin() error {
 	}
 	w.open = t
 	w.out.Reset(w.file)
-	_, err = w.out.WriteString(w.header)
+	w.encoder, err = w.format.Begin(w.out)
 	return err
 }
 
 func (w *writer[T]) Write(values []T, _ []int64) error {
-	if w.open == nil && len(values) > 0 {
+	if len(values) == 0 {
+		return nil
+	}
+	if w.open == nil {
 		if err := w.begin(); err != nil {
 			return err
 		}
 	}
-	for i := range values {
-		line, err := w.format.Append(w.out.AvailableBuffer(), &values[i])
-		if err != nil {
-			return dataflow.Halt(fmt.Errorf("encode a record for %s: %w", w.dir, err))
-		}
-		if _, err := w.out.Write(append(line, '\n')); err != nil {
-			return err
-		}
-	}
-	return nil
+	return w.encoder.Write(values)
 }
 
 func (w *writer[T]) Flush() error { return w.out.Flush() }
@@ -277,7 +286,7 @@ func (w *writer[T]) Prepare(checkpoint int64) ([]byte, error) {
 	if t == nil {
 		return nil, nil
 	}
-	if err := errors.Join(w.out.Flush(), w.file.Sync(), regularfile.SyncDir(t.Dir)); err != nil {
+	if err := errors.Join(w.encoder.End(), w.out.Flush(), w.file.Sync(), regularfile.SyncDir(t.Dir)); err != nil {
 		return nil, err
 	}
 	if _, err := os.Stat(t.data()); err != nil {

@@ -27,6 +27,7 @@ import (
 //	User              string
 //	PasswordFile      string
 //	Password          func() (string, error) // in place of PasswordFile
+//	SASL              sasl.Mechanism // any other mechanism of franz-go, such as those of dataflow/kafka/oauth and dataflow/kafka/kerberos
 //
 // The files must exist on each worker's machine. The password is read again for each connection.
 type Cluster = kafkaclient.Cluster

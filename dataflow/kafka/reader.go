@@ -123,7 +123,7 @@ func (r *reader[T]) Assign(split dataflow.Split, stored []byte) (dataflow.SplitR
 		return nil, dataflow.Halt(fmt.Errorf("%q is not the name of a partition", split.ID))
 	}
 	p := kafkaclient.Partition{Topic: split.ID[:cut], Number: int32(number)}
-	s := &partitionReader[T]{sourceOptions: &r.source.sourceOptions}
+	s := &partitionReader[T]{sourceOptions: &r.source.sourceOptions, schemas: r.source.schemas, report: r.report}
 	if !r.source.marksTombstones {
 		s.warnOfTombstones = sync.OnceFunc(func() {
 			r.log.Warn("decoding tombstones as empty values; "+tombstoneAdvice, zap.Stringer("partition", p))
@@ -136,7 +136,7 @@ func (r *reader[T]) Assign(split dataflow.Split, stored []byte) (dataflow.SplitR
 		}
 	} else if s.position, err = decodePosition(stored); err != nil {
 		return nil, dataflow.Halt(fmt.Errorf("continue %v: %w", p, err))
-	} else if !slices.Contains(r.source.topics, p.Topic) {
+	} else if !kafkaclient.Selects(r.source.topics, p.Topic) {
 		r.log.Warn("ending a partition whose topic the source no longer lists", zap.Stringer("partition", p))
 		s.End = s.Next
 		return s, nil
@@ -175,7 +175,8 @@ func (r *reader[T]) verify(p kafkaclient.Partition, at *position) error {
 	bounds, exists := r.bounds[p]
 	if !exists {
 		// A broker that has just started may not know the partition yet, so this does not halt the job.
-		return fmt.Errorf("the checkpoint has a position in %v, but the topic has no such partition; was it created again?", p)
+		return fmt.Errorf("the checkpoint has a position in %v, but the topic has no such partition; was it created again? "+
+			"If it was deleted for good, leave it out of the source's topics", p)
 	}
 	next, err := kafkaclient.Resume(r.ctx, r.consumer.Client, p, at.inLog(), r.ids[p], bounds)
 	if at.Next, at.Epoch, at.Topic = next.Next, next.Epoch, next.Topic; !errors.Is(err, kafkaclient.ErrOutOfRange) {
@@ -221,6 +222,10 @@ type partitionReader[T any] struct {
 	// fetched has the records that were taken from the queue and not read yet.
 	fetched []*kgo.Record
 	current *kgo.Record
+	// schemas is that of the source, and reportedAt is the time of the last report that the registry has failed.
+	schemas    schemaReader
+	report     func(error)
+	reportedAt time.Time
 }
 
 func (s *partitionReader[T]) Read(out *dataflow.Output[T]) error {
@@ -241,7 +246,10 @@ func (s *partitionReader[T]) Read(out *dataflow.Output[T]) error {
 			s.Next, s.Epoch = s.End, kafkaclient.NoEpoch
 			break
 		}
-		switch s.current = r; {
+		if s.current = r; !r.Attrs.IsControl() && s.awaitsSchema(out, r.Value) {
+			break
+		}
+		switch {
 		case r.Attrs.IsControl():
 		case r.Value != nil:
 			out.Decode(s.format, r.Value, r.Offset, r.Timestamp)

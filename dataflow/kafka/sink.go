@@ -29,17 +29,31 @@ const maxBuffered = 16 << 20
 
 // Sink writes values to a topic, without keys. They become visible when a checkpoint is committed, unless [AtOnce] is given.
 func Sink[T any](cluster Cluster, topic string, format dataflow.Format[T], options ...SinkOption) dataflow.Sink[T] {
-	s := newSink[T](cluster, topic, format != nil, options)
-	s.encode = func(buffer []byte, value *T, r *kgo.Record) ([]byte, error) {
-		return appendValue(buffer, format, value, r)
+	s := newSink[T](cluster, topic, checkFormat(format), options)
+	s.encoder = func(ctx context.Context) (encoder[T], error) {
+		format, err := forTopic(ctx, format, topic)
+		return func(buffer []byte, value *T, r *kgo.Record) ([]byte, error) {
+			return appendValue(buffer, format, value, r)
+		}, err
 	}
 	return s
 }
 
 // RecordSink is like [Sink], but also writes each record's key, headers and timestamp.
 func RecordSink[T any](cluster Cluster, topic string, format dataflow.Format[T], options ...SinkOption) dataflow.Sink[Record[T]] {
-	s := newSink[Record[T]](cluster, topic, format != nil, options)
-	s.encode = func(buffer []byte, from *Record[T], r *kgo.Record) ([]byte, error) {
+	s := newSink[Record[T]](cluster, topic, checkFormat(format), options)
+	s.encoder = func(ctx context.Context) (encoder[Record[T]], error) {
+		format, err := forTopic(ctx, format, topic)
+		return recordEncoder(format), err
+	}
+	return s
+}
+
+// encoder fills r. It may append to buffer, which is not nil.
+type encoder[T any] func(buffer []byte, value *T, r *kgo.Record) ([]byte, error)
+
+func recordEncoder[T any](format dataflow.Format[T]) encoder[Record[T]] {
+	return func(buffer []byte, from *Record[T], r *kgo.Record) ([]byte, error) {
 		r.Key, r.Timestamp = bytes.Clone(from.Key), from.Time
 		for _, header := range from.Headers {
 			r.Headers = append(r.Headers, kgo.RecordHeader{Key: header.Key, Value: bytes.Clone(header.Value)})
@@ -49,7 +63,6 @@ func RecordSink[T any](cluster Cluster, topic string, format dataflow.Format[T],
 		}
 		return appendValue(buffer, format, &from.Value, r)
 	}
-	return s
 }
 
 // appendValue encodes a value at the end of buffer, and makes that the value of r.
@@ -67,29 +80,26 @@ type sink[T any] struct {
 
 	cluster Cluster
 	topic   string
-	// encode fills r. It may append to buffer, which is not nil.
-	encode func(buffer []byte, value *T, r *kgo.Record) ([]byte, error)
-	err    error
+	// encoder may wait for a schema registry.
+	encoder func(ctx context.Context) (encoder[T], error)
+	err     error
 	// more has further options for the producers. Tests use it to choose an older protocol.
 	more []kgo.Opt
 	// refused is the last limit on batches that was too high for the brokers, or 0.
 	refused atomic.Int32
 }
 
-func newSink[T any](cluster Cluster, topic string, hasFormat bool, options []SinkOption) *sink[T] {
+func newSink[T any](cluster Cluster, topic string, formatErr error, options []SinkOption) *sink[T] {
 	s := &sink[T]{cluster: cluster, topic: topic}
 	var topics []string
 	if topic != "" {
 		topics = append(topics, topic)
 	}
-	s.err = errors.Join(kafkaclient.Check(cluster), kafkaclient.CheckTopics(topics))
+	s.err = errors.Join(kafkaclient.Check(cluster), kafkaclient.CheckTopics(topics), formatErr)
 	for _, option := range options {
 		if option.apply != nil {
 			s.err = errors.Join(s.err, option.apply(&s.sinkOptions))
 		}
-	}
-	if !hasFormat {
-		s.err = errors.Join(s.err, errNoFormat)
 	}
 	if s.atOnce && s.sinkOptions != (sinkOptions{atOnce: true, maxBatch: s.maxBatch}) {
 		s.err = errors.Join(s.err, errors.New("a sink with AtOnce has no transactions, so their options do not apply"))
@@ -103,12 +113,16 @@ func (s *sink[T]) Describe() (dataflow.SinkInfo, error) {
 }
 
 func (s *sink[T]) Open(ctx context.Context, task dataflow.Task, handle []byte) (dataflow.Writer[T], error) {
+	encode, err := s.encoder(ctx)
+	if err != nil {
+		return nil, err
+	}
 	link, err := kafkaclient.NewLink(s.cluster)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	w := &writer[T]{sink: s, ctx: ctx, cancel: cancel, link: link, report: reporter(ctx, task)}
+	w := &writer[T]{sink: s, encode: encode, ctx: ctx, cancel: cancel, link: link, report: reporter(ctx, task)}
 	if err := w.connect(); err != nil {
 		return nil, errors.Join(err, w.Close())
 	}
@@ -148,6 +162,7 @@ func (w *writer[T]) newProducer(more ...kgo.Opt) (*kgo.Client, error) {
 // writer produces records with one client.
 type writer[T any] struct {
 	sink       *sink[T]
+	encode     encoder[T]
 	ctx        context.Context //nolint:containedctx // it interrupts the calls of dataflow.Writer, which take none
 	cancel     func()
 	background sync.WaitGroup
@@ -173,7 +188,7 @@ func (w *writer[T]) Write(values []T, _ []int64) error {
 			w.buffer = make([]byte, 0, block)
 		}
 		r := &records[i]
-		used, err := w.sink.encode(w.buffer, &values[i], r)
+		used, err := w.encode(w.buffer, &values[i], r)
 		if err != nil {
 			return dataflow.Halt(fmt.Errorf("encode a record for the topic %q: %w", w.sink.topic, err))
 		}

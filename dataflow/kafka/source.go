@@ -20,17 +20,20 @@ import (
 	"github.com/gust-stream/gust/internal/kafkaclient"
 )
 
-// Source reads the values of one or more topics, whose names are separated by commas. Each partition is a split, named as in "orders-3".
+// Source reads the values of one or more topics, whose names are separated by commas. topics may also be a regular expression between slashes,
+// such as "/orders-.*/", which must match a whole name. Each partition is a split, named as in "orders-3".
 // The records' timestamps are their event times if the source has the option [dataflow.OutOfOrderness].
 func Source[T any](cluster Cluster, topics string, format dataflow.Format[T], options ...SourceOption) dataflow.Source[T] {
-	s := newSource[T](cluster, topics, format != nil, options)
+	s := newSource[T](cluster, topics, checkFormat(format), options)
+	s.schemas, _ = format.(schemaReader)
 	s.formatFor = func(**kgo.Record) dataflow.Format[T] { return format }
 	return s
 }
 
 // RecordSource is like [Source], but also provides each record's key, headers, timestamp and offset.
 func RecordSource[T any](cluster Cluster, topics string, format dataflow.Format[T], options ...SourceOption) dataflow.Source[Record[T]] {
-	s := newSource[Record[T]](cluster, topics, format != nil, options)
+	s := newSource[Record[T]](cluster, topics, checkFormat(format), options)
+	s.schemas, _ = format.(schemaReader)
 	s.formatFor = func(current **kgo.Record) dataflow.Format[Record[T]] { return recordFormat[T]{format, current} }
 	s.marksTombstones = true
 	return s
@@ -44,7 +47,9 @@ type source[T any] struct {
 	// formatFor returns the format of one split. *current is the record whose value is being decoded.
 	formatFor       func(current **kgo.Record) dataflow.Format[T]
 	marksTombstones bool
-	err             error
+	// schemas is nil unless the format uses a registry.
+	schemas schemaReader
+	err     error
 
 	// mu guards the last list of partitions, which the tasks of a process share.
 	mu     sync.Mutex
@@ -54,17 +59,14 @@ type source[T any] struct {
 	latest sync.Map
 }
 
-func newSource[T any](cluster Cluster, topics string, hasFormat bool, options []SourceOption) *source[T] {
-	s := &source[T]{cluster: cluster, topics: kafkaclient.List(topics)}
+func newSource[T any](cluster Cluster, topics string, formatErr error, options []SourceOption) *source[T] {
+	s := &source[T]{cluster: cluster, topics: kafkaclient.Topics(topics)}
 	s.start, s.discover = kafkaclient.Earliest, -1
-	s.err = errors.Join(kafkaclient.Check(cluster), kafkaclient.CheckTopics(s.topics))
+	s.err = errors.Join(kafkaclient.Check(cluster), kafkaclient.CheckSelection(s.topics), formatErr)
 	for _, option := range options {
 		if option.apply != nil {
 			s.err = errors.Join(s.err, option.apply(&s.sourceOptions))
 		}
-	}
-	if !hasFormat {
-		s.err = errors.Join(s.err, errNoFormat)
 	}
 	switch {
 	case s.bounded && s.discover > 0:

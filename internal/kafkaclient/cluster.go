@@ -42,6 +42,8 @@ type Cluster struct {
 	// PasswordFile contains the user's password. Alternatively, Password returns it. Either is consulted for each new connection.
 	PasswordFile string
 	Password     func() (string, error)
+	// SASL is any other mechanism of franz-go, in place of the four fields before it.
+	SASL sasl.Mechanism
 }
 
 func (c Cluster) login() connectorlogin.Settings {
@@ -60,11 +62,16 @@ func Check(c Cluster) error {
 			return fmt.Errorf("entry %d of Brokers is not HOST:PORT", i+1) // a URL could contain a password
 		}
 	}
+	if own, ok := c.SASL.(interface{ Check() error }); ok && own.Check() != nil {
+		return own.Check()
+	}
 	switch {
+	case c.SASL != nil && (c.Mechanism != "" || c.User != "" || c.login().HasPassword()):
+		return errors.New("the field SASL replaces Mechanism, User and the password, so they must be empty")
 	case c.Mechanism == "" && (c.User != "" || c.login().HasPassword()):
 		return errors.New("a user and a password need a Mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512")
 	case c.Mechanism != "" && c.mechanism() == nil:
-		return fmt.Errorf("the SASL mechanism %q is not supported; use PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512", c.Mechanism)
+		return fmt.Errorf("the SASL mechanism %q is not supported; use PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512, or the field SASL for others", c.Mechanism)
 	case c.Mechanism != "" && (c.User == "" || !c.login().HasPassword()):
 		return errors.New("a SASL mechanism needs User, and PasswordFile or Password")
 	}
@@ -92,7 +99,7 @@ func CheckTopics(topics []string) error {
 	return nil
 }
 
-// mechanism returns nil if the mechanism is empty or unknown.
+// mechanism returns nil if there is no mechanism, or if it is unknown.
 func (c Cluster) mechanism() sasl.Mechanism {
 	scramAuth := func(context.Context) (scram.Auth, error) {
 		password, err := c.login().ReadPassword()
@@ -109,7 +116,7 @@ func (c Cluster) mechanism() sasl.Mechanism {
 	case "SCRAM-SHA-512":
 		return scram.Sha512(scramAuth)
 	}
-	return nil
+	return c.SASL
 }
 
 // New creates a client, which connects when it is first used.

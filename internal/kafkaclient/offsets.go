@@ -34,11 +34,16 @@ func (p Partition) Rank() uint64 {
 // TopicID distinguishes a topic from an earlier one of the same name. It is zero if the brokers are too old to have one.
 type TopicID = [16]byte
 
-// Partitions returns the partitions of the topics, with the topics' IDs. A topic that does not exist is an error.
+// Partitions returns the partitions of the topics, with the topics' IDs. A topic that does not exist is an error, and so is a pattern
+// that matches none. Kafka's internal topics match no pattern.
 func Partitions(ctx context.Context, client *kgo.Client, topics []string) (map[Partition]TopicID, error) {
 	request := kmsg.NewPtrMetadataRequest()
-	for _, topic := range topics {
-		request.Topics = append(request.Topics, kmsg.MetadataRequestTopic{Topic: &topic})
+	pattern, err := patternOf(topics)
+	if err != nil {
+		return nil, err
+	}
+	for i := 0; i < len(topics) && pattern == nil; i++ {
+		request.Topics = append(request.Topics, kmsg.MetadataRequestTopic{Topic: &topics[i]})
 	}
 	response, err := request.RequestWith(ctx, client)
 	if err != nil {
@@ -46,7 +51,7 @@ func Partitions(ctx context.Context, client *kgo.Client, topics []string) (map[P
 	}
 	found := map[Partition]TopicID{}
 	for _, t := range response.Topics {
-		if t.Topic == nil {
+		if t.Topic == nil || pattern != nil && (t.IsInternal || !pattern.MatchString(*t.Topic)) {
 			continue
 		}
 		if err := kerr.ErrorForCode(t.ErrorCode); errors.Is(err, kerr.UnknownTopicOrPartition) {
@@ -57,6 +62,9 @@ func Partitions(ctx context.Context, client *kgo.Client, topics []string) (map[P
 		for _, p := range t.Partitions {
 			found[Partition{*t.Topic, p.Partition}] = t.TopicID
 		}
+	}
+	if pattern != nil && len(found) == 0 {
+		return nil, fmt.Errorf("no Kafka topic that this user may describe matches %s", topics[0])
 	}
 	return found, nil
 }

@@ -215,6 +215,21 @@ func TestOnlyMonitorLinksPrometheus(t *testing.T) {
 	}
 }
 
+// TestConnectorsKeepTheirLibraries keeps them out of the binary, and out of jobs that do not import these connectors.
+func TestConnectorsKeepTheirLibraries(t *testing.T) {
+	t.Parallel()
+	connector := regexp.MustCompile(`dataflow/(postgres|files/parquet|kafka/(avro|protobuf|oauth|kerberos|internal/schemas))|testbed/pgtest`)
+	library := regexp.MustCompile(`jackc/pgx|parquet-go|twmb/avro|franz-go/pkg/sr"|x/oauth2|google.golang.org/protobuf`)
+	for _, s := range sources(t) {
+		for _, imported := range s.file.Imports {
+			path, exempt := imported.Path.Value, s.test() || connector.MatchString(s.pkg()) || strings.HasPrefix(s.pkg(), "bench/")
+			if !exempt && (connector.MatchString(path) || library.MatchString(path)) {
+				t.Errorf("%s imports %s, which only the programs that use that connector may link", s.path, path)
+			}
+		}
+	}
+}
+
 // TestNoLibraryOfTests keeps go-cmp out of the binary. It looks methods up by reflection, so that the linker has to keep every exported
 // method of every type: megabytes, which idle daemons map.
 func TestNoLibraryOfTests(t *testing.T) {

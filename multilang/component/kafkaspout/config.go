@@ -25,14 +25,20 @@ import (
 //	User              string
 //	PasswordFile      string
 //	Password          func() (string, error) // in place of PasswordFile
+//	SASL              sasl.Mechanism // any other mechanism of franz-go, such as those of dataflow/kafka/oauth and dataflow/kafka/kerberos
 //
 // The files must exist on each worker's machine.
 type Cluster = kafkaclient.Cluster
 
+// Registry is the same type as in package dataflow/kafka. With it, the function Values can call the method Decode of a format from
+// dataflow/kafka/avro or dataflow/kafka/protobuf.
+type Registry = kafkaclient.Registry
+
 // Config configures a spout. Cluster, Topics and Group are required.
 type Config struct {
 	Cluster Cluster
-	// Topics lists the topics, separated by commas. They must exist. New partitions are found within 10 seconds.
+	// Topics lists the topics, separated by commas. They must exist. Alternatively, it is a regular expression between slashes,
+	// such as "/orders-.*/". New partitions and topics are found within 10 seconds.
 	Topics string
 	// Group is the consumer group that keeps the offsets. No other spout or consumer may use it for the same topics.
 	Group string
@@ -84,7 +90,10 @@ func Add(t *component.Topology, id string, c Config) (*component.SpoutSpec, erro
 		protocol = "SSL"
 	}
 	spec := t.Spout(id, func() component.Spout { return newSpout(c) }).Output(c.Fields...)
-	if c.Cluster.Mechanism != "" {
+	if c.Cluster.SASL != nil {
+		protocol = "SASL_" + protocol
+		spec.Set("config.sasl.mechanism", c.Cluster.SASL.Name())
+	} else if c.Cluster.Mechanism != "" {
 		protocol = "SASL_" + protocol
 		spec.Set("config.sasl.mechanism", strings.ToUpper(c.Cluster.Mechanism))
 	}
@@ -100,7 +109,7 @@ func Add(t *component.Topology, id string, c Config) (*component.SpoutSpec, erro
 
 // checked returns the configuration with its defaults.
 func (c Config) checked() (Config, error) {
-	err := errors.Join(kafkaclient.Check(c.Cluster), kafkaclient.CheckTopics(kafkaclient.List(c.Topics)))
+	err := errors.Join(kafkaclient.Check(c.Cluster), kafkaclient.CheckSelection(kafkaclient.Topics(c.Topics)))
 	if c.Group == "" {
 		err = errors.Join(err, errors.New("no consumer group is given"))
 	}

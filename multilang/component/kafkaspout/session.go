@@ -69,7 +69,7 @@ func (s *spout) discover(ctx context.Context, n *session, taken map[kafkaclient.
 	if err := n.consumer.Link.Probe(ctx); err != nil {
 		return err
 	}
-	all, err := kafkaclient.Partitions(ctx, client, kafkaclient.List(s.Topics))
+	all, err := kafkaclient.Partitions(ctx, client, kafkaclient.Topics(s.Topics))
 	if err != nil {
 		return err
 	}

@@ -63,11 +63,11 @@ func flinkResults(t *testing.T, inputs map[string][]record) []string {
 			t.Fatal(err)
 		}
 	}
-	path := dir + ":" + testbed.NeedPart(t, "flink/table", "make flink-table") + "/*"
+	path := dir + ":" + testbed.NeedPart(t, "build/flink/table", "make flink-table") + "/*"
 	var out []byte
 	for _, argv := range [][]string{
 		{"javac", "-proc:none", "-cp", path, "-d", dir, "testdata/Reference.java"},
-		{"java", "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + dir, "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", path, "Reference", dir, zone},
+		{"java", "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + dir, "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", path, "Reference", dir, zone},
 	} {
 		var stderr bytes.Buffer
 		cmd := exec.CommandContext(t.Context(), argv[0], argv[1:]...)

@@ -18,6 +18,7 @@ import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.windowing.assigners.SlidingEventTimeWindows;
 import org.apache.flink.streaming.api.windowing.windows.TimeWindow;
+import org.apache.flink.table.api.DataTypes;
 import org.apache.flink.table.api.Schema;
 import org.apache.flink.table.api.bridge.java.StreamTableEnvironment;
 import org.apache.flink.table.connector.ChangelogMode;
@@ -46,8 +47,9 @@ public final class Reference {
             change.setKind((long) row.getField(2) % 5 == 0 ? RowKind.DELETE : RowKind.UPDATE_AFTER);
             return change;
         }, ROW);
+        // For upserts, Flink would replace each deletion by the previous row in the order of arrival, with the time of that row.
         tables.createTemporaryView("versions", tables.fromChangelogStream(changes,
-            timed().column("k", "BIGINT NOT NULL").column("n", "BIGINT").primaryKey("k").build(), ChangelogMode.upsert()));
+            timed().column("k", "BIGINT NOT NULL").column("n", "BIGINT").primaryKey("k").build(), ChangelogMode.all()));
 
         List<String[]> queries = new ArrayList<>();
         for (String kind : List.of("left", "full")) {
@@ -67,7 +69,7 @@ public final class Reference {
             String name = query[0];
             all = all.union(tables.toDataStream(tables.sqlQuery(query[1])).map(row -> text(name, row), Types.STRING));
         }
-        all.executeAndCollect(Integer.MAX_VALUE).forEach(System.out::println);
+        all.executeAndCollect(1_000_000).forEach(System.out::println);
     }
 
     private static void sum(Long key, TimeWindow window, Iterable<Row> rows, Collector<String> out) {
@@ -87,7 +89,7 @@ public final class Reference {
     }
 
     private static Schema.Builder timed() {
-        return Schema.newBuilder().columnByMetadata("ts", "TIMESTAMP_LTZ(3)", "rowtime").watermark("ts", "SOURCE_WATERMARK()");
+        return Schema.newBuilder().columnByMetadata("ts", DataTypes.TIMESTAMP_LTZ(3), "rowtime").watermark("ts", "SOURCE_WATERMARK()");
     }
 
     private static DataStream<Row> read(StreamExecutionEnvironment env, String dir, String name) throws IOException {

@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package schemas
+
+// This file reads and writes records that begin with a zero byte and the ID of their schema, in four big-endian bytes.
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/internal/kafkaclient"
+)
+
+const (
+	headerBytes = 5
+	// A failed request is repeated after retryAfter, and one for an ID that the registry lacks after recheckAfter.
+	retryAfter, recheckAfter = time.Second, time.Minute
+	// The cache is emptied when it has maxCached IDs, which only records that are not in this format can cause.
+	maxCached = 10000
+	// maxReferences limits the schemas to which one refers, directly or not.
+	maxReferences = 1000
+)
+
+// Settings is what the options of a format have set.
+type Settings struct {
+	Registry kafkaclient.Registry
+	Subject  string
+	// LookUp says that schemas must have been registered by someone else.
+	LookUp bool
+}
+
+// Register returns the entry of a schema in a subject, which it adds if necessary and allowed.
+type Register func(subject string, schema sr.Schema) (sr.SubjectSchema, error)
+
+// Codec is the part of a format that depends on the kind of schema.
+type Codec[T any] struct {
+	Type sr.SchemaType
+	// Decoder returns the function for records of a schema. referenced has the schemas that it needs, each after those that it needs itself.
+	Decoder func(schema string, referenced []string) (func(data []byte, value *T) error, error)
+	// Encoder registers the schema of T, and returns its ID and the function that appends what follows the header.
+	Encoder func(subject string, register Register) (id int, encode func(dst []byte, value *T) ([]byte, error), err error)
+	// Err is a mistake in the type or in an option.
+	Err error
+}
+
+// Format is a dataflow.Format with the further methods that package kafka looks for.
+type Format[T any] struct {
+	Settings
+	Codec[T]
+
+	// last spares most records the lock.
+	last    atomic.Pointer[entry[T]]
+	mu      sync.Mutex
+	entries map[uint32]*entry[T]
+	// own is the format that writes to Subject.
+	own dataflow.Format[T]
+}
+
+// entry is the result of one request for an ID. Its other fields are set when done is closed.
+type entry[T any] struct {
+	id     uint32
+	done   chan struct{}
+	decode func([]byte, *T) error
+	err    error
+	// expires is zero if the result is final. outage says that err may pass, and earlier is the outage that this request follows.
+	expires time.Time
+	outage  bool
+	earlier error
+}
+
+func (e *entry[T]) finished() bool {
+	select {
+	case <-e.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// Check reports mistakes in the settings.
+func (f *Format[T]) Check() error { return errors.Join(kafkaclient.CheckRegistry(f.Registry), f.Err) }
+
+// entryOf returns nil if data has no header. It starts a request if none has a result that is still valid.
+func (f *Format[T]) entryOf(data []byte) *entry[T] {
+	if len(data) < headerBytes || data[0] != 0 {
+		return nil
+	}
+	id := binary.BigEndian.Uint32(data[1:])
+	if e := f.last.Load(); e != nil && e.id == id {
+		return e
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	e := f.entries[id]
+	switch {
+	case e != nil && !e.finished():
+	case e != nil && e.expires.IsZero():
+		f.last.Store(e)
+	case e == nil || time.Now().After(e.expires):
+		next := &entry[T]{id: id, done: make(chan struct{})}
+		if e != nil && e.outage {
+			next.earlier = e.err
+		}
+		if f.entries == nil || len(f.entries) >= maxCached {
+			f.entries = map[uint32]*entry[T]{}
+		}
+		e, f.entries[id] = next, next
+		go f.fetch(next) // The timeouts of its requests end it.
+	}
+	return e
+}
+
+func (f *Format[T]) fetch(e *entry[T]) {
+	defer close(e.done)
+	schema, referenced, err := f.download(int(e.id))
+	switch {
+	case unreachable(err):
+		e.err, e.outage, e.expires = fmt.Errorf("%w: get the schema %d from the registry: %w", dataflow.ErrUnavailable, e.id, err), true, time.Now().Add(retryAfter)
+	case err != nil:
+		e.err, e.expires = fmt.Errorf("the registry does not know its schema %d: %w", e.id, err), time.Now().Add(recheckAfter)
+	case schema.Type != f.Type:
+		e.err = fmt.Errorf("its schema %d has the type %v, and not %v", e.id, schema.Type, f.Type)
+	default:
+		if e.decode, err = f.Decoder(schema.Schema, referenced); err != nil {
+			e.err = fmt.Errorf("its schema %d: %w", e.id, err)
+		}
+	}
+}
+
+func (f *Format[T]) download(id int) (schema sr.Schema, referenced []string, err error) {
+	if err := f.Check(); err != nil {
+		return schema, nil, err
+	}
+	client, err := newClient(f.Registry)
+	if err != nil {
+		return schema, nil, err
+	}
+	ctx, seen := context.Background(), map[sr.SchemaReference]bool{}
+	var follow func(references []sr.SchemaReference) error
+	follow = func(references []sr.SchemaReference) error {
+		for _, r := range references {
+			if seen[r] || f.Type != sr.TypeAvro {
+				continue
+			}
+			if seen[r] = true; len(seen) > maxReferences {
+				return fmt.Errorf("it refers to more than %d others", maxReferences)
+			}
+			found, err := client.SchemaByVersion(sr.WithParams(ctx, sr.ShowDeleted), r.Subject, r.Version)
+			if err == nil {
+				err = follow(found.References)
+			}
+			if err != nil {
+				return err
+			}
+			referenced = append(referenced, found.Schema.Schema)
+		}
+		return nil
+	}
+	if schema, err = client.SchemaByID(ctx, id); err == nil {
+		err = follow(schema.References)
+	}
+	return schema, referenced, err
+}
+
+// Ready reports whether Decode would not wait, and would not fail for want of the registry. The error is that of the last request.
+func (f *Format[T]) Ready(data []byte) (bool, error) {
+	switch e := f.entryOf(data); {
+	case e == nil:
+		return true, nil
+	case !e.finished():
+		return false, e.earlier
+	case e.outage:
+		return false, e.err
+	}
+	return true, nil
+}
+
+// Decode implements dataflow.Format.
+func (f *Format[T]) Decode(data []byte, value *T) error {
+	e := f.entryOf(data)
+	if e == nil {
+		return errors.New("it does not begin with the ID of a schema")
+	}
+	if !e.finished() {
+		<-e.done
+	}
+	if e.err != nil {
+		return e.err
+	}
+	return e.decode(data[headerBytes:], value)
+}
+
+// Append implements dataflow.Format, outside a Kafka sink.
+func (f *Format[T]) Append(dst []byte, value *T) (_ []byte, err error) {
+	if f.Subject == "" {
+		return dst, errors.New("the format needs the option Subject, except in a Kafka sink")
+	}
+	f.mu.Lock()
+	if f.own == nil {
+		f.own, err = f.ForTopic(context.Background(), "")
+	}
+	own := f.own
+	if f.mu.Unlock(); err != nil {
+		return dst, err
+	}
+	return own.Append(dst, value)
+}
+
+// ForTopic registers the schema of T, and returns the format that writes with it.
+func (f *Format[T]) ForTopic(ctx context.Context, topic string) (dataflow.Format[T], error) {
+	if err := f.Check(); err != nil {
+		return nil, err
+	}
+	client, err := newClient(f.Registry)
+	if err != nil {
+		return nil, err
+	}
+	id, encode, err := f.Encoder(cmp.Or(f.Subject, topic+"-value"), func(subject string, schema sr.Schema) (sr.SubjectSchema, error) {
+		schema.Type = f.Type
+		found, err := client.LookupSchema(ctx, subject, schema)
+		if err != nil && !unreachable(err) && !f.LookUp {
+			if _, err = client.RegisterSchema(ctx, subject, schema, -1, -1); err == nil {
+				found, err = client.LookupSchema(ctx, subject, schema)
+			}
+		}
+		if answer, ok := errors.AsType[*sr.ResponseError](err); ok &&
+			(answer.StatusCode == http.StatusConflict || answer.StatusCode == http.StatusUnprocessableEntity) {
+			return found, dataflow.Halt(fmt.Errorf("the registry refuses the schema for the subject %q: %w", subject, err))
+		} else if err != nil {
+			return found, fmt.Errorf("%w: find the schema in the subject %q of the registry: %w", dataflow.ErrUnavailable, subject, err)
+		}
+		return found, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &writing[T]{f, uint32(id), encode}, nil
+}
+
+type writing[T any] struct {
+	dataflow.Format[T]
+	id     uint32
+	encode func([]byte, *T) ([]byte, error)
+}
+
+func (w *writing[T]) Append(dst []byte, value *T) ([]byte, error) {
+	return w.encode(binary.BigEndian.AppendUint32(append(dst, 0), w.id), value)
+}

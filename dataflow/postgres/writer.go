@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+// This file writes the rows of each checkpoint in one transaction, exactly once.
+//
+// The transaction stays open until the checkpoint is committed, so a row that the table refuses fails before that. A crash aborts it, and
+// the handle therefore has all its rows. Transactions are numbered, and each stores its number in the writer's row of gust_commits, which
+// it locks from its start. After a crash, that row shows whether the handle's rows must be written again.
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"time"
+
+	"github.com/klauspost/compress/s2"
+
+	"github.com/gust-stream/gust/dataflow"
+)
+
+const (
+	handleVersion = 1
+	// sendBytes is the size of the rows that are sent together, and maxRows is a bound for those of a handle.
+	sendBytes, maxRows = 1 << 20, 1 << 30
+)
+
+// header is the first line of a handle. The rows follow, compressed with S2.
+type header struct {
+	Version int    `json:"version"`
+	Target  target `json:"target"`
+	Writer  string `json:"writer"`
+	Number  int64  `json:"number"`
+}
+
+func decodeHandle(handle []byte) (h header, rows []byte, err error) {
+	line, packed, _ := bytes.Cut(handle, []byte("\n"))
+	if size, err := s2.DecodedLen(packed); err == nil && size <= maxRows && json.Unmarshal(line, &h) == nil && h.Version == handleVersion {
+		if rows, err = s2.Decode(nil, packed); err == nil {
+			return h, rows, nil
+		}
+	}
+	return h, nil, dataflow.Halt(errors.New("the PostgreSQL transaction in the checkpoint is damaged, or was written by a newer version of gust"))
+}
+
+type writer[T any] struct {
+	session
+	sink    *sink[T]
+	encoder rowEncoder
+	// next describes the transaction that is open or will be, and prepared says that it has been prepared.
+	next     header
+	prepared bool
+	// rows has the lines since the last Prepare, of which the server has the first sent bytes.
+	rows []byte
+	sent int
+}
+
+func (w *writer[T]) open(task dataflow.Task, handle []byte) error {
+	w.next = header{Version: handleVersion, Target: w.sink.target, Writer: task.Dataflow + "/" + task.Operator + "/" + task.JobID}
+	if handle != nil {
+		if err := w.complete(task, handle); err != nil {
+			return err
+		}
+	}
+	t := &w.next.Target
+	oids, err := w.resolve(t)
+	if err != nil {
+		return err
+	}
+	w.encoder = newRowEncoder(reflect.TypeFor[T](), w.sink.columns, oids)
+	last, err := w.begin(t, w.next.Writer, true)
+	if err != nil {
+		return err
+	}
+	w.next.Number = max(last, 0) + 1
+	if err := w.send(t, nil); err != nil { // A missing privilege or key must show before the first record.
+		return err
+	}
+	return w.commit(t, w.next.Writer, w.next.Number-1)
+}
+
+// complete writes the rows of a handle unless they have been committed. It waits for the original of a copied job, which may be running.
+func (w *writer[T]) complete(task dataflow.Task, handle []byte) error {
+	h, rows, err := decodeHandle(handle)
+	if err != nil {
+		return err
+	}
+	last := int64(-1)
+	if exists, err := w.query("SELECT 1 WHERE pg_catalog.to_regclass($1) IS NOT NULL", h.Target.Commits); err != nil {
+		return err
+	} else if exists != nil {
+		if last, err = w.begin(&h.Target, h.Writer, !task.Copied); err != nil {
+			return err
+		}
+	}
+	switch {
+	case last == h.Number-1:
+		if err := w.send(&h.Target, rows); err != nil {
+			return err
+		}
+		return w.commit(&h.Target, h.Writer, h.Number)
+	case last < h.Number && !task.Copied:
+		return dataflow.Halt(fmt.Errorf("the checkpoint has the transaction %d of %q, but %s lacks the ones before it; this is another database, "+
+			"or it was restored from a backup; to continue without their rows, rename the sink and list its old name in Dataflow.Removed",
+			h.Number, h.Writer, h.Target.Commits))
+	}
+	return w.run("ROLLBACK")
+}
+
+func (w *writer[T]) Write(values []T, _ []int64) (err error) {
+	records := reflect.ValueOf(values)
+	for i := range values {
+		if w.rows, err = w.encoder.appendRow(w.rows, records.Index(i)); err != nil {
+			return dataflow.Halt(err)
+		}
+	}
+	if len(w.rows)-w.sent < sendBytes || w.prepared {
+		return nil
+	}
+	return w.Flush()
+}
+
+func (w *writer[T]) Flush() error {
+	if w.sent == len(w.rows) || w.prepared {
+		return nil
+	}
+	if w.sent == 0 {
+		if last, err := w.begin(&w.next.Target, w.next.Writer, false); err != nil {
+			return err
+		} else if last != w.next.Number-1 {
+			return fmt.Errorf("another process has changed the row of %q in %s", w.next.Writer, w.next.Target.Commits)
+		}
+	}
+	rows := w.rows[w.sent:]
+	w.sent = len(w.rows)
+	return w.send(&w.next.Target, rows)
+}
+
+// HandleBytes implements dataflow.HandleSizer.
+func (w *writer[T]) HandleBytes() int64 { return int64(len(w.rows)) }
+
+func (w *writer[T]) Prepare(int64) ([]byte, error) {
+	if err := w.Flush(); err != nil || len(w.rows) == 0 {
+		return nil, err
+	}
+	line, err := json.Marshal(w.next)
+	handle := append(append(line, '\n'), s2.Encode(nil, w.rows)...)
+	w.rows, w.sent, w.prepared = w.rows[:0], 0, true
+	return handle, err
+}
+
+func (w *writer[T]) Commit([]byte) error {
+	err := w.commit(&w.next.Target, w.next.Writer, w.next.Number)
+	w.next.Number, w.prepared = w.next.Number+1, false
+	return err
+}
+
+// Close aborts the open transaction. If that was prepared, its handle lets the next writer repeat it.
+func (w *writer[T]) Close() error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.ctx), time.Second)
+	defer cancel()
+	_ = w.conn.Close(ctx) // The connection is closed in any case.
+	return nil
+}
