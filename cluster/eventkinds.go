@@ -73,6 +73,15 @@ const (
 	VersionFailed      EventKind = "version failed"
 )
 
+// The kinds of events of autoscaling. Their Why names the bolt.
+const (
+	// AutoscaleSet reports that a user has changed the bounds, or has turned autoscaling off.
+	AutoscaleSet EventKind = "autoscale set"
+	// Autoscaled reports a change of parallelism, and AutoscaleHeld that an overloaded bolt does not grow.
+	Autoscaled    EventKind = "autoscaled"
+	AutoscaleHeld EventKind = "autoscale held"
+)
+
 // The kinds of events of a drain.
 const (
 	// DrainBegun and DrainUndone name the user in their Why.

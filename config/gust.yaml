@@ -56,6 +56,9 @@ keys:
   - key: gust.worker.java.fast
     checks: [{is: IsBoolean}]
     doc: Whether Java workers use gust's queues, acking and waiting in place of Storm's. It is off unless it is set. Set it for a topology, or on Nimbus for all that are submitted afterwards. See docs/operate/fast-path.md.
+  - key: gust.worker.java.tap
+    checks: [{is: IsBoolean}]
+    doc: Whether Java workers start through gust's launcher, which gust tap needs, even if no other setting asks for it. It is off unless it is set. Set it for a topology, or on a supervisor for all of its workers. See docs/operate/tap.md.
   - key: gust.worker.java.fast.obstacles
     checks: [{is: IsStringList}]
     doc: Nimbus lists in a topology's conf why some of its workers would run without the fast path, and gust explain prints it. Do not set it.

@@ -49,6 +49,7 @@ type helper interface {
 // task is the graph.Operator of every stage.
 type task struct {
 	graph.Context
+	tapping
 	// name is that of the stage.
 	name  string
 	graph *graph.Graph
@@ -95,6 +96,9 @@ func emitter[T any](t *task, s Stream[T]) graph.Consumer[T] {
 	all := graph.Consumer[T](func(values []T, times []int64) error {
 		if len(values) == 0 {
 			return nil
+		}
+		if t.taps.Open() {
+			offer(t, s.out, values)
 		}
 		for _, consume := range consumers {
 			if err := consume(values, times); err != nil {

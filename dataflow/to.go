@@ -137,6 +137,9 @@ func (h *sinkHead[T]) Process(_ int, batch graph.Batch) error {
 	b := batch.(*forwardBatch[T]) //nolint:errcheck // a sink's edges carry nothing else
 	h.unflushed = true
 	h.written += int64(len(b.values))
+	if h.task.taps.Open() {
+		offer(h.task, nil, b.values)
+	}
 	return h.wrap("write", h.writer.Write(b.values, b.times))
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/control/clusterview"
+	"github.com/gust-stream/gust/internal/control/tap"
 	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/internal/testbed/digesttest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -100,6 +101,12 @@ func TestWhoMayCall(t *testing.T) {
 			},
 			"set log": func(c *storm.NimbusClient) error { return c.SetLogConfig(ctx, id, &storm.LogConfig{}) },
 			"move":    func(c *storm.NimbusClient) error { return errorOf(move.Ask(ctx, c, move.Request{Topology: "words"})) },
+			"tap": func(c *storm.NimbusClient) error {
+				return errorOf(tap.Call().Ask(ctx, c, tap.Request{Topology: "words"}))
+			},
+			"autoscale": func(c *storm.NimbusClient) error {
+				return errorOf(monitor.AutoscaleCall().Ask(ctx, c, monitor.Autoscale{Topology: "words"}))
+			},
 			"copy": func(c *storm.NimbusClient) error {
 				return errorOf(scaleout.Call().Ask(ctx, c, scaleout.Request{Topology: "words"}))
 			},

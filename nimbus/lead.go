@@ -86,7 +86,7 @@ func (n *Nimbus) readModel(ctx context.Context) error {
 	if err := n.verifyACLs(ctx, topologies); err != nil {
 		return err
 	}
-	if err := cmp.Or(n.states.EnsureKey(ctx), n.rollout.Load(ctx, topologies), n.drain.Load(ctx)); err != nil {
+	if err := cmp.Or(n.states.EnsureKey(ctx), n.rollout.Load(ctx, topologies), n.drain.Load(ctx), n.autoscaling.Load(ctx)); err != nil {
 		return err
 	}
 	supervisors, err := n.cluster.Supervisors(ctx)

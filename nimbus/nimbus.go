@@ -25,6 +25,7 @@ import (
 	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
+	"github.com/gust-stream/gust/nimbus/internal/autoscaling"
 	"github.com/gust-stream/gust/nimbus/internal/blobsync"
 	"github.com/gust-stream/gust/nimbus/internal/catalog"
 	"github.com/gust-stream/gust/nimbus/internal/cleanup"
@@ -47,6 +48,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/states"
 	"github.com/gust-stream/gust/nimbus/internal/statistics"
 	"github.com/gust-stream/gust/nimbus/internal/summary"
+	"github.com/gust-stream/gust/nimbus/internal/taps"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
@@ -87,6 +89,8 @@ type Nimbus struct {
 	migration   *migration.Migrator
 	rollout     *rollout.Controller
 	drain       *drain.Drainer
+	taps        *taps.Service
+	autoscaling *autoscaling.Controller
 	multisite   *multisite.Coordinator
 	scaleout    *scaleout.Controller
 	statistics  *statistics.Cache

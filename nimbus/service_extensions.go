@@ -10,6 +10,7 @@ import (
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/control/clusterview"
 	"github.com/gust-stream/gust/internal/control/machines"
+	"github.com/gust-stream/gust/internal/control/tap"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/nimbus/internal/guard"
@@ -30,6 +31,8 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 	machines.DrainCall().Serve(p, n.drain.Drain)
 	machines.ListCall().Serve(p, n.drain.List)
 	scaleout.Call().Serve(p, n.scaleout.Request)
+	monitor.AutoscaleCall().Serve(p, n.autoscaling.Set)
+	tap.Call().Serve(p, n.taps.Tap)
 	span.ShareCall().Serve(p, n.packPart)
 	span.DeliveryCall().Serve(p, n.multisite.DeliverPart)
 	span.StepCall().Serve(p, n.multisite.Step)
@@ -46,7 +49,7 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 
 func (n *Nimbus) serveMonitor(p thrift.TProcessor) {
 	monitor.GetOverview.Serve(p, guard.Narrowed(n.guard, n.health.Overview, guard.Overview))
-	monitor.GetFlow.Serve(p, pinned(n, n.health.Flow))
+	monitor.GetFlow.Serve(p, pinned(n, n.autoscaling.Flow))
 	monitor.GetHistory.Serve(p, pinned(n, n.health.History))
 	monitor.GetMarks.Serve(p, guard.Narrowed(n.guard, n.health.Marks, guard.Marks))
 	monitor.GetUsage.Serve(p, guard.Narrowed(n.guard, n.health.Usage, guard.Usages))

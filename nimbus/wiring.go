@@ -14,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
+	"github.com/gust-stream/gust/nimbus/internal/autoscaling"
 	"github.com/gust-stream/gust/nimbus/internal/blobsync"
 	"github.com/gust-stream/gust/nimbus/internal/catalog"
 	"github.com/gust-stream/gust/nimbus/internal/cleanup"
@@ -35,6 +36,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/states"
 	"github.com/gust-stream/gust/nimbus/internal/statistics"
 	"github.com/gust-stream/gust/nimbus/internal/summary"
+	"github.com/gust-stream/gust/nimbus/internal/taps"
 )
 
 // createParts creates each part with its settings.
@@ -62,6 +64,8 @@ func (n *Nimbus) createParts() {
 		Conf: cfg.Conf, GatewayPorts: cfg.GatewayPorts, Host: cfg.Host, Site: cfg.Site,
 	})
 	n.scaleout = scaleout.New()
+	n.autoscaling = autoscaling.New()
+	n.taps = &taps.Service{Model: n.model, Find: n.named, Key: n.states.Key, Secure: cfg.clients.supervisors.Config}
 	n.plugins = plugins.New(cfg.pluginHost(), n.log)
 	n.admission = &admission.Checker{Conf: cfg.Conf, Version: cfg.Version, Plugins: n.plugins}
 	n.engines = &engines.Chooser{Version: cfg.Version, NoJava: cfg.NoJava, Conf: cfg.Conf, Model: n.model, Blobs: n.blobs, Log: n.log}
@@ -146,6 +150,10 @@ func (n *Nimbus) connectParts() {
 		Model: n.model, Store: n.cluster, Events: n.events, Leader: n.election, Replication: n.replication, Log: n.log, Now: n.now,
 		Find: n.named,
 	}
+	n.autoscaling.Deps = autoscaling.Deps{
+		Model: n.model, Store: n.cluster, Events: n.events, Health: n.health, Leader: n.election, Rollout: n.rollout, Log: n.log, Now: n.now,
+		Conf: n.cfg.Conf, Find: n.named, Caller: intake{n}.Caller, Rebalance: n.Rebalance,
+	}
 	n.credentials.Deps = credentials.Deps{
 		Model: n.model, Store: n.cluster, Leader: n.election, Plugins: n.plugins, MultiSite: n.multisite, Log: n.log, Now: n.now,
 	}
@@ -189,6 +197,7 @@ func (n *Nimbus) jobs() []job {
 		n.drain,
 		n.health,
 		n.scaleout,
+		n.autoscaling,
 	}
 	if !n.cfg.tlsOnly() {
 		jobs = append(jobs, n.server)

@@ -86,6 +86,7 @@ func (s *Supervisor) rules() map[string]authz.Rule {
 		string(extension.ReadState):       {Name: "readState", Operation: push, Exception: authz.Extension, Tokens: authz.NoTokens},
 		string(extension.ChangeState):     {Name: "changeState", Operation: push, Exception: authz.Extension, Tokens: authz.NoTokens},
 		string(extension.PrepareUpdate):   {Name: "prepareUpdate", Operation: push, Exception: authz.Extension, Tokens: authz.NoTokens},
+		string(extension.TapWorkers):      {Name: "tapWorkers", Operation: push, Exception: authz.Extension, Tokens: authz.NoTokens},
 		string(extension.WorkersEnding):   {Name: "workersEnding", Operation: push, Exception: authz.Extension, Daemons: true, Tokens: authz.NoTokens},
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/internal/control/assignfence"
+	"github.com/gust-stream/gust/internal/control/tap"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/control/workertoken"
 	"github.com/gust-stream/gust/internal/disk/dirlock"
@@ -161,6 +162,7 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 	witness.Serve(processor, s.lives)
 	endingCall().Serve(processor, s.answerEnding)
 	update.PrepareCall().Serve(processor, s.prepareUpdate)
+	tap.WorkerCall().Serve(processor, s.tapWorker)
 	relay.Serve(processor, s.states)
 	assignfence.Guard(processor, &service{s}, s.askNow)
 	settings.server.Files = deps.Files

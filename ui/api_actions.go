@@ -114,6 +114,11 @@ func (s *Server) debug(ctx context.Context, r *http.Request) (any, error) {
 		return nil, err
 	}
 	return s.operate(ctx, r, "debug/"+action, func(ctx context.Context, name string) error {
+		if action == "enable" {
+			if err := s.checkDebug(ctx, r); err != nil {
+				return err
+			}
+		}
 		return s.nimbus().Debug(ctx, name, r.PathValue("component"), action == "enable", float64(percent))
 	})
 }

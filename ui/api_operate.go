@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the routes for the versions of a topology and for drains.
+// This file has the routes for the versions of a topology, for autoscaling and for drains.
 
 package ui
 
@@ -12,14 +12,17 @@ import (
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/thrift/extension"
+	"github.com/gust-stream/gust/thrift/monitor"
 )
 
 func (s *Server) operateRoutes() map[string]route {
 	return map[string]route{
-		"GET /api/v1/topology/{id}/versions":  {answer: s.versions, right: httpd.SeeTopology},
-		"POST /api/v1/topology/{id}/rollback": {answer: s.rollback, right: httpd.ChangeTopology},
-		"GET /api/v1/machines":                {answer: s.machines, right: httpd.SeeCluster},
-		"POST /api/v1/machines/drain":         {answer: s.drain, right: httpd.Administer, changes: true},
+		"GET /api/v1/topology/{id}/versions":                         {answer: s.versions, right: httpd.SeeTopology},
+		"POST /api/v1/topology/{id}/component/{component}/tap":       {answer: s.tap, right: httpd.ChangeTopology},
+		"POST /api/v1/topology/{id}/rollback":                        {answer: s.rollback, right: httpd.ChangeTopology},
+		"POST /api/v1/topology/{id}/component/{component}/autoscale": {answer: s.autoscale, right: httpd.ChangeTopology},
+		"GET /api/v1/machines":                                       {answer: s.machines, right: httpd.SeeCluster},
+		"POST /api/v1/machines/drain":                                {answer: s.drain, right: httpd.Administer, changes: true},
 	}
 }
 
@@ -44,6 +47,19 @@ func (s *Server) rollback(ctx context.Context, r *http.Request) (_ any, err erro
 		return nil, err
 	}
 	return orRefusal(update.RollbackCall().Ask(ctx, s.nimbus(), request))
+}
+
+func (s *Server) autoscale(ctx context.Context, r *http.Request) (_ any, err error) {
+	var request monitor.Autoscale
+	if err := readBody(r, &request); err != nil {
+		return nil, err
+	}
+	if request.Topology, err = s.nameOf(ctx, r); err != nil {
+		return nil, err
+	}
+	request.Component = r.PathValue("component")
+	bounds, err := monitor.AutoscaleCall().Ask(ctx, s.nimbus(), request)
+	return orRefusal(object{"bounds": bounds}, err)
 }
 
 func (s *Server) machines(ctx context.Context, _ *http.Request) (any, error) {

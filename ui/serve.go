@@ -29,6 +29,8 @@ type refusalError struct {
 	status int
 }
 
+func (e refusalError) Unwrap() error { return e.error }
+
 func refuse(status int, format string, args ...any) error {
 	return refusalError{fmt.Errorf(format, args...), status}
 }
@@ -75,7 +77,7 @@ func (s *Server) serve(route route) http.Handler {
 			var message string
 			status, message = faultOf(err, r.PathValue("id"))
 			w.Header().Set(httpd.StatusHeader, strconv.Itoa(status))
-			if route.storm && status != http.StatusUnauthorized && status != http.StatusForbidden {
+			if route.storm && status != http.StatusUnauthorized && status != http.StatusForbidden && !errors.Is(err, errNoSample) {
 				status = http.StatusInternalServerError
 			}
 			value = httpd.Fault(status, message)

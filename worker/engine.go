@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/tap"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -85,6 +86,8 @@ type Setup struct {
 	ComponentLog func(component string, task int32) *zap.Logger
 	// Events takes the lines of event loggers, Metrics those of the metrics consumer that logs.
 	Events, Metrics func(line string)
+	// Taps is offered what the components emit. It may be nil.
+	Taps *tap.Set
 }
 
 // TimeToEnd returns KillGrace, or else the supervisor.worker.shutdown.sleep.secs of Conf.

@@ -65,7 +65,7 @@ func newNode(s Setup, registry component.Registry) (*node, error) {
 	n.Engine, err = executor.New(executor.Config{
 		TopologyID: s.TopologyID, Host: s.Host, Port: s.Port, Conf: s.Conf, Topology: s.Topology, Tasks: s.Tasks, Executors: s.Executors,
 		Registry: registry, Credentials: s.Credentials, Resources: s.Resources, Pids: s.Pids, Report: s.Report, Log: s.Log, ComponentLog: s.ComponentLog,
-		LocalDir: s.LocalDir, Events: s.Events, Metrics: s.Metrics, Moved: s.Moved,
+		LocalDir: s.LocalDir, Events: s.Events, Metrics: s.Metrics, Moved: s.Moved, Taps: s.Taps,
 		Remote: n.peers, Sources: sources.Of, Blocked: n.server.SetBlocked, Drain: drain(s.TimeToEnd()), KillWait: s.KillGrace,
 	})
 	return n, err

@@ -58,9 +58,11 @@ func run(ctx context.Context, args []string, factory Factory) (int, error) {
 	w := newWorker(parsed, local, logs, factory)
 	asked, unwatch := watchSignal()
 	defer unwatch()
+	tapped, unwatchTaps := watchSignal()
+	defer unwatchTaps()
 	ended := make(chan struct{})
 	go forceEnd(w.ending, ended, w.log, killGrace(local.Conf))
-	w.asked = asked
+	w.asked, w.tapped = asked, tapped
 	err = w.Run(ctx)
 	close(ended)
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {

@@ -19,6 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/tap"
 	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/localstate"
@@ -39,8 +40,11 @@ type Worker struct {
 	started  time.Time
 	upstream *upstream
 	asked    <-chan os.Signal // for profiles; nil if nobody can ask
+	tapped   <-chan os.Signal // the same for taps
 	ending   chan struct{}    // closed when the executors are told to end
 	moved    chan struct{}    // room for one: statistics are due, since they are of other executors
+
+	taps tap.Set
 
 	// draining is true while the topology waits for an update, and drainChanged signals a change. drained is what the statistics say of that.
 	draining     atomic.Bool
@@ -170,6 +174,7 @@ func (w *Worker) makeEngine(assignment *storm.Assignment, creds *storm.Credentia
 		Conf: conf, Topology: w.plan.system, Tasks: w.plan.tasks, Executors: own.executors, Moved: func() { transfer.Wake(w.moved) },
 		Resources: w.layout.TopologyResources(w.args.TopologyID), Pids: w.layout.WorkerPids(w.args.WorkerID), LocalDir: w.layout.Local,
 		Report: w.reporter.report, Log: w.logs.logger(), ComponentLog: w.logs.component, Events: w.logs.event, Metrics: w.logs.metric,
+		Taps: &w.taps,
 	}
 	if creds != nil {
 		w.credentials = creds.Creds
@@ -215,6 +220,7 @@ func (w *Worker) serve(ctx context.Context) error {
 	background.Go(func() { w.beatRemotely(beside) })
 	background.Go(func() { w.reportStats(running) })
 	background.Go(func() { w.reportDrain(ctx) })
+	background.Go(func() { w.serveTaps(ctx, w.tapped) })
 	background.Go(func() { paceCollector(ctx) })
 	background.Go(func() { w.settle(ctx) })
 	profiles := &profiler{dir: w.layout.Worker(w.args.WorkerID), log: w.log}

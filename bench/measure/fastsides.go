@@ -58,12 +58,16 @@ func (r *Run) sidesOf(job fastJob) (sides []*workerSide) {
 	return sides
 }
 
-func (r *Run) compareWorkers(ctx context.Context, job fastJob) error {
-	sides := r.sidesOf(job)
-	shape := rig.Shape{Slots: 2 * len(sides), Conf: []string{
+// freezable returns a cluster that does not replace a frozen worker.
+func freezable(slots int) rig.Shape {
+	return rig.Shape{Slots: slots, Conf: []string{
 		"supervisor.worker.timeout.secs: 600", "nimbus.task.timeout.secs: 600", "storm.zookeeper.session.timeout: 600000", "gust.worker.cds.enabled: false",
 	}}
-	return r.with(ctx, rig.Three, shape, func(c *rig.Cluster) error {
+}
+
+func (r *Run) compareWorkers(ctx context.Context, job fastJob) error {
+	sides := r.sidesOf(job)
+	return r.with(ctx, rig.Three, freezable(2*len(sides)), func(c *rig.Cluster) error {
 		if _, err := c.Start(ctx); err != nil {
 			return err
 		}

@@ -21,6 +21,10 @@ func (w *work) measure(ctx context.Context) error {
 		return w.idle(ctx)
 	case "memory":
 		return w.memory()
+	case tapGo:
+		return w.tapGo(ctx)
+	case surge:
+		return w.surge(ctx)
 	}
 	from := time.Now()
 	before, err := rig.CPU(w.pids...)

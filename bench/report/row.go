@@ -22,6 +22,7 @@ const (
 	Cores     Unit = "cores"
 	PerEntry  Unit = "bytes an entry"
 	Calls     Unit = "calls"
+	Steps     Unit = "steps"
 )
 
 // Row is one line of the table.
@@ -122,8 +123,8 @@ func amount(unit Unit, v float64) string {
 		return fmt.Sprintf("%.1f MB", v/1e6)
 	case unit == PerEntry:
 		return fmt.Sprintf("%.1f B", v)
-	case unit == Calls:
-		return fmt.Sprintf("%.0f calls", v)
+	case unit == Calls, unit == Steps:
+		return fmt.Sprintf("%.0f %s", v, unit)
 	case unit == Cores:
 		if v >= 0.995 {
 			return fmt.Sprintf("%.2f cores", v)

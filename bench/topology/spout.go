@@ -25,6 +25,7 @@ type rateSpout struct {
 	gap      time.Duration // 0: flat out, below 0: silent
 	due      time.Duration // since began
 	next     int64
+	queue    *queue // nil unless it decides when to emit
 }
 
 func (s *rateSpout) Open(ctx *component.Context, _ *component.SpoutOutput) (err error) {
@@ -36,6 +37,11 @@ func (s *rateSpout) Open(ctx *component.Context, _ *component.SpoutOutput) (err 
 	s.acked = ctx.Conf["bench.acked"] != false
 	s.sentence = ctx.Conf["bench.sentence"]
 	s.words, _ = ctx.Conf["bench.words"].(int64)
+	if dir, ok := ctx.Conf["bench.queue"].(string); ok {
+		if s.queue, err = openQueue(dir); err != nil {
+			return err
+		}
+	}
 	s.began = time.Now()
 	s.tally, err = newTally(ctx, s.gap > 0)
 	return err
@@ -44,6 +50,11 @@ func (s *rateSpout) Open(ctx *component.Context, _ *component.SpoutOutput) (err 
 func (s *rateSpout) Next(out *component.SpoutOutput) error {
 	if s.gap < 0 {
 		return nil
+	}
+	if s.queue != nil {
+		if waiting, err := s.queue.take(); !waiting || err != nil {
+			return err
+		}
 	}
 	var id any
 	if s.gap > 0 {

@@ -100,8 +100,8 @@ commands of Storm's own client.`,
 	}
 	command.AddTitled(root, "Run topologies",
 		clients(topologycmd.NewSubmit(), topologycmd.NewHistory(), topologycmd.NewRollback(), topologycmd.NewRun(), topologycmd.NewExplain(), storm)...)
-	command.AddTitled(root, "Watch a cluster", clients(topologycmd.NewTop(), topologycmd.NewTopology(), topologycmd.NewLogs(), topologycmd.NewEvents())...)
-	command.AddTitled(root, "Move work and manage keyed state", clients(topologycmd.NewMove(), topologycmd.NewDrain(), topologycmd.NewCopy(), statecmd.NewState())...)
+	command.AddTitled(root, "Watch a cluster", clients(topologycmd.NewTop(), topologycmd.NewTopology(), topologycmd.NewTap(), topologycmd.NewLogs(), topologycmd.NewEvents())...)
+	command.AddTitled(root, "Move work and manage keyed state", clients(topologycmd.NewMove(), topologycmd.NewDrain(), topologycmd.NewAutoscale(), topologycmd.NewCopy(), statecmd.NewState())...)
 	command.AddTitled(root, "Connect sites", clients(sitecmd.NewSite(), sitecmd.NewSlide(), sitecmd.NewStream())...)
 	command.AddTitled(root, "Secure a cluster", setupcmd.NewSecure())
 	command.AddTitled(root, "Run daemons", daemoncmd.NewNimbus(), daemoncmd.NewSupervisor(), daemoncmd.NewZookeeper(), daemoncmd.NewUI(), daemoncmd.NewLogviewer(), daemoncmd.NewDRPC(), daemoncmd.NewGateway(), daemoncmd.NewWorker())

@@ -48,7 +48,7 @@ func (e executor) addLoad(of *stats.Executor, c *monitor.Component, s *strain, i
 		children = min(pending/float64(of.Tasks()), 1)
 		c.Queued, s.processMillis = c.Queued+int64(math.Round(min(pending, 1e12))), max(s.processMillis, millis)
 	}
-	c.Capacity = max(c.Capacity, capacity, children)
+	c.Capacity, c.Work = max(c.Capacity, capacity, children), c.Work+max(capacity, children)
 	c.Latency += max(1000*children*float64(of.Tasks())-e.sum.ExecuteMillis/e.secs, 0)
 }
 

@@ -89,7 +89,8 @@ func (c Command) launcherArgs(release string) []string {
 	} else if (c.Topology.Conf.Bool(config.GustWorkerJavaFast, false) || c.drainsExactly()) && stormversion.HasFastPath(release) {
 		options = append(options, "--try-extend")
 	}
-	if options == nil {
+	taps := c.Topology.Conf.Bool(config.GustWorkerJavaTap, c.Host.Conf.Bool(config.GustWorkerJavaTap, false))
+	if options == nil && (!taps || stormversion.Parse(release).Before(2, 0)) {
 		return nil
 	}
 	return slices.Insert(options, 0, launcherClass)

@@ -14,6 +14,8 @@ const (
 	Move Call = "gustMove1"
 	// ScaleOut changes how a bolt uses its helper instances (scaleout.Call).
 	ScaleOut Call = "gustCopy1"
+	// Autoscale sets the bounds within which Nimbus chooses a bolt's parallelism (monitor.AutoscaleCall).
+	Autoscale Call = "gustAutoscale1"
 	// Slide transfers tasks to another site (span.SlideCall). The gateway's policies make this call too.
 	Slide Call = "gustSlide1"
 )
@@ -29,6 +31,14 @@ const (
 	ExpectUpdate Call = "gustExpectUpdate1"
 	// PrepareUpdate is answered by supervisors, which get ready for the workers of the new version.
 	PrepareUpdate Call = "gustPrepareUpdate1"
+)
+
+// These calls sample the tuples of a running topology (package internal/control/tap).
+const (
+	// Tap is answered by Nimbus.
+	Tap Call = "gustTap1"
+	// TapWorkers is answered by supervisors.
+	TapWorkers Call = "gustTapWorkers1"
 )
 
 // These calls concern the machines of a cluster (package internal/control/machines).

@@ -53,6 +53,8 @@ type Flow struct {
 	Problems   []Problem   `json:"problems"`
 	// Dataflow is nil unless the topology is a dataflow.
 	Dataflow *Dataflow `json:"dataflow,omitempty"`
+	// Scaling has an entry for each bolt, unless the topology is a dataflow.
+	Scaling []Scaling `json:"scaling,omitempty"`
 }
 
 // The kinds of components.
@@ -73,6 +75,8 @@ type Component struct {
 	Sites    []string `json:"sites,omitempty"`
 	Executed float64  `json:"executed"`
 	Rates
+	// Work is the sum of the capacities of a bolt's executors, or its busy seconds per second. Only Nimbus has it.
+	Work float64 `json:"-"`
 	// Queued is the number of tuples that wait for a bolt. Go workers measure it; on Java workers it is estimated, and only for shell bolts.
 	Queued int64 `json:"queued,omitempty"`
 	// BackPressure says that the queue of an executor is full, or that one is busy nearly all the time and the spouts' latencies do not

@@ -292,7 +292,7 @@ func (b *builder) warn(warning string) {
 
 func (b *builder) task(r runner, id int32) *task {
 	c := r.base()
-	t := &task{core: c, id: id, lines: b.config.ComponentLog(c.component, id), inputs: map[*tuple.Source]*metrics.Input{}}
+	t := &task{core: c, id: id, taps: b.config.Taps, lines: b.config.ComponentLog(c.component, id), inputs: map[*tuple.Source]*metrics.Input{}}
 	switch s := r.(type) {
 	case *spout:
 		t.spout = s

@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/tap"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -56,6 +57,8 @@ type Config struct {
 	ComponentLog func(component string, task int32) *zap.Logger
 	// Events takes the lines of event loggers, Metrics those of Storm's metrics consumer that logs; nil for the component's log.
 	Events, Metrics func(line string)
+	// Taps is offered what the components emit. It may be nil.
+	Taps *tap.Set
 	// Drain bounds how long tuples under way are waited for after the spouts were stopped, and after that the components' ends. 0 is a second.
 	Drain time.Duration
 	// KillWait is the time between asking a child to end and killing it. If it is 0, the conf decides.

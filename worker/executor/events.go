@@ -2,7 +2,7 @@
 
 package executor
 
-// This file shows people what components emit: a part of it goes to the event loggers, which write it down.
+// This file shows people what components emit: a part of it goes to the event loggers, which write it down, or to a tap.
 
 import (
 	"fmt"
@@ -10,7 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/internal/control/tap"
 	"github.com/gust-stream/gust/multilang/component"
+	"github.com/gust-stream/gust/tuple"
 )
 
 // debugScale is how many units a percent has where a share is kept as a whole number.
@@ -30,6 +32,11 @@ func (t *task) debugged(values []any, id any) {
 	for _, task := range to {
 		t.router.Send(task, t.tuple(t.events.source, event))
 	}
+}
+
+// tapped offers an emit to the open taps.
+func (t *task) tapped(from *tuple.Source, values []any) {
+	t.taps.Offer(tap.Point{Component: t.component, Stream: from.Stream, Task: t.id, Inner: tap.IsInternal(from.Stream)}, from.Fields, values)
 }
 
 // eventLogger is Storm's EventLoggerBolt with its FileBasedEventLogger, line by line.

@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/control/tap"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/tuple"
 	"github.com/gust-stream/gust/worker/acker"
@@ -30,6 +31,7 @@ type task struct {
 	outs    []out // by Stream.Index
 	metrics out   // to metrics consumers
 	events  *out  // to event loggers, nil if there are none
+	taps    *tap.Set
 	lines   *zap.Logger
 	counts  counts
 
@@ -147,6 +149,9 @@ func (t *task) send(o *out, to []int32, anchor *tuple.Tuple, more []*tuple.Tuple
 	}
 	if t.events != nil {
 		t.debugged(values, id)
+	}
+	if t.taps.Open() {
+		t.tapped(o.source, values)
 	}
 	switch {
 	case t.spout != nil:

@@ -98,6 +98,9 @@ func (b *bed) compare(request string, stock, ours map[string][]string) {
 		if optional.MatchString(path) && request != "cluster/summary" {
 			stock[path] = []string{"null", "string"}
 		}
+		if path == "/eventLogLink" { // Storm has it only with event loggers, which the recorded topology lacked.
+			stock[path] = []string{"string"}
+		}
 		if ours[path] == nil || slices.ContainsFunc(ours[path], func(kind string) bool { return !slices.Contains(stock[path], kind) }) {
 			b.Errorf("%s: %s is %v, in Storm %v", request, path, ours[path], stock[path])
 		}
@@ -106,7 +109,7 @@ func (b *bed) compare(request string, stock, ours map[string][]string) {
 
 func (b *bed) numbers() {
 	cluster := b.get("cluster/summary")
-	for key, want := range map[string]string{"slotsTotal": "3", "slotsUsed": "2", "slotsFree": "1", "executorsTotal": "8", "totalMem": "4096.0"} {
+	for key, want := range map[string]string{"slotsTotal": "3", "slotsUsed": "2", "slotsFree": "1", "executorsTotal": "9", "totalMem": "4096.0"} {
 		b.want(want, cluster, key)
 	}
 	page, hour := b.get(b.path+"/"), b.get(b.path+"?window=600&sys=true")
@@ -124,7 +127,7 @@ func (b *bed) numbers() {
 	}
 	owner := b.get("owner-resources/" + url.PathEscape(text(page, "owner")))
 	b.want(b.id, owner, "topologies", 0, "id")
-	b.want("8", owner, "totalTasks")
+	b.want("9", owner, "totalTasks")
 	b.want("[]", b.get("owner-resources/nobody"), "topologies")
 
 	split := at(b.get(b.path+"/visualization?sys=true"), "split")

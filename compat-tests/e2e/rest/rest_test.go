@@ -89,7 +89,7 @@ func start(t *testing.T) *bed {
 	argv := []string{
 		gust, "submit", words, "--name", name, "-c", fmt.Sprint("nimbus.thrift.port=", b.site.NimbusPort), "-c", "compat.trigger=" + b.trigger,
 		"-c", "own.token=" + secret, "-c", "topology.stats.sample.rate=1.0", "-c", "executor.metrics.frequency.secs=1",
-		"-c", "topology.eventlogger.executors=0",
+		"-c", "topology.eventlogger.executors=1",
 	}
 	if text, err := exec.CommandContext(t.Context(), argv[0], argv[1:]...).CombinedOutput(); err != nil {
 		t.Fatalf("%q: %v\n%s", argv, err, text)

@@ -83,7 +83,7 @@ func (j *Job) newSlot(setup worker.Setup) (*slot, error) {
 	here := ambient.Worker{Topology: setup.TopologyID, Conf: setup.Conf, Resources: setup.Resources, Pids: setup.Pids, KillWait: setup.KillGrace}
 	here.Home, here.Load = setup.Conf.String(topology.IdentityKey, ""), setup.Conf.String(topology.LoadKey, "")
 	here.Origin = cmp.Or(here.Home, clusterOrigin(setup.TopologyID, setup.Conf))
-	g := ambient.Surround(j.Graph, here, s.report)
+	g := ambient.Surround(l.tapped(j.Graph, setup.Taps), here, s.report)
 	for _, operator := range setup.Conf.Strings(topology.RemovedKey) { // An update or a rollback may have added some.
 		if !slices.Contains(g.Removed, operator) {
 			g.Removed = append(slices.Clip(g.Removed), operator)

@@ -181,7 +181,7 @@ func PrintTopology(out io.Writer, f *monitor.Flow) error {
 		))
 	}
 	return termtext.PrintLines(out, termtext.Paragraphs(
-		topologyLines(&f.Topology), problemLines(f.Problems), componentTable(f.Components),
+		topologyLines(&f.Topology), problemLines(f.Problems), componentTable(f.Components), adviceTable(f.Scaling),
 		edgeTable(f.Edges), slotTable(f.Slots), faultLines(f.Components),
 	))
 }

@@ -111,6 +111,10 @@ func (g *Guard) ownRules() map[extension.Call]authz.Rule {
 		extension.ScaleOut: {Name: "copy", Operation: authz.ChangeTopology, Target: named, Changes: true},
 		extension.Slide:    {Name: "slide", Operation: authz.ChangeTopology, Target: slid, Changes: true},
 
+		extension.Autoscale: {Name: "autoscale", Operation: authz.ChangeTopology, Target: named, Changes: true},
+		// A tap changes nothing, but it reveals data, so the audit log has each.
+		extension.Tap: {Name: "tap", Operation: "debug", Target: named, Changes: true},
+
 		// CheckUpdate decides about the topology that an update replaces.
 		extension.Update:       {Name: "update", Operation: "submitTopology", Target: requestedName, Changes: true},
 		extension.ExpectUpdate: {Name: "expectUpdate", Operation: "fileUpload"},

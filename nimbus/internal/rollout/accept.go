@@ -34,7 +34,9 @@ type order struct {
 	failure string
 	// removed lists the components with keyed state that may be missing.
 	removed []string
-	dryRun  bool
+	// sameCode says that only parallelisms change. A plain rollback then passes over the running version, since it would undo nothing else.
+	sameCode bool
+	dryRun   bool
 }
 
 // reasonOf returns the text of an error for people.
@@ -154,6 +156,9 @@ func (c *Controller) readCode(ctx context.Context, x *model.Version) (code *mode
 // checkRunning returns why a topology with the history v cannot be replaced now.
 func checkRunning(t *model.Topology, v *model.Versions, kind update.Kind) error {
 	if x := inProgress(v); x != nil && (x.Status != update.Starting || kind == update.Updated) {
+		if x.By == byAutoscaling { // A rollback would also undo the user's last update.
+			return fmt.Errorf("its version %d, by %s, is still %s; wait for that", x.Number, x.By, x.Status)
+		}
 		return fmt.Errorf("its version %d, by %s, is still %s; wait for that, or undo it with gust rollback", x.Number, x.By, x.Status)
 	}
 	return checkStatus(t)
@@ -188,6 +193,8 @@ func (c *Controller) accept(ctx context.Context, t *model.Topology, v *model.Ver
 	}
 	if x.Origin = x.Number; o.target != nil {
 		x.Origin, x.Restores = o.target.Origin, o.target.Number
+	} else if o.sameCode {
+		x.Origin = history.Current().Origin
 	}
 	if s.Creds != nil {
 		x.Credentials = s.Creds.Creds

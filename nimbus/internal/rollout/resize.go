@@ -12,19 +12,30 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/update"
-	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// Resize begins an update of the topology with a name to its own code and conf, in which some components have other numbers of tasks, each
-// with an executor of its own. Their keyed states are rescaled. by is the author for the history. It authorizes nobody.
-func (c *Controller) Resize(ctx context.Context, name, by string, tasks map[string]int32, dryRun bool) (_ update.Plan, err error) {
-	t, v := c.Model.WithVersions(name)
-	if t == nil {
-		return update.Plan{}, apierr.UnknownName(name)
+// byAutoscaling is the author of a resized version in the history.
+const byAutoscaling = "autoscaling"
+
+// Settled reports whether no update or rollback of a topology is in progress.
+func (c *Controller) Settled(t *model.Topology) bool { return inProgress(c.Model.VersionsOf(t)) == nil }
+
+// Resize begins an update of a topology to its own code and conf, in which some components have other numbers of executors and tasks.
+// Their keyed states are rescaled. It serves autoscaling, and authorizes nobody.
+func (c *Controller) Resize(ctx context.Context, of *model.Topology, executors, tasks map[string]int32, dryRun bool) error {
+	t, v := c.Model.WithVersions(of.Name())
+	if t == nil || t.ID != of.ID {
+		return errChanged
 	}
-	defer func() { err = refusal(t, err) }()
+	if _, err := c.resize(ctx, t, v, executors, tasks, dryRun); err != nil {
+		return errors.New(reasonOf(err))
+	}
+	return nil
+}
+
+func (c *Controller) resize(ctx context.Context, t *model.Topology, v *model.Versions, executors, tasks map[string]int32, dryRun bool) (update.Plan, error) {
 	if err := checkRunning(t, v, update.Updated); err != nil {
 		return update.Plan{}, err
 	}
@@ -43,9 +54,9 @@ func (c *Controller) Resize(ctx context.Context, name, by string, tasks map[stri
 		return update.Plan{}, err
 	}
 	s.State.Base.NumWorkers, s.State.Base.ComponentExecutors = t.Base.NumWorkers, maps.Clone(t.Base.ComponentExecutors)
-	maps.Copy(s.State.Base.ComponentExecutors, tasks)
+	maps.Copy(s.State.Base.ComponentExecutors, executors)
 	s.State.SetCode(s.State.Code)
-	return c.accept(ctx, t, v, s, order{kind: update.Updated, by: by, dryRun: dryRun})
+	return c.accept(ctx, t, v, s, order{kind: update.Updated, by: byAutoscaling, sameCode: true, dryRun: dryRun})
 }
 
 // resized changes code, which must not be shared, and returns what follows from it.

@@ -50,10 +50,15 @@ export async function get<T>(path: string, init?: RequestInit): Promise<T> {
   return JSON.parse(await text(path, init));
 }
 
-/** act does an action. The token is fetched each time, since a restart of the server ends it. */
-export async function act(path: string, body?: unknown, method = "POST") {
+/** post makes a request that needs the CSRF token. The token is fetched each time, since a restart of the server ends it. */
+export async function post<T>(path: string, body?: unknown, method = "POST"): Promise<T> {
   const { csrfToken } = await get<Session>("session");
-  await get(path, { method, headers: { "X-Csrf-Token": csrfToken }, body: body === undefined ? undefined : JSON.stringify(body) });
+  return get(path, { method, headers: { "X-Csrf-Token": csrfToken }, body: body === undefined ? undefined : JSON.stringify(body) });
+}
+
+/** act does an action, and refreshes what is on the screen. */
+export async function act(path: string, body?: unknown, method = "POST") {
+  await post(path, body, method);
   watched.forEach((resource) => resource.refresh(0));
 }
 

@@ -198,7 +198,14 @@ export interface Graph {
   dataflow?: DataflowStats;
 }
 
+export interface Scaling extends Numbers<"executors" | "advised" | "per_busy_second"> {
+  component: string;
+  why: string;
+  bounds?: Numbers<"min" | "max" | "target">;
+}
+
 export interface Flow extends Rates, Graph {
+  scaling?: Scaling[];
   time: number;
   problems: Problem[];
 }

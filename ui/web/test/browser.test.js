@@ -253,6 +253,41 @@ test("hostile names are text, and their links are right", async () => {
   assert.deepEqual(await page.evaluate(() => [window.pwned, document.querySelector("img")]), [undefined, null]);
 });
 
+test("a tap shows tuples as text, or says why it cannot", async () => {
+  await open(`component?id=echo&topology_id=${q(ids[odd])}`);
+  await card("Tap").getByLabel("Tuples").fill("2");
+  await until("the worker can be tapped", async () => {
+    await click("Sample", card("Tap"), "button");
+    await card("Sampled tuples").or(page.getByText("nothing can be sampled from echo")).waitFor();
+    return card("Sampled tuples").isVisible();
+  });
+  await see(`${hostile}=${JSON.stringify(hostile)} long=9223372036854775807`, card("Sampled tuples"));
+  await audit("tap");
+  await card("Tap").getByLabel("Stream").fill(hostile);
+  await click("Sample", card("Tap"), "button");
+  await see("echo has no stream", page.getByRole("alert"));
+  assert.deepEqual(await page.evaluate(() => [window.pwned, document.querySelector("img")]), [undefined, null]);
+});
+
+test("an overloaded bolt has advice, and its autoscaling is refused, turned on and turned off", async () => {
+  await open(`topology?id=${ids.orders}&tab=scaling`);
+  const row = card("Scaling").getByRole("row", { name: /^enrich / });
+  await see("it is saturated", row);
+  await click("enrich", row);
+  await title("enrich");
+  await click("Autoscale", page, "button");
+  await page.getByLabel(/^Minimum/).fill("3");
+  await click("Autoscale", page.getByRole("dialog"), "button");
+  await see("the bounds must be in order", page.getByRole("alert"));
+  await click("Cancel", page, "button");
+  await confirm("Autoscale", { Minimum: 1, Maximum: 2 });
+  await see("1 to 2", row);
+  await see("its maximum of 2", row);
+  await audit("scaling");
+  await confirm("Stop autoscaling");
+  await see(/^off$/, row);
+});
+
 test("a dataflow shows its stages, splits and checkpoints, and why it has halted", long, async () => {
   const halt = await cluster.submitDataflow("clicks");
   const id = await cluster.idOf("clicks");

@@ -35,7 +35,8 @@ SITE/NAME or a topology id.
 
 Rates are in tuples per second, measured between each worker's last two heartbeats. CAPACITY is the
 fraction of time for which a bolt's busiest executor is working. CPU and MEMORY are what a worker
-and its child processes use; 100% is one core.
+and its child processes use; 100% is one core. ADVISED is the number of executors that would suit
+a bolt's present load; "gust autoscale" lets Nimbus follow it.
 
 With --lag, the command prints how far the topology's Kafka spouts are behind. For that, this
 machine connects to the brokers that the topology names.

@@ -13,9 +13,11 @@ import { Charts } from "../parts/heavy";
 import { Entries } from "../parts/entries";
 import { States } from "../parts/lists";
 import { Problems } from "../parts/problems";
+import { ScalingTable } from "../parts/scaling";
 import { Splits, Stages } from "../parts/stages";
 import { ErrorAt, measures, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
 import { linked, number, Table, text } from "../parts/table";
+import { Tap } from "../parts/tap";
 import { link, to } from "../route";
 import { boltOf, type ComponentError, type ComponentPage, type Executor as ExecutorLine, type Flow, type StateLine, type Stats } from "../types";
 
@@ -119,6 +121,8 @@ export function Component({ query: { topology_id: topology = "", id = "", filter
                 ),
               ]}
             />
+            <ScalingTable topology={topology} rows={flow.data?.scaling?.filter((s) => s.component === id)} />
+            {now && <Tap key={`${topology} ${id} tap`} topology={topology} component={id} stage={!!stage} />}
             <Errors topology={topology} rows={c.componentErrors} />
             <Profiling topology={topology} c={c} />
             {states.length > 0 && <States rows={states} running={() => topology} />}

@@ -13,6 +13,7 @@ import { Lags } from "../parts/lags";
 import { Entries } from "../parts/entries";
 import { Configuration, Events, States, useResources, Workers } from "../parts/lists";
 import { Problems } from "../parts/problems";
+import { ScalingTable } from "../parts/scaling";
 import { Checkpoints, DataflowTiles, Phases, Splits, Stages } from "../parts/stages";
 import { measured, ErrorAt, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
 import { linked, number, Table, text } from "../parts/table";
@@ -27,6 +28,7 @@ const tabs = {
   workers: "Workers",
   state: "State and sites",
   versions: "Versions",
+  scaling: "Scaling",
   events: "Events",
   logs: "Logs",
   configuration: "Configuration",
@@ -60,6 +62,7 @@ export function Topology({ query: { id = "", tab = "" } }: PageProps) {
             if (tab === "workers") return <WorkersTab t={t} />;
             if (tab === "state") return <StateTab t={t} />;
             if (tab === "versions") return <VersionTable id={t.id} />;
+            if (tab === "scaling") return <Loaded answer={flow}>{(now) => <ScalingTab id={t.id} flow={now} />}</Loaded>;
             if (tab === "logs") return <LogsTab t={t} />;
             if (tab === "configuration") return <Configuration title="Topology configuration" conf={t.configuration} />;
             return <OverviewTab t={t} flow={flow} />;
@@ -84,6 +87,13 @@ function Ended({ id }: { id: string }) {
       {id && <Events path={api`topology/${id}/events`} />}
       <SearchForm query={{ id }} />
     </>
+  );
+}
+
+function ScalingTab({ id, flow }: { id: string; flow: Flow }) {
+  if (flow.scaling) return <ScalingTable topology={id} rows={flow.scaling} />;
+  return (
+    <p class="note alone">{flow.dataflow ? "A dataflow is not autoscaled, because its tasks share all cores of their workers." : "No bolt has advice."}</p>
   );
 }
 

@@ -87,7 +87,8 @@ export function Debug(p: { path: string; name: string; on: boolean; percent: num
       <Unavailable label="Debug" title={`Nothing can be sampled in ${p.name}`}>
         {p.dataflow
           ? "A dataflow has no event loggers, which write the sampled tuples."
-          : "The topology has no running event logger, which writes the sampled tuples. Update it with topology.eventlogger.executors set to 1 or more."}
+          : "The topology has no running event logger, which writes the sampled tuples. Update it with topology.eventlogger.executors set to 1 or more."}{" "}
+        Tap, on a component's page, needs no event logger.
       </Unavailable>
     );
   }

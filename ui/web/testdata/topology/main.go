@@ -32,6 +32,7 @@ func main() {
 		t.Set("topology.eventlogger.executors", 1)
 		t.Spout("constructor", spout(5)).Output("n").Stream(hostile, "n")
 		t.Bolt(hostile, bolt(0, 2, hostile+"\n<script>pwned=1</script>")).From("constructor").Shuffle().FromStream("constructor", hostile).Shuffle().Output("n")
+		t.Bolt("echo", echo).From("constructor").Shuffle().Output(hostile, "long")
 	case "wide":
 		t.Spout("source", spout(5)).Output("n")
 		t.Bolt("many", bolt(0, 0, "")).Parallelism(2000).From("source").Shuffle().Output("n")
@@ -84,6 +85,13 @@ func bolt(takes time.Duration, nth int, why string) func() component.Bolt {
 			return out.Emit(n)
 		})
 	}
+}
+
+// echo emits hostile text, and a number that JavaScript cannot hold.
+func echo() component.Bolt {
+	return component.Basic(func(_ *component.Tuple, out *component.BasicOutput) error {
+		return out.Emit(hostile, int64(math.MaxInt64))
+	})
 }
 
 // keeper has keyed state.

@@ -11,7 +11,7 @@ import org.gust.launcher.Twin;
  *
  * <p>Usage: {@code Launcher [--standby] [--extend | --try-extend] MAIN_CLASS ARGUMENT...}. With {@code --standby}, the JVM loads a worker's classes and waits
  * until its supervisor releases it. With {@code --extend}, the worker gets the extensions that its topology's configuration asks for.
- * With {@code --try-extend}, it runs without them if its Java is too old.
+ * With {@code --try-extend}, it runs without them if its Java is too old. Every worker that starts here can be tapped.
  */
 public final class Launcher {
     private static final int OLDEST_JAVA = 17;
@@ -43,10 +43,19 @@ public final class Launcher {
                 }
                 main(rest);
             } else {
+                allowTaps();
                 Class.forName(args[0]).getMethod("main", String[].class).invoke(null, (Object) rest);
             }
         } catch (InvocationTargetException e) {
             throw e.getCause();
+        }
+    }
+
+    private static void allowTaps() {
+        try {
+            TapHook.install();
+        } catch (LinkageError e) {
+            System.err.println("This worker cannot be tapped, because its release of Storm is too old: " + e);
         }
     }
 

@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The calls of clients.
+
+package autoscaling
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"strings"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/autoscale"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/extension"
+	"github.com/gust-stream/gust/thrift/monitor"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
+)
+
+// inMemoryProvider is Storm's default, whose states end with their workers in any case.
+const inMemoryProvider = "org.apache.storm.state.InMemoryKeyValueStateProvider"
+
+// Set turns autoscaling on or off for a bolt, or changes its settings. The policy then forgets what it has learned about that bolt.
+func (c *Controller) Set(ctx context.Context, r monitor.Autoscale) (bounds *monitor.Bounds, _ error) {
+	t, err := c.Find(ctx, r.Topology)
+	if err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	old, next := c.recordOf(t), &record{ID: t.ID, Bolts: map[string]autoscale.State{}}
+	maps.Copy(next.Bolts, old.Bolts)
+	was, on := old.Bolts[r.Component]
+	what := "off"
+	switch {
+	case !on && !t.Readable():
+		return nil, extension.WithCode(extension.Conflict, fmt.Errorf("the blobs of topology %s are not readable: %w", t.Name(), t.Broken))
+	case !on && t.Code.User.Bolts[r.Component] == nil && t.Code.User.Spouts[r.Component] == nil:
+		return nil, extension.WithCode(extension.NotFound, fmt.Errorf("topology %s has no bolt %q", t.Name(), r.Component))
+	case r.Off && r.Bounds != monitor.Bounds{}:
+		return nil, extension.WithCode(extension.Invalid, errors.New("autoscaling cannot be both turned off and given settings"))
+	case r.Off && !on:
+		return nil, nil
+	case r.Off:
+		delete(next.Bolts, r.Component)
+	default:
+		was.WindowSecs = int(old.window().Seconds())
+		b, err := autoscale.Configure(was.Bounds, r.Bounds)
+		if err == nil {
+			err = c.checkBolt(ctx, t, r.Component, b.Max)
+		}
+		if err != nil {
+			return nil, extension.WithCode(extension.Invalid, fmt.Errorf("%s cannot be autoscaled: %w", r.Component, err))
+		}
+		for id, s := range next.Bolts {
+			s.WindowSecs = b.WindowSecs
+			next.Bolts[id] = s
+		}
+		bounds, next.Bolts[r.Component], what = &b, autoscale.State{Bounds: b}, fmt.Sprintf("to %d to %d executors", b.Min, b.Max)
+	}
+	if err := c.store(ctx, t.Name(), next); err != nil {
+		return nil, err
+	}
+	c.event(t, cluster.AutoscaleSet, "%s has set the autoscaling of %s %s", c.Caller(ctx), r.Component, what)
+	c.wakeUp()
+	return bounds, nil
+}
+
+// checkBolt returns why a component cannot have up to so many executors.
+func (c *Controller) checkBolt(ctx context.Context, t *model.Topology, id string, most int) error {
+	_, hasHelpers := topology.CopiesOf(t.Code.User, id)
+	switch {
+	case t.IsDataflow():
+		return errors.New("the tasks of a dataflow already share all cores of their workers; change the number of workers with gust storm rebalance")
+	case t.MultiSite != nil:
+		return errors.New("its topology spans sites")
+	case t.Code.User.Spouts[id] != nil:
+		return errors.New("it is a spout, whose busy time is not measured")
+	case t.Code.User.Bolts[id] == nil:
+		return errors.New("the running version has no such bolt")
+	case hasHelpers || topology.Original(t.Code.User, id) != id || strings.HasPrefix(id, "__"):
+		return errors.New("it has helper instances or is one, or belongs to the system")
+	case most <= int(t.TaskCount(id)):
+		return nil
+	}
+	err := checkNewTasks(c.Conf, t.Code, id, most)
+	if size := map[string]int32{id: int32(most)}; err == nil {
+		err = c.Rollout.Resize(ctx, t, nil, size, true)
+	}
+	if err != nil {
+		return fmt.Errorf("a maximum above its %d tasks takes an update, but %w", t.TaskCount(id), err)
+	}
+	return nil
+}
+
+// checkNewTasks returns why a bolt must keep its number of tasks.
+func checkNewTasks(defaults config.Conf, code *model.Code, id string, tasks int) error {
+	conf := config.Merge(code.Conf, topology.ComponentConf(code.User, id))
+	if most := conf.Int(config.TopologyMaxTaskParallelism, math.MaxInt32); int64(tasks) > most {
+		return fmt.Errorf("%s is %d", config.TopologyMaxTaskParallelism, most)
+	}
+	for in, g := range code.User.Bolts[id].Common.Inputs {
+		divided := g.All == nil && g.Direct == nil && (g.Fields == nil || len(g.Fields) > 0)
+		if !divided && !strings.HasPrefix(in.StreamId, "$checkpoint") {
+			return fmt.Errorf("its grouping of %s is all, global or direct, so more tasks would not divide that stream", in.ComponentId)
+		}
+	}
+	return checkProviders(defaults, code)
+}
+
+// checkProviders refuses new tasks if states are stored outside gust. Storm names each state after the id of its task, and new tasks of
+// one bolt shift the ids of others.
+func checkProviders(defaults config.Conf, code *model.Code) error {
+	if code.User.Spouts[topology.CheckpointID] == nil {
+		return nil
+	}
+	conf := config.Merge(defaults, code.Conf)
+	for id := range code.User.Bolts {
+		provider := config.Merge(conf, topology.ComponentConf(code.User, id)).String(config.TopologyStateProvider, "")
+		if provider != "" && provider != inMemoryProvider && !strings.HasPrefix(provider, "io.github.guststream.") {
+			return fmt.Errorf("%s finds its states by the ids of tasks, which that would change", provider)
+		}
+	}
+	return nil
+}
+
+// Flow returns the flow of a topology with the advice on its bolts.
+func (c *Controller) Flow(ctx context.Context, q monitor.Query) (monitor.Flow, error) {
+	f, err := c.Health.Flow(ctx, q)
+	t := c.Model.ByID(f.ID)
+	if err != nil || t == nil || t.IsDataflow() {
+		return f, err
+	}
+	states := c.recordOf(t).Bolts
+	var measured []autoscale.Bolt
+	if t.Base.Status == storm.TopologyStatus_ACTIVE {
+		measured = boltsOf(&f)
+	}
+	advice := autoscale.Advise(c.Now(), measured, states)
+	for _, b := range f.Components {
+		if b.Kind != monitor.Bolt {
+			continue
+		}
+		s := monitor.Scaling{Component: b.ID, Executors: b.Executors, Why: "it has no current statistics, or the topology is not active"}
+		if d, ok := advice[b.ID]; ok {
+			s.Advised, s.Why, s.Held, s.Busy = d.Executors, d.Why, d.Held, math.Round(min(b.Work/float64(b.Executors), 1)*1e4)/1e4
+			if b.Work > 1e-6 {
+				s.PerBusySecond = math.Round(b.Executed/b.Work*100) / 100
+			}
+		}
+		if state, on := states[b.ID]; on {
+			s.Bounds = &state.Bounds
+		}
+		f.Scaling = append(f.Scaling, s)
+	}
+	return f, nil
+}
+
+// boltsOf returns the bolts of which all executors have current statistics.
+func boltsOf(f *monitor.Flow) (bolts []autoscale.Bolt) {
+	inputs := map[string]map[string]float64{}
+	for _, e := range f.Edges {
+		if inputs[e.To] == nil {
+			inputs[e.To] = map[string]float64{}
+		}
+		inputs[e.To][e.From] += e.Rate
+	}
+	for _, c := range f.Components {
+		if c.Kind == monitor.Bolt && c.Executors > 0 && c.Silent == 0 && !c.Unknown.Capacity && !math.IsNaN(c.Work) {
+			bolts = append(bolts, autoscale.Bolt{
+				ID: c.ID, Executors: c.Executors, Tasks: c.Tasks, Inputs: inputs[c.ID],
+				Load: autoscale.Load{Rate: c.Executed, Work: c.Work, Busiest: c.Capacity, Full: c.BackPressure},
+			})
+		}
+	}
+	return bolts
+}
