@@ -5,6 +5,7 @@ package dataflow
 // This file checks a dataflow and divides it into stages.
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -19,13 +20,20 @@ import (
 // operators behind it, and is one component of the topology.
 type Plan sealed.Graph
 
-// String lists the stages, one on each line, with their operators and the stages that they send to.
+// String lists the stages, one on each line, with their operators and the stages that they send to. If the dataflow names sites, it lists
+// the part of each site, with the stages that are added at the borders.
 func (p Plan) String() string {
 	g := sealed.Graph(p).Open()
 	if g == nil {
 		return ""
 	}
 	var b strings.Builder
+	for _, part := range g.Parts {
+		fmt.Fprintf(&b, "site %s:\n%v", part.Site, Plan(sealed.Seal(part)))
+	}
+	if g.Parts != nil {
+		return b.String()
+	}
 	for i, stage := range g.Stages {
 		fmt.Fprintf(&b, "%s (tasks: %d)", strings.Join(stage.Operators, ", "), stage.Tasks)
 		separator := " -> "
@@ -60,7 +68,11 @@ func (df *Dataflow) build() (*graph.Graph, error) {
 	// An operator is added after those that it reads, so each edge leads to a later stage.
 	heads := slices.DeleteFunc(slices.Clone(df.nodes), func(n *node) bool { return n.stage == nil })
 	for _, n := range heads {
-		df.layOut(g, heads, n)
+		df.layOut(g, heads, n, nil)
+	}
+	var err error
+	if g.Parts, err = df.cut(g, heads); err != nil {
+		return nil, fmt.Errorf("dataflow %q is not valid:\n%w", df.name, err)
 	}
 	return g, nil
 }
@@ -80,12 +92,13 @@ func (df *Dataflow) excludeOwnOutput() {
 	}
 }
 
-// layOut adds the stage that begins with first to g, and the edges that leave it.
-func (df *Dataflow) layOut(g *graph.Graph, heads []*node, first *node) {
+// layOut adds the stage that begins with first to g, and the edges that leave it. detours is that of a site's part, or nil.
+func (df *Dataflow) layOut(g *graph.Graph, heads []*node, first *node, detours map[*reader]*reader) {
 	spec := first.stage
 	stage := graph.Stage{
 		Name: first.name, Kind: spec.kind, Tasks: spec.tasks, StateType: spec.stateType, Guarantee: spec.guarantee, Timed: first.timed, Rescale: spec.rescale,
 		Convert: spec.converter(), Migrations: spec.signatures(),
+		Border: spec.border,
 	}
 	if stage.Tasks == 0 {
 		stage.Tasks = df.KeyGroups
@@ -102,11 +115,12 @@ func (df *Dataflow) layOut(g *graph.Graph, heads []*node, first *node) {
 					}
 					continue
 				}
+				to := cmp.Or(detours[r], r)
 				edge := graph.Edge{
-					From: len(g.Stages), To: slices.Index(heads, r.node), Input: r.index,
-					Routing: graph.ByKey, Round: r.input.round, Decode: r.input.decode,
+					From: len(g.Stages), To: slices.Index(heads, to.node), Input: to.index,
+					Routing: graph.ByKey, Round: to.input.round, Decode: to.input.decode,
 				}
-				if r.node.stage.kind == graph.Sink {
+				if to.node.stage.kind == graph.Sink && to.node.stage.border == nil {
 					edge.Routing = graph.Forward
 				}
 				edges[r], g.Edges = len(g.Edges), append(g.Edges, edge)
@@ -115,6 +129,7 @@ func (df *Dataflow) layOut(g *graph.Graph, heads []*node, first *node) {
 	}
 	stage.New = func(c graph.Context) graph.Operator {
 		t := &task{Context: c, name: first.name, graph: g, edges: edges, consumers: map[*outlet]any{}, senders: make([]flusher, len(g.Edges))}
+		t.detours = detours
 		t.stragglers = make([]func(int64, progress.Ranges) []int64, len(g.Edges))
 		t.head = spec.newHead(t)
 		return t

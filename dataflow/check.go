@@ -73,7 +73,7 @@ func (df *Dataflow) checkSettings() []error {
 	need(df.Replicas == 1 || df.Replicas == 2, "Replicas is %d, but must be 1 or 2", df.Replicas)
 	need(df.Memory >= 0, "Memory is %d, but must not be negative", df.Memory)
 	for _, name := range df.Removed {
-		need(validName(name), "Removed has the invalid name %q: %s", name, nameRule)
+		need(validStateName(name), "Removed has the invalid name %q: %s", name, nameRule)
 	}
 	return mistakes
 }

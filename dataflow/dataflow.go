@@ -30,8 +30,13 @@ type Dataflow struct {
 	// Memory is the number of bytes of state that the operators of one worker may cache. The default, 0, lets the worker choose.
 	Memory int64
 	// DisableCombiner makes aggregates send every record to its key group. By default a sender combines records into partial results for
-	// as long as that saves much.
+	// as long as that saves much, and a site sends another only partial results.
 	DisableCombiner bool
+	// OutboxBytes limits what waits for another site on each edge between sites. An edge that has reached it pauses the sources that feed
+	// it. The default, 0, means 256 MiB.
+	OutboxBytes int64
+	// OutboxTasks is the number of tasks at each end of such an edge. It cannot change after the first submit. The default, 0, means 1.
+	OutboxTasks int
 	// Removed names operators of an earlier build of the job whose state may be abandoned. An upgrade that lacks any other operator with
 	// state is refused.
 	Removed []string

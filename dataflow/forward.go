@@ -127,6 +127,8 @@ type forwardSender[T any] struct {
 	forwarding *forwarding[T]
 	task       *task
 	edge       int
+	// to is the receiving task, if the engine does not choose it.
+	to int
 	// batch is nil or has records.
 	batch *forwardBatch[T]
 }
@@ -148,7 +150,7 @@ func (s *forwardSender[T]) Consume(values []T, times []int64) error {
 
 func (s *forwardSender[T]) send() {
 	if s.batch != nil {
-		s.task.Send(s.edge, 0, s.batch)
+		s.task.Send(s.edge, s.to, s.batch)
 		s.batch = nil
 	}
 }

@@ -21,6 +21,7 @@ type sourceSpec[T any] struct {
 	timeOf       func(T) time.Time
 	rules        eventtime.Rules
 	idleAfter    time.Duration
+	clockLag     time.Duration
 	lateByWindow bool
 }
 
@@ -64,8 +65,10 @@ func (spec *sourceSpec[T]) setEventTime(n *node, o *options) {
 		n.failf("LateByWindow needs event time; add the option EventTime or OutOfOrderness")
 	case !n.timed && (o.idleAfter != 0 || o.jump != 0):
 		n.failf("IdleAfter and MaxJump need event time; add the option EventTime or OutOfOrderness")
+	case o.clockLag != 0 && o.idleAfter == 0:
+		n.failf("FollowClock applies to idle splits, so it needs the option IdleAfter")
 	}
-	spec.idleAfter, spec.lateByWindow = o.idleAfter, o.lateByWindow
+	spec.idleAfter, spec.clockLag, spec.lateByWindow = o.idleAfter, o.clockLag, o.lateByWindow
 	spec.rules = eventtime.Rules{
 		Bound: o.bound.Milliseconds(), Jump: cmp.Or(o.jump, max(time.Hour, o.bound)).Milliseconds(),
 		Unordered: !o.bounded || o.bound == Unordered,

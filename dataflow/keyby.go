@@ -60,12 +60,16 @@ func (b *keyedBuilder[K]) positiveMillis(what string, d time.Duration) int64 {
 func readKeyed[K comparable, T any](b *keyedBuilder[K], s KeyedStream[K, T], in keyed.Input[T]) {
 	df := s.stream.node().df
 	b.checks.require(s.key != nil, fmt.Sprintf("key function for %T", *new(T)))
-	b.spec.inputs = append(b.spec.inputs, inputOf(s.stream, exchange[T]{
+	b.spec.inputs = append(b.spec.inputs, inputOf(s.stream, keyedExchange(df, in)))
+}
+
+func keyedExchange[T any](df *Dataflow, in keyed.Input[T]) exchange[T] {
+	return exchange[T]{
 		round: in.Round, decode: in.Decode, stragglers: in.Stragglers, admits: in.Admits,
 		newSender: func(t *task, edge int) graph.Sender[T] {
 			return in.NewSender(t, edge, t.receivers(edge), !df.DisableCombiner)
 		},
-	}))
+	}
 }
 
 // finishKeyed adds the operator, and returns its main output.

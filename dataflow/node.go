@@ -46,6 +46,8 @@ type node struct {
 	failed   *outlet
 	// retries is nil unless the operator is a MapAsync.
 	retries *Retries
+	// site is the one that the user has named, or "".
+	site string
 }
 
 // fail records a mistake, which Build reports with the operator's name. It ignores nil.
@@ -114,6 +116,8 @@ type stageSpec struct {
 	// convert is nil unless the types in the state can change. migrations has the user's functions for that.
 	convert    func(stored []*statetype.Type, migrations []codec.Migration) (graph.Conversion, error)
 	migrations []codec.Migration
+	// border is that of graph.Stage.
+	border *graph.Border
 }
 
 // exchange describes how records of type T reach an operator that has state.
@@ -135,12 +139,24 @@ type input struct {
 	decode  func(data []byte) (graph.Batch, error)
 	admits  func(t int64, finished progress.Ranges) bool
 	connect func(t *task, edge int) any
+	// stragglers is that of the exchange, and cross is crossRecords for its type.
+	stragglers func(t int64, finished progress.Ranges) []int64
+	cross      func(b *border, in *input, meaning string) error
+	// combine, if not nil, builds an edge from another site that carries partial results. name is that of the stage that computes them.
+	combine func(b *border, name string) error
 }
 
 // inputOf describes an input that reads s.
 func inputOf[T any](s Stream[T], e exchange[T]) input {
 	s.node()
-	return input{from: s.out, round: e.round, decode: e.decode, admits: e.admits, connect: func(t *task, edge int) any {
+	in := newInput(e)
+	in.from, in.cross = s.out, crossRecords[T]
+	return in
+}
+
+// newInput describes an input that has no stream yet.
+func newInput[T any](e exchange[T]) input {
+	return input{round: e.round, decode: e.decode, admits: e.admits, stragglers: e.stragglers, connect: func(t *task, edge int) any {
 		sender := e.newSender(t, edge)
 		t.senders[edge], t.stragglers[edge] = sender, e.stragglers
 		return graph.Consumer[T](func(values []T, times []int64) error {

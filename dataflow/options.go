@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Option configures a source in [From] or a sink in [To]. Only [Tasks] applies to sinks.
+// Option configures a source in [From] or a sink in [To]. Only [Tasks] and [InSite] apply to sinks.
 type Option struct {
 	name  string
 	apply func(n *node, o *options)
@@ -24,6 +24,7 @@ type options struct {
 	bounded                bool
 	bound, idleAfter, jump time.Duration
 	lateByWindow           bool
+	clockLag               time.Duration
 }
 
 // Unordered is the bound of a source whose records may come in any order. Its event time advances only by [Output.Mark], and when its

@@ -114,7 +114,7 @@ func (h *sourceHead[T]) advance(inherited progress.Ranges) (idle bool) {
 	if idle = open && !holding; open {
 		reached := progress.Before(h.furthest)
 		if idle {
-			reached = reached.Union(withoutFuture(inherited))
+			reached = reached.Union(withoutFuture(inherited)).Union(h.byClock())
 		}
 		common = common.Intersect(reached)
 	}
@@ -127,6 +127,18 @@ func (h *sourceHead[T]) advance(inherited progress.Ranges) (idle bool) {
 		h.stated = stated
 	}
 	return idle
+}
+
+// clockStep is how often a task that follows the clock advances.
+const clockStep = 100 * time.Millisecond
+
+// byClock returns the times that an idle task has finished because of FollowClock.
+func (h *sourceHead[T]) byClock() progress.Ranges {
+	if h.clockLag == 0 || h.waiting() {
+		return nil
+	}
+	h.wakeBy(h.now.Add(clockStep))
+	return progress.Before(h.now.Add(-h.clockLag).UnixMilli())
 }
 
 // withoutFuture removes the range that reaches the end of time. It comes from sources that have ended or that only back-fill, and says

@@ -5,6 +5,7 @@ package dataflow
 // This file runs one task of a stage: the operator that has state, the stateless operators behind it, and the ends of its edges.
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"reflect"
@@ -55,7 +56,9 @@ type task struct {
 	graph *graph.Graph
 	// edges gives the index of the edge from this stage to each input that it reaches.
 	edges map[*reader]int
-	head  head
+	// detours is that of the site's part, or nil.
+	detours map[*reader]*reader
+	head    head
 	// consumers has the graph.Consumer of each output that has been connected, so that operators behind a union exist only once.
 	consumers map[*outlet]any
 	// senders is indexed by edge, and is nil for the edges of other stages.
@@ -87,7 +90,7 @@ func emitter[T any](t *task, s Stream[T]) graph.Consumer[T] {
 	for _, r := range s.out.readers {
 		var consumer any
 		if r.input != nil {
-			consumer = r.input.connect(t, t.edges[r])
+			consumer = cmp.Or(t.detours[r], r).input.connect(t, t.edges[r])
 		} else {
 			consumer = r.fuse(t)
 		}

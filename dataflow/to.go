@@ -52,7 +52,7 @@ func To[T any](s Stream[T], name string, sink Sink[T], options ...Option) {
 		n.fail(err)
 	}
 	for _, option := range options {
-		if option.apply != nil && option.name != "Tasks" {
+		if option.apply != nil && option.name != "Tasks" && option.name != "InSite" {
 			n.failf("the option %s applies only to sources", option.name)
 		}
 	}

@@ -107,14 +107,19 @@ func aggregate[K comparable, T, A, V any](
 	}
 	var in keyed.Input[T]
 	var plan keyed.Plan[Result[K, V]]
+	var shape keyed.Shape
 	if w.sessions {
 		if w.offset != 0 {
 			b.checks.failf("sessions cannot have an offset")
 		}
 		in, plan = keyed.Sessions(b.stage, s.key, b.positiveMillis("gap", w.size), kind, fold, result)
 	} else {
-		in, plan = keyed.Aggregate(b.stage, s.key, b.shape(w), kind, fold, result)
+		shape = b.shape(w)
+		in, plan = keyed.Aggregate(b.stage, s.key, shape, kind, fold, result)
 	}
 	readKeyed(b, s, in)
+	if !w.sessions {
+		combineBeforeBorder(b, s.key, shape, kind, fold)
+	}
 	return finishPlan(b, plan)
 }

@@ -70,7 +70,8 @@ type member struct {
 	inlets  []*inlet
 	// sources has the summaries of its source tasks, and told the last ones that it was sent. Both are indexed by stage.
 	sources, told []summary
-	pulse         bool // its last flagPulse
+	pulse         bool         // its last flagPulse
+	full          map[int]bool // the outboxes of which it has a full task
 }
 
 // all reports whether a condition holds for the statuses of all other workers.

@@ -60,6 +60,7 @@ type checkpoints struct {
 	dirty, sealed int64 // bytes of changes before and after their barrier
 	large, huge   int   // tasks
 	full, paused  bool
+	inactive      bool
 
 	// emitted counts the batches that tasks have sent, and drained is its value when Drain started a checkpoint, or -1.
 	emitted, drained int64
@@ -274,8 +275,8 @@ func (t *task) setDirty(bytes int64) {
 // They also wait until all operators of this worker are open, because the tasks of a file source share what they have restored.
 func (e *Engine) throttle(a *attempt) {
 	a.full = a.huge > 0 || a.dirty+a.sealed > e.config.Memory/2
-	if paused := !e.active || !a.open || a.full || a.anyHas(flagFull); paused != a.paused {
-		a.paused = paused
+	if paused := !a.open || a.full || a.anyHas(flagFull); paused != a.paused || a.inactive == e.active {
+		a.paused, a.inactive = paused, !e.active
 		for _, t := range a.sources {
 			e.consider(t)
 		}

@@ -40,6 +40,8 @@ type stage struct {
 	// passed is the latest barrier that all tasks have passed, and waiting counts those that have passed the next.
 	passed  int64
 	waiting int
+	// full says that a task in this worker is a full outbox, and held that the stage is or leads to one in any worker.
+	full, held bool
 }
 
 // output is a worker's sending side of an edge.

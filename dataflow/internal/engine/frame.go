@@ -38,6 +38,7 @@ const (
 	kindBarrier                 // edge, checkpoint
 	kindCredit                  // edge, bytes
 	kindSources                 // stage, summary
+	kindFull                    // stage, and 1 if one of the worker's tasks of that outbox is full or else 0
 )
 
 // ErrMalformed reports a frame that no engine would have sent.

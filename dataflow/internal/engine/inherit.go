@@ -76,7 +76,7 @@ func partnersOf(g *graph.Graph) [][]int {
 			upstream[i] = []int{i}
 		}
 		for _, edge := range g.Edges {
-			if edge.To == i && g.Stages[i].Kind == graph.Keyed {
+			if s := &g.Stages[i]; edge.To == i && (s.Kind == graph.Keyed || s.IsOutbox() && s.Border.Keyed) {
 				upstream[i] = append(upstream[i], upstream[edge.From]...)
 			}
 		}

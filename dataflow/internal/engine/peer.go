@@ -138,7 +138,7 @@ func (e *Engine) handle(p *peer, attempt uint64, k kind, r *reader) bool {
 			p.report = found
 		}
 		return r.whole()
-	case kindBatch, kindTag, kindBarrier, kindCredit, kindSources:
+	case kindBatch, kindTag, kindBarrier, kindCredit, kindSources, kindFull:
 		if a := e.attempt; p.member == nil || attempt != a.id {
 			return true // It belongs to an attempt that has been abandoned.
 		}
@@ -154,6 +154,9 @@ func (e *Engine) handleFlow(m *member, k kind, r *reader) bool {
 		stage := r.below(len(m.sources))
 		m.sources[stage], a.heardSources = r.summary(), true
 		return r.whole()
+	}
+	if k == kindFull {
+		return e.handleFull(m, r)
 	}
 	size := len(r.data)
 	edge := r.below(len(e.graph.Edges))

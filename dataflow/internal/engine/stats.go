@@ -121,6 +121,8 @@ func (e *Engine) phase() (phase, reason string) {
 		return "ended", ""
 	case a != nil && a.steady && (a.full || a.anyHas(flagFull)):
 		return "running", "the sources are paused until a checkpoint has freed memory"
+	case a != nil && a.steady && a.congestion() != nil:
+		return "running", fmt.Sprintf("the sources that feed %q are paused until site %s has caught up", a.congestion().Operator, a.congestion().To)
 	case a != nil && a.steady && e.target.hash != a.layout.hash:
 		return "running", "waiting for the workers of a new placement"
 	case a != nil && a.steady:

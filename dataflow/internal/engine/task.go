@@ -66,6 +66,7 @@ type task struct {
 	frozen                      bool // it has passed the attempt's last barrier
 	ended, final                bool // it will do nothing more, and it has passed a barrier since
 	dirty, sealed               int64
+	full                        bool // Status.Full, as the other workers have been told
 
 	// What a source has said in its last step.
 	stated summary
@@ -125,7 +126,7 @@ func (t *task) atBarrier() bool {
 }
 
 func (t *task) needsStep() bool {
-	return (t.wantsStep || t.afterCommit || t.more) && (t.stage.Kind != graph.Source || !t.attempt.paused)
+	return (t.wantsStep || t.afterCommit || t.more) && (t.stage.Kind != graph.Source || !t.paused())
 }
 
 // consider gives a task a turn if it has work that it may do. It must be called after every change that can make this so.
@@ -257,7 +258,9 @@ func (e *Engine) processed(t *task) {
 func (e *Engine) stepped(t *task) {
 	a, u, s := t.attempt, &t.turn, &t.status
 	t.more, t.wakeAt = s.More, time.Time{}
-	t.setDirty(s.Dirty)
+	if t.setDirty(s.Dirty); s.Full != t.full {
+		e.congest(t)
+	}
 	if !s.WakeAt.IsZero() {
 		if t.wakeAt = e.now.Add(u.delay); a.wakeAt.IsZero() || t.wakeAt.Before(a.wakeAt) {
 			a.wakeAt = t.wakeAt
@@ -269,7 +272,7 @@ func (e *Engine) stepped(t *task) {
 		a.state(t)
 	}
 	t.tally.frontier, t.tally.stepped = complete.Frontier(), true
-	if !t.ended && !s.More && complete.IsAll() && (s.Finished.IsAll() || len(t.outlets) == 0) {
+	if !t.ended && !s.More && !s.Undelivered && complete.IsAll() && (s.Finished.IsAll() || len(t.outlets) == 0) {
 		t.ended = true
 		a.endedTasks++
 	}

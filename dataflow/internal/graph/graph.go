@@ -25,6 +25,10 @@ type Graph struct {
 	Replicas int
 	// Removed names the stages of an earlier build whose state the user has chosen to abandon.
 	Removed []string
+	// Parts has a graph for each site that the operators name, ordered by Site. Clusters run those, and a local run this graph.
+	Parts []*Graph
+	// Site is empty unless the graph is such a part.
+	Site string
 }
 
 // Kind says what a stage's first operator is.
@@ -57,6 +61,8 @@ type Stage struct {
 	Guarantee string
 	// Timed says that the stage's first operator has event time, for display.
 	Timed bool
+	// Border is nil unless the stage is an outbox or an inbox.
+	Border *Border
 	// New creates the operator of one task. It opens nothing.
 	New func(Context) Operator
 	// Rescale divides the state that the stage has written with one number of tasks among another. It is nil if that is impossible.

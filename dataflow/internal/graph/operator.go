@@ -61,6 +61,10 @@ type Status struct {
 	// Dirty estimates the bytes that the next Snapshot would write. The engine starts a checkpoint early, and then pauses the sources,
 	// if there are too many. More than Context.Memory always starts a checkpoint.
 	Dirty int64
+	// Full says that an outbox has reached its limit, which pauses the sources that lead to it.
+	Full bool
+	// Undelivered says that an outbox still has something for the other site, so it has not ended even if its input has.
+	Undelivered bool
 }
 
 // Task identifies a task.
@@ -116,6 +120,8 @@ type Report struct {
 	// Cached estimates the bytes in the operator's cache.
 	Cached int64
 	Splits []Split
+	// Border is nil unless the stage is an outbox or an inbox.
+	Border *BorderReport
 }
 
 // Unreachable is the backlog of a split that cannot be read at present.

@@ -20,3 +20,13 @@ func TestManyDataflowSchedules(t *testing.T) {
 		})
 	}
 }
+
+func TestManySchedulesOfSites(t *testing.T) {
+	t.Parallel()
+	for part := range uint64(4) {
+		t.Run(strconv.FormatUint(part, 10), func(t *testing.T) {
+			t.Parallel()
+			exactAcrossSites(t, 1000+2500*part, 3500+2500*part)
+		})
+	}
+}

@@ -52,24 +52,28 @@ func build(left, right paced, out ledger) *dataflow.Dataflow {
 		dataflow.Aggregate(l, "sessions", dataflow.Sessions(gap*ms), sum),
 		dataflow.Aggregate(dataflow.KeyBy(tumbling, func(r result) int64 { return r.Key % 2 }), "chained", dataflow.Tumbling(20*ms),
 			dataflow.Sum(func(r result) int64 { return r.Value })))
-	type context = dataflow.ProcessContext[int64, []event, string]
 	dataflow.To(dataflow.Union(
 		dataflow.Map(windows, func(r result) string { return line(r.Operator, r.Key, r.Start.UnixMilli(), r.Value) }),
 		dataflow.Map(dataflow.Late(lefts), func(e event) string { return line("late", e.Value) }),
 		dataflow.Join(l, r, "join", dataflow.Tumbling(10*ms), func(_ dataflow.Window, l, r event) string { return line("join", l.Value, r.Value) }),
 		dataflow.IntervalJoin(l, r, "interval", -4*ms, 6*ms, func(l, r event) string { return line("interval", l.Value, r.Value) }),
-		// Each timer emits the key's sum up to its time.
-		dataflow.Process(l, "timers", dataflow.ProcessFunction[int64, event, []event, string]{
-			OnRecord: func(c *context, e event) {
-				*c.State() = append(*c.State(), e)
-				c.SetTimer(time.UnixMilli(e.Time + 3))
-			},
-			OnTimer: func(c *context, at time.Time) {
-				c.Emit(line("timers", c.Key(), at.UnixMilli(), sumUntil(*c.State(), c.Key(), at.UnixMilli())))
-			},
-		}),
+		dataflow.Process(l, "timers", timers()),
 	), "out", out)
 	return df
+}
+
+// timers emits, three milliseconds after each record, the key's sum up to that time.
+func timers() dataflow.ProcessFunction[int64, event, []event, string] {
+	type context = dataflow.ProcessContext[int64, []event, string]
+	return dataflow.ProcessFunction[int64, event, []event, string]{
+		OnRecord: func(c *context, e event) {
+			*c.State() = append(*c.State(), e)
+			c.SetTimer(time.UnixMilli(e.Time + 3))
+		},
+		OnTimer: func(c *context, at time.Time) {
+			c.Emit(line("timers", c.Key(), at.UnixMilli(), sumUntil(*c.State(), c.Key(), at.UnixMilli())))
+		},
+	}
 }
 
 func sumUntil(events []event, key, at int64) (sum int64) {

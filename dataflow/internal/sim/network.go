@@ -40,7 +40,7 @@ func (n *network) Send(to engine.Worker, frame []byte) {
 }
 
 func (w *World) connect(a, b *Process) {
-	if a.isolated || b.isolated || a.Name == b.Name {
+	if a.isolated || b.isolated || a.Name == b.Name || a.site != b.site {
 		return
 	}
 	x, y := &end{process: a, weight: w.weight()}, &end{process: b, weight: w.weight()}

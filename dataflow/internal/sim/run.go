@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/dataflow/internal/engine"
+	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -19,18 +20,20 @@ type Fault uint8
 
 // The faults.
 const (
-	Kill       Fault = iota // a worker is killed and restarted
-	PowerLoss               // all workers are
-	Replace                 // a worker is cut off and replaced, but keeps running for a while
-	Cut                     // a connection breaks
-	LoseFrame               // a frame is lost silently
-	Pause                   // a worker stands still for a while
-	FailCall                // a call of a store or an operator fails, before or after its effect
-	Reassign                // the placement changes, at any moment and in any order
-	Terminate               // a worker is stopped gracefully and restarted, at any moment
-	Deactivate              // a worker's sources pause for a while
-	Move                    // the placement changes while the job is running, and one worker stays
-	Restart                 // a worker is stopped gracefully and restarted while the job is running
+	Kill        Fault = iota // a worker is killed and restarted
+	PowerLoss                // all workers are
+	Replace                  // a worker is cut off and replaced, but keeps running for a while
+	Cut                      // a connection breaks
+	LoseFrame                // a frame is lost silently
+	Pause                    // a worker stands still for a while
+	FailCall                 // a call of a store or an operator fails, before or after its effect
+	Reassign                 // the placement changes, at any moment and in any order
+	Terminate                // a worker is stopped gracefully and restarted, at any moment
+	Deactivate               // a worker's sources pause for a while
+	Move                     // the placement changes while the job is running, and one worker stays
+	Restart                  // a worker is stopped gracefully and restarted while the job is running
+	Partition                // a site cannot reach another for a while
+	LoseGateway              // all connections of a site to others break
 )
 
 // AllFaults returns all faults.
@@ -38,15 +41,18 @@ func AllFaults() []Fault {
 	return []Fault{Kill, PowerLoss, Replace, Cut, LoseFrame, Pause, FailCall, Reassign, Terminate, Deactivate, Move, Restart}
 }
 
+// SiteFaults returns all faults, including those between sites.
+func SiteFaults() []Fault { return append(AllFaults(), Partition, Partition, LoseGateway) }
+
 // ErrInjected is the error of FailCall.
 var ErrInjected = errors.New("injected error")
 
 // Scenario describes a run.
 type Scenario struct {
 	Options
-	// Workers is the number of slots. Each placement uses some of them.
+	// Workers is the number of slots of each site. Each placement uses some of them.
 	Workers int
-	// Count faults are drawn from Faults, and happen during the first Period of simulated time.
+	// Count faults are drawn from Faults for each site, and happen during the first Period of simulated time.
 	Faults []Fault
 	Count  int
 	Period time.Duration
@@ -60,8 +66,10 @@ type Result struct {
 	Elapsed time.Duration
 }
 
+// cluster runs the job, or the part of one site.
 type cluster struct {
 	*World
+	part      *graph.Graph
 	names     []engine.Worker
 	slots     []*Process // the latest process of each slot
 	history   []*Process
@@ -70,22 +78,51 @@ type cluster struct {
 	changing  int // the steps alone
 	failIn    int // calls until one fails
 	lost      bool
-	result    Result
+	faults    int64
 }
 
 // Run runs a job until all its sources have ended and the sinks have committed. It fails if that does not happen, or if the engine reports
 // an error that no fault explains. That includes a checkpoint's timeout, so the graph's Timeout should be much longer than Period.
-func Run(s Scenario) (Result, error) {
-	c := &cluster{World: New(s.Options), slots: make([]*Process, s.Workers)}
-	defer c.Close()
-	c.Intercept = func(Call) error {
+func Run(s Scenario) (result Result, _ error) {
+	w := New(s.Options)
+	defer w.Close()
+	var clusters []*cluster
+	for _, part := range s.Graph.Running() {
+		clusters = append(clusters, newCluster(w, part, s))
+	}
+	w.Intercept = func(call Call) error {
+		c := clusters[slices.IndexFunc(clusters, func(c *cluster) bool { return c.part.Site == call.Process.site })]
 		if c.failIn--; c.failIn == 0 {
 			return ErrInjected
 		}
 		return nil
 	}
+	some := func(holds func(*cluster) bool) bool { return slices.ContainsFunc(clusters, holds) }
+	var checkAt time.Time
+	var unexplained error
+	err := w.Until(s.Period+time.Hour, func() bool {
+		unexplained = w.unexplained(some(func(c *cluster) bool { return c.lost }))
+		if unexplained != nil || w.now.Before(checkAt) || some(func(c *cluster) bool { return c.pending > 0 }) {
+			return unexplained != nil
+		}
+		checkAt = w.now.Add(5 * time.Millisecond)
+		return !some(func(c *cluster) bool { return !c.all("ended") })
+	})
+	for _, c := range clusters {
+		result.Faults += c.faults
+		for _, p := range c.history {
+			result.Rollbacks += p.Stats().Rollbacks
+		}
+	}
+	result.Elapsed = w.now.Sub(time.Unix(Epoch, 0))
+	return result, errors.Join(err, unexplained)
+}
+
+// newCluster starts the workers of a part, and plans its faults.
+func newCluster(w *World, part *graph.Graph, s Scenario) *cluster {
+	c := &cluster{World: w, part: part, slots: make([]*Process, s.Workers)}
 	for i := range s.Workers {
-		c.names = append(c.names, engine.Worker(fmt.Sprint("w", i)))
+		c.names = append(c.names, engine.Worker(fmt.Sprintf("%sw%d", part.Site, i)))
 	}
 	c.placement = c.shuffle(c.rng.IntN(s.Workers))
 	for slot := range c.slots {
@@ -96,28 +133,15 @@ func Run(s Scenario) (Result, error) {
 		c.pending++
 		c.After(c.duration(s.Period), func() { c.try(fault, 50) })
 	}
-	var checkAt time.Time
-	var unexplained error
-	err := c.Until(s.Period+time.Hour, func() bool {
-		if unexplained = c.unexplained(); unexplained != nil || c.pending > 0 || c.now.Before(checkAt) {
-			return unexplained != nil
-		}
-		checkAt = c.now.Add(5 * time.Millisecond)
-		return c.all("ended")
-	})
-	for _, p := range c.history {
-		c.result.Rollbacks += p.Stats().Rollbacks
-	}
-	c.result.Elapsed = c.now.Sub(time.Unix(Epoch, 0))
-	return c.result, errors.Join(err, unexplained)
+	return c
 }
 
-// unexplained removes the errors that faults explain, and returns the others.
-func (c *cluster) unexplained() error {
-	c.Errors = slices.DeleteFunc(c.Errors, func(err error) bool {
-		return errors.Is(err, ErrInjected) || errors.Is(err, stateapi.ErrFenced) || c.lost && errors.Is(err, engine.ErrGap)
+// unexplained removes the errors that faults explain, and returns the others. lost says that a frame has been lost.
+func (w *World) unexplained(lost bool) error {
+	w.Errors = slices.DeleteFunc(w.Errors, func(err error) bool {
+		return errors.Is(err, ErrInjected) || errors.Is(err, stateapi.ErrFenced) || lost && errors.Is(err, engine.ErrGap)
 	})
-	return errors.Join(c.Errors...)
+	return errors.Join(w.Errors...)
 }
 
 // all reports whether all workers of the placement have their tasks, and are in a phase with nothing to wait for.
@@ -149,7 +173,7 @@ func (c *cluster) shuffle(slot int) engine.Placement {
 			names = append(names, name)
 		}
 	}
-	p := engine.Alone(c.Graph, names[0])
+	p := engine.Alone(c.part, names[0])
 	stage := c.rng.IntN(len(p))
 	for i, workers := range p {
 		for task := range workers {
@@ -173,7 +197,7 @@ func (c *cluster) soon(limit time.Duration, do func()) {
 }
 
 func (c *cluster) start(slot int) {
-	p := c.Start(c.names[slot], c.placement)
+	p := c.StartPart(c.part, c.names[slot], c.placement)
 	c.slots[slot], c.history = p, append(c.history, p)
 	p.Exited = func(error) { c.succeed(slot, p) }
 }
@@ -191,7 +215,7 @@ func (c *cluster) succeed(slot int, p *Process) {
 func (c *cluster) try(fault Fault, tries int) {
 	switch {
 	case c.inflict(fault, c.rng.IntN(len(c.slots))):
-		c.result.Faults++
+		c.faults++
 	case tries > 0:
 		c.After(c.duration(2*time.Millisecond), func() { c.try(fault, tries-1) })
 		return
@@ -209,7 +233,9 @@ func (c *cluster) inflict(fault Fault, slot int) bool {
 		p.Kill()
 		c.succeed(slot, p)
 	case PowerLoss:
-		c.Close()
+		for _, p := range c.history {
+			p.Kill()
+		}
 		for slot, p := range c.slots {
 			c.succeed(slot, p)
 		}
@@ -240,6 +266,11 @@ func (c *cluster) inflict(fault Fault, slot int) bool {
 	case Deactivate:
 		p.SetActive(false)
 		c.soon(30*time.Millisecond, func() { p.SetActive(true) })
+	case Partition:
+		parts := c.Graph.Running()
+		c.soon(300*time.Millisecond, c.Partition(c.part.Site, parts[c.rng.IntN(len(parts))].Site))
+	case LoseGateway:
+		c.LoseGateway(c.part.Site)
 	}
 	return true
 }

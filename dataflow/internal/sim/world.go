@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/dataflow/internal/crossing"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/stateapi"
@@ -52,6 +53,7 @@ type World struct {
 	ends      []*end
 	timers    []timer
 	started   uint64
+	borders   borders
 	choices   []choice
 }
 
@@ -65,6 +67,7 @@ type Process struct {
 	Exited func(error)
 
 	world          *World
+	site           string
 	stepper        *engine.Stepper
 	weight         int  // how often it is chosen
 	dead, isolated bool // an isolated process runs, but has no connections
@@ -99,9 +102,14 @@ func (w *World) After(d time.Duration, do func()) {
 
 // Start starts a process with a placement, and connects it to all others that have another name.
 func (w *World) Start(name engine.Worker, placement engine.Placement) *Process {
+	return w.StartPart(w.Graph, name, placement)
+}
+
+// StartPart is like Start for a process that runs the part of one site. Its name must not occur in another site.
+func (w *World) StartPart(part *graph.Graph, name engine.Worker, placement engine.Placement) *Process {
 	w.started++
-	p := &Process{Name: name, world: w, weight: w.weight()}
-	g := p.watch(w.Graph)
+	p := &Process{Name: name, world: w, site: part.Site, weight: w.weight()}
+	g := p.watch(crossing.Connect(part, (*gateway)(p)))
 	p.Engine = engine.New(engine.Config{
 		Graph: g, Name: g.Name, Self: name, Incarnation: w.started, Network: (*network)(p), Memory: w.Memory, Retry: true,
 		Stores: stores{p, w.State.Stores(g)}, Report: func(_, _ int, err error) { p.report(err) },
