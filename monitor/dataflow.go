@@ -14,7 +14,7 @@ import (
 )
 
 func dataflowFamilies() []family {
-	const replica, stage = "topology replica", "topology component"
+	const replica, stage, edge = "topology replica", "topology component", "topology component from to"
 	return []family{
 		{"gust_dataflow_phase", replica + " phase", "1 for the current phase: starting, running, recovering, ended, halted, or unknown without statistics."},
 		{"gust_dataflow_rollbacks", replica, "Rollbacks since the start of the worker that has made most."},
@@ -34,6 +34,12 @@ func dataflowFamilies() []family {
 		{"gust_dataflow_event_time_lag_seconds", stage, "How far the stage's event time is behind the clock. It is absent before any time is complete, and after the end of the input."},
 		{"gust_dataflow_backlog_records", stage, "Unread records of a source that knows their number, such as the lag of all its Kafka partitions."},
 		{"gust_dataflow_holding_split", stage + " split", "1 for the split that holds a keyed stage's event time back; split is source/split."},
+		{"gust_dataflow_edge_state", edge + " state", "1 for the state of an edge between sites, as this site's end sees it: connected, unreachable, halted or unknown."},
+		{"gust_dataflow_edge_bytes_total", edge, "Bytes that the edge has delivered since the job first started, before any compression."},
+		{"gust_dataflow_edge_backlog_bytes", edge, "Bytes that the receiving site has not acknowledged. Only the sending site has it."},
+		{"gust_dataflow_edge_backlog_records", edge, "Records or partial results in that backlog."},
+		{"gust_dataflow_edge_full", edge, "1 if the backlog has reached its limit, so that the edge's sources are paused. Only the sending site has it."},
+		{"gust_dataflow_holding_site", stage + " site", "1 for each other site that holds a keyed stage's event time back."},
 	}
 }
 
@@ -54,9 +60,24 @@ func addDataflow(out *scrape, name string, now *stats.Topology, counted *stageTa
 			out.add("gust_dataflow_checkpoint_bytes", float64(c.Bytes), name, number)
 		}
 	}
+	for i := range d.Crossings {
+		addCrossing(out, name, &d.Crossings[i])
+	}
 	counted.take(now)
 	for i := range d.Stages {
 		addStage(out, name, &d.Stages[i], counted.totals[d.Stages[i].ID])
+	}
+}
+
+func addCrossing(out *scrape, name string, c *values.Crossing) {
+	if out.add("gust_dataflow_edge_state", 1, name, c.Outbox, c.From, c.To, string(c.State)); c.State == values.CrossingUnknown {
+		return
+	}
+	out.add("gust_dataflow_edge_bytes_total", float64(c.Bytes), name, c.Outbox, c.From, c.To)
+	if c.BacklogBytes != nil && c.BacklogRecords != nil {
+		out.add("gust_dataflow_edge_backlog_bytes", float64(*c.BacklogBytes), name, c.Outbox, c.From, c.To)
+		out.add("gust_dataflow_edge_backlog_records", float64(*c.BacklogRecords), name, c.Outbox, c.From, c.To)
+		out.add("gust_dataflow_edge_full", one(c.Full), name, c.Outbox, c.From, c.To)
 	}
 }
 
@@ -75,6 +96,9 @@ func addStage(out *scrape, name string, s *values.Stage, total values.Records) {
 	}
 	if s.Backlog != nil {
 		out.add("gust_dataflow_backlog_records", float64(*s.Backlog), name, s.ID)
+	}
+	for _, site := range s.HeldBySites {
+		out.add("gust_dataflow_holding_site", 1, name, s.ID, site)
 	}
 	if s.HeldBy != nil {
 		out.add("gust_dataflow_holding_split", 1, name, s.ID, s.HeldBy.Source+"/"+s.HeldBy.ID)

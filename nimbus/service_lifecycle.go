@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 
 	"go.uber.org/zap"
@@ -21,6 +22,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/multisite"
 	"github.com/gust-stream/gust/nimbus/lifecycle"
+	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -40,13 +42,20 @@ func (n *Nimbus) KillTopologyWithOpts(ctx context.Context, name string, options 
 	if options != nil {
 		r.WaitSecs = options.WaitSecs
 	}
+	why := "by " + intake{n}.Caller(ctx)
+	if t.IsDataflow() && t.MultiSite != nil {
+		// A kill does not depend on the statistics. Without them, only the workers' logs say what was left.
+		if f, _ := n.health.Flow(ctx, monitor.Query{ID: t.ID}); f.Dataflow != nil && f.Dataflow.Undelivered() != "" {
+			why += fmt.Sprintf("; %.1000s", f.Dataflow.Undelivered())
+		}
+	}
 	if err := n.transitName(ctx, t, r); err != nil {
 		if next := n.model.ByVersionID(t.ID); next != nil && next.ID != t.ID { // An update has switched since the lookup.
 			return apierr.Refuse("topology %s has been updated just now; kill it again", name)
 		}
 		return err
 	}
-	n.events.AddRoutine(cluster.Event{Kind: cluster.TopologyKilled, Topology: t.ID, Why: "by " + intake{n}.Caller(ctx)})
+	n.events.AddRoutine(cluster.Event{Kind: cluster.TopologyKilled, Topology: t.ID, Why: why})
 	entry := &storm.LSTopoHistory{TopologyID: t.ID, TimeStamp: n.now().Unix(), Users: logUsers(t.Code.Conf), Groups: logGroups(t.Code.Conf)}
 	if err := n.history.add(entry); err != nil {
 		n.log.Warn("cannot add a killed topology to the history", zap.String("topology_id", t.ID), zap.Error(err))

@@ -107,6 +107,9 @@ func CheckDataflow(conf config.Conf, t *storm.StormTopology) error {
 	case engine != DataflowEngine:
 		return invalid("A dataflow runs only on workers of its own program, so %s cannot be changed to '%s'", config.GustTopologyWorkerEngine, engine)
 	}
+	if err := checkDataflowSites(conf, t, stages); err != nil {
+		return err
+	}
 	if key, why := unsupportedByDataflows(conf); key != "" {
 		return invalid("A dataflow cannot run with this value of %s: %s", key, why)
 	}
@@ -114,7 +117,7 @@ func CheckDataflow(conf config.Conf, t *storm.StormTopology) error {
 		return invalid("A dataflow with %d replicas needs at least as many workers, but %s is lower", replicas, config.TopologyWorkers)
 	}
 	for _, c := range components(t) {
-		if !isSystem(c.id) && !slices.ContainsFunc(stages, func(s Stage) bool { return s.Component == c.id }) {
+		if !isSystem(c.id) && c.id != BorderID && !slices.ContainsFunc(stages, func(s Stage) bool { return s.Component == c.id }) {
 			return invalid("Component %s is not a stage of the dataflow, and a dataflow's workers run nothing else", c.id)
 		}
 	}
@@ -134,7 +137,6 @@ func unsupportedByDataflows(conf config.Conf) (key, why string) {
 		broken bool
 		why    string
 	}{
-		{config.GustTopologySites, len(conf.Map(config.GustTopologySites)) > 0, "it cannot span sites, because its workers connect directly to each other"},
 		{config.TopologyAckerExecutors, conf.Int(config.TopologyAckerExecutors, 0) != 0, "it takes checkpoints, and has no ackers"},
 		{config.TopologyEventloggerExecutors, conf.Int(config.TopologyEventloggerExecutors, 0) != 0, "it sends no tuples to event loggers"},
 		{config.TopologyMetricsConsumerRegister, len(consumers) > 0, "it sends no tuples to metrics consumers"},

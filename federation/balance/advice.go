@@ -112,7 +112,7 @@ func (s Site) Advise() (a Advice) {
 func (s Site) offer(peer string, w span.Work, excess float64) (offer, bool) {
 	seen, contract, one := s.Peers[peer], s.Contracts[peer], s.spanOf(w.Topology)
 	here := float64(one.Plan.TasksIn(s.Name)[w.Component])
-	if seen.Away > 0 || !seen.Terms.Run || seen.Terms.Price > contract.Pay || here == 0 || w.Cores <= 0 || one.Order.Kill != nil {
+	if seen.Away > 0 || !seen.Terms.Run || seen.Terms.Price > contract.Pay || here == 0 || w.Cores <= 0 || one.Order.Kill != nil || one.Plan.Dataflow {
 		return offer{}, false
 	}
 	// These figures are for one task. Its input must cross the link, and its output may have to come back.

@@ -66,9 +66,10 @@ func (g *Gateway) syncBorders(ctx context.Context, parts *sync.WaitGroup) {
 	g.mu.Lock()
 	before := g.topologies()
 	g.spans.Store(&spans)
+	g.syncCarriers(ctx, spans, parts)
 	obsolete := maps.Clone(g.borders)
 	for _, s := range spans {
-		if s.Ended {
+		if s.Ended || s.Plan.Dataflow {
 			continue
 		}
 		old, version := g.borders[s.ID], s.Plan.Placement.Routes()

@@ -24,6 +24,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/federation/depot"
+	"github.com/gust-stream/gust/federation/edges"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
@@ -127,7 +128,7 @@ type Gateway struct {
 	// replicaStore is nil until the site first needs a remote replica store.
 	replicaStore atomic.Pointer[depot.Depot]
 	// spans holds the site's multi-site topologies, and is nil until they have been read. The slice is never changed in place.
-	// It is replaced under mu, so a holder of mu finds an entry in borders for each running topology. The remote replica
+	// It is replaced under mu, so a holder of mu finds an entry in borders or carriers for each running topology. The remote replica
 	// store reads it without mu.
 	spans atomic.Pointer[[]span.Span]
 
@@ -141,6 +142,8 @@ type Gateway struct {
 	mu sync.Mutex
 	// borders has the border of each running multi-site topology, by topology id.
 	borders map[string]*borderRunner
+	// carriers takes its place for dataflows.
+	carriers map[string]*carrierRunner
 	// load is the last measurement of the site's load. It is nil if balancing is off or the measurement failed.
 	load *balance.Site
 	// slots is the number of free slots, or nil while it is not needed or not known.
@@ -179,6 +182,7 @@ func assemble(cfg Config, deps Deps, t *term) *Gateway {
 		siteStore: sitestore.New(deps.Cluster),
 		transfers: map[string]chan struct{}{},
 		borders:   map[string]*borderRunner{},
+		carriers:  map[string]*carrierRunner{},
 		peerViews: map[string]span.View{},
 		refused:   map[string]map[string]string{},
 		holdings:  map[string]depot.Reported{},
@@ -194,6 +198,7 @@ func assemble(cfg Config, deps Deps, t *term) *Gateway {
 		tuplesKind:   g.receiveTuples,
 		stream.Kind:  g.hub.Answer,
 		depot.Kind:   g.receiveState,
+		edges.Kind:   g.serveEdge,
 		statsKind:    g.serveStats,
 	}, deps.Log)
 	if t != nil {

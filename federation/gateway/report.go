@@ -86,11 +86,11 @@ func (g *Gateway) report() sitestore.Report {
 
 // flows describes the tuple traffic of a running topology to each other member. It includes members to which no tuples are
 // sent, because the flow also says why a member has refused its site part. It includes this site only while buffered tuples
-// wait for a task that has slid here. The caller holds mu.
+// wait for a task that has slid here. A dataflow has only the flows that give a reason. The caller holds mu.
 func (g *Gateway) flows(s span.Span) (all []span.Flow) {
-	p := g.borders[s.ID]
 	for _, site := range s.Plan.Placement.Members {
-		f, view := p.border.Flow(site), g.peerViews[site]
+		f, fault := g.traffic(s, site)
+		view := g.peerViews[site]
 		if why := view.Refused[s.ID]; why != "" {
 			f.Why = fmt.Sprintf("refused: %q", why)
 		} else if view.Held[s.ID].Kill != nil && s.Order.Kill == nil {
@@ -98,8 +98,8 @@ func (g *Gateway) flows(s span.Span) (all []span.Flow) {
 		} else if len(g.conflictsIn(site, s)) > 0 {
 			f.Why = "keyed state conflicts with its replica there; see gust state conflicts"
 		}
-		f.Why = cmp.Or(p.fault, f.Why)
-		if site != g.cfg.Site.Name || f.Waiting > 0 {
+		f.Why = cmp.Or(fault, f.Why)
+		if site != g.cfg.Site.Name && (!s.Plan.Dataflow || f.Why != "") || f.Waiting > 0 {
 			all = append(all, f)
 		}
 	}

@@ -76,7 +76,7 @@ func (s Span) failover(here, site string, peers map[string]Seen) (Slide, bool) {
 	decides := here == s.Home || here == at.Deputy && site == s.Home
 	takes := standby == here || peers[standby].Away == 0 && peers[standby].Terms.Run
 	missed := at.Runs(site) || site == s.Home && at.InLastStep()
-	if !decides || !takes || peers[site].Away == 0 || !missed || s.Order.Kill != nil {
+	if !decides || !takes || peers[site].Away == 0 || !missed || s.Order.Kill != nil || s.Plan.Dataflow {
 		return Slide{}, false
 	}
 	witness := witnessOf(site, peers, joined(at.Members, standby))

@@ -29,6 +29,8 @@ type Plan struct {
 	Failures int `json:"failures,omitempty"`
 	// MaxExpanded is the size in bytes to which a compressed tuple may expand, or 0 if the topology compresses none.
 	MaxExpanded int `json:"max_expanded,omitempty"`
+	// Dataflow says that the topology is one, so it has edges between sites in place of tuples.
+	Dataflow bool `json:"dataflow,omitempty"`
 }
 
 // Component is a component with its range of task ids, which includes both ends.
@@ -42,6 +44,8 @@ type Component struct {
 	Stateful bool `json:"stateful,omitempty"`
 	// KeepsFields says that gust.state.fields names fields of it, so that it has keyed state as soon as it runs.
 	KeepsFields bool `json:"keeps_fields,omitempty"`
+	// Inbox is set if it is the outbox of a dataflow, and names the component that reads it.
+	Inbox string `json:"inbox,omitempty"`
 }
 
 // Tasks returns the number of tasks.
@@ -64,14 +68,15 @@ func NewPlan(conf config.Conf, system *storm.StormTopology, tasks topology.Tasks
 	p = Plan{
 		TimeoutSecs: conf.Int(config.TopologyMessageTimeoutSecs, 30), LeaseSecs: conf.Int(config.GustTopologyLeaseSecs, 0),
 		Pending: int(conf.Int(config.GustTopologyBorderPending, 0)), Failures: int(conf.Int(config.GustTopologyBorderFailures, 0)),
-		MaxExpanded: topology.DecompressionLimit(conf, system),
+		MaxExpanded: topology.DecompressionLimit(conf, system), Dataflow: topology.StagesOf(system) != nil,
 	}
+	inboxes := topology.StageSetting(system, topology.InboxKey)
 	fields, _ := fieldstate.Parse(conf[config.GustStateFields]) // Nimbus refuses a malformed value.
 	for i, id := range tasks {
 		if i == 0 || tasks[i-1] != id {
 			p.Components = append(p.Components, Component{
 				ID: id, First: int32(i + 1), Streams: topology.Streams(system, id), Stateful: topology.Stateful(system, id),
-				KeepsFields: len(fields.Components[id]) > 0,
+				KeepsFields: len(fields.Components[id]) > 0, Inbox: inboxes[id],
 			})
 		}
 		p.Components[len(p.Components)-1].Last = int32(i + 1)

@@ -56,6 +56,8 @@ type Answered struct {
 func (s Span) Slide(here string, r Slide) (Placement, error) {
 	next := s.Plan.Placement
 	switch {
+	case s.Plan.Dataflow:
+		return next, errFixedSites
 	case r.Tasks < 0 || r.Component == "" && (r.From == "" || r.Tasks > 0):
 		return next, errors.New("name a component, or a site that gives up all its tasks")
 	case here == s.Home:
@@ -131,7 +133,7 @@ func (s Span) Follow(here, peer string, theirs Placement) (Placement, bool) {
 		return next, true
 	}
 	ours := s.Plan.Placement
-	if s.Ended || !theirs.After(ours) || peer != s.Home && peer != ours.Deputy || !theirs.Has(here) || theirs.Deputy != ours.Deputy {
+	if s.Ended || s.Plan.Dataflow || !theirs.After(ours) || peer != s.Home && peer != ours.Deputy || !theirs.Has(here) || theirs.Deputy != ours.Deputy {
 		return ours, false
 	}
 	if peer != s.Home && !s.Plan.isPlausibleTakeover(theirs) {

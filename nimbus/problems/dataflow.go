@@ -35,6 +35,9 @@ func (l check) dataflow(t *Topology) {
 	for _, s := range t.Stragglers {
 		l.straggler(t, s)
 	}
+	for i := range d.Crossings {
+		l.crossing(t, &d.Crossings[i])
+	}
 	for i := range d.Stages {
 		l.unreachableSource(t, &d.Stages[i])
 		if stage := &d.Stages[i]; stage.Bottleneck && !slices.ContainsFunc(t.Stragglers, func(s Straggler) bool { return s.Component == stage.ID }) {
@@ -45,6 +48,9 @@ func (l check) dataflow(t *Topology) {
 
 // subject names a replica if that is needed to distinguish it from the other.
 func subject(r *monitor.Replica, distinguish bool) string {
+	if r.Site != "" {
+		return "the dataflow in site " + r.Site
+	}
 	if distinguish {
 		return fmt.Sprintf("replica %d of the dataflow", r.Number)
 	}
@@ -95,6 +101,8 @@ func (l check) unreachableSource(t *Topology, s *monitor.Stage) {
 func (l check) bottleneck(t *Topology, s *monitor.Stage) {
 	advice := fmt.Sprintf("make its functions faster, or give the dataflow more workers: storm rebalance %s -n %d", t.Flow.Name, 2*t.Flow.Workers)
 	switch {
+	case s.Kind == monitor.Outbox:
+		advice = "raise the dataflow's OutboxTasks, or send less to the other site"
 	case s.Kind == monitor.Sink:
 		advice = "check the system that it writes to"
 	case s.Busy >= working && s.Busy > s.Load/2 && s.Tasks > 2:

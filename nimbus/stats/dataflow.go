@@ -36,20 +36,23 @@ func (t *Topology) Dataflow(current func(*Worker) bool) *monitor.Dataflow {
 		}
 	}
 	d := &monitor.Dataflow{Stages: []monitor.Stage{}, Splits: []monitor.Split{}}
-	for replica := range replicas {
-		var reports []*monitor.DataflowGauges
-		for _, w := range t.Workers {
-			if w.Dataflow != nil && second[w] == (replica == 1) && current(w) {
-				reports = append(reports, w.Dataflow)
+	for _, site := range t.dataflowSites() {
+		for replica := range replicas {
+			var reports []*monitor.DataflowGauges
+			for _, w := range t.Workers {
+				if w.Dataflow != nil && w.Site == site && second[w] == (replica == 1) && current(w) {
+					reports = append(reports, w.Dataflow)
+				}
 			}
-		}
-		r := mergeReplica(reports)
-		r.Number, r.Reason = replica+1, t.withHosts(r.Reason)
-		stages := mergeStages(reports)
-		findBottlenecks(stages)
-		d.Replicas, d.Splits = append(d.Replicas, r), append(d.Splits, mergeSplits(reports, stages)...)
-		for i := range stages {
-			d.Stages = append(d.Stages, stages[i].Stage)
+			r := mergeReplica(reports)
+			r.Number, r.Site, r.Reason = replica+1, t.siteName(site), t.withHosts(r.Reason)
+			stages := mergeStages(reports)
+			findBottlenecks(stages)
+			d.Replicas, d.Splits = append(d.Replicas, r), append(d.Splits, mergeSplits(reports, stages)...)
+			addCrossings(d, r.Site, stages)
+			for i := range stages {
+				d.Stages = append(d.Stages, stages[i].Stage)
+			}
 		}
 	}
 	return d
@@ -116,6 +119,7 @@ func mergeStages(reports []*monitor.DataflowGauges) (stages []monitor.StageGauge
 			}
 			if stages[i].ID == part.ID {
 				stages[i].Add(&part.Stage)
+				addLanes(&stages[i], part.Crossing)
 			}
 		}
 	}

@@ -15,7 +15,7 @@ const (
 	// maxCount exceeds any real count or time in milliseconds, but is small enough that the sum over all workers does not overflow.
 	maxCount = 1 << 50
 	// maxTasks exceeds the number of tasks of any topology, and maxName the length of any stage's id or guarantee.
-	maxTasks, maxName = 1 << 16, 80
+	maxTasks, maxName = 1 << 16, 120
 )
 
 // within limits each value to the range from 0 to highest.
@@ -42,6 +42,7 @@ func boundDataflow(g *monitor.DataflowGauges) {
 		r.Phase = monitor.Unknown
 	}
 	cut(monitor.LongestReason, &r.Reason)
+	cut(maxName, &r.Site)
 	within(maxCount, &r.Rollbacks, &r.WaitMillis, &r.TimeoutMillis)
 	r.Checkpoints, g.Stages, g.Splits = first(monitor.MaxCheckpoints, r.Checkpoints), first(monitor.MaxStages, g.Stages), first(monitor.MaxSplits, g.Splits)
 	for i := range r.Checkpoints {
@@ -53,6 +54,7 @@ func boundDataflow(g *monitor.DataflowGauges) {
 		s := &g.Stages[i]
 		s.Inputs = first(i, slices.DeleteFunc(s.Inputs, func(from int) bool { return from < 0 || from >= i }))
 		boundStage(&s.Stage)
+		boundCrossing(s.Crossing)
 	}
 	for i := range g.Splits {
 		s := &g.Splits[i]

@@ -44,6 +44,8 @@ type Dataflow struct {
 	Stages []Stage `json:"stages"`
 	// Splits are ordered by source, and then by event time. A source with many splits has only some of them here.
 	Splits []Split `json:"splits"`
+	// Crossings has the edges between sites, ordered by their outboxes. A dataflow that has any has one of Replicas for each site.
+	Crossings []Crossing `json:"crossings,omitempty"`
 }
 
 // DataflowGauges is one worker's part of a dataflow. It lists all stages of its replica, including those of which it has no task.
@@ -58,6 +60,8 @@ type StageGauge struct {
 	Stage
 	// Inputs has the indexes of the stages that send to it.
 	Inputs []int `json:"inputs,omitempty"`
+	// Crossing is nil unless it is an outbox or an inbox.
+	Crossing *Crossing `json:"crossing,omitempty"`
 }
 
 // Replica is the condition of one replica of a dataflow.
@@ -65,6 +69,8 @@ type Replica struct {
 	// Number is 1 or 2. Nimbus sets it.
 	Number int   `json:"number"`
 	Phase  Phase `json:"phase"`
+	// Site is set if this is the part of a dataflow that one site runs.
+	Site string `json:"site,omitempty"`
 	// Reason says what it is waiting for, or why it has halted.
 	Reason string `json:"reason,omitempty"`
 	// Rollbacks counts the rollbacks since the start of the worker that has made most.
@@ -138,6 +144,8 @@ type Stage struct {
 	ID        string   `json:"id"`
 	Kind      string   `json:"kind"`
 	Operators []string `json:"operators,omitempty"`
+	// Site is set if the dataflow names sites.
+	Site string `json:"site,omitempty"`
 	// Guarantee is "exactly once" or "at least once" for a source or a sink.
 	Guarantee string `json:"guarantee,omitempty"`
 	// Timed says that it has event time.
@@ -164,6 +172,8 @@ type Stage struct {
 	Ended bool `json:"ended"`
 	// HeldBy is the split that keeps a keyed stage's event time from advancing.
 	HeldBy *SplitName `json:"held_by,omitempty"`
+	// HeldBySites has the other sites whose edges to a keyed stage are furthest behind, unless an input from its own site is further.
+	HeldBySites []string `json:"held_by_sites,omitempty"`
 
 	// Splits counts the splits of a source that have not ended, and Backlog the unread records of those that know their number.
 	Splits  int64  `json:"splits,omitempty"`

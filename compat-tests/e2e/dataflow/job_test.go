@@ -71,6 +71,9 @@ func build() *dataflow.Dataflow {
 	if slices.Contains(os.Args, rescaleproto.Flag) {
 		meetRescaleTraps(dir)
 	}
+	if variant == "sites" {
+		return buildAcrossSites(dir)
+	}
 	df := dataflow.New("sums")
 	df.CheckpointInterval, df.KeyGroups, df.Workers = 100*time.Millisecond, 4, 2
 	events := dataflow.From(df, "events", rig.WatchedSource[event]{Source: paced{dir}}, dataflow.OutOfOrderness(0))

@@ -7,6 +7,7 @@ package federation
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strconv"
 	"testing"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/compat-tests/internal/ledger"
+	"github.com/gust-stream/gust/compat-tests/internal/netns"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/internal/testbed"
 )
@@ -34,6 +36,7 @@ func start(t *testing.T, conf string, names ...string) []*gustcluster.Site {
 	return startWith(t, map[string]string{"one": "localhost"}, conf, names...)
 }
 
+// startWith starts sites on loopback. If GUST_TEST_ROUND_TRIP has a duration, it puts them into namespaces that are so far apart.
 func startWith(t *testing.T, supervisors map[string]string, conf string, names ...string) (all []*gustcluster.Site) {
 	t.Helper()
 	dir := t.TempDir()
@@ -42,6 +45,12 @@ func startWith(t *testing.T, supervisors map[string]string, conf string, names .
 	must(t, err, err2)
 	for _, name := range names {
 		must(t, sites.NewIdentity(dir, name))
+	}
+	var apart *netns.Sites
+	if text := os.Getenv("GUST_TEST_ROUND_TRIP"); text != "" {
+		trip, err := time.ParseDuration(text)
+		must(t, err)
+		apart = netns.NewSites(t, trip, names...)
 	}
 	for i, name := range names {
 		certificate, key := sites.Files(dir, name)
@@ -54,7 +63,12 @@ func startWith(t *testing.T, supervisors map[string]string, conf string, names .
 				lines = append(lines, fmt.Sprintf(`  - {name: %s, address: "localhost:%d", certificate: %q, may: [run]}`, peer, ports[j], certificate))
 			}
 		}
-		s := gustcluster.Prepare(t, gustcluster.Options{Dir: filepath.Join(dir, name), Supervisors: supervisors, Slots: 1, More: lines})
+		options := gustcluster.Options{Dir: filepath.Join(dir, name), Supervisors: supervisors, Slots: 1, More: lines}
+		if apart != nil {
+			options.More = []string{conf, "gust.gateway.buffer.mb: 1"}
+			apart.Place(name, &options)
+		}
+		s := gustcluster.Prepare(t, options)
 		t.Cleanup(func() {
 			if must(t, s.Stop()); t.Failed() {
 				t.Log(name, testbed.Tail(filepath.Join(s.Dir, gustcluster.Gateway+".out")))

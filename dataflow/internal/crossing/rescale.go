@@ -12,11 +12,13 @@ import (
 
 // RequireDrained wraps the rescaler of a stage. If that is an outbox with several tasks, the result refuses a state that has entries,
 // because a key's later records would take another task and could overtake them.
-func RequireDrained(s *graph.Stage, r graph.Rescaler) graph.Rescaler {
-	if !s.IsOutbox() || s.Tasks == 1 {
-		return r
+func RequireDrained(part *graph.Graph, stage string, r graph.Rescaler) graph.Rescaler {
+	for i := range part.Stages {
+		if s := &part.Stages[i]; s.Name == stage && s.IsOutbox() && s.Tasks > 1 {
+			return drained{r, s.Border}
+		}
 	}
-	return drained{r, s.Border}
+	return r
 }
 
 type drained struct {

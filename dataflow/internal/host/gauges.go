@@ -44,6 +44,7 @@ type gauges struct {
 	rollbacks int64
 	// waiting is when the first checkpoint or recovery after that commit began. It is zero if none has.
 	waiting time.Time
+	lanes   map[taskID]laneSeen
 }
 
 type sample struct {
@@ -59,7 +60,7 @@ type counters struct {
 }
 
 func newGauges(l *layout, now time.Time) *gauges {
-	return &gauges{layout: l, latest: sample{at: now}, earlier: sample{at: now}}
+	return &gauges{layout: l, latest: sample{at: now}, earlier: sample{at: now}, lanes: map[taskID]laneSeen{}}
 }
 
 func (g *gauges) render(stats engine.Stats, now time.Time) *monitor.DataflowGauges {
@@ -90,7 +91,9 @@ func (g *gauges) render(stats engine.Stats, now time.Time) *monitor.DataflowGaug
 				part.Unreachable++
 			}
 		}
-		out.Stages[t.Stage].Add(part)
+		if out.Stages[t.Stage].Add(part); t.Border != nil {
+			out.Stages[t.Stage].Crossing.Add(g.lane(t, now))
+		}
 	}
 	for id, c := range tasks {
 		out.Stages[id.stage].Add(&monitor.Stage{Records: c.records})
@@ -107,6 +110,7 @@ func (g *gauges) stages() []monitor.StageGauge {
 	for i := range out {
 		s := &all[i]
 		out[i].Stage = monitor.Stage{ID: g.layout.component(i), Kind: kinds[s.Kind], Guarantee: s.Guarantee, Timed: s.Timed, Tasks: s.Tasks}
+		describeBorder(s, &out[i])
 		for _, name := range s.Operators[:min(len(s.Operators), monitor.MaxOperators)] {
 			out[i].Operators = append(out[i].Operators, fmt.Sprintf("%.*s", monitor.LongestOperator, name))
 		}
@@ -170,6 +174,7 @@ func chooseSplits(byStage [][]monitor.Split) (chosen []monitor.Split) {
 func (g *gauges) replica(stats *engine.Stats, now time.Time) monitor.Replica {
 	r := monitor.Replica{
 		Phase: monitor.Phase(stats.Phase), Reason: reasonOf(stats.Reason), Rollbacks: stats.Rollbacks, TimeoutMillis: g.layout.graph.Timeout.Milliseconds(),
+		Site: g.layout.graph.Site,
 	}
 	// A recovery that began and ended between two reports counts too, unless a commit has followed it.
 	if g.waiting.IsZero() && stats.Rollbacks > g.rollbacks {

@@ -51,15 +51,19 @@ var _ component.Runtime = (*Job)(nil)
 // CheckForCluster returns the reason why the job must not be submitted, or nil.
 func (j *Job) CheckForCluster() error { return cmp.Or(j.Err, j.LocalOnly) }
 
-// Topology returns the job's topology, with workers for each replica.
+// Topology returns the job's topology, with workers for each replica or site.
 func (j *Job) Topology(name string, workers int) *component.Topology {
 	t := component.NewRuntimeTopology(name, j)
 	if j.Err != nil {
 		return t
 	}
 	tasks := 0
-	for _, s := range j.Graph.Stages {
-		tasks += s.Tasks
+	for _, part := range j.Graph.Running() {
+		own := 0
+		for _, s := range part.Stages {
+			own += s.Tasks
+		}
+		tasks = max(tasks, own)
 	}
 	t.Workers(workers * j.Graph.Replicas).Ackers(0).MessageTimeout(killWaitSecs)
 	t.Set(config.GustTopologyWorkerEngine, topology.DataflowEngine)
@@ -71,7 +75,8 @@ func (j *Job) Topology(name string, workers int) *component.Topology {
 	}
 	// These keys override what a cluster may have set for all its topologies.
 	t.Set(config.TopologyEventloggerExecutors, 0).Set(config.TopologyMetricsConsumerRegister, []any{})
-	t.Set(config.GustTopologySites, map[string]any{}).Set(config.GustTopologySplitHeadroom, 1).Set(config.GustStateOnChange, "refuse")
+	t.Set(config.GustTopologySplitHeadroom, 1).Set(config.GustStateOnChange, "refuse")
+	placeParts(t, j.Graph)
 	return t
 }
 
@@ -101,20 +106,9 @@ func (j *Job) Storm(conf map[string]any) (*storm.StormTopology, error) {
 		SharedMemory:            map[string]*storm.SharedMemory{sharedRegion: {Name: sharedRegion, OnHeap: new(j.sharedMB())}},
 		ComponentToSharedMemory: map[string][]string{},
 	}
-	// Only a Java worker runs this command, which then says that it cannot.
-	object := &storm.ComponentObject{Shell: &storm.ShellComponent{ExecutionCommand: "sh", Script: component.Binary + ".sh"}}
-	for replica := range j.Graph.Replicas {
-		for i, s := range j.Graph.Stages {
-			id := topology.StageComponent(s.Name, replica)
-			common, err := j.common(i, replica)
-			if err != nil {
-				return nil, err
-			}
-			if t.ComponentToSharedMemory[id] = []string{sharedRegion}; s.Kind == graph.Source {
-				t.Spouts[id] = &storm.SpoutSpec{SpoutObject: object, Common: common}
-			} else {
-				t.Bolts[id] = &storm.Bolt{BoltObject: object, Common: common}
-			}
+	for _, part := range j.Graph.Running() {
+		if err := declare(t, part); err != nil {
+			return nil, err
 		}
 	}
 	if err := topology.CheckDataflow(parsed, t); err != nil {
@@ -126,9 +120,30 @@ func (j *Job) Storm(conf map[string]any) (*storm.StormTopology, error) {
 	return t, nil
 }
 
+// declare adds the components of a dataflow, or of one site's part.
+func declare(t *storm.StormTopology, g *graph.Graph) error {
+	// Only a Java worker runs this command, which then says that it cannot.
+	object := &storm.ComponentObject{Shell: &storm.ShellComponent{ExecutionCommand: "sh", Script: component.Binary + ".sh"}}
+	for replica := range g.Replicas {
+		for i, s := range g.Stages {
+			id := topology.StageComponent(s.Name, replica)
+			common, err := common(g, i, replica)
+			if err != nil {
+				return err
+			}
+			if t.ComponentToSharedMemory[id] = []string{sharedRegion}; isSpout(&s) {
+				t.Spouts[id] = &storm.SpoutSpec{SpoutObject: object, Common: common}
+			} else {
+				t.Bolts[id] = &storm.Bolt{BoltObject: object, Common: common}
+			}
+		}
+	}
+	return nil
+}
+
 // common describes the component of one replica of a stage.
-func (j *Job) common(stage, replica int) (*storm.ComponentCommon, error) {
-	s := &j.Graph.Stages[stage]
+func common(g *graph.Graph, stage, replica int) (*storm.ComponentCommon, error) {
+	s := &g.Stages[stage]
 	own := map[string]any{
 		config.TopologyTasks: s.Tasks, topology.StageKey: s.Name, topology.ReplicaKey: replica, topology.StateLabelKey: labelOf(s),
 		topology.OperatorsKey: s.Operators, topology.GuaranteeKey: s.Guarantee,
@@ -140,16 +155,17 @@ func (j *Job) common(stage, replica int) (*storm.ComponentCommon, error) {
 		}
 		own[topology.StateTypesKey] = strings.Join(types, "\n")
 	}
+	c := &storm.ComponentCommon{
+		Inputs: map[*storm.GlobalStreamId]*storm.Grouping{}, Streams: map[string]*storm.StreamInfo{}, ParallelismHint: new(int32(s.Tasks)),
+	}
+	describeSite(g, s, own, c)
 	conf, err := json.Marshal(own)
 	if err != nil {
 		return nil, fmt.Errorf("conf of operator %q: %w", s.Name, err)
 	}
-	c := &storm.ComponentCommon{
-		Inputs: map[*storm.GlobalStreamId]*storm.Grouping{}, Streams: map[string]*storm.StreamInfo{},
-		ParallelismHint: new(int32(s.Tasks)), JSONConf: new(string(conf)),
-	}
+	c.JSONConf = new(string(conf))
 	seen := map[int]bool{}
-	for _, e := range j.Graph.Edges {
+	for _, e := range g.Edges {
 		if e.From == stage {
 			c.Streams[stream] = &storm.StreamInfo{OutputFields: []string{"key", "value"}}
 		}
@@ -161,7 +177,7 @@ func (j *Job) common(stage, replica int) (*storm.ComponentCommon, error) {
 		if e.Routing == graph.Forward {
 			grouping = &storm.Grouping{LocalOrShuffle: storm.NewNullStruct()}
 		}
-		c.Inputs[&storm.GlobalStreamId{ComponentId: topology.StageComponent(j.Graph.Stages[e.From].Name, replica), StreamId: stream}] = grouping
+		c.Inputs[&storm.GlobalStreamId{ComponentId: topology.StageComponent(g.Stages[e.From].Name, replica), StreamId: stream}] = grouping
 	}
 	return c, nil
 }

@@ -23,11 +23,15 @@ type layout struct {
 	first   []int32 // the id of each stage's first task
 }
 
-// newLayout returns the layout of the replica to which a worker's executors belong. It checks that the graph is the one that was submitted.
-func newLayout(g *graph.Graph, s *worker.Setup) (*layout, error) {
+// newLayout returns the layout of the replica or the site to which a worker's executors belong. It checks that the graph is the one that was submitted.
+func newLayout(whole *graph.Graph, s *worker.Setup) (*layout, error) {
 	const advice = "the program must build the same dataflow in every process, but a worker has other arguments and another environment"
+	g, want := partWith(whole, s.Tasks[s.Executors[0][0]-1]), 0
+	for _, part := range whole.Running() {
+		want += len(part.Stages) * part.Replicas
+	}
 	submitted, l := topology.StagesOf(s.Topology), &layout{graph: g}
-	if want := len(g.Stages) * g.Replicas; len(submitted) != want {
+	if len(submitted) != want {
 		return nil, fmt.Errorf("the dataflow was submitted with %d stages and has %d in this worker; %s", len(submitted), want, advice)
 	}
 	for _, stage := range submitted {

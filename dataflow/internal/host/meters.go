@@ -68,12 +68,14 @@ func (m *meters) render(executors []worker.Executor, tasks []engine.TaskStats, n
 
 func (m *meters) newMeter(stage int, now time.Time) *meter {
 	g := m.layout.graph
-	one := &meter{executor: metrics.New(metrics.Config{Bolt: g.Stages[stage].Kind != graph.Source, Rate: 1, Buckets: m.buckets, Start: now})}
+	one := &meter{executor: metrics.New(metrics.Config{Bolt: !isSpout(&g.Stages[stage]), Rate: 1, Buckets: m.buckets, Start: now})}
 	task := one.executor.Task()
 	if i := slices.IndexFunc(g.Edges, func(e graph.Edge) bool { return e.To == stage }); i >= 0 {
 		one.in = task.Input(m.layout.component(g.Edges[i].From), stream)
+	} else if s := &g.Stages[stage]; s.IsInbox() {
+		one.in = task.Input(s.Border.Outbox, stream)
 	}
-	if g.Stages[stage].Kind != graph.Sink {
+	if s := &g.Stages[stage]; s.Kind != graph.Sink || s.IsOutbox() {
 		one.out = task.Output(stream)
 	}
 	return one

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/dataflow/internal/crossing"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/internal/format/rescaleproto"
@@ -33,10 +34,12 @@ func (j *Job) RescaleStage(in io.Reader, out io.Writer) error {
 	if json.Unmarshal(f.Body, &q) != nil || q.Version != rescaleproto.Version || q.From < 1 {
 		return fmt.Errorf("this program does not understand the request %.200q; build it with the release of gust that you run", f.Body)
 	}
-	r, err := engine.NewRescaler(j.Graph, q.Stage, q.From, q.To, q.Renamed)
+	part := partWith(j.Graph, q.Stage)
+	r, err := engine.NewRescaler(part, q.Stage, q.From, q.To, q.Renamed)
 	if err != nil {
 		return err
 	}
+	r = crossing.RequireDrained(part, q.Stage, r)
 	for f, err = rescaleproto.Read(in, q.From); err == nil && f.Kind == rescaleproto.Survey; f, err = rescaleproto.Read(in, q.From) {
 		if err := stateapi.Operations(f.Body, func(_ byte, key, value []byte) error { return r.Survey(f.Task, key, value) }); err != nil {
 			return err

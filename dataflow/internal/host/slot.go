@@ -20,6 +20,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/dataflow/internal/ambient"
+	"github.com/gust-stream/gust/dataflow/internal/crossing"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/mesh"
 	"github.com/gust-stream/gust/internal/security/workerauth"
@@ -39,6 +40,7 @@ type slot struct {
 	self   engine.Worker
 	engine *engine.Engine
 	mesh   *mesh.Mesh
+	edges  *mesh.Edges
 	log    *zap.Logger
 
 	mu        sync.Mutex // guards the fields below
@@ -78,12 +80,13 @@ func (j *Job) newSlot(setup worker.Setup) (*slot, error) {
 		setup: setup, layout: l, self: slotName(setup.Node, setup.Port), log: setup.Log.Named("dataflow"),
 		executors: setup.Executors, meters: newMeters(l, setup.Conf), gauges: newGauges(l, time.Now()), open: map[worker.Executor]bool{},
 	}
-	s.mesh = mesh.New(mesh.Config{Job: fmt.Sprintf("%s/%d", setup.TopologyID, l.replica), Self: s.self, Guard: guard, Log: s.log})
+	s.edges = mesh.NewEdges(setup.TopologyID, guard)
+	s.mesh = mesh.New(mesh.Config{Job: fmt.Sprintf("%s/%d", setup.TopologyID, l.replica), Self: s.self, Guard: guard, Edges: s.edges, Log: s.log})
 	name := setup.Conf.String(config.TopologyName, j.Graph.Name)
 	here := ambient.Worker{Topology: setup.TopologyID, Conf: setup.Conf, Resources: setup.Resources, Pids: setup.Pids, KillWait: setup.KillGrace}
 	here.Home, here.Load = setup.Conf.String(topology.IdentityKey, ""), setup.Conf.String(topology.LoadKey, "")
 	here.Origin = cmp.Or(here.Home, clusterOrigin(setup.TopologyID, setup.Conf))
-	g := ambient.Surround(l.tapped(j.Graph, setup.Taps), here, s.report)
+	g := ambient.Surround(crossing.Connect(l.tapped(l.graph, setup.Taps), s.edges), here, s.report)
 	for _, operator := range setup.Conf.Strings(topology.RemovedKey) { // An update or a rollback may have added some.
 		if !slices.Contains(g.Removed, operator) {
 			g.Removed = append(slices.Clip(g.Removed), operator)
@@ -93,7 +96,7 @@ func (j *Job) newSlot(setup worker.Setup) (*slot, error) {
 		Graph: g, Name: name, Replica: l.replica, Self: s.self, Incarnation: rand.Uint64(),
 		Network: s.mesh, Retry: true, Report: s.report, Log: s.log,
 		Stores: trackedStores{slot: s, Stores: &stores{
-			graph: j.Graph, socket: socket, name: name, owner: setup.Conf.String(config.TopologySubmitterUser, ""), replica: l.replica, log: s.log,
+			graph: l.graph, socket: socket, name: name, owner: setup.Conf.String(config.TopologySubmitterUser, ""), replica: l.replica, log: s.log,
 		}},
 	})
 	s.engine.SetActive(false)
@@ -111,6 +114,7 @@ func (s *slot) Run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("listen for other workers: %w", err)
 	}
+	defer s.edges.Wait()
 	var linking sync.WaitGroup
 	defer linking.Wait()
 	linked, unlink := context.WithCancel(context.WithoutCancel(ctx))
@@ -169,6 +173,7 @@ func (s *slot) Follow(executors []worker.Executor, peers map[int32]worker.Peer) 
 
 // place passes an assignment on. One that leaves tasks without a worker changes nothing, since the job cannot run under it.
 func (s *slot) place(executors []worker.Executor, peers map[int32]worker.Peer) error {
+	s.edges.SetGateways(s.layout.gateways(s.setup.Tasks, peers))
 	placement, addrs, complete := s.layout.place(s.self, executors, peers)
 	if !complete {
 		s.log.Warn("some tasks of the dataflow have no worker; waiting for a complete assignment")

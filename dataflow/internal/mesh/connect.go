@@ -5,6 +5,7 @@ package mesh
 // This file dials and accepts the connections.
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/dataflow/internal/engine"
+	"github.com/gust-stream/gust/internal/format/edgeproto"
 	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/internal/sys/backoff"
 	"github.com/gust-stream/gust/internal/telemetry/failurelog"
@@ -100,7 +102,14 @@ func (m *Mesh) greet(ctx context.Context, raw net.Conn, known func()) {
 		m.refusals.Do(func() { m.cfg.Log.Warn("refused a connection", zap.Stringer("peer", raw.RemoteAddr()), zap.Error(err)) })
 		return
 	}
-	greeting, err := readTexts(conn, 3)
+	var beginning [len(magic)]byte
+	n, _ := io.ReadFull(conn, beginning[:]) // the next read fails too
+	request := io.MultiReader(bytes.NewReader(beginning[:n]), conn)
+	if m.cfg.Edges != nil && string(beginning[:]) == edgeproto.Magic {
+		m.cfg.Edges.greet(request, conn, known)
+		return
+	}
+	greeting, err := readTexts(request, 3)
 	if err == nil {
 		err = m.admit(greeting[0], engine.Worker(greeting[1]), engine.Worker(greeting[2]))
 	}

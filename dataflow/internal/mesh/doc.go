@@ -13,4 +13,6 @@
 //
 // Numbers are little-endian. The greeting keeps out the workers of other topologies. It is not authentication: Config.Guard
 // provides that, and TLS, before the greeting.
+//
+// [Edges] carries the same frames between the workers of two sites. Those connections begin as package edgeproto describes.
 package mesh

@@ -54,6 +54,8 @@ type Config struct {
 	Timeout time.Duration
 	// Guard authenticates or encrypts the connections before their greeting.
 	Guard workerauth.Guard
+	// Edges, if not nil, is given the connections that the gateway makes for other sites.
+	Edges *Edges
 	Log   *zap.Logger
 }
 

@@ -275,7 +275,7 @@ func TestRule10ARescaleNeedsADrainedOutbox(t *testing.T) {
 			t.Fatal(err)
 		}
 		return store.Each(func(key, value []byte) error {
-			return crossing.RequireDrained(&part.Stages[1], r).Survey(0, key, value)
+			return crossing.RequireDrained(part, outbox, r).Survey(0, key, value)
 		})
 	}
 	if err := survey("eu"); err == nil || !strings.Contains(err.Error(), "site us has not acknowledged") {

@@ -29,7 +29,9 @@ func flowLines(f *monitor.Flow) []string {
 	for i := range f.Dataflow.Replicas {
 		r := &f.Dataflow.Replicas[i]
 		line := "dataflow: " + string(r.Phase)
-		if len(f.Dataflow.Replicas) > 1 {
+		if r.Site != "" {
+			line = fmt.Sprintf("site %s: %s", r.Site, r.Phase)
+		} else if len(f.Dataflow.Replicas) > 1 {
 			line = fmt.Sprintf("replica %d: %s", r.Number, r.Phase)
 		}
 		if c, found := r.LastCommitted(); found {
@@ -78,7 +80,12 @@ func stageTable(all []monitor.Stage) []string {
 		if s.Bottleneck {
 			notes = append(notes, "bottleneck")
 		}
-		if s.HeldBy != nil {
+		if s.Site != "" {
+			notes = append(notes, "in "+s.Site)
+		}
+		if len(s.HeldBySites) > 0 {
+			notes = append(notes, "held by "+strings.Join(s.HeldBySites, ", "))
+		} else if s.HeldBy != nil {
 			notes = append(notes, fmt.Sprintf("held by %s of %s", s.HeldBy.ID, s.HeldBy.Source))
 		}
 		if s.Records.Future > 0 {
@@ -144,7 +151,9 @@ func checkpointTable(replicas []monitor.Replica) []string {
 		r := &replicas[i]
 		for _, c := range r.Checkpoints[max(len(r.Checkpoints)-shownCheckpoints, 0):] {
 			name, took, note := strconv.FormatInt(c.Number, 10), "-", "committed"
-			if len(replicas) > 1 {
+			if r.Site != "" {
+				name += " in " + r.Site
+			} else if len(replicas) > 1 {
 				name += fmt.Sprintf(" of replica %d", r.Number)
 			}
 			if c.Millis > 0 {

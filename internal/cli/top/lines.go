@@ -176,7 +176,8 @@ func sparkLines(h *monitor.History, width int) (lines []string) {
 func PrintTopology(out io.Writer, f *monitor.Flow) error {
 	if d := f.Dataflow; d != nil {
 		return termtext.PrintLines(out, termtext.Paragraphs(
-			flowLines(f), problemLines(f.Problems), stageTable(d.Stages), splitTable(firstSplits(d.Splits)), omittedSplits(d, len(firstSplits(d.Splits))),
+			flowLines(f), problemLines(f.Problems), stageTable(d.Stages), CrossingTable(d.Crossings),
+			splitTable(firstSplits(d.Splits)), omittedSplits(d, len(firstSplits(d.Splits))),
 			checkpointTable(d.Replicas), slotTable(f.Slots), faultLines(f.Components),
 		))
 	}

@@ -32,7 +32,7 @@ func (co *Coordinator) slide(ctx context.Context, r span.Slide) (none span.Slid,
 		return none, apierr.UnknownName(r.Topology)
 	}
 	if t.IsDataflow() {
-		return none, apierr.Invalid("Topology %s is a dataflow, which cannot slide to another site, because its workers connect directly to each other", t.Name())
+		return none, apierr.Invalid("Topology %s is a dataflow, which cannot slide to another site, because its program names the site of each operator", t.Name())
 	}
 	if t.MultiSite == nil {
 		return none, apierr.Invalid(`Topology %s does not span sites; submit it with gust.topology.sites, if only with {"*": %q}`, t.Name(), co.cfg.Site.Name)

@@ -29,7 +29,9 @@ type explainedStage struct {
 	Name string `json:"name"`
 	// Replica counts from 1.
 	Replica int `json:"replica"`
-	// Role is "source", "keyed" or "sink".
+	// Site is set if the dataflow names sites.
+	Site string `json:"site,omitempty"`
+	// Role is "source", "keyed", "sink", "outbox" or "inbox".
 	Role      string   `json:"role"`
 	Tasks     int32    `json:"tasks"`
 	Operators []string `json:"operators"`
@@ -43,6 +45,7 @@ type explainedStage struct {
 // explainStages returns the stages of a dataflow by component, and the components of its first replica with each after its inputs.
 func explainStages(t *storm.StormTopology) (stages map[string]*explainedStage, order []string) {
 	stages = map[string]*explainedStage{}
+	inboxes := slices.Collect(maps.Values(topology.StageSetting(t, topology.InboxKey)))
 	for _, s := range topology.StagesOf(t) {
 		stage := &explainedStage{Name: s.Name, Replica: s.Replica + 1, Role: "source", Tasks: s.Tasks, Inputs: []string{}, Guarantee: exactlyOnce}
 		var common *storm.ComponentCommon
@@ -58,6 +61,11 @@ func explainStages(t *storm.StormTopology) (stages map[string]*explainedStage, o
 		own := conf.String(topology.GuaranteeKey, "")
 		if own != "" && stage.Role == "keyed" {
 			stage.Role = "sink"
+		}
+		if stage.Site = conf.String(topology.SiteKey, ""); conf.Has(topology.InboxKey) {
+			stage.Role = "outbox"
+		} else if slices.Contains(inboxes, s.Component) {
+			stage.Role = "inbox"
 		}
 		if own == atLeastOnce {
 			stage.Because = []string{s.Name}
@@ -106,7 +114,11 @@ func printStages(out io.Writer, stages map[string]*explainedStage, order []strin
 			guarantee += ", because of " + strings.Join(s.Because, " and ")
 		}
 		repeats = repeats || len(s.Because) > 0
-		return []string{s.Name, s.Role, strconv.Itoa(int(s.Tasks)), cmp.Or(strings.Join(s.Inputs, ", "), "-"), guarantee, strings.Join(s.Operators, ", ")}
+		role := s.Role
+		if s.Site != "" {
+			role += " in " + s.Site
+		}
+		return []string{s.Name, role, strconv.Itoa(int(s.Tasks)), cmp.Or(strings.Join(s.Inputs, ", "), "-"), guarantee, strings.Join(s.Operators, ", ")}
 	})
 	notes := []string{termtext.Linef("Each component runs on Go workers, because it is %s.", reason)}
 	if len(stages) > len(order) {

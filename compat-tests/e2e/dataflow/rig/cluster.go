@@ -40,6 +40,8 @@ type Options struct {
 	Power bool
 	// More are further lines of every storm.yaml.
 	More []string
+	// Adjust, if not nil, may change the launcher's options.
+	Adjust func(*gustcluster.Options)
 }
 
 // Cluster is a running site. Its methods fail the test on any error.
@@ -74,6 +76,9 @@ func Start(t *testing.T, o Options) *Cluster {
 		for _, name := range append([]string{gustcluster.ZooKeeper, gustcluster.Nimbus}, o.Supervisors...) {
 			options.Local[name] = filepath.Join(c.disk.Dir, name)
 		}
+	}
+	if o.Adjust != nil {
+		o.Adjust(&options)
 	}
 	c.Site = gustcluster.Prepare(t, options)
 	t.Cleanup(func() {

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has the variant of the dataflow that runs in three sites.
+
+package dataflow
+
+import (
+	"time"
+
+	"github.com/gust-stream/gust/dataflow"
+)
+
+var threeSites = []string{"eu", "us", "asia"}
+
+// buildAcrossSites returns a job with the same output as the one in a single site. Each site reads the events of one remainder of their
+// values. The short windows of odd keys receive records in us, and all other windows receive partial results in asia.
+func buildAcrossSites(dir string) *dataflow.Dataflow {
+	df := dataflow.New("sums")
+	df.CheckpointInterval, df.KeyGroups, df.Workers, df.OutboxTasks = 250*time.Millisecond, 2, 2, 2
+	var shares []dataflow.Stream[event]
+	for i, site := range threeSites {
+		all := dataflow.From(df, "events-"+site, paced{dir}, dataflow.OutOfOrderness(0), dataflow.InSite(site))
+		shares = append(shares, dataflow.Filter(all, func(e event) bool { return e.Value%3 == int64(i) }))
+	}
+	events := dataflow.Union(shares[0], shares[1:]...)
+	odd, even := dataflow.Branch(events, func(e event) bool { return e.Key%2 == 1 })
+	key, sum := func(e event) int { return e.Key }, dataflow.Sum(func(e event) int64 { return e.Value })
+	uncombined := dataflow.Ordered(func(sum int64, e event) int64 { return sum + e.Value }, func(sum int64) int64 { return sum })
+	results := dataflow.Union(
+		dataflow.Aggregate(dataflow.KeyBy(odd, key), "odd", dataflow.Tumbling(shortWindow), uncombined).InSite("us"),
+		dataflow.Aggregate(dataflow.KeyBy(even, key), "even", dataflow.Tumbling(shortWindow), sum),
+		dataflow.Aggregate(dataflow.KeyBy(events, key), "long", dataflow.Tumbling(longWindow), sum))
+	lines := dataflow.Map(results, func(r dataflow.Result[int, int64]) string {
+		return line(r.End.Sub(r.Start), r.Start.UnixMilli(), r.Key, r.Value)
+	})
+	dataflow.To(lines, "files", files{dir: dir}, dataflow.InSite("asia"))
+	return df
+}
