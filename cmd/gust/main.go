@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/daemoncmd"
 	"github.com/gust-stream/gust/cmd/gust/internal/setupcmd"
 	"github.com/gust-stream/gust/cmd/gust/internal/sitecmd"
+	"github.com/gust-stream/gust/cmd/gust/internal/sitesdemo"
 	"github.com/gust-stream/gust/cmd/gust/internal/statecmd"
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcmd"
 	"github.com/gust-stream/gust/cmd/gust/internal/topologycmd"
@@ -30,7 +31,9 @@ func main() {
 	if os.Getpid() == 1 {
 		os.Exit(daemoncmd.RunAsInit(os.Args))
 	}
-	os.Exit(execute(os.Args))
+	if !sitesdemo.Serve() {
+		os.Exit(execute(os.Args))
+	}
 }
 
 // execute runs a command line and returns the exit status: 0 done, 1 it went wrong, 2 wrong usage; "storm jar" returns

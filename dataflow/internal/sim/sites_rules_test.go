@@ -131,7 +131,7 @@ func TestRule5AFullOutboxPausesOnlyItsSources(t *testing.T) {
 	a, b, local, outA, outB, outLocal := new(feed).add(n, 0), new(feed).add(n, 0), new(feed), ledger{}, ledger{}, ledger{}
 	df := forward(forward(forward(newDataflow(), "a", a, "eu", "us", outA), "b", b, "us", "eu", outB), "c", local, "eu", "eu", outLocal)
 	df.OutboxBytes = 4000
-	s := newSites(t, df, "eu", "us")
+	s := newSites(t, df)
 	s.Tuning.Window = 1
 	s.start(df, "eu", "us")
 	heal := s.Partition("eu", "us")

@@ -225,7 +225,8 @@ export interface Split extends SplitName, Progress {
 
 export interface Stage extends Progress, Numbers<"tasks" | "reporting" | "in_rate" | "out_rate" | "busy" | "load" | "blocked" | "cached_bytes"> {
   id: string;
-  kind: "source" | "keyed" | "sink";
+  kind: "source" | "keyed" | "sink" | "outbox" | "inbox";
+  site?: string;
   operators?: string[];
   guarantee?: string;
   timed: boolean;
@@ -233,6 +234,7 @@ export interface Stage extends Progress, Numbers<"tasks" | "reporting" | "in_rat
   bottleneck: boolean;
   ended: boolean;
   held_by?: SplitName;
+  held_by_sites?: string[];
   splits?: number;
   backlog?: number;
 }
@@ -243,14 +245,27 @@ export interface Checkpoint extends Numbers<"number" | "started" | "duration_ms"
 
 export interface Replica extends Numbers<"number" | "rollbacks" | "checkpoint_wait_ms"> {
   phase: string;
+  site?: string;
   reason?: string;
   checkpoints: Checkpoint[];
+}
+
+export interface Crossing extends Progress, Numbers<"bytes" | "byte_rate">, Partial<Numbers<"backlog_bytes" | "backlog_records">> {
+  from: string;
+  to: string;
+  operator: string;
+  combined: boolean;
+  state: string;
+  reason?: string;
+  full: boolean;
+  holding: boolean;
 }
 
 export interface DataflowStats {
   replicas: Replica[];
   stages: Stage[];
   splits: Split[];
+  crossings?: Crossing[];
 }
 
 export interface History {

@@ -317,7 +317,24 @@ test("a dataflow shows its stages, splits and checkpoints, and why it has halted
   await see(hostile, card("Splits"));
   await audit("stage");
 
+  // There is only one site here; compat-tests/e2e/dataflow shows that several give this form.
+  const spread = await cluster.get(`topology/${id}/flow`);
+  const edge = { to: "asia", operator: "count", combined: true, bytes: 2048, byte_rate: 0, full: false };
+  spread.dataflow.replicas = ["asia", "eu"].map((site) => ({ ...spread.dataflow.replicas[0], site }));
+  spread.dataflow.stages = spread.dataflow.stages.map((s) => ({ ...s, site: "asia", ...(s.id === "count" && { held_by_sites: ["eu"] }) }));
+  spread.dataflow.crossings = [
+    { ...edge, from: "eu", state: "unreachable", reason: hostile, backlog_bytes: 700, backlog_records: 4321, holding: true },
+    { ...edge, from: "us", state: "connected", holding: false },
+  ];
+  await page.route("**/flow", (route) => route.fulfill({ json: spread }));
   await page.goBack();
+  await see(hostile, row("Edges between sites", /^eu asia count partial results unreachable .* 4,321 .* held back by eu/));
+  await see("site eu", row("Stages", /^count asia /));
+  await see("running", tile("Site eu"));
+  await audit("stages-sites");
+  await page.unroute("**/flow");
+
+  await page.reload();
   halt();
   await see("the dataflow has halted", card("Problems"));
   await see(hostile, card("Problems"));

@@ -52,7 +52,7 @@ and its workers. After a kill -9 the workers keep running, and the next start ad
 			if err != nil {
 				return err
 			}
-			if most := len(devSiteNames()); sites < 0 || sites > most {
+			if most := MaxDevSites(); sites < 0 || sites > most {
 				return command.Usagef("--sites takes a number up to %d", most)
 			}
 			held, err := lockDir(dir)

@@ -12,7 +12,7 @@ import (
 	"io/fs"
 	"maps"
 	"path/filepath"
-	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
@@ -25,40 +25,71 @@ const siteStride = 1000
 
 func devSiteNames() []string { return []string{"eu", "us", "asia", "africa", "latam", "oceania"} }
 
-// runDevSites runs n sites, each in a directory of its name below dir. The first has the ports of the conf, so commands find it as any gust dev.
+// MaxDevSites returns the number of sites that one process can run.
+func MaxDevSites() int { return len(devSiteNames()) }
+
+// runDevSites runs n sites, and announces them together, so that whoever waits for "gust ready" finds them all.
 func runDevSites(ctx context.Context, out io.Writer, first DevSite, n int) error {
+	all, err := DevSites(first, n)
+	if err != nil {
+		return err
+	}
+	return RunDevSites(ctx, all, func(context.Context) (err error) {
+		for _, site := range all {
+			err = errors.Join(err, announce(out, site))
+		}
+		return err
+	})
+}
+
+// DevSites lays out n sites, each in a directory of its name beside the conf of first. The first has the ports of the conf, so commands find it
+// as any gust dev.
+func DevSites(first DevSite, n int) ([]DevSite, error) {
 	names, dir := devSiteNames()[:n], filepath.Dir(first.ConfDir)
 	all := make([]DevSite, n)
 	for i, name := range names {
 		if err := sites.NewIdentity(filepath.Join(dir, name), name); err != nil && !errors.Is(err, fs.ErrExist) {
-			return err
+			return nil, err
 		}
 		all[i] = first.asSite(dir, names, i)
-		if err := all[i].openAudit(); err != nil {
+	}
+	return all, nil
+}
+
+// RunDevSites runs the sites, and calls ready once all of them are.
+func RunDevSites(ctx context.Context, all []DevSite, ready func(context.Context) error) error {
+	for i := range all {
+		site := &all[i]
+		name := site.Conf.String(config.GustSiteName, "")
+		if err := site.openAudit(); err != nil {
 			return fmt.Errorf("site %s: %w", name, err)
 		}
-		all[i].openDRPC(ctx)
-		if err := errors.Join(validate(all[i].Conf, &config.Sources{}, config.AllDaemons), all[i].openLogviewer(ctx), all[i].openUI(ctx), all[i].openMonitor(ctx)); err != nil {
+		site.openDRPC(ctx)
+		if err := errors.Join(validate(site.Conf, &config.Sources{}, config.AllDaemons), site.openLogviewer(ctx), site.openUI(ctx), site.openMonitor(ctx)); err != nil {
 			return fmt.Errorf("site %s: %w", name, err)
 		}
 	}
 	group, ctx := errgroup.WithContext(ctx)
-	var mu sync.Mutex // guards n
+	var running atomic.Int64
 	for _, site := range all {
 		group.Go(func() error {
-			return RunDev(ctx, site, func(context.Context) (err error) {
-				mu.Lock()
-				defer mu.Unlock()
-				if n--; n == 0 { // who waits for "gust ready" finds them all
-					for _, site := range all {
-						err = errors.Join(err, announce(out, site))
-					}
+			return RunDev(ctx, site, func(ctx context.Context) error {
+				if running.Add(1) < int64(len(all)) {
+					return nil
 				}
-				return err
+				return ready(ctx)
 			})
 		})
 	}
 	return group.Wait()
+}
+
+// PageURL returns the address of a running site's web UI, or "" if it has none.
+func (s *DevSite) PageURL() string {
+	if s.ui == nil {
+		return ""
+	}
+	return s.ui.Listeners.URL()
 }
 
 // asSite is the i-th of the named sites.

@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -34,15 +33,7 @@ import (
 // demoName is the name under which the demo's topology is submitted.
 const demoName = "demo"
 
-// NewDemo returns the command "demo".
-func NewDemo() *cobra.Command {
-	var d daemoncmd.DaemonSettings
-	var jar, class, save string
-	var seconds int
-	cmd := &cobra.Command{
-		Use:   "demo [--jar JAR --main CLASS]",
-		Short: "Run a word count on a temporary cluster and watch it",
-		Long: `Starts a one-machine cluster in a temporary directory and submits a word count with Storm's Java
+const demoHelp = `Starts a one-machine cluster in a temporary directory and submits a word count with Storm's Java
 client. It then shows the words, tasks and workers until you press Ctrl-C or the time is up. Ports
 that are in use are replaced by free ones.
 
@@ -54,8 +45,21 @@ storm-home" does.
 
 With --jar and --main, the demo runs your topology instead. The main class receives the topology's
 name and a directory. To have counts shown, the tasks write files named COMPONENT/TASK.now into that
-directory, with a word, a tab and a count on each line.`,
-		Example: "  gust demo\n  gust demo --seconds 30\n  gust demo --save-jar words.jar",
+directory, with a word, a tab and a count on each line.
+
+With --sites, the demo starts that many clusters and runs one dataflow over all of them. It cuts the
+link between two sites and restores it, and shows that the counts stay exact. That needs no Java.`
+
+// NewDemo returns the command "demo".
+func NewDemo() *cobra.Command {
+	var d daemoncmd.DaemonSettings
+	var jar, class, save string
+	var seconds, sites int
+	cmd := &cobra.Command{
+		Use:     "demo [--jar JAR --main CLASS | --sites N]",
+		Short:   "Run a word count on a temporary cluster and watch it",
+		Long:    demoHelp,
+		Example: "  gust demo\n  gust demo --seconds 30\n  gust demo --sites 3\n  gust demo --save-jar words.jar",
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("save-jar") {
@@ -63,6 +67,9 @@ directory, with a word, a tab and a count on each line.`,
 			}
 			if (jar == "") != (class == "") {
 				return command.Usagef("--jar and --main go together; without both, gust demo runs its own word count")
+			}
+			if most := daemoncmd.MaxDevSites(); cmd.Flags().Changed("sites") && (sites < 2 || sites > most || jar != "") {
+				return command.Usagef("--sites takes a number from 2 to %d, and no --jar", most)
 			}
 			if seconds <= 0 {
 				return command.Usagef("--seconds must be above 0")
@@ -74,6 +81,11 @@ directory, with a word, a tab and a count on each line.`,
 			defer func() { _ = os.RemoveAll(dir) }() // a directory in the system's own place for temporary files
 			if err := isolateDemo(&d, dir); err != nil {
 				return err
+			}
+			if sites > 0 {
+				ctx, cancel := context.WithTimeout(cmd.Context(), time.Duration(seconds)*time.Second)
+				defer cancel()
+				return runSitesDemo(ctx, cmd.OutOrStdout(), &d, dir, sites)
 			}
 			if err := provideHome(cmd, &d, jar == ""); err != nil {
 				return err
@@ -97,6 +109,7 @@ directory, with a word, a tab and a count on each line.`,
 	flags.StringVar(&jar, "jar", "", "a topology JAR to run instead of the built-in word count")
 	flags.StringVar(&class, "main", "", "main class of the JAR")
 	flags.StringVar(&save, "save-jar", "", "only write the word count's JAR to this file")
+	flags.IntVar(&sites, "sites", 0, "number of sites over which to run a dataflow, in place of the word count")
 	flags.IntVar(&seconds, "seconds", 120, "seconds after which the demo ends by itself")
 	flags.Lookup("log-level").DefValue = "error"
 	d.Level = "error"
@@ -227,53 +240,4 @@ func (r demo) submit(ctx context.Context, d *daemoncmd.DaemonSettings, sources c
 		return fmt.Errorf("submit the demo's topology: %w", err)
 	}
 	return nil
-}
-
-// demoPorts keeps Storm's own ports as long as they are free and the user named none.
-func demoPorts(ctx context.Context, options []string) ([]string, error) {
-	var listen net.ListenConfig
-	given, err := config.ParseOverrides(options)
-	if err != nil {
-		return nil, command.UsageError{Err: err}
-	}
-	var listeners []net.Listener
-	defer func() {
-		for _, l := range listeners {
-			_ = l.Close() // it was only held so that no other key gets its port
-		}
-	}()
-	free := func(wanted int) (int, error) {
-		l, err := listen.Listen(ctx, "tcp", fmt.Sprintf(":%d", wanted))
-		if err != nil {
-			l, err = listen.Listen(ctx, "tcp", ":0")
-		}
-		if err != nil {
-			return 0, fmt.Errorf("find a free port: %w", err)
-		}
-		listeners = append(listeners, l)
-		addr, ok := l.Addr().(*net.TCPAddr)
-		if !ok {
-			return 0, errors.New("find a free port: not a TCP address")
-		}
-		return addr.Port, nil
-	}
-	for key, wanted := range map[string]int{config.NimbusThriftPort: 6627, config.SupervisorThriftPort: 6628, config.StormZookeeperPort: 2181} {
-		if given.Has(key) {
-			continue
-		}
-		port, err := free(wanted)
-		if err != nil {
-			return nil, err
-		}
-		options = append(options, fmt.Sprintf("%s=%d", key, port))
-	}
-	if given.Has(config.SupervisorSlotsPorts) {
-		return options, nil
-	}
-	first, err := free(6700)
-	if err != nil {
-		return nil, err
-	}
-	second, err := free(6701)
-	return append(options, fmt.Sprintf("%s=[%d,%d]", config.SupervisorSlotsPorts, first, second)), err
 }

@@ -8,6 +8,7 @@ import * as f from "../format";
 import { useTopologies } from "../names";
 import { LogLevels, TopologyActions } from "../parts/actions";
 import { Card, Choice, Facts, Head, Loaded, Pill, Status, Tiles } from "../parts/basics";
+import { Crossings } from "../parts/crossings";
 import { Charts, Dataflow } from "../parts/heavy";
 import { Lags } from "../parts/lags";
 import { Entries } from "../parts/entries";
@@ -110,6 +111,7 @@ function OverviewTab({ t, flow }: { t: TopologyPage; flow: Answer<Flow> }) {
       </Card>
       {dataflow ? (
         <>
+          {dataflow.crossings && <Crossings topology={t.id} rows={dataflow.crossings} />}
           <Stages topology={t.id} rows={dataflow.stages} />
           <Splits topology={t.id} of={dataflow} />
           <Charts topology={t.id} stages />

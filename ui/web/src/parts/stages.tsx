@@ -14,6 +14,7 @@ const phaseTones = new Map<string, f.Tone>([
   ["halted", "bad"],
 ]);
 const toneOf = (r: Replica) => phaseTones.get(r.phase) ?? "plain";
+const nameOf = (r: Replica) => (r.site ? `Site ${r.site}` : `Replica ${r.number}`);
 const sum = <T,>(all: T[], value: (one: T) => number | undefined) => all.reduce((total, one) => total + (value(one) ?? 0), 0);
 
 /** Phases says what each replica is waiting for. The reason for a halt is among the problems. */
@@ -23,8 +24,8 @@ export function Phases({ of: { replicas } }: { of: DataflowStats }) {
       {replicas
         .filter((r) => r.reason && r.phase !== "halted")
         .map((r) => (
-          <p key={r.number} class={`banner ${toneOf(r)}`}>
-            {replicas.length > 1 ? `Replica ${r.number}` : "The dataflow"} is {r.phase}: {r.reason}
+          <p key={nameOf(r)} class={`banner ${toneOf(r)}`}>
+            {replicas.length > 1 ? nameOf(r) : "The dataflow"} is {r.phase}: {r.reason}
           </p>
         ))}
     </>
@@ -43,7 +44,7 @@ export function DataflowTiles({ of: { replicas, stages } }: { of: DataflowStats 
         const last = r.checkpoints.filter((c) => c.committed).pop();
         const facts = [last && `checkpoint ${f.count(last.number)}`, r.rollbacks > 0 && f.plural(r.rollbacks, "rollback")];
         return (
-          <Tile key={r.number} name={replicas.length > 1 ? `Replica ${r.number}` : "Phase"} value={r.phase} tone={toneOf(r)}>
+          <Tile key={nameOf(r)} name={replicas.length > 1 ? nameOf(r) : "Phase"} value={r.phase} tone={toneOf(r)}>
             {facts.filter(Boolean).join(" · ")}
           </Tile>
         );
@@ -75,6 +76,7 @@ export function Stages({ topology, rows }: { topology: string; rows: Stage[] }) 
           (s) => s.id,
           (s) => to.component(topology, s.id),
         ),
+        rows.some((s) => s.site) && text("Site", (s) => s.site),
         text("Operators", (s) => [s.guarantee ? `${s.kind}, ${s.guarantee}` : s.kind, ...(s.operators?.slice(1) ?? [])].join("\n"), { kind: "prose" }),
         number("Tasks", (s) => s.tasks, f.count, { show: (s) => (s.reporting < s.tasks ? `${s.reporting} of ${s.tasks}` : f.count(s.tasks)) }),
         number("In", (s) => s.in_rate, f.rate, { hint: "Records read or received. A combined partial result counts as one." }),
@@ -92,8 +94,8 @@ export function Stages({ topology, rows }: { topology: string; rows: Stage[] }) 
         counted("Rejected", "rejected", "Records that could not be decoded."),
         counted("Too far ahead", "future", "Records whose time was too far ahead to advance event time.", true),
         number("Cache", (s) => s.cached_bytes, f.bytes, { hint: "The estimated state in the workers' memory.", optional: true }),
-        text("Held by", (s) => s.held_by && `${s.held_by.source}: ${s.held_by.id}`, {
-          hint: "The split that keeps the stage's event time from advancing.",
+        text("Held by", (s) => s.held_by_sites?.map((site) => `site ${site}`).join(", ") ?? (s.held_by && `${s.held_by.source}: ${s.held_by.id}`), {
+          hint: "The split or the site that keeps the stage's event time from advancing.",
           kind: "prose",
           optional: true,
         }),
@@ -132,15 +134,15 @@ export function Splits({ topology, of, source }: { topology: string; of: Dataflo
 }
 
 export function Checkpoints({ replicas }: { replicas: Replica[] }) {
-  const rows = replicas.flatMap((r) => r.checkpoints.map((c) => ({ ...c, replica: r.number }))).sort((a, b) => b.started - a.started);
+  const rows = replicas.flatMap((r) => r.checkpoints.map((c) => ({ ...c, replica: r.site ?? r.number }))).sort((a, b) => b.started - a.started);
   return (
-    <Table<Checkpoint & { replica: number }>
+    <Table<Checkpoint & { replica: string | number }>
       title="Checkpoints"
       rows={rows}
       empty="None has started yet."
       columns={[
         text("Number", (c) => c.number),
-        replicas.length > 1 && text("Replica", (c) => c.replica),
+        replicas.length > 1 && text(replicas.some((r) => r.site) ? "Site" : "Replica", (c) => c.replica),
         text("Started", (c) => c.started, { show: (c) => f.moment(c.started) }),
         text("State", (c) => (c.committed ? "committed" : "not committed")),
         number("Duration", (c) => c.duration_ms || undefined, f.latency),
