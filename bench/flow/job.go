@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -40,6 +41,12 @@ type Job struct {
 	// Window is 10 s if it is 0.
 	Window          time.Duration
 	DisableCombiner bool
+	// Spread, if not nil, takes the place of Sources. Its sources also end after Length, unless that is 0.
+	Spread *Spread
+	Length time.Duration
+
+	// site is set in the job of one source of a Spread.
+	site string
 }
 
 func (j Job) workload() *ads.Workload {
@@ -62,8 +69,12 @@ func (j Job) Dataflow() (*dataflow.Dataflow, error) {
 	if j.Window == 0 {
 		j.Window = windowMillis * time.Millisecond
 	}
+	if j.Spread != nil {
+		j.addSpread(df)
+		return df, nil
+	}
 	events := dataflow.From(df, "events", source{j, w}, dataflow.OutOfOrderness(0))
-	dataflow.To(w.Count(events, j.Window), "out", sink{j})
+	dataflow.To(w.Count(events, j.Window), "out", sink{j, j.Dir})
 	return df, nil
 }
 
@@ -87,11 +98,14 @@ func (j Job) Total() (total int64) {
 }
 
 func (j Job) readyFile(replica, source int) string {
-	return filepath.Join(j.Dir, fmt.Sprintf("ready-%d-%d", replica, source))
+	return filepath.Join(j.Dir, fmt.Sprintf("ready-%s%d-%d", j.site, replica, source))
 }
 
 // Ready reports whether all sources wait for Start.
 func (j Job) Ready() bool {
+	if j.Spread != nil {
+		return !slices.ContainsFunc(j.Spread.From, func(site string) bool { return !j.in(site).Ready() })
+	}
 	for i := range j.Replicas * j.Sources {
 		if _, err := os.Stat(j.readyFile(i/j.Sources, i%j.Sources)); err != nil {
 			return false

@@ -45,14 +45,17 @@ func Arrivals(dir string) (all []Arrival, err error) {
 
 type result = dataflow.Result[int64, int64]
 
-type sink struct{ job Job }
+type sink struct {
+	job Job
+	dir string
+}
 
 func (sink) Describe() (dataflow.SinkInfo, error) {
 	return dataflow.SinkInfo{Kind: "bench", Idempotent: true}, nil
 }
 
 func (s sink) Open(context.Context, dataflow.Task, []byte) (dataflow.Writer[result], error) {
-	file, err := os.OpenFile(filepath.Join(s.job.Dir, resultsFile), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	file, err := os.OpenFile(filepath.Join(s.dir, resultsFile), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	return &writer{job: s.job, file: file}, err
 }
 

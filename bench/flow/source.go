@@ -78,8 +78,11 @@ func (r *reader) Read(out *dataflow.Output[ads.Event]) (err error) {
 			events[i].Type = ads.Click
 		}
 	}
-	if r.next += int64(len(events)); r.next == r.job.Each {
-		out.End()
+	if r.next += int64(len(events)); r.next < r.job.Each && (r.job.Length == 0 || time.Since(r.origin) < r.job.Length) {
+		return nil
+	}
+	if out.End(); r.job.site != "" {
+		return r.job.noteRead(r.next)
 	}
 	return nil
 }

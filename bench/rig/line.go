@@ -37,7 +37,7 @@ func NewLine(ctx context.Context, rate string, trip time.Duration) (*Line, error
 	l := &Line{}
 	err := errors.Join(removeSpaces(), commands("ip netns add "+lineSpace, "ip -n "+lineSpace+" link set lo up"), veth("beside", besideOutside, besideInside),
 		// Linux's default of 4 MB would be what is measured at 50 ms.
-		inLineSpace(ctx, "echo 4096 16384 33554432 > /proc/sys/net/ipv4/tcp_wmem").Run())
+		inSpace(ctx, lineSpace, "echo 4096 16384 33554432 > /proc/sys/net/ipv4/tcp_wmem").Run())
 	if err == nil && rate != "" {
 		err = errors.Join(veth("line", lineOutside, lineInside), commands(
 			"tc -n "+lineSpace+" qdisc add dev "+linkPrefix+"line root tbf rate "+rate+" burst 128kb latency 50ms",
@@ -54,8 +54,8 @@ func NewLine(ctx context.Context, rate string, trip time.Duration) (*Line, error
 	return l, nil
 }
 
-func inLineSpace(ctx context.Context, script string) *exec.Cmd {
-	return exec.CommandContext(ctx, "ip", "netns", "exec", lineSpace, "bash", "-c", script)
+func inSpace(ctx context.Context, space, script string) *exec.Cmd {
+	return exec.CommandContext(ctx, "ip", "netns", "exec", space, "bash", "-c", script)
 }
 
 // Set gives an emulated line a round trip, and a rate in bits a second or 0.
@@ -72,7 +72,7 @@ func (l *Line) Limit(ctx context.Context) (float64, error) {
 	}
 	defer func() { _ = ln.Close() }()
 	_, port, _ := net.SplitHostPort(ln.Addr().String())
-	sender := inLineSpace(ctx, "exec cat /dev/zero > /dev/tcp/"+lineOutside+"/"+port)
+	sender := inSpace(ctx, lineSpace, "exec cat /dev/zero > /dev/tcp/"+lineOutside+"/"+port)
 	if err := errors.Join(ln.SetDeadline(time.Now().Add(startLimit)), sender.Start()); err != nil {
 		return 0, err
 	}

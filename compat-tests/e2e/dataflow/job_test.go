@@ -18,6 +18,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -71,8 +72,8 @@ func build() *dataflow.Dataflow {
 	if slices.Contains(os.Args, rescaleproto.Flag) {
 		meetRescaleTraps(dir)
 	}
-	if variant == "sites" {
-		return buildAcrossSites(dir)
+	if strings.HasPrefix(variant, "sites") {
+		return buildAcrossSites(dir, variant)
 	}
 	df := dataflow.New("sums")
 	df.CheckpointInterval, df.KeyGroups, df.Workers = 100*time.Millisecond, 4, 2

@@ -82,6 +82,15 @@ func (s *spread) gust(site string, args ...string) (string, error) {
 	return string(out), err
 }
 
+// prints waits until a command in eu prints a text.
+func (s *spread) prints(text string, args ...string) {
+	s.t.Helper()
+	s.AwaitEvery(time.Second, args[0]+" to print "+text, func() bool {
+		out, err := s.gust("eu", args...)
+		return err == nil && strings.Contains(out, text)
+	})
+}
+
 func crossingOf(f *monitor.Flow, outbox string) (found monitor.Crossing) {
 	for _, c := range f.Dataflow.Crossings {
 		if c.Outbox == outbox {
@@ -164,17 +173,36 @@ func TestSitesKeepUndeliveredRecordsOverAKill(t *testing.T) {
 	s.Must(asia.Site.Kill(gustcluster.Gateway))
 	s.shows("eu", "its backlog", hasBacklog)
 	s.Kill(s.name)
-	if out, err := s.gust("eu", "events"); err != nil || !strings.Contains(out, "from eu for even in asia") {
-		t.Errorf("the events do not report the backlog: %v: %s", err, out)
-	}
+	s.prints("from eu for even in asia", "events")
 	s.Must(asia.StartDaemon(t.Context(), gustcluster.Gateway))
-	for _, site := range s.sites {
-		s.Await("the workers to end", func() bool { return len(site.WorkersNamed(s.name)) == 0 })
-	}
+	s.awaitEnd()
 	if err := s.submit("sites", "-c", "gust.state.standby=wait"); err == nil || !strings.Contains(err.Error(), "do not fail over") {
 		t.Errorf("a standby for the state: %v", err)
 	}
 	s.Must(s.submit("sites"))
 	s.flows()
 	s.expectExact()
+
+	t.Log("the source in us is removed")
+	s.awaitEnd()
+	s.Must(s.submit("sites-us-forgotten"))
+	s.prints("even.us.inbox", "site", "ls")
+	s.Kill(s.name)
+	s.awaitEnd()
+	s.Must(s.submit("sites-us-removed"))
+	s.shows("asia", "the end of the remaining edges", func(f *monitor.Flow) bool {
+		return len(f.Dataflow.Crossings) == 5 && len(f.Dataflow.Replicas) == 3 &&
+			!slices.ContainsFunc(f.Dataflow.Replicas, func(r monitor.Replica) bool { return r.Phase != monitor.Ended })
+	})
+}
+
+// awaitEnd waits until no site has the job or its workers.
+func (s *spread) awaitEnd() {
+	s.t.Helper()
+	for _, site := range s.sites {
+		s.AwaitEvery(100*time.Millisecond, "the job to end", func() bool {
+			id, err := site.TopologyID(s.t.Context(), s.name)
+			return err == nil && id == "" && len(site.WorkersNamed(s.name)) == 0
+		})
+	}
 }

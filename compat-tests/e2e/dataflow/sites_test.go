@@ -14,11 +14,18 @@ var threeSites = []string{"eu", "us", "asia"}
 
 // buildAcrossSites returns a job with the same output as the one in a single site. Each site reads the events of one remainder of their
 // values. The short windows of odd keys receive records in us, and all other windows receive partial results in asia.
-func buildAcrossSites(dir string) *dataflow.Dataflow {
+// The other variants lack the source in us.
+func buildAcrossSites(dir, variant string) *dataflow.Dataflow {
 	df := dataflow.New("sums")
 	df.CheckpointInterval, df.KeyGroups, df.Workers, df.OutboxTasks = 250*time.Millisecond, 2, 2, 2
+	if variant == "sites-us-removed" {
+		df.Removed = []string{"events-us", "even.us.combine", "even.us.outbox", "even.us.inbox", "long.us.combine", "long.us.outbox", "long.us.inbox"}
+	}
 	var shares []dataflow.Stream[event]
 	for i, site := range threeSites {
+		if site == "us" && variant != "sites" {
+			continue
+		}
 		all := dataflow.From(df, "events-"+site, paced{dir}, dataflow.OutOfOrderness(0), dataflow.InSite(site))
 		shares = append(shares, dataflow.Filter(all, func(e event) bool { return e.Value%3 == int64(i) }))
 	}

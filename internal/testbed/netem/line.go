@@ -7,6 +7,7 @@ package netem
 import (
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -28,6 +29,8 @@ type line struct {
 	Conditions
 	dice *rand.Rand
 	free time.Time // when the last packet has left
+	// carried counts the bytes of the packets that were not lost. mu does not guard it.
+	carried atomic.Int64
 }
 
 func (l *line) set(c Conditions) {

@@ -67,6 +67,9 @@ func (l *Link) Set(forth, back Conditions) {
 	l.lines[1].set(back)
 }
 
+// Carried returns the bytes of the packets that have passed in both directions, with their IP headers.
+func (l *Link) Carried() int64 { return l.lines[0].carried.Load() + l.lines[1].carried.Load() }
+
 // Close removes the devices.
 func (l *Link) Close() (err error) {
 	l.stop()
@@ -125,6 +128,7 @@ func (l *line) take(from *os.File, underWay chan<- packet) error {
 			return err
 		}
 		if due, arrives := l.admit(time.Now(), n); arrives && len(underWay) < cap(underWay) {
+			l.carried.Add(int64(n))
 			underWay <- packet{due, slices.Clone(space[:n])}
 		}
 	}
