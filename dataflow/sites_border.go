@@ -6,12 +6,16 @@ package dataflow
 
 import (
 	"cmp"
+	"encoding/binary"
+	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/gust-stream/gust/dataflow/internal/codec"
 	"github.com/gust-stream/gust/dataflow/internal/crossing"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/keyed"
+	"github.com/gust-stream/gust/internal/format/statetype"
 )
 
 // border is an edge between sites under construction.
@@ -37,7 +41,8 @@ func crossRecords[T any](b *border, in *input, meaning string) (err error) {
 	if f.codec, err = codec.For[T](); err != nil {
 		return err
 	}
-	b.edge.Format = meaning + ", of type " + f.codec.Signature
+	meaning += ", of type "
+	b.edge.Format = meaning + f.codec.Signature
 	edge, tasks := b.edge, cmp.Or(b.df.OutboxTasks, 1)
 
 	outbox := b.stage(stageSpec{
@@ -56,22 +61,67 @@ func crossRecords[T any](b *border, in *input, meaning string) (err error) {
 	out := outputOf[T](b.inbox)
 	out.out.readers = []*reader{{node: b.target.node, input: in, index: b.target.index}}
 	b.inbox.stage.newHead = func(t *task) head {
-		read := readEntries(f, emitter(t, out))
+		emit := emitter(t, out)
+		readers := map[string]crossing.Reader{edge.Format: readEntries(f.decode, emit)}
 		return crossing.NewInbox(t, edge, func(format string) crossing.Reader {
-			if format != edge.Format {
-				return nil
+			if signature, ok := strings.CutPrefix(format, meaning); ok && readers[format] == nil {
+				if decode := convertingDecoder(f, signature, b.target.node.stage); decode != nil {
+					readers[format] = readEntries(decode, emit)
+				}
 			}
-			return read
+			return readers[format]
 		})
 	}
 	return nil
 }
 
-// readEntries returns the reader of the batches of f. It passes each straggler on alone, as keyed.Input asks.
-func readEntries[T any](f *forwarding[T], emit graph.Consumer[T]) crossing.Reader {
+// convertingDecoder is like f.decode for the batches of a build whose records had another signature. It follows the rules for the state of
+// the stage that reads them, and is nil if those do not allow the change.
+func convertingDecoder[T any](f *forwarding[T], signature string, reading *stageSpec) func([]byte) (graph.Batch, error) {
+	theirs, err := statetype.Parse(signature)
+	ours, ourErr := statetype.Parse(f.codec.Signature)
+	if err != nil || ourErr != nil || statetype.Check(theirs, ours, reading.signatures()) != nil {
+		return nil
+	}
+	convert, err := codec.Converter[T](theirs, reading.migrations)
+	if err != nil {
+		return nil
+	}
+	return func(data []byte) (graph.Batch, error) {
+		count, n := binary.Uvarint(data)
+		if n <= 0 || count > uint64(len(data)-n) {
+			return nil, errMalformedForward
+		}
+		b := &forwardBatch[T]{forwarding: f}
+		var t int64
+		for data = data[n:]; uint64(len(b.times)) < count; data = data[n:] {
+			var delta int64
+			if delta, n = binary.Varint(data); n <= 0 {
+				return nil, errMalformedForward
+			}
+			t += delta
+			b.times = append(b.times, t)
+		}
+		var converted []byte
+		var err error
+		for range count {
+			if converted, data, err = convert(converted, data); err != nil {
+				return nil, err
+			}
+		}
+		b.values = make([]T, count)
+		if rest, err := f.codec.DecodeAll(converted, b.values); err != nil || len(rest)+len(data) > 0 {
+			return nil, errors.Join(errMalformedForward, err)
+		}
+		return b, nil
+	}
+}
+
+// readEntries returns the reader of the batches of a forwarding. It passes each straggler on alone, as keyed.Input asks.
+func readEntries[T any](decode func([]byte) (graph.Batch, error), emit graph.Consumer[T]) crossing.Reader {
 	length := batchLength[T]()
 	return func(data []byte) (int, error) {
-		decoded, err := f.decode(data)
+		decoded, err := decode(data)
 		if err != nil {
 			return 0, Halt(fmt.Errorf("decode a batch: %w", err))
 		}
@@ -98,7 +148,10 @@ func combineBeforeBorder[K comparable, T, A any](kb *keyedBuilder[K], key func(T
 		if err := crossRecords[keyed.Partial[K, A]](b, &merge, d.Meaning); err != nil {
 			return err
 		}
-		n := b.stage(stageSpec{name: name, kind: graph.Keyed, stateType: d.Plan.StateType, rescale: d.Rescale})
+		n := b.stage(stageSpec{
+			name: name, kind: graph.Keyed, stateType: d.Plan.StateType,
+			rescale: d.Stage.Rescaler, convert: d.Stage.Convert, migrations: b.target.node.stage.migrations,
+		})
 		out := outputOf[keyed.Partial[K, A]](n)
 		out.out.readers = []*reader{b.entrance}
 		n.stage.newHead = func(t *task) head { return d.Plan.New(t, emitter(t, out)) }

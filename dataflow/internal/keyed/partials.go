@@ -22,10 +22,10 @@ type Partial[K comparable, A any] struct {
 
 // Division describes the two halves of an aggregate.
 type Division[K comparable, T, A any] struct {
-	// Input and Plan are those of the stage that folds panes, and Rescale is that of its graph.Stage.
-	Input   Input[T]
-	Plan    Plan[Partial[K, A]]
-	Rescale func(from, to int) graph.Rescaler
+	// Input and Plan are those of the stage that folds panes, and Stage has its state.
+	Input Input[T]
+	Plan  Plan[Partial[K, A]]
+	Stage *Stage[K]
 	// Merge is the input by which the partial results reach the aggregate.
 	Merge Input[Partial[K, A]]
 	// Meaning describes them, apart from their types.
@@ -61,7 +61,7 @@ func Divide[K comparable, T, A any](s *Stage[K], name string, key func(T) K, sha
 		return &partialSender[K, A]{out: merged.newScatter(c, edge, groups)}
 	}
 	return Division[K, T, A]{
-		Input: lanes.input(key, fold, &shape), Plan: plan, Rescale: own.Rescaler, Merge: merge,
+		Input: lanes.input(key, fold, &shape), Plan: plan, Stage: own, Merge: merge,
 		Meaning: fmt.Sprintf("partial results of %s for windows of %v", kind, shape),
 	}
 }

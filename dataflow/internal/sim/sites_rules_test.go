@@ -338,6 +338,22 @@ func TestAReceiverWaitsAtAnEntryOfAnotherType(t *testing.T) {
 	s.expect(out, "0", "1", "7")
 }
 
+func TestAnUpgradeConvertsOpenPanesAndTheBacklog(t *testing.T) {
+	t.Parallel()
+	eu, out := new(feed).add(1, 5).add(1, 6).add(1, 2000), ledger{}
+	narrow := newDataflow()
+	events := dataflow.FromSites(narrow, "in", []string{"eu"}, func(string) dataflow.Source[event] { return eu }, byEventTime())
+	sums := dataflow.Aggregate(dataflow.KeyBy(events, eventKey), "sum", dataflow.Tumbling(time.Second),
+		dataflow.Sum(func(e event) int32 { return int32(e.Value) })).InSite("hub")
+	dataflow.To(dataflow.Map(sums, func(dataflow.Result[int64, int32]) string { return "narrow" }), "out", out, dataflow.Tasks(1))
+	s := newSites(t, narrow, "eu")
+	s.until("a pane is in the outbox", func() bool { return s.border("sum.eu.outbox").BacklogRecords == 1 })
+	s.settle()
+	s.start(global(map[string]*feed{"eu": eu}, time.Second, out), "eu", "hub")
+	eu.add(1, 2001).end()
+	s.expect(out, line("sum", 0, 0, 2), line("sum", 0, 2000, 2))
+}
+
 func TestAnInactiveJobDrainsItsEdges(t *testing.T) {
 	t.Parallel()
 	in, out := new(feed).add(5, 0), ledger{}
