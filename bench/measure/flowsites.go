@@ -202,7 +202,8 @@ func (f *flows) spreadRate(ctx context.Context) error {
 	together.Spread.To = ""
 	return errors.Join(
 		f.onCluster(ctx, 1, together, func(ctx context.Context, j *running) error { return sample(ctx, spreadRate+compared, j) }),
-		f.inSites(ctx, job, 10e6, false, func(ctx context.Context, _ *rig.Triangle, j *running) error { return sample(ctx, spreadRate, j) }))
+		f.inSites(ctx, job, 10e6, false, func(ctx context.Context, _ *rig.Triangle, j *running) error { return sample(ctx, spreadRate, j) }),
+	)
 }
 
 // spreadCut measures the latency, and then cuts the first site off from both others.

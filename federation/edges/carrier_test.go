@@ -176,6 +176,6 @@ func TestOnlyTheDeclaredEdgesAreCarried(t *testing.T) {
 		if err != nil || opened > 100 {
 			t.Fatalf("stream %d: %v", opened, err)
 		}
-		defer stream.Close() //nolint:errcheck,gocritic // they must all be open at once
+		defer stream.Close() //nolint:errcheck // they must all be open at once
 	}
 }

@@ -36,7 +36,8 @@ func buildAcrossSites(dir, variant string) *dataflow.Dataflow {
 	results := dataflow.Union(
 		dataflow.Aggregate(dataflow.KeyBy(odd, key), "odd", dataflow.Tumbling(shortWindow), uncombined).InSite("us"),
 		dataflow.Aggregate(dataflow.KeyBy(even, key), "even", dataflow.Tumbling(shortWindow), sum),
-		dataflow.Aggregate(dataflow.KeyBy(events, key), "long", dataflow.Tumbling(longWindow), sum))
+		dataflow.Aggregate(dataflow.KeyBy(events, key), "long", dataflow.Tumbling(longWindow), sum),
+	)
 	lines := dataflow.Map(results, func(r dataflow.Result[int, int64]) string {
 		return line(r.End.Sub(r.Start), r.Start.UnixMilli(), r.Key, r.Value)
 	})

@@ -88,12 +88,12 @@ func forward(df *dataflow.Dataflow, name string, f *feed, from, to string, out l
 	return df
 }
 
-// global sums the events of some sites in windows of a size, in the site hub.
-func global(feeds map[string]*feed, size time.Duration, out ledger, options ...dataflow.Option) *dataflow.Dataflow {
+// global sums the events of some sites in windows of a second, in the site hub.
+func global(feeds map[string]*feed, out ledger, options ...dataflow.Option) *dataflow.Dataflow {
 	df := newDataflow()
 	sites := slices.DeleteFunc(slices.Clone(threeSites), func(site string) bool { return feeds[site] == nil })
 	events := dataflow.FromSites(df, "in", sites, func(site string) dataflow.Source[event] { return feeds[site] }, append(options, byEventTime())...)
-	sums := dataflow.Aggregate(dataflow.KeyBy(events, eventKey), "sum", dataflow.Tumbling(size), eventSum()).InSite("hub")
+	sums := dataflow.Aggregate(dataflow.KeyBy(events, eventKey), "sum", dataflow.Tumbling(time.Second), eventSum()).InSite("hub")
 	dataflow.To(resultLines(sums), "out", out, dataflow.Tasks(1))
 	return df
 }
@@ -229,7 +229,7 @@ func (n numbers) Open(ctx context.Context, task dataflow.Task, handle []byte) (d
 	return numberWriter{w.(*writer)}, err //nolint:errcheck // a ledger has no other writer
 }
 
-func (w numberWriter) Write(values []int64, _ []int64) error {
+func (w numberWriter) Write(values, _ []int64) error {
 	for _, v := range values {
 		w.lines = append(w.lines, strconv.FormatInt(v, 10))
 	}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -157,7 +158,7 @@ func TestRule6ASiteThatIsAheadIsNotPaused(t *testing.T) {
 		want = append(want, line("sum", 0, i*600_000, 1))
 	}
 	want[0] = line("sum", 0, 0, 3)
-	df := global(map[string]*feed{"eu": eu.end(), "us": us}, time.Second, out)
+	df := global(map[string]*feed{"eu": eu.end(), "us": us}, out)
 	df.OutboxBytes = 100
 	s := newSites(t, df, "eu", "us", "hub")
 	s.until("the site that is a day ahead has delivered everything", func() bool { return s.phase("eu") == "ended" })
@@ -169,7 +170,7 @@ func TestRule6ASiteThatIsAheadIsNotPaused(t *testing.T) {
 func TestRule7AnAbsentSiteHoldsTheWindows(t *testing.T) {
 	t.Parallel()
 	eu, us, out := new(feed).add(1, 5).add(1, 2000), new(feed).add(1, 7).add(1, 2000), ledger{}
-	df := global(map[string]*feed{"eu": eu, "us": us}, time.Second, out, dataflow.IdleAfter(50*ms))
+	df := global(map[string]*feed{"eu": eu, "us": us}, out, dataflow.IdleAfter(50*ms))
 	s := newSites(t, df, "eu", "hub")
 	s.Wait(2 * time.Second)
 	s.expect(out)
@@ -188,7 +189,7 @@ func TestRule8ATagFollowsAllItsResults(t *testing.T) {
 		want = append(want, line("sum", key, 0, 1))
 	}
 	out := ledger{}
-	df := global(map[string]*feed{"eu": new(feed).add(n, 5).add(1, 2000)}, time.Second, out)
+	df := global(map[string]*feed{"eu": new(feed).add(n, 5).add(1, 2000)}, out)
 	df.KeyGroups = 1
 	s := newSites(t, df)
 	s.Tuning.Window = 1
@@ -220,7 +221,7 @@ func TestRule9AQuietSiteNeedsTheClock(t *testing.T) {
 		if follows {
 			options = append(options, dataflow.FollowClock(2*time.Second))
 		}
-		df := global(map[string]*feed{"eu": new(feed).add(1, start).end(), "us": new(feed)}, time.Second, out, options...)
+		df := global(map[string]*feed{"eu": new(feed).add(1, start).end(), "us": new(feed)}, out, options...)
 		s := newSites(t, df, "eu", "us", "hub")
 		s.Wait(2300 * ms)
 		s.expect(out)
@@ -243,7 +244,7 @@ func TestRule10AKeyKeepsItsOrder(t *testing.T) {
 		events := dataflow.From(df, "in", in, byEventTime(), dataflow.InSite("eu"))
 		dataflow.To(dataflow.Process(dataflow.KeyBy(events, eventKey), "order", dataflow.ProcessFunction[int64, event, int64, string]{
 			OnRecord: func(c *context, e event) {
-				c.Emit(fmt.Sprint(e.Value == *c.State()))
+				c.Emit(strconv.FormatBool(e.Value == *c.State()))
 				*c.State()++
 			},
 		}).InSite("us"), "out", out)
@@ -289,7 +290,7 @@ func TestRule10ARescaleNeedsADrainedOutbox(t *testing.T) {
 func TestRule11TheEndIsAnEntry(t *testing.T) {
 	t.Parallel()
 	out := ledger{}
-	df := global(map[string]*feed{"eu": new(feed).add(2, 5).end()}, time.Second, out)
+	df := global(map[string]*feed{"eu": new(feed).add(2, 5).end()}, out)
 	s := newSites(t, df, "eu")
 	if s.settle(); s.phase("eu") != "running" || s.border("sum.eu.outbox").BacklogRecords != 2 {
 		t.Fatalf("the sender is %s with %+v", s.phase("eu"), s.border("sum.eu.outbox"))
@@ -302,9 +303,9 @@ func TestRule11TheEndIsAnEntry(t *testing.T) {
 func TestRule12OnlyAnOrderRemovesASite(t *testing.T) {
 	t.Parallel()
 	eu, us, asia, out := new(feed).add(1, 5).add(1, 2000), new(feed), new(feed).add(1, 7).add(1, 2000), ledger{}
-	s := newSites(t, global(map[string]*feed{"eu": eu, "us": us}, time.Second, out), "eu", "us", "hub")
+	s := newSites(t, global(map[string]*feed{"eu": eu, "us": us}, out), "eu", "us", "hub")
 	s.expect(out)
-	without := global(map[string]*feed{"eu": eu}, time.Second, out)
+	without := global(map[string]*feed{"eu": eu}, out)
 	s.start(without, "hub")
 	s.until("the build is refused", func() bool { return strings.Contains(s.workers["hub"][0].Stats().Reason, `"sum.us.inbox" has state`) })
 	s.expect(out)
@@ -312,7 +313,7 @@ func TestRule12OnlyAnOrderRemovesASite(t *testing.T) {
 	s.start(without, "hub")
 	s.expect(out, line("sum", 0, 0, 1))
 
-	s.start(global(map[string]*feed{"eu": eu.end(), "asia": asia.end()}, time.Second, out), "asia", "hub")
+	s.start(global(map[string]*feed{"eu": eu.end(), "asia": asia.end()}, out), "asia", "hub")
 	s.expect(out, line("sum", 0, 0, 1), line("sum", 0, 2000, 2))
 	if tasks := s.stage("sum"); tasks[0].Late+tasks[1].Late != 1 {
 		t.Errorf("the new site's old record was not counted as late: %+v", tasks)
@@ -349,7 +350,7 @@ func TestAnUpgradeConvertsOpenPanesAndTheBacklog(t *testing.T) {
 	s := newSites(t, narrow, "eu")
 	s.until("a pane is in the outbox", func() bool { return s.border("sum.eu.outbox").BacklogRecords == 1 })
 	s.settle()
-	s.start(global(map[string]*feed{"eu": eu}, time.Second, out), "eu", "hub")
+	s.start(global(map[string]*feed{"eu": eu}, out), "eu", "hub")
 	eu.add(1, 2001).end()
 	s.expect(out, line("sum", 0, 0, 2), line("sum", 0, 2000, 2))
 }
