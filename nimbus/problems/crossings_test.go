@@ -6,6 +6,7 @@ package problems_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -32,11 +33,11 @@ func TestProblemsOfEdgesBetweenSites(t *testing.T) {
 	} {
 		c.edge.From, c.edge.To, c.edge.Operator = "eu", "us", "count"
 		flow := &monitor.Flow{Dataflow: &monitor.Dataflow{Replicas: []monitor.Replica{{Phase: monitor.Running}}, Crossings: []monitor.Crossing{c.edge}}}
-		got := ""
+		var got []string
 		for _, p := range new(problems.Watch).Look(&problems.Site{Now: time.Unix(1000, 0), Topologies: []problems.Topology{{Flow: flow}}}) {
-			got += fmt.Sprintf("%s %s: %s", p.Severity, p.Kind, p.Why)
+			got = append(got, fmt.Sprintf("%s %s: %s", p.Severity, p.Kind, p.Why))
 		}
-		if got != c.want {
+		if strings.Join(got, "") != c.want {
 			t.Errorf("%+v: got %q, want %q", c.edge, got, c.want)
 		}
 	}

@@ -6,7 +6,6 @@ package sim_test
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -271,7 +270,7 @@ func TestRule10ARescaleNeedsADrainedOutbox(t *testing.T) {
 		s.kill("eu")
 		part := s.parts["eu"]
 		store, err1 := s.State.Stores(part).Open(t.Context(), 1, 0)
-		r, err2 := engine.NewRescaler(part, outbox, 2, 2)
+		r, err2 := engine.NewRescaler(part, outbox, 2, 2, nil)
 		if err := errors.Join(err1, err2); err != nil {
 			t.Fatal(err)
 		}
