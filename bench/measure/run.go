@@ -28,7 +28,7 @@ func Groups() []Group {
 	return []Group{
 		control(), workers(), failover(), leaders(), calls(), passes(), resourcePass(), goWorkers(), stateTable(), stateBolts(), tridentState(), fieldState(),
 		fastPath(), recovery(), rescaling(), stateBackup(), outage(), moves(), rebalances(), updates(), betweenSites(),
-		withLogSearch(monitoring()), firstRun(), scale(), drpcCalls(), dataflows(), dataflowSites(), kerberosLogins(), taps(), autoscaling(),
+		withLogSearch(monitoring()), firstRun(), scale(), drpcCalls(), dataflows(), dataflowSites(), postgresInserts(), kerberosLogins(), taps(), autoscaling(),
 	}
 }
 
