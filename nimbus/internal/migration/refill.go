@@ -15,12 +15,14 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/sys/backoff"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// refillBackoff is the wait after a migration that has failed.
+// refillBackoff is the longest wait after migrations that have failed. The first waits are short, because the other supervisors may not
+// have reconnected to one that has just returned.
 const refillBackoff = 5 * time.Minute
 
 // watchReturns looks for work to move back, as often as Storm's scheduler runs, until ctx ends.
@@ -29,7 +31,7 @@ func (mg *Migrator) watchReturns(ctx context.Context) {
 	every := time.Duration(max(conf.Int(config.NimbusMonitorFreqSecs, 10), 1)) * time.Second
 	round := time.Duration(max(conf.Int(config.SupervisorMonitorFrequencySecs, 3), 1)) * time.Second
 	stableAfter := time.Duration(conf.Int(config.NimbusEvenRebalanceIdleSupervisorMinStableRounds, 3)) * round
-	since := map[string]time.Time{}
+	since, failures := map[string]time.Time{}, 0
 	for pause := every; clock.Wait(ctx, pause) == nil; {
 		if pause = every; !mg.Leader.Ready() {
 			clear(since)
@@ -47,7 +49,9 @@ func (mg *Migrator) watchReturns(ctx context.Context) {
 		err := errors.Join(mg.regainWorkers(ctx, stable), mg.refillIdle(ctx, stable, supervisors))
 		if err != nil && ctx.Err() == nil && !errors.Is(err, errBusy) && !errors.Is(err, errChangedMeanwhile) {
 			mg.Log.Warn("cannot move work to a machine that has returned; retrying later", zap.Error(err))
-			pause = refillBackoff
+			pause, failures = backoff.Delay(2*every, max(refillBackoff, 2*every), failures), failures+1
+		} else if err == nil {
+			failures = 0
 		}
 	}
 }
