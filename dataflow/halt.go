@@ -11,7 +11,6 @@ import (
 )
 
 // Halt marks an error that a rollback cannot cure, such as a transaction that has expired. When an operator or a connector returns it, the
-
 // job stops and reports the error instead of trying again. A function that cannot return an error, such as that of [Map], may panic with
 // it. Halt returns nil, and an error that wraps [ErrUnavailable], unchanged.
 func Halt(err error) error {
