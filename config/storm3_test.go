@@ -20,8 +20,8 @@ func TestDaemonsStartOnAStorm3Home(t *testing.T) {
 	if err != nil || sources.StormVersion != "3.0.0" {
 		t.Fatalf("Storm %s, %v", sources.StormVersion, err)
 	}
-	if len(sources.Warnings) != 1 || !strings.Contains(sources.Warnings[0], "without effect in gust: nimbus.even.rebalance.idle.supervisor.enabled") {
-		t.Errorf("warnings %q, want one about the key without effect", sources.Warnings)
+	if len(sources.Warnings) > 0 {
+		t.Errorf("warnings %q, although both keys have an effect", sources.Warnings)
 	}
 	if warnings, err := CheckDaemon(conf, AllDaemons); err != nil || len(warnings) > 0 {
 		t.Errorf("the daemons say %q, %v", warnings, err)
