@@ -4,8 +4,6 @@
 
 // This file breaks the links between two Nimbuses, ZooKeeper and three supervisors, under a bolt that acks only what it has committed.
 
-//testrun:divide
-
 package goworker
 
 import (
