@@ -137,6 +137,23 @@ func (u *updated) slots(id string) map[storm.ExecutorID]storm.NodeInfo {
 	return slots
 }
 
+// report writes the statistics of drained workers, in which either the spouts or the bolts have emitted tuples.
+func (u *updated) report(id string, spouts bool) {
+	u.t.Helper()
+	slots := u.slots(id)
+	for e, at := range slots {
+		beat := &storm.ClusterWorkerHeartbeat{StormID: id, ExecutorStats: map[*storm.ExecutorInfo]*storm.ExecutorStats{}}
+		for other, where := range slots {
+			if where.Node == at.Node {
+				beat.ExecutorStats[&storm.ExecutorInfo{TaskStart: int32(other[0]), TaskEnd: int32(other[1])}] = statstest.Steady(spouts, 1, 1)
+			}
+		}
+		if err := u.State.SetWorkerGauges(u.t.Context(), id, at.Node, at.Port[0], beat, monitor.Gauges{Drained: new(true)}); err != nil {
+			u.t.Fatal(e, err)
+		}
+	}
+}
+
 func (u *updated) restart() {
 	u.t.Helper()
 	u.CrashNimbus()
@@ -206,17 +223,7 @@ func (u *updated) loseLeaders(begin func() (id string)) {
 	if base := u.expectOnly(u.first); base.Status != storm.TopologyStatus_INACTIVE {
 		t.Errorf("the old version is %v while it drains", base.Status)
 	}
-	for e, at := range before {
-		beat := &storm.ClusterWorkerHeartbeat{StormID: u.first, ExecutorStats: map[*storm.ExecutorInfo]*storm.ExecutorStats{}}
-		for other, where := range before {
-			if where.Node == at.Node {
-				beat.ExecutorStats[&storm.ExecutorInfo{TaskStart: int32(other[0]), TaskEnd: int32(other[1])}] = statstest.Steady(false, 1, 1)
-			}
-		}
-		if err := u.State.SetWorkerGauges(t.Context(), u.first, at.Node, at.Port[0], beat, monitor.Gauges{Drained: new(true)}); err != nil {
-			t.Fatal(e, err)
-		}
-	}
+	u.report(u.first, false)
 
 	u.await(update.Stopping)
 	u.restart()
@@ -331,6 +338,22 @@ func TestAVersionThatKeepsDyingIsRolledBack(t *testing.T) {
 	die(id)
 	u.awaitEvent(cluster.VersionFailed, "exit status 1; it is not rolled back, because gust.update.rollback is false")
 	u.expectOnly(id)
+}
+
+func TestAVersionOfABusyTopologyIsWatchedFromItsFirstTuple(t *testing.T) {
+	t.Parallel()
+	u := startUpdated(t)
+	u.report(u.first, true)
+	nimbustest.Until(t, "Nimbus has read the statistics", func() bool {
+		page, err := u.Client(t).GetTopologyPageInfo(t.Context(), u.first, ":all-time", false)
+		return err == nil && page.TopologyStats.WindowToEmitted[":all-time"] > 0
+	})
+	id := u.begin(config.Conf{config.TopologyMessageTimeoutSecs: int64(3600)})
+	nimbustest.Until(t, "Nimbus waits for a tuple", func() bool {
+		return strings.Contains(u.history().Versions[1].Why, "have not reported a tuple")
+	})
+	u.report(id, true)
+	u.await(update.Running)
 }
 
 func TestFiveVersionsAreKeptUntilTheKill(t *testing.T) {

@@ -31,9 +31,10 @@ type Version struct {
 	// Inactive and Credentials come with the submit, and are kept until the switch.
 	Inactive    bool              `json:"inactive,omitempty"`
 	Credentials map[string]string `json:"credentials,omitempty"`
-	// Awaits lists the supervisors of the previous version, and AcksExpected is true if that had completed tuples.
-	Awaits       []string `json:"awaits,omitempty"`
-	AcksExpected bool     `json:"acks_expected,omitempty"`
+	// Awaits lists the supervisors of the previous version, and the other two say whether its spouts had emitted and completed tuples.
+	Awaits        []string `json:"awaits,omitempty"`
+	EmitsExpected bool     `json:"emits_expected,omitempty"`
+	AcksExpected  bool     `json:"acks_expected,omitempty"`
 }
 
 // Versions is the stored history of a topology. It is immutable once it is in the model.

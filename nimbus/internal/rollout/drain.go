@@ -49,8 +49,8 @@ type drain struct {
 	limit, estimate time.Duration
 	// fixed is true if the wait lasts until its limit.
 	fixed bool
-	// acked is true if the old version has completed tuples recently.
-	acked bool
+	// emitted and acked are true if the old version has recently emitted and completed tuples.
+	emitted, acked bool
 	// checkpoints is true if the wait includes a checkpoint. idleAt is the id that they had when all workers had become idle, or nil.
 	checkpoints bool
 	idleAt      *int64
@@ -74,7 +74,7 @@ func (d *driver) beginDrain(ctx context.Context, t *model.Topology, v *model.Ver
 		return err
 	}
 	spouts := spoutTotals(t, now, stats.TenMinutes)
-	w := &drain{acked: spouts.Acked > 0, counted: map[model.Slot]count{}}
+	w := &drain{emitted: spouts.Emitted > 0, acked: spouts.Acked > 0, counted: map[model.Slot]count{}}
 	if w.acked && t.TaskCount(tuple.AckerComponent) > 0 {
 		w.estimate = shortestWait + time.Duration(latencies*spouts.CompleteMillis/float64(spouts.Acked)*float64(time.Millisecond))
 	}

@@ -303,7 +303,7 @@ func (d *driver) switchOver(ctx context.Context, t *model.Topology, v *model.Ver
 			return nil //nolint:nilerr // the version is given up below, outside the lock
 		}
 		next.FullAssignment = next.WithOtherSites(next.Assignment)
-		history, batch := switched(v, t, d.drain.acked), d.Intake.BatchFor(&next)
+		history, batch := switched(v, t, d.drain), d.Intake.BatchFor(&next)
 		if err := cmp.Or(d.stageCredentials(ctx, batch, t, &next, v.Next), d.Store.RemoveProfileRequests(ctx, t.ID)); err != nil {
 			return err
 		}
@@ -326,7 +326,7 @@ func (d *driver) switchOver(ctx context.Context, t *model.Topology, v *model.Ver
 }
 
 // switched returns the history v after its pending version has replaced the topology t.
-func switched(v *model.Versions, t *model.Topology, acked bool) *model.Versions {
+func switched(v *model.Versions, t *model.Topology, drained *drain) *model.Versions {
 	history := v.Clone()
 	old, next := history.Current(), history.Next
 	old.Workers, old.Executors, old.Blobs = t.Base.NumWorkers, t.Base.ComponentExecutors, model.NamedBlobs(t.Code.Conf, t.Code.User)
@@ -337,10 +337,22 @@ func switched(v *model.Versions, t *model.Topology, acked bool) *model.Versions 
 	default:
 		old.Status = update.Replaced
 	}
-	next.Status, next.Awaits, next.AcksExpected, next.Credentials = update.Stopping, nodesOf(t.Assignment), acked, nil
+	next.Status, next.Awaits, next.Credentials = update.Stopping, nodesOf(t.Assignment), nil
+	next.EmitsExpected, next.AcksExpected = drained.emitted, drained.acked
 	history.List, history.Next = append(history.List, *next), nil
-	history.List = history.List[max(0, len(history.List)-keptVersions):]
+	history.List = trimmed(history.List)
 	return history
+}
+
+// trimmed shortens a history to keptVersions. Failed steps of autoscaling and their rollbacks go first, because repeated ones would
+// displace all that users have submitted. The last two versions always stay.
+func trimmed(list []model.Version) []model.Version {
+	for i := 0; i+3 < len(list) && len(list) > keptVersions; i++ {
+		if list[i].By == byAutoscaling && list[i].Status == update.Failed && list[i+1].Kind == update.Reverted {
+			list = slices.Delete(list, i, i+2)
+		}
+	}
+	return list[max(0, len(list)-keptVersions):]
 }
 
 // stageCredentials gives next the credentials that old has by now, overlaid with those that came with it, and worker tokens of its own.

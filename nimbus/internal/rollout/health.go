@@ -70,8 +70,8 @@ func (d *driver) judge(ctx context.Context, t *model.Topology, v *model.Versions
 		return "", err
 	}
 	window, age := d.seconds(t, config.GustUpdateHealthySecs, healthySecs), d.Now().Sub(d.began)
-	memory := window
-	if !t.IsDataflow() && spoutTotals(t, now, stats.AllTime).Acked == 0 { // A JVM can seem up for longer than the window before it dies again.
+	memory, spouts, timeout := window, spoutTotals(t, now, stats.AllTime), d.seconds(t, config.TopologyMessageTimeoutSecs, 30)
+	if !t.IsDataflow() && spouts.Acked == 0 { // A JVM can seem up for longer than the window before it dies again.
 		memory = max(window, errorMemory)
 	}
 	found := d.workerTrouble(t, now, memory)
@@ -81,25 +81,28 @@ func (d *driver) judge(ctx context.Context, t *model.Topology, v *model.Versions
 	if t.MultiSite != nil {
 		found = worse(found, trouble{why: d.absentMembers(ctx, t)})
 	}
-	observed := d.lasted("up", found.why == "") >= window
+	// A JVM sends heartbeats long before it prepares its components, so a version that should have input is only watched from its first tuple.
+	unused := !t.IsDataflow() && v.Current().EmitsExpected && t.Base.Status == storm.TopologyStatus_ACTIVE && spouts.Emitted == 0 && age < timeout
+	observed := d.lasted("up", found.why == "" && !unused) >= window
 	if !t.IsDataflow() {
 		work, err := d.idleErrors(ctx, t, now)
 		if err != nil {
 			return "", err
 		}
-		spouts := spoutTotals(t, now, stats.AllTime)
 		work = worse(work, tupleTrouble(spouts))
 		work.fatal = work.fatal && observed // The first seconds prove nothing.
 		found = worse(found, work)
 		// Tuples that go nowhere fail only after one to two timeouts.
 		stuck := v.Current().AcksExpected && t.TaskCount(tuple.AckerComponent) > 0 && spouts.Emitted > 0 && spouts.Acked == 0
-		if found.why == "" && stuck && age < 2*d.seconds(t, config.TopologyMessageTimeoutSecs, 30)+window {
+		if found.why == "" && stuck && age < 2*timeout+window {
 			return "no tuple has completed yet", nil
 		}
 	}
 	switch {
 	case found.why == "" && observed:
 		return "", d.settle(ctx, t, v, update.Running, "")
+	case found.why == "" && unused:
+		return "its workers are up, but have not reported a tuple yet", nil
 	case found.why == "":
 		return fmt.Sprintf("its workers are up, and must stay healthy for %v", window), nil
 	case found.fatal || age > d.seconds(t, config.GustUpdateDeadlineSecs, deadlineSecs):
