@@ -25,8 +25,13 @@ const shortestSpan = 500 * time.Millisecond
 // DataflowGauges reports this worker's part of the dataflow.
 func (s *slot) DataflowGauges() *monitor.DataflowGauges {
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.gauges.render(s.engine.Stats(), time.Now())
+	stats, now := s.engine.Stats(), time.Now()
+	rendered, dropping := s.gauges.render(stats, now), s.gauges.late.dropping(s.layout.graph, stats.Tasks, now)
+	s.mu.Unlock()
+	for _, task := range dropping {
+		s.report(task.stage, task.index, errLate)
+	}
+	return rendered
 }
 
 // DataflowGauges reports the dataflow as halted.
@@ -45,6 +50,7 @@ type gauges struct {
 	// waiting is when the first checkpoint or recovery after that commit began. It is zero if none has.
 	waiting time.Time
 	lanes   map[taskID]laneSeen
+	late    lateRecords
 }
 
 type sample struct {
