@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
  * ends, at whatever point it is.
  *
  * <p>Until then nothing of Storm runs but the static initializers of classes that every worker initializes before its
- * first tuple. These ask for loggers, so log4j is up already, with a configuration that has no appender.
+ * first tuple, and the rehearsal. These ask for loggers, so log4j is up already, with a configuration that has no appender.
  */
 public final class Twin {
     private static final String CONFIGURATION = "log4j.configurationFile";
@@ -48,7 +48,12 @@ public final class Twin {
     }
 
     public static void main(String[] args) throws Throwable {
-        new Twin().stand();
+        main(args, null);
+    }
+
+    /** Also runs a rehearsal after the classes are loaded, unless that is null. A release does not wait for it. */
+    public static void main(String[] args, Runnable rehearsal) throws Throwable {
+        new Twin().stand(rehearsal);
         Thread waker = new Thread(Twin::wakeActivation, "gust-twin-waker");
         waker.setDaemon(true);
         waker.start();
@@ -60,7 +65,7 @@ public final class Twin {
         }
     }
 
-    private void stand() throws Exception {
+    private void stand(Runnable rehearsal) throws Exception {
         say('u');
         Thread ear = new Thread(this::listen, "gust-twin");
         ear.setDaemon(true);
@@ -68,6 +73,14 @@ public final class Twin {
         String configuration = System.getProperty(CONFIGURATION);
         System.setProperty(CONFIGURATION, "classpath:org/gust/launcher/quiet.xml");
         load();
+        if (rehearsal != null && released.getCount() > 0) {
+            Thread thread = new Thread(rehearsal, "gust-rehearsal");
+            thread.setDaemon(true);
+            thread.start();
+            while (thread.isAlive() && released.getCount() > 0) {
+                released.await(WAKER_MILLIS, TimeUnit.MILLISECONDS);
+            }
+        }
         if (released.getCount() > 0) {
             say('w');
         }

@@ -30,7 +30,8 @@ public final class Launcher {
             if (args[0].equals("--standby")) {
                 String[] afterRelease = args.clone();
                 afterRelease[0] = Launcher.class.getName();
-                Twin.main(afterRelease);
+                boolean extended = Runtime.version().feature() >= OLDEST_JAVA && args[1].endsWith("-extend");
+                Twin.main(afterRelease, extended ? Launcher::rehearse : null);
             } else if (args[0].equals("--extend")) {
                 extend();
                 main(rest);
@@ -48,6 +49,14 @@ public final class Launcher {
             }
         } catch (InvocationTargetException e) {
             throw e.getCause();
+        }
+    }
+
+    private static void rehearse() {
+        try {
+            Class.forName("io.github.guststream.internal.worker.Rehearsal").getMethod("run").invoke(null);
+        } catch (ReflectiveOperationException | LinkageError e) {
+            System.err.println("The standby JVM could not rehearse, so the worker will start more slowly: " + (e.getCause() == null ? e : e.getCause()));
         }
     }
 

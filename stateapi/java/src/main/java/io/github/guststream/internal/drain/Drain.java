@@ -35,6 +35,8 @@ public final class Drain {
 
     final List<PausingSpout> spouts = new CopyOnWriteArrayList<>();
     volatile boolean draining;
+    /** The topology has been removed, so the worker is about to end. */
+    volatile boolean removed;
     /** The id of the last checkpoint of which a step has completed, or -1. */
     volatile long checkpoint = -1;
 
@@ -44,7 +46,6 @@ public final class Drain {
     // The monitor guards the remaining fields, and keeps the reads and writes of the cluster state in order.
     private IStormClusterState cluster;
     private String topologyId;
-    private boolean removed;
     private Heartbeat last;
     private String progress = "{\"drained\":false}";
 
@@ -103,6 +104,9 @@ public final class Drain {
         if (marked != draining) {
             LOG.info(marked ? "The spouts pause for an update" : "The update has been given up");
             draining = marked;
+            if (marked && activity != null) {
+                QuickEnd.arrange(activity.state(), () -> draining);
+            }
             changed.release();
         }
         if (marked) {

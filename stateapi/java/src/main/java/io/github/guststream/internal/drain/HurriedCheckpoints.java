@@ -66,6 +66,9 @@ final class HurriedCheckpoints extends ForwardingSpout {
     @Override
     public void nextTuple() {
         boolean draining = drain.draining;
+        if (draining && drain.removed) { // The shutdown would interrupt another step, which Storm reports as an error.
+            return;
+        }
         swap(interval, draining ? DRAIN_INTERVAL_MILLIS : usualInterval);
         swap(sleep, draining || steps < FIRST_STEPS && System.nanoTime() - opened < FIRST_STEPS_NANOS ? 0 : usualSleep);
         spout.nextTuple();

@@ -38,6 +38,11 @@ public final class FastTransport implements IContext {
         return changed;
     }
 
+    /** Returns the configured transport. */
+    public IContext wrapped() {
+        return transport;
+    }
+
     @Override
     @SuppressWarnings("deprecation")
     public void prepare(Map<String, Object> conf) {

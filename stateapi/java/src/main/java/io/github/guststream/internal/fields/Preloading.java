@@ -33,14 +33,17 @@ public final class Preloading {
 
     private Preloading() {}
 
+    /** Runs the sample in the caller's thread. */
+    public static void run() {
+        Sample sample = new Sample();
+        Selection.choose(sample, "", FieldSettings.of(Map.of(FieldSettings.KEY, Map.of("", List.of("counts"))), ""));
+        Codec codec = new Codec(null, new Originals(sample), mutable -> { });
+        codec.inspect(codec.snapshot(Map.of("counts", sample.counts)));
+    }
+
     /** Starts a thread that ends by itself. */
     public static void start() {
-        Thread thread = new Thread(() -> {
-            Sample sample = new Sample();
-            Selection.choose(sample, "", FieldSettings.of(Map.of(FieldSettings.KEY, Map.of("", List.of("counts"))), ""));
-            Codec codec = new Codec(null, new Originals(sample), mutable -> { });
-            codec.inspect(codec.snapshot(Map.of("counts", sample.counts)));
-        }, "gust-preloading");
+        Thread thread = new Thread(Preloading::run, "gust-preloading");
         thread.setUncaughtExceptionHandler((ended, e) -> LOG.warn("The classes of field state could not be loaded in advance.", e));
         thread.setDaemon(true);
         thread.start();
