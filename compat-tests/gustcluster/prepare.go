@@ -13,6 +13,9 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
+// NoJVMs is the value of [Options.JVMs] for a site without Java that mostly waits. Its test keeps no other from starting.
+const NoJVMs = -1
+
 // Need skips a test under -short or if the machine lacks what a site needs, and waits for the JVMs that the test will keep busy.
 // Prepare calls it. A test calls it first if it starts a timer or a JVM before its site.
 func Need(tb testing.TB, jvms int) {
@@ -31,7 +34,7 @@ func Prepare(tb testing.TB, o Options) *Site {
 	if o.Stock != nil {
 		testbed.Need(tb, testbed.Stock)
 	}
-	Need(tb, cmp.Or(o.JVMs, min(max(2, 1+len(o.Stock)), testbed.JVMBudget)))
+	Need(tb, max(0, cmp.Or(o.JVMs, min(max(2, 1+len(o.Stock)), testbed.JVMBudget))))
 	o.underTest = true
 	s, err := New(o)
 	if err != nil {

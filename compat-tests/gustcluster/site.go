@@ -40,7 +40,7 @@ type Options struct {
 	Binary string
 	// Home is the Storm home of the workers. The default is testbed.Home.
 	Home string
-	// JVMs is how many JVMs Prepare declares. The default is one more than the daemons in Stock, and at least two.
+	// JVMs is how many JVMs Prepare declares. The default is one more than the daemons in Stock, and at least two. See also [NoJVMs].
 	JVMs int
 	// HostDir, if set, returns a daemon's working directory, which holds conf, local and logs. Daemons with the same directory share
 	// these, as they do on one host. Clients have the name "". By default no two daemons share anything.

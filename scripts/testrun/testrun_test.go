@@ -189,7 +189,8 @@ func TestTiers(t *testing.T) {
 		}
 	}
 	for _, name := range append(quick, "compat-tests/e2e/faults TestDaemons", "compat-tests/e2e/federation TestWordCountOverThreeSites", "compat-tests/e2e/kafkalag") {
-		if !slices.Contains(all, name) {
+		// A live file can divide a package that is one job in the first tier.
+		if !slices.ContainsFunc(all, func(job string) bool { return job == name || strings.HasPrefix(job, name+" Test") }) {
 			t.Errorf("make test-all lacks %s", name)
 		}
 	}

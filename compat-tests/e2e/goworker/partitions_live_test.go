@@ -4,6 +4,8 @@
 
 // This file breaks the links between two Nimbuses, ZooKeeper and three supervisors, under a bolt that acks only what it has committed.
 
+//testrun:divide
+
 package goworker
 
 import (
@@ -42,7 +44,7 @@ func newParted(t *testing.T, conf ...string) *parted {
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	check(t, err)
 	o := gustcluster.Options{
-		Dir: dir, Slots: 2, JVMs: 1, Center: hosts[gustcluster.ZooKeeper], Under: network.Under(), Supervisors: map[string]string{},
+		Dir: dir, Slots: 2, JVMs: gustcluster.NoJVMs, Center: hosts[gustcluster.ZooKeeper], Under: network.Under(), Supervisors: map[string]string{},
 		Standbys: map[string]string{gustcluster.Nimbus: hosts[gustcluster.Nimbus], "second": hosts["second"]},
 		More:     append(conf, "gust.worker.cds.enabled: false", "blacklist.scheduler.tolerance.count: 1000"),
 	}
