@@ -41,12 +41,13 @@ func crossRecords[T any](b *border, in *input, meaning string) (err error) {
 	if f.codec, err = codec.For[T](); err != nil {
 		return err
 	}
-	meaning += ", of type "
-	b.edge.Format = meaning + f.codec.Signature
+	// The meaning is part of both states' types, so each site refuses a build that would drop open panes or misread the backlog.
+	outboxState, inboxState, prefix := crossing.OutboxState+"; "+meaning, crossing.InboxState+"; "+meaning, meaning+", of type "
+	b.edge.Format, b.edge.Type, b.edge.Migrations = prefix+f.codec.Signature, f.codec.Signature, b.target.node.stage.signatures()
 	edge, tasks := b.edge, cmp.Or(b.df.OutboxTasks, 1)
 
 	outbox := b.stage(stageSpec{
-		name: edge.Outbox, kind: graph.Sink, tasks: tasks, stateType: crossing.OutboxState, guarantee: exactlyOnce, border: edge.Border,
+		name: edge.Outbox, kind: graph.Sink, tasks: tasks, stateType: outboxState, guarantee: exactlyOnce, border: edge.Border,
 		newHead: func(t *task) head { return crossing.NewOutbox(t, edge) },
 	})
 	// The senders judge late records by the windows in the other site. Each has a fixed task, so that a key's records keep their order.
@@ -56,7 +57,7 @@ func crossRecords[T any](b *border, in *input, meaning string) (err error) {
 	b.sending, b.entrance = []*node{outbox}, &reader{node: outbox, input: &entrance}
 
 	b.inbox = b.stage(stageSpec{
-		name: edge.Inbox, kind: graph.Source, tasks: tasks, stateType: crossing.InboxState, guarantee: exactlyOnce, border: edge.Border,
+		name: edge.Inbox, kind: graph.Source, tasks: tasks, stateType: inboxState, guarantee: exactlyOnce, border: edge.Border,
 	})
 	out := outputOf[T](b.inbox)
 	out.out.readers = []*reader{{node: b.target.node, input: in, index: b.target.index}}
@@ -64,7 +65,7 @@ func crossRecords[T any](b *border, in *input, meaning string) (err error) {
 		emit := emitter(t, out)
 		readers := map[string]crossing.Reader{edge.Format: readEntries(f.decode, emit)}
 		return crossing.NewInbox(t, edge, func(format string) crossing.Reader {
-			if signature, ok := strings.CutPrefix(format, meaning); ok && readers[format] == nil {
+			if signature, ok := strings.CutPrefix(format, prefix); ok && readers[format] == nil {
 				if decode := convertingDecoder(f, signature, b.target.node.stage); decode != nil {
 					readers[format] = readEntries(decode, emit)
 				}

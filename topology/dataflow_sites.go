@@ -18,9 +18,11 @@ const (
 	SiteKey = "gust.dataflow.site"
 	// InboxKey is set if the stage is an outbox. It names the stage in another site that reads it.
 	InboxKey = "gust.dataflow.inbox"
+	// EdgeTypesKey is set if the stage is an inbox. It is like StateTypesKey, for the records that the inbox reads.
+	EdgeTypesKey = "gust.dataflow.edge.types"
 )
 
-// StageSetting returns the value of SiteKey or InboxKey for each component that has one.
+// StageSetting returns the value of one of these keys for each component that has it.
 func StageSetting(t *storm.StormTopology, key string) map[string]string {
 	values := map[string]string{}
 	for _, c := range components(t) {

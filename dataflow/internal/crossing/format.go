@@ -50,7 +50,7 @@ const (
 	maxReason = 1000
 )
 
-// The types of the two stages' states. They do not depend on the user's types, which the entries name.
+// The starts of the types of the two stages' states. What the edge carries follows, but not the user's types, which the entries name.
 const (
 	OutboxState = "outbox/1"
 	InboxState  = "inbox/1"

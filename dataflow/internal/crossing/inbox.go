@@ -244,17 +244,10 @@ func (in *Inbox) Disconnected(c Conn, cause error) {
 
 // Receive queues an entry, or takes in the outbox's answer.
 func (in *Inbox) Receive(c Conn, frame []byte) error {
-	step, err := in.receive(c, &reader{data: frame})
-	if step {
-		in.context.Wake()
-	}
-	return err
+	return deliver(in.context, &in.mu, c, frame, in.receive)
 }
 
-// receive reports whether the frame has given the task something to do.
 func (in *Inbox) receive(c Conn, r *reader) (step bool, err error) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
 	switch kind := r.kind(); {
 	case c != in.conn:
 		return false, errors.New("the connection has been replaced")

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 )
@@ -40,6 +41,17 @@ type End interface {
 	Receive(c Conn, frame []byte) error
 	// Disconnected is the last call for a connection. c is nil if none could be made.
 	Disconnected(c Conn, cause error)
+}
+
+// deliver calls receive with mu held. Afterwards it wakes the task, if receive says that the frame has given it something to do.
+func deliver(task graph.Context, mu *sync.Mutex, c Conn, frame []byte, receive func(Conn, *reader) (step bool, err error)) error {
+	mu.Lock()
+	step, err := receive(c, &reader{data: frame})
+	mu.Unlock()
+	if step {
+		task.Wake()
+	}
+	return err
 }
 
 type networkKey struct{}

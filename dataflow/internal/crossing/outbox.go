@@ -199,6 +199,7 @@ func (o *Outbox) Step(finished progress.Ranges) (graph.Status, error) {
 	return graph.Status{
 		Finished: finished, Dirty: o.dirty + int64(len(o.filling)),
 		Full: backlog >= o.edge.share(o.context), Undelivered: backlog > 0 || !o.tagged.Includes(finished),
+		Urgent: finished.IsAll() && !o.tagged.IsAll(),
 	}, nil
 }
 
@@ -279,17 +280,10 @@ func (o *Outbox) Disconnected(c Conn, _ error) {
 
 // Receive takes in the inbox's positions.
 func (o *Outbox) Receive(c Conn, frame []byte) error {
-	step, err := o.receive(c, &reader{data: frame})
-	if step {
-		o.context.Wake()
-	}
-	return err
+	return deliver(o.context, &o.mu, c, frame, o.receive)
 }
 
-// receive reports whether the frame has given the task something to do.
 func (o *Outbox) receive(c Conn, r *reader) (step bool, err error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
 	switch kind, committed := r.kind(), r.position(); kind {
 	case frameHello:
 		next, window := r.position(), r.count()

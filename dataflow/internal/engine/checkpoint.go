@@ -53,6 +53,7 @@ type checkpoints struct {
 	pulse                                  bool      // the value of flagPulse
 	last                                   int64     // the checkpoint with which the attempt ends, or 0
 	changed                                bool      // a task has worked since the latest start
+	urgent                                 bool      // a task has asked for a checkpoint since then
 
 	endedTasks, finalTasks int   // tasks that have ended, and those that have passed a barrier after that
 	final                  int64 // the checkpoint that has the final state of this worker's tasks, or 0
@@ -172,7 +173,7 @@ func (e *Engine) wantsCheckpoint(a *attempt) bool {
 	switch {
 	case a.last != 0:
 		return a.started < a.last
-	case a.large > 0 || a.dirty > e.config.Memory/4, a.final == 0 && a.ended() && a.allHave(flagEnded):
+	case a.urgent, a.large > 0 || a.dirty > e.config.Memory/4, a.final == 0 && a.ended() && a.allHave(flagEnded):
 		return true
 	case len(e.drains) > 0 && a.busy == 0 && a.notified == a.started:
 		if a.drained != a.emitted {
@@ -194,7 +195,7 @@ func (e *Engine) wantsCheckpoint(a *attempt) bool {
 func (e *Engine) start(a *attempt) {
 	a.started++
 	a.unprepared, a.uncommitted = len(a.tasks), len(a.tasks)
-	a.startedAt, a.progressAt, a.changed = e.now, e.now, false
+	a.startedAt, a.progressAt, a.changed, a.urgent = e.now, e.now, false, false
 	if len(e.totals.Checkpoints) == maxHistory {
 		e.totals.Checkpoints = slices.Delete(e.totals.Checkpoints, 0, 1)
 	}

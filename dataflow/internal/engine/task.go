@@ -257,7 +257,7 @@ func (e *Engine) processed(t *task) {
 // stepped takes in the status of a step.
 func (e *Engine) stepped(t *task) {
 	a, u, s := t.attempt, &t.turn, &t.status
-	t.more, t.wakeAt = s.More, time.Time{}
+	t.more, t.wakeAt, a.urgent = s.More, time.Time{}, a.urgent || s.Urgent
 	if t.setDirty(s.Dirty); s.Full != t.full {
 		e.congest(t)
 	}

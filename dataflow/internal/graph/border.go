@@ -4,6 +4,8 @@ package graph
 
 // This file describes the edges between the parts of a dataflow that runs in several sites.
 
+import "github.com/gust-stream/gust/internal/format/statetype"
+
 // Border describes an edge between two sites. It begins at an outbox, which is a sink of the sending part, and ends at an inbox, which is a
 // source of the receiving part. Both have the same number of tasks, and each task of the inbox reads the task of the outbox with its index.
 type Border struct {
@@ -14,6 +16,9 @@ type Border struct {
 	Keyed    bool
 	// Combined says that the edge carries partial results in place of records.
 	Combined bool
+	// Type is the signature of what it carries. Migrations are those of Operator, with which the inbox reads other types.
+	Type       string
+	Migrations []statetype.Migration
 }
 
 // IsOutbox reports whether the stage is the beginning of an edge between sites.

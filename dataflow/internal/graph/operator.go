@@ -65,6 +65,8 @@ type Status struct {
 	Full bool
 	// Undelivered says that an outbox still has something for the other site, so it has not ended even if its input has.
 	Undelivered bool
+	// Urgent asks for a checkpoint at once, because an outbox has the end of its input and can send that only after a commit.
+	Urgent bool
 }
 
 // Task identifies a task.

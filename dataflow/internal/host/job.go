@@ -14,6 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
+	"github.com/gust-stream/gust/internal/format/statetype"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -149,11 +150,7 @@ func common(g *graph.Graph, stage, replica int) (*storm.ComponentCommon, error) 
 		topology.OperatorsKey: s.Operators, topology.GuaranteeKey: s.Guarantee,
 	}
 	if s.Convert != nil {
-		types := []string{s.StateType}
-		for _, m := range s.Migrations {
-			types = append(types, m.From, m.To)
-		}
-		own[topology.StateTypesKey] = strings.Join(types, "\n")
+		own[topology.StateTypesKey] = statetype.JoinLines(s.StateType, s.Migrations)
 	}
 	c := &storm.ComponentCommon{
 		Inputs: map[*storm.GlobalStreamId]*storm.Grouping{}, Streams: map[string]*storm.StreamInfo{}, ParallelismHint: new(int32(s.Tasks)),

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
+	"github.com/gust-stream/gust/internal/format/statetype"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -40,6 +41,7 @@ func describeSite(part *graph.Graph, s *graph.Stage, conf map[string]any, c *sto
 		conf[topology.InboxKey], c.Streams[stream] = s.Border.Inbox, &storm.StreamInfo{OutputFields: []string{"key", "value"}}
 	}
 	if s.IsInbox() {
+		conf[topology.EdgeTypesKey] = statetype.JoinLines(s.Border.Type, s.Border.Migrations)
 		c.Inputs[&storm.GlobalStreamId{ComponentId: s.Border.Outbox, StreamId: stream}] = &storm.Grouping{Shuffle: storm.NewNullStruct()}
 	}
 }

@@ -299,6 +299,14 @@ func TestRule11TheEndIsAnEntry(t *testing.T) {
 	s.until("both sites have ended", func() bool { return s.phase("eu") == "ended" && s.phase("hub") == "ended" })
 }
 
+func TestTheEndDoesNotWaitForTheCheckpointInterval(t *testing.T) {
+	t.Parallel()
+	out := ledger{}
+	df := global(map[string]*feed{"eu": new(feed).add(1, 5).end()}, out)
+	df.CheckpointInterval = time.Hour
+	newSites(t, df, "eu", "hub").expect(out, line("sum", 0, 0, 1))
+}
+
 func TestRule12OnlyAnOrderRemovesASite(t *testing.T) {
 	t.Parallel()
 	eu, us, asia, out := new(feed).add(1, 5).add(1, 2000), new(feed), new(feed).add(1, 7).add(1, 2000), ledger{}
@@ -352,6 +360,30 @@ func TestAnUpgradeConvertsOpenPanesAndTheBacklog(t *testing.T) {
 	s.start(global(map[string]*feed{"eu": eu}, out), "eu", "hub")
 	eu.add(1, 2001).end()
 	s.expect(out, line("sum", 0, 0, 2), line("sum", 0, 2000, 2))
+}
+
+// Without the stage that combines, its open pane would be lost. With it, the inbox could not read the records in the outbox.
+func TestBothEndsRefuseAChangeOfTheCombiner(t *testing.T) {
+	t.Parallel()
+	for _, disabled := range []bool{false, true} {
+		eu, out := new(feed).add(1, 5).add(1, 2000), ledger{}
+		df, changed := global(map[string]*feed{"eu": eu}, out), global(map[string]*feed{"eu": eu}, out)
+		if df.DisableCombiner, changed.DisableCombiner = disabled, !disabled; !disabled {
+			changed.Removed = []string{"sum.eu.combine"}
+		}
+		s := newSites(t, df, "eu")
+		s.settle()
+		s.start(df, "hub")
+		s.expect(out, line("sum", 0, 0, 1))
+		s.start(changed, "eu", "hub")
+		s.until("both sites halt", func() bool {
+			return strings.Contains(s.workers["eu"][0].Stats().Reason, `"sum.eu.outbox" has state of type`) &&
+				strings.Contains(s.workers["hub"][0].Stats().Reason, `"sum.eu.inbox" has state of type`)
+		})
+		s.start(df, "eu", "hub")
+		eu.add(1, 2001).end()
+		s.expect(out, line("sum", 0, 0, 1), line("sum", 0, 2000, 2))
+	}
 }
 
 func TestAnInactiveJobDrainsItsEdges(t *testing.T) {

@@ -66,6 +66,24 @@ func Compare(stored, needed string, migrations []Migration) (values []*Type, err
 	return values, nil
 }
 
+// JoinLines returns a line with a description, and two with the types of each migration. A program passes them to Nimbus in this form.
+func JoinLines(description string, migrations []Migration) string {
+	lines := []string{description}
+	for _, m := range migrations {
+		lines = append(lines, m.From, m.To)
+	}
+	return strings.Join(lines, "\n")
+}
+
+// SplitLines reverses JoinLines.
+func SplitLines(text string) (description string, migrations []Migration) {
+	lines := strings.Split(text, "\n")
+	for i := 2; i < len(lines); i += 2 {
+		migrations = append(migrations, Migration{From: lines[i-1], To: lines[i]})
+	}
+	return lines[0], migrations
+}
+
 // CompareStart is like Compare for a stored description of which only the start is known. It accepts what that start does not rule out.
 func CompareStart(start, needed string) error {
 	old, next := clausesOf(start), clausesOf(needed)
