@@ -39,6 +39,7 @@ func (s siteIntake) Reserve(ctx context.Context, name string) (free func(), err 
 }
 
 func (s siteIntake) Store(ctx context.Context, sub *model.Submission) error {
+	defer s.n.rollout.Wake() // The part may be a new version, whose workers it watches.
 	return s.n.store(ctx, sub)
 }
 

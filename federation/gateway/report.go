@@ -66,7 +66,7 @@ func (g *Gateway) report() sitestore.Report {
 			_, up := r.Terms[site]
 			part := span.Part{
 				Topology: s.ID, Home: s.Home, Site: site, Tasks: s.Plan.TasksIn(site),
-				Flows: view.Flows[s.ID], Stale: !up, Refused: view.Refused[s.ID],
+				Flows: view.Flows[s.ID], Stale: !up, Refused: view.Refused[s.ID], Trouble: view.Troubles[s.ID],
 			}
 			if site == r.Site {
 				part.Placement, part.Flows, part.Stale = s.Plan.Placement.Version(), flows, false
@@ -112,8 +112,9 @@ func truncateView(v span.View, spans []span.Span) span.View {
 	short := func(text string) string { return fmt.Sprintf("%.500s", text) }
 	v.Terms.Standby = short(v.Terms.Standby)
 	original := v
-	v.Refused, v.Flows = map[string]string{}, map[string][]span.Flow{}
+	v.Refused, v.Flows, v.Troubles = map[string]string{}, map[string][]span.Flow{}, map[string]span.Trouble{}
 	for _, s := range spans {
+		v.Troubles[s.ID] = span.Trouble{Why: short(original.Troubles[s.ID].Why), Fatal: original.Troubles[s.ID].Fatal}
 		flows := original.Flows[s.ID]
 		flows = flows[:min(len(flows), len(s.Plan.Placement.Members))]
 		v.Refused[s.ID], v.Flows[s.ID] = short(original.Refused[s.ID]), flows

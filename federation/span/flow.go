@@ -44,6 +44,8 @@ type Part struct {
 	Refused string `json:"refused,omitempty"`
 	// Drained means that the member's workers have finished their tuples for an update.
 	Drained bool `json:"drained,omitempty"`
+	// Trouble is what the member reports of its workers during an update.
+	Trouble Trouble `json:"trouble,omitzero"`
 	// Copies are the member's replicas of other sites' keyed states, by task.
 	Copies map[int32]Copy `json:"copies,omitempty"`
 	// Bringing, Copied, Brought and Why repeat the placement's fields. They are set only in this site's own part.

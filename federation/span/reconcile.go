@@ -22,6 +22,8 @@ type View struct {
 	Refused map[string]string `json:"refused,omitempty"`
 	// Drained has the Span.Drained of the held topologies, unless it is 0.
 	Drained map[string]int64 `json:"drained,omitempty"`
+	// Troubles has the Span.Trouble of the held topologies, unless it is zero.
+	Troubles map[string]Trouble `json:"troubles,omitempty"`
 	// Placements, Flows, Keyed and Keeping cover all topologies of which both sites are members. Keyed is the reporting site's entry of
 	// Span.Keyed.
 	Placements map[string]Placement `json:"placements,omitempty"`
@@ -69,6 +71,12 @@ func ViewFor(here, peer string, spans []Span) View {
 			}
 			if s.Drained != 0 {
 				v.Drained[s.ID] = s.Drained
+			}
+			if s.Trouble.Why != "" && v.Troubles == nil {
+				v.Troubles = map[string]Trouble{}
+			}
+			if s.Trouble.Why != "" {
+				v.Troubles[s.ID] = s.Trouble
 			}
 		case s.Home == here && s.Plan.Placement.Has(peer):
 			v.Offered[s.ID] = s.Order

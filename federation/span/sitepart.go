@@ -35,6 +35,8 @@ type Share struct {
 	// The member must compute the same Plan, or the workers of the two sites would not understand each other.
 	Plan   Plan `json:"plan"`
 	Active bool `json:"active"`
+	// Judged means that the topology is a new version on which the home has no verdict yet.
+	Judged bool `json:"judged,omitempty"`
 	// Revision is the home's Span.Revision. Files and Credentials are at least as new as it.
 	Revision int64  `json:"revision"`
 	Files    []File `json:"files"`

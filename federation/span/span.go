@@ -49,9 +49,18 @@ type Span struct {
 	Answered *Answered `json:"answered,omitempty"`
 	// Drained is the Number of the order for which this site's workers have no tuple left; see Order.Draining.
 	Drained int64 `json:"drained,omitempty"`
+	// Judged is set in a member while it watches its workers for the home's verdict on an update. Trouble is what it has found.
+	Judged  bool    `json:"judged,omitempty"`
+	Trouble Trouble `json:"trouble,omitzero"`
 	// Ended means that the topology was removed from this site. The record stays while the home still offers the topology, which would
 	// otherwise be admitted again.
 	Ended bool `json:"ended,omitempty"`
+}
+
+// Trouble says why a member's part of a new version is not healthy, and is zero if it is. Fatal means that waiting will not help.
+type Trouble struct {
+	Why   string `json:"why"`
+	Fatal bool   `json:"fatal,omitempty"`
 }
 
 // NodeOf returns the node on which an assignment places the tasks of another site. The node changes with the gateway's host, because

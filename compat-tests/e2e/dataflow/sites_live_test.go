@@ -33,8 +33,16 @@ type spread struct {
 	sites   map[string]*rig.Cluster
 }
 
-// startSites starts the sites and the job. The power of us can be cut.
-func startSites(t *testing.T, supervisors, more []string) *spread {
+// startSites starts the sites and a variant of the job.
+func startSites(t *testing.T, variant string, supervisors, more []string) *spread {
+	t.Helper()
+	s := startEmptySites(t, supervisors, more)
+	s.job = submit(t, s.sites["eu"], "sums", variant)
+	return s
+}
+
+// startEmptySites starts the sites. The power of us can be cut.
+func startEmptySites(t *testing.T, supervisors, more []string) *spread {
 	t.Helper()
 	gustcluster.Need(t, testbed.JVMBudget) // Busy sites beside other clusters would miss each other's heartbeats.
 	s := &spread{network: netns.NewSites(t, 100*time.Millisecond, threeSites...), sites: map[string]*rig.Cluster{}}
@@ -44,7 +52,6 @@ func startSites(t *testing.T, supervisors, more []string) *spread {
 		})
 		s.sites[name].Must(s.sites[name].StartDaemon(t.Context(), gustcluster.Gateway))
 	}
-	s.job = submit(t, s.sites["eu"], "sums", "sites")
 	return s
 }
 
@@ -55,7 +62,7 @@ func (s *spread) flows() {
 		s.progress()
 	}
 	s.shows("asia", "all edges connected", func(f *monitor.Flow) bool {
-		return len(f.Dataflow.Crossings) == 7 && !slices.ContainsFunc(f.Dataflow.Crossings, func(c monitor.Crossing) bool {
+		return len(f.Dataflow.Crossings) >= 7 && !slices.ContainsFunc(f.Dataflow.Crossings, func(c monitor.Crossing) bool {
 			return c.State != monitor.CrossingConnected || c.BacklogBytes == nil
 		})
 	})
@@ -106,7 +113,7 @@ func hasBacklog(f *monitor.Flow) bool {
 }
 
 func TestSitesStayExactThroughFaults(t *testing.T) {
-	s := startSites(t, []string{"one", "two", "three"}, nil)
+	s := startSites(t, "sites", []string{"one", "two", "three"}, nil)
 	eu, us, asia := s.sites["eu"], s.sites["us"], s.sites["asia"]
 	s.flows()
 
@@ -156,7 +163,7 @@ func TestSitesKeepUndeliveredRecordsOverAKill(t *testing.T) {
 	ca := pkitest.New(t)
 	conf := ca.Must(t, "worker", pkitest.Valid).Workers()
 	conf[config.StormMessagingNettyAuthentication] = true
-	s := startSites(t, []string{"one"}, pkitest.Lines(conf))
+	s := startSites(t, "sites", []string{"one"}, pkitest.Lines(conf))
 	if out, err := s.gust("eu", "slide", s.name, "long", "--to", "us"); err == nil || !strings.Contains(out, "cannot slide to another site") {
 		t.Errorf("a slide: %v: %s", err, out)
 	}

@@ -77,6 +77,12 @@ func TestATopologyOverTwoSitesIsUpdatedFromItsHome(t *testing.T) {
 	})
 	replace("rollback counted")
 	t.Log(command(t, eu, "events"))
+
+	// Only the member's worker dies. The acked tuples that wait for it may prevent the rollback.
+	text, err := try(t, eu, submit+" compat.broken=true gust.update.healthy.secs=10")
+	if t.Log(text); err == nil || !strings.Contains(text, "has failed") || !strings.Contains(text, "in site us, its worker on") {
+		t.Fatalf("a version that cannot start in the member: %v", err)
+	}
 }
 
 func previous(t *testing.T, number string) string {

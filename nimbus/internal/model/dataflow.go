@@ -5,8 +5,13 @@
 package model
 
 import (
+	"fmt"
+	"strings"
+
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/statetype"
 	"github.com/gust-stream/gust/nimbus/scheduler"
+	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -46,4 +51,26 @@ func (t *Topology) setStages() {
 	for id, component := range t.Components {
 		t.Stages[SchedulerExecutor(id)] = byComponent[component]
 	}
+}
+
+// StateTypeProblem says why a stage cannot continue from a state with the given label, or returns "".
+func StateTypeProblem(label string, s topology.Stage) string {
+	if label == "" || label == s.StateLabel {
+		return ""
+	}
+	problem := fmt.Sprintf("has the type %s, and this build needs %s", label, s.StateLabel)
+	if s.StateTypes == "" {
+		return problem
+	}
+	needed, migrations := statetype.SplitLines(s.StateTypes)
+	var err error
+	if start, _, cut := strings.Cut(label, stateapi.LabelCut); cut {
+		err = statetype.CompareStart(start, needed)
+	} else {
+		_, err = statetype.Compare(label, needed, migrations)
+	}
+	if err != nil {
+		return fmt.Sprintf("%s (%v)", problem, err)
+	}
+	return ""
 }

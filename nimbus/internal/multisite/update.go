@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A member's part in an update, which is to finish its tuples and to say so. nimbus/internal/rollout/sites.go describes the protocol.
+// A member's part in an update, which is to finish its tuples and to report on the new workers. nimbus/internal/rollout/sites.go describes
+// the protocol.
 
 package multisite
 
@@ -43,4 +44,11 @@ func (co *Coordinator) reportDrain(ctx context.Context, t *model.Topology) {
 	if err != nil && ctx.Err() == nil {
 		co.Log.Warn("cannot report the progress of a drain to the home site; retrying", zap.String("topology_id", t.ID), zap.Error(err))
 	}
+}
+
+// ReportTrouble stores what is wrong with the workers of a site part, and whether they are still being watched. The gateway passes it on.
+func (co *Coordinator) ReportTrouble(ctx context.Context, id string, trouble span.Trouble, judged bool) error {
+	return co.Exclusive(func() error {
+		return co.changeRecord(ctx, id, func(s *span.Span) { s.Trouble, s.Judged = trouble, judged })
+	})
 }

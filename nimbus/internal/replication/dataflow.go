@@ -18,8 +18,8 @@ import (
 
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/format/statetype"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/topology"
 )
@@ -64,7 +64,7 @@ func (u upgrade) check() error {
 	var checkpointed, mirrored bool
 	for _, s := range u.stages {
 		line, found := u.saved[s.Component]
-		switch problem := typeProblem(line.Label, s); {
+		switch problem := model.StateTypeProblem(line.Label, s); {
 		case !found:
 		case line.Tasks != s.Tasks && !u.replaces:
 			return refuse("operator %q had %d tasks and now has %d. To change their number, first run: gust state rescale %s --program NEW-BUILD",
@@ -91,32 +91,6 @@ func (u upgrade) check() error {
 		return refuse("it ran with one replica, so the second would start without state and write other results")
 	}
 	return nil
-}
-
-// typeProblem says why a stage cannot continue from a state with the given label, or returns "".
-func typeProblem(label string, s topology.Stage) string {
-	if label == "" || label == s.StateLabel {
-		return ""
-	}
-	problem := fmt.Sprintf("has the type %s, and this build needs %s", label, s.StateLabel)
-	if s.StateTypes == "" {
-		return problem
-	}
-	types := strings.Split(s.StateTypes, "\n")
-	var migrations []statetype.Migration
-	for i := 2; i < len(types); i += 2 {
-		migrations = append(migrations, statetype.Migration{From: types[i-1], To: types[i]})
-	}
-	var err error
-	if start, _, cut := strings.Cut(label, stateapi.LabelCut); cut {
-		err = statetype.CompareStart(start, types[0])
-	} else {
-		_, err = statetype.Compare(label, types[0], migrations)
-	}
-	if err != nil {
-		return fmt.Sprintf("%s (%v)", problem, err)
-	}
-	return ""
 }
 
 // drops returns the value of gust.state.drop that discards the states of the removed stages.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/topology"
 )
@@ -26,11 +27,11 @@ func TestChangedTypesAreJudgedByTheWorkersRules(t *testing.T) {
 		head + "{A bool}":                              "field A: bool cannot become int64",
 		"sessions/1; gap 5; k" + stateapi.LabelCut:     "only the types",
 	} {
-		if got := typeProblem(label, next); (got == "") != (want == "") || !strings.Contains(got, want) {
+		if got := model.StateTypeProblem(label, next); (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("%s: %s", label, got)
 		}
 	}
-	if next.StateTypes = ""; typeProblem(head+"{A int32}", next) == "" {
+	if next.StateTypes = ""; model.StateTypeProblem(head+"{A int32}", next) == "" {
 		t.Error("a program that cannot convert state was accepted")
 	}
 }

@@ -104,7 +104,9 @@ func declareRemoved(conf config.Conf, operators []string) error {
 		}
 		all = append(all, name)
 	}
-	conf[topology.RemovedKey] = all
+	if len(all) > 0 {
+		conf[topology.RemovedKey] = all
+	}
 	return nil
 }
 
@@ -202,6 +204,11 @@ func (c *Controller) accept(ctx context.Context, t *model.Topology, v *model.Ver
 	plan = update.Plan{Topology: t.Name(), Running: history.Current().Number}
 	if x.Renamed, err = renamesOf(t.Code, next.Code); err != nil {
 		return plan, err
+	}
+	if t.MultiSite != nil && t.IsDataflow() && history.Current().Status == update.Running {
+		if err := c.checkDataflowSites(ctx, t, next); err != nil {
+			return plan, err
+		}
 	}
 	if plan.Warnings, x.Discards, err = c.checkStates(ctx, t, next, x.Renamed, o); err != nil {
 		return plan, err

@@ -133,6 +133,7 @@ type MultiSite interface {
 	Exclusive(do func() error) error
 	Order(ctx context.Context, t *model.Topology, do func() error, note func(*span.Order)) error
 	Plan(id, name, home string, placement span.Placement, c *model.Code, active bool) (*model.MultiSite, error)
+	ReportTrouble(ctx context.Context, id string, trouble span.Trouble, judged bool) error
 }
 
 // Sites is the part of the sites' znodes that this package uses.
@@ -157,6 +158,7 @@ type Scheduling interface {
 
 // Statistics is what this package needs from package statistics.
 type Statistics interface {
+	AllSites(ctx context.Context, t *model.Topology) (*model.CombinedStats, error)
 	Local(ctx context.Context, t *model.Topology) (*stats.Topology, error)
 }
 
@@ -165,6 +167,8 @@ type Controller struct {
 	Deps
 	cfg    Config
 	wakeup chan struct{}
+	// watched holds the ids of the site parts whose workers are being watched for their home.
+	watched sync.Map
 
 	// mu guards the remaining fields. No other lock is taken while it is held.
 	mu sync.Mutex
@@ -193,7 +197,8 @@ func (c *Controller) Wake() {
 // sweepEvery is how often Run looks for the histories of killed topologies, while there are any histories.
 const sweepEvery = 2 * time.Second
 
-// Run drives each update in progress, and removes the histories of killed topologies, until ctx ends.
+// Run drives each update in progress, watches the site parts of other sites' updates, and removes the histories of killed topologies,
+// until ctx ends.
 func (c *Controller) Run(ctx context.Context) error {
 	var drivers sync.WaitGroup
 	defer drivers.Wait()
@@ -208,6 +213,7 @@ func (c *Controller) Run(ctx context.Context) error {
 					drivers.Go(func() { c.drive(ctx, v.Name) })
 				}
 			}
+			c.watchParts(ctx, &drivers)
 			if len(all) > 0 {
 				sweep = time.After(sweepEvery)
 			}

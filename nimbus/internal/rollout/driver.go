@@ -396,7 +396,7 @@ func (d *driver) awaitStop(ctx context.Context, t *model.Topology, v *model.Vers
 		return "waiting for the old workers on " + listOf(ending), nil
 	}
 	var failure string
-	if t.MultiSite != nil {
+	if t.MultiSite != nil && !t.IsDataflow() {
 		if waiting = d.absentMembers(ctx, t); waiting != "" && d.lasted("members", true) < admitWithin {
 			return waiting, clock.Wait(ctx, slowPoll)
 		}

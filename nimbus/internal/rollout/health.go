@@ -79,7 +79,7 @@ func (d *driver) judge(ctx context.Context, t *model.Topology, v *model.Versions
 		found = worse(found, d.dataflowTrouble(now))
 	}
 	if t.MultiSite != nil {
-		found = worse(found, trouble{why: d.absentMembers(ctx, t)})
+		found = worse(found, d.membersTrouble(ctx, t))
 	}
 	// A JVM sends heartbeats long before it prepares its components, so a version that should have input is only watched from its first tuple.
 	unused := !t.IsDataflow() && v.Current().EmitsExpected && t.Base.Status == storm.TopologyStatus_ACTIVE && spouts.Emitted == 0 && age < timeout
@@ -176,6 +176,9 @@ func tupleTrouble(spouts stats.Sum) trouble {
 
 // dataflowTrouble looks at the phase of each replica of a dataflow.
 func (d *driver) dataflowTrouble(now *stats.Topology) (found trouble) {
+	if len(now.Workers) == 0 { // A home may have no part of its own.
+		return found
+	}
 	rollbacks := d.rollbacks
 	for _, r := range now.Dataflow(func(*stats.Worker) bool { return true }).Replicas {
 		why := strings.TrimSuffix(fmt.Sprintf("the job is %s: %s", r.Phase, r.Reason), ": ")

@@ -8,6 +8,9 @@
 //   - In step 3, the home orders the members to drain too. It waits until they report that, and until two of its gateway's reports in a row
 //     show empty buffers and the same counts. If a buffer stays filled or a member is unreachable, the update is given up.
 //   - In step 5, the home also waits until each member has admitted the new version, which it can only after it has removed the old one.
+//   - In step 6, each member watches its own workers and reports their trouble (members.go).
+//
+// A dataflow needs neither wait, because what is under way stays in its outboxes (sites_dataflow.go).
 
 package rollout
 
@@ -35,6 +38,9 @@ const (
 // keyedInAnySite reports whether a component of a multi-site topology has keyed state.
 func keyedInAnySite(t *model.Topology, id string) bool {
 	if t.MultiSite != nil {
+		if t.IsDataflow() { // Each stage has some, whether or not its site has reported that yet.
+			return true
+		}
 		for _, components := range t.MultiSite.Keyed {
 			if slices.Contains(components, id) {
 				return true
@@ -75,7 +81,7 @@ func (c *Controller) checkSites(ctx context.Context, t, next *model.Topology, x 
 // orderDrain tells the members of a topology, if it has any, to drain or to resume.
 func (c *Controller) orderDrain(ctx context.Context, id string, drain bool) error {
 	t := c.Model.ByID(id)
-	if t == nil || t.MultiSite == nil || t.MultiSite.Order.Draining == drain || drain && !cluster.IsDraining(t.Base) && !t.Held {
+	if t == nil || t.MultiSite == nil || t.IsDataflow() || t.MultiSite.Order.Draining == drain || drain && !cluster.IsDraining(t.Base) && !t.Held {
 		return nil
 	}
 	if drain && !t.MultiSite.Order.Active {
@@ -87,6 +93,10 @@ func (c *Controller) orderDrain(ctx context.Context, id string, drain bool) erro
 // awaitBuffers returns "" once no tuple is left between the sites, and an error if the update must be given up.
 func (d *driver) awaitBuffers(ctx context.Context, t *model.Topology) (waiting string, _ error) {
 	w, waited := d.drain, d.Now().Sub(d.drain.began)
+	if t.IsDataflow() { // A member that is unreachable would go on with the old version, whose edges lead nowhere.
+		_, _, err := d.partsOf(ctx, t)
+		return "", err
+	}
 	if t.MultiSite.Order.Active {
 		return "", errors.New("another site has activated it")
 	}
@@ -141,6 +151,10 @@ func (c *Controller) absentMembers(ctx context.Context, t *model.Topology) strin
 	if err != nil {
 		return err.Error()
 	}
+	return absentAmong(parts)
+}
+
+func absentAmong(parts []span.Part) string {
 	for _, p := range parts {
 		if p.Placement == "" {
 			return fmt.Sprintf("site %s has not admitted it: %s", p.Site, cmp.Or(p.Refused, "it is being sent"))

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Step 6 in several sites. Only a member's Nimbus knows when its workers die, so it looks at them as the home does at its own. It stores
+// what it finds in its record of the topology, from where the gateways carry it into the home's site report.
+
+package rollout
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/stats"
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+// reportFor is how long a member reports a death or a rollback at least, so that one of the home's site reports has it.
+const reportFor = 2 * sitestore.ReportInterval
+
+// membersTrouble is the home's look at the members.
+func (c *Controller) membersTrouble(ctx context.Context, t *model.Topology) trouble {
+	parts, _, err := c.partsOf(ctx, t)
+	if err != nil {
+		return trouble{why: err.Error()}
+	}
+	found := trouble{why: absentAmong(parts)}
+	for _, p := range parts {
+		if p.Trouble.Why != "" {
+			found = worse(found, trouble{fmt.Sprintf("in site %s, %s", p.Site, p.Trouble.Why), p.Trouble.Fatal})
+		}
+	}
+	if t.IsDataflow() {
+		found = worse(found, c.edgeTrouble(ctx, t))
+	}
+	return found
+}
+
+// watchParts starts a watch for each site part that needs one and has none.
+func (c *Controller) watchParts(ctx context.Context, watches *sync.WaitGroup) {
+	for _, t := range c.Model.All() {
+		if t.MultiSite == nil || !t.MultiSite.Judged {
+			continue
+		}
+		if _, taken := c.watched.LoadOrStore(t.ID, true); !taken {
+			watches.Go(func() {
+				defer c.Wake() // This Nimbus may have become the leader again.
+				defer c.watched.Delete(t.ID)
+				c.watchPart(ctx, t.ID)
+			})
+		}
+	}
+}
+
+// watchPart reports on a site part until it is healthy and the home must have its verdict, or until this Nimbus no longer leads.
+func (c *Controller) watchPart(ctx context.Context, id string) {
+	d := &driver{Controller: c, stage: stage{id: id, began: c.Now(), since: map[string]time.Time{}}}
+	for pause := healthPoll; clock.Wait(ctx, pause) == nil && c.Leader.Ready(); {
+		t := c.Model.ByID(id)
+		if t == nil || t.MultiSite == nil || !t.MultiSite.Judged {
+			return
+		}
+		pause = healthPoll
+		if err := d.reportPart(ctx, t); err != nil && ctx.Err() == nil {
+			c.Log.Warn("cannot report the health of a new version to its home site; retrying", zap.String("topology_id", id), zap.Error(err))
+			pause = retryPause
+		}
+	}
+}
+
+func (d *driver) reportPart(ctx context.Context, t *model.Topology) error {
+	found, longest := trouble{why: "its blobs are not readable"}, admitWithin
+	if t.Readable() {
+		window := d.seconds(t, config.GustUpdateHealthySecs, healthySecs)
+		longest += window + d.seconds(t, config.GustUpdateDeadlineSecs, deadlineSecs)
+		var err error
+		if found, err = d.partTrouble(ctx, t, window); err != nil {
+			return err
+		}
+	}
+	if well := d.lasted("well", found.why == ""); found.why == "" && d.rollbacks > 0 && well < reportFor {
+		return nil
+	}
+	next := span.Trouble{Why: fmt.Sprintf("%.*s", monitor.LongestReason, found.why), Fatal: found.fatal}
+	if judged := found.why != "" || d.Now().Sub(d.began) < longest; next != t.MultiSite.Trouble || !judged {
+		return d.MultiSite.ReportTrouble(ctx, t.ID, next, judged)
+	}
+	return nil
+}
+
+// partTrouble looks at a member's workers once.
+func (d *driver) partTrouble(ctx context.Context, t *model.Topology, window time.Duration) (trouble, error) {
+	now, err := d.Statistics.Local(ctx, t)
+	if err != nil {
+		return trouble{}, err
+	}
+	if t.IsDataflow() {
+		return worse(d.workerTrouble(t, now, max(window, reportFor)), d.dataflowTrouble(now)), nil
+	}
+	found := d.workerTrouble(t, now, max(window, errorMemory))
+	work, err := d.idleErrors(ctx, t, now)
+	work = worse(work, tupleTrouble(spoutTotals(t, now, stats.AllTime)))
+	work.fatal = d.lasted("up", found.why == "") >= window && work.fatal
+	return worse(found, work), err
+}
