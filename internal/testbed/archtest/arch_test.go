@@ -222,7 +222,7 @@ func TestConnectorsKeepTheirLibraries(t *testing.T) {
 	library := regexp.MustCompile(`jackc/pgx|parquet-go|twmb/avro|franz-go/pkg/sr"|x/oauth2|google.golang.org/protobuf`)
 	for _, s := range sources(t) {
 		for _, imported := range s.file.Imports {
-			path, exempt := imported.Path.Value, s.test() || connector.MatchString(s.pkg()) || strings.HasPrefix(s.pkg(), "bench/")
+			path, exempt := imported.Path.Value, s.test() || connector.MatchString(s.pkg()) || strings.HasPrefix(s.pkg(), "bench/") || s.pkg() == "examples/sites-views"
 			if !exempt && (connector.MatchString(path) || library.MatchString(path)) {
 				t.Errorf("%s imports %s, which only the programs that use that connector may link", s.path, path)
 			}

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -44,7 +45,10 @@ func Programs() (string, error) {
 }
 
 // Start creates a database, and waits until its server answers.
-func Start(ctx context.Context) (*Server, error) {
+func Start(ctx context.Context) (*Server, error) { return StartOn(ctx, "127.0.0.1") }
+
+// StartOn is like Start for a server that listens on an IP address of this machine, and accepts clients from that subnet.
+func StartOn(ctx context.Context, host string) (*Server, error) {
 	bin, err := Programs()
 	if err != nil {
 		return nil, err
@@ -53,7 +57,7 @@ func Start(ctx context.Context) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{URL: fmt.Sprintf("postgres://ann@127.0.0.1:%d/postgres", ports[0])}
+	s := &Server{URL: fmt.Sprintf("postgres://ann@%s/postgres", net.JoinHostPort(host, strconv.Itoa(ports[0])))}
 	if s.dir, err = os.MkdirTemp("", "gust-postgres-"); err != nil {
 		return nil, err
 	}
@@ -69,7 +73,10 @@ func Start(ctx context.Context) (*Server, error) {
 	}
 	s.command = testbed.Command{
 		Name: "PostgreSQL", Dir: s.dir, Log: s.dir + "/log",
-		Argv: slices.Concat(as, []string{bin + "/postgres", "-D", "data", "-h", "127.0.0.1", "-p", strconv.Itoa(ports[0]), "-k", ""}),
+		Argv: slices.Concat(as, []string{bin + "/postgres", "-D", "data", "-h", host, "-p", strconv.Itoa(ports[0]), "-k", ""}),
+	}
+	if err == nil {
+		err = os.WriteFile(s.dir+"/data/pg_hba.conf", []byte("host all all samenet scram-sha-256\n"), 0o600)
 	}
 	if err == nil {
 		err = s.Resume(ctx)

@@ -16,7 +16,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
-	"net/url"
 	"os"
 	"os/exec"
 	"reflect"
@@ -58,13 +57,10 @@ type services struct {
 func TestAgainstRealServices(t *testing.T) {
 	kafkatest.Need(t)
 	testbed.JVMs(t, 2)
-	s, dir, port := &services{kdc: kdctest.Start(t)}, t.TempDir(), testbed.Port(t)
+	s, dir := &services{kdc: kdctest.Start(t)}, t.TempDir()
 	small := []string{"-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}
-	process, err := testbed.Start(testbed.Command{Name: "the registry", Dir: dir, Log: dir + "/registry.log", Argv: append(append([]string{"java"}, small...),
-		"-Dquarkus.http.host=127.0.0.1", fmt.Sprint("-Dquarkus.http.port=", port), "-Dregistry.rules.global.compatibility=BACKWARD",
-		"-jar", testbed.NeedPart(t, "build/connectors/registry", "make connector-parts")+"/registry.jar")})
-	must(t, err)
-	t.Cleanup(process.Kill)
+	direct := kafkatest.StartRegistry(t, "127.0.0.1")
+	var err error
 	s.Broker, err = kafkatest.Start(t.Context(), kafkatest.Options{Dir: dir, Java: append(small, "-Djava.security.krb5.conf="+s.kdc.Conf), Properties: []string{
 		"sasl.enabled.mechanisms=SCRAM-SHA-256,GSSAPI,OAUTHBEARER", "sasl.kerberos.service.name=kafka",
 		fmt.Sprintf("listener.name.sasl_ssl.gssapi.sasl.jaas.config=com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true "+
@@ -74,12 +70,8 @@ func TestAgainstRealServices(t *testing.T) {
 	}})
 	must(t, err)
 	t.Cleanup(s.Close)
-	direct := &url.URL{Scheme: "http", Host: fmt.Sprint("127.0.0.1:", port), Path: "/apis/ccompat/v7"}
 	s.client, err = sr.NewClient(sr.URLs(direct.String()))
-	must(t, err, testbed.Await(t.Context(), "the registry", 200*time.Millisecond, func() (bool, error) {
-		_, err := s.client.Subjects(t.Context())
-		return err == nil, process.Ended()
-	}))
+	must(t, err)
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, password, _ := r.BasicAuth(); s.down.Load() || password != kafkatest.Password {
 			s.refused.Add(1)
