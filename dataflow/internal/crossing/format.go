@@ -44,8 +44,9 @@ const (
 const (
 	// entryBytes is the size at which an entry takes no further batch, and maxEntry the size of the largest one.
 	entryBytes, maxEntry = 64 << 10, 32 << 20
-	// maxWindow is the number of bytes that an inbox may have been sent without having read them. It fills 600 Mbit/s at a round trip of 100 ms.
-	maxWindow = 8 << 20
+	// maxWindow is the number of bytes that the tasks of an inbox together may have been sent without having read them. It is twice the
+	// window of a stream between gateways, so the link stays busy while TCP repeats a lost packet or the outbox takes a large snapshot.
+	maxWindow = 32 << 20
 	// maxReason limits the text of a refusal.
 	maxReason = 1000
 )

@@ -63,7 +63,7 @@ type Inbox struct {
 
 // NewInbox returns the inbox of one task. readerFor returns nil for a format that this build cannot read.
 func NewInbox(c graph.Context, edge Edge, readerFor func(format string) Reader) *Inbox {
-	return &Inbox{context: c, edge: edge, readerFor: readerFor, window: min(edge.share(c), maxWindow)}
+	return &Inbox{context: c, edge: edge, readerFor: readerFor, window: min(edge.share(c), max(maxWindow/int64(c.Task().Tasks), entryBytes))}
 }
 
 // Open restores the position, and begins to connect.
