@@ -8,10 +8,10 @@ import (
 	"bufio"
 	"fmt"
 	"reflect"
-	"time"
 
 	"github.com/parquet-go/parquet-go"
 
+	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/files"
 )
 
@@ -33,34 +33,23 @@ func (format[T]) Describe() (extension string, err error) {
 	if t.Kind() != reflect.Struct {
 		return "", fmt.Errorf("the rows of a Parquet file must be structs, and not %v", t)
 	}
-	if err := checkFields(t, map[reflect.Type]bool{}); err != nil {
+	if _, err = (checker{}).checkOf(t, place{}); err == nil {
+		err = checkNames(parquet.SchemaOf(new(T)))
+	}
+	if err != nil {
 		return "", fmt.Errorf("%v cannot be written as Parquet: %w", t, err)
 	}
-	parquet.SchemaOf(new(T))
 	return ".parquet", nil
 }
 
-// checkFields refuses what the library would leave out in silence, or would follow forever.
-func checkFields(t reflect.Type, enclosing map[reflect.Type]bool) error {
-	if enclosing[t] {
-		return fmt.Errorf("%v contains itself", t)
-	}
-	enclosing[t] = true
-	defer delete(enclosing, t)
-	switch kind := t.Kind(); {
-	case kind == reflect.Pointer || kind == reflect.Slice || kind == reflect.Map:
-		return checkFields(t.Elem(), enclosing)
-	case kind != reflect.Struct || t == reflect.TypeFor[time.Time]():
-		return nil
-	}
-	for field := range t.Fields() {
-		if field.Tag.Get("parquet") == "-" {
-			continue
+func checkNames(node parquet.Node) error {
+	seen := map[string]bool{}
+	for _, field := range node.Fields() {
+		if seen[field.Name()] {
+			return fmt.Errorf("two fields have the column name %q", field.Name())
 		}
-		if !field.IsExported() && !field.Anonymous {
-			return fmt.Errorf("the field %s is not exported; the tag `parquet:\"-\"` leaves it out", field.Name)
-		}
-		if err := checkFields(field.Type, enclosing); err != nil {
+		seen[field.Name()] = true
+		if err := checkNames(field); err != nil {
 			return err
 		}
 	}
@@ -68,16 +57,26 @@ func checkFields(t reflect.Type, enclosing map[reflect.Type]bool) error {
 }
 
 func (format[T]) Begin(out *bufio.Writer) (files.Encoder[T], error) {
-	return &encoder[T]{writer: parquet.NewGenericWriter[T](out, parquet.Compression(&parquet.Snappy), parquet.MaxRowsPerRowGroup(groupRows))}, nil
+	check, err := checker{}.checkOf(reflect.TypeFor[T](), place{})
+	if err != nil {
+		return nil, err
+	}
+	return &encoder[T]{writer: parquet.NewGenericWriter[T](out, parquet.Compression(&parquet.Snappy), parquet.MaxRowsPerRowGroup(groupRows)), check: check}, nil
 }
 
 type encoder[T any] struct {
 	writer *parquet.GenericWriter[T]
+	check  check
 	// flushed is the size of the file at the start of the row group.
 	flushed int64
 }
 
 func (e *encoder[T]) Write(values []T) error {
+	for i := 0; i < len(values) && e.check != nil; i++ {
+		if err := e.check(reflect.ValueOf(&values[i]).Elem()); err != nil {
+			return dataflow.Halt(fmt.Errorf("write the record %.1000s as Parquet: %w", fmt.Sprintf("%+v", values[i]), err))
+		}
+	}
 	if _, err := e.writer.Write(values); err != nil || e.writer.Size()-e.flushed < groupBytes {
 		return err
 	}
