@@ -7,6 +7,7 @@ package postgres
 import (
 	"cmp"
 	"database/sql/driver"
+	"encoding/hex"
 	"fmt"
 	"reflect"
 	"regexp"
@@ -61,7 +62,15 @@ type appender func(dst []byte, v reflect.Value) ([]byte, error)
 func appenderFor(t reflect.Type, oid uint32, types *pgtype.Map) appender {
 	plain := !t.Implements(reflect.TypeFor[driver.Valuer]()) && t != reflect.TypeFor[time.Duration]()
 	switch kind := t.Kind(); {
-	case t == reflect.TypeFor[time.Time]() && oid == pgtype.TimestamptzOID:
+	case plain && kind == reflect.Pointer && isSimple(t.Elem()):
+		value := appenderFor(t.Elem(), oid, types)
+		return func(dst []byte, v reflect.Value) ([]byte, error) {
+			if v.IsNil() {
+				return append(dst, `\N`...), nil
+			}
+			return value(dst, v.Elem())
+		}
+	case t == reflect.TypeFor[time.Time]() && (oid == pgtype.TimestamptzOID || oid == pgtype.TextOID || oid == pgtype.VarcharOID):
 		return func(dst []byte, v reflect.Value) ([]byte, error) {
 			at, _ := reflect.TypeAssert[time.Time](v)
 			return at.UTC().Truncate(time.Microsecond).AppendFormat(dst, time.RFC3339Nano), nil
@@ -70,7 +79,18 @@ func appenderFor(t reflect.Type, oid uint32, types *pgtype.Map) appender {
 		return func(dst []byte, v reflect.Value) ([]byte, error) { return strconv.AppendInt(dst, v.Int(), 10), nil }
 	case plain && kind >= reflect.Uint && kind <= reflect.Uint64:
 		return func(dst []byte, v reflect.Value) ([]byte, error) { return strconv.AppendUint(dst, v.Uint(), 10), nil }
-	case plain && kind == reflect.String && oid != pgtype.ByteaOID:
+	case plain && (kind == reflect.Float32 || kind == reflect.Float64): // pgx would cut off the fraction for a column of integers.
+		bits := t.Bits()
+		return func(dst []byte, v reflect.Value) ([]byte, error) {
+			return strconv.AppendFloat(dst, v.Float(), 'f', -1, bits), nil
+		}
+	case plain && kind == reflect.Bool:
+		return func(dst []byte, v reflect.Value) ([]byte, error) { return strconv.AppendBool(dst, v.Bool()), nil }
+	case plain && kind == reflect.String && oid == pgtype.ByteaOID: // The server would take its backslashes for escapes.
+		return func(dst []byte, v reflect.Value) ([]byte, error) {
+			return hex.AppendEncode(append(dst, `\\x`...), []byte(v.String())), nil
+		}
+	case plain && kind == reflect.String:
 		return func(dst []byte, v reflect.Value) ([]byte, error) { return appendEscaped(dst, v.String()), nil }
 	}
 	buffer := make([]byte, 0, 256)
@@ -81,6 +101,11 @@ func appenderFor(t reflect.Type, oid uint32, types *pgtype.Map) appender {
 		}
 		return appendEscaped(dst, text), err
 	}
+}
+
+// isSimple reports whether a pointer to a type is written like its value.
+func isSimple(t reflect.Type) bool {
+	return t.Kind() <= reflect.Float64 || t.Kind() == reflect.String || t == reflect.TypeFor[time.Time]()
 }
 
 func appendEscaped[S string | []byte](dst []byte, text S) []byte {
