@@ -38,17 +38,22 @@ func checkFields(t reflect.Type, node *avro.SchemaNode) error {
 	return nil
 }
 
+// resembles reports whether two names differ only in case and underscores, as user_id and UserID do.
+func resembles(a, b string) bool {
+	return strings.EqualFold(strings.ReplaceAll(a, "_", ""), strings.ReplaceAll(b, "_", ""))
+}
+
 func checkField(field reflect.StructField, record *avro.SchemaNode) error {
 	tag := strings.Split(field.Tag.Get("avro"), ",")
 	name := cmp.Or(tag[0], field.Name)
-	switch i := slices.IndexFunc(record.Fields, func(f avro.SchemaField) bool { return strings.EqualFold(f.Name, name) }); {
+	switch i := slices.IndexFunc(record.Fields, func(f avro.SchemaField) bool { return resembles(f.Name, name) }); {
 	case field.Anonymous && tag[0] == "" || slices.Contains(tag[1:], "inline"):
 		return checkFields(field.Type, record)
 	case !field.IsExported() || name == "-":
 	case slices.ContainsFunc(record.Fields, func(f avro.SchemaField) bool { return f.Name == name }):
 		i = slices.IndexFunc(record.Fields, func(f avro.SchemaField) bool { return f.Name == name })
 		return checkFields(field.Type, &record.Fields[i].Type)
-	case i >= 0:
+	case i >= 0 && (tag[0] == "" || strings.EqualFold(record.Fields[i].Name, name)):
 		return fmt.Errorf("the field %s needs the tag `avro:%q`", field.Name, record.Fields[i].Name)
 	case field.Type.Kind() != reflect.Pointer && !slices.Contains(tag[1:], "omitzero"):
 		return fmt.Errorf("the record %s has no field %q; if it may be missing, make %s a pointer or give its tag the option omitzero", record.Name, name, field.Name)

@@ -98,7 +98,12 @@ func pathOf(d protoreflect.Descriptor) (path []int) {
 	return path
 }
 
-// registerFile registers a file after its imports. Registries know Google's own files, and accept a descriptor in Base64 for the text.
+// isBuiltIn reports whether registries have a file without its registration. They lack Google's other files, such as those of google/api.
+func isBuiltIn(path string) bool {
+	return strings.HasPrefix(path, "google/protobuf/") || strings.HasPrefix(path, "google/type/")
+}
+
+// registerFile registers a file after its imports. Registries accept a descriptor in Base64 for the text.
 func registerFile(subject string, file protoreflect.FileDescriptor, register schemas.Register) (sr.SubjectSchema, error) {
 	data, err := proto.MarshalOptions{Deterministic: true}.Marshal(protodesc.ToFileDescriptorProto(file))
 	if err != nil {
@@ -106,7 +111,7 @@ func registerFile(subject string, file protoreflect.FileDescriptor, register sch
 	}
 	schema := sr.Schema{Schema: base64.StdEncoding.EncodeToString(data)}
 	for i := range file.Imports().Len() {
-		if other := file.Imports().Get(i); !strings.HasPrefix(other.Path(), "google/") {
+		if other := file.Imports().Get(i); !isBuiltIn(other.Path()) {
 			found, err := registerFile(other.Path(), other, register)
 			if err != nil {
 				return found, err
