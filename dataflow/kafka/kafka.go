@@ -118,7 +118,7 @@ func Discover(interval time.Duration) SourceOption {
 
 // SkipRemoved continues at the beginning of a partition that no longer has the next offset, and logs a warning. By default the job halts,
 // because records have been lost: retention has removed them, or the topic was truncated or created again. A truncated partition
-// continues where it was cut.
+// continues where it was cut. A source with a pattern also continues without a topic that has been deleted.
 func SkipRemoved() SourceOption {
 	return SourceOption{func(o *sourceOptions) error {
 		o.skipRemoved = true

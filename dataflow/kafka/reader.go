@@ -140,6 +140,8 @@ func (r *reader[T]) Assign(split dataflow.Split, stored []byte) (dataflow.SplitR
 		r.log.Warn("ending a partition whose topic the source no longer lists", zap.Stringer("partition", p))
 		s.End = s.Next
 		return s, nil
+	} else if _, exists := r.ids[kafkaclient.Partition{Topic: p.Topic}]; !exists && kafkaclient.IsPattern(r.source.topics) {
+		return r.assignDeleted(p, stored)
 	} else if err := r.verify(p, &s.position); err != nil {
 		return nil, err
 	}

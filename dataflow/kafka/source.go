@@ -132,12 +132,14 @@ func (s *source[T]) remember(partitions map[kafkaclient.Partition]kafkaclient.To
 	for p := range partitions {
 		splits = append(splits, dataflow.Split{ID: p.String(), Number: p.Rank()})
 	}
-	slices.SortFunc(splits, func(a, b dataflow.Split) int { return strings.Compare(a.ID, b.ID) })
+	slices.SortFunc(splits, compareSplits)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.listed, s.when = splits, time.Now()
 	return splits
 }
+
+func compareSplits(a, b dataflow.Split) int { return strings.Compare(a.ID, b.ID) }
 
 // recordFormat decodes a value, and adds the other parts of the current record.
 type recordFormat[T any] struct {

@@ -9,6 +9,7 @@ package kafka
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -138,6 +139,37 @@ func TestRemovedOffsetHalts(t *testing.T) {
 
 	must(t, broker.RecreateTopic(t.Context(), topic, 1), broker.Produce(t.Context(), topic, 0, "w", "x", "y", "z"))
 	halts("deleted and created again")
+}
+
+func TestAPatternOutlivesOneOfItsTopics(t *testing.T) {
+	t.Parallel()
+	old, kept, state := newTopic(t, 1), newTopic(t, 1), new(engine.Memory)
+	pattern := "/" + t.Name() + "-.*/"
+	must(t, broker.Produce(t.Context(), old, 0, "a"))
+	job, got := read(t, state, pattern)
+	expectRead(t, job, got, "a")
+	must(t, broker.DeleteTopic(t.Context(), old))
+	testbed.Until(t, "the topic is gone", func() bool {
+		left, err := kafkaclient.Partitions(t.Context(), broker.Client, []string{pattern})
+		return err == nil && len(left) == 1
+	})
+	job, _ = read(t, state, pattern)
+	if err := job.Wait(); !strings.Contains(fmt.Sprint(err), "kafka.SkipRemoved") {
+		t.Fatal(err)
+	}
+
+	must(t, broker.Produce(t.Context(), kept, 0, "b"))
+	job, got = read(t, state, pattern, SkipRemoved())
+	expectRead(t, job, got, "b")
+	must(t, broker.Produce(t.Context(), kept, 0, "c"))
+	job, got = read(t, state, pattern, SkipRemoved(), Discover(50*time.Millisecond))
+	job.Await("a checkpoint", func() bool { return len(got.Values()) > 0 && hasCheckpoint(job) })
+	must(t, broker.CreateTopic(t.Context(), old, 1), broker.Produce(t.Context(), old, 0, "d"))
+	if err := job.Wait(); !strings.Contains(fmt.Sprint(err), "exists again") {
+		t.Fatal(err)
+	}
+	job, got = read(t, state, pattern, SkipRemoved())
+	job.Await("the new topic", func() bool { return slices.Contains(got.Values(), "d") })
 }
 
 // The offset is removed after a reader has checked it, so only the consumer can notice.

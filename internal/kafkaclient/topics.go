@@ -19,9 +19,12 @@ func Topics(text string) []string {
 	return List(text)
 }
 
+// IsPattern reports whether the result of [Topics] is a pattern.
+func IsPattern(topics []string) bool { return len(topics) == 1 && strings.HasPrefix(topics[0], "/") }
+
 // patternOf returns nil unless the result of [Topics] is a pattern. As in Java's consumer, it must match a whole name.
 func patternOf(topics []string) (*regexp.Regexp, error) {
-	if len(topics) != 1 || !strings.HasPrefix(topics[0], "/") {
+	if !IsPattern(topics) {
 		return nil, nil
 	}
 	text, closed := strings.CutSuffix(topics[0][1:], "/")

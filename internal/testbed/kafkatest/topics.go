@@ -43,12 +43,20 @@ func (b *Broker) CreateTopic(ctx context.Context, topic string, partitions int32
 
 // RecreateTopic deletes a topic, and creates another of the same name.
 func (b *Broker) RecreateTopic(ctx context.Context, topic string, partitions int32) error {
+	if err := b.DeleteTopic(ctx, topic); err != nil {
+		return err
+	}
+	return b.CreateTopic(ctx, topic, partitions)
+}
+
+// DeleteTopic deletes a topic. The brokers may still list it for a moment.
+func (b *Broker) DeleteTopic(ctx context.Context, topic string) error {
 	request := &kmsg.DeleteTopicsRequest{TimeoutMillis: 60_000, Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: &topic}}}
 	if _, err := request.RequestWith(ctx, b.Client); err != nil {
 		return fmt.Errorf("delete the topic %s: %w", topic, err)
 	}
 	b.Client.PurgeTopicsFromClient(topic)
-	return b.CreateTopic(ctx, topic, partitions)
+	return nil
 }
 
 // GrowTopic raises the number of a topic's partitions.
