@@ -90,6 +90,11 @@ func (s *recordSet) countHoldings(used func(*stateapi.Definition) bool) *model.H
 	return all
 }
 
+// uses reports whether t, which may be nil, has a task for a state. While an update holds t, it may yet rename or rescale any of its states.
+func uses(t *model.Topology, d *stateapi.Definition) bool {
+	return t != nil && t.Readable() && t.Code.Submitter() == d.Owner && (t.Held || t.NodeOfState(d) != "")
+}
+
 // answerHoldings gives those who wait in Holdings the outcome of the round that has just ended.
 func (rc *Controller) answerHoldings(s *recordSet) {
 	var all *model.Holdings
@@ -97,10 +102,7 @@ func (rc *Controller) answerHoldings(s *recordSet) {
 		select {
 		case answer := <-rc.holdingsWanted:
 			if all == nil {
-				all = s.countHoldings(func(d *stateapi.Definition) bool {
-					t := rc.Model.ByName(d.Topology)
-					return t != nil && t.Readable() && t.Code.Submitter() == d.Owner && t.NodeOfState(d) != ""
-				})
+				all = s.countHoldings(func(d *stateapi.Definition) bool { return uses(rc.Model.ByName(d.Topology), d) })
 			}
 			answer <- all
 		default:

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -44,5 +45,14 @@ func TestAReplicaLeavesADrainedHostOnlyWhenItsSuccessorIsComplete(t *testing.T) 
 	k.view = replica.View{}
 	if onB, c := round("a", "b", "c"); onB != 0 || len(c.Copies[0]) != 1 {
 		t.Fatalf("when it is complete: %+v", c)
+	}
+}
+
+func TestADrainWaitsForTheStatesThatAnUpdateConverts(t *testing.T) {
+	for _, held := range []bool{false, true} {
+		renamed := &stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "old"}}
+		if got := uses(&model.Topology{Code: &model.Code{}, Held: held}, renamed); got != held {
+			t.Errorf("held: %t, used: %t", held, got)
+		}
 	}
 }
