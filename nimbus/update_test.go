@@ -231,6 +231,9 @@ func (u *updated) loseLeaders(begin func() (id string)) {
 		versions := u.history().Versions
 		return strings.Contains(versions[len(versions)-1].Why, "old workers") && len(u.supervisors[0].Pushed()) == 0
 	})
+	if _, err := u.rollback(update.Rollback{To: 1}); err == nil || !strings.HasSuffix(err.Error(), "is still stopping; wait for that") {
+		t.Errorf("a rollback during the switch: %v", err)
+	}
 	polled, err := u.Client(t).GetSupervisorAssignments(t.Context(), "one")
 	if err != nil || len(polled.StormAssignment) > 0 {
 		t.Errorf("a supervisor may start %v while an old worker runs (%v)", polled, err)

@@ -158,7 +158,8 @@ func (c *Controller) readCode(ctx context.Context, x *model.Version) (code *mode
 // checkRunning returns why a topology with the history v cannot be replaced now.
 func checkRunning(t *model.Topology, v *model.Versions, kind update.Kind) error {
 	if x := inProgress(v); x != nil && (x.Status != update.Starting || kind == update.Updated) {
-		if x.By == byAutoscaling { // A rollback would also undo the user's last update.
+		undoable := x.Status == update.Starting || x.Status == update.Preparing && x.Kind == update.Updated
+		if !undoable || x.By == byAutoscaling { // After autoscaling, a rollback would also undo the user's last update.
 			return fmt.Errorf("its version %d, by %s, is still %s; wait for that", x.Number, x.By, x.Status)
 		}
 		return fmt.Errorf("its version %d, by %s, is still %s; wait for that, or undo it with gust rollback", x.Number, x.By, x.Status)
