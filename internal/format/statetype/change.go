@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 )
 
 // Migration has the signatures of the argument and the result of a user's migration function.
@@ -21,14 +22,24 @@ func (m Migration) applies(from, to *Type) bool {
 	return err == nil && resultErr == nil && Equal(own, from) && Equal(result, to)
 }
 
+// replaces reports whether only the function's argument has one field and only its result has another, at any depth.
+func (m Migration) replaces(old, added string) bool {
+	has := func(signature, field string) bool {
+		return strings.Contains(signature, "{"+field+" ") || strings.Contains(signature, "; "+field+" ")
+	}
+	return has(m.From, old) && !has(m.To, old) && has(m.To, added) && !has(m.From, added)
+}
+
 // Check returns why values of one type cannot be converted to another, or nil.
 func Check(from, to *Type, migrations []Migration) error {
-	return (&checker{migrations, map[pair]bool{}}).check(from, to)
+	return (&checker{migrations: migrations, assumed: map[pair]bool{}}).check(from, to)
 }
 
 type checker struct {
 	migrations []Migration
-	assumed    map[pair]bool
+	// earlier has the migrations of the build that has stored the values, if they are known.
+	earlier []Migration
+	assumed map[pair]bool
 }
 
 func (c *checker) check(from, to *Type) error {
@@ -61,9 +72,11 @@ func (c *checker) checkFields(from, to *Type) error {
 			continue
 		}
 		for _, added := range to.Fields {
-			if from.Field(added.Name) == nil && (Equal(old.Type, added.Type) || Widens(old.Type.Kind, added.Type.Kind)) {
-				return fmt.Errorf("the field %s is gone and %s is new, which may be a rename; if it is not, make these changes in two updates",
-					old.Name, added.Name)
+			if from.Field(added.Name) != nil {
+				continue
+			}
+			if doubt := c.doubt(old, added); doubt != "" {
+				return fmt.Errorf("the field %s is gone and %s is new, %s; if they are unrelated, make these changes in two updates", old.Name, added.Name, doubt)
 			}
 		}
 	}
@@ -71,6 +84,20 @@ func (c *checker) checkFields(from, to *Type) error {
 		return errors.New("none of the stored fields is kept")
 	}
 	return nil
+}
+
+// doubt says why the values of a removed field may belong in a new one, or returns "".
+func (c *checker) doubt(old, added Field) string {
+	isNumber := func(t *Type) bool { return t.Kind >= reflect.Int && t.Kind <= reflect.Float64 }
+	switch {
+	case slices.ContainsFunc(c.migrations, func(m Migration) bool { return m.replaces(old.Name, added.Name) }):
+		return "and the migration function does not apply, because its argument does not have exactly the stored fields in their order"
+	case slices.ContainsFunc(c.earlier, func(m Migration) bool { return m.replaces(added.Name, old.Name) }):
+		return "which undoes a migration without a function for that direction"
+	case Equal(old.Type, added.Type) || isNumber(old.Type) && isNumber(added.Type):
+		return "which may be a rename"
+	}
+	return ""
 }
 
 // Widens reports whether to is another kind of number that can hold every value of from. An int counts as 64 bits.

@@ -47,6 +47,18 @@ func clausesOf(description string) (clauses []clause) {
 // Compare returns the types of the user's values in a stored state, in the order of its description, or else why a build that needs
 // another description cannot convert that state.
 func Compare(stored, needed string, migrations []Migration) (values []*Type, err error) {
+	return compare(stored, needed, migrations, nil)
+}
+
+// CompareBuilds is like Compare for two results of JoinLines. It also refuses to undo a migration of the first build by deleting its results.
+func CompareBuilds(running, next string) error {
+	stored, earlier := SplitLines(running)
+	needed, migrations := SplitLines(next)
+	_, err := compare(stored, needed, migrations, earlier)
+	return err
+}
+
+func compare(stored, needed string, migrations, earlier []Migration) (values []*Type, err error) {
 	old, next := clausesOf(stored), clausesOf(needed)
 	for i := range max(len(old), len(next)) {
 		if i >= min(len(old), len(next)) || old[i].head != next[i].head || (old[i].values == nil) != (next[i].values == nil) {
@@ -55,7 +67,8 @@ func Compare(stored, needed string, migrations []Migration) (values []*Type, err
 		if old[i].values == nil {
 			continue
 		}
-		if err := Check(old[i].values, next[i].values, migrations); err != nil {
+		c := checker{migrations, earlier, map[pair]bool{}}
+		if err := c.check(old[i].values, next[i].values); err != nil {
 			return nil, fmt.Errorf("%w; dataflow.Migrate can convert the stored values", err)
 		}
 		values = append(values, old[i].values)

@@ -25,6 +25,8 @@ func TestCompare(t *testing.T) {
 		{process + "time", process + "binary", "cannot become"},
 		{process + "[2]int8", process + "[3]int8", "cannot become"},
 		{process + "{A bool; Count int32}", process + "{A bool; Total int64}", "may be a rename"},
+		{process + "{A bool; Euros float64}", process + "{A bool; Cents int64}", "may be a rename"},
+		{process + "{A bool; Text string}", process + "{A bool; Number int64}", "the migration function does not apply"},
 		{process + "{A bool}", process + "{B string}", "none of the stored fields"},
 		{process + "map[{A bool; B bool}]bool", process + "map[{A bool}]bool", "key of a map"},
 		{process + "int32", process + "int64; in order bool", "only the types"},
@@ -46,6 +48,20 @@ func TestCompare(t *testing.T) {
 	}
 	if CompareStart("sessions/1; gap 5; key bool; sum {A bo", "sessions/1; gap 6; key bool; sum {A bool}") == nil {
 		t.Error("another gap was accepted")
+	}
+}
+
+func TestARollbackDoesNotDeleteTheResultsOfAMigration(t *testing.T) {
+	t.Parallel()
+	const process, v1, v2 = "process/1; key string; state ", "{ID int; Tag string}", "{ID int; Tags []string}"
+	running := JoinLines(process+v2, []Migration{{v1, v2}})
+	if err := CompareBuilds(running, process+v1); !strings.Contains(fmt.Sprint(err), "undoes a migration") {
+		t.Error(err)
+	}
+	for _, next := range []string{JoinLines(process+v1, []Migration{{v2, v1}}), process + "{ID int; Seen time}"} {
+		if err := CompareBuilds(running, next); err != nil {
+			t.Error(err)
+		}
 	}
 }
 

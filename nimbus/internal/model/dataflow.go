@@ -74,3 +74,15 @@ func StateTypeProblem(label string, s topology.Stage) string {
 	}
 	return ""
 }
+
+// ReplacementProblem is like StateTypeProblem for a state that the stage was has stored. That tells more than a label, which may be
+// shortened and lacks the migrations.
+func ReplacementProblem(was, s topology.Stage) string {
+	if was.StateLabel == s.StateLabel || was.StateTypes == "" || s.StateTypes == "" {
+		return StateTypeProblem(was.StateLabel, s)
+	}
+	if err := statetype.CompareBuilds(was.StateTypes, s.StateTypes); err != nil {
+		return fmt.Sprintf("has the type %s, and this build needs %s (%v)", was.StateLabel, s.StateLabel, err)
+	}
+	return ""
+}

@@ -31,6 +31,8 @@ type upgrade struct {
 	removed []string
 	// replaces is true in an update, which rescales the states.
 	replaces bool
+	// running has the stages of the version that an update replaces.
+	running []topology.Stage
 	// saved holds the most recently opened inventory line of each component that has a state.
 	saved map[string]statestore.StateComponent
 }
@@ -64,7 +66,7 @@ func (u upgrade) check() error {
 	var checkpointed, mirrored bool
 	for _, s := range u.stages {
 		line, found := u.saved[s.Component]
-		switch problem := model.StateTypeProblem(line.Label, s); {
+		switch problem := u.typeProblem(line.Label, s); {
 		case !found:
 		case line.Tasks != s.Tasks && !u.replaces:
 			return refuse("operator %q had %d tasks and now has %d. To change their number, first run: gust state rescale %s --program NEW-BUILD",
@@ -93,6 +95,16 @@ func (u upgrade) check() error {
 	return nil
 }
 
+// typeProblem prefers the running build's description of a state, once that build has stored the state with its own type.
+func (u upgrade) typeProblem(label string, s topology.Stage) string {
+	for _, was := range u.running {
+		if was.Component == s.Component && was.StateLabel == label {
+			return model.ReplacementProblem(was, s)
+		}
+	}
+	return model.StateTypeProblem(label, s)
+}
+
 // drops returns the value of gust.state.drop that discards the states of the removed stages.
 func (u upgrade) drops() (entries []any) {
 	for _, stage := range u.removed {
@@ -110,6 +122,9 @@ func (u upgrade) drops() (entries []any) {
 func (rc *Controller) checkUpgrade(ctx context.Context, conf config.Conf, stages []topology.Stage, known []statestore.StateComponent, replaces bool) error {
 	u := newUpgrade(conf, stages, known, rc.currentSnapshot().components)
 	u.replaces = replaces
+	if t := rc.Model.ByName(u.name); replaces && t != nil && t.Readable() {
+		u.running = topology.StagesOf(t.Code.User)
+	}
 	if err := u.check(); err != nil {
 		return err
 	}

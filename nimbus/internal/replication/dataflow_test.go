@@ -36,6 +36,20 @@ func TestChangedTypesAreJudgedByTheWorkersRules(t *testing.T) {
 	}
 }
 
+func TestAMigrationIsUndoneOnlyBeforeItsFirstCheckpoint(t *testing.T) {
+	const head, v1, v2 = "process/1; key string; state ", "{ID int; Tag string}", "{ID int; Tags []string}"
+	for stored, refused := range map[string]bool{v1: false, v2: true} {
+		u := upgrade{
+			replaces: true, saved: map[string]statestore.StateComponent{"tags": {Label: head + stored}},
+			running: []topology.Stage{{Component: "tags", Name: "tags", StateLabel: head + v2, StateTypes: head + v2 + "\n" + v1 + "\n" + v2}},
+			stages:  []topology.Stage{{Component: "tags", Name: "tags", StateLabel: head + v1, StateTypes: head + v1}},
+		}
+		if err := u.check(); (err != nil) != refused {
+			t.Errorf("%s: %v", stored, err)
+		}
+	}
+}
+
 func TestUpgradeOfADataflow(t *testing.T) {
 	t.Parallel()
 	stage := func(name string, replica int, tasks int32, label string) topology.Stage {

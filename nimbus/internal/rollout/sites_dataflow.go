@@ -56,11 +56,7 @@ func checkStages(old, next *storm.StormTopology) error {
 		if site := to[was.Component]; site != "" && site != from[was.Component] {
 			return fmt.Errorf("operator %q has its state in site %s, and cannot move to site %s; give it a new name", was.Name, from[was.Component], site)
 		}
-		if was.StateLabel == stages[i].StateLabel {
-			continue
-		}
-		stored, _ := statetype.SplitLines(was.StateTypes) // Unlike the label, it is never shortened.
-		if problem := model.StateTypeProblem(cmp.Or(stored, was.StateLabel), stages[i]); problem != "" {
+		if problem := model.ReplacementProblem(was, stages[i]); problem != "" {
 			return fmt.Errorf("the state of operator %q in site %s %s", was.Name, from[was.Component], problem)
 		}
 	}
