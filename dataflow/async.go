@@ -59,6 +59,8 @@ type caller[T, U any] struct {
 type pendingCall[T, U any] struct {
 	value T
 	time  int64
+	// attempts counts those that have ended.
+	attempts int
 	// over is closed when the last attempt has returned, has timed out or was interrupted.
 	over   chan struct{}
 	result U
@@ -88,35 +90,48 @@ func (c *caller[T, U]) consume(values []T, times []int64) error {
 func (c *caller[T, U]) start(value T, t int64) {
 	p := &pendingCall[T, U]{value: value, time: t, over: make(chan struct{})}
 	c.queue = append(c.queue, p)
-	go func(ctx context.Context) {
-		defer c.wake()
-		defer close(p.over)
-		defer c.failures.rescue(&p.value, &p.err)
-		p.err = c.retries.repeat(ctx, func() (err error) {
-			p.result, err = c.attempt(ctx, value)
-			return err
-		})
-	}(c.background.ctx)
+	go c.attempt(c.background.ctx, p)
 }
 
-// attempt makes one call, and returns when it has timed out or was interrupted even if it ignores its context.
-func (c *caller[T, U]) attempt(ctx context.Context, value T) (none U, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
-	defer cancel()
-	var result U
-	var err error
-	returned := make(chan struct{})
-	go func() {
-		defer close(returned)
-		defer c.failures.rescue(&value, &err)
-		result, err = c.call(ctx, value)
-	}()
-	select {
-	case <-returned:
-		return result, err
-	case <-ctx.Done():
-		return none, fmt.Errorf("the call did not return within %v: %w", c.timeout, context.DeadlineExceeded)
+// attempt makes one call. If that times out or is interrupted, another goroutine goes on in its place, because the call may ignore its context.
+func (c *caller[T, U]) attempt(ctx context.Context, p *pendingCall[T, U]) {
+	limited, cancel := context.WithTimeout(ctx, c.timeout)
+	stop := context.AfterFunc(limited, func() { c.conclude(ctx, p, c.timedOut()) })
+	result, err := c.invoke(limited, &p.value)
+	if err != nil && limited.Err() != nil {
+		err = c.timedOut()
 	}
+	inTime := stop()
+	if cancel(); inTime {
+		p.result = result
+		c.conclude(ctx, p, err)
+	}
+}
+
+func (c *caller[T, U]) invoke(ctx context.Context, value *T) (_ U, err error) {
+	defer c.failures.rescue(value, &err)
+	return c.call(ctx, *value)
+}
+
+func (c *caller[T, U]) timedOut() error {
+	return fmt.Errorf("the call did not return within %v: %w", c.timeout, context.DeadlineExceeded)
+}
+
+// conclude takes the outcome of an attempt, and either starts the next or ends the call.
+func (c *caller[T, U]) conclude(ctx context.Context, p *pendingCall[T, U], err error) {
+	if p.attempts++; err != nil && c.retry(ctx, p, err) {
+		go c.attempt(ctx, p) // this goroutine ends, so that its stack does not grow with the attempts
+		return
+	}
+	close(p.over)
+	c.wake()
+}
+
+// retry waits until the next attempt is due, or else sets the call's error.
+func (c *caller[T, U]) retry(ctx context.Context, p *pendingCall[T, U], err error) (again bool) {
+	defer c.failures.rescue(&p.value, &p.err)
+	p.err = c.retries.pause(ctx, p.attempts, err)
+	return p.err == nil
 }
 
 func (c *caller[T, U]) release(all bool) error {

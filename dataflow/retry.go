@@ -41,23 +41,24 @@ func (s Stream[T]) Retry(r Retries) Stream[T] {
 	return s
 }
 
-// repeat calls attempt until it succeeds, or until its error is final.
-func (r *Retries) repeat(ctx context.Context, attempt func() error) error {
-	for n, delay := 1, min(r.Delay, r.MaxDelay); ; n, delay = n+1, min(2*delay, r.MaxDelay) {
-		err := attempt()
-		if _, panicked := errors.AsType[*panickedError](err); err == nil || panicked || errors.Is(err, engine.ErrHalted) {
-			return err
-		}
-		if n >= r.Attempts || r.If != nil && !r.If(err) {
-			if n > 1 {
-				err = fmt.Errorf("after %d attempts: %w", n, err)
-			}
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(delay):
-		}
+// pause waits after the attempt number n has failed, and returns nil if another should follow. Otherwise it returns the final error.
+func (r *Retries) pause(ctx context.Context, n int, err error) error {
+	if _, panicked := errors.AsType[*panickedError](err); panicked || errors.Is(err, engine.ErrHalted) {
+		return err
 	}
+	if n >= r.Attempts || r.If != nil && !r.If(err) {
+		if n > 1 {
+			err = fmt.Errorf("after %d attempts: %w", n, err)
+		}
+		return err
+	}
+	delay := r.Delay
+	for i := 1; i < n && delay < r.MaxDelay; i++ {
+		delay *= 2
+	}
+	select {
+	case <-ctx.Done():
+	case <-time.After(min(delay, r.MaxDelay)):
+	}
+	return ctx.Err()
 }

@@ -7,8 +7,10 @@ package dataflow
 import (
 	"context"
 	"errors"
+	"runtime/debug"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -108,6 +110,19 @@ func TestAsyncCallsAreBoundedAndOrdered(t *testing.T) {
 		newRig(t, df).step(nil)
 		rigEqual(t, *got, want)
 		rigEqual(t, full.Load(), true)
+	})
+}
+
+func TestAnAsyncCallTakesOneGoroutine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		df := New("job")
+		got := rigCollect(MapAsync(From(df, "in", Slice([]int{5})), 3, time.Minute, func(context.Context, int) (string, error) {
+			return string(debug.Stack()), nil
+		}), "out")
+		newRig(t, df).step(nil)
+		if _, creator, _ := strings.Cut((*got)[0], "created by"); !strings.Contains(creator, ".start in goroutine") {
+			t.Errorf("the task has not started the call's goroutine itself, which was created by%s", creator)
+		}
 	})
 }
 
