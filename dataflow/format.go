@@ -28,7 +28,7 @@ func JSON[T any]() Format[T] {
 	t := reflect.TypeFor[T]()
 	_, isResult := any(new(T)).(anyResult)
 	isResult = isResult && t.PkgPath() == reflect.TypeFor[Window]().PkgPath() // and not a type that embeds one
-	return &jsonFormat[T]{fields: jsonFieldsOf(t), revealsKey: isResult && hidesFields(t.Field(1).Type)}
+	return &jsonFormat[T]{object: jsonObjectOf(t), revealsKey: isResult && hidesFields(t.Field(1).Type)}
 }
 
 // Bytes returns the format in which a record is its bytes.

@@ -16,13 +16,14 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unsafe"
 
 	lenient "github.com/segmentio/encoding/json"
 )
 
 type jsonFormat[T any] struct {
-	// fields is nil unless T can take the fast path.
-	fields jsonFields
+	// object is nil unless T can take the fast path.
+	object *jsonObject
 	// revealsKey says that T is a Result whose key has unexported fields.
 	revealsKey bool
 }
@@ -31,8 +32,8 @@ type jsonFormat[T any] struct {
 const maxRewrites = 64
 
 func (f *jsonFormat[T]) Decode(data []byte, value *T) error {
-	if f.fields != nil {
-		if end := f.fields.decode(data, skipSpace(data, 0), reflect.ValueOf(value).Elem()); end > 0 && skipSpace(data, end) == len(data) {
+	if f.object != nil {
+		if end := f.object.decode(data, 0, unsafe.Pointer(value)); end > 0 && skipSpace(data, end) == len(data) {
 			return nil
 		}
 	}

@@ -11,26 +11,43 @@ import (
 	"encoding"
 	"encoding/binary"
 	"encoding/json"
-	"math/bits"
+	"math/rand/v2"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
+	"unsafe"
 )
 
-// maxJSONDepth is the deepest nesting that package encoding/json accepts.
-const maxJSONDepth = 10_000
-
 type jsonField struct {
-	name  string
-	index int
-	// kind is Invalid for a type with rules of its own, and Int64, Uint64 or Float64 for all sizes.
+	name   string
+	of     reflect.Type
+	offset uintptr
+	// kind is Invalid for a type with rules of its own, and Int64, Uint64 or Float64 for all sizes of bits.
 	kind   reflect.Kind
+	bits   int
 	isTime bool
-	fields jsonFields
+	object *jsonObject
 }
 
-type jsonFields []jsonField
+// jsonObject decodes one type of struct.
+type jsonObject struct {
+	fields []jsonField
+	// expected has the members of earlier records. Most records of a stream have the same ones in the same order, and comparing a name is
+	// much cheaper than parsing it and finding its field.
+	expected atomic.Pointer[[]jsonMember]
+}
+
+// jsonMember is the text from the end of the previous value, or from the object's start, up to a colon.
+type jsonMember struct {
+	text string
+	// words has the first 16 bytes of text, and masks has ones where those are not padding.
+	words, masks [2]uint64
+	// field is nil if the struct lacks the member.
+	field *jsonField
+}
 
 func hasJSONRules(t reflect.Type) bool {
 	p := reflect.PointerTo(t)
@@ -38,12 +55,14 @@ func hasJSONRules(t reflect.Type) bool {
 		t == reflect.TypeFor[json.Number]()
 }
 
-// jsonFieldsOf returns nil unless t is a struct with distinct, plain names, and without embedded fields or the option "string".
-func jsonFieldsOf(t reflect.Type) (fields jsonFields) {
+// jsonObjectOf returns nil unless t is a struct with distinct, plain names, and without embedded fields or the option "string".
+func jsonObjectOf(t reflect.Type) *jsonObject {
 	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.@$"
 	if t.Kind() != reflect.Struct || hasJSONRules(t) {
 		return nil
 	}
+	o := new(jsonObject)
+	o.expected.Store(new([]jsonMember))
 	for f := range t.Fields() {
 		tag := f.Tag.Get("json")
 		if tag == "-" || !f.IsExported() && !f.Anonymous {
@@ -51,11 +70,12 @@ func jsonFieldsOf(t reflect.Type) (fields jsonFields) {
 		}
 		name, options, _ := strings.Cut(tag, ",")
 		name = cmp.Or(name, f.Name)
-		if f.Anonymous || strings.Contains(options, "string") || strings.Trim(name, plain) != "" || fields.find([]byte(name)) != nil ||
+		if f.Anonymous || strings.Contains(options, "string") || strings.Trim(name, plain) != "" || o.find([]byte(name)) != nil ||
 			f.Type.Name() == "" && hasJSONRules(f.Type) {
 			return nil
 		}
-		field := jsonField{name: name, index: f.Index[0], isTime: f.Type == reflect.TypeFor[time.Time](), fields: jsonFieldsOf(f.Type)}
+		field := jsonField{name: name, of: f.Type, offset: f.Offset, bits: 8 * int(f.Type.Size())}
+		field.isTime, field.object = f.Type == reflect.TypeFor[time.Time](), jsonObjectOf(f.Type)
 		switch zero := reflect.Zero(f.Type); {
 		case hasJSONRules(f.Type):
 		case zero.CanInt():
@@ -67,15 +87,15 @@ func jsonFieldsOf(t reflect.Type) (fields jsonFields) {
 		default:
 			field.kind = f.Type.Kind()
 		}
-		fields = append(fields, field)
+		o.fields = append(o.fields, field)
 	}
-	return fields
+	return o
 }
 
 // find returns the field for a name in ASCII, or nil.
-func (fields jsonFields) find(name []byte) *jsonField {
-	for i := range fields {
-		f, last := &fields[i], len(name)-1
+func (o *jsonObject) find(name []byte) *jsonField {
+	for i := range o.fields {
+		f, last := &o.fields[i], len(name)-1
 		if len(f.name) == len(name) && f.name[last]|0x20 == name[last]|0x20 && (f.name == string(name) || strings.EqualFold(f.name, string(name))) {
 			return f
 		}
@@ -83,48 +103,94 @@ func (fields jsonFields) find(name []byte) *jsonField {
 	return nil
 }
 
-func (fields jsonFields) decode(data []byte, i int, into reflect.Value) int {
-	for opener := byte('{'); byteAt(data, i) == opener; opener = ',' {
-		i = skipSpace(data, i+1)
-		end := skipPlainString(data, i)
-		if end == 0 {
+// decode fills the struct at into.
+func (o *jsonObject) decode(data []byte, i int, into unsafe.Pointer) int {
+	expected := *o.expected.Load()
+	for n := 0; ; n++ {
+		var f *jsonField
+		if n < len(expected) && expected[n].beginsAt(data, i) {
+			f, i = expected[n].field, i+len(expected[n].text)
+		} else if end := skipSpace(data, i); n > 0 && byteAt(data, end) == '}' {
+			return end + 1
+		} else if f, i = o.readName(data, i, n); i == 0 {
 			return 0
 		}
-		f := fields.find(data[i+1 : end-1])
-		if i = skipSpace(data, end); byteAt(data, i) != ':' {
-			return 0
-		}
-		if i = skipSpace(data, i+1); f != nil {
-			end = f.decode(data, i, into.Field(f.index))
+		if i = skipSpace(data, i); f != nil {
+			i = f.decode(data, i, unsafe.Add(into, f.offset))
+		} else if end := skipPlainString(data, i); end > 0 {
+			i = end
 		} else {
-			end = skipValid(data, i)
+			i = skipValid(data, i)
 		}
-		if end == 0 {
+		if i == 0 {
 			return 0
-		}
-		if i = skipSpace(data, end); byteAt(data, i) == '}' {
-			return i + 1
 		}
 	}
-	return 0
 }
 
-func (f *jsonField) decode(data []byte, i int, into reflect.Value) int {
+// readName passes all that precedes the value of the member number n, and returns the member's field or nil.
+func (o *jsonObject) readName(data []byte, start, n int) (f *jsonField, end int) {
+	i := skipSpace(data, start)
+	if opener := byteAt(data, i); n == 0 && opener != '{' || n > 0 && opener != ',' {
+		return nil, 0
+	}
+	i = skipSpace(data, i+1)
+	if end = skipPlainString(data, i); end == 0 {
+		return nil, 0
+	}
+	f = o.find(data[i+1 : end-1])
+	if end = skipSpace(data, end) + 1; byteAt(data, end-1) != ':' {
+		return nil, 0
+	}
+	o.expect(n, data[start:end], f)
+	return f, end
+}
+
+// expect notes the beginning of the member number n. It rarely replaces another, because all tasks share them, and records may vary.
+func (o *jsonObject) expect(n int, text []byte, f *jsonField) {
+	const maxMembers, maxText, replaceOneIn = 128, 128, 4096
+	expected := *o.expected.Load()
+	if n > len(expected) || n >= maxMembers || len(text) > maxText || n < len(expected) && rand.Uint32()%replaceOneIn != 0 {
+		return
+	}
+	var padded [16]byte
+	copy(padded[:], text)
+	m := jsonMember{text: string(text), field: f}
+	for i := range m.words {
+		m.words[i], m.masks[i] = binary.LittleEndian.Uint64(padded[8*i:]), 1<<(8*max(len(text)-8*i, 0))-1
+	}
+	o.expected.Store(new(slices.Concat(expected[:n], []jsonMember{m}, expected[min(n+1, len(expected)):])))
+}
+
+func (m *jsonMember) beginsAt(data []byte, i int) bool {
+	rest := data[i:]
+	if len(m.text) > 16 || len(rest) < 16 {
+		return len(rest) >= len(m.text) && string(rest[:len(m.text)]) == m.text
+	}
+	return binary.LittleEndian.Uint64(rest)&m.masks[0] == m.words[0] && binary.LittleEndian.Uint64(rest[8:])&m.masks[1] == m.words[1]
+}
+
+func (f *jsonField) decode(data []byte, i int, into unsafe.Pointer) int {
 	switch {
-	case f.fields != nil && byteAt(data, i) == '{':
-		return f.fields.decode(data, i, into)
 	case f.kind == reflect.String:
 		if end := skipPlainString(data, i); end > 0 {
-			into.SetString(string(data[i+1 : end-1]))
+			*(*string)(into) = string(data[i+1 : end-1])
 			return end
 		}
-	case f.isTime:
-		t, _ := reflect.TypeAssert[*time.Time](into.Addr())
-		if end := skipPlainString(data, i); end > 0 && t.UnmarshalJSON(data[i:end]) == nil {
+	case f.kind == reflect.Int64:
+		if n, end := readInteger(data, i); end > 0 && n<<(64-f.bits)>>(64-f.bits) == n {
+			f.setInteger(uint64(n), into)
 			return end
 		}
-	default:
+		fallthrough
+	case f.kind == reflect.Uint64 || f.kind == reflect.Float64:
 		if end := skipDecimal(data, i); end > 0 && f.setNumber(data[i:end], into) {
+			return end
+		}
+	case f.object != nil && byteAt(data, i) == '{':
+		return f.object.decode(data, i, into)
+	case f.isTime:
+		if end := skipPlainString(data, i); end > 0 && (*time.Time)(into).UnmarshalJSON(data[i:end]) == nil {
 			return end
 		}
 	}
@@ -133,123 +199,43 @@ func (f *jsonField) decode(data []byte, i int, into reflect.Value) int {
 		return 0
 	}
 	if text := data[i:end]; f.kind == reflect.Bool && (string(text) == "true" || string(text) == "false") {
-		into.SetBool(text[0] == 't')
-	} else if json.Unmarshal(text, into.Addr().Interface()) != nil {
+		*(*bool)(into) = text[0] == 't'
+	} else if json.Unmarshal(text, reflect.NewAt(f.of, into).Interface()) != nil {
 		return 0
 	}
 	return end
 }
 
-func (f *jsonField) setNumber(text []byte, into reflect.Value) bool {
+func (f *jsonField) setNumber(text []byte, into unsafe.Pointer) bool {
 	switch f.kind {
 	case reflect.Int64:
-		n, err := strconv.Atoi(string(text))
-		into.SetInt(int64(n))
-		return err == nil && !into.OverflowInt(int64(n))
+		n, err := strconv.ParseInt(string(text), 10, f.bits)
+		f.setInteger(uint64(n), into)
+		return err == nil
 	case reflect.Uint64:
-		n, err := strconv.ParseUint(string(text), 10, 64)
-		into.SetUint(n)
-		return err == nil && !into.OverflowUint(n)
-	case reflect.Float64:
-		n, err := strconv.ParseFloat(string(text), into.Type().Bits())
-		into.SetFloat(n)
+		n, err := strconv.ParseUint(string(text), 10, f.bits)
+		f.setInteger(n, into)
 		return err == nil
 	default:
-		return false
-	}
-}
-
-func byteAt(data []byte, i int) byte {
-	if i < len(data) {
-		return data[i]
-	}
-	return 0
-}
-
-func skipSpace(data []byte, i int) int {
-	for i < len(data) && data[i] <= ' ' && (data[i] == ' ' || data[i] == '\n' || data[i] == '\r' || data[i] == '\t') {
-		i++
-	}
-	return i
-}
-
-// skipPlainString passes a string of ASCII without escapes.
-func skipPlainString(data []byte, i int) int {
-	const ones = 0x0101010101010101
-	if byteAt(data, i) != '"' {
-		return 0
-	}
-	for i++; i+8 <= len(data); i += 8 {
-		// The lowest byte whose high bit is set is the first that is not ASCII, or is a control character, a quote or a backslash.
-		w := binary.LittleEndian.Uint64(data[i:])
-		if special := (w | (w - ones*' ') | ((w ^ ones*'"') - ones) | ((w ^ ones*'\\') - ones)) & (ones * 0x80); special != 0 {
-			i += bits.TrailingZeros64(special) / 8
-			break
+		n, err := strconv.ParseFloat(string(text), f.bits)
+		if f.bits == 32 {
+			*(*float32)(into) = float32(n)
+		} else {
+			*(*float64)(into) = n
 		}
+		return err == nil
 	}
-	for ; i < len(data) && data[i] >= ' ' && data[i] < 0x80 && data[i] != '\\'; i++ {
-		if data[i] == '"' {
-			return i + 1
-		}
-	}
-	return 0
 }
 
-func skipDigits(data []byte, i int) int {
-	for i < len(data) && data[i]-'0' <= 9 {
-		i++
+func (f *jsonField) setInteger(n uint64, into unsafe.Pointer) {
+	switch f.bits {
+	case 64:
+		*(*uint64)(into) = n
+	case 32:
+		*(*uint32)(into) = uint32(n)
+	case 16:
+		*(*uint16)(into) = uint16(n)
+	default:
+		*(*uint8)(into) = uint8(n)
 	}
-	return i
-}
-
-// skipDecimal passes a number without an exponent.
-func skipDecimal(data []byte, i int) int {
-	if byteAt(data, i) == '-' {
-		i++
-	}
-	end := skipDigits(data, i)
-	if end == i || data[i] == '0' && end > i+1 {
-		return 0
-	}
-	if byteAt(data, end) == '.' {
-		i, end = end+1, skipDigits(data, end+1)
-	}
-	if end == i || byteAt(data, end)|0x20 == 'e' {
-		return 0
-	}
-	return end
-}
-
-// skipValid passes any valid value of a member.
-func skipValid(data []byte, i int) int {
-	if end := skipPlainString(data, i); end > 0 {
-		return end
-	}
-	if end := skipDecimal(data, i); end > 0 {
-		return end
-	}
-	if end := skipUnchecked(data, i); end > 0 && json.Valid(data[i:end]) {
-		return end
-	}
-	return 0
-}
-
-// skipUnchecked finds the end of a member's value, on the assumption that it is valid.
-func skipUnchecked(data []byte, i int) int {
-	for depth, quoted := 0, false; i < len(data) && depth < maxJSONDepth/2; i++ {
-		switch c := data[i]; {
-		case c == '\\':
-			i++
-		case c == '"':
-			quoted = !quoted
-		case quoted:
-		case depth == 0 && (c == ',' || c == '}'):
-			return i
-		case c == '{' || c == '[':
-			depth++
-		case c == '}' || c == ']':
-			depth--
-		}
-	}
-	return 0
 }

@@ -21,7 +21,10 @@ type jsonSample struct {
 	I    int64
 	Tiny int8 `json:"k,omitempty"`
 	U    uint64
+	W    uint16
+	M    int32
 	F    float32
+	D    float64
 	B    bool
 	T    time.Time
 	N    json.Number
@@ -33,9 +36,9 @@ type jsonSample struct {
 }
 
 func generateObject(rng *rand.Rand, depth int) string {
-	names := strings.Fields(`s S i k K \u212a u f b t n r p a l o o o other Tiny é`)
-	values := strings.Fields(`"" "a" "0123456789abcdef" "0123456\"89,}" "012345é789" "\ud83d" "2026-01-01T00:00:00+01:00" 0 -0 1 -1 128 1.5 1e2 1e40 01 1.
-		9223372036854775807 9223372036854775808 89014103211118510720 true false null null [] [1,2] {}`)
+	names := strings.Fields(`s S i k K \u212a u w m f d b t n r p a l o o o other Tiny é a_name_of_many_letters`)
+	values := strings.Fields(`"" "a" "0123456789abcdef" "0123456\"89,}" "012345é789" "\ud83d" "2026-01-01T00:00:00+01:00" 0 -0 1 -1 128 -128 -129 65536 2147483648 1.5 1e2 1e40 01 1.
+		-999999999999999999 9223372036854775807 9223372036854775808 89014103211118510720 true false null null [] [1,2] {}`)
 	members := make([]string, 1+rng.IntN(3))
 	for i := range members {
 		value := values[rng.IntN(len(values))]
@@ -58,14 +61,33 @@ func compareJSON(t *testing.T, format Format[jsonSample], data []byte) {
 func TestJSONOnGeneratedInput(t *testing.T) {
 	const noise = " \n\x00\xff\"\\,:{}[]0-.e"
 	rng, format := rand.New(rand.NewPCG(1, 2)), JSON[jsonSample]()
-	rigEqual(t, jsonFieldsOf(reflect.TypeFor[jsonSample]()) != nil, true)
-	for range 30_000 {
+	rigEqual(t, jsonObjectOf(reflect.TypeFor[jsonSample]()) != nil, true)
+	for i := range 25_000 {
 		data := []byte(generateObject(rng, 2))
 		at := rng.IntN(len(data) + 1)
+		if i%4 == 0 { // so that it expects this record's members, and then meets them with faults
+			format = JSON[jsonSample]()
+			compareJSON(t, format, data)
+		}
 		compareJSON(t, format, data)
+		compareJSON(t, format, slices.Concat(data[:at], []byte{noise[rng.IntN(len(noise))]}, data[min(at+1, len(data)):]))
 		compareJSON(t, format, data[:at])
 		compareJSON(t, format, slices.Insert(data, at, noise[rng.IntN(len(noise))]))
 	}
+}
+
+func TestJSONFollowsAChangeOfTheMembers(t *testing.T) {
+	format, _ := JSON[jsonSample]().(*jsonFormat[jsonSample])
+	compareJSON(t, format, []byte(`{"s":"a","i":1}`))
+	changed := []byte(`{"i": 2, "other":3}`)
+	for range 1_000_000 {
+		rigEqual(t, format.Decode(changed, new(jsonSample)), nil)
+		if expected := *format.object.expected.Load(); expected[0].text+expected[1].text == `{"i":, "other":` {
+			compareJSON(t, format, changed)
+			return
+		}
+	}
+	t.Error("it still expects the old members")
 }
 
 func FuzzJSON(f *testing.F) {
