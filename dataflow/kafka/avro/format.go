@@ -95,11 +95,16 @@ func decoder[T any](text string, referenced []string, reader *avro.Schema) (func
 		}
 	}
 	skip := []avro.Opt{avro.SkipUnknown()}
-	return func(data []byte, value *T) error {
+	decode := func(data []byte, value *T) error {
 		rest, err := schema.Decode(data, value, skip...)
 		if err == nil && len(rest) > 0 {
 			err = errors.New("it is longer than its schema says")
 		}
 		return err
-	}, checkFields(reflect.TypeFor[T](), shape.Root().ExpandReferences())
+	}
+	root := shape.Root().ExpandReferences()
+	if reader == nil {
+		decode = withFlatPath(root, decode)
+	}
+	return decode, checkFields(reflect.TypeFor[T](), root)
 }

@@ -66,25 +66,17 @@ type Format[T any] struct {
 	own dataflow.Format[T]
 }
 
-// entry is the result of one request for an ID. Its other fields are set when done is closed.
+// entry is the result of one request for an ID. Its other fields are set when finished is, and then done is closed.
 type entry[T any] struct {
-	id     uint32
-	done   chan struct{}
-	decode func([]byte, *T) error
-	err    error
+	id       uint32
+	finished atomic.Bool
+	done     chan struct{}
+	decode   func([]byte, *T) error
+	err      error
 	// expires is zero if the result is final. outage says that err may pass, and earlier is the outage that this request follows.
 	expires time.Time
 	outage  bool
 	earlier error
-}
-
-func (e *entry[T]) finished() bool {
-	select {
-	case <-e.done:
-		return true
-	default:
-		return false
-	}
 }
 
 // Check reports mistakes in the settings.
@@ -103,7 +95,7 @@ func (f *Format[T]) entryOf(data []byte) *entry[T] {
 	defer f.mu.Unlock()
 	e := f.entries[id]
 	switch {
-	case e != nil && !e.finished():
+	case e != nil && !e.finished.Load():
 	case e != nil && e.expires.IsZero():
 		f.last.Store(e)
 	case e == nil || time.Now().After(e.expires):
@@ -122,6 +114,7 @@ func (f *Format[T]) entryOf(data []byte) *entry[T] {
 
 func (f *Format[T]) fetch(e *entry[T]) {
 	defer close(e.done)
+	defer e.finished.Store(true)
 	schema, referenced, err := f.download(int(e.id))
 	switch {
 	case unreachable(err):
@@ -177,7 +170,7 @@ func (f *Format[T]) Ready(data []byte) (bool, error) {
 	switch e := f.entryOf(data); {
 	case e == nil:
 		return true, nil
-	case !e.finished():
+	case !e.finished.Load():
 		return false, e.earlier
 	case e.outage:
 		return false, e.err
@@ -191,7 +184,7 @@ func (f *Format[T]) Decode(data []byte, value *T) error {
 	if e == nil {
 		return errors.New("it does not begin with the ID of a schema")
 	}
-	if !e.finished() {
+	if !e.finished.Load() {
 		<-e.done
 	}
 	if e.err != nil {
