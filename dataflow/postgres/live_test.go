@@ -102,6 +102,24 @@ func TestAHandleIsCommittedOnce(t *testing.T) {
 	}
 }
 
+func TestAHandleWithSeveralPartsIsWrittenAgain(t *testing.T) {
+	const count = 5 * sendBytes / 100
+	d := start(t, "CREATE TABLE t (k bigint CHECK (k >= 0), v text)")
+	s, task := Insert[pair](d.address, "t"), dataflow.Task{JobID: "1"}
+	w := open(t, s, task, nil)
+	for k := range int64(count) {
+		must(t, w.Write([]pair{{k, fmt.Sprintf("%0100d", k)}}, nil))
+	}
+	w = open(t, s, task, prepare(t, w))
+	d.expect("SELECT count(*) || ' ' || count(DISTINCT k) FROM t WHERE v::bigint = k", fmt.Sprint(count, count))
+
+	// This part is refused after Write has returned.
+	must(t, w.Write([]pair{{-1, strings.Repeat("x", sendBytes)}}, nil))
+	if _, err := w.Prepare(2); !errors.Is(err, engine.ErrHalted) || !strings.Contains(err.Error(), "= (-1, xxx") {
+		t.Errorf("got %.200v", err)
+	}
+}
+
 func TestJobsAreExactAcrossKillsAndACrashOfTheServer(t *testing.T) {
 	const count = 60000
 	d := start(t, "CREATE TABLE log (k bigint, v text); CREATE TABLE latest (k bigint PRIMARY KEY, v text)")

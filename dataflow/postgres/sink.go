@@ -99,7 +99,8 @@ func (s *sink[T]) Open(ctx context.Context, task dataflow.Task, handle []byte) (
 	if err != nil {
 		return nil, err
 	}
-	w := &writer[T]{session: session{ctx: ctx, conn: conn}, sink: s}
+	ctx, interrupt := context.WithCancel(ctx)
+	w := &writer[T]{session: session{ctx: ctx, conn: conn}, interrupt: interrupt, sink: s}
 	if err := w.open(task, handle); err != nil {
 		return nil, errors.Join(err, w.Close())
 	}

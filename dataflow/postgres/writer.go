@@ -7,6 +7,8 @@ package postgres
 // The transaction stays open until the checkpoint is committed, so a row that the table refuses fails before that. A crash aborts it, and
 // the handle therefore has all its rows. Transactions are numbered, and each stores its number in the writer's row of gust_commits, which
 // it locks from its start. After a crash, that row shows whether the handle's rows must be written again.
+//
+// A goroutine sends each part of the rows, while the writer compresses that part for the handle and encodes the next.
 
 import (
 	"bytes"
@@ -48,14 +50,19 @@ func decodeHandle(handle []byte) (h header, rows []byte, err error) {
 
 type writer[T any] struct {
 	session
-	sink    *sink[T]
-	encoder rowEncoder
+	// interrupt ends the context of the session.
+	interrupt func()
+	sink      *sink[T]
+	encoder   rowEncoder
 	// next describes the transaction that is open or will be, and prepared says that it has been prepared.
 	next     header
 	prepared bool
-	// rows has the lines since the last Prepare, of which the server has the first sent bytes.
-	rows []byte
-	sent int
+	// rows has the lines since the last Prepare. The first sent bytes have been passed to the server, and parts has them compressed.
+	rows  []byte
+	sent  int
+	parts [][]byte
+	// sending is not nil while a goroutine has the session, and receives its result.
+	sending chan error
 }
 
 func (w *writer[T]) open(task dataflow.Task, handle []byte) error {
@@ -117,26 +124,51 @@ func (w *writer[T]) Write(values []T, _ []int64) (err error) {
 			return dataflow.Halt(err)
 		}
 	}
-	if len(w.rows)-w.sent < sendBytes || w.prepared {
+	if len(w.rows)-w.sent < sendBytes {
 		return nil
 	}
-	return w.Flush()
+	return w.startSending()
 }
 
-func (w *writer[T]) Flush() error {
+// startSending waits until the server has the previous part, and starts to send the rest. The session is taken while it is prepared.
+func (w *writer[T]) startSending() error {
 	if w.sent == len(w.rows) || w.prepared {
 		return nil
 	}
-	if w.sent == 0 {
+	if err := w.await(); err != nil {
+		return err
+	}
+	rows, first, result := w.rows[w.sent:], w.sent == 0, make(chan error, 1)
+	w.sent, w.sending = len(w.rows), result
+	go func() { result <- w.sendPart(rows, first) }()
+	w.parts = append(w.parts, s2.Encode(nil, rows))
+	return nil
+}
+
+func (w *writer[T]) sendPart(rows []byte, first bool) error {
+	if first {
 		if last, err := w.begin(&w.next.Target, w.next.Writer, false); err != nil {
 			return err
 		} else if last != w.next.Number-1 {
 			return fmt.Errorf("another process has changed the row of %q in %s", w.next.Writer, w.next.Target.Commits)
 		}
 	}
-	rows := w.rows[w.sent:]
-	w.sent = len(w.rows)
 	return w.send(&w.next.Target, rows)
+}
+
+// await returns the result of the part that is being sent, if there is one.
+func (w *writer[T]) await() (err error) {
+	if w.sending != nil {
+		err, w.sending = <-w.sending, nil
+	}
+	return err
+}
+
+func (w *writer[T]) Flush() error {
+	if err := w.startSending(); err != nil {
+		return err
+	}
+	return w.await()
 }
 
 // HandleBytes implements dataflow.HandleSizer.
@@ -147,8 +179,11 @@ func (w *writer[T]) Prepare(int64) ([]byte, error) {
 		return nil, err
 	}
 	line, err := json.Marshal(w.next)
-	handle := append(append(line, '\n'), s2.Encode(nil, w.rows)...)
-	w.rows, w.sent, w.prepared = w.rows[:0], 0, true
+	if err != nil {
+		return nil, err
+	}
+	handle, err := s2.ConcatBlocks(append(line, '\n'), w.parts...)
+	w.rows, w.sent, w.parts, w.prepared = w.rows[:0], 0, nil, true
 	return handle, err
 }
 
@@ -160,6 +195,8 @@ func (w *writer[T]) Commit([]byte) error {
 
 // Close aborts the open transaction. If that was prepared, its handle lets the next writer repeat it.
 func (w *writer[T]) Close() error {
+	w.interrupt()
+	_ = w.await() // The transaction is aborted in any case.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.ctx), time.Second)
 	defer cancel()
 	_ = w.conn.Close(ctx) // The connection is closed in any case.
