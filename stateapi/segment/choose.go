@@ -17,7 +17,17 @@ type Stats struct {
 
 // Add counts an entry.
 func (s *Stats) Add(keyLength, valueLength int, flags byte) {
-	s.AddAll(statsOf(1, keyLength, valueLength, flags))
+	if s.Entries == 0 {
+		*s = statsOf(1, keyLength, valueLength, flags)
+		return
+	}
+	size := packedSize(keyLength, valueLength)
+	s.Entries++
+	s.packed += size
+	s.records += recordSize(keyLength, valueLength)
+	s.largest = max(s.largest, size)
+	s.mixed = s.mixed || s.keySize != keyLength || s.valueSize != valueLength
+	s.recordsOnly = s.recordsOnly || flags != 0
 }
 
 // statsOf returns the Stats of a number of entries that all have the same sizes.

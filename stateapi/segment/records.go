@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"slices"
 )
 
 // Index words that do not point to a record.
@@ -232,6 +233,16 @@ func recordsEach(seg []byte, yield func(key []byte, v Value) bool) error {
 		w := word(seg, i)
 		if w <= wordDeleted {
 			continue
+		}
+		if start := wordOffset(w); start >= recordStart(words) {
+			if key, size := shortRecord(seg[:end], start); size > 0 {
+				from := int(start) + 3 + len(key)
+				to := from + int(seg[start+2])
+				if !yield(slices.Clip(key), Value{Bytes: seg[from:to:to], Flags: seg[start]}) {
+					return nil
+				}
+				continue
+			}
 		}
 		r, err := recordAt(seg, w, end)
 		if err != nil {

@@ -220,7 +220,7 @@ func (v *verifier) packed() error {
 
 func (v *verifier) records() error {
 	live, deleted, end := 0, uint32(0), get32(v.seg, atUsed)
-	pieces := make([]uint64, 0, cap(v.entries)) // the offset of each record in the high half, and its size in the low one
+	taken := make([]uint64, end/recordUnit/64+1) // a bit for each unit of the records
 	for i := range v.blocks {
 		w := word(v.seg, i)
 		if w <= wordDeleted {
@@ -239,20 +239,30 @@ func (v *verifier) records() error {
 		if err := v.visit(i, hash, r.key); err != nil {
 			return err
 		}
-		pieces = append(pieces, uint64(wordOffset(w))<<32|uint64(r.size))
-		v.outside = v.outside || r.flags&Outside != 0
-	}
-	slices.Sort(pieces)
-	for i := 1; i < len(pieces); i++ {
-		if before, at := pieces[i-1]>>32, pieces[i]>>32; before+uint64(uint32(pieces[i-1])) > at {
-			return fmt.Errorf("records at %d and %d overlap: %w", before, at, ErrCorrupt)
+		if !takeBits(taken, wordOffset(w)/recordUnit, uint32(r.size)/recordUnit) {
+			return fmt.Errorf("the record at %d and another overlap: %w", wordOffset(w), ErrCorrupt)
 		}
+		v.outside = v.outside || r.flags&Outside != 0
 	}
 	dead := int(get32(v.seg, atDead))
 	if live+dead != int(end-recordStart(v.blocks)) || deleted != get32(v.seg, atDeleted) {
 		return fmt.Errorf("records of %d bytes, %d dead, %d deleted words: header says otherwise: %w", live, dead, deleted, ErrCorrupt)
 	}
 	return v.passed(func(i uint32, _ int32) bool { return word(v.seg, i) != wordFree })
+}
+
+// takeBits sets a range of bits, and reports whether they were all clear.
+func takeBits(set []uint64, from, count uint32) bool {
+	for count > 0 {
+		n := min(count, 64-from%64)
+		mask := ^uint64(0) >> (64 - n) << (from % 64)
+		if set[from/64]&mask != 0 {
+			return false
+		}
+		set[from/64] |= mask
+		from, count = from+n, count-n
+	}
+	return true
 }
 
 // Repair recomputes the header's counts after a writer was killed in a segment and any saved bytes have been
