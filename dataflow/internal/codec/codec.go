@@ -8,7 +8,9 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
+	"slices"
 	"unsafe"
 )
 
@@ -26,6 +28,8 @@ type Codec[T any] struct {
 	Signature string
 	// Flat says that T contains no pointers.
 	Flat bool
+	// Custom says that T or one of its parts encodes itself.
+	Custom bool
 
 	// plain is like coder, but repeats what is shared.
 	coder, plain *coder
@@ -49,6 +53,7 @@ func For[T any]() (Codec[T], error) {
 		Decode:    func(src []byte, v *T) ([]byte, error) { return c.decode(src, unsafe.Pointer(v), level{}) },
 		Signature: c.signature,
 		Flat:      isFlat(t),
+		Custom:    slices.ContainsFunc(slices.Collect(maps.Keys(partsOf(t))), encodesItself),
 		coder:     c,
 		plain:     plain,
 	}, nil
@@ -85,6 +90,9 @@ func (c Codec[T]) DecodeAll(src []byte, values []T) (rest []byte, err error) {
 func (c Codec[T]) Size(v *T) int {
 	return int(unsafe.Sizeof(*v)) + c.coder.indirectSize(unsafe.Pointer(v), 0)
 }
+
+// Indirect estimates the memory that *v points to. Unlike Size, it does not copy the codec.
+func (c *Codec[T]) Indirect(v *T) int { return c.coder.indirectSize(unsafe.Pointer(v), 0) }
 
 func isFlat(t reflect.Type) bool {
 	switch t.Kind() {

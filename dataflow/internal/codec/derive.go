@@ -83,7 +83,7 @@ type part struct {
 }
 
 func (d deriver) structCoder(t reflect.Type) (coder, error) {
-	var parts []part
+	var parts, referring []part
 	var names []string
 	for field := range t.Fields() {
 		if field.Name == "_" {
@@ -94,6 +94,9 @@ func (d deriver) structCoder(t reflect.Type) (coder, error) {
 			return coder{}, fmt.Errorf("field %s: %w", field.Name, err)
 		}
 		parts, names = append(parts, part{c, field.Offset}), append(names, field.Name+" "+c.signature)
+		if !isFlat(field.Type) {
+			referring = append(referring, part{c, field.Offset})
+		}
 	}
 	c := coder{
 		signature: "{" + strings.Join(names, "; ") + "}",
@@ -112,7 +115,7 @@ func (d deriver) structCoder(t reflect.Type) (coder, error) {
 	}
 	if !isFlat(t) {
 		c.indirect = func(p unsafe.Pointer, depth int) (size int) {
-			for _, f := range parts {
+			for _, f := range referring {
 				size += f.indirectSize(unsafe.Add(p, f.offset), depth)
 			}
 			return size

@@ -54,7 +54,7 @@ func newLane[V any, K comparable](s *Stage[K], kind byte) *lane[K, V] {
 
 // indirect returns the bytes that a row points to.
 func (l *lane[K, V]) indirect(key *K, value *V) int {
-	return l.stage.keys.Size(key) + l.values.Size(value) - l.rowBytes
+	return l.stage.keys.Indirect(key) + l.values.Indirect(value)
 }
 
 // appendRows encodes the keys and values of c.

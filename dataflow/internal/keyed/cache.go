@@ -53,9 +53,10 @@ type cache[K comparable, S any] struct {
 	changed []uint32
 	// generation is the current one, and committed is the last that the store shows.
 	generation, committed int64
-	// The store has a key that the cache lacks only if the task has restored keys, or has evicted that one.
-	restored bool
-	evicted  filter
+	// absent has the keys that the store has and the cache may lack, which are those that were restored or evicted. If unfiltered is set,
+	// that can be any key.
+	absent     filter
+	unfiltered bool
 	// bytes is the size of all entries, dirty that of the current generation, and sealed that of the one that is being committed.
 	bytes, dirty, sealed int64
 	// loaded counts the bytes of the entries that were read from the store.
@@ -88,8 +89,8 @@ func (c *cache[K, S]) prefetch(orders []uint32) {
 	for _, order := range orders {
 		if i := c.table.home(order); c.table.orders[i] == order {
 			c.table.fetched += edges(&c.entries[c.table.values[i]])
-		} else if c.evicted != nil {
-			word, _ := c.evicted.locate(order)
+		} else if c.absent != nil {
+			word, _ := c.absent.locate(order)
 			c.table.fetched += byte(*word)
 		}
 	}
@@ -105,16 +106,37 @@ func (c *cache[K, S]) get(key K, order uint32) (*entry[K, S], error) {
 	c.table.values[at.index()] = index
 	c.entries = append(c.entries, entry[K, S]{key: key, index: index, order: order, reminded: never(), empty: true})
 	e := &c.entries[index]
-	if c.restored || c.evicted.mayHave(order) {
+	if c.unfiltered || c.absent.mayHave(order) {
 		if err := c.load(e); err != nil {
 			return nil, err
 		}
 	}
-	e.size.bytes = c.measure(e)
-	if c.bytes += e.size.bytes; e.stored {
+	if e.stored {
+		e.size.bytes = c.measure(e)
 		c.loaded += e.size.bytes
+	} else {
+		e.size.bytes = c.measureEmpty(e)
 	}
+	c.bytes += e.size.bytes
 	return e, nil
+}
+
+// restoreKey notes that the store has an entry with this encoded key.
+func (c *cache[K, S]) restoreKey(encoded []byte) {
+	// A key that encodes itself may come back with other fields, and so with another order.
+	if c.unfiltered = c.unfiltered || c.stage.keys.Custom || atEnd(c.stage.keys.Decode(encoded, &c.key)) != nil; !c.unfiltered {
+		c.markAbsent(c.stage.order(c.stage.hash(c.key)))
+	}
+}
+
+func (c *cache[K, S]) markAbsent(order uint32) {
+	if c.unfiltered {
+		return
+	}
+	if c.absent == nil {
+		c.absent = newFilter(c.context.Memory() / filterShare)
+	}
+	c.absent.add(order)
 }
 
 func (c *cache[K, S]) load(e *entry[K, S]) error {
@@ -135,9 +157,17 @@ func (c *cache[K, S]) load(e *entry[K, S]) error {
 }
 
 func (c *cache[K, S]) measure(e *entry[K, S]) int64 {
+	return c.measureEmpty(e) + int64(c.states.Indirect(&e.state))
+}
+
+// measureEmpty leaves out what the state points to.
+func (c *cache[K, S]) measureEmpty(e *entry[K, S]) int64 {
 	// The table is about half full, and the entries have up to a quarter of spare room.
-	slots, own := 2*(unsafe.Sizeof(e.key)+8), unsafe.Sizeof(*e)*5/4-unsafe.Sizeof(e.key)-unsafe.Sizeof(e.state)
-	return int64(slots+own) + int64(c.stage.keys.Size(&e.key)+c.states.Size(&e.state))
+	size := int64(2*(unsafe.Sizeof(e.key)+8) + unsafe.Sizeof(*e)*5/4)
+	if !c.stage.keys.Flat {
+		size += int64(c.stage.keys.Indirect(&e.key))
+	}
+	return size
 }
 
 // update notes that an entry has changed.
@@ -227,9 +257,6 @@ func (c *cache[K, S]) trim() {
 	if 4*clean <= c.bytes || !evict && (2*c.emptied <= c.table.len || c.sealed > 0) {
 		return
 	}
-	if evict && !c.restored && c.evicted == nil {
-		c.evicted = newFilter(c.context.Memory() / filterShare)
-	}
 	all := c.entries
 	c.entries, c.changed, c.emptied = all[:0], c.changed[:0], 0
 	for i := range all {
@@ -237,8 +264,8 @@ func (c *cache[K, S]) trim() {
 			c.entries = append(c.entries, *e)
 		} else {
 			c.bytes -= e.size.bytes
-			if e.stored && !c.restored {
-				c.evicted.add(e.order)
+			if e.stored {
+				c.markAbsent(e.order)
 			}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"unsafe"
 )
 
-func TestOnlyEvictedKeysAreReadFromTheStore(t *testing.T) {
+func TestOnlyEvictedAndRestoredKeysAreReadFromTheStore(t *testing.T) {
 	const keys = 1000
 	d := counter(t, testStage(), ProcessOptions{})
 	d.memory = 100_000
@@ -32,8 +32,10 @@ func TestOnlyEvictedKeysAreReadFromTheStore(t *testing.T) {
 	if reads := round("old", 2); reads != keys {
 		t.Errorf("%d evicted keys caused %d reads", keys, reads)
 	}
-	// The filter is not stored, so it says nothing about the keys from before a restart.
 	d.restart()
+	if reads := round("newer", 1); reads > keys/20 {
+		t.Errorf("after a restart, %d new keys caused %d reads", keys, reads)
+	}
 	round("old", 3)
 	round("new", 2)
 }
@@ -54,5 +56,23 @@ func TestEvictionFreesTheMemoryOfABurst(t *testing.T) {
 	entries := operator.entries
 	if kept := int64(cap(entries)) * int64(unsafe.Sizeof(entries[0])); kept > 2*d.memory {
 		t.Errorf("the cache keeps %d bytes, and its share is %d", kept, d.memory)
+	}
+}
+
+// lossyKey loses a field when it is stored.
+type lossyKey struct{ ID, Derived uint8 }
+
+func (k *lossyKey) MarshalBinary() ([]byte, error) { return []byte{k.ID}, nil }
+
+func (k *lossyKey) UnmarshalBinary(data []byte) error {
+	k.ID = data[0]
+	return nil
+}
+
+func TestKeysThatEncodeThemselvesAreAlwaysReadAfterARestore(t *testing.T) {
+	c := cache[[1]lossyKey, int]{stage: NewStage[[1]lossyKey]("test", nil)}
+	name, err := c.nameOf([1]lossyKey{{1, 2}})
+	if c.restoreKey(name[1:]); err != nil || !c.unfiltered {
+		t.Errorf("the cache trusts its filter, with the error %v", err)
 	}
 }

@@ -190,7 +190,7 @@ func (o *perKey[K, S]) Open(context.Context) error {
 	return restore(o.context, func(key, value []byte) error {
 		switch {
 		case key[0] == keyPrefix:
-			o.restored = true
+			o.restoreKey(key[1:])
 			return nil
 		case key[0] == runPrefix && len(key) == 10 && int(key[1]) < len(o.agendas):
 			return o.agendas[key[1]].restore(binary.BigEndian.Uint64(key[2:]), value)
