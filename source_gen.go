@@ -18,18 +18,19 @@ import "embed"
 //go:embed dataflow/internal/ambient/*[^t].go dataflow/internal/ambient/ambient.go
 //go:embed dataflow/internal/codec/*[^t].go dataflow/internal/codec/convert.go dataflow/internal/codec/list.go
 //go:embed dataflow/internal/crossing/*[^t].go dataflow/internal/crossing/format.go
-//go:embed dataflow/internal/each/*[^t].go
+//go:embed dataflow/internal/each/*[^t].go dataflow/internal/each/select.go
 //go:embed dataflow/internal/engine/*[^t].go dataflow/internal/engine/attempt.go dataflow/internal/engine/checkpoint.go dataflow/internal/engine/convert.go dataflow/internal/engine/host.go dataflow/internal/engine/inherit.go dataflow/internal/engine/layout.go
 //go:embed dataflow/internal/eventtime/*[^t].go
 //go:embed dataflow/internal/graph/*[^t].go
 //go:embed dataflow/internal/host/*[^t].go dataflow/internal/host/layout.go dataflow/internal/host/report.go dataflow/internal/host/slot.go
+//go:embed dataflow/internal/jsontext/*[^t].go dataflow/internal/jsontext/special_amd64.s
 //go:embed dataflow/internal/keyed/*[^t].go dataflow/internal/keyed/convert.go dataflow/internal/keyed/keytext.go dataflow/internal/keyed/layout.go
 //go:embed dataflow/internal/mesh/*[^t].go dataflow/internal/mesh/connect.go
 //go:embed dataflow/internal/progress/*[^t].go
 //go:embed dataflow/internal/recovery/*[^t].go
 //go:embed dataflow/internal/sealed/*[^t].go
 //go:embed dataflow/kafka/*[^t].go
-//go:embed dataflow/kafka/avro/*[^t].go dataflow/kafka/avro/format.go
+//go:embed dataflow/kafka/avro/*[^t].go dataflow/kafka/avro/flat.go dataflow/kafka/avro/format.go
 //go:embed dataflow/kafka/internal/schemas/*[^t].go dataflow/kafka/internal/schemas/client.go dataflow/kafka/internal/schemas/format.go
 //go:embed dataflow/kafka/kerberos/*[^t].go
 //go:embed dataflow/kafka/oauth/*[^t].go

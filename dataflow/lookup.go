@@ -29,7 +29,7 @@ type Table[K comparable, V any] struct {
 }
 
 type tableVersion[K comparable, V any] struct {
-	entries map[K]V
+	entries *tableIndex[K, V]
 	// due is the processing time at which the entries are loaded again.
 	due time.Time
 }
@@ -80,20 +80,18 @@ type looker[T any, K comparable, V, U any] struct {
 	key     func(T) K
 	join    func(T, V, bool) U
 	keys    []K
+	hashes  []uint64
 	entries []V
 	found   []bool
 }
 
 // lookUp has a loop for each step, so that the processor can overlap the look-ups. If a function panics, *at is the record's index.
-func (l *looker[T, K, V, U]) lookUp(table map[K]V, values []T, results []U, at *int) {
+func (l *looker[T, K, V, U]) lookUp(table *tableIndex[K, V], values []T, results []U, at *int) {
 	n := len(values)
 	keys, entries, found := slices.Grow(l.keys[:0], n)[:n], slices.Grow(l.entries[:0], n)[:n], slices.Grow(l.found[:0], n)[:n]
-	l.keys, l.entries, l.found = keys, entries, found
+	l.keys, l.hashes, l.entries, l.found = keys, slices.Grow(l.hashes[:0], n), entries, found
 	each.Apply(l.key, values, keys, at)
-	for i := range keys {
-		*at = i
-		entries[i], found[i] = table[keys[i]]
-	}
+	table.find(keys, l.hashes, entries, found, at)
 	// The records are copied one call ahead, as in each.Apply.
 	i, even, join := 0, values[0], l.join
 	for ; i+2 < n; i += 2 {
@@ -137,12 +135,12 @@ func (u *tableUser[K, V]) load(ctx context.Context, now time.Time) (err error) {
 	if err != nil {
 		return fmt.Errorf("operator %q: load the table: %w", u.name, err)
 	}
-	u.table.current.Store(&tableVersion[K, V]{entries, now.Add(u.table.refresh)})
+	u.table.current.Store(&tableVersion[K, V]{newTableIndex(entries), now.Add(u.table.refresh)})
 	return nil
 }
 
 // entries returns the current entries, and starts a refresh if one is due.
-func (u *tableUser[K, V]) entries() map[K]V {
+func (u *tableUser[K, V]) entries() *tableIndex[K, V] {
 	table := u.table
 	version := table.current.Load()
 	if table.refresh == 0 {

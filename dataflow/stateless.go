@@ -138,19 +138,13 @@ func (d *divider[T]) judge(values []T) error {
 
 // pass emits the judged records that have the given verdict.
 func (d *divider[T]) pass(verdict bool, values []T, times []int64, emit graph.Consumer[T]) error {
-	// The indexes are collected without a branch, because the processor cannot predict most tests.
-	indexes, count := slices.Grow(d.indexes[:0], len(values))[:len(values)], 0
-	for i, v := range d.verdicts {
-		indexes[count] = int32(i)
-		if v == verdict {
-			count++
-		}
-	}
+	indexes := each.Select(d.verdicts, verdict, slices.Grow(d.indexes[:0], len(values))[:len(values)])
+	count := len(indexes)
 	if d.indexes = indexes; count == len(values) {
 		return emit(values, times)
 	}
 	selected := records[T]{slices.Grow(d.selected.values, count)[:count], slices.Grow(d.selected.times, count)[:count]}
-	for k, i := range indexes[:count] {
+	for k, i := range indexes {
 		selected.values[k] = values[i]
 		selected.times[k] = times[i]
 	}

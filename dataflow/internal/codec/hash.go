@@ -40,13 +40,18 @@ func Hasher[K comparable]() (func(K) uint64, error) {
 func HashAll[K comparable](hash func(K) uint64, keys []K, hashes []uint64) {
 	hashes = hashes[:len(keys)]
 	if isWord(reflect.TypeFor[K]()) {
-		for i, word := range unsafe.Slice((*uint64)(unsafe.Pointer(unsafe.SliceData(keys))), len(keys)) {
-			hashes[i] = mix(word)
-		}
+		mixAll(unsafe.Slice((*uint64)(unsafe.Pointer(unsafe.SliceData(keys))), len(keys)), hashes)
 		return
 	}
 	for i := range keys {
 		hashes[i] = hash(keys[i])
+	}
+}
+
+// mixAll is not generic, because the compiler does not inline this package's functions into an instantiation in a user's package.
+func mixAll(words, hashes []uint64) {
+	for i, word := range words {
+		hashes[i] = mix(word)
 	}
 }
 

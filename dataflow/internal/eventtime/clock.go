@@ -138,7 +138,15 @@ func (c *Clock) Admit(times []int64, now int64) int {
 // admitOrdinary admits the leading records that are neither late nor far ahead, and returns their number.
 func (c *Clock) admitOrdinary(times []int64, now int64) int {
 	low, high, newest, count := c.low, c.high, c.state.Newest, len(times)
-	for i, t := range times {
+	for i := 0; i < len(times); i++ {
+		// At a high rate, most records have the time of the one before, which has been admitted.
+		for i > 0 && i+4 < len(times) {
+			if next, t := (*[4]int64)(times[i:]), times[i-1]; (next[0]^t)|(next[1]^t)|(next[2]^t)|(next[3]^t) != 0 {
+				break
+			}
+			i += 4
+		}
+		t := times[i]
 		if t < low || t >= high {
 			count = i
 			break

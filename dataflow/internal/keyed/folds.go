@@ -58,7 +58,7 @@ func merging[A any](merge func(A, A) A) step[A, A] {
 
 func sum[N Number](accs []N, at []slot, values []N, _ []int64) {
 	for i, s := range at {
-		accs[s.index()] += values[i]
+		accs[s&^freshSlot] += values[i] // s.index would not be inlined into an instantiation in a user's package
 	}
 }
 

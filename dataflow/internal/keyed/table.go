@@ -56,7 +56,7 @@ func (t *table[K, V]) locate(keys []K, orders []uint32, at []slot) int {
 				break
 			}
 			if found == 0 {
-				if t.len >= capacity(size) {
+				if t.len >= capacity(size, spread) {
 					return n
 				}
 				tableOrders[i], tableKeys[i], at[n] = order, keys[n], slot(i)|freshSlot
@@ -98,8 +98,12 @@ func edges[T any](value *T) byte {
 }
 
 // capacity returns the number of keys that fit a table. Small tables are sparser, because there a collision costs more than the memory.
-func capacity(size int) int {
-	if size <= 1024 {
+// That is most true of a combiner, which sees every record.
+func capacity(size int, spread uint32) int {
+	switch {
+	case spread == combinerSpread && size >= 16 && size <= 1024:
+		return size / 6
+	case size <= 1024:
 		return size / 2
 	}
 	return size - size/4
