@@ -16,4 +16,7 @@
 //	11  Count the bids in each of a bidder's sessions.             Sessions
 //
 // The last line of the output has the number of results, and a checksum that does not depend on their order.
+//
+// With --state, the run stops with a checkpoint after its events, and leaves its windows open. A run with the same directory and more events
+// continues from there, and reports the further results.
 package main

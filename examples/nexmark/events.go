@@ -50,28 +50,36 @@ type generator struct {
 	epochs int64
 	// spacing is the event time between two events, in microseconds.
 	spacing uint64
+	// pauses is nil if the sources end after their events.
+	pauses *pauses
 }
 
 func (g generator) people(df *dataflow.Dataflow) dataflow.Stream[person] {
-	return source(df, "people", g.epochs, g.fillPeople)
+	return source(df, g.pauses, "people", g.epochs, g.fillPeople)
 }
 
 func (g generator) auctions(df *dataflow.Dataflow) dataflow.Stream[auction] {
-	return source(df, "auctions", g.epochs*epochAuctions, g.fillAuctions)
+	return source(df, g.pauses, "auctions", g.epochs*epochAuctions, g.fillAuctions)
 }
 
 func (g generator) bids(df *dataflow.Dataflow) dataflow.Stream[bid] {
-	return source(df, "bids", g.epochs*epochBids, g.fillBids)
+	return source(df, g.pauses, "bids", g.epochs*epochBids, g.fillBids)
 }
 
 // filler writes the events of one kind whose indexes begin with index and increase by step, and their times.
 type filler[T any] func(index, step uint64, events []T, times []int64)
 
 // source deals the events out to the splits in turn.
-func source[T any](df *dataflow.Dataflow, name string, count int64, fill filler[T]) dataflow.Stream[T] {
-	return dataflow.From(df, name, dataflow.Generate(splits, count, func(split int, first int64, events []T, times []int64) {
+func source[T any](df *dataflow.Dataflow, p *pauses, name string, count int64, fill filler[T]) dataflow.Stream[T] {
+	fillSplit := func(split int, first int64, events []T, times []int64) {
 		fill(uint64(first*splits+int64(split)), splits, events, times)
-	}), dataflow.OutOfOrderness(0))
+	}
+	events := dataflow.Generate(splits, count, fillSplit)
+	if p != nil {
+		p.running.Add(splits)
+		events = &pausingSource[T]{events, count, fillSplit, p}
+	}
+	return dataflow.From(df, name, events, dataflow.OutOfOrderness(0))
 }
 
 // place returns the time of the event at a position in an epoch, and 64 pseudo-random bits for it.

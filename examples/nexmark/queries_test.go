@@ -107,7 +107,7 @@ func TestQueriesMatchTheirReferences(t *testing.T) {
 			reference(h, func(r result) { want = summary{want.results + 1, want.checksum + r.hash()} })
 			df := dataflow.New("nexmark")
 			df.KeyGroups = 3
-			got, err := run(t.Context(), df, query, g)
+			got, err := run(t.Context(), df, query, g, "")
 			if err != nil || got != want || want.results < 6 {
 				t.Errorf("got %+v with the error %v, want %+v", got, err, want)
 			}
@@ -115,9 +115,29 @@ func TestQueriesMatchTheirReferences(t *testing.T) {
 	}
 }
 
+func TestQuery3ContinuesFromItsState(t *testing.T) {
+	t.Parallel()
+	g, state := generator{epochs: 3001, spacing: 1000}, t.TempDir()
+	var got, want summary
+	h := history{people: all(g.epochs, g.fillPeople), auctions: all(g.epochs*epochAuctions, g.fillAuctions)}
+	references[3](h, func(r result) { want = summary{want.results + 1, want.checksum + r.hash()} })
+	for _, g.epochs = range []int64{1500, 3001} {
+		df := dataflow.New("nexmark")
+		df.KeyGroups = 3
+		part, err := run(t.Context(), df, 3, g, state)
+		if err != nil || part.results == 0 {
+			t.Fatalf("got %+v with the error %v", part, err)
+		}
+		got = summary{got.results + part.results, got.checksum + part.checksum}
+	}
+	if got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
 func TestUnknownQueryIsRefused(t *testing.T) {
 	t.Parallel()
-	if _, err := run(t.Context(), dataflow.New("nexmark"), 4, generator{}); err == nil {
+	if _, err := run(t.Context(), dataflow.New("nexmark"), 4, generator{}, ""); err == nil {
 		t.Error("query 4 has run")
 	}
 }
@@ -125,7 +145,7 @@ func TestUnknownQueryIsRefused(t *testing.T) {
 func BenchmarkQuery(b *testing.B) {
 	for query := range references {
 		b.Run(strconv.Itoa(query), func(b *testing.B) {
-			if _, err := run(b.Context(), dataflow.New("nexmark"), query, generator{epochs: int64(b.N / epochEvents), spacing: 1}); err != nil {
+			if _, err := run(b.Context(), dataflow.New("nexmark"), query, generator{epochs: int64(b.N / epochEvents), spacing: 1}, ""); err != nil {
 				b.Fatal(err)
 			}
 		})
