@@ -92,8 +92,8 @@ flink-table: setup ## lay out Apache Flink with its SQL from Maven, for the live
 flink: setup ## lay out Apache Flink from Maven, for the benchmarks of dataflows
 	@[ -f build/flink/core/flink-clients-$(FLINK_VERSION).jar ] || scripts/maven-jars build/flink/core org.slf4j:slf4j-simple:1.7.36 \
 		$(foreach part,streaming-java clients,org.apache.flink:flink-$(part):$(FLINK_VERSION))
-	@[ -f build/flink/kafka/flink-clients-$(FLINK_KAFKA_VERSION).jar ] || scripts/maven-jars build/flink/kafka org.slf4j:slf4j-simple:1.7.36 \
-		$(foreach part,streaming-java clients connector-base,org.apache.flink:flink-$(part):$(FLINK_KAFKA_VERSION)) \
+	@[ -f build/flink/kafka/flink-avro-$(FLINK_KAFKA_VERSION).jar ] || scripts/maven-jars build/flink/kafka org.slf4j:slf4j-simple:1.7.36 \
+		$(foreach part,streaming-java clients connector-base avro,org.apache.flink:flink-$(part):$(FLINK_KAFKA_VERSION)) \
 		org.apache.flink:flink-connector-kafka:$(FLINK_CONNECTOR_VERSION)
 
 topologies: setup ## build the JAR of test and demo topologies

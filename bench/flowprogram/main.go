@@ -33,8 +33,8 @@ func run(args []string) error {
 		}
 		fmt.Fprintln(os.Stdout, "counted", flow.Loop(ads.New(keys), events))
 		return nil
-	case len(args) == 4 && args[0] == "kafka":
-		return flow.FromKafka(args[1], args[2], args[3]).Run(context.Background(), dataflow.RunOptions{})
+	case len(args) == 5 && args[0] == "kafka":
+		return flow.FromKafka(args[1], args[2], args[3], args[4]).Run(context.Background(), dataflow.RunOptions{})
 	}
 	var job flow.Job
 	if err := json.Unmarshal([]byte(os.Getenv(flow.Variable)), &job); err != nil {

@@ -62,9 +62,7 @@ func (f *flows) needs(series string) bool {
 }
 
 // scaled returns a number of events for this run, which is divisible among sources and Nexmark's epochs.
-func (f *flows) scaled(events int64) int64 {
-	return max(int64(float64(events)*f.FlowScale)/100, 1) * 100
-}
+func (f *flows) scaled(events int64) int64 { return whole(float64(events) * f.FlowScale) }
 
 // runGo runs the program in a directory of the checkout.
 func (f *flows) runGo(ctx context.Context, dir string, args ...any) (rig.Outcome, error) {
@@ -75,13 +73,35 @@ func (f *flows) runGo(ctx context.Context, dir string, args ...any) (rig.Outcome
 	return f.execute(ctx, false, []string{program}, args)
 }
 
-// runJava runs a class after a warm-up, with the garbage collector that has the highest throughput.
-func (f *flows) runJava(ctx context.Context, class string, args ...any) (rig.Outcome, error) {
-	argv, err := f.programs.Java(ctx, class, f.WarmUp, "-Xms4g", "-Xmx4g", "-XX:+UseParallelGC")
+// fastJVM has the options for the highest throughput.
+func fastJVM() []string { return []string{"-Xms4g", "-Xmx4g", "-XX:+UseParallelGC"} }
+
+// inJVM starts a class of Flink jobs, which use runs.
+func (f *flows) inJVM(ctx context.Context, class string, options []string, use func(rig.Job) error) error {
+	argv, err := f.programs.Java(ctx, class, 0, options...)
 	if err != nil {
-		return rig.Outcome{}, err
+		return err
 	}
-	return f.execute(ctx, false, argv, args)
+	return f.Lock.Hold(ctx, func() error { return f.programs.Session(ctx, argv, use) })
+}
+
+// sampleFlink takes a sample after a warm-up in the same JVM.
+func (f *flows) sampleFlink(ctx context.Context, class string, least int64, run func(rig.Job, int64) (rig.Outcome, error)) (o rig.Outcome, err error) {
+	err = f.inJVM(ctx, class, fastJVM(), func(job rig.Job) (err error) {
+		o, err = sampling{least: least, warmUp: f.WarmUp}.take(func(events int64) (rig.Outcome, error) { return run(job, events) })
+		return err
+	})
+	return o, err
+}
+
+// sizeOf returns the events of a sample at the rate of the first series that has been measured, or 0.
+func (f *flows) sizeOf(series ...string) int64 {
+	for _, name := range series {
+		if rates := f.Samples[name]; len(rates) > 0 {
+			return whole(report.Median(rates) * aimedSample)
+		}
+	}
+	return 0
 }
 
 func (f *flows) execute(ctx context.Context, watchMemory bool, argv []string, args []any) (o rig.Outcome, err error) {
@@ -95,11 +115,8 @@ func (f *flows) execute(ctx context.Context, watchMemory bool, argv []string, ar
 	return o, err
 }
 
-// addRate records the rate of a run and its CPU time. events counts unless the program has reported another number.
-func (f *flows) addRate(series string, events int64, o rig.Outcome) {
-	if o.Events == 0 {
-		o.Events = float64(events)
-	}
+// addRate records the rate of a sample and its CPU time.
+func (f *flows) addRate(series string, o rig.Outcome) {
 	f.Samples.Add(series, o.Events/o.Seconds)
 	f.Samples.Add(cpuOf(series), o.CPUSeconds/o.Events)
 	f.Say("%s: %.2f million events/s for %.1f s, %.1f ns of CPU time each", series, o.Events/o.Seconds/1e6, o.Seconds, o.CPUSeconds/o.Events*1e9)

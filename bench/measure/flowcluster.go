@@ -150,26 +150,37 @@ func (f *flows) clusterRates(ctx context.Context) error {
 		if !f.needs(run.series) {
 			continue
 		}
-		events := f.scaled(run.events)
-		job := flow.Job{Workers: run.workers, Replicas: 1, Sources: 2, Each: events / 2, Keys: run.keys}
-		total := job.Total()
-		if err := f.onCluster(ctx, run.supervisors, job, func(ctx context.Context, j *running) error {
-			before, err := j.workerCPU()
-			if err != nil {
-				return err
-			}
-			all, err := j.finish(ctx, total)
-			if err != nil {
-				return err
-			}
-			after, err := j.workerCPU()
-			f.addRate(run.series, events, rig.Outcome{Seconds: all[len(all)-1].At.Seconds(), CPUSeconds: (after - before).Seconds()})
-			return err
-		}); err != nil {
+		job := flow.Job{Workers: run.workers, Replicas: 1, Sources: 2, Keys: run.keys}
+		s := sampling{least: f.scaled(run.events), first: f.sizeOf(run.series, run.name+byGust)}
+		o, err := s.take(func(events int64) (rig.Outcome, error) {
+			job.Each = events / 2
+			return f.runToEnd(ctx, run.supervisors, job)
+		})
+		if err != nil {
 			return fmt.Errorf("%s: %w", run.series, err)
 		}
+		f.addRate(run.series, o)
 	}
 	return nil
+}
+
+// runToEnd measures a job from its first event to its last result.
+func (f *flows) runToEnd(ctx context.Context, supervisors int, job flow.Job) (o rig.Outcome, err error) {
+	total := job.Total()
+	err = f.onCluster(ctx, supervisors, job, func(ctx context.Context, j *running) error {
+		before, err := j.workerCPU()
+		if err != nil {
+			return err
+		}
+		all, err := j.finish(ctx, total)
+		if err != nil {
+			return err
+		}
+		after, err := j.workerCPU()
+		o = rig.Outcome{Seconds: all[len(all)-1].At.Seconds(), CPUSeconds: (after - before).Seconds()}
+		return err
+	})
+	return o, err
 }
 
 // latency runs each engine at half of the rate that it has reached in this run, with windows of 100 ms.
@@ -205,11 +216,12 @@ func (f *flows) latency(ctx context.Context) error {
 func (f *flows) paced(ctx context.Context, engine string, job flow.Job, length time.Duration) (all []flow.Arrival, err error) {
 	if engine == byFlink {
 		// Flink's default garbage collector has the shorter pauses.
-		argv, err := f.programs.Java(ctx, "FlinkYsb", f.WarmUp, "-Xms1g", "-Xmx1g", "-XX:+UseG1GC")
-		if err != nil {
-			return nil, err
-		}
-		if _, err := f.execute(ctx, false, argv, []any{"paced", job.Each * int64(job.Sources), job.Keys, job.Pace}); err != nil {
+		if err := f.inJVM(ctx, "FlinkYsb", []string{"-Xms1g", "-Xmx1g", "-XX:+UseG1GC"}, func(run rig.Job) (err error) {
+			if _, err = run("paced", job.Pace*f.WarmUp.Milliseconds()*int64(job.Sources), job.Keys, job.Pace); err == nil {
+				_, err = run("paced", job.Each*int64(job.Sources), job.Keys, job.Pace)
+			}
+			return err
+		}); err != nil {
 			return nil, err
 		}
 		return flow.Arrivals(f.programs.Dir)

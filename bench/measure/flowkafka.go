@@ -10,11 +10,16 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"sync"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/bench/flow"
 	"github.com/gust-stream/gust/bench/report"
@@ -24,19 +29,40 @@ import (
 	"github.com/gust-stream/gust/internal/testbed/kafkatest"
 )
 
-const fromKafka = "YSB from Kafka"
+// encoding is a format of the events in Kafka.
+type encoding struct {
+	id, name string
+	append   func([]byte, *ads.Event) []byte
+	avro     bool
+}
 
-func kafkaRows() []report.Row {
-	return []report.Row{rateRow("flow-kafka", "events of YSB from Kafka to Kafka, exactly once, for each CPU second", fromKafka, byFlink, 2)}
+func encodings() []encoding {
+	return []encoding{{"flow-kafka", "JSON", flow.AppendJSON, false}, {"flow-kafka-avro", "Avro", flow.AppendAvro, true}}
+}
+
+func (e encoding) workload() string { return "YSB from Kafka as " + e.name }
+
+func kafkaRows() (rows []report.Row) {
+	for _, e := range encodings() {
+		rows = append(rows, rateRow(e.id, "events of YSB from Kafka to Kafka as "+e.name+", exactly once, for each CPU second", e.workload(), byFlink, 4))
+	}
+	return rows
 }
 
 // campaignWindow identifies a result.
 type campaignWindow struct{ campaign, end int64 }
 
-func (f *flows) kafka(ctx context.Context) (err error) {
-	if !f.Wanted["flow-kafka"] {
-		return nil
+func (f *flows) kafka(ctx context.Context) (failures error) {
+	for _, e := range encodings() {
+		if f.Wanted[e.id] {
+			failures = errors.Join(failures, f.fromKafka(ctx, e))
+		}
 	}
+	return failures
+}
+
+// fromKafka measures Flink first, because each run reads the whole topic, which only grows.
+func (f *flows) fromKafka(ctx context.Context, e encoding) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
 	dir := filepath.Join(f.Site.Dir, "kafka")
@@ -46,62 +72,109 @@ func (f *flows) kafka(ctx context.Context) (err error) {
 		return err
 	}
 	defer broker.Close()
-	for _, topic := range []string{"events", "warm-up", "gust", "flink"} {
-		if err := broker.CreateTopic(ctx, topic, 2); err != nil {
-			return err
-		}
-	}
-	events := f.scaled(20_000_000)
-	want, err := produceEvents(ctx, broker, events)
-	if err != nil {
+	if err := broker.CreateTopic(ctx, eventsTopic, 2); err != nil {
 		return err
 	}
-	for engine, topic := range map[string]string{byGust: "gust", byFlink: "flink"} {
+	format, t := "json", &eventTopic{broker: broker, encode: e.append, want: map[campaignWindow]int64{}}
+	if e.avro {
+		registry := serveSchema()
+		defer registry.Close()
+		format = registry.URL
+	}
+	for _, engine := range []string{byFlink, byGust} {
 		var o rig.Outcome
-		switch {
-		case !f.needs(fromKafka + engine):
+		switch least := f.scaled(5_000_000); {
+		case !f.needs(e.workload() + engine):
 			continue
-		case engine == byGust:
-			o, err = f.runGo(ctx, flowProgram, "kafka", broker.Plain, "events", topic)
+		case engine == byFlink:
+			o, err = f.sampleFlink(ctx, "FlinkKafka", least, func(job rig.Job, events int64) (rig.Outcome, error) {
+				return t.run(ctx, events, func(to string) (rig.Outcome, error) { return job(broker.Plain, eventsTopic, to, format, t.events) })
+			})
 		default:
-			o, err = f.runJava(ctx, "FlinkKafka", broker.Plain, "events", events, "warm-up", topic)
-		}
-		if err == nil {
-			err = checkCounts(ctx, broker, topic, want)
+			o, err = sampling{least: least}.take(func(events int64) (rig.Outcome, error) {
+				return t.run(ctx, events, func(to string) (rig.Outcome, error) {
+					return f.runGo(ctx, flowProgram, "kafka", broker.Plain, eventsTopic, to, format)
+				})
+			})
 		}
 		if err != nil {
-			return err
+			return fmt.Errorf("%s: %w", e.workload()+engine, err)
 		}
+		f.Say("%s: %.0f events in %.1f s", e.workload()+engine, o.Events, o.Seconds)
 		o.Seconds = o.CPUSeconds
-		f.addRate(fromKafka+engine, events, o)
+		f.addRate(e.workload()+engine, o)
 	}
 	return nil
 }
 
-// produceEvents fills a partition for each source, at 200,000 events in a second of event time. It returns the results that they must have.
-func produceEvents(ctx context.Context, broker *kafkatest.Broker, count int64) (map[campaignWindow]int64, error) {
-	const batch = 10_000
-	w, want := ads.New(ads.MaxCampaigns), map[campaignWindow]int64{}
+// serveSchema stands in for a registry. Both engines ask it for the events' schema only when they start.
+func serveSchema() *httptest.Server {
+	routes := http.NewServeMux()
+	routes.HandleFunc("GET /schemas/ids/1", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `{"schema":%q}`, flow.AvroSchema)
+	})
+	return httptest.NewServer(routes)
+}
+
+const eventsTopic = "events"
+
+// eventTopic has a partition for each source, at 200,000 events in a second of event time.
+type eventTopic struct {
+	broker       *kafkatest.Broker
+	encode       func([]byte, *ads.Event) []byte
+	events, runs int64
+	// want has the results of all events. mu guards it while the topic grows.
+	mu   sync.Mutex
+	want map[campaignWindow]int64
+}
+
+// run lets the topic grow to a number of events, runs a job that writes to a new topic, and checks the results.
+func (t *eventTopic) run(ctx context.Context, events int64, job func(to string) (rig.Outcome, error)) (o rig.Outcome, err error) {
+	w, producers := ads.New(ads.MaxCampaigns), new(errgroup.Group)
 	w.PerMilli = 100
-	events, times := make([]ads.Event, batch), make([]int64, batch)
-	for first, each := int64(0), count/int64(w.Sources); first < each; first += batch {
-		events = events[:min(batch, each-first)]
-		records := make([]*kgo.Record, 0, w.Sources*len(events))
-		for source := range w.Sources {
-			w.Fill(source, first, events, times)
-			for i := range events {
-				e := &events[i]
-				records = append(records, &kgo.Record{Topic: "events", Partition: int32(source), Value: flow.AppendJSON(nil, e)})
-				if e.Type == ads.View {
-					want[campaignWindow{w.Campaigns[e.Ad], e.Time/10_000*10_000 + 10_000}]++
-				}
+	for source := range w.Sources {
+		producers.Go(func() error { return t.produce(ctx, w, source, t.events/int64(w.Sources), events/int64(w.Sources)) })
+	}
+	t.runs++
+	to := fmt.Sprint("results-", t.runs)
+	if err := errors.Join(producers.Wait(), t.broker.CreateTopic(ctx, to, 2)); err != nil {
+		return o, err
+	}
+	syscall.Sync() // or the job would share the disk and the cores with the writing of the events
+	t.events = max(t.events, events)
+	if o, err = job(to); err != nil {
+		return o, err
+	}
+	o.Events = float64(t.events)
+	return o, checkCounts(ctx, t.broker, to, t.want)
+}
+
+// produce appends the events of a source from one index up to another.
+func (t *eventTopic) produce(ctx context.Context, w *ads.Workload, source int, from, to int64) error {
+	const batch = 10_000
+	events, times, records, values := make([]ads.Event, batch), make([]int64, batch), make([]*kgo.Record, batch), []byte(nil)
+	for i := range records {
+		records[i] = new(kgo.Record)
+	}
+	for ; from < to; from += batch {
+		events, values = events[:min(batch, to-from)], values[:0]
+		w.Fill(source, from, events, times)
+		now := time.Now()
+		t.mu.Lock()
+		for i := range events {
+			e, start := &events[i], len(values)
+			values = t.encode(values, e)
+			*records[i] = kgo.Record{Topic: eventsTopic, Partition: int32(source), Value: values[start:], Timestamp: now}
+			if e.Type == ads.View {
+				t.want[campaignWindow{w.Campaigns[e.Ad], e.Time/10_000*10_000 + 10_000}]++
 			}
 		}
-		if err := broker.Client.ProduceSync(ctx, records...).FirstErr(); err != nil {
-			return nil, fmt.Errorf("produce the events: %w", err)
+		t.mu.Unlock()
+		if err := t.broker.Client.ProduceSync(ctx, records[:len(events)]...).FirstErr(); err != nil {
+			return fmt.Errorf("produce the events: %w", err)
 		}
 	}
-	return want, nil
+	return nil
 }
 
 // checkCounts checks that a topic has each result exactly once.

@@ -6,28 +6,32 @@ package measure
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
+	"os"
+	"path/filepath"
 	"strconv"
 
+	"github.com/gust-stream/gust/bench/flow"
 	"github.com/gust-stream/gust/bench/report"
 	"github.com/gust-stream/gust/bench/rig"
 )
 
-// count is a workload of examples/ysb.
+// count is a workload of examples/ysb, with the fewest events of a sample.
 type count struct {
 	name         string
 	events, keys int64
 }
 
-func ysb() count         { return count{"YSB", 600_000_000, 100} }
-func millionKeys() count { return count{"1 million keys", 100_000_000, 1_000_000} }
+func ysb() count         { return count{"YSB", 150_000_000, 100} }
+func millionKeys() count { return count{"1 million keys", 25_000_000, 1_000_000} }
 
 func countRows() []report.Row {
 	const campaigns, users = "events of YSB in one process", "events counted for 1 million keys in one process"
 	return []report.Row{
 		rateRow("flow-ysb", campaigns, ysb().name, byFlink, 4),
-		rateRow("flow-ysb-loop", campaigns+", beside a loop", ysb().name, byLoop, 0.7),
+		rateRow("flow-ysb-loop", campaigns+", beside a loop", ysb().name, byLoop, 0.9),
 		rateRow("flow-ysb-combiner", campaigns+", beside a combiner", ysb().name, byCombiner, 0),
 		rateRow("flow-ysb-storm", campaigns+", beside Storm", ysb().name, byStorm, 0),
 		rateRow("flow-keys", users, millionKeys().name, byFlink, 4),
@@ -39,39 +43,46 @@ func countRows() []report.Row {
 
 func (f *flows) counts(ctx context.Context) error {
 	for _, c := range []count{ysb(), millionKeys()} {
-		var same agreement
-		events := f.scaled(c.events)
-		for _, engine := range []string{byGust, byFlink, byLoop, byCombiner, byStorm} {
+		for _, engine := range []string{byGust, byLoop, byFlink, byCombiner, byStorm} {
 			// The latency is measured at half of each engine's own rate.
 			if !f.needs(c.name+engine) && (c != ysb() || !f.needs(latency+engine)) {
 				continue
 			}
-			o, err := f.count(ctx, engine, events, c.keys)
-			if err == nil && engine != byStorm {
-				err = same.check(c.name+engine, o.Result)
-			}
+			o, err := f.count(ctx, c, engine)
 			if err != nil {
-				return err
+				return fmt.Errorf("%s: %w", c.name+engine, err)
 			}
-			f.addRate(c.name+engine, events, o)
+			f.addRate(c.name+engine, o)
 		}
 	}
 	return nil
 }
 
-func (f *flows) count(ctx context.Context, engine string, events, keys int64) (rig.Outcome, error) {
+// count takes a sample, and checks its result unless it is Storm's.
+func (f *flows) count(ctx context.Context, c count, engine string) (o rig.Outcome, err error) {
+	s := sampling{least: f.scaled(c.events), first: f.sizeOf(c.name + engine)}
 	switch engine {
 	case byGust:
-		return f.runGo(ctx, "examples/ysb", "--events", events, "--keys", keys)
+		o, err = s.take(func(events int64) (rig.Outcome, error) {
+			return f.runGo(ctx, "examples/ysb", "--events", events, "--keys", c.keys)
+		})
 	case byLoop:
-		return f.runGo(ctx, flowProgram, "loop", events, keys)
-	case byFlink:
-		return f.runJava(ctx, "FlinkYsb", "plain", events, keys)
-	case byCombiner:
-		return f.runJava(ctx, "FlinkYsb", "combiner", events, keys)
+		o, err = s.take(func(events int64) (rig.Outcome, error) { return f.runGo(ctx, flowProgram, "loop", events, c.keys) })
+	case byStorm:
+		argv, err := f.programs.Java(ctx, "StormYsb", f.WarmUp, fastJVM()...)
+		if err != nil {
+			return o, err
+		}
+		return f.execute(ctx, false, argv, []any{int(minSample * 1000), c.keys})
 	default:
-		return f.runJava(ctx, "StormYsb", f.scaled(20_000), keys)
+		o, err = f.sampleFlink(ctx, "FlinkYsb", s.least, func(job rig.Job, events int64) (rig.Outcome, error) {
+			return job(map[string]string{byFlink: "plain", byCombiner: "combiner"}[engine], events, c.keys)
+		})
 	}
+	if want := fmt.Sprint("counted ", flow.Job{Sources: 2, Each: int64(o.Events) / 2, Keys: c.keys}.Total()); err == nil && o.Result != want {
+		err = fmt.Errorf("the result is %q instead of %q", o.Result, want)
+	}
+	return o, err
 }
 
 func memoryRows() []report.Row {
@@ -126,54 +137,99 @@ func (f *flows) memory(ctx context.Context) error {
 	return nil
 }
 
-// query is a query of examples/nexmark, with enough events for several seconds of both engines.
-type query struct{ number, events int64 }
-
-func queries() []query {
-	return []query{{1, 600e6}, {2, 600e6}, {3, 600e6}, {5, 80e6}, {7, 160e6}, {8, 300e6}, {11, 60e6}}
+// query is a query of examples/nexmark, with the fewest events of a sample. A restored one continues from a checkpoint after so many.
+type query struct {
+	number, events int64
+	restored       bool
+	// factor is its target.
+	factor float64
 }
 
-func (q query) name() string { return fmt.Sprint("Nexmark query ", q.number) }
+func queries() []query {
+	return []query{
+		{1, 150e6, false, 1},
+		{2, 150e6, false, 1},
+		{3, 150e6, false, 2},
+		{3, 150e6, true, 2},
+		{5, 20e6, false, 1},
+		{7, 40e6, false, 1},
+		{8, 75e6, false, 1},
+		{11, 15e6, false, 1},
+	}
+}
+
+func (q query) names() (id, name string) {
+	if id, name = fmt.Sprint("flow-q", q.number), fmt.Sprint("Nexmark query ", q.number); q.restored {
+		return id + "-restored", name + " after a restore"
+	}
+	return id, name
+}
 
 func nexmarkRows() []report.Row {
 	rows := []report.Row{rateRow("flow-nexmark", "events of seven Nexmark queries, geometric mean", "Nexmark", byFlink, 3)}
 	for _, q := range queries() {
-		rows = append(rows, rateRow(fmt.Sprint("flow-q", q.number), "events of "+q.name(), q.name(), byFlink, 1))
+		id, name := q.names()
+		rows = append(rows, rateRow(id, "events of "+name, name, byFlink, q.factor))
 	}
 	return rows
 }
 
 func (f *flows) nexmark(ctx context.Context) error {
-	logs := map[string]float64{}
+	products, factors := map[string]float64{byGust: 1, byFlink: 1}, map[string]float64{}
 	for _, q := range queries() {
-		var same agreement
-		events := f.scaled(q.events)
-		for _, engine := range []string{byGust, byFlink} {
-			if !f.needs(q.name()+engine) && !f.needs("Nexmark"+engine) {
+		var flink rig.Outcome
+		_, name := q.names()
+		for _, engine := range []string{byFlink, byGust} {
+			inMean := !q.restored && f.needs("Nexmark"+engine)
+			if !inMean && !f.needs(name+engine) {
 				continue
 			}
-			o, err := f.query(ctx, engine, q.number, events)
-			if err == nil {
-				err = same.check(q.name()+engine, o.Result)
-			}
+			o, err := f.query(ctx, q, engine, flink)
 			if err != nil {
-				return err
+				return fmt.Errorf("%s: %w", name+engine, err)
 			}
-			f.addRate(q.name()+engine, events, o)
-			logs[engine] += math.Log(float64(events) / o.Seconds)
+			if f.addRate(name+engine, o); engine == byFlink {
+				flink = o
+			}
+			if inMean {
+				products[engine] *= o.Events / o.Seconds
+				factors[engine]++
+			}
 		}
 	}
-	for engine, sum := range logs {
-		if f.needs("Nexmark" + engine) {
-			f.Samples.Add("Nexmark"+engine, math.Exp(sum/float64(len(queries()))))
-		}
+	for engine, count := range factors {
+		f.Samples.Add("Nexmark"+engine, math.Pow(products[engine], 1/count))
 	}
 	return nil
 }
 
-func (f *flows) query(ctx context.Context, engine string, number, events int64) (rig.Outcome, error) {
-	if engine == byGust {
-		return f.runGo(ctx, "examples/nexmark", "--query", number, "--events", events)
+// query takes a sample. gust's first run has the events of Flink's sample, if there is one, and must have the same result.
+func (f *flows) query(ctx context.Context, q query, engine string, flink rig.Outcome) (rig.Outcome, error) {
+	least, earlier := f.scaled(q.events), int64(0)
+	if q.restored {
+		earlier = least
 	}
-	return f.runJava(ctx, "FlinkNexmark", number, events)
+	if engine == byFlink {
+		return f.sampleFlink(ctx, "FlinkNexmark", least, func(job rig.Job, events int64) (rig.Outcome, error) { return job(q.number, events, earlier) })
+	}
+	return sampling{least: least, first: int64(flink.Events)}.take(func(events int64) (rig.Outcome, error) {
+		o, err := f.runQuery(ctx, q.number, events, earlier)
+		if err == nil && events == int64(flink.Events) && o.Result != flink.Result {
+			err = fmt.Errorf("the result is %q, but Flink has %q", o.Result, flink.Result)
+		}
+		return o, err
+	})
+}
+
+// runQuery runs examples/nexmark. Unless earlier is 0, the run continues from the last checkpoint of another with so many events.
+func (f *flows) runQuery(ctx context.Context, number, events, earlier int64) (o rig.Outcome, err error) {
+	const program = "examples/nexmark"
+	if earlier == 0 {
+		return f.runGo(ctx, program, "--query", number, "--events", events)
+	}
+	dir := filepath.Join(f.programs.Dir, "nexmark-state")
+	if _, err = f.runGo(ctx, program, "--query", number, "--events", earlier, "--state", dir); err == nil {
+		o, err = f.runGo(ctx, program, "--query", number, "--events", earlier+events, "--state", dir)
+	}
+	return o, errors.Join(err, os.RemoveAll(dir))
 }

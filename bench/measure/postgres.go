@@ -14,13 +14,14 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/bench/report"
+	"github.com/gust-stream/gust/bench/rig"
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/postgres"
 	"github.com/gust-stream/gust/internal/testbed/pgtest"
 )
 
-// Both sides write insertedRows rows, in which a block of blockRows repeats.
-const insertedRows, blockRows = 24_000_000, 10_000
+// Both sides write at least insertedRows rows, in which a block of blockRows repeats.
+const insertedRows, blockRows = 8_000_000, 10_000
 
 type insertedRow struct {
 	ID   int64
@@ -46,29 +47,43 @@ func measureInserts(ctx context.Context, r *Run) error {
 		return err
 	}
 	defer server.Close()
-	block, blocks := make([]insertedRow, blockRows), max(int(insertedRows*r.FlowScale)/blockRows, 1)
+	block := make([]insertedRow, blockRows)
 	for i := range block {
 		block[i] = insertedRow{int64(i) * 7919, "/shop/item/" + strconv.Itoa(i), time.UnixMilli(1.8e12 + int64(i)).UTC()}
 	}
 	sides := map[string]func(context.Context, *pgtest.Server, []insertedRow, int) error{"copy": copyRows, "gust": insertRows}
+	sizes := map[string]int64{}
 	for rep := range r.WorkerReps {
 		for _, side := range []string{"copy", "gust"} {
-			if _, err := server.Query(ctx, "DROP TABLE IF EXISTS views; CREATE TABLE views (id bigint, page text, at timestamptz); CHECKPOINT"); err != nil {
-				return err
+			o, err := sampling{least: whole(insertedRows * r.FlowScale), first: sizes[side]}.take(func(rows int64) (rig.Outcome, error) {
+				blocks := (rows + blockRows - 1) / blockRows
+				return timeInserts(ctx, server, blocks*blockRows, func() error { return sides[side](ctx, server, block, int(blocks)) })
+			})
+			if err != nil {
+				return fmt.Errorf("%s: %w", side, err)
 			}
-			began := time.Now()
-			if err := sides[side](ctx, server, block, blocks); err != nil {
-				return err
-			}
-			took, want := time.Since(began), blocks*blockRows
-			if count, err := server.Query(ctx, "SELECT count(*) FROM views"); count != strconv.Itoa(want) {
-				return errors.Join(err, fmt.Errorf("%s has written %s rows, and not %d", side, count, want))
-			}
-			r.Samples.Add("postgres-insert "+side, float64(want)/took.Seconds())
-			r.Say("run %d: %s: %d rows in %.1f s", rep+1, side, want, took.Seconds())
+			sizes[side] = whole(o.Events / o.Seconds * aimedSample)
+			r.Samples.Add("postgres-insert "+side, o.Events/o.Seconds)
+			r.Say("run %d: %s: %.0f rows in %.1f s", rep+1, side, o.Events, o.Seconds)
 		}
 	}
 	return nil
+}
+
+// timeInserts measures write, which must add so many rows to a new table.
+func timeInserts(ctx context.Context, server *pgtest.Server, rows int64, write func() error) (o rig.Outcome, err error) {
+	if _, err := server.Query(ctx, "DROP TABLE IF EXISTS views; CREATE TABLE views (id bigint, page text, at timestamptz); CHECKPOINT"); err != nil {
+		return o, err
+	}
+	began := time.Now()
+	if err := write(); err != nil {
+		return o, err
+	}
+	o = rig.Outcome{Events: float64(rows), Seconds: time.Since(began).Seconds()}
+	if count, err := server.Query(ctx, "SELECT count(*) FROM views"); count != strconv.FormatInt(rows, 10) {
+		return o, errors.Join(err, fmt.Errorf("the table has %s rows, and not %d", count, rows))
+	}
+	return o, nil
 }
 
 func copyRows(ctx context.Context, server *pgtest.Server, block []insertedRow, blocks int) error {

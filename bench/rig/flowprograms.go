@@ -52,7 +52,7 @@ func (p *FlowPrograms) Go(ctx context.Context, dir string) (string, error) {
 	return program, p.build(ctx, program, "go", "build", "-o", program, "github.com/gust-stream/gust/"+dir)
 }
 
-// Java returns the command line that runs a main class of bench/flow/java with options for the JVM.
+// Java returns the command line that runs a main class of bench/flow/java with options for the JVM. Only Storm uses warmUp.
 func (p *FlowPrograms) Java(ctx context.Context, class string, warmUp time.Duration, options ...string) ([]string, error) {
 	jars := filepath.Join(p.site.Stock, "lib")
 	if strings.HasPrefix(class, "Flink") {
@@ -79,7 +79,7 @@ type Outcome struct {
 	Events, Seconds, CPUSeconds float64
 	// Memory is the highest PSS, if it was watched.
 	Memory int64
-	// Result is the last line of the output.
+	// Result is the last other line of the output.
 	Result string
 }
 
@@ -108,13 +108,23 @@ func (p *FlowPrograms) Run(ctx context.Context, watchMemory bool, argv ...string
 	}
 	o.CPUSeconds = (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
 	for line := range strings.Lines(out.String()) {
-		if o.Result = strings.TrimSpace(line); strings.HasPrefix(line, "measured ") {
-			if _, err := fmt.Sscanf(line, "measured %g %g %g", &o.Events, &o.Seconds, &o.CPUSeconds); err != nil {
-				return o, fmt.Errorf("read the line %q: %w", line, err)
-			}
+		if _, err := o.read(strings.TrimSpace(line)); err != nil {
+			return o, err
 		}
 	}
 	return o, nil
+}
+
+// read takes a line of the output, and reports whether it is the line "measured".
+func (o *Outcome) read(line string) (measured bool, err error) {
+	if !strings.HasPrefix(line, "measured ") {
+		o.Result = line
+		return false, nil
+	}
+	if _, err := fmt.Sscanf(line, "measured %g %g %g", &o.Events, &o.Seconds, &o.CPUSeconds); err != nil {
+		return true, fmt.Errorf("read the line %q: %w", line, err)
+	}
+	return true, nil
 }
 
 // peakPSS reads the memory of a process until that or ctx ends. A reading of a large process is slow, so those are further apart.

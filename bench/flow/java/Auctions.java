@@ -49,12 +49,12 @@ public final class Auctions {
 
     private final StreamExecutionEnvironment env;
     private final long epochs;
-    private final long limitMillis;
+    private final boolean pauses;
 
-    Auctions(StreamExecutionEnvironment env, long epochs, long limitMillis) {
+    Auctions(StreamExecutionEnvironment env, long epochs, boolean pauses) {
         this.env = env;
         this.epochs = epochs;
-        this.limitMillis = limitMillis;
+        this.pauses = pauses;
     }
 
     DataStream<Person> people() {
@@ -115,7 +115,7 @@ public final class Auctions {
     }
 
     private <T> DataStream<T> source(Class<T> type, long count, Generated.Factory<T> factory) {
-        return env.fromSource(new Generated<>(factory, count, limitMillis, 0), WatermarkStrategy.noWatermarks(), type.getName(), Types.POJO(type));
+        return env.fromSource(new Generated<>(factory, count, pauses, 0), WatermarkStrategy.noWatermarks(), type.getName(), Types.POJO(type));
     }
 
     private static long choose(long latest, boolean hot, long age) {

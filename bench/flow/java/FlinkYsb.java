@@ -28,22 +28,22 @@ public final class FlinkYsb {
     private FlinkYsb() {}
 
     public static void main(String[] args) throws Exception {
+        Jobs.serve(args, FlinkYsb::measure);
+    }
+
+    private static void measure(String[] args) throws Exception {
         String mode = args[0];
         long events = Long.parseLong(args[1]);
-        long keys = Long.parseLong(args[2]);
         long pace = mode.equals("paced") ? Long.parseLong(args[3]) : 0;
-        if (Jobs.WARM_UP_MILLIS > 0) {
-            run(mode, events, keys, pace, Jobs.WARM_UP_MILLIS);
-        }
-        run(mode, events, keys, pace, Long.MAX_VALUE);
+        run(mode, events, Long.parseLong(args[2]), pace);
         if (pace > 0) {
             Files.write(Path.of(System.getProperty("dir"), "results"), ARRIVALS.stream().map(a -> a[0] + " " + a[1] + " 1 " + a[2]).toList());
         }
-        Stopwatch.print(events);
         System.out.println("counted " + Tally.SUM.get());
+        Stopwatch.print(events);
     }
 
-    private static void run(String mode, long events, long keys, long pace, long limitMillis) throws Exception {
+    private static void run(String mode, long events, long keys, long pace) throws Exception {
         StreamExecutionEnvironment env = Jobs.environment();
         Generated.ORIGIN.set(0);
         ARRIVALS.clear();
@@ -54,7 +54,7 @@ public final class FlinkYsb {
                 out.collect(e, e.time);
                 return e.time;
             };
-        }, events, limitMillis, pace);
+        }, events, false, pace);
         DataStream<LongValue> keyed = keysOf(env.fromSource(source, WatermarkStrategy.noWatermarks(), "events", Types.POJO(Ads.Event.class)), keys);
 
         Duration window = Duration.ofMillis(pace > 0 ? 100 : 10_000);

@@ -4,6 +4,7 @@ import java.io.Serializable;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.flink.api.common.eventtime.Watermark;
@@ -25,6 +26,8 @@ import org.apache.flink.core.io.SimpleVersionedSerializer;
 final class Generated<T> implements Source<T, Generated.Position, Generated.Position> {
     /** The wall-clock time at which the event time of paced sources is 0. */
     static final AtomicLong ORIGIN = new AtomicLong();
+    /** Gets a permit from each split that has paused. */
+    static final Semaphore PAUSED = new Semaphore(0);
     private static final long serialVersionUID = 1;
     private static final int BATCH = 256;
     private static final long WATERMARK_MILLIS = 100;
@@ -49,14 +52,14 @@ final class Generated<T> implements Source<T, Generated.Position, Generated.Posi
 
     private final Factory<T> factory;
     private final long count;
-    private final long limitMillis;
+    private final boolean pauses;
     private final long perMilli;
 
-    /** The source ends after count events or after limitMillis. Unless perMilli is 0, each split emits that many events a millisecond. */
-    Generated(Factory<T> factory, long count, long limitMillis, long perMilli) {
+    /** The source ends or pauses after count events. Unless perMilli is 0, each split emits that many events a millisecond. */
+    Generated(Factory<T> factory, long count, boolean pauses, long perMilli) {
         this.factory = factory;
         this.count = count;
-        this.limitMillis = limitMillis;
+        this.pauses = pauses;
         this.perMilli = perMilli;
     }
 
@@ -111,7 +114,14 @@ final class Generated<T> implements Source<T, Generated.Position, Generated.Posi
                 ORIGIN.compareAndSet(0, now);
                 Stopwatch.start();
             }
-            if (next == end || now - began > limitMillis) {
+            if (next == end && pauses) {
+                if (available.isDone()) {
+                    available = new CompletableFuture<>();
+                    PAUSED.release();
+                }
+                return InputStatus.NOTHING_AVAILABLE;
+            }
+            if (next == end) {
                 return InputStatus.END_OF_INPUT;
             }
             long to = Math.min(next + BATCH, perMilli == 0 ? end : Math.min(end, (now - ORIGIN.get() + 1) * perMilli));

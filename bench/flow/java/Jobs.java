@@ -1,24 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
 import org.apache.flink.api.common.functions.AggregateFunction;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
-/** Has what all Flink jobs share. The system properties "dir" and "warmup.ms" configure them. */
+/** Has what all Flink jobs share. The system property "dir" names the directory for their files. */
 final class Jobs {
     static final int PARALLELISM = 2;
-    /** The longest time for which a job is run once before it is measured, so that the JIT compiler has finished. */
-    static final long WARM_UP_MILLIS = Long.getLong("warmup.ms");
+
+    /** Runs a job, and ends its output with the line of the stopwatch. */
+    interface Job {
+        void run(String[] args) throws Exception;
+    }
 
     private Jobs() {}
 
+    /** Runs a job once with the given arguments. Without any, it runs it for each line of the input, so that the first runs warm up the JVM. */
+    static void serve(String[] args, Job job) throws Exception {
+        if (args.length > 0) {
+            job.run(args);
+            return;
+        }
+        BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        try {
+            for (String line = in.readLine(); line != null; line = in.readLine()) {
+                System.gc(); // no run pays for the garbage of another
+                job.run(line.split(" "));
+            }
+        } catch (Exception e) {
+            e.printStackTrace();
+            System.exit(1); // the threads of a job may still be running
+        }
+    }
+
     /** Returns a local environment with object reuse, heap state and a checkpoint every second. It refuses types that need Kryo. */
     static StreamExecutionEnvironment environment() {
+        return environment(null);
+    }
+
+    /** Returns an environment whose job continues from a savepoint, unless that is null. */
+    static StreamExecutionEnvironment environment(String savepoint) {
         Stopwatch.reset();
         Tally.reset();
-        return StreamExecutionEnvironment.createLocalEnvironment(PARALLELISM, Configuration.fromMap(Map.of(
+        Configuration settings = Configuration.fromMap(Map.of(
             "pipeline.object-reuse", "true",
             "pipeline.generic-types", "false",
             "state.backend.type", "hashmap",
@@ -27,7 +56,11 @@ final class Jobs {
             "restart-strategy.type", "none",
             "rest.bind-address", "127.0.0.1",
             "jobmanager.bind-host", "127.0.0.1",
-            "taskmanager.bind-host", "127.0.0.1")));
+            "taskmanager.bind-host", "127.0.0.1"));
+        if (savepoint != null) {
+            settings.setString("execution.state-recovery.path", savepoint);
+        }
+        return StreamExecutionEnvironment.createLocalEnvironment(PARALLELISM, settings);
     }
 
     /** Adds up records in an accumulator that it changes in place. */
