@@ -33,6 +33,7 @@ type Codec[T any] struct {
 
 	// plain is like coder, but repeats what is shared.
 	coder, plain *coder
+	targets      []target
 }
 
 // For derives the codec of a type. It encodes booleans, numbers, strings, arrays, slices, maps, pointers, time.Time and all fields of
@@ -56,6 +57,7 @@ func For[T any]() (Codec[T], error) {
 		Custom:    slices.ContainsFunc(slices.Collect(maps.Keys(partsOf(t))), encodesItself),
 		coder:     c,
 		plain:     plain,
+		targets:   targetsOf(nil, t, 0),
 	}, nil
 }
 

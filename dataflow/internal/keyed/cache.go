@@ -205,13 +205,20 @@ func (c *cache[K, S]) warnOfOverlap(e *entry[K, S]) {
 	}
 }
 
+func (c *cache[K, S]) prefetchEntries(indexes []uint32) {
+	for _, index := range indexes {
+		c.table.fetched += edges(&c.entries[index])
+	}
+	for _, index := range indexes {
+		c.table.fetched += c.states.Prefetch(&c.entries[index].state)
+	}
+}
+
 // snapshot writes the current generation, and begins the next.
 func (c *cache[K, S]) snapshot(changes *stateapi.Batch) error {
 	for i, index := range c.changed {
 		if i%prefetchRows == 0 {
-			for _, next := range c.changed[i:min(i+prefetchRows, len(c.changed))] {
-				c.table.fetched += edges(&c.entries[next])
-			}
+			c.prefetchEntries(c.changed[i:min(i+prefetchRows, len(c.changed))])
 		}
 		e := &c.entries[index]
 		name, err := c.nameOf(e.key)
