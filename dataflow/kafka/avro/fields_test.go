@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/gust-stream/gust/dataflow"
 )
 
 func TestAForgottenTagOfAnOptionalFieldIsNamed(t *testing.T) {
@@ -19,5 +21,11 @@ func TestAForgottenTagOfAnOptionalFieldIsNamed(t *testing.T) {
 	}
 	if _, err := decoder[later](schema, nil, nil); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestTheResultsOfWindowsHaveASchema(t *testing.T) {
+	if schema, err := schemaFor[dataflow.Result[string, int64]](); err != nil || !strings.Contains(schema.String(), `"name":"Result"`) {
+		t.Error(schema, err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 	"sync"
 
 	"github.com/twmb/avro"
@@ -58,7 +59,7 @@ func Format[T any](registry kafka.Registry, given ...Option) dataflow.Format[T] 
 		if o.schema != nil {
 			return o.schema, nil
 		}
-		return avro.SchemaFor[T]()
+		return schemaFor[T]()
 	})
 	return &schemas.Format[T]{Settings: o.Settings, Codec: schemas.Codec[T]{
 		Type: sr.TypeAvro, Err: o.err,
@@ -74,6 +75,12 @@ func Format[T any](registry kafka.Registry, given ...Option) dataflow.Format[T] 
 			return found.ID, func(dst []byte, value *T) ([]byte, error) { return schema.AppendEncode(dst, value) }, err
 		},
 	}}
+}
+
+// schemaFor leaves out the type arguments of a generic type such as dataflow.Result, which the name of a record cannot have.
+func schemaFor[T any]() (*avro.Schema, error) {
+	name, _, _ := strings.Cut(reflect.TypeFor[T]().Name(), "[")
+	return avro.SchemaFor[T](avro.WithName(name))
 }
 
 func decoder[T any](text string, referenced []string, reader *avro.Schema) (func([]byte, *T) error, error) {
