@@ -382,6 +382,9 @@ func TestFiveVersionsAreKeptUntilTheKill(t *testing.T) {
 	if base := u.expectOnly(back.ID); base.Status != storm.TopologyStatus_INACTIVE || base.ComponentExecutors["count"] != 3 {
 		t.Errorf("after the rollback: %+v", base)
 	}
+	if !strings.Contains(back.Why, "it is inactive") {
+		t.Errorf("the verdict on an inactive version is %q", back.Why)
+	}
 	u.awaitBlobs(ids[0], false)
 	u.awaitBlobs(ids[1], true)
 	if err := c.KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32(0))}); err != nil {

@@ -87,6 +87,9 @@ func Follow(ctx context.Context, dial Dialer, topology, id string, progress io.W
 			if heard = time.Now(); current == nil {
 				return o, fmt.Errorf("another update has followed before this one was seen to end; see gust history %s", topology)
 			} else if current.Status.Settled() {
+				if current.Status == update.Running && current.Why != "" {
+					fmt.Fprintln(progress, o.describe(current))
+				}
 				return o, nil
 			}
 			line = o.describe(current)

@@ -99,6 +99,8 @@ func (d *driver) judge(ctx context.Context, t *model.Topology, v *model.Versions
 		}
 	}
 	switch {
+	case found.why == "" && observed && t.Base.Status == storm.TopologyStatus_INACTIVE:
+		return "", d.settle(ctx, t, v, update.Running, "it is inactive, so a fault in its components may show only when it is activated")
 	case found.why == "" && observed:
 		return "", d.settle(ctx, t, v, update.Running, "")
 	case found.why == "" && unused:
