@@ -132,6 +132,35 @@ func TestEmittedStateIsCopiedWithoutAnEncoding(t *testing.T) {
 	}
 }
 
+func TestAnObjectThatTwoKeysChangeCausesAWarning(t *testing.T) {
+	type state struct{ Seen map[int64]int }
+	for name, c := range map[string]struct {
+		shared, changed bool
+		want            int
+	}{"separate": {false, true, 0}, "shared and only read": {true, false, 0}, "shared and changed": {true, true, 1}} {
+		df, common := dataflow.New("job"), map[int64]int{0: 0}
+		df.KeyGroups = 1
+		keyed := dataflow.KeyBy(dataflow.From(df, "in", dataflow.Slice([]int64{1, 2, 3, 4})), func(n int64) int64 { return n % 2 })
+		dataflow.Discard(dataflow.Process(keyed, "seen", dataflow.ProcessFunction[int64, int64, state, int64]{
+			OnRecord: func(call *dataflow.ProcessContext[int64, state, int64], n int64) {
+				s := call.State()
+				if c.shared {
+					s.Seen = common
+				} else if s.Seen == nil {
+					s.Seen = map[int64]int{}
+				}
+				if c.changed {
+					s.Seen[n]++
+				}
+			},
+		}))
+		core, logs := observer.New(zap.WarnLevel)
+		if err := df.Run(t.Context(), dataflow.RunOptions{Log: zap.New(core)}); err != nil || logs.FilterMessageSnippet("share an object").Len() != c.want {
+			t.Errorf("%s: got %v and %v, want %d warnings", name, err, logs.All(), c.want)
+		}
+	}
+}
+
 func TestOverlappingSlicesInAStateCauseAWarning(t *testing.T) {
 	type state struct{ All, Recent []int64 }
 	for recent, want := range map[bool]int{false: 0, true: 1} {

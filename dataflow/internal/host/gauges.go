@@ -7,6 +7,7 @@ package host
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -26,10 +27,10 @@ const shortestSpan = 500 * time.Millisecond
 func (s *slot) DataflowGauges() *monitor.DataflowGauges {
 	s.mu.Lock()
 	stats, now := s.engine.Stats(), time.Now()
-	rendered, dropping := s.gauges.render(stats, now), s.gauges.late.dropping(s.layout.graph, stats.Tasks, now)
+	rendered, due := s.gauges.render(stats, now), s.gauges.warnings.due(s.layout.graph, stats.Tasks, now)
 	s.mu.Unlock()
-	for _, task := range dropping {
-		s.report(task.stage, task.index, errLate)
+	for _, w := range due {
+		s.report(w.stage, w.index, errors.New(w.text))
 	}
 	return rendered
 }
@@ -48,9 +49,9 @@ type gauges struct {
 	committed time.Time
 	rollbacks int64
 	// waiting is when the first checkpoint or recovery after that commit began. It is zero if none has.
-	waiting time.Time
-	lanes   map[taskID]laneSeen
-	late    lateRecords
+	waiting  time.Time
+	lanes    map[taskID]laneSeen
+	warnings warnings
 }
 
 type sample struct {

@@ -45,6 +45,7 @@ type cache[K comparable, S any] struct {
 	check func(*S) error
 	// overlaps, if not nil, finds a state whose slices share memory. That is harmless unless they are changed, so it is only a warning.
 	overlaps func(*S) bool
+	sharing  sharing[K, S]
 	// entries are in the order in which they were loaded, and table has the index of each key's entry. Entries are large, so this keeps the
 	// table's empty slots cheap, and it puts the keys of the same period next to each other.
 	entries []entry[K, S]
@@ -197,8 +198,13 @@ func (c *cache[K, S]) resize(e *entry[K, S]) {
 // A search for overlapping slices costs as much as an encoding. It looks at sampledKeys keys, in at least one of sampledEvery checkpoints.
 const sampledKeys, sampledEvery = 16, 64
 
+func (c *cache[K, S]) sampled() bool {
+	g := c.generation
+	return g&(g-1) == 0 || g%sampledEvery == 0
+}
+
 func (c *cache[K, S]) warnOfOverlap(e *entry[K, S]) {
-	if g := c.generation; c.overlaps != nil && (g&(g-1) == 0 || g%sampledEvery == 0) && c.overlaps(&e.state) {
+	if c.overlaps != nil && c.sampled() && c.overlaps(&e.state) {
 		c.overlaps = nil
 		c.context.Log().Warn("two slices in a key's state share elements, but will be separate after a restart; "+
 			"if they are changed, keep indexes or copies instead", zap.String("key", fmt.Sprintf("%.200s", fmt.Sprint(e.key))))
@@ -248,7 +254,9 @@ func (c *cache[K, S]) snapshot(changes *stateapi.Batch) error {
 		}
 		e.stored = !e.empty
 	}
-	c.changed = c.changed[:0]
+	if c.changed = c.changed[:0]; c.sampled() {
+		c.sharing.arm()
+	}
 	c.generation, c.sealed, c.dirty = c.generation+1, c.sealed+c.dirty, 0
 	return nil
 }

@@ -115,7 +115,9 @@ func (o *perKey[K, S]) settle(e *entry[K, S]) {
 			o.agendas[c].push(t, e.key)
 		}
 	}
-	o.update(e)
+	if o.update(e); o.sharing.left > 0 {
+		o.sharing.after(e, o.context.Log())
+	}
 }
 
 // nextClock returns a clock that has a reminder to deliver.
@@ -232,6 +234,7 @@ func (o *perKey[K, S]) Committed(int64) error {
 
 func (o *perKey[K, S]) Describe(into *graph.Report) {
 	into.In, into.Late, into.Cached = o.received, o.late, o.bytes+o.agendas[eventClock].loaded+o.agendas[processingClock].loaded
+	into.Warning = o.sharing.found
 }
 
 func (o *perKey[K, S]) Close() error { return nil }

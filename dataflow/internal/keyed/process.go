@@ -198,6 +198,10 @@ func inspect[K comparable, E, S any](c *cache[K, E], own codec.Codec[S], part fu
 	if !own.Flat {
 		c.overlaps = func(e *E) bool { return own.Overlaps(part(e)) }
 	}
+	if !own.Flat && !own.Custom { // A type that encodes itself need not do so in the same way twice.
+		c.sharing.encode = func(dst []byte, e *E) ([]byte, error) { return own.Append(dst, part(e)) }
+		c.sharing.arm()
+	}
 }
 
 // attach connects a caller to its task and its function.
