@@ -155,6 +155,8 @@ func eventText(e *cluster.Event) string {
 		text += fmt.Sprintf(": tasks %d to %d of %s on %s:%d", s.FirstTask, s.LastTask, s.Component, e.Host, s.Port)
 	case e.Supervisor != "":
 		text += strings.TrimSpace(e.Host + " " + e.Supervisor)
+	case e.Kind == cluster.DrainBegun, e.Kind == cluster.DrainUndone, e.Kind == cluster.HostDrained:
+		text += e.Host
 	}
 	if e.Executors > 0 {
 		text += ": " + termtext.Plural(e.Executors, "executor")
