@@ -222,11 +222,14 @@ func Describe(ctx context.Context, file string) (*Topology, error) {
 // withoutExitStatus flattens an error, so that the command does not adopt the exit status of its child process.
 func withoutExitStatus(err error) error { return errors.New(err.Error()) }
 
-// lastLines returns the last five lines of a program's output, to be appended to an error message.
+// maxLines is how much of a program's output an error shows. A dataflow prints at least one line for each mistake in its graph.
+const maxLines = 50
+
+// lastLines returns the end of a program's output, to be appended to an error message.
 func lastLines(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
-	if len(lines) > 5 {
-		lines = lines[len(lines)-5:]
+	if omitted := len(lines) - maxLines; omitted > 0 {
+		lines = append([]string{fmt.Sprintf("(the last %d of %d lines)", maxLines, len(lines))}, lines[omitted:]...)
 	}
 	if text = strings.Join(lines, "\n"); text == "" {
 		return ""
