@@ -25,7 +25,7 @@ func PlanLines(p update.Plan, dryRun bool) []string {
 	case p.Cancels:
 		return []string{termtext.Linef("The update of %s to version %d %s cancelled, and version %d keeps running.", p.Topology, x.Number, tense("is", "would be"), p.Running)}
 	case p.Running == 0:
-		return []string{termtext.Linef("No topology %s was running, so it %s submitted.", p.Topology, tense("has been", "would be"))}
+		return []string{termtext.Linef("No topology %s %s running, so it %s submitted.", p.Topology, tense("was", "is"), tense("has been", "would be"))}
 	case x.Restores > 0:
 		return append([]string{termtext.Linef("%s %s from version %d to the code of version %d, as version %d:",
 			tense("Rolling back", "Would roll back"), p.Topology, p.Running, x.Restores, x.Number)}, changeLines(&x)...)

@@ -138,7 +138,7 @@ func (s *survey) progress(name string) machines.Drain {
 		}
 	}
 	if blockedStates > 0 {
-		p.Obstacles = append(p.Obstacles, fmt.Sprintf("its keyed states need %d supervisors for their primaries and replicas, and the others with room number %d",
+		p.Obstacles = append(p.Obstacles, fmt.Sprintf("its keyed states need %d supervisors for their primaries and replicas, but only %d with room would remain",
 			needed, others))
 	}
 	// The primaries of a worker that cannot move stay with it, so only the workers count then.
