@@ -43,6 +43,12 @@ func (m *Model) IsDrained(node string) bool {
 	return len(d) > 0 && d.Covers(node, m.HostOf(node))
 }
 
+// IsEmptied reports whether a drain of a supervisor has ended, so that its machine may be switched off.
+func (m *Model) IsEmptied(node string) bool {
+	d := m.Drains()
+	return d[node].Done || d[m.HostOf(node)].Done
+}
+
 // Holding counts the keyed states that have their primary or a replica on a supervisor.
 type Holding struct {
 	// Used counts those of running tasks, and Idle the others.

@@ -14,44 +14,52 @@ import (
 
 // exodus marks the drained hosts as ones to avoid, during one round of decisions.
 type exodus struct {
-	drained func(node string) bool
+	// emptied is true of the drained hosts that may be switched off.
+	drained, emptied func(node string) bool
 	// known is indexed by the first element of a list of hosts, because the states share a few such lists.
-	known map[*replica.Candidate]remainingHosts
+	known map[*replica.Candidate][2]remainingHosts
 }
 
-// remainingHosts is a list of hosts with the drained ones marked, and the number of others that take replicas.
+// remainingHosts is a list of hosts with some of them marked, and the number of others that take replicas.
 type remainingHosts struct {
 	marked []replica.Candidate
 	others int
 }
 
 // mark returns live with the drained hosts marked, if the others suffice for a primary and this many replicas. A replica otherwise stays
-// where it is, because a drain must not cost redundancy. The receiver may be nil.
+// where it is, because a drain must not cost redundancy. The emptied hosts are the last resort. The receiver may be nil.
 func (e *exodus) mark(live []replica.Candidate, replicas int) []replica.Candidate {
 	if e == nil || len(live) == 0 {
 		return live
 	}
-	r, ok := e.known[&live[0]]
+	choices, ok := e.known[&live[0]]
 	if !ok {
-		r.marked = slices.Clone(live)
-		for i, c := range live {
-			if r.marked[i].Avoided = e.drained(string(c.Peer)); !r.marked[i].Avoided && !c.Full {
-				r.others++
-			}
+		choices = [2]remainingHosts{without(live, e.drained), without(live, e.emptied)}
+		e.known[&live[0]] = choices
+	}
+	for _, r := range choices {
+		if r.others > replicas {
+			return r.marked
 		}
-		e.known[&live[0]] = r
 	}
-	if r.others <= replicas {
-		return live
+	return live
+}
+
+func without(live []replica.Candidate, avoided func(node string) bool) remainingHosts {
+	r := remainingHosts{marked: slices.Clone(live)}
+	for i, c := range live {
+		if r.marked[i].Avoided = avoided(string(c.Peer)); !r.marked[i].Avoided && !c.Full {
+			r.others++
+		}
 	}
-	return r.marked
+	return r
 }
 
 func (rc *Controller) newExodus() *exodus {
 	if len(rc.Model.Drains()) == 0 {
 		return nil
 	}
-	return &exodus{drained: rc.Model.IsDrained, known: map[*replica.Candidate]remainingHosts{}}
+	return &exodus{drained: rc.Model.IsDrained, emptied: rc.Model.IsEmptied, known: map[*replica.Candidate][2]remainingHosts{}}
 }
 
 // countHoldings counts the states of each host. used reports whether a running task has a state.

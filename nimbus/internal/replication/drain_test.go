@@ -5,6 +5,7 @@
 package replication
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +15,33 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
+// exodusOf takes the hosts as letters.
+func exodusOf(drained, emptied string) *exodus {
+	among := func(hosts string) func(string) bool {
+		return func(node string) bool { return strings.Contains(hosts, node) }
+	}
+	return &exodus{drained: among(drained), emptied: among(emptied), known: map[*replica.Candidate][2]remainingHosts{}}
+}
+
+func TestAnEmptiedHostIsTheLastToGetReplicas(t *testing.T) {
+	t.Parallel()
+	for live, want := range map[string]string{"abcd": "bc", "abc": "c", "ac": ""} {
+		var hosts []replica.Candidate
+		for _, name := range live {
+			hosts = append(hosts, replica.Candidate{Peer: replica.Peer(name)})
+		}
+		var avoided []string
+		for _, c := range exodusOf("bc", "c").mark(hosts, 1) {
+			if c.Avoided {
+				avoided = append(avoided, string(c.Peer))
+			}
+		}
+		if got := strings.Join(avoided, ""); got != want {
+			t.Errorf("of %s, the hosts %q are avoided instead of %q", live, got, want)
+		}
+	}
+}
+
 func TestAReplicaLeavesADrainedHostOnlyWhenItsSuccessorIsComplete(t *testing.T) {
 	t.Parallel()
 	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
@@ -22,7 +50,7 @@ func TestAReplicaLeavesADrainedHostOnlyWhenItsSuccessorIsComplete(t *testing.T) 
 		Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Joining: [][]replica.Peer{nil}, Learners: [][]replica.Peer{nil},
 	}}}}, 0, time.Time{})
 	round := func(live ...replica.Peer) (onB int, c replica.Config) {
-		s.live, s.exodus = nil, &exodus{drained: func(node string) bool { return node == "b" }, known: map[*replica.Candidate]remainingHosts{}}
+		s.live, s.exodus = nil, exodusOf("b", "")
 		for _, p := range live {
 			s.live = append(s.live, replica.Candidate{Peer: p})
 		}
