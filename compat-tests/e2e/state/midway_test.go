@@ -64,6 +64,28 @@ func (m *machines) copied(copies int) {
 	})
 }
 
+// balanced waits until the replicas are spread over so many machines, and none is moving. A peer that is frozen while it handles a request
+// of such a move is sent nothing more.
+func (m *machines) balanced(hosts int) {
+	m.t.Helper()
+	state, err := m.site.State(m.ctx)
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	defer state.Close()
+	m.await("the replicas to be balanced", func() bool {
+		records, _, err := statestore.New(state).Records(m.ctx)
+		if err != nil || len(records) == 0 {
+			return false
+		}
+		c, held := records[0].Config, map[replica.Peer]int{}
+		for _, p := range slices.Concat(c.Copies...) {
+			held[p]++
+		}
+		return len(held) == hosts && len(slices.Concat(slices.Concat(c.Learners, c.Joining)...)) == 0
+	})
+}
+
 // tables is how many bytes of memory a machine's states take.
 func (w *writer) tables(name string) (bytes int64) {
 	files, err := filepath.Glob(filepath.Join(w.memory(name), "arena-*"))
@@ -213,6 +235,7 @@ func TestPeersAreLostInAChange(t *testing.T) {
 		for _, step := range []string{"Prepare", "Commit"} {
 			t.Run(fmt.Sprint(len(victims), "In", step), func(t *testing.T) {
 				w, _ := newWired(t, len(victims))
+				w.balanced(3)
 				for i := range 200 {
 					w.noise(strconv.Itoa(i), 100)
 				}
