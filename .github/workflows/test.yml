@@ -59,7 +59,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        area: [checks, core, dataflow, faults, fuzz, manual, parity, security, sites, state, takeover, workers]
+        area: [checks, core, dataflow, dataflow-clusters, faults, fuzz, manual, parity, security, sites, state, state-clusters, takeover, workers]
     steps:
       - *clone
       - *trust

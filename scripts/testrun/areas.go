@@ -11,16 +11,22 @@ import (
 
 // areas returns the names that -area accepts. The workflow in .github has the same.
 func areas() []string {
-	return []string{"checks", "core", "dataflow", "faults", "fuzz", "manual", "parity", "security", "sites", "state", "takeover", "workers"}
+	return []string{
+		"checks", "core", "dataflow", "dataflow-clusters", "faults", "fuzz", "manual", "parity", "security", "sites", "state", "state-clusters",
+		"takeover", "workers",
+	}
 }
 
 // areaOf returns the area of a package by the first directory in its path that has one. A new package needs no entry.
 func areaOf(dir string) string {
-	names := strings.Split(dir, "/")
+	names, clusters := strings.Split(dir, "/"), ""
+	if slices.Contains(names, "compat-tests") {
+		clusters = "-clusters"
+	}
 	for _, name := range names {
 		switch name {
 		case "dataflow", "examples":
-			return "dataflow"
+			return "dataflow" + clusters
 		case "faults", "zookeeper", "standbyjvm":
 			return "faults"
 		case "manual":
@@ -30,14 +36,14 @@ func areaOf(dir string) string {
 		case "federation":
 			return "sites"
 		case "stateapi", "state", "backup":
-			return "state"
+			return "state" + clusters
 		case "versions", "upgrade", "mixednimbus", "doctor":
 			return "takeover"
 		case "worker", "goworker", "gosdk", "multilang", "streamparse", "messaging", "engine", "wire":
 			return "workers"
 		}
 	}
-	if slices.Contains(names, "compat-tests") {
+	if clusters != "" {
 		return "parity"
 	}
 	return "core"
