@@ -28,7 +28,11 @@ type valueConverter = func(dst, src []byte) (out, rest []byte, err error)
 // entries finds those values in the store's entries.
 func converts[V, Template any, K comparable](s *Stage[K], entries func(valueConverter) graph.Conversion) {
 	s.convert = func(stored []*statetype.Type, migrations []codec.Migration) (graph.Conversion, error) {
-		template, err := statetype.Parse(codecOf[Template](s).Signature)
+		encoding, err := codec.For[Template]() // not codecOf, which changes the stage; several tasks convert at once
+		if err != nil {
+			return nil, err
+		}
+		template, err := statetype.Parse(encoding.Signature)
 		if err != nil {
 			return nil, err
 		}
