@@ -102,7 +102,8 @@ func TestTapOnASecureCluster(t *testing.T) {
 		return append(args, "-c", fmt.Sprintf("%s=%s", login, digesttest.Conf(t, user)[login]))
 	}
 	file := pythonProject(t)
-	r.expect(true, "", as("ann", r.submitArgs(file, "-c", `topology.readonly.users=["reader"]`)...)...)
+	// A shuffle that follows the load would give all tuples to the task beside the spout.
+	r.expect(true, "", as("ann", r.submitArgs(file, "-c", `topology.readonly.users=["reader"]`, "-c", "topology.disable.loadaware.messaging=true")...)...)
 	r.goesOn()
 	r.sample("split", 2, as("ann")...)
 	r.expect(true, `default  sentence="`, as("ann", "tap", name, "sentences")...)
