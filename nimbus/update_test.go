@@ -299,10 +299,19 @@ func TestUpdatesThatAreGivenUpLeaveTheOldVersionActive(t *testing.T) {
 	}
 	u.awaitBlobs(id, false)
 
-	u.supervisors[0].Answer(update.Readiness{Fetching: true, Obstacle: "pip has failed"})
-	c := u.Client(t)
-	err := c.SubmitTopology(t.Context(), "words", nimbustest.Upload(t, c), `{"gust.topology.update": true}`, nimbustest.WordCount(1, 2, 2))
-	expectError(t, err, "Topology words stays as it is: it cannot start on 127.0.0.1: pip has failed")
+	// The failures in a supervisor's first answer may be from a time without a leader, and do not count.
+	u.supervisors[0].Answer(update.Readiness{Fetching: true, Obstacle: "no leader", Failures: 5})
+	c, submitted := u.Client(t), make(chan error, 1)
+	jar := nimbustest.Upload(t, c)
+	go func() {
+		submitted <- c.SubmitTopology(t.Context(), "words", jar, `{"gust.topology.update": true}`, nimbustest.WordCount(1, 2, 2))
+	}()
+	nimbustest.Until(t, "the supervisor prepares", func() bool {
+		next := u.supervisors[0].Prepared()
+		return next.Topology != id && len(next.Workers) > 0
+	})
+	u.supervisors[0].Answer(update.Readiness{Fetching: true, Obstacle: "pip has failed", Failures: 7})
+	expectError(t, <-submitted, "Topology words stays as it is: it cannot start on 127.0.0.1: pip has failed")
 	u.expectOnly(u.first)
 	u.awaitEvent(cluster.UpdateGivenUp, "pip has failed")
 }

@@ -49,7 +49,7 @@ func (s *Supervisor) prepareUpdate(ctx context.Context, r update.Preparation) (a
 		select {
 		case a := <-answers:
 			all.Fetching, all.Warming, all.Previous = all.Fetching || a.Fetching, all.Warming || a.Warming, all.Previous || a.Previous
-			all.Obstacle = max(all.Obstacle, a.Obstacle)
+			all.Obstacle, all.Failures = max(all.Obstacle, a.Obstacle), max(all.Failures, a.Failures)
 		case <-ctx.Done():
 			return all, ctx.Err()
 		}
@@ -95,7 +95,8 @@ func (p *port) prepareUpdate(r update.Preparation) (answer update.Readiness) {
 	p.successorUntil = time.Now().Add(update.Lease)
 	standby, readiness := p.standbys[p.machine.Twin()], p.machine.Readiness()
 	answer.Fetching, answer.Warming = readiness == slot.Unready, readiness == slot.Twinning && (standby == nil || !standby.warm.Load())
-	answer.Obstacle = fmt.Sprintf("%.*s", monitor.LongestObstacle, p.machine.SuccessorObstacle())
+	why, failures := p.machine.SuccessorObstacle()
+	answer.Obstacle, answer.Failures = fmt.Sprintf("%.*s", monitor.LongestObstacle, why), failures
 	return answer
 }
 

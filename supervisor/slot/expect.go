@@ -59,12 +59,12 @@ func (m *Machine) Successor() *storm.LocalAssignment {
 	return nil
 }
 
-// SuccessorObstacle is like Obstacle for the files of the successor.
-func (m *Machine) SuccessorObstacle() string {
+// SuccessorObstacle is like Obstacle for the files of the successor. It also counts the downloads that have failed.
+func (m *Machine) SuccessorObstacle() (why string, failures int) {
 	if a := m.Successor(); a != nil && m.held[a.TopologyID] != nil {
-		return m.held[a.TopologyID].fault
+		return m.held[a.TopologyID].fault, m.held[a.TopologyID].faults
 	}
-	return ""
+	return "", 0
 }
 
 func (m *Machine) succeed(a *storm.LocalAssignment) {

@@ -54,6 +54,7 @@ type holding struct {
 	retryAt time.Duration
 	limits  Limits
 	fault   string // why the last Localize failed, "" after one that did not
+	faults  int    // how many have failed
 
 	stale    bool // newer files exist or may exist
 	updating int  // attempt of the UpdateBlobs under way, or 0
@@ -315,6 +316,7 @@ func (m *Machine) localizationFailed(ev LocalizationFailed) {
 		case 0:
 		case h.attempt:
 			h.attempt, h.retryAt, h.fault = 0, m.now+m.cfg.LocalizeRetry, ev.Reason
+			h.faults++
 			m.warn("blobs could not be localized, will try again", fmt.Sprintf("%s: %s", id, ev.Reason))
 		case h.updating:
 			h.updating, h.stale = 0, false

@@ -28,6 +28,8 @@ type Readiness struct {
 	// Fetching is true until the files and dependencies are in place, and Obstacle is why the last attempt at that has failed.
 	Fetching bool   `json:"fetching,omitempty"`
 	Obstacle string `json:"obstacle,omitempty"`
+	// Failures counts the attempts that have failed.
+	Failures int `json:"failures,omitempty"`
 	// Warming is true while a standby JVM starts.
 	Warming bool `json:"warming,omitempty"`
 	// Previous is true while the old version has a worker there, or could still get one.

@@ -36,10 +36,10 @@ const (
 	// prepareWithin limits the preparation. warmWithin limits the wait for standby JVMs, which only shorten the pause.
 	prepareWithin = 30 * time.Minute
 	warmWithin    = 30 * time.Second
-	// obstacleFor is how long a supervisor may fail to fetch the files, which allows for one more attempt, and silenceFor how long it may
-	// fail to answer.
-	obstacleFor = 5 * time.Second
-	silenceFor  = 30 * time.Second
+	// silenceFor is how long a supervisor may fail to answer.
+	silenceFor = 30 * time.Second
+	// maxFailures is how often it may fail to fetch the files while this Nimbus watches. Earlier attempts may have failed for want of a leader.
+	maxFailures = 2
 )
 
 // driver takes the versions of one topology through their steps. All of it can be rebuilt from the cluster state.
@@ -211,7 +211,7 @@ func (d *driver) prepare(ctx context.Context, t *model.Topology, v *model.Versio
 	var fetching, warming []string
 	for node, l := range d.links.byNode {
 		a, host := l.answer(), d.Model.HostOf(node)
-		if d.lasted("obstacle on "+node, a.Obstacle != "") > obstacleFor {
+		if a.Obstacle != "" && a.Failures-a.inherited >= maxFailures {
 			return "", fmt.Errorf("it cannot start on %s: %s", host, a.Obstacle)
 		}
 		if d.lasted("silence of "+node, a.err != nil) > silenceFor {

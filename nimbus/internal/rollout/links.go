@@ -7,6 +7,7 @@ package rollout
 import (
 	"context"
 	"errors"
+	"math"
 	"sync"
 	"time"
 
@@ -41,6 +42,8 @@ type answer struct {
 	// received is false until a call has succeeded, and after one has failed with err.
 	received bool
 	err      error
+	// inherited is the number of failures in the supervisor's first answer.
+	inherited int
 }
 
 // links holds a driver's links by supervisor id.
@@ -100,7 +103,7 @@ func (c *Controller) repeat(ctx context.Context, stop <-chan struct{}, node stri
 			_ = conn.Close() // all answers have been read
 		}
 	}()
-	for {
+	for inherited := math.MaxInt; ; {
 		l.mu.Lock()
 		request := l.request
 		l.mu.Unlock()
@@ -113,7 +116,10 @@ func (c *Controller) repeat(ctx context.Context, stop <-chan struct{}, node stri
 				_, conn = conn.Close(), nil
 			}
 		}
-		got.received = got.err == nil
+		if got.received = got.err == nil; got.received {
+			inherited = min(inherited, got.Failures) // A supervisor that restarts counts from 0.
+			got.inherited = inherited
+		}
 		l.mu.Lock()
 		if l.request == request {
 			l.last = got
