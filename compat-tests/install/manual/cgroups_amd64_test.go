@@ -40,6 +40,7 @@ func TestUnitsWithCgroupV2(t *testing.T) {
 	kernel := testbed.Need(t, func() (string, error) {
 		return testbed.Find("GUST_KERNEL", filepath.Join("build", "debian-kernel"), "", "make debian-root")
 	})
+	testbed.JVMs(t, testbed.JVMBudget) // The guest gives up its disk if the emulator gets no processor for long enough.
 	l, out := newLabWithoutJava(t, "guest"), t.TempDir()
 	ctx, cancel := context.WithTimeout(t.Context(), longestCommand)
 	defer cancel()
