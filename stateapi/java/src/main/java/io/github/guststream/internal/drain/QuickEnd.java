@@ -13,33 +13,54 @@ import org.apache.storm.messaging.netty.Context;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Lets a worker that an update replaces end without terminating Storm's transport. Each of that transport's three groups of threads
- * waits for two quiet seconds, so the worker would otherwise hold up the next version until it is halted. Its sockets close with the process.
- */
+/** Removes two waits from the shutdown of a worker that an update replaces. Either would hold up the next version until the worker is halted. */
 final class QuickEnd {
     private static final Logger LOG = LoggerFactory.getLogger(QuickEnd.class);
 
     private QuickEnd() {}
 
-    /** Wraps the worker's transport, unless it is a plug-in that may need its termination. {@code replaced} is asked at the end. */
+    /** {@code replaced} is asked at the end, because the update may be given up. */
     static void arrange(WorkerState worker, BooleanSupplier replaced) {
         try {
-            Field field = WorkerState.class.getDeclaredField("mqContext");
-            field.setAccessible(true);
-            Object context = field.get(worker);
-            if ((context instanceof FastTransport fast ? fast.wrapped() : context).getClass() != Context.class) {
-                return;
-            }
-            field.set(worker, Proxy.newProxyInstance(QuickEnd.class.getClassLoader(), new Class<?>[] {IContext.class}, (self, method, args) -> {
-                try {
-                    return method.getName().equals("term") && replaced.getAsBoolean() ? null : method.invoke(context, args);
-                } catch (InvocationTargetException e) {
-                    throw e.getCause();
-                }
-            }));
+            skipTermination(worker, replaced);
+            exitAside(worker, replaced);
         } catch (ReflectiveOperationException | RuntimeException e) {
             LOG.warn("This build of Storm differs from Apache's, so the update waits for the whole shutdown of this worker.", e);
         }
+    }
+
+    /** Each of Netty's three groups of threads would wait for two quiet seconds. The sockets close with the process. A plug-in is left as it is. */
+    private static void skipTermination(WorkerState worker, BooleanSupplier replaced) throws ReflectiveOperationException {
+        Field field = field("mqContext");
+        Object context = field.get(worker);
+        if ((context instanceof FastTransport fast ? fast.wrapped() : context).getClass() != Context.class) {
+            return;
+        }
+        field.set(worker, Proxy.newProxyInstance(QuickEnd.class.getClassLoader(), new Class<?>[] {IContext.class}, (self, method, args) -> {
+            try {
+                return method.getName().equals("term") && replaced.getAsBoolean() ? null : method.invoke(context, args);
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            }
+        }));
+    }
+
+    /** A timer that finds the assignment gone calls exit, which never returns, and the shutdown would wait for that timer's thread. */
+    private static void exitAside(WorkerState worker, BooleanSupplier replaced) throws ReflectiveOperationException {
+        Field field = field("suicideCallback");
+        Runnable exit = (Runnable) field.get(worker);
+        field.set(worker, (Runnable) () -> {
+            if (replaced.getAsBoolean()) {
+                new Thread(exit, "gust-exit").start();
+            } else {
+                exit.run();
+            }
+        });
+    }
+
+    private static Field field(String name) throws NoSuchFieldException {
+        Field field = WorkerState.class.getDeclaredField(name);
+        field.setAccessible(true);
+        return field;
     }
 }
