@@ -185,6 +185,22 @@ func TestValuesArriveUnchanged(t *testing.T) {
 		'2030-01-02'::date, '1 minute'::interval, ARRAY['a"\', ''], '{"\n":1}'::jsonb, 'fine'::mood, 0.1, true, 0.1::float8) AND missing IS NULL FROM t`, "t")
 }
 
+func TestANullInAKeyAddsNoSecondRow(t *testing.T) {
+	type row struct {
+		K    *int64
+		J, V int64
+	}
+	d := start(t, `CREATE TABLE plain (k bigint, j bigint, v bigint, UNIQUE (k, j), UNIQUE NULLS NOT DISTINCT (k, v));
+		CREATE TABLE merged (k bigint, j bigint, v bigint, UNIQUE NULLS NOT DISTINCT (j, k) INCLUDE (v))`)
+	if err := write(t, Upsert[row](d.address, "plain", "k", "j"), row{V: 7}); !errors.Is(err, errNullKey) || !strings.Contains(err.Error(), "V:7") {
+		t.Error(err)
+	}
+	for v := range int64(2) {
+		must(t, write(t, Upsert[row](d.address, "merged", "k", "j"), row{V: v}))
+	}
+	d.expect("SELECT string_agg(v::text, ' ') FROM merged", "1")
+}
+
 func TestRefusalsNameTheirCause(t *testing.T) {
 	d := start(t, `CREATE TABLE checked (k bigint PRIMARY KEY, v text CHECK (v <> 'bad')); CREATE TABLE narrow (k bigint, w text);
 		CREATE TABLE deferred (k bigint UNIQUE DEFERRABLE INITIALLY DEFERRED, v text)`)

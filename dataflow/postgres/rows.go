@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"database/sql/driver"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"reflect"
 	"regexp"
@@ -18,6 +19,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgtype"
 )
+
+var errNullKey = errors.New("it is null, so the upsert would add another row for the key; give it a value, or declare the key as UNIQUE NULLS NOT DISTINCT")
 
 // column is a field of the records.
 type column struct {
@@ -122,6 +125,8 @@ func appendEscaped[S string | []byte](dst []byte, text S) []byte {
 type rowEncoder struct {
 	columns   []column
 	appenders []appender
+	// notNull has the names of the columns of an upsert's key, unless the table regards two nulls as the same key.
+	notNull []string
 }
 
 func newRowEncoder(t reflect.Type, columns []column, oids []uint32) rowEncoder {
@@ -134,7 +139,12 @@ func newRowEncoder(t reflect.Type, columns []column, oids []uint32) rowEncoder {
 
 func (e rowEncoder) appendRow(dst []byte, record reflect.Value) (_ []byte, err error) {
 	for i, c := range e.columns {
-		if dst, err = e.appenders[i](dst, record.FieldByIndex(c.index)); err != nil {
+		start := len(dst)
+		dst, err = e.appenders[i](dst, record.FieldByIndex(c.index))
+		if err == nil && e.notNull != nil && string(dst[start:]) == `\N` && slices.Contains(e.notNull, c.name) {
+			err = errNullKey
+		}
+		if err != nil {
 			return nil, fmt.Errorf("encode the column %q of the record %.1000s: %w", c.name, fmt.Sprintf("%+v", record), err)
 		}
 		dst = append(dst, '\t')

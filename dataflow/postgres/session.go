@@ -7,6 +7,7 @@ package postgres
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -87,6 +88,18 @@ func (s *session) resolve(t *target) (oids []uint32, err error) {
 		oids = append(oids, field.DataTypeOID)
 	}
 	return oids, nil
+}
+
+// mergesNulls reports whether an upsert finds a row whose key has a null. Servers before version 15 lack the column that says so.
+func (s *session) mergesNulls(t *target) (bool, error) {
+	key, err := json.Marshal(t.Key)
+	if err != nil {
+		return false, err
+	}
+	row, err := s.query(`SELECT 1 FROM pg_catalog.pg_index i WHERE indrelid = pg_catalog.to_regclass($1) AND pg_catalog.to_jsonb(i) @> '{"indnullsnotdistinct": true}'
+		AND (SELECT pg_catalog.jsonb_agg(attname) @> $2::jsonb AND pg_catalog.jsonb_agg(attname) <@ $2::jsonb FROM pg_catalog.pg_attribute
+			WHERE attrelid = indrelid AND attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1]))`, t.Table, string(key))
+	return row != nil, err
 }
 
 // begin starts a transaction that locks the row of a writer, and returns the number of its last commit, or -1 if it has no row. Only the

@@ -78,6 +78,13 @@ func (w *writer[T]) open(task dataflow.Task, handle []byte) error {
 		return err
 	}
 	w.encoder = newRowEncoder(reflect.TypeFor[T](), w.sink.columns, oids)
+	if t.Key != nil {
+		if merges, err := w.mergesNulls(t); err != nil {
+			return err
+		} else if !merges {
+			w.encoder.notNull = t.Key
+		}
+	}
 	last, err := w.begin(t, w.next.Writer, true)
 	if err != nil {
 		return err
