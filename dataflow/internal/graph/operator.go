@@ -122,7 +122,7 @@ type Report struct {
 	// Cached estimates the bytes in the operator's cache.
 	Cached int64
 	Splits []Split
-	// Warning, if not empty, describes a fault of the user's code that does not stop the task.
+	// Warning, if not empty, describes a fault of the user's code or input that does not stop the task.
 	Warning string
 	// Border is nil unless the stage is an outbox or an inbox.
 	Border *BorderReport
