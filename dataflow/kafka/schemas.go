@@ -28,6 +28,8 @@ type schemaFormat[T any] interface {
 	schemaReader
 	// Check reports mistakes in its settings.
 	Check() error
+	// ForSplit returns the format that one partition's reader uses.
+	ForSplit() dataflow.Format[T]
 	// ForTopic returns the format that writes to a topic. It may block.
 	ForTopic(ctx context.Context, topic string) (dataflow.Format[T], error)
 }
@@ -46,6 +48,13 @@ func checkFormat[T any](format dataflow.Format[T]) error {
 		return f.Check()
 	}
 	return nil
+}
+
+func forSplit[T any](format dataflow.Format[T]) dataflow.Format[T] {
+	if f, ok := format.(schemaFormat[T]); ok {
+		return f.ForSplit()
+	}
+	return format
 }
 
 func forTopic[T any](ctx context.Context, format dataflow.Format[T], topic string) (dataflow.Format[T], error) {

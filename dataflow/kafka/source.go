@@ -26,7 +26,7 @@ import (
 func Source[T any](cluster Cluster, topics string, format dataflow.Format[T], options ...SourceOption) dataflow.Source[T] {
 	s := newSource[T](cluster, topics, checkFormat(format), options)
 	s.schemas, _ = format.(schemaReader)
-	s.formatFor = func(**kgo.Record) dataflow.Format[T] { return format }
+	s.formatFor = func(**kgo.Record) dataflow.Format[T] { return forSplit(format) }
 	return s
 }
 
@@ -34,7 +34,9 @@ func Source[T any](cluster Cluster, topics string, format dataflow.Format[T], op
 func RecordSource[T any](cluster Cluster, topics string, format dataflow.Format[T], options ...SourceOption) dataflow.Source[Record[T]] {
 	s := newSource[Record[T]](cluster, topics, checkFormat(format), options)
 	s.schemas, _ = format.(schemaReader)
-	s.formatFor = func(current **kgo.Record) dataflow.Format[Record[T]] { return recordFormat[T]{format, current} }
+	s.formatFor = func(current **kgo.Record) dataflow.Format[Record[T]] {
+		return recordFormat[T]{forSplit(format), current}
+	}
 	s.marksTombstones = true
 	return s
 }

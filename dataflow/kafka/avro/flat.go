@@ -11,11 +11,12 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 	"unsafe"
 
 	"github.com/twmb/avro"
+
+	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
 )
 
 type primitive uint8
@@ -105,7 +106,7 @@ func flatFieldOf(node *avro.SchemaNode, target reflect.StructField) (f flatField
 }
 
 // decode fills a struct that is zero, and reports whether data was exactly one record.
-func (r flatRecord) decode(data []byte, into unsafe.Pointer, texts *slab) bool {
+func (r flatRecord) decode(data []byte, into unsafe.Pointer, texts *schemas.Slab) bool {
 	for i := range r {
 		f := &r[i]
 		if f.nullable {
@@ -128,7 +129,7 @@ func (r flatRecord) decode(data []byte, into unsafe.Pointer, texts *slab) bool {
 		if f.kind == text && len(data) > 0 && data[0]&0x81 == 0 && int(data[0]>>1) < len(data) {
 			end := 1 + int(data[0]>>1)
 			if p != nil {
-				*(*string)(p) = texts.copyOf(data[1:end])
+				*(*string)(p) = texts.CopyOf(data[1:end])
 			}
 			data = data[end:]
 		} else if size := f.kind.read(data, p, texts); size > 0 {
@@ -141,7 +142,7 @@ func (r flatRecord) decode(data []byte, into unsafe.Pointer, texts *slab) bool {
 }
 
 // read stores a value at p, unless that is nil. It returns the value's size, or 0 to give up.
-func (kind primitive) read(data []byte, p unsafe.Pointer, texts *slab) (size int) {
+func (kind primitive) read(data []byte, p unsafe.Pointer, texts *schemas.Slab) (size int) {
 	switch {
 	case kind == boolean && len(data) >= 1 && data[0] <= 1:
 		return store(p, data[0] == 1, 1)
@@ -162,7 +163,7 @@ func (kind primitive) read(data []byte, p unsafe.Pointer, texts *slab) (size int
 		return store(p, time.UnixMicro(n).UTC(), size)
 	case kind == text && n >= 0 && n <= int64(len(data)-size):
 		if p != nil {
-			*(*string)(p) = texts.copyOf(data[size : size+int(n)])
+			*(*string)(p) = texts.CopyOf(data[size : size+int(n)])
 		}
 		return size + int(n)
 	}
@@ -176,41 +177,18 @@ func store[V any](p unsafe.Pointer, value V, size int) int {
 	return size
 }
 
-// slabBytes is the size of the blocks that short strings share, as they do in the library.
-const slabBytes = 1024
-
-// slab is the unused rest of such a block.
-type slab struct {
-	free []byte
-}
-
-func (s *slab) copyOf(data []byte) string {
-	if len(data) == 0 || len(data) > slabBytes/4 {
-		return string(data)
-	}
-	if len(data) > len(s.free) {
-		s.free = make([]byte, slabBytes)
-	}
-	copied := unsafe.String(&s.free[0], copy(s.free, data))
-	s.free = s.free[len(data):]
-	return copied
-}
-
 // withFlatPath returns a decoder that calls general only for what it cannot decode itself.
-func withFlatPath[T any](schema *avro.SchemaNode, general func([]byte, *T) error) func([]byte, *T) error {
+func withFlatPath[T any](schema *avro.SchemaNode, general schemas.Decode[T]) schemas.Decode[T] {
 	record := flatRecordOf(reflect.TypeFor[T](), schema)
 	if record == nil {
 		return general
 	}
-	slabs := &sync.Pool{New: func() any { return new(slab) }}
-	return func(data []byte, value *T) error {
-		texts, _ := slabs.Get().(*slab)
-		ok := record.decode(data, unsafe.Pointer(value), texts)
-		if slabs.Put(texts); ok {
+	return func(data []byte, value *T, texts *schemas.Slab) error {
+		if record.decode(data, unsafe.Pointer(value), texts) {
 			return nil
 		}
 		var zero T
 		*value = zero
-		return general(data, value)
+		return general(data, value, texts)
 	}
 }

@@ -63,7 +63,7 @@ func Format[T any](registry kafka.Registry, given ...Option) dataflow.Format[T] 
 	})
 	return &schemas.Format[T]{Settings: o.Settings, Codec: schemas.Codec[T]{
 		Type: sr.TypeAvro, Err: o.err,
-		Decoder: func(text string, referenced []string) (func([]byte, *T) error, error) {
+		Decoder: func(text string, referenced []string) (schemas.Decode[T], error) {
 			return decoder[T](text, referenced, o.schema)
 		},
 		Encoder: func(subject string, register schemas.Register) (int, func([]byte, *T) ([]byte, error), error) {
@@ -83,7 +83,7 @@ func schemaFor[T any]() (*avro.Schema, error) {
 	return avro.SchemaFor[T](avro.WithName(name))
 }
 
-func decoder[T any](text string, referenced []string, reader *avro.Schema) (func([]byte, *T) error, error) {
+func decoder[T any](text string, referenced []string, reader *avro.Schema) (schemas.Decode[T], error) {
 	var cache avro.SchemaCache
 	for _, other := range referenced {
 		if _, err := cache.Parse(other); err != nil {
@@ -102,7 +102,7 @@ func decoder[T any](text string, referenced []string, reader *avro.Schema) (func
 		}
 	}
 	skip := []avro.Opt{avro.SkipUnknown()}
-	decode := func(data []byte, value *T) error {
+	decode := func(data []byte, value *T, _ *schemas.Slab) error {
 		rest, err := schema.Decode(data, value, skip...)
 		if err == nil && len(rest) > 0 {
 			err = errors.New("it is longer than its schema says")

@@ -59,9 +59,9 @@ func Format[M proto.Message](registry kafka.Registry, options ...Option) dataflo
 	var none M
 	own := none.ProtoReflect().Descriptor()
 	f.Type = sr.TypeProtobuf
-	f.Decoder = func(text string, _ []string) (func([]byte, *Message[M]) error, error) {
+	f.Decoder = func(text string, _ []string) (schemas.Decode[Message[M]], error) {
 		file := outlineOf(text)
-		return func(data []byte, into *Message[M]) error {
+		return func(data []byte, into *Message[M], _ *schemas.Slab) error {
 			path, data, err := new(sr.ConfluentHeader).DecodeIndex(data, maxNesting)
 			if err != nil {
 				return errors.New("the path to its message type is damaged")

@@ -42,11 +42,14 @@ type Settings struct {
 // Register returns the entry of a schema in a subject, which it adds if necessary and allowed.
 type Register func(subject string, schema sr.Schema) (sr.SubjectSchema, error)
 
+// Decode fills *value from what follows the header. It may take the memory of strings from texts.
+type Decode[T any] func(data []byte, value *T, texts *Slab) error
+
 // Codec is the part of a format that depends on the kind of schema.
 type Codec[T any] struct {
 	Type sr.SchemaType
 	// Decoder returns the function for records of a schema. referenced has the schemas that it needs, each after those that it needs itself.
-	Decoder func(schema string, referenced []string) (func(data []byte, value *T) error, error)
+	Decoder func(schema string, referenced []string) (Decode[T], error)
 	// Encoder registers the schema of T, and returns its ID and the function that appends what follows the header.
 	Encoder func(subject string, register Register) (id int, encode func(dst []byte, value *T) ([]byte, error), err error)
 	// Err is a mistake in the type or in an option.
@@ -64,6 +67,8 @@ type Format[T any] struct {
 	entries map[uint32]*entry[T]
 	// own is the format that writes to Subject.
 	own dataflow.Format[T]
+	// slabs has the *Slab values for calls of Decode.
+	slabs sync.Pool
 }
 
 // entry is the result of one request for an ID. Its other fields are set when finished is, and then done is closed.
@@ -71,7 +76,7 @@ type entry[T any] struct {
 	id       uint32
 	finished atomic.Bool
 	done     chan struct{}
-	decode   func([]byte, *T) error
+	decode   Decode[T]
 	err      error
 	// expires is zero if the result is final. outage says that err may pass, and earlier is the outage that this request follows.
 	expires time.Time
@@ -180,6 +185,25 @@ func (f *Format[T]) Ready(data []byte) (bool, error) {
 
 // Decode implements dataflow.Format.
 func (f *Format[T]) Decode(data []byte, value *T) error {
+	texts, ok := f.slabs.Get().(*Slab)
+	if !ok {
+		texts = new(Slab)
+	}
+	defer f.slabs.Put(texts)
+	return f.decode(data, value, texts)
+}
+
+// ForSplit returns a faster form of the format, for one goroutine at a time.
+func (f *Format[T]) ForSplit() dataflow.Format[T] { return &splitFormat[T]{Format: f} }
+
+type splitFormat[T any] struct {
+	*Format[T]
+	texts Slab
+}
+
+func (f *splitFormat[T]) Decode(data []byte, value *T) error { return f.decode(data, value, &f.texts) }
+
+func (f *Format[T]) decode(data []byte, value *T, texts *Slab) error {
 	e := f.entryOf(data)
 	if e == nil {
 		return errors.New("it does not begin with the ID of a schema")
@@ -190,7 +214,7 @@ func (f *Format[T]) Decode(data []byte, value *T) error {
 	if e.err != nil {
 		return e.err
 	}
-	return e.decode(data[headerBytes:], value)
+	return e.decode(data[headerBytes:], value, texts)
 }
 
 // Append implements dataflow.Format, outside a Kafka sink.
