@@ -73,6 +73,23 @@ func TestADrainEmptiesAMachineAndKeepsItEmpty(t *testing.T) {
 	s.awaitEvent(cluster.DrainUndone, "by 127.0.0.1")
 }
 
+func TestTheUndoOfAHostIncludesItsSupervisors(t *testing.T) {
+	t.Parallel()
+	s := newSpread(t, "off")
+	for _, name := range []string{"a", nimbustest.Host} {
+		if _, err := s.drain(machines.Request{Host: name, Force: true}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	expectError(t, errorOf(s.drain(machines.Request{Host: "a", Undo: true})), "would stay drained with its host")
+	if _, err := s.drain(machines.Request{Host: nimbustest.Host, Undo: true}); err != nil {
+		t.Fatal(err)
+	}
+	if list, err := machines.ListCall().Ask(t.Context(), s.Client(t), struct{}{}); err != nil || len(list.Drains) > 0 {
+		t.Fatalf("%+v, %v", list.Drains, err)
+	}
+}
+
 func TestAForcedDrainWaitsForRoom(t *testing.T) {
 	t.Parallel()
 	s := newSpread(t, "off")

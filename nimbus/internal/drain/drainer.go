@@ -205,15 +205,28 @@ func (d *Drainer) hasSupervisor(name string) bool {
 	return false
 }
 
+// undo ends the drain of a supervisor, or that of a host together with those of its supervisors.
 func (d *Drainer) undo(ctx context.Context, r machines.Request) error {
 	return d.Model.ChangeAll(func() error {
-		if _, known := d.Model.Drains()[r.Host]; !known {
+		all, host := d.Model.Drains(), d.Model.HostOf(r.Host)
+		if _, drained := all[host]; drained && host != r.Host {
+			return extension.WithCode(extension.Conflict, fmt.Errorf("the supervisor %.200q would stay drained with its host; undo the drain of %s", r.Host, host))
+		}
+		names := slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool {
+			return r.Host == "" || name != r.Host && d.Model.HostOf(name) != r.Host
+		})
+		if len(names) == 0 {
 			return extension.WithCode(extension.NotFound, fmt.Errorf("%.200q is not drained; gust drain lists what is", r.Host))
 		}
 		if r.DryRun {
 			return nil
 		}
-		return d.store(ctx, r.Host, nil, cluster.DrainUndone, "by "+d.Caller(ctx))
+		for _, name := range names {
+			if err := d.store(ctx, name, nil, cluster.DrainUndone, "by "+d.Caller(ctx)); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 }
 
