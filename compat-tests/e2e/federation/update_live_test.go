@@ -85,6 +85,23 @@ func TestATopologyOverTwoSitesIsUpdatedFromItsHome(t *testing.T) {
 	}
 }
 
+func TestAVersionThatFailsTheTuplesOfAnotherSiteHasFailed(t *testing.T) {
+	eu := start(t, `gust.topology.sites: {"*": eu, counts: us}`, "eu", "us")[0]
+	jar, err := harness.Jar()
+	must(t, err)
+	out := t.TempDir()
+	submit := "storm jar -c gust.topology.update=true " + jar + " org.gust.compat.Updated counted " + out + " compat.pause.ms=2 gust.update.rollback=false"
+	command(t, eu, submit)
+	poll().Check(t, "the first acks", func() (bool, error) {
+		book, err := ledger.Read(out)
+		return len(book.Verb("numbers", "acked")) > 0 && len(book.Verb("counts", "has")) == 2, err
+	})
+	text, err := try(t, eu, submit+" compat.failing=true")
+	if t.Log(text); err == nil || !strings.Contains(text, "in site us, the bolt counts fails more tuples than it acks") {
+		t.Fatal(err)
+	}
+}
+
 func previous(t *testing.T, number string) string {
 	t.Helper()
 	n, err := strconv.Atoi(number)

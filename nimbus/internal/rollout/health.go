@@ -89,7 +89,9 @@ func (d *driver) judge(ctx context.Context, t *model.Topology, v *model.Versions
 		if err != nil {
 			return "", err
 		}
-		work = worse(work, tupleTrouble(spouts))
+		if work = worse(work, tupleTrouble(spouts)); t.MultiSite != nil {
+			work = worse(work, boltTrouble(now.Components(stats.AllTime, false)))
+		}
 		work.fatal = work.fatal && observed // The first seconds prove nothing.
 		found = worse(found, work)
 		// Tuples that go nowhere fail only after one to two timeouts.
@@ -174,6 +176,16 @@ func tupleTrouble(spouts stats.Sum) trouble {
 		return trouble{}
 	}
 	return trouble{"more of its tuples fail than complete", spouts.Acked == 0 && spouts.Failed >= manyFailures}
+}
+
+// boltTrouble looks at the bolts' totals in one site of several. No spout hears of the failure of a tuple that has come from another site.
+func boltTrouble(components map[string]*stats.Component) (found trouble) {
+	for _, id := range slices.Sorted(maps.Keys(components)) {
+		if own := tupleTrouble(components[id].Sum); own.why != "" && !components[id].Spout {
+			found = worse(found, trouble{fmt.Sprintf("the bolt %s fails more tuples than it acks", id), own.fatal})
+		}
+	}
+	return found
 }
 
 // dataflowTrouble looks at the phase of each replica of a dataflow.

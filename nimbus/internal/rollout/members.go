@@ -107,6 +107,7 @@ func (d *driver) partTrouble(ctx context.Context, t *model.Topology, window time
 	found := d.workerTrouble(t, now, max(window, errorMemory))
 	work, err := d.idleErrors(ctx, t, now)
 	work = worse(work, tupleTrouble(spoutTotals(t, now, stats.AllTime)))
+	work = worse(work, boltTrouble(now.Components(stats.AllTime, false)))
 	work.fatal = d.lasted("up", found.why == "") >= window && work.fatal
 	return worse(found, work), err
 }

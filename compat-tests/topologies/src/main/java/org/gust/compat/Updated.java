@@ -22,7 +22,8 @@ import org.gust.compat.part.OffsetSpout;
 
 /**
  * Counts how often each number arrives, in a bolt whose name and number of tasks are {@code compat.bolt} and {@code compat.tasks}. With
- * {@code compat.fields}, the counts are in a kept field. With {@code compat.broken}, the bolt cannot start.
+ * {@code compat.fields}, the counts are in a kept field. With {@code compat.broken}, the bolt cannot start, and with
+ * {@code compat.failing}, it fails every tuple.
  *
  * <p>Each task writes one line {@code has} to its ledger, with the topology's id and the entries that it has found, as NUMBER:COUNT between commas.
  */
@@ -40,7 +41,8 @@ public final class Updated {
             job.conf.put("gust.state.fields", Map.of(name, List.of("counts")));
             builder.setBolt(name, new InField(), tasks).fieldsGrouping("numbers", new Fields("number"));
         } else {
-            builder.setBolt(name, new InState(job.given("compat.broken", false)), tasks).fieldsGrouping("numbers", new Fields("number"));
+            builder.setBolt(name, new InState(job.given("compat.broken", false), job.given("compat.failing", false)), tasks)
+                .fieldsGrouping("numbers", new Fields("number"));
         }
         job.submit(builder.createTopology());
     }
@@ -53,13 +55,15 @@ public final class Updated {
 
     private static final class InState extends BaseStatefulBolt<KeyValueState<Long, Long>> {
         private final boolean broken;
+        private final boolean failing;
         private transient OutputCollector collector;
         private transient Ledger ledger;
         private transient String topologyId;
         private transient KeyValueState<Long, Long> counts;
 
-        InState(boolean broken) {
+        InState(boolean broken, boolean failing) {
             this.broken = broken;
+            this.failing = failing;
         }
 
         @Override
@@ -80,6 +84,10 @@ public final class Updated {
 
         @Override
         public void execute(Tuple tuple) {
+            if (failing) {
+                collector.fail(tuple);
+                return;
+            }
             counts.put(tuple.getLong(0), counts.get(tuple.getLong(0), 0L) + 1);
             collector.ack(tuple);
         }
