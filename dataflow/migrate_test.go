@@ -140,6 +140,36 @@ func TestAMigrationConvertsAllKeysOrNone(t *testing.T) {
 	expectTexts(t, out, "ann{[] 13}", "eve{[] 4}")
 }
 
+func TestAnEarlierBuildDoesNotDeleteTheResultsOfAMigration(t *testing.T) {
+	type before struct {
+		Visits int
+		Digits string
+	}
+	type after struct{ Visits, Cents int }
+	in, out := dataflowtest.NewInput[visit](), new(dataflowtest.Output[string])
+	old := totals(in, out, func(s *before, _ int64) { s.Digits = "12" }, nil)
+	next := totals(in, out, func(s *after, _ int64) { s.Visits++ }, func(s dataflow.Stream[string]) {
+		dataflow.Migrate(s, func(old before) (a after, err error) {
+			a.Cents, err = strconv.Atoi(old.Digits)
+			return a, err
+		})
+	})
+	job := dataflowtest.Start(t, old)
+	in.Send(visit{User: "ann"})
+	job.Drain()
+	out.Take()
+	job.Upgrade(next)
+	job.Drain()
+	job.Upgrade(old)
+	if err := job.TryDrain(); !strings.Contains(fmt.Sprint(err), "Cents is gone and Digits is new, which undoes a migration") {
+		t.Fatal(err)
+	}
+	job.Upgrade(next)
+	in.Send(visit{User: "ann"})
+	job.Drain()
+	expectTexts(t, out, "ann{1 12}")
+}
+
 func TestMistakesInMigrations(t *testing.T) {
 	df, _, visits := newVisits()
 	dataflow.Migrate(visits, func(text) (wide, error) { return wide{}, nil })

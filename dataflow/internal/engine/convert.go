@@ -13,6 +13,7 @@ import (
 	"fmt"
 
 	"github.com/gust-stream/gust/dataflow/internal/graph"
+	"github.com/gust-stream/gust/internal/format/statetype"
 )
 
 // maxConverted leaves room for other changes below the 256 MiB that a state server accepts at once.
@@ -28,10 +29,28 @@ func conversion(s *graph.Stage, stateType string) (graph.Conversion, error) {
 	return s.Convert(stateType)
 }
 
+// checkUndoing refuses a conversion that would delete the results of an earlier migration. migrations is the value of keyMigrations.
+func checkUndoing(s *graph.Stage, stateType string, migrations []byte) error {
+	if len(migrations) == 0 {
+		return nil
+	}
+	if _, err := statetype.CompareBuilds(stateType+string(migrations), statetype.JoinLines(s.StateType, s.Migrations)); err != nil {
+		return fmt.Errorf("%w: the state of operator %q cannot be converted, and is unchanged: %w", ErrHalted, s.Name, err)
+	}
+	return nil
+}
+
 // convert fills t.converted, and adds its entries to the next checkpoint.
 func (t *task) convert(stateType string) error {
 	convert, err := conversion(t.stage.Stage, stateType)
 	if err != nil {
+		return err
+	}
+	migrations, _, err := t.store.Get(nil, []byte(keyMigrations))
+	if err != nil {
+		return err
+	}
+	if err := checkUndoing(t.stage.Stage, stateType, migrations); err != nil {
 		return err
 	}
 	t.converted = map[string][]byte{}

@@ -42,8 +42,10 @@ type rescaler struct {
 	// stage and operator are nil if the number of tasks stays the same.
 	stage    *graph.Stage
 	operator graph.Rescaler
-	// convert is nil unless the state has the type of an earlier build.
-	convert graph.Conversion
+	// convert is nil unless the state has the type of an earlier build, which is stateType. migrations is the value of keyMigrations.
+	convert    graph.Conversion
+	stateType  string
+	migrations []byte
 	// txids has the checkpoint of each old task. refusal is the operator's first error, which a changed type would explain.
 	txids   [][]byte
 	refusal error
@@ -56,6 +58,8 @@ func (r *rescaler) Survey(task int, key, value []byte) error {
 		r.txids[task] = bytes.Clone(value)
 	case string(key) == keyBuild:
 		return r.checkType(value)
+	case string(key) == keyMigrations:
+		r.migrations = bytes.Clone(value)
 	case len(key) > 0 && key[0] != 0 && r.refusal == nil:
 		r.refusal = r.operator.Survey(task, key, value)
 	}
@@ -68,6 +72,7 @@ func (r *rescaler) checkType(stored []byte) error {
 		if cmp.Or(r.renamed[old.Name], old.Name) != r.stage.Name || old.StateType == r.stage.StateType || r.convert != nil {
 			continue
 		}
+		r.stateType = old.StateType
 		if r.convert, err = conversion(r.stage, old.StateType); err != nil {
 			return fmt.Errorf("the state has the type %q, but this build needs %q: %w", old.StateType, r.stage.StateType, err)
 		}
@@ -78,6 +83,11 @@ func (r *rescaler) checkType(stored []byte) error {
 func (r *rescaler) Plan(emit graph.Emit) error {
 	if r.operator == nil || r.refusal != nil {
 		return r.refusal
+	}
+	if r.convert != nil {
+		if err := checkUndoing(r.stage, r.stateType, r.migrations); err != nil {
+			return err
+		}
 	}
 	for task, txid := range r.txids {
 		if !bytes.Equal(txid, r.txids[0]) {

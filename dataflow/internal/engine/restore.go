@@ -25,10 +25,12 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// The keys of the engine's records. Each checkpoint writes its id, and the first of an attempt also writes the build.
+// The keys of the engine's records. Each checkpoint writes its id, and the first of an attempt also writes the build, and the
+// types of the stage's migration functions if it has any. Those are a result of statetype.JoinLines without a description.
 const (
-	keyTxID  = "\x00txid"
-	keyBuild = "\x00build"
+	keyTxID       = "\x00txid"
+	keyBuild      = "\x00build"
+	keyMigrations = "\x00migrations"
 )
 
 // callFor runs a blocking call for a task, and then done, unless the call has failed or the attempt has been abandoned. action is

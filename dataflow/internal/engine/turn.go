@@ -11,6 +11,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
+	"github.com/gust-stream/gust/internal/format/statetype"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -179,6 +180,9 @@ func (t *task) snapshot() error {
 	t.changes.Put([]byte(keyTxID), txid.At(u.barrier).Append(nil))
 	if u.barrier == txid.Checkpoint()+1 {
 		t.changes.Put([]byte(keyBuild), t.instance.engine.build.Append(nil))
+		if len(t.stage.Migrations) > 0 {
+			t.changes.Put([]byte(keyMigrations), []byte(statetype.JoinLines("", t.stage.Migrations)))
+		}
 	}
 	return nil
 }

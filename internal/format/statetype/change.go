@@ -40,6 +40,8 @@ type checker struct {
 	// earlier has the migrations of the build that has stored the values, if they are known.
 	earlier []Migration
 	assumed map[pair]bool
+	// deleted has the paths of the removed fields that have been found so far.
+	deleted []string
 }
 
 func (c *checker) check(from, to *Type) error {
@@ -66,11 +68,16 @@ func (c *checker) checkFields(from, to *Type) error {
 	for _, old := range from.Fields {
 		if next := to.Field(old.Name); next != nil {
 			kept++
+			first := len(c.deleted)
 			if err := c.check(old.Type, next); err != nil {
 				return fmt.Errorf("field %s: %w", old.Name, err)
 			}
+			for i := first; i < len(c.deleted); i++ {
+				c.deleted[i] = old.Name + "." + c.deleted[i]
+			}
 			continue
 		}
+		c.deleted = append(c.deleted, old.Name)
 		for _, added := range to.Fields {
 			if from.Field(added.Name) != nil {
 				continue

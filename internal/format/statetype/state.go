@@ -10,6 +10,7 @@ package statetype
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -47,18 +48,24 @@ func clausesOf(description string) (clauses []clause) {
 // Compare returns the types of the user's values in a stored state, in the order of its description, or else why a build that needs
 // another description cannot convert that state.
 func Compare(stored, needed string, migrations []Migration) (values []*Type, err error) {
-	return compare(stored, needed, migrations, nil)
+	return (&checker{migrations: migrations}).compare(stored, needed)
 }
 
 // CompareBuilds is like Compare for two results of JoinLines. It also refuses to undo a migration of the first build by deleting its results.
-func CompareBuilds(running, next string) error {
+// It returns the fields whose values the conversion deletes.
+func CompareBuilds(running, next string) (deleted []string, err error) {
 	stored, earlier := SplitLines(running)
 	needed, migrations := SplitLines(next)
-	_, err := compare(stored, needed, migrations, earlier)
-	return err
+	c := checker{migrations: migrations, earlier: earlier}
+	if _, err := c.compare(stored, needed); err != nil {
+		return nil, err
+	}
+	slices.Sort(c.deleted)
+	return slices.Compact(c.deleted), nil
 }
 
-func compare(stored, needed string, migrations, earlier []Migration) (values []*Type, err error) {
+func (c *checker) compare(stored, needed string) (values []*Type, err error) {
+	c.assumed = map[pair]bool{}
 	old, next := clausesOf(stored), clausesOf(needed)
 	for i := range max(len(old), len(next)) {
 		if i >= min(len(old), len(next)) || old[i].head != next[i].head || (old[i].values == nil) != (next[i].values == nil) {
@@ -67,7 +74,6 @@ func compare(stored, needed string, migrations, earlier []Migration) (values []*
 		if old[i].values == nil {
 			continue
 		}
-		c := checker{migrations, earlier, map[pair]bool{}}
 		if err := c.check(old[i].values, next[i].values); err != nil {
 			return nil, fmt.Errorf("%w; dataflow.Migrate can convert the stored values", err)
 		}

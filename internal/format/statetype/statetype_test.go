@@ -55,12 +55,25 @@ func TestARollbackDoesNotDeleteTheResultsOfAMigration(t *testing.T) {
 	t.Parallel()
 	const process, v1, v2 = "process/1; key string; state ", "{ID int; Tag string}", "{ID int; Tags []string}"
 	running := JoinLines(process+v2, []Migration{{v1, v2}})
-	if err := CompareBuilds(running, process+v1); !strings.Contains(fmt.Sprint(err), "undoes a migration") {
+	if _, err := CompareBuilds(running, process+v1); !strings.Contains(fmt.Sprint(err), "undoes a migration") {
 		t.Error(err)
 	}
 	for _, next := range []string{JoinLines(process+v1, []Migration{{v2, v1}}), process + "{ID int; Seen time}"} {
-		if err := CompareBuilds(running, next); err != nil {
+		if _, err := CompareBuilds(running, next); err != nil {
 			t.Error(err)
+		}
+	}
+}
+
+func TestDeletedFieldsAreNamed(t *testing.T) {
+	const process, inner = "process/1; key string; state ", "{City string; Zip int}"
+	running := process + "{ID int; Note string; Homes []" + inner + "}"
+	for next, want := range map[string]string{
+		running: "[]", process + "{ID int; Homes []{City string}}": "[Homes.Zip Note]",
+		JoinLines(process+"{ID int; Note string; Homes []string}", []Migration{{inner, "string"}}): "[]",
+	} {
+		if got, err := CompareBuilds(running, next); err != nil || fmt.Sprint(got) != want {
+			t.Errorf("%s: got %v, %v", next, got, err)
 		}
 	}
 }

@@ -81,7 +81,7 @@ func ReplacementProblem(was, s topology.Stage) string {
 	if was.StateLabel == s.StateLabel || was.StateTypes == "" || s.StateTypes == "" {
 		return StateTypeProblem(was.StateLabel, s)
 	}
-	if err := statetype.CompareBuilds(was.StateTypes, s.StateTypes); err != nil {
+	if _, err := statetype.CompareBuilds(was.StateTypes, s.StateTypes); err != nil {
 		return fmt.Sprintf("has the type %s, and this build needs %s (%v)", was.StateLabel, s.StateLabel, err)
 	}
 	return ""

@@ -214,7 +214,7 @@ func (c *Controller) accept(ctx context.Context, t *model.Topology, v *model.Ver
 	if plan.Warnings, x.Discards, err = c.checkStates(ctx, t, next, x.Renamed, o); err != nil {
 		return plan, err
 	}
-	if x.Changes, err = c.compare(ctx, t, s); err != nil {
+	if x.Changes, err = c.compare(ctx, t, s, x.Renamed); err != nil {
 		return plan, err
 	}
 	if t.MultiSite != nil {

@@ -6,6 +6,7 @@ package rollout
 
 import (
 	"archive/zip"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -17,8 +18,10 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/confchange"
+	"github.com/gust-stream/gust/internal/format/statetype"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 const (
@@ -32,7 +35,7 @@ const (
 )
 
 // compare refuses a submission whose JAR is damaged, and describes how it differs from t.
-func (c *Controller) compare(ctx context.Context, t *model.Topology, s *model.Submission) ([]string, error) {
+func (c *Controller) compare(ctx context.Context, t *model.Topology, s *model.Submission, renamed map[string]string) ([]string, error) {
 	file, err := os.Open(s.Jar)
 	if err != nil {
 		return nil, err
@@ -45,7 +48,8 @@ func (c *Controller) compare(ctx context.Context, t *model.Topology, s *model.Su
 	if blob, err := c.Blobs.Open(model.JarKey(t.ID)); err == nil {
 		before, _ = readJar(ctx, blob.File, false) // Without it, all files are new.
 	}
-	changes := slices.Concat(fileChanges(before, files), shapeChanges(t, s.State), confChanges(t.Code.Conf, s.State.Code.Conf))
+	fields := deletedFields(topology.StagesOf(t.Code.User), topology.StagesOf(s.State.Code.User), renamed)
+	changes := slices.Concat(fields, fileChanges(before, files), shapeChanges(t, s.State), confChanges(t.Code.Conf, s.State.Code.Conf))
 	if more := len(changes) - maxChanges; more > 0 {
 		changes = append(changes[:maxChanges], fmt.Sprintf("%d more changes", more))
 	}
@@ -112,6 +116,20 @@ func fileChanges(old, next map[string]uint32) (lines []string) {
 			line += fmt.Sprintf(" and %d more", len(names)-namedFiles)
 		}
 		lines = append(lines, line)
+	}
+	return lines
+}
+
+// deletedFields names the fields that the conversion of a dataflow's states deletes. A state that cannot be converted has been refused.
+func deletedFields(old, next []topology.Stage, renamed map[string]string) (lines []string) {
+	for _, was := range old {
+		i := slices.IndexFunc(next, func(s topology.Stage) bool { return s.Name == cmp.Or(renamed[was.Name], was.Name) })
+		if i < 0 || was.Replica > 0 {
+			continue
+		}
+		if fields, _ := statetype.CompareBuilds(was.StateTypes, next[i].StateTypes); len(fields) > 0 {
+			lines = append(lines, fmt.Sprintf("fields deleted from the state of %s: %s", next[i].Name, strings.Join(fields, ", ")))
+		}
 	}
 	return lines
 }

@@ -6,6 +6,7 @@ package rollout
 
 import (
 	"maps"
+	"slices"
 	"testing"
 
 	"github.com/gust-stream/gust/config"
@@ -13,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 func codeWith(bolt string, renamed ...any) *model.Code {
@@ -42,6 +44,15 @@ func TestRenames(t *testing.T) {
 		if got := restoreNames(history, &history.List[i], codeWith("c"), codeWith(name)); !maps.Equal(got, map[string]string{"c": name}) {
 			t.Errorf("back to version %d: %v", i+1, got)
 		}
+	}
+}
+
+func TestDeletedFieldsAreListedOnce(t *testing.T) {
+	const two, one = "process/1; key string; state {A int; B string}", "process/1; key string; state {A int}"
+	old := []topology.Stage{{Name: "in"}, {Name: "a", StateTypes: two}, {Name: "a", StateTypes: two, Replica: 1}, {Name: "same", StateTypes: two}}
+	next := []topology.Stage{{Name: "in"}, {Name: "b", StateTypes: one}, {Name: "same", StateTypes: two}}
+	if got := deletedFields(old, next, map[string]string{"a": "b"}); !slices.Equal(got, []string{"fields deleted from the state of b: B"}) {
+		t.Error(got)
 	}
 }
 
