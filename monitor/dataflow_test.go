@@ -5,6 +5,8 @@
 package monitor
 
 import (
+	"maps"
+	"strings"
 	"testing"
 	"time"
 
@@ -37,6 +39,34 @@ func TestCountersOfADataflowOnlyRise(t *testing.T) {
 		late, running := out.series["gust_dataflow_late_records_total"], out.series["gust_dataflow_phase"]
 		if late[labelValues{"t", "in"}] != step.want || running[labelValues{"t", "1", "running"}] != 1 {
 			t.Errorf("%s: the late records are %v and the phases %v", step.what, late, running)
+		}
+	}
+}
+
+func TestSeriesOfAnEdgeBetweenSites(t *testing.T) {
+	t.Parallel()
+	out, edge := newScrape(""), labelValues{"t", "out", "eu", "hub"}
+	addCrossing(out, "t", &values.Crossing{Outbox: "silent", From: "us", To: "hub", State: values.CrossingUnknown})
+	addCrossing(out, "t", &values.Crossing{
+		Outbox: "out", From: "eu", To: "hub", State: values.CrossingHalted, Bytes: 7, BacklogBytes: new(int64(30)), BacklogRecords: new(int64(2)), Full: true,
+	})
+	addStage(out, "t", &values.Stage{ID: "count", HeldBySites: []string{"eu"}}, values.Records{})
+	for name, want := range map[string]map[labelValues]float64{
+		"edge_state":       {{"t", "out", "eu", "hub", "halted"}: 1, {"t", "silent", "us", "hub", "unknown"}: 1},
+		"edge_bytes_total": {edge: 7}, "edge_backlog_bytes": {edge: 30}, "edge_backlog_records": {edge: 2}, "edge_full": {edge: 1},
+		"holding_site": {{"t", "count", "eu"}: 1},
+	} {
+		if got := out.series["gust_dataflow_"+name]; !maps.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", name, got, want)
+		}
+	}
+}
+
+func TestEveryMetricHasRoomForItsLabels(t *testing.T) {
+	t.Parallel()
+	for _, f := range families() {
+		if labels := strings.Fields(f.labels); len(labels) > len(labelValues{}) {
+			t.Errorf("%s has the labels %v", f.name, labels)
 		}
 	}
 }

@@ -26,7 +26,7 @@ const (
 )
 
 // labelValues has room for the metric that has most labels.
-type labelValues [3]string
+type labelValues [5]string
 
 // scrape is one answer, and a prometheus.Collector of it. It is for one goroutine.
 type scrape struct {
