@@ -164,6 +164,9 @@ func (w *workspace) expectDataflowShown(s *gustcluster.Site) {
 	w.await(`"held_by":{"source":"ads","id":"ads-0"}`, func() string { return w.get(s.UIPort, "api/v1/topology/"+f.ID+"/flow") })
 	metrics := w.await(`gust_dataflow_received_records_total{component="ads",topology="views"} 3\n`, func() string { return w.get(s.MetricsPort, "metrics") })
 	for _, row := range regexp.MustCompile("(?m)^\\| `(gust_dataflow_\\w+)` \\| (.*?) \\|").FindAllStringSubmatch(string(checkout(t, "docs/reference/metrics.md")), -1) {
+		if strings.HasPrefix(row[1], "gust_dataflow_edge_") || row[1] == "gust_dataflow_holding_site" { // Only a job over several sites has these.
+			continue
+		}
 		labels := slices.Sorted(strings.SplitSeq(row[2], ", "))
 		expect(t, metrics, "\n"+row[1]+`{`+strings.Join(labels, `="[^"]+",`)+`="[^"]+"} `)
 	}

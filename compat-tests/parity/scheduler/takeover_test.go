@@ -48,18 +48,28 @@ func (c resourceCluster) await(workers int, statuses map[string]string, not ...i
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Minute)
 	defer cancel()
-	c.must(testbed.Await(ctx, fmt.Sprint(workers, " workers and ", statuses), 50*time.Millisecond, func() (bool, error) {
+	err := testbed.Await(ctx, fmt.Sprint(workers, " workers and ", statuses), 50*time.Millisecond, func() (bool, error) {
 		client, err := rpc.Dial(ctx, fmt.Sprint("localhost:", c.NimbusPort), rpc.ClientConfig{CallTimeout: time.Minute})
 		if err != nil {
 			return false, err
 		}
 		defer func() { _ = client.Close() }()
-		summaries, _ = storm.NewNimbusClient(client).GetTopologySummaries(ctx) // Nimbus refuses this until it leads.
+		answer, refusal := storm.NewNimbusClient(client).GetTopologySummaries(ctx) // Nimbus refuses this until it leads.
+		if refusal != nil {
+			return false, nil
+		}
+		summaries = answer
 		pids, err = c.JavaWorkers()
 		return len(pids) == workers && !slices.Equal(pids, not) && len(summaries) == len(statuses) && !slices.ContainsFunc(summaries, func(s *storm.TopologySummary) bool {
 			return !strings.HasPrefix(s.GetSchedStatus(), statuses[s.Name])
 		}), err
-	}))
+	})
+	if err != nil {
+		for _, s := range summaries {
+			c.t.Logf("%s has %d workers: %s", s.Name, s.NumWorkers, s.GetSchedStatus())
+		}
+		c.t.Fatalf("%v; the workers were %v, and are %v", err, not, pids)
+	}
 	return pids, summaries
 }
 
@@ -87,6 +97,14 @@ func TestResourceAwareTakeover(t *testing.T) {
 			t.Errorf("a worker lacks %s: %v", heap, testbed.Argv(pid))
 		}
 	}
+	// Storm's supervisor would not end an evicted worker that has not written its pid yet.
+	testbed.Poll{Limit: 3 * time.Minute}.Check(t, "a heartbeat of the worker to be evicted", func() (bool, error) {
+		workers, err := c.WorkersOf(summaries[slices.IndexFunc(summaries, func(s *storm.TopologySummary) bool { return s.Name == "minor" })].ID)
+		if len(workers) == 0 {
+			return false, err
+		}
+		return workers[0].Beats()
+	})
 
 	c.submit("major", 0)
 	statuses := map[string]string{"first": "Fully Scheduled", "minor": "Not enough resources to schedule", "major": placed}
