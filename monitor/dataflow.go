@@ -39,7 +39,7 @@ func dataflowFamilies() []family {
 		{"gust_dataflow_edge_backlog_bytes", edge, "Bytes that the receiving site has not acknowledged. Only the sending site has it."},
 		{"gust_dataflow_edge_backlog_records", edge, "Records or partial results in that backlog."},
 		{"gust_dataflow_edge_full", edge, "1 if the backlog has reached its limit, so that the edge's sources are paused. Only the sending site has it."},
-		{"gust_dataflow_holding_site", stage + " site", "1 for each other site that holds a keyed stage's event time back."},
+		{"gust_dataflow_holding_site", stage + " from", "1 for each other site that holds a keyed stage's event time back."},
 	}
 }
 

@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/stats"
 	values "github.com/gust-stream/gust/thrift/monitor"
 )
@@ -62,11 +65,26 @@ func TestSeriesOfAnEdgeBetweenSites(t *testing.T) {
 	}
 }
 
-func TestEveryMetricHasRoomForItsLabels(t *testing.T) {
+func TestASiteCanServeEveryMetric(t *testing.T) {
 	t.Parallel()
+	out, registry := newScrape("eu"), prometheus.NewRegistry()
 	for _, f := range families() {
-		if labels := strings.Fields(f.labels); len(labels) > len(labelValues{}) {
-			t.Errorf("%s has the labels %v", f.name, labels)
-		}
+		out.add(f.name, 1, strings.Fields(f.labels)...)
+	}
+	must(t, registry.Register(out))
+	served, err := registry.Gather()
+	if must(t, err); len(served) != len(families()) {
+		t.Errorf("%d of %d metrics are served", len(served), len(families()))
+	}
+}
+
+func TestOnlyASiteWithStagesHasAPhase(t *testing.T) {
+	t.Parallel()
+	elsewhere, unplaced := running("elsewhere", nil), running("unplaced", nil)
+	elsewhere.Dataflow, unplaced.Dataflow, unplaced.Executors = true, true, 1
+	out := newScrape("eu")
+	addTopologies(t.Context(), out, []nimbus.TopologyFacts{elsewhere, unplaced}, nil)
+	if got := out.series["gust_dataflow_phase"]; !maps.Equal(got, map[labelValues]float64{{"unplaced", "1", "unknown"}: 1}) {
+		t.Error(got)
 	}
 }

@@ -114,7 +114,7 @@ func addTopologies(ctx context.Context, out *scrape, topologies []nimbus.Topolog
 		for label, c := range next[t.ID].take(read[i], room) {
 			addComponent(out, c, t.Name, label)
 		}
-		if t.Dataflow {
+		if t.Dataflow && t.Executors > 0 { // A home may have no part of its own.
 			addDataflow(out, t.Name, read[i], &next[t.ID].stages)
 		}
 	}
