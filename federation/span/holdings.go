@@ -108,7 +108,8 @@ type Submission struct {
 	Sites func(component string) []string
 }
 
-// Check refuses a submission that would start a task empty while its state lies in another site. The error is a sentence for the submitter.
+// Check refuses a submission that would start a task empty while its state lies in another site. The error is for the submitter.
+// It wraps another, which has the finding without the advice.
 func (s Submission) Check(all []Holding) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(h Holding) bool { return h.Removed || h.Home != s.Home || h.Topology != s.Topology })
 	for _, h := range all {
@@ -124,8 +125,9 @@ func (s Submission) Check(all []Holding) error {
 			if h.For != "" {
 				where, run = fmt.Sprintf("the gateway of site %s, as a replica from site %s", h.Site, h.For), h.For
 			}
-			return fmt.Errorf("the keyed state of %s, task %d, lies in %s, and the task would begin empty in site %s. Run it in site %s with %s and %d tasks, "+
-				"or set %s to begin without that state", h.Component, i, where, site, run, config.GustTopologySites, h.Tasks, config.GustStateTakeStale)
+			found := fmt.Errorf("the keyed state of %s, task %d, lies in %s, and the task would begin empty in site %s", h.Component, i, where, site)
+			return fmt.Errorf("%w. Run it in site %s with %s and %d tasks, or set %s to begin without that state",
+				found, run, config.GustTopologySites, h.Tasks, config.GustStateTakeStale)
 		}
 	}
 	return nil

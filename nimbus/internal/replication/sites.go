@@ -7,6 +7,7 @@ package replication
 
 import (
 	"context"
+	"errors"
 	"reflect"
 	"slices"
 	"time"
@@ -108,9 +109,18 @@ func (rc *Controller) CheckOtherSites(ctx context.Context, t *model.Topology) er
 		DropsChanged: t.Code.Conf.String(config.GustStateOnChange, refuseChange) == dropChanged,
 	}
 	if err := s.Check(slices.Concat(rc.currentSnapshot().holdings, report.Holdings)); err != nil {
-		return apierr.Invalid("Topology %s is not submitted: %v", t.Name(), err)
+		return refuseMove(t.Name(), t.IsDataflow() && t.MultiSite != nil, err)
 	}
 	return nil
+}
+
+// refuseMove explains an error of span.Submission.Check. Its advice does not apply to a dataflow whose program names the sites.
+func refuseMove(name string, namesSites bool, err error) error {
+	if namesSites {
+		return apierr.Invalid("Dataflow %s is not submitted: %v. An operator cannot move to another site; give it a new name, "+
+			"and list its old stages in Dataflow.Removed", name, errors.Unwrap(err))
+	}
+	return apierr.Invalid("Topology %s is not submitted: %v", name, err)
 }
 
 // sitesOf returns the site of each task of one of the user's components.
