@@ -127,7 +127,8 @@ func (c *Controller) rollBack(ctx context.Context, t *model.Topology, v *model.V
 		}
 		for _, operator := range missing {
 			if !slices.Contains(o.removed, operator) {
-				return update.Plan{}, fmt.Errorf("version %d lacks the operator %q; to delete its state, add --remove %[2]q", target.Number, operator)
+				return update.Plan{}, fmt.Errorf("version %d lacks the operator %q; to delete its state, add --remove %[2]q%s",
+					target.Number, operator, alsoMissing(operator, missing, o.removed))
 			}
 		}
 		if err := declareRemoved(code.Conf, o.removed); err != nil {
@@ -349,8 +350,9 @@ func (c *Controller) checkStates(ctx context.Context, t, next *model.Topology, r
 	}
 	for _, id := range missing {
 		if t.IsDataflow() {
-			if !slices.Contains(next.Code.Conf.Strings(topology.RemovedKey), id) {
-				return nil, nil, fmt.Errorf("the operator %q is missing from the new build; keep its name, or add --rename %[1]q=NEW, or delete its state with --remove %[1]q", id)
+			if declared := next.Code.Conf.Strings(topology.RemovedKey); !slices.Contains(declared, id) {
+				return nil, nil, fmt.Errorf("the operator %q is missing from the new build; keep its name, or add --rename %[1]q=NEW, or delete its state with --remove %[1]q%s",
+					id, alsoMissing(id, missing, declared))
 			}
 			discards = append(discards, id)
 		} else if o.kind == update.Updated && (stateful(t, id) || keyedInAnySite(t, id)) && !slices.Contains(o.removed, id) {
@@ -366,11 +368,16 @@ func (c *Controller) checkStates(ctx context.Context, t, next *model.Topology, r
 			}
 		}
 	}
-	if len(discards) > 0 {
-		warnings = append(warnings, fmt.Sprintf("the keyed state of %s is deleted at the switch, so this version is not rolled back automatically",
-			strings.Join(discards, ", ")))
+	return append(warnings, describeDiscards(t, next, discards)...), discards, nil
+}
+
+// alsoMissing continues the refusal for the operator id with the other missing ones that are not declared as removed.
+func alsoMissing(id string, missing, declared []string) string {
+	others := slices.DeleteFunc(slices.Clone(missing), func(other string) bool { return other == id || slices.Contains(declared, other) })
+	if len(others) == 0 {
+		return ""
 	}
-	return warnings, discards, nil
+	return "; the same applies to " + strings.Join(others, ", ")
 }
 
 // userComponents returns the sorted ids of the spouts and bolts that the user has declared, or the names of a dataflow's operators.

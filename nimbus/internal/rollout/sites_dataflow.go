@@ -14,7 +14,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
+	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/format/statetype"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
@@ -27,6 +29,13 @@ import (
 // build, so t must have been healthy.
 func (c *Controller) checkDataflowSites(ctx context.Context, t, next *model.Topology) error {
 	if err := checkStages(t.Code.User, next.Code.User); err != nil {
+		return err
+	}
+	report, err := c.Sites.Report(ctx)
+	if err != nil {
+		return err
+	}
+	if err := checkAddedSites(t, next.Code.User, report.Holdings); err != nil {
 		return err
 	}
 	crossings, err := c.crossingsOf(ctx, t)
@@ -61,6 +70,44 @@ func checkStages(old, next *storm.StormTopology) error {
 		}
 	}
 	return nil
+}
+
+// checkAddedSites refuses to add a site that has kept its end of an edge from an earlier version. The other end starts empty, so the edge
+// would halt.
+func checkAddedSites(t *model.Topology, next *storm.StormTopology, holdings []span.Holding) error {
+	sites := topology.StageSetting(next, topology.SiteKey)
+	outboxes, inboxes := topology.StageSetting(next, topology.InboxKey), topology.StageSetting(next, topology.EdgeTypesKey)
+	for _, h := range holdings {
+		own := h.Home == t.MultiSite.Home && h.Topology == t.Name() && !h.Removed && h.Site == sites[h.Component]
+		if own && !t.MultiSite.Plan.Placement.Has(h.Site) && cmp.Or(outboxes[h.Component], inboxes[h.Component]) != "" {
+			return fmt.Errorf("site %s still has the state of %s from an earlier version, so that edge would halt; "+
+				"delete the job's state in that site with gust state rm, and try again after a few seconds", h.Site, h.Component)
+		}
+	}
+	return nil
+}
+
+// describeDiscards returns the warnings about the components of t whose states next abandons. A site that leaves a dataflow never receives
+// that version, and so deletes nothing.
+func describeDiscards(t, next *model.Topology, discards []string) (warnings []string) {
+	var deleted []string
+	sites, kept := topology.StageSetting(t.Code.User, topology.SiteKey), map[string][]string{}
+	for _, id := range discards {
+		if site := sites[id]; site != "" && next.MultiSite != nil && !next.MultiSite.Plan.Placement.Has(site) {
+			kept[site] = append(kept[site], id)
+		} else {
+			deleted = append(deleted, id)
+		}
+	}
+	if len(deleted) > 0 {
+		warnings = append(warnings, fmt.Sprintf("the keyed state of %s is deleted at the switch, so this version is not rolled back automatically",
+			strings.Join(deleted, ", ")))
+	}
+	for _, site := range slices.Sorted(maps.Keys(kept)) {
+		warnings = append(warnings, fmt.Sprintf("site %s leaves the job, and keeps the state of %s until you delete it there with gust state rm",
+			site, strings.Join(kept[site], ", ")))
+	}
+	return warnings
 }
 
 // checkEdges refuses a build that could not read what an edge carries now, unless the job is paused and that edge is empty. A halted edge
