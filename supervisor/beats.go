@@ -85,11 +85,7 @@ func (s *Supervisor) reportBeatsOnce(ctx context.Context) error {
 
 // reportShortage reports to Nimbus if this machine has no room for keyed state.
 func (s *Supervisor) reportShortage(ctx context.Context) {
-	machine := s.states.Machine()
-	if machine == nil {
-		return
-	}
-	if why := machine.Shortage(); why != "" {
+	if why := s.states.Shortage(); why != "" {
 		shortage := monitor.Shortage{Supervisor: s.id, Why: fmt.Sprintf("%.*s", monitor.LongestWhy, why)}
 		// Storm's Nimbus does not know the call, and any other fault shows in the next report.
 		_ = s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error { return shortage.Tell(ctx, c.NimbusClient) })

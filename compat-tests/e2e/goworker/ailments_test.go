@@ -150,9 +150,18 @@ func TestARefusedBlobIsCritical(t *testing.T) {
 // Nobody asks for the problems here: Nimbus finds this one by itself.
 func TestAFullStateDirectoryMakesAnEvent(t *testing.T) {
 	t.Parallel()
-	memory := filepath.Join(testbed.OpenDir(t), "memory")
-	testbed.SmallDisk(t, memory, "8m")
-	a := newAiling(t, "gust.state.dir: "+memory, "gust.nimbus.history.secs: 360")
-	testbed.Fill(t, memory)
-	a.awaitEvent(cluster.StateFull, regexp.MustCompile(regexp.QuoteMeta(memory)+" is full"))
+	for name, fromTheStart := range map[string]bool{"from the start": true, "later": false} {
+		t.Run(name, func(t *testing.T) {
+			memory := filepath.Join(testbed.OpenDir(t), "memory")
+			if testbed.SmallDisk(t, memory, "8m"); fromTheStart {
+				testbed.Fill(t, memory)
+			}
+			a := newAiling(t, "gust.state.dir: "+memory, "gust.nimbus.history.secs: 360")
+			if !fromTheStart {
+				testbed.Until(t, "the state server", func() bool { return strings.Contains(a.site.Daemon("one").Output(), "the state server is ready") })
+				testbed.Fill(t, memory)
+			}
+			a.awaitEvent(cluster.StateFull, regexp.MustCompile(regexp.QuoteMeta(memory)+" is full"))
+		})
+	}
 }

@@ -87,8 +87,8 @@ type Host struct {
 
 	// mu guards the fields below. No I/O happens while it is held.
 	mu sync.Mutex
-	// machine is the current state server. It is nil between a failure and the restart.
-	machine *server.Machine
+	// machine is the current state server. It is nil between a failure and the restart, whereas latest stays.
+	machine, latest *server.Machine
 	// fresh lists the states that have started empty here since the last poll of reportStates.
 	fresh []stateapi.Definition
 }
@@ -231,7 +231,20 @@ func (h *Host) wasReplicated() bool {
 func (h *Host) setMachine(m *server.Machine) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.machine = m
+	if h.machine = m; m != nil {
+		h.latest = m
+	}
+}
+
+// Shortage says why this machine has no room for keyed state, or returns "". It also answers while the state server cannot start.
+func (h *Host) Shortage() string {
+	h.mu.Lock()
+	m := h.latest
+	h.mu.Unlock()
+	if m == nil {
+		return ""
+	}
+	return m.Shortage()
 }
 
 // Machine returns the current state server, which may not be ready yet, or nil if none is running.
