@@ -343,7 +343,9 @@ func TestServerThatDoesNotRead(t *testing.T) {
 	m := words(0, 1)
 	m[0].Tuple.Values = []any{text}
 	often.Until(t, "a full link", func() bool { c.Send(m); return c.Blocked(2) })
-	often.Until(t, "a loss", func() bool { c.Send(m); return c.Stats().Lost > 0 })
+	// The link must overflow well before its write times out, which ends the connection.
+	many := slices.Repeat(m, 100)
+	often.Until(t, "a loss", func() bool { c.Send(many); return c.Stats().Lost > 0 })
 	if st := c.Stats(); st.Pending > 1000 || !c.Blocked(3) || refused.Load() != st.Lost || strange.Load() > 0 {
 		t.Errorf("%+v, %d refused, %d strangely", st, refused.Load(), strange.Load())
 	}

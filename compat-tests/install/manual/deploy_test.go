@@ -45,7 +45,8 @@ func TestDeployPage(t *testing.T) {
 
 	restart := p.take("systemctl restart")
 	for _, h := range workers {
-		const kept = "pgrep -u storm java; sudo sh -c 'stat -c %n,%i /dev/shm/gust-*/arena-*'"
+		// Another JVM may still be making the archive of class data.
+		const kept = "pgrep -u storm -f [-]Dworker.id=; sudo sh -c 'stat -c %n,%i /dev/shm/gust-*/arena-*'"
 		const supervisorPID = "systemctl show --property MainPID gust-supervisor"
 		before := h.run(kept)
 		h.logInAndOut()
