@@ -73,7 +73,7 @@ const (
 	GetSites Call = "getGustSites1"
 )
 
-// These calls carry the operations on keyed states, from a client to Nimbus and from there to a supervisor (package statecall). They have
+// These calls carry the operations on keyed states, from a client to Nimbus and from there to a supervisor (package relay). They have
 // binary data, so they are made with [Call.Exchange].
 const (
 	// ReadState is for operations that change nothing, or nothing visible.

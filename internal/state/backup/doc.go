@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package backup exports keyed state to a directory or an S3 bucket, and imports it from there. stateapi/DESIGN.md specifies the
-// format, and package statecall reads and loads the states.
+// format, and package relay reads and loads the states.
 //
 // An export consists of parts, which hold the data, and a manifest. No file is ever changed. The invariant is that every manifest's
 // parts exist:

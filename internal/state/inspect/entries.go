@@ -16,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/internal/state/entrytext"
 	"github.com/gust-stream/gust/internal/state/javavalue"
 	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/segment"
 	"github.com/gust-stream/gust/thrift/extension"
 )
@@ -101,7 +102,17 @@ func (r Reader) Get(ctx context.Context, key string) (Page, error) {
 	if len(page.Entries) == 0 && len(page.Unread) > 0 {
 		return Page{}, relay.Errorf(extension.Unavailable, "the key was not found, but not all tasks could be read: %s", strings.Join(page.Unread, "; "))
 	}
+	if len(page.Entries) == 0 && !strings.HasPrefix(key, "0x") && q.isDataflow(ctx) {
+		return Page{}, relay.Errorf(extension.Invalid, "only a dataflow's program can encode its keys, so they cannot be looked up as text; "+
+			"a scan shows the stored ones in hex")
+	}
 	return page, nil
+}
+
+// isDataflow reports whether the first selected entry is known to be a dataflow's.
+func (q *query) isDataflow(ctx context.Context) bool {
+	found, err := Scan().Ask(ctx, q.Nimbus, q.Scope, "", ScanRequest{Selection: q.Selection, Limit: 1})
+	return err == nil && len(found.Parts) > 0 && found.Parts[0].Encoder == stateapi.DataflowEncoder
 }
 
 // maxRequests limits the pages that one Scan asks for while it finds nothing to show.

@@ -115,6 +115,16 @@ func TestGetFindsKeysUnderEveryEncoder(t *testing.T) {
 	}
 }
 
+func TestAKeyOfADataflowIsNotCalledMissing(t *testing.T) {
+	r := readerOf(storedState{"count", 0, stateapi.DataflowEncoder, map[string]string{"k\x03ann": "\x01"}})
+	if _, err := r.Get(t.Context(), "ann"); !strings.Contains(fmt.Sprint(err), "cannot be looked up as text") {
+		t.Error(err)
+	}
+	if page, err := r.Get(t.Context(), "0x6b03616e6e"); err != nil || len(page.Entries) != 1 {
+		t.Error(page, err)
+	}
+}
+
 func TestScansShowEachEntryOnceAndNoRecord(t *testing.T) {
 	const counts = `count[counts]0 "a"=2; count[counts]0 7=3; count[counts]1 "b"=4`
 	for field, want := range map[string]string{
