@@ -83,7 +83,7 @@ func (c *checker) checkFields(from, to *Type) error {
 				continue
 			}
 			if doubt := c.doubt(old, added); doubt != "" {
-				return fmt.Errorf("the field %s is gone and %s is new, %s; if they are unrelated, make these changes in two updates", old.Name, added.Name, doubt)
+				return fmt.Errorf("the field %s is gone and %s is new, %s", old.Name, added.Name, doubt)
 			}
 		}
 	}
@@ -96,13 +96,14 @@ func (c *checker) checkFields(from, to *Type) error {
 // doubt says why the values of a removed field may belong in a new one, or returns "".
 func (c *checker) doubt(old, added Field) string {
 	isNumber := func(t *Type) bool { return t.Kind >= reflect.Int && t.Kind <= reflect.Float64 }
+	const ifUnrelated = "; if they are unrelated, make these changes in two updates"
 	switch {
 	case slices.ContainsFunc(c.migrations, func(m Migration) bool { return m.replaces(old.Name, added.Name) }):
 		return "and the migration function does not apply, because its argument does not have exactly the stored fields in their order"
 	case slices.ContainsFunc(c.earlier, func(m Migration) bool { return m.replaces(added.Name, old.Name) }):
 		return "which undoes a migration without a function for that direction"
 	case Equal(old.Type, added.Type) || isNumber(old.Type) && isNumber(added.Type):
-		return "which may be a rename"
+		return "which may be a rename" + ifUnrelated
 	}
 	return ""
 }

@@ -59,7 +59,7 @@ func newUpgrade(conf config.Conf, stages []topology.Stage, known []statestore.St
 // check returns why the dataflow cannot continue from the saved states, if it can tell.
 func (u upgrade) check() error {
 	refuse := func(format string, args ...any) error {
-		return apierr.Invalid("Dataflow %s cannot continue from its last checkpoint: "+format+". The previous build can still continue from it. "+
+		return apierr.Invalid("Dataflow %s cannot continue from its last checkpoint: "+format+". The build that took it can still continue. "+
 			"To start again without any state, submit under another name, or run: gust state rm %s --all-machines",
 			slices.Concat([]any{u.name}, args, []any{shellWord(u.name)})...)
 	}

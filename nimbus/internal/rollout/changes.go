@@ -48,8 +48,8 @@ func (c *Controller) compare(ctx context.Context, t *model.Topology, s *model.Su
 	if blob, err := c.Blobs.Open(model.JarKey(t.ID)); err == nil {
 		before, _ = readJar(ctx, blob.File, false) // Without it, all files are new.
 	}
-	fields := deletedFields(topology.StagesOf(t.Code.User), topology.StagesOf(s.State.Code.User), renamed)
-	changes := slices.Concat(fields, fileChanges(before, files), shapeChanges(t, s.State), confChanges(t.Code.Conf, s.State.Code.Conf))
+	types := typeChanges(topology.StagesOf(t.Code.User), topology.StagesOf(s.State.Code.User), renamed)
+	changes := slices.Concat(types, fileChanges(before, files), shapeChanges(t, s.State), confChanges(t.Code.Conf, s.State.Code.Conf))
 	if more := len(changes) - maxChanges; more > 0 {
 		changes = append(changes[:maxChanges], fmt.Sprintf("%d more changes", more))
 	}
@@ -120,13 +120,14 @@ func fileChanges(old, next map[string]uint32) (lines []string) {
 	return lines
 }
 
-// deletedFields names the fields that the conversion of a dataflow's states deletes. A state that cannot be converted has been refused.
-func deletedFields(old, next []topology.Stage, renamed map[string]string) (lines []string) {
+// typeChanges names the states of a dataflow that are converted, and the fields that they lose. A state that cannot be converted has been refused.
+func typeChanges(old, next []topology.Stage, renamed map[string]string) (lines []string) {
 	for _, was := range old {
 		i := slices.IndexFunc(next, func(s topology.Stage) bool { return s.Name == cmp.Or(renamed[was.Name], was.Name) })
-		if i < 0 || was.Replica > 0 {
+		if i < 0 || was.Replica > 0 || was.StateLabel == next[i].StateLabel {
 			continue
 		}
+		lines = append(lines, "state converted to another type: "+next[i].Name)
 		if fields, _ := statetype.CompareBuilds(was.StateTypes, next[i].StateTypes); len(fields) > 0 {
 			lines = append(lines, fmt.Sprintf("fields deleted from the state of %s: %s", next[i].Name, strings.Join(fields, ", ")))
 		}

@@ -50,8 +50,9 @@ func TestRenames(t *testing.T) {
 func TestDeletedFieldsAreListedOnce(t *testing.T) {
 	const two, one = "process/1; key string; state {A int; B string}", "process/1; key string; state {A int}"
 	old := []topology.Stage{{Name: "in"}, {Name: "a", StateTypes: two}, {Name: "a", StateTypes: two, Replica: 1}, {Name: "same", StateTypes: two}}
-	next := []topology.Stage{{Name: "in"}, {Name: "b", StateTypes: one}, {Name: "same", StateTypes: two}}
-	if got := deletedFields(old, next, map[string]string{"a": "b"}); !slices.Equal(got, []string{"fields deleted from the state of b: B"}) {
+	next := []topology.Stage{{Name: "in"}, {Name: "b", StateLabel: one, StateTypes: one}, {Name: "same", StateTypes: two}}
+	want := []string{"state converted to another type: b", "fields deleted from the state of b: B"}
+	if got := typeChanges(old, next, map[string]string{"a": "b"}); !slices.Equal(got, want) {
 		t.Error(got)
 	}
 }
