@@ -61,6 +61,16 @@ func TestProblemsOfDataflows(t *testing.T) {
 	}
 }
 
+func TestADataflowIsNotAdvisedToRunOnJava(t *testing.T) {
+	t.Parallel()
+	found := new(problems.Watch).Look(&problems.Site{Now: time.Unix(1000, 0), Supervisors: 1, Topologies: []problems.Topology{{
+		Flow: &monitor.Flow{Topology: monitor.Topology{ID: "t-1"}, Dataflow: &monitor.Dataflow{}}, Unsupported: []string{"a.key"},
+	}}})
+	if len(found) != 1 || found[0].Why != "dataflows do not support a.key" || found[0].Severity != monitor.Notice {
+		t.Errorf("the problems are %+v", found)
+	}
+}
+
 func TestADataflowWithoutReplicasIsOneProblem(t *testing.T) {
 	t.Parallel()
 	found := new(problems.Watch).Look(&problems.Site{Now: time.Unix(1000, 0), Supervisors: 1, Topologies: []problems.Topology{{

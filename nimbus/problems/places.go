@@ -92,7 +92,12 @@ func (l check) topology(t *Topology) {
 			Advice: "add a supervisor or ports (supervisor.slots.ports); it spreads out by itself",
 		})
 	}
-	if len(t.Unsupported) > 0 {
+	if len(t.Unsupported) > 0 && t.Flow.Dataflow != nil {
+		l.add(t, monitor.Problem{
+			Kind: "unsupported", Severity: monitor.Notice, What: "a part of the conf has no effect on a dataflow",
+			Why: "dataflows do not support " + strings.Join(t.Unsupported, ", "), Advice: "read its metrics from Nimbus, and set that key to an empty list",
+		})
+	} else if len(t.Unsupported) > 0 {
 		l.add(t, monitor.Problem{
 			Kind: "unsupported", Severity: monitor.Warning, What: "a part of the conf has no effect on the components that run on Go workers",
 			Why:    "Go workers do not support " + strings.Join(t.Unsupported, ", "),

@@ -71,6 +71,12 @@ func (c *Code) Submitter() string { return c.Conf.String(config.TopologySubmitte
 
 // Unsupported returns the keys of the conf that have no effect on those of the topology's components that run on Go.
 func (c *Code) Unsupported() []string {
+	if c.Conf.String(config.GustTopologyWorkerEngine, "") == topology.DataflowEngine {
+		if reporters, _ := c.Conf[config.TopologyMetricsReporters].([]any); len(reporters) > 0 {
+			return []string{config.TopologyMetricsReporters}
+		}
+		return nil
+	}
 	if len(c.Conf.Map(config.GustTopologyEngines)) == 0 {
 		return nil
 	}

@@ -15,6 +15,16 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
+func TestADataflowRunsNoReporters(t *testing.T) {
+	t.Parallel()
+	for want, reporters := range [][]any{{}, {map[string]any{"class": "org.apache.storm.metrics2.reporters.CsvStormReporter"}}} {
+		c := Code{Conf: config.Conf{config.GustTopologyWorkerEngine: topology.DataflowEngine, config.TopologyMetricsReporters: reporters}}
+		if got := c.Unsupported(); len(got) != want {
+			t.Errorf("%v: got %v", reporters, got)
+		}
+	}
+}
+
 func TestPlacedBefore(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
