@@ -3,7 +3,7 @@
 package keyed
 
 import (
-	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -12,7 +12,7 @@ import (
 
 func TestALateChangeDoesNotUndoADeletionInSilence(t *testing.T) {
 	records, changes, plan := TableJoin(testStage(), keyOf, keyOf, func(r record) bool { return r.Value == 0 }, func(_ record, row *record) string {
-		return fmt.Sprint(row != nil)
+		return strconv.FormatBool(row != nil)
 	})
 	d := newDriver(t, plan, records, changes)
 	advance := func(to int64, input ...record) {
