@@ -144,7 +144,9 @@ type pacedSplit struct {
 }
 
 func (s *pacedSplit) Read(out *dataflow.Output[event]) error {
-	const step, pause = 5, 20 * time.Millisecond
+	const pause = 20 * time.Millisecond
+	// The step shrinks from five to one, so the input lasts for 15 minutes, which a test with many updates needs on a busy machine.
+	step := 1 + 5*(perSplit-1-s.next)/perSplit
 	end := min(s.next+int64(out.Room()), perSplit)
 	if _, err := os.Stat(filepath.Join(s.dir, finishFile)); err != nil {
 		if out.RetryAfter(pause); time.Now().Before(s.due) {
