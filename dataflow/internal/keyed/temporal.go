@@ -29,9 +29,9 @@ type tableJoin[K comparable, L, R, O any] struct {
 	out     Buffer[O]
 	// forgotten is a time that no forgotten deletion follows.
 	forgotten int64
-	// doubt describes the last change that may have brought a deleted row back, and doubtAt is the processing time of its arrival.
-	doubt   string
-	doubtAt time.Time
+	// doubtKey is that of the last change that may have brought a deleted row back, and doubtAt is the processing time of its arrival.
+	doubtKey K
+	doubtAt  time.Time
 }
 
 // TableJoin plans a join of each record with the latest row that is not later. join receives a copy of it, or nil if there is none or if
@@ -76,15 +76,15 @@ func (j *tableJoin[K, L, R, O]) Process(input int, b graph.Batch) error {
 
 func (j *tableJoin[K, L, R, O]) change(key K, s *timedSides[L, R], t int64, row R) {
 	if t < j.forgotten && (s.right.Empty() || s.right.First().time >= j.input) && !j.isDeletion(row) {
-		j.doubt, j.doubtAt = fmt.Sprintf("a change that is more than a day late has added a row for the key %.100s. Deletions are remembered for a day, "+
-			"so a newer one may have been undone; give the table's source a longer IdleAfter or more time for records out of order", fmt.Sprint(key)), j.context.Now()
+		j.doubtKey, j.doubtAt = key, j.context.Now()
 	}
 	insertByTime(&s.right, Stamped[R]{t, row})
 }
 
 func (j *tableJoin[K, L, R, O]) Describe(into *graph.Report) {
-	if j.perKey.Describe(into); j.doubt != "" && j.context.Now().Sub(j.doubtAt) < time.Minute {
-		into.Warning = j.doubt
+	if j.perKey.Describe(into); !j.doubtAt.IsZero() && j.context.Now().Sub(j.doubtAt) < time.Minute {
+		into.Warning = fmt.Sprintf("a change that is more than a day late has added a row for the key %.100s. Deletions are remembered for a day, "+
+			"so a newer one may have been undone; give the table's source a longer IdleAfter or more time for records out of order", fmt.Sprint(j.doubtKey))
 	}
 }
 
