@@ -62,6 +62,13 @@ func (f *frame) release() {
 	f.data = nil
 }
 
+// discard releases a frame that was not completed, and leaves its buffer to the garbage collector. A pool would keep the buffers of such
+// peers, which may fill the whole budget, for two more collections, and the heap would meanwhile be allowed to grow to twice their size.
+func (f *frame) discard() {
+	f.buf = nil
+	f.release()
+}
+
 // frameReader cuts a stream into frames. It is used by one goroutine.
 type frameReader struct {
 	r      io.Reader
@@ -147,7 +154,7 @@ func (f *frameReader) readLarge(ctx context.Context, until time.Time, size int) 
 		n, err := io.ReadFull(f.r, fr.buf.b[have:upTo])
 		have += n
 		if err != nil {
-			fr.release()
+			fr.discard()
 			return frame{}, fmt.Errorf("read frame of %d bytes after %d: %w", size, have, noEOF(err))
 		}
 		if have == size {
@@ -155,7 +162,7 @@ func (f *frameReader) readLarge(ctx context.Context, until time.Time, size int) 
 			return fr, nil
 		}
 		if err := f.grow(ctx, until, &fr, have); err != nil {
-			fr.release()
+			fr.discard()
 			return frame{}, fmt.Errorf("read frame of %d bytes after %d: %w", size, have, err)
 		}
 	}

@@ -118,6 +118,21 @@ func TestFrameMemoryFollowsBytesReceived(t *testing.T) {
 	}
 }
 
+func TestAnIncompleteFrameLeavesNoBufferInThePool(t *testing.T) {
+	t.Parallel()
+	const limit = 1 << 20
+	for range 20 { // a pool may lose a buffer
+		half := framed(make([]byte, limit))[:limit/2]
+		r := &frameReader{r: bytes.NewReader(half), limit: limit, pool: newBufferPool(limit), budget: semaphore.NewWeighted(limit)}
+		if _, err := r.read(t.Context(), time.Now().Add(patience)); !errors.Is(err, io.ErrUnexpectedEOF) {
+			t.Fatal(err)
+		}
+		if r.pool.pools[len(r.pool.pools)-1].Get() != nil || !r.budget.TryAcquire(limit) {
+			t.Fatal("the frame's memory is still held")
+		}
+	}
+}
+
 type readFunc func([]byte) (int, error)
 
 func (f readFunc) Read(b []byte) (int, error) { return f(b) }

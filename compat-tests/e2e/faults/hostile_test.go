@@ -27,7 +27,7 @@ import (
 
 // memoryBound is what the whole gust dev may take, in bytes, whatever peers do.
 // Each of its listeners holds at most 64 MiB of frames that have not come to their
-// end, and ten thousand connections that idle cost about 80 MiB; 201 MiB were
+// end, and ten thousand connections that idle cost about 80 MiB; 207 MiB were
 // seen.
 const memoryBound = 256 << 20
 
