@@ -22,6 +22,8 @@ type tableIndex[K comparable, V any] struct {
 	// large is nil unless it takes the place of the other fields.
 	large map[K]V
 	seed  maphash.Seed
+	// ends is not nil if the keys are strings that it can tell apart.
+	ends *endsHash
 	// A slot is 0 if it is free. Otherwise it has the top 16 bits of a hash, and below them an index into entries, whose first is unused.
 	// Probing is linear, and at most a quarter of the slots are taken.
 	slots   []uint32
@@ -35,9 +37,10 @@ func newTableIndex[K comparable, V any](entries map[K]V) *tableIndex[K, V] {
 	x := &tableIndex[K, V]{
 		seed: maphash.MakeSeed(), slots: make([]uint32, 4<<bits.Len(uint(len(entries)))), entries: make([]indexEntry[K, V], 1, len(entries)+1),
 	}
+	x.ends = endsHashFor(entries)
 	mask := uint64(len(x.slots) - 1)
 	for key, value := range entries {
-		hash := maphash.Comparable(x.seed, key)
+		hash := x.hash(key)
 		at := hash & mask
 		for x.slots[at] != 0 {
 			at = (at + 1) & mask
@@ -58,10 +61,7 @@ func (x *tableIndex[K, V]) find(keys []K, hashes []uint64, values []V, found []b
 		}
 		return
 	}
-	for i := range keys {
-		*at = i
-		hashes[i] = maphash.Comparable(x.seed, keys[i])
-	}
+	x.hashAll(keys, hashes, at)
 	probe(x.slots, hashes)
 	for i, candidate := range hashes {
 		e := &x.entries[uint16(candidate)]
@@ -70,6 +70,24 @@ func (x *tableIndex[K, V]) find(keys []K, hashes []uint64, values []V, found []b
 		}
 		values[i], found[i] = e.value, candidate != 0
 	}
+}
+
+func (x *tableIndex[K, V]) hashAll(keys []K, hashes []uint64, at *int) {
+	if x.ends != nil {
+		x.ends.all(asStrings(keys), hashes)
+		return
+	}
+	for i := range keys {
+		*at = i
+		hashes[i] = maphash.Comparable(x.seed, keys[i])
+	}
+}
+
+func (x *tableIndex[K, V]) hash(key K) uint64 {
+	if x.ends != nil {
+		return x.ends.of(asStrings([]K{key})[0])
+	}
+	return maphash.Comparable(x.seed, key)
 }
 
 // probe replaces each hash by the first slot that is free or has its top bits.
@@ -88,7 +106,7 @@ func probe(slots []uint32, hashes []uint64) {
 
 // search returns a key's entry and its slot, or the unused entry and 0.
 func (x *tableIndex[K, V]) search(key K) (e *indexEntry[K, V], slot uint64) {
-	for at := maphash.Comparable(x.seed, key); ; at++ {
+	for at := x.hash(key); ; at++ {
 		slot = uint64(x.slots[at&uint64(len(x.slots)-1)])
 		if e = &x.entries[uint16(slot)]; slot == 0 || e.key == key {
 			return e, slot

@@ -5,8 +5,10 @@ package dataflow
 // This file compares the index of a look-up table with a map.
 
 import (
+	"fmt"
 	"math"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -39,6 +41,20 @@ func TestIndexFindsWhatAMapFinds(t *testing.T) {
 	compareIndex(t, 1, 0)
 	compareIndex(t, 0, math.Copysign(0, -1), math.NaN(), 1)
 	compareIndex[any](t, 1, int64(1), nil, "1")
+}
+
+func TestIndexOfStringsWithTheSameEnds(t *testing.T) {
+	type name string
+	for _, format := range []string{"%d", "%04d", "%09d", "id-%d-in-the-beginning", "in-the-middle-%04d-of-the-key"} {
+		keys, entries := make([]name, 2000), map[name]int{}
+		for i := range keys {
+			keys[i] = name(fmt.Sprintf(format, i))
+			entries[keys[i]] = i
+		}
+		compareIndex(t, keys...)
+		rigEqual(t, endsHashFor(entries) == nil, strings.Contains(format, "middle"))
+	}
+	compareIndex(t, "the table has this key", "the table has that key", "", "\x00", "the table has this key too", "the table has THIS key too")
 }
 
 func TestIndexTellsKeysWithTheSameSlotApart(t *testing.T) {
