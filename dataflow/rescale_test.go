@@ -18,15 +18,17 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/dataflowtest"
 	"github.com/gust-stream/gust/dataflow/files"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
+	"github.com/gust-stream/gust/dataflow/internal/jobtest"
 	"github.com/gust-stream/gust/dataflow/internal/sealed"
 	"github.com/gust-stream/gust/stateapi"
 )
 
 // rescaled returns the state of one build as that of another, as "gust state rescale" would write it.
-func rescaled(t *testing.T, state *engine.Memory, from, to *graph.Graph) *engine.Memory {
+func rescaled(t *testing.T, state *engine.Memory, from, to *graph.Graph) (*engine.Memory, error) {
 	t.Helper()
 	next, must := new(engine.Memory), func(err error) {
 		if err != nil {
@@ -46,14 +48,16 @@ func rescaled(t *testing.T, state *engine.Memory, from, to *graph.Graph) *engine
 			}
 		}
 		each(r.Survey)
-		must(r.Plan(emit))
+		if err := r.Plan(emit); err != nil {
+			return nil, err
+		}
 		each(func(task int, key, value []byte) error { return r.Route(task, key, value, emit) })
 		for task := range batches {
 			store, err := next.Stores(to).Open(t.Context(), stage, task)
 			must(errors.Join(err, store.Prepare(1, batches[task].Bytes()), store.Commit(1)))
 		}
 	}
-	return next
+	return next, nil
 }
 
 // forgetful is a sink whose commits never happen before its next opening.
@@ -112,7 +116,9 @@ func TestSourcesAndSinksChangeTheirTasks(t *testing.T) {
 			g = countingFiles[int64](t, in, out, tasks, tasks == 1)
 		}
 		if previous != nil {
-			state = rescaled(t, state, previous, g)
+			var err error
+			state, err = rescaled(t, state, previous, g)
+			jobtest.Must(t, err)
 		}
 		if previous = g; tasks < 0 {
 			continue
@@ -141,5 +147,33 @@ func TestSourcesAndSinksChangeTheirTasks(t *testing.T) {
 	slices.Sort(got)
 	if slices.Sort(want); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestARescaleDoesNotUndoAMigration(t *testing.T) {
+	type before struct {
+		Visits int
+		Digits string
+	}
+	type after struct{ Visits, Cents int }
+	in, out, state := dataflowtest.NewInput[visit](), new(dataflowtest.Output[string]), new(engine.Memory)
+	old := totals(in, out, func(s *before, _ int64) { s.Digits = "12" }, nil)
+	next := totals(in, out, func(s *after, _ int64) { s.Visits++ }, func(s dataflow.Stream[string]) {
+		dataflow.Migrate(s, func(old before) (after, error) { return after{old.Visits, len(old.Digits)}, nil })
+	})
+	for _, df := range []*dataflow.Dataflow{old, next} {
+		job := jobtest.Start(t, df, state, false)
+		in.Send(visit{User: "ann"})
+		job.Await("a result", func() bool { return len(out.Take()) > 0 })
+		job.Finish()
+	}
+	graphOf := func(df *dataflow.Dataflow) *graph.Graph {
+		plan, err := df.Build()
+		jobtest.Must(t, err)
+		return sealed.Graph(plan).Open()
+	}
+	old.KeyGroups++
+	if _, err := rescaled(t, state, graphOf(next), graphOf(old)); !strings.Contains(fmt.Sprint(err), "undoes a migration") {
+		t.Fatal(err)
 	}
 }
