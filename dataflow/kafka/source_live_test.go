@@ -172,6 +172,25 @@ func TestAPatternOutlivesOneOfItsTopics(t *testing.T) {
 	job.Await("the new topic", func() bool { return slices.Contains(got.Values(), "d") })
 }
 
+func TestATopicIsDeletedUnderARunningJob(t *testing.T) {
+	t.Parallel()
+	old, kept, df := newTopic(t, 1), newTopic(t, 1), jobtest.New("read")
+	source := Source(Brokers(broker.Plain), "/"+t.Name()+"-.*/", dataflow.Text(), SkipRemoved(), Discover(50*time.Millisecond))
+	got := jobtest.Collect(dataflow.From(df, "in", source, dataflow.Tasks(1)), "out")
+	job := jobtest.Start(t, df, nil, true)
+	reads := func(topic, value string) {
+		t.Helper()
+		must(t, broker.Produce(t.Context(), topic, 0, value))
+		job.Await("the record "+value, func() bool { return slices.Contains(got.Values(), value) && hasCheckpoint(job) })
+	}
+	reads(old, "a")
+	must(t, broker.DeleteTopic(t.Context(), old))
+	reads(kept, "b")
+	must(t, broker.CreateTopic(t.Context(), old, 1))
+	reads(old, "c")
+	reads(kept, "d")
+}
+
 // The offset is removed after a reader has checked it, so only the consumer can notice.
 func TestConsumerNeverSkips(t *testing.T) {
 	t.Parallel()
