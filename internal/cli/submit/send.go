@@ -13,6 +13,7 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"time"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/cli/stormcli"
@@ -168,6 +169,9 @@ func replicationWarning(ctx context.Context, nimbus storm.Nimbus, conf config.Co
 	return wanted.Warning(len(site.Supervisors))
 }
 
+// reportEvery is the time between two lines about an upload's progress, and before the first.
+const reportEvery = 2 * time.Second
+
 // Upload sends a file to Nimbus and returns its location there.
 func Upload(ctx context.Context, nimbus *leader.Nimbus, file *os.File, progress io.Writer) (string, error) {
 	size, err := file.Seek(0, io.SeekEnd)
@@ -181,7 +185,7 @@ func Upload(ctx context.Context, nimbus *leader.Nimbus, file *os.File, progress 
 	if err != nil {
 		return "", stormcli.Explain(err)
 	}
-	buffer, tenths := make([]byte, chunkSize), int64(0)
+	buffer, reported := make([]byte, chunkSize), time.Now()
 	for sent := int64(0); ; {
 		n, err := io.ReadFull(file, buffer)
 		if n > 0 {
@@ -189,8 +193,8 @@ func Upload(ctx context.Context, nimbus *leader.Nimbus, file *os.File, progress 
 				return "", fmt.Errorf("upload the resources: %w", stormcli.Explain(err))
 			}
 			sent += int64(n)
-			if part := sent * 10 / size; size > 20*chunkSize && part > tenths {
-				tenths = part
+			if time.Since(reported) >= reportEvery {
+				reported = time.Now()
 				fmt.Fprintf(progress, "uploaded %d of %d kB\n", sent/1024, size/1024)
 			}
 		}
