@@ -19,6 +19,8 @@ import (
 	"unsafe"
 
 	lenient "github.com/segmentio/encoding/json"
+
+	"github.com/gust-stream/gust/dataflow/internal/slab"
 )
 
 type jsonFormat[T any] struct {
@@ -26,6 +28,13 @@ type jsonFormat[T any] struct {
 	object *jsonObject
 	// revealsKey says that T is a Result whose key has unexported fields.
 	revealsKey bool
+	// texts is nil unless one goroutine owns the format.
+	texts *slab.Strings
+}
+
+// ForSplit returns a faster form of the format, for one goroutine at a time. Sources look for this method.
+func (f *jsonFormat[T]) ForSplit() Format[T] {
+	return &jsonFormat[T]{object: f.object, revealsKey: f.revealsKey, texts: new(slab.Strings)}
 }
 
 // maxRewrites is the number of durations in one record from which the lenient decoder takes over. Each rewrite costs a pass over the record.
@@ -33,7 +42,7 @@ const maxRewrites = 64
 
 func (f *jsonFormat[T]) Decode(data []byte, value *T) error {
 	if f.object != nil {
-		if end := f.object.decode(data, 0, unsafe.Pointer(value)); end > 0 && skipSpace(data, end) == len(data) {
+		if end := f.object.decode(data, 0, unsafe.Pointer(value), f.texts); end > 0 && skipSpace(data, end) == len(data) {
 			return nil
 		}
 	}

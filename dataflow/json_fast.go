@@ -19,6 +19,8 @@ import (
 	"sync/atomic"
 	"time"
 	"unsafe"
+
+	"github.com/gust-stream/gust/dataflow/internal/slab"
 )
 
 type jsonField struct {
@@ -104,7 +106,7 @@ func (o *jsonObject) find(name []byte) *jsonField {
 }
 
 // decode fills the struct at into.
-func (o *jsonObject) decode(data []byte, i int, into unsafe.Pointer) int {
+func (o *jsonObject) decode(data []byte, i int, into unsafe.Pointer, texts *slab.Strings) int {
 	expected := *o.expected.Load()
 	for n := 0; ; n++ {
 		var f *jsonField
@@ -116,7 +118,7 @@ func (o *jsonObject) decode(data []byte, i int, into unsafe.Pointer) int {
 			return 0
 		}
 		if i = skipSpace(data, i); f != nil {
-			i = f.decode(data, i, unsafe.Add(into, f.offset))
+			i = f.decode(data, i, unsafe.Add(into, f.offset), texts)
 		} else if end := skipPlainString(data, i); end > 0 {
 			i = end
 		} else {
@@ -170,11 +172,11 @@ func (m *jsonMember) beginsAt(data []byte, i int) bool {
 	return binary.LittleEndian.Uint64(rest)&m.masks[0] == m.words[0] && binary.LittleEndian.Uint64(rest[8:])&m.masks[1] == m.words[1]
 }
 
-func (f *jsonField) decode(data []byte, i int, into unsafe.Pointer) int {
+func (f *jsonField) decode(data []byte, i int, into unsafe.Pointer, texts *slab.Strings) int {
 	switch {
 	case f.kind == reflect.String:
 		if end := skipPlainString(data, i); end > 0 {
-			*(*string)(into) = string(data[i+1 : end-1])
+			*(*string)(into) = texts.CopyOf(data[i+1 : end-1])
 			return end
 		}
 	case f.kind == reflect.Int64:
@@ -188,7 +190,7 @@ func (f *jsonField) decode(data []byte, i int, into unsafe.Pointer) int {
 			return end
 		}
 	case f.object != nil && byteAt(data, i) == '{':
-		return f.object.decode(data, i, into)
+		return f.object.decode(data, i, into, texts)
 	case f.isTime:
 		if end := skipPlainString(data, i); end > 0 && (*time.Time)(into).UnmarshalJSON(data[i:end]) == nil {
 			return end

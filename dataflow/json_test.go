@@ -66,7 +66,10 @@ func TestJSONOnGeneratedInput(t *testing.T) {
 		data := []byte(generateObject(rng, 2))
 		at := rng.IntN(len(data) + 1)
 		if i%4 == 0 { // so that it expects this record's members, and then meets them with faults
-			format = JSON[jsonSample]()
+			if format = JSON[jsonSample](); i%8 == 0 {
+				own, _ := format.(*jsonFormat[jsonSample])
+				format = own.ForSplit()
+			}
 			compareJSON(t, format, data)
 		}
 		compareJSON(t, format, data)

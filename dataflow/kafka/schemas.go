@@ -28,8 +28,6 @@ type schemaFormat[T any] interface {
 	schemaReader
 	// Check reports mistakes in its settings.
 	Check() error
-	// ForSplit returns the format that one partition's reader uses.
-	ForSplit() dataflow.Format[T]
 	// ForTopic returns the format that writes to a topic. It may block.
 	ForTopic(ctx context.Context, topic string) (dataflow.Format[T], error)
 }
@@ -50,8 +48,9 @@ func checkFormat[T any](format dataflow.Format[T]) error {
 	return nil
 }
 
+// forSplit returns the format that one partition's reader uses.
 func forSplit[T any](format dataflow.Format[T]) dataflow.Format[T] {
-	if f, ok := format.(schemaFormat[T]); ok {
+	if f, ok := format.(interface{ ForSplit() dataflow.Format[T] }); ok {
 		return f.ForSplit()
 	}
 	return format

@@ -16,6 +16,7 @@ import (
 
 	"github.com/twmb/avro"
 
+	"github.com/gust-stream/gust/dataflow/internal/slab"
 	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
 )
 
@@ -106,7 +107,7 @@ func flatFieldOf(node *avro.SchemaNode, target reflect.StructField) (f flatField
 }
 
 // decode fills a struct that is zero, and reports whether data was exactly one record.
-func (r flatRecord) decode(data []byte, into unsafe.Pointer, texts *schemas.Slab) bool {
+func (r flatRecord) decode(data []byte, into unsafe.Pointer, texts *slab.Strings) bool {
 	for i := range r {
 		f := &r[i]
 		if f.nullable {
@@ -142,7 +143,7 @@ func (r flatRecord) decode(data []byte, into unsafe.Pointer, texts *schemas.Slab
 }
 
 // read stores a value at p, unless that is nil. It returns the value's size, or 0 to give up.
-func (kind primitive) read(data []byte, p unsafe.Pointer, texts *schemas.Slab) (size int) {
+func (kind primitive) read(data []byte, p unsafe.Pointer, texts *slab.Strings) (size int) {
 	switch {
 	case kind == boolean && len(data) >= 1 && data[0] <= 1:
 		return store(p, data[0] == 1, 1)
@@ -183,7 +184,7 @@ func withFlatPath[T any](schema *avro.SchemaNode, general schemas.Decode[T]) sch
 	if record == nil {
 		return general
 	}
-	return func(data []byte, value *T, texts *schemas.Slab) error {
+	return func(data []byte, value *T, texts *slab.Strings) error {
 		if record.decode(data, unsafe.Pointer(value), texts) {
 			return nil
 		}

@@ -18,7 +18,7 @@ import (
 
 	"github.com/twmb/avro"
 
-	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
+	"github.com/gust-stream/gust/dataflow/internal/slab"
 )
 
 type sample struct {
@@ -87,7 +87,7 @@ func compare(t *testing.T, schema *avro.Schema, record flatRecord, data []byte) 
 	t.Helper()
 	var got, want sample
 	input := slices.Clone(data)
-	if !record.decode(input, unsafe.Pointer(&got), new(schemas.Slab)) {
+	if !record.decode(input, unsafe.Pointer(&got), new(slab.Strings)) {
 		return false
 	}
 	clear(input)
@@ -137,10 +137,10 @@ func TestTheLibraryDecidesOnOtherRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got record
-	if err := decode([]byte("\x02a\x04bc"), &got, new(schemas.Slab)); err != nil || got != (record{"a", "bc"}) {
+	if err := decode([]byte("\x02a\x04bc"), &got, new(slab.Strings)); err != nil || got != (record{"a", "bc"}) {
 		t.Errorf("got %+v and %v", got, err)
 	}
-	if err := decode([]byte("\x02a\x04bcd"), new(record), new(schemas.Slab)); !strings.Contains(fmt.Sprint(err), "longer than its schema") {
+	if err := decode([]byte("\x02a\x04bcd"), new(record), new(slab.Strings)); !strings.Contains(fmt.Sprint(err), "longer than its schema") {
 		t.Errorf("got the error %v", err)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/slab"
 	"github.com/gust-stream/gust/dataflow/kafka"
 	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
 )
@@ -102,7 +103,7 @@ func decoder[T any](text string, referenced []string, reader *avro.Schema) (sche
 		}
 	}
 	skip := []avro.Opt{avro.SkipUnknown()}
-	decode := func(data []byte, value *T, _ *schemas.Slab) error {
+	decode := func(data []byte, value *T, _ *slab.Strings) error {
 		rest, err := schema.Decode(data, value, skip...)
 		if err == nil && len(rest) > 0 {
 			err = errors.New("it is longer than its schema says")

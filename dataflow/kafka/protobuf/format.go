@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/slab"
 	"github.com/gust-stream/gust/dataflow/kafka"
 	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
 )
@@ -61,7 +62,7 @@ func Format[M proto.Message](registry kafka.Registry, options ...Option) dataflo
 	f.Type = sr.TypeProtobuf
 	f.Decoder = func(text string, _ []string) (schemas.Decode[Message[M]], error) {
 		file := outlineOf(text)
-		return func(data []byte, into *Message[M], _ *schemas.Slab) error {
+		return func(data []byte, into *Message[M], _ *slab.Strings) error {
 			path, data, err := new(sr.ConfluentHeader).DecodeIndex(data, maxNesting)
 			if err != nil {
 				return errors.New("the path to its message type is damaged")

@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/slab"
 	"github.com/gust-stream/gust/internal/kafkaclient"
 )
 
@@ -43,7 +44,7 @@ type Settings struct {
 type Register func(subject string, schema sr.Schema) (sr.SubjectSchema, error)
 
 // Decode fills *value from what follows the header. It may take the memory of strings from texts.
-type Decode[T any] func(data []byte, value *T, texts *Slab) error
+type Decode[T any] func(data []byte, value *T, texts *slab.Strings) error
 
 // Codec is the part of a format that depends on the kind of schema.
 type Codec[T any] struct {
@@ -67,7 +68,7 @@ type Format[T any] struct {
 	entries map[uint32]*entry[T]
 	// own is the format that writes to Subject.
 	own dataflow.Format[T]
-	// slabs has the *Slab values for calls of Decode.
+	// slabs has the *slab.Strings values for calls of Decode.
 	slabs sync.Pool
 }
 
@@ -185,9 +186,9 @@ func (f *Format[T]) Ready(data []byte) (bool, error) {
 
 // Decode implements dataflow.Format.
 func (f *Format[T]) Decode(data []byte, value *T) error {
-	texts, ok := f.slabs.Get().(*Slab)
+	texts, ok := f.slabs.Get().(*slab.Strings)
 	if !ok {
-		texts = new(Slab)
+		texts = new(slab.Strings)
 	}
 	defer f.slabs.Put(texts)
 	return f.decode(data, value, texts)
@@ -198,12 +199,12 @@ func (f *Format[T]) ForSplit() dataflow.Format[T] { return &splitFormat[T]{Forma
 
 type splitFormat[T any] struct {
 	*Format[T]
-	texts Slab
+	texts slab.Strings
 }
 
 func (f *splitFormat[T]) Decode(data []byte, value *T) error { return f.decode(data, value, &f.texts) }
 
-func (f *Format[T]) decode(data []byte, value *T, texts *Slab) error {
+func (f *Format[T]) decode(data []byte, value *T, texts *slab.Strings) error {
 	e := f.entryOf(data)
 	if e == nil {
 		return errors.New("it does not begin with the ID of a schema")
