@@ -29,6 +29,7 @@ import "embed"
 //go:embed dataflow/internal/progress/*[^t].go
 //go:embed dataflow/internal/recovery/*[^t].go
 //go:embed dataflow/internal/sealed/*[^t].go
+//go:embed dataflow/internal/slab/*[^t].go
 //go:embed dataflow/kafka/*[^t].go
 //go:embed dataflow/kafka/avro/*[^t].go dataflow/kafka/avro/flat.go dataflow/kafka/avro/format.go
 //go:embed dataflow/kafka/internal/schemas/*[^t].go dataflow/kafka/internal/schemas/client.go dataflow/kafka/internal/schemas/format.go
