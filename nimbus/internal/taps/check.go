@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/tap"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/extension"
@@ -41,11 +42,7 @@ func check(t *model.Topology, q tap.Query) error {
 		return refuse(extension.NotFound, "topology %s has no component %q; it has %q", t.Name(), q.Component, slices.Sorted(slices.Values(all)))
 	}
 	if t.IsDataflow() {
-		operators := topology.ComponentConf(user, q.Component).Strings(topology.OperatorsKey)
-		if q.Stream != "" && !slices.ContainsFunc(operators, func(o string) bool { return q.Stream == o || strings.HasPrefix(q.Stream, o+"#") }) {
-			return refuse(extension.NotFound, "stage %s has no operator %q; it has %q", q.Component, q.Stream, operators)
-		}
-		return nil
+		return checkStage(topology.ComponentConf(user, q.Component), q)
 	}
 	switch own := slices.DeleteFunc(slices.Clone(streams), tap.IsInternal); {
 	case slices.Contains(streams, q.Stream):
@@ -56,6 +53,18 @@ func check(t *model.Topology, q tap.Query) error {
 		return refuse(extension.Conflict, "%s emits no tuples", q.Component)
 	case q.Stream != "":
 		return refuse(extension.NotFound, "%s has no stream %q; it has %q", q.Component, q.Stream, own)
+	}
+	return nil
+}
+
+// checkStage is like check for a stage of a dataflow, which has the given conf.
+func checkStage(conf config.Conf, q tap.Query) error {
+	if inbox := conf.String(topology.InboxKey, ""); inbox != "" {
+		return refuse(extension.Conflict, "%s is an outbox, whose records are already encoded; to see them, tap %s in the site that receives them", q.Component, inbox)
+	}
+	operators := conf.Strings(topology.OperatorsKey)
+	if q.Stream != "" && !slices.ContainsFunc(operators, func(o string) bool { return q.Stream == o || strings.HasPrefix(q.Stream, o+"#") }) {
+		return refuse(extension.NotFound, "stage %s has no operator %q; it has %q", q.Component, q.Stream, operators)
 	}
 	return nil
 }
