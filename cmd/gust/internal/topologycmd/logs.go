@@ -172,7 +172,8 @@ func (l *logsLine) advise(err error) error {
 	_, unreachable := errors.AsType[*net.OpError](err)
 	switch {
 	case errors.Is(err, logtail.ErrNoFile):
-		return fmt.Errorf("%w as %s yet; the worker may still be starting, and gust topology says if it cannot", err, l.file)
+		return fmt.Errorf("%w as %s yet; the worker may still be starting, and gust topology says if it cannot; "+
+			"a worker of another site has its logs only there", err, l.file)
 	case errors.Is(err, logtail.ErrDenied):
 		return fmt.Errorf("%w; log in with --ui https://USER@HOST:PORT and %s", err, passwordVariable)
 	case unreachable && l.ui == "":
