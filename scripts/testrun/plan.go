@@ -110,7 +110,14 @@ func plan(all packages, second bool, binaries string) []job {
 			fuzzing = append(fuzzing, p.fuzzJobs(binaries)...)
 		}
 	}
-	return append(jobs, fuzzing...)
+	jobs = append(jobs, fuzzing...)
+	building := new(sync.Mutex)
+	for _, j := range jobs {
+		if j.binary != nil {
+			j.binary.building = building
+		}
+	}
+	return jobs
 }
 
 func (p goPackage) testJobs(second bool, binaries string) []job {
@@ -156,7 +163,7 @@ func (p goPackage) fuzzJobs(binaries string) (jobs []job) {
 func (p goPackage) compiled(binaries string, flags []string) job {
 	return job{
 		name: p.dir, area: areaOf(p.dir), dir: p.dir, flags: flags, inputs: []string{inputTests + p.dir},
-		binary: &testBinary{path: filepath.Join(binaries, p.dir, filepath.Base(p.dir)+".test")},
+		binary: &testBinary{path: filepath.Join(binaries, p.dir, filepath.Base(p.dir)+".test"), building: new(sync.Mutex)},
 	}
 }
 
@@ -170,14 +177,18 @@ func (j job) part(name string, flags ...string) job {
 // testBinary is built once for all parts of a job.
 type testBinary struct {
 	path string
-	once sync.Once
-	out  bytes.Buffer
-	err  error
+	// building is shared by the binaries of a tier. Go commands that run side by side would each compile the packages that are not cached yet.
+	building *sync.Mutex
+	once     sync.Once
+	out      bytes.Buffer
+	err      error
 }
 
 func (j job) build(ctx context.Context, log io.Writer) (cpu time.Duration, err error) {
 	b := j.binary
 	b.once.Do(func() {
+		b.building.Lock()
+		defer b.building.Unlock()
 		// Debug information takes a third of the linker's time, and stack traces do not need it. GOGC trades memory for speed.
 		cmd := command(ctx, j.dir, append([]string{"go", "test", "-c", "-vet=off", "-ldflags=-w", "-o", b.path}, j.flags...)...)
 		cmd.Stdout, cmd.Stderr = &b.out, &b.out
