@@ -7,6 +7,9 @@ package main
 import (
 	"errors"
 	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"go/types"
 	"maps"
 	"os"
@@ -67,9 +70,16 @@ func compare(oldDir, newDir string) error {
 }
 
 func load(dir string, mode packages.LoadMode) (module, error) {
-	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: mode | packages.NeedName | packages.NeedTypes | packages.NeedModule}, "./...")
+	mode |= packages.NeedName | packages.NeedTypes | packages.NeedModule
+	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: mode, ParseFile: parseDeclarations}, "./...")
 	if err != nil {
 		return module{}, fmt.Errorf("load %s: %w", dir, err)
+	}
+	for p := range packages.Postorder(loaded) {
+		// Without their bodies, functions are incomplete and imports are unused. Such errors are soft, and leave all types valid.
+		if !slices.ContainsFunc(p.TypeErrors, func(e types.Error) bool { return !e.Soft }) {
+			p.Errors = slices.DeleteFunc(p.Errors, func(e packages.Error) bool { return e.Kind == packages.TypeError })
+		}
 	}
 	if len(loaded) == 0 || packages.PrintErrors(loaded) > 0 {
 		return module{}, fmt.Errorf("load %s: it has no packages, or they do not compile", dir)
@@ -79,6 +89,20 @@ func load(dir string, mode packages.LoadMode) (module, error) {
 		m.packages[p.PkgPath] = p.Types
 	}
 	return m, nil
+}
+
+// parseDeclarations leaves out the bodies of functions, whose types would take most of the time to check.
+func parseDeclarations(files *token.FileSet, name string, source []byte) (*ast.File, error) {
+	file, err := parser.ParseFile(files, name, source, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	for _, declaration := range file.Decls {
+		if function, ok := declaration.(*ast.FuncDecl); ok {
+			function.Body = nil
+		}
+	}
+	return file, nil
 }
 
 // followInternalMoves gives their present paths to the internal packages that have moved and whose types occur in exported signatures.
