@@ -31,7 +31,8 @@ const open = (address) => page.evaluate((href) => (history.pushState(null, "", h
 const live = () => page.locator(".contact", { hasText: "Live" }).waitFor();
 const orders = (route = "") => cluster.get(`topology/${ids.orders}${route}`);
 const slotsFree = (n) => until(`${n} slots are free`, async () => (await cluster.get("cluster/summary")).slotsFree === n);
-const shoot = (name) => page.screenshot({ path: path.join(kept, `${name}.png`), fullPage: true, caret: "initial" });
+/** shoot keeps a picture for a person to review, except in the short run. */
+const shoot = (name) => long.skip || page.screenshot({ path: path.join(kept, `${name}.png`), fullPage: true, caret: "initial" });
 
 /** audit has axe look at the page as it is, in light and in dark, and keeps pictures. */
 async function audit(name) {
