@@ -165,7 +165,7 @@ gen: setup ## regenerate thrift/storm.thrift, its Go code and the tables
 	@scripts/gen
 
 gen-check: gen ## prove that the generated code is current
-	@git diff --exit-code -- thrift config source_gen.go docs/reference/config.md docs/start/compatibility.md internal/runtimes/jars
+	@git diff --exit-code -- thrift config embed_gen.go docs/reference/config.md docs/start/compatibility.md internal/runtimes/jars
 
 compat: build released storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kdc s3 topologies jres multilang-children ## every scenario on stock Storm and on gust, compared
 	@scripts/compat all

@@ -14,7 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/statecmd"
-	"github.com/gust-stream/gust/internal/cli/statectl"
+	"github.com/gust-stream/gust/cmd/gust/internal/statectl"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/server"
 	"github.com/gust-stream/gust/stateapi/wire"

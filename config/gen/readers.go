@@ -25,7 +25,7 @@ func readers() map[string]string {
 		"internal/security/workerauth": "Go worker", "stateapi/peer": "supervisor",
 		"internal/drpc": "drpc", "monitor": "daemons", "internal/security/usergroups": "ui",
 		"internal/security/thriftauth": "all", "internal/security/authz": "daemons", "internal/security/audit": "daemons",
-		"config": "all", "cluster": "commands", "internal/cli": "commands", "logviewer": "logviewer", "federation/stream": "gateway",
+		"config": "all", "cluster": "commands", "logviewer": "logviewer", "federation/stream": "gateway",
 	}
 }
 

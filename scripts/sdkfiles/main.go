@@ -37,7 +37,7 @@ func main() {
 	list.Stderr = os.Stderr
 	packages, err := list.Output()
 	if err == nil {
-		err = os.WriteFile("source_gen.go", fmt.Appendf(nil, frame, directives(string(packages))), 0o644)
+		err = os.WriteFile("embed_gen.go", fmt.Appendf(nil, frame, directives(string(packages))), 0o644)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "sdkfiles:", err)

@@ -81,14 +81,14 @@ func scriptJobs(second bool) []job {
 		lint,
 		script("Go API of the releases", "scripts/apidiff", allCode, inputMatch+"^scripts/tools/apidiff/"),
 		script("web page: format, types, built files", "npm -s --prefix ui/web run check", inputMatch+"^ui/web/"),
-		script("Java library", "scripts/java-test", inputMatch+`\.java$|^stateapi/java/|^scripts/java-test`),
+		script("Java library", "scripts/java-test", inputMatch+`\.java$|^java/|^scripts/java-test`),
 		script("Python package", "scripts/python-test", python),
 		browser,
 	}
 	if second {
 		jobs = append(jobs,
 			script("Python package, live", "scripts/python-test -m live", python, allCode),
-			script("Java fast path", "scripts/java-test -Dtest=**/fast/*Test -Dgust.topologies=500 -Dgust.interleavings=2000", inputMatch+"^stateapi/java/"),
+			script("Java fast path", "scripts/java-test -Dtest=**/fast/*Test -Dgust.topologies=500 -Dgust.interleavings=2000", inputMatch+"^java/"),
 			script("builds for macOS and ARM", "scripts/cross-build", allCode))
 	}
 	return jobs

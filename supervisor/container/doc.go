@@ -34,7 +34,7 @@
 //
 // Twin is a warm standby JVM, a process that waits to become a worker (gust.worker.twin.enabled). It listens on a socket to
 // its supervisor and exits with it. Until it is released, it has a directory and an id like a worker, but does not occupy the
-// slot. Its main class is the launcher in stateapi/java, whose JAR is part of the binary so that no build needs a JDK.
+// slot. Its main class is the launcher of the Java library, whose JAR is part of the binary so that no build needs a JDK.
 //
 // The package does not decide when to start or kill (package slot does) and does not fetch blobs (package localizer does).
 //

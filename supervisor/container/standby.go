@@ -20,7 +20,7 @@ import (
 	"github.com/gust-stream/gust/internal/sys/platform"
 )
 
-// These are the one-byte messages between a standby JVM and its supervisor. Twin.java in stateapi/java uses the same values.
+// These are the one-byte messages between a standby JVM and its supervisor. Twin.java uses the same values.
 const (
 	messageUp    = 'u' // the JVM is running and reads its socket
 	messageWarm  = 'w' // all classes are loaded

@@ -18,8 +18,6 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/compat-tests/internal/harness"
-	"github.com/gust-stream/gust/internal/cli/discovery"
-	"github.com/gust-stream/gust/internal/cli/doctor"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -42,9 +40,21 @@ func start(t *testing.T, cluster *gustcluster.Site, topologies ...[]string) {
 	}
 }
 
+// These are the verdicts of "gust doctor --json".
+const (
+	works   = "works"
+	differs = "differs"
+)
+
+type finding struct{ Subject, Verdict, Detail string }
+
+// report is what "gust doctor --json" has printed, and its exit status.
 type report struct {
-	doctor.Report
-	status int
+	Counts   map[string]int
+	Findings []finding
+	State    map[string]struct{ Components map[string]any }
+	text     []byte
+	status   int
 }
 
 // command runs gust with the cluster's conf, and asks for JSON.
@@ -58,19 +68,19 @@ func command(t *testing.T, cluster *gustcluster.Site, args ...string) *exec.Cmd 
 func examine(t *testing.T, cluster *gustcluster.Site, flags ...string) (r report) {
 	t.Helper()
 	cmd := command(t, cluster, append([]string{"doctor", "--daemons", "nimbus,supervisor", "--timeout", "1m"}, flags...)...)
-	out, _ := cmd.Output() // the status is part of the result
-	must(t, json.Unmarshal(out, &r.Report))
+	r.text, _ = cmd.Output() // the status is part of the result
+	must(t, json.Unmarshal(r.text, &r))
 	r.status = cmd.ProcessState.ExitCode()
 	return r
 }
 
-func (r report) has(verdict doctor.Verdict, subject, detail string) bool {
-	return slices.ContainsFunc(r.Findings, func(f doctor.Finding) bool {
+func (r report) has(verdict, subject, detail string) bool {
+	return slices.ContainsFunc(r.Findings, func(f finding) bool {
 		return f.Verdict == verdict && strings.HasPrefix(f.Subject, subject) && strings.Contains(f.Detail, detail)
 	})
 }
 
-func (r report) want(t *testing.T, verdict doctor.Verdict, subject, detail string) {
+func (r report) want(t *testing.T, verdict, subject, detail string) {
 	t.Helper()
 	if !r.has(verdict, subject, detail) {
 		t.Errorf("no finding %s %q with %q", verdict, subject, detail)
@@ -82,14 +92,14 @@ func examineRunning(t *testing.T, cluster *gustcluster.Site) (r report) {
 	t.Helper()
 	t.Cleanup(func() {
 		if t.Failed() {
-			must(t, r.Print(t.Output()))
+			t.Logf("the doctor printed %s", r.text)
 		}
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	must(t, testbed.Await(ctx, "a worker on its port", 50*time.Millisecond, func() (bool, error) {
 		r = examine(t, cluster, "--no-fields")
-		return r.has(doctor.Works, "port", "in use by a worker") && !r.has(doctor.Differs, "", "it has no workers"), nil
+		return r.has(works, "port", "in use by a worker") && !r.has(differs, "", "it has no workers"), nil
 	}))
 	return r
 }
@@ -102,24 +112,24 @@ func checkFields(t *testing.T, cluster *gustcluster.Site) {
 	})
 	must(t, err)
 	r := examine(t, cluster)
-	r.want(t, doctor.Works, "plain", "count, field counts: lost in a crash; can be kept as a compact map")
-	r.want(t, doctor.Works, "plain", `gust.state.fields: {"count":["counts"]}`)
-	r.want(t, doctor.Works, "trident", "gust.state.trident: true")
+	r.want(t, works, "plain", "count, field counts: lost in a crash; can be kept as a compact map")
+	r.want(t, works, "plain", `gust.state.fields: {"count":["counts"]}`)
+	r.want(t, works, "trident", "gust.state.trident: true")
 
 	var rows []struct {
 		Component string
-		State     *discovery.Component
+		State     any
 	}
 	out, err := command(t, cluster, "explain", "plain").Output()
 	must(t, err, json.Unmarshal(out, &rows))
-	explained := map[string]*discovery.Component{}
+	explained := map[string]any{}
 	for _, row := range rows {
 		if row.State != nil {
 			explained[row.Component] = row.State
 		}
 	}
 	if !reflect.DeepEqual(explained, r.State["plain"].Components) {
-		t.Errorf("the doctor found %q, and explain printed %s", r.State["plain"].Lines(), out)
+		t.Errorf("the doctor found %v, and explain printed %s", r.State["plain"].Components, out)
 	}
 }
 
@@ -127,14 +137,14 @@ func TestGustCluster(t *testing.T) {
 	cluster := gustcluster.NewDev(t, "gust.worker.cds.enabled: false")
 	start(t, cluster, []string{"WordCount", "plain", "topology.workers=1"})
 	r := examineRunning(t, cluster)
-	r.want(t, doctor.Works, "Nimbus", "gust at ")
-	r.want(t, doctor.Works, "Nimbus on localhost", "the leader")
-	r.want(t, doctor.Works, "supervisor on localhost", "1 of 4 slots in use")
-	r.want(t, doctor.Works, "plain", "ACTIVE")
-	r.want(t, doctor.Works, "ZooKeeper", "1 of 1")
-	r.want(t, doctor.Works, "Java", "Java ")
-	r.want(t, doctor.Works, fmt.Sprint("port ", cluster.NimbusPort), "in use by gust")
-	r.want(t, doctor.Differs, "supervisor.monitor.frequency.secs", "no effect")
+	r.want(t, works, "Nimbus", "gust at ")
+	r.want(t, works, "Nimbus on localhost", "the leader")
+	r.want(t, works, "supervisor on localhost", "1 of 4 slots in use")
+	r.want(t, works, "plain", "ACTIVE")
+	r.want(t, works, "ZooKeeper", "1 of 1")
+	r.want(t, works, "Java", "Java ")
+	r.want(t, works, fmt.Sprint("port ", cluster.NimbusPort), "in use by gust")
+	r.want(t, differs, "supervisor.monitor.frequency.secs", "no effect")
 	if r.status != 0 {
 		t.Errorf("exit status %d", r.status)
 	}

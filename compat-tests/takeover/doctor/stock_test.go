@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
-	"github.com/gust-stream/gust/internal/cli/doctor"
 )
 
 func TestStockCluster(t *testing.T) {
@@ -17,15 +16,15 @@ func TestStockCluster(t *testing.T) {
 		"supervisor.memory.capacity.mb: 20000.0", "supervisor.cpu.capacity: 2000.0", "topology.component.resources.onheap.memory.mb: 16.0")
 	start(t, cluster, []string{"WordCount", "plain", "topology.workers=1"}, []string{"PythonWordCount", "python", "topology.workers=1", "topology.worker.receiver.thread.count=3"})
 	r := examineRunning(t, cluster)
-	r.want(t, doctor.Works, "Nimbus", "Apache Storm at ")
-	r.want(t, doctor.Works, "storm.scheduler", "")
-	r.want(t, doctor.Works, "supervisor on localhost", "Storm 2.8.3")
-	r.want(t, doctor.Works, "plain", "ACTIVE")
-	r.want(t, doctor.Differs, "python", "without effect in gust: topology.worker.receiver.thread.count")
-	r.want(t, doctor.Works, "ZooKeeper", "1 of 1")
-	r.want(t, doctor.Differs, fmt.Sprint("port ", cluster.NimbusPort), "a daemon of Apache Storm")
-	if r.status != 0 || r.Counts[doctor.Blocks] != 0 {
-		t.Errorf("exit status %d with %d findings that block", r.status, r.Counts[doctor.Blocks])
+	r.want(t, works, "Nimbus", "Apache Storm at ")
+	r.want(t, works, "storm.scheduler", "")
+	r.want(t, works, "supervisor on localhost", "Storm 2.8.3")
+	r.want(t, works, "plain", "ACTIVE")
+	r.want(t, differs, "python", "without effect in gust: topology.worker.receiver.thread.count")
+	r.want(t, works, "ZooKeeper", "1 of 1")
+	r.want(t, differs, fmt.Sprint("port ", cluster.NimbusPort), "a daemon of Apache Storm")
+	if r.status != 0 || r.Counts["blocks"] != 0 {
+		t.Errorf("exit status %d with %d findings that block", r.status, r.Counts["blocks"])
 	}
 	checkFields(t, cluster)
 }

@@ -40,9 +40,9 @@ func TestReleasedJavaNames(t *testing.T) {
 	home := testbed.Need(t, testbed.Home)
 	classes := t.TempDir()
 	javac := []string{"javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", home + "/lib-worker/*:../../runtimes/jars/gust-state.jar", "-d", classes}
-	for _, module := range []string{"stateapi", "federation/stream"} {
-		testbed.Input("../../../" + module + "/java/src")
-		javac = append(javac, glob(t, "../../../"+module+"/java/src/main/java/io/github/guststream/*/*.java")...)
+	for _, module := range []string{"java", "federation/stream/java"} {
+		testbed.Input("../../../" + module + "/src")
+		javac = append(javac, glob(t, "../../../"+module+"/src/main/java/io/github/guststream/*/*.java")...)
 	}
 	output(t, javac...)
 	var names []string

@@ -16,8 +16,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/stormcli"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 	"github.com/gust-stream/gust/internal/security/thriftauth"

@@ -12,8 +12,8 @@ import (
 
 	"github.com/apache/thrift/lib/go/thrift"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/stormcli"
 	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/storm"

@@ -22,8 +22,8 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/doctor"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/doctor"
 	"github.com/gust-stream/gust/internal/sys/backoff"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/internal/sys/idlemem"

@@ -11,8 +11,8 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/doctor"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/doctor"
 )
 
 // warnOfOpenPorts logs one line if other hosts can use any port without logging in.

@@ -13,8 +13,8 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/rungroup"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/rungroup"
 	"github.com/gust-stream/gust/internal/drpc"
 	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/monitor"

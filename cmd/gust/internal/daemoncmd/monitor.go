@@ -17,8 +17,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/rungroup"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/rungroup"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/internal/identity/keystore"
 	"github.com/gust-stream/gust/internal/security/audit"

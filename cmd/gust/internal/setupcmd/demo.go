@@ -21,9 +21,9 @@ import (
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/cmd/gust/internal/daemoncmd"
+	"github.com/gust-stream/gust/cmd/gust/internal/demoview"
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcmd"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/demoview"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/runtimes/jars"
 	"github.com/gust-stream/gust/internal/runtimes/stormhome"

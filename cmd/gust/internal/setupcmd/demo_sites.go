@@ -16,8 +16,8 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/cmd/gust/internal/daemoncmd"
 	"github.com/gust-stream/gust/cmd/gust/internal/sitesdemo"
+	"github.com/gust-stream/gust/cmd/gust/internal/submit"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/submit"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 

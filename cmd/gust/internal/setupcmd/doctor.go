@@ -18,10 +18,10 @@ import (
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/cmd/gust/internal/daemoncmd"
+	"github.com/gust-stream/gust/cmd/gust/internal/doctor"
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcmd"
 	"github.com/gust-stream/gust/cmd/gust/internal/topologycmd"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/doctor"
 	"github.com/gust-stream/gust/internal/drpc"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/runtimes/stormhome"

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/internal/cli/scaffold"
+	"github.com/gust-stream/gust/cmd/gust/internal/scaffold"
 )
 
 // NewProject returns the command "new".

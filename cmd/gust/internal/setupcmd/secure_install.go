@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/internal/cli/secure"
+	"github.com/gust-stream/gust/cmd/gust/internal/secure"
 )
 
 // The conf directory and the account of the packaged systemd units.

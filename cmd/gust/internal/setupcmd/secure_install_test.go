@@ -9,7 +9,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/gust-stream/gust/internal/cli/secure"
+	"github.com/gust-stream/gust/cmd/gust/internal/secure"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/tridentcopy"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/tridentcopy"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/sys/clock"
 )

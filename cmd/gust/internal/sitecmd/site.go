@@ -14,11 +14,11 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/multisite"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/gateway"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/internal/cli/multisite"
 	"github.com/gust-stream/gust/internal/control/clusterview"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/stateapi/peer"

@@ -13,9 +13,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/submit"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/dataflow"
-	"github.com/gust-stream/gust/internal/cli/submit"
 	"github.com/gust-stream/gust/program"
 )
 

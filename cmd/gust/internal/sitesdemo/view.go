@@ -17,7 +17,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/gust-stream/gust/internal/cli/top"
+	"github.com/gust-stream/gust/cmd/gust/internal/top"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/thrift/monitor"

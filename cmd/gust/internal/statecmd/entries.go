@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/internal/cli/statectl"
+	"github.com/gust-stream/gust/cmd/gust/internal/statectl"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/state/entrytext"
 	"github.com/gust-stream/gust/internal/state/inspect"

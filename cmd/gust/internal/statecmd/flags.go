@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/statectl"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/statectl"
 	"github.com/gust-stream/gust/stateapi/server"
 	"github.com/gust-stream/gust/thrift/leader"
 )

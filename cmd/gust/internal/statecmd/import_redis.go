@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/redisimport"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/redisimport"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/state/relay"
 )

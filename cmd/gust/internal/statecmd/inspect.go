@@ -14,7 +14,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/stateview"
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/internal/cli/statectl"
+	"github.com/gust-stream/gust/cmd/gust/internal/statectl"
 	"github.com/gust-stream/gust/internal/control/clusterview"
 	"github.com/gust-stream/gust/internal/state/inspect"
 	"github.com/gust-stream/gust/internal/state/relay"

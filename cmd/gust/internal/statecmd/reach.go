@@ -17,9 +17,9 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/statectl"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/statectl"
-	"github.com/gust-stream/gust/internal/cli/stormcli"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/thrift/leader"

@@ -16,9 +16,9 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli/admin"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/stormcli"
-	"github.com/gust-stream/gust/internal/cli/stormcli/admin"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"

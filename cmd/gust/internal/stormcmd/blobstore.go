@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli/blobs"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/stormcli"
-	"github.com/gust-stream/gust/internal/cli/stormcli/blobs"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/thrift/storm"
 )

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/internal/cli/stormcli"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 )
 
 func newLocalConfValue() *cobra.Command {

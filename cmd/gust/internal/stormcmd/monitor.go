@@ -15,7 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/cmd/gust/internal/daemoncmd"
-	"github.com/gust-stream/gust/internal/cli/stormcli/throughput"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli/throughput"
 	"github.com/gust-stream/gust/thrift/leader"
 )
 

@@ -16,8 +16,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/stormcli"
 )
 
 // commandKind says which conf directory a command reads, and how strict it is about its arguments.

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/internal/cli/submit"
+	"github.com/gust-stream/gust/cmd/gust/internal/submit"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"

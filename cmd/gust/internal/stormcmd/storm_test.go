@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gust-stream/gust/internal/cli/stormcli"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 )
 
 // parseJarLine parses a line as "storm jar" does.

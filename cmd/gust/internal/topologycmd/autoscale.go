@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/internal/cli/top"
-	"github.com/gust-stream/gust/internal/cli/versions"
+	"github.com/gust-stream/gust/cmd/gust/internal/top"
+	"github.com/gust-stream/gust/cmd/gust/internal/versions"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/monitor"

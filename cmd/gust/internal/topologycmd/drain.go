@@ -18,7 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/internal/cli/versions"
+	"github.com/gust-stream/gust/cmd/gust/internal/versions"
 	"github.com/gust-stream/gust/internal/control/machines"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/sys/clock"

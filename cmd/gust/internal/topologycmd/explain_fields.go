@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/discovery"
+	"github.com/gust-stream/gust/cmd/gust/internal/doctor"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/discovery"
-	"github.com/gust-stream/gust/internal/cli/doctor"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/thrift/storm"
 )

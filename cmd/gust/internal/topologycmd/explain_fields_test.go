@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/internal/cli/discovery"
+	"github.com/gust-stream/gust/cmd/gust/internal/discovery"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology/engine"
 )

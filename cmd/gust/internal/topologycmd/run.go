@@ -23,9 +23,9 @@ import (
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/cmd/gust/internal/daemoncmd"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
+	"github.com/gust-stream/gust/cmd/gust/internal/submit"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/stormcli"
-	"github.com/gust-stream/gust/internal/cli/submit"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/sys/platform"
 	"github.com/gust-stream/gust/worker/local"

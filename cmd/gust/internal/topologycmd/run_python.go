@@ -15,8 +15,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/submit"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/submit"
 	"github.com/gust-stream/gust/internal/runtimes/pyenv"
 )
 

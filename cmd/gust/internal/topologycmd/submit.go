@@ -14,8 +14,8 @@ import (
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcmd"
+	"github.com/gust-stream/gust/cmd/gust/internal/submit"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/submit"
 	"github.com/gust-stream/gust/internal/format/termtext"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/internal/cli/top"
+	"github.com/gust-stream/gust/cmd/gust/internal/top"
 )
 
 // topTimeout limits each call to Nimbus.

@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/submit"
+	"github.com/gust-stream/gust/cmd/gust/internal/versions"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/submit"
-	"github.com/gust-stream/gust/internal/cli/versions"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/thrift/leader"

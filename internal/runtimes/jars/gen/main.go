@@ -28,7 +28,7 @@ const referenceJava = 17
 // projects maps each JAR to the directory of its Maven project.
 func projects() map[string]string {
 	return map[string]string{
-		"internal/runtimes/jars/gust-state.jar": "stateapi/java", "internal/runtimes/jars/gust-demo.jar": "internal/runtimes/jars/demo",
+		"internal/runtimes/jars/gust-state.jar": "java", "internal/runtimes/jars/gust-demo.jar": "internal/runtimes/jars/demo",
 		"internal/runtimes/jars/gust-plugins.jar": "internal/runtimes/jars/plugins",
 		"internal/runtimes/jars/gust-masking.jar": "internal/runtimes/jars/masking",
 	}

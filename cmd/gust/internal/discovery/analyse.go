@@ -20,9 +20,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli/blobs"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/stormcli"
-	"github.com/gust-stream/gust/internal/cli/stormcli/blobs"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/runtimes/jars"
 	"github.com/gust-stream/gust/internal/runtimes/stormhome"

@@ -16,7 +16,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/internal/cli/stormcli"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 )
 
 // Shell is a session with ZooKeeper in which all paths are below a root. Unlike cluster.State, it creates no nodes by itself.

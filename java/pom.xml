@@ -81,7 +81,7 @@
         <configuration>
           <configLocation>${project.basedir}/checkstyle.xml</configLocation>
           <!-- scripts/java-test passes the files of the whole repository that are newer than this check. -->
-          <sourceDirectories><sourceDirectory>${project.basedir}/../..</sourceDirectory></sourceDirectories>
+          <sourceDirectories><sourceDirectory>${project.basedir}/..</sourceDirectory></sourceDirectories>
           <includeResources>false</includeResources>
           <includeTestResources>false</includeTestResources>
         </configuration>

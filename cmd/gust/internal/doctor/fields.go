@@ -8,8 +8,8 @@ import (
 	"context"
 	"strings"
 
-	"github.com/gust-stream/gust/internal/cli/discovery"
-	"github.com/gust-stream/gust/internal/cli/stormcli"
+	"github.com/gust-stream/gust/cmd/gust/internal/discovery"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 )
 
 // checkFields has a finding for each topology with Java components. Storm loses the same fields, so none of them is a difference.

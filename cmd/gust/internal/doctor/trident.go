@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/tridentcopy"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/tridentcopy"
 )
 
 // noteTrident compares where a running Trident topology keeps its state with where it would look if it were submitted under the examined conf.

@@ -18,8 +18,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/doctor"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/doctor"
 	"github.com/gust-stream/gust/internal/identity/keystore"
 	"github.com/gust-stream/gust/internal/testbed"
 )

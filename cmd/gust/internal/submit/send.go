@@ -15,8 +15,8 @@ import (
 	"regexp"
 	"time"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/cli/stormcli"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/nimbus/blobstore"

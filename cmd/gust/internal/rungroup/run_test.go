@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/goleak"
 
-	"github.com/gust-stream/gust/internal/cli/rungroup"
+	"github.com/gust-stream/gust/cmd/gust/internal/rungroup"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -77,7 +77,7 @@ func TestNothingIsOverwritten(t *testing.T) {
 
 func TestTheDataflowTutorialShowsTheProject(t *testing.T) {
 	t.Parallel()
-	page, unread := os.ReadFile("../../../docs/develop/dataflow.md")
+	page, unread := os.ReadFile("../../../../docs/develop/dataflow.md")
 	p, err := New("dataflow", "views")
 	if err != nil || unread != nil {
 		t.Fatal(err, unread)
