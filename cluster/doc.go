@@ -9,4 +9,6 @@
 // A [State] holds one session at a time, and repeats requests after a lost connection (see DESIGN.md). Reading an absent value
 // returns nil and no error, and removing it succeeds. The payloads of Storm's znodes are gzipped Thrift structs, as Java workers
 // expect. Writes that belong together go into a [Batch], which is one atomic transaction and costs the server one fsync.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package cluster

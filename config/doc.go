@@ -16,4 +16,6 @@
 // The package corresponds to Storm's Config, DaemonConfig, ConfigValidation, ConfigUtils, ObjectReader and the reading half of
 // Utils. Settings structs do not belong here: each package has its own small Config, which cmd/gust fills from a Conf. The
 // package starts nothing, keeps no state and logs nothing. The daemons, the CLI and Nimbus's submit path call it.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package config

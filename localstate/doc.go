@@ -23,4 +23,6 @@
 //
 // It corresponds to Storm's LocalState, VersionedStore and the path functions of ConfigUtils and ServerConfigUtils. The packages
 // supervisor, container, localizer and worker call it, and nimbus uses a Store.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package localstate

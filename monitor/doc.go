@@ -9,4 +9,6 @@
 //
 // [Server.Reporters] runs the daemons' console, CSV and Graphite reporters, for which stormnames.go supplies Storm's names. The
 // reporters of Go workers are in worker/executor.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package monitor

@@ -8,4 +8,6 @@
 // component.Runner on the executor's goroutine. DESIGN.md describes the flow.
 //
 // Package component implements the child's side. Inboxes, acking and the network belong to the worker.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package multilang

@@ -11,4 +11,6 @@
 // The package corresponds to org.apache.storm.daemon.nimbus.Nimbus, HeartbeatCache, TopoCache and AssignmentDistributionService. It
 // has no users and groups, and a Nimbus does not fetch blobs from another. DESIGN.md describes the parts, and says where a new
 // background job goes.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package nimbus

@@ -14,4 +14,6 @@
 //
 // The package replaces Storm's Supervisor, ReadClusterState, SynchronizeAssignments, SupervisorHeartbeat and
 // ReportWorkerHeartbeats.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package supervisor

@@ -18,4 +18,6 @@
 //
 // Arguments are never modified. A function that returns a topology returns a copy, which shares the serialized objects and all
 // unchanged parts with the original.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package topology

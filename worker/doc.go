@@ -11,4 +11,6 @@
 // Nimbus chooses between Go and Java (see gust.topology.engines), and package multilang starts and stops child processes.
 //
 // The package corresponds to Storm's Worker, WorkerState, ReportError and LogConfigManager.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package worker

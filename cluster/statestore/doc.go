@@ -19,4 +19,6 @@
 //
 // If Nimbus crashes before step 3, the report stays and the next Nimbus answers it. If it crashes afterwards, the notifications are
 // already stored. If a supervisor crashes during step 4, it receives the notification again.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package statestore

@@ -38,4 +38,6 @@
 // A full buffer causes back-pressure (pressure.go), or shedding if the topology allows it (shed.go). full.go handles a full
 // disk. A slide replaces the Border: the new one takes over the workers' connections (retire.go) and re-routes the buffered
 // tuples (reroute.go). wire.go defines the encodings, and ../DESIGN.md explains the design choices.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package border

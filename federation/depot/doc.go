@@ -23,4 +23,6 @@
 // Exported and stored names use these spellings: a Span is a multi-site topology, a Tenure is a placement epoch (one
 // uninterrupted stay of a task in one site), a Word is a replica-set record, the Owner in that record is the primary, and a
 // Whole replica is a complete one.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package depot

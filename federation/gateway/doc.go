@@ -21,4 +21,6 @@
 //
 // Names from other packages use these spellings: a Span is a multi-site topology, a Share is a site part, the Depot is the
 // remote replica store, a span.Copy is a remote replica, and the Deputy is the standby of the home site.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package gateway

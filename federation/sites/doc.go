@@ -22,4 +22,6 @@
 //
 // Connections have no durable state. When one fails or is replaced, or either gateway crashes, all its streams end and data
 // in flight is lost. The users of the streams must open them again and resume from their own positions.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package sites

@@ -5,4 +5,6 @@
 //
 // Nimbus writes the records of multi-site topologies and the list of keyed states that the site holds. The gateway writes
 // everything else. See docs/internals/federation.md.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package sitestore

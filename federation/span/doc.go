@@ -37,4 +37,6 @@
 // Steps 3 and 4 are separate so that the standby can end the slide if the home is lost. A standby without the decision knows that
 // the tasks have not moved, and undoes the slide. A standby with the decision knows that the home has not abandoned it, and
 // completes it. If the home is the target and has no standby, no other site could do either, and step 3 is skipped.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package span

@@ -18,4 +18,6 @@
 //
 // What comes in has the first Go type of each line; ListDelegate, ArrayList and Values are []any, and a HashMap is a
 // map[string]any if all its keys are strings. A lone surrogate of Java's is its three bytes of CESU-8 in Go, and the other way round.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package kryo

@@ -7,4 +7,6 @@
 //
 // A client sends only tuples, and a server sends only flow control and load. Neither Send nor Deliver blocks on the other worker.
 // A caller that can safely wait checks Blocked first, so back-pressure cannot cause a deadlock.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package link

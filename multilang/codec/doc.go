@@ -6,4 +6,6 @@
 // their three WTF-8 bytes.
 //
 // The package encodes values and frames messages, but does not interpret them.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package codec

@@ -12,4 +12,6 @@
 //   - It shrinks only after several calm windows, and their number doubles whenever it has had to grow again soon afterwards.
 //   - Each growth is a probe. If the bolt is still overloaded and has gained less than half of what its executors promised, it returns to
 //     the size that gives the gain, and stays there for a time that doubles with each such probe.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package autoscale

@@ -13,4 +13,6 @@
 //
 // The journal is a single file, written with internal/disk/wal. Unlike a stateapi/journal, it is reset as a whole, and a Put can take back a
 // record that is already durable.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package blobstore

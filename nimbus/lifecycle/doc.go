@@ -25,4 +25,6 @@
 //
 // A base passes through [Stored] on its way to the cluster state and through [Loaded]
 // on its way back, so that a rebalance without a wait deactivates no spout.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package lifecycle

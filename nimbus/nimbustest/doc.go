@@ -4,4 +4,6 @@
 // assignments and send heartbeats without running workers. Everything listens on free loopback ports.
 //
 // The tests of Nimbus, the command line and the supervisor use it. It corresponds to the server half of Storm's LocalCluster.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package nimbustest

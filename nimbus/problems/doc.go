@@ -4,4 +4,6 @@
 //
 // Nimbus gathers a [Site], and a [Watch] derives the list from it. The Watch remembers when each problem began, and keeps
 // intermittent ones for a while. The package is pure. docs/operate/monitoring.md has the rules.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package problems

@@ -5,4 +5,6 @@
 //
 // A [Meter] reads a topology's statistics repeatedly and fills the graph that [Graph] builds with rates. A [History] stores them. Neither
 // is safe for concurrent use. The package is pure: Nimbus supplies the statistics and the time.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package rates

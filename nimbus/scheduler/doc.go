@@ -84,4 +84,6 @@
 //   - If only some of several equally filled slots can stay, Storm keeps those that
 //     come first in a hash map. hashorder.go reproduces that order, except for
 //     collisions within a bucket (3 of 30,000 generated clusters).
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package scheduler

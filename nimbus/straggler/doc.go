@@ -14,4 +14,6 @@
 //
 // It takes [confirmations] consecutive readings to mark a straggler, and as many to clear it. A worker's first minute is ignored, because the JVM
 // is still compiling. Spouts never straggle, because their statistics do not include their working time.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package straggler

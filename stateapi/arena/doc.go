@@ -9,4 +9,6 @@
 // directly. The content of the pieces belongs to stateapi/table.
 //
 // The file outlives its writer, and the next writer takes it over with [Adopt].
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package arena

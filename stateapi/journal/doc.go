@@ -28,4 +28,6 @@
 // The file "mark" holds "GUSTMARK", the u64 position up to which the journal is durable, u32 version, and the
 // u32 CRC-32C of the preceding bytes. It is rewritten after each fsync but is never synced itself, so a power
 // loss may leave an older mark. The records' heads then show how far the journal was durable.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package journal

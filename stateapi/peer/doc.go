@@ -26,4 +26,6 @@
 // (replica.Record). A part is the slice of a change's batch that belongs to one shard. A part is undecided while it belongs to a pending
 // prepare, or to a write that may not be on all replicas yet. An image is the serialized form of one segment of a table. A replica consists
 // of a base, which is a file of images, and a tail, which is the list of parts that were committed after the base.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package peer

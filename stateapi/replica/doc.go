@@ -46,4 +46,6 @@
 // With a k-of-n code, a shard has n replicas of its changes, but each has only one piece of the snapshot that precedes them (stripe.go). A
 // recovery then needs one complete replica and k pieces of its stripe. The primary replaces stripes in such a way that any k replicas
 // provide this (round.go).
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package replica

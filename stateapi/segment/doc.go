@@ -7,4 +7,6 @@
 //
 // Put and Delete order their writes so that all other entries stay intact if the process dies between any two
 // of them. Before they shift bytes, they let the caller save those bytes through [Undo].
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package segment

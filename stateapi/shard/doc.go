@@ -9,4 +9,6 @@
 // Each protocol is described at the method that drives it: [Store.Open] for sessions, [Store.Prepare] and
 // [Store.Commit] for checkpoints, Store.change for the path of every change, [Store.Snapshot] for snapshots,
 // Store.start for restarts, and [Mirror] for migrations. ../DESIGN.md specifies the formats.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package shard

@@ -37,4 +37,6 @@
 //	open       ttl and maxGap, in seconds, are the client's settings
 //	pass       seconds pass
 //	adjust     the time of day is set forward by seconds, or back, while no time passes
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package statetest

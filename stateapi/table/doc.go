@@ -8,4 +8,6 @@
 // installs their images. [Reader] is the side of other processes, which take no lock: a reader copies what it
 // needs, and retries if the segment or the path to it has changed meanwhile. The inside of a segment belongs to
 // stateapi/segment, and durability to stateapi/shard.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package table

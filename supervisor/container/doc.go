@@ -39,4 +39,6 @@
 // The package does not decide when to start or kill (package slot does) and does not fetch blobs (package localizer does).
 //
 // It replaces Storm's Container, BasicContainer, their launchers and LogWriter. Package supervisor calls it.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package container

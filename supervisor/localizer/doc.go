@@ -25,4 +25,6 @@
 //
 // The package does not talk Thrift: Nimbus is an interface of two methods, implemented by package supervisor. It
 // replaces Storm's AsyncLocalizer, LocallyCachedTopologyBlob and LocalizedResource.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package localizer

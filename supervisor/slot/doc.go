@@ -10,4 +10,6 @@
 //
 // It does not launch, kill or download anything. Package supervisor, its only user, does that with the container and
 // localizer packages, and reports the outcome as an event.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package slot

@@ -9,4 +9,6 @@
 //
 // To add a call, list it in calls.go, define its payloads in the package that owns the subject, and [Bind] them there. This package
 // cannot import the payloads, because their packages lie in higher layers. Then register the handler in Nimbus's Thrift processor.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package extension

@@ -6,4 +6,6 @@
 //
 // The REST API and commands with --json output these values unchanged, as docs/reference/rest.md shows. Rates are in tuples per
 // second, latencies in milliseconds, and times in milliseconds since 1970. nimbus/rates and nimbus/problems compute the values.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package monitor

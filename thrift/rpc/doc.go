@@ -17,4 +17,6 @@
 //
 // Config.Mechanisms and ClientConfig.Login add Thrift's SASL exchange to the start of a connection, and Config.Guard can refuse each
 // call. The package knows no Thrift service, user or permission. Its users supply the service as a thrift.TProcessor.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package rpc

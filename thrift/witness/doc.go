@@ -5,4 +5,6 @@
 //
 // On the wire, the call has the form of Storm's isTopologyNameAllowed: a string is answered by a bool. The string is a supervisor's
 // id and never an address, so a client cannot use the call to scan ports.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package witness

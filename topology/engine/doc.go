@@ -11,4 +11,6 @@
 //
 // A component whose class extends ShellBolt runs on Go only if the class has no code that a Java worker would run; inspect.go has
 // the rules. The package runs no Java and opens no file.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package engine

@@ -6,4 +6,6 @@
 // class. Such files can be submitted with "storm jar" and Flux's own JAR.
 //
 // The package reads no files itself. Included files are supplied through [Options].
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package flux

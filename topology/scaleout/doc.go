@@ -8,4 +8,6 @@
 // result wrong, because the instances' results are merged whichever instance executes a tuple.
 //
 // The package is pure.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package scaleout

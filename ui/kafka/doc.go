@@ -8,4 +8,6 @@
 //
 // Addresses come from a topology's author and from the brokers that the author chose. Time, sizes and connections are therefore
 // limited, and errors contain neither secrets from the configuration nor text that a broker sent.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package kafka

@@ -4,4 +4,6 @@
 // the instances' results are merged. The technique is Aurora's box splitting, and Storm has no counterpart.
 //
 // The package is pure. worker/executor moves the tuples, and topology/scaleout chooses the routes.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package copies

@@ -9,4 +9,6 @@
 // package worker/local runs a whole topology in one.
 //
 // The package knows nothing of the cluster state, sockets or assignments. DESIGN.md describes the flow and the invariants.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package executor

@@ -9,4 +9,6 @@
 //
 // It differs from Java only where Java's choice is arbitrary: a byte array inside a list is hashed by its contents, not by its
 // address.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package grouping

@@ -10,4 +10,6 @@
 //
 // As in Storm, only a sample of the events is counted, and each is weighted accordingly; see [Sampler]. The package reads no
 // clock.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package metrics

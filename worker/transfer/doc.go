@@ -11,4 +11,6 @@
 // that executors never wait for each other in a cycle.
 //
 // The package starts no goroutine and reads no clock.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package transfer

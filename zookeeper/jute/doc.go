@@ -11,4 +11,6 @@
 // ConnectResponse.
 //
 // It corresponds to org.apache.jute and the generated records of org.apache.zookeeper.proto and org.apache.zookeeper.data.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package jute

@@ -13,4 +13,6 @@
 //
 // The log is built on internal/disk/wal. It reserves disk space before the tree changes, and its recovery stops at damage that
 // stateapi/journal would skip. Each frame has its own checksum, so a backup copy can grow with its log and repair it frame by frame.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package server

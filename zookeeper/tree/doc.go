@@ -16,4 +16,6 @@
 //
 // It stands for org.apache.zookeeper.server's DataTree, PrepRequestProcessor,
 // FinalRequestProcessor and WatchManager.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package tree

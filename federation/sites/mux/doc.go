@@ -10,4 +10,6 @@
 // fast link and a slow one. A peer that exceeds its credit or sends an invalid frame ends the whole session.
 //
 // A session has no timeouts of its own. federation/sites detects a dead connection with heartbeats.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package mux

@@ -6,4 +6,6 @@
 //
 // It returns an error for objects with a custom format without blocks (Externalizable before Java 1.2), for exceptions within a
 // stream, and for resets.
+//
+// This package is a part of gust's implementation, and is not meant to be imported.
 package javaobject
