@@ -19,7 +19,6 @@ import (
 	"github.com/gust-stream/gust/bench/measure"
 	"github.com/gust-stream/gust/bench/report"
 	"github.com/gust-stream/gust/bench/rig"
-	"github.com/gust-stream/gust/bench/standin"
 )
 
 func main() { os.Exit(execute(os.Args[1:])) }
@@ -34,7 +33,6 @@ type options struct {
 	pend int
 	flow float64
 	json string
-	plot string
 	dir  string
 	lock string
 	side string
@@ -43,12 +41,6 @@ type options struct {
 }
 
 func execute(args []string) int {
-	if len(args) > 1 && args[0] == standin.RelayCommand {
-		if err := standin.Relay(context.Background(), args[1:], os.Stdout); err != nil {
-			return 1
-		}
-		return 0
-	}
 	var o options
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
 	flags.StringVar(&o.rows, "rows", "", "comma-separated rows or groups of them (--list names both); default all")
@@ -60,7 +52,6 @@ func execute(args []string) int {
 	flags.IntVar(&o.pend, "pending", 0, "another topology.max.spout.pending where the rows set one, below 0 none; for tries")
 	flags.DurationVar(&o.prof, "profile", 0, "profile gust's workers so long, into .pprof files beside what they write; with --keep")
 	flags.StringVar(&o.json, "json", "", "also write every sample to this file, as JSON")
-	flags.StringVar(&o.plot, "plot", "", "also draw into this folder: state-size.svg (group state-table), state-recovery.svg (group recovery)")
 	flags.StringVar(&o.dir, "dir", "", "folder for all that is written (default a temporary one)")
 	flags.StringVar(&o.lock, "lock", "", "hold flock(2) on this file while something is measured, for machines that others use too")
 	flags.StringVar(&o.side, "side", "", "measure only this side, stock or gust; for a look at what is slow, since nothing is compared then")
@@ -151,9 +142,6 @@ func run(ctx context.Context, o options, out, progress io.Writer) error {
 	r := report.New(machine, m.Rows(groups), m.Samples, m.Notes, time.Since(began))
 	if err := r.Markdown(out); err != nil {
 		return err
-	}
-	if o.plot != "" {
-		faults = append(faults, m.WritePlots(o.plot))
 	}
 	if o.json != "" {
 		faults = append(faults, r.WriteJSON(o.json))

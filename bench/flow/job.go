@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"time"
 
@@ -36,17 +35,8 @@ type Job struct {
 	Each, Keys int64
 	// Pace is the number of events of each source in a millisecond of the clock. With 0 the sources run at full speed.
 	Pace int64
-	// Quiet is the event time before which no event is a view, so that the workers exchange only tags and barriers.
-	Quiet time.Duration
 	// Window is 10 s if it is 0.
-	Window          time.Duration
-	DisableCombiner bool
-	// Spread, if not nil, takes the place of Sources. Its sources also end after Length, unless that is 0.
-	Spread *Spread
-	Length time.Duration
-
-	// site is set in the job of one source of a Spread.
-	site string
+	Window time.Duration
 }
 
 func (j Job) workload() *ads.Workload {
@@ -64,14 +54,11 @@ func (j Job) Dataflow() (*dataflow.Dataflow, error) {
 		return nil, fmt.Errorf("encode the job: %w", err)
 	}
 	df, w := dataflow.New("ysb"), j.workload()
-	df.Workers, df.Replicas, df.DisableCombiner = j.Workers, j.Replicas, j.DisableCombiner
+	df.Workers = j.Workers
+	df.Replicas = j.Replicas
 	df.Conf[config.TopologyEnvironment] = map[string]any{Variable: string(text)}
 	if j.Window == 0 {
 		j.Window = windowMillis * time.Millisecond
-	}
-	if j.Spread != nil {
-		j.addSpread(df)
-		return df, nil
 	}
 	events := dataflow.From(df, "events", source{j, w}, dataflow.OutOfOrderness(0))
 	dataflow.To(w.Count(events, j.Window), "out", sink{j, j.Dir})
@@ -80,14 +67,14 @@ func (j Job) Dataflow() (*dataflow.Dataflow, error) {
 
 // Total returns what the values of all results add up to.
 func (j Job) Total() (total int64) {
-	w, first := j.workload(), j.Quiet.Milliseconds()*j.Pace
-	count := j.Each - first
+	w := j.workload()
+	count := j.Each
 	if w.ByUser() {
 		return count * int64(j.Sources)
 	}
 	events, times := make([]ads.Event, ads.PoolSize), make([]int64, ads.PoolSize)
 	for source := range j.Sources {
-		w.Fill(source, first, events, times)
+		w.Fill(source, 0, events, times)
 		for i, e := range events {
 			if e.Type == ads.View {
 				total += (count + int64(ads.PoolSize-1-i)) / ads.PoolSize
@@ -98,14 +85,11 @@ func (j Job) Total() (total int64) {
 }
 
 func (j Job) readyFile(replica, source int) string {
-	return filepath.Join(j.Dir, fmt.Sprintf("ready-%s%d-%d", j.site, replica, source))
+	return filepath.Join(j.Dir, fmt.Sprintf("ready-%d-%d", replica, source))
 }
 
 // Ready reports whether all sources wait for Start.
 func (j Job) Ready() bool {
-	if j.Spread != nil {
-		return !slices.ContainsFunc(j.Spread.From, func(site string) bool { return !j.in(site).Ready() })
-	}
 	for i := range j.Replicas * j.Sources {
 		if _, err := os.Stat(j.readyFile(i/j.Sources, i%j.Sources)); err != nil {
 			return false

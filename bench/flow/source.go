@@ -73,16 +73,9 @@ func (r *reader) Read(out *dataflow.Output[ads.Event]) (err error) {
 	}
 	events, times := out.Extend(int(min(int64(out.Room()), end-r.next)))
 	r.workload.Fill(r.split, r.next, events, times)
-	if r.next < r.job.Quiet.Milliseconds()*r.job.Pace {
-		for i := range events {
-			events[i].Type = ads.Click
-		}
-	}
-	if r.next += int64(len(events)); r.next < r.job.Each && (r.job.Length == 0 || time.Since(r.origin) < r.job.Length) {
-		return nil
-	}
-	if out.End(); r.job.site != "" {
-		return r.job.noteRead(r.next)
+	r.next += int64(len(events))
+	if r.next >= r.job.Each {
+		out.End()
 	}
 	return nil
 }

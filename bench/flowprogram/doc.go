@@ -2,7 +2,6 @@
 
 // Command flowprogram runs the jobs of package flow.
 //
-//	flowprogram loop EVENTS KEYS                runs the plain loop
 //	flowprogram kafka BROKERS FROM TO FORMAT    runs the job from Kafka to Kafka
 //
 // With any other arguments it is the program of the cluster's job, which the environment describes.

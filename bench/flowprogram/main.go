@@ -9,11 +9,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"strings"
 
 	"github.com/gust-stream/gust/bench/flow"
 	"github.com/gust-stream/gust/dataflow"
-	"github.com/gust-stream/gust/examples/ysb/ads"
 	"github.com/gust-stream/gust/program"
 )
 
@@ -25,15 +23,7 @@ func main() {
 }
 
 func run(args []string) error {
-	switch {
-	case len(args) == 3 && args[0] == "loop":
-		var events, keys int64
-		if _, err := fmt.Sscan(strings.Join(args[1:], " "), &events, &keys); err != nil {
-			return fmt.Errorf("read the events and the keys: %w", err)
-		}
-		fmt.Fprintln(os.Stdout, "counted", flow.Loop(ads.New(keys), events))
-		return nil
-	case len(args) == 5 && args[0] == "kafka":
+	if len(args) == 5 && args[0] == "kafka" {
 		return flow.FromKafka(args[1], args[2], args[3], args[4]).Run(context.Background(), dataflow.RunOptions{})
 	}
 	var job flow.Job

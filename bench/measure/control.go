@@ -26,16 +26,8 @@ func control() Group {
 				Unit: report.Bytes, Factor: 1.0 / 12, Target: "at most 1/12",
 			},
 			{
-				ID: "memory-three", Title: "control plane, idle memory (PSS), gust as three processes", Stock: "memory stock", Gust: "memory gust (three)",
-				Unit: report.Bytes, Factor: 1.0 / 12, Target: "at most 1/12",
-			},
-			{
 				ID: "start", Title: "control plane, start until getClusterInfo answers, stock by bare java commands", Stock: "start stock", Gust: "start gust",
 				Unit: report.Seconds, Factor: 1.0 / 10, Target: "at most 1/10",
-			},
-			{
-				ID: "start-script", Title: "control plane, start until getClusterInfo answers, stock by its own script", Stock: "start stock (script)",
-				Gust: "start gust", Unit: report.Seconds, Factor: 1.0 / 25, Target: "at most 1/25",
 			},
 		},
 		Measure: measureControl,
@@ -43,10 +35,10 @@ func control() Group {
 }
 
 func measureControl(ctx context.Context, r *Run) error {
-	memory := r.Wanted["memory"] || r.Wanted["memory-three"]
+	memory := r.Wanted["memory"]
 	for rep := range r.Reps {
-		for _, kind := range []rig.Kind{rig.Stock, rig.Gust, rig.Three, rig.Script} {
-			if r.skips(kind) || kind == rig.Three && !r.Wanted["memory-three"] || kind == rig.Script && !r.Wanted["start-script"] {
+		for _, kind := range []rig.Kind{rig.Stock, rig.Gust} {
+			if r.skips(kind) {
 				continue
 			}
 			err := r.with(ctx, kind, rig.Shape{Slots: 4}, func(c *rig.Cluster) error {
@@ -56,7 +48,7 @@ func measureControl(ctx context.Context, r *Run) error {
 				}
 				r.Samples.AddTime("start "+string(kind), took)
 				r.Say("run %d: %s: start %.3f s", rep+1, kind, took.Seconds())
-				if !memory || kind == rig.Script {
+				if !memory {
 					return nil
 				}
 				if err := pause(ctx, idle); err != nil {

@@ -41,10 +41,6 @@ func failover() Group {
 				ID: "failover-young", Title: title + ", assigned less than 120 s ago", Stock: "failover-young stock", Gust: "failover-young gust",
 				Unit: report.Seconds, Factor: 1.0 / 12, Target: "at most 1/12",
 			},
-			{
-				ID: "failover-2s", Title: title + ", gust.nimbus.detection.timeout.secs 2", Stock: "failover stock", Gust: "failover-2s gust",
-				Unit: report.Seconds, Factor: 1.0 / 6, Target: "at most 1/6",
-			},
 		},
 		Measure: measureFailover,
 	}
@@ -55,7 +51,6 @@ type loss struct {
 	row  string
 	kind rig.Kind
 	age  time.Duration // of the assignment
-	conf []string
 	reps int
 }
 
@@ -64,14 +59,12 @@ func measureFailover(ctx context.Context, r *Run) error {
 		return err
 	}
 	for _, l := range []loss{
-		{"failover", rig.Stock, launched, nil, r.LongReps},
-		{"failover", rig.Three, launched, nil, r.LongReps},
-		{"failover-young", rig.Stock, young, nil, r.LongReps},
-		{"failover-young", rig.Three, young, nil, r.Reps},
-		{"failover-2s", rig.Three, young, []string{"gust.nimbus.detection.timeout.secs: 2"}, r.Reps},
+		{"failover", rig.Stock, launched, r.LongReps},
+		{"failover", rig.Three, launched, r.LongReps},
+		{"failover-young", rig.Stock, young, r.LongReps},
+		{"failover-young", rig.Three, young, r.Reps},
 	} {
-		shared := l.row == "failover" && l.kind == rig.Stock // with the row of 2 s
-		if r.skips(l.kind) || !r.Wanted[l.row] && (!shared || !r.Wanted["failover-2s"]) {
+		if r.skips(l.kind) || !r.Wanted[l.row] {
 			continue
 		}
 		for rep := range l.reps {
@@ -82,13 +75,12 @@ func measureFailover(ctx context.Context, r *Run) error {
 	}
 	r.note("failover", "the worker had been assigned %.0f s before; two supervisors on this machine, each with a host name and folders of its own",
 		launched.Seconds())
-	r.note("failover-2s", "gust's worker had been assigned %.0f s before, stock's %.0f s, which is the case in stock's favour", young.Seconds(), launched.Seconds())
 	return nil
 }
 
 // lose measures one loss.
 func (r *Run) lose(ctx context.Context, l loss, rep int) error {
-	shape := rig.Shape{Slots: 1, Hosts: []string{"localhost", "127.0.0.2"}, Conf: l.conf}
+	shape := rig.Shape{Slots: 1, Hosts: []string{"localhost", "127.0.0.2"}}
 	return r.with(ctx, l.kind, shape, func(c *rig.Cluster) (failure error) {
 		defer func() {
 			failure = errors.Join(failure, c.SaveLogs(ctx, fmt.Sprintf("%s-%s-%d", l.row, sideOf(l.kind), rep+1), failure != nil))

@@ -61,8 +61,8 @@ func fastPath() Group {
 	}
 	return Group{ID: "fast", Name: "the Java fast path", Measure: measureFastPath, Rows: []report.Row{
 		rate("fast-count", "acked word count in one Java worker, sentences", 6), tuned("fast-count"),
-		rate("fast-json", "acked JSON parse and count in one Java worker", 6), tuned("fast-json"),
-		rate("fast-workers", "acked word count in two Java workers", 3), tuned("fast-workers"),
+		rate("fast-json", "acked JSON parse and count in one Java worker", 6),
+		rate("fast-workers", "acked word count in two Java workers", 3),
 		rate("fast-fields", "word count with field state, against a plain HashMap", 3),
 		rate("fast-unacked", "word count without acks, words", 1.5),
 		rate("fast-trident", "Trident word count, words", 1.5),

@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -30,19 +29,8 @@ func fieldState() Group {
 	}
 	return Group{ID: "fields", Name: "field state", Measure: measureFields, Rows: []report.Row{
 		row("fields-memory-1m", "memory for 1 million keys in a HashMap field, for gust beyond 16 MB", report.Bytes, 0.2, "at most 1/5"),
-		row("fields-memory-10m", "the same for 10 million keys", report.Bytes, 0.2, "at most 1/5"),
-		row("fields-count-20", "acked word count with 20 pending, no replica, sentences", report.PerSecond, 0.8, "at least 0.8"),
-		row("fields-count-5000", "the same with 5,000 pending", report.PerSecond, 0.8, "at least 0.8"),
+		row("fields-count-5000", "acked word count with 5,000 pending, no replica, sentences", report.PerSecond, 0.8, "at least 0.8"),
 		row("fields-replica-20", "the same with 20 pending and a replica", report.PerSecond, 0, "printed"),
-		row("fields-replica-5000", "the same with 5,000 pending and a replica", report.PerSecond, 0, "printed"),
-		{
-			ID: "fields-pause", Title: "longest pause of a bolt in a second, with snapshots of 100,000 keys", Gust: "fields-pause",
-			Unit: report.Seconds, Factor: 0.05, Target: "at most 50 ms",
-		},
-		{
-			ID: "fields-outage", Title: "lost machine until the next ack, 10 million keys in a field", Stock: "fields-outage keyed",
-			Gust: "fields-outage map", Beside: "KeyValueState", Unit: report.Seconds, Factor: 1.2, Target: "at most 1.2 times",
-		},
 	}}
 }
 
@@ -52,10 +40,10 @@ func measureFields(ctx context.Context, r *Run) error {
 	}
 	var steps []func(context.Context) error
 	for range r.WorkerReps {
-		steps = append(steps, r.fieldRates, r.fieldPause)
+		steps = append(steps, r.fieldRates)
 	}
 	for range r.LongReps {
-		steps = append(steps, r.fieldMemory, r.fieldOutage)
+		steps = append(steps, r.fieldMemory)
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -68,14 +56,14 @@ func measureFields(ctx context.Context, r *Run) error {
 // withFields runs the topology on a new cluster, and calls take once a component has begun to count.
 func (r *Run) withFields(ctx context.Context, hosts int, component string, conf []string, take func(*rig.Cluster, rig.Stamp) error) error {
 	shape := rig.Shape{
-		Slots: 1, Hosts: []string{"localhost", "127.0.0.2", "127.0.0.3"}[:hosts],
-		Conf: append(detectionAlike(rig.Three), "gust.worker.cds.enabled: false"), // making an archive would disturb the samples
+		Slots: 1, Hosts: []string{"localhost", "127.0.0.2"}[:hosts],
+		Conf: []string{"gust.worker.cds.enabled: false"}, // making an archive would disturb the samples
 	}
 	return r.with(ctx, rig.Three, shape, func(c *rig.Cluster) error {
 		if _, err := c.Start(ctx); err != nil {
 			return err
 		}
-		conf = append(conf, "compat.out="+filepath.Join(c.Out(), "fields"), "bench.filled="+filepath.Join(c.Out(), "filled"))
+		conf = append(conf, "compat.out="+filepath.Join(c.Out(), "fields"))
 		if err := c.SubmitByJar(ctx, fieldsMain, "fields", conf...); err != nil {
 			return err
 		}
@@ -107,78 +95,54 @@ func (r *Run) fieldLedger(ctx context.Context, hosts int, component string, conf
 }
 
 func (r *Run) fieldRates(ctx context.Context) error {
-	for _, pending := range []string{"20", "5000"} {
-		alone, replicated := "fields-count-"+pending, "fields-replica-"+pending
-		for _, run := range []struct {
-			rows       []string
-			side, keep string
-			hosts      int
-		}{
-			{[]string{alone, replicated}, "plain", "bench.keep=false", 1},
-			{[]string{alone}, "kept", keepFields, 1},
-			{[]string{replicated}, "kept", keepFields, 2},
-		} {
-			if !r.wantsAny(run.rows...) {
-				continue
-			}
-			l, from, err := r.fieldLedger(ctx, run.hosts, "spout", run.keep, "topology.max.spout.pending="+pending, fmt.Sprint("gust.state.copies=", run.hosts-1))
-			if err != nil {
-				return err
-			}
-			rate, err := l.Rate(from, from.Add(span))
-			if err != nil {
-				return err
-			}
-			for _, row := range run.rows {
-				r.Samples.Add(row+" "+run.side, rate)
-			}
-			r.Say("%s, %s: %.0f sentences a second", run.rows[0], run.side, rate)
+	for _, run := range []struct {
+		row, side, keep string
+		pending, hosts  int
+	}{
+		{"fields-count-5000", "plain", "bench.keep=false", 5000, 1},
+		{"fields-count-5000", "kept", keepFields, 5000, 1},
+		{"fields-replica-20", "plain", "bench.keep=false", 20, 1},
+		{"fields-replica-20", "kept", keepFields, 20, 2},
+	} {
+		if !r.Wanted[run.row] {
+			continue
 		}
+		l, from, err := r.fieldLedger(ctx, run.hosts, "spout", run.keep,
+			fmt.Sprint("topology.max.spout.pending=", run.pending), fmt.Sprint("gust.state.copies=", run.hosts-1))
+		if err != nil {
+			return err
+		}
+		rate, err := l.Rate(from, from.Add(span))
+		if err != nil {
+			return err
+		}
+		r.Samples.Add(run.row+" "+run.side, rate)
+		r.Say("%s, %s: %.0f sentences a second", run.row, run.side, rate)
 	}
-	return nil
-}
-
-func (r *Run) fieldPause(ctx context.Context) error {
-	if !r.wantsAny("fields-pause") {
-		return nil
-	}
-	l, from, err := r.fieldLedger(ctx, 1, countID, keepFields, "bench.bolt=ordered", "bench.words=100000", "bench.rate=1000", "topology.max.spout.pending=5000")
-	if err != nil {
-		return err
-	}
-	pauses := l.TookIn(from, from.Add(span))
-	if len(pauses) == 0 {
-		return fmt.Errorf("%s has no times", l.File)
-	}
-	slices.Sort(pauses)
-	r.Samples.AddTime("fields-pause", pauses[len(pauses)/2])
-	r.Say("pauses for snapshots: %v", pauses)
 	return nil
 }
 
 // fieldMemory measures what the keys add to a bolt that has one key and no field state.
 func (r *Run) fieldMemory(ctx context.Context) error {
-	if !r.wantsAny("fields-memory-1m", "fields-memory-10m") {
+	const row = "fields-memory-1m"
+	if !r.Wanted[row] {
 		return nil
 	}
 	empty, err := r.memoryOfKeys(ctx, 1)
 	if err != nil {
 		return err
 	}
-	for _, millions := range []int{1, 10} {
-		row := fmt.Sprintf("fields-memory-%dm", millions)
-		if !r.wantsAny(row) {
-			continue
-		}
-		plain, failed := r.memoryOfKeys(ctx, millions*1e6)
-		kept, err := r.memoryOfKeys(ctx, millions*1e6, keepFields)
-		if err := errors.Join(failed, err); err != nil {
-			return err
-		}
-		r.Samples.Add(row+" plain", plain-empty)
-		r.Samples.Add(row+" kept", kept-empty-fieldHeap)
-		r.note(row, "with those 16 MB, field state takes %.1f MB", (kept-empty)/1e6)
+	plain, err := r.memoryOfKeys(ctx, keyedWords)
+	if err != nil {
+		return err
 	}
+	kept, err := r.memoryOfKeys(ctx, keyedWords, keepFields)
+	if err != nil {
+		return err
+	}
+	r.Samples.Add(row+" plain", plain-empty)
+	r.Samples.Add(row+" kept", kept-empty-fieldHeap)
+	r.note(row, "with those 16 MB, field state takes %.1f MB", (kept-empty)/1e6)
 	return nil
 }
 
@@ -199,27 +163,4 @@ func (r *Run) memoryOfKeys(ctx context.Context, keys int, conf ...string) (bytes
 		return err
 	})
 	return bytes, err
-}
-
-func (r *Run) fieldOutage(ctx context.Context) error {
-	if !r.wantsAny("fields-outage") {
-		return nil
-	}
-	for bolt, state := range map[string]string{"map": keepFields, "keyed": "topology.state.provider=io.github.guststream.state.KeyValueStateProvider"} {
-		conf := []string{state, "bench.bolt=" + bolt, "bench.words=10000000", "bench.rate=1000"}
-		if err := r.withFields(ctx, 3, countID, conf, func(c *rig.Cluster, worker rig.Stamp) error {
-			if err := errors.Join(pause(ctx, r.WarmUp), os.WriteFile(filepath.Join(c.Out(), "filled"), nil, 0o600)); err != nil {
-				return err
-			}
-			took, err := moveAway(ctx, c, "fields/spout", worker)
-			if err == nil {
-				r.Samples.AddTime("fields-outage "+bolt, took)
-				r.Say("%s: words are acked again after %.2f s", bolt, took.Seconds())
-			}
-			return err
-		}); err != nil {
-			return err
-		}
-	}
-	return nil
 }

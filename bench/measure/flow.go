@@ -16,23 +16,18 @@ import (
 
 // The engines that run a workload. A series is named by a workload and one of these.
 const (
-	byGust     = " by gust"
-	byFlink    = " by Flink"
-	byCombiner = " by Flink with a combiner"
-	byLoop     = " by a loop"
-	byStorm    = " by Storm"
+	byGust  = " by gust"
+	byFlink = " by Flink"
 )
 
 // cpuOf is the series with the CPU time for each event, in the runs of a series of rates.
 func cpuOf(series string) string { return series + ", CPU" }
 
 func dataflows() Group {
-	rows := slices.Concat(countRows(), nexmarkRows(), memoryRows(), flowClusterRows(), flowFaultRows(), trafficRows(), kafkaRows())
+	rows := slices.Concat(countRows(), nexmarkRows(), flowFaultRows(), kafkaRows())
 	return Group{ID: "dataflow", Name: "dataflows", Rows: rows, Measure: func(ctx context.Context, r *Run) (err error) {
 		f := &flows{Run: r, programs: r.Site.NewFlowPrograms(), rows: r.Rows([]Group{{Rows: rows}})}
-		for _, measure := range []func(context.Context) error{
-			f.counts, f.nexmark, f.memory, f.clusterRates, f.latency, f.faults, f.traffic, f.kafka,
-		} {
+		for _, measure := range []func(context.Context) error{f.counts, f.nexmark, f.faults, f.kafka} {
 			for rep := 0; rep < r.WorkerReps && ctx.Err() == nil; rep++ {
 				if fault := measure(ctx); fault != nil {
 					r.Say("%v", fault)
@@ -70,7 +65,7 @@ func (f *flows) runGo(ctx context.Context, dir string, args ...any) (rig.Outcome
 	if err != nil {
 		return rig.Outcome{}, err
 	}
-	return f.execute(ctx, false, []string{program}, args)
+	return f.execute(ctx, []string{program}, args)
 }
 
 // fastJVM has the options for the highest throughput.
@@ -78,7 +73,7 @@ func fastJVM() []string { return []string{"-Xms4g", "-Xmx4g", "-XX:+UseParallelG
 
 // inJVM starts a class of Flink jobs, which use runs.
 func (f *flows) inJVM(ctx context.Context, class string, options []string, use func(rig.Job) error) error {
-	argv, err := f.programs.Java(ctx, class, 0, options...)
+	argv, err := f.programs.Java(ctx, class, options...)
 	if err != nil {
 		return err
 	}
@@ -104,12 +99,12 @@ func (f *flows) sizeOf(series ...string) int64 {
 	return 0
 }
 
-func (f *flows) execute(ctx context.Context, watchMemory bool, argv []string, args []any) (o rig.Outcome, err error) {
+func (f *flows) execute(ctx context.Context, argv []string, args []any) (o rig.Outcome, err error) {
 	for _, arg := range args {
 		argv = append(argv, fmt.Sprint(arg))
 	}
 	err = f.Lock.Hold(ctx, func() error {
-		o, err = f.programs.Run(ctx, watchMemory, argv...)
+		o, err = f.programs.Run(ctx, argv...)
 		return err
 	})
 	return o, err
@@ -131,27 +126,10 @@ func (f *flows) noteCPU() {
 	}
 }
 
-// agreement checks that all engines report the same result.
-type agreement struct{ series, result string }
-
-func (a *agreement) check(series, result string) error {
-	if a.series == "" {
-		*a = agreement{series, result}
+// rateRow compares gust's rate with Flink's.
+func rateRow(id, title, workload string, factor float64) report.Row {
+	return report.Row{
+		ID: id, Title: title, Gust: workload + byGust, Stock: workload + byFlink, Beside: "Flink", Unit: report.PerSecond,
+		Factor: factor, Target: fmt.Sprintf("at least %g times", factor),
 	}
-	if result != a.result {
-		return fmt.Errorf("%s has the result %q, but %s has %q", series, result, a.series, a.result)
-	}
-	return nil
-}
-
-// rateRow compares gust's rate with another engine's. Without a factor it has no target.
-func rateRow(id, title, workload, engine string, factor float64) report.Row {
-	beside := map[string]string{byFlink: "Flink", byCombiner: "Flink with a combiner", byLoop: "a plain Go loop"}
-	row := report.Row{
-		ID: id, Title: title, Gust: workload + byGust, Stock: workload + engine, Beside: beside[engine], Unit: report.PerSecond, Factor: factor, Target: "-",
-	}
-	if factor > 0 {
-		row.Target = fmt.Sprintf("at least %g times", factor)
-	}
-	return row
 }

@@ -44,7 +44,7 @@ func (e encoding) workload() string { return "YSB from Kafka as " + e.name }
 
 func kafkaRows() (rows []report.Row) {
 	for _, e := range encodings() {
-		rows = append(rows, rateRow(e.id, "events of YSB from Kafka to Kafka as "+e.name+", exactly once, for each CPU second", e.workload(), byFlink, 4))
+		rows = append(rows, rateRow(e.id, "events of YSB from Kafka to Kafka as "+e.name+", exactly once, for each CPU second", e.workload(), 4))
 	}
 	return rows
 }

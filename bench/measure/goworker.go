@@ -25,67 +25,26 @@ const (
 	idleSpan = 20 * time.Second
 )
 
-// Series of samples, to be followed by the side.
-const (
-	pythonJSON    = "python-json "
-	pythonMsgpack = "python-msgpack "
-	ackedOne      = "acked-one "
-	ackedTwo      = "acked-two "
-	unacked       = "unacked "
-	idleCPU       = "idle-cpu "
-	workerMemory  = "worker-memory "
-	firstTuple    = "first-tuple "
-)
+// idleCPU names a series of samples, when the side is appended.
+const idleCPU = "idle-cpu "
 
 func goWorkerRows() []report.Row {
-	rate := func(id, title, series string, factor float64, target string) report.Row {
+	rate := func(id, title, stock string, factor float64) report.Row {
 		return report.Row{
-			ID: id, Title: title, Stock: series + "stock", Gust: series + "gust", Unit: report.PerSecond, Factor: factor, Target: target,
+			ID: id, Title: title, Stock: stock + " stock", Gust: id + " gust", Unit: report.PerSecond,
+			Factor: factor, Target: fmt.Sprintf("at least %g times", factor),
 		}
 	}
 	const splitter = "Python sentence splitter, acked, sentences"
-	alone := rate("python-json-alone", splitter+", storm.py, JSON, beside the child in a bare pipe", pythonJSON, 0.9,
-		"at least 0.9 of the child alone")
-	alone.Stock, alone.Beside = pythonJSON+"alone", "child alone"
-	packed := rate("python-msgpack-alone", splitter+", pystorm, msgpack, beside the child in a bare pipe", pythonMsgpack, 0.9,
-		"at least 0.9 of the child alone")
-	packed.Stock, packed.Beside = pythonMsgpack+"alone", "child alone"
-	recorded := rate("python-json-recorded", splitter+", storm.py, JSON, beside the child on a recording, which waits for nothing", pythonJSON, 0, "printed")
-	recorded.Stock, recorded.Beside = pythonJSON+"recorded", "child alone"
-	packedRecorded := rate("python-msgpack-recorded", splitter+", pystorm, msgpack, beside the child on a recording", pythonMsgpack, 0, "printed")
-	packedRecorded.Stock, packedRecorded.Beside = pythonMsgpack+"recorded", "child alone"
-	beside := rate("python-msgpack", splitter+", gust on pystorm with msgpack, stock on storm.py with JSON", pythonMsgpack, 0, "printed")
-	beside.Stock = pythonJSON + "stock"
-	each := rate("unacked", "spout and bolt, unacked, one worker, tuples a second and core used", unacked, 3e6, "at least 3 million")
-	each.Alone = true
-	rows := []report.Row{
-		rate("python-json", splitter+", storm.py, JSON", pythonJSON, 3, "at least 3 times"), alone, recorded, packed, packedRecorded, beside,
-		rate("acked-one", "spout and bolt, acked, one worker, tuples", ackedOne, 5, "at least 5 times"), each,
-		rate("acked-two", "spout and bolt, acked, two workers, tuples", ackedTwo, 4, "at least 4 times"),
+	return []report.Row{
+		rate("python-json", splitter+", storm.py, JSON", "python-json", 3),
+		rate("python-package", splitter+", gust on its package, stock on storm.py", "python-json", 20),
+		rate("acked-two", "spout and bolt, acked, two workers, tuples", "acked-two", 4),
 		{
-			ID: "acked-two-tls", Title: "the same with TLS between the workers, beside plain connections", Stock: ackedTwo + "gust", Beside: "plain",
-			Gust: "acked-two-tls gust", Unit: report.PerSecond, Factor: 0.8, Target: "at least 0.8 of plain",
+			ID: "idle-cpu", Title: "processor time of an idle worker with 28 executors", Stock: idleCPU + "stock", Gust: idleCPU + "gust",
+			Unit: report.Cores, Alone: true, Factor: 0.01, Target: "at most 1 % of a core",
 		},
 	}
-	rows = append(rows, pythonPackageRows()...)
-	for _, at := range []struct{ id, workers string }{{"latency-one", "one worker"}, {"latency-two", "two workers"}} {
-		for _, p := range []string{"p50", "p99"} {
-			rows = append(rows, report.Row{
-				ID: at.id + "-" + p, Title: "complete latency at 1,000 tuples a second, " + at.workers + ", " + p,
-				Stock: at.id + "-" + p + " stock", Gust: at.id + "-" + p + " gust", Unit: report.Seconds, Factor: 1.0 / 5, Target: "at most 1/5",
-			})
-		}
-	}
-	return append(rows, report.Row{
-		ID: "idle-cpu", Title: "processor time of an idle worker with 28 executors", Stock: idleCPU + "stock", Gust: idleCPU + "gust",
-		Unit: report.Cores, Alone: true, Factor: 0.01, Target: "at most 1 % of a core",
-	}, report.Row{
-		ID: "worker-memory", Title: "memory of a worker with ten Python bolts, without its children", Stock: workerMemory + "stock",
-		Gust: workerMemory + "gust", Unit: report.Bytes, Factor: 0.1, Target: "at most 1/10",
-	}, report.Row{
-		ID: "first-tuple", Title: "start of a worker process until its first tuple", Stock: firstTuple + "stock", Gust: firstTuple + "gust",
-		Unit: report.Seconds, Alone: true, Factor: 0.1, Target: "at most 100 ms",
-	})
 }
 
 func goWorkers() Group {
@@ -94,70 +53,30 @@ func goWorkers() Group {
 
 // loads are the topologies that are run, in this order.
 func loads() []load {
-	flat := map[string]any{}
 	python := map[string]any{"bench.sentence": sentence}
-	slow := map[string]any{"bench.rate": 1000}
 	const bound = 1000
-	all := []load{
+	acked := load{name: "acked-two", rows: []string{"acked-two"}, spouts: 1, sinks: 1, workers: 2, pending: flatBound, counted: spoutID}
+	unbound := acked
+	unbound.name += "-unbound"
+	unbound.pending = 0
+	unbound.only = "stock"
+	return []load{
 		{
-			name: "python-json", rows: []string{"python-json", "python-json-alone", "python-json-recorded", "python-msgpack", "python-package"},
+			name: "python-json", rows: []string{"python-json", "python-package"},
 			script: "split.py", spouts: 1, splits: 1, sinks: 1, workers: 1, conf: python, pending: bound, counted: spoutID,
 		},
 		{
-			name: "python-msgpack", rows: []string{"python-msgpack", "python-msgpack-alone", "python-msgpack-recorded"}, script: "split_msgpack.py", only: "gust",
-			spouts: 1, splits: 1, sinks: 1, workers: 1, pending: bound, counted: spoutID,
-			conf: map[string]any{"bench.sentence": sentence, "gust.multilang.serializer": "msgpack"},
+			name: "python-package", rows: []string{"python-package"}, only: "gust",
+			script: "split_package.py", spouts: 1, splits: 1, sinks: 1, workers: 1, conf: python, pending: bound, counted: spoutID,
 		},
-		{
-			name: "acked-one", rows: []string{"acked-one", "first-tuple"}, spouts: 1, sinks: 1, workers: 1, conf: flat, pending: flatBound,
-			counted: spoutID,
-		},
-		{
-			name: "unacked", rows: []string{"unacked", "first-tuple"}, spouts: 1, sinks: 1, workers: 1, counted: sinkID,
-			conf: map[string]any{"bench.acked": false},
-		},
-		{
-			name: "acked-two", rows: []string{"acked-two", "acked-two-tls"}, spouts: 1, sinks: 1, workers: 2, conf: flat, pending: flatBound,
-			counted: spoutID,
-		},
-		{
-			name: "acked-two-tls", rows: []string{"acked-two-tls"}, spouts: 1, sinks: 1, workers: 2, conf: flat, pending: flatBound,
-			counted: spoutID, only: "gust", tls: true,
-		},
-		{
-			name: "latency-one", rows: []string{"latency-one-p50", "latency-one-p99", "first-tuple"}, spouts: 1, sinks: 1, workers: 1,
-			conf: slow, counted: spoutID,
-		},
-		{
-			name: "latency-two", rows: []string{"latency-two-p50", "latency-two-p99"}, spouts: 1, sinks: 1, workers: 2, conf: slow,
-			counted: spoutID,
-		},
-		{
-			name: "idle", rows: []string{"idle-cpu"}, spouts: 3, sinks: 24, workers: 1, conf: map[string]any{"bench.rate": -1},
-		},
-		{
-			name: "memory", rows: []string{"worker-memory"}, script: "split.py", spouts: 1, splits: 10, sinks: 1, workers: 1, counted: spoutID,
-			conf: map[string]any{"bench.rate": 100, "bench.sentence": sentence},
-		},
+		acked,
+		unbound,
+		{name: "idle", rows: []string{"idle-cpu"}, spouts: 3, sinks: 24, workers: 1, conf: map[string]any{"bench.rate": -1}},
 	}
-	for _, l := range slices.Clone(all) {
-		if l.pending == flatBound && l.only == "" {
-			l = unbound(l)
-			l.only = "stock"
-			all = append(all, l)
-		}
-	}
-	return append(all, pythonPackageLoads()...)
 }
 
 // flatBound bounds the tuples of spouts that emit as much as they can.
 const flatBound = 5000
-
-// unbound is another try of a load, without a bound.
-func unbound(l load) load {
-	l.as, l.name, l.pending = l.name, l.name+"-unbound", 0
-	return l
-}
 
 // takeBetter keeps of two tries of stock the one with the better median, for what bound suits it depends on the machine.
 func (r *Run) takeBetter(row string) {
@@ -182,9 +101,6 @@ func measureGoWorkers(ctx context.Context, r *Run) error {
 	}
 	var faults []error
 	for rep := range r.WorkerReps {
-		if err := r.childrenAlone(ctx, bundle, rep); err != nil {
-			return err
-		}
 		for _, kind := range []rig.Kind{rig.Stock, rig.Gust} {
 			if r.skips(kind) {
 				continue
@@ -201,7 +117,6 @@ func measureGoWorkers(ctx context.Context, r *Run) error {
 			}
 		}
 	}
-	r.takeBetter("acked-one")
 	r.takeBetter("acked-two")
 	return errors.Join(faults...)
 }
@@ -229,13 +144,6 @@ func (s *side) loads(ctx context.Context, b *rig.Bundle, rep int) error {
 // load runs one topology: submit, warm up, measure, kill.
 func (s *side) load(ctx context.Context, b *rig.Bundle, l load, rep int) (err error) {
 	name := fmt.Sprintf("%s-%d", l.name, rep)
-	if l.redis {
-		var stop func()
-		if l, stop, err = s.withRedis(ctx, l); err != nil {
-			return err
-		}
-		defer stop()
-	}
 	conf, err := l.confOf(s.Run, s.Kind, s.Cluster, name)
 	if err != nil {
 		return err
@@ -254,9 +162,6 @@ func (s *side) load(ctx context.Context, b *rig.Bundle, l load, rep int) (err er
 	}
 	defer func() {
 		err = errors.Join(err, kill(context.WithoutCancel(ctx), s.Cluster, s.nimbus, name))
-		if l.state {
-			err = errors.Join(err, s.RemoveState(context.WithoutCancel(ctx), name))
-		}
 	}()
 	w := &work{side: s, load: l, rep: rep, name: name}
 	if err := w.awaitStart(ctx); err != nil {
@@ -278,7 +183,7 @@ type work struct {
 	pids []int // of its workers
 }
 
-// awaitStart waits until all that will run runs, and takes the time of the first tuple.
+// awaitStart waits until all that will run runs.
 func (w *work) awaitStart(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, stepLimit)
 	defer cancel()
@@ -307,15 +212,5 @@ func (w *work) awaitStart(ctx context.Context) error {
 	if len(w.pids) != w.load.workers {
 		return fmt.Errorf("spout and bolt are in the processes %v, which are not %d", w.pids, w.load.workers)
 	}
-	if w.load.as != "" || !slices.Contains(w.load.rows, "first-tuple") {
-		return nil
-	}
-	started, err := rig.StartedAt(w.pids[0])
-	if err != nil {
-		return err
-	}
-	took := sinks[0].Marks[0].At.Sub(started)
-	w.Samples.AddTime(firstTuple+string(w.Kind), took)
-	w.Say("run %d: %s: %s: start of the worker until its first tuple %.3f s", w.rep+1, w.Kind, w.load.name, took.Seconds())
 	return nil
 }

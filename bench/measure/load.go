@@ -9,12 +9,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 
 	"github.com/gust-stream/gust/bench/rig"
 	"github.com/gust-stream/gust/internal/testbed"
-	"github.com/gust-stream/gust/internal/testbed/pkitest"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -43,12 +41,6 @@ type load struct {
 	counted string
 	// only is the side that runs it, "" for both.
 	only string
-	// tls encrypts the connections between the workers.
-	tls bool
-	// redis and state say that the Python bolts need a Redis server, or leave keyed state behind.
-	redis, state bool
-	// as is the load that this one is another try of, with another bound; "" if it is none.
-	as string
 }
 
 // topology is the load as one side runs it.
@@ -109,30 +101,10 @@ func (l load) confOf(r *Run, kind rig.Kind, c *rig.Cluster, name string) (string
 			conf["bench.profile.secs"] = int(r.Profile.Seconds())
 		}
 	}
-	if l.tls {
-		stores, err := newStores(filepath.Join(c.Out(), name+"-keys"))
-		if err != nil {
-			return "", err
-		}
-		maps.Copy(conf, stores.Workers())
-		conf["gust.topology.go.secure"] = true
-	}
 	maps.Copy(conf, l.conf)
 	text, err := json.Marshal(conf)
 	if err != nil {
 		return "", fmt.Errorf("conf of %s: %w", name, err)
 	}
 	return string(text), nil
-}
-
-// newStores creates a directory with an authority and one certificate.
-func newStores(dir string) (pkitest.Stores, error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return pkitest.Stores{}, err
-	}
-	authority, err := pkitest.Open(dir)
-	if err != nil {
-		return pkitest.Stores{}, err
-	}
-	return authority.Issue("bench", pkitest.Valid)
 }

@@ -15,7 +15,6 @@ import (
 
 // TestLoadsRunOnGo is about the sides: nothing of gust's may need a JVM, or the rows would compare Java with Java.
 func TestLoadsRunOnGo(t *testing.T) {
-	t.Chdir(t.TempDir()) // A load with TLS writes its key stores below the cluster's directory, which is relative here.
 	defaults, err := config.Builtin()
 	if err != nil {
 		t.Fatal(err)

@@ -30,22 +30,12 @@ func moves() Group {
 	rows := []report.Row{{
 		ID: moveGo, Title: "a Go task with 512 MB of keyed state moves to another supervisor: the slowest tuple at the switch, from emit to ack",
 		Gust: moveGo, Unit: report.Seconds, Factor: 0.2, Target: "under 200 ms",
-	}, moveBusyRow(), moveJavaRow()}
-	all := func(ctx context.Context, r *Run) error {
-		if err := r.withKeeper(ctx, moveGo, 1, (*side).moveKeeper); err != nil {
-			return err
-		}
-		if err := r.withKeeper(ctx, moveBusy, busyChanges, (*side).moveBusyKeeper); err != nil {
-			return err
-		}
-		return measureMoveJava(ctx, r)
-	}
-	return Group{ID: "moves", Name: "tasks that move with their keyed state", Rows: rows, Measure: all}
+	}}
+	return Group{ID: "moves", Name: "tasks that move with their keyed state", Rows: rows, Measure: measureMoves}
 }
 
-// withKeeper runs a bolt that changes so many entries for each tuple, and calls measure for each repetition of a row.
-func (r *Run) withKeeper(ctx context.Context, row string, changes int, measure func(*side, context.Context, int) error) (err error) {
-	if !r.Wanted[row] || r.skips(rig.Three) {
+func measureMoves(ctx context.Context, r *Run) (err error) {
+	if r.skips(rig.Three) {
 		return nil
 	}
 	site, inMemory := *r.Site, *r
@@ -70,11 +60,11 @@ func (r *Run) withKeeper(ctx context.Context, row string, changes int, measure f
 			return err
 		}
 		defer func() { _ = s.nimbus.Close() }() // it has answered
-		if err := s.submitKeeper(ctx, bundle, changes); err != nil {
+		if err := s.submitKeeper(ctx, bundle); err != nil {
 			return err
 		}
 		for rep := range r.WorkerReps {
-			if err := measure(s, ctx, rep); err != nil {
+			if err := s.moveKeeper(ctx, rep); err != nil {
 				return err
 			}
 		}
@@ -83,9 +73,9 @@ func (r *Run) withKeeper(ctx context.Context, row string, changes int, measure f
 }
 
 // submitKeeper runs a spout and the bolt with the state in one worker, an acker and a sink in another. It returns when the state is full.
-func (s *side) submitKeeper(ctx context.Context, b *rig.Bundle, changes int) error {
+func (s *side) submitKeeper(ctx context.Context, b *rig.Bundle) error {
 	l := load{spouts: 1, sinks: 1, workers: 2, pending: 10_000, conf: map[string]any{
-		"bench.rate": 1000, "bench.state.bytes": 512 << 20, "bench.state.changes": changes,
+		"bench.rate": 1000, "bench.state.bytes": 512 << 20,
 		"topology.message.timeout.secs": int(recoveryLimit.Seconds()),
 	}}
 	code := l.topology(s.Kind, b)

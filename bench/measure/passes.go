@@ -21,10 +21,6 @@ func passes() Group {
 		Name: "scheduling passes",
 		Rows: []report.Row{
 			{
-				ID: "full-pass", Title: "full scheduling pass, " + size, Gust: "BenchmarkFullPass",
-				Unit: report.Seconds, Factor: 0.1, Target: "at most 100 ms",
-			},
-			{
 				ID: "one-change", Title: "scheduling pass after one topology changed, " + size, Gust: "BenchmarkOneChange",
 				Unit: report.Seconds, Factor: 0.005, Target: "at most 5 ms",
 			},
@@ -35,7 +31,7 @@ func passes() Group {
 
 func measurePasses(ctx context.Context, r *Run) error {
 	return r.Lock.Hold(ctx, func() error {
-		cmd := exec.CommandContext(ctx, "go", "test", "-run", "^$", "-bench", "^(BenchmarkFullPass|BenchmarkOneChange)$",
+		cmd := exec.CommandContext(ctx, "go", "test", "-run", "^$", "-bench", "^BenchmarkOneChange$",
 			"-count", strconv.Itoa(r.Reps), "./nimbus/scheduler")
 		cmd.Dir = r.Site.Root
 		out, err := cmd.CombinedOutput()

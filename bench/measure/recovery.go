@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strconv"
 	"time"
 
@@ -19,7 +18,6 @@ import (
 	"github.com/gust-stream/gust/bench/rig"
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/internal/testbed"
-	"github.com/gust-stream/gust/internal/testbed/pkitest"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/client"
 )
@@ -44,18 +42,12 @@ func recovery() Group {
 		ID: "recovery-1", Title: title + ", from 1 peer that sends 200 Mbit/s", Gust: "recovery 1", Unit: report.Seconds, Factor: 1.1 * linkTime,
 		Target: fmt.Sprintf("at most %.1f s", 1.1*linkTime),
 	}}
-	for _, k := range []int{2, 4, 8} {
-		rows = append(rows, report.Row{
-			ID: fmt.Sprintf("recovery-%d", k), Title: fmt.Sprintf("the same from %d peers, beside 1", k), Stock: "recovery 1", Beside: "1 peer",
-			Gust: fmt.Sprintf("recovery %d", k), Unit: report.Seconds, Factor: 1.2 / float64(k), Target: fmt.Sprintf("at most 1.2/%d", k),
-		})
-	}
 	rows = append(rows, report.Row{
+		ID: "recovery-8", Title: "the same from 8 peers, beside 1", Stock: "recovery 1", Beside: "1 peer",
+		Gust: "recovery 8", Unit: report.Seconds, Factor: 1.2 / 8, Target: "at most 1.2/8",
+	}, report.Row{
 		ID: "recovery-free", Title: title + ", from 8 peers without a limit", Gust: "recovery free", Unit: report.Seconds,
 		Factor: 0.7, Target: "at most 0.7 s",
-	}, report.Row{
-		ID: "recovery-tls", Title: title + ", from 1 peer that sends 200 Mbit/s with TLS, beside plain", Stock: "recovery 1", Beside: "plain",
-		Gust: "recovery tls", Unit: report.Seconds, Factor: 1.05, Target: "within 5 % of plain",
 	})
 	return Group{ID: "recovery", Name: "keyed states of a lost machine", Rows: rows, Measure: measureRecovery}
 }
@@ -68,9 +60,9 @@ func measureRecovery(ctx context.Context, r *Run) error {
 		series string
 		peers  int
 		egress string
-	}{{"1", 1, linkRate}, {"tls", 1, linkRate}, {"2", 2, linkRate}, {"4", 4, linkRate}, {"8", 8, linkRate}, {"free", 8, ""}} {
+	}{{"1", 1, linkRate}, {"8", 8, linkRate}, {"free", 8, ""}} {
 		shared := run.series == "1" && r.Side == ""
-		if !r.Wanted["recovery-"+run.series] && (!shared || !r.wantsAny("recovery-2", "recovery-4", "recovery-8", "recovery-tls")) {
+		if !r.Wanted["recovery-"+run.series] && (!shared || !r.Wanted["recovery-8"]) {
 			continue
 		}
 		reps := 1 // the link decides, and does so alike each time
@@ -79,7 +71,7 @@ func measureRecovery(ctx context.Context, r *Run) error {
 		}
 		for range reps {
 			if err := r.Lock.Hold(ctx, func() error {
-				took, err := r.recover(ctx, run.peers, run.egress, run.series == "tls")
+				took, err := r.recover(ctx, run.peers, run.egress)
 				if err != nil {
 					return err
 				}
@@ -96,7 +88,7 @@ func measureRecovery(ctx context.Context, r *Run) error {
 
 // recover loses a machine whose states have copies on so many peers. The two machines that get the states come after the loss, or they would be
 // given copies.
-func (r *Run) recover(ctx context.Context, peers int, egress string, encrypted bool) (took time.Duration, err error) {
+func (r *Run) recover(ctx context.Context, peers int, egress string) (took time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, recoveryLimit)
 	defer cancel()
 	dir, err := os.MkdirTemp("/dev/shm", "gust-bench-") // else all machines would share one disk
@@ -109,13 +101,6 @@ func (r *Run) recover(ctx context.Context, peers int, egress string, encrypted b
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, m.Stop()) }()
-	if encrypted {
-		stores, err := newStores(filepath.Join(dir, "keys"))
-		if err != nil {
-			return 0, err
-		}
-		m.Conf = pkitest.Lines(stores.Machine("gust.state.tls"))
-	}
 	names := []string{"lost"}
 	for i := range peers {
 		names = append(names, fmt.Sprintf("peer%d", i+1))

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/bench/report"
@@ -26,9 +27,8 @@ type Group struct {
 // Groups are all rows, in the order of the table.
 func Groups() []Group {
 	return []Group{
-		control(), workers(), failover(), leaders(), calls(), passes(), resourcePass(), goWorkers(), stateTable(), stateBolts(), tridentState(), fieldState(),
-		fastPath(), recovery(), rescaling(), stateBackup(), outage(), moves(), rebalances(), updates(), betweenSites(),
-		withLogSearch(monitoring()), firstRun(), scale(), drpcCalls(), dataflows(), dataflowSites(), postgresInserts(), kerberosLogins(), taps(), autoscaling(),
+		control(), workers(), failover(), leaders(), calls(), passes(), resourcePass(), scale(), monitoring(), goWorkers(), fastPath(),
+		stateBolts(), fieldState(), recovery(), moves(), updates(), betweenSites(), dataflows(), postgresInserts(),
 	}
 }
 
@@ -52,7 +52,6 @@ type Run struct {
 	Lock    *Lock
 	Samples report.Samples
 	Notes   map[string]string // by row id
-	Curves  []report.Curve    // of the rows that have them
 
 	topology *storm.StormTopology // the bench topology, once it is recorded
 	Say      func(format string, args ...any)
@@ -121,4 +120,9 @@ func pause(ctx context.Context, d time.Duration) error {
 	case <-timer.C:
 		return nil
 	}
+}
+
+// wantsAny reports whether one of these rows is asked for.
+func (r *Run) wantsAny(ids ...string) bool {
+	return slices.ContainsFunc(ids, func(id string) bool { return r.Wanted[id] })
 }

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/gust-stream/gust/bench/report"
@@ -19,28 +18,25 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
-// The rows: a site whose processes are killed, so that their connections end, and one that only stops answering.
-const lostSiteID, silentSiteID = "sites-lost", "sites-silent"
+const lostSiteID = "sites-lost"
 
-func lostSiteRow(id, how string) report.Row {
+func lostSiteRow() report.Row {
 	return report.Row{
-		ID: id, Title: "site " + how + " until its bolt counts in the standby, on 1 million keys from the copy there, less a JVM's start", Gust: id,
+		ID: lostSiteID, Title: "site killed until its bolt counts in the standby, on 1 million keys from the copy there, less a JVM's start", Gust: lostSiteID,
 		Unit: report.Seconds, Factor: 10, Target: "under 10 s",
 	}
 }
 
 func measureLostSite(ctx context.Context, r *Run) error {
-	for _, id := range []string{lostSiteID, silentSiteID} {
-		for i := 0; i < min(r.Reps, sitesReps) && r.wantsAny(id); i++ {
-			if err := r.Lock.Hold(ctx, func() error { return r.loseSite(ctx, id) }); err != nil {
-				return err
-			}
+	for i := 0; i < min(r.Reps, sitesReps) && r.Wanted[lostSiteID]; i++ {
+		if err := r.Lock.Hold(ctx, func() error { return r.loseSite(ctx) }); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func (r *Run) loseSite(ctx context.Context, id string) (err error) {
+func (r *Run) loseSite(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, stepLimit)
 	defer cancel()
 	confs, err := r.Site.PeerConfs("home", "lost", "spare")
@@ -49,7 +45,7 @@ func (r *Run) loseSite(ctx context.Context, id string) (err error) {
 	}
 	confs["lost"] = append(confs["lost"], "gust.site.standby: spare")
 	confs["home"] = append(confs["home"], "gust.topology.sites: {"+countID+": lost}")
-	all, gateways := map[string]*rig.Cluster{}, map[string]int{}
+	all := map[string]*rig.Cluster{}
 	defer func() {
 		for _, c := range all {
 			err = errors.Join(err, c.Stop(), c.DropStateMemory())
@@ -65,18 +61,15 @@ func (r *Run) loseSite(ctx context.Context, id string) (err error) {
 		if _, err := c.Start(ctx); err != nil {
 			return err
 		}
-		if gateways[name], err = c.StartGateway(ctx); err != nil {
+		if _, err := c.StartGateway(ctx); err != nil {
 			return err
 		}
 	}
-	if id == lostSiteID {
-		return r.timeTakeover(ctx, id, all["home"], all["lost"].Crash)
-	}
-	err = r.timeTakeover(ctx, id, all["home"], func() error { return syscall.Kill(gateways["lost"], syscall.SIGSTOP) })
-	return errors.Join(err, all["lost"].Crash())
+	return r.timeTakeover(ctx, all["home"], all["lost"].Crash)
 }
 
-func (r *Run) timeTakeover(ctx context.Context, id string, home *rig.Cluster, lose func() error) error {
+func (r *Run) timeTakeover(ctx context.Context, home *rig.Cluster, lose func() error) error {
+	const id = lostSiteID
 	const name = "lost"
 	filled := filepath.Join(home.Out(), "filled") // once it is there, a bolt that finds no words fails
 	err := home.SubmitByJar(ctx, rig.StateMain, name, "compat.out="+filepath.Join(home.Out(), name), fmt.Sprint("bench.words=", keyedWords), "bench.rate=200",

@@ -33,15 +33,16 @@ const (
 // among names the series of something with so many sites.
 func among(sites int, what string) string { return fmt.Sprintf("%s, %d sites", what, sites) }
 
-func manySitesRow(id, title, what string, unit report.Unit) report.Row {
+func manySitesRow() report.Row {
 	return report.Row{
-		ID: id, Title: "a Nimbus among 100 sites, 1,000 rebalances of its own: " + title, Gust: among(100, what), Stock: among(1, what), Beside: "1 site",
-		Unit: unit, Factor: 1.1, Target: "the same, within 10 %",
+		ID: "sites-many-cpu", Title: "a Nimbus among 100 sites, 1,000 rebalances of its own: processor time",
+		Gust: among(100, "nimbus cpu"), Stock: among(1, "nimbus cpu"), Beside: "1 site",
+		Unit: report.Seconds, Factor: 1.1, Target: "the same, within 10 %",
 	}
 }
 
 func measureManySites(ctx context.Context, r *Run) error {
-	if !r.wantsAny("sites-many-calls", "sites-many-bytes", "sites-many-cpu") {
+	if !r.Wanted["sites-many-cpu"] {
 		return nil
 	}
 	for range min(r.Reps, sitesReps) {
@@ -65,12 +66,8 @@ func measureManySites(ctx context.Context, r *Run) error {
 		of := func(sites int) float64 { return report.Median(r.Samples[among(sites, what)]) / unit }
 		return fmt.Sprintf("%.4g / %.4g / %.4g", of(1), of(10), of(100))
 	}
-	const with = "with 1 / 10 / 100 sites %s"
-	r.note("sites-many-calls", with+"; apart, the gateway exchanged %s views", three("calls", 1), three("views", 1))
-	r.note("sites-many-bytes", with+" MB; apart, the gateway %s and the cluster state %s",
-		three("nimbus bytes", 1e6), three("gateway bytes", 1e6), three("zookeeper bytes", 1e6))
-	r.note("sites-many-cpu", with+" s; apart, the gateway %s and the cluster state %s, in %s s",
-		three("nimbus cpu", 1), three("gateway cpu", 1), three("zookeeper cpu", 1), three("time", 1))
+	r.note("sites-many-cpu", "with 1 / 10 / 100 sites, Nimbus took %s s and %s MB for %s calls; the gateway took %s s",
+		three("nimbus cpu", 1), three("nimbus bytes", 1e6), three("calls", 1), three("gateway cpu", 1))
 	return nil
 }
 

@@ -6,15 +6,12 @@ package measure
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"path/filepath"
 	"slices"
 	"time"
 
-	"github.com/gust-stream/gust/bench/flow"
 	"github.com/gust-stream/gust/bench/report"
 	"github.com/gust-stream/gust/bench/rig"
 	"github.com/gust-stream/gust/internal/control/update"
@@ -26,8 +23,6 @@ const (
 	updateJar     = "update-jar"
 	updateStorm   = "update-jar-storm"
 	updateRescale = "update-rescale"
-	updatePython  = "update-python"
-	updateFlow    = "update-flow"
 	// steadyFor is how long acks are watched before an update, and after the first of the new version.
 	steadyFor = time.Second
 )
@@ -43,8 +38,6 @@ func updates() Group {
 			Unit: report.Seconds, Factor: 0.1, Target: "at most 1/10",
 		},
 		row(updateRescale, "the same, from 4 to 8 stateful tasks", 5*time.Second),
-		row(updatePython, "update of a Python word count with 1 million keys: longest time without an ack", time.Second),
-		row(updateFlow, "update of a dataflow: longest pause of the results", time.Second),
 		row(drainHost, "drain of a host with four workers and 512 MB of state: longest time without an ack", 2*time.Second),
 	}
 	return Group{ID: "updates", Name: "updates and drains", Rows: rows, Measure: func(ctx context.Context, r *Run) (failures error) {
@@ -54,8 +47,6 @@ func updates() Group {
 		}{
 			{r.Wanted[updateStorm] && !r.skips(rig.Stock), r.redeployOnStorm},
 			{(r.Wanted[updateJar] || r.Wanted[updateStorm] || r.Wanted[updateRescale]) && !r.skips(rig.Three), r.updateJar},
-			{r.Wanted[updatePython] && !r.skips(rig.Three), r.updatePython},
-			{r.Wanted[updateFlow] && !r.skips(rig.Three), r.updateFlow},
 			{r.Wanted[drainHost] && !r.skips(rig.Three), r.drainHost},
 		} {
 			if part.wanted {
@@ -67,8 +58,8 @@ func updates() Group {
 }
 
 // updateShape has a second supervisor for the replicas. The health check is short, because it does not affect the pause.
-func updateShape(more ...string) rig.Shape {
-	return rig.Shape{Slots: 1, Hosts: []string{"localhost", "127.0.0.2"}, Conf: append(more, "gust.update.healthy.secs: 1")}
+func updateShape() rig.Shape {
+	return rig.Shape{Slots: 1, Hosts: []string{"localhost", "127.0.0.2"}, Conf: []string{"gust.update.healthy.secs: 1"}}
 }
 
 // ackGap waits until a topology's spouts have acks from steadyFor after a moment. It returns the longest time without one since from, and
@@ -194,30 +185,6 @@ func (r *Run) redeployOnStorm(ctx context.Context) error {
 	})
 }
 
-func (r *Run) updatePython(ctx context.Context) error {
-	l := load{script: "count_kept.py", spouts: 1, splits: 1, workers: 1, pending: 10_000, conf: map[string]any{
-		"bench.words": 1_000_000, "bench.rate": 2000, "gust.topology.update": true,
-	}}
-	return r.with(ctx, rig.Three, updateShape("gust.worker.cds.enabled: false"), func(c *rig.Cluster) error {
-		bundle, err := r.Site.NewBundle(ctx)
-		if err != nil {
-			return err
-		}
-		if _, err := c.Start(ctx); err != nil {
-			return err
-		}
-		submit := func() error { return r.submitLoad(ctx, c, bundle, updatePython, l, l.topology(c.Kind, bundle)) }
-		began := time.Now()
-		if err = submit(); err == nil {
-			_, _, err = ackGap(ctx, c, updatePython, began, began, true)
-		}
-		for rep := 0; rep < r.WorkerReps && err == nil; rep++ {
-			err = r.replace(ctx, c, updatePython, updatePython, submit)
-		}
-		return err
-	})
-}
-
 // submitLoad submits a topology with the Go program, and waits until Nimbus has finished if that was an update.
 func (r *Run) submitLoad(ctx context.Context, c *rig.Cluster, b *rig.Bundle, name string, l load, code *storm.StormTopology) error {
 	conf, err := l.confOf(r, c.Kind, c, name)
@@ -239,31 +206,5 @@ func (r *Run) submitLoad(ctx context.Context, c *rig.Cluster, b *rig.Bundle, nam
 	return testbed.Await(ctx, "a healthy version", 200*time.Millisecond, func() (bool, error) {
 		h, err := update.HistoryCall().Ask(ctx, nimbus.NimbusClient, update.Query{Topology: name})
 		return err == nil && h.Versions[len(h.Versions)-1].Status.Settled(), err
-	})
-}
-
-func (r *Run) updateFlow(ctx context.Context) error {
-	f := &flows{Run: r, programs: r.Site.NewFlowPrograms()}
-	job := flow.Job{Workers: 2, Replicas: 1, Sources: 2, Each: math.MaxInt64, Keys: ysb().keys, Pace: 1000, Window: 10 * time.Millisecond}
-	return f.onCluster(ctx, 2, job, func(ctx context.Context, j *running) error {
-		program, err := f.programs.Go(ctx, flowProgram)
-		settings, err2 := json.Marshal(j.job)
-		if err := errors.Join(err, err2, j.until(ctx, settling)); err != nil {
-			return err
-		}
-		for range r.WorkerReps {
-			asked := j.now()
-			if err := j.SubmitProgram(ctx, program, flow.Variable+"="+string(settings), "--update", "-c", "gust.update.healthy.secs=1"); err != nil {
-				return err
-			}
-			all, _, err := j.after(ctx, j.now())
-			if err != nil {
-				return err
-			}
-			gap := longestPause(all, job.Keys, asked)
-			r.Samples.AddTime(updateFlow, gap)
-			r.Say("%s: no result for %.2f s", updateFlow, gap.Seconds())
-		}
-		return nil
 	})
 }

@@ -27,8 +27,6 @@ const (
 	steady = 5 * time.Second
 	// stepLimit bounds each wait for a worker.
 	stepLimit = 3 * time.Minute
-	// submitsEach is how often a run measures a submit.
-	submitsEach = 2
 	// settled is how long a cluster runs on after its last topology was
 	// killed: stock's supervisor would take it up again after the next start otherwise.
 	settled = 5 * time.Second
@@ -41,10 +39,6 @@ func workers() Group {
 		ID:   "workers",
 		Name: "workers",
 		Rows: []report.Row{
-			{
-				ID: "submit", Title: "submitTopology until the worker process exists", Stock: "submit stock", Gust: "submit gust",
-				Unit: report.Seconds, Factor: 1.0 / 20, Target: "at most 1/20",
-			},
 			{
 				ID: "jar", Title: "`storm jar` start until the first tuple is acked", Stock: "jar stock", Gust: "jar gust",
 				Unit: report.Seconds, Factor: 1.0 / 3, Target: "at most 1/3",
@@ -153,36 +147,20 @@ func (s *side) warm(ctx context.Context) error {
 }
 
 func (s *side) measure(ctx context.Context, rep int) error {
-	if s.Wanted["jar"] || s.Wanted["worker-kill"] || s.Wanted["worker-kill-twin"] {
-		name := fmt.Sprintf("jar%d", rep)
-		if err := s.phase(ctx, rep, s.Reps); err != nil {
-			return err
-		}
-		if err := s.jar(ctx, rep, name); err != nil {
-			return err
-		}
-		if err := pause(ctx, steady); err != nil {
-			return err
-		}
-		if err := s.killWorker(ctx, rep, name, "worker-kill "+string(s.Kind)); err != nil {
-			return err
-		}
-		if err := kill(ctx, s.Cluster, s.nimbus, name); err != nil {
-			return err
-		}
+	name := fmt.Sprintf("jar%d", rep)
+	if err := s.phase(ctx, rep, s.Reps); err != nil {
+		return err
 	}
-	if !s.Wanted["submit"] {
-		return nil
+	if err := s.jar(ctx, rep, name); err != nil {
+		return err
 	}
-	for i := range submitsEach {
-		if err := s.phase(ctx, rep*submitsEach+i, s.Reps*submitsEach); err != nil {
-			return err
-		}
-		if err := s.submitOnce(ctx, rep, fmt.Sprintf("submit%d-%d", rep, i)); err != nil {
-			return err
-		}
+	if err := pause(ctx, steady); err != nil {
+		return err
 	}
-	return nil
+	if err := s.killWorker(ctx, rep, name, "worker-kill "+string(s.Kind)); err != nil {
+		return err
+	}
+	return kill(ctx, s.Cluster, s.nimbus, name)
 }
 
 // phase waits for the i-th of n phases of stock's tick.
@@ -263,34 +241,6 @@ func (s *side) killWorker(ctx context.Context, rep int, name, series string) err
 	s.Say("run %d: %s: kill of a worker until acked %.2f s (a worker was seen after %.3f, its spout opened after %.2f)",
 		rep+1, s.Kind, took.Seconds(), at.Sub(began).Seconds(), stamp.Opened.Sub(began).Seconds())
 	return nil
-}
-
-// submitOnce measures from the call of submitTopologyWithOpts to the worker process.
-func (s *side) submitOnce(ctx context.Context, rep int, name string) error {
-	limited, cancel := context.WithTimeout(ctx, stepLimit)
-	defer cancel()
-	location, err := upload(limited, s.nimbus, s.Site.Jar)
-	if err != nil {
-		return err
-	}
-	watch, err := s.NewWatch(2 * time.Millisecond)
-	if err != nil {
-		return err
-	}
-	began := time.Now()
-	submitted := make(chan error, 1)
-	go func() { submitted <- s.submitAt(limited, s.Cluster, s.nimbus, name, location) }()
-	_, at, err := watch.Next(limited)
-	if err := errors.Join(err, <-submitted); err != nil {
-		return err
-	}
-	s.Samples.AddTime("submit "+string(s.Kind), at.Sub(began))
-	s.Say("run %d: %s: submit until a worker process %.3f s", rep+1, s.Kind, at.Sub(began).Seconds())
-	// Killed in its start a worker halts stock's supervisor, so it may finish that first.
-	if _, err := s.AwaitAck(limited, name, began); err != nil {
-		return err
-	}
-	return kill(ctx, s.Cluster, s.nimbus, name)
 }
 
 // usesArchive tells whether a JVM was given a class-data archive.

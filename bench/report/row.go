@@ -20,9 +20,6 @@ const (
 	Bytes     Unit = "bytes"
 	PerSecond Unit = "1/s"
 	Cores     Unit = "cores"
-	PerEntry  Unit = "bytes an entry"
-	Calls     Unit = "calls"
-	Steps     Unit = "steps"
 )
 
 // Row is one line of the table.
@@ -121,10 +118,6 @@ func amount(unit Unit, v float64) string {
 		return fmt.Sprintf("%.0f kB", v/1e3)
 	case unit == Bytes:
 		return fmt.Sprintf("%.1f MB", v/1e6)
-	case unit == PerEntry:
-		return fmt.Sprintf("%.1f B", v)
-	case unit == Calls, unit == Steps:
-		return fmt.Sprintf("%.0f %s", v, unit)
 	case unit == Cores:
 		if v >= 0.995 {
 			return fmt.Sprintf("%.2f cores", v)

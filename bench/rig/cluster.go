@@ -36,10 +36,9 @@ type Kind string
 
 // The kinds.
 const (
-	Stock  Kind = "stock"          // three JVMs by bare java commands, with the heaps of Storm's defaults
-	Script Kind = "stock (script)" // the same as Storm's own script does it: ConfigValue JVMs before each
-	Gust   Kind = "gust"           // gust dev, one process
-	Three  Kind = "gust (three)"   // gust zookeeper, gust nimbus, gust supervisor
+	Stock Kind = "stock"        // three JVMs by bare java commands, with the heaps of Storm's defaults
+	Gust  Kind = "gust"         // gust dev, one process
+	Three Kind = "gust (three)" // gust zookeeper, gust nimbus, gust supervisor
 )
 
 // IsGust tells the two sides apart.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package rig starts and ends what is measured: stock Storm, with bare java
-// commands or in the steps of Storm's own script, and gust, as one process or
+// commands, and gust, as one process or
 // as one process a part, on ports and directories of their own.
 //
 // Unlike the harness of the compatibility tests it changes no interval, heap

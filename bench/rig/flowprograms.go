@@ -52,24 +52,22 @@ func (p *FlowPrograms) Go(ctx context.Context, dir string) (string, error) {
 	return program, p.build(ctx, program, "go", "build", "-o", program, "github.com/gust-stream/gust/"+dir)
 }
 
-// Java returns the command line that runs a main class of bench/flow/java with options for the JVM. Only Storm uses warmUp.
-func (p *FlowPrograms) Java(ctx context.Context, class string, warmUp time.Duration, options ...string) ([]string, error) {
-	jars := filepath.Join(p.site.Stock, "lib")
-	if strings.HasPrefix(class, "Flink") {
-		flink, err := testbed.Find("GUST_FLINK", filepath.Join("build", "flink"), "kafka", "make flink")
-		if err != nil {
-			return nil, err
-		}
-		if jars = filepath.Join(flink, "core"); class == "FlinkKafka" {
-			jars = filepath.Join(flink, "kafka")
-		}
+// Java returns the command line that runs a main class of bench/flow/java with options for the JVM.
+func (p *FlowPrograms) Java(ctx context.Context, class string, options ...string) ([]string, error) {
+	flink, err := testbed.Find("GUST_FLINK", filepath.Join("build", "flink"), "kafka", "make flink")
+	if err != nil {
+		return nil, err
+	}
+	jars := filepath.Join(flink, "core")
+	if class == "FlinkKafka" {
+		jars = filepath.Join(flink, "kafka")
 	}
 	classes, sources := filepath.Join(p.Dir, class), filepath.Join("flow", "java")
-	err := p.build(ctx, classes, filepath.Join(filepath.Dir(p.site.Java), "javac"), "-proc:none", "-d", classes, "-cp", filepath.Join(jars, "*"),
+	err = p.build(ctx, classes, filepath.Join(filepath.Dir(p.site.Java), "javac"), "-proc:none", "-d", classes, "-cp", filepath.Join(jars, "*"),
 		"-sourcepath", sources, filepath.Join(sources, class+".java"))
 	argv := append([]string{p.site.Java}, options...)
 	return append(argv, "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-Ddir="+p.Dir, "-Djava.io.tmpdir="+p.Dir,
-		fmt.Sprint("-Dwarmup.ms=", warmUp.Milliseconds()), "-cp", classes+":"+filepath.Join(jars, "*"), class), err
+		"-cp", classes+":"+filepath.Join(jars, "*"), class), err
 }
 
 // Outcome describes one run of a program.
@@ -77,16 +75,12 @@ type Outcome struct {
 	// Events, Seconds and CPUSeconds are those of the program's line "measured EVENTS SECONDS CPU". Without that line, Events is 0 and the
 	// times are those of the whole process.
 	Events, Seconds, CPUSeconds float64
-	// Memory is the highest PSS, if it was watched.
-	Memory int64
 	// Result is the last other line of the output.
 	Result string
 }
 
-// Run runs a program to its end. Watching its memory slows it down.
-func (p *FlowPrograms) Run(ctx context.Context, watchMemory bool, argv ...string) (o Outcome, err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+// Run runs a program to its end.
+func (p *FlowPrograms) Run(ctx context.Context, argv ...string) (o Outcome, err error) {
 	var out, faults bytes.Buffer
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = p.Dir, &out, &faults
@@ -94,16 +88,9 @@ func (p *FlowPrograms) Run(ctx context.Context, watchMemory bool, argv ...string
 	if err := cmd.Start(); err != nil {
 		return o, fmt.Errorf("start %s: %w", argv[0], err)
 	}
-	peak := make(chan int64, 1)
-	if watchMemory {
-		go func() { peak <- peakPSS(ctx, cmd.Process.Pid) }()
-	} else {
-		peak <- 0
-	}
 	err = cmd.Wait()
 	o.Seconds = time.Since(began).Seconds()
-	cancel()
-	if o.Memory = <-peak; err != nil {
+	if err != nil {
 		return o, fmt.Errorf("run %s: %w\n%s", strings.Join(argv, " "), err, faults.Bytes())
 	}
 	o.CPUSeconds = (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
@@ -125,21 +112,4 @@ func (o *Outcome) read(line string) (measured bool, err error) {
 		return true, fmt.Errorf("read the line %q: %w", line, err)
 	}
 	return true, nil
-}
-
-// peakPSS reads the memory of a process until that or ctx ends. A reading of a large process is slow, so those are further apart.
-func peakPSS(ctx context.Context, pid int) (highest int64) {
-	for {
-		began := time.Now()
-		pss, err := testbed.PSS(pid)
-		if err != nil {
-			return highest
-		}
-		highest = max(highest, pss)
-		select {
-		case <-ctx.Done():
-			return highest
-		case <-time.After(20*time.Millisecond + 10*time.Since(began)):
-		}
-	}
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file lays a slow or long line from a network namespace to this machine, and a fast one beside it for all that is not measured.
+// This file lays a slow line from a network namespace to this machine, and a fast one beside it for all that is not measured.
 
 package rig
 
@@ -13,8 +13,6 @@ import (
 	"os"
 	"os/exec"
 	"time"
-
-	"github.com/gust-stream/gust/internal/testbed/netem"
 )
 
 const (
@@ -24,7 +22,7 @@ const (
 )
 
 // Line is that between the gateways of a Pair. There is one at a time, and it takes root's rights.
-type Line struct{ emulated *netem.Link }
+type Line struct{}
 
 func veth(name, outside, inside string) error {
 	name, in := linkPrefix+name, "ip -n "+lineSpace+" "
@@ -32,21 +30,14 @@ func veth(name, outside, inside string) error {
 		"ip addr add "+outside+"/30 dev "+name, "ip link set "+name+" up", in+"addr add "+inside+"/30 dev "+name, in+"link set "+name+" up")
 }
 
-// NewLine lays one that tbf limits to a rate such as "200mbit", or with "" an emulated one with a round trip.
-func NewLine(ctx context.Context, rate string, trip time.Duration) (*Line, error) {
+// NewLine lays one that tbf limits to a rate such as "200mbit".
+func NewLine(rate string) (*Line, error) {
 	l := &Line{}
-	err := errors.Join(removeSpaces(), commands("ip netns add "+lineSpace, "ip -n "+lineSpace+" link set lo up"), veth("beside", besideOutside, besideInside),
-		// Linux's default of 4 MB would be what is measured at 50 ms.
-		inSpace(ctx, lineSpace, "echo 4096 16384 33554432 > /proc/sys/net/ipv4/tcp_wmem").Run())
-	if err == nil && rate != "" {
+	err := errors.Join(removeSpaces(), commands("ip netns add "+lineSpace, "ip -n "+lineSpace+" link set lo up"), veth("beside", besideOutside, besideInside))
+	if err == nil {
 		err = errors.Join(veth("line", lineOutside, lineInside), commands(
 			"tc -n "+lineSpace+" qdisc add dev "+linkPrefix+"line root tbf rate "+rate+" burst 128kb latency 50ms",
 		))
-	} else if err == nil {
-		l.emulated, err = netem.Open(ctx, netem.Config{Ends: [2]netem.End{{Space: lineSpace, Address: lineInside}, {Address: lineOutside}}, MTU: 60000})
-		if err == nil {
-			l.Set(trip, 0)
-		}
 	}
 	if err != nil {
 		return nil, errors.Join(err, l.Remove())
@@ -56,12 +47,6 @@ func NewLine(ctx context.Context, rate string, trip time.Duration) (*Line, error
 
 func inSpace(ctx context.Context, space, script string) *exec.Cmd {
 	return exec.CommandContext(ctx, "ip", "netns", "exec", space, "bash", "-c", script)
-}
-
-// Set gives an emulated line a round trip, and a rate in bits a second or 0.
-func (l *Line) Set(trip time.Duration, rate int64) {
-	each := netem.Conditions{Delay: trip / 2, Rate: rate}
-	l.emulated.Set(each, each)
 }
 
 // Limit is the bits a second that bare TCP carries in the second of two seconds.
@@ -93,9 +78,4 @@ func (l *Line) Limit(ctx context.Context) (float64, error) {
 }
 
 // Remove takes line and namespace away.
-func (l *Line) Remove() (err error) {
-	if l.emulated != nil {
-		err = l.emulated.Close()
-	}
-	return errors.Join(err, removeSpaces())
-}
+func (l *Line) Remove() error { return removeSpaces() }

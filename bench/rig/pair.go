@@ -70,8 +70,6 @@ func (h *Half) StopNimbus() {
 // Pair is the sites near and far.
 type Pair struct {
 	Near, Far Half
-	// Identities is the directory with their certificates.
-	Identities string
 }
 
 // NewPair starts two sites. The near gateway is behind line, or with nil on the loopback device as all else.
@@ -81,7 +79,7 @@ func (s *Site) NewPair(ctx context.Context, line *Line) (*Pair, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Pair{Half{GatewayHost: loopback, Host: loopback}, Half{GatewayHost: loopback, Host: loopback}, s.identities()}
+	p := &Pair{Half{GatewayHost: loopback, Host: loopback}, Half{GatewayHost: loopback, Host: loopback}}
 	farEnd, under := loopback, []string(nil)
 	if line != nil {
 		p.Near.GatewayHost, p.Near.Host, farEnd, under = besideInside, besideOutside, lineOutside, []string{"ip", "netns", "exec", lineSpace}

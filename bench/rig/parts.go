@@ -49,25 +49,9 @@ func (c *Cluster) listening(ctx context.Context, name string, port int) error {
 	return testbed.Await(ctx, name+" to listen", poll, func() (bool, error) { return gustcluster.Listens(ctx, port), c.launcher.Daemon(name).Ended() })
 }
 
-// startStock runs a daemon as Storm's script does. The script asks for each value that it needs with a JVM: the log configuration,
-// the daemon's own options (except for ZooKeeper), the log directory and the library path.
+// startStock runs a daemon with the command line of Storm's script.
 func (c *Cluster) startStock(ctx context.Context, name string, port int, childopts, class string) error {
 	options, conf, home := c.site.childopts[childopts], c.launcher.ConfDir(name), c.site.Stock
-	if c.Kind == Script {
-		keys := []string{"storm.log4j2.conf.dir", "storm.log.dir", "java.library.path"}
-		if childopts != "" {
-			keys = append([]string{childopts}, keys...)
-		}
-		for _, key := range keys {
-			value, err := c.site.confValue(ctx, conf, key)
-			if err != nil {
-				return err
-			}
-			if key == childopts {
-				options = value
-			}
-		}
-	}
 	path := strings.Join([]string{filepath.Join(home, "lib", "*"), filepath.Join(home, "extlib", "*"), conf}, ":")
 	argv := slices.Concat([]string{
 		c.site.Java, "-server", "-Ddaemon.name=" + name, "-Dstorm.options=", "-Dstorm.home=" + home,

@@ -50,11 +50,6 @@ func (s *Site) Collect(ctx context.Context, pid int) error {
 	return s.jcmd(ctx, pid, "GC.run", "System.trim_native_heap")
 }
 
-// KeepLittleFreeHeap has a JVM keep at most 30 % of its heap free after its next collections. G1 would keep 70 %.
-func (s *Site) KeepLittleFreeHeap(ctx context.Context, pid int) error {
-	return s.jcmd(ctx, pid, "VM.set_flag MinHeapFreeRatio 10", "VM.set_flag MaxHeapFreeRatio 30")
-}
-
 // LiveHeap returns the bytes that a JVM's reachable objects take.
 func (s *Site) LiveHeap(ctx context.Context, pid int) (int64, error) {
 	out, err := exec.CommandContext(ctx, filepath.Join(filepath.Dir(s.Java), "jcmd"), strconv.Itoa(pid), "GC.class_histogram").Output()

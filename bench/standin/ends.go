@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// Size is that of a tuple's values. They begin with its number at its bolt and, if it is timed, when it left.
+	// Size is that of a tuple's values. They begin with its number at its bolt.
 	Size = 100
 	// anchored is Size with one anchor in front.
 	anchored = 1 + 16 + Size
@@ -35,17 +35,14 @@ const (
 
 // Ends are the workers of both sites. Only Arrived may be called beside another method.
 type Ends struct {
-	near, far  worker
-	running    *errgroup.Group
-	began      time.Time
-	identities string // a directory
-	progress   chan struct{}
-	delays     chan time.Duration
-	bolts      []int32 // that are not blocked
-	out        []byte
-	total      int64
-	sent       [128]int64 // by task
-	arrived    [128]atomic.Int64
+	near, far worker
+	running   *errgroup.Group
+	progress  chan struct{}
+	bolts     []int32 // that are not blocked
+	out       []byte
+	total     int64
+	sent      [128]int64 // by task
+	arrived   [128]atomic.Int64
 }
 
 // Run waits for a topology whose spout is near and whose bolts, at most 120, are far, and calls do with its workers.
@@ -61,7 +58,7 @@ func Run(ctx context.Context, p *rig.Pair, do func(context.Context, *Ends) error
 		return err
 	}
 	tasks, done := layoutOf(near[0].Plan), errors.New("done")
-	e := &Ends{began: time.Now(), progress: make(chan struct{}, 1), delays: make(chan time.Duration, 1<<16), bolts: tasks.bolts, identities: p.Identities}
+	e := &Ends{progress: make(chan struct{}, 1), bolts: tasks.bolts}
 	e.running, ctx = errgroup.WithContext(ctx)
 	e.running.Go(func() error {
 		if err := errors.Join(e.near.join(ctx, &p.Near, near[0], int32(tasks.spout.task)), e.far.join(ctx, &p.Far, far[0], e.bolts...)); err != nil {
@@ -96,26 +93,21 @@ func (e *Ends) arrive(task int16, values []byte) error {
 	if got, want := int64(binary.LittleEndian.Uint64(values)), e.arrived[task].Add(1); got != want {
 		return fmt.Errorf("task %d got tuple %d in the place of %d", task, got, want)
 	}
-	if left := time.Duration(binary.LittleEndian.Uint64(values[8:])); left != 0 {
-		e.delays <- time.Since(e.began) - left
-	}
 	return nil
 }
 
-func (e *Ends) send(conn net.Conn, task int32, n int, left time.Duration) error {
+func (e *Ends) send(task int32, n int) error {
 	rest := [anchored]byte{1}
 	e.out = e.out[:0]
 	for range n {
 		e.sent[task]++
-		for i, field := range [...]uint64{rand.Uint64(), rand.Uint64(), uint64(e.sent[task]), uint64(left)} {
+		for i, field := range [...]uint64{rand.Uint64(), rand.Uint64(), uint64(e.sent[task])} {
 			binary.LittleEndian.PutUint64(rest[1+8*i:], field)
 		}
 		e.out = appendFrame(e.out, byte(task), e.near.spout, rest[:])
 	}
-	if conn == e.near.out {
-		e.total += int64(n)
-	}
-	_, err := conn.Write(e.out)
+	e.total += int64(n)
+	_, err := e.near.out.Write(e.out)
 	return err
 }
 
@@ -133,7 +125,7 @@ func (e *Ends) Flood(ctx context.Context, pending int64, stop <-chan struct{}) e
 		task := e.bolts[turn%len(e.bolts)]
 		acked := e.total-e.near.acks.Load() < pending
 		if passed++; acked && (e.sent[task]-e.arrived[task].Load())*int64(len(e.bolts)) < pending {
-			if err := e.send(e.near.out, task, burst, 0); err != nil {
+			if err := e.send(task, burst); err != nil {
 				return err
 			}
 			passed = 0
@@ -166,7 +158,7 @@ func (e *Ends) Block(ctx context.Context) error {
 	e.bolts = e.far.bolts[:last]
 	err := e.far.block(1)
 	for err == nil && !e.near.heldUp.Load() {
-		err = e.send(e.near.out, e.far.bolts[last], burst, 0)
+		err = e.send(e.far.bolts[last], burst)
 	}
 	return errors.Join(err, e.drain(ctx))
 }
@@ -177,65 +169,10 @@ func (e *Ends) Unblock(ctx context.Context) error {
 	return errors.Join(e.far.block(0), e.drain(ctx))
 }
 
-// Way is what lies between the two workers.
-type Way int
-
-// The ways.
-const (
-	Gateways Way = iota
-	Relays
-	Nothing
-)
-
-// Delays sends n tuples, one a millisecond, and gives how long they took, sorted.
-func (e *Ends) Delays(ctx context.Context, n int, way Way) (all []time.Duration, err error) {
-	conn := e.near.out
-	if way != Gateways {
-		if conn, err = e.shortcut(ctx, way); err != nil {
-			return nil, err
-		}
+// Connect returns when a tuple has reached the first bolt.
+func (e *Ends) Connect(ctx context.Context) error {
+	if err := e.send(e.bolts[0], 1); err != nil {
+		return err
 	}
-	for ticks, left := time.Tick(time.Millisecond), n; len(all) < n && err == nil; {
-		select {
-		case <-ticks:
-			if left--; left >= 0 {
-				err = e.send(conn, e.bolts[0], 1, time.Since(e.began))
-			}
-		case delay := <-e.delays:
-			all = append(all, delay)
-		case <-ctx.Done():
-			err = ctx.Err()
-		}
-	}
-	slices.Sort(all)
-	return all, err
-}
-
-// shortcut is a connection from one worker to the other, until ctx ends.
-func (e *Ends) shortcut(ctx context.Context, way Way) (net.Conn, error) {
-	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = ln.Close() }()
-	address := ln.Addr().String()
-	if way == Relays {
-		if address, err = e.startRelay(ctx, address, e.identities); err == nil {
-			address, err = e.startRelay(ctx, address)
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
-	near, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-	if err != nil {
-		return nil, err
-	}
-	far, err := ln.Accept()
-	if err != nil {
-		return nil, errors.Join(err, near.Close())
-	}
-	context.AfterFunc(ctx, func() { _ = errors.Join(near.Close(), far.Close()) })
-	e.read(&e.far, far)
-	return near, nil
+	return e.drain(ctx)
 }

@@ -22,14 +22,13 @@ const (
 	fillEvery = 1000
 )
 
-// keeperBolt changes bench.state.changes entries of its state for each tuple, by default one, and acks after the commit. Its first life
+// keeperBolt changes one entry of its state for each tuple, and acks after the commit. Its first life
 // fills the state to bench.state.bytes.
 type keeperBolt struct {
 	*client.Task
 
 	tally   *tally
 	entries uint64
-	changes int64
 	value   []byte
 }
 
@@ -38,7 +37,6 @@ func keyOf(entry uint64) []byte { return binary.BigEndian.AppendUint64(nil, entr
 func (b *keeperBolt) Prepare(ctx *component.Context, out *component.Output) (err error) {
 	size, _ := ctx.Conf["bench.state.bytes"].(int64)
 	b.entries = uint64(max(size/entryBytes, 1))
-	b.changes, _ = ctx.Conf["bench.state.changes"].(int64)
 	if b.Task, err = client.ForTask(ctx, out); err != nil {
 		return err
 	}
@@ -82,10 +80,8 @@ func (b *keeperBolt) change() error {
 }
 
 func (b *keeperBolt) Execute(t *component.Tuple, _ *component.Output) error {
-	for range max(b.changes, 1) {
-		if err := b.change(); err != nil {
-			return err
-		}
+	if err := b.change(); err != nil {
+		return err
 	}
 	b.tally.one()
 	if b.Hold(t); b.Held() < commitEvery {

@@ -5,8 +5,6 @@
 package main
 
 import (
-	"math/rand/v2"
-	"strconv"
 	"time"
 
 	"github.com/gust-stream/gust/multilang/component"
@@ -20,12 +18,10 @@ type rateSpout struct {
 	tally    *tally
 	began    time.Time
 	sentence any
-	words    int64 // if not 0, each tuple is a random one of so many words
 	acked    bool
 	gap      time.Duration // 0: flat out, below 0: silent
 	due      time.Duration // since began
 	next     int64
-	queue    *queue // nil unless it decides when to emit
 }
 
 func (s *rateSpout) Open(ctx *component.Context, _ *component.SpoutOutput) (err error) {
@@ -36,12 +32,6 @@ func (s *rateSpout) Open(ctx *component.Context, _ *component.SpoutOutput) (err 
 	}
 	s.acked = ctx.Conf["bench.acked"] != false
 	s.sentence = ctx.Conf["bench.sentence"]
-	s.words, _ = ctx.Conf["bench.words"].(int64)
-	if dir, ok := ctx.Conf["bench.queue"].(string); ok {
-		if s.queue, err = openQueue(dir); err != nil {
-			return err
-		}
-	}
 	s.began = time.Now()
 	s.tally, err = newTally(ctx, s.gap > 0)
 	return err
@@ -50,11 +40,6 @@ func (s *rateSpout) Open(ctx *component.Context, _ *component.SpoutOutput) (err 
 func (s *rateSpout) Next(out *component.SpoutOutput) error {
 	if s.gap < 0 {
 		return nil
-	}
-	if s.queue != nil {
-		if waiting, err := s.queue.take(); !waiting || err != nil {
-			return err
-		}
 	}
 	var id any
 	if s.gap > 0 {
@@ -69,9 +54,7 @@ func (s *rateSpout) Next(out *component.SpoutOutput) error {
 		s.next++
 	}
 	value := s.sentence
-	if s.words > 0 {
-		value = strconv.FormatInt(10_000_000+rand.Int64N(s.words), 10)
-	} else if value == nil {
+	if value == nil {
 		value = id
 	}
 	if s.acked {

@@ -49,12 +49,10 @@ public final class Auctions {
 
     private final StreamExecutionEnvironment env;
     private final long epochs;
-    private final boolean pauses;
 
-    Auctions(StreamExecutionEnvironment env, long epochs, boolean pauses) {
+    Auctions(StreamExecutionEnvironment env, long epochs) {
         this.env = env;
         this.epochs = epochs;
-        this.pauses = pauses;
     }
 
     DataStream<Person> people() {
@@ -115,7 +113,7 @@ public final class Auctions {
     }
 
     private <T> DataStream<T> source(Class<T> type, long count, Generated.Factory<T> factory) {
-        return env.fromSource(new Generated<>(factory, count, pauses, 0), WatermarkStrategy.noWatermarks(), type.getName(), Types.POJO(type));
+        return env.fromSource(new Generated<>(factory, count), WatermarkStrategy.noWatermarks(), type.getName(), Types.POJO(type));
     }
 
     private static long choose(long latest, boolean hot, long age) {

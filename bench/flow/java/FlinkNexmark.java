@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import java.nio.file.Path;
 import java.time.Duration;
 import org.apache.flink.api.common.functions.OpenContext;
 import org.apache.flink.api.common.state.ListState;
@@ -12,8 +11,6 @@ import org.apache.flink.api.common.typeinfo.Types;
 import org.apache.flink.api.java.tuple.Tuple2;
 import org.apache.flink.api.java.tuple.Tuple3;
 import org.apache.flink.api.java.tuple.Tuple4;
-import org.apache.flink.core.execution.JobClient;
-import org.apache.flink.core.execution.SavepointFormatType;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.co.KeyedCoProcessFunction;
@@ -26,8 +23,7 @@ import org.apache.flink.types.LongValue;
 import org.apache.flink.util.Collector;
 
 /**
- * The queries of examples/nexmark for Flink. The arguments are the query, the events, and a number of earlier events. Unless that is 0, the
- * query must have two sources, and continues from a savepoint after the earlier events. Records are reduced to the fields that are needed
+ * The queries of examples/nexmark for Flink. The arguments are the query and the events. Records are reduced to the fields that are needed
  * before each exchange, and the objects that a function captures for reuse are copied for each subtask.
  */
 public final class FlinkNexmark {
@@ -36,8 +32,6 @@ public final class FlinkNexmark {
     private static final TypeInformation<Tuple4<Long, Long, Long, Long>> QUADRUPLE = Types.TUPLE(Types.LONG, Types.LONG, Types.LONG, Types.LONG);
     /** A seller's name, city and state, with the ID of the seller or of an auction. */
     private static final TypeInformation<Tuple4<String, String, String, Long>> HOME = Types.TUPLE(Types.STRING, Types.STRING, Types.STRING, Types.LONG);
-    /** All runs in one JVM continue from the same savepoint. */
-    private static String savepoint;
 
     /** A bid without its text, for chained operators, between which a tuple would box the numbers. */
     public static final class Offer implements java.io.Serializable {
@@ -65,20 +59,13 @@ public final class FlinkNexmark {
     private static void measure(String[] args) throws Exception {
         int query = Integer.parseInt(args[0]);
         long events = Long.parseLong(args[1]);
-        long earlier = Long.parseLong(args[2]);
-        if (earlier > 0 && savepoint == null) {
-            JobClient job = build(Jobs.environment(), query, earlier, true).executeAsync("nexmark");
-            Generated.PAUSED.acquire(2 * Jobs.PARALLELISM);
-            savepoint = job.triggerSavepoint(Path.of(System.getProperty("dir"), "savepoints").toUri().toString(), SavepointFormatType.NATIVE).get();
-            job.cancel().get();
-        }
-        build(Jobs.environment(savepoint), query, earlier + events, false).execute("nexmark");
+        build(Jobs.environment(), query, events).execute("nexmark");
         System.out.printf("results %d checksum %x%n", Tally.RESULTS.get(), Tally.SUM.get());
         Stopwatch.print(events);
     }
 
-    private static StreamExecutionEnvironment build(StreamExecutionEnvironment env, int query, long events, boolean pauses) {
-        Auctions in = new Auctions(env, events / Auctions.EPOCH_EVENTS, pauses);
+    private static StreamExecutionEnvironment build(StreamExecutionEnvironment env, int query, long events) {
+        Auctions in = new Auctions(env, events / Auctions.EPOCH_EVENTS);
         switch (query) {
             case 1 -> inEuros(in);
             case 2 -> selected(in);

@@ -4,9 +4,6 @@ import java.io.Serializable;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.flink.api.common.eventtime.Watermark;
 import org.apache.flink.api.connector.source.Boundedness;
 import org.apache.flink.api.connector.source.ReaderOutput;
@@ -24,10 +21,6 @@ import org.apache.flink.core.io.SimpleVersionedSerializer;
  * time has passed a multiple of 100 ms, both of which are cheaper than what Flink's DataGeneratorSource and watermark strategies do.
  */
 final class Generated<T> implements Source<T, Generated.Position, Generated.Position> {
-    /** The wall-clock time at which the event time of paced sources is 0. */
-    static final AtomicLong ORIGIN = new AtomicLong();
-    /** Gets a permit from each split that has paused. */
-    static final Semaphore PAUSED = new Semaphore(0);
     private static final long serialVersionUID = 1;
     private static final int BATCH = 256;
     private static final long WATERMARK_MILLIS = 100;
@@ -52,15 +45,11 @@ final class Generated<T> implements Source<T, Generated.Position, Generated.Posi
 
     private final Factory<T> factory;
     private final long count;
-    private final boolean pauses;
-    private final long perMilli;
 
-    /** The source ends or pauses after count events. Unless perMilli is 0, each split emits that many events a millisecond. */
-    Generated(Factory<T> factory, long count, boolean pauses, long perMilli) {
+    /** The source ends after count events. */
+    Generated(Factory<T> factory, long count) {
         this.factory = factory;
         this.count = count;
-        this.pauses = pauses;
-        this.perMilli = perMilli;
     }
 
     @Override
@@ -98,8 +87,7 @@ final class Generated<T> implements Source<T, Generated.Position, Generated.Posi
         private final long end;
         private long next;
         private long finished;
-        private long began;
-        private CompletableFuture<Void> available = CompletableFuture.completedFuture(null);
+        private boolean began;
 
         Reader(int split) {
             emitter = factory.create(split);
@@ -108,27 +96,14 @@ final class Generated<T> implements Source<T, Generated.Position, Generated.Posi
 
         @Override
         public InputStatus pollNext(ReaderOutput<T> out) {
-            long now = System.currentTimeMillis();
-            if (began == 0) {
-                began = now;
-                ORIGIN.compareAndSet(0, now);
+            if (!began) {
+                began = true;
                 Stopwatch.start();
-            }
-            if (next == end && pauses) {
-                if (available.isDone()) {
-                    available = new CompletableFuture<>();
-                    PAUSED.release();
-                }
-                return InputStatus.NOTHING_AVAILABLE;
             }
             if (next == end) {
                 return InputStatus.END_OF_INPUT;
             }
-            long to = Math.min(next + BATCH, perMilli == 0 ? end : Math.min(end, (now - ORIGIN.get() + 1) * perMilli));
-            if (to <= next) {
-                available = new CompletableFuture<Void>().completeOnTimeout(null, 500, TimeUnit.MICROSECONDS);
-                return InputStatus.NOTHING_AVAILABLE;
-            }
+            long to = Math.min(next + BATCH, end);
             long time = 0;
             for (long i = next; i < to; i++) {
                 time = emitter.emit(i, out);
@@ -143,7 +118,7 @@ final class Generated<T> implements Source<T, Generated.Position, Generated.Posi
 
         @Override
         public CompletableFuture<Void> isAvailable() {
-            return available;
+            return CompletableFuture.completedFuture(null);
         }
 
         @Override

@@ -40,11 +40,6 @@ final class Jobs {
 
     /** Returns a local environment with object reuse, heap state and a checkpoint every second. It refuses types that need Kryo. */
     static StreamExecutionEnvironment environment() {
-        return environment(null);
-    }
-
-    /** Returns an environment whose job continues from a savepoint, unless that is null. */
-    static StreamExecutionEnvironment environment(String savepoint) {
         Stopwatch.reset();
         Tally.reset();
         Configuration settings = Configuration.fromMap(Map.of(
@@ -57,9 +52,6 @@ final class Jobs {
             "rest.bind-address", "127.0.0.1",
             "jobmanager.bind-host", "127.0.0.1",
             "taskmanager.bind-host", "127.0.0.1"));
-        if (savepoint != null) {
-            settings.setString("execution.state-recovery.path", savepoint);
-        }
         return StreamExecutionEnvironment.createLocalEnvironment(PARALLELISM, settings);
     }
 
