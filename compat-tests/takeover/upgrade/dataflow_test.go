@@ -28,22 +28,48 @@ func TestStoredCheckpoints(t *testing.T) {
 	testbed.Input(filepath.Join(root, "dataflow"))
 	testbed.Input(filepath.Join(root, "program"))
 	job := buildProgram(t, root, "job")
-	eachLaterArchive(t, func(t *testing.T, dir string) {
-		t.Helper()
-		stopped := filepath.Join(dir, "dataflow", "stopped")
-		writeEvents(t, stopped, 1)
-		check(t, jobCommand(t, job, stopped, "--state-dir", "state").Run())
-		want := results(t, filepath.Join(dir, "dataflow", "whole"))
-		if diff := cmp.Diff(want, results(t, stopped)); diff != "" {
-			t.Errorf("the results differ from those of the release's uninterrupted run:\n%s", diff)
-		}
-	})
+	for _, v := range variants() {
+		t.Run(v.dir, func(t *testing.T) {
+			t.Setenv("UPGRADE_OPERATORS", v.since)
+			eachArchiveSince(t, v.since, func(t *testing.T, dir string) {
+				t.Helper()
+				finishJob(t, job, filepath.Join(dir, v.dir))
+			})
+		})
+	}
 }
 
-// recordDataflow runs the job twice: in "whole" on both files, and in "stopped" until it has a checkpoint after the first file.
+// variant is the job with the operators that a release has added, and its directory in the archives.
+type variant struct{ since, dir string }
+
+func variants() []variant { return []variant{{"0.2.0", "dataflow"}, {"0.3.0", "dataflow-0.3.0"}} }
+
+func finishJob(t *testing.T, job, dir string) {
+	t.Helper()
+	stopped := filepath.Join(dir, "stopped")
+	writeEvents(t, stopped, 1)
+	check(t, jobCommand(t, job, stopped, "--state-dir", "state").Run())
+	want := results(t, filepath.Join(dir, "whole"))
+	if diff := cmp.Diff(want, results(t, stopped)); diff != "" {
+		t.Errorf("the results differ from those of the release's uninterrupted run:\n%s", diff)
+	}
+}
+
+// recordDataflow records each variant of the job.
 func recordDataflow(t *testing.T, dir, source string) {
 	t.Helper()
-	job, whole, stopped := buildProgram(t, source, "job"), filepath.Join(dir, "dataflow", "whole"), filepath.Join(dir, "dataflow", "stopped")
+	job := buildProgram(t, source, "job")
+	for _, v := range variants() {
+		t.Setenv("UPGRADE_OPERATORS", v.since)
+		recordJob(t, job, filepath.Join(dir, v.dir))
+	}
+}
+
+// recordJob runs the job twice: in "whole" on both files, and in "stopped" until it has a checkpoint after the first file.
+func recordJob(t *testing.T, job, dir string) {
+	t.Helper()
+	whole := filepath.Join(dir, "whole")
+	stopped := filepath.Join(dir, "stopped")
 	writeEvents(t, whole, 0)
 	writeEvents(t, whole, 1)
 	check(t, jobCommand(t, job, whole).Run())

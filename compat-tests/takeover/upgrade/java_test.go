@@ -17,9 +17,9 @@ import (
 // again, so that the states also meet the configuration that today's Nimbus gives a topology.
 func TestStoredJavaState(t *testing.T) {
 	today := testbed.Gust(t)
-	eachLaterArchive(t, func(t *testing.T, dir string) {
+	eachArchiveSince(t, "0.2.0", func(t *testing.T, dir string) {
 		t.Helper()
-		s, out := startJavaSite(t, dir, today)
+		s, out := startJavaSite(t, filepath.Join(dir, "java"), today, 1)
 		out.expectValues(t, "values", "empty")
 		check(t, s.KillTopology(t.Context(), "values"))
 
@@ -34,10 +34,9 @@ func TestStoredJavaState(t *testing.T) {
 // recordJavaState leaves the topology's JAR, a crashed site, a full export and an incremental one.
 func recordJavaState(t *testing.T, dir, binary string) {
 	t.Helper()
-	s, out := startJavaSite(t, dir, binary)
-	classes, jar := t.TempDir(), filepath.Join(dir, "values.jar")
-	execute(t, "javac", "--release", "17", "-proc:none", "-cp", os.Getenv("STORM_HOME")+"/lib-worker/*", "-d", classes, "testdata/Values.java")
-	execute(t, "jar", "-cf", jar, "-C", classes, ".")
+	s, out := startJavaSite(t, filepath.Join(dir, "java"), binary, 1)
+	jar := filepath.Join(dir, "values.jar")
+	compile(t, "testdata/Values.java", jar)
 	check(t, os.WriteFile(filepath.Join(string(out), "write"), nil, 0o600))
 	run(t, s, "storm", "jar", jar, "Values", "values")
 	out.expectValues(t, "values", "complete")
@@ -47,11 +46,19 @@ func recordJavaState(t *testing.T, dir, binary string) {
 	check(t, s.Crash())
 }
 
+// compile makes a JAR of one source file.
+func compile(t *testing.T, source, jar string) {
+	t.Helper()
+	classes := t.TempDir()
+	execute(t, "javac", "--release", "17", "-proc:none", "-cp", os.Getenv("STORM_HOME")+"/lib-worker/*", "-d", classes, source)
+	execute(t, "jar", "-cf", jar, "-C", classes, ".")
+}
+
 // startJavaSite starts a site whose workers get the provider from the binary, because their Storm home lacks it.
-func startJavaSite(t *testing.T, dir, binary string) (*gustcluster.Site, notes) {
+func startJavaSite(t *testing.T, dir, binary string, workers int) (*gustcluster.Site, notes) {
 	t.Helper()
 	testbed.NeedJava(t)
-	testbed.JVMs(t, 1)
+	testbed.JVMs(t, workers)
 	original := testbed.Need(t, testbed.Home)
 	home, out := t.TempDir(), newNotes(t)
 	execute(t, "cp", "-RL", original+"/.", home)
@@ -59,7 +66,7 @@ func startJavaSite(t *testing.T, dir, binary string) (*gustcluster.Site, notes) 
 	t.Setenv("GUST_STORM_HOME", home)
 	t.Setenv("STORM_HOME", home)
 	s := open(t, gustcluster.Options{
-		Dir: filepath.Join(dir, "java"), Binary: binary, FirstPort: firstPort + 300, Slots: 1, Supervisors: map[string]string{"one": "localhost"},
+		Dir: dir, Binary: binary, FirstPort: firstPort + 300, Slots: workers, Supervisors: map[string]string{"one": "localhost"},
 		More: []string{"gust.worker.cds.enabled: false"}, // a class-data archive is large, and only a cache
 	})
 	check(t, s.Start(t.Context()))

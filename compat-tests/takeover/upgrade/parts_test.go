@@ -132,8 +132,14 @@ func (n notes) await(t *testing.T, name string, count int) {
 	for i := range want {
 		want[i] = strconv.Itoa(i)
 	}
-	await(t, fmt.Sprintf("the note %s to have %d numbers", name, count), func() (bool, error) {
+	n.awaitText(t, name, strings.Join(want, " "))
+}
+
+// awaitText waits until a note has exactly this text.
+func (n notes) awaitText(t *testing.T, name, want string) {
+	t.Helper()
+	await(t, fmt.Sprintf("the note %s to be %q", name, want), func() (bool, error) {
 		text, _ := os.ReadFile(filepath.Join(string(n), name)) // it is absent at first
-		return string(text) == strings.Join(want, " "), nil
+		return string(text) == want, nil
 	})
 }

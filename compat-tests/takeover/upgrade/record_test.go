@@ -88,7 +88,12 @@ func record(t *testing.T, archive string) {
 	check(t, err)
 	ctx, dir := t.Context(), t.TempDir()
 	recordDataflow(t, dir, filepath.Join(filepath.Dir(released), "src"))
-	recordJavaState(t, dir, released)
+	t.Run("Java state", func(t *testing.T) { recordJavaState(t, dir, released) })
+	t.Run("fields and Trident state", func(t *testing.T) { recordUnchanged(t, dir, released) })
+	t.Run("operations", func(t *testing.T) { recordOperations(t, dir, released) })
+	if t.Failed() {
+		return
+	}
 	w := newWorld(t, dir, released)
 	start(t, w.eu, w.us, w.asia)
 
@@ -128,7 +133,7 @@ func record(t *testing.T, archive string) {
 	check(t, err, os.WriteFile(filepath.Join(dir, "manifest.json"), text, 0o600))
 	// The process ids of workers mean nothing on another machine, and symbolic links lead to this one's directories. An arena is a
 	// huge sparse file that stands for memory, and is built again from the journal and the snapshot.
-	execute(t, "sh", "-c", `cd "$1" && find manifest.json */local dataflow exports values.jar ! -type l ! -type s ! -path '*/pids/*' ! -name 'arena-*' | sort |
+	execute(t, "sh", "-c", `cd "$1" && find manifest.json */local dataflow* exports values.jar ! -type l ! -type s ! -path '*/pids/*' ! -name 'arena-*' | sort |
 		tar -cz --sparse --no-recursion --owner=0 --group=0 --numeric-owner -T - >"$2"`, "sh", dir, absolute(t, archive))
 }
 

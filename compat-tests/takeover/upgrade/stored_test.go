@@ -75,10 +75,10 @@ func eachArchive(t *testing.T, test func(*testing.T, world, manifest)) {
 	})
 }
 
-// eachLaterArchive unpacks each archive but that of release 0.1.0, which holds only the three sites.
-func eachLaterArchive(t *testing.T, test func(t *testing.T, dir string)) {
+// eachArchiveSince unpacks the archive of a release and those of all later ones.
+func eachArchiveSince(t *testing.T, version string, test func(t *testing.T, dir string)) {
 	t.Helper()
-	unpackEach(t, releasedapi.List(t, "releases")[1:], test)
+	unpackEach(t, releasedapi.List(t, "releases")[slices.Index(releasedapi.Versions(t), version):], test)
 }
 
 // unpackEach runs a test on the archive of each release, and fails if one has none.

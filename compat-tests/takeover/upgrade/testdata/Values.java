@@ -72,6 +72,11 @@ public final class Values {
         return Objects.deepEquals(want, got) && want.getClass() == got.getClass();
     }
 
+    /** From release 0.3.0 on, a key that List.of has made comes back as an ArrayList. */
+    static boolean sameKey(Object want, Object got) {
+        return same(want, got) || want instanceof List && got instanceof ArrayList && want.equals(got);
+    }
+
     /** Returns "empty", "complete", or what is wrong with a state. */
     static String describe(KeyValueState<Object, Object> state) {
         List<Map.Entry<Object, Object>> entries = new ArrayList<>();
@@ -85,7 +90,7 @@ public final class Values {
             if (!same(sample, state.get("value-" + i))) {
                 return "the value " + sample + " has become " + state.get("value-" + i);
             }
-            if (!same(i, state.get(sample)) || entries.stream().noneMatch(entry -> same(sample, entry.getKey()))) {
+            if (!same(i, state.get(sample)) || entries.stream().noneMatch(entry -> sameKey(sample, entry.getKey()))) {
                 return "the key " + sample + " is lost";
             }
         }

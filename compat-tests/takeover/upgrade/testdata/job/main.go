@@ -3,13 +3,15 @@
 // Command job is a dataflow with each kind of stateful operator. It reads the directory "in" and writes to "out". With UPGRADE_WATCH
 // set, it waits for further files, so its windows stay open.
 //
-// The archives hold its checkpoints and its results, so its operators must not change.
+// The archives hold its checkpoints and its results, so its operators must not change. Those of later releases are chosen by
+// UPGRADE_OPERATORS.
 package main
 
 import (
 	"fmt"
 	"os"
 	"time"
+	_ "time/tzdata"
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/files"
@@ -58,16 +60,9 @@ func process(s keyed, name string, inOrder bool) dataflow.Stream[string] {
 	})
 }
 
-func main() {
-	var options []files.SourceOption
-	if os.Getenv("UPGRADE_WATCH") != "" {
-		options = append(options, files.Watch(100*time.Millisecond))
-	}
-	df := dataflow.New("job")
-	df.KeyGroups = 2
-	events := dataflow.From(df, "in", files.JSONLines[event]("in", options...), dataflow.EventTime(timeOf, time.Hour), dataflow.Tasks(1))
-	s, minute := dataflow.KeyBy(events, func(e event) string { return e.Key }), dataflow.Tumbling(time.Minute)
-	lines := dataflow.Union(
+func operatorsOf020(events dataflow.Stream[event], s keyed) dataflow.Stream[string] {
+	minute := dataflow.Tumbling(time.Minute)
+	return dataflow.Union(
 		dataflow.Map(events, func(e event) string { return fmt.Sprint("read ", e) }),
 		aggregate(s, "sum", minute, dataflow.Sum(second)),
 		aggregate(s, "mean", dataflow.Sliding(time.Minute, 20*time.Second), dataflow.Mean(second)),
@@ -79,6 +74,64 @@ func main() {
 		process(s, "timers", false),
 		process(s, "in-order", true),
 	)
+}
+
+// zoned has a time in a named zone, and two pointers to one number.
+type zoned struct {
+	First      time.Time
+	Sum, Alias *int64
+}
+
+// operatorsOf030 returns the results of the operators and the kinds of values that are new in release 0.3.0.
+func operatorsOf030(events dataflow.Stream[event], s keyed) dataflow.Stream[string] {
+	berlin, err := time.LoadLocation("Europe/Berlin")
+	if err != nil {
+		panic(err)
+	}
+	type call = dataflow.ProcessContext[string, zoned, string]
+	rare := dataflow.KeyBy(dataflow.Filter(events, func(e event) bool { return e.Second%7 == 0 && e.Key != "key-1" }), func(e event) string { return e.Key })
+	minute := dataflow.Tumbling(time.Minute)
+	updates := dataflow.AggregateUpdates(s, "updates", minute, dataflow.Sum(second), dataflow.Firing{Lateness: time.Minute})
+	return dataflow.Union(
+		dataflow.Map(events, func(e event) string { return fmt.Sprint("read ", e) }),
+		aggregate(s, "days", dataflow.Days(berlin), dataflow.Sum(second)),
+		dataflow.Map(updates, func(u dataflow.Update[string, int64]) string {
+			return fmt.Sprint("update ", u.Key, u.Value, u.Revision)
+		}),
+		dataflow.LeftJoin(s, rare, "left", minute, func(_ dataflow.Window, l event, r *event) string { return fmt.Sprint("left ", l, r) }),
+		dataflow.FullIntervalJoin(s, rare, "full", 20*time.Second, 30*time.Second, func(l, r *event) string { return fmt.Sprint("full ", l, r) }),
+		dataflow.JoinTable(s, rare, "table", func(event) bool { return false }, func(l event, r *event) string { return fmt.Sprint("table ", l, r) }),
+		dataflow.Process(s, "zoned", dataflow.ProcessFunction[string, event, zoned, string]{
+			OnRecord: func(c *call, e event) {
+				z := c.State()
+				if z.Sum == nil {
+					z.First = timeOf(e).In(berlin)
+					z.Sum = new(int64)
+					z.Alias = z.Sum
+					c.SetTimer(z.First.Add(10 * time.Minute))
+				}
+				*z.Sum += e.Second
+			},
+			OnTimer: func(c *call, _ time.Time) {
+				c.Emit(fmt.Sprint("zoned ", c.Key(), c.State().First.Location(), *c.State().Alias))
+			},
+		}),
+	)
+}
+
+func main() {
+	var options []files.SourceOption
+	if os.Getenv("UPGRADE_WATCH") != "" {
+		options = append(options, files.Watch(100*time.Millisecond))
+	}
+	df := dataflow.New("job")
+	df.KeyGroups = 2
+	events := dataflow.From(df, "in", files.JSONLines[event]("in", options...), dataflow.EventTime(timeOf, time.Hour), dataflow.Tasks(1))
+	operators := operatorsOf020
+	if os.Getenv("UPGRADE_OPERATORS") == "0.3.0" {
+		operators = operatorsOf030
+	}
+	lines := operators(events, dataflow.KeyBy(events, func(e event) string { return e.Key }))
 	// A checkpoint names the output by its absolute path, and this one is right wherever an archive is unpacked.
 	dataflow.To(lines, "out", files.Sink("/proc/self/cwd/out", dataflow.Text()), dataflow.Tasks(1))
 	program.Main(df.Topology())

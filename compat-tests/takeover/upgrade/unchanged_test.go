@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has a release store the fields and the Trident state of testdata/Unchanged.java, and continues both topologies on today's build.
+
+package upgrade
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed"
+)
+
+func TestStoredFieldsAndTridentState(t *testing.T) {
+	today := testbed.Gust(t)
+	eachArchiveSince(t, "0.3.0", func(t *testing.T, dir string) {
+		t.Helper()
+		_, out := startJavaSite(t, filepath.Join(dir, "unchanged"), today, 2)
+		out.expectUnchanged(t)
+	})
+}
+
+// recordUnchanged leaves a crashed site with both topologies.
+func recordUnchanged(t *testing.T, dir, binary string) {
+	t.Helper()
+	s, out := startJavaSite(t, filepath.Join(dir, "unchanged"), binary, 2)
+	jar := filepath.Join(t.TempDir(), "unchanged.jar")
+	compile(t, "testdata/Unchanged.java", jar)
+	check(t, os.WriteFile(filepath.Join(string(out), "write"), nil, 0o600))
+	run(t, s, "storm", "jar", jar, "Unchanged", "fields")
+	run(t, s, "storm", "jar", jar, "Unchanged", "trident")
+	out.awaitText(t, "acked", "6")
+	out.awaitText(t, "committed", "yes")
+	out.expectUnchanged(t)
+	check(t, s.Crash())
+}
+
+func (n notes) expectUnchanged(t *testing.T) {
+	t.Helper()
+	n.awaitText(t, "fields", "{even=[0, 2, 4], odd=[1, 3, 5]} {even=3, odd=3} [0, 1, 2, 3, 4, 5] 15")
+	n.awaitText(t, "trident", "{once=21, twice=42}")
+}
