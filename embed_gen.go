@@ -79,11 +79,13 @@ import "embed"
 //go:embed internal/security/workerauth/*[^t].go
 //go:embed internal/state/embedded/*[^t].go
 //go:embed internal/sys/backoff/*[^t].go
+//go:embed internal/sys/cgroupdir/*[^t].go
 //go:embed internal/sys/clock/*[^t].go
 //go:embed internal/sys/fdlimit/*[^t].go
 //go:embed internal/sys/idlemem/*[^t].go internal/sys/idlemem/footprint.go
 //go:embed internal/sys/osuser/*[^t].go internal/sys/osuser/account.go internal/sys/osuser/trust.go
 //go:embed internal/sys/platform/*[^t].go
+//go:embed internal/sys/room/*[^t].go
 //go:embed internal/telemetry/failurelog/*[^t].go
 //go:embed internal/telemetry/histogram/*[^t].go
 //go:embed internal/telemetry/logfile/*[^t].go

@@ -391,10 +391,10 @@ keys:
     doc: Whether a supervisor keeps keyed state for the tasks of its workers, see docs/develop/keyed-state.md.
   - key: gust.state.dir
     checks: [{is: IsString}]
-    doc: Directory on a tmpfs for the in-memory keyed states and the state server's socket; unset means a directory in /dev/shm that is specific to storm.local.dir.
+    doc: Directory for the tables of keyed state and the state server's socket, on a tmpfs or, for state larger than memory, on a disk; unset means a directory in /dev/shm that is specific to storm.local.dir.
   - key: gust.state.memory.max.mb
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
-    doc: Memory in MB that all keyed states of a machine may take together; unset means as much as the tmpfs has.
+    doc: Memory in MB that all keyed states of a machine may take together; unset means as much as the file system and the control group allow.
   - key: gust.state.compress.min.bytes
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
     doc: Minimum size in bytes of the keyed-state values that a supervisor compresses, provided that this saves at least an eighth; unset means no compression.

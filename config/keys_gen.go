@@ -195,7 +195,7 @@ const (
 	GustStateCopies = "gust.state.copies"
 	// GustStateCopyMbPerSec: Maximum rate in MB/s at which a supervisor sends data to rebuild replicas, so that tuple traffic is not slowed. The default is half of a 1 Gbit/s link, and 0 means no limit. Recovery of a lost state is not limited.
 	GustStateCopyMbPerSec = "gust.state.copy.mb.per.sec"
-	// GustStateDir: Directory on a tmpfs for the in-memory keyed states and the state server's socket; unset means a directory in /dev/shm that is specific to storm.local.dir.
+	// GustStateDir: Directory for the tables of keyed state and the state server's socket, on a tmpfs or, for state larger than memory, on a disk; unset means a directory in /dev/shm that is specific to storm.local.dir.
 	GustStateDir = "gust.state.dir"
 	// GustStateDrop: Components that start with empty keyed state, each with its number of tasks, as in component=4. Nimbus sets it when a topology is submitted, and ignores the submitter's value.
 	GustStateDrop = "gust.state.drop"
@@ -209,7 +209,7 @@ const (
 	GustStateFields = "gust.state.fields"
 	// GustStateFieldsStored: Nimbus lists in a topology's conf the bolts that have field state from an earlier submit, so that their workers can report if they no longer use it. Do not set it.
 	GustStateFieldsStored = "gust.state.fields.stored"
-	// GustStateMemoryMaxMb: Memory in MB that all keyed states of a machine may take together; unset means as much as the tmpfs has.
+	// GustStateMemoryMaxMb: Memory in MB that all keyed states of a machine may take together; unset means as much as the file system and the control group allow.
 	GustStateMemoryMaxMb = "gust.state.memory.max.mb"
 	// GustStateOnChange: What happens when a component with keyed state is submitted with a different number of tasks, or with classes that do not fit its stored values: refuse rejects the topology, and drop starts it with empty state.
 	GustStateOnChange = "gust.state.on.change"

@@ -118,6 +118,7 @@ var (
 	ErrUnknownPrepare = errors.New("nothing was prepared under this txid")
 	ErrEncoder        = errors.New("the state was written with another encoder")
 	ErrTasks          = errors.New("the state was written by another number of tasks")
+	ErrLost           = errors.New("the state is lost")
 	ErrNoRoom         = errors.New("no room for state")
 	ErrNotReady       = errors.New("the state is not complete yet")
 	ErrDenied         = errors.New("the state belongs to somebody else")

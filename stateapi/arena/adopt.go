@@ -47,6 +47,9 @@ func (a *Arena) adopt() (err error) {
 	if word(a.header, atRetired).Load() != 0 {
 		return ErrRetired
 	}
+	if err := a.checkCache(); err != nil {
+		return err
+	}
 	for offset := word(a.header, atDescriptors).Load(); offset != 0; offset = a.Word(offset).Load() {
 		if err := a.adoptDescriptors(offset); err != nil {
 			return fmt.Errorf("descriptors at %x: %w", offset, err)

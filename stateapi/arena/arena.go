@@ -40,10 +40,13 @@ type Arena struct {
 	inUse    uint64     // total bytes of allocated pages
 	limit    uint64
 
+	obeysCgroup bool
+	allowance   uint64 // bytes that may be allocated before the control group is read again
+
 	undo chan *Undo
 }
 
-// Create makes a new arena in dir, a directory on tmpfs, with address space for capacity bytes, a multiple of Region.
+// Create makes a new arena in dir, usually on a tmpfs, with address space for capacity bytes, a multiple of Region.
 func Create(dir string, capacity uint64) (*Arena, error) {
 	if err := checkCapacity(capacity); err != nil {
 		return nil, err
@@ -62,6 +65,7 @@ func Create(dir string, capacity uint64) (*Arena, error) {
 	if err := a.initialize(capacity); err != nil {
 		return nil, errors.Join(fmt.Errorf("create arena: %w", err), a.memory.close(), os.Remove(path))
 	}
+	a.noteCache()
 	return a, nil
 }
 

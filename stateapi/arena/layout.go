@@ -44,6 +44,7 @@ const (
 	atSequence    = 40
 	atDescriptors = 48
 	atChecksum    = 56
+	atCache       = 64
 )
 
 // Errors for callers to test with errors.Is.

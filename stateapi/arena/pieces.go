@@ -218,6 +218,9 @@ func (a *Arena) commit(index, first, last int) error {
 			return fmt.Errorf("%d bytes in use, limit %d: %w", a.inUse, a.limit, stateapi.ErrNoRoom)
 		}
 	}
+	if err := a.chargeCgroup(bytes); err != nil {
+		return err
+	}
 	from, to := bits.TrailingZeros64(missing), bits.Len64(missing)
 	for {
 		err := platform.FillHole(a.memory.file, int64(index)*Slot+int64(from)*Page, int64(to-from)*Page)

@@ -169,7 +169,7 @@ func (c *conn) shrink() {
 func serverError(code uint16, message string) error {
 	kinds := map[uint16]error{
 		1: stateapi.ErrFenced, 2: stateapi.ErrUnknownPrepare, 3: stateapi.ErrEncoder, 4: stateapi.ErrTasks, 5: stateapi.ErrNoRoom,
-		6: stateapi.ErrNotReady, 7: stateapi.ErrDenied, 8: stateapi.ErrTooLarge, 9: errProtocol, 10: errProtocol,
+		6: stateapi.ErrNotReady, 7: stateapi.ErrDenied, 8: stateapi.ErrTooLarge, 9: errProtocol, 10: errProtocol, 12: stateapi.ErrLost,
 	}
 	if err := kinds[code]; err != nil {
 		return fmt.Errorf("%w: %s", err, message)

@@ -16,13 +16,16 @@ import (
 	"fmt"
 	"io"
 	"math/bits"
+	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/internal/sys/room"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/arena"
 	"github.com/gust-stream/gust/stateapi/table"
@@ -45,6 +48,8 @@ const (
 	checkpointEvery = 32 << 20
 	// scratchCapacity is the address space in which one shard is merged.
 	scratchCapacity = 64 << 30
+	// scratchFactor estimates the size of a scratch table from that of the replica.
+	scratchFactor = 2
 )
 
 // Removed reports whether somebody has removed the journal of an open Keeper.
@@ -167,7 +172,7 @@ func (k *Keeper) merge(ctx context.Context, w shardView, arenaDir string) error 
 	if w.held.Stripe.Coded() {
 		return k.spill(ctx, w)
 	}
-	name, size, err := k.mergeFiles(ctx, w, arenaDir)
+	name, size, err := k.mergeWhereItFits(ctx, w, arenaDir)
 	if err != nil {
 		return err
 	}
@@ -175,6 +180,30 @@ func (k *Keeper) merge(ctx context.Context, w shardView, arenaDir string) error 
 	h := head{Kind: kindCompact, Task: w.task, Base: name, Old: w.held.Base, Items: []item{it}}
 	_, err = k.applyDurably(ctx, h, nil, nil)
 	k.removeIfUnused(h)
+	return err
+}
+
+// mergeWhereItFits merges in arenaDir if the states there can spare the memory, and otherwise on the replicas' own disk. A lack of room
+// that it returns is therefore always the disk's.
+func (k *Keeper) mergeWhereItFits(ctx context.Context, w shardView, arenaDir string) (name string, size int64, err error) {
+	needed := uint64(scratchFactor * (w.held.BaseBytes + w.held.tailBytes()))
+	if space, err := room.Of(arenaDir); err == nil && space.Fits(needed) {
+		name, size, err = k.mergeFiles(ctx, w, arenaDir)
+		if !noRoom(err) {
+			return name, size, err
+		}
+	}
+	return k.mergeFiles(ctx, w, k.dir)
+}
+
+// removeScratch removes the scratch tables that a crash has left on the disk.
+func (k *Keeper) removeScratch() error {
+	entries, err := os.ReadDir(k.dir)
+	for _, entry := range entries {
+		if strings.HasPrefix(entry.Name(), "arena-") {
+			err = errors.Join(err, os.Remove(filepath.Join(k.dir, entry.Name())))
+		}
+	}
 	return err
 }
 

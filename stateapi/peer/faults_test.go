@@ -156,7 +156,7 @@ func TestADiskWithoutRoomForReplicas(t *testing.T) {
 		}
 		return errors.Is(err, stateapi.ErrNotReady) && len(crowded) > 0 // an attempt that was merely slow is repeated
 	})
-	// Nimbus treats a machine with a full disk as unreachable, and names another host.
+	// The machine becomes unreachable too, so Nimbus names another host.
 	s.start("m2")
 	s.mu.Lock()
 	full := s.machines["m1"]

@@ -115,6 +115,9 @@ func (k *Keeper) Open() error {
 	if err := os.MkdirAll(k.dir, 0o700); err != nil {
 		return fmt.Errorf("open the replica store: %w", err)
 	}
+	if err := k.removeScratch(); err != nil {
+		return fmt.Errorf("open the replica store: %w", err)
+	}
 	from, err := k.loadCheckpoint()
 	if err != nil {
 		return err

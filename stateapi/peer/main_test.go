@@ -55,6 +55,8 @@ type site struct {
 	term      uint64
 	claims    map[replica.Peer]replica.Claim // on the only task
 	surveying bool                           // Nimbus is waiting for a survey, and decides nothing
+	full      replica.Peer                   // the machine that has reported a full disk
+	decided   func(replica.Word)             // if not nil, it sees each record
 }
 
 func newSite(tb testing.TB, replicas, machines int) *site {
@@ -171,10 +173,13 @@ func (s *site) decide(name stateapi.Name, reports ...replica.Report) {
 	v := replica.View{Home: s.homes[name], Copies: s.replicas, Data: s.data, Term: s.term, Claims: slices.Collect(maps.Values(s.claims))}
 	v.Heir = s.target
 	for id := range s.machines {
-		v.Live = append(v.Live, replica.Candidate{Peer: id})
+		v.Live = append(v.Live, replica.Candidate{Peer: id, Full: id == s.full})
 	}
 	w := s.records[name].Decide(v, reports)
 	s.records[name] = w
+	if s.decided != nil {
+		s.decided(w)
+	}
 	notified := slices.Collect(maps.Values(s.machines))
 	s.mu.Unlock()
 	for _, m := range notified {

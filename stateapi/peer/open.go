@@ -58,6 +58,9 @@ func (t *task) resume(ctx context.Context) error {
 	if r.Damaged {
 		lost = slices.ContainsFunc(c.Copies, func(p []replica.Peer) bool { return len(p) > 0 })
 	}
+	if lost && c.Lost {
+		return errLost
+	}
 	if lost {
 		if err := t.peers.Control.Report(ctx, replica.Report{Def: t.def, From: t.peers.Self, Epoch: c.Epoch, Lost: true}); err != nil {
 			return err
@@ -75,6 +78,10 @@ func (t *task) resume(ctx context.Context) error {
 	t.record = &w
 	return t.open(c, r)
 }
+
+// errLost refuses a dataflow's state of which no copy is left; see replica.Config.Lost.
+var errLost = fmt.Errorf("it is missing from this supervisor's state directory and has no replica; restore the directory, "+
+	"or start from scratch with gust state rm --lost: %w", stateapi.ErrLost)
 
 // beganIn returns an epoch in which the store's data was written, or 0 if it has never been replicated.
 func beganIn(r shard.Resumed) uint64 {
@@ -153,6 +160,9 @@ func (t *task) ready(ctx context.Context) error {
 		case t.retired:
 			t.mu.Unlock()
 			return errRetired
+		case t.primary == nil && t.config.Lost && errors.Is(t.fault, errLost):
+			t.mu.Unlock()
+			return errLost
 		case t.primary != nil && t.primary.Fenced():
 			t.mu.Unlock()
 			return stateapi.ErrFenced

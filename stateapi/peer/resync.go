@@ -157,15 +157,15 @@ func needsReset(err error) bool {
 
 var errWithheld = errors.New("the snapshot is out of date, or may contain a change that is not on all replicas")
 
-// release waits until replicas may use a snapshot that has been exported; see replica.Owner.Certain. allow makes the final decision, with
-// mu held.
-func (t *task) release(ctx context.Context, primary *replica.Owner, shard int, allow func() bool) error {
+// release waits until replicas may use a snapshot that has been exported; see replica.Owner.Certain. early ends the wait before that,
+// and allow makes the final decision. Both run with mu held.
+func (t *task) release(ctx context.Context, primary *replica.Owner, shard int, early, allow func() bool) error {
 	t.mu.Lock()
 	under := primary.Current()
 	t.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	t.await(ctx, func() bool { return t.primary != primary || primary.Certain(shard, under) })
+	t.await(ctx, func() bool { return t.primary != primary || primary.Certain(shard, under) || early() })
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if ctx.Err() != nil || t.primary != primary || !allow() {
@@ -289,7 +289,8 @@ func (t *task) sendImages(
 		err = out.flush()
 	}
 	if err == nil {
-		err = t.release(ctx, primary, at.shard, func() bool { return primary.Release(at.shard, position, at.peer) })
+		early := func() bool { return primary.MayOvertake(at.shard, position, at.peer) }
+		err = t.release(ctx, primary, at.shard, early, func() bool { return primary.Release(at.shard, position, at.peer) })
 	}
 	epoch, member := t.epochOf(primary, at)
 	last.Items[0].Epoch = epoch

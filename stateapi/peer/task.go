@@ -184,10 +184,7 @@ func (t *task) isRetired() bool {
 func (t *task) step(ctx context.Context) <-chan time.Time {
 	t.mu.Lock()
 	c, open, asked, newer := t.config, t.primary != nil, t.asked, t.newer
-	var ready map[int][]replica.Peer
-	if open {
-		ready = t.primary.Ready()
-	}
+	progress := t.learnersReport()
 	recoded := open && c.Need > c.Data && t.primary.Coded()
 	// In its first epoch, a state that is missing from the disk is taken for a new one. With replicas, that epoch ends by itself.
 	unannounced := t.hasData && c.Epoch == c.Begun && !slices.ContainsFunc(c.Learners, func(p []replica.Peer) bool { return len(p) > 0 })
@@ -212,8 +209,8 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 		return t.report(ctx, replica.Report{Epoch: c.Epoch, HasState: true})
 	case newer > c.Epoch:
 		return t.handleNewerEpoch(ctx, c, newer)
-	case len(ready) > 0:
-		return t.report(ctx, replica.Report{Epoch: c.Epoch, Ready: ready})
+	case progress != nil:
+		return t.report(ctx, *progress)
 	case recoded:
 		return t.report(ctx, replica.Report{Epoch: c.Epoch, Recoded: true})
 	case unannounced && time.Since(t.announced) < reportPause: // each commit causes a step
@@ -231,11 +228,25 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 		t.notify()
 		return nil
 	}
-	if ctx.Err() == nil && !errors.Is(err, errNoRecord) && !errors.Is(err, errDisputed) {
+	if ctx.Err() == nil && !errors.Is(err, errNoRecord) && !errors.Is(err, errDisputed) && !errors.Is(err, errLost) {
 		t.peers.log.Warn("state is not ready", zap.Any("state", t.def.Name), zap.Error(err))
 	}
 	t.wakeWaiters()
 	return time.After(retryPause)
+}
+
+// learnersReport returns the report on the learners that can become replicas, or nil if there are none. The caller holds mu.
+func (t *task) learnersReport() *replica.Report {
+	if t.primary == nil {
+		return nil
+	}
+	if ready := t.primary.Ready(); len(ready) > 0 {
+		return &replica.Report{Epoch: t.config.Epoch, Ready: ready}
+	}
+	if succession := t.primary.Succession(); succession != nil {
+		return &replica.Report{Epoch: t.config.Epoch, Succession: succession}
+	}
+	return nil
 }
 
 // loadRecord reads the task's record. If there is none and a client wants the state, it asks Nimbus to create one.

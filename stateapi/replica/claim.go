@@ -214,7 +214,8 @@ func (v View) withoutRivals(rivals []Claim) View {
 	if v.disputed {
 		v.Live = slices.Clone(v.Live)
 		for i, c := range v.Live {
-			v.Live[i].Full = c.Full || slices.ContainsFunc(rivals, func(r Claim) bool { return r.From == c.Peer })
+			v.Live[i].Rival = slices.ContainsFunc(rivals, func(r Claim) bool { return r.From == c.Peer })
+			v.Live[i].Full = c.Full || v.Live[i].Rival
 		}
 	}
 	return v

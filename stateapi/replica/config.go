@@ -32,6 +32,8 @@ type Config struct {
 	Former Peer `json:"former,omitempty"`
 	// Doubted is set when the state was given back to Former, until that primary confirms that it still has the data.
 	Doubted bool `json:"doubted,omitempty"`
+	// Lost is set, together with Doubted, when the primary has lost the only copy of a state that must not begin empty.
+	Lost bool `json:"lost,omitempty"`
 	// Copies are the replica hosts that have every acknowledged change. Each commit waits for them.
 	Copies [][]Peer `json:"copies,omitempty"`
 	// Joining are the learners that the primary has reported to be in sync. Commits wait for them too.
@@ -107,7 +109,7 @@ func (c Config) withLearners(s Site) Config {
 			return slices.Contains(c.Copies[i], p) || slices.Contains(c.Joining[i], p)
 		})
 		if len(c.Learners[i]) == 0 && c.Need == c.Data && !c.Heir.Active() {
-			c.Copies[i] = slices.DeleteFunc(c.Copies[i], func(p Peer) bool { return !slices.Contains(peers, p) })
+			c.Copies[i] = c.withoutSurplus(s, c.Copies[i], peers)
 		}
 	}
 	return c
@@ -142,12 +144,15 @@ func (c Config) HasState(epoch uint64) (Config, bool) {
 	if c.Doubted || c.Epoch == c.Begun {
 		c.Epoch++
 	}
-	c.Opened, c.Former, c.Doubted = true, "", false
+	c.Opened = true
+	c.Former = ""
+	c.Doubted = false
+	c.Lost = false
 	return c, true
 }
 
-// Repair moves Joining to Copies, removes the hosts that are dead or full, and names learners in their place. It returns false if nothing
-// changes.
+// Repair moves Joining to Copies, removes the dead hosts, and names learners in place of those and of the full ones. It returns false if
+// nothing changes.
 //
 // The caller must not call it while the primary is dead, and it does nothing until the primary has the state. In both cases the disk of a
 // dead host may hold the only replica.
@@ -156,10 +161,11 @@ func (c Config) Repair(s Site) (Config, bool) {
 		return c, false
 	}
 	next, changed := c.sized(s.Shards), false
-	dead := func(p Peer) bool { return !s.canHost(p) }
+	lost := func(p Peer) bool { return !c.keepsReplicas(s, p) }
+	unfit := func(p Peer) bool { return !s.canHost(p) }
 	for i := range next.Copies {
-		next.Copies[i] = slices.DeleteFunc(slices.Concat(next.Copies[i], next.Joining[i]), dead)
-		next.Learners[i] = slices.DeleteFunc(next.Learners[i], dead)
+		next.Copies[i] = slices.DeleteFunc(slices.Concat(next.Copies[i], next.Joining[i]), lost)
+		next.Learners[i] = slices.DeleteFunc(next.Learners[i], unfit)
 		changed = changed || len(next.Joining[i]) > 0 // a joining host that has died appears in no other list
 		next.Joining[i] = nil
 	}

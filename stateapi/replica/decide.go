@@ -98,6 +98,8 @@ func (w Word) applyReport(v View, r Report) Word {
 		next.Epoch, ok = r.Newer+1, true
 	case r.Recoded:
 		next, ok = c.Recoded(r.Epoch)
+	case r.Lost && w.Def.Encoder == stateapi.DataflowEncoder && !c.hasReplicas() && v.Fetch == "":
+		next, ok = c.withLoss()
 	case r.Lost:
 		s := w.site(v)
 		if next, ok = c.Succeed(s, r.From); !ok && !c.hasReplicas() && !v.disputed {
@@ -105,6 +107,8 @@ func (w Word) applyReport(v View, r Report) Word {
 		}
 	case len(r.Unsound) > 0:
 		next, ok = c.revertToFormer(w.site(v), v.Home, r.Unsound)
+	case r.Succession != nil:
+		next, ok = c.withSuccessors(w.site(v), *r.Succession)
 	case len(r.Ready) > 0:
 		next, ok = c.Reported(r.From, r.Ready)
 	}
@@ -112,6 +116,18 @@ func (w Word) applyReport(v View, r Report) Word {
 		w.Config = next
 	}
 	return w
+}
+
+// withLoss notes that the primary has lost the only copy of a dataflow's state. The job would take the loss of all its states for a first
+// start and repeat its output, so the state stays closed until the primary has it again or an operator removes it.
+func (c Config) withLoss() (Config, bool) {
+	if c.Lost {
+		return c, false
+	}
+	c.Epoch++
+	c.Lost = true
+	c.Doubted = true
+	return c, true
 }
 
 // withNewHistory starts an empty state. That does not discard an earlier history: if its data turns up again, it is a conflict.
@@ -168,6 +184,8 @@ func (w Word) missing(s Site, home Peer) []Peer {
 	c := w.Config
 	var unreachable []Peer
 	switch {
+	case c.Lost:
+		return []Peer{c.Owner}
 	case c.Opened && (home == "" || home == c.Owner || s.alive(c.Owner)):
 		return nil // the state is where the task is, or gets there once its replicas are made
 	case c.Opened:

@@ -85,7 +85,18 @@ func TestAFullMachineGivesAndDoesNotTake(t *testing.T) {
 		t.Fatal("the state waits for room")
 	}
 	c, _ = c.HasState(c.Epoch)
-	if c, _ = c.Repair(s); len(c.Copies[0]) > 0 || !slices.Equal(c.Learners[0], []replica.Peer{"c"}) {
-		t.Errorf("%+v", c)
+	c, _ = c.Repair(s)
+	if !slices.Equal(c.Copies[0], []replica.Peer{"full"}) || !slices.Equal(c.Learners[0], []replica.Peer{"c"}) {
+		t.Errorf("before the successor is complete: %+v", c)
+	}
+	allFull := s
+	allFull.Live = []replica.Candidate{{Peer: "full", Full: true}, {Peer: "b", Full: true}, {Peer: "c", Full: true}}
+	if next, _ := c.Repair(allFull); !slices.Equal(next.Copies[0], []replica.Peer{"full"}) || len(next.Learners[0]) > 0 {
+		t.Errorf("when all are full: %+v", next)
+	}
+	c, _ = c.Reported("b", map[int][]replica.Peer{0: {"c"}})
+	c, _ = c.Repair(s)
+	if !slices.Equal(c.Copies[0], []replica.Peer{"c"}) {
+		t.Errorf("after the successor is complete: %+v", c)
 	}
 }

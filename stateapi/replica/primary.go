@@ -55,6 +55,7 @@ type Owner struct {
 	shards     []primaryShard
 	number     uint64 // the number of the newest change
 	current    Record // the change in progress; its Number is 0 if there is none
+	overtaken  uint64 // the number of a change that a learner may have as final before it is Certain; see full.go
 	syncedOnce bool   // every awaited replica has been in sync once; see Idle
 	fenced     bool   // a replica has seen a newer epoch, so nothing is acknowledged any more
 	data       int    // Config.Data
@@ -82,7 +83,7 @@ type member struct {
 // NewOwner returns the primary of a task whose shards are at the given positions. It numbers its changes from number + 1. current is a
 // change that may not be on all replicas yet: the last one that an earlier process of this primary wrote to its disk, or Decision.Current.
 func NewOwner(at []Position, number uint64, current Record) *Owner {
-	o := &Owner{shards: make([]primaryShard, len(at)), number: max(number, current.Number), current: current}
+	o := &Owner{shards: make([]primaryShard, len(at)), number: max(number, current.Number), current: current, overtaken: current.Number}
 	for i := range at {
 		o.shards[i].at = at[i]
 	}
@@ -235,8 +236,9 @@ func (o *Owner) Waiting() []Peer {
 func (o *Owner) Ready() map[int][]Peer {
 	ready := map[int][]Peer{}
 	o.each("", func(shard int, s *primaryShard, m *member) {
+		ahead := o.current.Number == o.overtaken && !o.Certain(shard, o.current)
 		behind := o.current.Touches(shard) && o.current.Number == m.due && m.taken < m.due
-		if m.learner && m.synced && !behind && s.fits(m, o.data) {
+		if m.learner && m.synced && !behind && !ahead && s.fits(m, o.data) {
 			ready[shard] = append(ready[shard], m.peer)
 		}
 	})

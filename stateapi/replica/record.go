@@ -60,6 +60,8 @@ type Report struct {
 	Seen     Stamp               `json:"seen,omitzero"`      // the record that the operator looked at
 
 	Heir Heir `json:"heir,omitzero"` // the sender's progress as a migration target
+
+	Succession *Succession `json:"succession,omitempty"` // learners can replace the hosts that refuse the change in progress
 }
 
 // View is what Nimbus knows about a task and its site when it decides.

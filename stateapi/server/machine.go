@@ -256,13 +256,16 @@ func (m *Machine) prepareMemoryDir() error {
 		return err
 	}
 	if platform.AvoidableDisk(m.cfg.Memory) {
-		m.log.Warn("the shared-memory directory of keyed state is not on a tmpfs, so changes are written to a disk and are slow",
+		m.log.Info("the tables of keyed state are on a disk, so they may exceed memory, but are slower than on a tmpfs",
 			zap.String("dir", m.cfg.Memory))
 	}
 	m.warnIfTmpfsSmall()
 	if filepath.Dir(m.cfg.Memory) == platform.SharedMemory() {
 		m.sweep()
-		return os.WriteFile(filepath.Join(m.cfg.Memory, ownerFile), []byte(m.cfg.Dir), 0o600)
+		err := os.WriteFile(filepath.Join(m.cfg.Memory, ownerFile), []byte(m.cfg.Dir), 0o600)
+		if !platform.DiskFull(err) { // Only sweep needs the file, and the states must be served also when memory is full.
+			return err
+		}
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ const (
 // Config configures a Store.
 type Config struct {
 	Dir      string // directory of the journal and the snapshots
-	ArenaDir string // directory of the arena, on tmpfs
+	ArenaDir string // directory of the arena, usually on a tmpfs
 	Capacity uint64 // address space of an arena, a multiple of 1 GiB; 0 means DefaultCapacity
 	NewArena bool   // build a new arena even if the old one could be adopted
 

@@ -143,10 +143,14 @@ func (n *namespace) beginCut(s *Store, room *atomic.Int64) (*Cut, error) {
 	switch {
 	case n.gone:
 		return nil, fmt.Errorf("the %s was removed: %w", describe(n.saved.Def.Name), stateapi.ErrNotReady)
-	case n.fault != nil:
+	case n.fault != nil && !n.starved():
 		return nil, n.faultError()
 	}
-	v, stats := &n.saved, n.table.Stats()
+	v := &n.saved
+	var stats table.Stats
+	if n.table != nil {
+		stats = n.table.Stats()
+	}
 	c := &Cut{
 		Info:   Info{Definition: v.Def, Session: v.Session, Commit: v.Commit, Entries: stats.Entries, Bytes: stats.Bytes},
 		Finish: Finish{Commit: v.Commit, Prepared: v.Prepared, TxID: v.TxID, Pending: v.Batch, CommittedTx: v.LastTx, HasCommitted: v.HasLast},
@@ -218,7 +222,7 @@ func (c *Cut) Next(ctx context.Context, dst []byte) (Piece, error) {
 	if c.err != nil {
 		return Piece{}, fmt.Errorf("%s: %w", describe(c.Info.Name), c.err)
 	}
-	image, ok, err := n.table.Image(dst, c.next)
+	image, ok, err := c.store.image(n, dst, c.next, c.Info.Commit)
 	if err != nil {
 		return Piece{}, n.repairIfDamaged(c.store, err)
 	}
@@ -237,7 +241,7 @@ func (c *Cut) Next(ctx context.Context, dst []byte) (Piece, error) {
 	return p, nil
 }
 
-// lock waits until the table has the cut's commit. It returns with the namespace's mu held, unless it returns an error.
+// lock waits until the cut's commit can be read. It returns with the namespace's mu held, unless it returns an error.
 func (c *Cut) lock(ctx context.Context) error {
 	n := c.n
 	n.mu.Lock()
@@ -245,7 +249,7 @@ func (c *Cut) lock(ctx context.Context) error {
 		return nil
 	}
 	n.mu.Unlock()
-	return n.lockCurrent(ctx)
+	return n.lockReadable(ctx)
 }
 
 // patch removes the saved values of a hash range, and returns the batch that restores them, or nil if there are none.

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -44,11 +45,12 @@ type namespace struct {
 	saved        saved
 	table        *table.Table  // nil while the table is not built, or if it cannot be
 	queue        []committed   // durable commits that are not in the table yet
+	index        *queueIndex   // of queue, while the namespace is starved; see window.go
 	pushed       uint64        // total bytes of all batches that were ever queued
 	applying     bool          // the applier is running
 	drained      chan struct{} // closed when the applier exits
 	answer       chan struct{} // closed when the change in progress no longer needs mu; nil if there is none
-	fault        error         // why the table is not up to date; requests are refused while it is set
+	fault        error         // why the table is not up to date; it refuses requests, but see window.go
 	gone         bool
 	needsRebuild bool             // the applier must rebuild the table from disk
 	writing      int              // records being journaled that saved does not reflect yet; a snapshot waits for 0
@@ -137,20 +139,65 @@ func (s *saved) applyRecord(r record, batch []byte) (c committed, ok bool) {
 
 // applyQueue applies the queued commits to the table, and records a fault if it cannot. The caller holds mu.
 func (n *namespace) applyQueue(s *Store) error {
+	n.skipToLastClear()
 	for len(n.queue) > 0 {
 		c := n.queue[0]
 		if c.position > n.table.Position() { // otherwise the table already has it
 			n.preserve(c)
 			if err := c.into(n.table); err != nil {
 				n.fail(s, err)
+				n.deleteEarly(s)
 				return err
 			}
 			n.table.SetApplied(c.commit)
 		}
 		n.queue = n.queue[1:]
 	}
-	n.queue, n.fault = nil, nil
+	n.queue = nil
+	n.index = nil
+	n.fault = nil
 	return nil
+}
+
+// skipToLastClear drops the queued commits that a later one undoes by removing all keys, since there may be no memory for them. A cut may
+// still need them. The caller holds mu.
+func (n *namespace) skipToLastClear() {
+	if len(n.cuts) == 0 {
+		n.queue = n.queue[max(lastClear(n.queue), 0):]
+	}
+}
+
+// lastClear returns the index of the last commit that removes all keys, or -1.
+func lastClear(commits []committed) int {
+	for i, c := range slices.Backward(commits) {
+		if c.clear {
+			return i
+		}
+	}
+	return -1
+}
+
+// deleteEarly applies the queued deletes of a starved namespace ahead of their turn, because they may free the memory that the puts before
+// them need. They stay in the queue, so the table ends up the same. The caller holds mu.
+func (n *namespace) deleteEarly(s *Store) {
+	if !n.starved() || len(n.cuts) > 0 {
+		return
+	}
+	for _, c := range n.queue {
+		if c.clear {
+			continue
+		}
+		err := stateapi.Operations(c.batch, func(kind byte, key, _ []byte) error {
+			if kind != stateapi.OpDelete {
+				return nil
+			}
+			return n.table.Delete(key)
+		})
+		if err != nil {
+			n.fail(s, err)
+			return
+		}
+	}
 }
 
 func (c committed) into(t *table.Table) error {

@@ -27,7 +27,7 @@ func (s *Store) Iterate(ctx context.Context, session, cursor uint64, want int) (
 		return nil, 0, err
 	}
 	defer n.mu.Unlock()
-	page, next, err := n.page(cursor, want)
+	page, next, err := s.page(n, cursor, want)
 	return page, next, n.repairIfDamaged(s, err)
 }
 
@@ -37,25 +37,31 @@ func (s *Store) Entries(ctx context.Context, name stateapi.Name, cursor uint64, 
 	if n == nil {
 		return nil, 0, fmt.Errorf("%s is not on this machine", describe(name))
 	}
-	if err := n.lockCurrent(ctx); err != nil {
+	if err := n.lockReadable(ctx); err != nil {
 		return nil, 0, err
 	}
 	defer n.mu.Unlock()
-	page, next, err := n.page(cursor, want)
+	page, next, err := s.page(n, cursor, want)
 	return page, next, n.repairIfDamaged(s, err)
 }
 
 // page collects one page for Iterate. The caller holds mu.
-func (n *namespace) page(cursor uint64, want int) (page []Entry, next uint64, err error) {
+func (s *Store) page(n *namespace, cursor uint64, want int) (page []Entry, next uint64, err error) {
+	var w window
+	defer func() { w.close() }()
 	for size := 0; ; {
-		last, err := n.lastFittingHash(cursor, 4*want+pageSlack-size, len(page) > 0)
+		w.close()
+		if w, err = s.window(n, cursor, allCommits); err != nil {
+			return nil, 0, err
+		}
+		last, err := w.lastFittingHash(cursor, 4*want+pageSlack-size, len(page) > 0)
 		if err != nil {
 			return nil, 0, err
 		}
 		if last < cursor { // nothing more fits
 			return page, cursor, nil
 		}
-		next, err = n.table.EachIn(cursor, func(key, value []byte) bool {
+		next, err = w.EachIn(cursor, func(key, value []byte) bool {
 			if h := segment.Hash(key); h >= cursor && h <= last {
 				page = append(page, Entry{Key: bytes.Clone(key), Value: bytes.Clone(value)})
 				size += len(key) + len(value)
@@ -68,6 +74,7 @@ func (n *namespace) page(cursor uint64, want int) (page []Entry, next uint64, er
 		if last != ^uint64(0) {
 			return page, last + 1, nil
 		}
+		next = w.clamp(next)
 		cursor = next
 		if next == 0 || size >= want {
 			return page, next, nil
@@ -78,14 +85,14 @@ func (n *namespace) page(cursor uint64, want int) (page []Entry, next uint64, er
 // lastFittingHash returns the highest hash up to which a segment's entries, from cursor on, fit into room
 // bytes. That is the maximum hash if all of them fit, and otherwise one less than the first hash that does not.
 // If the page is still empty (begun is false), the first hash always fits, so that iteration makes progress.
-func (n *namespace) lastFittingHash(cursor uint64, room int, begun bool) (uint64, error) {
+func (w window) lastFittingHash(cursor uint64, room int, begun bool) (uint64, error) {
 	type entry struct {
 		hash uint64
 		size int
 	}
 	var entries []entry
 	total := 0
-	_, err := n.table.EachIn(cursor, func(key, value []byte) bool {
+	_, err := w.EachIn(cursor, func(key, value []byte) bool {
 		if h := segment.Hash(key); h >= cursor {
 			entries = append(entries, entry{h, len(key) + len(value)})
 			total += len(key) + len(value)

@@ -38,7 +38,16 @@ func (s *Store) Peek(ctx context.Context, name stateapi.Name, key []byte, limit 
 		return Sample{}, false, err
 	}
 	defer n.mu.Unlock()
-	sample, found, err := n.peek(key, limit)
+	record, _, err := s.get(n, nil, []byte(statettl.Key))
+	if err != nil {
+		return Sample{}, false, n.repairIfDamaged(s, err)
+	}
+	w, err := s.window(n, segment.Hash(key), allCommits)
+	if err != nil {
+		return Sample{}, false, n.repairIfDamaged(s, err)
+	}
+	defer w.close()
+	sample, found, err := w.peek(record, key, limit)
 	return sample, found, n.repairIfDamaged(s, err)
 }
 
@@ -50,7 +59,7 @@ func (s *Store) Browse(ctx context.Context, name stateapi.Name, cursor uint64, l
 		if err != nil {
 			return nil, 0, err
 		}
-		page, cursor, err = n.browseSegment(page, cursor, &limits)
+		page, cursor, err = s.browseSegment(n, page, cursor, &limits)
 		err = n.repairIfDamaged(s, err)
 		n.mu.Unlock()
 		if err = cmp.Or(err, ctx.Err()); err != nil {
@@ -65,13 +74,22 @@ func (s *Store) Browse(ctx context.Context, name stateapi.Name, cursor uint64, l
 func (l *PageLimits) reached() bool { return l.Entries <= 0 || l.Bytes <= 0 }
 
 // browseSegment appends entries of the segment for cursor, and subtracts them from left. The caller holds mu.
-func (n *namespace) browseSegment(page []Sample, cursor uint64, left *PageLimits) (_ []Sample, next uint64, _ error) {
+func (s *Store) browseSegment(n *namespace, page []Sample, cursor uint64, left *PageLimits) (_ []Sample, next uint64, _ error) {
 	type hashed struct {
 		hash uint64
 		key  []byte
 	}
+	record, _, err := s.get(n, nil, []byte(statettl.Key))
+	if err != nil {
+		return nil, 0, err
+	}
+	w, err := s.window(n, cursor, allCommits)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer w.close()
 	var keys []hashed
-	next, err := n.table.KeysIn(cursor, func(key []byte) {
+	next, err = w.KeysIn(cursor, func(key []byte) {
 		if h := segment.Hash(key); h >= cursor {
 			keys = append(keys, hashed{h, bytes.Clone(key)})
 		}
@@ -88,7 +106,7 @@ func (n *namespace) browseSegment(page []Sample, cursor uint64, left *PageLimits
 			}
 			limit = 0 // A cursor cannot separate keys with one hash, so they exceed the limits, but without their values.
 		}
-		sample, found, err := n.peek(k.key, limit)
+		sample, found, err := w.peek(record, k.key, limit)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -98,27 +116,25 @@ func (n *namespace) browseSegment(page []Sample, cursor uint64, left *PageLimits
 			left.Bytes -= len(sample.Key) + len(sample.Value)
 		}
 	}
-	return page, next, nil
+	return page, w.clamp(next), nil
 }
 
-// peek reads one entry. The caller holds mu.
-func (n *namespace) peek(key []byte, limit int) (_ Sample, found bool, _ error) {
-	if stored, expires, err := n.table.Get(nil, []byte(statettl.Key)); err != nil {
-		return Sample{}, false, err
-	} else if expires {
-		return n.peekExpiring(stored, key, limit)
+// peek reads one entry. record is the state's record of its time to live, if it has one.
+func (w window) peek(record, key []byte, limit int) (_ Sample, found bool, _ error) {
+	if len(record) > 0 {
+		return w.peekExpiring(record, key, limit)
 	}
-	value, length, found, err := n.table.Peek(key, limit)
+	value, length, found, err := w.Peek(key, limit)
 	return Sample{Key: key, Value: value, Length: length}, found, err
 }
 
-// peekExpiring is peek for a state with a time to live. It leaves out deadlines and expired entries. The caller holds mu.
-func (n *namespace) peekExpiring(record, key []byte, limit int) (sample Sample, found bool, _ error) {
+// peekExpiring is peek for a state with a time to live. It leaves out deadlines and expired entries.
+func (w window) peekExpiring(record, key []byte, limit int) (sample Sample, found bool, _ error) {
 	r, err := statettl.Parse(record)
 	if err != nil {
 		return Sample{}, false, err
 	}
-	err = n.table.View(key, func(stored []byte) {
+	err = w.View(key, func(stored []byte) {
 		var value []byte
 		if value, _, found = r.Show(segment.Hash(key), key, stored, time.Now()); found {
 			sample = Sample{Key: key, Value: bytes.Clone(value[:min(len(value), limit)]), Length: len(value)}
@@ -127,11 +143,11 @@ func (n *namespace) peekExpiring(record, key []byte, limit int) (sample Sample, 
 	return sample, found, err
 }
 
-// lockNamed returns a namespace with mu held and all commits in its table.
+// lockNamed returns a namespace with mu held, once all its commits can be read.
 func (s *Store) lockNamed(ctx context.Context, name stateapi.Name) (*namespace, error) {
 	n := s.find(name)
 	if n == nil {
 		return nil, fmt.Errorf("%s is not on this machine: %w", describe(name), stateapi.ErrNotReady)
 	}
-	return n, n.lockCurrent(ctx)
+	return n, n.lockReadable(ctx)
 }

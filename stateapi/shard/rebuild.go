@@ -101,7 +101,7 @@ func (s *Store) rebuild(ctx context.Context, n *namespace) error {
 	if old != nil {
 		old.Abandon()
 	}
-	t, found, err := s.reread(ctx, found)
+	t, found, later, err := s.reread(ctx, found)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	switch {
@@ -114,6 +114,7 @@ func (s *Store) rebuild(ctx context.Context, n *namespace) error {
 		return n.applyQueue(s)
 	case errors.Is(err, stateapi.ErrNoRoom):
 		n.fault = err
+		n.queue = joinCommits(later, n.queue) // for readers; see window.go
 	case ctx.Err() == nil:
 		s.log.Error("a state cannot be used", zap.Any("state", n.saved.Def.Name), zap.Error(err))
 		n.fault, n.needsRebuild, n.queue = err, false, nil
@@ -130,31 +131,43 @@ func (n *namespace) publish(t *table.Table, commit uint64) {
 	n.table, n.needsRebuild = t, false
 }
 
-// reread builds a hidden table and the metadata of one namespace from disk, as a restart would.
-func (s *Store) reread(ctx context.Context, found *saved) (t *table.Table, _ *saved, err error) {
+// joinCommits returns the commits that were read from the journal, followed by the queued ones that are newer.
+func joinCommits(read, queued []committed) []committed {
+	for _, c := range queued {
+		if len(read) == 0 || c.position > read[len(read)-1].position {
+			read = append(read, c)
+		}
+	}
+	return read
+}
+
+// reread builds a hidden table and the metadata of one namespace from disk, as a restart would. later has the commits since the snapshot,
+// also if there is no memory for the table.
+func (s *Store) reread(ctx context.Context, found *saved) (t *table.Table, _ *saved, later []committed, err error) {
 	m, _, err := s.readManifest(func(one *saved) {
 		if one.ID == found.ID {
 			found = one
 		}
 	})
-	if err == nil {
-		t, err = s.build(ctx, found)
-	}
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, nil, err
 	}
-	later, err := s.replay(ctx, m.Position, map[uint64]*saved{found.ID: found}, nil, found.ID)
-	if err == nil && found.Damaged != "" {
-		err = fmt.Errorf("%s: %w", found.Damaged, stateapi.ErrCorrupt)
+	pending, err := s.replay(ctx, m.Position, map[uint64]*saved{found.ID: found}, nil, found.ID)
+	if err != nil {
+		return nil, nil, nil, err
 	}
-	for _, c := range later[found.ID] {
-		if err == nil {
-			err = c.into(t)
+	if found.Damaged != "" {
+		return nil, nil, nil, fmt.Errorf("%s: %w", found.Damaged, stateapi.ErrCorrupt)
+	}
+	later = pending[found.ID]
+	if t, err = s.build(ctx, found, later); err != nil {
+		return nil, nil, later, err
+	}
+	for _, c := range later[max(lastClear(later), 0):] {
+		if err := c.into(t); err != nil {
+			t.Free()
+			return nil, nil, later, err
 		}
 	}
-	if err != nil {
-		t.Free()
-		return nil, nil, err
-	}
-	return t, found, nil
+	return t, found, later, nil
 }

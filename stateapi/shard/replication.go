@@ -11,6 +11,7 @@ import (
 	"math/bits"
 
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/segment"
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
@@ -125,17 +126,17 @@ func (s *Store) exportShard(
 	prefix, last := shardRange(shard, shards)
 	var image table.Image
 	for hash := prefix; ; {
-		if err := n.lockCurrent(ctx); err != nil {
+		if err := n.lockReadable(ctx); err != nil {
 			return err
 		}
 		var ok bool
 		var err error
-		image, ok, err = n.table.Image(image.Bytes[:0], hash)
+		image, ok, err = s.image(n, image.Bytes[:0], hash, allCommits)
 		err = n.repairIfDamaged(s, err)
 		n.mu.Unlock()
 		switch {
 		case err != nil || !ok:
-		case 1<<image.Depth < shards: // the segment covers several shards
+		case 1<<segment.Depth(image.Bytes) < shards: // the segment covers several shards
 			err = s.pickShard(image.Bytes, shard, shards, yield)
 		default:
 			err = yield(image.Bytes)
@@ -154,11 +155,11 @@ func (s *Store) exportShard(
 
 // pickShard copies one shard's entries from an image into a scratch table, and yields that table's images.
 func (s *Store) pickShard(from []byte, shard, shards int, yield func(image []byte) error) error {
-	t, err := table.New(s.arena, newID(), shards, &s.config.Table)
+	t, err := s.newWindow(shards, 0, 0)
 	if err != nil {
 		return err
 	}
-	defer t.Free()
+	defer t.close()
 	prefix, _ := shardRange(shard, shards)
 	if err := t.InstallIn(from, prefix, uint8(bits.TrailingZeros(uint(shards)))); err != nil {
 		return err

@@ -197,12 +197,13 @@ func (s *Store) loadTable(ctx context.Context, n *namespace, later []committed) 
 		return
 	}
 	if n.table == nil {
-		t, err := s.build(ctx, &n.saved)
+		t, err := s.build(ctx, &n.saved, later)
 		n.fault = err
 		if err != nil {
 			s.log.Error("a state cannot be used", zap.Any("state", n.saved.Def.Name), zap.Error(err))
 			n.needsRebuild = errors.Is(err, stateapi.ErrNoRoom)
 			if n.needsRebuild {
+				n.queue = later // for readers; see window.go
 				n.startApplier(s)
 			}
 			return
@@ -329,6 +330,7 @@ func (s *Store) openArena() (map[uint64]*table.Table, error) {
 		tables = nil
 	}
 	s.arena.SetLimit(s.config.MemoryMax)
+	s.arena.ObeyCgroup()
 	return tables, nil
 }
 
@@ -351,13 +353,18 @@ func (s *Store) adopt(a *arena.Arena) (map[uint64]*table.Table, error) {
 	return tables, a.Sweep()
 }
 
-// build loads a namespace's images into a new table, which stays hidden from readers.
-func (s *Store) build(ctx context.Context, of *saved) (*table.Table, error) {
+// build loads a namespace's images into a new table, which stays hidden from readers. It leaves the table empty if
+// one of the later commits removes all keys, because there may be no memory for them.
+func (s *Store) build(ctx context.Context, of *saved, later []committed) (*table.Table, error) {
+	images := of.Images
+	if lastClear(later) >= 0 {
+		images = nil
+	}
 	t, err := table.NewHidden(s.arena, of.ID, int(of.Def.Shards), &s.config.Table)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.eachImage(ctx, of.Images, t.InstallOwn); err != nil {
+	if err := s.eachImage(ctx, images, t.InstallOwn); err != nil {
 		t.Free()
 		return nil, err
 	}

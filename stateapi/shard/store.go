@@ -198,6 +198,9 @@ func (s *Store) change(
 	n.mu.Lock()
 	d := n.saved.Def
 	err := n.checkSession(session)
+	if errors.Is(err, stateapi.ErrNoRoom) && needsNoMemory(r.Kind, batch) {
+		err = nil
+	}
 	already := false
 	if err == nil && check != nil {
 		if already, err = check(&n.saved); err != nil {
@@ -222,6 +225,19 @@ func (s *Store) change(
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.saved.Commit, nil
+}
+
+// needsNoMemory reports whether a change cannot make a table grow. A starved namespace accepts those.
+func needsNoMemory(kind Kind, batch []byte) bool {
+	if kind != KindWrite {
+		return kind == KindDrop || kind == KindRollback
+	}
+	return stateapi.Operations(batch, func(op byte, _, _ []byte) error {
+		if op == stateapi.OpPut {
+			return stateapi.ErrNoRoom
+		}
+		return nil
+	}) == nil
 }
 
 // writeEverywhere makes a change durable on this machine and then on all replicas.
@@ -310,7 +326,7 @@ func (s *Store) Drop(ctx context.Context, session uint64) error {
 	return err
 }
 
-// lockForRead finds a session's namespace and waits until all commits are in its table. It returns with the
+// lockForRead finds a session's namespace and waits until all commits can be read. It returns with the
 // namespace's mu held, unless it returns an error.
 func (s *Store) lockForRead(ctx context.Context, session uint64) (*namespace, error) {
 	s.mu.Lock()
@@ -319,10 +335,10 @@ func (s *Store) lockForRead(ctx context.Context, session uint64) (*namespace, er
 	if n == nil {
 		return nil, stateapi.ErrFenced
 	}
-	if err := n.lockCurrent(ctx); err != nil {
+	if err := n.lockReadable(ctx); err != nil {
 		return nil, err
 	}
-	if err := n.checkSession(session); err != nil {
+	if err := n.checkSession(session); err != nil && !errors.Is(err, stateapi.ErrNoRoom) {
 		n.mu.Unlock()
 		return nil, err
 	}
@@ -336,7 +352,7 @@ func (s *Store) Get(ctx context.Context, session uint64, dst, key []byte) ([]byt
 		return dst, false, err
 	}
 	defer n.mu.Unlock()
-	value, found, err := n.table.Get(dst, key)
+	value, found, err := s.get(n, dst, key)
 	return value, found, n.repairIfDamaged(s, err)
 }
 
@@ -348,13 +364,15 @@ func (s *Store) GetEach(ctx context.Context, session uint64, keys [][]byte, yiel
 		return err
 	}
 	defer n.mu.Unlock()
+	v := view{store: s, n: n}
+	defer v.close()
 	var value []byte
 	for i, key := range keys {
-		if i+ahead < len(keys) {
+		if i+ahead < len(keys) && n.table != nil {
 			n.table.Prefetch(keys[i+ahead])
 		}
 		var found bool
-		if value, found, err = n.table.Get(value[:0], key); err != nil || !yield(value, found) {
+		if value, found, err = v.get(value[:0], key); err != nil || !yield(value, found) {
 			break
 		}
 	}

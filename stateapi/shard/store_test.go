@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -107,7 +108,7 @@ func TestMemoryFull(t *testing.T) {
 	if !errors.Is(refused, stateapi.ErrNoRoom) {
 		t.Fatal(refused)
 	}
-	if _, _, err := r.Get(t.Context(), o.Session, nil, []byte("0")); !errors.Is(err, stateapi.ErrNoRoom) {
+	if _, _, err := r.Get(t.Context(), o.Session, nil, []byte("0")); err != nil {
 		t.Errorf("get of a state that has no room: %v", err)
 	}
 	if err := r.Snapshot(t.Context()); err != nil {
@@ -140,10 +141,12 @@ func TestMemoryFull(t *testing.T) {
 	r.end(t)
 	c.NewArena = true // and the limit is back: nothing fits into the new arena
 	r = start(t, c)
-	if _, _, err := r.Get(t.Context(), o.Session, nil, []byte("0")); !errors.Is(err, stateapi.ErrNoRoom) {
-		t.Errorf("get after a start without room: %v", err)
+	if _, err := r.Write(t.Context(), o.Session, round(1)); !errors.Is(err, stateapi.ErrNoRoom) {
+		t.Errorf("write after a start without room: %v", err)
 	}
+	whole()
 	r.arena.SetLimit(0)
+	testbed.Until(t, "the table is loaded", func() bool { return r.Namespaces()[0].Damage == nil })
 	whole()
 	r.end(t)
 }

@@ -6,6 +6,7 @@ package shard
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -46,9 +47,9 @@ type TTLProgress struct {
 // leastGapToReport keeps ordinary restarts out of the log. A running state records its clock at least once in recordEvery.
 const leastGapToReport = 2 * recordEvery
 
-// expiryRecord returns the namespace's record, which is Off if there is none. The caller holds mu, and the table is current.
+// expiryRecord returns the namespace's record, which is Off if there is none. The caller holds mu, and all commits can be read.
 func (n *namespace) expiryRecord(s *Store) (statettl.Record, error) {
-	value, found, err := n.table.Get(nil, []byte(statettl.Key))
+	value, found, err := s.get(n, nil, []byte(statettl.Key))
 	if err != nil || !found {
 		return statettl.Record{}, n.repairIfDamaged(s, err)
 	}
@@ -92,7 +93,7 @@ type edit struct {
 func (e *edit) record(r statettl.Record) { e.batch.Put([]byte(statettl.Key), r.Bytes()) }
 
 // edit makes a change that depends on the namespace's content, in the way that Store.change describes. plan runs with the change lock
-// and mu held and with all commits in the table, so no client's change can come between its reads and the write.
+// and mu held and with all commits readable, so no client's change can come between its reads and the write. The namespace may be starved.
 func (s *Store) edit(ctx context.Context, session uint64, plan func(*namespace, statettl.Record, *edit) error) error {
 	s.mu.Lock()
 	n := s.sessions[session]
@@ -104,13 +105,13 @@ func (s *Store) edit(ctx context.Context, session uint64, plan func(*namespace, 
 		return err
 	}
 	defer n.unlockChanges()
-	if err := n.lockCurrent(ctx); err != nil {
+	if err := n.lockReadable(ctx); err != nil {
 		return err
 	}
 	var e edit
 	var have statettl.Record
 	err := n.checkSession(session)
-	if err == nil {
+	if err == nil || errors.Is(err, stateapi.ErrNoRoom) {
 		have, err = n.expiryRecord(s)
 	}
 	if err == nil {
@@ -148,10 +149,13 @@ func (s *Store) SetTTL(ctx context.Context, session uint64, want TTL) (p TTLProg
 		return p, fmt.Errorf("a time to live or a gap of more than %d seconds: %w", statettl.MaxSeconds, stateapi.ErrTooLarge)
 	}
 	err = s.edit(ctx, session, func(n *namespace, r statettl.Record, e *edit) (err error) {
+		if n.starved() {
+			return n.faultError()
+		}
 		d := n.saved.Def
 		switch {
 		case r.Phase == statettl.Adding || r.Phase == statettl.Removing:
-			return n.convert(r, want.Wall, e)
+			return n.convert(s, r, want.Wall, e)
 		case r.Phase == statettl.Off && want.Seconds == 0:
 			p.Done = true
 			return nil

@@ -34,13 +34,13 @@ const (
 //     the phase On or deletes the record.
 //
 // Each step is an ordinary replicated change, so after a crash or a recovery the next client continues where the last one stopped.
-func (n *namespace) convert(r statettl.Record, wall int64, e *edit) error {
+func (n *namespace) convert(s *Store, r statettl.Record, wall int64, e *edit) error {
 	if n.saved.Prepared {
 		if err := convertPrepared(n.saved.Batch, r, e); err != nil || e.prepare {
 			return err
 		}
 	}
-	page, next, err := n.page(r.Cursor, convertBytes)
+	page, next, err := s.page(n, r.Cursor, convertBytes)
 	if err != nil {
 		return err
 	}

@@ -104,8 +104,12 @@ func (w *sweeper) scan(ctx context.Context, now Reading) error {
 			r, err = n.expiryRecord(w.store)
 			w.ttl, due = time.Duration(r.TTL)*time.Second, now.Time+int64(r.TTL)*1000
 		}
+		var around window
 		if err == nil {
-			cursor, err = n.table.EachIn(cursor, func(key, value []byte) bool {
+			around, err = w.store.window(n, cursor, allCommits)
+		}
+		if err == nil {
+			cursor, err = around.EachIn(cursor, func(key, value []byte) bool {
 				switch _, deadline, err := statettl.Split(value); {
 				case err != nil:
 				case deadline > now.Time:
@@ -116,6 +120,8 @@ func (w *sweeper) scan(ctx context.Context, now Reading) error {
 				return true
 			})
 			err = n.repairIfDamaged(w.store, err)
+			cursor = around.clamp(cursor)
+			around.close()
 		}
 		n.mu.Unlock()
 		if err == nil && len(keys) > 0 && (cursor == 0 || len(keys) >= sweepKeys || size >= sweepBytes) {
@@ -136,8 +142,14 @@ func (w *sweeper) scan(ctx context.Context, now Reading) error {
 // delete records a reading, and deletes those of the keys that have not been put again since the scan.
 func (w *sweeper) delete(ctx context.Context, now Reading, keys [][]byte) error {
 	err := w.store.edit(ctx, w.session, func(n *namespace, r statettl.Record, e *edit) error {
+		v := view{store: w.store, n: n}
+		defer v.close()
 		for _, key := range keys {
-			err := n.table.View(key, func(value []byte) {
+			t, err := v.tableOf(key)
+			if err != nil {
+				return err
+			}
+			err = t.View(key, func(value []byte) {
 				if _, deadline, err := statettl.Split(value); err == nil && deadline <= now.Time {
 					e.batch.Delete(key)
 					e.expired++

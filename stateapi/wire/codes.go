@@ -25,6 +25,7 @@ const (
 	CodeMalformed
 	CodeVersion
 	CodeInternal
+	CodeLost
 )
 
 // maxMessage limits the length of an error's text, in bytes.
@@ -52,6 +53,8 @@ func kind(code uint16) error {
 		return stateapi.ErrDenied
 	case CodeTooLarge:
 		return stateapi.ErrTooLarge
+	case CodeLost:
+		return stateapi.ErrLost
 	case CodeMalformed:
 		return ErrMalformed
 	case CodeVersion:
@@ -62,8 +65,8 @@ func kind(code uint16) error {
 
 // Code is the code of an error.
 func Code(err error) uint16 {
-	for code := CodeFenced; code < CodeInternal; code++ {
-		if errors.Is(err, kind(code)) {
+	for code := CodeFenced; code <= CodeLost; code++ {
+		if code != CodeInternal && errors.Is(err, kind(code)) {
 			return code
 		}
 	}

@@ -35,7 +35,7 @@ func (s *stores) Open(ctx context.Context, stage, task int) (engine.Store, error
 		Name:  stateapi.Name{Topology: s.name, Owner: s.owner, Component: topology.StageComponent(of.Name, s.replica), Task: int32(task)},
 		Tasks: int32(of.Tasks), Shards: 1, Encoder: stateapi.DataflowEncoder,
 	})
-	if errors.Is(err, stateapi.ErrTasks) || errors.Is(err, stateapi.ErrEncoder) {
+	if errors.Is(err, stateapi.ErrTasks) || errors.Is(err, stateapi.ErrEncoder) || errors.Is(err, stateapi.ErrLost) {
 		err = fmt.Errorf("%w: operator %q cannot use its saved state: %w", engine.ErrHalted, of.Name, err)
 	}
 	if err != nil {

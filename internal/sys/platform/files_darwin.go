@@ -64,3 +64,24 @@ func SharedMemory() string { return "/tmp" }
 
 // AvoidableDisk reports false, because macOS has no file system in memory that an ordinary user could choose.
 func AvoidableDisk(string) bool { return false }
+
+// AnonymousFile creates a temporary file without a path.
+func AnonymousFile(name string) (*os.File, error) {
+	f, err := os.CreateTemp("", name)
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Remove(f.Name()); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// BootID returns a text that changes whenever the kernel starts.
+func BootID() (string, error) { return unix.Sysctl("kern.bootsessionuuid") }
+
+// InMemory reports false, because the tables are on a disk on macOS.
+func InMemory(*unix.Statfs_t) bool { return false }
+
+// MountID returns 0, because macOS does not number its mounts.
+func MountID(*os.File) uint64 { return 0 }

@@ -72,3 +72,29 @@ func AvoidableDisk(dir string) bool {
 	var stat unix.Statfs_t
 	return unix.Statfs(dir, &stat) == nil && stat.Type != unix.TMPFS_MAGIC
 }
+
+// AnonymousFile creates a file without a path that lives in memory, outside the size limit of any mounted file system.
+func AnonymousFile(name string) (*os.File, error) {
+	fd, err := unix.MemfdCreate(name, unix.MFD_CLOEXEC)
+	if err != nil {
+		return nil, os.NewSyscallError("memfd_create", err)
+	}
+	return os.NewFile(uintptr(fd), name), nil
+}
+
+// BootID returns a text that changes whenever the kernel starts.
+func BootID() (string, error) {
+	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	return string(id), err
+}
+
+// InMemory reports whether a file system keeps its files only in memory.
+func InMemory(stat *unix.Statfs_t) bool { return stat.Type == unix.TMPFS_MAGIC }
+
+// MountID identifies the mount through which a file was opened. Before Linux 6.8, a later mount may get the same number. It is 0 if the
+// kernel does not say.
+func MountID(f *os.File) uint64 {
+	var stat unix.Statx_t
+	_ = unix.Statx(int(f.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_MNT_ID_UNIQUE, &stat)
+	return stat.Mnt_id
+}

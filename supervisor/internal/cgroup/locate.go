@@ -16,6 +16,7 @@ import (
 	"syscall"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/sys/cgroupdir"
 )
 
 const (
@@ -38,34 +39,8 @@ func realKernel() kernel {
 
 // groupOf returns the group in which a process is for a controller. pid may be "self".
 func (k kernel) groupOf(pid, controller string) (place, error) {
-	memberships, err := os.ReadFile(filepath.Join(k.proc, pid, "cgroup"))
-	mounts, err2 := os.ReadFile(filepath.Join(k.proc, "self", "mountinfo"))
-	if err = errors.Join(err, err2); err != nil {
-		return place{}, err
-	}
-	path, v2 := "", true
-	for line := range strings.Lines(string(memberships)) {
-		switch parts := strings.SplitN(strings.TrimSuffix(line, "\n"), ":", 3); {
-		case len(parts) < 3:
-		case slices.Contains(strings.Split(parts[1], ","), controller):
-			path, v2 = parts[2], false
-		case parts[1] == "" && v2:
-			path = parts[2]
-		}
-	}
-	unescape := strings.NewReplacer(`\040`, " ", `\134`, `\`).Replace
-	for line := range strings.Lines(string(mounts)) {
-		before, after, _ := strings.Cut(line, " - ")
-		mount, system := strings.Fields(before), strings.Fields(after)
-		if len(mount) < 5 || len(system) < 3 {
-			continue
-		}
-		fits := v2 && system[0] == "cgroup2" || !v2 && system[0] == "cgroup" && slices.Contains(strings.Split(system[2], ","), controller)
-		if below, err := filepath.Rel(unescape(mount[3]), path); fits && err == nil && filepath.IsLocal(below) {
-			return place{dir: filepath.Join(unescape(mount[4]), below), v2: v2}, nil
-		}
-	}
-	return place{}, errors.New("no cgroup hierarchy with it is mounted")
+	dir, v2, err := cgroupdir.Find(k.proc, pid, controller)
+	return place{dir: dir, v2: v2}, err
 }
 
 // base returns the group that contains storm.supervisor.cgroup.rootdir for a controller.

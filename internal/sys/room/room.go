@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file measures file systems.
+
+package room
+
+import (
+	"fmt"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/gust-stream/gust/internal/sys/platform"
+)
+
+// WarnPercent is the share in use from which a Space counts as nearly full.
+const WarnPercent = 80
+
+// Space is a bounded amount of storage, in bytes. A Size of 0 means that it has no bound.
+type Space struct {
+	Size, Free uint64
+	// Cgroup is set if the bound is the memory limit of this process's control group, and not the size of a file system.
+	Cgroup bool
+}
+
+// Fits reports whether the space stays below WarnPercent if it takes more bytes.
+func (s Space) Fits(bytes uint64) bool {
+	return s.Size == 0 || s.Free > bytes+s.Size/100*(100-WarnPercent)
+}
+
+// Tighter returns whichever of two spaces has fewer free bytes.
+func (s Space) Tighter(other Space) Space {
+	if other.Size == 0 || s.Size != 0 && s.Free <= other.Free {
+		return s
+	}
+	return other
+}
+
+// Of returns the space for the files of a directory. Blocks that only root may use count neither as free nor towards the size, as in df.
+func Of(dir string) (Space, error) {
+	var stat unix.Statfs_t
+	if err := unix.Statfs(dir, &stat); err != nil {
+		return Space{}, fmt.Errorf("measure the file system of %s: %w", dir, err)
+	}
+	block := uint64(stat.Bsize)
+	space := Space{Size: (stat.Blocks - stat.Bfree + stat.Bavail) * block, Free: stat.Bavail * block}
+	if platform.InMemory(&stat) {
+		return space.Tighter(OfCgroup()), nil
+	}
+	return space, nil
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file replaces a replica host whose disk is full, without first giving up its replicas.
+//
+// Such a host has every acknowledged change, but refuses the one in progress, which therefore never becomes Certain. The steps are:
+//
+//  1. Nimbus names learners for the host's shards, and keeps the host in Copies (Repair). Commits wait.
+//  2. The primary sends the learners snapshots that include the stalled change (MayOvertake). No recovery reads a learner, and a later
+//     primary that has dropped the change finds the learner ahead of it and sends another snapshot.
+//  3. When every replica that lacks the change has a successor, the primary reports them all together (Succession).
+//  4. Nimbus exchanges them in one epoch (withSuccessors). A record thus never has the change as final in one shard and absent in another.
+//
+// If no other host has room, the replicas stay, and commits wait until the disk has room again.
+
+package replica
+
+import "slices"
+
+// Succession lists, by shard, the replica hosts that refuse the change in progress, and the learners that have it.
+type Succession struct {
+	Behind     map[int][]Peer `json:"behind"`
+	Successors map[int][]Peer `json:"successors"`
+}
+
+// stalled returns, by shard, the awaited hosts that lack the change in progress. It returns nil unless the last request to each of them
+// has failed.
+func (o *Owner) stalled() map[int][]Peer {
+	var behind map[int][]Peer
+	moving := false
+	o.each("", func(shard int, _ *primaryShard, m *member) {
+		if !m.awaited || !o.current.Touches(shard) || m.taken >= o.current.Number {
+			return
+		}
+		moving = moving || m.synced
+		if behind == nil {
+			behind = map[int][]Peer{}
+		}
+		behind[shard] = append(behind[shard], m.peer)
+	})
+	if moving {
+		return nil
+	}
+	return behind
+}
+
+// MayOvertake reports whether a snapshot that began at a position may go to a learner although the change in progress is not Certain.
+func (o *Owner) MayOvertake(shard int, at Position, to Peer) bool {
+	m := o.shards[shard].member(to)
+	return m != nil && !m.awaited && at.Last == o.current.Number && o.stalled() != nil
+}
+
+// Succession returns the exchange of replicas that would complete a stalled change, or nil if there is none.
+func (o *Owner) Succession() *Succession {
+	behind := o.stalled()
+	if behind == nil || o.data != 0 {
+		return nil
+	}
+	successors := map[int][]Peer{}
+	for shard, hosts := range behind {
+		s := &o.shards[shard]
+		for _, m := range s.members {
+			if m.learner && m.synced && m.taken >= o.current.Number && s.fits(m, o.data) {
+				successors[shard] = append(successors[shard], m.peer)
+			}
+		}
+		if len(successors[shard]) < len(hosts) {
+			return nil
+		}
+	}
+	return &Succession{Behind: behind, Successors: successors}
+}
+
+// withSuccessors carries out a Succession, either for all shards or for none. It replaces only hosts that are full.
+func (c Config) withSuccessors(s Site, x Succession) (Config, bool) {
+	next := c.sized(s.Shards)
+	for shard, behind := range x.Behind {
+		successors := x.Successors[shard]
+		if shard < 0 || shard >= s.Shards || len(successors) < len(behind) {
+			return c, false
+		}
+		for _, p := range behind {
+			if !s.isFull(p) || !slices.Contains(next.Copies[shard], p) {
+				return c, false
+			}
+			next.Copies[shard] = without(next.Copies[shard], p)
+		}
+		for _, p := range successors {
+			if !s.alive(p) || !slices.Contains(next.Learners[shard], p) {
+				return c, false
+			}
+			next.Learners[shard] = without(next.Learners[shard], p)
+			next.Copies[shard] = append(next.Copies[shard], p)
+		}
+	}
+	next.Epoch++
+	return next, len(x.Behind) > 0
+}
+
+func without(peers []Peer, p Peer) []Peer {
+	return slices.DeleteFunc(peers, func(other Peer) bool { return other == p })
+}
+
+// isFull reports whether a supervisor is alive and its disk is full.
+func (s Site) isFull(p Peer) bool {
+	return slices.ContainsFunc(s.Live, func(c Candidate) bool { return c.Peer == p && c.Full })
+}
+
+// keepsReplicas reports whether the complete replicas on a host stay in the record until they have successors.
+//
+// The pieces of an erasure code are the exception, if other hosts can take them. A learner gets its piece in a round, which every replica
+// host must store, so a full one would block its own successor.
+func (c Config) keepsReplicas(s Site, p Peer) bool {
+	i := slices.IndexFunc(s.Live, func(host Candidate) bool { return host.Peer == p })
+	if i < 0 || s.Live[i].Rival {
+		return false
+	}
+	if !s.Live[i].Full || c.Data == 0 && c.Need == 0 {
+		return true
+	}
+	others := 0
+	for _, host := range s.Live {
+		if !host.Full && !host.Avoided && host.Peer != c.excludedHost() {
+			others++
+		}
+	}
+	return others < s.Copies
+}
+
+// withoutSurplus returns the replica hosts of a shard that are placed, and as many full ones as it needs for its number of replicas.
+func (c Config) withoutSurplus(s Site, hosts, placed []Peer) []Peer {
+	missing := s.Copies - len(placed)
+	var kept []Peer
+	for _, p := range hosts {
+		switch {
+		case slices.Contains(placed, p):
+			kept = append(kept, p)
+		case missing > 0 && s.isFull(p) && p != c.excludedHost():
+			kept = append(kept, p)
+			missing--
+		}
+	}
+	return append(hosts[:0], kept...)
+}
