@@ -80,7 +80,7 @@
         <version>3.6.0</version>
         <configuration>
           <configLocation>${project.basedir}/checkstyle.xml</configLocation>
-          <!-- scripts/java-test passes the files of the whole repository that are newer than this check. -->
+          <!-- scripts/lint-java passes the files of the whole repository that are newer than this check. -->
           <sourceDirectories><sourceDirectory>${project.basedir}/..</sourceDirectory></sourceDirectories>
           <includeResources>false</includeResources>
           <includeTestResources>false</includeTestResources>
