@@ -22,18 +22,21 @@ export PATH := $(PATH):/usr/sbin:/sbin
 # Maven runs for seconds at a time, which is too short for the optimizing compiler to pay off.
 export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 
-# Only the area "manual" installs packages on a Debian root, and two areas need no part beyond those of the first tier.
+# Only the area "manual" installs packages on a Debian root, and two areas need no part beyond those of "make ci".
 MANUAL_PARTS := $(if $(filter-out manual,$(AREA)),,debian-root test-dist)
 LIVE_PARTS := $(if $(filter checks fuzz,$(AREA)),,storm-older storm-redis storm-hdfs zookeeper kafka-older kdc s3 jres flink-table connector-parts)
 
+# The option of scripts/setup. "make test" needs fewer packages than the other targets.
+SETUP :=
+
 .DEFAULT_GOAL := help
-.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table connector-parts topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root check test test-all test-packages test-go-parts test-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table connector-parts topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root check test test-rest ci test-all test-binary test-parts ci-packages ci-go-parts ci-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 setup: ## install what this machine lacks (JDK, Maven, Python 3, Node, Chromium), saying what
-	@scripts/setup
+	@scripts/setup $(SETUP)
 
 build: ## build bin/gust and its link bin/storm
 	@mkdir -p bin
@@ -132,27 +135,41 @@ debian-root: ## install Debian into build/debian, for the tests of the manual
 	@scripts/debian-root build/debian
 	@scripts/debian-kernel build/debian build/debian-kernel
 
-# What the tests need is made in three lanes: one compiles, one waits for Maven and one for npm.
-test-packages: setup
+# What the tests need is made in lanes that run side by side: one compiles, and the others wait for downloads.
+test-binary:
+	@. scripts/go-settings && GOGC=400 go build -buildvcs=false -o build/test/bin/gust ./cmd/gust
+
+test-parts:
+	@. scripts/go-settings && $(MAKE) -s -j1 storm-home topologies multilang-children SETUP=--test
+
+ci-packages: setup
 	@scripts/setup --shellcheck
 
-test-go-parts:
+ci-go-parts:
 	@. scripts/go-settings && GOGC=400 $(MAKE) -s -j1 build released
 	@scripts/lint --tools
 
-test-other-parts: test-packages
-	@$(MAKE) -s -j1 storm-home storm-stock topologies multilang-children kafka $(MORE_PARTS)
+ci-other-parts: ci-packages
+	@. scripts/go-settings && $(MAKE) -s -j1 storm-home storm-stock topologies multilang-children kafka $(MORE_PARTS)
 
 check: ## the short tests and the linters of what has changed; needs only Go and git
 	@go run ./scripts/testrun -check $(ARGS)
 
-test: ## what CI runs: the checks and all tests but the slow ones; skips what has passed with the same inputs
-	@$(MAKE) -s -j3 test-go-parts test-other-parts ui-modules
+test: ## the short tests and a few real clusters, within ten minutes; skips what has passed with the same inputs
+	@$(MAKE) -s -j2 test-binary test-parts
 	@scripts/test -area=$(AREA) $(ARGS)
+
+test-rest: ## what CI adds: linters, races, generated code, the longer tests, old releases, Kafka and the browser
+	@$(MAKE) -s -j3 ci-go-parts ci-other-parts ui-modules
+	@scripts/test -rest -area=$(AREA) $(ARGS)
+
+ci: ## all that CI runs: make test, and then make test-rest
+	@$(MAKE) -s test
+	@$(MAKE) -s test-rest
 
 test-all: ## every check, test and fuzz target, or those of one area (AREA=state)
 	@scripts/test -all -area=$(AREA) -list $(ARGS) >/dev/null # refuses a wrong argument before the downloads
-	@$(MAKE) -s -j3 test-go-parts test-other-parts ui-modules MORE_PARTS="$(LIVE_PARTS) $(MANUAL_PARTS)"
+	@$(MAKE) -s -j3 ci-go-parts ci-other-parts ui-modules MORE_PARTS="$(LIVE_PARTS) $(MANUAL_PARTS)"
 	@scripts/test -all -area=$(AREA) $(ARGS)
 
 unit: ## the Go tests alone, without set-up

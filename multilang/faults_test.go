@@ -124,6 +124,7 @@ func TestNoCommand(t *testing.T) {
 
 // Line 4: life. The children here are silent for much longer than the timeout.
 func TestBusyWithBacklog(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	b := misbehave(t, Settings{Timeout: 5 * time.Second}, "busy")
 	words := make([]any, 100)
@@ -161,6 +162,7 @@ func (b *bed) rest(d time.Duration) {
 }
 
 func TestThrottledSpout(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	b, cfg := newBed(t, Settings{Timeout: 3 * time.Second, StartTimeout: long, Beat: 100 * time.Millisecond}, python(t), script(t, "child.py"), "throttled", "1000")
 	b.asSpout(cfg)
@@ -182,6 +184,7 @@ func TestThrottledSpout(t *testing.T) {
 }
 
 func TestThrottledBolt(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	b := misbehave(t, Settings{Timeout: 4 * time.Second, StartTimeout: long, Beat: 100 * time.Millisecond}, "counts")
 	b.deliver(1)

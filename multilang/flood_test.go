@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // allocated is how much memory was taken so far, given back or not.
@@ -28,6 +30,7 @@ func flooded(t *testing.T, settings Settings, text string) (b *bed, before int) 
 }
 
 func TestStdoutFlood(t *testing.T) { //nolint:paralleltest // it measures memory
+	testbed.Long(t)
 	for name, c := range map[string]struct {
 		text, want string
 		most       int

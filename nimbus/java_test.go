@@ -42,6 +42,7 @@ func java(t *testing.T, site *nimbustest.Site, class string, args ...string) str
 
 // TestStormsOwnClient runs Storm's own commands, which are what the storm script starts.
 func TestStormsOwnClient(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{})
 	c := site.Client(t)

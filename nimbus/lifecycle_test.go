@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -193,6 +194,7 @@ func TestRefusedRebalances(t *testing.T) {
 
 // TestStateOfATopologyStaysSmall checks that a topology can still be killed after callers have filled its StormBase.
 func TestStateOfATopologyStaysSmall(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{})
 	c := site.Client(t)

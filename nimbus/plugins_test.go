@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -24,6 +25,7 @@ import (
 
 // TestPlugins runs Java plug-ins in the real JVM. Its cases run one after the other, to limit the number of JVMs.
 func TestPlugins(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	home := pluginHome(t, "")
 	for name, test := range pluginCases() {

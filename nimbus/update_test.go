@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/nimbus/stats/statstest"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -369,6 +370,7 @@ func TestAVersionOfABusyTopologyIsWatchedFromItsFirstTuple(t *testing.T) {
 }
 
 func TestFiveVersionsAreKeptUntilTheKill(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	u := startUpdated(t)
 	c, ids := u.Client(t), []string{u.first}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Runs the first tier on every change, and the second tier by area every week and on request.
+# Runs "make ci" on every change, and "make test-all" by area every week and on request.
 name: test
 
 on:
@@ -44,12 +44,14 @@ jobs:
           fetch-depth: 0 # the releases are built from the history
       - &trust
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make test
+      - run: make ci
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
           name: logs
-          path: build/test/quick
+          path: |
+            build/test/quick
+            build/test/rest
 
   test-all:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

@@ -16,6 +16,7 @@ import (
 
 // TestPythonBoltPage does what docs/develop/python.md says, with the files that it shows.
 func TestPythonBoltPage(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	root, err := filepath.Abs(filepath.Join("..", ".."))
 	if err != nil {

@@ -29,6 +29,7 @@ func TestMain(m *testing.M) {
 
 // TestScripts runs the command lines in testdata/script, each against a gust of its own where it starts one.
 func TestScripts(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	testbed.Need(t, testbed.Home)
 	testbed.JVMs(t, 1)

@@ -77,8 +77,17 @@ func (r rig) idle(ctx context.Context) error {
 	})
 }
 
-// TestCompat runs every scenario on gust, on stock, or on both, as GUST_COMPAT says.
+func isBasic(scenario string) bool { return scenario == "word-count" || scenario == "stateful" }
+
+//testrun:quick
+func TestCompatBasics(t *testing.T) { runScenarios(t, isBasic) }
+
 func TestCompat(t *testing.T) {
+	runScenarios(t, func(scenario string) bool { return !isBasic(scenario) })
+}
+
+// runScenarios runs the selected scenarios on gust, on stock, or on both, as GUST_COMPAT says.
+func runScenarios(t *testing.T, selected func(scenario string) bool) {
 	testbed.NeedPython(t)
 	testbed.NeedProgram(t, "node", "make setup")
 	mode := os.Getenv("GUST_COMPAT")
@@ -97,6 +106,9 @@ func TestCompat(t *testing.T) {
 		gust = start(t, cluster)
 	}
 	run := func(name string, ask func(context.Context, rig) (record, error)) {
+		if !selected(name) {
+			return
+		}
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), limit)
 			defer cancel()

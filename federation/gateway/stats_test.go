@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/nimbus/stats/statstest"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -49,6 +50,7 @@ func (s *site) awaitEmitted(t *testing.T, id string, want int64) {
 }
 
 func TestEachMemberShowsTheWholeTopology(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	eu, us, id := wordsInBoth(t)
 	ctx := t.Context()

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file divides the second tier into areas, which can run on different machines.
+// This file divides the jobs into areas, which can run on different machines.
 
 package main
 

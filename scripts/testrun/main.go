@@ -23,15 +23,16 @@ import (
 )
 
 type options struct {
-	all, check, resume, again, list bool
-	only, area, since               string
-	jobs                            int
-	within                          time.Duration
+	all, rest, check, resume, again, list bool
+	only, area, since                     string
+	jobs                                  int
+	within                                time.Duration
 }
 
 func main() {
 	var o options
-	flag.BoolVar(&o.all, "all", false, "run the second tier too")
+	flag.BoolVar(&o.all, "all", false, "run the jobs of make test-all")
+	flag.BoolVar(&o.rest, "rest", false, "run the jobs that make ci adds to make test")
 	flag.BoolVar(&o.check, "check", false, "run only the short tests and the linters of what has changed")
 	flag.StringVar(&o.since, "since", "", "with -check, the commit to compare with (default: where the branch left its upstream or main)")
 	flag.DurationVar(&o.within, "within", 90*time.Second, "with -check, the time after which no more importers are tested")
@@ -53,7 +54,7 @@ func main() {
 
 func (o options) validate() (err error) {
 	flag.Visit(func(f *flag.Flag) {
-		if o.check && slices.Contains([]string{"all", "resume", "again", "only", "area"}, f.Name) {
+		if o.check && slices.Contains([]string{"all", "rest", "resume", "again", "only", "area"}, f.Name) {
 			err = fmt.Errorf("-%s does not apply to make check", f.Name)
 		} else if !o.check && (f.Name == "since" || f.Name == "within") {
 			err = fmt.Errorf("-%s applies only to make check", f.Name)
@@ -62,6 +63,8 @@ func (o options) validate() (err error) {
 	switch {
 	case flag.NArg() > 0:
 		return fmt.Errorf("unexpected argument %q; -only selects jobs", flag.Arg(0))
+	case o.all && o.rest:
+		return errors.New("-all includes -rest; give only one of them")
 	case o.jobs < 1:
 		return errors.New("-jobs must be at least 1")
 	case o.area != "" && !slices.Contains(areas(), o.area):
@@ -71,12 +74,23 @@ func (o options) validate() (err error) {
 	}
 }
 
+func (o options) tier() tier {
+	switch {
+	case o.all:
+		return tierAll
+	case o.rest:
+		return tierRest
+	default:
+		return tierQuick
+	}
+}
+
 func run(ctx context.Context, o options) error {
-	name, runJobs := "quick", runTier
+	name := string(o.tier())
+	runJobs := runTier
 	if o.check {
-		name, runJobs = "check", runCheck
-	} else if o.all {
-		name = "all"
+		name = "check"
+		runJobs = runCheck
 	}
 	logs, err := filepath.Abs(filepath.Join("build", "test", name))
 	if err := errors.Join(err, o.validate(), os.MkdirAll(logs, 0o755)); err != nil {
@@ -95,11 +109,14 @@ func runTier(ctx context.Context, o options, logs string) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(binaries) }() // it is in the temporary directory
-	all, err := listPackages(ctx, tierTags(o.all))
+	all, err := listPackages(ctx, o.tier().tags())
 	if err != nil {
 		return err
 	}
-	jobs := slices.DeleteFunc(plan(all, o.all, binaries), func(j job) bool { return !only.MatchString(j.name) || o.area != "" && j.area != o.area })
+	if err := all.checkPatterns(racedInCI()); err != nil {
+		return err
+	}
+	jobs := slices.DeleteFunc(plan(all, o.tier(), binaries), func(j job) bool { return !only.MatchString(j.name) || o.area != "" && j.area != o.area })
 	if len(jobs) == 0 {
 		return fmt.Errorf("no job matches -only %q and -area %q", o.only, o.area)
 	}

@@ -21,6 +21,8 @@ const (
 	modulePath = "github.com/gust-stream/gust"
 	// divideDirective in a test file makes each test of the package a job of its own. It suits long tests that run one after the other.
 	divideDirective = "\n//testrun:divide"
+	// quickDirective, as the last line of the comment on a test of a cluster, puts that test into "make test".
+	quickDirective = "\n//testrun:quick"
 )
 
 // goPackage is a package of one of the three modules. All its paths start at the root of the checkout.
@@ -29,6 +31,7 @@ type goPackage struct {
 	files, testFiles     []string // files includes the embedded ones
 	imports, testImports []string // the directories of those in the checkout
 	tests, targets       []string
+	quick                map[string]bool // the tests of "make test"
 	divided              bool
 }
 
@@ -64,6 +67,7 @@ func (all packages) decode(module string, decoder *json.Decoder) error {
 	p := goPackage{
 		module: module, dir: filepath.Join(".", strings.TrimPrefix(l.ImportPath, modulePath)),
 		imports: directories(l.Imports), testImports: directories(slices.Concat(l.TestImports, l.XTestImports)),
+		quick: map[string]bool{},
 	}
 	for _, name := range slices.Concat(l.GoFiles, l.SFiles, l.EmbedFiles) {
 		p.files = append(p.files, filepath.Join(p.dir, name))
@@ -74,21 +78,35 @@ func (all packages) decode(module string, decoder *json.Decoder) error {
 			return err
 		}
 		p.testFiles = append(p.testFiles, filepath.Join(p.dir, name))
-		p.divided = p.divided || bytes.Contains(source, []byte(divideDirective))
-		for _, match := range testFunction.FindAllSubmatch(source, -1) {
-			if string(match[1]) != "TestMain" {
-				p.tests = append(p.tests, string(match[1]))
-			}
-			if string(match[2]) == "Fuzz" {
-				p.targets = append(p.targets, string(match[1]))
-			}
-		}
+		p.addTests(string(source))
 	}
 	all[p.dir] = p
 	return nil
 }
 
 var testFunction = regexp.MustCompile(`\nfunc ((Test|Fuzz|Example)\w*)\(`)
+
+// addTests notes the tests in the source of a file. A test of the main module is quick unless it calls testbed.Long. The other modules
+// start clusters, so their tests are quick only with a directive.
+func (p *goPackage) addTests(source string) {
+	p.divided = p.divided || strings.Contains(source, divideDirective)
+	for _, at := range testFunction.FindAllStringSubmatchIndex(source, -1) {
+		name := source[at[2]:at[3]]
+		if name == "TestMain" {
+			continue
+		}
+		p.tests = append(p.tests, name)
+		if strings.HasPrefix(name, "Fuzz") {
+			p.targets = append(p.targets, name)
+		}
+		if p.module == "." {
+			body, _, _ := strings.Cut(source[at[1]:], "\nfunc ")
+			p.quick[name] = !strings.Contains(body, "testbed.Long(")
+		} else {
+			p.quick[name] = strings.HasSuffix(source[:at[0]], quickDirective)
+		}
+	}
+}
 
 func directories(imports []string) (dirs []string) {
 	for _, path := range imports {

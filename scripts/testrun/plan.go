@@ -24,21 +24,6 @@ const (
 	fuzzTime = "3000x"
 )
 
-// racedInQuickTier reports whether "make test" runs a package under the race detector, which makes tests several times slower. These are
-// the packages in which many goroutines share memory. "make test-all" uses it for the whole main module.
-func racedInQuickTier(dir string) bool {
-	return strings.HasPrefix(dir, "nimbus/internal/") || slices.Contains([]string{
-		"cluster", "zookeeper/server", "thrift/rpc", "supervisor", "worker", "worker/transfer", "messaging",
-		"stateapi/peer", "stateapi/server", "federation/border", "federation/gateway", "federation/sites/mux", "internal/drpc",
-	}, dir)
-}
-
-// simulates reports whether a package has tests named TestMany..., which run thousands of schedules on one goroutine each. The race
-// detector would make them fifteen times slower and find nothing, so their files are tagged "live && !race", and they are a job of their own.
-func simulates(dir string) bool {
-	return dir == "dataflow/internal/engine" || dir == "dataflow/internal/sim"
-}
-
 // job is the unit that is run, timed, recorded and skipped.
 type job struct {
 	name, area string
@@ -58,55 +43,54 @@ type job struct {
 	inputs []string
 }
 
-func tierTags(second bool) []string {
-	if second {
-		return []string{"-tags=live"}
-	}
-	return nil
-}
-
 // scriptJobs returns the jobs that are not Go tests. They keep the normal priority: with a lower one, the linter starves beside the JVMs.
-func scriptJobs(second bool) []job {
+func scriptJobs(t tier) []job {
 	script := func(name, line string, inputs ...string) job {
 		return job{name: name, area: "checks", argv: strings.Fields(line), inputs: inputs}
 	}
 	const python = inputMatch + `^(python|stateapi/python|docs/develop)/|^scripts/python-`
+	unit := []job{
+		script("Java library", "scripts/java-test", inputMatch+`^java/|^scripts/java-test`),
+		script("Python package", "scripts/python-test", python),
+	}
+	if t == tierQuick {
+		return unit
+	}
 	browser := script("web page in Chromium", "npm -s --prefix ui/web test", allCode)
-	if browser.clusters = true; !second {
+	browser.clusters = true
+	if t == tierRest {
 		browser.env = []string{"GUST_UI_SHORT=1"}
 	}
 	lint := script("lint", "scripts/lint", inputOther+`\.md$`)
 	lint.greedy = true
-	jobs := []job{
+	checks := []job{
 		lint,
 		script("Go API of the releases", "scripts/apidiff", allCode, inputMatch+"^scripts/tools/apidiff/"),
 		script("web page: format, types, built files", "npm -s --prefix ui/web run check", inputMatch+"^ui/web/"),
-		script("Java library", "scripts/java-test", inputMatch+`\.java$|^java/|^scripts/java-test`),
-		script("Python package", "scripts/python-test", python),
+		script("Checkstyle", "scripts/lint-java", inputMatch+`\.java$|^java/|^scripts/lint-java`),
 		browser,
 	}
-	if second {
-		jobs = append(jobs,
-			script("Python package, live", "scripts/python-test -m live", python, allCode),
-			script("Java fast path", "scripts/java-test -Dtest=**/fast/*Test -Dgust.topologies=500 -Dgust.interleavings=2000", inputMatch+"^java/"),
-			script("builds for macOS and ARM", "scripts/cross-build", allCode))
+	if t == tierRest {
+		return checks
 	}
-	return jobs
+	return slices.Concat(checks, unit, []job{
+		script("Python package, live", "scripts/python-test -m live", python, allCode),
+		script("Java fast path", "scripts/java-test -Dtest=**/fast/*Test -Dgust.topologies=500 -Dgust.interleavings=2000", inputMatch+"^java/"),
+		script("builds for macOS and ARM", "scripts/cross-build", allCode),
+	})
 }
 
 // plan returns the jobs of a tier. Their test binaries go into a directory. The packages with the most tests come first, so that a first
 // run, which has no recorded times, does not end with a long job.
-func plan(all packages, second bool, binaries string) []job {
-	jobs := scriptJobs(second)
+func plan(all packages, t tier, binaries string) []job {
+	jobs := scriptJobs(t)
 	dirs := slices.Sorted(maps.Keys(all))
 	slices.SortStableFunc(dirs, func(a, b string) int { return len(all[b].tests) - len(all[a].tests) })
 	var fuzzing []job
 	for _, dir := range dirs {
 		p := all[dir]
-		if len(p.testFiles) > 0 {
-			jobs = append(jobs, p.testJobs(second, binaries)...)
-		}
-		if second {
+		jobs = append(jobs, p.testJobs(t, binaries)...)
+		if t == tierAll {
 			fuzzing = append(fuzzing, p.fuzzJobs(binaries)...)
 		}
 	}
@@ -120,30 +104,38 @@ func plan(all packages, second bool, binaries string) []job {
 	return jobs
 }
 
-func (p goPackage) testJobs(second bool, binaries string) []job {
-	flags := tierTags(second)
-	if p.module == "." && (second || racedInQuickTier(p.dir)) {
+func (p goPackage) testJobs(t tier, binaries string) []job {
+	tests := p.testsOf(t)
+	if len(tests) == 0 {
+		return nil
+	}
+	flags := t.tags()
+	if p.raced(t) {
 		flags = append(flags, "-race")
 	}
 	j := p.compiled(filepath.Join(binaries, "tests"), flags)
 	j.argv = []string{"-test.v", "-test.paniconexit0"}
-	if j.clusters = p.module != "."; j.clusters {
+	j.clusters = p.module != "."
+	if j.clusters {
 		j.inputs = append(j.inputs, allJava, allPython) // a TestMain may compile or run them before the log of accesses begins
 	} else {
 		j.argv = append(j.argv, "-test.shuffle=on")
 	}
-	if second {
+	if t == tierAll {
 		j.env = []string{"GUST_COMPAT=live"} // stock Storm runs beside gust, in place of its recorded answers
 	}
-	if second && simulates(p.dir) {
-		plain := p.compiled(filepath.Join(binaries, "schedules"), tierTags(second))
+	if t == tierAll && simulates(p.dir) {
+		plain := p.compiled(filepath.Join(binaries, "schedules"), t.tags())
 		return []job{j, plain.part("schedules", "-test.run=^TestMany", "-test.v")}
 	}
 	if !p.divided {
+		if len(tests) < len(p.tests) {
+			j.argv = append(j.argv, "-test.run=^("+strings.Join(tests, "|")+")$")
+		}
 		return []job{j}
 	}
 	var jobs []job
-	for _, test := range p.tests {
+	for _, test := range tests {
 		jobs = append(jobs, j.part(test, "-test.run=^"+test+"$"))
 	}
 	return jobs

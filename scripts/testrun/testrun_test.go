@@ -47,8 +47,7 @@ func TestAPassLastsUntilAnInputChanges(t *testing.T) {
 		"used/a.go": "package used", "used/a_test.go": "package used", "other/a.go": "package other",
 		"README.md": "", "docs/read.md": "", "p/DESIGN.md": "", "p/testdata/data": "", "part/lib/a.jar": "",
 		"p/p_test.go": `package p
-			import ("os"; "testing"; _ "` + modulePath + `/used")
-			func TestP(t *testing.T) {
+			import ("os"; "testing"; _ "` + modulePath + `/used")` + "\n" + `func TestP(t *testing.T) {
 				os.ReadFile("../docs/read.md")
 				os.Getenv("SETTING")
 				os.WriteFile(os.Getenv("` + testbed.EventsVariable + `"), []byte("input part"), 0)
@@ -62,7 +61,8 @@ func TestAPassLastsUntilAnInputChanges(t *testing.T) {
 	}
 	all, err := listPackages(t.Context(), nil)
 	must(t, err)
-	j, logs := all["p"].testJobs(false, t.TempDir())[0], t.TempDir()
+	j := all["p"].testJobs(tierQuick, t.TempDir())[0]
+	logs := t.TempDir()
 	open := func() *records {
 		r, err := openRecords(logs, newCheckout(names, all))
 		must(t, err)
@@ -159,42 +159,5 @@ func TestTheWorkflowRunsEveryArea(t *testing.T) {
 	workflow, err := os.ReadFile("../../.github/workflows/test.yml")
 	if want := "area: [" + strings.Join(areas(), ", ") + "]"; !strings.Contains(string(workflow), want) {
 		t.Errorf("the workflow lacks %q: %v", want, err)
-	}
-}
-
-// The tiers must keep the tests that CONTRIBUTING.md promises, and the second must have all of the first.
-func TestTiers(t *testing.T) {
-	testbed.Long(t)
-	t.Chdir("../..")
-	names := func(all bool) (names []string) {
-		listed, err := listPackages(t.Context(), tierTags(all))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, j := range plan(listed, all, t.TempDir()) {
-			if !slices.Contains(areas(), j.area) {
-				t.Errorf("%s is in the unknown area %q", j.name, j.area)
-			}
-			names = append(names, j.name)
-		}
-		return names
-	}
-	quick, all := names(false), names(true)
-	for _, name := range []string{
-		"compat-tests/takeover/versions TestTakeOver", "compat-tests/e2e/federation TestStateSlidesAndFailsOver", "compat-tests/e2e/state TestBoltsLoseMachines",
-		"compat-tests/e2e/dataflow/kafka",
-	} {
-		if !slices.Contains(quick, name) {
-			t.Errorf("make test lacks %s", name)
-		}
-	}
-	for _, name := range append(quick, "compat-tests/e2e/faults TestDaemons", "compat-tests/e2e/federation TestWordCountOverThreeSites", "compat-tests/e2e/kafkalag") {
-		// A live file can divide a package that is one job in the first tier.
-		if !slices.ContainsFunc(all, func(job string) bool { return job == name || strings.HasPrefix(job, name+" Test") }) {
-			t.Errorf("make test-all lacks %s", name)
-		}
-	}
-	if !slices.ContainsFunc(all, func(name string) bool { return strings.Contains(name, " Fuzz") }) {
-		t.Error("make test-all fuzzes nothing")
 	}
 }

@@ -269,6 +269,7 @@ func stormHome(t *testing.T) string {
 
 // TestArchiveOfStorm makes a real archive and has a JVM take Storm's classes from it, with more behind it on the class path.
 func TestArchiveOfStorm(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	s := newSite(t, "", classData)
 	s.host.StormHome, s.host.JavaHome = stormHome(t), os.Getenv("JAVA_HOME")

@@ -19,6 +19,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // standsBy is a "java" that writes a log as a JVM does before any class is loaded, and then behaves like a standby
@@ -333,6 +334,7 @@ func TestTwinJarIsWrittenOnce(t *testing.T) {
 
 // TestTwinOfStorm has a real JVM load Storm's classes and become a worker, which finds no topology and ends.
 func TestTwinOfStorm(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	home := stormHome(t)
 	s := newSite(t, "")

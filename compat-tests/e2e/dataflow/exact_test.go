@@ -131,6 +131,7 @@ func (j *job) emitted() (records int64) {
 	return records
 }
 
+//testrun:quick
 func TestExactAfterAWorkerDiesInACheckpoint(t *testing.T) {
 	c := rig.Start(t, rig.Options{Supervisors: []string{"one", "two"}})
 	j := submit(t, c, "sums", "", "-c", "executor.metrics.frequency.secs=1")

@@ -87,6 +87,7 @@ func awaitText(t *testing.T, s *gustcluster.Site, line, text string) {
 	poll().Check(t, fmt.Sprintf("gust %s to say %q", line, text), func() (bool, error) { return strings.Contains(command(t, s, line), text), nil })
 }
 
+//testrun:quick
 func TestStateSlidesAndFailsOver(t *testing.T) { slideAndFailOver(t, "Stateful") }
 
 func slideAndFailOver(t *testing.T, class string) {

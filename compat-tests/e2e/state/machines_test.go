@@ -145,6 +145,7 @@ func (m *machines) memory(name string) string {
 	return line[len(`gust.state.dir: "`) : len(line)-1]
 }
 
+//testrun:quick
 func TestBoltsLoseMachines(t *testing.T) {
 	m := newMachines(t, "one", "two", "three")
 	m.submit()

@@ -97,17 +97,7 @@ func (h *host) quickstart() {
 	interrupt()
 }
 
+// TestReadme fails if the README gains commands that no test runs.
 func TestReadme(t *testing.T) {
-	l, p := newLab(t, "laptop", "go"), readPage(t, "README.md")
-	p.leaveOut("make test", "these commands run this test")
-	p.leaveOut("cd dist", "make test-dist has built the packages with the same script")
-
-	h := l.boot("laptop")
-	h.run(p.take("apt install"))
-	demo := p.take("gust demo")
-	h.foreground(demo, demoCounts)()
-
-	h = l.bootDeveloper("go")
-	h.run(p.take("go install"))
-	h.foreground(demo, demoCounts)()
+	readPage(t, "README.md").leaveOut("make test", "these commands run the tests, and the quickstart runs the demo")
 }

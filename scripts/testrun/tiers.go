@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file says which tests of a package belong to which tier, and which run under the race detector.
+
+package main
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// tier is what one target of the Makefile runs. Its value names the directory of its logs.
+type tier string
+
+const (
+	// tierQuick is "make test": the short tests, and a few tests of clusters.
+	tierQuick tier = "quick"
+	// tierRest is what "make ci" adds: the other tests without a build tag, the race detector and the checks.
+	tierRest tier = "rest"
+	// tierAll is "make test-all": all of that, the tests tagged "live", and fuzzing.
+	tierAll tier = "all"
+)
+
+func (t tier) tags() []string {
+	if t == tierAll {
+		return []string{"-tags=live"}
+	}
+	return nil
+}
+
+// racedInCI returns the packages in which many goroutines share memory. "make ci" runs them under the race detector, which makes tests
+// several times slower. "x/..." stands for x and all below it.
+func racedInCI() []string {
+	return []string{
+		"cluster", "zookeeper/server", "thrift/rpc", "nimbus", "nimbus/internal/...", "supervisor", "worker", "worker/executor",
+		"worker/transfer", "messaging/link", "stateapi/peer", "stateapi/server", "federation/border", "federation/gateway",
+		"federation/sites/mux", "internal/drpc", "dataflow/internal/engine",
+	}
+}
+
+func matches(pattern, dir string) bool {
+	if parent, below := strings.CutSuffix(pattern, "/..."); below {
+		return dir == parent || strings.HasPrefix(dir, parent+"/")
+	}
+	return dir == pattern
+}
+
+// checkPatterns fails if a pattern matches no package that has tests.
+func (all packages) checkPatterns(patterns []string) error {
+	listed := slices.Collect(maps.Values(all))
+	for _, pattern := range patterns {
+		if !slices.ContainsFunc(listed, func(p goPackage) bool { return matches(pattern, p.dir) && len(p.tests) > 0 }) {
+			return fmt.Errorf("%s, in the list of packages for the race detector, matches no package with tests", pattern)
+		}
+	}
+	return nil
+}
+
+// raced reports whether a tier runs the package under the race detector.
+func (p goPackage) raced(t tier) bool {
+	if p.module != "." || t == tierQuick {
+		return false
+	}
+	return t == tierAll || slices.ContainsFunc(racedInCI(), func(pattern string) bool { return matches(pattern, p.dir) })
+}
+
+// testsOf returns the names of the package's tests that a tier runs. Without the race detector, each test is in exactly one of the
+// first two tiers.
+func (p goPackage) testsOf(t tier) []string {
+	if t == tierAll || p.raced(t) {
+		return p.tests
+	}
+	return slices.DeleteFunc(slices.Clone(p.tests), func(name string) bool {
+		quick := p.quick[name] && !slowToCompile(p.dir)
+		return quick != (t == tierQuick)
+	})
+}
+
+// slowToCompile reports whether the tests of a package count as long because of their build. They instantiate the generic operators of
+// dataflows with dozens of types, which takes the compiler up to a minute and a half.
+func slowToCompile(dir string) bool { return dir == "dataflow" || dir == "examples/nexmark" }
+
+// simulates reports whether a package has tests named TestMany..., which run thousands of schedules on one goroutine each. The race
+// detector would make them fifteen times slower and find nothing, so their files are tagged "live && !race", and they are a job of their own.
+func simulates(dir string) bool {
+	return dir == "dataflow/internal/engine" || dir == "dataflow/internal/sim"
+}
