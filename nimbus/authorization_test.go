@@ -121,6 +121,8 @@ func TestWhoMayCall(t *testing.T) {
 		"admin supervisor ann": {"conf blob": func(c *storm.NimbusClient) error { return errorOf(c.BeginBlobDownload(ctx, id+"-stormconf.ser")) }},
 		"admin supervisor": {
 			"assignments": func(c *storm.NimbusClient) error { return errorOf(c.GetSupervisorAssignments(ctx, "s")) },
+			"room":        func(c *storm.NimbusClient) error { return monitor.Room{}.Tell(ctx, c) },
+			"own room":    func(c *storm.NimbusClient) error { return errorOf(monitor.AskRoom(ctx, c)) },
 			"usage":       func(c *storm.NimbusClient) error { return monitor.UsageReport{}.Tell(ctx, c) },
 		},
 		"admin": {

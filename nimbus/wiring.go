@@ -76,6 +76,7 @@ func (n *Nimbus) createParts() {
 	n.statistics = statistics.New(statistics.Config{Conf: cfg.Conf})
 	n.health = health.New(health.Config{
 		Conf: cfg.Conf, Detection: cfg.Detection, HistoryEvery: cfg.HistoryEvery, Site: cfg.Site,
+		Dirs: []string{cfg.LocalDir, config.BlobRoot(cfg.Conf, cfg.StormHome)},
 	}, n.started)
 	n.catalog = catalog.New(catalog.Config{MonitorEvery: cfg.MonitorEvery})
 	n.blobsync = blobsync.New(blobsync.Config{
@@ -160,7 +161,7 @@ func (n *Nimbus) connectParts() {
 	n.statistics.Deps = statistics.Deps{Model: n.model, Store: n.cluster, Sites: sites, Log: n.log}
 	n.health.Deps = health.Deps{
 		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Leader: n.election, Replication: n.replication,
-		Plugins: n.plugins, Blobs: n.blobsync, Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now,
+		Plugins: n.plugins, Blobs: n.blobsync, Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now, Self: self,
 	}
 	n.catalog.Deps = catalog.Deps{Model: n.model, Store: n.cluster, Blobs: n.blobs, Log: n.log, Self: self, Unregistered: n.blobsync.Recheck}
 	n.blobsync.Deps = blobsync.Deps{

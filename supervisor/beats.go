@@ -79,6 +79,7 @@ func (s *Supervisor) reportBeatsOnce(ctx context.Context) error {
 		}
 	}
 	s.reportShortage(ctx)
+	s.reportRoom(ctx)
 	s.reportUsage(ctx)
 	return nil
 }

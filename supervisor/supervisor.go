@@ -80,6 +80,7 @@ type Supervisor struct {
 	state   ClusterState
 	log     *zap.Logger
 	origin  time.Time
+	roomDue time.Time // see reportRoom
 	nimbus  *nimbus
 	blobs   *localizer.Localizer
 	store   *localstate.Store

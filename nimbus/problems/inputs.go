@@ -17,6 +17,8 @@ type Site struct {
 	Lost        []Lost
 	Full        []Full
 	Unlimited   []Unlimited
+	// NearlyFull lists the volumes that are nearly full.
+	NearlyFull []Volume
 	// Away lists the unreachable sites. GatewaySilent is the time of the local gateway's last report if it has stopped reporting, and
 	// zero otherwise.
 	Away          []Away

@@ -41,6 +41,7 @@ func (w *Watch) Look(site *Site) []monitor.Problem {
 	l, running, givenUp := check{site, map[string]finding{}}, map[string]bool{"": true}, map[[2]string]int64{}
 	l.site()
 	l.blobs()
+	l.lowSpace()
 	for i := range site.Topologies {
 		t := &site.Topologies[i]
 		running[t.Flow.ID] = true

@@ -42,6 +42,7 @@ type node struct {
 // sorted by first task, and place holds the slot of each.
 type wish struct {
 	workers   int
+	requested int // workers without the extra ones that had keeps
 	executors []Executor
 	place     []slotRef
 	used      []slotRef // distinct slots in place
@@ -168,6 +169,7 @@ func (p *pass) addTopology(a *asked, t *Topology) {
 			}
 			spread := t.Spread.Above > 0 && (t.Stateful || len(w.used) > w.workers)
 			if w.workers > 0 && (spread || t.Moves && engine != "") {
+				w.requested = w.workers
 				w.had = slotsOfEngine(t, engine)
 				w.workers = max(w.workers, w.had)
 			}

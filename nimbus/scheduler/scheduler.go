@@ -158,6 +158,7 @@ func Schedule(in Input) (Output, error) {
 	next := in.Blacklist.observe(in.Now, in.Limits, p)
 	next, released := next.release(p)
 	p.hideBlacklisted(next)
+	p.reclaimSurplus()
 	switch in.Kind {
 	case Even:
 		p.placeAll()

@@ -20,7 +20,7 @@ type State struct {
 }
 
 // Spread gives a topology more workers than it asked for, so that its lost states are recovered over more network links. The extra workers
-// stay until a rebalance.
+// stay until a rebalance, or until another topology lacks slots.
 type Spread struct {
 	// Above is the most bytes that one worker should have to fetch, or 0 for no limit.
 	Above uint64

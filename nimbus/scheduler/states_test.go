@@ -72,6 +72,12 @@ func TestLostStatesAreSpread(t *testing.T) {
 		"OthersComeFirst": {"xxxx", "abab", large, func(in *scheduler.Input) {
 			in.Topologies = append(in.Topologies, scheduler.Topology{ID: "other", Workers: 6, Executors: mixed(6, 6, 0).Executors})
 		}},
+		"ALaterTopologyTakesWhatItLacks": {"abcd", "abcc", [4]uint64{}, func(in *scheduler.Input) {
+			in.Topologies = append(in.Topologies, scheduler.Topology{ID: "other", Workers: 5, Executors: mixed(5, 5, 0).Executors})
+		}},
+		"ALaterTopologyTakesOnlyTheSurplus": {"aabc", "aaaa", [4]uint64{}, func(in *scheduler.Input) {
+			in.Topologies = append(in.Topologies, scheduler.Topology{ID: "other", Workers: 9, Executors: mixed(9, 9, 0).Executors})
+		}},
 		"ANewLeaderLeavesThem": {"abcd", "abcd", [4]uint64{}, func(in *scheduler.Input) {
 			in.Topologies[0].Stateful, in.Topologies[0].Engines = false, map[scheduler.Executor]scheduler.Engine{{Start: 1, End: 1}: golang}
 		}},

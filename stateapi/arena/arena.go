@@ -132,6 +132,9 @@ func (a *Arena) InUse() uint64 {
 	return a.inUse
 }
 
+// Allocated is InUse without the header, so it is 0 for a new arena.
+func (a *Arena) Allocated() uint64 { return a.InUse() - headerUsed }
+
 // SetLimit makes allocations fail if they would raise InUse above limit. 0 means no limit.
 func (a *Arena) SetLimit(limit uint64) {
 	a.mu.Lock()

@@ -25,6 +25,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/internal/sys/platform"
 	"github.com/gust-stream/gust/internal/sys/room"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/arena"
@@ -48,6 +49,8 @@ const (
 	checkpointEvery = 32 << 20
 	// scratchCapacity is the address space in which one shard is merged.
 	scratchCapacity = 64 << 30
+	// syncBytes is how much of a new base file may wait for the disk. A larger backlog would delay the journal's syncs.
+	syncBytes = 8 << 20
 	// scratchFactor estimates the size of a scratch table from that of the replica.
 	scratchFactor = 2
 )
@@ -236,10 +239,15 @@ func (k *Keeper) writeBase(t *table.Table) (name string, size int64, err error) 
 	name = filepath.Base(f.Name())
 	out := bufio.NewWriterSize(f, chunk)
 	var image table.Image
+	var synced int64
 	for there, hash := false, uint64(0); err == nil; hash = image.Next {
 		image, there, err = t.Image(image.Bytes[:0], hash)
 		if there && err == nil {
 			size += writeImage(out, image.Bytes)
+		}
+		if err == nil && size-synced >= syncBytes {
+			synced = size
+			err = errors.Join(out.Flush(), platform.SyncData(f))
 		}
 		if image.Next == 0 {
 			break

@@ -88,6 +88,8 @@ const (
 	ReportDeaths Call = "sendGustDeaths1"
 	// ReportShortage reports a lack of room for keyed state (monitor.Shortage.Tell).
 	ReportShortage Call = "sendGustShortage1"
+	// ReportRoom reports the free disk space and shared memory (monitor.Room.Tell).
+	ReportRoom Call = "sendGustRoom1"
 	// ReportUsage reports the measured CPU and memory of workers (monitor.UsageReport.Tell).
 	ReportUsage Call = "sendGustUsage2"
 )
@@ -117,15 +119,20 @@ const BlobReplica Call = "getGustBlobReplica1"
 // BlobConflicts is the call with which a Nimbus asks another for the replicas of blobs that it has set aside.
 const BlobConflicts Call = "getGustBlobConflicts1"
 
+// GetRoom is the call with which the leader asks a standby Nimbus for its free disk space (monitor.AskRoom).
+const GetRoom Call = "getGustRoom1"
+
 // maxRequest returns the size limit of the call's request, in bytes.
 func (c Call) maxRequest() int {
 	switch c {
-	case Work, BlobReplica, BlobConflicts:
+	case Work, BlobReplica, BlobConflicts, GetRoom:
 		return 1 << 10
 	case Move, PackSitePart:
 		return 4 << 10
 	case ReportDeaths, ReportShortage:
 		return 8 << 10
+	case ReportRoom:
+		return 64 << 10
 	case ReportUsage:
 		return 256 << 10
 	case DeliverSitePart:

@@ -35,16 +35,27 @@ func (s Space) Tighter(other Space) Space {
 	return other
 }
 
-// Of returns the space for the files of a directory. Blocks that only root may use count neither as free nor towards the size, as in df.
+// Of returns the space for the files that this process writes into a directory.
 func Of(dir string) (Space, error) {
+	space, inMemory, err := measure(dir)
+	if inMemory {
+		space = space.Tighter(OfCgroup())
+	}
+	return space, err
+}
+
+// OfFileSystem is Of without regard to the control group.
+func OfFileSystem(dir string) (Space, error) {
+	space, _, err := measure(dir)
+	return space, err
+}
+
+// measure counts the blocks that only root may use neither as free nor towards the size, as df does.
+func measure(dir string) (_ Space, inMemory bool, _ error) {
 	var stat unix.Statfs_t
 	if err := unix.Statfs(dir, &stat); err != nil {
-		return Space{}, fmt.Errorf("measure the file system of %s: %w", dir, err)
+		return Space{}, false, fmt.Errorf("measure the file system of %s: %w", dir, err)
 	}
 	block := uint64(stat.Bsize)
-	space := Space{Size: (stat.Blocks - stat.Bfree + stat.Bavail) * block, Free: stat.Bavail * block}
-	if platform.InMemory(&stat) {
-		return space.Tighter(OfCgroup()), nil
-	}
-	return space, nil
+	return Space{Size: (stat.Blocks - stat.Bfree + stat.Bavail) * block, Free: stat.Bavail * block}, platform.InMemory(&stat), nil
 }

@@ -11,6 +11,7 @@
 //     nimbus.code.sync.freq.secs have passed.
 //  2. Fetch. The other blobs are downloaded from their holders with Storm's own calls. A download is stored only if the cluster state
 //     still names its version, and is registered afterwards. A crash between the two leaves a replica that the next survey registers.
+//     A slow download continues during the following rounds.
 //  3. Prune. A standby deletes a blob that is not listed, but only on evidence that it was deleted on purpose (prune.go).
 //
 // The leader runs the same rounds, so it gets the blobs that it lacks as soon as a holder returns. It then reloads its model.

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"go.uber.org/zap"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/nimbus/blobstore"
@@ -25,11 +24,13 @@ import (
 )
 
 const (
-	// fetchers is how many blobs are downloaded at once.
-	fetchers = 4
-	// connectTimeout and callTimeout bound the wait for another Nimbus. Storm's reads a whole blob to answer getBlobMeta.
+	// connectTimeout and callTimeout bound the wait for another Nimbus. A holder may read a whole blob to answer getBlobMeta, so the
+	// limit for a blob doubles after each attempt that has run into it, up to maxCallTimeout.
 	connectTimeout = 5 * time.Second
 	callTimeout    = 30 * time.Second
+	maxCallTimeout = time.Hour
+	// askTimeout keeps a frozen Nimbus from delaying a question to all.
+	askTimeout = 2 * time.Second
 )
 
 // peers makes the calls of one round, and gives each Nimbus only one chance to be unreachable. It is safe for concurrent use.
@@ -40,8 +41,8 @@ type peers struct {
 }
 
 // dial connects to the Nimbus that the cluster state knows by addr, which is the address of its non-TLS port.
-func (r *Replicator) dial(ctx context.Context, addr string) (*rpc.Client, error) {
-	cfg := r.cfg.Nimbuses.Config(rpc.ClientConfig{ConnectTimeout: connectTimeout, CallTimeout: callTimeout, MaxFrame: rpc.LargeFrame})
+func (r *Replicator) dial(ctx context.Context, addr string, timeout time.Duration) (*rpc.Client, error) {
+	cfg := r.cfg.Nimbuses.Config(rpc.ClientConfig{ConnectTimeout: connectTimeout, CallTimeout: timeout, MaxFrame: rpc.LargeFrame})
 	if cfg.TLS == nil {
 		return rpc.Dial(ctx, addr, cfg)
 	}
@@ -54,11 +55,16 @@ func (r *Replicator) dial(ctx context.Context, addr string) (*rpc.Client, error)
 
 // call runs do with a new connection to a Nimbus.
 func (p *peers) call(ctx context.Context, addr string, do func(*storm.NimbusClient) error) error {
+	return p.callWithin(ctx, addr, callTimeout, do)
+}
+
+// callWithin is call with another time limit for each request.
+func (p *peers) callWithin(ctx context.Context, addr string, timeout time.Duration, do func(*storm.NimbusClient) error) error {
 	known, _ := p.down.Load(addr)
 	if err, ok := known.(error); ok {
 		return err
 	}
-	conn, err := p.replicator.dial(ctx, addr)
+	conn, err := p.replicator.dial(ctx, addr, timeout)
 	if err != nil {
 		p.down.Store(addr, err)
 		return err
@@ -67,38 +73,73 @@ func (p *peers) call(ctx context.Context, addr string, do func(*storm.NimbusClie
 	return do(storm.NewNimbusClient(conn))
 }
 
+// AskOthers calls ask with a connection to each other running Nimbus of gust that answers in time. It ignores errors.
+func (r *Replicator) AskOthers(ctx context.Context, ask func(ctx context.Context, addr string, c *storm.NimbusClient) error) {
+	m := r.members.Load()
+	p := peers{replicator: r}
+	for addr := range m.live {
+		if addr != m.self && !m.unfenced[addr] {
+			asking, cancel := context.WithTimeout(ctx, askTimeout)
+			_ = p.call(asking, addr, func(c *storm.NimbusClient) error { return ask(asking, addr, c) })
+			cancel()
+		}
+	}
+}
+
+// patience remembers the blobs whose holders have been too slow. The zero value is ready, and it is safe for concurrent use.
+type patience struct{ timeouts sync.Map }
+
+// try runs an attempt to fetch a blob with the time limit for each of its calls. first is the limit of the first attempt.
+func (p *patience) try(key string, first time.Duration, attempt func(timeout time.Duration) error) error {
+	timeout := first
+	if longer, ok := p.timeouts.Load(key); ok {
+		timeout, _ = longer.(time.Duration)
+	}
+	began := time.Now()
+	err := attempt(timeout)
+	if err == nil {
+		p.timeouts.Delete(key)
+	} else if time.Since(began) >= timeout {
+		p.timeouts.Store(key, min(2*timeout, maxCallTimeout))
+	}
+	return err
+}
+
 // definesTopology reports whether a blob is the conf or the code of a topology, and of which.
 func definesTopology(key string) (id string, ok bool) {
 	id, ok = model.TopologyOfKey(key)
 	return id, ok && (key == model.ConfKey(id) || key == model.CodeKey(id))
 }
 
-// fetchAll fetches the blobs that this Nimbus lacks, and returns the first error. With verify, it also compares those that Storm's
+// fetchAll starts to fetch the blobs that this Nimbus lacks; see downloads.run. With verify, it also compares those that Storm's
 // leader rewrites at a rebalance without giving them a new sequence number.
 func (r *Replicator) fetchAll(ctx context.Context, m *members, verify bool) error {
 	wanted := r.keys(func(s replica) bool {
 		_, rewritten := definesTopology(s.blob.Key)
 		return !s.held || verify && rewritten && m.unfenced[m.leader]
 	})
-	var (
-		group   errgroup.Group
-		p       = peers{replicator: r}
-		mu      sync.Mutex // guards changed
-		changed []string
-	)
-	group.SetLimit(fetchers)
-	for key := range wanted {
-		group.Go(func() error {
-			stored, err := r.fetch(ctx, &p, key)
+	p := &peers{replicator: r}
+	var jobs []job
+	for key, s := range wanted {
+		fetch := func(ctx context.Context) error {
+			stored, err := r.fetch(ctx, p, key)
 			if stored {
-				mu.Lock()
-				defer mu.Unlock()
-				changed = append(changed, key)
+				r.changed.Store(key, true)
 			}
 			return err
-		})
+		}
+		_, small := definesTopology(key)
+		if content := s.blob.Content; content != nil { // Storm's Nimbus does not say how large a blob is.
+			small = content.Size < largeBlob
+		}
+		jobs = append(jobs, job{key: key, large: !small, fetch: fetch})
 	}
-	err := group.Wait()
+	err := r.downloads.run(ctx, jobs)
+	var changed []string
+	for key := range r.changed.Range {
+		r.changed.Delete(key)
+		changed = append(changed, fmt.Sprint(key))
+	}
 	r.reloadFor(ctx, changed)
 	return err
 }
@@ -144,7 +185,9 @@ func (r *Replicator) fetch(ctx context.Context, p *peers, key string) (stored bo
 		var faults []error
 		for _, addr := range sources {
 			t := transfer{Replicator: r, blob: b, authoritative: addr == m.leader && m.unfenced[addr] && holds(b, addr)}
-			err := p.call(ctx, addr, func(c *storm.NimbusClient) error { return t.run(ctx, c) })
+			err := r.patience.try(key, callTimeout, func(timeout time.Duration) error {
+				return p.callWithin(ctx, addr, timeout, func(c *storm.NimbusClient) error { return t.run(ctx, c) })
+			})
 			stored = stored || t.stored
 			if t.stored && err == nil {
 				r.Log.Info("blob fetched", zap.String("blob", key), zap.String("nimbus", addr))

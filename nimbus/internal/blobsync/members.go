@@ -57,6 +57,7 @@ func (r *Replicator) Follow(entry string, candidates []cluster.Candidate, nimbus
 			r.interrupt()
 		}
 		r.mu.RUnlock()
+		r.downloads.interrupt()
 	}
 	r.wake()
 }

@@ -101,7 +101,11 @@ type Replicator struct {
 	// surveyed is the session epoch of the last complete survey.
 	surveyed atomic.Int64
 	// fetches keeps two downloads of one blob from overlapping.
-	fetches singleflight.Group
+	fetches   singleflight.Group
+	downloads *downloads
+	patience  patience
+	// changed has the keys of the blobs that downloads have replaced since the last round.
+	changed sync.Map
 	// conflicts is what collectConflicts has found last, or nil.
 	conflicts atomic.Pointer[[]problems.BlobConflict]
 	// agreed holds the members that last had all blobs and no conflicts. Only the loop uses it.
@@ -138,6 +142,7 @@ type replica struct {
 func New(cfg Config) *Replicator {
 	r := &Replicator{cfg: cfg, wakeup: make(chan struct{}, 1)}
 	r.members.Store(&members{})
+	r.downloads = newDownloads(r.wake)
 	return r
 }
 
@@ -170,6 +175,7 @@ func (r *Replicator) loop(ctx context.Context) error {
 	failures := failurelog.New(r.Log, "cannot replicate blobs; retrying", "blobs are replicated again")
 	every := time.NewTicker(max(r.cfg.SyncEvery, time.Second))
 	defer every.Stop()
+	defer r.downloads.stop()
 	var retry, poll <-chan time.Time
 	for tries := 0; ; tries++ {
 		verify := false

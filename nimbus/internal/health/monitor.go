@@ -26,6 +26,8 @@ type Config struct {
 	Detection    time.Duration
 	HistoryEvery time.Duration
 	Site         sites.Config
+	// Dirs are the directories in which this Nimbus stores files.
+	Dirs []string
 }
 
 // Deps holds the collaborators of a Monitor. They must be set before any method is called.
@@ -42,6 +44,7 @@ type Deps struct {
 	Statistics  Statistics
 	Log         *zap.Logger
 	Now         func() time.Time
+	Self        func() cluster.NimbusID
 }
 
 // Store is the part of the cluster state that this package uses.
@@ -51,6 +54,7 @@ type Store interface {
 
 // Blobs is what this package needs from package blobsync.
 type Blobs interface {
+	AskOthers(ctx context.Context, ask func(ctx context.Context, addr string, c *storm.NimbusClient) error)
 	Replicas(keys []string) int
 	Status() problems.Blobs
 }
@@ -119,6 +123,8 @@ type Monitor struct {
 	lost sync.Map
 	// shortages maps the id of each supervisor without room for keyed state to a shortage.
 	shortages sync.Map
+	// rooms holds the free space of the daemons.
+	rooms roomTable
 	// usage holds the CPU and memory of workers.
 	usage usageTable
 }

@@ -11,6 +11,7 @@ import (
 	"hash/crc32"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"go.uber.org/zap"
@@ -68,6 +69,9 @@ func (hm *Monitor) lock(ctx context.Context) (done func(), err error) {
 // Run adds a point to each history at every step, until ctx ends. If the steps are long or the history is off, it also builds views
 // in between, so that problems become events while no client is asking.
 func (hm *Monitor) Run(ctx context.Context) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watching.Go(func() { hm.watchNimbuses(ctx) })
 	var steps, checks <-chan time.Time
 	if hm.cfg.HistoryEvery > 0 {
 		steps = time.Tick(hm.cfg.HistoryEvery)

@@ -15,13 +15,21 @@ import (
 // errNoResources means that the resource-aware scheduler's limits rule out every slot that would otherwise do.
 var errNoResources = errors.New("no other supervisor among the candidates has the resources for it, or the topology's constraints forbid it")
 
+// errNoStateRoom means that the supervisors which might otherwise do cannot take the executor's keyed state.
+var errNoStateRoom = errors.New("no other supervisor among the candidates has a slot, the memory for its keyed state, and a release that can read it")
+
 // planWithRoom is newPlan among the supervisors in open that can take the executor's keyed state and have the resources for it.
 func (mg *Migrator) planWithRoom(t *model.Topology, id storm.ExecutorID, open map[string][]int64) (plan, error) {
 	if t.IsDataflow() {
 		return mg.planDataflow(t, []storm.ExecutorID{id}, open, 0)
 	}
-	open, used := mg.Replication.CompatibleTargets(t, id, open), model.UsedPorts(mg.Model.All())
+	candidates := len(open)
+	open = mg.Replication.CompatibleTargets(t, id, open)
+	used := model.UsedPorts(mg.Model.All())
 	m, err := newPlan(t, id, open, used)
+	if errors.Is(err, errNoPlace) && len(open) < candidates {
+		return m, errNoStateRoom
+	}
 	if err != nil {
 		return m, err
 	}

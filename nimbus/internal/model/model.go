@@ -26,6 +26,9 @@ type Model struct {
 	// term numbers the leadership for which the model is loaded; see Term.
 	term atomic.Int64
 
+	// stateRooms maps the id of a supervisor to its StateRoom.
+	stateRooms sync.Map
+
 	// mu guards the remaining fields.
 	mu sync.RWMutex
 	// loaded is true from the end of a takeover until this Nimbus resigns.

@@ -176,6 +176,7 @@ func (rc *Controller) AddSchedulerInput(ctx context.Context, in *scheduler.Input
 			}
 		}
 	}
+	rc.addRoom(ctx, in, topologies)
 }
 
 // sizesOn returns the size of each state on a supervisor, from its last inventory. It assumes that a component's tasks are equally
@@ -183,7 +184,7 @@ func (rc *Controller) AddSchedulerInput(ctx context.Context, in *scheduler.Input
 func (rc *Controller) sizesOn(ctx context.Context, node string) map[stateapi.Name]uint64 {
 	report, err := rc.States.Inventory(ctx, node)
 	if err != nil {
-		rc.Log.Warn("cannot read the sizes of a lost supervisor's keyed states; its tasks are not spread out", zap.String("node", node), zap.Error(err))
+		rc.Log.Warn("cannot read the sizes of a supervisor's keyed states; its tasks are placed without regard to them", zap.String("node", node), zap.Error(err))
 		return nil
 	}
 	sizes := map[stateapi.Name]uint64{}
@@ -196,11 +197,14 @@ func (rc *Controller) sizesOn(ctx context.Context, node string) map[stateapi.Nam
 }
 
 // CompatibleTargets removes from open the supervisors that cannot take over the keyed states of an executor because their layout
-// differs, and returns open.
+// differs or they lack the room, and returns open.
 func (rc *Controller) CompatibleTargets(t *model.Topology, id storm.ExecutorID, open map[string][]int64) map[string][]int64 {
 	p := rc.currentSnapshot()
 	if own := p.nodes[model.SlotsByExecutor(t.Assignment)[id].Node]; own != 0 && p.topologies[t.Name()] {
 		maps.DeleteFunc(open, func(node string, _ []int64) bool { return p.nodes[node] != own })
+	}
+	if p.topologies[t.Name()] {
+		rc.dropFullTargets(t, id, open)
 	}
 	return open
 }

@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -84,6 +85,9 @@ type Host struct {
 	calls   calls
 	// sessions returns the Host's subscription to new sessions. It cannot be cancelled, so successive state servers share it.
 	sessions func() <-chan struct{}
+
+	// peers is the replication of the latest state server, or nil.
+	peers atomic.Pointer[peer.Peers]
 
 	// mu guards the fields below. No I/O happens while it is held.
 	mu sync.Mutex
@@ -234,17 +238,6 @@ func (h *Host) setMachine(m *server.Machine) {
 	if h.machine = m; m != nil {
 		h.latest = m
 	}
-}
-
-// Shortage says why this machine has no room for keyed state, or returns "". It also answers while the state server cannot start.
-func (h *Host) Shortage() string {
-	h.mu.Lock()
-	m := h.latest
-	h.mu.Unlock()
-	if m == nil {
-		return ""
-	}
-	return m.Shortage()
 }
 
 // Machine returns the current state server, which may not be ready yet, or nil if none is running.

@@ -17,12 +17,12 @@ import (
 
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
-	"golang.org/x/sys/unix"
 
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/internal/sys/room"
 	"github.com/gust-stream/gust/stateapi/peer"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/server"
@@ -40,8 +40,8 @@ const (
 	replicaCheckInterval = 10 * time.Minute
 	// scrubInterval is how often all replicas on this machine are read to find damage.
 	scrubInterval = 6 * time.Hour
-	// minFreeBytes is how much space a disk that was full needs before it accepts replicas again.
-	minFreeBytes = 256 << 20
+	// diskInterval is the pause between two measurements of the disk.
+	diskInterval = 5 * time.Second
 )
 
 // replication joins the two roles of a supervisor: Peers acts for the states of which it is the primary, and replicas
@@ -93,6 +93,7 @@ func (h *Host) newReplication(node string, key []byte, m *server.Machine) server
 	}
 	c.Peers = peer.New(cfg, h.log)
 	c.replicas.FeedFrom(c.Peers)
+	h.peers.Store(c.Peers)
 	if h.cfg.Site == "" {
 		return c
 	}
@@ -179,33 +180,45 @@ func (c *replication) register(ctx context.Context, port int) {
 
 // clean removes replicas that are no longer needed. It sends true to full when the disk fills up, and false when it has space again.
 func (c *replication) clean(ctx context.Context, full chan<- bool) {
-	tick := time.NewTicker(cleanInterval)
-	defer tick.Stop()
+	cleaning := time.NewTicker(cleanInterval)
+	defer cleaning.Stop()
+	measuring := time.NewTicker(diskInterval)
+	defer measuring.Stop()
+	c.forgetUnneeded(ctx)
 	reported := false
-	report := func(crowded bool) {
+	var refused time.Time // A quota or a lack of inodes does not show in the free space.
+	for {
 		select {
-		case full <- crowded:
-			reported = crowded
+		case <-ctx.Done():
+			return
+		case <-c.replicas.Crowded():
+			refused = time.Now()
+			c.forgetUnneeded(ctx)
+		case <-cleaning.C:
+			c.forgetUnneeded(ctx)
+		case <-measuring.C:
+		}
+		disk, err := room.OfFileSystem(c.dir)
+		isFull := time.Since(refused) < cleanInterval || err == nil && diskIsFull(disk, reported)
+		if isFull == reported {
+			continue
+		}
+		if isFull {
+			c.log.Error("the disk is too full for replicas of other supervisors' states; they are placed on other machines", zap.String("dir", c.dir))
+		} else {
+			c.log.Info("the disk has space for replicas again")
+		}
+		select {
+		case full <- isFull:
+			reported = isFull
 		case <-ctx.Done():
 		}
 	}
-	for ctx.Err() == nil {
-		if err := c.replicas.Forget(ctx, c.Self, cleanInterval, c.control.Word); err != nil && ctx.Err() == nil {
-			c.log.Warn("cannot remove replicas that are no longer needed", zap.Error(err))
-		}
-		if reported && hasRoom(c.dir) {
-			c.log.Info("the disk has space for replicas again")
-			report(false)
-		}
-		select {
-		case <-ctx.Done():
-		case <-c.replicas.Crowded():
-			if !reported {
-				c.log.Error("the disk is too full for replicas of other supervisors' states; they are placed on other machines", zap.String("dir", c.dir))
-				report(true)
-			}
-		case <-tick.C:
-		}
+}
+
+func (c *replication) forgetUnneeded(ctx context.Context) {
+	if err := c.replicas.Forget(ctx, c.Self, cleanInterval, c.control.Word); err != nil && ctx.Err() == nil {
+		c.log.Warn("cannot remove replicas that are no longer needed", zap.Error(err))
 	}
 }
 
@@ -217,10 +230,4 @@ func (c *replication) check(ctx context.Context) {
 		}
 		c.Audit()
 	}
-}
-
-// hasRoom reports whether a disk that was full can accept replicas again.
-func hasRoom(dir string) bool {
-	var s unix.Statfs_t
-	return unix.Statfs(dir, &s) == nil && s.Bavail*uint64(s.Bsize) >= minFreeBytes
 }

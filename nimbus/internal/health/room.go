@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Following the free disk space and shared memory of all daemons.
+
+package health
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/internal/sys/room"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/thrift/monitor"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+const (
+	// roomTTL is how long a report is valid if no newer one arrives.
+	roomTTL = 6 * monitor.RoomEvery
+	// Growth is measured over one or two growthWindows, and is unknown during the first leastWindow.
+	growthWindow = 5 * time.Minute
+	leastWindow  = 4 * time.Second
+)
+
+// roomTable holds the volumes of each daemon. The zero value is ready.
+type roomTable struct {
+	mu      sync.Mutex
+	daemons map[daemon]daemonRoom
+}
+
+// daemon is a supervisor, or a Nimbus by its address.
+type daemon struct{ supervisor, nimbus string }
+
+type daemonRoom struct {
+	heard   time.Time
+	volumes []trackedVolume
+}
+
+// trackedVolume is a volume with two earlier readings. When newer is a growthWindow old, it replaces older.
+type trackedVolume struct {
+	problems.Volume
+	older, newer reading
+}
+
+type reading struct {
+	at   time.Time
+	used uint64
+}
+
+// put replaces the volumes of a daemon.
+func (t *roomTable) put(who daemon, host string, volumes []monitor.Volume, now time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	before := t.daemons[who].volumes
+	next := daemonRoom{heard: now}
+	for _, v := range volumes[:min(len(volumes), monitor.MaxVolumes)] {
+		v.Dir = fmt.Sprintf("%.*s", monitor.LongestWhy, v.Dir)
+		v.Free = min(v.Free, v.Size)
+		current := reading{now, v.Size - v.Free}
+		tracked := trackedVolume{older: current, newer: current}
+		if i := slices.IndexFunc(before, func(old trackedVolume) bool { return old.Dir == v.Dir && old.Bound == v.Bound }); i >= 0 {
+			tracked = before[i]
+		}
+		if now.Sub(tracked.newer.at) >= growthWindow {
+			tracked.older = tracked.newer
+			tracked.newer = current
+		}
+		tracked.Volume = problems.Volume{Volume: v, Host: host, Supervisor: who.supervisor}
+		if window := now.Sub(tracked.older.at); window >= leastWindow {
+			tracked.Growth = new((float64(current.used) - float64(tracked.older.used)) / window.Seconds())
+		}
+		next.volumes = append(next.volumes, tracked)
+	}
+	if t.daemons == nil {
+		t.daemons = map[daemon]daemonRoom{}
+	}
+	t.daemons[who] = next
+}
+
+// expire drops the daemons that have stopped reporting, and returns the supervisors among them.
+func (t *roomTable) expire(now time.Time) (supervisors []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for who, d := range t.daemons {
+		if now.Sub(d.heard) > roomTTL {
+			delete(t.daemons, who)
+			supervisors = append(supervisors, who.supervisor)
+		}
+	}
+	return supervisors
+}
+
+// nearlyFull returns the volumes that are in use to room.WarnPercent or more.
+func (t *roomTable) nearlyFull() (list []problems.Volume) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, d := range t.daemons {
+		for i := range d.volumes {
+			if v := &d.volumes[i]; isNearlyFull(v.Volume.Volume) {
+				list = append(list, v.Volume)
+			}
+		}
+	}
+	return list
+}
+
+func isNearlyFull(v monitor.Volume) bool { return !room.Space{Size: v.Size, Free: v.Free}.Fits(0) }
+
+// ReportRoom records the room of a registered supervisor.
+func (hm *Monitor) ReportRoom(report monitor.Room) {
+	info := hm.Model.Supervisors()[report.Supervisor]
+	if info == nil || !hm.Leader.Ready() {
+		return
+	}
+	now := hm.Now()
+	hm.rooms.put(daemon{supervisor: report.Supervisor}, info.Hostname, report.Volumes, now)
+	state := model.StateRoom{
+		Used: report.StateBytes, Free: math.MaxUint64, Until: now.Add(roomTTL),
+		Tight:   slices.ContainsFunc(report.Volumes, func(v monitor.Volume) bool { return v.Tables && isNearlyFull(v) }),
+		Stalled: report.Stalled[:min(len(report.Stalled), monitor.MaxStalled)],
+	}
+	if report.StateFree != nil {
+		state.Free = *report.StateFree
+	}
+	hm.Model.SetStateRoom(report.Supervisor, state)
+}
+
+// OwnRoom measures the directories of this Nimbus.
+func (hm *Monitor) OwnRoom() (own monitor.Room) {
+	for _, dir := range hm.cfg.Dirs {
+		if space, err := room.OfFileSystem(dir); err == nil { // A directory may not exist yet.
+			own.Volumes = append(own.Volumes, monitor.Volume{Dir: dir, Size: space.Size, Free: space.Free})
+		}
+	}
+	return own
+}
+
+// watchNimbuses measures the room of all Nimbuses while this one leads, until ctx ends.
+func (hm *Monitor) watchNimbuses(ctx context.Context) {
+	for clock.Wait(ctx, monitor.RoomEvery) == nil {
+		for _, supervisor := range hm.rooms.expire(hm.Now()) {
+			hm.Model.DropStateRoom(supervisor)
+		}
+		if !hm.Leader.Ready() {
+			continue
+		}
+		hm.rooms.put(daemon{}, hm.Self().Host, hm.OwnRoom().Volumes, hm.Now())
+		hm.Blobs.AskOthers(ctx, func(ctx context.Context, addr string, c *storm.NimbusClient) error {
+			standby, err := monitor.AskRoom(ctx, c)
+			if err == nil { // Earlier releases do not know the call.
+				host, _, _ := net.SplitHostPort(addr)
+				hm.rooms.put(daemon{nimbus: addr}, host, standby.Volumes, hm.Now())
+			}
+			return err
+		})
+	}
+}

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file detects disks and shared memory that are nearly full.
+
+package problems
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+const (
+	// maxOtherVolumes limits the volumes that the problem names besides the fullest.
+	maxOtherVolumes = 3
+	// exhaustedBytes is the free space below which writes are about to fail. On a small volume it is a sixteenth of the size.
+	exhaustedBytes = 16 << 20
+	// longestForecast is how far ahead growth is extrapolated.
+	longestForecast = 7 * 24 * time.Hour
+)
+
+// Volume is the space for a directory of a daemon. Supervisor is "" for a Nimbus.
+type Volume struct {
+	monitor.Volume
+	Host, Supervisor string
+	// Growth is in bytes a second, or nil if it is not known yet.
+	Growth *float64
+}
+
+func (v Volume) percent() float64 { return 100 * float64(v.Size-v.Free) / float64(v.Size) }
+
+func (v Volume) name() string {
+	switch v.Bound {
+	case monitor.BoundByCgroup:
+		return "the memory limit of the supervisor's control group on " + v.Host
+	case monitor.BoundBySetting:
+		return "gust.state.memory.max.mb on " + v.Host
+	default:
+		return "the file system of " + v.Dir + " on " + v.Host
+	}
+}
+
+func (v Volume) trend() string {
+	switch {
+	case v.Growth == nil:
+		return "its growth is not known yet"
+	case *v.Growth < 1:
+		return "it is not growing"
+	}
+	text := "it grows by " + termtext.Bytes(uint64(*v.Growth*60)) + " a minute"
+	if seconds := float64(v.Free) / *v.Growth; seconds >= 1 && seconds < longestForecast.Seconds() {
+		text += fmt.Sprintf(", which fills it in %v", time.Duration(seconds)*time.Second)
+	}
+	return text
+}
+
+func (v Volume) remedy() string {
+	const elsewhere = ", put gust.state.dir on a disk, or add a supervisor and use gust move; gust state ls shows the sizes of the states"
+	switch {
+	case v.Bound != monitor.BoundByFileSystem:
+		return "raise that limit" + elsewhere
+	case v.Tables:
+		return "enlarge that file system" + elsewhere
+	case v.Supervisor == "":
+		return "enlarge that file system, or delete files from it, such as unused blobs (storm blobstore list)"
+	}
+	return "enlarge that file system, or delete files from it, such as old logs and unused states (gust state ls)"
+}
+
+// lowSpace reports all volumes that are nearly full as one problem, because state grows evenly and fills all machines together.
+func (l check) lowSpace() {
+	volumes := l.distinctVolumes()
+	if len(volumes) == 0 {
+		return
+	}
+	fullest := volumes[0]
+	p := monitor.Problem{
+		Kind: "space-low", Severity: monitor.Warning, Where: monitor.Where{Host: fullest.Host},
+		What:   fmt.Sprintf("%s is %d %% used", fullest.name(), int(fullest.percent())),
+		Why:    fmt.Sprintf("%s of %s are free, and %s", termtext.Bytes(fullest.Free), termtext.Bytes(fullest.Size), fullest.trend()),
+		Advice: fullest.remedy(),
+	}
+	if slices.ContainsFunc(volumes, func(v Volume) bool { return v.Free < min(exhaustedBytes, v.Size/16) }) {
+		p.Severity = monitor.Critical
+	}
+	var others []string
+	for _, v := range volumes[1:min(len(volumes), 1+maxOtherVolumes)] {
+		others = append(others, fmt.Sprintf("%s (%d %%)", v.name(), int(v.percent())))
+	}
+	if more := len(volumes) - 1 - len(others); more > 0 {
+		others = append(others, fmt.Sprintf("%d more", more))
+	}
+	if len(others) > 0 {
+		p.Why += "; also nearly full: " + strings.Join(others, ", ")
+	}
+	l.add(nil, p)
+}
+
+// distinctVolumes returns the volumes, the fullest first. It leaves out those that state-full reports, and keeps only one of the
+// directories of a host that appear to share a file system.
+func (l check) distinctVolumes() []Volume {
+	type fileSystem struct {
+		host  string
+		bound monitor.Bound
+		size  uint64
+	}
+	volumes := slices.Clone(l.NearlyFull)
+	slices.SortFunc(volumes, func(a, b Volume) int {
+		return cmp.Or(cmp.Compare(int(b.percent()), int(a.percent())), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Dir, b.Dir))
+	})
+	seen := map[fileSystem]bool{}
+	for _, v := range volumes {
+		if v.Tables && slices.ContainsFunc(l.Full, func(f Full) bool { return f.Supervisor == v.Supervisor }) {
+			seen[fileSystem{v.Host, v.Bound, v.Size}] = true
+		}
+	}
+	var distinct []Volume
+	for _, v := range volumes {
+		if key := (fileSystem{v.Host, v.Bound, v.Size}); !seen[key] {
+			seen[key] = true
+			distinct = append(distinct, v)
+		}
+	}
+	return distinct
+}
