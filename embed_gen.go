@@ -62,6 +62,7 @@ import "embed"
 //go:embed internal/format/statettl/*[^t].go
 //go:embed internal/format/statetype/*[^t].go
 //go:embed internal/format/stormversion/*[^t].go
+//go:embed internal/format/termtext/*[^t].go internal/format/termtext/termtext.go
 //go:embed internal/format/textfile/*[^t].go
 //go:embed internal/format/yamlfile/*[^t].go internal/format/yamlfile/text.go
 //go:embed internal/format/zstdframe/*[^t].go

@@ -27,6 +27,16 @@ type Inventory struct {
 	Version    int              `json:"version"`
 	Host       string           `json:"host"`
 	Components []StateComponent `json:"components"`
+	// Work lists the states that the supervisor is fetching, or is writing to disk after that.
+	Work []StateWork `json:"work,omitempty"`
+}
+
+// StateWork is the progress of long work on one state.
+type StateWork struct {
+	State stateapi.Name  `json:"state"`
+	Phase stateapi.Phase `json:"phase"`
+	Done  int64          `json:"done"`            // in bytes
+	Total int64          `json:"total,omitempty"` // an estimate, or 0
 }
 
 // StateComponent summarizes the states of one component's tasks on one supervisor.

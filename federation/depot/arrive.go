@@ -33,7 +33,7 @@ import (
 const arrivalPollInterval = 50 * time.Millisecond
 
 // filler is the context key that marks the calls which fill a state. The store passes them to the Courier like any others, and
-// the Courier must not make them wait for the arrival.
+// the Courier must not make them wait for the arrival. Its value is the attempt's *shard.Work.
 type filler struct{}
 
 func isFiller(ctx context.Context) bool { return ctx.Value(filler{}) != nil }
@@ -55,7 +55,9 @@ func (c *Courier) awaitArrival(ctx context.Context, def stateapi.Definition, p s
 		f = &filling{stamp: stamp, done: make(chan struct{})}
 		c.filling[def.Name] = f
 		c.start(func(ctx context.Context) {
-			f.err = c.fill(context.WithValue(ctx, filler{}, true), def, p)
+			work := c.store.BeginWork(def.Name, stateapi.PhaseFetching)
+			f.err = c.fill(context.WithValue(ctx, filler{}, work), def, p)
+			work.End()
 			if f.err != nil && !errors.Is(f.err, errNotPrimary) && ctx.Err() == nil {
 				c.log.Warn("cannot fill a keyed state from its remote replica; its task waits",
 					zap.Any("state", def.Name), zap.Error(f.err))
@@ -193,6 +195,9 @@ func (c *Courier) replaceKeys(ctx context.Context, session uint64, l frameConn) 
 	}
 	_, err := l.receiveBase(frameTimeout, func(batch []byte) error {
 		bytes += len(batch)
+		if work, ok := ctx.Value(filler{}).(*shard.Work); ok {
+			work.Advance(len(batch))
+		}
 		return change(func(ctx context.Context) error {
 			_, err := c.store.Write(ctx, session, batch)
 			return err

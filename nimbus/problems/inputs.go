@@ -137,6 +137,8 @@ type State struct {
 	// Waiting counts the tasks that wait for the supervisors in Missing, and Recovering those whose state is being fetched.
 	Waiting, Recovering int
 	Missing             []string
+	// Progress says how far the recoveries have come, if that is known.
+	Progress string
 	// Bare counts the tasks that have a shard without any replica, and Short those that have a shard with fewer than Wanted.
 	Bare, Short, Wanted int
 	// Unconfirmed have no record yet, because Nimbus is waiting for supervisors that may hold their states.

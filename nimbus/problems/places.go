@@ -243,6 +243,9 @@ func (l check) recovery(t *Topology, s State) {
 	case s.Recovering > 0:
 		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %s is being recovered", count(s.Recovering, "task"), s.Component)
 		p.Why, p.Advice = "its tasks have changed machines, and fetch it from its replicas", "wait; gust state ls shows where it is"
+		if s.Progress != "" {
+			p.Why += ": " + s.Progress
+		}
 	default:
 		return
 	}

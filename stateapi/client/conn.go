@@ -35,18 +35,20 @@ type conn struct {
 	request uint32
 	out, in []byte
 	tail    net.Buffers // the end of the request, which follows out and is not copied
+	// noticed handles a wire.Progress frame, and returns the new deadline.
+	noticed func(steps uint64, progress string) time.Time
 }
 
 // pair is an entry of an iteration.
 type pair struct{ Key, Value []byte }
 
-func dial(ctx context.Context, socket string, deadline time.Time) (*conn, error) {
+func dial(ctx context.Context, socket string, deadline time.Time, noticed func(uint64, string) time.Time) (*conn, error) {
 	d := net.Dialer{Deadline: deadline}
 	n, err := d.DialContext(ctx, "unix", socket)
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{net: n}
+	c := &conn{net: n, noticed: noticed}
 	defer c.interruptOn(ctx)()
 	if err := c.hello(deadline); err != nil {
 		return nil, errors.Join(err, c.close())
@@ -61,6 +63,7 @@ func (c *conn) hello(deadline time.Time) error {
 	c.begin(wire.Hello)
 	c.u32(wire.Magic)
 	c.out = binary.LittleEndian.AppendUint16(c.out, wire.Version)
+	c.out = append(c.out, wire.WantsProgress)
 	answer, err := c.roundTrip()
 	if err != nil {
 		return err
@@ -99,32 +102,54 @@ func (c *conn) roundTrip() (*wire.Fields, error) {
 	if err := c.send(); err != nil {
 		return nil, err
 	}
+	for {
+		got, answer, err := c.receive()
+		if err != nil {
+			return nil, err
+		}
+		switch got {
+		case wire.Answer + kind:
+			return answer, nil
+		case wire.Progress:
+			steps := answer.U64()
+			progress := answer.String()
+			if err := decodeError(answer); err != nil {
+				return nil, err
+			}
+			if err := c.limit(c.noticed(steps, progress)); err != nil {
+				return nil, err
+			}
+		case wire.Error:
+			code := answer.U16()
+			message := answer.String()
+			if err := decodeError(answer); err != nil {
+				return nil, err
+			}
+			return nil, serverError(code, message)
+		default:
+			return nil, fmt.Errorf("%w: type %d to request type %d", errProtocol, got, kind)
+		}
+	}
+}
+
+// receive reads a frame about the request in progress.
+func (c *conn) receive() (wire.Type, *wire.Fields, error) {
 	var head [frameHead]byte
 	if _, err := io.ReadFull(c.net, head[:]); err != nil {
-		return nil, err
+		return 0, nil, err
 	}
 	n := binary.LittleEndian.Uint32(head[:])
 	if n < frameHead-4 || n > wire.MaxFrame {
-		return nil, fmt.Errorf("%w: %d bytes long", errProtocol, n)
+		return 0, nil, fmt.Errorf("%w: %d bytes long", errProtocol, n)
 	}
 	c.in = slices.Grow(c.in[:0], int(n)-(frameHead-4))[:int(n)-(frameHead-4)]
 	if _, err := io.ReadFull(c.net, c.in); err != nil {
-		return nil, err
+		return 0, nil, err
 	}
-	answer := wire.NewFields(c.in)
-	switch request := binary.LittleEndian.Uint32(head[5:]); {
-	case request != c.request:
-		return nil, fmt.Errorf("%w: for request %d, not %d", errProtocol, request, c.request)
-	case wire.Type(head[4]) == wire.Error:
-		code, message := answer.U16(), answer.String()
-		if err := decodeError(answer); err != nil {
-			return nil, err
-		}
-		return nil, serverError(code, message)
-	case wire.Type(head[4]) != wire.Answer+kind:
-		return nil, fmt.Errorf("%w: type %d to request type %d", errProtocol, head[4], kind)
+	if request := binary.LittleEndian.Uint32(head[5:]); request != c.request {
+		return 0, nil, fmt.Errorf("%w: for request %d, not %d", errProtocol, request, c.request)
 	}
-	return answer, nil
+	return wire.Type(head[4]), wire.NewFields(c.in), nil
 }
 
 // send completes the request's header and writes the request.

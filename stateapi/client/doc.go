@@ -11,5 +11,5 @@
 // [OpenBatches] opens a state for a client that buffers and encodes its changes itself, as a dataflow does.
 //
 // While the server is unavailable, calls log a warning and wait for at most [Config].Wait. They then continue
-// in the same session. The package starts no server and stores nothing on disk.
+// in the same session. They wait longer while a recovery makes progress. The package starts no server and stores nothing on disk.
 package client

@@ -44,6 +44,9 @@ type session struct {
 	conn   *conn  // nil while not connected
 	table  *table // nil if reads go through the server
 	opened wire.Opened
+
+	patience patience
+	steps    uint64 // of the last notice that showed progress
 }
 
 func newSession(cfg Config, d stateapi.Definition) *session {
@@ -98,12 +101,12 @@ func (s *session) reopen() error {
 // absolute, and the server accepts a repeated commit.
 func (s *session) do(ctx context.Context, ask func(*conn) error) error {
 	start, warned := time.Now(), false
-	deadline := start.Add(s.cfg.Wait)
+	s.patience = patience{deadline: start.Add(s.cfg.Wait), logged: start}
 	for try := 0; ; try++ {
-		err := s.attempt(ctx, deadline, ask)
+		err := s.attempt(ctx, ask)
 		if err == nil {
 			if warned {
-				s.cfg.Log.Warn("state server is back", zap.Stringer("state", s), zap.Duration("after", time.Since(start)))
+				s.cfg.Log.Warn("the wait for the state server is over", zap.Stringer("state", s), zap.Duration("after", time.Since(start)))
 			}
 			return nil
 		}
@@ -114,9 +117,13 @@ func (s *session) do(ctx context.Context, ask func(*conn) error) error {
 		if ctx.Err() != nil {
 			return fmt.Errorf("%s: %w", s, ctx.Err())
 		}
-		left := time.Until(deadline)
+		if errors.Is(err, stateapi.ErrNotReady) {
+			s.patience.heard = time.Now()
+			s.patience.refusal = err
+		}
+		left := time.Until(s.patience.deadline)
 		if left <= 0 {
-			return fmt.Errorf("%s: no answer at %s within %v: %w: %w", s, s.cfg.Socket, s.cfg.Wait, ErrAway, err)
+			return s.expired(err)
 		}
 		if !warned && time.Since(start) > warnAfter {
 			s.cfg.Log.Warn("waiting for the state server", zap.Stringer("state", s), zap.String("socket", s.cfg.Socket), zap.Error(err))
@@ -128,17 +135,17 @@ func (s *session) do(ctx context.Context, ask func(*conn) error) error {
 	}
 }
 
-func (s *session) attempt(ctx context.Context, deadline time.Time, ask func(*conn) error) error {
+func (s *session) attempt(ctx context.Context, ask func(*conn) error) error {
 	if err := cmp.Or(s.lost, ctx.Err()); err != nil {
 		return err
 	}
 	if s.conn == nil {
-		if err := s.connect(ctx, deadline); err != nil {
+		if err := s.connect(ctx); err != nil {
 			return err
 		}
 	}
 	defer s.conn.interruptOn(ctx)()
-	if err := s.conn.limit(deadline); err != nil {
+	if err := s.conn.limit(s.patience.deadline); err != nil {
 		return err
 	}
 	return ask(s.conn)
@@ -146,8 +153,8 @@ func (s *session) attempt(ctx context.Context, deadline time.Time, ask func(*con
 
 // connect opens or resumes the session on a new connection, and maps the arena. If the arena cannot be mapped,
 // the session falls back to reading through the server.
-func (s *session) connect(ctx context.Context, deadline time.Time) error {
-	c, err := dial(ctx, s.cfg.Socket, deadline)
+func (s *session) connect(ctx context.Context) error {
+	c, err := dial(ctx, s.cfg.Socket, s.patience.deadline, s.noticed)
 	if err != nil {
 		return err
 	}

@@ -30,8 +30,11 @@ const (
 type Config struct {
 	// Socket is the path of the server's socket; see SocketVariable.
 	Socket string
-	// Wait limits how long a call waits for an unavailable server. 0 means DefaultWait.
+	// Wait limits how long a call waits without an answer and without progress. A call waits longer for as long as the server
+	// reports that it is recovering or loading the state. 0 means DefaultWait.
 	Wait time.Duration
+	// OnProgress, if set, is called by a waiting call whenever the server reports such progress. It must not block.
+	OnProgress func()
 	// Remote sends all reads to the server instead of mapping its shared memory.
 	Remote bool
 	Log    *zap.Logger
@@ -51,7 +54,7 @@ const SocketVariable = "GUST_STATE_SOCKET"
 // DefaultWait is shorter than Storm's default timeouts for messages and for child processes.
 const DefaultWait = 20 * time.Second
 
-// ErrAway reports that the server was unreachable, or did not answer, for all of Config.Wait.
+// ErrAway reports that the server was unreachable, or made no progress with a call, for all of Config.Wait.
 var ErrAway = errors.New("the state server is away")
 
 // State is an open state.

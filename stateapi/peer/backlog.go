@@ -40,6 +40,9 @@ func backlogRequest(def stateapi.Definition, shard int, queue []queued, singly b
 // sendBacklog sends the changes of one pass of catchUp.
 func (t *task) sendBacklog(ctx context.Context, primary *replica.Owner, bulk *link, at replicaID, in *install, queue []queued) error {
 	for len(queue) > 0 {
+		if err := in.file.load(queue); err != nil {
+			return err
+		}
 		h, body := backlogRequest(t.def, at.shard, queue, in.singly)
 		_, err := t.callInEpoch(ctx, primary, at, bulk, h, body...)
 		if h.Kind == kindBacklog && errors.Is(err, errRefused) {
@@ -48,6 +51,7 @@ func (t *task) sendBacklog(ctx context.Context, primary *replica.Owner, bulk *li
 		} else if err != nil {
 			return err
 		}
+		clear(queue[:len(body)]) // frees the parts
 		queue = queue[len(body):]
 		t.noteProgress(func() {
 			// The last request counts as one change, so that the next pass is empty instead of only half as long.

@@ -23,7 +23,7 @@ func TestAHostTakesABacklogUpToItsFirstGap(t *testing.T) {
 	}
 	var queue []queued
 	for n := range uint64(2 * maxBacklogChanges) {
-		queue = append(queue, queued{replica.Record{Kind: replica.Write, Number: n + 1, Shards: 1}, n, make([]byte, emptyPart)})
+		queue = append(queue, queued{record: replica.Record{Kind: replica.Write, Number: n + 1, Shards: 1}, previous: n, part: make([]byte, emptyPart)})
 	}
 	queue[100].previous++
 	h, parts := backlogRequest(def, 0, queue, false)

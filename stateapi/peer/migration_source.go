@@ -112,6 +112,7 @@ func (f *migrationSource) begin(ctx context.Context, p *Peers, h head, send func
 	f.feed = feed
 	image := func(shard int, image []byte) error { return f.sendImage(ctx, shard, image, send) }
 	if h.Migration.Interleave {
+		feed.Pace()
 		base, unmarked, err = p.Store.Transfer(ctx, feed, base, shard.Receiver{
 			Image: image,
 			Batch: func(batch []byte) error { return send(head{Migration: migrationHead{Batch: true}}, batch) },
@@ -134,11 +135,10 @@ func (f *migrationSource) begin(ctx context.Context, p *Peers, h head, send func
 }
 
 // sendImage sends an image in chunks. It keeps to the bandwidth limit for new replicas unless so many changes wait behind it
-// that the Feed could overflow.
+// that commits would have to wait.
 func (f *migrationSource) sendImage(ctx context.Context, index int, image []byte, send func(head, []byte) error) error {
 	left := len(image)
-	urgent := func() bool { return f.feed.Queued() > shard.MostFed/4 }
-	out := chunkWriter{ctx: ctx, peers: f.task.peers, urgent: urgent, send: func(piece []byte) error {
+	out := chunkWriter{ctx: ctx, peers: f.task.peers, urgent: f.feed.Crowded, send: func(piece []byte) error {
 		left -= len(piece)
 		return send(head{Migration: migrationHead{Shard: index, Whole: left == 0}}, piece)
 	}}

@@ -8,7 +8,8 @@
 //  2. It fetches a snapshot into memory with kindFollow. The source sends the commits that are made meanwhile between the images, so they
 //     do not accumulate (shard.Store.Transfer).
 //  3. It fetches and journals the new changes with kindTail, again and again, and meanwhile writes the snapshot to its disk. The source
-//     never waits for it. Once the snapshot is durable and the target has nearly caught up, it reports Following.
+//     slows its client down if the target falls behind (shard.Feed.Pace).
+//     Once the snapshot is durable and the target has nearly caught up, it reports Following.
 //  4. When the task is assigned to the target, the source yields: it refuses new changes, and marks its next answer as the last.
 //  5. The target reports Complete, and Nimbus makes it the primary. It then opens the state as after a restart (open.go).
 //
@@ -33,10 +34,10 @@ import (
 )
 
 const (
-	// A target has caught up when an answer has no more changes than one Storm checkpoint makes, or is small enough to be applied in a few
-	// milliseconds.
+	// A target has caught up when an answer has no more changes than one Storm checkpoint makes, or is small or quickly applied.
 	shortTail      = 2
 	shortTailBytes = 1 << 20
+	shortTailTime  = 200 * time.Millisecond
 	// maxImageBytes bounds an image, which includes the long values of its segment.
 	maxImageBytes = 1 << 30
 )
@@ -73,14 +74,7 @@ func (t *task) follow(ctx context.Context, c replica.Config) error {
 		return err
 	}
 	p, began := t.peers, time.Now()
-	// The link uses a name of its own, because a newer generation would end this machine's other connections to the source.
-	l := &link{
-		key:     p.Key,
-		tls:     p.TLS,
-		addr:    func(ctx context.Context) (string, error) { return p.Control.Addr(ctx, c.Owner) },
-		buffers: &p.buffers,
-		hello:   head{Kind: kindHello, From: p.Self + replica.Peer("/"+t.def.Key()), Generation: began.UnixNano()},
-	}
+	l := t.ownLink(c.Owner)
 	defer l.close()
 	mirror, err := t.mirror(ctx, l, c.Heir.Since)
 	if err != nil {
@@ -92,15 +86,30 @@ func (t *task) follow(ctx context.Context, c replica.Config) error {
 	return t.followTails(ctx, l, mirror, saved, c.Heir.Since)
 }
 
+// ownLink returns a connection for this task alone. It uses a name of its own, because a newer generation would end this machine's other
+// connections to the peer.
+func (t *task) ownLink(to replica.Peer) *link {
+	p := t.peers
+	return &link{
+		key:     p.Key,
+		tls:     p.TLS,
+		addr:    func(ctx context.Context) (string, error) { return p.Control.Addr(ctx, to) },
+		buffers: &p.buffers,
+		hello:   head{Kind: kindHello, From: p.Self + replica.Peer("/"+t.def.Key()), Generation: time.Now().UnixNano()},
+	}
+}
+
 // followTails applies the source's changes until it yields. saved delivers the outcome of writing the snapshot, before which the target
 // must report no progress.
 func (t *task) followTails(ctx context.Context, l *link, mirror *shard.Mirror, saved <-chan error, since uint64) error {
 	p := t.peers
 	for durable, reported := false, false; ; {
+		asked := time.Now()
 		a, err := takeTail(ctx, l, mirror)
 		if err != nil {
 			return fmt.Errorf("follow the source: %w", err)
 		}
+		short := len(a.changes) <= shortTail || a.bytes <= shortTailBytes || time.Since(asked) <= shortTailTime
 		if !durable && (a.Yielded || len(saved) > 0) {
 			if err := <-saved; err != nil {
 				return fmt.Errorf("write the state to disk: %w", err)
@@ -110,7 +119,7 @@ func (t *task) followTails(ctx context.Context, l *link, mirror *shard.Mirror, s
 		switch {
 		case a.Yielded:
 			return nil
-		case durable && !reported && (len(a.changes) <= shortTail || a.bytes <= shortTailBytes):
+		case durable && !reported && short:
 			h := replica.Heir{Since: since, Stage: replica.Following}
 			reported = p.Control.Report(ctx, replica.Report{Def: t.def, From: p.Self, Heir: h}) == nil
 		}

@@ -6,11 +6,12 @@
 //     sends it. The old primary needs an answer from every replica, so it can no longer acknowledge a change that the fetched data lacks.
 //  2. replica.Resolve keeps or drops the change that was in progress, in all shards alike. The state is now in memory, and clients may read
 //     it.
-//  3. The store writes a snapshot, and the task reports HasState.
-//  4. Nimbus marks the record Opened. The task opens the state as after a restart (open.go), and only then accepts changes.
+//  3. The store writes a snapshot in the background. If that takes long, the task reports InMemory, and Nimbus lets it accept changes,
+//     which it sends to the sources (recover_save.go).
+//  4. The task reports HasState, and Nimbus marks the record Opened.
 //
-// The invariant is that the sealed replicas are the authoritative state until the record is Opened. If the new primary crashes before that,
-// it or another supervisor starts again from the same sources. That is why it must not accept a change any earlier.
+// The invariant is that the sources have every acknowledged change until the record is Opened. If the new primary crashes before that, it
+// or another supervisor starts again from them.
 
 package peer
 
@@ -45,40 +46,39 @@ type recovery struct {
 	bytes     int64
 }
 
-// recover fetches the state into memory, unless an earlier call for this epoch has done so, and then writes it to disk.
+// failures counts the attempts of one epoch that have fetched data in vain.
+type failures struct {
+	epoch uint64
+	count int
+}
+
+// hopefulAttempts is how many attempts may fail before clients stop regarding another one as progress.
+const hopefulAttempts = 3
+
+// recover fetches the state into memory, and starts to write it to disk.
 func (t *task) recover(ctx context.Context, c replica.Config) error {
 	if err := t.peers.storeReady(ctx); err != nil {
 		return err
 	}
-	began := time.Now()
-	t.mu.Lock()
-	there := t.adopted == c.Epoch
-	t.mu.Unlock()
-	if !there {
-		// The notification may be older than this process, and the state here newer than its sources.
-		w, err := t.peers.Control.Word(ctx, t.def.Name)
-		if err != nil {
+	// The notification may be older than this process, and the state here newer than its sources.
+	w, err := t.peers.Control.Word(ctx, t.def.Name)
+	if err != nil {
+		return err
+	}
+	if w.Config.Epoch > c.Epoch || w.Config.Epoch == c.Epoch && w.Config.Opened {
+		t.peers.Configure(w)
+		return nil
+	}
+	if c.Serves() { // Changes may have been numbered in this epoch, so the recovery needs a new one.
+		if err := t.peers.Control.Report(ctx, replica.Report{Def: t.def, From: t.peers.Self, Epoch: c.Epoch, Lost: true}); err != nil {
 			return err
 		}
-		if w.Config.Epoch > c.Epoch || w.Config.Epoch == c.Epoch && w.Config.Opened {
-			t.peers.Configure(w)
-			return nil
-		}
-		if err := t.adopt(ctx, c); err != nil {
-			return err
-		}
-		t.mu.Lock()
-		t.adopted = c.Epoch
-		t.wakeWaiters()
-		t.mu.Unlock()
+		return fmt.Errorf("the recovered state was lost before it was on disk; recovering it again: %w", stateapi.ErrNotReady)
 	}
-	if err := t.peers.Store.Snapshot(ctx); err != nil {
-		return fmt.Errorf("write the recovered state to disk: %w", err)
+	if t.failures.epoch != c.Epoch {
+		t.failures = failures{epoch: c.Epoch}
 	}
-	t.recovered = c.Epoch
-	t.peers.log.Info("recovered state is on disk", zap.Any("state", t.def.Name),
-		zap.Duration("took", time.Since(began)), zap.Uint64("epoch", c.Epoch))
-	return nil
+	return t.adopt(ctx, c)
 }
 
 // adopt fetches the state into memory.
@@ -89,6 +89,9 @@ func (t *task) adopt(ctx context.Context, c replica.Config) error {
 		return err
 	}
 	defer store.Cancel()
+	if t.failures.count >= hopefulAttempts {
+		store.Work().Doubt()
+	}
 	shards := int(t.def.Shards)
 	r := &recovery{task: t, epoch: c.Epoch, store: store, sources: make([][]replica.Peer, shards), found: make([]replica.Copy, shards)}
 	r.undecided = map[string][][]byte{whatWriting: make([][]byte, shards), whatPrepared: make([][]byte, shards)}
@@ -101,8 +104,11 @@ func (t *task) adopt(ctx context.Context, c replica.Config) error {
 		err = r.fetch(ctx)
 	}
 	if err != nil {
+		if r.bytes > 0 && !errors.Is(err, stateapi.ErrNoRoom) {
+			t.failures.count++
+		}
 		if c.Former != "" && !errors.Is(err, stateapi.ErrNoRoom) && !errors.Is(err, errNewer) { // neither error is the fault of a source
-			r.reportDamage(ctx)
+			r.lookForDamage()
 		}
 		return err
 	}
@@ -112,6 +118,7 @@ func (t *task) adopt(ctx context.Context, c replica.Config) error {
 	}
 	t.peers.log.Info("state was recovered from its replicas", zap.Any("state", t.def.Name), zap.Int64("bytes", r.bytes),
 		zap.Duration("fetched_in", fetched.Sub(began)), zap.Duration("took", time.Since(began)), zap.Uint64("epoch", c.Epoch))
+	t.beginSaving(c.Epoch, store)
 	return nil
 }
 
@@ -186,6 +193,7 @@ func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, 
 				return errNewer
 			}
 			copies[it.Shard] = it.Copy
+			r.store.Work().Expect(it.Bytes)
 		}
 		if len(answer.Items) == 1 && answer.isChunk() {
 			x.used(body)

@@ -52,6 +52,43 @@ func (r *recovery) gatherFrom(ctx context.Context, ask func(p replica.Peer, shar
 	return nil
 }
 
+// lookForDamage runs reportDamage in the background, unless it is running. Reading large replicas takes long, and the next attempt may
+// succeed meanwhile.
+func (r *recovery) lookForDamage() {
+	t := r.task
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.checking {
+		return
+	}
+	t.checking = true
+	t.peers.spawn(func(ctx context.Context) {
+		ctx, cancel := context.WithCancel(ctx)
+		var check sync.WaitGroup
+		check.Go(func() {
+			defer cancel()
+			r.reportDamage(ctx)
+		})
+		t.await(ctx, func() bool { return t.config.Epoch != r.epoch || t.adopted == r.epoch })
+		cancel()
+		check.Wait()
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.checking = false
+	})
+}
+
+// ask sends a source a request of sealSources. A check reads whole replicas, so it has no timeout, and a connection on which it delays
+// nothing else.
+func (r *recovery) ask(ctx context.Context, p replica.Peer, h head) (head, error) {
+	if h.Kind != kindCheck {
+		return r.task.peers.remote(p).call(ctx, h)
+	}
+	l := r.task.ownLink(p)
+	defer l.close()
+	return l.call(ctx, h)
+}
+
 // reportDamage asks the sources of the missing shards to verify their replicas, and reports the damaged ones to Nimbus. Nimbus can then
 // give the state back to the former primary, which may still have all of it.
 func (r *recovery) reportDamage(ctx context.Context) {
@@ -86,7 +123,7 @@ func (r *recovery) sealSources(
 	var all sync.WaitGroup
 	for p, items := range plan {
 		all.Go(func() {
-			answer, err := r.task.peers.remote(p).call(ctx, head{Kind: kind, Task: r.task.def, Word: r.task.currentRecord(), Items: items})
+			answer, err := r.ask(ctx, p, head{Kind: kind, Task: r.task.def, Word: r.task.currentRecord(), Items: items})
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			for i, asked := range items {
@@ -138,6 +175,7 @@ func (r *recovery) decode(ctx context.Context, shard int, w replica.Way) error {
 	if err != nil {
 		return err
 	}
+	r.store.Work().Expect(w.Stripe.Bytes)
 	in := &incomingShard{recovery: r, shard: shard}
 	for row := range rowsOf(w.Stripe) {
 		blocks, err := r.blocks(ctx, shard, w, row)

@@ -22,6 +22,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
@@ -33,6 +34,9 @@ type install struct {
 	pending []byte         // the part that is prepared at the snapshot's position
 	queue   []queued       // the changes since the snapshot began that are still to be sent
 	bytes   int            // the size of the parts in queue
+	memory  int            // the size from which further parts go into file
+	file    backlogFile
+	fault   error // why a change could not be queued
 
 	progress catchUpProgress
 	singly   bool // the host takes only one change in a request
@@ -42,10 +46,13 @@ type queued struct {
 	record   replica.Record
 	previous uint64
 	part     []byte
+	// offset and stored locate a part that is in the backlogFile.
+	offset int64
+	stored int
 }
 
-// maxQueuedBytes bounds the changes that may queue up behind a snapshot. Beyond it, the transfer is cancelled.
-const maxQueuedBytes = 128 << 20
+// crowdedBytes is the size of the queued changes from which a snapshot disregards the bandwidth limit.
+const crowdedBytes = 64 << 20
 
 // add queues a change behind the snapshot, if it touches the shard.
 func (in *install) add(r replica.Record, previous uint64, part []byte, shard int) {
@@ -55,18 +62,23 @@ func (in *install) add(r replica.Record, previous uint64, part []byte, shard int
 	if !hasBatch(r) {
 		part = nil
 	}
-	in.queue = append(in.queue, queued{record: r, previous: previous, part: part})
+	q := queued{record: r, previous: previous, part: part}
 	in.bytes += len(part)
-	if in.bytes > maxQueuedBytes {
-		in.cancel()
+	if in.fault == nil && in.bytes > in.memory && len(part) > 0 {
+		in.fault = in.file.add(&q)
 	}
+	if in.fault != nil {
+		in.cancel()
+		return
+	}
+	in.queue = append(in.queue, q)
 }
 
-// isCrowded reports whether so many changes are queued that a snapshot at the limited bandwidth may never get through.
+// isCrowded reports whether so many changes are queued that a snapshot at the limited bandwidth would only make the queue longer.
 func (t *task) isCrowded(in *install) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return in.bytes > maxQueuedBytes/2
+	return in.bytes > crowdedBytes
 }
 
 // stored returns the position of a snapshot that begins now. It includes the change in progress once that is journaled. The caller holds
@@ -80,7 +92,10 @@ func (t *task) stored(shard int) replica.Position {
 
 // newInstall starts to collect the changes that a replica needs after a snapshot that begins now. The caller holds mu.
 func (t *task) newInstall(at replicaID, cancel context.CancelFunc) *install {
-	in := &install{cancel: cancel}
+	in := &install{cancel: cancel, memory: t.peers.queueMemory}
+	if t.peers.host != nil {
+		in.file.dir = t.peers.host.dir
+	}
 	t.installs[at] = in
 	if t.stored(at.shard).Pending.Number != 0 {
 		in.pending = t.prepared[at.shard]
@@ -90,6 +105,7 @@ func (t *task) newInstall(at replicaID, cancel context.CancelFunc) *install {
 
 // endInstall forgets an install, unless another has taken its place. The caller holds mu.
 func (t *task) endInstall(at replicaID, in *install) {
+	in.file.close()
 	if t.installs[at] == in {
 		delete(t.installs, at)
 	}
@@ -125,6 +141,7 @@ func (t *task) install(at replicaID) {
 		}
 		t.endInstall(at, in)
 		if err != nil && t.primary == primary {
+			err = errors.Join(in.fault, err)
 			t.peers.log.Info("cannot send a snapshot to a replica host; trying again",
 				zap.Any("state", t.def.Name), zap.Int("shard", at.shard), zap.String("peer", string(at.peer)),
 				zap.Duration("after", time.Since(began)), zap.Error(err))
@@ -198,7 +215,7 @@ func (t *task) catchUp(ctx context.Context, primary *replica.Owner, bulk *link, 
 		}
 		t.mu.Lock()
 		in.progress.roundTrip = time.Since(asked)
-		there := len(in.queue) == 0 && primary.Position(at.shard).Last == it.Position.Last
+		there := in.fault == nil && len(in.queue) == 0 && primary.Position(at.shard).Last == it.Position.Last
 		if there && t.primary == primary {
 			primary.Holds(at.peer, at.shard, in.stripe)
 			primary.Synced(at.peer, at.shard, epoch, it.Position)
@@ -265,6 +282,15 @@ func expect(ctx context.Context, l *link, h head, body ...[]byte) error {
 	return nil
 }
 
+// sendingWork tracks the progress of a snapshot if commits wait for its replica, so that their clients keep waiting too.
+func (t *task) sendingWork(awaited bool) (advance func(bytes int), end func()) {
+	if !awaited {
+		return func(int) {}, func() {}
+	}
+	work := t.peers.Store.BeginWork(t.def.Name, stateapi.PhaseSending)
+	return work.Advance, work.End
+}
+
 // sendImages replaces a host's replica with a full snapshot. The host switches to it only on the last frame, which is withheld until the
 // snapshot is released.
 func (t *task) sendImages(
@@ -277,7 +303,10 @@ func (t *task) sendImages(
 	awaited := slices.Contains(forShard(t.config.Copies, at.shard), at.peer)
 	t.mu.Unlock()
 	urgent := func() bool { return awaited || t.isCrowded(in) } // throttling a replica that commits wait for would only slow the streams
+	advance, end := t.sendingWork(awaited)
+	defer end()
 	out := &chunkWriter{ctx: ctx, peers: t.peers, urgent: urgent, send: func(piece []byte) (err error) {
+		advance(len(piece))
 		if x == nil {
 			x, err = bulk.begin(ctx, head{Kind: kindInstall}, piece)
 			return err

@@ -173,7 +173,10 @@ func (r *round) stage(ctx context.Context) error {
 // export codes the shard's current content, and sends each block to its host.
 func (r *round) export(ctx context.Context, streams []*exchange) error {
 	t := r.task
+	advance, end := t.sendingWork(len(r.Gaps) > 0)
+	defer end()
 	w, err := newStriper(r.Stripe, func(i int, block []byte) error {
+		advance(len(block))
 		t.mu.Lock()
 		outdated := t.primary != r.primary || r.primary.Outdated(r.Round)
 		t.mu.Unlock()

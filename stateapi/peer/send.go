@@ -19,8 +19,9 @@ import (
 // members returns the sorted hosts of a task's replicas and learners. The caller holds mu.
 func (t *task) members() []replica.Peer {
 	all := map[replica.Peer]bool{}
-	for _, lists := range [][][]replica.Peer{t.config.Copies, t.config.Joining, t.config.Learners} {
-		for _, peers := range lists {
+	for i := range int(t.def.Shards) {
+		replicas, joining, learners := t.config.Members(i)
+		for _, peers := range [][]replica.Peer{replicas, joining, learners} {
 			for _, p := range peers {
 				all[p] = true
 			}
@@ -35,7 +36,9 @@ func (t *task) sendDue() {
 	if t.primary == nil {
 		return
 	}
-	t.recode()
+	if t.config.Opened { // The sources of a recovery are not rewritten.
+		t.recode()
+	}
 	for _, p := range t.members() {
 		if t.busy[p] || t.pauses[p] {
 			continue
@@ -76,7 +79,9 @@ func (t *task) sync(ctx context.Context, primary *replica.Owner, p replica.Peer,
 				t.newer = max(t.newer, answer.Items[i].Epoch)
 				primary.Answered(p, y.Shard, y.Epoch, 0, replica.Refused)
 			case replica.Gap:
-				if !primary.Lacks(p, y.Shard) {
+				if !t.config.Opened { // Commits wait until the state is on this disk, and the source may be replaced.
+					t.pause(p)
+				} else if !primary.Lacks(p, y.Shard) {
 					t.install(replicaID{p, y.Shard})
 				}
 			}

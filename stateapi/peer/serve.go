@@ -23,6 +23,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/internal/netio/accept"
+	"github.com/gust-stream/gust/internal/sys/platform"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -246,6 +247,10 @@ func (v *serverConn) receiveChunk(id uint64, piece []byte) error {
 	}
 	if in.fault == nil {
 		n, err := in.file.Write(piece)
+		// Syncing a large snapshot only at its end would exceed chunkTimeout, and delay the syncs of commits.
+		if err == nil && (in.bytes+int64(n))/syncBytes > in.bytes/syncBytes {
+			err = platform.SyncData(in.file)
+		}
 		in.bytes += int64(n)
 		in.fault = v.host.signalIfFull(err)
 	}

@@ -36,7 +36,8 @@ func (v *serverConn) fetch(ctx context.Context, h head) error {
 		return v.write(head{ID: h.ID, Error: err.Error(), Last: true}, nil)
 	}
 	for i := range items {
-		items[i].Copy, items[i].Bytes = held[i].Copy, held[i].BaseBytes
+		items[i].Copy = held[i].Copy
+		items[i].Bytes = held[i].BaseBytes + held[i].tailBytes()
 		if held[i].Stripe != h.Items[i].Stripe { // batches are useless without the snapshot that precedes them
 			items[i].Copy.Complete = false
 		}

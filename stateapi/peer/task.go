@@ -25,21 +25,24 @@ type task struct {
 	def   stateapi.Definition
 	wake  chan struct{} // signals run that something has changed
 
-	recovered uint64       // the epoch for which a recovery has reached the disk; used only by run
+	failures  failures     // of the recovery; used only by run
+	reported  uint64       // the last epoch for which a recovered state was reported to be on disk; used only by run
 	migration replica.Heir // the outcome of the last migration to this machine; used only by run
-	announced time.Time    // when Nimbus was last told that a new state has data; used only by run
+	announced time.Time    // when Nimbus was last told that the state is on disk; used only by run
 
-	mu      sync.Mutex     // guards all below; taken before peers.mu, never after
-	asked   bool           // a client wants the state here
-	retired bool           // another task has replaced this one, or nobody needs it
-	config  replica.Config // the newest configuration seen; Epoch is 0 if there is none
-	record  *replica.Word  // the record that contains config; it is sent to the replica hosts
-	changed chan struct{}  // closed and replaced whenever a waiter may be able to continue
-	fault   error          // why the last step failed, or nil
-	primary *replica.Owner // nil unless the state is open here
-	adopted uint64         // the epoch for which a recovery has brought the state into memory
-	newer   uint64         // the highest epoch that a replica has named when refusing this machine
-	hasData bool           // a change of the open state is on this machine's disk
+	mu       sync.Mutex     // guards all below; taken before peers.mu, never after
+	asked    bool           // a client wants the state here
+	retired  bool           // another task has replaced this one, or nobody needs it
+	config   replica.Config // the newest configuration seen; Epoch is 0 if there is none
+	record   *replica.Word  // the record that contains config; it is sent to the replica hosts
+	changed  chan struct{}  // closed and replaced whenever a waiter may be able to continue
+	fault    error          // why the last step failed, or nil
+	primary  *replica.Owner // nil unless the state is open here
+	adopted  uint64         // the epoch for which a recovery has brought the state into memory
+	saving   *saving        // the writing of that state to disk
+	checking bool           // the sources of a recovery are looking for damage
+	newer    uint64         // the highest epoch that a replica has named when refusing this machine
+	hasData  bool           // a change of the open state is on this machine's disk
 
 	writing  bool                  // the change in progress is not on this machine's disk yet, so it must not be sent
 	parts    [][]byte              // the batch of the change in progress, by shard
@@ -80,10 +83,16 @@ func (t *task) configure(w replica.Word) bool {
 	if c.Epoch < t.config.Epoch || c.Epoch == t.config.Epoch && (t.config.Opened || !c.Opened) {
 		return true
 	}
-	t.config, t.record = c, &w
-	// A fenced primary has to open the state again. So does one whose record is not Opened, because it must acknowledge nothing while
-	// Nimbus regards the sources as the state.
-	if t.primary != nil && (t.primary.Fenced() || !c.Opened) {
+	// Nimbus up to gust 0.3.0 marks a record Opened within the epoch in which the primary serves, which cannot change its replicas.
+	sameEpoch := c.Epoch == t.config.Epoch
+	t.config = c
+	t.record = &w
+	if c.Serves() && t.adopted != 0 && t.adopted == c.Epoch-1 {
+		t.adopted = c.Epoch
+	}
+	// A fenced primary has to open the state again. So does one that gets a record which is not Opened, because Nimbus then regards the
+	// sources as the state.
+	if t.primary != nil && (t.primary.Fenced() || !c.Opened || sameEpoch) {
 		t.stepDown()
 	}
 	if c.Owner == t.peers.Self && t.primary != nil {
@@ -138,7 +147,8 @@ func (t *task) apply() {
 	c := t.config
 	t.primary.Code(c.Data)
 	for i := range t.def.Shards {
-		t.primary.Configure(int(i), c.Epoch, forShard(c.Copies, int(i)), forShard(c.Joining, int(i)), forShard(c.Learners, int(i)))
+		replicas, joining, learners := c.Members(int(i))
+		t.primary.Configure(int(i), c.Epoch, replicas, joining, learners)
 	}
 }
 
@@ -185,6 +195,7 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 	t.mu.Lock()
 	c, open, asked, newer := t.config, t.primary != nil, t.asked, t.newer
 	progress := t.learnersReport()
+	recovering := t.recoveryStep()
 	recoded := open && c.Need > c.Data && t.primary.Coded()
 	// In its first epoch, a state that is missing from the disk is taken for a new one. With replicas, that epoch ends by itself.
 	unannounced := t.hasData && c.Epoch == c.Begun && !slices.ContainsFunc(c.Learners, func(p []replica.Peer) bool { return len(p) > 0 })
@@ -203,9 +214,11 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 		return t.relinquish(ctx, c)
 	case !open && c.Opened:
 		err = t.resume(ctx)
-	case !open && t.recovered != c.Epoch:
-		err = t.recover(ctx, c)
-	case !open || c.Doubted:
+	case recovering != nil:
+		err = recovering(ctx, c)
+	case !c.Opened:
+		return t.reportRecovery(ctx, c)
+	case c.Doubted:
 		return t.report(ctx, replica.Report{Epoch: c.Epoch, HasState: true})
 	case newer > c.Epoch:
 		return t.handleNewerEpoch(ctx, c, newer)

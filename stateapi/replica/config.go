@@ -24,8 +24,10 @@ type Config struct {
 	Begun uint64 `json:"begun"`
 	// Owner is the primary.
 	Owner Peer `json:"owner"`
-	// Opened is set once the primary has the state on its disk. The primary acknowledges no change before that.
+	// Opened is set once the primary has the state on its disk. Before that, it acknowledges changes only if Serves.
 	Opened bool `json:"opened"`
+	// Serving is an epoch in which the primary may accept changes before Opened is set; see serving.go.
+	Serving uint64 `json:"serving,omitempty"`
 	// Sources are the replica hosts from which a new primary recovers the state. They matter only until Opened is set.
 	Sources [][]Peer `json:"sources,omitempty"`
 	// Former is the last primary that had the state. It keeps its data until Opened is set, in case the recovery fails.
@@ -141,13 +143,14 @@ func (c Config) HasState(epoch uint64) (Config, bool) {
 		return c, false
 	}
 	// Within one epoch, supervisors notice only a change of Opened. Above Begun, a primary that lacks the state reports its loss.
-	if c.Doubted || c.Epoch == c.Begun {
+	if c.Doubted || c.Epoch == c.Begun || c.Serves() {
 		c.Epoch++
 	}
 	c.Opened = true
 	c.Former = ""
 	c.Doubted = false
 	c.Lost = false
+	c.Serving = 0
 	return c, true
 }
 

@@ -94,6 +94,8 @@ func (w Word) applyReport(v View, r Report) Word {
 		return w.filled(r)
 	case r.HasState:
 		next, ok = c.HasState(r.Epoch)
+	case r.InMemory:
+		next, ok = c.serve(w.site(v))
 	case r.Newer > c.Epoch:
 		next.Epoch, ok = r.Newer+1, true
 	case r.Recoded:

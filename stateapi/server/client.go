@@ -36,9 +36,10 @@ type client struct {
 	in      *wire.Reader
 	out     wire.Builder
 	greeted bool
-	expires bool   // a state with a time to live was opened on this connection
-	value   []byte // buffer reused by get
-	taken   int64  // bytes that the current request has taken from the budget
+	notices *notices // nil unless the client has asked for them
+	expires bool     // a state with a time to live was opened on this connection
+	value   []byte   // buffer reused by get
+	taken   int64    // bytes that the current request has taken from the budget
 
 	// mu guards the fields below against the goroutines that watch and stop the server.
 	mu       sync.Mutex

@@ -40,7 +40,9 @@ func (c *client) handle(f *wire.Frame) error {
 	if !c.greeted {
 		err = c.hello(f, fields)
 	} else {
+		c.beginNotices(f.Request)
 		err = c.dispatch(f, fields)
+		c.endNotices(errors.Is(err, stateapi.ErrNotReady))
 	}
 	if err == nil {
 		err = c.send()
@@ -75,6 +77,9 @@ func (c *client) hello(f *wire.Frame, fields *wire.Fields) error {
 			version, wire.Version, wire.ErrVersion)
 	}
 	c.greeted = true
+	if fields.U8()&wire.WantsProgress != 0 { // a missing byte reads as 0
+		c.notices = &notices{}
+	}
 	c.out.U16(wire.Version)
 	return nil
 }
@@ -143,6 +148,7 @@ func (c *client) open(fields *wire.Fields) error {
 	if len(c.sessions) >= maxSessions {
 		return fmt.Errorf("%d sessions on one connection: %w", len(c.sessions), stateapi.ErrTooLarge)
 	}
+	c.noteState(ask.Name)
 	o, err := c.openAs(&ask, format, now)
 	if err != nil {
 		return err

@@ -21,6 +21,7 @@ type Adopting struct {
 	store *Store
 	n     *namespace
 	early *earlyImages // used only by InstallIn
+	work  *Work
 	done  bool
 }
 
@@ -45,11 +46,15 @@ func (s *Store) BeginAdoption(def stateapi.Definition) (*Adopting, error) {
 	}
 	n := newNamespace(saved{ID: id, Def: def, Used: time.Now()})
 	n.table = t
-	return &Adopting{store: s, n: n, early: &earlyImages{}}, nil
+	return &Adopting{store: s, n: n, early: &earlyImages{}, work: s.BeginWork(def.Name, stateapi.PhaseFetching)}, nil
 }
+
+// Work returns the progress of the adoption. Install and Apply advance it, and Finish or Cancel ends it.
+func (a *Adopting) Work() *Work { return a.work }
 
 // Install adds the keys of an image that belong to the given shard.
 func (a *Adopting) Install(shard int, image []byte) error {
+	a.work.Advance(len(image))
 	valid, err := table.Validate(image) // outside the lock, because images arrive from many hosts at once
 	if err != nil {
 		return err
@@ -62,6 +67,7 @@ func (a *Adopting) Install(shard int, image []byte) error {
 
 // Apply applies a batch to the namespace's table.
 func (a *Adopting) Apply(batch []byte) error {
+	a.work.Advance(len(batch))
 	a.n.mu.Lock()
 	defer a.n.mu.Unlock()
 	if err := a.beforeApply(batch); err != nil {
@@ -90,6 +96,7 @@ func (a *Adopting) Finish(ctx context.Context, f Finish) error {
 	s := &a.n.saved
 	s.Commit, s.Prepared, s.TxID, s.Batch = f.Commit, f.Prepared, f.TxID, f.Pending
 	s.LastTx, s.HasLast, s.Mark = f.CommittedTx, f.HasCommitted, f.Mark
+	a.n.unsaved = true
 	a.n.table.SetApplied(f.Commit)
 	s.Position = a.store.journal.End()
 	a.n.table.SetPosition(s.Position)
@@ -98,12 +105,39 @@ func (a *Adopting) Finish(ctx context.Context, f Finish) error {
 	a.store.names[s.Def.Name] = a.n
 	a.store.mu.Unlock()
 	a.done = true
+	a.work.End()
 	return nil
+}
+
+// Save blocks until a finished adoption is on disk. The namespace may change meanwhile.
+func (a *Adopting) Save(ctx context.Context) error {
+	n := a.n
+	info := n.info()
+	work := a.store.BeginWork(info.Name, stateapi.PhaseSaving)
+	defer work.End()
+	work.Expect(int64(info.Bytes))
+	for {
+		if err := a.store.Snapshot(ctx); err != nil {
+			return err
+		}
+		n.mu.Lock()
+		saved := !n.unsaved
+		n.mu.Unlock()
+		if saved {
+			return nil
+		}
+		// A snapshot leaves out the keys of a namespace that is short of memory or damaged.
+		if err := n.lockCurrent(ctx); err != nil {
+			return err
+		}
+		n.mu.Unlock()
+	}
 }
 
 // Cancel frees an unfinished adoption. It does nothing after Finish.
 func (a *Adopting) Cancel() {
 	if !a.done {
+		a.work.End()
 		a.discardEarly()
 		a.n.table.Free()
 		a.done = true

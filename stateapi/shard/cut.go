@@ -47,8 +47,9 @@ type Cut struct {
 	// Guarded by the namespace's mu.
 	next  uint64 // the first hash that has not been read
 	old   []map[string]oldValue
-	taken int64 // from room
-	err   error // why the Cut is no longer maintained
+	file  *cutFile // nil until room is used up
+	taken int64    // from room
+	err   error    // why the Cut is no longer maintained
 }
 
 type oldValue struct {
@@ -67,7 +68,7 @@ type Piece struct {
 
 var errCutClosed = errors.New("the cut has ended")
 
-// Cut begins a cut of each named namespace. The cuts fail if the old values that they save exceed memory bytes together.
+// Cut begins a cut of each named namespace. The old values that they save go to disk once they exceed memory bytes together.
 //
 // If hold is positive, no change of these namespaces is answered from its cut until release is called, or until hold has passed. release
 // reports whether it came first.
@@ -178,14 +179,7 @@ func (n *namespace) preserve(change committed) {
 // save remembers the current value of a key, unless the key has been read or saved already.
 func (c *Cut) save(key []byte) error {
 	hash := segment.Hash(key)
-	if hash < c.next {
-		return nil
-	}
-	if c.old == nil {
-		c.old = make([]map[string]oldValue, 1<<bucketBits)
-	}
-	bucket := &c.old[hash>>(64-bucketBits)]
-	if _, saved := (*bucket)[string(key)]; saved {
+	if !c.lacks(hash, key) {
 		return nil
 	}
 	var small [64]byte
@@ -193,20 +187,47 @@ func (c *Cut) save(key []byte) error {
 	if err != nil {
 		return err
 	}
-	if !c.take(int64(oldValueCost + len(key) + len(value))) {
-		return fmt.Errorf("too many keys have changed while it was read; read it faster or at a quieter time: %w", stateapi.ErrNoRoom)
+	if c.file == nil && c.room.Load() < int64(oldValueCost+len(key)+len(value)) {
+		if c.file, err = newCutFile(c.store.config.Dir, c.Info.Bytes); err != nil {
+			return err
+		}
 	}
+	if c.file.takes(hash) {
+		return c.file.add(hash, key, value, found)
+	}
+	c.keep(hash, key, value, found)
+	return nil
+}
+
+// lacks reports whether a key has neither been read nor has its old value in memory.
+func (c *Cut) lacks(hash uint64, key []byte) bool {
+	if hash < c.next {
+		return false
+	}
+	if c.old == nil {
+		return true
+	}
+	_, saved := c.old[hash>>(64-bucketBits)][string(key)]
+	return !saved
+}
+
+// keep puts an old value into memory.
+func (c *Cut) keep(hash uint64, key, value []byte, found bool) {
+	if c.old == nil {
+		c.old = make([]map[string]oldValue, 1<<bucketBits)
+	}
+	bucket := &c.old[hash>>(64-bucketBits)]
 	if *bucket == nil {
 		*bucket = map[string]oldValue{}
 	}
 	(*bucket)[string(key)] = oldValue{hash: hash, value: string(value), found: found}
-	return nil
+	c.take(int64(oldValueCost + len(key) + len(value)))
 }
 
-// take charges bytes to the cuts' memory, and reports whether there was room.
-func (c *Cut) take(bytes int64) bool {
+// take charges bytes to the cuts' memory.
+func (c *Cut) take(bytes int64) {
 	c.taken += bytes
-	return c.room.Add(-bytes) >= 0
+	c.room.Add(-bytes)
 }
 
 // Next returns the next piece, whose image it appends to dst. It locks the namespace for one segment. The cut ends with the last piece.
@@ -234,6 +255,10 @@ func (c *Cut) Next(ctx context.Context, dst []byte) (Piece, error) {
 		p.Depth = uint8(64 - bits.TrailingZeros64(c.next))
 	}
 	last := p.Prefix | ^uint64(0)>>p.Depth
+	if err := c.loadOld(last); err != nil {
+		c.end(err)
+		return Piece{}, fmt.Errorf("%s: %w", describe(c.Info.Name), err)
+	}
 	p.Patch, p.Last, c.next = c.patch(p.Prefix, last), last == ^uint64(0), last+1
 	if p.Last {
 		c.end(errCutClosed)
@@ -299,6 +324,10 @@ func (c *Cut) Close() {
 func (c *Cut) end(why error) {
 	if c.err == nil {
 		c.take(-c.taken)
+		if c.file != nil {
+			_ = c.file.file.Close() // its content is no longer needed
+			c.file = nil
+		}
 		c.err, c.old = why, nil
 		c.n.cuts = slices.DeleteFunc(c.n.cuts, func(other *Cut) bool { return other == c })
 	}

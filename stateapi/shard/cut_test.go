@@ -42,6 +42,12 @@ func contentOf(t *testing.T, s *Store, name stateapi.Name) map[string]string {
 
 // TestACutShowsItsCommit changes the state between the pieces, so that segments split or merge, and loads the pieces into another state.
 func TestACutShowsItsCommit(t *testing.T) {
+	t.Run("InMemory", func(t *testing.T) { cutShowsItsCommit(t, 1<<30) })
+	t.Run("OnDisk", func(t *testing.T) { cutShowsItsCommit(t, 10_000) })
+}
+
+func cutShowsItsCommit(t *testing.T, memory int64) {
+	t.Helper()
 	const count = 9000
 	r, ctx := start(t, folders(t)), t.Context()
 	defer r.end(t)
@@ -52,7 +58,7 @@ func TestACutShowsItsCommit(t *testing.T) {
 		session, def := r.session(t, name).Session, definition(name)
 		_, err := r.Write(ctx, session, filling(count, 1))
 		noError(t, err)
-		cuts, _, err := r.Cut(ctx, []stateapi.Name{def.Name}, 1<<30, 0)
+		cuts, _, err := r.Cut(ctx, []stateapi.Name{def.Name}, memory, 0)
 		noError(t, err)
 		want, copied := contentOf(t, r.Store, def.Name), StagedAs("id", def)
 		a, err := r.BeginAdoption(copied)
@@ -81,8 +87,8 @@ func TestACutShowsItsCommit(t *testing.T) {
 		if got := contentOf(t, r.Store, copied.Name); len(want) != count || !maps.Equal(got, want) {
 			t.Errorf("a state that %s: the cut has %d keys and differs from the %d of its commit", name, len(got), len(want))
 		}
-		if left := cuts[0].room.Load(); left != 1<<30 || len(r.find(def.Name).cuts) > 0 {
-			t.Errorf("a state that %s: the finished cut is still maintained, with %d bytes", name, 1<<30-left)
+		if left := cuts[0].room.Load(); left != memory || len(r.find(def.Name).cuts) > 0 {
+			t.Errorf("a state that %s: the finished cut is still maintained, with %d bytes", name, memory-left)
 		}
 	}
 }
@@ -96,10 +102,22 @@ func TestACutFailsWithoutHarmingCommits(t *testing.T) {
 	if !r.find(names[0]).changeLock.taken || !release() {
 		t.Error("changes were not held until the release")
 	}
-	_, err = r.Write(ctx, session, filling(100, 1))
-	noError(t, errors.Join(err, filled(r.Store, session, 100, 1)))
+	var b stateapi.Batch
+	for i := range 100 {
+		b.Put(fillingKey(i), nil)
+	}
+	_, err = r.Write(ctx, session, b.Bytes()) // uses up the memory
+	noError(t, err)
+	b = stateapi.Batch{}
+	b.Put([]byte("large"), make([]byte, extentBytes))
+	for range 3 {
+		_, err = r.Write(ctx, session, b.Bytes())
+		noError(t, err)
+	}
+	_, _, err = r.Get(ctx, session, nil, nil) // waits for the table
+	noError(t, err)
 	if _, err := cuts[0].Next(ctx, nil); !errors.Is(err, stateapi.ErrNoRoom) {
-		t.Errorf("a cut beyond its memory gives %v", err)
+		t.Errorf("a cut beyond its memory and its file gives %v", err)
 	}
 	_, release, err = r.Cut(ctx, names, 1000, time.Millisecond)
 	noError(t, err)

@@ -21,16 +21,17 @@ const MostFed = 256 << 20
 // Cost estimates the memory, in bytes, that a queued change uses.
 func (c Change) Cost() int { return 128 + len(c.Note) + len(c.Batch) }
 
-// Feed collects the changes of a namespace as they become durable. It never delays a change: if its reader
-// falls more than MostFed behind, the Feed is dropped and Take fails.
+// Feed collects the changes of a namespace as they become durable. Unless Pace is called it never delays
+// a change. If its reader falls more than MostFed behind, the Feed is dropped and Take fails.
 type Feed struct {
 	n    *namespace
 	who  string
 	more chan struct{}
 
 	// Guarded by the namespace's mu.
-	queue []Change
-	bytes int
+	queue  []Change
+	bytes  int
+	pacing *pacing // nil unless changes wait for the reader
 }
 
 // Tail holds the changes to a namespace since the previous Tail.
@@ -94,6 +95,9 @@ func (f *Feed) More() <-chan struct{} { return f.more }
 func (f *Feed) Take(ctx context.Context, last bool) (Tail, error) {
 	n := f.n
 	if last {
+		n.mu.Lock()
+		f.stopPacing()
+		n.mu.Unlock()
 		if err := n.lockChanges(ctx); err != nil {
 			return Tail{}, err
 		}
@@ -116,6 +120,7 @@ func (f *Feed) empty() ([]Change, error) {
 	case f.n.gone || f.n.feeds[f.who] != f:
 		return nil, errors.New("the state was removed, or this transfer was cancelled or replaced")
 	}
+	f.notePace()
 	changes := f.queue
 	f.queue, f.bytes = nil, 0
 	return changes, nil
@@ -132,6 +137,7 @@ func (f *Feed) Queued() int {
 func (f *Feed) Close() {
 	f.n.mu.Lock()
 	defer f.n.mu.Unlock()
+	f.stopPacing()
 	if f.n.feeds[f.who] == f {
 		delete(f.n.feeds, f.who)
 	}
@@ -150,9 +156,9 @@ func (f *Feed) Close() {
 // changes of an unknown namespace. After it, a restart finds an ordinary namespace with a prefix of the changes.
 // The primary's data is unaffected in both cases.
 type Mirror struct {
-	store *Store
-	n     *namespace
-	table *table.Table // the table that the images were installed in
+	store    *Store
+	n        *namespace
+	adoption *Adopting
 }
 
 // Mirror is Follow, but also blocks until the namespace is on disk.
@@ -175,7 +181,7 @@ func (a *Adopting) Follow(ctx context.Context, f Finish, unmarked []Change) (*Mi
 			return nil, err
 		}
 	}
-	m := &Mirror{store: a.store, n: a.n, table: a.n.table}
+	m := &Mirror{store: a.store, n: a.n, adoption: a}
 	a.n.saved.Changes = unmarked
 	a.n.saved.Session = newID() // no client has it, but snapshots skip a namespace without session or mark
 	if err := a.Finish(ctx, f); err != nil {
@@ -185,24 +191,7 @@ func (a *Adopting) Follow(ctx context.Context, f Finish, unmarked []Change) (*Mi
 }
 
 // Save blocks until the installed images are on disk. It may run concurrently with Apply.
-func (m *Mirror) Save(ctx context.Context) error {
-	n := m.n
-	for saved := false; !saved; { // a snapshot leaves out the keys of a namespace that is short of memory or damaged
-		if err := m.store.Snapshot(ctx); err != nil {
-			return err
-		}
-		if err := n.lockCurrent(ctx); err != nil {
-			return err
-		}
-		reloaded := n.table != m.table
-		saved = len(n.saved.Images) > 0 || n.table.Stats().Entries == 0
-		n.mu.Unlock()
-		if reloaded {
-			return fmt.Errorf("%s was damaged in memory before it was on disk: %w", n, stateapi.ErrCorrupt)
-		}
-	}
-	return nil
-}
+func (m *Mirror) Save(ctx context.Context) error { return m.adoption.Save(ctx) }
 
 // Apply blocks until a Tail is journaled and in the table. After an error the namespace must be evicted.
 func (m *Mirror) Apply(ctx context.Context, t Tail) error {

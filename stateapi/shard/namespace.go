@@ -53,6 +53,7 @@ type namespace struct {
 	fault        error         // why the table is not up to date; it refuses requests, but see window.go
 	gone         bool
 	needsRebuild bool             // the applier must rebuild the table from disk
+	unsaved      bool             // it was adopted and is in no snapshot yet, so the disk cannot rebuild it
 	writing      int              // records being journaled that saved does not reflect yet; a snapshot waits for 0
 	stopSweeping func()           // ends the deletion of expired entries; nil if it has never begun
 	feeds        map[string]*Feed // running migrations, by the name of their reader

@@ -97,7 +97,11 @@ func (s *Store) rebuild(ctx context.Context, n *namespace) error {
 	n.mu.Lock()
 	old, found := n.table, &saved{ID: n.id, Position: n.saved.Position, Def: n.saved.Def} // used if the namespace is in no snapshot
 	n.table = nil
+	if n.unsaved {
+		found.Damaged = "it was damaged in memory before it was on disk"
+	}
 	n.mu.Unlock()
+	defer s.BeginWork(found.Def.Name, stateapi.PhaseLoading).End()
 	if old != nil {
 		old.Abandon()
 	}
@@ -144,6 +148,9 @@ func joinCommits(read, queued []committed) []committed {
 // reread builds a hidden table and the metadata of one namespace from disk, as a restart would. later has the commits since the snapshot,
 // also if there is no memory for the table.
 func (s *Store) reread(ctx context.Context, found *saved) (t *table.Table, _ *saved, later []committed, err error) {
+	if found.Damaged != "" {
+		return nil, nil, nil, fmt.Errorf("%s: %w", found.Damaged, stateapi.ErrCorrupt)
+	}
 	m, _, err := s.readManifest(func(one *saved) {
 		if one.ID == found.ID {
 			found = one

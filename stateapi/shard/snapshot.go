@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
@@ -83,6 +84,7 @@ func (s *Store) snapshotAfter(ctx context.Context, earlier uint64) error {
 			s.retained.Delete(old[0].File) // The manifest now decides whether a staged state's file is needed.
 		}
 		e.n.saved.Position, e.n.saved.Images = e.position, e.images
+		e.n.unsaved = false
 		e.n.mu.Unlock()
 	}
 	clear(s.staleFiles)
@@ -186,7 +188,7 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 		return t.carryOver(&one, before)
 	case changed > before, len(one.Images) == 0, // an adopted namespace has keys that were never journaled
 		slices.ContainsFunc(one.Images, func(i image) bool { return t.staleFiles[i.File] }):
-		images, err := t.images(ctx, n, one.Images, before)
+		images, err := t.images(ctx, n, &one, before)
 		switch {
 		case errors.Is(err, errGone):
 			return nil
@@ -224,9 +226,9 @@ var (
 // images returns the images of all segments of a namespace. It reuses the old image of a segment that has not
 // changed since the position before, and writes a new one otherwise. It locks the namespace for one segment at
 // a time.
-func (t *snapshot) images(ctx context.Context, n *namespace, old []image, before uint64) ([]image, error) {
-	kept := make(map[part]image, len(old))
-	for _, i := range old {
+func (t *snapshot) images(ctx context.Context, n *namespace, old *saved, before uint64) ([]image, error) {
+	kept := make(map[part]image, len(old.Images))
+	for _, i := range old.Images {
 		if !t.staleFiles[i.File] {
 			kept[i.part] = i
 		}
@@ -252,6 +254,7 @@ func (t *snapshot) images(ctx context.Context, n *namespace, old []image, before
 				return nil, err
 			}
 			images = append(images, written)
+			t.store.works.advance(old.Def.Name, stateapi.PhaseSaving, len(next.Bytes))
 		}
 		if next.Next == 0 || ctx.Err() != nil {
 			return images, ctx.Err()

@@ -125,11 +125,14 @@ func (s *Store) expire(ctx context.Context, now time.Time) {
 // Damage that is confined to one namespace makes that namespace refuse requests, and does not fail the start.
 func (s *Store) start(ctx context.Context) error {
 	s.began = time.Now()
+	work := s.BeginWork(stateapi.Name{}, stateapi.PhaseLoading)
+	defer work.End()
 	states, used := map[uint64]*saved{}, map[uint64]bool{}
 	m, whole, err := s.readManifest(func(one *saved) {
 		states[one.ID] = one
 		for _, i := range one.Images {
 			used[i.File] = true
+			work.Expect(i.Length)
 		}
 	})
 	if err != nil {
@@ -236,6 +239,7 @@ func (s *Store) replay(
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
+		s.works.advance(stateapi.Name{}, stateapi.PhaseLoading, 0)
 		if only != 0 && r.Tag != only {
 			continue
 		}
@@ -349,6 +353,7 @@ func (s *Store) adopt(a *arena.Arena) (map[uint64]*table.Table, error) {
 			return nil, fmt.Errorf("shared memory contains changes that are not in the journal: %w", stateapi.ErrCorrupt)
 		}
 		tables[id] = t
+		s.works.advance(stateapi.Name{}, stateapi.PhaseLoading, int(t.Stats().Bytes))
 	}
 	return tables, a.Sweep()
 }
@@ -364,7 +369,11 @@ func (s *Store) build(ctx context.Context, of *saved, later []committed) (*table
 	if err != nil {
 		return nil, err
 	}
-	if err := s.eachImage(ctx, images, t.InstallOwn); err != nil {
+	install := func(image []byte) error {
+		s.works.advance(of.Def.Name, stateapi.PhaseLoading, len(image))
+		return t.InstallOwn(image)
+	}
+	if err := s.eachImage(ctx, images, install); err != nil {
 		t.Free()
 		return nil, err
 	}

@@ -36,6 +36,7 @@ type Store struct {
 	snapshotDue chan struct{} // signals that a snapshot is due
 	opens       atomic.Uint64 // numbers the calls of Open
 	commitTimes histogram.Histogram
+	works       works
 
 	// Set before ready is closed.
 	arena   *arena.Arena
@@ -192,6 +193,7 @@ func (s *Store) change(
 		return 0, err
 	}
 	defer n.unlockChanges()
+	n.awaitFeeds(ctx)
 	if err := n.throttle(ctx); err != nil {
 		return 0, err
 	}

@@ -36,7 +36,12 @@ const (
 const (
 	Answer Type = 128
 	Error  Type = 255
+	// Progress may precede an answer any number of times, if the hello had the flag WantsProgress.
+	Progress Type = 254
 )
+
+// WantsProgress is a flag in the optional last byte of a hello. Servers up to gust 0.3.0 ignore that byte.
+const WantsProgress = 1
 
 const (
 	// Magic opens a client's hello.

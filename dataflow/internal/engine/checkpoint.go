@@ -37,6 +37,8 @@ const (
 	hugeChanges  = 96 << 20
 	// pulsesPerTimeout limits how often a worker tells the others that a checkpoint is making progress.
 	pulsesPerTimeout = 16
+	// pollsPerTimeout is how often the stores of a checkpoint that takes long are asked for their progress.
+	pollsPerTimeout = 4
 	// maxHistory is the number of checkpoints in Stats.
 	maxHistory = 32
 )
@@ -50,6 +52,7 @@ type checkpoints struct {
 	unprepared, uncommitted, unnotified    int // tasks
 	startedAt                              time.Time
 	progressAt                             time.Time // when the latest checkpoint started, or was last seen to make progress
+	polledAt                               time.Time // when the stores were last asked for their progress
 	pulse                                  bool      // the value of flagPulse
 	last                                   int64     // the checkpoint with which the attempt ends, or 0
 	changed                                bool      // a task has worked since the latest start
@@ -134,6 +137,7 @@ func (e *Engine) checkpoint(a *attempt) {
 	if started > a.started || a.steady && a.uncommitted == 0 && a.lagging() == nil && e.wantsCheckpoint(a) {
 		e.start(a)
 	}
+	e.pollStores(a)
 	switch {
 	case (a.notified < a.started || a.lagging() != nil) && e.due(a.progressAt.Add(e.timeout)):
 		e.fail(a.slowest(), fmt.Errorf("checkpoint %d has made no progress for more than %v: %s", a.started, e.timeout, a.holdup()))
@@ -151,6 +155,26 @@ func (e *Engine) checkpoint(a *attempt) {
 func (e *Engine) progressed(a *attempt) {
 	if e.now.Sub(a.progressAt) >= e.timeout/pulsesPerTimeout {
 		a.progressAt, a.pulse = e.now, !a.pulse
+	}
+}
+
+// pollStores counts the progress of a store's long work as progress of the checkpoint that waits for it.
+func (e *Engine) pollStores(a *attempt) {
+	if a.unprepared == 0 && a.uncommitted == 0 {
+		return
+	}
+	if a.polledAt.Before(a.startedAt) {
+		a.polledAt = a.startedAt
+	}
+	if !e.due(a.polledAt.Add(e.timeout / pollsPerTimeout)) {
+		return
+	}
+	a.polledAt = e.now
+	e.driver.alarm(e.now.Add(e.timeout / pollsPerTimeout))
+	for _, t := range a.tasks {
+		if slow, ok := t.store.(SlowStore); ok && slow.Advanced() {
+			e.progressed(a)
+		}
 	}
 }
 

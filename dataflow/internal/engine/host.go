@@ -81,6 +81,12 @@ type Store interface {
 	Close() error
 }
 
+// SlowStore is a Store whose calls may wait for work that grows with the state, such as writing a recovered state to disk.
+type SlowStore interface {
+	// Advanced reports whether such work has advanced since the previous call. It may be called during any other call.
+	Advanced() bool
+}
+
 // ErrHalted marks errors that another attempt cannot cure, such as a lost state or an incompatible upgrade. With Config.Retry, the
 // engine reports such an error and waits. Otherwise Run returns it.
 var ErrHalted = errors.New("the dataflow is halted")

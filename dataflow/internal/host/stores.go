@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"go.uber.org/zap"
 
@@ -30,7 +31,9 @@ type stores struct {
 
 func (s *stores) Open(ctx context.Context, stage, task int) (engine.Store, error) {
 	of := &s.graph.Stages[stage]
+	advanced := new(atomic.Bool)
 	cfg := client.Config{Socket: s.socket, Wait: max(s.graph.Timeout, client.DefaultWait), Log: s.log}
+	cfg.OnProgress = func() { advanced.Store(true) }
 	state, err := client.OpenBatches(ctx, cfg, stateapi.Definition{
 		Name:  stateapi.Name{Topology: s.name, Owner: s.owner, Component: topology.StageComponent(of.Name, s.replica), Task: int32(task)},
 		Tasks: int32(of.Tasks), Shards: 1, Encoder: stateapi.DataflowEncoder,
@@ -42,7 +45,7 @@ func (s *stores) Open(ctx context.Context, stage, task int) (engine.Store, error
 		return nil, err
 	}
 	unwatch := context.AfterFunc(ctx, func() { _ = state.Close() }) // the calls in progress report it
-	return &store{BatchState: state, unwatch: unwatch, label: labelOf(of)}, nil
+	return &store{BatchState: state, unwatch: unwatch, label: labelOf(of), advanced: advanced}, nil
 }
 
 // store is an engine.Store. It adds stateapi.LabelKey to the first checkpoint, and hides that key from the engine.
@@ -51,7 +54,12 @@ type store struct {
 
 	unwatch func() bool
 	label   string // empty once it is known to be committed
+
+	advanced *atomic.Bool
 }
+
+// Advanced implements engine.SlowStore.
+func (s *store) Advanced() bool { return s.advanced.Swap(false) }
 
 func (s *store) Prepare(txid int64, batch []byte) error {
 	err := s.prepare(txid, batch)

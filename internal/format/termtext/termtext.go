@@ -114,5 +114,14 @@ func Bytes(n uint64) string {
 	return fmt.Sprintf("%d MiB", n>>20)
 }
 
+// BytesOf describes how much of an estimated total is done. It leaves out a total that is unknown or has been exceeded.
+func BytesOf(done, total int64) string {
+	text := Bytes(uint64(max(done, 0)))
+	if total <= 0 || total < done {
+		return text
+	}
+	return text + " of " + Bytes(uint64(total))
+}
+
 // Time formats milliseconds since 1970 in the local time zone.
 func Time(ms int64) string { return time.UnixMilli(ms).Format("2006-01-02 15:04:05") }

@@ -52,6 +52,9 @@ func (c *client) step(w *world) {
 	case c.asking:
 		w.tell("the bolt is answered")
 		w.seen["answers"]++
+		if c.at.config.Serves() {
+			w.seen["answers from memory"]++
+		}
 		c.asking, c.may = false, append(c.may[:0], c.truth)
 	case c.at.config.Heir.Stage != replica.Yielding:
 		c.change(w)

@@ -30,7 +30,8 @@ func (n *node) serve() {
 	c := &n.config
 	n.server.Code(c.Data)
 	for i := range shards {
-		n.server.Configure(i, c.Epoch, c.Copies[i], c.Joining[i], c.Learners[i])
+		replicas, joining, learners := c.Members(i)
+		n.server.Configure(i, c.Epoch, replicas, joining, learners)
 	}
 }
 
@@ -52,7 +53,11 @@ func (w *world) propose(n *node, kind replica.Kind, txid int64, batch keys) {
 
 // spread sends every request that is due, and completes the current record once all replicas have it.
 func (w *world) spread(n *node, s *server) {
-	if n.config.Doubted {
+	if !n.config.Opened {
+		if w.oneIn(30) { // the recovered state has reached the disk
+			w.nimbus.report(n, replica.Report{HasState: true})
+		}
+	} else if n.config.Doubted {
 		w.nimbus.report(n, replica.Report{HasState: true})
 	} else if ready := s.Ready(); len(ready) > 0 {
 		w.nimbus.report(n, replica.Report{Ready: ready})
@@ -73,7 +78,9 @@ func (w *world) spread(n *node, s *server) {
 			w.append(n, s, x)
 		}
 	}
-	w.transfer(n, s)
+	if n.config.Opened {
+		w.transfer(n, s)
+	}
 	s.Done()
 }
 
@@ -94,6 +101,7 @@ func (w *world) sync(n *node, s *server, y replica.Sync) {
 				s.Synced(y.To, y.Shard, y.Epoch, y.Position)
 			case verdict == replica.Refused:
 				s.Answered(y.To, y.Shard, y.Epoch, 0, verdict)
+			case !n.config.Opened: // a source is not rewritten
 			case !s.Lacks(y.To, y.Shard):
 				w.export(n, replica.Round{Shard: y.Shard, At: s.Ahead(y.Shard), Gaps: []replica.Peer{y.To}})
 			}

@@ -21,7 +21,15 @@ type recovery struct {
 
 // recover seals and reads replicas. It uses the first ones that suffice, as if the others were unreachable.
 func (w *world) recover(n *node, r *recovery) {
-	if r.done {
+	switch {
+	case n.config.Serves(): // an earlier process has recovered the state
+		w.seen["restarts while serving from memory"]++
+		w.nimbus.report(n, replica.Report{Lost: true})
+		return
+	case r.done && !w.anyDamage() && !w.oneIn(3):
+		w.nimbus.report(n, replica.Report{InMemory: true})
+		return
+	case r.done:
 		w.nimbus.report(n, replica.Report{HasState: true})
 		return
 	}
@@ -151,4 +159,21 @@ func (w *world) counted(shard int) []replica.Peer {
 		peers = c.Sources[shard]
 	}
 	return slices.DeleteFunc(slices.Clone(peers), func(p replica.Peer) bool { return w.node(p).gone || w.node(p).copies[shard].damaged })
+}
+
+// sourcesAlone reports whether only the sources of a recovery have the state on disk, or are about to.
+func (w *world) sourcesAlone() bool {
+	c := &w.nimbus.Config
+	asked := slices.ContainsFunc(w.nimbus.reports[:], func(r *replica.Report) bool { return r != nil && r.InMemory })
+	return !c.Opened && (c.Serving != 0 || asked)
+}
+
+// anyDamage reports whether the record names a damaged replica.
+func (w *world) anyDamage() bool {
+	for i := range shards {
+		if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.copies[i].damaged && w.nimbus.Config.Names(n.name, i) }) {
+			return true
+		}
+	}
+	return false
 }

@@ -6,7 +6,6 @@ package replicasim
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -119,12 +118,7 @@ func (w *world) damaged() bool {
 	if w.holder().gone { // it did not then, and no learner has joined since
 		return false
 	}
-	for i := range shards {
-		if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.copies[i].damaged && w.nimbus.Config.Names(n.name, i) }) {
-			return true
-		}
-	}
-	return false
+	return w.anyDamage()
 }
 
 // holder is the last primary that Nimbus knows to have had the state.

@@ -34,7 +34,7 @@ func TestSchedules(t *testing.T) {
 	}
 	least := map[string]int{
 		"answers": 5000, "audits": 20_000, "recoveries": 1000, "recoveries from pieces": 100, "handovers": 200, "damaged keepers": 200, "states given back": 200,
-		"wiped cluster states": 200, "restored cluster states": 200,
+		"wiped cluster states": 200, "restored cluster states": 200, "answers from memory": 100, "restarts while serving from memory": 5,
 	}
 	for _, who := range []string{"source", "target", "keeper"} {
 		for _, stage := range []string{"copying", "following", "yielding", "complete"} {
@@ -132,7 +132,7 @@ func (w *world) chaos() {
 	case p < 42:
 		b.assign(n)
 	case p < 45:
-		if n.up && !w.holder().gone {
+		if n.up && !w.holder().gone && !w.sourcesAlone() {
 			w.damage(n)
 		}
 	case p < 55:
@@ -158,7 +158,7 @@ func (w *world) lose(n *node) {
 	if n.gone || w.damaged() || b.replaced != nil {
 		return
 	}
-	if holder := w.holder(); holder == n || holder.gone {
+	if holder := w.holder(); holder == n || holder.gone || w.sourcesAlone() {
 		for i := range shards {
 			if len(slices.DeleteFunc(w.counted(i), func(p replica.Peer) bool { return p == n.name })) < max(b.Config.Need, 1) {
 				return

@@ -177,12 +177,15 @@ func (w *world) read(n *node) {
 		return
 	}
 	w.tell("%d reads epoch %d", n.id, c.Epoch)
+	recovered := n.recovery != nil && n.recovery.done && n.config.Epoch == c.Epoch-1
 	n.config, n.sent, n.recovery = *c, &record, nil
 	switch {
 	case c.Owner != n.name:
 		if n.server = nil; c.Opened && !c.Heir.Is(n.name) {
 			n.own = nil
 		}
+	case c.Serves() && recovered:
+		n.serve()
 	case !c.Opened:
 		n.server, n.recovery = nil, &recovery{}
 	case n.own == nil:

@@ -119,6 +119,8 @@ type Controller struct {
 	holdingsWanted chan chan<- *model.Holdings
 	// snapshot is the result of the last reconciliation. It is nil before the first one.
 	snapshot atomic.Pointer[snapshot]
+	// progress is the last reading of the recoveries' progress. It is nil before the first one.
+	progress atomic.Pointer[recoveryProgress]
 	// unregistered is when an unregistered supervisor last sent a heartbeat, in Unix nanoseconds. The survey waits for such supervisors.
 	unregistered atomic.Int64
 	// loads tells whether a committed load may be waiting for its records.

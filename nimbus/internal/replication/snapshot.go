@@ -38,6 +38,8 @@ type snapshot struct {
 	nodes  map[string]int
 	states map[stateapi.Name]int
 
+	// recovering has the states that are being recovered, by their new primary.
+	recovering map[replica.Peer][]stateapi.Name
 	// degraded is indexed by topologyOf.
 	degraded map[stateapi.Name][]problems.State
 	// stale lists the records of states that have a newer version in another site.
@@ -55,6 +57,7 @@ type snapshot struct {
 // snapshot summarizes the records.
 func (s *recordSet) snapshot() *snapshot {
 	p := &snapshot{topologies: map[string]bool{}, components: map[stateapi.Name]bool{}, degraded: s.degraded()}
+	p.recovering = s.recovering()
 	for name, k := range s.records {
 		p.topologies[name.Topology] = true
 		p.components[withoutTask(name)], p.components[s.componentOf(name)] = true, true
@@ -211,7 +214,8 @@ func (rc *Controller) CompatibleTargets(t *model.Topology, id storm.ExecutorID, 
 
 // DegradedStates returns, by component, the keyed states of a topology that are unavailable, in conflict or short of replicas.
 func (rc *Controller) DegradedStates(t *model.Topology) []problems.State {
-	states := rc.currentSnapshot().degraded[stateapi.Name{Topology: t.Name(), Owner: t.StateOwner()}]
+	name := stateapi.Name{Topology: t.Name(), Owner: t.StateOwner()}
+	states := rc.withProgress(name, rc.currentSnapshot().degraded[name])
 	return excuseUnused(t.Code.Conf, t.Code.System, states)
 }
 

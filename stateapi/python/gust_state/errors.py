@@ -35,7 +35,7 @@ class TooLargeError(StateError):
 
 
 class AwayError(StateError):
-    """The state server did not answer for as long as calls wait for it."""
+    """The state server did not answer, or made no progress with a call, for as long as calls wait for it."""
 
 
 class ProtocolError(StateError):

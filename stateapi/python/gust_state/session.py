@@ -12,6 +12,24 @@ log = logging.getLogger("gust_state")
 
 _PAUSE = 0.02  # seconds between two attempts, doubled up to
 _LONGEST_PAUSE = 0.5
+_LONGEST_LOG_PAUSE = 5  # seconds between two log lines about progress
+_ALIVE_FOR = 2  # seconds after its last message for which the server counts as running
+
+
+class _Patience:
+    """The wait of one call. It ends when neither an answer nor any progress has come for the session's wait."""
+
+    __slots__ = ("deadline", "heard", "logged", "progress", "refusal")
+
+    def __init__(self, start: float, wait: float) -> None:
+        self.deadline = start + wait
+        self.heard = float("-inf")  # when the server last sent a notice or a refusal
+        self.logged = start
+        self.progress = ""
+        self.refusal = "see the supervisor's log"
+
+    def left(self) -> float:
+        return self.deadline - time.monotonic()
 
 
 class Session:
@@ -24,6 +42,8 @@ class Session:
         self._wait = wait
         self._in_place = in_place
         self._id = 0
+        self._steps = 0  # of the last notice that showed progress
+        self._patience = _Patience(0, 0)
         self._connection = None
         self._view = None
         self.reader = None
@@ -41,6 +61,7 @@ class Session:
         def attempt(left):
             if self._connection is None:
                 self._connect(left)
+                left = self._patience.left()
             return self._connection.call(kind, (struct.pack("<Q", self._id) if session else b"") + body, left)
 
         return self._until(attempt)
@@ -56,17 +77,21 @@ class Session:
     def _until(self, attempt):
         """Tries until the server answers, as long as calls may wait."""
         start = time.monotonic()
+        patience = self._patience = _Patience(start, self._wait)
         pause, told = _PAUSE, False
         while True:
             try:
-                result = attempt(max(start + self._wait - time.monotonic(), _PAUSE))
+                result = attempt(max(patience.left(), _PAUSE))
             except PermissionError as denied:
                 raise DeniedError("%s: %s: %s" % (self, self._path, denied)) from denied
             except (OSError, EOFError, NotReady) as away:
                 self._drop()
-                left = start + self._wait - time.monotonic()
+                if isinstance(away, NotReady):
+                    patience.heard = time.monotonic()
+                    patience.refusal = str(away)
+                left = patience.left()
                 if left <= 0:
-                    raise AwayError("%s: no answer of the state server at %s within %.0f s: %s" % (self, self._path, self._wait, away)) from away
+                    raise self._expired(away) from away
                 if not told and time.monotonic() - start > 0.1:
                     log.warning("%s: waiting for the state server at %s: %s", self, self._path, away)
                     told = True
@@ -78,13 +103,36 @@ class Session:
                 raise type(fault)("%s: %s" % (self, fault)) from None
             else:
                 if told:
-                    log.warning("%s: the state server is back after %.1f s", self, time.monotonic() - start)
+                    log.warning("%s: the wait for the state server is over after %.1f s", self, time.monotonic() - start)
                 return result
+
+    def _noticed(self, steps: int, progress: str) -> float:
+        """Handles a notice of progress, and returns the seconds that the call may still wait."""
+        patience = self._patience
+        now = patience.heard = time.monotonic()
+        patience.progress = progress
+        if steps not in (0, self._steps):
+            self._steps = steps
+            patience.deadline = now + self._wait
+            # A child process logs through its worker, which would otherwise end it for its silence.
+            if now - patience.logged >= min(self._wait / 4, _LONGEST_LOG_PAUSE):
+                patience.logged = now
+                log.warning("%s: waiting, %s", self, progress)
+        if patience.deadline <= now:  # the socket's timeout begins again with each notice
+            raise TimeoutError("timed out")
+        return patience.deadline - now
+
+    def _expired(self, last: Exception) -> AwayError:
+        patience = self._patience
+        if time.monotonic() - patience.heard > _ALIVE_FOR:
+            return AwayError("%s: no answer of the state server at %s within %.0f s: %s" % (self, self._path, self._wait, last))
+        progress = " (%s)" % patience.progress if patience.progress else ""
+        return AwayError("%s: the state server is running, but the call has made no progress for %.0f s%s: %s" % (self, self._wait, progress, patience.refusal))
 
     def _connect(self, left):
         d = self._definition
         self._drop()
-        connection = wire.Connection(self._path, left)
+        connection = wire.Connection(self._path, left, self._noticed)
         try:
             fields = connection.call(
                 wire.OPEN,

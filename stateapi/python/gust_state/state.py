@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The state of one task."""
 
+import logging
 import os
 import struct
+import sys
 import time
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -243,7 +245,7 @@ class State:
 
 
 def open_state(topology, owner, component, task, tasks, encoding=None, socket=None, shards=32, wait=20.0, in_place=None, ttl=None, max_gap=None, clock=None):
-    """Opens the state of a task: which of the component's it is, from 0 on. socket is the server's, else that of GUST_STATE_SOCKET; calls wait for an absent server for wait seconds.
+    """Opens the state of a task: which of the component's it is, from 0 on. socket is the server's, else that of GUST_STATE_SOCKET; calls give up after wait seconds without an answer or progress.
 
     ttl and max_gap are the settings gust.state.ttl.secs and gust.state.ttl.max.gap.secs. clock replaces the module time for them, in tests.
     """
@@ -260,8 +262,22 @@ def _patience(conf):
     return min(conf.get("topology.message.timeout.secs") or 30, child) * 2 / 3
 
 
+class _StormLog(logging.Handler):
+    """Sends this package's log to the worker through storm.py. The worker then sees that a child which waits for its state is alive."""
+
+    def emit(self, record: logging.LogRecord) -> None:
+        sys.modules["storm"].log(self.format(record))
+
+
+def _log_through_storm() -> None:
+    logger = logging.getLogger("gust_state")
+    if hasattr(sys.modules.get("storm"), "sendMsgToParent") and not logger.handlers:
+        logger.addHandler(_StormLog())
+
+
 def for_bolt(storm_conf, context, encoding=None, **options):
     """Opens the state of the bolt that got this conf and this context in its handshake, as initialize of storm.py and pystorm has them."""
+    _log_through_storm()
     components = context["task->component"]
     component = context.get("componentid") or components[str(context["taskid"])]
     tasks = sorted(int(task) for task, of in components.items() if of == component)

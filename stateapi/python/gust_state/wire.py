@@ -11,6 +11,8 @@ ANSWER = 128
 ERROR = 255
 MAGIC = 0x54535547
 VERSION = 1
+PROGRESS = 254
+WANTS_PROGRESS = 1  # a flag of the hello
 MAX_FRAME = 256 << 20
 PUT, DELETE = 1, 2
 
@@ -111,15 +113,19 @@ def changes(encoded):
 
 
 class Connection:
-    """One connection, greeted. OSError and EOFError mean that the server is away."""
+    """One connection, greeted. OSError and EOFError mean that the server is away.
 
-    def __init__(self, path, timeout):
+    noticed takes the steps and the text of a notice of progress, and returns the seconds that the call may still wait.
+    """
+
+    def __init__(self, path, timeout, noticed=None):
         self._request = 0
+        self._noticed = noticed
         self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
         try:
             self._socket.settimeout(timeout)
             self._socket.connect(path)
-            version = self.call(HELLO, struct.pack("<IH", MAGIC, VERSION), timeout).number("H")
+            version = self.call(HELLO, struct.pack("<IHB", MAGIC, VERSION, WANTS_PROGRESS if noticed else 0), timeout).number("H")
             if version != VERSION:
                 raise ProtocolError("the state server speaks version %d of its protocol, this client %d" % (version, VERSION))
         except BaseException:
@@ -133,18 +139,27 @@ class Connection:
         self._request = (self._request + 1) & 0xFFFFFFFF
         self._socket.settimeout(max(timeout, 0.001))
         self._socket.sendall(_HEADER.pack(len(body) + 5, kind, self._request) + body)
-        length, answer, request = _HEADER.unpack(self._read(_HEADER.size))
-        if not 5 <= length <= MAX_FRAME:
-            raise ProtocolError("the state server announces a message of %d bytes" % length)
-        fields = Fields(self._read(length - 5))
-        if request != self._request:
-            raise ProtocolError("the state server answers request %d, not %d" % (request, self._request))
+        answer, fields = self._receive()
+        while answer == PROGRESS and self._noticed:
+            steps = fields.number("Q")
+            self._socket.settimeout(max(self._noticed(steps, fields.text()), 0.001))
+            answer, fields = self._receive()
         if answer == ERROR:
             code, message = fields.number("H"), fields.text()
             raise BY_CODE.get(code, StateError)(message)
         if answer != ANSWER + kind:
             raise ProtocolError("the state server answers request %d with a message of type %d" % (kind, answer))
         return fields
+
+    def _receive(self) -> "tuple[int, Fields]":
+        """Reads a frame about the request in progress, and returns its type and its fields."""
+        length, answer, request = _HEADER.unpack(self._read(_HEADER.size))
+        if not 5 <= length <= MAX_FRAME:
+            raise ProtocolError("the state server announces a message of %d bytes" % length)
+        fields = Fields(self._read(length - 5))
+        if request != self._request:
+            raise ProtocolError("the state server answers request %d, not %d" % (request, self._request))
+        return answer, fields
 
     def _read(self, n):
         data = bytearray(n)

@@ -38,6 +38,7 @@ func (h *Host) reportStates(ctx context.Context, node string, store *shard.Store
 		all := store.Namespaces()
 		seen = seen.update(all, time.Now())
 		report := statestore.Inventory{Host: h.cfg.Hostname, Components: summarize(all, seen)}
+		report.Work = recoveryWork(store.Works())
 		addLabels(ctx, store, all, report.Components, last.Components)
 		if at.IsZero() || !sameStates(last, report) || time.Since(at) > sizeReportInterval && !reflect.DeepEqual(last, report) {
 			calling, cancel := context.WithTimeout(ctx, callTimeout)
@@ -57,6 +58,16 @@ func (h *Host) reportStates(ctx context.Context, node string, store *shard.Store
 			return
 		}
 	}
+}
+
+// recoveryWork picks the work that Nimbus shows as the progress of a recovery.
+func recoveryWork(all []shard.Progress) (picked []statestore.StateWork) {
+	for _, p := range all {
+		if p.Done > 0 && (p.Phase == stateapi.PhaseFetching || p.Phase == stateapi.PhaseSaving) {
+			picked = append(picked, statestore.StateWork{State: p.Name, Phase: p.Phase, Done: p.Done, Total: p.Total})
+		}
+	}
+	return picked
 }
 
 // commits maps the id of each state to its last commit. The store does not record when a commit happened, so its time is
@@ -116,7 +127,7 @@ func summarize(all []shard.Info, seen commits) []statestore.StateComponent {
 
 // sameStates reports whether two reports differ at most in sizes and in the time of the last commit.
 func sameStates(a, b statestore.Inventory) bool {
-	return slices.EqualFunc(a.Components, b.Components, func(x, y statestore.StateComponent) bool {
+	return slices.Equal(a.Work, b.Work) && slices.EqualFunc(a.Components, b.Components, func(x, y statestore.StateComponent) bool {
 		return x.Topology == y.Topology && x.Owner == y.Owner && x.Component == y.Component && x.Tasks == y.Tasks && x.Opened == y.Opened &&
 			slices.Equal(x.Here, y.Here) && (x.Committed == 0) == (y.Committed == 0) && x.Label == y.Label
 	})

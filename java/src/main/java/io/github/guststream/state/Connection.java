@@ -29,6 +29,8 @@ final class Connection implements AutoCloseable {
     private static final int MAGIC = 0x54535547; // "GUST"
     private static final int VERSION = 1;
     private static final int ANSWER = 128;
+    private static final int PROGRESS = 254;
+    private static final int WANTS_PROGRESS = 1; // a flag of the hello
     private static final int ERROR = 255;
     private static final int HEADER = 9;
     private static final int LONGEST = 256 << 20;
@@ -39,8 +41,8 @@ final class Connection implements AutoCloseable {
     private final ByteBuffer piece = ByteBuffer.allocateDirect(32 << 10).order(ByteOrder.LITTLE_ENDIAN);
     private int request;
 
-    /** Connects and greets; deadline is System.nanoTime's. */
-    Connection(String path, long deadline) throws IOException {
+    /** Connects and greets. */
+    Connection(String path, Patience patience) throws IOException {
         channel = SocketChannel.open(StandardProtocolFamily.UNIX);
         try {
             channel.connect(UnixDomainSocketAddress.of(path));
@@ -52,7 +54,7 @@ final class Connection implements AutoCloseable {
         }
         try {
             key = channel.register(selector, SelectionKey.OP_READ);
-            int version = call(HELLO, new Body().int32(MAGIC).int16(VERSION), deadline).int16();
+            int version = call(HELLO, new Body().int32(MAGIC).int16(VERSION).number(WANTS_PROGRESS), patience).int16();
             if (version != VERSION) {
                 throw new StateException(StateException.Reason.VERSION,
                         "the state server speaks version " + version + " of its protocol, this client " + VERSION);
@@ -64,53 +66,59 @@ final class Connection implements AutoCloseable {
     }
 
     /** Sends a request and gives back the fields of its answer. */
-    Body call(int type, Body body, long deadline) throws IOException {
-        return call(type, body, body.array(), 0, deadline);
+    Body call(int type, Body body, Patience patience) throws IOException {
+        return call(type, body, body.array(), 0, patience);
     }
 
     /** Sends a request whose body ends with the first tailLength bytes of tail. */
-    Body call(int type, Body body, byte[] tail, int tailLength, long deadline) throws IOException {
+    Body call(int type, Body body, byte[] tail, int tailLength, Patience patience) throws IOException {
         long size = 5L + body.length() + tailLength;
         if (size > LONGEST) {
             throw new StateException(StateException.Reason.TOO_LARGE, "a message of " + size + " bytes to the state server; it takes " + LONGEST);
         }
         request++;
         piece.clear().putInt((int) size).put((byte) type).putInt(request);
-        send(body.array(), body.length(), deadline);
-        send(tail, tailLength, deadline);
-        flush(deadline);
+        send(body.array(), body.length(), patience);
+        send(tail, tailLength, patience);
+        flush(patience);
         piece.clear().limit(0);
-        fill(HEADER, deadline);
-        int length = piece.getInt();
-        int answer = piece.get() & 0xFF;
-        int answered = piece.getInt();
-        if (length < 5 || length > LONGEST) {
-            throw malformed("announces a message of " + length + " bytes");
+        while (true) {
+            fill(HEADER, patience);
+            int length = piece.getInt();
+            int answer = piece.get() & 0xFF;
+            int answered = piece.getInt();
+            if (length < 5 || length > LONGEST) {
+                throw malformed("announces a message of " + length + " bytes");
+            }
+            byte[] fields = new byte[length - 5];
+            receive(fields, patience);
+            if (answered != request) {
+                throw malformed("answers request " + answered + ", not " + request);
+            }
+            Body out = new Body(fields);
+            if (answer == ANSWER + type) {
+                return out;
+            }
+            if (answer == ERROR) {
+                int code = out.int16();
+                throw new StateException(StateException.Reason.of(code), out.text());
+            }
+            if (answer != PROGRESS) {
+                throw malformed("answers request of type " + type + " with a message of type " + answer);
+            }
+            long steps = out.int64();
+            patience.noticed(steps, out.text());
         }
-        byte[] fields = new byte[length - 5];
-        receive(fields, deadline);
-        if (answered != request) {
-            throw malformed("answers request " + answered + ", not " + request);
-        }
-        Body out = new Body(fields);
-        if (answer == ERROR) {
-            int code = out.int16();
-            throw new StateException(StateException.Reason.of(code), out.text());
-        }
-        if (answer != ANSWER + type) {
-            throw malformed("answers request of type " + type + " with a message of type " + answer);
-        }
-        return out;
     }
 
     static StateException malformed(String what) {
         return new StateException(StateException.Reason.MALFORMED, "the state server " + what);
     }
 
-    private void send(byte[] data, int length, long deadline) throws IOException {
+    private void send(byte[] data, int length, Patience patience) throws IOException {
         for (int done = 0; done < length;) {
             if (!piece.hasRemaining()) {
-                flush(deadline);
+                flush(patience);
                 piece.clear();
             }
             int n = Math.min(piece.remaining(), length - done);
@@ -119,19 +127,19 @@ final class Connection implements AutoCloseable {
         }
     }
 
-    private void flush(long deadline) throws IOException {
+    private void flush(Patience patience) throws IOException {
         piece.flip();
         while (piece.hasRemaining()) {
             if (channel.write(piece) == 0) {
-                await(SelectionKey.OP_WRITE, deadline);
+                await(SelectionKey.OP_WRITE, patience);
             }
         }
     }
 
-    private void receive(byte[] out, long deadline) throws IOException {
+    private void receive(byte[] out, Patience patience) throws IOException {
         for (int done = 0; done < out.length;) {
             if (!piece.hasRemaining()) {
-                fill(1, deadline);
+                fill(1, patience);
             }
             int n = Math.min(piece.remaining(), out.length - done);
             piece.get(out, done, n);
@@ -140,7 +148,7 @@ final class Connection implements AutoCloseable {
     }
 
     /** Reads until at least so many bytes are there. */
-    private void fill(int least, long deadline) throws IOException {
+    private void fill(int least, Patience patience) throws IOException {
         piece.compact();
         while (piece.position() < least) {
             int n = channel.read(piece);
@@ -148,15 +156,15 @@ final class Connection implements AutoCloseable {
                 throw new EOFException("the state server closed the connection");
             }
             if (n == 0) {
-                await(SelectionKey.OP_READ, deadline);
+                await(SelectionKey.OP_READ, patience);
             }
         }
         piece.flip();
     }
 
-    private void await(int operation, long deadline) throws IOException {
+    private void await(int operation, Patience patience) throws IOException {
         key.interestOps(operation);
-        long left = deadline - System.nanoTime();
+        long left = patience.left();
         if (left <= 0) {
             throw new SocketTimeoutException("the state server does not answer");
         }

@@ -16,12 +16,14 @@ final class Session implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Session.class);
     private static final long FIRST_PAUSE = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long LONGEST_PAUSE = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long FULL_PAUSE = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long QUIET = TimeUnit.MILLISECONDS.toNanos(100); // what a restart may take before the log has a line on it
 
     private final String socket;
     private final Definition definition;
     private final long wait;
     private final Expiry expiry; // null without a time to live
+    private final Patience patience;
     private long id;
     private Connection connection;
     private Arena arena;
@@ -35,7 +37,7 @@ final class Session implements AutoCloseable {
 
     /** What is asked of the server; it may be asked twice. */
     private interface Question<T> {
-        T ask(Connection connection, long deadline) throws IOException;
+        T ask(Connection connection) throws IOException;
     }
 
     Session(String socket, Definition definition, long wait, boolean remote, Expiry expiry) {
@@ -44,7 +46,8 @@ final class Session implements AutoCloseable {
         this.definition = definition;
         this.wait = wait;
         this.remote = remote;
-        until((connection, deadline) -> null);
+        patience = new Patience(definition, socket, wait);
+        until(connection -> null);
         settle();
     }
 
@@ -85,32 +88,32 @@ final class Session implements AutoCloseable {
     /** Opens anew, after the arena was given up. */
     void again() {
         drop();
-        until((connection, deadline) -> null);
+        until(connection -> null);
     }
 
     void prepare(long txid, Changes changes) {
         byte[] batch = changes.batch();
         int length = changes.batchLength();
-        until((connection, deadline) -> connection.call(Connection.PREPARE, begin().int64(txid).number(length), batch, length, deadline));
+        until(connection -> connection.call(Connection.PREPARE, begin().int64(txid).number(length), batch, length, patience));
     }
 
     long commit(long txid) {
-        return until((connection, deadline) -> connection.call(Connection.COMMIT, begin().int64(txid), deadline)).int64();
+        return until(connection -> connection.call(Connection.COMMIT, begin().int64(txid), patience)).int64();
     }
 
     long write(Changes changes) {
         byte[] batch = changes.batch();
         int length = changes.batchLength();
-        return until((connection, deadline) -> connection.call(Connection.WRITE, begin().number(length), batch, length, deadline)).int64();
+        return until(connection -> connection.call(Connection.WRITE, begin().number(length), batch, length, patience)).int64();
     }
 
     void rollback() {
-        until((connection, deadline) -> connection.call(Connection.ROLLBACK, begin(), deadline));
+        until(connection -> connection.call(Connection.ROLLBACK, begin(), patience));
     }
 
     /** Asks the server for a key's value; null if there is none. */
     byte[] get(byte[] key) {
-        Body answer = until((connection, deadline) -> connection.call(Connection.GET, begin().bytes(key), deadline));
+        Body answer = until(connection -> connection.call(Connection.GET, begin().bytes(key), patience));
         boolean found = answer.int8() != 0;
         byte[] value = answer.bytes();
         return found ? value : null;
@@ -118,12 +121,12 @@ final class Session implements AutoCloseable {
 
     /** Asks for the entries of whole segments: next cursor, count, keys and values. */
     Body iterate(long cursor, int bytes) {
-        return until((connection, deadline) -> connection.call(Connection.ITERATE, begin().int64(cursor).int32(bytes), deadline));
+        return until(connection -> connection.call(Connection.ITERATE, begin().int64(cursor).int32(bytes), patience));
     }
 
     /** Sends a request, whose fields follow the session's id, and returns its answer. */
     Body call(int type, UnaryOperator<Body> fields) {
-        return until((connection, deadline) -> connection.call(type, fields.apply(begin()), deadline));
+        return until(connection -> connection.call(type, fields.apply(begin()), patience));
     }
 
     private Body begin() {
@@ -137,21 +140,23 @@ final class Session implements AutoCloseable {
         arena = null;
     }
 
-    /** Asks until the server answers, for as long as a call may wait. */
+    /**
+     * Asks until the server answers, for as long as a call may wait. A full machine is waited for without a limit, because an exception
+     * would only restart the worker, which would find it just as full.
+     */
     private <T> T until(Question<T> question) {
-        long start = System.nanoTime();
-        long deadline = start + wait;
+        long start = patience.begin();
         long pause = FIRST_PAUSE;
         boolean told = false;
         while (true) {
             Exception away;
             try {
                 if (connection == null) {
-                    connect(deadline);
+                    connect();
                 }
-                T answer = question.ask(connection, deadline);
+                T answer = question.ask(connection);
                 if (told) {
-                    LOG.warn("{}: the state server is back after {} ms", definition, (System.nanoTime() - start) / 1_000_000);
+                    LOG.warn("{}: the wait for the state server is over after {} ms", definition, (System.nanoTime() - start) / 1_000_000);
                 }
                 return answer;
             } catch (ClosedByInterruptException e) {
@@ -160,22 +165,28 @@ final class Session implements AutoCloseable {
             } catch (IOException e) {
                 away = e;
             } catch (StateException e) {
+                if (e.reason() == StateException.Reason.NO_ROOM) {
+                    patience.full(e);
+                    told = true;
+                    pause(FULL_PAUSE);
+                    continue;
+                }
                 if (e.reason() != StateException.Reason.NOT_READY) {
                     throw e.getMessage().startsWith("state of ") ? e : new StateException(e.reason(), definition + ": " + e.getMessage(), e);
                 }
+                patience.refused(e);
                 away = e;
             }
             drop();
-            long now = System.nanoTime();
-            if (deadline - now <= 0) {
-                throw new StateException(StateException.Reason.AWAY,
-                        definition + ": no answer of the state server at " + socket + " within " + seconds() + ": " + away.getMessage(), away);
+            long left = patience.left();
+            if (left <= 0) {
+                throw patience.expired(away);
             }
-            if (!told && now - start > QUIET) {
+            if (!told && System.nanoTime() - start > QUIET) {
                 told = true;
                 LOG.warn("{}: waiting for the state server at {}: {}", definition, socket, away.toString());
             }
-            pause(Math.min(pause, deadline - now));
+            pause(Math.min(pause, left));
             pause = Math.min(2 * pause, LONGEST_PAUSE);
         }
     }
@@ -192,12 +203,12 @@ final class Session implements AutoCloseable {
     }
 
     /** Opens the state, the first time or again. */
-    private void connect(long deadline) throws IOException {
-        Connection opening = new Connection(socket, deadline);
+    private void connect() throws IOException {
+        Connection opening = new Connection(socket, patience);
         try {
             Body open = new Body().text(definition.topology()).text(definition.owner()).text(definition.component())
                     .int32(definition.task()).int32(definition.tasks()).int32(definition.shards()).text(definition.encoder()).int64(id);
-            Body answer = opening.call(Connection.OPEN, expiry == null ? open : expiry.announce(open), deadline);
+            Body answer = opening.call(Connection.OPEN, expiry == null ? open : expiry.announce(open), patience);
             long session = answer.int64();
             String path = answer.text();
             long arenaId = answer.int64();

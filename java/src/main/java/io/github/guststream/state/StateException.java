@@ -7,7 +7,7 @@ public final class StateException extends RuntimeException {
     /** What a caller may tell apart; the server's codes in their order, then the client's own. */
     public enum Reason {
         FENCED, UNKNOWN_PREPARE, OTHER_ENCODER, OTHER_TASK_COUNT, NO_ROOM, NOT_READY, DENIED, TOO_LARGE, MALFORMED, VERSION, INTERNAL,
-        /** The server did not answer for as long as a call may wait. */
+        /** The server did not answer, or made no progress, for as long as a call may wait. */
         AWAY,
         /** The thread was interrupted. */
         INTERRUPTED;

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file follows the progress of recoveries, which the new primaries write into their inventories.
+
+package replication
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// progressPause is the interval between two readings of the progress.
+const progressPause = time.Second
+
+// recoveryProgress describes the recoveries of each component. Its keys have no task.
+type recoveryProgress map[stateapi.Name]string
+
+// recovering returns the states that are being recovered, by their new primary.
+func (s *recordSet) recovering() map[replica.Peer][]stateapi.Name {
+	all := map[replica.Peer][]stateapi.Name{}
+	for name, k := range s.records {
+		if c := k.Config; c.Owner != "" && (!c.Opened || k.Fetch != "") {
+			all[c.Owner] = append(all[c.Owner], name)
+		}
+	}
+	return all
+}
+
+// followRecoveries reads the inventories of the supervisors that are recovering states, until ctx ends.
+func (rc *Controller) followRecoveries(ctx context.Context) {
+	for clock.Wait(ctx, progressPause) == nil {
+		var all []statestore.StateWork
+		for primary, names := range rc.currentSnapshot().recovering {
+			inventory, err := rc.States.Inventory(ctx, string(primary))
+			if err != nil {
+				continue // The problem is shown without its progress, and the reconciliation logs a failing cluster state.
+			}
+			all = append(all, slices.DeleteFunc(inventory.Work, func(w statestore.StateWork) bool { return !slices.Contains(names, w.State) })...)
+		}
+		progress := describeWork(all)
+		rc.progress.Store(&progress)
+	}
+}
+
+// describeWork adds up the work of each component's tasks by phase.
+func describeWork(all []statestore.StateWork) recoveryProgress {
+	sums := map[stateapi.Name]map[stateapi.Phase]statestore.StateWork{}
+	for _, w := range all {
+		component := withoutTask(w.State)
+		if sums[component] == nil {
+			sums[component] = map[stateapi.Phase]statestore.StateWork{}
+		}
+		sum := sums[component][w.Phase]
+		sum.Done += w.Done
+		sum.Total += w.Total
+		sums[component][w.Phase] = sum
+	}
+	progress := recoveryProgress{}
+	for component, phases := range sums {
+		var texts []string
+		for _, phase := range slices.Sorted(maps.Keys(phases)) {
+			texts = append(texts, termtext.BytesOf(phases[phase].Done, phases[phase].Total)+" "+string(phase))
+		}
+		progress[component] = strings.Join(texts, ", ")
+	}
+	return progress
+}
+
+// withProgress returns the degraded states of a topology with the progress of their recoveries.
+func (rc *Controller) withProgress(topology stateapi.Name, states []problems.State) []problems.State {
+	progress := rc.progress.Load()
+	if progress == nil || len(*progress) == 0 {
+		return states
+	}
+	states = slices.Clone(states)
+	for i := range states {
+		component := topology
+		component.Component = states[i].Component
+		states[i].Progress = (*progress)[component]
+	}
+	return states
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file keeps the changes that queue up behind a long snapshot in a file, so that neither the size of a shard nor its rate of changes
+// is limited by memory. The file has no name and is never synced, because a restart begins the transfer again.
+
+package peer
+
+import (
+	"fmt"
+	"os"
+
+	"github.com/gust-stream/gust/internal/disk/regularfile"
+)
+
+// defaultQueueMemory is how many bytes of changes one transfer queues in memory.
+const defaultQueueMemory = 32 << 20
+
+// backlogFile holds parts back to back. One goroutine at a time may add to it, while another loads what was added before.
+type backlogFile struct {
+	dir  string
+	file *os.File
+	size int64
+}
+
+// add moves the part of a change into the file.
+func (b *backlogFile) add(q *queued) error {
+	if b.file == nil {
+		f, err := regularfile.Nameless(b.dir)
+		if err != nil {
+			return err
+		}
+		b.file = f
+	}
+	if _, err := b.file.WriteAt(q.part, b.size); err != nil {
+		return err
+	}
+	q.offset = b.size
+	q.stored = len(q.part)
+	q.part = nil
+	b.size += int64(q.stored)
+	return nil
+}
+
+// load reads the parts that the next request of a queue needs.
+func (b *backlogFile) load(queue []queued) error {
+	size := 0
+	for i := 0; i < min(len(queue), maxBacklogChanges) && size < maxBacklogBytes; i++ {
+		q := &queue[i]
+		if q.stored > len(q.part) {
+			q.part = make([]byte, q.stored)
+			if _, err := b.file.ReadAt(q.part, q.offset); err != nil {
+				return fmt.Errorf("read a queued change: %w", err)
+			}
+		}
+		size += len(q.part)
+	}
+	return nil
+}
+
+func (b *backlogFile) close() {
+	if b.file != nil {
+		_ = b.file.Close() // its content is no longer needed
+	}
+}

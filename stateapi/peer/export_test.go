@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package peer
+
+// SetQueueMemory sets how many bytes of changes a transfer queues in memory. It must be called before a transfer begins.
+func (p *Peers) SetQueueMemory(bytes int) { p.queueMemory = bytes }
+
+// SpilledBytes returns the size of the changes that the transfers in progress have queued in files.
+func (p *Peers) SpilledBytes() (bytes int64) {
+	for _, t := range p.all() {
+		t.mu.Lock()
+		for _, in := range t.installs {
+			bytes += in.file.size
+		}
+		t.mu.Unlock()
+	}
+	return bytes
+}
