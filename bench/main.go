@@ -32,6 +32,7 @@ type options struct {
 	prof time.Duration
 	pend int
 	flow float64
+	size int64
 	json string
 	dir  string
 	lock string
@@ -49,6 +50,7 @@ func execute(args []string) int {
 	flags.IntVar(&o.work, "worker-reps", 3, "repetitions of the rows about what workers do, some ten minutes each")
 	flags.DurationVar(&o.warm, "warm-up", 20*time.Second, "how long a worker works before it is measured")
 	flags.Float64Var(&o.flow, "flow-scale", 1, "multiplies the numbers of events in the rows about dataflows")
+	flags.Int64Var(&o.size, "large-mb", 6000, "megabytes of keys and values in the rows about a large state")
 	flags.IntVar(&o.pend, "pending", 0, "another topology.max.spout.pending where the rows set one, below 0 none; for tries")
 	flags.DurationVar(&o.prof, "profile", 0, "profile gust's workers so long, into .pprof files beside what they write; with --keep")
 	flags.StringVar(&o.json, "json", "", "also write every sample to this file, as JSON")
@@ -89,6 +91,9 @@ func run(ctx context.Context, o options, out, progress io.Writer) error {
 	if o.flow <= 0 {
 		return fmt.Errorf("--flow-scale must be positive, not %g", o.flow)
 	}
+	if o.size <= 0 {
+		return fmt.Errorf("--large-mb must be positive, not %d", o.size)
+	}
 	wanted, err := choose(groups, o.rows)
 	if err != nil {
 		return err
@@ -112,7 +117,7 @@ func run(ctx context.Context, o options, out, progress io.Writer) error {
 	began := time.Now()
 	m := &measure.Run{
 		Wanted: wanted, Reps: o.reps, LongReps: o.long, WorkerReps: o.work, WarmUp: o.warm, Profile: o.prof, Pending: o.pend,
-		FlowScale: o.flow, Side: o.side, Lock: lock, Samples: report.Samples{},
+		FlowScale: o.flow, LargeBytes: o.size * 1e6, Side: o.side, Lock: lock, Samples: report.Samples{},
 		Say: func(format string, args ...any) {
 			fmt.Fprintf(progress, "%7.1fs  %s\n", time.Since(began).Seconds(), fmt.Sprintf(format, args...))
 		},

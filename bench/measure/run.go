@@ -28,7 +28,7 @@ type Group struct {
 func Groups() []Group {
 	return []Group{
 		control(), workers(), failover(), leaders(), calls(), passes(), resourcePass(), scale(), monitoring(), goWorkers(), fastPath(),
-		stateBolts(), fieldState(), recovery(), moves(), updates(), betweenSites(), dataflows(), postgresInserts(),
+		stateBolts(), fieldState(), recovery(), moves(), updates(), largeState(), betweenSites(), dataflows(), postgresInserts(),
 	}
 }
 
@@ -44,6 +44,8 @@ type Run struct {
 	WarmUp time.Duration
 	// FlowScale multiplies the numbers of events in the rows about dataflows.
 	FlowScale float64
+	// LargeBytes is the size of the keys and values in the rows about a large state.
+	LargeBytes int64
 	// Pending replaces the bound of spouts that emit as much as they can, unless it is 0; below 0 there is none.
 	Pending int
 	// Profile is how long gust's workers with Go components are profiled, 0 for not.

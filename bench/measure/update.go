@@ -90,7 +90,7 @@ func ackGap(ctx context.Context, c *rig.Cluster, name string, from, after time.T
 }
 
 // replace takes one sample of the pause that do causes, unless series is "".
-func (r *Run) replace(ctx context.Context, c *rig.Cluster, series, name string, do func() error) error {
+func (r *Run) replace(ctx context.Context, c *rig.Cluster, series string, do func() error) error {
 	if c.Kind.IsGust() {
 		if err := awaitReplicas(ctx, c); err != nil {
 			return err
@@ -100,9 +100,9 @@ func (r *Run) replace(ctx context.Context, c *rig.Cluster, series, name string, 
 	if err := do(); err != nil {
 		return err
 	}
-	gap, failed, err := ackGap(ctx, c, name, began, began, true)
+	gap, failed, err := ackGap(ctx, c, updateJar, began, began, true)
 	if err == nil && failed > 0 && c.Kind.IsGust() {
-		err = fmt.Errorf("%d tuples have failed in an update of %s", failed, name)
+		err = fmt.Errorf("%d tuples have failed in an update of %s", failed, updateJar)
 	}
 	if err == nil && series != "" {
 		r.Samples.AddTime(series, gap)
@@ -135,14 +135,14 @@ func (r *Run) updateJar(ctx context.Context) error {
 			_, _, err = ackGap(ctx, c, updateJar, began, began, true)
 		}
 		for rep := 0; rep < r.WorkerReps && err == nil && (r.Wanted[updateJar] || r.Wanted[updateStorm]); rep++ {
-			err = r.replace(ctx, c, updateJar, updateJar, submit(4))
+			err = r.replace(ctx, c, updateJar, submit(4))
 		}
 		for rep := 0; rep < r.WorkerReps && err == nil && r.Wanted[updateRescale]; rep++ {
 			if rep > 0 {
-				err = r.replace(ctx, c, "", updateJar, submit(4))
+				err = r.replace(ctx, c, "", submit(4))
 			}
 			if err == nil {
-				err = r.replace(ctx, c, updateRescale, updateJar, submit(8))
+				err = r.replace(ctx, c, updateRescale, submit(8))
 			}
 		}
 		return err
@@ -173,7 +173,7 @@ func (r *Run) redeployOnStorm(ctx context.Context) error {
 			_, _, err = ackGap(ctx, c, updateJar, began, began, true)
 		}
 		for rep := 0; rep < r.LongReps && err == nil; rep++ {
-			err = r.replace(ctx, c, updateStorm, updateJar, func() error {
+			err = r.replace(ctx, c, updateStorm, func() error {
 				if err := nimbus.KillTopologyWithOpts(ctx, updateJar, &storm.KillOptions{WaitSecs: new(int32)}); err != nil {
 					return err
 				}

@@ -184,7 +184,7 @@ func (c *Cluster) Began() time.Time { return c.began }
 
 // StateMemory is what the keyed states of gust's first supervisor take in shared memory, whether a process has it mapped or not.
 func (c *Cluster) StateMemory() (sum int64, err error) {
-	files, err := filepath.Glob(filepath.Join(server.MemoryFolder(filepath.Join(c.folder(0), "local", "state")), "arena-*"))
+	files, err := filepath.Glob(filepath.Join(server.MemoryFolder(c.stateDir(0)), "arena-*"))
 	if err != nil || len(files) == 0 {
 		return 0, fmt.Errorf("look for the memory of states: %d files: %w", len(files), err)
 	}
@@ -201,7 +201,7 @@ func (c *Cluster) StateMemory() (sum int64, err error) {
 // DropStateMemory gives back the shared memory of keyed states, which supervisors keep for their next start. The cluster has stopped.
 func (c *Cluster) DropStateMemory() (err error) {
 	for i := range c.shape.Hosts {
-		err = errors.Join(err, os.RemoveAll(server.MemoryFolder(filepath.Join(c.folder(i), "local", "state"))))
+		err = errors.Join(err, os.RemoveAll(server.MemoryFolder(c.stateDir(i))))
 	}
 	return err
 }

@@ -55,11 +55,22 @@ func (c *Cluster) UpdateByJar(ctx context.Context, main, name string, more ...st
 	return c.Command(ctx, append([]string{"storm", "jar", "-c", "gust.topology.update=true", c.site.Jar, main, name, c.Out()}, more...)...)
 }
 
+// Output is Command, and returns what the command prints.
+func (c *Cluster) Output(ctx context.Context, args ...string) (string, error) {
+	return c.output(ctx, c.site.Home, append([]string{c.site.Gust}, args...))
+}
+
 func (c *Cluster) client(ctx context.Context, home string, argv []string) error {
+	_, err := c.output(ctx, home, argv)
+	return err
+}
+
+func (c *Cluster) output(ctx context.Context, home string, argv []string) (string, error) {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Env = append(os.Environ(), "STORM_CONF_DIR="+c.launcher.ClientConf(), "STORM_HOME="+home)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("run %s: %w\n%s", filepath.Base(argv[0]), err, out)
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("run %s: %w\n%s", filepath.Base(argv[0]), err, out)
 	}
-	return nil
+	return string(out), nil
 }
