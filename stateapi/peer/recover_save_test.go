@@ -6,7 +6,6 @@ package peer_test
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -176,11 +175,7 @@ func TestChangesBehindASnapshotQueueUpInAFile(t *testing.T) {
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
 	b.def.Shards = 1
 	b.open(s.machines["m0"])
-	large := map[string]string{}
-	for i := range 2000 {
-		large[fmt.Sprint("large-", i)] = fmt.Sprintf("%01000d", i)
-	}
-	b.commit(1, large)
+	b.commit(1, severalChunks())
 	s.start("m1")
 	s.repair()
 	txid := 1
