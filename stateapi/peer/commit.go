@@ -11,7 +11,8 @@
 //     acknowledge the change to the client. The exception is a full disk, where the record stays in memory (Keeper.saveRecords).
 //
 // The invariant is that an acknowledged change is on the disk of the primary and of every replica. The primary's journal comes first, so
-// that a replica never knows more than its primary.
+// that a replica never knows more than its primary. Until a recovered state is on the primary's disk, the journal alone cannot restore
+// it, and the replicas are the recovery's sources (recover_save.go).
 //
 // A crash before step 2 completes leaves the change on no replica. After a later crash, the restarted primary finds the change in its
 // journal and sends it again before the state can be used (open.go). If the primary's machine is lost during step 3, the client has no
