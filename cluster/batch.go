@@ -39,6 +39,9 @@ type write struct {
 // Batch starts an empty batch.
 func (s *State) Batch() *Batch { return &Batch{state: s} }
 
+// Commit is Batch.Commit, for callers that know the cluster state only through an interface.
+func (*State) Commit(ctx context.Context, b *Batch) error { return b.Commit(ctx) }
+
 // SetStorm adds the write of a topology's state.
 func (b *Batch) SetStorm(ctx context.Context, topologyID string, base *storm.StormBase) {
 	b.put(ctx, stormsDir, topologyID, base)

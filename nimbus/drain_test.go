@@ -12,8 +12,10 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/machines"
+	"github.com/gust-stream/gust/nimbus/internal/parttest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/move"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 func (s spread) drain(r machines.Request) (machines.Drain, error) {
@@ -105,6 +107,30 @@ func TestAForcedDrainWaitsForRoom(t *testing.T) {
 	s.awaitDrain("one worker has moved", func(d machines.Drain) bool { return d.Workers == 1 && d.Stuck })
 	s.Supervisor(t, "d", 1)
 	s.awaitDrain("both have moved", func(d machines.Drain) bool { return d.Workers == 0 && len(d.Obstacles) == 0 })
+}
+
+func TestADrainCountsTheResourcesOfAllItsWorkers(t *testing.T) {
+	t.Parallel()
+	r := newResourceSite(t)
+	s := spread{Site: r.Site, t: t}
+	add := func(id string, cpu float64) {
+		info := &storm.SupervisorInfo{Hostname: id, Meta: []int64{1, 2}, ResourcesMap: map[string]float64{"memory.mb": 4000, "cpu.pcore.percent": cpu}}
+		parttest.Must(t, s.State.SetSupervisor(t.Context(), id, info))
+	}
+	add("a", 400)
+	for _, name := range []string{"one", "two"} { // Each requests 180 %.
+		r.awaitStatus(nimbustest.Submit(t, r.c, name, withCPU(60, 29), nimbustest.WordCount(1, 1, 1)), placedByDefault)
+	}
+	add("b", 300)
+	var err error
+	nimbustest.Until(t, "the first worker has room", func() bool {
+		_, err = s.drain(machines.Request{Host: "a", DryRun: true})
+		return err == nil || strings.Count(err.Error(), "cannot move") == 1
+	})
+	expectError(t, err, "has the resources for it")
+	add("c", 200)
+	nimbustest.Until(t, "the drain is accepted", func() bool { return errorOf(s.drain(machines.Request{Host: "a"})) == nil })
+	s.awaitDrain("the machine is empty", func(d machines.Drain) bool { return d.Workers == 0 })
 }
 
 // TestAnUndoAbandonsTheMigrationOfADrain has a target that never gets ready, and a new leader in between.

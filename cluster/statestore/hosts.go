@@ -28,6 +28,8 @@ type Host struct {
 	// Surveys is false for older releases, which do not answer surveys. Survey is the term of the last survey that it answered.
 	Surveys bool   `json:"surveys,omitempty"`
 	Survey  uint64 `json:"survey,omitempty"`
+	// Stages is false for older releases, which neither send nor open the replicas of staged states.
+	Stages bool `json:"stages,omitempty"`
 }
 
 // EnsureKey creates the secret with which supervisors authenticate each other, unless it exists.

@@ -32,12 +32,16 @@ type Load struct {
 	Remove []stateapi.Name `json:"remove,omitempty"`
 	// Force is set if existing histories are to be discarded.
 	Force bool `json:"force,omitempty"`
+	// Redundancy is that of the states which the load replaces. It is nil if there are none.
+	Redundancy *replica.Redundancy `json:"redundancy,omitempty"`
 }
 
 // LoadState is a staged state with the supervisor that has it.
 type LoadState struct {
 	Def     stateapi.Definition `json:"def"`
 	Primary replica.Peer        `json:"primary"`
+	// Replicas lists, by shard, the hosts on which replicas are staged.
+	Replicas [][]replica.Peer `json:"replicas,omitempty"`
 }
 
 // SetLoad commits a load.

@@ -29,7 +29,7 @@ func (r *run) planBolts(ctx context.Context) (changes []*change, _ error) {
 		if !named {
 			continue
 		}
-		c, err := newChange(r.old.states, component, r.Tasks[bolt])
+		c, err := r.newChange(component, r.Tasks[bolt])
 		switch {
 		case err != nil:
 			return nil, err

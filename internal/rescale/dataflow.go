@@ -46,7 +46,7 @@ func (r *run) planDataflow() (changes []*change, _ error) {
 		if i := slices.IndexFunc(stages, func(s topology.Stage) bool { return s.Name == name }); i >= 0 {
 			tasks, shared = stages[i].Tasks, true
 		}
-		c, err := newChange(r.old.states, component, tasks)
+		c, err := r.newChange(component, tasks)
 		if err != nil {
 			return nil, err
 		}

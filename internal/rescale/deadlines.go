@@ -7,6 +7,7 @@ package rescale
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/gust-stream/gust/internal/format/statettl"
 	"github.com/gust-stream/gust/internal/state/relay"
@@ -21,8 +22,11 @@ type clocks struct {
 
 func (o *oldStates) readClocks(ctx context.Context, c *change) (k clocks, err error) {
 	k.old = make([]statettl.Record, c.From)
-	for task := range k.old {
-		s := &o.states[c.first+task]
+	for task, i := range c.old {
+		if i == absent { // It has no entries, so any other task's record will do.
+			i = slices.Max(c.old)
+		}
+		s := &o.states[i]
 		value, err := relay.ExpiryRecord().Ask(ctx, o.caller, o.scope, s.Node, relay.TaskOf(s.Name))
 		if err == nil && value != nil {
 			k.old[task], err = statettl.Parse(value)

@@ -123,6 +123,9 @@ func TestNewStatesContinueTheTransactionsOfTheOldOnes(t *testing.T) {
 			Progress:   relay.Progress{Committed: committed, Prepared: prepared},
 		}
 	}
+	newChange := func(states []relay.CutState, component string, to int32) (*change, error) {
+		return (&run{old: &oldStates{states: states}}).newChange(component, to)
+	}
 	six, seven := new(int64(6)), new(int64(7))
 	c, err := newChange([]relay.CutState{state(0, stateapi.ImportedEncoder("5"), nil, nil), state(1, javaEncoder, six, seven)}, "count", 3)
 	if err != nil || c.progress != (relay.Progress{Committed: six, Prepared: seven}) || c.def.Encoder != javaEncoder || c.def.Tasks != 3 {

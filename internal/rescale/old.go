@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/table"
+	"github.com/gust-stream/gust/thrift/extension"
 )
 
 const (
@@ -29,7 +30,8 @@ const (
 )
 
 var (
-	errChanged = errors.New("the state has been used meanwhile; run the command again")
+	errChanged = relay.Errorf(extension.Conflict, "the state has been used meanwhile; run the command again")
+	errMoved   = relay.Errorf(extension.Unavailable, "a state has moved to another supervisor meanwhile")
 	// errEnough ends the reading of one state early.
 	errEnough = errors.New("enough entries were read")
 )
@@ -111,6 +113,9 @@ func (o *oldStates) open(ctx context.Context) (*relay.Cut, error) {
 		return a.Definition == b.Definition && (o.inUse || a.Session == b.Session && a.Commit == b.Commit && !b.Connected)
 	}) {
 		cut.Close(ctx)
+		if len(o.states) == len(cut.States) && !slices.EqualFunc(o.states, cut.States, func(a, b relay.CutState) bool { return a.Node == b.Node }) {
+			return nil, errMoved
+		}
 		return nil, errChanged
 	}
 	return cut, nil
@@ -137,10 +142,13 @@ func (o *oldStates) each(ctx context.Context, c *change, visit func(ctx context.
 	defer cut.Close(ctx)
 	group, groupCtx := errgroup.WithContext(ctx)
 	group.SetLimit(readers)
-	for task := range int(c.From) {
+	for task, i := range c.old {
 		group.Go(func() error {
 			return visit(groupCtx, task, func(yield func(key, value []byte) error) ([]byte, error) {
-				return o.read(groupCtx, cut, c.first+task, yield)
+				if i == absent {
+					return nil, nil
+				}
+				return o.read(groupCtx, cut, i, yield)
 			})
 		})
 	}

@@ -22,12 +22,15 @@ type change struct {
 	// def and progress are those of all new states, apart from the task's index.
 	def      stateapi.Definition
 	progress relay.Progress
-	// first is the index of the state of task 0 in the cut. Those of the other tasks follow it.
-	first    int
+	// old has the index in the cut of each old task's state, or absent.
+	old      []int
 	estimate uint64
 	// fill sends the entries of some new tasks, and returns the number of entries that it has read.
 	fill func(ctx context.Context, to *newStates) (entries uint64, err error)
 }
+
+// absent stands for the state of a task that has none.
+const absent = -1
 
 // alters reports whether the states get another number of tasks or another name.
 func (c *change) alters() bool { return c.From != c.To || c.Renamed != "" }
@@ -52,24 +55,32 @@ func componentsOf(states []relay.CutState) (components []string) {
 }
 
 // newChange plans to give a component that has states another number of tasks. With to == 0, the number stays.
-func newChange(states []relay.CutState, component string, to int32) (*change, error) {
+func (r *run) newChange(component string, to int32) (*change, error) {
+	states := r.old.states
 	first := slices.IndexFunc(states, func(s relay.CutState) bool { return s.Component == component })
 	def := states[first].Definition
 	if to == 0 {
 		to = def.Tasks
 	}
-	c := &change{Component: Component{Component: component, From: def.Tasks, To: to}, def: def, first: first}
+	c := &change{Component: Component{Component: component, From: def.Tasks, To: to}, def: def}
 	if to < 1 || max(to, def.Tasks) > MaxTasks {
 		return nil, c.refuse(fmt.Errorf("the number of tasks must be from 1 to %d", MaxTasks))
 	}
+	next := first
 	for task := range def.Tasks {
-		i := first + int(task)
-		if i >= len(states) || states[i].Component != component || states[i].Task != task || states[i].Tasks != def.Tasks {
+		found := next < len(states) && states[next].Component == component && states[next].Task == task
+		if !found && r.Target != nil && r.Target.Restores && r.Program == nil {
+			c.old = append(c.old, absent)
+			continue
+		}
+		if !found || states[next].Tasks != def.Tasks {
 			return nil, c.refuse(fmt.Errorf("task %d of %d has no state in this site; let all tasks run here once", task, def.Tasks))
 		}
-		if err := c.include(&states[i]); err != nil {
+		if err := c.include(&states[next]); err != nil {
 			return nil, c.refuse(err)
 		}
+		c.old = append(c.old, next)
+		next++
 	}
 	c.def.Tasks = to
 	return c, nil

@@ -33,6 +33,8 @@ type Options struct {
 	Target *Target
 	// Progress, if not nil, is told how many entries have been moved, and roughly how many there are. It may be called concurrently.
 	Progress func(done, total uint64)
+	// Waiting, if not nil, is told why the rescale is about to be repeated.
+	Waiting func(why error)
 }
 
 // Result describes a rescale. Components is empty if all states had the wanted numbers of tasks already.
@@ -65,8 +67,8 @@ type run struct {
 	total uint64
 }
 
-// Run rescales a topology's states, and returns when the topology can be submitted with the new numbers of tasks.
-func Run(ctx context.Context, c relay.Caller, o Options) (Result, error) {
+// attempt takes the steps once.
+func attempt(ctx context.Context, c relay.Caller, o Options) (Result, error) {
 	old, err := openOldStates(ctx, c, o.Scope, o.Target != nil)
 	if err != nil {
 		return Result{}, err

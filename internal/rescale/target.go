@@ -23,6 +23,8 @@ type Target struct {
 	Tasks map[string]int32
 	// Renamed has the new name of each component that has one. No name is both old and new.
 	Renamed map[string]string
+	// Restores is set for a rollback. A task of a bolt that has no state, as after gust state rm --lost, then counts as empty.
+	Restores bool
 	// Node returns the supervisor of the task that will open a state, or "".
 	Node func(def stateapi.Definition) string
 }
@@ -77,7 +79,7 @@ func (r *run) planTarget(ctx context.Context) (changes []*change, _ error) {
 		if name == component && !slices.ContainsFunc(r.old.states, differs) {
 			continue
 		}
-		c, err := newChange(r.old.states, component, tasks)
+		c, err := r.newChange(component, tasks)
 		if err != nil {
 			return nil, err
 		}

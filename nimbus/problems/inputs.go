@@ -57,6 +57,8 @@ type Topology struct {
 	Flow *monitor.Flow
 	// Broken says why its blobs cannot be read.
 	Broken string
+	// Held says why an update does not let its workers start, or is "".
+	Held string
 	// Unplaced counts the executors without a slot, and Verdict is the scheduler's status. Cramped is true if the topology has fewer
 	// workers than it asks for.
 	Unplaced int

@@ -136,6 +136,12 @@ func (l check) worker(t *Topology, w *Worker) {
 	switch waited := l.Now.Sub(w.Placed); {
 	case w.Lost:
 		p.Why, p.Advice = "its supervisor is lost", "bring the supervisor back, or add one with a free slot"
+	case t.Held != "" && waited >= startPatience:
+		p.Kind = "cannot-start"
+		p.Since = w.Placed.UnixMilli()
+		p.What = name + " waits for an update"
+		p.Why = t.Held
+		p.Advice = "gust history " + t.Flow.Name + " shows the step; if the version has failed, choose another with gust rollback --to or gust submit --update"
 	case w.Obstacle != "":
 		p.Kind, p.Since, p.What, p.Why = "cannot-start", w.Placed.UnixMilli(), name+" cannot start", w.Obstacle
 		p.Advice = "the supervisor keeps trying to fetch the topology's files and to install its dependencies; remove the cause, or kill the topology"
@@ -235,7 +241,8 @@ func (l check) recovery(t *Topology, s State) {
 	switch {
 	case s.Waiting > 0:
 		p.Severity, p.What = monitor.Critical, fmt.Sprintf("the keyed state of %s of %s is unreachable", count(s.Waiting, "task"), s.Component)
-		p.Why, p.Advice = "all of it is only on "+strings.Join(s.Missing, ", "), "bring one of these supervisors back; gust state --help lists the alternatives"
+		p.Why = "all of it is only on " + strings.Join(s.Missing, ", ")
+		p.Advice = "bring one of these supervisors back; if none will return, give the state up with: gust state rm " + t.Flow.Name + " --lost"
 	case s.Unconfirmed > 0:
 		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %s is being looked for", count(s.Unconfirmed, "task"), s.Component)
 		p.Why = "Nimbus has no record of it, and waits for all supervisors to report what they hold"

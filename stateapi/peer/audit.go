@@ -65,7 +65,7 @@ func (p *Peers) Survey(ctx context.Context) error {
 	k := p.host
 	k.mu.Lock()
 	for name, t := range k.tasks {
-		if len(t.shards) > 0 {
+		if len(t.shards) > 0 && !isStaged(t.def) {
 			names[name] = true
 		}
 	}
@@ -216,7 +216,7 @@ func (p *Peers) discard(ctx context.Context, held replica.Claim, w replica.Word)
 	if err := p.Store.Evict(ctx, name); err != nil {
 		return fmt.Errorf("delete a discarded state: %w", err)
 	}
-	if err := k.dropShards(ctx, name, func(int, *hostedShard) bool { return true }); err != nil {
+	if err := k.dropShards(ctx, name, everyShard); err != nil {
 		return err
 	}
 	if held.HasData() {

@@ -9,10 +9,51 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/stateapi/replica"
 )
 
 // urgencyPause is how often a chunk that waits for the bandwidth limit checks whether it has become urgent.
 const urgencyPause = 20 * time.Millisecond
+
+// upload is a kindInstall request whose frames are being sent. The host switches to the snapshot only on the last frame.
+type upload struct {
+	ctx      context.Context //nolint:containedctx // an upload is a single request
+	link     *link
+	exchange *exchange // nil until the first frame; a shard without keys has only the last one
+}
+
+// send sends a frame of images.
+func (u *upload) send(piece []byte) (err error) {
+	if u.exchange == nil {
+		u.exchange, err = u.link.begin(u.ctx, head{Kind: kindInstall}, piece)
+		return err
+	}
+	return u.exchange.more(head{Kind: kindInstall}, piece)
+}
+
+// abandon makes the host drop what it has received. A last frame without a shard does that, as does a broken connection.
+func (u *upload) abandon() {
+	if u.exchange != nil {
+		_ = u.exchange.more(head{Kind: kindInstall, Last: true})
+		u.exchange.end()
+	}
+}
+
+// finish sends the last frame, and returns errNotTaken unless the replica accepts the snapshot.
+func (u *upload) finish(last head, pending []byte) error {
+	if u.exchange == nil {
+		return expect(u.ctx, u.link, last, pending)
+	}
+	defer u.exchange.end()
+	if err := u.exchange.more(last, pending); err != nil {
+		return err
+	}
+	answer, _, err := u.exchange.nextChunk(u.ctx)
+	if err == nil && verdictOf(answer, 0, last.Items[0].Shard) != replica.Taken {
+		err = errNotTaken
+	}
+	return err
+}
 
 // chunkWriter cuts images into frames, and observes the bandwidth limit.
 type chunkWriter struct {

@@ -19,6 +19,7 @@
 //
 // Apart from these cases, data is removed only to make way for newer data of the same task: by a snapshot from the primary (resync.go), at
 // the start of a migration to this machine (task.mayFollow), and when the state has begun again (task.resume and Keeper.define).
+// Staged states and their replicas have no record; internal/state/relay/load.go says when they are deleted.
 
 package peer
 
@@ -53,7 +54,7 @@ func (k *Keeper) Forget(
 	k.mu.Lock()
 	var quiet []stateapi.Definition
 	for _, t := range k.tasks {
-		if len(t.shards) > 0 && began.Sub(t.asked) >= quietFor && began.Sub(t.checked) >= recheckFactor*quietFor {
+		if len(t.shards) > 0 && !isStaged(t.def) && began.Sub(t.asked) >= quietFor && began.Sub(t.checked) >= recheckFactor*quietFor {
 			t.checked = began
 			quiet = append(quiet, t.def)
 		}

@@ -53,7 +53,8 @@ type Keeper struct {
 	local   *Peers        // this machine as a primary, or nil; see FeedFrom
 	deleted atomic.Bool   // replicas were deleted, so a checkpoint can free their part of the journal
 
-	filesMu sync.RWMutex // held for reading while files are read, for writing while they are removed
+	activating sync.Mutex   // held while staged replicas are renamed or deleted; taken before filesMu
+	filesMu    sync.RWMutex // held for reading while files are read, for writing while they are removed
 
 	mu       sync.Mutex // guards all below; not held while the journal is synced
 	journal  *journal.Journal
@@ -224,6 +225,9 @@ func (k *Keeper) apply(h head, body []byte, at part) ([]item, error) {
 		v, err := s.apply(h, it, own[i])
 		if err != nil {
 			return nil, err
+		}
+		if h.Load != "" && v == replica.Taken {
+			k.unstage(h, it.Shard)
 		}
 		if h.Kind != kindAppend { // appends are frequent, and never free a file
 			kept := s.files()

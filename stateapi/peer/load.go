@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file opens a state that a load has staged on this machine.
+// This file replicates and opens a state that a load has staged on this machine. internal/state/relay/load.go describes the protocol.
 
 package peer
 
@@ -10,9 +10,93 @@ import (
 	"fmt"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/shard"
 )
+
+// stagedEpoch is the epoch of staged replicas. They get that of their history when they take their real name.
+const stagedEpoch = 1
+
+// ReplicateStaged sends a staged state to replica hosts, which are listed by shard, and returns when all have it on disk. It ignores the
+// bandwidth limit, because the state's topology waits for it.
+func (p *Peers) ReplicateStaged(ctx context.Context, load string, def stateapi.Definition, hosts [][]replica.Peer) error {
+	errGone := fmt.Errorf("the state is not staged here: %w", stateapi.ErrNotReady)
+	f, found := p.Store.StagedProgress(load, def)
+	if !found {
+		return errGone
+	}
+	staged := &task{peers: p, def: shard.StagedAs(load, def)}
+	prepared, _, err := staged.split(shard.KindPrepare, f.Pending)
+	if err != nil {
+		return err
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	for i, position := range loadedMark(stagedEpoch, int(def.Shards), f).At {
+		var pending []byte
+		if f.Prepared {
+			pending = prepared[i]
+		}
+		it := item{Shard: i, Epoch: stagedEpoch, Position: position, Size: len(pending)}
+		for _, host := range forShard(hosts, i) {
+			group.Go(func() error {
+				if err := p.sendStaged(ctx, p.remote(host), staged.def, it, pending); err != nil {
+					return fmt.Errorf("send shard %d to supervisor %s: %w", i, host, err)
+				}
+				return nil
+			})
+		}
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	if _, found := p.Store.StagedProgress(load, def); !found { // A state that is gone exports no keys.
+		return errGone
+	}
+	return nil
+}
+
+// sendStaged installs one shard of a staged state on a host. Nothing changes such a state, so there is nothing to catch up with.
+func (p *Peers) sendStaged(ctx context.Context, r *remote, def stateapi.Definition, it item, pending []byte) error {
+	select {
+	case r.installs <- struct{}{}:
+		defer func() { <-r.installs }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	_, bulk := r.links()
+	out := &upload{ctx: ctx, link: bulk}
+	chunks := &chunkWriter{ctx: ctx, peers: p, urgent: func() bool { return true }, send: out.send}
+	err := p.Store.ExportShard(ctx, def.Name, it.Shard, chunks.image)
+	if err == nil {
+		err = chunks.flush()
+	}
+	if err != nil {
+		out.abandon()
+	} else {
+		err = out.finish(head{Kind: kindInstall, Task: def, Last: true, Items: []item{it}}, pending)
+	}
+	if needsReset(err) && ctx.Err() == nil {
+		r.reset(bulk)
+	}
+	return err
+}
+
+// hasOutdatedLoad reports whether the load of a record has staged the state here, although it has since been opened elsewhere or is being
+// recovered here. That staged state must go before this machine gets the real one, which it would otherwise replace.
+func (t *task) hasOutdatedLoad(ctx context.Context, c replica.Config) bool {
+	if c.Load == "" || (c.Owner == t.peers.Self) == c.Opened || t.peers.storeReady(ctx) != nil {
+		return false
+	}
+	_, found := t.peers.Store.StagedProgress(c.Load, t.def)
+	return found
+}
+
+func (t *task) dropLoad(ctx context.Context, c replica.Config) error {
+	return t.peers.Store.DropStaged(ctx, []shard.Staged{{Definition: t.def, Load: c.Load}})
+}
 
 // activate gives the staged state that a record names its real name, unless that has been done.
 func (t *task) activate(ctx context.Context, c replica.Config) error {

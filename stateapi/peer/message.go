@@ -74,6 +74,7 @@ type head struct {
 
 	Base string `json:"base,omitempty"` // in the journal: the request's new file
 	Old  string `json:"old,omitempty"`  // compact: the file that Base replaces
+	Load string `json:"load,omitempty"` // install, in the journal: the load whose staged replica had Base until now
 }
 
 // item is the part of a head that concerns one shard.

@@ -126,11 +126,11 @@ func (s *site) move(def stateapi.Definition, to replica.Peer) {
 	s.homes[def.Name] = to
 	s.mu.Unlock()
 	s.decide(def.Name)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if w := s.records[def.Name]; w.Config.Owner != to {
-		s.t.Fatalf("no machine has all shards: %+v", w)
-	}
+	s.until("the task's machine is the primary", func() bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return s.records[def.Name].Config.Owner == to
+	})
 }
 
 func TestALostMachineLosesNothing(t *testing.T) {

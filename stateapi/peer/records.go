@@ -204,7 +204,10 @@ func (k *Keeper) admitRequest(ctx context.Context, h *head) error {
 		}
 	case admitted:
 	}
-	return k.saveRecords(ctx)
+	if err := k.saveRecords(ctx); err != nil {
+		return err
+	}
+	return k.activate(ctx, w.Def.Name)
 }
 
 // holding describes what this machine has of a task, as primary and as replica host. It returns false while the store is still loading.

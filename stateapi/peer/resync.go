@@ -298,20 +298,16 @@ func (t *task) sendImages(
 ) error {
 	pending := in.pending
 	last := head{Kind: kindInstall, Task: t.def, Last: true, Items: []item{{Shard: at.shard, Position: position, Size: len(pending)}}}
-	var x *exchange
 	t.mu.Lock()
 	awaited := slices.Contains(forShard(t.config.Copies, at.shard), at.peer)
 	t.mu.Unlock()
-	urgent := func() bool { return awaited || t.isCrowded(in) } // throttling a replica that commits wait for would only slow the streams
+	urgent := func() bool { return awaited || t.isCrowded(in) || t.isWantedElsewhere() } // throttling would only slow the streams
 	advance, end := t.sendingWork(awaited)
 	defer end()
-	out := &chunkWriter{ctx: ctx, peers: t.peers, urgent: urgent, send: func(piece []byte) (err error) {
+	request := &upload{ctx: ctx, link: bulk}
+	out := &chunkWriter{ctx: ctx, peers: t.peers, urgent: urgent, send: func(piece []byte) error {
 		advance(len(piece))
-		if x == nil {
-			x, err = bulk.begin(ctx, head{Kind: kindInstall}, piece)
-			return err
-		}
-		return x.more(head{Kind: kindInstall}, piece)
+		return request.send(piece)
 	}}
 	err := t.peers.Store.ExportShard(ctx, t.def.Name, at.shard, out.image)
 	if err == nil {
@@ -326,24 +322,9 @@ func (t *task) sendImages(
 	if err == nil && !member {
 		err = errNotMember
 	}
-	switch {
-	case x == nil && err != nil:
-		return err
-	case x == nil:
-		return expect(ctx, bulk, last, pending)
-	}
-	defer x.end()
 	if err != nil {
-		// A last frame without a shard makes the host drop what it received, as does a broken connection.
-		_ = x.more(head{Kind: kindInstall, Last: true})
+		request.abandon()
 		return err
 	}
-	if err := x.more(last, pending); err != nil {
-		return err
-	}
-	answer, _, err := x.nextChunk(ctx)
-	if err == nil && verdictOf(answer, 0, at.shard) != replica.Taken {
-		err = errNotTaken
-	}
-	return err
+	return request.finish(last, pending)
 }

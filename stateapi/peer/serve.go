@@ -189,6 +189,7 @@ func (v *serverConn) answer(ctx context.Context, h head, body []byte, taken *inc
 	var block []byte
 	var err error
 	h.Base = "" // a peer must not choose file names
+	h.Load = ""
 	if err := v.host.admitRequest(ctx, &h); err != nil {
 		return v.write(head{ID: h.ID, Error: err.Error(), Last: true}, nil)
 	}

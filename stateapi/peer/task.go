@@ -208,8 +208,12 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 		if errors.Is(err, errUnused) {
 			return nil
 		}
+	case t.hasOutdatedLoad(ctx, c):
+		err = t.dropLoad(ctx, c)
 	case c.Heir.Is(t.peers.Self):
 		return t.runMigration(ctx, c)
+	case c.Next == t.peers.Self:
+		t.awaitMove(ctx, c)
 	case c.Owner != t.peers.Self:
 		return t.relinquish(ctx, c)
 	case !open && c.Opened:

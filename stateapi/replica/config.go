@@ -50,6 +50,8 @@ type Config struct {
 	// Heir is the target of a migration, if there is one.
 	Heir    Heir    `json:"heir,omitzero"`
 	History History `json:"history,omitzero"`
+	// Next is the supervisor that becomes the primary as soon as its replicas have been rebuilt elsewhere; see move.go.
+	Next Peer `json:"next,omitempty"`
 	// Load names the load that has staged the state with which this history began, if it did not begin empty.
 	Load string `json:"load,omitempty"`
 }
@@ -110,7 +112,7 @@ func (c Config) withLearners(s Site) Config {
 		c.Learners[i] = slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool {
 			return slices.Contains(c.Copies[i], p) || slices.Contains(c.Joining[i], p)
 		})
-		if len(c.Learners[i]) == 0 && c.Need == c.Data && !c.Heir.Active() {
+		if len(c.Learners[i]) == 0 && c.Need == c.Data && !c.Heir.Active() && c.Next == "" {
 			c.Copies[i] = c.withoutSurplus(s, c.Copies[i], peers)
 		}
 	}
@@ -188,6 +190,7 @@ func (c Config) Succeed(s Site, primary Peer) (Config, bool) {
 	next := c.sized(s.Shards)
 	next.Epoch, next.Owner = c.Epoch+1, primary
 	next.Opened, next.Doubted = false, false
+	next.Next = ""
 	if c.Opened && c.Owner != primary {
 		next.Former = c.Owner
 	}
@@ -209,7 +212,7 @@ func (c Config) Succeed(s Site, primary Peer) (Config, bool) {
 }
 
 // revertToFormer makes the former primary the primary again. It does so if the task is assigned there again, or if the former primary is
-// alive and the undamaged sources cannot restore the state. The new primary has so far only sealed replicas, so to their hosts this is like
+// alive and either the undamaged sources cannot restore the state or the task has moved on to one of them (see move.go). The new primary has so far only sealed replicas, so to their hosts this is like
 // a restart of the former primary. It returns false if the recovery is to continue.
 func (c Config) revertToFormer(s Site, home Peer, unsound map[int][]Peer) (Config, bool) {
 	if c.Opened || c.Former == "" {
@@ -223,7 +226,7 @@ func (c Config) revertToFormer(s Site, home Peer, unsound map[int][]Peer) (Confi
 		next.Sources[i], next.Learners[i] = nil, nil
 		lacks = lacks || !c.enough(s, next.Copies[i])
 	}
-	return next, home == c.Former || lacks && s.alive(c.Former)
+	return next, home == c.Former || lacks && s.alive(c.Former) || c.movedOnToSource(home) && s.works(c.Former)
 }
 
 // Names reports whether a supervisor must keep its replica of a shard: it is a replica host or a learner, or it is a source of a recovery

@@ -33,6 +33,9 @@ func (w Word) advanced(v View, reports []Report) Word {
 			v.Home = r.From // the task has no known assignment, so only the sender can be meant
 		}
 	}
+	if v.Home == "" && (Site{Live: v.Live}).alive(w.Config.Next) {
+		v.Home = w.Config.Next // A move that has begun ends, although the report that asked for it was answered.
+	}
 	for _, r := range reports {
 		w = w.applyReport(v, r)
 	}
@@ -45,12 +48,13 @@ func (w Word) advanced(v View, reports []Report) Word {
 	}
 	w.Config = w.Config.advanceMigration(v)
 	s := w.site(v)
+	w.Config = w.Config.withNext(s, v.Home, w.Copies)
 	if s.alive(w.Config.Owner) {
 		if next, ok := w.Config.Repair(s); ok {
 			w.Config = next
 		}
 	}
-	if w.Config.needsRecoveryAt(v.Home) {
+	if w.Config.needsRecoveryAt(v.Home) && !w.Config.preparesMove(s) {
 		w = w.move(s, v)
 	}
 	w.Missing = w.missing(s, v.Home)
@@ -87,10 +91,14 @@ func (w Word) applyReport(v View, r Report) Word {
 		}
 		w = w.discarding(c.fullHistory())
 		next, ok = Config{Epoch: c.Epoch + 1}, true
+	case r.Heir.Stage == Complete && c.wouldReplace(w.site(v), r.From): // The target repeats its report.
 	case r.Heir.Stage != 0:
 		next, ok = c.applyMigrationReport(r.From, r.Heir)
 	case r.Epoch != c.Epoch || r.From != c.Owner: // the report is out of date
 	case (r.Came != "" || r.Fetched != nil) && c.Opened:
+		if r.bringsKeys() && c.awaitsReplicas(w.Copies) { // The other site gives up its copies once the arrival is recorded.
+			return w
+		}
 		return w.filled(r)
 	case r.HasState:
 		next, ok = c.HasState(r.Epoch)
@@ -139,6 +147,9 @@ func (w Word) withNewHistory(s Site, v View, primary Peer) Word {
 	return w
 }
 
+// bringsKeys reports whether the primary has filled the state from another site. It repeats that report until it is recorded.
+func (r Report) bringsKeys() bool { return r.Came != "" || r.Fetched != nil && *r.Fetched != Stamp{} }
+
 // filled notes that the state has all keys that came from another site. The epoch rises, so that the holders store the note.
 func (w Word) filled(r Report) Word {
 	if r.Came != "" {
@@ -172,7 +183,7 @@ func (c Config) hasReplicas() bool {
 // loss of all its states for a first start and repeat its output.
 func (w Word) move(s Site, v View) Word {
 	next, ok := w.Config.Succeed(s, v.Home)
-	if !ok && w.Copies == 0 && !w.Config.hasReplicas() && !s.alive(w.Config.Owner) && !v.disputed && w.Def.Encoder != stateapi.DataflowEncoder {
+	if !ok && w.Copies == 0 && !w.Config.hasReplicas() && !s.alive(w.Config.Owner) && !v.disputed && !v.StandIn && w.Def.Encoder != stateapi.DataflowEncoder {
 		return w.withNewHistory(s, v, v.Home)
 	}
 	if ok {

@@ -4,7 +4,11 @@
 
 package replica
 
-import "github.com/gust-stream/gust/stateapi"
+import (
+	"slices"
+
+	"github.com/gust-stream/gust/stateapi"
+)
 
 // Loaded returns the record with which a staged state begins a new history. With discard, it discards the current history and all claimed
 // ones. Otherwise their data, if there is any, becomes a conflict.
@@ -24,4 +28,18 @@ func (w Word) Loaded(v View, load string, def stateapi.Definition, primary Peer,
 		next = next.discarding(w.Config.fullHistory())
 	}
 	return next.discardingClaims(v.Claims)
+}
+
+// WithStagedReplicas completes a record from Loaded with the hosts, by shard, on which the load has staged replicas. Those are full
+// replicas, which the primary converts if an erasure code is wanted.
+func (w Word) WithStagedReplicas(hosts [][]Peer) Word {
+	w.Config.Copies = hosts
+	w.Config.Learners = nil
+	w.Config = w.Config.sized(int(w.Def.Shards))
+	return w
+}
+
+// NeedsStaged reports whether a supervisor must keep what a load has staged on it for this state.
+func (c Config) NeedsStaged(load string, p Peer) bool {
+	return c.Load == load && (c.Former == p || slices.Contains(c.Peers(), p))
 }

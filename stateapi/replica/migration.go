@@ -71,7 +71,10 @@ func (c Config) needsRecoveryAt(home Peer) bool {
 // replicas are thus rebuilt elsewhere before the switch, on the source if there is no other host, so that the state is never on one machine
 // alone.
 func (c Config) excludedHost() Peer {
-	if c.Heir.Active() {
+	switch {
+	case c.Next != "":
+		return c.Next
+	case c.Heir.Active():
 		return c.Heir.Peer
 	}
 	return c.Owner

@@ -22,6 +22,8 @@ type Candidate struct {
 	Avoided bool
 	// Rival is set, together with Full, if it holds another history of this state. It then refuses every change of this one.
 	Rival bool
+	// Suspect is set if Nimbus does not hear it, but still counts it as alive. No task waits for it to build replicas.
+	Suspect bool
 }
 
 // Place chooses up to the given number of replica hosts for each of a task's shards, and never chooses the primary. It prefers the live

@@ -79,12 +79,16 @@ type View struct {
 	Claims []Claim // the claims on this task
 	Fetch  string  // the Word.Fetch of a state that begins now
 
+	// StandIn is set if no task has the state, and Nimbus has chosen Home. The state then never begins empty.
+	StandIn bool
+
 	disputed bool // somebody holds a history that the record does not account for
 }
 
 // Equal reports whether two views call for the same record.
 func (v View) Equal(o View) bool {
-	return v.Home == o.Home && v.Heir == o.Heir && v.Copies == o.Copies && v.Data == o.Data && v.Term == o.Term && slices.Equal(v.Live, o.Live) &&
+	return v.Home == o.Home && v.StandIn == o.StandIn && v.Heir == o.Heir && v.Copies == o.Copies && v.Data == o.Data && v.Term == o.Term &&
+		slices.Equal(v.Live, o.Live) &&
 		slices.EqualFunc(v.Claims, o.Claims, func(a, b Claim) bool {
 			return a.From == b.From && a.Stamp == b.Stamp && a.HasData() == b.HasData()
 		})

@@ -116,6 +116,8 @@ func TestATaskWaitsForItsState(t *testing.T) {
 	s.live("a", "b")
 	s.decide()
 	s.reportInSync()
+	s.expectPrimary("a", true, 7) // b's replicas are being rebuilt on a
+	s.reportInSync()
 	s.expectPrimary("b", false, 7)
 	s.live("c")
 	s.view.Home = "c"

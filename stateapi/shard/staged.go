@@ -34,6 +34,14 @@ func StagedAs(load string, def stateapi.Definition) stateapi.Definition {
 	return def
 }
 
+// ParseStaged is the inverse of StagedAs. It returns false for the definition of a state that is not staged.
+func ParseStaged(def stateapi.Definition) (Staged, bool) {
+	rest, staged := strings.CutPrefix(def.Topology, stagedPrefix)
+	one := Staged{Definition: def}
+	one.Load, one.Topology, _ = strings.Cut(rest, "/")
+	return one, staged
+}
+
 func isStaged(name stateapi.Name) bool { return strings.HasPrefix(name.Topology, stagedPrefix) }
 
 // InstallIn adds the keys of an image whose hashes begin with the first depth bits of prefix. It is for a state that Stage finishes,
@@ -93,17 +101,32 @@ func (s *Store) Staged() (all []Staged) {
 	s.mu.Unlock()
 	for _, n := range found {
 		n.mu.Lock()
-		one := Staged{Definition: n.saved.Def, Used: n.saved.Used}
+		one, staged := ParseStaged(n.saved.Def) // it may just have been renamed
+		one.Used = n.saved.Used
 		n.mu.Unlock()
 		if one.Used.Before(s.began) {
 			one.Used = s.began
 		}
-		if rest, ok := strings.CutPrefix(one.Topology, stagedPrefix); ok { // it may just have been renamed
-			one.Load, one.Topology, _ = strings.Cut(rest, "/")
+		if staged {
 			all = append(all, one)
 		}
 	}
 	return all
+}
+
+// StagedProgress returns the transaction ids and the prepared batch of a staged state. It returns false if there is no such state.
+func (s *Store) StagedProgress(load string, def stateapi.Definition) (Finish, bool) {
+	n := s.find(StagedAs(load, def).Name)
+	if n == nil {
+		return Finish{}, false
+	}
+	return n.progress(), true
+}
+
+func (n *namespace) progress() Finish {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return Finish{Prepared: n.saved.Prepared, TxID: n.saved.TxID, Pending: n.saved.Batch, CommittedTx: n.saved.LastTx, HasCommitted: n.saved.HasLast}
 }
 
 // KeepStaged records a sign of life of a staged state's client.
@@ -148,12 +171,9 @@ func (s *Store) Activate(ctx context.Context, load string, def stateapi.Definiti
 	if s.find(staged) != n {
 		return nil
 	}
-	n.mu.Lock()
-	f := Finish{Prepared: n.saved.Prepared, TxID: n.saved.TxID, CommittedTx: n.saved.LastTx, HasCommitted: n.saved.HasLast}
-	n.mu.Unlock()
 	r := record{Kind: kindOpen, ID: n.id, Def: &def, Session: newID(), Time: time.Now()}
 	var err error
-	if r.Mark, err = mark(f); err != nil {
+	if r.Mark, err = mark(n.progress()); err != nil {
 		return err
 	}
 	if err := s.remove(ctx, def.Name); err != nil {

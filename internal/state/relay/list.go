@@ -24,6 +24,9 @@ type State struct {
 	// Node is the primary. Ready is set if it is registered and has the whole state.
 	Node  string `json:"node"`
 	Ready bool   `json:"ready"`
+	// Recovering is set while a new primary fetches the state. Missing lists the unreachable supervisors without which none can.
+	Recovering bool     `json:"recovering,omitempty"`
+	Missing    []string `json:"missing,omitempty"`
 	// Replicas is the number of replicas that every shard has. Replicated is set if no further one is being made.
 	Replicas   int  `json:"replicas"`
 	Replicated bool `json:"replicated"`

@@ -5,15 +5,18 @@
 //  1. Nimbus begins the load. It refuses a running topology, and existing states unless the load is forced. It forgets any earlier load
 //     of the same scope, which can then no longer be committed.
 //  2. The client sends each state to a supervisor, which stages it: the state is on disk, but under a name that nobody can open.
-//  3. The client commits. Nimbus repeats its checks, confirms that every state is staged, and writes one znode that lists them
-//     (statestore.Load). That write is the moment at which the load takes effect.
-//  4. Nimbus writes a replica-set record for each state, which starts a new history, names the load and discards the old history. It
+//  3. The client commits. Nimbus repeats its checks, and confirms that every state is staged. If the load replaces states, it then has
+//     each supervisor stage replicas on others, so that the new states are as safe as the old ones from their first moment.
+//  4. Nimbus writes one znode that lists the states and their replicas (statestore.Load). That write is the moment at which the load takes
+//     effect.
+//  5. Nimbus writes a replica-set record for each state, which starts a new history, names the load and discards the old history. It
 //     then deletes the znode. It refuses to submit the topology while the znode exists.
-//  5. Each supervisor sees its new record, deletes the discarded data, renames the staged state and replicates it.
+//  6. Each supervisor sees its new record, deletes the discarded data, and renames the staged state or replica.
 //
-// A crash before step 3 leaves only staged states, which supervisors delete when the next load of the scope begins, or after their client
-// has been silent for ten minutes. They never delete one that the znode or a record names. After a crash in step 4, the next leader
-// continues from the znode. After one in step 5, the supervisor reads the records of its staged states when it starts.
+// A crash before step 4 leaves only staged states and replicas, which supervisors delete when the next load of the scope begins, or after
+// their client has been silent for ten minutes. They never delete one that the znode or a record needs. After a crash in step 5, the next
+// leader continues from the znode. After one in step 6, the supervisor reads the records of its staged states when it starts. If it does not
+// return, the state is recovered from its replicas like any other.
 
 package relay
 
@@ -80,6 +83,13 @@ type CommitRequest struct {
 	States []Placed `json:"states"`
 }
 
+// ReplicateRequest names a staged state, and the hosts of its replicas by shard.
+type ReplicateRequest struct {
+	ID       string              `json:"id"`
+	Def      stateapi.Definition `json:"def"`
+	Replicas [][]replica.Peer    `json:"replicas"`
+}
+
 // StatusRequest asks about a committed load that has the given number of states.
 type StatusRequest struct {
 	ID     string `json:"id"`
@@ -119,6 +129,11 @@ func StatusOfLoad() Op[StatusRequest, LoadStatus] {
 // ListStaged returns the operation with which a supervisor lists the staged states of a load. It counts as a sign of life.
 func ListStaged() Op[string, []stateapi.Definition] {
 	return Op[string, []stateapi.Definition]{Name: "listStaged", Internal: true}
+}
+
+// ReplicateStaged returns the operation with which a supervisor sends a staged state to its replica hosts.
+func ReplicateStaged() Op[ReplicateRequest, struct{}] {
+	return Op[ReplicateRequest, struct{}]{Name: "replicateStaged", Internal: true}
 }
 
 // DropStaged returns the operation with which a supervisor deletes the scope's staged states, except those of committed loads.

@@ -15,6 +15,7 @@ type nimbus struct {
 	view, decided replica.View               // its current view, and the view of its last decision
 	reports       [mostNodes]*replica.Report // each machine's last
 	wrong         *node                      // taken for dead if it is up, and for alive if it is down
+	suspect       *node                      // unheard, but taken for alive
 	down          bool
 	backup        replica.Word
 	replaced      *replaced // nil: the cluster state is the one that this Nimbus has written
@@ -51,7 +52,7 @@ func (b *nimbus) look(w *world) {
 	b.view.Live = make([]replica.Candidate, 0, len(w.nodes))
 	for i, n := range w.nodes {
 		if !n.gone && n.up != (n == b.wrong) {
-			b.view.Live = append(b.view.Live, replica.Candidate{Peer: n.name})
+			b.view.Live = append(b.view.Live, replica.Candidate{Suspect: n == b.suspect, Peer: n.name})
 		}
 		if r := b.reports[i]; r != nil {
 			reports, b.reports[i] = append(reports, *r), nil
@@ -65,7 +66,14 @@ func (b *nimbus) look(w *world) {
 		return
 	}
 	old := b.Word
-	b.Word, b.decided = b.Decide(b.view, reports), b.view
+	b.Word = w.decide(old, b.view, reports)
+	b.decided = b.view
+	if err := old.CheckCopies(b.Word, b.view, reports); err != nil {
+		w.fail("%v: from %+v to %+v", err, old.Config, b.Config)
+	}
+	if old.Config.Next != "" && old.Config.Next == b.Config.Owner {
+		w.seen["moves to a former replica host"]++
+	}
 	if w.telling && !b.Same(old) {
 		w.tell("nimbus sees %v and says %+v", b.view, b.Config)
 	}

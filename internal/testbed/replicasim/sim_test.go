@@ -35,6 +35,7 @@ func TestSchedules(t *testing.T) {
 	least := map[string]int{
 		"answers": 5000, "audits": 20_000, "recoveries": 1000, "recoveries from pieces": 100, "handovers": 200, "damaged keepers": 200, "states given back": 200,
 		"wiped cluster states": 200, "restored cluster states": 200, "answers from memory": 100, "restarts while serving from memory": 5,
+		"moves to a former replica host": 100,
 	}
 	for _, who := range []string{"source", "target", "keeper"} {
 		for _, stage := range []string{"copying", "following", "yielding", "complete"} {
@@ -51,16 +52,18 @@ func TestSchedules(t *testing.T) {
 
 // run plays one schedule. Fault-free periods let rounds and migrations progress before the next faults. Half of the
 // schedules end by losing as many machines as the replicas tolerate, the primary first.
-func run(seed uint64, telling bool) *world {
+func run(seed uint64, telling bool) *world { return play(seed, telling, replica.Word.Decide) }
+
+func play(seed uint64, telling bool, decide decision) *world {
 	coded, moves := seed%2 == 0, seed%3 != 0
-	w := newWorld(seed, coded, telling)
+	w := newWorld(seed, coded, telling, decide)
 	w.replacing = seed%4 >= 2
 	b := &w.nimbus
 	for range 10 {
 		if moves && b.view.Heir == "" {
 			b.view.Heir = w.anyNode().name
 		}
-		for range w.rng.IntN(250) {
+		for range w.rng.IntN(320) {
 			if w.calm(); b.Config.Heir.Stage == replica.Yielding && w.oneIn(60) { // this stage is short and the most delicate
 				w.crash([]*node{w.node(b.Config.Owner), w.node(b.Config.Heir.Peer), w.anyNode()}[w.rng.IntN(3)], false)
 			}
@@ -143,6 +146,8 @@ func (w *world) chaos() {
 		b.backup = b.Word
 	case p < 68 && w.replacing:
 		w.replace(p == 66)
+	case p >= 390:
+		b.suspect = w.node(b.Config.Owner)
 	default:
 		w.calm()
 	}
@@ -170,7 +175,9 @@ func (w *world) lose(n *node) {
 
 // wake starts all that is down.
 func (w *world) wake() {
-	w.nimbus.down, w.nimbus.wrong = false, nil
+	w.nimbus.down = false
+	w.nimbus.wrong = nil
+	w.nimbus.suspect = nil
 	for _, n := range w.nodes {
 		if !n.up && !n.gone {
 			w.restart(n)

@@ -25,6 +25,7 @@ type world struct {
 	links     [mostNodes][mostNodes][]message // by sender, then receiver
 	busy      []link                          // those with messages
 	nimbus    nimbus
+	decide    decision
 	client    client
 	snapshots []keys // by their stripe's ID - 1
 
@@ -64,8 +65,9 @@ type memory struct {
 	attempt  attempt
 }
 
-func newWorld(seed uint64, coded, telling bool) *world {
+func newWorld(seed uint64, coded, telling bool, decide decision) *world {
 	w := &world{rng: rand.New(rand.NewPCG(seed, 17)), telling: telling, seen: map[string]int{}, client: client{may: []state{{}}}}
+	w.decide = decide
 	count := 2 + w.rng.IntN(4)
 	if coded {
 		count += 2

@@ -53,6 +53,7 @@ type Deps struct {
 type Store interface {
 	znode.Session
 	Batch() *cluster.Batch
+	Commit(ctx context.Context, batch *cluster.Batch) error
 	NimbusVersions(ctx context.Context) (map[string]string, error)
 }
 
@@ -75,8 +76,8 @@ type Leader interface {
 
 // Migration is what this package needs from package migration.
 type Migration interface {
-	Destination(t *model.Topology, from model.Slot, open map[string][]int64) (model.Slot, error)
 	Evacuate(ctx context.Context, t *model.Topology, from model.Slot) (again bool, _ error)
+	Rehearse(all []*model.Topology, id string, from model.Slot, open map[string][]int64) ([]*model.Topology, error)
 	Targets() map[string][]int64
 }
 
@@ -144,7 +145,7 @@ func (d *Drainer) store(ctx context.Context, host string, order *model.Drain, ki
 		all[host] = *order
 		batch.Nodes().SetJSON(drainsDir, url.PathEscape(host), order)
 	}
-	if err := batch.Commit(ctx); err != nil {
+	if err := d.Store.Commit(ctx, batch); err != nil {
 		if errors.Is(err, cluster.ErrOutcomeUnknown) || ctx.Err() != nil {
 			d.Leader.Reload()
 		}

@@ -47,11 +47,12 @@ type survey struct {
 	workers []worker
 }
 
-// survey finds the workers that drains concern, and gives each a slot in thought.
+// survey finds the workers that drains concern, and rehearses their migrations in order, so that no two count on the same room.
 func (d *Drainer) survey(drains model.Drains, holdings *model.Holdings) *survey {
 	s, open := &survey{drains: drains, holdings: holdings, hostOf: d.Model.HostOf}, d.Migration.Targets()
 	maps.DeleteFunc(open, func(node string, _ []int64) bool { return drains.Covers(node, s.hostOf(node)) })
-	for _, t := range d.Model.All() {
+	all := d.Model.All()
+	for _, t := range all {
 		for slot := range model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment)) {
 			if host := t.Assignment.NodeHost[slot.Node]; drains.Covers(slot.Node, host) {
 				s.workers = append(s.workers, worker{workerID: workerID{t.ID, slot}, t: t, host: host})
@@ -68,13 +69,13 @@ func (d *Drainer) survey(drains model.Drains, holdings *model.Holdings) *survey 
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.slot.Node, b.slot.Node), cmp.Compare(a.slot.Port, b.slot.Port))
 	})
 	for i := range s.workers {
-		d.judge(&s.workers[i], open)
+		all = d.judge(&s.workers[i], all, open)
 	}
 	return s
 }
 
-// judge finds out whether a worker can move now. It takes the slot that the worker would get out of open.
-func (d *Drainer) judge(w *worker, open map[string][]int64) {
+// judge finds out whether a worker can move now. It returns the topologies all as they would be afterwards.
+func (d *Drainer) judge(w *worker, all []*model.Topology, open map[string][]int64) []*model.Topology {
 	t := w.t
 	switch status := t.Base.Status; {
 	case status == storm.TopologyStatus_KILLED, status == storm.TopologyStatus_REBALANCING:
@@ -84,14 +85,12 @@ func (d *Drainer) judge(w *worker, open map[string][]int64) {
 	case d.Model.Supervisors()[w.slot.Node] == nil || !d.Detector.AcceptsWork(w.slot.Node, d.Now()):
 		w.obstacle = "its supervisor is unreachable"
 	default:
-		to, err := d.Migration.Destination(t, w.slot, open)
+		after, err := d.Migration.Rehearse(all, t.ID, w.slot, open)
 		if err != nil {
 			w.obstacle = err.Error()
-			return
+			return all
 		}
-		if !t.HasSlot(to) {
-			open[to.Node] = slices.DeleteFunc(slices.Clone(open[to.Node]), func(port int64) bool { return port == to.Port })
-		}
+		all = after
 		w.waits = t.Held || d.Model.VersionsOf(t).Pending() != nil
 		d.mu.Lock()
 		defer d.mu.Unlock()
@@ -99,6 +98,7 @@ func (d *Drainer) judge(w *worker, open map[string][]int64) {
 			w.obstacle = f.why
 		}
 	}
+	return all
 }
 
 // maxObstacles limits the obstacles of workers that are listed for one machine.
@@ -130,7 +130,14 @@ func (s *survey) progress(name string) machines.Drain {
 		if node == "" || node != name && s.hostOf(node) != name {
 			continue
 		}
-		p.States, p.Idle = p.States+h.Used, p.Idle+h.Idle
+		p.States += h.Used
+		p.Idle += h.Idle
+		for replicas, states := range h.Movable {
+			if others > replicas { // They are on their way to the other hosts.
+				p.States += states
+				p.Idle -= states
+			}
+		}
 		for replicas, states := range h.Replicas {
 			if replicas > 0 && others <= replicas {
 				blockedStates, needed = blockedStates+states, max(needed, replicas+1)

@@ -5,6 +5,7 @@
 package health
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -144,6 +145,9 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 		Stragglers:  around.stragglers[t.ID], Borders: around.borders[t.ID], States: hm.Replication.DegradedStates(t),
 	}
 	snapshot.Flow = hm.graphOf(t)
+	if v := hm.Model.VersionsOf(t); t.Held && v != nil {
+		snapshot.Held = cmp.Or(v.Current().Unconverted, "the old workers are still ending, or the keyed state is not converted yet")
+	}
 	if !t.Readable() {
 		snapshot.Broken = t.Broken.Error()
 		return snapshot, nil

@@ -32,15 +32,15 @@ const lastCheckpointWait = 5 * time.Minute
 
 // planDataflow chooses a slot for executors of one worker of a dataflow, among the supervisors in open that can take their states and
 // have the resources for them. port is 0, or the only port that may be chosen.
-func (mg *Migrator) planDataflow(t *model.Topology, executors []storm.ExecutorID, open map[string][]int64, port int64) (plan, error) {
+func (p planner) planDataflow(t *model.Topology, executors []storm.ExecutorID, open map[string][]int64, port int64) (plan, error) {
 	plans, err := dataflowPlans(t, executors, targets{
-		open: mg.Replication.CompatibleTargets(t, executors[0], open), used: model.UsedPorts(mg.Model.All()), port: port,
-		host: mg.Model.HostOf, racks: mg.Scheduling.SupervisorRacks(),
+		open: p.Replication.CompatibleTargets(t, executors[0], open), used: model.UsedPorts(p.all), port: port,
+		host: p.Model.HostOf, racks: p.Scheduling.SupervisorRacks(),
 	})
 	if err != nil {
 		return plan{}, err
 	}
-	takes := mg.Scheduling.RoomFor(t, executors)
+	takes := p.Scheduling.RoomFor(p.all, t, executors)
 	for _, m := range plans {
 		if takes(m.to) {
 			return m, nil

@@ -25,15 +25,33 @@ func (mg *Migrator) Targets() map[string][]int64 {
 	return open
 }
 
-// Destination returns the slot among open to which Evacuate would take a worker, or the reason why there is none. It changes nothing.
-func (mg *Migrator) Destination(t *model.Topology, from model.Slot, open map[string][]int64) (model.Slot, error) {
-	m, err := mg.planWorker(t, from, open)
-	return m.to, err
+// Rehearse returns the topologies all as they would be after Evacuate has taken a worker to the supervisors in open, or the reason why it
+// could not. It changes nothing.
+func (mg *Migrator) Rehearse(all []*model.Topology, id string, from model.Slot, open map[string][]int64) ([]*model.Topology, error) {
+	p := planner{mg, slices.Clone(all)}
+	at := slices.IndexFunc(all, func(t *model.Topology) bool { return t.ID == id })
+	first, err := p.planWorker(all[at], from, maps.Clone(open))
+	for m := first; err == nil; m, err = p.planRest(p.all[at], first, maps.Clone(open)) {
+		p.all[at] = mg.after(p.all[at], m)
+		if !p.all[at].HasSlot(from) {
+			return p.all, nil
+		}
+	}
+	return nil, err
+}
+
+// planRest plans the next migration of the executors that the first one of a worker has left behind. They follow it if there is room.
+func (p planner) planRest(t *model.Topology, first plan, open map[string][]int64) (plan, error) {
+	next := slices.MinFunc(model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment))[first.from], model.CompareExecutors)
+	if m, err := p.planWithRoom(t, next, map[string][]int64{first.to.Node: {first.to.Port}}); err == nil {
+		return m, nil
+	}
+	return p.planWithRoom(t, next, open)
 }
 
 // planWorker plans the first migration of a worker. It prefers machines that are not slow. The worker takes a free slot, so that the
 // topology keeps its shape, but the tasks of a dataflow join its other workers if there is none.
-func (mg *Migrator) planWorker(t *model.Topology, from model.Slot, open map[string][]int64) (m plan, err error) {
+func (p planner) planWorker(t *model.Topology, from model.Slot, open map[string][]int64) (m plan, err error) {
 	executors := slices.SortedFunc(slices.Values(model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment))[from]), model.CompareExecutors)
 	if len(executors) == 0 {
 		return m, errOutdated
@@ -42,22 +60,22 @@ func (mg *Migrator) planWorker(t *model.Topology, from model.Slot, open map[stri
 	first := executors[max(0, slices.IndexFunc(executors, func(id storm.ExecutorID) bool { return t.Code.User.Bolts[t.Components[id]] == nil }))]
 	free, quick := withoutSlotsOf(t, open), map[string][]int64{}
 	for node := range open {
-		if !mg.IsSlow(node) {
+		if !p.IsSlow(node) {
 			quick[node] = free[node]
 		}
 	}
 	for _, among := range [...]map[string][]int64{quick, free} {
 		if t.IsDataflow() {
-			m, err = mg.planDataflow(t, executors, among, 0)
+			m, err = p.planDataflow(t, executors, among, 0)
 		} else {
-			m, err = mg.planWithRoom(t, first, among)
+			m, err = p.planWithRoom(t, first, among)
 		}
 		if err == nil {
 			return m, nil
 		}
 	}
 	if t.IsDataflow() {
-		m, err = mg.planDataflow(t, executors, maps.Clone(open), 0)
+		m, err = p.planDataflow(t, executors, maps.Clone(open), 0)
 	}
 	if errors.Is(err, errNoPlace) && !t.IsDataflow() {
 		err = errors.New("no other supervisor has a free slot")
@@ -68,7 +86,7 @@ func (mg *Migrator) planWorker(t *model.Topology, from model.Slot, open map[stri
 // Evacuate migrates all executors of a worker. Bolts on a Go worker go one by one, which loses no tuple. again is true if it has only met
 // another migration or a change of the topology, and has announced nothing.
 func (mg *Migrator) Evacuate(ctx context.Context, t *model.Topology, from model.Slot) (again bool, _ error) {
-	m, err := mg.planWorker(t, from, mg.Targets())
+	m, err := mg.planner().planWorker(t, from, mg.Targets())
 	if m.why, m.drains = "their machine is being drained", true; err == nil {
 		err = mg.migrateWorker(ctx, m)
 	}
@@ -85,13 +103,11 @@ func (mg *Migrator) migrateWorker(ctx context.Context, first plan) error {
 		if t == nil || !t.HasSlot(first.from) || first.drains && !mg.Model.IsDrained(first.from.Node) {
 			return nil
 		}
-		next := slices.MinFunc(model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment))[first.from], model.CompareExecutors)
 		var err error
-		if m, err = mg.planWithRoom(t, next, map[string][]int64{first.to.Node: {first.to.Port}}); err != nil {
-			m, err = mg.planWithRoom(t, next, mg.Targets())
-		}
-		if m.why, m.drains = first.why, first.drains; err != nil {
+		if m, err = mg.planner().planRest(t, first, mg.Targets()); err != nil {
 			return err
 		}
+		m.why = first.why
+		m.drains = first.drains
 	}
 }

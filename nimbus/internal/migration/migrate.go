@@ -104,14 +104,9 @@ func (mg *Migrator) reserve(m plan) (h *migration, _ error) {
 // newMigration builds the announcement. It includes a worker for the target to prepare only if the slot is free and its supervisor
 // supports that.
 func (mg *Migrator) newMigration(t *model.Topology, m plan) *migration {
-	slots := model.SlotsByExecutor(t.Assignment)
-	free := len(model.ExecutorsBySlot(slots)[m.to]) == 0
-	for _, id := range m.executors {
-		slots[id] = m.to
-	}
-	after := *t
-	after.Assignment = mg.Scheduling.Reassign(t, slots, false, mg.Now()).Next
-	h := &migration{plan: m, shared: &model.Migration{Before: t, After: &after}, announcement: cluster.Announcement{
+	free := !t.HasSlot(m.to)
+	after := mg.after(t, m)
+	h := &migration{plan: m, shared: &model.Migration{Before: t, After: after}, announcement: cluster.Announcement{
 		ID: uuid.NewString(), Topology: t.ID, Executor: m.executors[0],
 		Move: cluster.Move{From: model.PlaceOf(t.Assignment, m.from), To: model.PlaceOf(after.Assignment, m.to), Executors: len(m.executors)},
 	}}
@@ -125,6 +120,17 @@ func (mg *Migrator) newMigration(t *model.Topology, m plan) *migration {
 	}
 	h.announcement.Worker = w
 	return h
+}
+
+// after returns a topology as it would be after a migration.
+func (mg *Migrator) after(t *model.Topology, m plan) *model.Topology {
+	slots := model.SlotsByExecutor(t.Assignment)
+	for _, id := range m.executors {
+		slots[id] = m.to
+	}
+	after := *t
+	after.Assignment = mg.Scheduling.Reassign(t, slots, false, mg.Now()).Next
+	return &after
 }
 
 func (mg *Migrator) announce(ctx context.Context, h *migration) error {
@@ -250,7 +256,7 @@ func (mg *Migrator) addEvent(kind cluster.EventKind, a cluster.Announcement, why
 
 // switchOver writes the new assignment if the plan is still valid. It is called within model.Model.Change.
 func (mg *Migrator) switchOver(ctx context.Context, t *model.Topology, m plan) error {
-	if !m.fits(t, model.UsedPorts(mg.Model.All())) || !mg.Scheduling.RoomFor(t, m.executors)(m.to) {
+	if !m.fits(t, model.UsedPorts(mg.Model.All())) || !mg.Scheduling.RoomFor(mg.Model.All(), t, m.executors)(m.to) {
 		return errChangedMeanwhile
 	}
 	slots := model.SlotsByExecutor(t.Assignment)

@@ -49,7 +49,7 @@ func (*parts) Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slot,
 	return model.Reassignment{Topology: t, Next: next}
 }
 
-func (*parts) RoomFor(*model.Topology, []storm.ExecutorID) func(model.Slot) bool {
+func (*parts) RoomFor([]*model.Topology, *model.Topology, []storm.ExecutorID) func(model.Slot) bool {
 	return func(model.Slot) bool { return true }
 }
 

@@ -76,7 +76,7 @@ type Replication interface {
 // Scheduling is what this package needs from package scheduling.
 type Scheduling interface {
 	Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slot, fromScratch bool, now time.Time) model.Reassignment
-	RoomFor(t *model.Topology, executors []storm.ExecutorID) func(model.Slot) bool
+	RoomFor(all []*model.Topology, t *model.Topology, executors []storm.ExecutorID) func(model.Slot) bool
 	Schedule()
 	SupervisorRacks() map[string]string
 	WriteAssignment(ctx context.Context, c model.Reassignment) error

@@ -57,7 +57,7 @@ func (mg *Migrator) migrateStraggler(ctx context.Context, found []straggler.Stra
 			continue
 		}
 		id := storm.ExecutorID{int64(s.First), int64(s.Last)}
-		m, err := mg.planWithRoom(t, id, mg.candidates(""))
+		m, err := mg.planner().planWithRoom(t, id, mg.candidates(""))
 		if err != nil || m.from != (model.Slot{Node: s.Supervisor, Port: s.Port}) {
 			continue // It has nowhere to go, or has moved since it wrote these statistics.
 		}

@@ -118,7 +118,7 @@ func (mg *Migrator) regainWorker(ctx context.Context, id string, shares [][]stor
 		if i == 0 {
 			open = withoutSlotsOf(t, stable)
 		}
-		m, err := mg.planDataflow(t, share, open, to.Port)
+		m, err := mg.planner().planDataflow(t, share, open, to.Port)
 		if err != nil {
 			return nil //nolint:nilerr // there is no room yet
 		}
@@ -152,7 +152,7 @@ func (mg *Migrator) refillIdle(ctx context.Context, stable map[string][]int64, s
 		if t == nil {
 			continue
 		}
-		if m, err := mg.planWorker(t, r.from, map[string][]int64{r.to.Node: {r.to.Port}}); err == nil {
+		if m, err := mg.planner().planWorker(t, r.from, map[string][]int64{r.to.Node: {r.to.Port}}); err == nil {
 			m.why = "their new supervisor was idle"
 			if err := mg.migrateWorker(ctx, m); err != nil {
 				return err

@@ -52,11 +52,11 @@ func (mg *Migrator) Move(ctx context.Context, r move.Request) ([]move.Moved, err
 			left = slices.DeleteFunc(left, func(id storm.ExecutorID) bool { return slots[id] == from })
 			continue
 		case t.IsDataflow():
-			m, err = mg.planDataflow(t, together, open, port)
+			m, err = mg.planner().planDataflow(t, together, open, port)
 		case near && port != 0:
 			err = errors.New("only the tasks of a dataflow can move within their supervisor")
 		default:
-			m, err = mg.planWithRoom(t, left[0], open)
+			m, err = mg.planner().planWithRoom(t, left[0], open)
 		}
 		m.why = "an operator asked for it"
 		if err == nil {

@@ -18,14 +18,22 @@ var errNoResources = errors.New("no other supervisor among the candidates has th
 // errNoStateRoom means that the supervisors which might otherwise do cannot take the executor's keyed state.
 var errNoStateRoom = errors.New("no other supervisor among the candidates has a slot, the memory for its keyed state, and a release that can read it")
 
+// planner plans migrations among some topologies, which are the model's or those of a rehearsal.
+type planner struct {
+	*Migrator
+	all []*model.Topology
+}
+
+func (mg *Migrator) planner() planner { return planner{mg, mg.Model.All()} }
+
 // planWithRoom is newPlan among the supervisors in open that can take the executor's keyed state and have the resources for it.
-func (mg *Migrator) planWithRoom(t *model.Topology, id storm.ExecutorID, open map[string][]int64) (plan, error) {
+func (p planner) planWithRoom(t *model.Topology, id storm.ExecutorID, open map[string][]int64) (plan, error) {
 	if t.IsDataflow() {
-		return mg.planDataflow(t, []storm.ExecutorID{id}, open, 0)
+		return p.planDataflow(t, []storm.ExecutorID{id}, open, 0)
 	}
 	candidates := len(open)
-	open = mg.Replication.CompatibleTargets(t, id, open)
-	used := model.UsedPorts(mg.Model.All())
+	open = p.Replication.CompatibleTargets(t, id, open)
+	used := model.UsedPorts(p.all)
 	m, err := newPlan(t, id, open, used)
 	if errors.Is(err, errNoPlace) && len(open) < candidates {
 		return m, errNoStateRoom
@@ -33,7 +41,7 @@ func (mg *Migrator) planWithRoom(t *model.Topology, id storm.ExecutorID, open ma
 	if err != nil {
 		return m, err
 	}
-	takes := mg.Scheduling.RoomFor(t, m.executors)
+	takes := p.Scheduling.RoomFor(p.all, t, m.executors)
 	if takes(m.to) {
 		return m, nil
 	}

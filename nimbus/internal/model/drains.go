@@ -55,6 +55,8 @@ type Holding struct {
 	Used, Idle int
 	// Replicas maps the numbers of replicas that the used ones ask for to how many do so.
 	Replicas map[int]int
+	// Movable is the same for the idle ones that can leave, given enough other hosts.
+	Movable map[int]int
 }
 
 // Holdings describes where keyed states are.

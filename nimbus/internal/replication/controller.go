@@ -125,9 +125,13 @@ type Controller struct {
 	unregistered atomic.Int64
 	// loads tells whether a committed load may be waiting for its records.
 	loads loadWatch
+	needs needs
 }
 
 // New returns a Controller that has read no records. It starts nothing.
 func New(cfg Config) *Controller {
-	return &Controller{cfg: cfg, wakeup: make(chan struct{}, 1), holdingsWanted: make(chan chan<- *model.Holdings, 64)}
+	return &Controller{
+		cfg: cfg, wakeup: make(chan struct{}, 1), holdingsWanted: make(chan chan<- *model.Holdings, 64),
+		needs: needs{until: map[stateapi.Name]time.Time{}},
+	}
 }

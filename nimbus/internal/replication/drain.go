@@ -5,6 +5,7 @@
 package replication
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -16,6 +17,8 @@ import (
 type exodus struct {
 	// emptied is true of the drained hosts that may be switched off.
 	drained, emptied func(node string) bool
+	// used reports whether a topology has a task for a state.
+	used func(*stateapi.Definition) bool
 	// known is indexed by the first element of a list of hosts, because the states share a few such lists.
 	known map[*replica.Candidate][2]remainingHosts
 }
@@ -45,6 +48,11 @@ func (e *exodus) mark(live []replica.Candidate, replicas int) []replica.Candidat
 	return live
 }
 
+// evicts reports whether a state is to leave its drained primary although no migration takes it along. The receiver may be nil.
+func (e *exodus) evicts(w replica.Word) bool {
+	return e != nil && e.drained(string(cmp.Or(w.Config.Former, w.Config.Owner))) && !e.used(&w.Def)
+}
+
 func without(live []replica.Candidate, avoided func(node string) bool) remainingHosts {
 	r := remainingHosts{marked: slices.Clone(live)}
 	for i, c := range live {
@@ -59,7 +67,7 @@ func (rc *Controller) newExodus() *exodus {
 	if len(rc.Model.Drains()) == 0 {
 		return nil
 	}
-	return &exodus{drained: rc.Model.IsDrained, emptied: rc.Model.IsEmptied, known: map[*replica.Candidate][2]remainingHosts{}}
+	return &exodus{drained: rc.Model.IsDrained, emptied: rc.Model.IsEmptied, used: rc.isUsed, known: map[*replica.Candidate][2]remainingHosts{}}
 }
 
 // countHoldings counts the states of each host. used reports whether a running task has a state.
@@ -81,7 +89,7 @@ func (s *recordSet) countHoldings(used func(*stateapi.Definition) bool) *model.H
 		for _, p := range slices.Compact(peers) {
 			h := all.ByNode[string(p)]
 			if h == nil {
-				h = &model.Holding{Replicas: map[int]int{}}
+				h = &model.Holding{Replicas: map[int]int{}, Movable: map[int]int{}}
 				all.ByNode[string(p)] = h
 			}
 			if inUse {
@@ -89,6 +97,9 @@ func (s *recordSet) countHoldings(used func(*stateapi.Definition) bool) *model.H
 				h.Replicas[k.Copies]++
 			} else {
 				h.Idle++
+			}
+			if !inUse && s.canMove(k) {
+				h.Movable[k.Copies]++
 			}
 		}
 		for i := range min(len(c.Copies), len(c.Learners), len(c.Joining)) {
@@ -98,9 +109,20 @@ func (s *recordSet) countHoldings(used func(*stateapi.Definition) bool) *model.H
 	return all
 }
 
+// canMove reports whether Nimbus decides about a state, its primary is there to send it, and a host has room for it.
+func (s *recordSet) canMove(k *knownRecord) bool {
+	primary := slices.ContainsFunc(s.live, func(c replica.Candidate) bool { return c.Peer == k.Config.Owner })
+	room := !s.exodus.evicts(k.Word) || s.roomyHost(k, s.exodus.mark(s.live, k.Copies)) != "" || !k.Config.Opened && !s.isShort(k.Config.Owner)
+	return primary && room && len(k.Missing) == 0 && len(s.claims[k.Def.Name]) == 0 && !s.parked[k.Def.Name]
+}
+
 // uses reports whether t, which may be nil, has a task for a state. While an update holds t, it may yet rename or rescale any of its states.
 func uses(t *model.Topology, d *stateapi.Definition) bool {
 	return t != nil && t.Readable() && t.Code.Submitter() == d.Owner && (t.Held || t.NodeOfState(d) != "")
+}
+
+func (rc *Controller) isUsed(d *stateapi.Definition) bool {
+	return uses(rc.Model.ByName(d.Topology), d)
 }
 
 // answerHoldings gives those who wait in Holdings the outcome of the round that has just ended.
@@ -110,7 +132,7 @@ func (rc *Controller) answerHoldings(s *recordSet) {
 		select {
 		case answer := <-rc.holdingsWanted:
 			if all == nil {
-				all = s.countHoldings(func(d *stateapi.Definition) bool { return uses(rc.Model.ByName(d.Topology), d) })
+				all = s.countHoldings(rc.isUsed)
 			}
 			answer <- all
 		default:

@@ -55,10 +55,12 @@ func (rc *Controller) applyLoads(ctx context.Context, s *recordSet) error {
 	}
 	for _, load := range loads {
 		steps := s.loadSteps(load)
+		s.checkLoad(load, steps)
 		if err := rc.States.Apply(ctx, steps); err != nil {
 			return err
 		}
 		s.applied(steps)
+		rc.reportBreaches(s)
 		rc.publish(s.snapshot()) // A submit may follow the removal at once.
 		if err := rc.States.RemoveLoad(ctx, load.ID); err != nil {
 			return err
@@ -91,7 +93,11 @@ func (s *recordSet) loadSteps(load statestore.Load) (steps []statestore.Update) 
 			if w.Config.Load == load.ID {
 				return w
 			}
-			return w.Loaded(v, load.ID, state.Def, state.Primary, load.Force)
+			if load.Redundancy != nil {
+				w.Copies = load.Redundancy.Copies
+				w.Data = load.Redundancy.Data
+			}
+			return w.Loaded(v, load.ID, state.Def, state.Primary, load.Force).WithStagedReplicas(state.Replicas)
 		})
 	}
 	for _, name := range load.Remove {

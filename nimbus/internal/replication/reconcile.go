@@ -93,6 +93,7 @@ func (rc *Controller) newTerm() *recordSet {
 	rc.loads.doubts.Add(1) // another leader may have committed one
 	s := newRecordSet()
 	s.here, s.left = rc.cfg.SiteName, rc.newerSite
+	s.roomOf = func(node string) model.StateRoom { return rc.Model.StateRoom(node, rc.Now()) }
 	s.fetch = func(d stateapi.Definition) string { return rc.replicaSite(d, s.elsewhere) }
 	return s
 }
@@ -179,6 +180,8 @@ func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (er
 		rc.Wake()
 	}
 	s.sides, s.exodus = &sides{find: rc.Model.ByName, infos: supervisors, migration: s.migration}, rc.newExodus()
+	s.needed = rc.needs.current(rc.Now())
+	s.breaches = nil
 	if err := rc.applyLoads(ctx, s); err != nil {
 		return err
 	}
@@ -191,6 +194,7 @@ func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (er
 	updateProgress(s.migration, s.records)
 	rc.answerHoldings(s)
 	rc.reportSteps(steps, s.claims)
+	rc.reportBreaches(s)
 	rc.reportConflicts(s)
 	return errors.Join(rc.publishHoldings(ctx, s), rc.dropSettled(ctx, s))
 }

@@ -46,6 +46,12 @@ type recordSet struct {
 	sides *sides
 	// exodus is like sides, and keeps replicas off drained hosts.
 	exodus *exodus
+	// needed has the topologies, by topologyOf, whose states are to be recovered even without a task.
+	needed map[stateapi.Name]time.Time
+	// roomOf returns a supervisor's room for the tables of states.
+	roomOf func(node string) model.StateRoom
+	// breaches are those of the decisions that are being stored.
+	breaches []breach
 
 	// left returns the value that a record's Left should have, and fetch the Fetch for a state that is created now.
 	left  func(replica.Word) string
@@ -85,6 +91,7 @@ func newRecordSet() *recordSet {
 		site: replica.Redundancy{Copies: defaultReplicas},
 		left: func(w replica.Word) string { return w.Left }, fetch: func(stateapi.Definition) string { return "" },
 		removals: map[stateapi.Name]statestore.Removal{},
+		roomOf:   func(string) model.StateRoom { return model.StateRoom{} },
 	}
 }
 
@@ -133,7 +140,9 @@ func (s *recordSet) alive(infos map[string]*storm.SupervisorInfo, h hostSilences
 			delete(s.last, id)
 			continue
 		}
-		live = append(live, replica.Candidate{Peer: replica.Peer(id), Domain: s.last[id].Domain, Full: s.last[id].Full})
+		silence, reported := h.SupervisorSilence(id, now)
+		suspect := !host || reported && silence >= grace
+		live = append(live, replica.Candidate{Peer: replica.Peer(id), Domain: s.last[id].Domain, Full: s.last[id].Full, Suspect: suspect})
 	}
 	slices.SortFunc(live, func(a, b replica.Candidate) int { return cmp.Compare(a.Peer, b.Peer) })
 	return live
@@ -181,7 +190,12 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 		}
 		v.Live = s.sides.mark(&k.Def, s.exodus.mark(v.Live, v.Copies), v.Copies)
 		own := reported[name]
-		switch c := s.confirm(k.Word, own, v.Home != ""); {
+		assigned := v.Home != ""
+		if !assigned {
+			v.Home = s.standIn(k, v.Live)
+			v.StandIn = v.Home != ""
+		}
+		switch c := s.confirm(k.Word, own, assigned); {
 		case c == awaited:
 			s.heldBack[name] = true
 			continue
@@ -235,11 +249,12 @@ func (s *recordSet) nextRecord(w replica.Word, v replica.View, reports []statest
 	if !v.Mixed { // a supervisor of an older release would use the state without asking
 		v.Fetch = s.fetch(w.Def)
 	}
-	w = w.Decide(v, heeded)
-	if w.Exists() {
-		w = w.WithLeft(s.left(w), v)
+	next := w.Decide(v, heeded)
+	if next.Exists() {
+		next = next.WithLeft(s.left(next), v)
 	}
-	return w
+	s.checkStep(w, next, v, heeded)
+	return next
 }
 
 // applied updates the record set after the updates have been stored.

@@ -30,6 +30,8 @@ type Config struct {
 	Conf config.Conf
 	// Supervisors secures the calls to supervisors. It may be nil.
 	Supervisors *thriftauth.Client
+	// Connect, if not nil, replaces the Thrift connections to supervisors, for a simulation.
+	Connect func(addr string) Supervisor
 }
 
 // Deps holds the collaborators of a Controller. They must be set before any method is called.
@@ -57,6 +59,7 @@ type Deps struct {
 type Store interface {
 	znode.Session
 	Batch() *cluster.Batch
+	Commit(ctx context.Context, batch *cluster.Batch) error
 	Credentials(ctx context.Context, topologyID string) (*storm.Credentials, error)
 	Errors(ctx context.Context, topologyID, component string) ([]*storm.ErrorInfo, error)
 	Faulty(ctx context.Context, topologyID string) (map[string]bool, error)

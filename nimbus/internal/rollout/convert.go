@@ -25,7 +25,7 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// convertWithin is how long a conversion is repeated while supervisors fail it. The topology is paused for that time.
+// convertWithin is how long a conversion is repeated while something else interferes with it. The topology is paused for that time.
 const convertWithin = time.Minute
 
 // renamesOf returns the renames that the conf of next asks for. One that an earlier update has made already is left out, so that a
@@ -80,6 +80,7 @@ func (c *Controller) conversion(t *model.Topology, x *model.Version) rescale.Opt
 	conf := t.Code.Conf
 	target := &rescale.Target{
 		Tasks: map[string]int32{}, Renamed: map[string]string{}, Node: func(def stateapi.Definition) string { return string(t.NodeOfState(&def)) },
+		Restores: x.Restores > 0,
 	}
 	for component := range t.FirstTask {
 		if target.Tasks[component] = t.TaskCount(component); conf.String(config.GustStateOnChange, "") == "drop" {
@@ -190,15 +191,45 @@ func (d *driver) convert(ctx context.Context, t *model.Topology, x *model.Versio
 	o.Progress = func(done, total uint64) {
 		d.report(t.Name(), x.ID, fmt.Sprintf("converting its keyed state: %d of %d entries", done, total))
 	}
+	o.Waiting = func(why error) { d.report(t.Name(), x.ID, fmt.Sprintf("converting its keyed state: %.500s", why)) }
+	states := heldStates{d.Controller, t.ID, d.Model.Term()}
 	changes, err := d.dueChanges(ctx, o)
+	patient := false
 	if err == nil && len(changes) > 0 {
 		o.Progress(0, 0)
-		_, err = rescale.Run(ctx, d.States, o)
+		_, err = rescale.Run(ctx, states, o)
+		patient = extension.CodeOf(err) == extension.Unavailable
+	}
+	if err == nil || ctx.Err() != nil || !d.Leader.Ready() || !states.current() {
+		return "", err
 	}
 	code := extension.CodeOf(err)
-	passes := code == extension.Unavailable || code == extension.Conflict || errors.Is(err, cluster.ErrOutcomeUnknown)
-	if err == nil || ctx.Err() != nil || !d.Leader.Ready() || passes && (x.Kind == update.Reverted || d.lasted("conversion", true) < convertWithin) {
+	// With NotFound, an operator has just given up the last state, so that there is nothing left to convert.
+	passes := code == extension.Unavailable || code == extension.Conflict || code == extension.NotFound || errors.Is(err, cluster.ErrOutcomeUnknown)
+	lastResort := x.Kind == update.Reverted // No version would follow it.
+	if passes && (lastResort || !patient && d.lasted("conversion", true) < convertWithin) {
 		return "", err
 	}
 	return fmt.Sprintf("%.1000s", err), nil
+}
+
+// heldStates gives access to the keyed states for as long as one version is held under one leadership. A conversion may wait for long, and
+// must not go on for a version that has been killed or replaced meanwhile.
+type heldStates struct {
+	c    *Controller
+	id   string
+	term int64
+}
+
+func (h heldStates) current() bool {
+	t := h.c.Model.ByID(h.id)
+	return t != nil && t.Held && h.c.Leader.Ready() && h.c.Model.Term() == h.term
+}
+
+// Call implements relay.Caller. It always lets a cut or a load be ended.
+func (h heldStates) Call(ctx context.Context, r *relay.Request) (*relay.Answer, error) {
+	if !h.current() && r.Op != relay.End().Name && r.Op != relay.AbortLoad().Name {
+		return nil, extension.WithCode(extension.Conflict, errChanged)
+	}
+	return h.c.States.Call(ctx, r)
 }

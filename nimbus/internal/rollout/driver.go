@@ -191,6 +191,15 @@ func (c *Controller) abandon(ctx context.Context, id string, v *model.Versions, 
 	})
 }
 
+// patienceOf returns how long a pending version waits for a supervisor. An automatic rollback waits longer, because giving it up would leave
+// a version that has failed.
+func patienceOf(x *model.Version) time.Duration {
+	if x.Kind == update.Reverted {
+		return prepareWithin
+	}
+	return silenceFor
+}
+
 // prepare is step 2. It returns "" when the supervisors are ready, and an error if they will not be.
 func (d *driver) prepare(ctx context.Context, t *model.Topology, v *model.Versions) (waiting string, err error) {
 	if err := checkStatus(t); err != nil {
@@ -202,7 +211,7 @@ func (d *driver) prepare(ctx context.Context, t *model.Topology, v *model.Versio
 	if d.Now().Sub(d.planned) > replanEvery {
 		err := d.plan(ctx, t, v)
 		_, unreachable := errors.AsType[unreachableError](err) // The scheduler may yet move the workers away from there.
-		if d.lasted("unreachable", unreachable) < silenceFor && unreachable {
+		if d.lasted("unreachable", unreachable) < patienceOf(v.Next) && unreachable {
 			return err.Error(), nil
 		} else if err != nil {
 			return "", err
@@ -214,7 +223,7 @@ func (d *driver) prepare(ctx context.Context, t *model.Topology, v *model.Versio
 		if a.Obstacle != "" && a.Failures-a.inherited >= maxFailures {
 			return "", fmt.Errorf("it cannot start on %s: %s", host, a.Obstacle)
 		}
-		if d.lasted("silence of "+node, a.err != nil) > silenceFor {
+		if d.lasted("silence of "+node, a.err != nil) > patienceOf(v.Next) {
 			return "", fmt.Errorf("the supervisor on %s does not answer: %w", host, a.err)
 		}
 		if a.Fetching || !a.received {
@@ -299,6 +308,11 @@ func (d *driver) switchOver(ctx context.Context, t *model.Topology, v *model.Ver
 		if reason = cmp.Or(checkStatus(t), d.allocate(&next)); reason == nil {
 			next.Assignment, reason = d.place(ctx, t, &next)
 		}
+		if _, unreachable := errors.AsType[unreachableError](reason); unreachable && v.Next.Kind == update.Reverted {
+			err = reason
+			reason = nil // The scheduler may yet move the workers away from there.
+			return err
+		}
 		if reason != nil {
 			return nil //nolint:nilerr // the version is given up below, outside the lock
 		}
@@ -316,7 +330,7 @@ func (d *driver) switchOver(ctx context.Context, t *model.Topology, v *model.Ver
 		d.Intake.Created(&next)
 		return nil
 	})
-	if _, refused := errors.AsType[*storm.InvalidTopologyException](err); refused || d.lasted("switch", err != nil) > silenceFor {
+	if _, refused := errors.AsType[*storm.InvalidTopologyException](err); refused || d.lasted("switch", err != nil) > patienceOf(v.Next) {
 		reason = err
 	}
 	if reason != nil {

@@ -25,6 +25,18 @@ const (
 	idlePause = time.Second
 )
 
+// Supervisor is a connection to a supervisor.
+type Supervisor interface {
+	Prepare(ctx context.Context, request update.Preparation) (update.Readiness, error)
+	Close() error
+}
+
+type thriftSupervisor struct{ *rpc.Client }
+
+func (s thriftSupervisor) Prepare(ctx context.Context, request update.Preparation) (update.Readiness, error) {
+	return update.PrepareCall().Ask(ctx, storm.NewNimbusClient(s.Client), request)
+}
+
 // link is the exchange with one supervisor. Only the driver calls its methods.
 type link struct {
 	stop    context.CancelFunc
@@ -97,7 +109,7 @@ func (l *link) answer() answer {
 
 // repeat calls a supervisor until stop is closed. It then withdraws the preparation, unless that is about to be used.
 func (c *Controller) repeat(ctx context.Context, stop <-chan struct{}, node string, l *link) {
-	var conn *rpc.Client
+	var conn Supervisor
 	defer func() {
 		if conn != nil {
 			_ = conn.Close() // all answers have been read
@@ -112,9 +124,11 @@ func (c *Controller) repeat(ctx context.Context, stop <-chan struct{}, node stri
 			conn, got.err = c.dial(ctx, node)
 		}
 		if got.err == nil {
-			if got.Readiness, got.err = update.PrepareCall().Ask(ctx, storm.NewNimbusClient(conn), *request); got.err != nil {
-				_, conn = conn.Close(), nil
-			}
+			got.Readiness, got.err = conn.Prepare(ctx, *request)
+		}
+		if got.err != nil && conn != nil {
+			_ = conn.Close() // it is broken
+			conn = nil
 		}
 		if got.received = got.err == nil; got.received {
 			inherited = min(inherited, got.Failures) // A supervisor that restarts counts from 0.
@@ -136,17 +150,24 @@ func (c *Controller) repeat(ctx context.Context, stop <-chan struct{}, node stri
 		case <-time.After(pause):
 		case <-stop:
 			if conn != nil && request.Previous == "" && c.Leader.Ready() && !c.Model.Has(request.Topology) {
-				_, _ = update.PrepareCall().Ask(ctx, storm.NewNimbusClient(conn), update.Preparation{Topology: request.Topology}) // else it expires
+				_, _ = conn.Prepare(ctx, update.Preparation{Topology: request.Topology}) // else it expires
 			}
 			return
 		}
 	}
 }
 
-func (c *Controller) dial(ctx context.Context, node string) (*rpc.Client, error) {
+func (c *Controller) dial(ctx context.Context, node string) (Supervisor, error) {
 	addr, info := c.Model.SupervisorAddr(node)
 	if info == nil {
 		return nil, errors.New("it is not registered")
 	}
-	return rpc.Dial(ctx, addr, c.cfg.Supervisors.Config(rpc.ClientConfig{ConnectTimeout: callTimeout, CallTimeout: callTimeout}))
+	if c.cfg.Connect != nil {
+		return c.cfg.Connect(addr), nil
+	}
+	conn, err := rpc.Dial(ctx, addr, c.cfg.Supervisors.Config(rpc.ClientConfig{ConnectTimeout: callTimeout, CallTimeout: callTimeout}))
+	if err != nil {
+		return nil, err
+	}
+	return thriftSupervisor{conn}, nil
 }

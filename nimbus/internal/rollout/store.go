@@ -85,7 +85,7 @@ func (c *Controller) change(id string, was *model.Versions, do func(t *model.Top
 // commit stores a history together with what the batch holds. If the outcome is unknown, the model is loaded again.
 func (c *Controller) commit(ctx context.Context, batch *cluster.Batch, v *model.Versions) error {
 	batch.Nodes().SetJSON(historyDir, v.Name, v)
-	err := batch.Commit(ctx)
+	err := c.Store.Commit(ctx, batch)
 	switch {
 	case errors.Is(err, cluster.ErrTooLarge):
 		return apierr.Invalid("it cannot be stored: %v", err)

@@ -87,9 +87,9 @@ func (sl *Loop) evict(ctx context.Context, topologies []*model.Topology, outcome
 	return after, nil
 }
 
-// RoomFor returns a function that reports whether a slot has the resources to take these running executors of a topology. Only the
-// resource-aware scheduler sets such limits.
-func (sl *Loop) RoomFor(t *model.Topology, executors []storm.ExecutorID) func(model.Slot) bool {
+// RoomFor returns a function that reports whether a slot has the resources to take these running executors of a topology, if all are
+// the cluster's topologies. Only the resource-aware scheduler sets such limits.
+func (sl *Loop) RoomFor(all []*model.Topology, t *model.Topology, executors []storm.ExecutorID) func(model.Slot) bool {
 	if sl.cfg.Scheduler != scheduler.ResourceAware {
 		return func(model.Slot) bool { return true }
 	}
@@ -97,7 +97,7 @@ func (sl *Loop) RoomFor(t *model.Topology, executors []storm.ExecutorID) func(mo
 	for i, id := range executors {
 		moving[i] = model.SchedulerExecutor(id)
 	}
-	room, err := scheduler.NewRoom(sl.input(sl.Model.All(), model.Verdict{}, "", sl.Now()))
+	room, err := scheduler.NewRoom(sl.input(all, model.Verdict{}, "", sl.Now()))
 	return func(to model.Slot) bool { return err == nil && room.Takes(t.ID, moving, schedulerSlot(to)) }
 }
 

@@ -9,6 +9,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -46,6 +47,7 @@ func (s *Service) beginCut(ctx context.Context, scope relay.Scope, _ struct{}) (
 
 // primaries returns the states that a cut includes, by their primary.
 func (s *Service) primaries(ctx context.Context, scope relay.Scope) (byNode map[string][]relay.Task, checkpointed bool, _ error) {
+	s.Replication.Need(scope.Topology, scope.Owner)
 	listing, err := s.list(ctx, scope, struct{}{})
 	if err != nil {
 		return nil, false, err
@@ -56,6 +58,8 @@ func (s *Service) primaries(ctx context.Context, scope relay.Scope) (byNode map[
 		switch {
 		case state.Left != "":
 			continue
+		case len(state.Missing) > 0:
+			return nil, false, extension.WithCode(extension.Unavailable, errMissing(state))
 		case !state.Ready:
 			return nil, false, relay.Errorf(extension.Unavailable, "the state of %s is being recovered, or its supervisor %s is not running",
 				task, cmp.Or(s.Model.HostOf(state.Node), state.Node))
@@ -68,6 +72,12 @@ func (s *Service) primaries(ctx context.Context, scope relay.Scope) (byNode map[
 			scope.Topology, scope.Owner)
 	}
 	return byNode, checkpointed, nil
+}
+
+// errMissing describes a state that cannot be recovered.
+func errMissing(state relay.State) error {
+	return fmt.Errorf("the state of %s is only on %s; start one of these supervisors again, or give the state up with: gust state rm %s --lost",
+		relay.TaskOf(state.Name), strings.Join(state.Missing, ", "), state.Topology)
 }
 
 func (s *Service) tryCut(ctx context.Context, scope relay.Scope) (info relay.CutInfo, err error) {

@@ -7,6 +7,7 @@ package states
 import (
 	"context"
 	"crypto/rand"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -32,19 +33,26 @@ type load struct {
 	began   time.Time
 }
 
+// replaced describes the states that a load would replace.
+type replaced struct {
+	// names also has those that only a supervisor's claim mentions.
+	names   map[stateapi.Name]bool
+	records []replica.Word
+}
+
 // enter locks a scope for a step of a load, and keeps its topology from being submitted meanwhile. It returns the states that the load
 // would replace.
 func (s *Service) enter(ctx context.Context, scope relay.Scope, options func() (relay.LoadOptions, error)) (
-	existing map[stateapi.Name]bool, leave func(), err error,
+	existing replaced, leave func(), err error,
 ) {
 	unlock, err := s.lock(ctx, scope)
 	if err != nil {
-		return nil, nil, err
+		return replaced{}, nil, err
 	}
 	free := s.reserve(ctx, scope)
 	if free == nil {
 		unlock()
-		return nil, nil, relay.Errorf(extension.Conflict, "topology %s is running; kill it and wait until it is gone, or use another name", scope.Topology)
+		return replaced{}, nil, relay.Errorf(extension.Conflict, "topology %s is running; kill it and wait until it is gone, or use another name", scope.Topology)
 	}
 	leave = func() {
 		free()
@@ -56,24 +64,23 @@ func (s *Service) enter(ctx context.Context, scope relay.Scope, options func() (
 	}
 	if err != nil {
 		leave()
-		return nil, nil, err
+		return replaced{}, nil, err
 	}
 	return existing, leave, nil
 }
 
-// existing returns the states that a load would replace, including those that only a supervisor's claim mentions. Without Force, it
-// refuses to replace any.
-func (s *Service) existing(ctx context.Context, scope relay.Scope, o relay.LoadOptions) (map[stateapi.Name]bool, error) {
+// existing returns the states that a load would replace. Without Force, it refuses to replace any.
+func (s *Service) existing(ctx context.Context, scope relay.Scope, o relay.LoadOptions) (replaced, error) {
 	if err := s.Replication.AwaitSurvey(ctx); err != nil {
-		return nil, extension.WithCode(extension.Unavailable, err)
+		return replaced{}, extension.WithCode(extension.Unavailable, err)
 	}
 	claims, err := s.Store.Claims(ctx) // These come first, because Nimbus removes a claim after it has rebuilt the record.
 	if err != nil {
-		return nil, extension.WithCode(extension.Unavailable, err)
+		return replaced{}, extension.WithCode(extension.Unavailable, err)
 	}
 	records, err := s.records(ctx, scope)
 	if err != nil {
-		return nil, extension.WithCode(extension.Unavailable, err)
+		return replaced{}, extension.WithCode(extension.Unavailable, err)
 	}
 	names := map[stateapi.Name]bool{}
 	for name, all := range claims {
@@ -81,20 +88,19 @@ func (s *Service) existing(ctx context.Context, scope relay.Scope, o relay.LoadO
 			names[name] = true
 		}
 	}
+	records = slices.DeleteFunc(records, func(w replica.Word) bool { return !o.Covers(w.Def.Component) })
 	for _, w := range records {
-		if o.Covers(w.Def.Component) {
-			names[w.Def.Name] = true
-		}
+		names[w.Def.Name] = true
 	}
 	if len(names) > 0 && !o.Force {
-		return nil, relay.Errorf(extension.Conflict, "topology %s of the owner %s already has keyed state; use another name, or --force to replace it",
+		return replaced{}, relay.Errorf(extension.Conflict, "topology %s of the owner %s already has keyed state; use another name, or --force to replace it",
 			scope.Topology, scope.Owner)
 	}
-	return names, nil
+	return replaced{names, records}, nil
 }
 
 func (s *Service) beginLoad(ctx context.Context, scope relay.Scope, o relay.LoadOptions) (relay.LoadInfo, error) {
-	_, leave, err := s.enter(ctx, scope, func() (relay.LoadOptions, error) { return o, nil })
+	existing, leave, err := s.enter(ctx, scope, func() (relay.LoadOptions, error) { return o, nil })
 	if err != nil {
 		return relay.LoadInfo{}, err
 	}
@@ -114,6 +120,7 @@ func (s *Service) beginLoad(ctx context.Context, scope relay.Scope, o relay.Load
 		return err
 	})
 	l := load{id: rand.Text(), options: o, nodes: slices.DeleteFunc(usable, func(node string) bool { return node == "" }), began: time.Now()}
+	l.nodes = s.withoutDrained(l.nodes, redundancyOf(existing.records).Copies)
 	if len(l.nodes) == 0 && err != nil {
 		return relay.LoadInfo{}, relay.Errorf(extension.Unavailable, "no supervisor can take keyed state: %w", err)
 	}
@@ -159,11 +166,11 @@ func (s *Service) commitLoad(ctx context.Context, scope relay.Scope, q relay.Com
 	decision := statestore.Load{ID: l.id, Topology: scope.Topology, Force: l.options.Force}
 	byNode := map[string][]stateapi.Definition{}
 	for _, state := range q.States {
-		delete(existing, state.Def.Name)
+		delete(existing.names, state.Def.Name)
 		byNode[state.Node] = append(byNode[state.Node], state.Def)
 		decision.States = append(decision.States, statestore.LoadState{Def: state.Def, Primary: replica.Peer(state.Node)})
 	}
-	decision.Remove = slices.Collect(maps.Keys(existing))
+	decision.Remove = slices.Collect(maps.Keys(existing.names))
 	err = onEach(ctx, slices.Collect(maps.Keys(byNode)), func(ctx context.Context, _ int, node string) error {
 		staged, err := relay.ListStaged().Ask(ctx, s, scope, node, l.id)
 		for _, def := range byNode[node] {
@@ -173,8 +180,19 @@ func (s *Service) commitLoad(ctx context.Context, scope relay.Scope, q relay.Com
 		}
 		return err
 	})
-	if err != nil {
+	if err == nil {
+		err = s.placeReplicas(ctx, &decision, existing.records, l.nodes)
+	}
+	if err == nil {
+		err = s.replicate(ctx, scope, decision)
+	}
+	if err == nil { // That may have taken long.
+		err = s.stillReserved(ctx, scope)
+	}
+	if code := extension.CodeOf(err); err != nil && code != extension.Unavailable {
 		return none, relay.Errorf(extension.Conflict, "nothing was imported: %w", err)
+	} else if err != nil {
+		return none, fmt.Errorf("nothing was imported: %w", err)
 	}
 	s.forget(scope)
 	return none, s.Replication.CommitLoad(ctx, decision)
@@ -225,6 +243,7 @@ func (s *Service) loadStatus(ctx context.Context, scope relay.Scope, q relay.Sta
 	if err := s.Replication.AwaitSurvey(ctx); err != nil {
 		return status, extension.WithCode(extension.Unavailable, err)
 	}
+	s.Replication.Need(scope.Topology, scope.Owner)
 	listing, err := s.list(ctx, scope, struct{}{})
 	if err != nil {
 		return status, err
@@ -237,7 +256,11 @@ func (s *Service) loadStatus(ctx context.Context, scope relay.Scope, q relay.Sta
 	nodes, tasks := map[string]bool{}, map[string]int32{}
 	status = relay.LoadStatus{Replicated: true, Replicas: states[0].Replicas}
 	for _, state := range states {
-		nodes[state.Node], tasks[state.Component] = true, state.Tasks
+		if len(state.Missing) > 0 {
+			return relay.LoadStatus{}, extension.WithCode(extension.Conflict, errMissing(state))
+		}
+		nodes[state.Node] = true
+		tasks[state.Component] = state.Tasks
 		status.Replicated, status.Replicas = status.Replicated && state.Replicated, min(status.Replicas, state.Replicas)
 	}
 	staged := make([][]stateapi.Definition, len(nodes))

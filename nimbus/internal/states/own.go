@@ -45,3 +45,15 @@ func (s *Service) reserve(ctx context.Context, scope relay.Scope) (free func()) 
 	free, _ = s.Model.Reserve(scope.Topology)
 	return free
 }
+
+// stillReserved returns an error if a topology may have started since reserve was called. A held one may have been killed and submitted
+// again, and another leader knows of no reservation.
+func (s *Service) stillReserved(ctx context.Context, scope relay.Scope) error {
+	if err := s.Leader.AssertLeader(); err != nil {
+		return extension.WithCode(extension.Unavailable, err)
+	}
+	if t := s.running(scope); t != nil && !t.Held {
+		return relay.Errorf(extension.Conflict, "topology %s has started meanwhile", scope.Topology)
+	}
+	return ctx.Err()
+}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
@@ -22,6 +23,8 @@ const (
 	keyAge = 5 * time.Second
 	// relayTimeout limits a relayed request, which may include writing a large state to disk.
 	relayTimeout = time.Hour
+	// registrationPoll is how often such a request checks that its supervisor is still registered.
+	registrationPoll = time.Second
 	// ownTimeout limits a request that Nimbus makes of several supervisors.
 	ownTimeout = 20 * time.Second
 )
@@ -43,11 +46,36 @@ func (s *Service) relay(ctx context.Context, r *relay.Request) (*relay.Answer, e
 		return nil, err
 	}
 	r.Sign(key)
-	answer, err := s.client(addr).Call(ctx, r)
+	watched, stop := s.whileRegistered(ctx, r.Node)
+	defer stop()
+	answer, err := s.client(addr).Call(watched, r)
+	if err != nil && errors.Is(context.Cause(watched), errSupervisorLost) {
+		err = errSupervisorLost
+	}
 	if err != nil {
 		return nil, relay.Errorf(cmp.Or(extension.CodeOf(err), extension.Unavailable), "the supervisor on %s: %w", info.Hostname, err)
 	}
 	return answer, nil
+}
+
+var errSupervisorLost = errors.New("it has stopped answering, and its registration has expired")
+
+// whileRegistered returns a context that ends with a supervisor's registration. A machine that has lost power closes no connection, so a
+// request to it would otherwise last until relayTimeout.
+func (s *Service) whileRegistered(ctx context.Context, node string) (_ context.Context, stop func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		for clock.Wait(ctx, registrationPoll) == nil {
+			if _, info := s.Model.SupervisorAddr(node); info == nil {
+				cancel(errSupervisorLost)
+			}
+		}
+	})
+	return ctx, func() {
+		cancel(nil)
+		watching.Wait()
+	}
 }
 
 func (s *Service) signingKey(ctx context.Context) ([]byte, error) {
@@ -67,7 +95,10 @@ func (s *Service) signingKey(ctx context.Context) ([]byte, error) {
 	return key, nil
 }
 
-func (s *Service) client(addr string) *relay.Client {
+func (s *Service) client(addr string) relay.Caller {
+	if s.cfg.Connect != nil {
+		return s.cfg.Connect(addr)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.clients[addr] == nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/internal/state/inspect"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -35,12 +36,14 @@ type Config struct {
 	Site string
 	// Supervisors says how Nimbus connects to supervisors.
 	Supervisors *thriftauth.Client
+	// Connect, if not nil, replaces those connections, for a simulation.
+	Connect func(addr string) relay.Caller
 }
 
 // Deps holds the collaborators of a Service. They must be set before any method is called.
 type Deps struct {
 	Model       *model.Model
-	Store       *statestore.Store
+	Store       Store
 	Cluster     *cluster.State
 	Leader      Leader
 	Replication Replication
@@ -54,6 +57,16 @@ type Deps struct {
 	CheckName func(name string) error
 }
 
+// Store is the part of the keyed states' znodes that this package uses.
+type Store interface {
+	Claims(ctx context.Context) (map[stateapi.Name][]replica.Claim, error)
+	Hosts(ctx context.Context) (map[string]statestore.Host, error)
+	Inventories(ctx context.Context) (map[string]statestore.Inventory, error)
+	Key(ctx context.Context) ([]byte, error)
+	Records(ctx context.Context) (records []statestore.Record, after uint64, err error)
+	RecordsOf(ctx context.Context, topology, owner string) ([]replica.Word, error)
+}
+
 // Leader is what this package needs from package election.
 type Leader interface {
 	AssertLeader() error
@@ -63,6 +76,7 @@ type Leader interface {
 type Replication interface {
 	AwaitSurvey(ctx context.Context) error
 	CommitLoad(ctx context.Context, load statestore.Load) error
+	Need(topology, owner string)
 }
 
 // Service answers and relays requests about keyed states. It is safe for concurrent use.
@@ -203,6 +217,10 @@ func (s *Service) list(ctx context.Context, scope relay.Scope, _ struct{}) (rela
 		state := relay.State{
 			Definition: w.Def, Node: string(c.Owner), Ready: info != nil && c.Opened && !c.Doubted && w.Fetch == "", Left: w.Left, Load: c.Load,
 			Replicated: c.Opened && len(slices.Concat(slices.Concat(c.Learners, c.Joining)...)) == 0,
+		}
+		state.Recovering = info != nil && !c.Opened && len(w.Missing) == 0
+		for _, node := range w.Missing {
+			state.Missing = append(state.Missing, cmp.Or(s.Model.HostOf(string(node)), string(node)))
 		}
 		if len(c.Copies) > 0 {
 			state.Replicas = len(slices.MinFunc(c.Copies, func(a, b []replica.Peer) int { return len(a) - len(b) }))

@@ -35,6 +35,7 @@ func (h *Host) operations(m *relay.Mux) {
 	relay.ReadCut().HandleBody(m, h.readCut)
 	relay.WriteLoad().HandleBody(m, h.writeLoad)
 	relay.ListStaged().Handle(m, h.listStaged)
+	relay.ReplicateStaged().Handle(m, h.replicateStaged)
 	relay.DropStaged().Handle(m, h.dropStaged)
 	relay.ExpiryRecord().Handle(m, h.expiryRecord)
 }

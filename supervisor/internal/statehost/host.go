@@ -83,6 +83,8 @@ type Host struct {
 	cluster Cluster
 	log     *zap.Logger
 	calls   calls
+	// replication is nil unless the replicas on this machine are open.
+	replication atomic.Pointer[replication]
 	// sessions returns the Host's subscription to new sessions. It cannot be cancelled, so successive state servers share it.
 	sessions func() <-chan struct{}
 

@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/shard"
 	"github.com/gust-stream/gust/thrift/extension"
 )
@@ -93,7 +94,7 @@ func (h *Host) writer(t *transfer, q relay.WriteRequest) (*loadWriter, error) {
 	return t.writers[task], nil
 }
 
-var errLoadEnded = errors.New("it has restarted or has not heard from this command for too long, or another import has begun")
+var errLoadEnded = relay.Errorf(extension.Conflict, "it has restarted or has not heard from this command for too long, or another import has begun")
 
 func (w *loadWriter) write(ctx context.Context, q relay.WriteRequest, body []byte) (err error) {
 	w.mu.Lock()
@@ -151,7 +152,29 @@ func (h *Host) listStaged(_ context.Context, scope relay.Scope, id string) (defs
 			defs = append(defs, one.Definition)
 		}
 	}
+	if r := h.replication.Load(); r != nil {
+		for _, one := range r.replicas.Staged() {
+			if one.Load == id && scope.Has(one.Name) {
+				r.replicas.KeepStaged(one)
+			}
+		}
+	}
 	return defs, nil
+}
+
+func (h *Host) replicateStaged(ctx context.Context, scope relay.Scope, q relay.ReplicateRequest) (none struct{}, _ error) {
+	q.Def.Name = scope.Name(q.Def.Component, q.Def.Task)
+	if _, err := h.readyStore(); err != nil {
+		return none, err
+	}
+	if err := relay.CheckDefinition(q.Def); err != nil {
+		return none, err
+	}
+	r := h.replication.Load()
+	if r == nil {
+		return none, relay.Errorf(extension.Unavailable, "it does not replicate keyed state yet")
+	}
+	return none, r.ReplicateStaged(ctx, q.ID, q.Def, q.Replicas)
 }
 
 func (h *Host) dropStaged(ctx context.Context, scope relay.Scope, _ struct{}) (none struct{}, _ error) {
@@ -172,9 +195,24 @@ func (h *Host) expireTransfers(ctx context.Context, store *shard.Store) {
 	}
 }
 
-// dropUncommitted deletes the chosen staged states unless their load is committed. It reads the loads before the records, because Nimbus
-// removes a load after it has written them.
+// stagingArea holds staged states, or their replicas.
+type stagingArea interface {
+	Staged() []shard.Staged
+	KeepStaged(one shard.Staged)
+	DropStaged(ctx context.Context, all []shard.Staged) error
+}
+
+// dropUncommitted deletes the chosen staged states and replicas, unless a committed load needs them.
 func (h *Host) dropUncommitted(ctx context.Context, store *shard.Store, chosen func(shard.Staged) bool) error {
+	r := h.replication.Load()
+	if r == nil { // Loads need a gust Nimbus, under which the replicas are about to be opened.
+		return nil
+	}
+	return errors.Join(h.dropUnneeded(ctx, store, r.Self, chosen), h.dropUnneeded(ctx, r.replicas, r.Self, chosen))
+}
+
+// dropUnneeded reads the loads before the records, because Nimbus removes a load after it has written them.
+func (h *Host) dropUnneeded(ctx context.Context, store stagingArea, self replica.Peer, chosen func(shard.Staged) bool) error {
 	staged := slices.DeleteFunc(store.Staged(), func(one shard.Staged) bool { return !chosen(one) })
 	if len(staged) == 0 {
 		return nil
@@ -198,7 +236,7 @@ func (h *Host) dropUncommitted(ctx context.Context, store *shard.Store, chosen f
 		if err != nil {
 			return err
 		}
-		if record.Config.Load != one.Load && !slices.ContainsFunc(loads, func(l statestore.Load) bool { return l.ID == one.Load }) {
+		if !record.Config.NeedsStaged(one.Load, self) && !slices.ContainsFunc(loads, func(l statestore.Load) bool { return l.ID == one.Load }) {
 			uncommitted = append(uncommitted, one)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -57,6 +58,8 @@ type replication struct {
 	dir      string // where the replicas are stored
 	merge    string // scratch directory on a tmpfs
 	log      *zap.Logger
+	// current is the Host's pointer to it, which Run sets while the replicas are open.
+	current *atomic.Pointer[replication]
 }
 
 var _ server.Copies = (*replication)(nil)
@@ -84,6 +87,7 @@ func (h *Host) newReplication(node string, key []byte, m *server.Machine) server
 		dir: dir, replicas: peer.NewKeeper(dir, h.log), control: newControl(h.cluster, node, h.sessions()), key: key, domain: h.cfg.Domain,
 		listen: net.JoinHostPort(h.cfg.BindHost, strconv.Itoa(h.cfg.Port)), host: h.cfg.Hostname, merge: filepath.Join(m.Memory(), mergeDir), log: h.log,
 	}
+	c.current = &h.replication
 	c.replicas.Table, c.replicas.TLS = h.cfg.Server.Table, h.cfg.TLS
 	cfg := peer.Config{
 		Self: replica.Peer(node), Key: key, Store: m.Store(), Control: c.control, CopyBytes: h.cfg.CopyBytes, Retain: h.cfg.Server.Retain, TLS: h.cfg.TLS,
@@ -123,6 +127,8 @@ func (c *replication) Run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.replicas.Close(context.WithoutCancel(ctx))) }()
+	c.current.Store(c)
+	defer c.current.Store(nil)
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", c.listen)
 	if err != nil {
 		return fmt.Errorf("open %s: %w", config.GustStatePeersPort, err)
@@ -164,7 +170,7 @@ func tcpPort(l net.Listener) int {
 
 // register announces this supervisor as a replica host, and runs the loops that maintain its replicas.
 func (c *replication) register(ctx context.Context, port int) {
-	me := statestore.Host{Addr: net.JoinHostPort(c.host, strconv.Itoa(port)), Domain: c.domain, Version: peer.Version}
+	me := statestore.Host{Addr: net.JoinHostPort(c.host, strconv.Itoa(port)), Domain: c.domain, Version: peer.Version, Stages: true}
 	c.log.Info("accepting replicas of other supervisors' states", zap.String("address", me.Addr))
 	full, answered := make(chan bool), make(chan uint64)
 	var group sync.WaitGroup

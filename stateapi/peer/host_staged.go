@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file keeps the replicas of staged states. internal/state/relay/load.go describes the protocol.
+//
+// A staged replica is an ordinary one under the state's staged name, which has no replica-set record. It takes the real name with the first
+// request under the record of its load, whether that comes from the state's primary or from a recovery.
+
+package peer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/stateapi/shard"
+)
+
+// Staged lists the staged states of which this host has replicas.
+func (k *Keeper) Staged() (all []shard.Staged) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, t := range k.tasks {
+		one, staged := shard.ParseStaged(t.def)
+		if !staged || len(t.shards) == 0 {
+			continue
+		}
+		if t.asked.IsZero() { // An earlier process has received it.
+			t.asked = time.Now()
+		}
+		one.Used = t.asked
+		all = append(all, one)
+	}
+	return all
+}
+
+// KeepStaged records a sign of life of a staged state's client.
+func (k *Keeper) KeepStaged(one shard.Staged) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if t := k.tasks[shard.StagedAs(one.Load, one.Definition).Name]; t != nil {
+		t.asked = time.Now()
+	}
+}
+
+// DropStaged deletes the replicas of staged states.
+func (k *Keeper) DropStaged(ctx context.Context, all []shard.Staged) (err error) {
+	k.activating.Lock()
+	defer k.activating.Unlock()
+	for _, one := range all {
+		err = errors.Join(err, k.dropShards(ctx, shard.StagedAs(one.Load, one.Definition).Name, everyShard))
+	}
+	return err
+}
+
+func everyShard(int, *hostedShard) bool { return true }
+
+func isStaged(def stateapi.Definition) bool {
+	_, staged := shard.ParseStaged(def)
+	return staged
+}
+
+// stagedShards returns the metadata of the replicas that the load of a record has staged here.
+func (k *Keeper) stagedShards(w *replica.Word) map[int]hostedShard {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	t := k.tasks[shard.StagedAs(w.Config.Load, w.Def).Name]
+	if t == nil {
+		return nil
+	}
+	all := map[int]hostedShard{}
+	for i, s := range t.shards {
+		all[i] = *s
+	}
+	return all
+}
+
+// activate gives the staged replicas of a task their real name, if its stored record names their load. Each is renamed by one journal entry,
+// so the call can be repeated after a crash.
+func (k *Keeper) activate(ctx context.Context, name stateapi.Name) error {
+	w := k.stored(name)
+	if w == nil || w.Config.Load == "" || len(k.stagedShards(w)) == 0 {
+		return nil
+	}
+	k.activating.Lock()
+	defer k.activating.Unlock()
+	for _, i := range slices.Sorted(maps.Keys(k.stagedShards(w))) {
+		err := k.withReserve(func() error { return k.activateShard(w, i) })
+		if err != nil {
+			return fmt.Errorf("open the replica of an imported state: %w", err)
+		}
+	}
+	if _, err := k.answerAfterSync(ctx, nil, k.journal.End()); err != nil {
+		return err
+	}
+	return k.dropShards(ctx, shard.StagedAs(w.Config.Load, w.Def).Name, everyShard) // those that were damaged or are outdated
+}
+
+// activateShard installs a staged replica at the position with which the primary opens the state. It uses the first epoch of the history, so
+// a replica that has had any request since then refuses it.
+func (k *Keeper) activateShard(w *replica.Word, i int) error {
+	k.filesMu.RLock()
+	defer k.filesMu.RUnlock()
+	s := k.stagedShards(w)[i]
+	if !s.Complete {
+		return nil
+	}
+	var pending []byte
+	if s.Pending.Number != 0 {
+		var err error
+		pending, err = k.readPart(s.Prepared)
+		if errors.Is(err, stateapi.ErrCorrupt) {
+			return nil // The primary sends the replica again.
+		}
+		if err != nil {
+			return err
+		}
+	}
+	f := shard.Finish{HasCommitted: s.Committed != 0, CommittedTx: s.CommittedTx, Prepared: s.Pending.Number != 0, TxID: s.Pending.TxID}
+	position := loadedMark(w.Config.Begun, int(w.Def.Shards), f).At[i]
+	it := item{Shard: i, Epoch: w.Config.Begun, Position: position, Size: len(pending), Bytes: s.BaseBytes}
+	_, _, err := k.applyUnsynced(head{Kind: kindInstall, Task: w.Def, Items: []item{it}, Base: s.Base, Load: w.Config.Load}, pending, nil)
+	return err
+}
+
+// unstage forgets a staged replica whose file now belongs to the replica that a request has installed. The caller holds mu.
+func (k *Keeper) unstage(h head, i int) {
+	name := shard.StagedAs(h.Load, h.Task).Name
+	t := k.tasks[name]
+	if t == nil {
+		return
+	}
+	delete(t.shards, i)
+	if len(t.shards) == 0 {
+		delete(k.tasks, name)
+	}
+}

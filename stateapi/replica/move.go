@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file keeps a state's copies when its task leaves a working primary without a migration, as after an update or a new submit.
+//
+// The state then follows by a recovery, after which the former primary deletes its data. If the new primary was a replica host, its shards
+// would have one copy less. So the record first names it as Next, which builds its replicas on other hosts as for a migration target.
+
+package replica
+
+import "slices"
+
+// withNext names home as the next primary if it hosts replicas that must be rebuilt first. Otherwise it names none.
+func (c Config) withNext(s Site, home Peer, wanted int) Config {
+	hosts := slices.Contains(slices.Concat(slices.Concat(c.Copies, c.Joining, c.Learners)...), home)
+	var next Peer
+	if c.Opened && s.alive(c.Owner) && wanted > 0 && c.needsRecoveryAt(home) && hosts && s.alive(home) {
+		next = home
+	}
+	if next != c.Next {
+		c.Next = next
+		c.Epoch++
+	}
+	return c
+}
+
+// preparesMove reports whether the next primary has to wait. A doubted primary builds no replicas until it has confirmed its data.
+func (c Config) preparesMove(s Site) bool {
+	return c.Next != "" && s.works(c.Owner) && (c.Doubted || c.replacing(c.Next))
+}
+
+// movedOnToSource reports whether the task has left a primary that is still recovering, for a host of the replicas that it recovers from.
+func (c Config) movedOnToSource(home Peer) bool {
+	return home != c.Owner && slices.Contains(slices.Concat(c.Sources...), home)
+}
+
+// replacing reports whether one of a host's replicas is being rebuilt elsewhere.
+func (c Config) replacing(p Peer) bool {
+	for shard := range min(len(c.Copies), len(c.Joining), len(c.Learners)) {
+		hosts := slices.Contains(c.Copies[shard], p) || slices.Contains(c.Joining[shard], p)
+		if hosts && len(c.Joining[shard])+len(c.Learners[shard]) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// wouldReplace is replacing for the configuration as it will be repaired. It is false if the primary can build no replicas.
+func (c Config) wouldReplace(s Site, p Peer) bool {
+	repaired, _ := c.Repair(s)
+	return s.works(c.Owner) && repaired.replacing(p)
+}
+
+// works reports whether a supervisor is alive and not suspect.
+func (s Site) works(p Peer) bool {
+	return slices.ContainsFunc(s.Live, func(c Candidate) bool { return c.Peer == p && !c.Suspect })
+}
+
+// awaitsReplicas reports whether a shard has fewer replicas than wanted, and is about to get another.
+func (c Config) awaitsReplicas(wanted int) bool {
+	for shard := range min(len(c.Copies), len(c.Joining), len(c.Learners)) {
+		if len(c.Copies[shard]) < wanted && len(c.Joining[shard])+len(c.Learners[shard]) > 0 {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file states the rule that every decision on a record obeys: no shard is left with fewer complete copies than it had, or than are
+// configured, whichever is less. The primary counts as a copy. Only a failure or an operator's removal may take one away.
+//
+// The decisions do not use this file, so that it can check them. Nimbus applies it to each record that it stores, and so do the simulators.
+
+package replica
+
+import (
+	"fmt"
+	"slices"
+)
+
+// CopyGivenUp is the message with which Nimbus logs a breach of the rule.
+const CopyGivenUp = "a keyed state has lost a complete copy without a failure, and is less safe until its replicas are rebuilt"
+
+// CheckCopies returns an error if a decision has given up a copy that the rule protects. v and reports are the inputs from which it has
+// made next out of w.
+func (w Word) CheckCopies(next Word, v View, reports []Report) error {
+	if !w.Exists() || len(v.Claims) > 0 || slices.ContainsFunc(reports, func(r Report) bool { return r.Gone || r.Keep != "" }) {
+		return nil // An operator removes the state, or its holders contradict the record.
+	}
+	for shard := range int(w.Def.Shards) {
+		had := countWorking(w.Config.complete(shard), shard, v.Live, reports)
+		has := len(next.Config.promised(shard))
+		if next.Config.Begun != w.Config.Begun {
+			has = 0
+		}
+		if has < min(had, 1+next.Copies) {
+			return fmt.Errorf("shard %d had %d complete copies and is left with %d", shard, had, has)
+		}
+	}
+	return nil
+}
+
+// FewestCopies returns the number of complete copies that every shard has on live supervisors, but no more than are configured.
+func (w Word) FewestCopies(live []Candidate) int {
+	fewest := 1 + w.Copies
+	for shard := range int(w.Def.Shards) {
+		fewest = min(fewest, countWorking(w.Config.complete(shard), shard, live, nil))
+	}
+	return fewest
+}
+
+// promised returns the supervisors that have a shard once the primary has the state. All others may then delete theirs.
+func (c Config) promised(shard int) []Peer {
+	if c.Owner == "" {
+		return nil
+	}
+	all := []Peer{c.Owner}
+	if shard < len(c.Copies) {
+		all = append(all, c.Copies[shard]...)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// complete returns those of them that have it now.
+func (c Config) complete(shard int) []Peer {
+	return slices.DeleteFunc(c.promised(shard), func(p Peer) bool {
+		return !c.Opened && (shard >= len(c.Sources) || !slices.Contains(c.Sources[shard], p))
+	})
+}
+
+// countWorking counts the holders of a shard that have not failed.
+func countWorking(holders []Peer, shard int, live []Candidate, reports []Report) (count int) {
+	for _, p := range holders {
+		damaged := slices.ContainsFunc(reports, func(r Report) bool { return r.Lost && r.From == p || slices.Contains(r.Unsound[shard], p) })
+		if (Site{Live: live}).works(p) && !damaged {
+			count++
+		}
+	}
+	return count
+}
