@@ -44,6 +44,9 @@ func Prepare(tb testing.TB, o Options) *Site {
 		if err := s.Stop(); err != nil {
 			tb.Errorf("stop the site: %v", err)
 		}
+		if err := s.CheckCopies(); err != nil {
+			tb.Error(err)
+		}
 	})
 	return s
 }
