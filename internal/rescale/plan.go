@@ -109,7 +109,8 @@ func (c *change) include(s *relay.CutState) error {
 }
 
 // boltOf returns the named bolt to which a component's states belong. "count/window" is an additional state of the bolt "count", and part
-// is then "window". A bolt's own name may have a slash too, which shows if it is named or has another number of tasks.
+// is then "window". A bolt's own name may have a slash too, which shows if it is named, if the state's record says so, or
+// if it has another number of tasks.
 func boltOf(states []relay.CutState, component string, named map[string]int32) (bolt, part string, ok bool) {
 	stateOf := func(component string) stateapi.Definition {
 		for _, s := range states {
@@ -129,8 +130,21 @@ func boltOf(states []relay.CutState, component string, named map[string]int32) (
 			own := stateOf(bolt).Tasks
 			return bolt, strings.TrimPrefix(component[end:], "/"), own == 0 || own == state.Tasks
 		}
+		if bolt == recordedBolt(states, component) {
+			break
+		}
 	}
 	return "", "", false
+}
+
+// recordedBolt returns the bolt to which Nimbus has seen a component's states belong, or "".
+func recordedBolt(states []relay.CutState, component string) string {
+	for i := range states {
+		if states[i].Component == component {
+			return states[i].Bolt
+		}
+	}
+	return ""
 }
 
 // checkBolts returns an error unless all named components are bolts with state.

@@ -154,3 +154,22 @@ func TestFieldsBelongToExactlyTheirBolt(t *testing.T) {
 		}
 	}
 }
+
+func TestABoltWithASlashIsNoPartOfAnother(t *testing.T) {
+	var states []relay.CutState
+	var listed []relay.State
+	for component, bolt := range map[string]string{"a": "", "a/window": "a", "a/b": "a/b", "a/b/window": "a/b"} {
+		def := stateapi.Definition{Name: stateapi.Name{Component: component}, Tasks: 2}
+		states = append(states, relay.CutState{Definition: def, Bolt: bolt})
+		listed = append(listed, relay.State{Definition: def, Bolt: bolt})
+	}
+	for _, s := range states {
+		if _, _, ok := boltOf(states, s.Component, map[string]int32{"a": 3}); ok != (s.Bolt != "a/b") {
+			t.Errorf("a rescale of a includes %s: %t", s.Component, ok)
+		}
+	}
+	withoutAB := Target{Tasks: map[string]int32{"a": 3}}
+	if changes, err := withoutAB.Changes(listed); err != nil || len(changes) != 2 {
+		t.Errorf("an update that removes a/b and rescales a changes %+v: %v", changes, err)
+	}
+}

@@ -30,10 +30,11 @@ type Target struct {
 }
 
 // of returns what a state's component is called in the target, the name of an additional state within its task, and its number of tasks.
-func (t *Target) of(state string) (name, part string, tasks int32) {
+// bolt is the one that the state's record names, or "".
+func (t *Target) of(state, bolt string) (name, part string, tasks int32) {
 	component := stateapi.ComponentOf(state, func(component string) bool {
 		_, has := t.Tasks[component]
-		return has || t.Renamed[component] != ""
+		return has || component == bolt || t.Renamed[component] != ""
 	})
 	next, rest := cmp.Or(t.Renamed[component], component), state[len(component):]
 	return next + rest, strings.TrimPrefix(rest, "/"), t.Tasks[next]
@@ -42,7 +43,7 @@ func (t *Target) of(state string) (name, part string, tasks int32) {
 // Changes describes what must be done to states so that they fit. The error names a state that is in the way of a renamed one.
 func (t *Target) Changes(states []relay.State) (changes []Component, _ error) {
 	for _, s := range states {
-		name, _, tasks := t.of(s.Component)
+		name, _, tasks := t.of(s.Component, s.Bolt)
 		c := Component{Component: s.Component, From: s.Tasks, To: cmp.Or(tasks, s.Tasks)}
 		if name != s.Component {
 			c.Renamed = name
@@ -74,7 +75,7 @@ func Check(ctx context.Context, c relay.Caller, o Options) error {
 // planTarget plans a change for each state of a bolt that does not fit the target.
 func (r *run) planTarget(ctx context.Context) (changes []*change, _ error) {
 	for _, component := range componentsOf(r.old.states) {
-		name, part, tasks := r.Target.of(component)
+		name, part, tasks := r.Target.of(component, recordedBolt(r.old.states, component))
 		differs := func(s relay.CutState) bool { return s.Component == component && tasks != 0 && s.Tasks != tasks }
 		if name == component && !slices.ContainsFunc(r.old.states, differs) {
 			continue

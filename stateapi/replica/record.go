@@ -18,6 +18,8 @@ type Word struct {
 	Config Config              `json:"config"`         // Epoch is 0 if there is no state, and Owner is empty if it was removed
 	// Missing lists the unreachable supervisors for which the task is waiting, because some shard cannot be recovered without them.
 	Missing []Peer `json:"missing,omitempty"`
+	// Bolt is the component to which the state belongs. It is set only if the state's name has a slash, once its topology has run.
+	Bolt string `json:"bolt,omitempty"`
 	// Came names the last arrival from another site whose keys are all in the state.
 	Came string `json:"came,omitempty"`
 	// Left names the site to which the task has gone with its state, so that this one is stale.
@@ -34,7 +36,7 @@ type Word struct {
 // Same reports whether two records of one task are equivalent. It need not compare the lists, because an epoch has only one Config, apart
 // from what HasState changes.
 func (w Word) Same(o Word) bool {
-	return w.Def == o.Def && w.Copies == o.Copies && w.Data == o.Data &&
+	return w.Def == o.Def && w.Bolt == o.Bolt && w.Copies == o.Copies && w.Data == o.Data &&
 		w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened &&
 		w.Came == o.Came && w.Left == o.Left && w.Fetch == o.Fetch && slices.Equal(w.Missing, o.Missing) &&
 		slices.EqualFunc(w.Discarded, o.Discarded, History.equal)

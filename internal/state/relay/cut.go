@@ -29,6 +29,9 @@ const HoldTime = time.Second
 // CutState is one state in a cut. Entries and Bytes may be a commit behind.
 type CutState struct {
 	stateapi.Definition
+	// Bolt is the component to which a state with a slash in its name belongs, if that is known.
+	Bolt string `json:"bolt,omitempty"`
+
 	Progress
 	Node    string `json:"node"`
 	Entries uint64 `json:"entries"`

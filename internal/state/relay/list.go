@@ -21,6 +21,9 @@ type Listing struct {
 // State is what a replica-set record says about a state.
 type State struct {
 	stateapi.Definition
+	// Bolt is the component to which a state with a slash in its name belongs, if that is known.
+	Bolt string `json:"bolt,omitempty"`
+
 	// Node is the primary. Ready is set if it is registered and has the whole state.
 	Node  string `json:"node"`
 	Ready bool   `json:"ready"`

@@ -184,6 +184,7 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 		var drop bool
 		var wanted replica.Redundancy
 		v.Home, wanted, drop = home(&k.Def)
+		drop = drop && !s.isLeftBehind(k.Word)
 		v.Copies, v.Data = wanted.Copies, wanted.Data
 		if v.Copies < 0 {
 			v.Copies, v.Data = k.Copies, k.Data
@@ -252,6 +253,7 @@ func (s *recordSet) nextRecord(w replica.Word, v replica.View, reports []statest
 	next := w.Decide(v, heeded)
 	if next.Exists() {
 		next = next.WithLeft(s.left(next), v)
+		next.Bolt = s.boltOf(next)
 	}
 	s.checkStep(w, next, v, heeded)
 	return next
@@ -286,6 +288,9 @@ type hostSilences interface {
 // componentOf returns the name that stands for all states of the same component. Only the topology knows where a component's name ends
 // if the name of a state has a slash.
 func (s *recordSet) componentOf(name stateapi.Name) stateapi.Name {
+	if k := s.records[name]; k != nil && s.isLeftBehind(k.Word) {
+		return stateapi.Name{Topology: name.Topology, Owner: name.Owner, Component: k.Bolt}
+	}
 	var t *model.Topology
 	if s.sides != nil && strings.Contains(name.Component, "/") {
 		t = s.sides.find(name.Topology)

@@ -50,6 +50,8 @@ type snapshot struct {
 	hosts map[string]statestore.Host
 	// tasks is the result of recordSet.taskCounts, indexed by withoutTask.
 	tasks map[stateapi.Name][]int32
+	// bolts is the result of recordSet.bolts.
+	bolts map[stateapi.Name]string
 	// surveyed is set if no running supervisor has yet to report its states.
 	surveyed bool
 }
@@ -73,6 +75,7 @@ func (s *recordSet) snapshot() *snapshot {
 		p.degraded[topologyOf(name)] = append(p.degraded[topologyOf(name)], problems.State{Component: name.Component, Unconfirmed: tasks})
 	}
 	p.hosts = s.peers
+	p.bolts = s.bolts()
 	p.surveyed = !s.survey.pending && !s.survey.unheard
 	if s.here != "" {
 		p.holdings = s.holdings(s.here)

@@ -114,7 +114,8 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code, replac
 		})...)
 	}
 	componentOf := func(state string) string {
-		return stateapi.ComponentOf(state, func(component string) bool { return tasks[component] > 0 })
+		bolt := rc.currentSnapshot().bolts[stateapi.Name{Topology: name, Owner: owner, Component: state}]
+		return componentWithBolt(state, bolt, func(component string) bool { return tasks[component] > 0 })
 	}
 	for state, counts := range rc.currentSnapshot().tasks { // Inventories omit replicas, and arrive late after the cluster state was lost.
 		if state.Topology != name || state.Owner != owner || tasks[componentOf(state.Component)] == 0 {
@@ -160,15 +161,18 @@ func isRenamed(state string, renamed map[string]string, tasks map[string]int32) 
 // noteUnused puts a warning into the conf for each known state that the topology leaves behind.
 func (rc *Controller) noteUnused(c *model.Code, tasks map[string]int32, known []statestore.StateComponent) {
 	var states []string
+	bolts := map[string]string{}
 	for _, line := range known {
 		if line.Topology == c.Conf.String(config.TopologyName, "") && line.Owner == c.Submitter() {
 			states = append(states, line.Component)
+			bolts[line.Component] = rc.currentSnapshot().bolts[line.Name(0)]
 		}
 	}
-	if bolts := boltsWithFields(states); bolts != nil {
-		c.Conf[config.GustStateFieldsStored] = bolts
+	if stored := boltsWithFields(states); stored != nil {
+		c.Conf[config.GustStateFieldsStored] = stored
 	}
-	if warnings := unusedStates(c.Conf, c.User, tasks, states, time.Duration(rc.cfg.Conf.Int(config.GustStateRetainSecs, 0))*time.Second); warnings != nil {
+	retain := time.Duration(rc.cfg.Conf.Int(config.GustStateRetainSecs, 0)) * time.Second
+	if warnings := unusedStates(c.Conf, c.User, tasks, states, bolts, retain); warnings != nil {
 		c.Conf[config.GustStateWarnings] = warnings
 	}
 }

@@ -33,14 +33,18 @@ func boltsWithFields(states []string) (bolts []any) {
 	return bolts
 }
 
-// unusedStates returns a warning for each of a topology's states that no task would open. tasks has the number of tasks of each component.
-func unusedStates(conf config.Conf, topo *storm.StormTopology, tasks map[string]int32, states []string, retain time.Duration) (warnings []any) {
+// unusedStates returns a warning for each of a topology's states that no task would open. tasks has the number of tasks of each component,
+// and bolts the recorded bolt of some states.
+func unusedStates(
+	conf config.Conf, topo *storm.StormTopology, tasks map[string]int32, states []string, bolts map[string]string, retain time.Duration,
+) (warnings []any) {
 	fate := "It stays stored"
 	if retain > 0 {
 		fate = fmt.Sprintf("It is deleted %s after its last use (%s)", inWords(retain), config.GustStateRetainSecs)
 	}
 	for _, state := range slices.Compact(slices.Sorted(slices.Values(states))) {
-		if why := whyUnused(conf, topo, func(component string) bool { return tasks[component] > 0 }, state); why != "" && len(warnings) < maxUnused {
+		component := componentWithBolt(state, bolts[state], func(component string) bool { return tasks[component] > 0 })
+		if why := whyUnused(conf, topo, component, tasks[component] > 0, state); why != "" && len(warnings) < maxUnused {
 			warnings = append(warnings, fmt.Sprintf("the state %q is left behind: %s. %s. To go on with it, kill the topology and submit it as before", state, why, fate))
 		}
 	}
@@ -48,11 +52,11 @@ func unusedStates(conf config.Conf, topo *storm.StormTopology, tasks map[string]
 }
 
 // whyUnused returns why no task opens a state, or "".
-func whyUnused(conf config.Conf, topo *storm.StormTopology, exists func(component string) bool, state string) string {
+func whyUnused(conf config.Conf, topo *storm.StormTopology, component string, exists bool, state string) string {
 	fields, _ := fieldstate.Parse(conf[config.GustStateFields]) // The choice of engines refuses a malformed value.
-	switch component := stateapi.ComponentOf(state, exists); {
+	switch {
 	case strings.HasPrefix(state, "$"):
-	case !exists(component):
+	case !exists:
 		return fmt.Sprintf("the topology has no component %q any more, and a renamed one starts with empty state", component)
 	case state == component+fieldstate.Suffix && !fields.Covers(component):
 		return fmt.Sprintf("%s does not name the bolt %q, which starts from zero", config.GustStateFields, component)
@@ -72,7 +76,9 @@ func excuseUnused(conf config.Conf, topo *storm.StormTopology, states []problems
 	exists := func(id string) bool { return topo.Bolts[id] != nil || topo.Spouts[id] != nil }
 	states = slices.Clone(states)
 	for i := range states {
-		if s := &states[i]; s.Bare+s.Short > 0 && whyUnused(conf, topo, exists, s.Component) != "" {
+		s := &states[i]
+		component := stateapi.ComponentOf(s.Component, exists)
+		if s.Bare+s.Short > 0 && whyUnused(conf, topo, component, exists(component), s.Component) != "" {
 			s.Bare, s.Short = 0, 0
 		}
 	}

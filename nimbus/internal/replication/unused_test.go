@@ -20,7 +20,7 @@ func TestStatesThatAreLeftBehindAreNamed(t *testing.T) {
 	t.Parallel()
 	conf := config.Conf{config.GustStateFields: map[string]any{"rank": []any{"rankings"}}}
 	states := []string{"old", "old", "$checkpointspout", "count", "count/window", "count/fields", "rank/fields", "b-0/trident-state0"}
-	got := unusedStates(conf, &storm.StormTopology{}, map[string]int32{"count": 2, "rank": 1, "b-0": 1}, states, time.Hour)
+	got := unusedStates(conf, &storm.StormTopology{}, map[string]int32{"count": 2, "rank": 1, "b-0": 1}, states, nil, time.Hour)
 	want := []string{"gust.state.trident is not set", `does not name the bolt "count"`, `no component "old"`}
 	if len(got) != len(want) {
 		t.Fatalf("warnings: %q", got)
@@ -38,7 +38,7 @@ func TestStatesThatAreLeftBehindAreNamed(t *testing.T) {
 func TestTheRetentionTimeIsReadable(t *testing.T) {
 	t.Parallel()
 	for seconds, want := range map[int]string{604800: "7 days", 3600: "1 hour", 5400: "90 minutes", 90: "1m30s"} {
-		got := fmt.Sprint(unusedStates(config.Conf{}, &storm.StormTopology{}, nil, []string{"old"}, time.Duration(seconds)*time.Second))
+		got := fmt.Sprint(unusedStates(config.Conf{}, &storm.StormTopology{}, nil, []string{"old"}, nil, time.Duration(seconds)*time.Second))
 		if !strings.Contains(got, "deleted "+want+" after") {
 			t.Errorf("%s lacks %s", got, want)
 		}
@@ -63,7 +63,7 @@ func TestARenumberedTridentStateIsNamed(t *testing.T) {
 	object := &storm.ComponentObject{SerializedJava: []byte("MemoryMapState$Factory t\x00\x07state12")}
 	topo := &storm.StormTopology{Bolts: map[string]*storm.Bolt{"b-0": {BoltObject: object}}}
 	states := []string{"b-0/trident-state1", "b-0/trident-state12", "b-0/trident-state12-2"}
-	got := unusedStates(config.Conf{config.GustStateTrident: true}, topo, map[string]int32{"b-0": 1}, states, time.Hour)
+	got := unusedStates(config.Conf{config.GustStateTrident: true}, topo, map[string]int32{"b-0": 1}, states, nil, time.Hour)
 	if len(got) != 1 || !strings.Contains(fmt.Sprint(got[0]), `"b-0/trident-state1"`) {
 		t.Errorf("warnings: %q", got)
 	}

@@ -119,5 +119,18 @@ func (s *Service) tryCut(ctx context.Context, scope relay.Scope) (info relay.Cut
 	info.States = slices.SortedFunc(slices.Values(slices.Concat(held...)), func(a, b relay.CutState) int {
 		return cmp.Or(strings.Compare(a.Component, b.Component), cmp.Compare(a.Task, b.Task))
 	})
-	return info, nil
+	return info, s.addBolts(ctx, scope, info.States)
+}
+
+// addBolts fills in the bolts that the records name.
+func (s *Service) addBolts(ctx context.Context, scope relay.Scope, states []relay.CutState) error {
+	records, err := s.records(ctx, scope)
+	bolts := map[string]string{}
+	for _, w := range records {
+		bolts[w.Def.Component] = max(bolts[w.Def.Component], w.Bolt)
+	}
+	for i := range states {
+		states[i].Bolt = bolts[states[i].Component]
+	}
+	return err
 }
