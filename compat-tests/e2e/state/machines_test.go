@@ -43,22 +43,36 @@ func newMachinesOn(t *testing.T, network *netns.Network, more []string, names ..
 // newMachinesIn has their disks in a folder.
 func newMachinesIn(t *testing.T, dir string, network *netns.Network, more []string, names ...string) *machines {
 	t.Helper()
+	return newMachinesUsing(t, sharedMemory, dir, network, more, names...)
+}
+
+// sharedMemory returns a new directory on the machine's tmpfs.
+func sharedMemory(t *testing.T) string {
+	t.Helper()
+	memory, err := os.MkdirTemp("/dev/shm", "gust-machine-") //nolint:usetesting // it must be on a tmpfs
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := os.RemoveAll(memory); err != nil {
+			t.Error(err)
+		}
+	})
+	return memory
+}
+
+// newMachinesUsing takes each gust.state.dir from newMemory.
+func newMachinesUsing(t *testing.T, newMemory func(*testing.T) string, dir string, network *netns.Network, more []string, names ...string) *machines {
+	t.Helper()
 	o := gustcluster.Options{
 		Dir: dir, Supervisors: map[string]string{}, Slots: 2, MoreOf: map[string][]string{},
 		More: []string{`topology.state.provider: "io.github.guststream.state.KeyValueStateProvider"`, "gust.worker.cds.enabled: false"},
 	}
 	o.More = append(o.More, more...)
 	for _, name := range names {
-		memory, err := os.MkdirTemp("/dev/shm", "gust-machine-") //nolint:usetesting // it must be on a tmpfs
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			if err := os.RemoveAll(memory); err != nil {
-				t.Error(err)
-			}
-		})
-		o.Supervisors[name], o.MoreOf[name] = "localhost", []string{`gust.state.dir: "` + memory + `"`}
+		memory := newMemory(t)
+		o.Supervisors[name] = "localhost"
+		o.MoreOf[name] = []string{`gust.state.dir: "` + memory + `"`}
 	}
 	if network != nil {
 		o.Supervisors, o.Center, o.Under = network.Hosts, network.Center, network.Under()
