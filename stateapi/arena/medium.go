@@ -7,6 +7,7 @@ package arena
 import (
 	"errors"
 	"fmt"
+	"os"
 
 	"github.com/cespare/xxhash/v2"
 	"golang.org/x/sys/unix"
@@ -22,10 +23,17 @@ const maxAllowance = 8 << 20
 // errEarlierMount refuses an arena that has outlived the page cache in which it was written.
 var errEarlierMount = errors.New("it is on a disk and was written before the last boot or mount, so some of its pages may be stale")
 
-// onDisk reports whether the file's pages are a cache of a disk.
-func (m *memory) onDisk() bool {
+func isOnDisk(file *os.File) bool {
 	var stat unix.Statfs_t
-	return unix.Fstatfs(int(m.file.Fd()), &stat) != nil || !platform.InMemory(&stat)
+	return unix.Fstatfs(int(file.Fd()), &stat) != nil || !platform.InMemory(&stat)
+}
+
+// WillRead announces that all of a piece is about to be read. On a disk, its pages are then fetched together instead of one by one.
+func (a *Arena) WillRead(offset, length uint64) {
+	if a.memory.onDisk {
+		start := offset &^ (Page - 1)
+		_ = unix.Madvise(a.Bytes(start, offset-start+length), unix.MADV_WILLNEED) // It is only advice.
+	}
 }
 
 // cacheID identifies the page cache that holds the file. It is never 0, which is what earlier releases left in the header.
@@ -46,7 +54,7 @@ func (a *Arena) noteCache() {
 // checkCache refuses an arena on a disk unless it is still in the page cache that wrote it. An arena is never synced, so the disk alone
 // has an arbitrary mixture of old and new pages, which may well pass all other checks.
 func (a *Arena) checkCache() error {
-	if !a.memory.onDisk() {
+	if !a.memory.onDisk {
 		return nil
 	}
 	id, err := a.memory.cacheID()
@@ -60,7 +68,7 @@ func (a *Arena) checkCache() error {
 func (a *Arena) ObeyCgroup() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.obeysCgroup = !a.memory.onDisk()
+	a.obeysCgroup = !a.memory.onDisk
 }
 
 // chargeCgroup checks that the control group has room for more bytes. The caller holds mu.

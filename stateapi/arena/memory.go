@@ -24,13 +24,14 @@ type region = [Region]byte
 type memory struct {
 	file     *os.File
 	protect  int
+	onDisk   bool // the file's pages are a cache of a disk
 	capacity uint64
 	regions  []atomic.Pointer[region]
 	mu       sync.Mutex // held while regions are being mapped or unmapped
 }
 
 func newMemory(file *os.File, protect int, capacity uint64) *memory {
-	return &memory{file: file, protect: protect, capacity: capacity, regions: make([]atomic.Pointer[region], capacity/Region)}
+	return &memory{file: file, protect: protect, onDisk: isOnDisk(file), capacity: capacity, regions: make([]atomic.Pointer[region], capacity/Region)}
 }
 
 // open opens a file and checks its header, without mapping it.
@@ -90,6 +91,9 @@ func (m *memory) need(offset uint64) (*region, error) {
 	b, err := unix.Mmap(int(m.file.Fd()), int64(offset/Region*Region), Region, m.protect, unix.MAP_SHARED|unix.MAP_NORESERVE)
 	if err != nil {
 		return nil, fmt.Errorf("map region %d of arena: %w", offset/Region, err)
+	}
+	if m.onDisk {
+		_ = unix.Madvise(b, unix.MADV_RANDOM) // Neighbouring pages hold unrelated keys, so reading them ahead only evicts those in use.
 	}
 	mapped := (*region)(unsafe.Pointer(&b[0]))
 	r.Store(mapped)

@@ -147,6 +147,7 @@ func (c *change) insert(hash uint64, key []byte, v segment.Value) error {
 			return nil
 		case segment.Full, segment.Unfit: // it has to grow
 		}
+		t.arena.WillRead(offsetOf(e), uint64(len(seg)))
 		if tries == 0 && result == segment.Full {
 			if changed, err := t.spread(hash, seg); err != nil {
 				return err

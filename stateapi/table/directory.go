@@ -53,6 +53,13 @@ func (t *Table) segment(e uint64) []byte {
 	return t.arena.Bytes(offset, uint64(segment.Length(t.arena.Bytes(offset, segment.HeaderSize))))
 }
 
+// wholeSegment is segment for a caller that reads all of it.
+func (t *Table) wholeSegment(e uint64) []byte {
+	seg := t.segment(e)
+	t.arena.WillRead(offsetOf(e), uint64(len(seg)))
+	return seg
+}
+
 func (t *Table) depth() uint8 { return depthOf(t.words[wordDirectory].Load()) }
 
 // set stores e in all directory entries of a hash range.

@@ -32,7 +32,7 @@ func (t *Table) Image(dst []byte, hash uint64) (image Image, ok bool, err error)
 	if e == 0 {
 		return image, false, nil
 	}
-	seg := t.segment(e)
+	seg := t.wholeSegment(e)
 	image.Position = segment.Position(seg)
 	start := len(dst)
 	dst = append(dst, seg...)
@@ -43,6 +43,7 @@ func (t *Table) Image(dst []byte, hash uint64) (image Image, ok bool, err error)
 	places := make([]uint64, len(runs))
 	for i := range runs {
 		places[i] = uint64(len(dst) - start)
+		t.arena.WillRead(runs[i].offset(), runs[i].length())
 		dst = append(dst, t.arena.Bytes(runs[i].offset(), runs[i].length())...)
 	}
 	if err := replace(dst[start:start+len(seg)], places); err != nil {

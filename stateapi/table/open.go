@@ -122,6 +122,7 @@ func (t *Table) adoptSegment(e uint64, s Segment) (long int, err error) {
 	if err := t.claim(offset, uint64(length)); err != nil {
 		return 0, err
 	}
+	t.arena.WillRead(offset, uint64(length))
 	seg := t.arena.Bytes(offset, uint64(length))
 	if err := t.belongs(seg, s.Prefix, s.Depth); err != nil {
 		return 0, err

@@ -23,7 +23,7 @@ func (t *Table) KeysIn(hash uint64, yield func(key []byte)) (next uint64, err er
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
 	e, prefix, depth := t.rangeOf(hash)
 	if e != 0 {
-		err = segment.Each(t.segment(e), func(key []byte, _ segment.Value) bool {
+		err = segment.Each(t.wholeSegment(e), func(key []byte, _ segment.Value) bool {
 			yield(key)
 			return true
 		})

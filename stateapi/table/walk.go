@@ -50,7 +50,7 @@ func (t *Table) EachIn(hash uint64, yield func(key, value []byte) bool) (next ui
 	}
 	var scratch []byte
 	var inside error
-	err = segment.Each(t.segment(e), func(key []byte, v segment.Value) bool {
+	err = segment.Each(t.wholeSegment(e), func(key []byte, v segment.Value) bool {
 		value := v.Bytes
 		if v.Flags != 0 {
 			if value, inside = t.borrow(&scratch, v); inside != nil {
@@ -246,7 +246,7 @@ func (t *Table) Verify() (err error) {
 		if e == 0 {
 			continue
 		}
-		seg := t.segment(e)
+		seg := t.wholeSegment(e)
 		n, err := t.verifySegment(seg, e, s)
 		if err != nil {
 			return fmt.Errorf("segment %x/%d at %x: %w", s.Prefix, s.Depth, offsetOf(e), err)
