@@ -39,11 +39,16 @@ type cluster struct {
 	acked  string
 }
 
-func start(t *testing.T, adjust func(*gustcluster.Options)) cluster {
+// start starts the daemons from a binary, or from today's build if that is "".
+func start(t *testing.T, binary string) cluster {
 	t.Helper()
 	c := cluster{t: t, acked: filepath.Join(t.TempDir(), "acked")}
 	c.Cluster = rig.Start(t, rig.Options{
-		Supervisors: []string{"127.0.0.1", "127.0.0.2", "127.0.0.3"}, Adjust: adjust,
+		Supervisors: []string{"127.0.0.1", "127.0.0.2", "127.0.0.3"},
+		Adjust: func(o *gustcluster.Options) {
+			o.JVMs = gustcluster.NoJVMs
+			o.Binary = binary
+		},
 		More: []string{"gust.update.healthy.secs: 2", "gust.state.shards: 4", "nimbus.monitor.freq.secs: 1", "storm.zookeeper.session.timeout: 10000"},
 	})
 	c.states = c.States()

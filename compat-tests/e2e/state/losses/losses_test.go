@@ -121,9 +121,9 @@ func (c cluster) settled(number int) update.Version {
 	}))
 }
 
-func started(t *testing.T, adjust func(*gustcluster.Options)) cluster {
+func started(t *testing.T, binary string) cluster {
 	t.Helper()
-	c := start(t, adjust)
+	c := start(t, binary)
 	c.submit(2, false)
 	c.awaitAcks(largeKeys)
 	c.awaitRest()
@@ -134,7 +134,7 @@ func started(t *testing.T, adjust func(*gustcluster.Options)) cluster {
 // 2 and 3. begin returns how many versions it adds, and the number of tasks that the last of them has.
 func eachStep(t *testing.T, begin func(c cluster, tasks, next int) (versions, wanted int)) {
 	t.Helper()
-	c := started(t, nil)
+	c := started(t, "")
 	tasks := 2
 	for turn, s := range steps() {
 		passed := t.Run(s.name, func(t *testing.T) {
@@ -187,7 +187,7 @@ func TestAMachineIsLostAtEachStepOfAnAutomaticRollback(t *testing.T) {
 }
 
 func TestAKilledTopologyIsRescaledAfterALoss(t *testing.T) {
-	c := started(t, nil)
+	c := started(t, "")
 	c.Kill(name)
 	c.Lose(c.machineOf(c.records()[0].Config.Owner))
 	c.run("state", "rescale", name, "keep=3")
@@ -198,7 +198,7 @@ func TestAKilledTopologyIsRescaledAfterALoss(t *testing.T) {
 
 // TestALossOfAllCopiesIsAProblemWhoseCommandWorks loses two machines while an automatic rollback is about to convert the states.
 func TestALossOfAllCopiesIsAProblemWhoseCommandWorks(t *testing.T) {
-	c := started(t, nil)
+	c := started(t, "")
 	c.submit(3, true)
 	c.await("the broken version", func(h update.History) bool { return newest(h).Status == update.Starting })
 	c.awaitRest()
@@ -219,7 +219,7 @@ func TestALossOfAllCopiesIsAProblemWhoseCommandWorks(t *testing.T) {
 // TestTheLauncherNoticesACopyThatIsGivenUp rescales with the supervisors of a release that stages no replicas.
 func TestTheLauncherNoticesACopyThatIsGivenUp(t *testing.T) {
 	released := releasedapi.Binary(t, "0.3.0")
-	c := started(t, func(o *gustcluster.Options) { o.Binary = released })
+	c := started(t, released)
 	c.Binary = testbed.Gust(t)
 	c.Daemon(gustcluster.Nimbus).Stop()
 	c.Must(c.StartDaemon(t.Context(), gustcluster.Nimbus))
