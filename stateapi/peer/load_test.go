@@ -2,7 +2,7 @@
 
 package peer_test
 
-// This file tests that loads and planned moves keep a state on two machines.
+// This file tests that loads, planned moves and expiry keep a state on two machines.
 
 import (
 	"errors"
@@ -136,4 +136,22 @@ func TestAClientWaitsForAPlannedMove(t *testing.T) {
 	s.start("m0")
 	b.open(s.machines["m1"])
 	b.check()
+}
+
+func TestAnExpiryIsLeftToNimbus(t *testing.T) {
+	t.Parallel()
+	s, b := written(t, 2)
+	store := s.machines["m0"].store
+	expire := func(deaf bool) {
+		s.mu.Lock()
+		s.surveying = deaf
+		s.mu.Unlock()
+		if err := store.Remove(shard.Expiring(t.Context()), b.def.Name); !errors.Is(err, shard.ErrLeftToNimbus) {
+			t.Fatal(err)
+		}
+	}
+	expire(true)
+	b.check()
+	expire(false)
+	s.until("the primary has deleted the state", func() bool { return len(store.Namespaces()) == 0 })
 }

@@ -265,7 +265,8 @@ func (p *Peers) Ready(ctx context.Context, def stateapi.Definition) (stateapi.De
 }
 
 // Forget asks Nimbus to remove a state of which this machine is the primary, and returns when the record has changed. It deletes nothing
-// itself: the new record discards the state's history, which lets each holder delete its data (see delete.go).
+// itself: the new record discards the state's history, which lets each holder delete its data (see delete.go). For an expiry, which Nimbus
+// may refuse, it does not wait.
 func (p *Peers) Forget(ctx context.Context, def stateapi.Definition) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -276,7 +277,10 @@ func (p *Peers) Forget(ctx context.Context, def stateapi.Definition) error {
 			return nil
 		}
 		if err == nil {
-			err = p.Control.Report(ctx, replica.Report{Def: def, From: p.Self, Epoch: w.Config.Epoch, Gone: true})
+			err = p.Control.Report(ctx, replica.Report{Def: def, From: p.Self, Epoch: w.Config.Epoch, Gone: true, Expired: shard.IsExpiring(ctx)})
+		}
+		if err == nil && shard.IsExpiring(ctx) {
+			return shard.ErrLeftToNimbus
 		}
 		if err == nil && clock.Wait(ctx, forgetPause) != nil {
 			err = errors.New("nimbus does not answer")

@@ -57,6 +57,7 @@ type Report struct {
 	Newer    uint64              `json:"newer,omitempty"`    // a replica has seen this epoch, which is above the record's
 	Lost     bool                `json:"lost,omitempty"`     // the primary's disk has lost the state
 	Gone     bool                `json:"gone,omitempty"`     // the state is to be removed from all supervisors
+	Expired  bool                `json:"expired,omitempty"`  // with Gone: only because it is unused, which Nimbus checks
 	Came     string              `json:"came,omitempty"`     // the primary has imported the keys of this arrival from another site
 	Fetched  *Stamp              `json:"fetched,omitempty"`  // the primary has asked the site in Word.Fetch, and imported this replica
 	Keep     Peer                `json:"keep,omitempty"`     // an operator keeps the history that this holder claims, or KeepCurrent

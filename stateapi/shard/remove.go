@@ -11,6 +11,20 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
+// ErrLeftToNimbus is the result of a removal under Expiring that Nimbus may refuse. If it does not, replication deletes the namespace.
+var ErrLeftToNimbus = errors.New("the removal is left to Nimbus")
+
+type expiringKey struct{}
+
+// Expiring marks the context of a removal that only the retention time calls for. The store cannot know whether a topology still has a task
+// for the state, such as one that waits for a slot or for an update.
+func Expiring(ctx context.Context) context.Context {
+	return context.WithValue(ctx, expiringKey{}, true)
+}
+
+// IsExpiring reports whether a context comes from Expiring.
+func IsExpiring(ctx context.Context) bool { return ctx.Value(expiringKey{}) != nil }
+
 // Remove removes a namespace for the whole cluster and fences its session. It deletes the local data last, so a
 // crash cannot leave replicas from which the state would be recovered as if it had been lost.
 func (s *Store) Remove(ctx context.Context, name stateapi.Name) error {

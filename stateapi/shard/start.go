@@ -98,7 +98,12 @@ func (s *Store) expire(ctx context.Context, now time.Time) {
 		if now.Sub(i.Opened) < s.config.Retain || now.Sub(s.began) < s.config.Retain {
 			continue
 		}
-		if err := s.Remove(ctx, i.Name); err != nil {
+		err := s.Remove(Expiring(ctx), i.Name)
+		if errors.Is(err, ErrLeftToNimbus) {
+			s.log.Info("asked Nimbus to remove a state that was unused for the retention time", zap.Any("state", i.Name), zap.Time("last_used", i.Opened))
+			continue
+		}
+		if err != nil {
 			s.log.Warn("could not remove an unused state", zap.Any("state", i.Name), zap.Error(err))
 			return
 		}

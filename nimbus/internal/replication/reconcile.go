@@ -93,6 +93,7 @@ func (rc *Controller) newTerm() *recordSet {
 	rc.loads.doubts.Add(1) // another leader may have committed one
 	s := newRecordSet()
 	s.here, s.left = rc.cfg.SiteName, rc.newerSite
+	s.wanted = func(d *stateapi.Definition) bool { return hasTask(rc.Model.ByName(d.Topology), d) }
 	s.roomOf = func(node string) model.StateRoom { return rc.Model.StateRoom(node, rc.Now()) }
 	s.fetch = func(d stateapi.Definition) string { return rc.replicaSite(d, s.elsewhere) }
 	return s

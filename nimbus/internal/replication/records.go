@@ -48,6 +48,8 @@ type recordSet struct {
 	exodus *exodus
 	// needed has the topologies, by topologyOf, whose states are to be recovered even without a task.
 	needed map[stateapi.Name]time.Time
+	// wanted reports whether a topology has a task for a state, which then never expires.
+	wanted func(*stateapi.Definition) bool
 	// roomOf returns a supervisor's room for the tables of states.
 	roomOf func(node string) model.StateRoom
 	// breaches are those of the decisions that are being stored.
@@ -91,6 +93,7 @@ func newRecordSet() *recordSet {
 		site: replica.Redundancy{Copies: defaultReplicas},
 		left: func(w replica.Word) string { return w.Left }, fetch: func(stateapi.Definition) string { return "" },
 		removals: map[stateapi.Name]statestore.Removal{},
+		wanted:   func(*stateapi.Definition) bool { return false },
 		roomOf:   func(string) model.StateRoom { return model.StateRoom{} },
 	}
 }
@@ -239,7 +242,9 @@ func (s *recordSet) ensureRecord(def stateapi.Definition) {
 func (s *recordSet) nextRecord(w replica.Word, v replica.View, reports []statestore.Report, drop bool) replica.Word {
 	heeded := make([]replica.Report, 0, len(reports))
 	for _, r := range reports {
-		heeded = append(heeded, r.Report)
+		if !r.Expired || !s.wanted(&w.Def) {
+			heeded = append(heeded, r.Report)
+		}
 	}
 	switch {
 	case drop && w.Exists():

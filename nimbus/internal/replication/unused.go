@@ -14,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -49,6 +50,20 @@ func unusedStates(
 		}
 	}
 	return warnings
+}
+
+// hasTask reports whether t, which may be nil, has a task for a state, even one without a slot. It also does if that cannot be told, because
+// the topology's blobs are unreadable or an update holds it.
+func hasTask(t *model.Topology, d *stateapi.Definition) bool {
+	if t == nil || t.StateOwner() != d.Owner {
+		return false
+	}
+	if !t.Readable() || t.Held {
+		return true
+	}
+	_, here := t.ExecutorOfState(d.Name)
+	exists := func(component string) bool { return t.TaskCount(component) > 0 }
+	return here && (t.IsDataflow() || whyUnused(t.Code.Conf, t.Code.System, exists, d.Component) == "")
 }
 
 // whyUnused returns why no task opens a state, or "".

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package replication
+
+import (
+	"testing"
+
+	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
+)
+
+func TestTheStateOfATaskWithoutASlotDoesNotExpire(t *testing.T) {
+	waiting := &model.Topology{Base: &storm.StormBase{ComponentExecutors: map[string]int32{"count": 1}}}
+	waiting.SetCode(&model.Code{User: storm.NewStormTopology(), System: storm.NewStormTopology(), Tasks: topology.Tasks{"count"}})
+	for name, c := range map[string]struct {
+		t              *model.Topology
+		component      string
+		expired, stays bool
+	}{
+		"the task waits":            {waiting, "count", true, true},
+		"an operator removes it":    {waiting, "count", false, false},
+		"the component was removed": {waiting, "gone", true, false},
+		"the topology was killed":   {nil, "count", true, false},
+	} {
+		s := newRecordSet()
+		s.wanted = func(d *stateapi.Definition) bool { return hasTask(c.t, d) }
+		w := replica.Word{Def: stateapi.Definition{Name: stateapi.Name{Component: c.component}, Shards: 1}, Config: replica.Config{Epoch: 2, Owner: "a", Opened: true}}
+		report := statestore.Report{Report: replica.Report{From: "a", Epoch: 2, Gone: true, Expired: c.expired}}
+		if next := s.nextRecord(w, replica.View{}, []statestore.Report{report}, false); next.Exists() != c.stays {
+			t.Errorf("%s: %+v", name, next.Config)
+		}
+	}
+}
