@@ -238,6 +238,11 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 	default:
 		return nil
 	}
+	return t.noteOutcome(ctx, err)
+}
+
+// noteOutcome lets the next step follow an action at once, or after a pause if the action has failed.
+func (t *task) noteOutcome(ctx context.Context, err error) <-chan time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.fault = err
