@@ -62,8 +62,7 @@ func hasTask(t *model.Topology, d *stateapi.Definition) bool {
 		return true
 	}
 	_, here := t.ExecutorOfState(d.Name)
-	exists := func(component string) bool { return t.TaskCount(component) > 0 }
-	return here && (t.IsDataflow() || whyUnused(t.Code.Conf, t.Code.System, exists, d.Component) == "")
+	return here && (t.IsDataflow() || whyUnused(t.Code.Conf, t.Code.System, t.ComponentOfState(d.Component), true, d.Component) == "")
 }
 
 // whyUnused returns why no task opens a state, or "".
