@@ -34,14 +34,22 @@ type Load struct {
 	Force bool `json:"force,omitempty"`
 	// Redundancy is that of the states which the load replaces. It is nil if there are none.
 	Redundancy *replica.Redundancy `json:"redundancy,omitempty"`
+	// Replicas is empty, or has an entry for each of States; see ReplicasOf.
+	Replicas [][][]replica.Peer `json:"replicas,omitempty"`
+}
+
+// ReplicasOf returns, by shard, the hosts on which replicas of the state with an index are staged. It is nil if there are none.
+func (l Load) ReplicasOf(state int) [][]replica.Peer {
+	if state >= len(l.Replicas) {
+		return nil
+	}
+	return l.Replicas[state]
 }
 
 // LoadState is a staged state with the supervisor that has it.
 type LoadState struct {
 	Def     stateapi.Definition `json:"def"`
 	Primary replica.Peer        `json:"primary"`
-	// Replicas lists, by shard, the hosts on which replicas are staged.
-	Replicas [][]replica.Peer `json:"replicas,omitempty"`
 }
 
 // SetLoad commits a load.

@@ -88,7 +88,7 @@ func (s *recordSet) loadSteps(load statestore.Load) (steps []statestore.Update) 
 			steps = append(steps, statestore.Update{Old: k.Record, New: w, Tell: w.Concerns(k.Word)})
 		}
 	}
-	for _, state := range load.States {
+	for i, state := range load.States {
 		add(state.Def, func(w replica.Word, v replica.View) replica.Word {
 			if w.Config.Load == load.ID {
 				return w
@@ -97,7 +97,7 @@ func (s *recordSet) loadSteps(load statestore.Load) (steps []statestore.Update) 
 				w.Copies = load.Redundancy.Copies
 				w.Data = load.Redundancy.Data
 			}
-			return w.Loaded(v, load.ID, state.Def, state.Primary, load.Force).WithStagedReplicas(state.Replicas)
+			return w.Loaded(v, load.ID, state.Def, state.Primary, load.Force).WithStagedReplicas(load.ReplicasOf(i))
 		})
 	}
 	for _, name := range load.Remove {

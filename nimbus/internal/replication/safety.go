@@ -38,10 +38,10 @@ func (s *recordSet) checkLoad(load statestore.Load, steps []statestore.Update) {
 			had = max(had, step.Old.FewestCopies(s.live))
 		}
 	}
-	for _, state := range load.States {
+	for i, state := range load.States {
 		has := 1
-		if len(state.Replicas) > 0 {
-			has += len(state.Replicas[0])
+		if hosts := load.ReplicasOf(i); len(hosts) > 0 {
+			has += len(hosts[0])
 		}
 		if has < had {
 			s.breaches = append(s.breaches, breach{state.Def.Name, fmt.Errorf("it has %d complete copies, and replaces a state with %d", has, had)})

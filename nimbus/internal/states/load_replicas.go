@@ -66,10 +66,10 @@ func (s *Service) placeReplicas(ctx context.Context, decision *statestore.Load, 
 	for _, w := range replaced {
 		had = max(had, w.FewestCopies(registered))
 	}
-	for i := range decision.States {
-		state := &decision.States[i]
-		state.Replicas = replica.Place(state.Def.Key(), int(state.Def.Shards), wanted.Copies, state.Primary, usable, nil)
-		if has := 1 + len(state.Replicas[0]); has < had {
+	for _, state := range decision.States {
+		placed := replica.Place(state.Def.Key(), int(state.Def.Shards), wanted.Copies, state.Primary, usable, nil)
+		decision.Replicas = append(decision.Replicas, placed)
+		if has := 1 + len(placed[0]); has < had {
 			return relay.Errorf(extension.Unavailable, "the keyed state is on %d machines, but only %d answer and have room for the new one", had, has)
 		}
 	}
@@ -80,12 +80,13 @@ func (s *Service) placeReplicas(ctx context.Context, decision *statestore.Load, 
 func (s *Service) replicate(ctx context.Context, scope relay.Scope, decision statestore.Load) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(replicatedAtOnce)
-	for _, state := range decision.States {
-		if len(slices.Concat(state.Replicas...)) == 0 {
+	for i, state := range decision.States {
+		hosts := decision.ReplicasOf(i)
+		if len(slices.Concat(hosts...)) == 0 {
 			continue
 		}
 		group.Go(func() error {
-			q := relay.ReplicateRequest{ID: decision.ID, Def: state.Def, Replicas: state.Replicas}
+			q := relay.ReplicateRequest{ID: decision.ID, Def: state.Def, Replicas: hosts}
 			if _, err := relay.ReplicateStaged().Ask(ctx, s, scope, string(state.Primary), q); err != nil {
 				return relay.Errorf(extension.Unavailable, "replicate the new state of %s: %w", relay.TaskOf(state.Def.Name), err)
 			}
