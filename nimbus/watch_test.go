@@ -41,7 +41,9 @@ func TestProblemsComeAndGo(t *testing.T) {
 			}
 			var kinds []string
 			for _, p := range o.Problems {
-				kinds = append(kinds, p.Kind)
+				if p.Kind != "space-low" { // It depends on the machine that runs the test.
+					kinds = append(kinds, p.Kind)
+				}
 			}
 			if got := strings.Join(slices.Sorted(slices.Values(kinds)), " "); got != last {
 				t.Log(got)
