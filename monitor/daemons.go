@@ -54,14 +54,18 @@ func (s *Server) Supervisor(super *supervisor.Supervisor, state *cluster.State, 
 	s.add(daemon{
 		name: "supervisor", directories: directories,
 		report: func() []reporters.Metric { return reportSupervisor(super.Facts()) },
-		checks: func(context.Context) []check {
+		checks: func(ctx context.Context) []check {
 			f := super.Facts()
-			return []check{
+			checks := []check{
 				connected(state),
 				holds("started", f.Started, "starting, or waiting for another supervisor to release storm.local.dir"),
 				holds("nimbus", f.Nimbus, noNimbus),
 				holds("keyed_state", f.StateServed || f.StateMemory == "", "keyed states are still loading or cannot be stored; see the supervisor's log"),
 			}
+			if slices.ContainsFunc(checks, func(c check) bool { return !c.OK }) {
+				return checks
+			}
+			return append(checks, holds("replicas", super.Settled(ctx), "replicas of keyed state are still being built; stop no other supervisor yet"))
 		},
 		collect: func(_ context.Context, out *scrape) {
 			f := super.Facts()

@@ -36,6 +36,8 @@ type check struct {
 	Name   string `json:"check"`
 	OK     bool   `json:"ok"`
 	Reason string `json:"reason,omitempty"`
+	// Optional is true if the daemon is ready even if the check fails.
+	Optional bool `json:"optional,omitempty"`
 }
 
 func holds(name string, ok bool, otherwise string) check {
@@ -98,7 +100,7 @@ func (s *Server) tellHealth(w http.ResponseWriter, r *http.Request, ready bool) 
 	w.Header().Set("Cache-Control", "no-store")
 	if ready {
 		answer.Status, answer.Checks = "ready", s.checks(r.Context())
-		if slices.ContainsFunc(answer.Checks, func(c check) bool { return !c.OK }) {
+		if slices.ContainsFunc(answer.Checks, func(c check) bool { return !c.OK && !c.Optional }) {
 			answer.Status = "not ready"
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}

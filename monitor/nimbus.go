@@ -34,11 +34,12 @@ func (s *Server) Nimbus(n *nimbus.Nimbus, state *cluster.State, local string) {
 	s.add(daemon{
 		name: "nimbus", directories: map[string]string{"local": local},
 		checks: func(context.Context) []check {
-			checks := []check{connected(state), holds("leading", n.Ready(), "not leading: another Nimbus is the leader, or this one has not read the cluster state yet")}
-			if n.Standby() {
-				checks = append(checks, holds("blobs", n.BlobFacts().Complete, "this standby Nimbus has not fetched all blobs yet"))
+			leading := holds("leading", n.Ready(), "not leading: another Nimbus is the leader, or this one has not read the cluster state yet")
+			if !n.Standby() {
+				return []check{connected(state), leading}
 			}
-			return checks
+			leading.Optional = true
+			return []check{connected(state), leading, holds("blobs", n.BlobFacts().Complete, "this standby Nimbus has not fetched all blobs yet")}
 		},
 		report: func() []reporters.Metric { return reportNimbus(n) },
 		collect: func(ctx context.Context, out *scrape) {

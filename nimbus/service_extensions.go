@@ -30,6 +30,7 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 	update.ExpectCall().Serve(p, n.rollout.Expect)
 	machines.DrainCall().Serve(p, n.drain.Drain)
 	machines.ListCall().Serve(p, n.drain.List)
+	machines.StandingCall().Serve(p, n.drain.Standing)
 	scaleout.Call().Serve(p, n.scaleout.Request)
 	monitor.AutoscaleCall().Serve(p, n.autoscaling.Set)
 	tap.Call().Serve(p, n.taps.Tap)

@@ -225,6 +225,9 @@ func (p *port) freshCommand(topology *localizer.Topology, a *storm.LocalAssignme
 	if err != nil {
 		return container.Command{}, err
 	}
+	if program != "" && runsOnGoOnly(topology) {
+		p.goOnly.Store(topology.ID)
+	}
 	if topology, err = p.cfg.withPython(topology); err != nil {
 		return container.Command{}, err
 	}

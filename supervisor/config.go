@@ -103,6 +103,8 @@ type Config struct {
 	Enabled bool
 	// KillWorkersOnStop ends all workers when Run ends. Storm leaves them to the next supervisor.
 	KillWorkersOnStop bool
+	// InContainer is true if the workers end with the supervisor, and its address may change with each start.
+	InContainer bool
 }
 
 // Health says how a machine is checked: every executable file in Dir is run, and one that does not exit with 0 is a

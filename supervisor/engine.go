@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/sys/platform"
@@ -51,6 +52,13 @@ func (c Config) program(t *localizer.Topology, a *storm.LocalAssignment) (string
 		return "", fmt.Errorf("a worker of topology %s would need two engines: %s runs on Java, %s on Go", t.ID, java, golang)
 	}
 	return c.goProgram(t)
+}
+
+// runsOnGoOnly reports whether a topology has no Java worker.
+func runsOnGoOnly(t *localizer.Topology) bool {
+	engines := t.Conf.Map(config.GustTopologyEngines)
+	tasks, err := tasksOf(t)
+	return err == nil && !slices.ContainsFunc(tasks, func(component string) bool { return engines[component] != onGo })
 }
 
 // goProgram returns the topology's own executable if it has one, and Config.GoWorker otherwise.

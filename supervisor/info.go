@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"go.uber.org/zap"
@@ -15,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/telemetry/failurelog"
+	"github.com/gust-stream/gust/supervisor/internal/addresses"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -31,9 +33,18 @@ func (s *Supervisor) publishInfo(ctx context.Context) error {
 	ticker := time.NewTicker(s.cfg.InfoEvery)
 	defer ticker.Stop()
 	failures := failurelog.New(s.log, "supervisor cannot be registered in the cluster state; workers keep running", "supervisor is registered again")
+	own := s.ownAddress()
+	leaving := s.leaving
+	unrecorded := failurelog.New(s.log, "cannot record the supervisor's address", "the supervisor's address is recorded")
 	for {
+		info := s.info()
+		address, err := own.Changed(ctx)
+		unrecorded.Report(err)
+		if address != "" {
+			cluster.SetAddress(info, address)
+		}
 		writing, cancel := context.WithTimeout(ctx, s.cfg.InfoEvery)
-		err := s.state.SetSupervisor(writing, s.id, s.info())
+		err = s.state.SetSupervisor(writing, s.id, info)
 		cancel()
 		if ctx.Err() != nil {
 			return nil
@@ -44,8 +55,21 @@ func (s *Supervisor) publishInfo(ctx context.Context) error {
 			return nil
 		case <-ticker.C:
 		case <-sessions:
+		case <-leaving:
+			leaving = nil
 		}
 	}
+}
+
+func (s *Supervisor) ownAddress() *addresses.Own {
+	own := &addresses.Own{
+		Host: s.cfg.Hostname, File: filepath.Join(s.cfg.Layout.Supervisor(), "first-address"), Volatile: s.cfg.InContainer,
+		Lookup: addresses.SystemLookup,
+	}
+	if len(s.cfg.NimbusSeeds) > 0 {
+		own.Nimbus = s.cfg.NimbusSeeds[0]
+	}
+	return own
 }
 
 // info returns the current content of the entry.
@@ -68,6 +92,9 @@ func (s *Supervisor) info() *storm.SupervisorInfo {
 		ResourcesMap:  s.cfg.Resources,
 		ServerPort:    &port,
 	}
+	if closed(s.leaving) {
+		cluster.SetLeaving(info)
+	}
 	cluster.SetMaxFrame(info, maxFrame)
 	cluster.SetGustVersion(info, cmp.Or(s.cfg.GustVersion, "unknown"))
 	if secs := s.cfg.Conf.Int(config.WorkerHeartbeatFrequencySecs, 1); secs > 1 {
@@ -78,6 +105,9 @@ func (s *Supervisor) info() *storm.SupervisorInfo {
 		bytes += states[i].Bytes
 	}
 	cluster.SetExtraMemory(info, bytes>>20, s.cfg.Conf.Bool(config.GustWorkerTwinEnabled, false))
+	if s.isEphemeral() {
+		cluster.SetEphemeral(info, len(states) > 0)
+	}
 	if why := s.groups.Fault(); why != "" {
 		cluster.SetLimitsFault(info, fmt.Sprintf("%.*s", monitor.LongestWhy, why))
 	}

@@ -40,6 +40,8 @@ type port struct {
 	log     *zap.Logger
 
 	limited bool // workers have resource limits
+	// goOnly is the id of the last topology without Java workers for which the port has launched a worker.
+	goOnly atomic.Value
 
 	othersEnd    func(topologyID string, own int) bool
 	awaitPeers   func(context.Context, endingQuestion)

@@ -35,11 +35,19 @@ func (v *service) SendSupervisorAssignments(_ context.Context, assignments *stor
 
 // GetLocalAssignmentForStorm tells a worker where its topology runs. A worker that gets an exception reads the cluster
 // state instead, so this method need not.
-func (v *service) GetLocalAssignmentForStorm(_ context.Context, id string) (*storm.Assignment, error) {
+func (v *service) GetLocalAssignmentForStorm(ctx context.Context, id string) (*storm.Assignment, error) {
 	v.s.mu.Lock()
-	defer v.s.mu.Unlock()
-	if a := v.s.assignments[id]; a != nil {
+	a := v.s.assignments[id]
+	goOnly := false
+	for _, p := range v.s.ports {
+		goOnly = goOnly || p.goOnly.Load() == id
+	}
+	v.s.mu.Unlock()
+	switch {
+	case a != nil && goOnly: // The workers of a dataflow name each other by their nodes.
 		return a, nil
+	case a != nil:
+		return v.s.peerNames.Pin(ctx, a, v.s.id), nil
 	}
 	text := fmt.Sprintf("No local assignment assigned for storm: %s for node: %s", id, v.s.cfg.Hostname)
 	return nil, &storm.NotAliveException{Msg: text}

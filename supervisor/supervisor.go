@@ -33,6 +33,7 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/supervisor/container"
+	"github.com/gust-stream/gust/supervisor/internal/addresses"
 	"github.com/gust-stream/gust/supervisor/internal/cgroup"
 	"github.com/gust-stream/gust/supervisor/internal/statehost"
 	"github.com/gust-stream/gust/supervisor/localizer"
@@ -92,7 +93,11 @@ type Supervisor struct {
 	peers   rpc.ClientConfig // for calls to other supervisors
 	poll    chan struct{}    // signals that assignments should be polled now
 	ready   chan struct{}    // closed when Run serves
+	leaving chan struct{}    // closed when the hand-over begins
+	settled atomic.Bool      // see Settled
 	heard   atomic.Bool      // set if Nimbus accepted the last report of heartbeats
+
+	peerNames addresses.Peers
 
 	accessPlugins *javaplugin.Plugins // runs the Java classes that decide about callers, if there are any
 
@@ -156,8 +161,9 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 			OutputKeep:  int(cfg.Conf.Int(config.GustSupervisorLogMaxFiles, 0)),
 		}, logger),
 		states: newStateHost(cfg, deps.Cluster, logger.Named("state")),
-		board:  newBoard(), poll: make(chan struct{}, 1), ready: make(chan struct{}),
+		board:  newBoard(), poll: make(chan struct{}, 1), ready: make(chan struct{}), leaving: make(chan struct{}),
 		ports: map[int]*port{}, given: map[int]slot.Assigned{},
+		peerNames: addresses.Peers{Lookup: addresses.SystemLookup, Now: time.Now},
 	}
 	processor := storm.NewSupervisorProcessor(&service{s})
 	witness.Serve(processor, s.lives)
@@ -188,8 +194,15 @@ func (s *Supervisor) Addr() (net.Addr, error) { return s.server.Listen() }
 
 // Run serves until ctx ends or the machine is found unhealthy; in that case the error wraps ErrUnhealthy and no worker is
 // left. Otherwise workers are left running, unless Config.KillWorkersOnStop is set. While another supervisor works in the
-// same local directory, it waits.
+// same local directory, it waits. With Config.InContainer, it hands its work over after ctx has ended.
 func (s *Supervisor) Run(ctx context.Context) error {
+	if s.cfg.InContainer {
+		return s.runAndHandOver(ctx, s.lockAndRun)
+	}
+	return s.lockAndRun(ctx)
+}
+
+func (s *Supervisor) lockAndRun(ctx context.Context) error {
 	err := s.takeOver()
 	if err == nil {
 		err = s.cfg.shareDirs()

@@ -29,7 +29,9 @@ const (
 	// a site.
 	tick       = 100 * time.Millisecond
 	retryPause = 200 * time.Millisecond
-	// ioTimeout limits a dial, a write, and the wait for the rest of a frame.
+	// dialTimeout is short, because the next attempt may find a worker's name at another address.
+	dialTimeout = 5 * time.Second
+	// ioTimeout limits a write, and the wait for the rest of a frame.
 	ioTimeout = time.Minute
 	// maxStatus limits the size in bytes of a frame that is not a tuple. maxIdleConns limits the connections to a port that
 	// have not sent a tuple yet.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/sites/mux"
 	"github.com/gust-stream/gust/internal/netio/lowlatency"
+	"github.com/gust-stream/gust/internal/netio/moved"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
@@ -91,12 +92,8 @@ func (b *Border) keepConnected(ctx context.Context) {
 	}
 }
 
-// dial connects to a worker, and returns nil if that fails.
-func (b *Border) dial(ctx context.Context, address string) net.Conn {
-	socket, err := (&net.Dialer{Timeout: ioTimeout}).DialContext(ctx, "tcp", address)
-	if err != nil {
-		return nil // The worker is probably starting. Its supervisor reports it if it fails.
-	}
+// protect returns the connection to a worker that a new socket carries, or nil if the handshake fails.
+func (b *Border) protect(ctx context.Context, socket net.Conn, address string) net.Conn {
 	if b.secureClient == nil {
 		return lowlatency.Wrap(socket)
 	}
@@ -114,26 +111,36 @@ func (b *Border) dial(ctx context.Context, address string) net.Conn {
 
 func (b *Border) keepDialing(ctx context.Context, address string) {
 	for again := true; again; again = clock.Wait(ctx, retryPause) == nil {
-		conn := b.dial(ctx, address)
-		if conn == nil {
-			continue
-		}
-		w := &worker{conn: conn, toWrite: newSignal()}
-		group, open := errgroup.WithContext(ctx)
-		context.AfterFunc(open, func() { _ = conn.Close() })
-		group.Go(func() error { return b.readStatus(conn, address, w) })
-		group.Go(func() error { return b.writeFrames(open, w) })
-		if err := group.Wait(); ctx.Err() == nil {
-			b.warnLimited("connection to a worker ended", zap.String("address", address), zap.Error(err))
-		}
-		b.mu.Lock()
-		if b.workers[address] == w {
-			delete(b.workers, address)
-			b.reprobeLocked()
-			b.updateRoutes()
-		}
-		b.mu.Unlock()
+		b.useWorker(ctx, address)
 	}
+}
+
+// useWorker connects to a worker, and returns when that fails or the connection has ended.
+func (b *Border) useWorker(ctx context.Context, address string) {
+	socket, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return // The worker is probably starting. Its supervisor reports it if it fails.
+	}
+	defer moved.Watch(ctx, socket, address)()
+	conn := b.protect(ctx, socket, address)
+	if conn == nil {
+		return
+	}
+	w := &worker{conn: conn, toWrite: newSignal()}
+	group, open := errgroup.WithContext(ctx)
+	context.AfterFunc(open, func() { _ = conn.Close() })
+	group.Go(func() error { return b.readStatus(conn, address, w) })
+	group.Go(func() error { return b.writeFrames(open, w) })
+	if err := group.Wait(); ctx.Err() == nil {
+		b.warnLimited("connection to a worker ended", zap.String("address", address), zap.Error(err))
+	}
+	b.mu.Lock()
+	if b.workers[address] == w {
+		delete(b.workers, address)
+		b.reprobeLocked()
+		b.updateRoutes()
+	}
+	b.mu.Unlock()
 }
 
 func (b *Border) readStatus(conn net.Conn, address string, w *worker) error {

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
+	"github.com/gust-stream/gust/internal/netio/moved"
 	"github.com/gust-stream/gust/internal/sys/backoff"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/messaging/frame"
@@ -52,6 +53,9 @@ func (c *Client) Run(ctx context.Context) error {
 // attempt is one connection from its beginning to its end, if there is one.
 func (c *Client) attempt(ctx context.Context, level zapcore.Level) (connected bool) {
 	conn, err := c.cfg.Dial(ctx, c.cfg.Address)
+	if err == nil {
+		defer moved.Watch(ctx, conn, c.cfg.Address)()
+	}
 	switch {
 	case err != nil:
 	case c.cfg.Secure == nil:

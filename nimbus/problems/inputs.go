@@ -17,6 +17,8 @@ type Site struct {
 	Lost        []Lost
 	Full        []Full
 	Unlimited   []Unlimited
+	// OnlyEphemeral is true if all keyed state is on storage that ends with its pod.
+	OnlyEphemeral bool
 	// NearlyFull lists the volumes that are nearly full.
 	NearlyFull []Volume
 	// Away lists the unreachable sites. GatewaySilent is the time of the local gateway's last report if it has stopped reporting, and

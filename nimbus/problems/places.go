@@ -50,6 +50,13 @@ func (l check) site() {
 			Advice: "give the supervisor control groups that it may write to, and restart its workers; see docs/operate/resource-limits.md",
 		})
 	}
+	if l.OnlyEphemeral {
+		l.add(nil, monitor.Problem{
+			Kind: "state-ephemeral", Severity: monitor.Warning, What: "keyed state is only on storage that ends with its pod",
+			Why:    "no supervisor has a volume, so the state is lost if they stop together, or if one is killed before it has handed its state over",
+			Advice: "mount a persistent volume at each supervisor's storm.local.dir, as gust's Helm chart does",
+		})
+	}
 	for _, s := range l.Away {
 		l.add(nil, monitor.Problem{
 			Kind: "site-away", Severity: monitor.Warning, Where: monitor.Where{Site: s.Site}, Since: s.Since.UnixMilli(),

@@ -11,7 +11,7 @@ RUN apt-get update \
  && apt-get install -y --no-install-recommends openjdk-17-jre-headless python3 python3-venv procps \
  && rm -rf /var/lib/apt/lists/*
 
-ENV STORM_HOME=/apache-storm STORM_CONF_DIR=/conf STORM_DATA_DIR=/data STORM_LOG_DIR=/logs LANG=C.UTF-8
+ENV STORM_HOME=/apache-storm STORM_CONF_DIR=/conf STORM_DATA_DIR=/data STORM_LOG_DIR=/logs LANG=C.UTF-8 GUST_CONTAINER=true
 
 # BuildKit sets this. With another builder on ARM, pass --build-arg TARGETARCH=arm64.
 ARG TARGETARCH

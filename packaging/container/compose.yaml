@@ -30,6 +30,7 @@ services:
     <<: *daemon
     hostname: supervisor
     command: [storm, supervisor, --logviewer]
+    stop_grace_period: 1m # it first hands its work over to other supervisors
     shm_size: 1gb # keyed state lives in /dev/shm
     volumes: ["supervisor-data:/data", "supervisor-logs:/logs"]
 

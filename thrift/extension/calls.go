@@ -47,6 +47,8 @@ const (
 	Drain Call = "gustDrain1"
 	// GetMachines returns the drained machines and the versions of the daemons.
 	GetMachines Call = "getGustMachines1"
+	// GetStanding tells a supervisor whether it is ready, and how far its hand-over is.
+	GetStanding Call = "getGustStanding1"
 )
 
 // The UI and the commands make these calls, which only read (monitor.Call).
@@ -125,7 +127,7 @@ const GetRoom Call = "getGustRoom1"
 // maxRequest returns the size limit of the call's request, in bytes.
 func (c Call) maxRequest() int {
 	switch c {
-	case Work, BlobReplica, BlobConflicts, GetRoom:
+	case Work, BlobReplica, BlobConflicts, GetRoom, GetStanding:
 		return 1 << 10
 	case Move, PackSitePart:
 		return 4 << 10

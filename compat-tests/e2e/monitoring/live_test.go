@@ -244,7 +244,10 @@ func TestEachDaemonSaysWhatItLacks(t *testing.T) {
 	}
 	ports["nimbus.thrift.port"] = testbed.Port(t) // the default port of its metrics is taken, too
 	daemon("standby", "nimbus", "-c", "storm.local.dir="+t.TempDir())
-	says("not leading", "standby")
+	says(`"ready"`, "standby")
+	if _, body := get(t, urls["standby"]+"/health/ready"); !strings.Contains(body, "not leading") {
+		t.Errorf("the standby says %s", body)
+	}
 	filler := testbed.Fill(t, local)
 	says("disk full", "zookeeper", "nimbus", "supervisor", "gateway")
 	says(`"ready"`, "logviewer")

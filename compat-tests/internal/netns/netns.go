@@ -18,10 +18,11 @@ import (
 
 // Network has machines of their own as far as the network goes: namespaces on a bridge that this machine is on too.
 type Network struct {
-	t      *testing.T
-	Center string            // this machine's address
-	Hosts  map[string]string // the others'
-	links  int
+	t          *testing.T
+	Center     string            // this machine's address
+	Hosts      map[string]string // the others'
+	links      int
+	renumbered int
 }
 
 func run(t *testing.T, program string, args ...string) {
@@ -124,6 +125,16 @@ func (n *Network) CutFrom(name, address string) (heal func()) {
 func (n *Network) Unplug(name string) (plug func()) {
 	run(n.t, "ip", "-n", n.space(name), "link", "set", "eth0", "down")
 	return func() { run(n.t, "ip", "-n", n.space(name), "link", "set", "eth0", "up") }
+}
+
+// Renumber gives a machine another address, and returns it. Nothing answers at the former one.
+func (n *Network) Renumber(name string) string {
+	n.renumbered++
+	former := n.Hosts[name]
+	n.Hosts[name] = fmt.Sprint(strings.TrimSuffix(n.Center, "1"), 100+n.renumbered)
+	run(n.t, "ip", "-n", n.space(name), "address", "delete", former+"/24", "dev", "eth0")
+	run(n.t, "ip", "-n", n.space(name), "address", "add", n.Hosts[name]+"/24", "dev", "eth0")
+	return n.Hosts[name]
 }
 
 // Limit bounds what a machine sends; rate is as tc has it, such as "8mbit".

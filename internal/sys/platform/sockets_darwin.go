@@ -2,7 +2,7 @@
 
 package platform
 
-// This file asks macOS about Unix sockets.
+// This file asks macOS about sockets.
 
 import (
 	"os"
@@ -41,3 +41,6 @@ func SocketPair() ([2]int, error) {
 	}
 	return fds, err
 }
+
+// Retransmits is always false, because workers that talk over a network run only on Linux.
+func Retransmits(uintptr) bool { return false }

@@ -2,7 +2,7 @@
 
 package platform
 
-// This file asks Linux about Unix sockets.
+// This file asks Linux about sockets.
 
 import (
 	"fmt"
@@ -32,4 +32,10 @@ func ShortPath(dir *os.File) string { return fmt.Sprintf("/proc/self/fd/%d", dir
 // SocketPair returns two connected sockets that no child process inherits.
 func SocketPair() ([2]int, error) {
 	return unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+}
+
+// Retransmits reports whether a TCP socket is repeating data that its peer has not acknowledged.
+func Retransmits(fd uintptr) bool {
+	info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+	return err == nil && info.Retransmits > 0
 }

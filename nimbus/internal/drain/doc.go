@@ -10,4 +10,7 @@
 //     if too few other machines remain. A drain therefore never costs redundancy. It also moves the states that no task uses.
 //  4. When nothing is left and the old workers have had the time to end, the drain is marked as done, with an event. It stays in force,
 //     also while the machine is away, until it is undone.
+//
+// A supervisor in a container marks its registration as leaving when it is told to stop. That has the effect of steps 1 to 3 for as long
+// as the registration lasts, so it needs no administrator, and the supervisor takes work again when it returns (handover.go).
 package drain

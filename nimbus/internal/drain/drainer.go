@@ -89,6 +89,7 @@ type Replication interface {
 
 // Scheduling is what this package needs from package scheduling.
 type Scheduling interface {
+	ReadSupervisors()
 	Schedule()
 }
 
@@ -138,7 +139,8 @@ func (d *Drainer) store(ctx context.Context, host string, order *model.Drain, ki
 		return err
 	}
 	all, batch := model.Drains{}, d.Store.Batch()
-	if maps.Copy(all, d.Model.Drains()); order == nil {
+	maps.Copy(all, d.Model.OrderedDrains())
+	if order == nil {
 		delete(all, host)
 		batch.Nodes().Remove(drainsDir, url.PathEscape(host))
 	} else {
@@ -176,7 +178,7 @@ func (d *Drainer) Drain(ctx context.Context, r machines.Request) (machines.Drain
 	err = d.Model.ChangeAll(func() error {
 		all := model.Drains{}
 		maps.Copy(all, d.Model.Drains())
-		order, known := all[r.Host]
+		order, known := d.Model.OrderedDrains()[r.Host]
 		if !known {
 			if !d.hasSupervisor(r.Host) {
 				return extension.WithCode(extension.NotFound, fmt.Errorf("no running supervisor has the host or id %.200q", r.Host))
@@ -209,7 +211,8 @@ func (d *Drainer) hasSupervisor(name string) bool {
 // undo ends the drain of a supervisor, or that of a host together with those of its supervisors.
 func (d *Drainer) undo(ctx context.Context, r machines.Request) error {
 	return d.Model.ChangeAll(func() error {
-		all, host := d.Model.Drains(), d.Model.HostOf(r.Host)
+		all := d.Model.OrderedDrains()
+		host := d.Model.HostOf(r.Host)
 		if _, drained := all[host]; drained && host != r.Host {
 			return extension.WithCode(extension.Conflict, fmt.Errorf("the supervisor %.200q would stay drained with its host; undo the drain of %s", r.Host, host))
 		}

@@ -24,6 +24,9 @@ const (
 	donePause  = 10 * time.Second
 	// retryAfter is the wait after an abandoned migration.
 	retryAfter = 30 * time.Second
+	// retrySoonAfter replaces it on a supervisor that is about to stop, for the first maxQuickTries.
+	retrySoonAfter = time.Second
+	maxQuickTries  = 3
 )
 
 // drainID distinguishes a drain from an earlier one of the same host.
@@ -87,7 +90,7 @@ func (d *Drainer) round(ctx context.Context, vacated map[drainID]time.Time) (pau
 		} else if vacated[key].IsZero() {
 			vacated[key] = d.Now()
 		}
-		if !order.Done && p.Workers+p.States == 0 && !holdings.Copying && d.Now().Sub(vacated[key]) >= ending {
+		if !order.Done && !order.Handover && p.Workers+p.States == 0 && !holdings.Copying && d.Now().Sub(vacated[key]) >= ending {
 			if err := d.finish(ctx, host, order); err != nil {
 				return busyPause, err
 			}
@@ -106,7 +109,7 @@ func (d *Drainer) round(ctx context.Context, vacated map[drainID]time.Time) (pau
 	defer d.mu.Unlock()
 	maps.DeleteFunc(d.failed, func(_ workerID, f failure) bool { return d.Now().Sub(f.at) >= retryAfter })
 	if err != nil && d.Leader.Ready() && d.Model.IsDrained(w.slot.Node) {
-		d.failed[w.workerID] = failure{err.Error(), d.Now()}
+		d.failed[w.workerID] = failure{why: err.Error(), at: d.Now(), times: d.failed[w.workerID].times + 1}
 	}
 	return 0, err
 }

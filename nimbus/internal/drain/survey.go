@@ -26,6 +26,8 @@ type workerID struct {
 type failure struct {
 	why string
 	at  time.Time
+	// times counts the failures in a row.
+	times int
 }
 
 // worker is a worker on a drained machine.
@@ -59,14 +61,21 @@ func (d *Drainer) survey(drains model.Drains, holdings *model.Holdings) *survey 
 			}
 		}
 	}
-	rank := func(w worker) int { // Dataflows come last, because they can do without a free slot.
-		if w.t.IsDataflow() {
+	rank := func(w worker) int {
+		switch {
+		case d.Model.IsLeaving(w.slot.Node) && holdings.Safety.Exposed[w.t.Name()]:
+			return 0 // Its state would end with the supervisor.
+		case d.Model.IsLeaving(w.slot.Node):
 			return 1
+		case !w.t.IsDataflow():
+			return 2
+		default:
+			return 3 // A dataflow can do without a free slot.
 		}
-		return 0
 	}
 	slices.SortFunc(s.workers, func(a, b worker) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.slot.Node, b.slot.Node), cmp.Compare(a.slot.Port, b.slot.Port))
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(drains[a.slot.Node].Since, drains[b.slot.Node].Since),
+			cmp.Compare(a.slot.Node, b.slot.Node), cmp.Compare(a.slot.Port, b.slot.Port))
 	})
 	for i := range s.workers {
 		all = d.judge(&s.workers[i], all, open)
@@ -94,7 +103,10 @@ func (d *Drainer) judge(w *worker, all []*model.Topology, open map[string][]int6
 		w.waits = t.Held || d.Model.VersionsOf(t).Pending() != nil
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		if f, ok := d.failed[w.workerID]; ok && d.Now().Sub(f.at) < retryAfter {
+		f := d.failed[w.workerID]
+		if d.Model.IsLeaving(w.slot.Node) && f.times < maxQuickTries {
+			w.waits = w.waits || d.Now().Sub(f.at) < retrySoonAfter
+		} else if d.Now().Sub(f.at) < retryAfter {
 			w.obstacle = f.why
 		}
 	}

@@ -139,6 +139,7 @@ func (g *Guard) ownRules() map[extension.Call]authz.Rule {
 
 		extension.ReportDeaths:   {Name: "reportDeaths", Operation: report, Tokens: authz.NoTokens},
 		extension.ReportShortage: {Name: "reportShortage", Operation: report, Tokens: authz.NoTokens},
+		extension.GetStanding:    {Name: "getStanding", Operation: report, Tokens: authz.NoTokens},
 		extension.ReportUsage:    {Name: "reportUsage", Operation: report, Tokens: authz.NoTokens},
 		extension.ReportRoom:     {Name: "reportRoom", Operation: report, Tokens: authz.NoTokens},
 		extension.GetRoom:        {Name: "getRoom", Operation: authz.Download, Tokens: authz.NoTokens},

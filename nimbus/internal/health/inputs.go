@@ -53,6 +53,7 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 	s.Idle = hm.Replication.IdleConflicts()
 	hm.findLost(s, model.UsedPorts(topologies))
 	s.Full, s.Unlimited = hm.shortagesAt(s.Now), hm.unlimited()
+	s.OnlyEphemeral = onlyEphemeral(hm.Model.Supervisors())
 	s.NearlyFull = hm.rooms.nearlyFull()
 	s.Plugins = hm.Plugins.Faults()
 	found, err := hm.Store.Stragglers(ctx)

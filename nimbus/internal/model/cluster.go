@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -21,9 +22,12 @@ func (m *Model) SetSupervisors(infos map[string]*storm.SupervisorInfo, now time.
 	defer m.mu.Unlock()
 	changed = !maps.EqualFunc(infos, m.supervisors, func(a, b *storm.SupervisorInfo) bool {
 		return a.Hostname == b.Hostname && a.GetServerPort() == b.GetServerPort() && slices.Equal(a.Meta, b.Meta) &&
-			maps.Equal(a.ResourcesMap, b.ResourcesMap)
+			maps.Equal(a.ResourcesMap, b.ResourcesMap) && cluster.Address(a) == cluster.Address(b) &&
+			cluster.IsLeaving(a) == cluster.IsLeaving(b)
 	})
-	m.supervisors, m.read = infos, now
+	m.supervisors = infos
+	m.read = now
+	m.followLeaving(now)
 	m.version++
 	return changed
 }

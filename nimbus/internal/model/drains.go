@@ -11,6 +11,8 @@ type Drain struct {
 	By    string `json:"by,omitempty"`
 	// Done is set once the machine has been empty.
 	Done bool `json:"done,omitempty"`
+	// Handover is set if there is no order, but the supervisor is about to stop. Such a drain is not stored.
+	Handover bool `json:"-"`
 }
 
 // Drains holds the drains by host name or supervisor id. It is replaced, never modified.
@@ -23,14 +25,22 @@ func (d Drains) Covers(node, host string) bool {
 	return byID || byHost
 }
 
-// SetDrains replaces the drains.
+// SetDrains replaces the drains that operators have ordered.
 func (m *Model) SetDrains(d Drains) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.drains = d
+	m.orders = d
+	m.mergeDrains()
 }
 
-// Drains returns the drains.
+// OrderedDrains returns the drains that operators have ordered.
+func (m *Model) OrderedDrains() Drains {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.orders
+}
+
+// Drains returns the ordered drains, and those of the supervisors that are leaving.
 func (m *Model) Drains() Drains {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -67,4 +77,5 @@ type Holdings struct {
 	Hosts []string
 	// Copying is true while a state of a running task has fewer replicas than it asks for, and is getting more.
 	Copying bool
+	Safety  Safety
 }

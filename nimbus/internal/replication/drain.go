@@ -17,6 +17,8 @@ import (
 type exodus struct {
 	// emptied is true of the drained hosts that may be switched off.
 	drained, emptied func(node string) bool
+	// leaving is true of those that are about to stop, whatever they still hold.
+	leaving func(node string) bool
 	// used reports whether a topology has a task for a state.
 	used func(*stateapi.Definition) bool
 	// known is indexed by the first element of a list of hosts, because the states share a few such lists.
@@ -48,6 +50,15 @@ func (e *exodus) mark(live []replica.Candidate, replicas int) []replica.Candidat
 	return live
 }
 
+// markFor is mark for one state. If its primary is about to stop, the other hosts need to suffice only for its replicas, so that the state
+// is safe even if its task finds no slot.
+func (e *exodus) markFor(c replica.Config, live []replica.Candidate, replicas int) []replica.Candidate {
+	if e != nil && replicas > 0 && e.leaving(string(c.Owner)) {
+		return e.mark(live, replicas-1)
+	}
+	return e.mark(live, replicas)
+}
+
 // evicts reports whether a state is to leave its drained primary although no migration takes it along. The receiver may be nil.
 func (e *exodus) evicts(w replica.Word) bool {
 	return e != nil && e.drained(string(cmp.Or(w.Config.Former, w.Config.Owner))) && !e.used(&w.Def)
@@ -67,7 +78,10 @@ func (rc *Controller) newExodus() *exodus {
 	if len(rc.Model.Drains()) == 0 {
 		return nil
 	}
-	return &exodus{drained: rc.Model.IsDrained, emptied: rc.Model.IsEmptied, used: rc.isUsed, known: map[*replica.Candidate][2]remainingHosts{}}
+	return &exodus{
+		drained: rc.Model.IsDrained, emptied: rc.Model.IsEmptied, leaving: rc.Model.IsLeaving, used: rc.isUsed,
+		known: map[*replica.Candidate][2]remainingHosts{},
+	}
 }
 
 // countHoldings counts the states of each host. used reports whether a running task has a state.
@@ -133,6 +147,7 @@ func (rc *Controller) answerHoldings(s *recordSet) {
 		case answer := <-rc.holdingsWanted:
 			if all == nil {
 				all = s.countHoldings(rc.isUsed)
+				all.Safety = s.safety(rc.isUsed, rc.Model.IsDrained)
 			}
 			answer <- all
 		default:

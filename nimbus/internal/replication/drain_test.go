@@ -20,7 +20,7 @@ func exodusOf(drained, emptied string) *exodus {
 	among := func(hosts string) func(string) bool {
 		return func(node string) bool { return strings.Contains(hosts, node) }
 	}
-	return &exodus{drained: among(drained), emptied: among(emptied), known: map[*replica.Candidate][2]remainingHosts{}}
+	return &exodus{drained: among(drained), emptied: among(emptied), leaving: among(""), known: map[*replica.Candidate][2]remainingHosts{}}
 }
 
 func TestAnEmptiedHostIsTheLastToGetReplicas(t *testing.T) {
@@ -39,6 +39,26 @@ func TestAnEmptiedHostIsTheLastToGetReplicas(t *testing.T) {
 		if got := strings.Join(avoided, ""); got != want {
 			t.Errorf("of %s, the hosts %q are avoided instead of %q", live, got, want)
 		}
+	}
+}
+
+func TestTheOnlyHostThatStaysGetsTheReplicaOfAPrimaryThatStops(t *testing.T) {
+	t.Parallel()
+	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
+	s := newRecordSet()
+	s.load([]statestore.Record{{Word: replica.Word{Def: def, Copies: 1, Config: replica.Config{
+		Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Joining: [][]replica.Peer{nil}, Learners: [][]replica.Peer{nil},
+	}}}}, 0, time.Time{})
+	s.live = []replica.Candidate{{Peer: "a"}, {Peer: "b"}, {Peer: "c"}}
+	s.exodus = exodusOf("ab", "")
+	s.exodus.leaving = s.exodus.drained
+	s.applied(s.decide(nil, func(*stateapi.Definition) (replica.Peer, replica.Redundancy, bool) {
+		return "a", replica.Redundancy{Copies: 1}, false
+	}))
+	c := s.records[def.Name].Config
+	safety := s.safety(func(*stateapi.Definition) bool { return true }, s.exodus.drained)
+	if len(c.Copies[0]) != 1 || len(c.Learners[0]) != 1 || !safety.CopyingFrom["a"] || !safety.CopyingFrom["b"] || !safety.Exposed["words"] {
+		t.Errorf("%+v, %+v", c, safety)
 	}
 }
 

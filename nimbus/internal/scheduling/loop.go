@@ -134,6 +134,8 @@ type Loop struct {
 	// wakeup makes the loop check what is due, and needPass tells it that a pass is wanted.
 	wakeup   chan struct{}
 	needPass atomic.Bool
+	// supervisorsChanged makes followSupervisors read the registrations.
+	supervisorsChanged chan struct{}
 	// rebalances holds the *rebalance in progress of each topology id, and background runs their slow steps.
 	rebalances sync.Map
 	background sync.WaitGroup
@@ -150,7 +152,7 @@ type Loop struct {
 
 // New returns a Loop for a Nimbus that started at the given time. It starts nothing.
 func New(cfg Config, started time.Time, log *zap.Logger) *Loop {
-	sl := &Loop{cfg: cfg, started: started, wakeup: make(chan struct{}, 1)}
+	sl := &Loop{cfg: cfg, started: started, wakeup: make(chan struct{}, 1), supervisorsChanged: make(chan struct{}, 1)}
 	sl.hosted = hosted{questions: make(chan *question, 1), fromScratch: map[string]*model.Code{}}
 	sl.pusher = newPusher(log, sl.findTarget)
 	return sl
@@ -160,10 +162,9 @@ func New(cfg Config, started time.Time, log *zap.Logger) *Loop {
 func (sl *Loop) Run(ctx context.Context) error {
 	defer sl.background.Wait()
 	group, ctx := errgroup.WithContext(ctx)
-	changed := make(chan struct{}, 1)
-	group.Go(func() error { return sl.watchSupervisors(ctx, changed) })
+	group.Go(func() error { return sl.Store.WatchSupervisors(ctx, sl.ReadSupervisors) })
 	group.Go(func() error { return sl.loop(ctx) })
-	group.Go(func() error { return sl.followSupervisors(ctx, changed) })
+	group.Go(func() error { return sl.followSupervisors(ctx, sl.supervisorsChanged) })
 	if sl.Plugin != nil {
 		group.Go(func() error { return sl.consult(ctx) })
 	}

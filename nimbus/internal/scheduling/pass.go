@@ -33,6 +33,9 @@ const (
 // model.Model.Change or ChangeAll.
 func (sl *Loop) pass(ctx context.Context, fromScratch string) error {
 	defer sl.Passes.Since(time.Now())
+	if err := sl.readdress(ctx); err != nil {
+		return err
+	}
 	if sl.Plugin != nil {
 		return sl.passWithPlugin(ctx, fromScratch)
 	}
@@ -205,6 +208,7 @@ func (sl *Loop) Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slo
 		old = nil
 	}
 	c := model.Reassignment{Topology: t, Next: p.assignment(), First: t.Assignment == nil, Restarted: restarted(old, model.ExecutorsBySlot(slots))}
+	noteAddresses(c.Next, t.Assignment, supervisors)
 	exemptSurvivors(&c, old, slots)
 	return c
 }
@@ -268,8 +272,9 @@ func (sl *Loop) WriteAssignment(ctx context.Context, c model.Reassignment) error
 		return t
 	})
 	sl.pusher.enqueue(changedNodes(c.Topology.Assignment, c.Next))
-	// Workers that stay on their slots must also learn of new destinations in other sites, and of new blobs.
-	if c.Topology.Outdated || cluster.RebalancedAt(c.Next) != cluster.RebalancedAt(c.Topology.Assignment) {
+	// Workers that stay on their slots must also learn of new destinations in other sites, of new blobs and of new addresses.
+	rebalanced := cluster.RebalancedAt(c.Next) != cluster.RebalancedAt(c.Topology.Assignment)
+	if c.Topology.Outdated || rebalanced || addressesDiffer(c.Topology.Assignment, c.Next) {
 		sl.pusher.enqueue(changedNodes(nil, c.Next))
 	}
 	if c.Event != nil {

@@ -135,14 +135,12 @@ func (sl *Loop) wake() {
 	}
 }
 
-// watchSupervisors signals on changed at once and whenever a supervisor joins or leaves, until ctx ends.
-func (sl *Loop) watchSupervisors(ctx context.Context, changed chan<- struct{}) error {
-	return sl.Store.WatchSupervisors(ctx, func() {
-		select {
-		case changed <- struct{}{}:
-		default: // A read is already pending.
-		}
-	})
+// ReadSupervisors has the supervisors' registrations read again, and returns at once.
+func (sl *Loop) ReadSupervisors() {
+	select {
+	case sl.supervisorsChanged <- struct{}{}:
+	default: // A read is already pending.
+	}
 }
 
 // readSupervisors reads the supervisors' registrations, and requests a pass if they have changed.

@@ -20,6 +20,9 @@ import (
 // container ten seconds after it was asked to stop.
 const orphanGrace = 5 * time.Second
 
+// containerVariable is set where the end of a daemon is the end of all its processes. The image sets it, and so does RunAsInit.
+const containerVariable = "GUST_CONTAINER"
+
 // RunAsInit runs the command line in a child process, forwards signals to it, reaps every process that is orphaned, and returns the
 // child's exit status. The command cannot run in this process, because waiting for any child would take exit statuses away from os/exec.
 // Helm charts replace an image's entry point, so this cannot be left to a separate program either.
@@ -62,6 +65,7 @@ func startSelf(args []string) (*os.Process, error) {
 	}
 	foreground, err := unix.IoctlGetInt(0, unix.TIOCGPGRP)
 	return os.StartProcess(self, args, &os.ProcAttr{
+		Env:   append(os.Environ(), containerVariable+"=true"),
 		Files: []*os.File{os.Stdin, os.Stdout, os.Stderr},
 		Sys:   &syscall.SysProcAttr{Setpgid: true, Foreground: err == nil && foreground == syscall.Getpgrp()},
 	})

@@ -7,6 +7,7 @@ package daemoncmd
 import (
 	"context"
 	"errors"
+	"os"
 	"runtime"
 
 	"github.com/spf13/cobra"
@@ -26,7 +27,10 @@ func NewSupervisor() *cobra.Command {
 		Use:   "supervisor",
 		Short: "Run a supervisor, which starts workers and keeps them running",
 		Long: `Runs a supervisor with the slots in supervisor.slots.ports. Its workers keep running when it stops,
-and the next supervisor with the same storm.local.dir adopts them.`,
+and the next supervisor with the same storm.local.dir adopts them.
+
+In a container, the workers end with the supervisor. On SIGTERM it therefore first moves them and
+its keyed state to other supervisors.`,
 		Example: "  gust supervisor --config /etc/storm/storm.yaml --logviewer",
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: d.RunE(config.GustMetricsSupervisorPort, func(ctx context.Context, p Process) error {
@@ -78,6 +82,7 @@ func buildSupervisor(conf config.Conf, sources config.Sources, bind string, deps
 	}
 	cfg.BindHost, cfg.NoJava = bind, lacksJava(sources)
 	cfg.JavaVersions, cfg.GustVersion = command.JavaVersions(conf), command.ThisBuild().Version
+	cfg.InContainer = !dev && os.Getenv(containerVariable) != ""
 	if dev { // its workers end with it, and read the completed storm.yaml that it writes
 		cfg.KillWorkersOnStop, cfg.ConfFile = true, ""
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/runtimes/stormhome"
+	"github.com/gust-stream/gust/internal/sys/room"
 )
 
 // checkRuntime judges the Storm home and Java. needsJava says that a running topology has Java components.
@@ -112,7 +113,11 @@ func checkDirectories(in Input) []Finding {
 		if d.used {
 			dir, _ := filepath.Abs(d.dir) // without a working directory, the check of "" fails
 			s, err := inspect(dir)
-			findings = append(findings, judgeDirectory(d.key, dir, d.durable, s, err))
+			f := judgeDirectory(d.key, dir, d.durable, s, err)
+			if d.durable && os.Getenv("GUST_CONTAINER") != "" && room.Ephemeral(dir) {
+				f.note(Warning, "it ends with its pod or container, and so do the topologies and the keyed state in it", "Mount a persistent volume there.")
+			}
+			findings = append(findings, f)
 		}
 	}
 	return findings

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package supervisor
+
+// This file lets a supervisor in a container hand its work over before it stops, and says when the next one may stop.
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/apache/thrift/lib/go/thrift"
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/internal/control/machines"
+	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/internal/sys/room"
+	"github.com/gust-stream/gust/supervisor/internal/handover"
+	"github.com/gust-stream/gust/thrift/leader"
+)
+
+const (
+	standingEvery   = 200 * time.Millisecond
+	standingTimeout = 2 * time.Second
+)
+
+// runAndHandOver lets run go on after ctx has ended, until the work has been handed over. The container's runtime sets the deadline, by
+// killing the process.
+func (s *Supervisor) runAndHandOver(ctx context.Context, run func(context.Context) error) error {
+	running, stop := context.WithCancel(context.WithoutCancel(ctx))
+	var leaving sync.WaitGroup
+	defer leaving.Wait()
+	defer stop()
+	leaving.Go(func() {
+		defer stop()
+		select {
+		case <-running.Done():
+		case <-ctx.Done():
+			s.handOver(running)
+		}
+	})
+	return run(running)
+}
+
+// handOver marks the registration, which makes Nimbus drain this supervisor, and waits for as long as that makes sense.
+func (s *Supervisor) handOver(ctx context.Context) {
+	if !closed(s.ready) {
+		return
+	}
+	s.log.Info("handing workers and keyed states over before stopping; a second signal stops at once")
+	close(s.leaving)
+	watch := handover.NewWatch(time.Now())
+	for {
+		standing, err := s.askStanding(ctx)
+		verdict := watch.Decide(handover.Observation{
+			At: time.Now(), Standing: standing, Unreachable: err != nil, Unsupported: isUnknownCall(err), Workers: len(s.board.usedPorts()),
+			AtRisk: s.isEphemeral() && len(s.States()) > 0,
+		})
+		switch verdict {
+		case handover.Wait:
+		case handover.Done:
+			s.log.Info("everything has been handed over")
+			return
+		default:
+			s.log.Warn("stopping without having handed everything over", zap.String("why", string(verdict)),
+				zap.Any("left", standing.Handover), zap.Error(err))
+			return
+		}
+		if clock.Wait(ctx, standingEvery) != nil {
+			return
+		}
+	}
+}
+
+// isEphemeral reports whether the files of keyed state end with the supervisor's pod or container.
+func (s *Supervisor) isEphemeral() bool {
+	return s.cfg.InContainer && s.cfg.State.Dir != "" && room.Ephemeral(s.cfg.State.Dir)
+}
+
+// Settled reports whether, at some time since this supervisor's start, no keyed state was waiting for a replica that could be built. In a
+// rolling restart, the next supervisor may stop then. It asks Nimbus until that has happened.
+func (s *Supervisor) Settled(ctx context.Context) bool {
+	if s.settled.Load() || !closed(s.ready) || s.cfg.State.Dir != "" && s.states.Store() == nil {
+		return s.settled.Load()
+	}
+	standing, err := s.askStanding(ctx)
+	if standing.Settled || isUnknownCall(err) {
+		s.settled.Store(true)
+	}
+	return s.settled.Load()
+}
+
+func (s *Supervisor) askStanding(ctx context.Context) (standing machines.Standing, err error) {
+	ctx, cancel := context.WithTimeout(ctx, standingTimeout)
+	defer cancel()
+	request := machines.StandingRequest{Supervisor: s.id, Leaving: closed(s.leaving), HostsState: s.states.Store() != nil}
+	err = s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) (err error) {
+		standing, err = machines.StandingCall().Ask(ctx, c.NimbusClient, request)
+		return err
+	})
+	return standing, err
+}
+
+// isUnknownCall reports whether an error comes from Storm's Nimbus, or from one of a release that lacks the call.
+func isUnknownCall(err error) bool {
+	refusal, ok := errors.AsType[thrift.TApplicationException](err)
+	return ok && refusal.TypeId() == thrift.UNKNOWN_METHOD
+}

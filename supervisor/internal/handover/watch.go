@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has the decision.
+
+package handover
+
+import (
+	"time"
+
+	"github.com/gust-stream/gust/internal/control/machines"
+)
+
+const (
+	// nimbusPatience covers a fail-over of Nimbus. It is also how long a supervisor lingers when the whole cluster stops.
+	nimbusPatience = 6 * time.Second
+	// roomPatience covers the start of a supervisor that replaces this one.
+	roomPatience = 3 * time.Second
+	// lastCopyPatience replaces both if a keyed state may end with the supervisor. It fits Kubernetes' default grace period of 30 s.
+	lastCopyPatience = 20 * time.Second
+)
+
+// Verdict says whether the supervisor stops, and why.
+type Verdict string
+
+// Every verdict but Wait stops the supervisor.
+const (
+	Wait        Verdict = ""
+	Done        Verdict = "nothing is left"
+	NoRoom      Verdict = "the other supervisors have no room for what is left"
+	NoNimbus    Verdict = "Nimbus does not answer"
+	Unsupported Verdict = "Nimbus is too old to take the work over, or is Apache Storm's"
+)
+
+// Observation is the outcome of one call to Nimbus.
+type Observation struct {
+	At                       time.Time
+	Standing                 machines.Standing
+	Unreachable, Unsupported bool
+	// Workers counts those that still run here. One that has been moved forwards its tuples until it ends.
+	Workers int
+	// AtRisk is true if the supervisor is the primary of a keyed state, and its disk ends with it.
+	AtRisk bool
+}
+
+// Watch remembers when Nimbus last reported on the hand-over, and when that could last make progress.
+type Watch struct{ answered, progressed time.Time }
+
+// NewWatch returns the watch of a hand-over that begins now.
+func NewWatch(now time.Time) *Watch { return &Watch{answered: now, progressed: now} }
+
+// Decide takes the next observation.
+func (w *Watch) Decide(o Observation) Verdict {
+	patience := func(usual time.Duration) time.Duration {
+		if o.AtRisk {
+			return lastCopyPatience
+		}
+		return usual
+	}
+	left := o.Standing.Handover
+	switch {
+	case o.Unsupported:
+		return Unsupported
+	case o.Unreachable || left == nil: // The latter lasts if ZooKeeper does not take the registration.
+		if o.At.Sub(w.answered) >= patience(nimbusPatience) {
+			return NoNimbus
+		}
+		return Wait
+	}
+	w.answered = o.At
+	moving := left.Workers > 0 && !left.Stuck
+	ending := left.Workers == 0 && o.Workers > 0
+	switch {
+	case moving || ending || o.Standing.Copying:
+		w.progressed = o.At
+	case left.Workers+left.States == 0:
+		return Done
+	case o.At.Sub(w.progressed) >= patience(roomPatience):
+		return NoRoom
+	}
+	return Wait
+}

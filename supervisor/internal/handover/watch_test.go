@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package handover
+
+import (
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/internal/control/machines"
+)
+
+func TestWhenASupervisorStops(t *testing.T) {
+	t.Parallel()
+	left := func(d machines.Drain, copying bool) Observation {
+		return Observation{Standing: machines.Standing{Handover: &d, Copying: copying}}
+	}
+	moving := left(machines.Drain{Workers: 1}, false)
+	stuck := left(machines.Drain{Workers: 1, Stuck: true}, false)
+	empty := left(machines.Drain{}, false)
+	ending := empty
+	ending.Workers = 1
+	down := Observation{Unreachable: true}
+	atRisk := Observation{Unreachable: true, AtRisk: true}
+	waiting := left(machines.Drain{States: 1}, false)
+	// The observations are two seconds apart, and only the last may stop the supervisor.
+	for name, c := range map[string]struct {
+		seen []Observation
+		want Verdict
+	}{
+		"it has nothing":                        {[]Observation{empty}, Done},
+		"a long migration":                      {[]Observation{moving, moving, moving, moving, moving, ending, empty}, Done},
+		"it is the only supervisor":             {[]Observation{stuck, stuck}, NoRoom},
+		"its successor starts late":             {[]Observation{stuck, moving, stuck, moving, empty}, Done},
+		"only its states can be saved":          {[]Observation{left(*stuck.Standing.Handover, true), left(*stuck.Standing.Handover, true), stuck, stuck}, NoRoom},
+		"an unused state is being copied":       {[]Observation{left(machines.Drain{}, true), empty}, Done},
+		"Nimbus restarts, and it has no volume": {[]Observation{atRisk, atRisk, atRisk, atRisk, atRisk, moving, empty}, Done},
+		"its state waits for a lost supervisor": {[]Observation{waiting, waiting}, NoRoom},
+		"Nimbus fails over":                     {[]Observation{moving, down, down, moving, empty}, Done},
+		"the whole cluster stops":               {[]Observation{down, down, down}, NoNimbus},
+		"Nimbus never sees the mark":            {[]Observation{{}, {}, {}}, NoNimbus},
+		"Nimbus is Storm's":                     {[]Observation{{Unreachable: true, Unsupported: true}}, Unsupported},
+	} {
+		now := time.Now()
+		watch := NewWatch(now)
+		for i, o := range c.seen {
+			now = now.Add(2 * time.Second)
+			o.At = now
+			want := Wait
+			if i == len(c.seen)-1 {
+				want = c.want
+			}
+			if got := watch.Decide(o); got != want {
+				t.Errorf("%s: observation %d gives %q, want %q", name, i, got, want)
+			}
+		}
+	}
+}
