@@ -47,7 +47,7 @@ const (
 type Member struct {
 	Kind Kind   `json:"kind"`
 	Name string `json:"name"`
-	// Aliases are a host's further names and addresses.
+	// Aliases are a host's further names and addresses. One such as *.example.org stands for all hosts of a domain.
 	Aliases []string `json:"aliases,omitempty"`
 	Admin   bool     `json:"admin,omitempty"`
 }
@@ -183,7 +183,10 @@ func (m Member) check() error {
 		}
 	case Host:
 		hostName := regexp.MustCompile(`^\w[\w-]{0,62}(\.\w[\w-]{0,62})*$`)
-		for _, name := range append([]string{m.Name}, m.Aliases...) {
+		for i, name := range append([]string{m.Name}, m.Aliases...) {
+			if domain, wildcard := strings.CutPrefix(name, "*."); i > 0 && wildcard && strings.Contains(domain, ".") && hostName.MatchString(domain) {
+				continue
+			}
 			if addr, err := netip.ParseAddr(name); (err != nil || addr.Zone() != "") && (len(name) > 253 || !hostName.MatchString(name)) {
 				return fmt.Errorf("%.80q is neither a host name nor an IP address", name)
 			}

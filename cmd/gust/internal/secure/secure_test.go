@@ -32,7 +32,7 @@ func check(t *testing.T, errs ...error) {
 }
 
 func members() []Member {
-	return []Member{{Kind: Host, Name: "n1.example.com", Aliases: []string{"10.0.0.1"}}, {Kind: User, Name: "ann", Admin: true}}
+	return []Member{{Kind: Host, Name: "n1.example.com", Aliases: []string{"10.0.0.1", "*.pods.example"}}, {Kind: User, Name: "ann", Admin: true}}
 }
 
 func roles() Roles {
@@ -158,6 +158,16 @@ func TestInstallGivesTheFilesToTheDaemonsAccount(t *testing.T) {
 	}
 }
 
+func TestOnlyAnAliasMayStandForADomain(t *testing.T) {
+	t.Parallel()
+	for _, m := range []Member{{Name: "*.a.example"}, {Name: "a", Aliases: []string{"*.com"}}, {Name: "a", Aliases: []string{"*.*.a.example"}}} {
+		m.Kind = Host
+		if m.check() == nil {
+			t.Errorf("%+v is accepted", m)
+		}
+	}
+}
+
 func TestOnlyAHostsCertificatePassesForAServer(t *testing.T) {
 	t.Parallel()
 	c := create(t)
@@ -169,7 +179,9 @@ func TestOnlyAHostsCertificatePassesForAServer(t *testing.T) {
 		_, err = pair.Leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: name})
 		return err == nil
 	}
-	for name, want := range map[string]bool{"n1.example.com": true, "n1": true, "10.0.0.1": true, "n2": false} {
+	for name, want := range map[string]bool{
+		"n1.example.com": true, "n1": true, "10.0.0.1": true, "n2": false, "a.pods.example": true, "a.b.pods.example": false,
+	} {
 		if passes(filepath.Join(c.hostDir(), hostStore), c.record.Members[0].Password, name) != want {
 			t.Errorf("the host passes for %s: %v", name, !want)
 		}

@@ -123,7 +123,7 @@ func userMembers(names []string, admin bool) (users []secure.Member) {
 	return users
 }
 
-const aliasUsage = "a further name or address in a host's certificate, as HOST=NAME; may be repeated"
+const aliasUsage = "a further name or address in a host's certificate, as HOST=NAME or HOST=*.DOMAIN; may be repeated"
 
 func newSecureInit() *cobra.Command {
 	var f secureFlags

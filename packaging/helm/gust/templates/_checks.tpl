@@ -1,0 +1,64 @@
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{/* The checks of values that the schema cannot express. */}}
+
+{{/* A size, such as 1.5Gi, in bytes. */}}
+{{- define "gust.bytes" -}}
+{{- $units := dict "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "M" 1000000 "G" 1000000000 "T" 1000000000000 }}
+{{- $number := regexFind "^[0-9.]+" . }}
+{{- mulf $number (get $units (trimPrefix $number .)) | int64 }}
+{{- end }}
+
+{{- define "gust.check" -}}
+{{- $supervisor := .Values.supervisor }}
+{{- if not .Values.image }}
+{{- fail "image is not set; build packaging/container/Dockerfile, push it, and add --set image=REGISTRY/gust:TAG" }}
+{{- end }}
+
+{{- with dig "limits" "memory" "" $supervisor.resources }}
+{{- $left := sub (include "gust.bytes" .) (include "gust.bytes" $supervisor.stateMemory) }}
+{{- if lt $left (include "gust.bytes" "256Mi" | int64) }}
+{{- fail (printf "supervisor.stateMemory (%s) leaves less than 256Mi of the memory limit (%s) for the workers; lower it, or raise supervisor.resources.limits.memory" $supervisor.stateMemory .) }}
+{{- end }}
+{{- end }}
+
+{{- $copies := dig "gust.state.copies" 1 .Values.config }}
+{{- $configs := list .Values.config }}
+{{- $names := dict }}
+{{- range .Values.topologies }}
+{{- $configs = append $configs (.config | default dict) }}
+{{- if hasKey $names .name }}
+{{- fail (printf "topologies has %s twice; give each topology a name of its own" .name) }}
+{{- end }}
+{{- $_ := set $names .name true }}
+{{- if regexMatch `^/[^/]*\.ya?ml$` .path }}
+{{- fail (printf "the YAML file of the topology %s must be in a directory of its own, which is copied with it" .name) }}
+{{- end }}
+{{- if ne (hasSuffix ".jar" .path) (not (empty .mainClass)) }}
+{{- fail (printf "the topology %s needs a mainClass if its path ends in .jar, and must have none otherwise" .name) }}
+{{- end }}
+{{- end }}
+{{- range $configs }}
+{{- $replicas := dig "gust.state.copies" $copies . | int }}
+{{- with regexFind "[0-9]+$" (dig "gust.state.erasure" "" . | toString) }}
+{{- $replicas = int . }}
+{{- end }}
+{{- if le (int $supervisor.replicas) $replicas }}
+{{- fail (printf "supervisor.replicas is %d, but keyed state needs %d for a primary and its replicas; raise it, or lower gust.state.copies or gust.state.erasure in config" (int $supervisor.replicas) (add1 $replicas)) }}
+{{- end }}
+{{- end }}
+
+{{- range $key, $value := dict "nimbus.seeds" "nimbus.replicas" "storm.zookeeper.servers" "zookeeper.servers" "storm.zookeeper.port" "zookeeper.port" "supervisor.slots.ports" "supervisor.slots" }}
+{{- if hasKey $.Values.config $key }}
+{{- fail (printf "config must not have %s; set the value %s instead" $key $value) }}
+{{- end }}
+{{- end }}
+{{- range $key, $_ := .Values.config }}
+{{- if regexMatch `^(storm\.local\.(hostname|dir)|gust\.state\.failure\.domain|gust\.metrics\.(host|\w+\.port)|ui\.(https\.)?port|gust\.federation\.port)$` $key }}
+{{- fail (printf "config must not have %s, because the chart's pods and Services depend on its own value" $key) }}
+{{- end }}
+{{- end }}
+
+{{- if and .Values.gateway.enabled (not (hasKey .Values.config "gust.site.name")) }}
+{{- fail "gateway.enabled needs gust.site.name and the site's certificate in config; see docs/multi-site/setup.md" }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,41 @@
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{/* The storm.yaml of all pods. */}}
+
+{{- define "gust.conf" -}}
+{{- $ports := list }}
+{{- range until (int .Values.supervisor.slots) }}
+{{- $ports = append $ports (add 6700 .) }}
+{{- end }}
+{{- $conf := dict
+  "storm.local.dir" "/data"
+  "storm.log.dir" "/logs"
+  "storm.zookeeper.servers" (.Values.zookeeper.servers | default (include "gust.hosts" (list . "zookeeper" 1) | fromJsonArray))
+  "storm.zookeeper.port" .Values.zookeeper.port
+  "nimbus.seeds" (include "gust.hosts" (list . "nimbus" .Values.nimbus.replicas) | fromJsonArray)
+  "nimbus.even.rebalance.idle.supervisor.enabled" true
+  "supervisor.slots.ports" $ports
+  "topology.state.provider" "io.github.guststream.state.KeyValueStateProvider"
+  "gust.metrics.host" "0.0.0.0"
+  "gust.state.peers.port" 6630
+}}
+{{- if .Values.drpc.enabled }}
+{{- $_ := set $conf "drpc.servers" (include "gust.hosts" (list . "drpc" 1) | fromJsonArray) }}
+{{- end }}
+{{- if .Values.gateway.enabled }}
+{{- $_ := set $conf "gust.gateway.host" (include "gust.hosts" (list . "gateway" 1) | fromJsonArray | first) }}
+{{- end }}
+{{- range $key, $value := .Values.config }}
+{{- $_ := set $conf $key $value }}
+{{- end }}
+{{- toYaml $conf }}
+{{- end }}
+
+{{/* The part of it that concerns a daemon, whose pods restart when that changes. ZooKeeper has no standby, so it restarts as rarely as possible. */}}
+{{- define "gust.confOf" -}}
+{{- $daemon := index . 1 }}
+{{- range $key, $value := include "gust.conf" (index . 0) | fromYaml }}
+{{- if or (ne $daemon "zookeeper") (regexMatch `zookeeper|^gust\.(metrics|tls)\.` $key) }}
+{{ $key }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,65 @@
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{/* What all pods have in common. They meet the restricted Pod Security Standard. */}}
+
+{{- define "gust.podSettings" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- with .Values.imagePullSecrets }}
+imagePullSecrets: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{- define "gust.containerSettings" -}}
+imagePullPolicy: {{ .Values.imagePullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end }}
+
+{{/* The container that writes /conf. The second argument is the pod's daemon, or client. */}}
+{{- define "gust.configure" -}}
+{{- $root := index . 0 -}}
+- name: configure
+  image: {{ $root.Values.image | quote }}
+  command: [sh, /chart/configure.sh, {{ index . 1 }}]
+  {{- include "gust.containerSettings" $root | nindent 2 }}
+  env:
+    - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+    - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+    - {name: DOMAIN, value: {{ include "gust.domain" $root | quote }}}
+  volumeMounts:
+    - {name: chart, mountPath: /chart}
+    - {name: conf, mountPath: /conf}
+    - {name: tmp, mountPath: /tmp}
+    {{- if $root.Values.secureSecret }}
+    - {name: secure, mountPath: /secure, readOnly: true}
+    {{- end }}
+{{- end }}
+
+{{- define "gust.mounts" -}}
+- {name: chart, mountPath: /chart}
+- {name: conf, mountPath: /conf}
+- {name: data, mountPath: /data}
+- {name: logs, mountPath: /logs}
+- {name: tmp, mountPath: /tmp}
+{{- end }}
+
+{{/* The volumes of those mounts, except for data. */}}
+{{- define "gust.volumes" -}}
+- {name: chart, configMap: {name: {{ .Release.Name | quote }}}}
+- {name: conf, emptyDir: {medium: Memory}}
+- {name: logs, emptyDir: {}}
+- {name: tmp, emptyDir: {}}
+{{- with .Values.secureSecret }}
+- {name: secure, secret: {secretName: {{ quote . }}, defaultMode: 288}}
+{{- end }}
+{{- end }}
