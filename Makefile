@@ -22,15 +22,15 @@ export PATH := $(PATH):/usr/sbin:/sbin
 # Maven runs for seconds at a time, which is too short for the optimizing compiler to pay off.
 export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 
-# Only the area "manual" installs packages on a Debian root, and two areas need no part beyond those of "make ci".
-MANUAL_PARTS := $(if $(filter-out manual,$(AREA)),,debian-root test-dist)
-LIVE_PARTS := $(if $(filter checks fuzz,$(AREA)),,storm-older storm-redis storm-hdfs zookeeper kafka-older kdc s3 jres flink-table connector-parts)
+# Only two areas install packages on a Debian root, and three need none of the parts for live tests.
+MANUAL_PARTS := $(if $(filter-out manual kubernetes,$(AREA)),,debian-root test-dist) $(if $(filter-out kubernetes,$(AREA)),,kubernetes)
+LIVE_PARTS := $(if $(filter checks fuzz kubernetes,$(AREA)),,storm-older storm-redis storm-hdfs zookeeper kafka-older kdc s3 jres flink-table connector-parts)
 
 # The option of scripts/setup. "make test" needs fewer packages than the other targets.
 SETUP :=
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table connector-parts topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root check test test-rest ci test-all test-binary test-parts ci-packages ci-go-parts ci-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table connector-parts topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root helm kubernetes check test test-rest ci test-all test-binary test-parts ci-packages ci-go-parts ci-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -123,7 +123,7 @@ demo: ## run a word count and watch it (Ctrl-C ends it); installs only Java and 
 	@scripts/storm-home $(STORM_VERSION) $(STORM_HOME_DIR)
 	@scripts/demo
 
-dist: ## build archives, .deb, .rpm and the Python wheel into dist/ (TARGETS=linux/amd64 for one system)
+dist: ## build archives, .deb, .rpm, the Python wheel and the chart into dist/ (TARGETS=linux/amd64 for one system)
 	@scripts/setup --dist
 	@scripts/dist $(TARGETS)
 
@@ -134,6 +134,12 @@ debian-root: ## install Debian into build/debian, for the tests of the manual
 	@scripts/setup --debootstrap
 	@scripts/debian-root build/debian
 	@scripts/debian-kernel build/debian build/debian-kernel
+
+helm: ## install Helm into build/helm with micromamba, for the tests of the chart
+	@scripts/kubernetes/parts --helm
+
+kubernetes: ## unpack Kubernetes and a container runtime into build/kubernetes, for the live tests of the chart
+	@scripts/kubernetes/parts
 
 # What the tests need is made in lanes that run side by side: one compiles, and the others wait for downloads.
 test-binary:
@@ -150,7 +156,7 @@ ci-go-parts:
 	@scripts/lint --tools
 
 ci-other-parts: ci-packages
-	@. scripts/go-settings && $(MAKE) -s -j1 storm-home storm-stock topologies multilang-children kafka $(MORE_PARTS)
+	@. scripts/go-settings && $(MAKE) -s -j1 storm-home storm-stock topologies multilang-children kafka helm $(MORE_PARTS)
 
 check: ## the short tests and the linters of what has changed; needs only Go and git
 	@go run ./scripts/testrun -check $(ARGS)

@@ -44,6 +44,10 @@ jobs:
           fetch-depth: 0 # the releases are built from the history
       - &trust
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - &micromamba
+        uses: mamba-org/setup-micromamba@v2 # installs Helm, Kubernetes and the S3 server
+        with:
+          init-shell: none
       - run: make ci
       - if: failure()
         uses: actions/upload-artifact@v4
@@ -61,13 +65,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        area: [checks, core, dataflow, dataflow-clusters, faults, fuzz, manual, parity, security, sites, state, state-clusters, takeover, workers]
+        area: [checks, core, dataflow, dataflow-clusters, faults, fuzz, kubernetes, manual, parity, security, sites, state, state-clusters, takeover, workers]
     steps:
       - *clone
       - *trust
-      - uses: mamba-org/setup-micromamba@v2 # installs the S3 server
-        with:
-          init-shell: none
+      - *micromamba
       - run: make test-all AREA=${{ matrix.area }}
       - if: failure()
         uses: actions/upload-artifact@v4

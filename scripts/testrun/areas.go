@@ -12,8 +12,8 @@ import (
 // areas returns the names that -area accepts. The workflow in .github has the same.
 func areas() []string {
 	return []string{
-		"checks", "core", "dataflow", "dataflow-clusters", "faults", "fuzz", "manual", "parity", "security", "sites", "state", "state-clusters",
-		"takeover", "workers",
+		"checks", "core", "dataflow", "dataflow-clusters", "faults", "fuzz", "kubernetes", "manual", "parity", "security", "sites", "state",
+		"state-clusters", "takeover", "workers",
 	}
 }
 
@@ -29,8 +29,8 @@ func areaOf(dir string) string {
 			return "dataflow" + clusters
 		case "faults", "zookeeper", "standbyjvm":
 			return "faults"
-		case "manual":
-			return "manual"
+		case "manual", "kubernetes":
+			return name
 		case "secure", "tokens", "identity", "security":
 			return "security"
 		case "federation":
