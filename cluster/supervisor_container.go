@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	leavingMeta = "gust.leaving"
+	leavingMeta   = "gust.leaving"
 	ephemeralMeta = "gust.ephemeral.with.state"
 )
 

@@ -198,9 +198,11 @@ func (others) MoveAnswer(context.Context) (a cluster.MoveAnswer, _ error)       
 func (others) NimbusVersions(context.Context) (v map[string]string, _ error)      { return v, nil }
 func (others) Faulty(context.Context, string) (f map[string]bool, _ error)        { return f, nil }
 func (others) Errors(context.Context, string, string) ([]*storm.ErrorInfo, error) { return nil, nil }
+
 func (others) Credentials(context.Context, string) (*storm.Credentials, error) {
 	return &storm.Credentials{}, nil
 }
+
 func (others) Local(context.Context, *model.Topology) (*stats.Topology, error) {
 	return &stats.Topology{}, nil
 }

@@ -254,6 +254,7 @@ func (w *world) PeerSilence(node string, now time.Time) time.Duration {
 func (w *world) AcceptsWork(node string, now time.Time) bool {
 	return w.PeerSilence(node, now) < detection
 }
+
 func (w *world) Overdue(node string, _ bool, now time.Time) bool { return !w.AcceptsWork(node, now) }
 func (*world) InDoubt(string, time.Time) bool                    { return false }
 func (*world) PollInterval() time.Duration                       { return 500 * time.Millisecond }
