@@ -97,7 +97,7 @@ func measureLarge(ctx context.Context, r *Run) error {
 
 // deploy submits the topology, or updates it.
 func (l *largeRun) deploy(ctx context.Context) error {
-	topology := load{spouts: 1, workers: 1, pending: 10_000, conf: map[string]any{
+	topology := load{spouts: 1, workers: 1, pending: 1000, conf: map[string]any{
 		"bench.rate": 2000, "bench.state.bytes": l.LargeBytes / largeTasks, "bench.state.entry": 100,
 		"bench.state.flush": true, "gust.topology.update": true,
 	}}
@@ -106,22 +106,16 @@ func (l *largeRun) deploy(ctx context.Context) error {
 	return l.submitLoad(ctx, l.Cluster, l.bundle, largeName, topology, code)
 }
 
-// fill keeps the other supervisors drained while the state grows, which is faster than replicating every commit.
+// fill submits the topology, whose tasks fill their states before they take tuples.
 func (l *largeRun) fill(ctx context.Context) error {
-	others := func(flag string) (err error) {
-		for _, host := range l.hosts[1:] {
-			err = errors.Join(err, l.Command(ctx, "drain", host, flag))
-		}
-		return err
-	}
-	if err := errors.Join(others("--no-wait"), l.deploy(ctx)); err != nil {
+	if err := l.deploy(ctx); err != nil {
 		return err
 	}
 	if _, err := l.awaitCommits(ctx, time.Time{}, func() {}); err != nil {
 		return err
 	}
 	l.Say("%d MB are in the state", l.LargeBytes/1e6)
-	return others("--undo")
+	return nil
 }
 
 // awaitRest waits until every shard has its replica and no other is being built, and then until tuples are acked.
@@ -205,8 +199,12 @@ func (l *largeRun) baseline(ctx context.Context, primary int) error {
 	if err := l.UncacheReplicas(); err != nil {
 		return err
 	}
+	size, err := l.StateMemoryOf(primary)
+	if err != nil {
+		return err
+	}
 	began := time.Now()
-	bytes, err := l.SendReplicas(ctx, primary)
+	bytes, err := l.SendReplicas(ctx, primary, size)
 	if err != nil {
 		return err
 	}

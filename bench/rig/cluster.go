@@ -183,8 +183,11 @@ func (c *Cluster) State(ctx context.Context) (*cluster.State, error) {
 func (c *Cluster) Began() time.Time { return c.began }
 
 // StateMemory is what the keyed states of gust's first supervisor take in shared memory, whether a process has it mapped or not.
-func (c *Cluster) StateMemory() (sum int64, err error) {
-	files, err := filepath.Glob(filepath.Join(server.MemoryFolder(c.stateDir(0)), "arena-*"))
+func (c *Cluster) StateMemory() (int64, error) { return c.StateMemoryOf(0) }
+
+// StateMemoryOf is StateMemory for supervisor i.
+func (c *Cluster) StateMemoryOf(i int) (sum int64, err error) {
+	files, err := filepath.Glob(filepath.Join(server.MemoryFolder(c.stateDir(i)), "arena-*"))
 	if err != nil || len(files) == 0 {
 		return 0, fmt.Errorf("look for the memory of states: %d files: %w", len(files), err)
 	}

@@ -12,6 +12,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
@@ -72,13 +73,15 @@ func (c *Cluster) UncacheReplicas() (err error) {
 }
 
 // SendReplicas sends the replicas of each supervisor except one over a connection of its own, and returns the bytes that have arrived.
-func (c *Cluster) SendReplicas(ctx context.Context, except int) (bytes int64, err error) {
+// It begins no further file once it has sent the size of the state, because a host keeps obsolete replicas for a while.
+func (c *Cluster) SendReplicas(ctx context.Context, except int, size int64) (bytes int64, err error) {
 	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return 0, err
 	}
 	defer func() { _ = ln.Close() }() // all connections have been accepted
 	arrived := make([]int64, c.Supervisors())
+	var begun atomic.Int64
 	var group errgroup.Group
 	for i := range arrived {
 		if i == except {
@@ -93,7 +96,11 @@ func (c *Cluster) SendReplicas(ctx context.Context, except int) (bytes int64, er
 			return 0, errors.Join(err, out.Close(), group.Wait())
 		}
 		group.Go(func() error {
-			return errors.Join(c.eachReplicaFile(i, func(f *os.File, _ int64) error {
+			return errors.Join(c.eachReplicaFile(i, func(f *os.File, length int64) error {
+				total := begun.Add(length)
+				if total-length >= size {
+					return nil
+				}
 				_, err := io.Copy(out, f)
 				return err
 			}), out.Close())
