@@ -38,8 +38,8 @@ func (s *session) noticed(steps uint64, progress string) time.Time {
 	}
 	s.steps = steps
 	p.deadline = now.Add(s.cfg.Wait)
-	if s.cfg.OnProgress != nil {
-		s.cfg.OnProgress()
+	if s.cfg.Advanced != nil {
+		s.cfg.Advanced.Store(true)
 	}
 	// A child process logs through its worker, which would otherwise end it for its silence.
 	if now.Sub(p.logged) >= min(s.cfg.Wait/4, maxLogPause) {

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -33,8 +34,8 @@ type Config struct {
 	// Wait limits how long a call waits without an answer and without progress. A call waits longer for as long as the server
 	// reports that it is recovering or loading the state. 0 means DefaultWait.
 	Wait time.Duration
-	// OnProgress, if set, is called by a waiting call whenever the server reports such progress. It must not block.
-	OnProgress func()
+	// Advanced, if not nil, is set to true by a waiting call whenever the server reports such progress.
+	Advanced *atomic.Bool
 	// Remote sends all reads to the server instead of mapping its shared memory.
 	Remote bool
 	Log    *zap.Logger

@@ -32,8 +32,7 @@ type stores struct {
 func (s *stores) Open(ctx context.Context, stage, task int) (engine.Store, error) {
 	of := &s.graph.Stages[stage]
 	advanced := new(atomic.Bool)
-	cfg := client.Config{Socket: s.socket, Wait: max(s.graph.Timeout, client.DefaultWait), Log: s.log}
-	cfg.OnProgress = func() { advanced.Store(true) }
+	cfg := client.Config{Socket: s.socket, Wait: max(s.graph.Timeout, client.DefaultWait), Log: s.log, Advanced: advanced}
 	state, err := client.OpenBatches(ctx, cfg, stateapi.Definition{
 		Name:  stateapi.Name{Topology: s.name, Owner: s.owner, Component: topology.StageComponent(of.Name, s.replica), Task: int32(task)},
 		Tasks: int32(of.Tasks), Shards: 1, Encoder: stateapi.DataflowEncoder,
