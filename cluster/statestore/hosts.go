@@ -28,7 +28,7 @@ type Host struct {
 	// Surveys is false for older releases, which do not answer surveys. Survey is the term of the last survey that it answered.
 	Surveys bool   `json:"surveys,omitempty"`
 	Survey  uint64 `json:"survey,omitempty"`
-	// Stages is false for older releases, which neither send nor open the replicas of staged states.
+	// Stages is false for older releases, which neither send nor open the replicas of staged states. See also replica.Candidate.Legacy.
 	Stages bool `json:"stages,omitempty"`
 }
 

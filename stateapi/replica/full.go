@@ -105,16 +105,22 @@ func (s Site) isFull(p Peer) bool {
 	return slices.ContainsFunc(s.Live, func(c Candidate) bool { return c.Peer == p && c.Full })
 }
 
+// isLegacy reports whether a supervisor is alive and has Candidate.Legacy set.
+func (s Site) isLegacy(p Peer) bool {
+	return slices.ContainsFunc(s.Live, func(c Candidate) bool { return c.Peer == p && c.Legacy })
+}
+
 // keepsReplicas reports whether the complete replicas on a host stay in the record until they have successors.
 //
 // The pieces of an erasure code are the exception, if other hosts can take them. A learner gets its piece in a round, which every replica
-// host must store, so a full one would block its own successor.
+// host must store, so a full one would block its own successor. So it would under a legacy primary, which withholds snapshots while a
+// change is stalled. In both cases a copy is given up, and CheckCopies says so.
 func (c Config) keepsReplicas(s Site, p Peer) bool {
 	i := slices.IndexFunc(s.Live, func(host Candidate) bool { return host.Peer == p })
 	if i < 0 || s.Live[i].Rival {
 		return false
 	}
-	if !s.Live[i].Full || c.Data == 0 && c.Need == 0 {
+	if !s.Live[i].Full || c.Data == 0 && c.Need == 0 && !s.isLegacy(c.Owner) {
 		return true
 	}
 	others := 0

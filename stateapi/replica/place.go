@@ -24,6 +24,8 @@ type Candidate struct {
 	Rival bool
 	// Suspect is set if Nimbus does not hear it, but still counts it as alive. No task waits for it to build replicas.
 	Suspect bool
+	// Legacy is set if it is known to run a release whose primaries send no Succession and do not know Config.Unwritten.
+	Legacy bool
 }
 
 // Place chooses up to the given number of replica hosts for each of a task's shards, and never chooses the primary. It prefers the live

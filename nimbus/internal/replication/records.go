@@ -145,7 +145,9 @@ func (s *recordSet) alive(infos map[string]*storm.SupervisorInfo, h hostSilences
 		}
 		silence, reported := h.SupervisorSilence(id, now)
 		suspect := !host || reported && silence >= grace
-		live = append(live, replica.Candidate{Peer: replica.Peer(id), Domain: s.last[id].Domain, Full: s.last[id].Full, Suspect: suspect})
+		last, known := s.last[id]
+		legacy := known && !last.Stages
+		live = append(live, replica.Candidate{Peer: replica.Peer(id), Domain: last.Domain, Full: last.Full, Suspect: suspect, Legacy: legacy})
 	}
 	slices.SortFunc(live, func(a, b replica.Candidate) int { return cmp.Compare(a.Peer, b.Peer) })
 	return live
