@@ -198,7 +198,8 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 	recovering := t.recoveryStep()
 	recoded := open && c.Need > c.Data && t.primary.Coded()
 	// In its first epoch, a state that is missing from the disk is taken for a new one. With replicas, that epoch ends by itself.
-	unannounced := t.hasData && c.Epoch == c.Begun && !slices.ContainsFunc(c.Learners, func(p []replica.Peer) bool { return len(p) > 0 })
+	staysNew := c.Epoch == c.Begun && !slices.ContainsFunc(c.Learners, func(p []replica.Peer) bool { return len(p) > 0 })
+	unannounced := t.hasData && (staysNew || c.Unwritten)
 	t.mu.Unlock()
 	err := t.peers.saveRecords(ctx)
 	switch {

@@ -132,6 +132,7 @@ func (w Word) replacedBy(base Word, v View) Word {
 	next.Config = base.Config.sized(int(base.Def.Shards))
 	next.Config.Epoch = max(w.newestEpoch(v), base.Config.Epoch) + 1
 	next.Config.Heir = Heir{}
+	next.Config.Unwritten = false // A holder's record may be older than its data.
 	return next.labelled(base, v)
 }
 

@@ -36,6 +36,8 @@ type Config struct {
 	Doubted bool `json:"doubted,omitempty"`
 	// Lost is set, together with Doubted, when the primary has lost the only copy of a state that must not begin empty.
 	Lost bool `json:"lost,omitempty"`
+	// Unwritten is set while a dataflow's new state is not known to have been on a disk; see loss.go.
+	Unwritten bool `json:"unwritten,omitempty"`
 	// Copies are the replica hosts that have every acknowledged change. Each commit waits for them.
 	Copies [][]Peer `json:"copies,omitempty"`
 	// Joining are the learners that the primary has reported to be in sync. Commits wait for them too.
@@ -136,6 +138,7 @@ func (c Config) Reported(primary Peer, ready map[int][]Peer) (Config, bool) {
 		}
 	}
 	next.Epoch++
+	next.Unwritten = false
 	return next, changed
 }
 
@@ -145,13 +148,14 @@ func (c Config) HasState(epoch uint64) (Config, bool) {
 		return c, false
 	}
 	// Within one epoch, supervisors notice only a change of Opened. Above Begun, a primary that lacks the state reports its loss.
-	if c.Doubted || c.Epoch == c.Begun || c.Serves() {
+	if c.Doubted || c.Unwritten || c.Epoch == c.Begun || c.Serves() {
 		c.Epoch++
 	}
 	c.Opened = true
 	c.Former = ""
 	c.Doubted = false
 	c.Lost = false
+	c.Unwritten = false
 	c.Serving = 0
 	return c, true
 }

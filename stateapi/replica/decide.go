@@ -36,8 +36,14 @@ func (w Word) advanced(v View, reports []Report) Word {
 	if v.Home == "" && (Site{Live: v.Live}).alive(w.Config.Next) {
 		v.Home = w.Config.Next // A move that has begun ends, although the report that asked for it was answered.
 	}
+	if w.site(v).isLegacy(w.Config.Owner) {
+		w.Config = w.Config.written()
+	}
 	for _, r := range reports {
 		w = w.applyReport(v, r)
+		if w.Config.showsData(r) {
+			w.Config = w.Config.written()
+		}
 	}
 	w.Missing = nil
 	if w.Config.Epoch == 0 || w.Config.Owner == "" {
@@ -108,12 +114,15 @@ func (w Word) applyReport(v View, r Report) Word {
 		next.Epoch, ok = r.Newer+1, true
 	case r.Recoded:
 		next, ok = c.Recoded(r.Epoch)
-	case r.Lost && w.Def.Encoder == stateapi.DataflowEncoder && !c.hasReplicas() && v.Fetch == "":
+	case r.Lost && w.Def.Encoder == stateapi.DataflowEncoder && !c.Unwritten && !c.hasReplicas() && v.Fetch == "":
 		next, ok = c.withLoss()
 	case r.Lost:
 		s := w.site(v)
 		if next, ok = c.Succeed(s, r.From); !ok && !c.hasReplicas() && !v.disputed {
-			return w.withNewHistory(s, v, r.From) // no supervisor of this site has the state, or ever will
+			w = w.withNewHistory(s, v, r.From) // no supervisor of this site has the state, or ever will
+			// Another attempt at the migration would end the first epoch before the primary has opened the state.
+			w.Config.Heir = c.Heir.failed("the source has lost the state")
+			return w
 		}
 	case len(r.Unsound) > 0:
 		next, ok = c.revertToFormer(w.site(v), v.Home, r.Unsound)
@@ -128,21 +137,10 @@ func (w Word) applyReport(v View, r Report) Word {
 	return w
 }
 
-// withLoss notes that the primary has lost the only copy of a dataflow's state. The job would take the loss of all its states for a first
-// start and repeat its output, so the state stays closed until the primary has it again or an operator removes it.
-func (c Config) withLoss() (Config, bool) {
-	if c.Lost {
-		return c, false
-	}
-	c.Epoch++
-	c.Lost = true
-	c.Doubted = true
-	return c, true
-}
-
 // withNewHistory starts an empty state. That does not discard an earlier history: if its data turns up again, it is a conflict.
 func (w Word) withNewHistory(s Site, v View, primary Peer) Word {
 	w.Config = First(s, w.newestEpoch(v), primary)
+	w.Config.Unwritten = w.Def.Encoder == stateapi.DataflowEncoder && !s.isLegacy(primary)
 	w.Fetch, w.Fetched = v.Fetch, Stamp{}
 	return w
 }

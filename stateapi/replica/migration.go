@@ -103,6 +103,7 @@ func (c Config) applyMigrationReport(from Peer, reported Heir) (Config, bool) {
 func (c Config) promoteTarget() Config {
 	next := c.sized(len(c.Copies))
 	next.Owner, next.Heir = c.Heir.Peer, Heir{}
+	next.Unwritten = false
 	for _, lists := range [][][]Peer{next.Copies, next.Joining, next.Learners} {
 		for i := range lists {
 			lists[i] = slices.DeleteFunc(lists[i], func(p Peer) bool { return p == next.Owner })
