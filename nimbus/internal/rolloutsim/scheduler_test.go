@@ -131,3 +131,6 @@ func (*world) RoomFor([]*model.Topology, *model.Topology, []storm.ExecutorID) fu
 func (*world) StageSuccessor(context.Context, *cluster.Batch, *model.Topology, *model.Topology) {}
 func (*world) SupervisorRacks() map[string]string                                               { return nil }
 func (*world) Schedule()                                                                        {}
+
+// ReadSupervisors does nothing, because the world keeps the registrations in the model current.
+func (*world) ReadSupervisors() {}
