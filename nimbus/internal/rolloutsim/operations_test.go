@@ -203,7 +203,10 @@ func (w *world) rescale(ctx context.Context, arm func()) error {
 			w.locked(func() { tasks = int64(w.store.sorted[0].Def.Tasks) })
 			break
 		}
-		if try > 0 || n == w.leader() && extension.CodeOf(err) != extension.Conflict {
+		if try > 0 || n.Ready() && extension.CodeOf(err) != extension.Conflict {
+			return err
+		}
+		if err := w.await(ctx, "a leader", func() bool { return w.leader().Ready() }); err != nil {
 			return err
 		}
 	}
