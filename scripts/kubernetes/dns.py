@@ -23,9 +23,7 @@ class Api:
     def __init__(self, directory: Path, address: str) -> None:
         tls = ssl.create_default_context(cafile=directory / "ca.crt")
         self.url = f"https://{address}:6443/"
-        self.opener = urllib.request.build_opener(
-            urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=tls)
-        )
+        self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=tls))
         token = (directory / "admin.token").read_text().strip()
         self.opener.addheaders = [("Authorization", f"Bearer {token}")]
 

@@ -122,7 +122,7 @@ func TestTheChartKeepsStateThroughAllThatThePageDoes(t *testing.T) {
 	unharmed("a restart of Nimbus and ZooKeeper")
 	for _, supervisors := range []int{5, 3} {
 		c.run(fmt.Sprint(strings.TrimSpace(upgrade), " --set supervisor.replicas=", supervisors))
-		c.run("kubectl wait --for delete --timeout 5m pod/gust-supervisor-" + fmt.Sprint(supervisors))
+		c.run(fmt.Sprint("kubectl wait --for delete --timeout 5m pod/gust-supervisor-", supervisors))
 		unharmed(fmt.Sprint("scaling to ", supervisors))
 	}
 	drain := p.take("kubectl drain")
