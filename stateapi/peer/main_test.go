@@ -57,6 +57,9 @@ type site struct {
 	surveying bool                           // Nimbus is waiting for a survey, and decides nothing
 	full      replica.Peer                   // the machine that has reported a full disk
 	decided   func(replica.Word)             // if not nil, it sees each record
+	slow      bool                           // reports go to delayed instead of Nimbus
+	delayed   []replica.Report
+	reads     int // how often a machine has read a record
 }
 
 func newSite(tb testing.TB, replicas, machines int) *site {
@@ -229,11 +232,12 @@ type control struct{ *site }
 func (c control) Word(_ context.Context, name stateapi.Name) (replica.Word, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.reads++
 	return c.records[name], nil
 }
 
 func (c control) Report(_ context.Context, r replica.Report) error {
-	if !c.withhold(r) {
+	if !c.delay(r) && !c.withhold(r) {
 		c.decide(r.Def.Name, r)
 	}
 	return nil

@@ -53,6 +53,9 @@ func (t *task) resume(ctx context.Context) error {
 		}
 		r = shard.Resumed{}
 	}
+	if r.Unsaved { // Nimbus has applied a report about an earlier copy, and the record no longer protects the sources.
+		return fmt.Errorf("the recovered state is still being written to disk: %w", stateapi.ErrNotReady)
+	}
 	lost := !r.Found && c.Epoch > c.Begun
 	// A damaged state without replicas is kept, and the store refuses to open it. An operator may have a better remedy than to begin empty.
 	if r.Damaged {

@@ -11,7 +11,7 @@
 //  4. The task reports HasState, and Nimbus marks the record Opened.
 //
 // The invariant is that the sources have every acknowledged change until the record is Opened. If the new primary crashes before that, it
-// or another supervisor starts again from them.
+// or another supervisor starts again from them. A restarted primary that finds the state of step 3 on its disk continues with step 4.
 
 package peer
 
@@ -74,6 +74,15 @@ func (t *task) recover(ctx context.Context, c replica.Config) error {
 			return err
 		}
 		return fmt.Errorf("the recovered state was lost before it was on disk; recovering it again: %w", stateapi.ErrNotReady)
+	}
+	// An earlier process may have reported HasState, which Nimbus can apply at any time. Another fetch would take that state off the disk.
+	local, err := t.peers.Store.Resume(ctx, t.def.Name)
+	if err != nil {
+		return err
+	}
+	if local.Found && !local.Unsaved && beganIn(local) == c.Epoch {
+		t.keepSaved(c.Epoch)
+		return nil
 	}
 	if t.failures.epoch != c.Epoch {
 		t.failures = failures{epoch: c.Epoch}

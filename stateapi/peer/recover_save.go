@@ -55,6 +55,15 @@ func (t *task) beginSaving(epoch uint64, store *shard.Adopting) {
 	t.peers.spawn(func(ctx context.Context) { t.save(ctx, s, store) })
 }
 
+// keepSaved notes that an earlier process has written the state of an epoch to disk.
+func (t *task) keepSaved(epoch uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.adopted = epoch
+	t.saving = &saving{done: true}
+	t.wakeWaiters()
+}
+
 // save tries until the state is on disk, or has been replaced or damaged.
 func (t *task) save(ctx context.Context, s *saving, store *shard.Adopting) {
 	for ctx.Err() == nil {

@@ -39,6 +39,8 @@ type record struct {
 	Time    time.Time            `json:",omitzero"`  // kindOpen
 	Note    []byte               `json:",omitempty"` // returned by Copies.Begin
 	Mark    []byte               `json:",omitempty"` // kindOpen, if it renames a staged state
+	// Adopted is set on a kindOpen that must not create the namespace, because the journal lacks its earlier keys.
+	Adopted bool `json:",omitempty"`
 }
 
 // encode returns the parts of the journal record: the header's length as a u32, the header, and the batch.

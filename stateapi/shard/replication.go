@@ -48,6 +48,7 @@ type Change struct {
 type Resumed struct {
 	Found     bool
 	Damaged   bool // the namespace exists but cannot be read
+	Unsaved   bool // the namespace was adopted and is not on disk yet
 	Mark      []byte
 	Changes   []Change // the changes since Mark, in order
 	Pending   []byte   // the prepared batch, or nil
@@ -87,7 +88,7 @@ func (s *Store) Resume(ctx context.Context, name stateapi.Name) (Resumed, error)
 	if errors.Is(n.fault, stateapi.ErrCorrupt) {
 		return Resumed{Damaged: true, Mark: n.saved.Mark}, nil
 	}
-	r := Resumed{Found: true, Mark: n.saved.Mark, Changes: n.saved.Changes}
+	r := Resumed{Found: true, Unsaved: n.unsaved, Mark: n.saved.Mark, Changes: n.saved.Changes}
 	if n.saved.Prepared {
 		r.Pending, r.PendingTx = n.saved.Batch, n.saved.TxID
 	}

@@ -68,6 +68,7 @@ func (s *Store) OpenAs(ctx context.Context, d stateapi.Definition, resume uint64
 	n.mu.Lock()
 	err = n.checkOpen(d, resume)
 	same := resume != 0 && n.saved.Session == resume
+	unsaved := n.unsaved
 	d.Shards, n.saved.Used = n.saved.Def.Shards, time.Now() // the shard count is fixed at creation
 	n.mu.Unlock()
 	if err != nil {
@@ -83,7 +84,7 @@ func (s *Store) OpenAs(ctx context.Context, d stateapi.Definition, resume uint64
 			return Opened{}, err
 		}
 		n.opener = call
-		r := record{Kind: kindOpen, ID: n.id, Def: &d, Session: newID(), Time: time.Now()}
+		r := record{Kind: kindOpen, ID: n.id, Def: &d, Session: newID(), Time: time.Now(), Adopted: unsaved}
 		if err := s.write(ctx, n, r, nil); err != nil {
 			return Opened{}, err
 		}

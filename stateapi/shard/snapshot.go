@@ -172,6 +172,7 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 		return err
 	}
 	one, gone, fault := n.saved, n.gone, n.fault
+	unsaved := n.unsaved
 	one.Changes = slices.Clone(n.saved.Changes)
 	before, changed := one.Position, uint64(0)
 	one.Position = t.store.journal.End() // with mu held, the namespace cannot begin to journal a record
@@ -185,7 +186,7 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 	case one.Damaged != "": // keep the remaining images as they are
 		return t.add(&one)
 	case fault != nil:
-		return t.carryOver(&one, before)
+		return t.carryOver(&one, before, unsaved)
 	case changed > before, len(one.Images) == 0, // an adopted namespace has keys that were never journaled
 		slices.ContainsFunc(one.Images, func(i image) bool { return t.staleFiles[i.File] }):
 		images, err := t.images(ctx, n, &one, before)
@@ -193,7 +194,7 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 		case errors.Is(err, errGone):
 			return nil
 		case errors.Is(err, errDamaged):
-			return t.carryOver(&one, before)
+			return t.carryOver(&one, before, unsaved)
 		case err != nil:
 			return err
 		}
@@ -204,8 +205,9 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 }
 
 // carryOver adds the previous snapshot's entry for a namespace that cannot be read now. The entry keeps its old
-// position, so the journal after that position is kept too.
-func (t *snapshot) carryOver(one *saved, before uint64) error {
+// position, so the journal after that position is kept too. It leaves out an unsaved namespace, of which the
+// journal has only the latest changes.
+func (t *snapshot) carryOver(one *saved, before uint64, unsaved bool) error {
 	if t.last == nil {
 		t.last = map[uint64]*saved{}
 		if _, _, err := t.store.readManifest(func(one *saved) { t.last[one.ID] = one }); err != nil {
@@ -214,6 +216,9 @@ func (t *snapshot) carryOver(one *saved, before uint64) error {
 	}
 	if last := t.last[one.ID]; last != nil {
 		return t.add(last)
+	}
+	if unsaved {
+		return nil
 	}
 	return t.add(&saved{ID: one.ID, Position: before, Def: one.Def, Used: one.Used})
 }

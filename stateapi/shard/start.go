@@ -258,10 +258,10 @@ func (s *Store) replay(
 			delete(states, h.ID)
 			delete(pending, h.ID)
 			continue
-		case one == nil && h.Kind == kindOpen && h.Def != nil:
+		case one == nil && h.Kind == kindOpen && h.Def != nil && !h.Adopted:
 			one = &saved{ID: h.ID, Def: *h.Def, Position: r.Position, Damaged: lost[h.ID]}
 			states[h.ID] = one
-		case one == nil, r.Position < one.Position: // the snapshot already reflects the record, or a later removal
+		case one == nil, r.Position < one.Position: // the snapshot already reflects the record, or a later removal, or lacks the adoption
 			continue
 		}
 		t := inMemory[h.ID]
