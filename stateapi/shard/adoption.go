@@ -96,14 +96,15 @@ func (a *Adopting) Finish(ctx context.Context, f Finish) error {
 	s := &a.n.saved
 	s.Commit, s.Prepared, s.TxID, s.Batch = f.Commit, f.Prepared, f.TxID, f.Pending
 	s.LastTx, s.HasLast, s.Mark = f.CommittedTx, f.HasCommitted, f.Mark
-	a.n.unsaved = true
 	a.n.table.SetApplied(f.Commit)
+	a.store.mu.Lock() // A snapshot that misses the namespace must not truncate the journal beyond its position.
 	s.Position = a.store.journal.End()
-	a.n.table.SetPosition(s.Position)
-	a.n.mu.Unlock()
-	a.store.mu.Lock()
 	a.store.names[s.Def.Name] = a.n
 	a.store.mu.Unlock()
+	a.n.table.SetPosition(s.Position)
+	adopted := *s
+	a.n.adopted = &adopted
+	a.n.mu.Unlock()
 	a.done = true
 	a.work.End()
 	return nil
@@ -121,12 +122,12 @@ func (a *Adopting) Save(ctx context.Context) error {
 			return err
 		}
 		n.mu.Lock()
-		saved := !n.unsaved
+		saved := !n.unsaved()
 		n.mu.Unlock()
 		if saved {
 			return nil
 		}
-		// A snapshot leaves out the keys of a namespace that is short of memory or damaged.
+		// A snapshot leaves out the keys of a namespace that is damaged.
 		if err := n.lockCurrent(ctx); err != nil {
 			return err
 		}

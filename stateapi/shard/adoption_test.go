@@ -5,8 +5,12 @@ package shard
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
 	"testing"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -43,6 +47,53 @@ func TestARestartFindsNothingOfAnUnsavedAdoption(t *testing.T) {
 			defer r.end(t)
 			if info, resumed := r.Inspect(name); resumed.Found {
 				t.Errorf("the restart found a state with %d of 1000 keys", info.Entries)
+			}
+		})
+	}
+}
+
+func TestAStarvedAdoptionIsSaved(t *testing.T) {
+	t.Parallel()
+	const count = 60_000
+	for _, then := range []string{"restart", "reboot", "snapshot and reboot"} {
+		t.Run(then, func(t *testing.T) {
+			t.Parallel()
+			c := folders(t)
+			c.ArenaDir = small(t, 16)
+			r := start(t, c)
+			t.Cleanup(func() { r.end(t) })
+			a, session := adoptUnsaved(t, r)
+			want := map[string]string{}
+			for i := range count {
+				want[string(fillingKey(i))] = "\x01"
+			}
+			var puts, deletes stateapi.Batch
+			for i := 1000; i < count; i++ {
+				puts.Put(fillingKey(i), []byte{1})
+			}
+			deletes.Delete(fillingKey(3))
+			delete(want, string(fillingKey(3)))
+			hog(t, filepath.Join(c.ArenaDir, "hog"))
+			_, err := r.Write(t.Context(), session, puts.Bytes())
+			noError(t, err)
+			testbed.Until(t, "the table lacks memory", func() bool { return errors.Is(r.Namespaces()[0].Damage, stateapi.ErrNoRoom) })
+			commit, err := r.Write(t.Context(), session, deletes.Bytes())
+			noError(t, err)
+
+			noError(t, a.Save(t.Context()))
+			noError(t, r.Snapshot(t.Context())) // It must keep the images and the journal.
+			if then == "snapshot and reboot" {
+				noError(t, os.Remove(filepath.Join(c.ArenaDir, "hog")))
+				testbed.Until(t, "the table has memory", func() bool { return r.Namespaces()[0].Damage == nil })
+				noError(t, r.Snapshot(t.Context()))
+			}
+			r.end(t)
+			noError(t, os.RemoveAll(filepath.Join(c.ArenaDir, "hog")))
+			c.NewArena = then != "restart"
+			r = start(t, c)
+			o, got := contents(t, r.Store, definition("bolt"))
+			if !maps.Equal(got, want) || o.Commit != commit {
+				t.Errorf("found %d keys at commit %d, want %d at %d", len(got), o.Commit, len(want), commit)
 			}
 		})
 	}

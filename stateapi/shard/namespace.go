@@ -53,7 +53,7 @@ type namespace struct {
 	fault        error         // why the table is not up to date; it refuses requests, but see window.go
 	gone         bool
 	needsRebuild bool             // the applier must rebuild the table from disk
-	unsaved      bool             // it was adopted and is in no snapshot yet, so the disk cannot rebuild it
+	adopted      *saved           // the metadata at the end of its adoption; nil once it is in a snapshot
 	writing      int              // records being journaled that saved does not reflect yet; a snapshot waits for 0
 	stopSweeping func()           // ends the deletion of expired entries; nil if it has never begun
 	feeds        map[string]*Feed // running migrations, by the name of their reader
@@ -100,6 +100,9 @@ func newNamespace(s saved) *namespace {
 	}
 	return n
 }
+
+// unsaved reports whether the namespace was adopted and is in no snapshot yet, so that the disk cannot rebuild it. The caller holds mu.
+func (n *namespace) unsaved() bool { return n.adopted != nil }
 
 // applyRecord updates the metadata for one journal record, and returns the commit, if any, to apply to the
 // table. Live changes and journal replay both use it, so a restart arrives at the same metadata.

@@ -97,7 +97,7 @@ func (s *Store) rebuild(ctx context.Context, n *namespace) error {
 	n.mu.Lock()
 	old, found := n.table, &saved{ID: n.id, Position: n.saved.Position, Def: n.saved.Def} // used if the namespace is in no snapshot
 	n.table = nil
-	if n.unsaved {
+	if n.unsaved() {
 		found.Damaged = "it was damaged in memory before it was on disk"
 	}
 	n.mu.Unlock()

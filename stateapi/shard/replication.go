@@ -88,7 +88,7 @@ func (s *Store) Resume(ctx context.Context, name stateapi.Name) (Resumed, error)
 	if errors.Is(n.fault, stateapi.ErrCorrupt) {
 		return Resumed{Damaged: true, Mark: n.saved.Mark}, nil
 	}
-	r := Resumed{Found: true, Unsaved: n.unsaved, Mark: n.saved.Mark, Changes: n.saved.Changes}
+	r := Resumed{Found: true, Unsaved: n.unsaved(), Mark: n.saved.Mark, Changes: n.saved.Changes}
 	if n.saved.Prepared {
 		r.Pending, r.PendingTx = n.saved.Batch, n.saved.TxID
 	}

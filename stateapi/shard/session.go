@@ -68,7 +68,7 @@ func (s *Store) OpenAs(ctx context.Context, d stateapi.Definition, resume uint64
 	n.mu.Lock()
 	err = n.checkOpen(d, resume)
 	same := resume != 0 && n.saved.Session == resume
-	unsaved := n.unsaved
+	unsaved := n.unsaved()
 	d.Shards, n.saved.Used = n.saved.Def.Shards, time.Now() // the shard count is fixed at creation
 	n.mu.Unlock()
 	if err != nil {

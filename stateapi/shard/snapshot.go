@@ -84,7 +84,7 @@ func (s *Store) snapshotAfter(ctx context.Context, earlier uint64) error {
 			s.retained.Delete(old[0].File) // The manifest now decides whether a staged state's file is needed.
 		}
 		e.n.saved.Position, e.n.saved.Images = e.position, e.images
-		e.n.unsaved = false
+		e.n.adopted = nil
 		e.n.mu.Unlock()
 	}
 	clear(s.staleFiles)
@@ -172,12 +172,16 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 		return err
 	}
 	one, gone, fault := n.saved, n.gone, n.fault
-	unsaved := n.unsaved
+	unsaved := n.unsaved()
 	one.Changes = slices.Clone(n.saved.Changes)
 	before, changed := one.Position, uint64(0)
 	one.Position = t.store.journal.End() // with mu held, the namespace cannot begin to journal a record
 	if fault == nil {
 		changed = n.table.Position()
+	}
+	if n.savesBehind() {
+		one = *n.adopted
+		fault = nil
 	}
 	n.mu.Unlock()
 	switch {
@@ -204,6 +208,10 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 	return t.add(&one)
 }
 
+// savesBehind reports whether a snapshot takes a table that lacks commits, because no earlier snapshot has the namespace. The entry
+// then has the metadata and the position of the adoption, so a restart replays every later commit over the images. The caller holds mu.
+func (n *namespace) savesBehind() bool { return n.unsaved() && n.starved() && n.table != nil }
+
 // carryOver adds the previous snapshot's entry for a namespace that cannot be read now. The entry keeps its old
 // position, so the journal after that position is kept too. It leaves out an unsaved namespace, of which the
 // journal has only the latest changes.
@@ -218,6 +226,7 @@ func (t *snapshot) carryOver(one *saved, before uint64, unsaved bool) error {
 		return t.add(last)
 	}
 	if unsaved {
+		t.position = min(t.position, before) // A later snapshot may still need the journal from here; see savesBehind.
 		return nil
 	}
 	return t.add(&saved{ID: one.ID, Position: before, Def: one.Def, Used: one.Used})
@@ -275,7 +284,7 @@ func (t *snapshot) nextSegment(n *namespace, at *table.Image, kept map[part]imag
 	if n.gone {
 		return same, false, errGone
 	}
-	if n.fault == nil {
+	if n.fault == nil || n.savesBehind() {
 		var s table.Segment
 		if s, ok = n.table.Segment(at.Next); ok && s.Position <= before {
 			same = kept[part{s.Prefix, s.Depth}]
