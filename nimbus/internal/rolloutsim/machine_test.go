@@ -44,6 +44,8 @@ type machine struct {
 	survey    uint64
 	// down is when it has stopped, and returns when it starts again. Both may be zero.
 	down, returns time.Time
+	// returned is when it has last come back.
+	returned time.Time
 	// failed is set from a failure until the recoveries from it have ended. The rule does not protect its copies as a former primary.
 	failed bool
 	silent bool
@@ -286,7 +288,8 @@ func (w *world) checkDisks() {
 	}
 	w.safety = fewest
 	for _, m := range w.machines {
-		if !m.up() && m.silence() < detection { // Nimbus may still rely on it, so its failure may yet cost a copy.
+		// Nimbus may not have noticed its failure, or its return, so the failure may yet cost a copy.
+		if !m.up() && m.silence() < detection || time.Since(m.returned) < time.Second {
 			w.safety--
 		}
 	}

@@ -209,6 +209,7 @@ func (w *world) stepMachines() bool {
 			w.tell("%s is back", id)
 			m.down = time.Time{}
 			m.returns = time.Time{}
+			m.returned = time.Now()
 		}
 		changed = changed || m.silence() < session != (w.model.Supervisors()[id] != nil)
 		if m.up() {
