@@ -50,13 +50,14 @@ func (e *exodus) mark(live []replica.Candidate, replicas int) []replica.Candidat
 	return live
 }
 
-// markFor is mark for one state. If its primary is about to stop, the other hosts need to suffice only for its replicas, so that the state
-// is safe even if its task finds no slot.
-func (e *exodus) markFor(c replica.Config, live []replica.Candidate, replicas int) []replica.Candidate {
-	if e != nil && replicas > 0 && e.leaving(string(c.Owner)) {
-		return e.mark(live, replicas-1)
+// markFor is mark for one state. While its task stays on a primary that is about to stop, the other hosts need to suffice only for its
+// replicas, so that the state is safe even if the task finds no slot. Once the task moves, one of them becomes the primary.
+func (e *exodus) markFor(c replica.Config, v replica.View) []replica.Candidate {
+	stays := v.Home == c.Owner && v.Heir == "" && !c.Heir.Active() && c.Next == ""
+	if e != nil && v.Copies > 0 && stays && e.leaving(string(c.Owner)) {
+		return e.mark(v.Live, v.Copies-1)
 	}
-	return e.mark(live, replicas)
+	return e.mark(v.Live, v.Copies)
 }
 
 // evicts reports whether a state is to leave its drained primary although no migration takes it along. The receiver may be nil.

@@ -194,7 +194,7 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 		if v.Copies < 0 {
 			v.Copies, v.Data = k.Copies, k.Data
 		}
-		v.Live = s.sides.mark(&k.Def, s.exodus.markFor(k.Config, v.Live, v.Copies), v.Copies)
+		v.Live = s.sides.mark(&k.Def, s.exodus.markFor(k.Config, v), v.Copies)
 		own := reported[name]
 		assigned := v.Home != ""
 		if !assigned {
