@@ -105,14 +105,21 @@ func (c *serverConn) readHeader() error {
 }
 
 // Write sends one request. The first is the connect request.
+//
+// If a later write fails, it closes the connection and reports nothing. The library would answer that request once for the write and once
+// for the lost connection. During Close it can add a third answer, which does not fit its channel and blocks it for ever.
 func (c *serverConn) Write(p []byte) (int, error) {
-	if !c.requested {
-		c.requested = true
-		if binary.BigEndian.Uint64(p[connectSessionOffset:]) == 0 {
-			c.session.zxid.Store(0) // a new session may begin on a ZooKeeper that was rebuilt
+	if c.requested {
+		if _, err := c.Conn.Write(p); err != nil {
+			_ = c.Close() // the library's next read fails
 		}
-		p = slices.Clone(p)
-		binary.BigEndian.PutUint64(p[connectZxidOffset:], c.session.zxid.Load())
+		return len(p), nil
 	}
+	c.requested = true
+	if binary.BigEndian.Uint64(p[connectSessionOffset:]) == 0 {
+		c.session.zxid.Store(0) // a new session may begin on a ZooKeeper that was rebuilt
+	}
+	p = slices.Clone(p)
+	binary.BigEndian.PutUint64(p[connectZxidOffset:], c.session.zxid.Load())
 	return c.Conn.Write(p)
 }

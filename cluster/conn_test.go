@@ -71,3 +71,19 @@ func TestAnAnswerShorterThanItsHeaderIsAnError(t *testing.T) {
 		t.Errorf("the library reads %x, %v", seen, err)
 	}
 }
+
+func TestAFailedWriteIsReportedOnlyByTheNextRead(t *testing.T) {
+	t.Parallel()
+	near, far := net.Pipe()
+	defer func() { _ = far.Close() }()
+	c := &serverConn{Conn: near, session: newSession(time.Minute, zap.NewNop()), requested: true, greeted: true}
+	if err := c.SetWriteDeadline(time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.Write([]byte("request")); err != nil {
+		t.Fatalf("the write reports %v", err)
+	}
+	if _, err := c.Read(make([]byte, 1)); err == nil {
+		t.Error("the connection is still open")
+	}
+}
