@@ -73,7 +73,7 @@ func setup(t *testing.T, path string, env ...string) (status int, said, asked st
 
 func TestSetupTakesTheNewestJDK(t *testing.T) {
 	t.Parallel()
-	const rest = "maven python3 python3-venv nodejs npm chromium unzip e2fsprogs procps gcc libc6-dev thrift-compiler iproute2"
+	const rest = "maven python3 python3-venv unzip procps nodejs e2fsprogs iproute2 npm chromium gcc libc6-dev thrift-compiler"
 	for name, test := range map[string]struct{ has, want string }{
 		"Debian12": {"openjdk-17-jdk-headless", "openjdk-17-jdk-headless"},
 		"Debian13": {"openjdk-21-jdk-headless openjdk-25-jdk-headless", "openjdk-25-jdk-headless"},
