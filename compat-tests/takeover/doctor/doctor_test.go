@@ -118,13 +118,14 @@ func checkFields(t *testing.T, cluster *gustcluster.Site) {
 
 	var rows []struct {
 		Component string
-		State     any
+		State     map[string]any
 	}
 	out, err := command(t, cluster, "explain", "plain").Output()
 	must(t, err, json.Unmarshal(out, &rows))
 	explained := map[string]any{}
 	for _, row := range rows {
 		if row.State != nil {
+			delete(row.State, "configuration") // The doctor prints it once for the topology.
 			explained[row.Component] = row.State
 		}
 	}
