@@ -175,6 +175,7 @@ func TestFailedRestartIsExplainedAndRepeated(t *testing.T) {
 }
 
 func TestCheckFindsMissingClasses(t *testing.T) {
+	testbed.Long(t) // It needs the download of Storm's daemons.
 	t.Parallel()
 	testbed.NeedJava(t)
 	home := testbed.Need(t, testbed.Stock)
