@@ -95,9 +95,6 @@ func plan(all packages, t tier, binaries string) []job {
 		}
 	}
 	jobs = append(jobs, fuzzing...)
-	if t == tierQuick { // The build of gust has compiled nearly all that these binaries share, so they are built side by side.
-		return jobs
-	}
 	building := new(sync.Mutex)
 	for _, j := range jobs {
 		if j.binary != nil {
@@ -172,8 +169,7 @@ func (j job) part(name string, flags ...string) job {
 // testBinary is built once for all parts of a job.
 type testBinary struct {
 	path string
-	// building is shared by the binaries of a tier with the race detector. Go commands that run side by side would each compile the packages
-	// that are not cached yet.
+	// building is shared by the binaries of a tier. Go commands that run side by side would each compile the packages that are not cached yet.
 	building *sync.Mutex
 	once     sync.Once
 	out      bytes.Buffer

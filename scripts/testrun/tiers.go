@@ -79,8 +79,10 @@ func (p goPackage) testsOf(t tier) []string {
 }
 
 // slowToCompile reports whether the tests of a package count as long because of their build. They instantiate the generic operators of
-// dataflows with dozens of types, which takes the compiler up to a minute and a half.
-func slowToCompile(dir string) bool { return dir == "dataflow" || dir == "examples/nexmark" }
+// dataflows with dozens of types, or need a large library that gust itself does not link.
+func slowToCompile(dir string) bool {
+	return slices.Contains([]string{"dataflow", "dataflow/files/parquet", "dataflow/internal/keyed", "dataflow/internal/sim", "examples/nexmark"}, dir)
+}
 
 // simulates reports whether a package has tests named TestMany..., which run thousands of schedules on one goroutine each. The race
 // detector would make them fifteen times slower and find nothing, so their files are tagged "live && !race", and they are a job of their own.
