@@ -161,7 +161,7 @@ ci-other-parts: ci-packages
 check: ## the short tests and the linters of what has changed; needs only Go and git
 	@go run ./scripts/testrun -check $(ARGS)
 
-test: ## the short tests and a few real clusters, within ten minutes; skips what has passed with the same inputs
+test: ## the short tests and a few real clusters; skips what has passed with the same inputs
 	@$(MAKE) -s -j2 test-binary test-parts
 	@scripts/test -area=$(AREA) $(ARGS)
 
