@@ -37,7 +37,7 @@
 //   - From step 5 on, the target has every answered commit, and the source is no longer needed. The tasks wait for a lost
 //     target, and the switch waits for a lost standby that is not known to have the decision.
 //
-// docs/internals/federation.md has the complete table of failures.
+// docs/internals/federation.md has a table of these failures.
 
 package gateway
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The rule of each of Nimbus's calls. docs/operate/authorization.md has the same table for users.
+// The rule of each of Nimbus's calls. docs/operate/authorization.md summarizes them for users.
 
 package guard
 

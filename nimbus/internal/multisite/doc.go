@@ -2,7 +2,7 @@
 
 // Package multisite is Nimbus's side of topologies that run in several sites. A Nimbus schedules only its own site's tasks, and
 // tells its workers that all other tasks run at the gateway. The decisions on placements are in federation/span, and
-// docs/internals/federation.md explains the whole protocol, including each step of a slide.
+// docs/internals/federation.md explains the protocol, and federation/gateway/slide.go each step of a slide.
 //
 // Sites never call each other's Nimbus. Each stores a record of the topology, the gateways compare these records, and a gateway asks
 // its own Nimbus to adopt whatever is newer. Every step can therefore be repeated, and a site that was down catches up in the same
