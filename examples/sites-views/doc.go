@@ -8,5 +8,5 @@
 //
 //	CREATE TABLE counts (campaign text, start timestamptz, views bigint, PRIMARY KEY (campaign, start))
 //
-// Build it, and pass it to "gust submit" with those variables set. docs/multi-site/dataflows.md describes it.
+// Build it, and pass it to "gust submit" with those variables set. docs/multi-site/dataflows.md explains such jobs.
 package main
