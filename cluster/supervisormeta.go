@@ -17,14 +17,15 @@ import (
 
 // These are gust's keys in a supervisor's scheduler meta. Storm's schedulers ignore keys that they do not know.
 const (
-	frameMeta       = "gust.thrift.max_buffer_size"
-	stateMemoryMeta = "gust.state.memory.used.mb"
-	standbyMeta     = "gust.worker.standby"
-	beatMeta        = "gust.worker.heartbeat.frequency.secs"
-	javaMeta        = "gust.java"
-	limitsMeta      = "gust.limits.fault"
-	versionMeta     = "gust.version"
-	fieldsMeta      = "gust.state.fields.java"
+	frameMeta         = "gust.thrift.max_buffer_size"
+	stateMemoryMeta   = "gust.state.memory.used.mb"
+	standbyMeta       = "gust.worker.standby"
+	beatMeta          = "gust.worker.heartbeat.frequency.secs"
+	javaMeta          = "gust.java"
+	limitsMeta        = "gust.limits.fault"
+	versionMeta       = "gust.version"
+	fieldsMeta        = "gust.state.fields.java"
+	fieldsVersionMeta = "gust.state.fields.version"
 )
 
 // javaMissing is the only value of javaMeta.
@@ -100,6 +101,17 @@ func FieldStateJava(info *storm.SupervisorInfo, release string) (major int, foun
 	}
 	major, _ = strconv.Atoi(cmp.Or(stormversion.OfLine(byRelease, release), versions.Get("")))
 	return major, found
+}
+
+// SetFieldStateVersion notes in a supervisor's entry the newest version of field state that its Java workers know.
+func SetFieldStateVersion(info *storm.SupervisorInfo, version int) {
+	setMeta(info, fieldsVersionMeta, strconv.Itoa(version))
+}
+
+// FieldStateVersion returns what SetFieldStateVersion has noted, or 1.
+func FieldStateVersion(info *storm.SupervisorInfo) int {
+	version, _ := strconv.Atoi(info.SchedulerMeta[fieldsVersionMeta])
+	return max(version, 1)
 }
 
 // SetLimitsFault notes in a supervisor's entry why it cannot enforce resource limits.

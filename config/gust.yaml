@@ -461,6 +461,9 @@ keys:
   - key: gust.state.fields.stored
     checks: [{is: IsStringList}]
     doc: Nimbus lists in a topology's conf the bolts that have field state from an earlier submit, so that their workers can report if they no longer use it. Do not set it.
+  - key: gust.state.fields.version
+    checks: [{is: IsInteger}]
+    doc: Nimbus records in a topology's conf the newest version of field state that all supervisors knew at the submit. Do not set it.
   - key: gust.state.warnings
     checks: [{is: IsStringList}]
     doc: Nimbus sets this in a topology's conf if the submit leaves keyed state of an earlier one behind, and gust's commands print it. Do not set it.

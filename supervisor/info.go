@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/supervisor/internal/addresses"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -115,6 +116,7 @@ func (s *Supervisor) info() *storm.SupervisorInfo {
 		cluster.SetNoJava(info)
 	} else if s.cfg.State.Dir != "" {
 		cluster.SetFieldStateJava(info, s.cfg.JavaVersions)
+		cluster.SetFieldStateVersion(info, fieldstate.Version)
 	}
 	return info
 }

@@ -107,8 +107,11 @@ func TestSupervisorInfo(t *testing.T) {
 	id, version, serverPort := sup.ID(), "2.8.3", int32(portOf(addr))
 	want := &storm.SupervisorInfo{
 		Hostname: "127.0.0.1", AssignmentID: &id, UsedPorts: []int64{}, Meta: meta,
-		SchedulerMeta: map[string]string{"rack": "r1", "gust.thrift.max_buffer_size": "16777216", "gust.state.fields.java": "", "gust.version": "unknown"},
-		Version:       &version, ServerPort: &serverPort,
+		SchedulerMeta: map[string]string{
+			"rack": "r1", "gust.thrift.max_buffer_size": "16777216", "gust.state.fields.java": "", "gust.state.fields.version": "2",
+			"gust.version": "unknown",
+		},
+		Version: &version, ServerPort: &serverPort,
 		ResourcesMap: map[string]float64{"memory.mb": 4096, "cpu.pcore.percent": 400, "gpu.count": 2},
 	}
 	if diff := cmp.Diff(want, info); diff != "" {

@@ -36,6 +36,9 @@ const (
 	doMemory // bytes of heap in use
 	doClock  // sets the clock of states with a time to live
 	doTTL    // the time to live that a state gets from a conf
+	doBeginCommit
+	doSendCommit // from another thread
+	doAwaitCommit
 
 	doReader     = 20
 	doReaderGet  = 21

@@ -5,10 +5,14 @@
 package fieldstate
 
 import (
+	"encoding/binary"
 	"fmt"
 	"strconv"
 	"strings"
 )
+
+// Version is the newest version of field state. From version 2 on, a large snapshot is stored in pieces, and auto leaves out statistics.
+const Version = 2
 
 // The keys of records. A map's number follows ClassesPrefix and SizePrefix.
 const (
@@ -16,6 +20,8 @@ const (
 	SnapshotKey   = "\xff\x01"
 	ClassesPrefix = "\xff\x02"
 	SizePrefix    = "\xff\x03"
+	// PiecePrefix is followed by the id of a piece of a large snapshot.
+	PiecePrefix = "\xff\x07"
 )
 
 // The records of Trident state. Like a table of classes, each is merged by taking the union of its lines.
@@ -36,6 +42,23 @@ func IsRecord(key []byte) bool { return len(key) > 0 && key[0] == 0xff }
 
 // ClassesKey returns the key of a map's table of classes. Number 0 is for all other values.
 func ClassesKey(number byte) string { return string(append([]byte(ClassesPrefix), number)) }
+
+// Pieces returns the length of a snapshot and the keys of its pieces, if the value of SnapshotKey is a list of them. The value may be
+// only a beginning.
+func Pieces(value []byte) (length int, keys []string) {
+	const (
+		tag    = 25
+		header = 5
+		idSize = 8
+	)
+	if len(value) < header || value[0] != tag {
+		return 0, nil
+	}
+	for at := header; at+idSize <= len(value); at += idSize {
+		keys = append(keys, PiecePrefix+string(value[at:at+idSize]))
+	}
+	return int(binary.LittleEndian.Uint32(value[1:])), keys
+}
 
 // Field is a line of a task's catalog.
 type Field struct {

@@ -165,6 +165,29 @@ func TestAnUnknownFieldIsAnError(t *testing.T) {
 	}
 }
 
+func TestASnapshotInPieces(t *testing.T) {
+	const first = "\x07\x00\x00\x00\x00\x00\x00\x00"
+	const second = "\x03\x00\x00\x00\x00\x00\x00\x00"
+	entries := map[string]string{
+		"\xff\x00": "m\t0\t\tsnapshot\n", "\xff\x01": "\x19\x0e\x00\x00\x00" + first + second,
+		"\xff\x07" + first: "\x10\x09\x01\x81m\x10\x09\x02\x81a\x02", "\xff\x07" + second: "\x81b\x01",
+	}
+	r := readerOf(storedState{"c/fields", 0, fieldstate.Encoder, entries})
+	if page, err := r.Get(t.Context(), "a"); err != nil || describe(page.Entries) != `c[m]0 "a"=true` {
+		t.Errorf("got %+v, %v", page, err)
+	}
+	if _, err := r.Get(t.Context(), "b"); err == nil || !strings.Contains(err.Error(), "the snapshot has 14 bytes") {
+		t.Errorf("got %v", err)
+	}
+	records := map[string][]byte{}
+	for key, value := range entries {
+		records[key] = []byte(value)
+	}
+	if got := joinSnapshot(records); string(got.Value) != entries["\xff\x07"+first]+entries["\xff\x07"+second] || got.Length != 14 {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestAKeyBeyondTheReadPartOfASnapshotIsNotCalledMissing(t *testing.T) {
 	snapshot := binary.AppendUvarint([]byte("\x10\x09\x01\x81m\x10\x09"), 50_000)
 	for i := range 50_000 {

@@ -117,7 +117,7 @@ func (q *query) readSnapshot(ctx context.Context, task relay.Task) (fields []sna
 	if len(selected) == 0 {
 		return nil
 	}
-	raw := q.record(ctx, task, fieldstate.SnapshotKey)
+	raw := q.startOfSnapshot(ctx, task)
 	if len(raw.Value) < raw.Length && q.WholeSnapshots {
 		raw, q.err = q.wholeSnapshot(ctx, task)
 	}

@@ -87,7 +87,7 @@ func (q *query) setCatalog(task relay.Task, catalog []byte) {
 
 var errFound = errors.New("the snapshot was found")
 
-// wholeSnapshot reads a snapshot that is too long for one answer. Each commit may replace it, so it takes the pieces from a cut.
+// wholeSnapshot reads a snapshot that is too long for one answer. Each commit may replace it, so it is taken from a cut.
 func (q *query) wholeSnapshot(ctx context.Context, task relay.Task) (snapshot Raw, _ error) {
 	cut, err := relay.OpenCut(ctx, q.Nimbus, q.Scope)
 	if err != nil {
@@ -98,20 +98,52 @@ func (q *query) wholeSnapshot(ctx context.Context, task relay.Task) (snapshot Ra
 	if i < 0 {
 		return snapshot, relay.Errorf(extension.Unavailable, "the state of %s is no longer in this site", task)
 	}
+	records := map[string][]byte{}
 	err = cut.Read(ctx, i, func(r relay.Record) error {
 		if r.Kind != relay.Image {
 			return nil
 		}
 		return table.EachOfImage(r.Data, r.Prefix, r.Depth, func(key, value []byte) error {
-			if string(key) != fieldstate.SnapshotKey {
+			isSnapshot := string(key) == fieldstate.SnapshotKey
+			if !isSnapshot && !bytes.HasPrefix(key, []byte(fieldstate.PiecePrefix)) {
 				return nil
 			}
-			snapshot = Raw{Value: bytes.Clone(value), Length: len(value)}
-			return errFound
+			records[string(key)] = bytes.Clone(value)
+			if _, pieces := fieldstate.Pieces(value); isSnapshot && pieces == nil {
+				return errFound
+			}
+			return nil
 		})
 	})
-	if errors.Is(err, errFound) {
-		return snapshot, nil
+	if err != nil && !errors.Is(err, errFound) {
+		return snapshot, err
 	}
-	return snapshot, err
+	return joinSnapshot(records), nil
+}
+
+// joinSnapshot returns the snapshot in some records, up to the first piece that is missing.
+func joinSnapshot(records map[string][]byte) Raw {
+	stored := records[fieldstate.SnapshotKey]
+	length, pieces := fieldstate.Pieces(stored)
+	if pieces == nil {
+		return Raw{Value: stored, Length: len(stored)}
+	}
+	snapshot := Raw{Length: length}
+	for _, key := range pieces {
+		if records[key] == nil || len(snapshot.Value) >= min(length, table.MaxValue) {
+			break
+		}
+		snapshot.Value = append(snapshot.Value, records[key]...)
+	}
+	return snapshot
+}
+
+// startOfSnapshot reads a snapshot, or the beginning of a long one. A commit may have replaced the first piece, and then no byte is read.
+func (q *query) startOfSnapshot(ctx context.Context, task relay.Task) Raw {
+	stored := q.record(ctx, task, fieldstate.SnapshotKey)
+	length, pieces := fieldstate.Pieces(stored.Value)
+	if pieces == nil {
+		return stored
+	}
+	return Raw{Value: q.record(ctx, task, pieces[0]).Value, Length: length}
 }

@@ -40,7 +40,7 @@ type Blobs interface {
 func (ch *Chooser) ForSubmit(s *model.Submission) error {
 	jar := &jarFS{open: func() (*os.File, error) { return os.Open(s.Jar) }}
 	defer jar.close()
-	c, err := ch.withEngines(ch.withFastPathDefault(s.State.Code), jar)
+	c, err := ch.withEngines(withFieldStateVersion(ch.withFastPathDefault(s.State.Code), ch.Model.Supervisors()), jar)
 	if err != nil {
 		return err
 	}

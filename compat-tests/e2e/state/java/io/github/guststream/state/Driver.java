@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /** Does with states and readers what it is told on standard input: one byte says what, its fields follow; answers come on standard output. */
 public final class Driver {
@@ -23,6 +24,8 @@ public final class Driver {
     private int last;
     private long wall; // the clock of states with a time to live, in milliseconds
     private long elapsed;
+    private Runnable begun;
+    private CompletableFuture<Void> sent;
 
     private Driver(DataInputStream in, DataOutputStream out) {
         this.in = in;
@@ -118,6 +121,9 @@ public final class Driver {
                 System.gc();
                 return Long.toString(Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory()).getBytes(StandardCharsets.UTF_8);
             }
+            case 14 -> begun = state.beginCommit();
+            case 15 -> sent = CompletableFuture.runAsync(begun);
+            case 16 -> sent.join();
             default -> throw new IllegalArgumentException("what is " + what);
         }
         return NOTHING;

@@ -5,11 +5,20 @@ package io.github.guststream.state;
 import io.github.guststream.internal.store.Store;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import org.apache.storm.task.TopologyContext;
 
 /** Gives gust's other packages a {@link Store} on the supervisor's state server. It is not for topologies, and may change in any release. */
 public final class InternalStore implements Store {
     private static final EarlyReplay REPLAY = new EarlyReplay();
+    /** Each commit in flight has a thread, so that a state whose replica is slow holds up no other. */
+    private static final Executor COMMITTERS = Executors.newCachedThreadPool(commits -> {
+        Thread thread = new Thread(commits, "gust-commit");
+        thread.setDaemon(true);
+        return thread;
+    });
 
     private final TaskState state;
 
@@ -77,6 +86,11 @@ public final class InternalStore implements Store {
         if (state.hasChanges()) {
             state.commitNow();
         }
+    }
+
+    @Override
+    public CompletableFuture<Void> commitInBackground() {
+        return state.hasChanges() ? CompletableFuture.runAsync(state.beginCommit(), COMMITTERS) : CompletableFuture.completedFuture(null);
     }
 
     @Override

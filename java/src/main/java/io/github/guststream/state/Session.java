@@ -7,11 +7,12 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.NoSuchFileException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One opening of a state, over as many connections as it takes. One thread at a time. */
+/** One opening of a state, over as many connections as it takes. Calls to the server take turns, and {@link #reader} waits for none. */
 final class Session implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Session.class);
     private static final long FIRST_PAUSE = TimeUnit.MILLISECONDS.toNanos(5);
@@ -24,10 +25,12 @@ final class Session implements AutoCloseable {
     private final long wait;
     private final Expiry expiry; // null without a time to live
     private final Patience patience;
+    /** Held during a call. It guards the remaining fields. */
+    private final ReentrantLock turn = new ReentrantLock();
     private long id;
     private Connection connection;
     private Arena arena;
-    private Reader reader; // null: reads go through the server
+    private volatile Reader reader; // null: reads go through the server
     private boolean remote;
     private long commit;
     private Prepared prepared;
@@ -87,8 +90,13 @@ final class Session implements AutoCloseable {
 
     /** Opens anew, after the arena was given up. */
     void again() {
-        drop();
-        until(connection -> null);
+        takeTurn();
+        try {
+            drop();
+            until(connection -> null);
+        } finally {
+            turn.unlock();
+        }
     }
 
     void prepare(long txid, Changes changes) {
@@ -135,16 +143,41 @@ final class Session implements AutoCloseable {
 
     @Override
     public void close() {
-        drop();
-        reader = null;
-        arena = null;
+        turn.lock();
+        try {
+            drop();
+            reader = null;
+            arena = null;
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    private void takeTurn() {
+        try {
+            if (!turn.tryLock()) {
+                turn.lockInterruptibly();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StateException(StateException.Reason.INTERRUPTED, definition + ": interrupted while waiting for the state server", e);
+        }
+    }
+
+    private <T> T until(Question<T> question) {
+        takeTurn();
+        try {
+            return repeat(question);
+        } finally {
+            turn.unlock();
+        }
     }
 
     /**
      * Asks until the server answers, for as long as a call may wait. A full machine is waited for without a limit, because an exception
      * would only restart the worker, which would find it just as full.
      */
-    private <T> T until(Question<T> question) {
+    private <T> T repeat(Question<T> question) {
         long start = patience.begin();
         long pause = FIRST_PAUSE;
         boolean told = false;

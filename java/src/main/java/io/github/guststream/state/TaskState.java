@@ -8,7 +8,7 @@ import java.util.Deque;
 import java.util.Iterator;
 
 /**
- * A task's keyed state, in bytes. Reads see changes not yet prepared over prepared ones over committed ones.
+ * A task's keyed state, in bytes. Reads see new changes over those of a commit in flight, over prepared ones, over committed ones.
  *
  * <p>Windowed bolts read from threads of their own, hence the locks; they cost little while nobody else wants them.
  */
@@ -19,6 +19,7 @@ final class TaskState implements AutoCloseable {
     private final Definition definition;
     private final Session session;
     private Changes dirty = new Changes();
+    private Changes inFlight; // null: no commit runs in the background
     private Changes prepared; // null: nothing is prepared
     private long txid; // of prepared
     private Runnable afterRollback;
@@ -63,20 +64,25 @@ final class TaskState implements AutoCloseable {
         if (change != Changes.ABSENT) {
             return dirty.value(change);
         }
+        change = inFlight == null ? Changes.ABSENT : inFlight.find(hash, key);
+        if (change != Changes.ABSENT) {
+            return inFlight.value(change);
+        }
         if (prepared != null && (change = prepared.find(hash, key)) != Changes.ABSENT) {
             return prepared.value(change);
         }
-        while (session.reader() != null) {
+        // The thread of a commit in flight may replace the reader.
+        for (Reader reader = session.reader(); reader != null; reader = session.reader()) {
             try {
                 if (!committed.isEmpty()) {
-                    forget();
+                    forget(reader);
                     for (Committed layer : committed) {
                         if ((change = layer.changes.find(hash, key)) != Changes.ABSENT) {
                             return layer.changes.value(change);
                         }
                     }
                 }
-                return session.reader().get(hash, key);
+                return reader.get(hash, key);
             } catch (Reader.Retired e) {
                 session.again();
             } catch (Reader.Busy e) {
@@ -87,8 +93,8 @@ final class TaskState implements AutoCloseable {
     }
 
     /** Drops the changes that the table has by now. */
-    private void forget() throws Reader.Retired {
-        long applied = session.reader().applied();
+    private void forget(Reader reader) throws Reader.Retired {
+        long applied = reader.applied();
         while (!committed.isEmpty() && committed.peekLast().number <= applied) {
             committed.removeLast();
         }
@@ -192,14 +198,31 @@ final class TaskState implements AutoCloseable {
         dirty = Changes.like(dirty);
     }
 
+    /** Sets the changes apart, and returns what commits them. Another thread runs that while reads and changes go on, but no other commit. */
+    synchronized Runnable beginCommit() {
+        if (inFlight != null) {
+            throw new IllegalStateException(definition + ": the previous commit has not succeeded");
+        }
+        Changes changes = dirty;
+        inFlight = changes;
+        dirty = Changes.like(changes);
+        return () -> endCommit(session.write(changes));
+    }
+
+    private synchronized void endCommit(long number) {
+        keep(number, inFlight);
+        inFlight = null;
+    }
+
     /** Remembers changes until the table has them. The server itself has them at once. */
     private void keep(long number, Changes changes) {
-        if (session.reader() == null) {
+        Reader reader = session.reader();
+        if (reader == null) {
             committed.clear();
             return;
         }
         try {
-            forget(); // here too: a bolt may never read
+            forget(reader); // here too: a bolt may never read
         } catch (Reader.Retired e) {
             // the next read opens anew
         }
@@ -223,6 +246,9 @@ final class TaskState implements AutoCloseable {
         Changes over = new Changes(); // the server's answers have all that is committed
         if (prepared != null) {
             over.merge(prepared);
+        }
+        if (inFlight != null) {
+            over.merge(inFlight);
         }
         over.merge(dirty);
         return new Entries(this, over);

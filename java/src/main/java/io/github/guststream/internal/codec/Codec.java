@@ -3,7 +3,10 @@
 package io.github.guststream.internal.codec;
 
 import java.lang.reflect.Field;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -33,7 +36,10 @@ public final class Codec {
     private final Orders orders = new Orders();
     private final Set<Layout> verified = new HashSet<>();
     private final Set<Field> skipped = new HashSet<>();
-    private int snapshotObjects;
+    private final Output snapshotOut = new Output();
+    private final Map<String, Integer> fieldBytes = new HashMap<>();
+    private Numbering snapshotObjects = new Numbering();
+    private Layout lastLayout = Layout.of(Object.class);
     private Substitution substitution;
 
     /** Creates a codec for values that stand alone. The table of classes is null for a new state. */
@@ -122,13 +128,38 @@ public final class Codec {
 
     /** Encodes fields as one graph, so that the objects which they share stay shared. */
     public byte[] snapshot(Map<String, Object> fields) {
-        return withEnoughStack(() -> write(GraphWriter.Mode.SNAPSHOT, writer -> writer.fields(fields), GraphReader::fields));
+        ByteBuffer lent = lendSnapshot(fields);
+        return Arrays.copyOf(lent.array(), lent.limit());
+    }
+
+    /** Is like {@link #snapshot}, but returns the beginning of a buffer that the next snapshot overwrites. */
+    public ByteBuffer lendSnapshot(Map<String, Object> fields) {
+        return withEnoughStack(() -> {
+            // An attempt that fails, as when the stack overflows, may leave the numbering half changed.
+            Numbering numbers = snapshotObjects;
+            snapshotObjects = new Numbering();
+            snapshotOut.rewind();
+            GraphWriter writer = attempt(GraphWriter.Mode.SNAPSHOT, snapshotOut, numbers, graph -> graph.fields(fields));
+            ByteBuffer lent = snapshotOut.lend();
+            if (!writer.unverified().isEmpty()) {
+                verify(writer, Arrays.copyOf(lent.array(), lent.limit()), GraphReader::fields);
+            }
+            numbers.finish();
+            snapshotObjects = numbers;
+            return lent;
+        });
+    }
+
+    /** Returns how many bytes each field has taken in its last snapshot. An object that fields share counts for the first of them. */
+    public Map<String, Integer> fieldBytes() {
+        return fieldBytes;
     }
 
     /** Decodes a snapshot into the {@link Originals}, and assigns each field its value. If it fails, they may be partly restored. */
     public void restore(byte[] snapshot, BiConsumer<String, Object> assign) {
         withEnoughStack(() -> new GraphReader(this, new Input(snapshot, 0), true).fields(assign));
         originals.redirectAliases();
+        snapshotObjects = new Numbering(); // The names of objects have changed.
     }
 
     /** Decodes a snapshot into new objects. */
@@ -155,24 +186,32 @@ public final class Codec {
     }
 
     private byte[] write(GraphWriter.Mode mode, Consumer<GraphWriter> root, Consumer<GraphReader> readBack) {
+        out.clear();
+        GraphWriter writer = attempt(mode, out, new Numbering(), root);
+        byte[] bytes = out.take();
+        if (!writer.unverified().isEmpty()) {
+            verify(writer, bytes, readBack);
+        }
+        return bytes;
+    }
+
+    /** Writes a graph to an empty output, and begins again whenever a transient field must be left out. */
+    private GraphWriter attempt(GraphWriter.Mode mode, Output to, Numbering numbers, Consumer<GraphWriter> root) {
         while (true) {
-            out.clear();
-            GraphWriter writer = new GraphWriter(this, out, mode, mode == GraphWriter.Mode.SNAPSHOT ? snapshotObjects : 4);
+            GraphWriter writer = new GraphWriter(this, to, mode, numbers);
             try {
                 root.accept(writer);
+                writer.finish();
+                return writer;
             } catch (GraphWriter.Retry e) {
-                continue;
+                to.rewind();
             }
-            if (mode == GraphWriter.Mode.SNAPSHOT) {
-                snapshotObjects = writer.objects();
-            }
-            byte[] bytes = writer.finish();
-            if (!writer.unverified().isEmpty()) {
-                readBack.accept(new GraphReader(this, new Input(bytes, 0), false));
-                verified.addAll(writer.unverified());
-            }
-            return bytes;
         }
+    }
+
+    private void verify(GraphWriter writer, byte[] bytes, Consumer<GraphReader> readBack) {
+        readBack.accept(new GraphReader(this, new Input(bytes, 0), false));
+        verified.addAll(writer.unverified());
     }
 
     private static <T> T withEnoughStack(Supplier<T> work) {
@@ -194,6 +233,14 @@ public final class Codec {
 
     Object resolve(Object decoded) {
         return substitution == null ? decoded : substitution.resolve((Record) decoded);
+    }
+
+    /** The objects of a graph come in runs of one class. */
+    Layout layoutOf(Class<?> type) {
+        if (lastLayout.type != type) {
+            lastLayout = Layout.of(type);
+        }
+        return lastLayout;
     }
 
     ClassTable classTable() {

@@ -7,10 +7,9 @@ import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.ConcurrentModificationException;
-import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,27 +23,26 @@ final class GraphWriter {
     /** Ends an attempt that has found a transient field to leave out. */
     static final class Retry extends RuntimeException {}
 
+    private static final int[] NO_NUMBERS = {};
+
     private final Codec codec;
     private final Output out;
     private final Mode mode;
-    private final Map<Object, Integer> numbers;
-    /** The numbers of the objects that are being written, and that a reader can create only from their whole content. */
-    private final Set<Integer> unfinished = new HashSet<>();
+    private final Numbering numbers;
     private final List<SerialStreams.Writer> streams = new ArrayList<>();
-    private final Set<Layout> unverified = new HashSet<>();
-    private int count;
+    private final List<Layout> unverified = new ArrayList<>();
+    /** The ascending numbers of the objects that are being written, and that a reader can create only from their whole content. */
+    private int[] unfinished = NO_NUMBERS;
+    private int unfinishedCount;
     private int depth;
     private long nestedPath;
 
-    GraphWriter(Codec codec, Output out, Mode mode, int expectedObjects) {
+    GraphWriter(Codec codec, Output out, Mode mode, Numbering numbers) {
         this.codec = codec;
         this.out = out;
         this.mode = mode;
-        numbers = new IdentityHashMap<>(expectedObjects);
-    }
-
-    int objects() {
-        return count;
+        this.numbers = numbers;
+        numbers.restart();
     }
 
     void mutableObjects(ObjIntConsumer<Object> each) {
@@ -56,31 +54,35 @@ final class GraphWriter {
     }
 
     /** Returns the classes that were written and have never been read back. */
-    Set<Layout> unverified() {
+    List<Layout> unverified() {
         return unverified;
     }
 
-    byte[] finish() {
-        byte[] main = out.take();
+    /** Leaves the whole value in the output. */
+    void finish() {
         if (streams.isEmpty()) {
-            return main;
+            return;
         }
+        byte[] main = out.take();
         out.put(Tag.STREAMS).unsigned(streams.size());
         for (SerialStreams.Writer stream : streams) {
             byte[] bytes = stream.toBytes();
             out.unsigned(bytes.length).raw(bytes);
         }
-        return out.raw(main).take();
+        out.raw(main);
     }
 
     /** Writes a bolt's fields as a map from their paths. */
     void fields(Map<String, Object> values) {
-        count++;
+        numbers.skip();
         out.put(Tag.CONTAINER).put(ContainerType.HASH_MAP.ordinal()).unsigned(values.size());
         values.forEach((path, value) -> {
             try {
+                int start = out.size();
                 out.string(path);
                 root(value, ClassTable.hash(path));
+                out.checkSize();
+                codec.fieldBytes().put(path, out.size() - start);
             } catch (CodecException e) {
                 throw e.in(path);
             }
@@ -112,7 +114,7 @@ final class GraphWriter {
     /** Writes anything but a scalar. Only a field is assignable, that is, can get its value after the rest has been read. */
     private void object(Object value, long path, boolean assignable) {
         Object stored = codec.replace(value);
-        Layout layout = Layout.of(stored.getClass());
+        Layout layout = codec.layoutOf(stored.getClass());
         if (byName(value, layout, path)) {
             return;
         }
@@ -120,30 +122,49 @@ final class GraphWriter {
             stored = Refusals.copyOfView(value);
             layout = Layout.of(stored.getClass());
         }
-        int number = count;
+        int number = numbers.count();
         // Equal keys must have equal bytes whether or not their parts are shared.
-        Integer known = (layout.value != null || stored != value) && layout.immutable ? null : numbers.putIfAbsent(value, number);
-        if (known != null) {
-            if (unfinished.contains(known) && !assignable) {
-                throw new CodecException(CodecException.Problem.UNSUPPORTED, "it holds a cycle through " + layout.type.getName() + " that cannot be read back");
-            }
-            out.put(Tag.REFERENCE).unsigned(known);
+        if ((layout.value != null || stored != value) && layout.immutable) {
+            numbers.skip();
+        } else if (reference(numbers.add(value), layout, assignable)) {
             return;
         }
-        count++;
         if (!layout.immutable) {
             codec.visit(value);
         }
         if (mode != Mode.VALUE && (!layout.immutable || layout.type == Object.class)) {
-            name(value, path, Tag.ORIGINAL);
+            original(value, path);
         }
         boolean createdLast = layout.form == Layout.Form.VALUE || layout.form == Layout.Form.SERIALIZED || stored instanceof Record;
         if (createdLast) {
-            unfinished.add(number);
+            unfinished = unfinishedCount < unfinished.length ? unfinished : Arrays.copyOf(unfinished, 2 * unfinishedCount + 2);
+            unfinished[unfinishedCount++] = number;
         }
         content(stored, layout, path);
         if (createdLast) {
-            unfinished.remove(number);
+            unfinishedCount--;
+        }
+    }
+
+    /** Refers to an object that has been written, and reports whether this is one. */
+    private boolean reference(int known, Layout layout, boolean assignable) {
+        if (known == Numbering.NEW) {
+            return false;
+        }
+        if (!assignable && Arrays.binarySearch(unfinished, 0, unfinishedCount, known) >= 0) {
+            throw new CodecException(CodecException.Problem.UNSUPPORTED, "it holds a cycle through " + layout.type.getName() + " that cannot be read back");
+        }
+        out.put(Tag.REFERENCE).unsigned(known);
+        return true;
+    }
+
+    private void original(Object value, long path) {
+        if (mode == Mode.SURVEY) {
+            codec.originals().add(value, path);
+        }
+        Long name = numbers.nameOfLast(codec.originals());
+        if (name != null) {
+            out.put(Tag.ORIGINAL).fixed(name, Long.BYTES);
         }
     }
 
@@ -160,16 +181,16 @@ final class GraphWriter {
                 return true;
             }
         }
-        return (layout.form == Layout.Form.MARKED || codec.originals().isBolt(value)) && name(value, path, Tag.MARK);
+        return (layout.form == Layout.Form.MARKED || codec.originals().isBolt(value)) && mark(value, path);
     }
 
-    private boolean name(Object value, long path, int tag) {
+    private boolean mark(Object value, long path) {
         if (mode == Mode.SURVEY) {
             codec.originals().add(value, path);
         }
         Long name = codec.originals().nameOf(value);
         if (name != null) {
-            out.put(tag).fixed(name, Long.BYTES);
+            out.put(Tag.MARK).fixed(name, Long.BYTES);
         }
         return name != null;
     }
@@ -203,7 +224,7 @@ final class GraphWriter {
     }
 
     private void needsReadBack(Layout layout) {
-        if (!codec.isVerified(layout)) {
+        if (!codec.isVerified(layout) && !unverified.contains(layout)) {
             unverified.add(layout);
         }
     }
@@ -241,7 +262,7 @@ final class GraphWriter {
             write(codec.orders().of(type, value), below(path, -2));
         }
         if (value instanceof Collection<?> collection) {
-            elements(toArray(collection), path);
+            elements(type == ContainerType.CONCURRENT_LINKED_QUEUE ? new ArrayList<>(collection) : collection, path);
             return;
         }
         Set<? extends Map.Entry<?, ?>> live = ((Map<?, ?>) value).entrySet();
@@ -261,12 +282,16 @@ final class GraphWriter {
     }
 
     // Unlike Collection.toArray, an iterator notices a change by another thread.
-    private static Object[] toArray(Collection<?> collection) {
-        List<Object> elements = new ArrayList<>(collection.size());
+    private void elements(Collection<?> collection, long path) {
+        int size = collection.size();
+        out.unsigned(size);
+        int written = 0;
         for (Object element : collection) {
-            elements.add(element);
+            write(element, below(path, written++));
         }
-        return elements.toArray();
+        if (written != size) {
+            throw new ConcurrentModificationException();
+        }
     }
 
     private void serialized(Object value, Layout layout, long path) {
@@ -297,7 +322,7 @@ final class GraphWriter {
         }
         Layout layout = Layout.of(type);
         boolean part = type.isArray() || layout.form == Layout.Form.SERIALIZED && !(Layout.isJdk(type) && Modifier.isPublic(type.getModifiers()));
-        if (part && !numbers.containsKey(value) && !codec.originals().isBolt(value)) {
+        if (part && !numbers.has(value) && !codec.originals().isBolt(value)) {
             return false;
         }
         nestedPath = below(nestedPath, -3);

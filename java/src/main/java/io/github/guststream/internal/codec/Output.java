@@ -2,7 +2,11 @@
 
 package io.github.guststream.internal.codec;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.lang.reflect.Array;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -10,12 +14,23 @@ import java.util.Arrays;
 final class Output {
     private static final int INITIAL = 256;
     private static final int MAX_RETAINED = 1 << 20;
+    private static final int LONGEST_NUMBER = 10;
+    /** Room is made for so many elements of an array at a time. */
+    private static final int RUN = 512;
+    /** Room is made for the longest that numbers may be, so the buffer can exceed the limit of a value by this. */
+    private static final int SPARE = RUN * LONGEST_NUMBER;
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private byte[] bytes = new byte[INITIAL];
     private int size;
 
     int size() {
         return size;
+    }
+
+    /** Empties the buffer, and keeps its room. */
+    void rewind() {
+        size = 0;
     }
 
     void clear() {
@@ -27,18 +42,39 @@ final class Output {
 
     /** Returns what was written, and empties the buffer. */
     byte[] take() {
+        checkLimit(size);
         byte[] written = Arrays.copyOf(bytes, size);
         clear();
         return written;
     }
 
+    /** Is like {@link #take}, but copies nothing and keeps room for as much again. The result is valid until the next write. */
+    ByteBuffer lend() {
+        checkLimit(size);
+        ByteBuffer written = ByteBuffer.wrap(bytes, 0, size);
+        if (bytes.length > Math.max(MAX_RETAINED, size + size / 2)) {
+            bytes = new byte[size + size / 8 + SPARE];
+        }
+        size = 0;
+        return written;
+    }
+
+    private static void checkLimit(long length) {
+        if (length > Codec.MAX_BYTES) {
+            throw new CodecException(CodecException.Problem.TOO_LARGE, "it takes more than the " + (Codec.MAX_BYTES >> 20) + " MiB of one stored value");
+        }
+    }
+
     private void reserve(long more) {
         if (more > bytes.length - size) {
-            if (size + more > Codec.MAX_BYTES) {
-                throw new CodecException(CodecException.Problem.TOO_LARGE, "it takes more than the " + (Codec.MAX_BYTES >> 20) + " MiB of one stored value");
-            }
-            bytes = Arrays.copyOf(bytes, (int) Math.min(Codec.MAX_BYTES, Math.max(size + more, 2L * bytes.length)));
+            checkLimit(size + more - SPARE);
+            bytes = Arrays.copyOf(bytes, (int) Math.min(Codec.MAX_BYTES + SPARE, Math.max(size + more, 2L * bytes.length)));
         }
+    }
+
+    /** Fails if what was written is too long for a value. */
+    void checkSize() {
+        checkLimit(size);
     }
 
     Output put(int octet) {
@@ -48,21 +84,33 @@ final class Output {
     }
 
     Output unsigned(long number) {
+        reserve(LONGEST_NUMBER);
+        size = putNumber(bytes, size, number);
+        return this;
+    }
+
+    private static int putNumber(byte[] to, int start, long number) {
+        int at = start;
         long rest = number;
         for (; (rest & ~0x7FL) != 0; rest >>>= 7) {
-            put((int) rest | 0x80);
+            to[at++] = (byte) (rest | 0x80);
         }
-        return put((int) rest);
+        to[at] = (byte) rest;
+        return at + 1;
+    }
+
+    private static long zigzag(long number) {
+        return number << 1 ^ number >> 63;
     }
 
     Output signed(long number) {
-        return unsigned(number << 1 ^ number >> 63);
+        return unsigned(zigzag(number));
     }
 
     Output fixed(long bits, int length) {
-        for (int i = 0; i < length; i++) {
-            put((int) (bits >>> 8 * i));
-        }
+        reserve(Long.BYTES);
+        LONGS.set(bytes, size, bits);
+        size += length;
         return this;
     }
 
@@ -146,16 +194,48 @@ final class Output {
             raw(octets);
             return;
         }
-        for (int i = 0; i < length; i++) {
-            switch (type) {
-                case 'J' -> signed(((long[]) array)[i]);
-                case 'I' -> signed(((int[]) array)[i]);
-                case 'S' -> signed(((short[]) array)[i]);
-                case 'C' -> signed(((char[]) array)[i]);
-                case 'D' -> fixed(Double.doubleToLongBits(((double[]) array)[i]), Double.BYTES);
-                case 'F' -> fixed(Float.floatToIntBits(((float[]) array)[i]), Float.BYTES);
-                default -> put(((boolean[]) array)[i] ? 1 : 0);
+        for (int from = 0; from < length; from += RUN) {
+            int count = Math.min(RUN, length - from);
+            reserve(count * LONGEST_NUMBER);
+            size = putElements(array, from, from + count);
+        }
+    }
+
+    /** Returns the place behind the elements. The common types have loops of their own. */
+    private int putElements(Object array, int from, int to) {
+        byte[] buffer = bytes;
+        int at = size;
+        if (array instanceof long[] longs) {
+            for (int i = from; i < to; i++) {
+                at = putNumber(buffer, at, zigzag(longs[i]));
             }
+        } else if (array instanceof int[] ints) {
+            for (int i = from; i < to; i++) {
+                at = putNumber(buffer, at, zigzag(ints[i]));
+            }
+        } else if (array instanceof double[] doubles) {
+            for (int i = from; i < to; i++) {
+                LONGS.set(buffer, at, Double.doubleToLongBits(doubles[i]));
+                at += Double.BYTES;
+            }
+        } else {
+            for (int i = from; i < to; i++) {
+                putElement(array, i);
+            }
+            return size;
+        }
+        return at;
+    }
+
+    private void putElement(Object array, int i) {
+        if (array instanceof float[] floats) {
+            fixed(Float.floatToIntBits(floats[i]), Float.BYTES);
+        } else if (array instanceof short[] shorts) {
+            signed(shorts[i]);
+        } else if (array instanceof char[] chars) {
+            signed(chars[i]);
+        } else {
+            put(((boolean[]) array)[i] ? 1 : 0);
         }
     }
 }

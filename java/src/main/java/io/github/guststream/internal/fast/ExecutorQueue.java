@@ -18,6 +18,7 @@ final class ExecutorQueue extends WakingQueue {
     final FastWorker worker;
     final int firstTask;
     final Utilization utilization = new Utilization();
+    final Stalls.Member stalls = new Stalls.Member(this);
     /** It is null unless the executor has opened a spout. */
     volatile PendingTuples pending;
     private Receiver receiver;

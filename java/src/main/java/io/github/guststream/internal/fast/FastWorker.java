@@ -30,6 +30,7 @@ final class FastWorker {
     final Waker waker = new Waker();
     /** The origin of trees that have begun in other workers. Its task is a local bolt's, in whose name anybody may write to the ackers. */
     final Tree.Origin elsewhere;
+    final Stalls stalls;
     private final WorkerState state;
     private final WorkerTopologyContext context;
     private final Map<List<Long>, ExecutorQueue> queues = new HashMap<>();
@@ -49,6 +50,7 @@ final class FastWorker {
         transfer = new WakingQueue(state.getTransferQueue().getQueueName(), setting(Config.TOPOLOGY_TRANSFER_BUFFER_SIZE), 0, waker);
         state.getExecutorReceiveQueueMap().forEach((executor, stock) -> queues.put(executor, new ExecutorQueue(stock.getQueueName(),
                 setting(Config.TOPOLOGY_EXECUTOR_RECEIVE_BUFFER_SIZE), setting(Config.TOPOLOGY_EXECUTOR_OVERFLOW_LIMIT), this, executor.get(0).intValue())));
+        stalls = new Stalls(queues.values().stream().map(queue -> queue.stalls).toList());
         int bolt = state.getLocalTaskIds().stream().filter(this::isUsersBolt).findFirst().orElse(0); // Without one, no tree has local tuples.
         elsewhere = new Tree.Origin(bolt, null, new AckerMessages(context, bolt, this::sendRegardless));
     }

@@ -3,6 +3,7 @@
 package io.github.guststream.internal.fast;
 
 import io.github.guststream.internal.fields.CommitWhenIdle;
+import io.github.guststream.internal.fields.ExecutorCommits;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -17,7 +18,6 @@ import org.apache.storm.utils.ObjectReader;
 final class Waiting {
     private static final long SHORTEST_PAUSE = TimeUnit.MICROSECONDS.toNanos(60);
     private static final int DOUBLINGS = 4;
-    private static final long COMMIT_PAUSE = TimeUnit.MICROSECONDS.toNanos(500);
 
     private interface Strategy extends IWaitStrategy {
         @Override
@@ -32,14 +32,29 @@ final class Waiting {
         this.queue = queue;
     }
 
-    /** A bolt commits its fields, and parks until it is woken. */
+    /** A bolt commits its fields, and parks until it is woken. The executor's own thread calls this. */
     IWaitStrategy forInput(IWaitStrategy configured) {
-        IWaitStrategy own = configured instanceof CommitWhenIdle commits ? commits.wrapped() : configured;
-        Strategy pause = isStorms(own) ? count -> park(CommitWhenIdle.holdsAcks() ? COMMIT_PAUSE : WakingQueue.LONGEST_PARK, count) : own::idle;
+        ExecutorCommits commits = ExecutorCommits.current();
+        commits.waitThrough(this::idleDuring);
+        IWaitStrategy own = configured instanceof CommitWhenIdle committing ? committing.wrapped() : configured;
+        Strategy pause = isStorms(own) ? count -> park(commits.pause(WakingQueue.LONGEST_PARK), count) : own::idle;
         return (Strategy) count -> {
             queue.waker.fillCores();
-            return CommitWhenIdle.commit() ? 0 : untilWoken(pause, count);
+            if (commits.idle(queue.stalls.take())) {
+                return 0;
+            }
+            if (commits.awaitsStall()) {
+                queue.worker.stalls.listen(queue.stalls, commits.hasCommitInFlight());
+            }
+            return untilWoken(pause, count);
         };
+    }
+
+    private void idleDuring(Runnable wait) {
+        queue.waker.wakeAll();
+        queue.utilization.begin(Utilization.Activity.IDLE, System.nanoTime());
+        wait.run();
+        queue.utilization.begin(Utilization.Activity.BUSY, System.nanoTime());
     }
 
     /** A spout is polled as often as it is configured, but an ack ends the pause. */
@@ -69,9 +84,14 @@ final class Waiting {
     private int untilWoken(Strategy pause, int count) throws InterruptedException {
         queue.signal.willPark();
         try {
-            return queue.size() == 0 && executor.getPendingEmits().isEmpty() ? measured(Utilization.Activity.IDLE, pause, count) : count;
+            if (queue.size() > 0 || !executor.getPendingEmits().isEmpty()) {
+                return count;
+            }
+            queue.worker.stalls.check();
+            return measured(Utilization.Activity.IDLE, pause, count);
         } finally {
             queue.signal.resumed();
+            queue.worker.stalls.stopListening(queue.stalls);
         }
     }
 

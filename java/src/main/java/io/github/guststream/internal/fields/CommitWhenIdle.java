@@ -2,9 +2,7 @@
 
 package io.github.guststream.internal.fields;
 
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import org.apache.storm.Config;
 import org.apache.storm.policy.IWaitStrategy;
@@ -13,7 +11,6 @@ import org.apache.storm.utils.ReflectionUtils;
 /** Wraps the bolts' wait strategy, which Storm calls when an executor's queue is empty. Tick tuples would not do, because bolts see them. */
 public final class CommitWhenIdle implements IWaitStrategy {
     private static final String WRAPPED = "gust.wrapped." + Config.TOPOLOGY_BOLT_WAIT_STRATEGY;
-    private static final ThreadLocal<List<FieldBolt>> TASKS = ThreadLocal.withInitial(ArrayList::new);
 
     private IWaitStrategy wrapped;
 
@@ -26,11 +23,6 @@ public final class CommitWhenIdle implements IWaitStrategy {
         return changed;
     }
 
-    /** Returns the tasks with field state that the calling executor runs. */
-    static List<FieldBolt> tasks() {
-        return TASKS.get();
-    }
-
     @Override
     public void prepare(Map<String, Object> conf, WaitSituation situation) {
         wrapped = ReflectionUtils.newInstance((String) conf.get(WRAPPED));
@@ -39,29 +31,11 @@ public final class CommitWhenIdle implements IWaitStrategy {
 
     @Override
     public int idle(int idleCounter) throws InterruptedException {
-        return commit() ? 0 : wrapped.idle(idleCounter);
+        // Storm's executor knows nothing of the others, so its own empty queue stands for a worker without work.
+        return ExecutorCommits.current().idle(Stall.FINAL) ? 0 : wrapped.idle(idleCounter);
     }
 
     public IWaitStrategy wrapped() {
         return wrapped;
-    }
-
-    /** Does what is due for the calling executor's tasks, and reports whether that has released acks. */
-    public static boolean commit() {
-        boolean acked = false;
-        for (FieldBolt task : tasks()) {
-            acked |= task.idle();
-        }
-        return acked;
-    }
-
-    /** Reports whether acks of the calling executor wait for a commit. */
-    public static boolean holdsAcks() {
-        for (FieldBolt task : tasks()) {
-            if (task.holdsAcks()) {
-                return true;
-            }
-        }
-        return false;
     }
 }

@@ -8,6 +8,10 @@ import io.github.guststream.state.InternalStore;
 import io.github.guststream.state.StateException;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -21,7 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a bolt whose fields are kept. It commits them between calls of {@code execute}, and passes on the bolt's acks only after that.
+ * Runs a bolt whose fields are kept. It encodes them between calls of {@code execute}, and goes on while that commit is in flight. An ack is passed on
+ * when a commit is durable that was encoded after it. One commit is in flight at a time, so the acks stay in order.
  *
  * <p>A commit that fails ends the worker. Its acks are never sent, so the next worker starts from the previous commit and gets the tuples again.
  */
@@ -34,6 +39,9 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
     /** What a task needs from its worker. */
     record Environment(BiFunction<Map<String, Object>, TopologyContext, Store> stores, Function<Object, List<FieldChoice>> choices, LongSupplier clock) {}
 
+    /** A commit in flight, and the number of held acks that it covers. */
+    private record Flight(CompletableFuture<Void> durable, int acks) {}
+
     private final IBolt bolt;
     private final String component;
     private final FieldSettings settings;
@@ -42,8 +50,9 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
     private Warnings warnings;
     private CommitPace pace;
     private Thread executor;
-    /** The tasks with field state in this executor, this one included. */
-    private List<FieldBolt> neighbours;
+    private ExecutorCommits commits;
+    /** It is null unless a commit is in flight. */
+    private Flight flight;
     /** It is null if the bolt runs as on Storm. */
     private FieldState state;
     private boolean executed;
@@ -90,14 +99,17 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
             return;
         }
         try {
-            state.restore(settings.dropOnChange());
+            state.restore(settings.dropOnChange(), FieldSettings.hasSecondVersion(conf));
         } catch (FieldException | CodecException e) {
             throw fatal(e); // Even with auto, a bolt must not start from zero beside its stored state.
         }
         pace = new CommitPace(environment.clock.getAsLong());
-        neighbours = CommitWhenIdle.tasks();
-        neighbours.add(this);
+        commits = ExecutorCommits.current();
+        commits.tasks.add(this);
         commit(0);
+        if (flight != null) {
+            land();
+        }
     }
 
     private List<FieldChoice> choose(Object user, boolean boltIsNamed) {
@@ -131,12 +143,21 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
             throw fatal(e);
         }
         executing = false;
+        commits.stalled = false;
         // The executor may never be idle, and its other tasks may get no further tuple.
         long now = environment.clock.getAsLong();
-        for (FieldBolt task : neighbours) {
-            if (task.state != null && task.pace.isDue(now) && (task.executed || task.acks.isWaiting())) {
-                task.commit(BUSY_COMPARISONS);
+        for (int i = 0; i < commits.tasks.size(); i++) {
+            commits.tasks.get(i).betweenTuples(now);
+        }
+    }
+
+    private void betweenTuples(long now) {
+        if (flight != null) {
+            if (flight.durable.isDone() || pace.isTooFarAhead(now)) {
+                land();
             }
+        } else if (state != null && (acks.isWaiting() ? pace.delay(now, false) <= 0 : executed && pace.isDue(now))) {
+            commit(BUSY_COMPARISONS);
         }
     }
 
@@ -156,60 +177,107 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         return acks.isWaiting();
     }
 
+    boolean hasCommitInFlight() {
+        return flight != null;
+    }
+
+    /** Returns the nanoseconds until a commit is to begin for the acks that wait, if nothing else happens. */
+    long delay() {
+        return flight == null && acks.isWaiting() ? pace.delay(environment.clock.getAsLong(), commits.stalled) : Long.MAX_VALUE;
+    }
+
     /** Does what is due while the executor's queue is empty, and reports whether that has released acks. */
-    boolean idle() {
+    boolean idle(boolean workerHasStalled) {
         if (state == null) {
             return false;
         }
-        long now = environment.clock.getAsLong();
-        if (acks.isWaiting()) {
-            return pace.isAllowed(now) && commit(BUSY_COMPARISONS);
+        if (workerHasStalled && acks.isWaiting()) {
+            pace.stalled();
         }
-        if (!executed && pace.isAuditDue(now)) {
+        if (flight == null) {
+            commitIfDue(environment.clock.getAsLong());
+        }
+        if (flight == null || !flight.durable.isDone()) {
+            return false;
+        }
+        boolean acked = flight.acks > 0;
+        land();
+        return acked;
+    }
+
+    private void commitIfDue(long now) {
+        if (acks.isWaiting()) {
+            if (pace.delay(now, commits.stalled) <= 0) {
+                commit(BUSY_COMPARISONS);
+            }
+        } else if (!executed && pace.isAuditDue(now)) {
             audit(now);
         } else if (pace.isDue(now) && (executed || compared < state.mutableValues())) {
             compared += IDLE_COMPARISONS;
             commit(IDLE_COMPARISONS);
         }
-        return false;
     }
 
     /** Commits although no tuple has come since the last commit. Any change of the snapshot is then another thread's. */
     private void audit(long now) {
         FieldState audited = state;
-        byte[] before = audited.snapshot();
-        if (commit(IDLE_COMPARISONS)) {
+        StoredSnapshot.Version before = audited.snapshot();
+        commit(IDLE_COMPARISONS);
+        if (flight != null) {
             audited.changedSince(before).forEach(path -> warnings.otherThread(path, null));
         }
         pace.audited(now, audited.encodingNanos());
     }
 
-    private boolean commit(int comparisons) {
+    /** Begins a commit, unless the fields cannot be encoded. None may be in flight. */
+    private void commit(int comparisons) {
         int covered = acks.count();
         long start = environment.clock.getAsLong();
         try {
-            state.commit(comparisons);
+            flight = new Flight(state.commit(comparisons), covered);
         } catch (CodecException e) {
             if (e.problem() != CodecException.Problem.CONCURRENT_CHANGE || settings.auto()) {
                 cannotKeep(e);
             } else {
                 warnings.otherThread(e.field(), null);
                 long now = environment.clock.getAsLong();
-                pace.committed(now, now - start, neighbours.size());
+                pace.began(now, now - start, commits.tasks.size());
             }
-            return false;
+            return;
         } catch (FieldException e) {
             cannotKeep(e);
-            return false;
+            return;
         } catch (StateException e) {
             // Storm ends an executor with an interrupt, and takes any other cause for a crash.
             throw e.reason() == StateException.Reason.INTERRUPTED ? new IllegalStateException(new InterruptedException(e.getMessage())) : e;
         }
+        flight.durable.whenComplete((done, failure) -> LockSupport.unpark(executor));
         executed = false;
-        acks.release(covered);
-        pace.committed(environment.clock.getAsLong(), state.encodingNanos(), neighbours.size());
+        pace.began(environment.clock.getAsLong(), state.encodingNanos(), commits.tasks.size());
         warnings.afterCommit(state);
-        return true;
+    }
+
+    /** Waits for the commit in flight, and passes on its acks. */
+    private void land() {
+        if (flight.durable.isDone()) {
+            awaitFlight();
+        } else {
+            commits.await(this::awaitFlight);
+        }
+        int covered = flight.acks;
+        flight = null;
+        pace.ended(environment.clock.getAsLong());
+        acks.release(covered);
+    }
+
+    private void awaitFlight() {
+        try {
+            flight.durable.get();
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e.getCause());
+        }
     }
 
     /** Ends the worker if the user has named the fields. A bolt that {@code auto} has chosen goes on without field state. */
@@ -244,9 +312,12 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         boolean atRest = state != null && pace != null && (executor == Thread.currentThread() || !executor.isAlive()) && !executing;
         try {
             if (atRest && (hadUnanchoredInput || !acks.isWaiting() || state.mutableValues() > 0)) {
-                state.commit(Integer.MAX_VALUE);
+                if (flight != null) {
+                    flight.durable.join();
+                }
+                state.commit(Integer.MAX_VALUE).join();
             }
-        } catch (StateException | CodecException | FieldException e) {
+        } catch (CompletionException | StateException | CodecException | FieldException e) {
             LOG.warn("Bolt {} could not commit its fields once more before it ended: {}", component, e.getMessage());
         }
         bolt.cleanup();

@@ -12,7 +12,13 @@ import java.util.stream.Stream;
 public record FieldSettings(boolean auto, List<String> paths, boolean dropOnChange) implements Serializable {
     public static final String KEY = "gust.state.fields";
     static final String STORED = "gust.state.fields.stored";
+    static final String VERSION = "gust.state.fields.version";
     static final String ON_CHANGE = "gust.state.on.change";
+
+    /** Reports whether every worker that may run the topology stores large snapshots in pieces, and leaves statistics out of {@code auto}. */
+    static boolean hasSecondVersion(Map<String, Object> conf) {
+        return conf.get(VERSION) instanceof Number version && version.intValue() >= 2;
+    }
 
     /** Returns null if none of the bolt's fields is to be kept. Nimbus has checked the form of the value. */
     public static FieldSettings of(Map<String, Object> conf, String component) {

@@ -7,6 +7,7 @@ import io.github.guststream.internal.codec.CodecException;
 import io.github.guststream.internal.codec.Originals;
 import io.github.guststream.internal.store.Keys;
 import io.github.guststream.internal.store.Store;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -36,7 +38,7 @@ final class FieldState {
     private final SharedValues shared = new SharedValues();
     private final Map<String, Kept> fields = new TreeMap<>();
     private Codec codec;
-    private byte[] snapshot;
+    private StoredSnapshot snapshot;
     private long encodingNanos;
 
     /** One field. It has a map, or else an obstacle that says why it is part of the snapshot. */
@@ -72,8 +74,9 @@ final class FieldState {
     }
 
     /** Gives the fields their stored content. A field that has none keeps what {@code prepare} has loaded. Nothing is committed. */
-    void restore(boolean dropOnChange) {
+    void restore(boolean dropOnChange, boolean inPieces) {
         Map<String, Catalog.Line> stored = Catalog.read(store);
+        snapshot = new StoredSnapshot(store, inPieces);
         try {
             check(stored, dropOnChange);
         } catch (FieldException e) {
@@ -83,13 +86,14 @@ final class FieldState {
             LOG.warn("Bolt {} starts with empty state, because {} is drop and {}", component, FieldSettings.ON_CHANGE, e.getMessage());
             store.entries().forEachRemaining(entry -> store.delete(entry.getKey()));
             stored.clear();
+            snapshot = new StoredSnapshot(store, inPieces);
         }
         codec = new Codec(store.get(Keys.classes(Catalog.SNAPSHOT)), originals, this::visit);
         stored.values().stream().filter(line -> line.map() != Catalog.SNAPSHOT).forEach(this::restoreMap);
-        snapshot = store.get(Keys.snapshot());
-        if (snapshot != null) {
+        byte[] bytes = snapshot.current().bytes();
+        if (bytes != null) {
             // Some bolts compare a field with a string literal by identity.
-            codec.restore(snapshot, (path, value) -> Optional.ofNullable(fields.get(path))
+            codec.restore(bytes, (path, value) -> Optional.ofNullable(fields.get(path))
                     .ifPresent(kept -> kept.field.set(value instanceof String text ? text.intern() : value)));
         }
         fields.values().stream().filter(kept -> kept.map == null && kept.obstacle == null).forEach(this::replaceMap);
@@ -107,7 +111,7 @@ final class FieldState {
                             "The stored state is untouched. Name it in " + FieldSettings.KEY + " again," + FieldException.OR_DROP + "discard it.");
                 }
             }
-            byte[] bytes = store.get(Keys.snapshot());
+            byte[] bytes = snapshot.current().bytes();
             if (bytes != null) {
                 new Codec(store.get(Keys.classes(Catalog.SNAPSHOT)), originals, mutable -> { }).inspect(bytes).forEach(this::checkType);
             }
@@ -195,8 +199,11 @@ final class FieldState {
         }
     }
 
-    /** Commits all fields, and compares up to so many of each map's other mutable values with their stored bytes. */
-    void commit(int comparisons) {
+    /**
+     * Encodes all fields, and begins to commit them. It also compares up to so many of each map's other mutable values with their stored bytes.
+     * The previous commit must have succeeded.
+     */
+    CompletableFuture<Void> commit(int comparisons) {
         encodingNanos = 0;
         moveMapsToSnapshot();
         do {
@@ -209,7 +216,7 @@ final class FieldState {
             }
             writeSnapshot();
         } while (moveMapsToSnapshot());
-        store.commit();
+        return store.commitInBackground();
     }
 
     /** Makes part of the snapshot the maps whose entries can no longer be stored singly, and reports whether there were any. */
@@ -238,16 +245,11 @@ final class FieldState {
     private void writeSnapshot() {
         long start = System.nanoTime();
         Map<String, Object> values = snapshotFields();
-        byte[] bytes = values.isEmpty() ? null : codec.snapshot(values);
+        ByteBuffer bytes = values.isEmpty() ? ByteBuffer.allocate(0) : codec.lendSnapshot(values);
         if (codec.classesChanged()) {
             store.put(Keys.classes(Catalog.SNAPSHOT), codec.classes());
         }
-        if (bytes == null && snapshot != null) {
-            store.delete(Keys.snapshot());
-        } else if (!Arrays.equals(bytes, snapshot)) {
-            store.put(Keys.snapshot(), bytes);
-        }
-        snapshot = bytes;
+        snapshot.write(bytes);
         encodingNanos += System.nanoTime() - start;
     }
 
@@ -262,18 +264,18 @@ final class FieldState {
         return values;
     }
 
-    /** Returns the last snapshot, or null if all fields are maps. */
-    byte[] snapshot() {
-        return snapshot;
+    /** Returns the last snapshot, which is empty if all fields are maps. */
+    StoredSnapshot.Version snapshot() {
+        return snapshot.current();
     }
 
     /** Returns the paths of the fields in which the last snapshot differs from an earlier one. */
-    List<String> changedSince(byte[] earlier) {
-        if (earlier == null || snapshot == null || Arrays.equals(earlier, snapshot)) {
+    List<String> changedSince(StoredSnapshot.Version earlier) {
+        if (earlier.length() == 0 || snapshot().length() == 0 || earlier == snapshot()) {
             return List.of();
         }
-        Map<String, Object> before = codec.inspect(earlier);
-        Map<String, Object> now = codec.inspect(snapshot);
+        Map<String, Object> before = codec.inspect(earlier.bytes());
+        Map<String, Object> now = codec.inspect(snapshot().bytes());
         return before.keySet().stream().filter(path -> !Arrays.equals(codec.encode(before.get(path)), codec.encode(now.get(path)))).toList();
     }
 

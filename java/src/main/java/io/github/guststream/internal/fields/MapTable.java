@@ -31,6 +31,8 @@ final class MapTable {
     /** The heap that a slot, its node in the HashMap, a string without characters and a boxed number take. */
     private static final int SLOT_BYTES = 136;
     private static final int MAX_KEY_CHARS = Store.MAX_KEY_BYTES / 3 - 8;
+    /** A value that has changed after it was handed out will probably do so again, and writing an unchanged one does no harm. */
+    private static final byte BLIND_WRITES = 15;
     private static final Object NO_KEY = new Object();
 
     private final String path;
@@ -50,6 +52,7 @@ final class MapTable {
     private Object absent = NO_KEY;
     private Slot encoding;
     private int modifications;
+    private int flushes;
     private boolean detached;
     private volatile String obstacle;
     private volatile String otherWriter;
@@ -284,7 +287,7 @@ final class MapTable {
                 Slot slot = slots.next();
                 if (!slot.pinned && !slot.used) {
                     if (slot.dirty) {
-                        write(slot);
+                        write(slot, false);
                     }
                     slot.evicted = true;
                     release(slot);
@@ -296,16 +299,16 @@ final class MapTable {
         dirty.removeIf(slot -> slot.evicted);
     }
 
-    /** Hands a slot to the store, and reports whether it had changed. */
-    private boolean write(Slot slot) {
+    /** Hands a slot to the store, unless it is to be compared and has not changed. It reports whether it did. */
+    private boolean write(Slot slot, boolean compare) {
         encoding = slot;
         try {
             byte[] key = codec.encode(number, slot.key);
-            if (slot.pinned && !Codec.isPlain(slot.value)) {
+            if (slot.pinned && !slot.owner && !Codec.isPlain(slot.value)) {
                 shared.claim(this, slot); // The value may have moved here from a slot that is gone now.
             }
             byte[] value = codec.encode(slot.value);
-            if (slot.pinned && Arrays.equals(value, store.get(key))) {
+            if (compare && Arrays.equals(value, store.get(key))) {
                 return false;
             }
             store.put(key, value);
@@ -320,9 +323,11 @@ final class MapTable {
         if (obstacle != null) {
             return;
         }
+        flushes++;
         for (Slot slot : dirty) {
+            slot.flush = flushes;
             if (!slot.removed) {
-                write(slot);
+                writeUsed(slot);
             }
         }
         dirty.forEach(slot -> slot.dirty = slot.retained);
@@ -332,9 +337,9 @@ final class MapTable {
         }
         for (int left = Math.min(comparisons, pinned.size()); left > 0; left--) {
             Slot slot = pinned.remove();
-            if (!slot.removed && pinned.add(slot) && write(slot)) {
-                slot.retained = true;
-                touch(slot);
+            if (!slot.removed) {
+                pinned.add(slot);
+                audit(slot);
             }
         }
         if (codec.classesChanged()) {
@@ -343,6 +348,24 @@ final class MapTable {
         if (size != storedSize) {
             store.put(Keys.size(number), codec.encode(size));
             storedSize = size;
+        }
+    }
+
+    private void writeUsed(Slot slot) {
+        if (slot.blindWrites > 0 && !slot.retained) {
+            slot.blindWrites--;
+            write(slot, false);
+        } else {
+            boolean written = write(slot, slot.pinned);
+            slot.blindWrites = written && slot.pinned ? BLIND_WRITES : 0;
+        }
+    }
+
+    private void audit(Slot slot) {
+        boolean changed = slot.flush != flushes && write(slot, true);
+        if (changed) {
+            slot.retained = true;
+            touch(slot);
         }
     }
 

@@ -12,12 +12,15 @@ final class SharedValues {
     private record Owner(MapTable table, Slot slot) {}
 
     private final Map<Object, Owner> owners = new IdentityHashMap<>();
+    private volatile boolean used;
 
     /** Records that a slot has its value. */
     synchronized void claim(MapTable table, Slot slot) {
         Owner owner = owners.get(slot.value);
         if (owner == null) {
             owners.put(slot.value, new Owner(table, slot));
+            slot.owner = true;
+            used = true;
         }
     }
 
@@ -26,11 +29,17 @@ final class SharedValues {
         if (owner != null && owner.slot == slot) {
             owners.remove(slot.value);
         }
+        slot.owner = false;
     }
 
     /** Checks an object that is being encoded for a slot, or for the snapshot if that is null. It reports whether another slot has it. */
-    synchronized boolean isShared(Object mutable, Slot encoded) {
-        Owner owner = owners.isEmpty() ? null : owners.get(mutable);
+    boolean isShared(Object mutable, Slot encoded) {
+        boolean own = encoded != null && encoded.owner && encoded.value == mutable;
+        return used && !own && hasOtherOwner(mutable, encoded);
+    }
+
+    private synchronized boolean hasOtherOwner(Object mutable, Slot encoded) {
+        Owner owner = owners.get(mutable);
         if (owner == null || owner.slot == encoded) {
             return false;
         }

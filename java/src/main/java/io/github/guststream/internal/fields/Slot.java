@@ -14,6 +14,12 @@ final class Slot {
     boolean pinned;
     /** Whether its value has changed without being handed out, so that the bolt must have kept a reference. */
     boolean retained;
+    /** Whether {@link SharedValues} knows it as the holder of its value. */
+    boolean owner;
+    /** How many more commits write it without first comparing it with its stored bytes. */
+    byte blindWrites;
+    /** The number of the last flush that it was dirty in. */
+    int flush;
     boolean evicted;
     boolean removed;
 

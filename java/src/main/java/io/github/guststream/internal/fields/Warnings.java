@@ -68,12 +68,12 @@ final class Warnings {
     void afterCommit(FieldState state) {
         state.forOtherWriters(this::otherThread);
         state.forSharedParts(this::sharedPart);
-        if (state.snapshot() != null && state.snapshot().length > Codec.MAX_BYTES / 2) {
-            once("large", state.snapshotFields().keySet(), "its snapshot takes " + (state.snapshot().length >> 20) + " of at most " + (Codec.MAX_BYTES >> 20)
+        if (state.snapshot().length() > Codec.MAX_BYTES / 2) {
+            once("large", state.snapshotFields().keySet(), "its snapshot takes " + (state.snapshot().length() >> 20) + " of at most " + (Codec.MAX_BYTES >> 20)
                     + " MiB", FieldException.SHRINK);
         }
         if (state.encodingNanos() > TimeUnit.SECONDS.toNanos(timeoutSeconds) / SLOW_FRACTION) {
-            once("slow", state.paths(), "encoding it takes " + TimeUnit.NANOSECONDS.toMillis(state.encodingNanos()) + " ms, and acks wait five times as long,"
+            once("slow", state.paths(), "encoding it takes " + TimeUnit.NANOSECONDS.toMillis(state.encodingNanos()) + " ms, and acks wait up to five times as long,"
                     + " which approaches the message timeout of " + timeoutSeconds + " s", FieldException.SHRINK);
         }
     }

@@ -2,6 +2,9 @@
 
 package io.github.guststream.internal.store;
 
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+
 /** The keys of a state's own records. They begin with a byte that begins neither an encoded value nor an entry of a map. */
 public final class Keys {
     /** The highest number that a map can have. It is the first byte of the keys of its entries. */
@@ -20,6 +23,10 @@ public final class Keys {
 
     public static byte[] snapshot() {
         return new byte[] {RECORD, 1};
+    }
+
+    public static byte[] piece(long id) {
+        return ByteBuffer.allocate(2 + Long.BYTES).order(ByteOrder.LITTLE_ENDIAN).put(RECORD).put((byte) 7).putLong(id).array();
     }
 
     /** Returns the key of a map's table of classes. Number 0 is for all other values. */

@@ -4,6 +4,7 @@ package io.github.guststream.internal.store;
 
 import java.util.Iterator;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /** One state of a task, in bytes. Reads see the changes that have not been committed yet. */
 public interface Store extends AutoCloseable {
@@ -21,6 +22,12 @@ public interface Store extends AutoCloseable {
 
     /** Makes all changes durable in one write, on every replica. It does nothing if there are none. */
     void commit();
+
+    /**
+     * Is like {@link #commit}, but returns at once. Reads and further changes go on meanwhile, and the latter belong to the next commit. That may
+     * begin only when this one has succeeded.
+     */
+    CompletableFuture<Void> commitInBackground();
 
     /** Drops the changes since the last commit. */
     void discard();

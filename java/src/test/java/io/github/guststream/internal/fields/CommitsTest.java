@@ -3,10 +3,10 @@
 package io.github.guststream.internal.fields;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,7 +59,77 @@ class CommitsTest {
     void anExecutorThatIsNeverIdleCommitsToo() {
         task.now += TimeUnit.HOURS.toNanos(1);
         task.execute(bolt::count);
+        task.execute(bolt::count);
         assertEquals(List.of("ack"), task.outcomes);
+    }
+
+    @Test
+    void theBoltGoesOnDuringACommitWhichCoversOnlyTheEarlierAcks() {
+        task.store.slowDown();
+        task.commit(bolt::count);
+        task.execute(bolt::count);
+        task.commit(bolt::count);
+        assertEquals(3, bolt.total);
+        assertEquals(List.of(), task.outcomes);
+        task.store.endCommit();
+        task.idle();
+        assertEquals(List.of("ack"), task.outcomes);
+        task.idle();
+        assertEquals(List.of("ack"), task.outcomes);
+        Counter next = task.start(new Counter());
+        assertEquals("{a=1} 1", next.counts + " " + next.total);
+    }
+
+    @Test
+    void anExecutorThatIsTooFarAheadWaitsForItsCommitAndIsNotBusy() {
+        List<Integer> acksAtTheWait = new ArrayList<>();
+        ExecutorCommits.current().waitThrough(wait -> {
+            acksAtTheWait.add(task.outcomes.size());
+            task.store.endCommit();
+            wait.run();
+        });
+        task.store.slowDown();
+        task.commit(bolt::count);
+        task.now += CommitPace.LONGEST_LEAD;
+        task.execute(bolt::count);
+        ExecutorCommits.current().waitThrough(Runnable::run);
+        assertEquals(List.of(0), acksAtTheWait);
+        assertEquals(List.of("ack"), task.outcomes);
+    }
+
+    @Test
+    void acksGatherUntilTheWorkerStalls() {
+        task.store.slowDown();
+        task.commit(bolt::count);
+        task.now += CommitPace.LONGEST_GATHERING;
+        task.store.endCommit();
+        task.execute(bolt::count);
+        task.now += CommitPace.LONGEST_GATHERING / 2;
+        long before = task.store.bytesWritten();
+        ExecutorCommits commits = ExecutorCommits.current();
+        commits.idle(Stall.UNTIL_COMMIT);
+        assertEquals(before, task.store.bytesWritten());
+        assertTrue(commits.awaitsStall());
+        assertEquals(CommitPace.LONGEST_GATHERING / 2, commits.pause(Long.MAX_VALUE));
+        task.now += CommitPace.LONGEST_GATHERING / 4;
+        commits.idle(Stall.FINAL);
+        assertTrue(task.store.bytesWritten() > before);
+        assertTrue(commits.hasCommitInFlight());
+    }
+
+    @Test
+    void gatheringGrowsUntilTheWorkerStalls() {
+        CommitPace pace = new CommitPace(0);
+        for (int i = 0; i < 100; i++) {
+            pace.began(0, 0, 1);
+            pace.ended(1000_000);
+        }
+        assertEquals(CommitPace.LONGEST_GATHERING, pace.delay(1000_000, false));
+        for (int i = 0; i < 100; i++) {
+            pace.stalled();
+            pace.ended(1000_000);
+        }
+        assertEquals(1000_000, pace.delay(1000_000, false));
     }
 
     @Test
@@ -77,14 +147,14 @@ class CommitsTest {
     }
 
     @Test
-    void snapshotsTakeAFifthOfTheTime() {
+    void snapshotsTakeAFifthOfTheTimeOrHalfInAStalledWorker() {
         CommitPace pace = new CommitPace(0);
-        pace.committed(0, 0, 1);
-        assertTrue(pace.isAllowed(0) && !pace.isDue(CommitPace.INTERVAL - 1) && pace.isDue(CommitPace.INTERVAL));
+        pace.began(0, 0, 1);
+        assertTrue(pace.delay(0, true) <= 0 && !pace.isDue(CommitPace.INTERVAL - 1) && pace.isDue(CommitPace.INTERVAL));
         long second = TimeUnit.SECONDS.toNanos(1);
-        pace.committed(0, second, 1);
-        assertFalse(pace.isAllowed(4 * second - 1) || pace.isDue(4 * second - 1));
-        assertTrue(pace.isAllowed(4 * second) && pace.isDue(4 * second));
+        pace.began(0, second, 1);
+        assertEquals(List.of(4 * second, second), List.of(pace.delay(0, false), pace.delay(0, true)));
+        assertTrue(!pace.isDue(4 * second - 1) && pace.isDue(4 * second));
     }
 
     @Test

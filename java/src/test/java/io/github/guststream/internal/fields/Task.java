@@ -58,7 +58,7 @@ final class Task {
     /** Starts a bolt on what the previous one has committed. */
     <B extends IBolt> B start(B bolt) {
         store = store.reopen();
-        CommitWhenIdle.tasks().clear();
+        ExecutorCommits.current().tasks.clear();
         wrapper = new FieldBolt(bolt, "count", settings, new FieldBolt.Environment((c, context) -> store,
                 user -> paths.stream().map(path -> new FieldChoice(path, obstacle)).toList(), () -> now));
         wrapper.prepare(conf, null, new OutputCollector(fake(IOutputCollector.class, (method, args) ->
@@ -82,7 +82,7 @@ final class Task {
     /** Lets the executor find its queue empty after more time than any rest between snapshots takes. */
     void idle() {
         now += TimeUnit.HOURS.toNanos(1);
-        wrapper.idle();
+        ExecutorCommits.current().idle(Stall.FINAL);
     }
 
     void commit(Runnable action) {

@@ -8,13 +8,18 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /** A store for tests. What it has not committed is missing from {@link #reopen}, as after a crash. */
 public final class MemoryStore implements Store {
     private final Map<ByteBuffer, byte[]> durable = new HashMap<>();
     /** A null value is a deletion. */
     private final Map<ByteBuffer, byte[]> changes = new HashMap<>();
+    private final Map<ByteBuffer, byte[]> inFlight = new HashMap<>();
+    private CompletableFuture<Void> flight = CompletableFuture.completedFuture(null);
+    private boolean slow;
     private int writes;
+    private long bytesWritten;
     private RuntimeException failure;
 
     public MemoryStore reopen() {
@@ -28,6 +33,26 @@ public final class MemoryStore implements Store {
         return writes;
     }
 
+    public long bytesWritten() {
+        return bytesWritten;
+    }
+
+    /** From now on, a commit in the background stays in flight until {@link #endCommit}. */
+    public void slowDown() {
+        slow = true;
+    }
+
+    public void endCommit() {
+        if (failure != null) {
+            flight.completeExceptionally(failure);
+            return;
+        }
+        writes += inFlight.isEmpty() ? 0 : 1;
+        inFlight.forEach((key, value) -> durable.compute(key, (same, old) -> value));
+        inFlight.clear();
+        flight.complete(null);
+    }
+
     public int size() {
         return durable.size();
     }
@@ -38,12 +63,14 @@ public final class MemoryStore implements Store {
 
     @Override
     public byte[] get(byte[] key) {
-        return changes.getOrDefault(ByteBuffer.wrap(key), durable.get(ByteBuffer.wrap(key)));
+        ByteBuffer wrapped = ByteBuffer.wrap(key);
+        return changes.getOrDefault(wrapped, inFlight.getOrDefault(wrapped, durable.get(wrapped)));
     }
 
     @Override
     public void put(byte[] key, byte[] value) {
         assertTrue(key.length <= MAX_KEY_BYTES);
+        bytesWritten += key.length + value.length;
         changes.put(ByteBuffer.wrap(key), value);
     }
 
@@ -55,6 +82,7 @@ public final class MemoryStore implements Store {
     @Override
     public Iterator<Map.Entry<byte[], byte[]>> entries() {
         Map<ByteBuffer, byte[]> all = new HashMap<>(durable);
+        all.putAll(inFlight);
         all.putAll(changes);
         return all.entrySet().stream().filter(e -> e.getValue() != null).map(e -> Map.entry(e.getKey().array(), e.getValue())).iterator();
     }
@@ -67,6 +95,18 @@ public final class MemoryStore implements Store {
         writes += changes.isEmpty() ? 0 : 1;
         changes.forEach((key, value) -> durable.compute(key, (same, old) -> value));
         discard();
+    }
+
+    @Override
+    public CompletableFuture<Void> commitInBackground() {
+        assertTrue(flight.isDone() && !flight.isCompletedExceptionally(), "the previous commit has not succeeded");
+        flight = new CompletableFuture<>();
+        inFlight.putAll(changes);
+        discard();
+        if (!slow || inFlight.isEmpty()) {
+            endCommit();
+        }
+        return flight;
     }
 
     @Override
