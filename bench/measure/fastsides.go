@@ -17,6 +17,7 @@ import (
 )
 
 const (
+	fastPathOn = "gust.worker.java.fast=true"
 	fastWarmUp = 30 * time.Second
 	// fastThaw lets a worker's timers catch up after it was frozen.
 	fastThaw   = 500 * time.Millisecond
@@ -53,7 +54,7 @@ func (r *Run) sidesOf(job fastJob) (sides []*workerSide) {
 		}})
 	}
 	if !r.skips(rig.Gust) {
-		sides = append(sides, &workerSide{name: "fast", conf: append([]string{"gust.worker.java.fast=true"}, job.fastOnly...)})
+		sides = append(sides, &workerSide{name: "fast", conf: append([]string{fastPathOn}, job.fastOnly...)})
 	}
 	return sides
 }
@@ -66,7 +67,10 @@ func freezable(slots int) rig.Shape {
 }
 
 func (r *Run) compareWorkers(ctx context.Context, job fastJob) error {
-	sides := r.sidesOf(job)
+	return r.compareSides(ctx, job, r.sidesOf(job))
+}
+
+func (r *Run) compareSides(ctx context.Context, job fastJob, sides []*workerSide) error {
 	return r.with(ctx, rig.Three, freezable(2*len(sides)), func(c *rig.Cluster) error {
 		if _, err := c.Start(ctx); err != nil {
 			return err

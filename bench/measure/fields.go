@@ -27,18 +27,18 @@ func fieldState() Group {
 	row := func(id, title string, unit report.Unit, factor float64, target string) report.Row {
 		return report.Row{ID: id, Title: title, Stock: id + " plain", Gust: id + " kept", Beside: "plain HashMap", Unit: unit, Factor: factor, Target: target}
 	}
-	return Group{ID: "fields", Name: "field state", Measure: measureFields, Rows: []report.Row{
+	return Group{ID: "fields", Name: "field state", Measure: measureFields, Rows: append([]report.Row{
 		row("fields-memory-1m", "memory for 1 million keys in a HashMap field, for gust beyond 16 MB", report.Bytes, 0.2, "at most 1/5"),
 		row("fields-count-5000", "acked word count with 5,000 pending, no replica, sentences", report.PerSecond, 0.8, "at least 0.8"),
-		row("fields-replica-20", "the same with 20 pending and a replica", report.PerSecond, 0, "printed"),
-	}}
+		row("fields-replica-20", "the same with 20 pending, a replica and the fast path", report.PerSecond, 0.4, "at least 0.4"),
+	}, shapeRows()...)}
 }
 
 func measureFields(ctx context.Context, r *Run) error {
 	if r.skips(rig.Gust) {
 		return nil
 	}
-	var steps []func(context.Context) error
+	steps := []func(context.Context) error{r.measureShapes}
 	for range r.WorkerReps {
 		steps = append(steps, r.fieldRates)
 	}
@@ -96,19 +96,20 @@ func (r *Run) fieldLedger(ctx context.Context, hosts int, component string, conf
 
 func (r *Run) fieldRates(ctx context.Context) error {
 	for _, run := range []struct {
-		row, side, keep string
-		pending, hosts  int
+		row, side      string
+		conf           []string
+		pending, hosts int
 	}{
-		{"fields-count-5000", "plain", "bench.keep=false", 5000, 1},
-		{"fields-count-5000", "kept", keepFields, 5000, 1},
-		{"fields-replica-20", "plain", "bench.keep=false", 20, 1},
-		{"fields-replica-20", "kept", keepFields, 20, 2},
+		{"fields-count-5000", "plain", nil, 5000, 1},
+		{"fields-count-5000", "kept", []string{keepFields}, 5000, 1},
+		{"fields-replica-20", "plain", nil, 20, 1},
+		{"fields-replica-20", "kept", []string{keepFields, fastPathOn}, 20, 2},
 	} {
 		if !r.Wanted[run.row] {
 			continue
 		}
-		l, from, err := r.fieldLedger(ctx, run.hosts, "spout", run.keep,
-			fmt.Sprint("topology.max.spout.pending=", run.pending), fmt.Sprint("gust.state.copies=", run.hosts-1))
+		conf := []string{fmt.Sprint("topology.max.spout.pending=", run.pending), fmt.Sprint("gust.state.copies=", run.hosts-1)}
+		l, from, err := r.fieldLedger(ctx, run.hosts, "spout", slices.Concat(conf, run.conf)...)
 		if err != nil {
 			return err
 		}

@@ -8,10 +8,12 @@ import org.apache.storm.topology.TopologyBuilder;
 import org.gust.compat.part.ManyKeys;
 import org.gust.compat.part.PlainWordCount;
 import org.gust.compat.part.RateSpout;
+import org.gust.compat.part.StateShapes;
 
 /**
  * What the measurements of field state submit. {@code bench.bolt} is {@code map}, {@code ordered} or {@code keyed} for one of the
- * {@link ManyKeys}; without it, the topology is a {@link PlainWordCount}. {@code bench.keep=true} turns field state on.
+ * {@link ManyKeys}, and {@code bench.shape} names one of the {@link StateShapes}. Without either, the topology is a {@link PlainWordCount}.
+ * {@code bench.keep=true} turns field state on.
  */
 public final class BenchFields {
     private BenchFields() {}
@@ -30,6 +32,8 @@ public final class BenchFields {
             builder.setBolt("count", new ManyKeys.InLinkedHashMap()).shuffleGrouping("spout");
         } else if (given.contains("bench.bolt=keyed")) {
             builder.setBolt("count", new ManyKeys.InKeyedState()).shuffleGrouping("spout");
+        } else if (job.given("bench.shape", null) != null) {
+            builder = StateShapes.builder(job.given("bench.shape", ""));
         } else {
             builder = PlainWordCount.builder();
         }
