@@ -127,17 +127,22 @@ func (t *task) journaled() {
 	t.sendDue()
 }
 
-// awaitReplicas returns when every change on this machine's disk is on all replicas. The caller holds mu, which is released during the
-// wait.
+// awaitReplicas returns when every change on this machine's disk is on all replicas, and Nimbus knows that there are changes. The caller
+// holds mu, which is released during the wait.
 func (t *task) awaitReplicas(ctx context.Context) error {
 	for {
 		switch {
 		case t.primary == nil || t.primary.Fenced():
 			return stateapi.ErrFenced
-		case t.writing || t.primary.Idle():
+		case t.writing || t.primary.Idle() && !t.isUnrecorded():
 			return nil
 		case t.primary.Done():
-			return t.finish()
+			if err := t.finish(); err != nil {
+				return err
+			}
+			continue
+		case ctx.Err() != nil && t.primary.Idle():
+			return fmt.Errorf("the state's first change is waiting for Nimbus to record it: %w: %w", stateapi.ErrNotReady, ctx.Err())
 		case ctx.Err() != nil:
 			return fmt.Errorf("a change is still waiting for the replica hosts %v: %w: %w", t.primary.Waiting(), stateapi.ErrNotReady, ctx.Err())
 		}
@@ -150,6 +155,10 @@ func (t *task) awaitReplicas(ctx context.Context) error {
 		t.mu.Lock()
 	}
 }
+
+// isUnrecorded reports whether the state has data, although the loss of this disk would still let it begin empty; see
+// replica.Config.Unwritten. The caller holds mu.
+func (t *task) isUnrecorded() bool { return t.hasData && t.config.Unwritten }
 
 // finish gives the store the new progressMark after a change has reached all replicas. The caller holds mu.
 func (t *task) finish() error {

@@ -212,3 +212,64 @@ func TestADataflowWhoseDirectoryIsLostDoesNotBeginEmpty(t *testing.T) {
 		})
 	}
 }
+
+func TestAFullDiskKeepsItsPiecesUntilTheyHaveSuccessors(t *testing.T) {
+	t.Parallel()
+	testbed.Long(t)
+	for name, stalls := range map[string]bool{"an idle state": false, "a stalled change": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, b := filled(t, 3)
+			full := s.startOn("m3", smallDisk(t, "16m"), t.TempDir())
+			s.want(2, 3)
+			s.coded(b.def, 2, 3)
+			s.mu.Lock()
+			s.decided = func(w replica.Word) {
+				if slices.ContainsFunc(w.Config.Copies, func(hosts []replica.Peer) bool { return len(hosts) < 3 }) {
+					t.Errorf("a shard has too few pieces: %+v", w.Config)
+				}
+			}
+			s.mu.Unlock()
+			s.disk(2 * 3) // No file is left whose removal would make room.
+			fillUp(t, full.dir)
+
+			changes := map[string]string{}
+			done := make(chan error, 1)
+			if stalls {
+				for round := range 20 { // more than the journal has allocated in advance
+					maps.Copy(changes, largeValues(round))
+				}
+				go func() {
+					ctx, cancel := context.WithTimeout(t.Context(), patience)
+					defer cancel()
+					_, err := b.m.store.Write(ctx, b.session, batchOf(changes))
+					done <- err
+				}()
+				s.until("the host says that it is full", func() bool { return len(full.host.Crowded()) > 0 })
+			} else {
+				done <- nil
+			}
+			s.mu.Lock()
+			s.full = "m3"
+			s.mu.Unlock()
+			s.repair()
+			if c := s.recordOf(b.def).Config; c.Data != 2 {
+				t.Errorf("the code has changed although all pieces are there: %+v", c)
+			}
+			s.start("m4")
+			s.repair()
+			if err := <-done; err != nil {
+				t.Fatal(err)
+			}
+			maps.Copy(b.truth, changes)
+			s.coded(b.def, 2, 3)
+			if c := s.recordOf(b.def).Config; slices.Contains(slices.Concat(c.Copies...), "m3") {
+				t.Errorf("the full host still has a piece: %+v", c)
+			}
+			s.mu.Lock()
+			s.decided = nil
+			s.mu.Unlock()
+			b.succeed(s, "m4", "m1", "m3")
+		})
+	}
+}

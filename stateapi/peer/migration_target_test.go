@@ -231,9 +231,24 @@ func TestTargetLostRightAfterMove(t *testing.T) {
 	m.ready("m1")
 	m.bolt.commit(2, values(2, 50))
 	r := m.yield()
-	m.lose("m1")
+	m.machines["m1"].stop()
 	m.decide(r.Def.Name, r)
 	if c := m.config(); c.Owner != "m1" {
+		t.Fatalf("%+v", c)
+	}
+	m.lose("m1")
+	m.worksOn("m0")
+}
+
+func TestTheSourceKeepsAStateWhoseTargetIsKnownToBeLost(t *testing.T) {
+	m := newMoving(t, 1, 2)
+	m.announce("m1")
+	m.ready("m1")
+	m.bolt.commit(2, values(2, 50))
+	r := m.yield()
+	m.lose("m1")
+	m.decide(r.Def.Name, r)
+	if c := m.config(); c.Owner != "m0" {
 		t.Fatalf("%+v", c)
 	}
 	m.worksOn("m0")

@@ -169,7 +169,7 @@ func (t *task) ready(ctx context.Context) error {
 		case t.primary != nil && t.primary.Fenced():
 			t.mu.Unlock()
 			return stateapi.ErrFenced
-		case t.primary != nil && (t.primary.Current().Number == 0 || t.writing):
+		case t.primary != nil && (t.primary.Current().Number == 0 && !t.isUnrecorded() || t.writing):
 			t.mu.Unlock()
 			return nil
 		case t.primary != nil:

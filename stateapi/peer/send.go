@@ -70,7 +70,11 @@ func (t *task) sync(ctx context.Context, primary *replica.Owner, p replica.Peer,
 	answer, err := t.peers.remote(p).call(ctx, h)
 	t.answered(ctx, primary, p, err, func() {
 		for i, y := range syncs {
-			switch verdictOf(answer, i, y.Shard) {
+			verdict := verdictOf(answer, i, y.Shard)
+			if verdict != 0 {
+				verdict = primary.Verdict(p, y.Shard, verdict, answer.Items[i].Stripe)
+			}
+			switch verdict {
 			case replica.Taken:
 				primary.Holds(p, y.Shard, answer.Items[i].Stripe)
 				primary.Synced(p, y.Shard, y.Epoch, y.Position)

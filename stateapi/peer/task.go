@@ -29,6 +29,7 @@ type task struct {
 	reported  uint64       // the last epoch for which a recovered state was reported to be on disk; used only by run
 	migration replica.Heir // the outcome of the last migration to this machine; used only by run
 	announced time.Time    // when Nimbus was last told that the state is on disk; used only by run
+	ignored   uint64       // the epoch of that report, unless another kind has followed it; used only by run
 
 	mu       sync.Mutex     // guards all below; taken before peers.mu, never after
 	asked    bool           // a client wants the state here
@@ -146,6 +147,7 @@ func (t *task) end() {
 func (t *task) apply() {
 	c := t.config
 	t.primary.Code(c.Data)
+	t.primary.SetFull(c.Full)
 	for i := range t.def.Shards {
 		replicas, joining, learners := c.Members(int(i))
 		t.primary.Configure(int(i), c.Epoch, replicas, joining, learners)
@@ -234,12 +236,23 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 	case unannounced && time.Since(t.announced) < reportPause: // each commit causes a step
 		return time.After(reportPause)
 	case unannounced:
-		t.announced = time.Now()
-		return t.report(ctx, replica.Report{Epoch: c.Epoch, HasState: true})
+		return t.announce(ctx, c)
 	default:
 		return nil
 	}
 	return t.noteOutcome(ctx, err)
+}
+
+// announce reports that a new state has data. Nimbus up to gust 0.3.0 ignores that, but drops Unwritten from any record that it writes.
+// Commits wait for that, so every second report of an epoch asks for a new epoch instead.
+func (t *task) announce(ctx context.Context, c replica.Config) <-chan time.Time {
+	t.announced = time.Now()
+	if c.Unwritten && t.ignored == c.Epoch {
+		t.ignored = 0
+		return t.report(ctx, replica.Report{Epoch: c.Epoch, Newer: c.Epoch + 1})
+	}
+	t.ignored = c.Epoch
+	return t.report(ctx, replica.Report{Epoch: c.Epoch, HasState: true})
 }
 
 // noteOutcome lets the next step follow an action at once, or after a pause if the action has failed.

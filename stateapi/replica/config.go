@@ -48,6 +48,8 @@ type Config struct {
 	Data int `json:"data,omitempty"`
 	// Need is the highest k that a replica may still have. A recovery needs that many replicas of each shard.
 	Need int `json:"need,omitempty"`
+	// Full are the hosts in Copies whose disks are full. They would block the rounds of an erasure code; see full.go.
+	Full []Peer `json:"full,omitempty"`
 
 	// Heir is the target of a migration, if there is one.
 	Heir    Heir    `json:"heir,omitzero"`
@@ -104,9 +106,9 @@ func (c Config) withLearners(s Site) Config {
 	}
 	placed := Place(s.Task, s.Shards, s.Copies, c.excludedHost(), s.Live, kept)
 	if len(placed) > 0 {
-		c = c.withCode(s, len(placed[0]))
+		c = c.withCode(s, min(s.Copies, len(placed[0])+c.fewestFull(s))) // A full host keeps its pieces.
 	}
-	for i, peers := range placed {
+	for i, peers := range c.withExtraSuccessors(s, placed, kept) {
 		// Learners keep their order, because the next call of Place depends on it.
 		slices.SortStableFunc(peers, func(a, b Peer) int {
 			return cmp.Compare(uint(slices.Index(kept[i], a)), uint(slices.Index(kept[i], b)))
@@ -116,8 +118,11 @@ func (c Config) withLearners(s Site) Config {
 		})
 		if len(c.Learners[i]) == 0 && c.Need == c.Data && !c.Heir.Active() && c.Next == "" {
 			c.Copies[i] = c.withoutSurplus(s, c.Copies[i], peers)
+		} else {
+			c.Copies[i] = c.withoutReplaced(s, c.Copies[i])
 		}
 	}
+	c.Full = c.fullHosts(s)
 	return c
 }
 
@@ -184,7 +189,7 @@ func (c Config) Repair(s Site) (Config, bool) {
 			!slices.Equal(next.Copies[i], c.Copies[i]) || !slices.Equal(next.Learners[i], c.Learners[i])
 	}
 	next.Epoch++
-	return next, changed || next.Data != c.Data
+	return next, changed || next.Data != c.Data || !slices.Equal(next.Full, c.Full)
 }
 
 // Succeed names a new primary, which is to recover the state from the current replicas. If the previous primary never opened the state, the

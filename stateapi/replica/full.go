@@ -10,6 +10,9 @@
 //  3. When every replica that lacks the change has a successor, the primary reports them all together (Succession).
 //  4. Nimbus exchanges them in one epoch (withSuccessors). A record thus never has the change as final in one shard and absent in another.
 //
+// With an erasure code, a learner would get its piece in a round, which the full host cannot store. The record therefore names that host
+// (Config.Full), and the learners of its shards get full snapshots. A round turns those into pieces once the host has left.
+//
 // If no other host has room, the replicas stay, and commits wait until the disk has room again.
 
 package replica
@@ -29,6 +32,9 @@ func (o *Owner) stalled() map[int][]Peer {
 	moving := false
 	o.each("", func(shard int, _ *primaryShard, m *member) {
 		if !m.awaited || !o.current.Touches(shard) || m.taken >= o.current.Number {
+			return
+		}
+		if m.lacks && !slices.Contains(o.full, m.peer) { // It gets the change with its snapshot, as for Certain.
 			return
 		}
 		moving = moving || m.synced
@@ -52,7 +58,7 @@ func (o *Owner) MayOvertake(shard int, at Position, to Peer) bool {
 // Succession returns the exchange of replicas that would complete a stalled change, or nil if there is none.
 func (o *Owner) Succession() *Succession {
 	behind := o.stalled()
-	if behind == nil || o.data != 0 {
+	if behind == nil {
 		return nil
 	}
 	successors := map[int][]Peer{}
@@ -75,7 +81,7 @@ func (c Config) withSuccessors(s Site, x Succession) (Config, bool) {
 	next := c.sized(s.Shards)
 	for shard, behind := range x.Behind {
 		successors := x.Successors[shard]
-		if shard < 0 || shard >= s.Shards || len(successors) < len(behind) {
+		if shard < 0 || shard >= min(s.Shards, len(c.Copies)) || len(successors) < len(behind) {
 			return c, false
 		}
 		for _, p := range behind {
@@ -90,6 +96,9 @@ func (c Config) withSuccessors(s Site, x Succession) (Config, bool) {
 			}
 			next.Learners[shard] = without(next.Learners[shard], p)
 			next.Copies[shard] = append(next.Copies[shard], p)
+		}
+		if besides(c.Owner, next.Copies[shard]) < min(besides(c.Owner, c.Copies[shard]), s.Copies) {
+			return c, false
 		}
 	}
 	next.Epoch++
@@ -112,15 +121,14 @@ func (s Site) isLegacy(p Peer) bool {
 
 // keepsReplicas reports whether the complete replicas on a host stay in the record until they have successors.
 //
-// The pieces of an erasure code are the exception, if other hosts can take them. A learner gets its piece in a round, which every replica
-// host must store, so a full one would block its own successor. So it would under a legacy primary, which withholds snapshots while a
-// change is stalled. In both cases a copy is given up, and CheckCopies says so.
+// A full host under a legacy primary is the exception, if other hosts can take its replicas. That primary withholds snapshots while a
+// change is stalled, so the host would block its own successor. A copy is then given up, and CheckCopies says so.
 func (c Config) keepsReplicas(s Site, p Peer) bool {
 	i := slices.IndexFunc(s.Live, func(host Candidate) bool { return host.Peer == p })
 	if i < 0 || s.Live[i].Rival {
 		return false
 	}
-	if !s.Live[i].Full || c.Data == 0 && c.Need == 0 && !s.isLegacy(c.Owner) {
+	if !s.Live[i].Full || !s.isLegacy(c.Owner) {
 		return true
 	}
 	others := 0
@@ -146,4 +154,44 @@ func (c Config) withoutSurplus(s Site, hosts, placed []Peer) []Peer {
 		}
 	}
 	return append(hosts[:0], kept...)
+}
+
+// withoutReplaced returns the replica hosts of a shard without the full ones that have successors. Those leave even while other surplus
+// replicas stay, because they would block the migration or the change of code for which the others wait.
+func (c Config) withoutReplaced(s Site, hosts []Peer) []Peer {
+	wanted := max(s.Copies, c.Need)
+	for _, p := range hosts {
+		if !s.isFull(p) {
+			continue
+		}
+		rest := without(slices.Clone(hosts), p)
+		spares := func(primary Peer) bool { return p == primary || besides(primary, rest) >= wanted }
+		if len(rest) >= wanted && spares(c.Owner) && spares(c.excludedHost()) {
+			hosts = rest
+		}
+	}
+	return hosts
+}
+
+// besides counts the replicas that are not on a primary's own machine.
+func besides(primary Peer, hosts []Peer) int { return len(without(slices.Clone(hosts), primary)) }
+
+// withExtraSuccessors adds to placed the hosts without which a full one could not leave. A move and a change of code both wait for the full
+// host. Until they end, a replica on the primary's own machine adds no copy, and a recovery needs the pieces of the old code.
+func (c Config) withExtraSuccessors(s Site, placed, kept [][]Peer) [][]Peer {
+	if len(c.fullHosts(s)) == 0 {
+		return placed
+	}
+	wanted := max(s.Copies, c.Need)
+	for i, hosts := range Place(s.Task, s.Shards, wanted, c.Owner, s.Live, kept) {
+		if !slices.ContainsFunc(c.Copies[i], s.isFull) {
+			continue
+		}
+		for _, p := range hosts {
+			if min(besides(c.Owner, placed[i]), besides(c.excludedHost(), placed[i])) < wanted && !slices.Contains(placed[i], p) {
+				placed[i] = append(placed[i], p)
+			}
+		}
+	}
+	return placed
 }

@@ -3,7 +3,8 @@
 // This file halts a dataflow whose primary has lost the only copy of a state.
 //
 // A primary also reports a loss if the epoch has risen before it first opened a new state. Config.Unwritten tells the two apart. A primary
-// that has data repeats HasState in every epoch until that note is gone. A legacy primary does not, so its states never keep the note.
+// that has data repeats HasState in every epoch until that note is gone, and neither acknowledges nor shows the data before.
+// A legacy primary does not, so its states never keep the note.
 
 package replica
 

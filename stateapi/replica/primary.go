@@ -59,6 +59,7 @@ type Owner struct {
 	syncedOnce bool   // every awaited replica has been in sync once; see Idle
 	fenced     bool   // a replica has seen a newer epoch, so nothing is acknowledged any more
 	data       int    // Config.Data
+	full       []Peer // Config.Full
 }
 
 type primaryShard struct {
@@ -117,6 +118,7 @@ func (o *Owner) Configure(shard int, epoch uint64, replicas, joining, learners [
 	add(replicas, false)
 	add(joining, false)
 	add(learners, true)
+	o.unblock(shard)
 }
 
 // Syncs lists the replicas on a host that must be brought in sync. An empty name stands for all hosts.

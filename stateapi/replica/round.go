@@ -62,7 +62,7 @@ func (o *Owner) Holds(from Peer, shard int, s Stripe) {
 // Lacks records that a replica has answered a Sync with Gap. It returns true if a round will bring it the shard, and false if the caller
 // must send a full snapshot.
 func (o *Owner) Lacks(from Peer, shard int) bool {
-	coded := o.data > 0
+	coded := o.data > 0 && !o.blocked(shard)
 	if m := o.shards[shard].member(from); m != nil {
 		m.lacks, m.holding = true, holding{heard: coded, gap: coded}
 	}
@@ -80,7 +80,7 @@ func (o *Owner) Renew(from Peer, shard int, of Stripe) {
 // Due reports whether a shard needs a round and can have one now.
 func (o *Owner) Due(shard int) bool {
 	s := &o.shards[shard]
-	return s.known() && len(s.members) >= max(o.data, 1) && (s.renew || !s.uniform(o.data))
+	return s.known() && len(s.members) >= max(o.data, 1) && (s.renew || !s.uniform(o.data)) && !o.awaitsSuccessor(shard)
 }
 
 // Coded reports whether all replicas are known to use the code that was last passed to Code.

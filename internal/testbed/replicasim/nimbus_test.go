@@ -52,7 +52,7 @@ func (b *nimbus) look(w *world) {
 	b.view.Live = make([]replica.Candidate, 0, len(w.nodes))
 	for i, n := range w.nodes {
 		if !n.gone && n.up != (n == b.wrong) {
-			b.view.Live = append(b.view.Live, replica.Candidate{Suspect: n == b.suspect, Peer: n.name})
+			b.view.Live = append(b.view.Live, replica.Candidate{Suspect: n == b.suspect, Peer: n.name, Full: n.full})
 		}
 		if r := b.reports[i]; r != nil {
 			reports, b.reports[i] = append(reports, *r), nil
@@ -68,7 +68,7 @@ func (b *nimbus) look(w *world) {
 	old := b.Word
 	b.Word = w.decide(old, b.view, reports)
 	b.decided = b.view
-	if err := old.CheckCopies(b.Word, b.view, reports); err != nil {
+	if err := old.CheckCopies(b.Word, b.view, reports); err != nil && !w.leavesFullPrimary(old.Config) {
 		w.fail("%v: from %+v to %+v", err, old.Config, b.Config)
 	}
 	if old.Config.Next != "" && old.Config.Next == b.Config.Owner {
@@ -77,6 +77,7 @@ func (b *nimbus) look(w *world) {
 	if w.telling && !b.Same(old) {
 		w.tell("nimbus sees %v and says %+v", b.view, b.Config)
 	}
+	w.countSuccessions(old.Config, reports)
 	if old.Config.Former == b.Config.Owner {
 		w.seen["states given back"]++
 	}

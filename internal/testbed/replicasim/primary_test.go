@@ -29,6 +29,7 @@ func (n *node) serve() {
 	}
 	c := &n.config
 	n.server.Code(c.Data)
+	n.server.SetFull(c.Full)
 	for i := range shards {
 		replicas, joining, learners := c.Members(i)
 		n.server.Configure(i, c.Epoch, replicas, joining, learners)
@@ -61,6 +62,8 @@ func (w *world) spread(n *node, s *server) {
 		w.nimbus.report(n, replica.Report{HasState: true})
 	} else if ready := s.Ready(); len(ready) > 0 {
 		w.nimbus.report(n, replica.Report{Ready: ready})
+	} else if succession := s.Succession(); succession != nil {
+		w.nimbus.report(n, replica.Report{Succession: succession})
 	} else if n.config.Need > n.config.Data && s.Coded() {
 		w.nimbus.report(n, replica.Report{Recoded: true})
 	}
@@ -87,6 +90,9 @@ func (w *world) spread(n *node, s *server) {
 func (w *world) sync(n *node, s *server, y replica.Sync) {
 	to, record := w.node(y.To), n.sent
 	w.call(n, to, func() func() {
+		if to.full && w.oneIn(2) { // A small request may still fit.
+			return func() { s.Lost(y.To) }
+		}
 		w.hears(to, record)
 		c := &to.copies[y.Shard]
 		verdict, effect := c.Sync(y.Epoch, y.Position, y.Current)
@@ -94,7 +100,7 @@ func (w *world) sync(n *node, s *server, y replica.Sync) {
 		w.tell("%d syncs shard %d at %d: verdict %d", n.id, y.Shard, to.id, verdict)
 		stripe := c.Stripe
 		return func() {
-			switch {
+			switch verdict := s.Verdict(y.To, y.Shard, verdict, stripe); {
 			case n.server != s:
 			case verdict == replica.Taken:
 				s.Holds(y.To, y.Shard, stripe)
@@ -112,6 +118,9 @@ func (w *world) sync(n *node, s *server, y replica.Sync) {
 func (w *world) append(n *node, s *server, x replica.Send) {
 	to, part := w.node(x.To), n.own.batch.of(x.Shard)
 	w.call(n, to, func() func() {
+		if to.full {
+			return func() { s.Lost(x.To) }
+		}
 		c := &to.copies[x.Shard]
 		verdict, effect := c.Append(x.Epoch, x.Record, x.Previous)
 		c.take(effect, x.Record.Kind, part)

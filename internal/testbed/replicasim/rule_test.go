@@ -24,6 +24,12 @@ func TestACopyThatIsGivenUpIsNoticed(t *testing.T) {
 			}
 			return w.Decide(v, reports)
 		},
+		"a piece on a full disk is dropped at once": func(w replica.Word, v replica.View, reports []replica.Report) replica.Word {
+			if w.Config.Data > 0 && w.Config.Opened {
+				v.Live = slices.DeleteFunc(slices.Clone(v.Live), func(c replica.Candidate) bool { return c.Full && c.Peer != w.Config.Owner })
+			}
+			return w.Decide(v, reports)
+		},
 		"a replica is dropped before its successor is complete": func(w replica.Word, v replica.View, reports []replica.Report) replica.Word {
 			if w.Config.Opened && len(w.Config.Learners[0]) > 0 {
 				w.Config.Copies = slices.Concat([][]replica.Peer{nil}, w.Config.Copies[1:])

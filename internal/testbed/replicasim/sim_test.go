@@ -35,7 +35,7 @@ func TestSchedules(t *testing.T) {
 	least := map[string]int{
 		"answers": 5000, "audits": 20_000, "recoveries": 1000, "recoveries from pieces": 100, "handovers": 200, "damaged keepers": 200, "states given back": 200,
 		"wiped cluster states": 200, "restored cluster states": 200, "answers from memory": 100, "restarts while serving from memory": 5,
-		"moves to a former replica host": 100,
+		"moves to a former replica host": 100, "successions of replicas": 10, "successions of pieces": 3, "full disks to the end": 20,
 	}
 	for _, who := range []string{"source", "target", "keeper"} {
 		for _, stage := range []string{"copying", "following", "yielding", "complete"} {
@@ -58,10 +58,14 @@ func play(seed uint64, telling bool, decide decision) *world {
 	coded, moves := seed%2 == 0, seed%3 != 0
 	w := newWorld(seed, coded, telling, decide)
 	w.replacing = seed%4 >= 2
+	w.filling = seed%5 < 2
 	b := &w.nimbus
 	for range 10 {
 		if moves && b.view.Heir == "" {
 			b.view.Heir = w.anyNode().name
+		}
+		if w.filling {
+			w.fillOrFree()
 		}
 		for range w.rng.IntN(320) {
 			if w.calm(); b.Config.Heir.Stage == replica.Yielding && w.oneIn(60) { // this stage is short and the most delicate
@@ -189,6 +193,7 @@ func (w *world) wake() {
 func (w *world) heal() {
 	w.tell("healing")
 	w.wake()
+	w.makeRoomIfNeeded()
 	before := w.seen["answers"]
 	for range 2000 {
 		for range 10 {
@@ -205,6 +210,9 @@ func (w *world) heal() {
 func (w *world) atRest() bool {
 	v, c := &w.nimbus.view, &w.nimbus.Config
 	want := replica.Redundancy{Copies: v.Copies, Data: v.Data}.On(len(v.Live) - 1)
+	if w.keepsFullHost() {
+		return false
+	}
 	for i := range shards {
 		if len(w.counted(i)) != want.Copies || len(c.Learners[i]) > 0 {
 			return false

@@ -44,12 +44,14 @@ func (w *world) transfer(n *node, s *server) {
 			return true
 		case !t.exported:
 			w.stage(n, t)
-		case s.Certain(t.Shard, t.under):
+		case s.Certain(t.Shard, t.under), t.Peers == nil && s.MayOvertake(t.Shard, t.At, t.Gaps[0]):
 			if t.over = true; t.Peers == nil && s.Release(t.Shard, t.At, t.Gaps...) {
 				w.install(n, t)
 			} else if t.Peers != nil && s.Staged(t.Round) {
 				w.anchor(n, t)
 			}
+		case w.filling && w.oneIn(20): // The wait for a stalled change times out.
+			t.over = true
 		}
 		return false
 	})
@@ -70,7 +72,7 @@ func (w *world) ask(n *node, t *transfer, p replica.Peer, what string, do func(*
 		s.Lost(p)
 	}
 	w.call(n, to, func() func() {
-		if !do(&to.copies[t.Shard]) {
+		if to.full || !do(&to.copies[t.Shard]) {
 			return failed
 		}
 		w.tell("%d %s shard %d at %d", n.id, what, t.Shard, to.id)

@@ -30,6 +30,7 @@ type world struct {
 	snapshots []keys // by their stripe's ID - 1
 
 	replacing bool // the cluster state is wiped and restored
+	filling   bool // disks become full
 
 	telling bool // a trace is recorded, which is slow
 	story   []string
@@ -51,6 +52,7 @@ type node struct {
 	name   replica.Peer
 	up     bool // the process runs
 	gone   bool // the machine will not come back
+	full   bool // its disk takes no more changes or snapshots of replicas
 	copies [shards]diskCopy
 	own    *ownDisk
 	record *replica.Word // the last one that it acted on
