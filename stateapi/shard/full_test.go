@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -149,5 +150,38 @@ func (f *filler) check() {
 		default:
 			i++
 		}
+	}
+}
+
+func TestAStoreStartsWithoutAnyMemory(t *testing.T) {
+	t.Parallel()
+	c := folders(t)
+	r := start(t, c)
+	f := &filler{t: t, r: r, o: r.session(t, "bolt")}
+	f.limit = time.Now().Add(time.Minute)
+	f.write(20)
+	r.end(t)
+
+	c.ArenaDir = small(t, 8) // as after a reboot
+	hogged := filepath.Join(c.ArenaDir, "hog")
+	hog(t, hogged)
+	restart := func(want string) {
+		f.r = start(t, c)
+		defer f.r.end(t)
+		f.o = f.r.session(t, "bolt")
+		if !strings.HasPrefix(f.o.ArenaPath, want) {
+			t.Errorf("the tables are in %s, and not in %s", f.o.ArenaPath, want)
+		}
+		f.check()
+		f.write(5)
+	}
+	restart(c.Dir)
+	restart(c.Dir)
+	if err := os.Remove(hogged); err != nil {
+		t.Fatal(err)
+	}
+	restart(c.ArenaDir)
+	if left, _ := filepath.Glob(filepath.Join(c.Dir, "*", "arena-*")); len(left) > 0 {
+		t.Errorf("the disk still has %v", left)
 	}
 }

@@ -306,6 +306,9 @@ func (s *Store) openArena() (map[uint64]*table.Table, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := s.discardDiskArenas(); err != nil {
+		return nil, err
+	}
 	var tables map[uint64]*table.Table
 	for _, path := range paths {
 		a, err := arena.Adopt(path)
@@ -333,7 +336,7 @@ func (s *Store) openArena() (map[uint64]*table.Table, error) {
 		}
 	}
 	if s.arena == nil {
-		if s.arena, err = arena.Create(s.config.ArenaDir, s.config.Capacity); err != nil {
+		if s.arena, err = s.createArena(); err != nil {
 			return nil, err
 		}
 		tables = nil

@@ -103,6 +103,7 @@ func TestSmallAndFullFileSystems(t *testing.T) {
 	want(t, checkDirectories(in)[0], Differs, "on a tmpfs")
 	testbed.Fill(t, dir)
 	want(t, checkDirectories(in)[0], Blocks, "the disk is full")
+	want(t, judgeSharedMemory(in.Conf, dir, space{size: 1 << 40, free: 1 << 39}, nil), Works, "on a disk")
 	gone := errors.New("read-only file system")
 	want(t, judgeSharedMemory(in.Conf, dir, space{}, gone), Differs, "Mount a tmpfs")
 	want(t, judgeSharedMemory(config.Conf{config.TopologyStateProvider: stormcli.GustProvider}, dir, space{}, gone), Blocks, "Mount a tmpfs")

@@ -169,7 +169,7 @@ func judgeSharedMemory(conf config.Conf, dir string, s space, err error) Finding
 		return f
 	}
 	f.Detail = fmt.Sprintf("%s has %s, of which %s are free", dir, megabytes(s.size), megabytes(s.free))
-	enlarge := "Enlarge it (Docker: --shm-size=1g; Kubernetes: an emptyDir with medium Memory), or set " + config.GustStateDir + " to a larger tmpfs."
+	enlarge := "Enlarge it (Docker: --shm-size=1g; Kubernetes: an emptyDir with medium Memory), or set " + config.GustStateDir + " to a larger tmpfs or a disk."
 	switch allowed := uint64(max(conf.Int(config.GustStateMemoryMaxMb, 0), 0)) << 20; {
 	case s.size == 0: // a tmpfs without a limit
 		f.Detail = dir + " has no size limit"
@@ -179,7 +179,7 @@ func judgeSharedMemory(conf config.Conf, dir string, s space, err error) Finding
 		f.note(Differs, "all keyed state of this machine must fit there, and Storm has no such limit", enlarge)
 	}
 	if !s.inMemory {
-		f.note(Differs, "it is not a tmpfs, so every change of keyed state is also written to that disk", "Set "+config.GustStateDir+" to a directory on a tmpfs.")
+		f.Detail += "; it is on a disk, so keyed state may exceed memory, but is slower than on a tmpfs"
 	}
 	return f
 }
