@@ -20,6 +20,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/internal/format/rescaleproto"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/topology"
 )
@@ -46,6 +47,12 @@ func (r *run) planDataflow() (changes []*change, _ error) {
 		if i := slices.IndexFunc(stages, func(s topology.Stage) bool { return s.Name == name }); i >= 0 {
 			tasks, shared = stages[i].Tasks, true
 		}
+		if incomplete(r.old.states, component) && tasks == 0 {
+			continue // The new build abandons the stage, so nothing reads what is left of it.
+		}
+		if incomplete(r.old.states, component) && r.Target != nil {
+			return nil, r.errPartlyLost(name)
+		}
 		c, err := r.newChange(component, tasks)
 		if err != nil {
 			return nil, err
@@ -61,6 +68,27 @@ func (r *run) planDataflow() (changes []*change, _ error) {
 		return nil, fmt.Errorf("%s has none of the operators that have state: %s", r.Program.Name, strings.Join(componentsOf(r.old.states), ", "))
 	}
 	return changes, nil
+}
+
+// incomplete reports whether some of a component's tasks have no state.
+func incomplete(states []relay.CutState, component string) bool {
+	var found, tasks int32
+	for i := range states {
+		if states[i].Component == component {
+			found++
+			tasks = states[i].Tasks
+		}
+	}
+	return found < tasks
+}
+
+// errPartlyLost refuses a stage that has lost some of its states. Unlike a bolt, it cannot go on with those empty, because its results would
+// be wrong, and so the job would halt in any version.
+func (r *run) errPartlyLost(stage string) error {
+	name := r.old.scope.Topology
+	return fmt.Errorf("some tasks of operator %q have lost their state, so no version can continue it; to keep the state of the other operators, "+
+		"rename it, list the old name in Dataflow.Removed and use gust submit --update; or kill the job, and before the next submit "+
+		"restore an export with gust state import --force, or start from scratch with gust state rm %s --all-machines", stage, name)
 }
 
 // renamed returns the new name of each component that has one.

@@ -34,6 +34,25 @@ type newStates struct {
 	prepared []stateapi.Batch
 }
 
+// place chooses the supervisors of all new states, which need memory beside the old ones. A task finds its state soonest on its own.
+func (r *run) place(changes []*change, placer *relay.Placer) error {
+	for _, c := range changes {
+		def := c.def
+		for def.Task = range c.To {
+			var preferred string
+			if r.Target != nil {
+				preferred = r.Target.Node(def)
+			}
+			node, err := placer.Place(preferred, c.bytes/uint64(c.To))
+			if err != nil {
+				return c.refuse(err)
+			}
+			c.nodes = append(c.nodes, node)
+		}
+	}
+	return nil
+}
+
 // stage writes all new states of a change.
 func (r *run) stage(ctx context.Context, c *change) error {
 	for first := 0; first < int(c.To); first += waveTasks {
@@ -43,7 +62,7 @@ func (r *run) stage(ctx context.Context, c *change) error {
 		for i := range count {
 			def := c.def
 			def.Task, s.batches[i] = int32(first+i), make(chan []byte, 8)
-			w := r.load.State(def, r.nodeOf(def))
+			w := r.load.State(def, c.nodes[def.Task])
 			group.Go(func() error { return s.write(ctx, i, w, c.progress) })
 		}
 		group.Go(func() (err error) {

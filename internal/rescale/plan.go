@@ -25,6 +25,9 @@ type change struct {
 	// old has the index in the cut of each old task's state, or absent.
 	old      []int
 	estimate uint64
+	// bytes is the memory of the old states, and nodes has the supervisor of each new one.
+	bytes uint64
+	nodes []string
 	// fill sends the entries of some new tasks, and returns the number of entries that it has read.
 	fill func(ctx context.Context, to *newStates) (entries uint64, err error)
 }
@@ -105,6 +108,7 @@ func (c *change) include(s *relay.CutState) error {
 		c.progress.Committed = s.Committed
 	}
 	c.estimate += s.Entries
+	c.bytes += s.Bytes
 	return nil
 }
 

@@ -5,10 +5,12 @@
 package rescale
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/topology"
 )
 
 func TestBoltsWithASlashInTheirNames(t *testing.T) {
@@ -34,5 +36,27 @@ func TestBoltsWithASlashInTheirNames(t *testing.T) {
 	}
 	if (relay.LoadOptions{Components: []string{"count"}}).Covers("count/daily") {
 		t.Error("a rescale of count deletes the states of count/daily")
+	}
+}
+
+func TestADataflowOfWhichSomeStatesWereGivenUp(t *testing.T) {
+	state := func(stage string, task int32) relay.CutState {
+		return relay.CutState{Definition: stateapi.Definition{Name: stateapi.Name{Component: stage, Task: task}, Tasks: 2, Encoder: stateapi.DataflowEncoder}}
+	}
+	old := &oldStates{
+		scope:  relay.Scope{Topology: "job"},
+		states: []relay.CutState{state("count", 0), state("count", 1), state("sum", 1)},
+	}
+	plan := func(stages ...topology.Stage) ([]*change, error) {
+		r := &run{old: old, Options: Options{Target: &Target{Restores: true}, Program: &Program{Stages: stages}}}
+		return r.planDataflow()
+	}
+	_, err := plan(topology.Stage{Name: "count", Tasks: 4}, topology.Stage{Name: "sum", Tasks: 2})
+	if err == nil || !strings.Contains(err.Error(), "Dataflow.Removed") || !strings.Contains(err.Error(), "gust state rm job --all-machines") {
+		t.Errorf("a build that needs the lost state: %v", err)
+	}
+	changes, err := plan(topology.Stage{Name: "count", Tasks: 4}, topology.Stage{Name: "sum2", Tasks: 2})
+	if err != nil || len(changes) != 1 || changes[0].To != 4 {
+		t.Errorf("a build that abandons it: %+v, %v", changes, err)
 	}
 }

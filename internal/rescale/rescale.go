@@ -42,6 +42,8 @@ type Result struct {
 	Topology   string      `json:"topology"`
 	Owner      string      `json:"owner"`
 	Components []Component `json:"components"`
+	// Unreplicated is set if the new states have no replicas at first, because a supervisor runs gust 0.3.0.
+	Unreplicated bool `json:"unreplicated,omitempty"`
 }
 
 // Component describes the states of one component that were rescaled.
@@ -88,6 +90,10 @@ func attempt(ctx context.Context, c relay.Caller, o Options) (Result, error) {
 		return result, err
 	}
 	defer r.load.Close(ctx)
+	if err := r.place(changes, relay.NewPlacer(r.load.Nodes, r.load.Free)); err != nil {
+		return result, err
+	}
+	result.Unreplicated = r.load.Unstaged
 	for _, c := range changes {
 		if err := r.stage(ctx, c); err != nil {
 			return result, c.refuse(err)

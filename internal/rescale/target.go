@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -59,8 +60,8 @@ func (t *Target) Changes(states []relay.State) (changes []Component, _ error) {
 	return changes, nil
 }
 
-// Check returns why the states of a topology's bolts could not be fitted to o.Target, as far as a sample of their keys shows. The topology
-// may be running.
+// Check returns why the states of a topology's bolts could not be fitted to o.Target, as far as a sample of their keys and the free
+// memory show. The topology may be running.
 func Check(ctx context.Context, c relay.Caller, o Options) error {
 	cut, err := relay.OpenCut(ctx, c, o.Scope)
 	if err != nil {
@@ -68,8 +69,15 @@ func Check(ctx context.Context, c relay.Caller, o Options) error {
 	}
 	cut.Close(ctx)
 	r := &run{Options: o, old: &oldStates{caller: c, scope: cut.Scope, states: cut.States, late: make([]map[string][]byte, len(cut.States)), inUse: true}}
-	_, err = r.planTarget(ctx)
-	return err
+	changes, err := r.planTarget(ctx)
+	if err != nil {
+		return err
+	}
+	listing, err := relay.List().Ask(ctx, c, o.Scope, "", struct{}{})
+	if err != nil || len(listing.Free) == 0 {
+		return err
+	}
+	return r.place(changes, relay.NewPlacer(slices.Sorted(maps.Keys(listing.Free)), listing.Free))
 }
 
 // planTarget plans a change for each state of a bolt that does not fit the target.
@@ -103,12 +111,4 @@ func (r *run) copyStates(ctx context.Context, c *change, to *newStates) (uint64,
 		return err
 	})
 	return entries.Load(), err
-}
-
-// nodeOf returns the supervisor on which a new state is staged, or "" for any. A task finds its state soonest on its own.
-func (r *run) nodeOf(def stateapi.Definition) string {
-	if r.Target == nil || !slices.Contains(r.load.Nodes, r.Target.Node(def)) {
-		return ""
-	}
-	return r.Target.Node(def)
 }

@@ -14,12 +14,20 @@ import (
 
 // Import sends the states of an export to a load, and commits it. After an error before the commit, no state has changed.
 func Import(ctx context.Context, load *relay.Load, store Store, m *Manifest, o Options) error {
+	sizes := make([]uint64, len(m.States))
+	for i := range m.States {
+		sizes[i] = m.States[i].Bytes
+	}
+	nodes, err := relay.NewPlacer(load.Nodes, load.Free).PlaceAll(sizes)
+	if err != nil {
+		return fmt.Errorf("nothing was imported from export %s: %w", m.ID, err)
+	}
 	count := o.meter(m.States)
-	err := inParallel(ctx, len(m.States), func(ctx context.Context, next func() (int, bool)) error {
+	err = inParallel(ctx, len(m.States), func(ctx context.Context, next func() (int, bool)) error {
 		r := &reader{store: store, manifest: m}
 		for i, ok := next(); ok; i, ok = next() {
 			s := &m.States[i]
-			w := load.State(s.Definition, "")
+			w := load.State(s.Definition, nodes[i])
 			err := r.each(ctx, s, func(record relay.Record) error {
 				if err := count(ctx, record); err != nil {
 					return err

@@ -16,6 +16,8 @@ type Listing struct {
 	Site    string  `json:"site,omitempty"`
 	Running bool    `json:"running"`
 	States  []State `json:"states"`
+	// Free is the room for further states.
+	Free Room `json:"free,omitempty"`
 }
 
 // State is what a replica-set record says about a state.

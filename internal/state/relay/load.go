@@ -61,6 +61,9 @@ type LoadInfo struct {
 	ID    string   `json:"id"`
 	Scope Scope    `json:"scope"`
 	Nodes []string `json:"nodes"`
+	Free  Room     `json:"free,omitempty"`
+	// Unstaged is set if one of them runs gust 0.3.0, so that replicas that the states need are built only after the commit.
+	Unstaged bool `json:"unstaged,omitempty"`
 }
 
 // WriteRequest carries the bytes of a state's stream of records that follow Offset. The last one has Close, and stages the state.

@@ -70,9 +70,21 @@ func (rc *Controller) applyLoads(ctx context.Context, s *recordSet) error {
 		rc.Events.Add(cluster.Event{Kind: cluster.StateLoaded, Why: fmt.Sprintf(
 			"the keyed state of %s of topology %s was imported or rescaled", countTasks(len(load.States)), load.Topology,
 		)})
+		if why := unreplicated(load, len(s.live)); why != "" {
+			rc.Events.Add(cluster.Event{Kind: cluster.FewCopies, Why: why})
+		}
 	}
 	rc.loads.cleared.Store(doubts + 1)
 	return nil
+}
+
+// unreplicated returns a warning if a load replaces replicated states with ones whose replicas are yet to be built, and otherwise "".
+func unreplicated(load statestore.Load, supervisors int) string {
+	if load.Redundancy == nil || load.Redundancy.Copies == 0 || len(load.Replicas) > 0 || supervisors < 2 {
+		return ""
+	}
+	return fmt.Sprintf("the new keyed state of topology %s has no replica until one is built, because a supervisor runs gust 0.3.0; "+
+		"the loss of a machine would lose it meanwhile", load.Topology)
 }
 
 // loadSteps returns the updates of a load that have not been stored yet.

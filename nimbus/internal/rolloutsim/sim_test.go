@@ -56,11 +56,16 @@ func play(t *testing.T, seed int, jar string, adjust func(*world)) (w *world, s 
 	t.Helper()
 	all := situations()
 	s = all[seed%len(all)]
+	return playSituation(t, seed, jar, s, adjust), s
+}
+
+func playSituation(t *testing.T, seed int, jar string, s situation, adjust func(*world)) (w *world) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w = newWorld(uint64(seed), jar)
 		faults := []fault{lost, lost, silent, rebooted, doubled, deposed}
 		w.plan = plan{step: s.step, count: 1, fault: faults[w.rng.IntN(len(faults))]}
-		if seed >= len(all) && w.rng.IntN(2) == 0 {
+		if seed >= len(situations()) && w.rng.IntN(2) == 0 {
 			w.plan.count += w.rng.IntN(16)
 		}
 		adjust(w)
@@ -78,7 +83,7 @@ func play(t *testing.T, seed int, jar string, adjust func(*world)) (w *world, s 
 		cancel()
 		running.Wait()
 	})
-	return w, s
+	return w
 }
 
 // runSchedules plays schedules until the fault has struck in that many, and checks that it has struck in every situation.

@@ -95,7 +95,7 @@ func (z znodes) Hosts(context.Context) (map[string]statestore.Host, error) {
 	z.w.locked(func() {
 		for id, m := range z.w.machines {
 			if m.silence() < session {
-				hosts[id] = statestore.Host{Addr: id, Surveys: true, Survey: m.survey, Stages: true}
+				hosts[id] = statestore.Host{Addr: id, Surveys: true, Survey: m.survey, Stages: !z.w.legacy}
 			}
 		}
 	})

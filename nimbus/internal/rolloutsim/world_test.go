@@ -55,6 +55,8 @@ type world struct {
 	forgets bool
 	// inherits makes a new version keep the slots of the old one.
 	inherits bool
+	// legacy makes the supervisors register as those of gust 0.3.0 do.
+	legacy bool
 
 	// mu guards the remaining fields, and the machines. It is taken after the model's lock for changes, and is never held during a wait.
 	mu       sync.Mutex
@@ -64,6 +66,9 @@ type world struct {
 	names    []string
 	nimbus   *nimbus
 	codes    map[string]*model.Code
+
+	// warnings has the reasons of the events about too few replicas.
+	warnings []string
 
 	plan  plan
 	armed bool
@@ -236,6 +241,9 @@ func (w *world) workable() []string {
 func (w *world) Add(event cluster.Event) {
 	w.locked(func() {
 		w.tell("event %s: %s", event.Kind, event.Why)
+		if event.Kind == cluster.FewCopies {
+			w.warnings = append(w.warnings, event.Why)
+		}
 		w.reach(string(event.Kind), nil)
 	})
 }

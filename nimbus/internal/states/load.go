@@ -131,7 +131,18 @@ func (s *Service) beginLoad(ctx context.Context, scope relay.Scope, o relay.Load
 		return relay.LoadInfo{}, relay.Errorf(extension.Unavailable, "%d imports are in progress; try again", maxLoads)
 	}
 	s.loads[scope] = l
-	return relay.LoadInfo{ID: l.id, Scope: scope, Nodes: l.nodes}, nil
+	legacy := slices.ContainsFunc(l.nodes, func(node string) bool { return !hosts[node].Stages })
+	unstaged := legacy && len(l.nodes) > 1 && redundancyOf(existing.records).Copies > 0
+	return relay.LoadInfo{ID: l.id, Scope: scope, Nodes: l.nodes, Free: s.freeMemory(), Unstaged: unstaged}, nil
+}
+
+// freeMemory returns the room of all supervisors. One that does not report it has no bound.
+func (s *Service) freeMemory() relay.Room {
+	free := relay.Room{}
+	for node := range s.Model.Supervisors() {
+		free[node] = s.Model.StateRoom(node, time.Now()).Free
+	}
+	return free
 }
 
 // current returns the scope's load if it has this id.

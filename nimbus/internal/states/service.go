@@ -210,7 +210,7 @@ func (s *Service) records(ctx context.Context, scope relay.Scope) ([]replica.Wor
 
 func (s *Service) list(ctx context.Context, scope relay.Scope, _ struct{}) (relay.Listing, error) {
 	records, err := s.records(ctx, scope)
-	l := relay.Listing{Scope: scope, Site: s.cfg.Site, Running: s.running(scope) != nil, States: []relay.State{}}
+	l := relay.Listing{Scope: scope, Site: s.cfg.Site, Running: s.running(scope) != nil, States: []relay.State{}, Free: s.freeMemory()}
 	for _, w := range records {
 		c := w.Config
 		_, info := s.Model.SupervisorAddr(string(c.Owner))

@@ -137,6 +137,9 @@ func componentsOf(sources []source) (components []Component) {
 	return components
 }
 
+// leastEntryBytes is the memory that even a very small entry takes in a table. Redis does not tell the size of a state in advance.
+const leastEntryBytes = 12
+
 func (o Options) copyAll(ctx context.Context, load *relay.Load, sources []source) error {
 	spout := sources[slices.IndexFunc(sources, func(s source) bool { return s.component == topology.CheckpointID })]
 	kryo, err := kryoOf(spout.step)
@@ -145,8 +148,14 @@ func (o Options) copyAll(ctx context.Context, load *relay.Load, sources []source
 	}
 	var done atomic.Uint64
 	var total uint64
-	for _, s := range sources {
+	sizes := make([]uint64, len(sources))
+	for i, s := range sources {
 		total += s.entries
+		sizes[i] = s.entries * leastEntryBytes
+	}
+	nodes, err := relay.NewPlacer(load.Nodes, load.Free).PlaceAll(sizes)
+	if err != nil {
+		return err
 	}
 	count := func() {
 		if n := done.Add(1); o.Progress != nil && (n%pageLength == 0 || n == total) {
@@ -158,7 +167,7 @@ func (o Options) copyAll(ctx context.Context, load *relay.Load, sources []source
 	for i := range sources {
 		s := &sources[i]
 		s.def.Encoder, s.def.Shards = stateapi.ImportedEncoder(kryo), cmp.Or(o.Shards, stateapi.DefaultShards)
-		group.Go(func() error { return o.copyState(ctx, s, wrappingOf(kryo), load.State(s.def, ""), count) })
+		group.Go(func() error { return o.copyState(ctx, s, wrappingOf(kryo), load.State(s.def, nodes[i]), count) })
 	}
 	return group.Wait()
 }

@@ -122,6 +122,9 @@ func (r *stateRescale) run(cmd *cobra.Command, nimbus relay.Caller) error {
 	for _, c := range result.Components {
 		lines = append(lines, termtext.Linef("%s: divided %s from %s among %d", c.Component, describeEntries(c.Entries), termtext.Plural(int(c.From), "task"), c.To))
 	}
+	if result.Unreplicated {
+		lines = append(lines, "a supervisor runs gust 0.3.0, so the new states have no replicas yet; gust state ls shows when they do")
+	}
 	lines = append(lines, termtext.Linef("rescaled in %.1f s; now submit %s with the new numbers of tasks", seconds, result.Topology))
 	return termtext.PrintLines(cmd.OutOrStdout(), lines)
 }
