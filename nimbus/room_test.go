@@ -9,10 +9,14 @@ import (
 	"strings"
 	"testing"
 
+	"go.uber.org/zap"
+
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/nimbus/internal/parttest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/monitor"
+	"github.com/gust-stream/gust/zookeeper/server"
 )
 
 // awaitLowSpace waits until space-low is listed once, and has all these words.
@@ -92,4 +96,18 @@ func TestAllNearlyFullMachinesAreOneProblem(t *testing.T) {
 	if err != nil {
 		t.Error(err)
 	}
+}
+
+func TestAFullDiskOfZooKeeperIsAProblem(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	testbed.SmallDisk(t, dir, "128m")
+	parttest.Must(t, os.Truncate(testbed.Fill(t, dir), 126<<20))
+	zk, err := server.New(server.Config{Addr: testbed.Addr(t), Dir: dir}, zap.NewNop())
+	parttest.Must(t, err)
+	addr, err := zk.Listen()
+	parttest.Must(t, err)
+	nimbustest.Background(t, "ZooKeeper", zk.Run)
+	site := nimbustest.Start(t, nimbustest.Options{ZooKeeper: addr.String()})
+	awaitLowSpace(t, site, func() {}, "the file system of ZooKeeper's data on "+nimbustest.Host, "ZooKeeper cannot work")
 }

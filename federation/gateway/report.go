@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"time"
 
 	"go.uber.org/zap"
@@ -16,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/internal/sys/room"
 )
 
 // killedThere is the status of a member that has killed its site part while the topology continues elsewhere.
@@ -38,11 +40,24 @@ func (g *Gateway) reportLoop(ctx context.Context) {
 	}
 }
 
+// disk measures the file system of the gateway's directory. It returns the zero value if it cannot.
+func (g *Gateway) disk() sitestore.Disk {
+	space, err := room.OfFileSystem(g.cfg.Dir)
+	if err != nil {
+		return sitestore.Disk{}
+	}
+	host := g.cfg.Election.Host
+	if host == "" {
+		host, _ = os.Hostname() // The directory says enough without it.
+	}
+	return sitestore.Disk{Host: host, Dir: g.cfg.Dir, Size: space.Size, Free: space.Free}
+}
+
 func (g *Gateway) report() sitestore.Report {
 	r := sitestore.Report{
 		Site: g.cfg.Site.Name, Time: time.Now().UnixMilli(), Peers: g.mesh.Status(),
-		Gateways: g.gatewayStatus(),
-		Flows:    []span.Flow{}, Parts: []span.Part{}, Terms: map[string]span.Terms{},
+		Gateways: g.gatewayStatus(), Disk: g.disk(),
+		Flows: []span.Flow{}, Parts: []span.Part{}, Terms: map[string]span.Terms{},
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -53,6 +53,16 @@ type Report struct {
 	Advice *balance.Advice `json:"advice,omitempty"`
 	// Gateways lists the site's own gateways. It is empty without gust.gateway.hosts.
 	Gateways []GatewayStatus `json:"gateways,omitempty"`
+	// Disk is the file system of the active gateway's directory.
+	Disk Disk `json:"disk,omitzero"`
+}
+
+// Disk describes the file system of a directory. Its sizes are in bytes.
+type Disk struct {
+	Host string `json:"host"`
+	Dir  string `json:"dir"`
+	Size uint64 `json:"size"`
+	Free uint64 `json:"free"`
 }
 
 // GatewayStatus describes one of a site's gateways, as the active one sees it.

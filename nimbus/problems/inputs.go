@@ -21,6 +21,8 @@ type Site struct {
 	OnlyEphemeral bool
 	// NearlyFull lists the volumes that are nearly full.
 	NearlyFull []Volume
+	// Drains lists the drains that cannot go on.
+	Drains []Drain
 	// Away lists the unreachable sites. GatewaySilent is the time of the local gateway's last report if it has stopped reporting, and
 	// zero otherwise.
 	Away          []Away
@@ -44,6 +46,12 @@ type Lost struct {
 
 // Full is a supervisor that has no room for keyed state.
 type Full struct{ Supervisor, Host, Why string }
+
+// Drain is the drain of a host or a supervisor, with the reasons why nothing more can leave.
+type Drain struct {
+	Host      string
+	Obstacles []string
+}
 
 // Unlimited is a supervisor that cannot enforce the resource limits of its workers.
 type Unlimited struct{ Supervisor, Host, Why string }

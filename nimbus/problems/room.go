@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file detects disks and shared memory that are nearly full.
+// This file detects disks and shared memory that are nearly full, and drains that lack room.
 
 package problems
 
@@ -24,13 +24,23 @@ const (
 	longestForecast = 7 * 24 * time.Hour
 )
 
-// Volume is the space for a directory of a daemon. Supervisor is "" for a Nimbus.
+// Volume is the space for a directory of a daemon. Supervisor is "" for other daemons.
 type Volume struct {
 	monitor.Volume
 	Host, Supervisor string
+	Daemon           Daemon
 	// Growth is in bytes a second, or nil if it is not known yet.
 	Growth *float64
 }
+
+// Daemon is the kind of daemon that has a Volume. It is "" for a Nimbus or a supervisor.
+type Daemon string
+
+// The other kinds of daemons.
+const (
+	Gateway   Daemon = "gateway"
+	ZooKeeper Daemon = "ZooKeeper"
+)
 
 func (v Volume) percent() float64 { return 100 * float64(v.Size-v.Free) / float64(v.Size) }
 
@@ -66,6 +76,10 @@ func (v Volume) remedy() string {
 		return "raise that limit" + elsewhere
 	case v.Tables:
 		return "enlarge that file system" + elsewhere
+	case v.Daemon == Gateway:
+		return "enlarge that file system, or delete other files from it; it has the gateway's buffered tuples, remote replicas and named streams"
+	case v.Daemon == ZooKeeper:
+		return "enlarge that file system, or delete other files from it; ZooKeeper cannot work on a full disk"
 	case v.Supervisor == "":
 		return "enlarge that file system, or delete files from it, such as unused blobs (storm blobstore list)"
 	}
@@ -127,4 +141,14 @@ func (l check) distinctVolumes() []Volume {
 		}
 	}
 	return distinct
+}
+
+func (l check) stuckDrains() {
+	for _, d := range l.Drains {
+		l.add(nil, monitor.Problem{
+			Kind: "drain-stuck", Severity: monitor.Warning, Where: monitor.Where{Host: d.Host},
+			What: "the drain of " + d.Host + " cannot go on", Why: fmt.Sprintf("%.*s", monitor.LongestWhy, strings.Join(d.Obstacles, "; ")),
+			Advice: "add a supervisor or make room on the others, and it continues by itself; or end it with gust drain " + d.Host + " --undo",
+		})
+	}
 }

@@ -42,6 +42,7 @@ func (w *Watch) Look(site *Site) []monitor.Problem {
 	l.site()
 	l.blobs()
 	l.lowSpace()
+	l.stuckDrains()
 	for i := range site.Topologies {
 		t := &site.Topologies[i]
 		running[t.Flow.ID] = true

@@ -250,6 +250,9 @@ func (q *query) read() jute.Code {
 		q.answer = func(b []byte) []byte { return jute.AppendStat(b, st) }
 		return code
 	case jute.OpGetData:
+		if path == diskPath {
+			return q.disk()
+		}
 		data, st, code := t.GetData(q.cl, path, watch)
 		q.answer = func(b []byte) []byte { return jute.AppendStat(jute.AppendBuffer(b, data), st) }
 		return code

@@ -22,6 +22,8 @@ import (
 	"github.com/gust-stream/gust/internal/control/machines"
 	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/extension"
 )
 
@@ -77,13 +79,14 @@ type Leader interface {
 // Migration is what this package needs from package migration.
 type Migration interface {
 	Evacuate(ctx context.Context, t *model.Topology, from model.Slot) (again bool, _ error)
-	Rehearse(all []*model.Topology, id string, from model.Slot, open map[string][]int64) ([]*model.Topology, error)
+	Rehearse(all []*model.Topology, id string, from model.Slot, open map[string][]int64, budget model.StateBudget) ([]*model.Topology, error)
 	Targets() map[string][]int64
 }
 
 // Replication is what this package needs from package replication.
 type Replication interface {
 	Holdings(ctx context.Context) (*model.Holdings, error)
+	SizesOn(ctx context.Context, node string) map[stateapi.Name]uint64
 	Wake()
 }
 
@@ -99,10 +102,12 @@ type Drainer struct {
 	cfg    Config
 	wakeup chan struct{}
 
-	// mu guards failed. No other lock is taken while it is held.
+	// mu guards failed and stuck. No other lock is taken while it is held.
 	mu sync.Mutex
 	// failed holds the workers whose last migration was abandoned.
 	failed map[workerID]failure
+	// stuck lists the drains that could not go on in the last round.
+	stuck []problems.Drain
 }
 
 // New returns an idle Drainer. It starts nothing.
@@ -186,7 +191,7 @@ func (d *Drainer) Drain(ctx context.Context, r machines.Request) (machines.Drain
 			order = model.Drain{Since: d.Now().UnixMilli(), By: d.Caller(ctx)}
 			all[r.Host] = order
 		}
-		progress = d.survey(all, holdings).progress(r.Host)
+		progress = d.survey(ctx, all, holdings).progress(r.Host)
 		if !known && !r.Force && len(progress.Obstacles) > 0 {
 			return extension.WithCode(extension.Conflict, fmt.Errorf("%s is not drained, because %s; make room, or let --force move what can move",
 				r.Host, strings.Join(progress.Obstacles, "; and ")))
@@ -254,7 +259,7 @@ func (d *Drainer) List(ctx context.Context, _ struct{}) (machines.List, error) {
 	if err != nil {
 		return list, err
 	}
-	s := d.survey(all, holdings)
+	s := d.survey(ctx, all, holdings)
 	for _, host := range slices.Sorted(maps.Keys(all)) {
 		list.Drains = append(list.Drains, s.progress(host))
 	}

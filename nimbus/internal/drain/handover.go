@@ -29,7 +29,7 @@ func (d *Drainer) Standing(ctx context.Context, r machines.StandingRequest) (mac
 	standing := machines.Standing{Settled: settled(r, holdings, d.isGoing)}
 	if _, drained := drains[r.Supervisor]; leaving && drained {
 		d.Wake()
-		standing.Handover = new(d.survey(drains, holdings).progress(r.Supervisor))
+		standing.Handover = new(d.survey(ctx, drains, holdings).progress(r.Supervisor))
 		standing.Copying = holdings.Safety.CopyingFrom[r.Supervisor]
 	}
 	return standing, nil

@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/problems"
 )
 
 const (
@@ -56,6 +57,7 @@ func (d *Drainer) Run(ctx context.Context) error {
 			next = time.After(pause)
 		} else {
 			clear(vacated)
+			d.setStuck(nil)
 		}
 		select {
 		case <-ctx.Done():
@@ -73,7 +75,9 @@ func (d *Drainer) round(ctx context.Context, vacated map[drainID]time.Time) (pau
 	if err != nil {
 		return busyPause, err
 	}
-	s, pause := d.survey(d.Model.Drains(), holdings), donePause
+	s := d.survey(ctx, d.Model.Drains(), holdings)
+	d.setStuck(s.stuck())
+	pause = donePause
 	// A worker that has lost its assignment forwards tuples until its supervisor ends it.
 	ending := time.Duration(d.cfg.Conf.Int(config.SupervisorWorkerShutdownSleepSecs, 3)+1) * time.Second
 	for host, order := range s.drains {
@@ -123,4 +127,17 @@ func (d *Drainer) finish(ctx context.Context, host string, order model.Drain) er
 		order.Done = true
 		return d.store(ctx, host, &order, cluster.HostDrained, "it can be switched off")
 	})
+}
+
+func (d *Drainer) setStuck(stuck []problems.Drain) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.stuck = stuck
+}
+
+// Stuck returns the drains that cannot go on. The caller must not change the list.
+func (d *Drainer) Stuck() []problems.Drain {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.stuck
 }

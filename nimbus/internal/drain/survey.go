@@ -6,6 +6,7 @@ package drain
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,6 +14,8 @@ import (
 
 	"github.com/gust-stream/gust/internal/control/machines"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -50,7 +53,7 @@ type survey struct {
 }
 
 // survey finds the workers that drains concern, and rehearses their migrations in order, so that no two count on the same room.
-func (d *Drainer) survey(drains model.Drains, holdings *model.Holdings) *survey {
+func (d *Drainer) survey(ctx context.Context, drains model.Drains, holdings *model.Holdings) *survey {
 	s, open := &survey{drains: drains, holdings: holdings, hostOf: d.Model.HostOf}, d.Migration.Targets()
 	maps.DeleteFunc(open, func(node string, _ []int64) bool { return drains.Covers(node, s.hostOf(node)) })
 	all := d.Model.All()
@@ -77,14 +80,32 @@ func (d *Drainer) survey(drains model.Drains, holdings *model.Holdings) *survey 
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(drains[a.slot.Node].Since, drains[b.slot.Node].Since),
 			cmp.Compare(a.slot.Node, b.slot.Node), cmp.Compare(a.slot.Port, b.slot.Port))
 	})
+	budget := d.budgetFor(ctx, s.workers, open)
 	for i := range s.workers {
-		all = d.judge(&s.workers[i], all, open)
+		all = d.judge(&s.workers[i], all, open, budget)
 	}
 	return s
 }
 
-// judge finds out whether a worker can move now. It returns the topologies all as they would be afterwards.
-func (d *Drainer) judge(w *worker, all []*model.Topology, open map[string][]int64) []*model.Topology {
+// budgetFor returns the sizes of the states on the workers' supervisors, and the room of the supervisors in open.
+func (d *Drainer) budgetFor(ctx context.Context, workers []worker, open map[string][]int64) model.StateBudget {
+	budget := model.StateBudget{Sizes: map[stateapi.Name]uint64{}, Free: map[string]uint64{}}
+	for node := range open {
+		budget.Free[node] = d.Model.StateRoom(node, d.Now()).Free
+	}
+	read := map[string]bool{}
+	for _, w := range workers {
+		if !read[w.slot.Node] {
+			read[w.slot.Node] = true
+			maps.Copy(budget.Sizes, d.Replication.SizesOn(ctx, w.slot.Node))
+		}
+	}
+	return budget
+}
+
+// judge finds out whether a worker can move now. If so, it takes its states from the budget. It returns the topologies all as they would
+// be afterwards.
+func (d *Drainer) judge(w *worker, all []*model.Topology, open map[string][]int64, budget model.StateBudget) []*model.Topology {
 	t := w.t
 	switch status := t.Base.Status; {
 	case status == storm.TopologyStatus_KILLED, status == storm.TopologyStatus_REBALANCING:
@@ -94,12 +115,14 @@ func (d *Drainer) judge(w *worker, all []*model.Topology, open map[string][]int6
 	case d.Model.Supervisors()[w.slot.Node] == nil || !d.Detector.AcceptsWork(w.slot.Node, d.Now()):
 		w.obstacle = "its supervisor is unreachable"
 	default:
-		after, err := d.Migration.Rehearse(all, t.ID, w.slot, open)
+		left := budget.Clone()
+		after, err := d.Migration.Rehearse(all, t.ID, w.slot, open, left)
 		if err != nil {
 			w.obstacle = err.Error()
 			return all
 		}
 		all = after
+		maps.Copy(budget.Free, left.Free)
 		w.waits = t.Held || d.Model.VersionsOf(t).Pending() != nil
 		d.mu.Lock()
 		defer d.mu.Unlock()
@@ -164,4 +187,14 @@ func (s *survey) progress(name string) machines.Drain {
 	p.Stuck = blockedWorkers == p.Workers && (blockedWorkers > 0 || blockedStates > 0 && blockedStates == p.States)
 	p.Done = order.Done && p.Workers+p.States == 0
 	return p
+}
+
+// stuck returns the operators' drains that cannot go on.
+func (s *survey) stuck() (all []problems.Drain) {
+	for _, name := range slices.Sorted(maps.Keys(s.drains)) {
+		if p := s.progress(name); p.Stuck && !s.drains[name].Handover {
+			all = append(all, problems.Drain{Host: name, Obstacles: p.Obstacles})
+		}
+	}
+	return all
 }

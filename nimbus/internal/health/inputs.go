@@ -55,6 +55,7 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 	s.Full, s.Unlimited = hm.shortagesAt(s.Now), hm.unlimited()
 	s.OnlyEphemeral = onlyEphemeral(hm.Model.Supervisors())
 	s.NearlyFull = hm.rooms.nearlyFull()
+	s.Drains = hm.Drains.Stuck()
 	s.Plugins = hm.Plugins.Faults()
 	found, err := hm.Store.Stragglers(ctx)
 	if err != nil {

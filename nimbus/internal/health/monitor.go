@@ -36,6 +36,7 @@ type Deps struct {
 	Store       Store
 	Blobs       Blobs
 	Detector    Detector
+	Drains      Drains
 	Events      Events
 	Leader      Leader
 	Plugins     Plugins
@@ -50,6 +51,7 @@ type Deps struct {
 // Store is the part of the cluster state that this package uses.
 type Store interface {
 	Stragglers(ctx context.Context) ([]cluster.Event, error)
+	ServerDisk(ctx context.Context) (cluster.ServerDisk, error)
 }
 
 // Blobs is what this package needs from package blobsync.
@@ -65,6 +67,11 @@ type Detector interface {
 	HeardSince(topology string, id storm.ExecutorID, moment time.Time) bool
 	SupervisorSilence(node string, now time.Time) (silence time.Duration, reported bool)
 	WorkerSilence(topology string, id storm.ExecutorID, now time.Time) time.Duration
+}
+
+// Drains is what this package needs from package drain.
+type Drains interface {
+	Stuck() []problems.Drain
 }
 
 // Events is the event log.

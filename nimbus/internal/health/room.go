@@ -24,6 +24,8 @@ import (
 const (
 	// roomTTL is how long a report is valid if no newer one arrives.
 	roomTTL = 6 * monitor.RoomEvery
+	// othersEvery is how often the disks of the gateway and ZooKeeper are read from the cluster state.
+	othersEvery = 3 * monitor.RoomEvery
 	// Growth is measured over one or two growthWindows, and is unknown during the first leastWindow.
 	growthWindow = 5 * time.Minute
 	leastWindow  = 4 * time.Second
@@ -35,8 +37,11 @@ type roomTable struct {
 	daemons map[daemon]daemonRoom
 }
 
-// daemon is a supervisor, or a Nimbus by its address.
-type daemon struct{ supervisor, nimbus string }
+// daemon is a supervisor, a Nimbus by its address, or the only one of another kind.
+type daemon struct {
+	supervisor, nimbus string
+	kind               problems.Daemon
+}
 
 type daemonRoom struct {
 	heard   time.Time
@@ -72,7 +77,7 @@ func (t *roomTable) put(who daemon, host string, volumes []monitor.Volume, now t
 			tracked.older = tracked.newer
 			tracked.newer = current
 		}
-		tracked.Volume = problems.Volume{Volume: v, Host: host, Supervisor: who.supervisor}
+		tracked.Volume = problems.Volume{Volume: v, Host: host, Supervisor: who.supervisor, Daemon: who.kind}
 		if window := now.Sub(tracked.older.at); window >= leastWindow {
 			tracked.Growth = new((float64(current.used) - float64(tracked.older.used)) / window.Seconds())
 		}
@@ -142,8 +147,9 @@ func (hm *Monitor) OwnRoom() (own monitor.Room) {
 	return own
 }
 
-// watchNimbuses measures the room of all Nimbuses while this one leads, until ctx ends.
+// watchNimbuses measures the room of all Nimbuses, the gateway and ZooKeeper while this one leads, until ctx ends.
 func (hm *Monitor) watchNimbuses(ctx context.Context) {
+	var othersRead time.Time
 	for clock.Wait(ctx, monitor.RoomEvery) == nil {
 		for _, supervisor := range hm.rooms.expire(hm.Now()) {
 			hm.Model.DropStateRoom(supervisor)
@@ -152,6 +158,10 @@ func (hm *Monitor) watchNimbuses(ctx context.Context) {
 			continue
 		}
 		hm.rooms.put(daemon{}, hm.Self().Host, hm.OwnRoom().Volumes, hm.Now())
+		if hm.Now().Sub(othersRead) >= othersEvery {
+			othersRead = hm.Now()
+			hm.readOtherDisks(ctx)
+		}
 		hm.Blobs.AskOthers(ctx, func(ctx context.Context, addr string, c *storm.NimbusClient) error {
 			standby, err := monitor.AskRoom(ctx, c)
 			if err == nil { // Earlier releases do not know the call.
@@ -160,5 +170,22 @@ func (hm *Monitor) watchNimbuses(ctx context.Context) {
 			}
 			return err
 		})
+	}
+}
+
+// readOtherDisks records the disks of gust's own ZooKeeper and of the active gateway. It ignores errors, which the views report.
+func (hm *Monitor) readOtherDisks(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, monitor.RoomEvery)
+	defer cancel()
+	if d, err := hm.Store.ServerDisk(ctx); err == nil && d.Size > 0 {
+		hm.rooms.put(daemon{kind: problems.ZooKeeper}, d.Host, []monitor.Volume{{Dir: "ZooKeeper's data", Size: d.Size, Free: d.Free}}, hm.Now())
+	}
+	if hm.cfg.Site.Name == "" {
+		return
+	}
+	if report, err := hm.Sites.Report(ctx); err == nil && !report.Stale && report.Disk.Size > 0 {
+		d := report.Disk
+		host := fmt.Sprintf("%.*s", maxFaultHost, d.Host)
+		hm.rooms.put(daemon{kind: problems.Gateway}, host, []monitor.Volume{{Dir: d.Dir, Size: d.Size, Free: d.Free}}, hm.Now())
 	}
 }

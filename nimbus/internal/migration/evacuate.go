@@ -26,12 +26,20 @@ func (mg *Migrator) Targets() map[string][]int64 {
 }
 
 // Rehearse returns the topologies all as they would be after Evacuate has taken a worker to the supervisors in open, or the reason why it
-// could not. It changes nothing.
-func (mg *Migrator) Rehearse(all []*model.Topology, id string, from model.Slot, open map[string][]int64) ([]*model.Topology, error) {
+// could not. It changes nothing but the budget, from which it takes the worker's states.
+func (mg *Migrator) Rehearse(
+	all []*model.Topology, id string, from model.Slot, open map[string][]int64, budget model.StateBudget,
+) ([]*model.Topology, error) {
 	p := planner{mg, slices.Clone(all)}
 	at := slices.IndexFunc(all, func(t *model.Topology) bool { return t.ID == id })
-	first, err := p.planWorker(all[at], from, maps.Clone(open))
-	for m := first; err == nil; m, err = p.planRest(p.all[at], first, maps.Clone(open)) {
+	first, err := planWithin(budget, p.all[at], open, func(open map[string][]int64) (plan, error) { return p.planWorker(p.all[at], from, open) })
+	rest := func(open map[string][]int64) (plan, error) {
+		if _, ok := open[first.to.Node]; !ok { // It has no memory left.
+			return p.planWithRoom(p.all[at], firstLeft(p.all[at], from), open)
+		}
+		return p.planRest(p.all[at], first, open)
+	}
+	for m := first; err == nil; m, err = planWithin(budget, p.all[at], open, rest) {
 		p.all[at] = mg.after(p.all[at], m)
 		if !p.all[at].HasSlot(from) {
 			return p.all, nil
@@ -40,9 +48,32 @@ func (mg *Migrator) Rehearse(all []*model.Topology, id string, from model.Slot, 
 	return nil, err
 }
 
+// planWithin plans a migration among ever fewer supervisors, until its states fit into the budget of its target.
+func planWithin(budget model.StateBudget, t *model.Topology, open map[string][]int64, among func(map[string][]int64) (plan, error)) (plan, error) {
+	left := maps.Clone(open)
+	for {
+		m, err := among(maps.Clone(left))
+		if err != nil && len(left) == len(open) {
+			return m, err
+		}
+		if _, offered := left[m.to.Node]; err != nil || !offered {
+			return m, errNoStateRoom
+		}
+		if budget.Take(t, m.executors, m.to.Node) {
+			return m, nil
+		}
+		delete(left, m.to.Node)
+	}
+}
+
+// firstLeft returns the first executor that is still on a slot.
+func firstLeft(t *model.Topology, from model.Slot) storm.ExecutorID {
+	return slices.MinFunc(model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment))[from], model.CompareExecutors)
+}
+
 // planRest plans the next migration of the executors that the first one of a worker has left behind. They follow it if there is room.
 func (p planner) planRest(t *model.Topology, first plan, open map[string][]int64) (plan, error) {
-	next := slices.MinFunc(model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment))[first.from], model.CompareExecutors)
+	next := firstLeft(t, first.from)
 	if m, err := p.planWithRoom(t, next, map[string][]int64{first.to.Node: {first.to.Port}}); err == nil {
 		return m, nil
 	}

@@ -32,7 +32,8 @@ func (mg *Migrator) migrate(ctx context.Context, m plan) error {
 }
 
 const (
-	// readyWithin limits the time from the announcement to the switch, and arriveWithin the wait for the new primaries after it.
+	// readyWithin limits the time before the switch in which a migration does not advance, and arriveWithin the wait for the new primaries
+	// after it.
 	readyWithin  = 30 * time.Minute
 	arriveWithin = time.Minute
 	// pollInterval is the time between two checks of a migration's progress. The executors keep running meanwhile.
@@ -182,8 +183,7 @@ func (mg *Migrator) WithdrawOrphan(ctx context.Context) error {
 
 // awaitTarget waits until the states are mirrored and the slot is prepared, or returns the reason why that cannot happen.
 func (mg *Migrator) awaitTarget(ctx context.Context, h *migration) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, readyWithin, fmt.Errorf("the target is not ready after %v", readyWithin))
-	defer cancel()
+	advance := advanceWatch{at: mg.Now()}
 	for slotReady := h.announcement.Worker == nil; ; {
 		if !slotReady {
 			if a, err := mg.Store.MoveAnswer(ctx); err == nil && a.ID == h.announcement.ID { // after an error it is read again
@@ -194,6 +194,7 @@ func (mg *Migrator) awaitTarget(ctx context.Context, h *migration) error {
 			}
 		}
 		t, states := mg.Model.ByID(h.topology), h.shared.Progress.Load()
+		advance.note(h.shared, mg.Now())
 		switch {
 		case !mg.Leader.Ready() || mg.stopping.Load():
 			return apierr.ErrNotLeader
@@ -209,6 +210,8 @@ func (mg *Migrator) awaitTarget(ctx context.Context, h *migration) error {
 			return errChangedMeanwhile
 		case slotReady && states != nil && states.Mirrored:
 			return nil
+		case mg.Now().Sub(advance.at) > readyWithin:
+			return fmt.Errorf("the target is not ready, and has not advanced for %v", readyWithin)
 		case clock.Wait(ctx, pollInterval) != nil:
 			return context.Cause(ctx)
 		}

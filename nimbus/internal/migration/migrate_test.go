@@ -101,3 +101,40 @@ func TestTheAssignmentChangesOnlyOnceTheStatesAreMirrored(t *testing.T) {
 }
 
 func (*parts) Schedule() {}
+
+func TestAMigrationWaitsForAsLongAsItAdvances(t *testing.T) {
+	t.Parallel()
+	for name, advances := range map[string]bool{"Advancing": true, "Stalled": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m, wc := parttest.Model()
+			migrator := migration.New(migration.Config{})
+			p := &parts{migrator: migrator}
+			began := time.Now()
+			var passed time.Duration
+			now := func() time.Time {
+				current := migrator.Current()
+				if current == nil {
+					return began.Add(passed)
+				}
+				passed += 5 * time.Minute
+				if advances {
+					current.Copied.Add(1)
+				}
+				if passed > 2*time.Hour {
+					current.Progress.Store(&model.MigrationProgress{Mirrored: true, HandedOver: true})
+					p.progress = *current.Progress.Load()
+				}
+				return began.Add(passed)
+			}
+			migrator.Deps = migration.Deps{
+				Model: m, Store: parttest.ZooKeeper(t)(), Detector: p, Replication: p, Scheduling: p, Events: &parttest.Events{}, Leader: parttest.Leader{},
+				Log: zap.NewNop(), Now: now, Find: func(context.Context, string) (*model.Topology, error) { return wc, nil },
+			}
+			_, err := migrator.Move(t.Context(), move.Request{Topology: "wc", Task: 1})
+			if (err == nil) != advances || err != nil && !strings.Contains(err.Error(), "has not advanced") {
+				t.Errorf("the migration returned %v", err)
+			}
+		})
+	}
+}

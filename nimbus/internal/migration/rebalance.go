@@ -109,8 +109,11 @@ func (mg *Migrator) awaitTurn(ctx context.Context, before *model.Topology) bool 
 
 // awaitMirrors waits until the states are mirrored and the time due has come, or returns the reason why they will not be.
 func (mg *Migrator) awaitMirrors(ctx context.Context, m *model.Migration, due time.Time) error {
-	for began := mg.Now(); ; {
+	began := mg.Now()
+	advance := advanceWatch{at: began}
+	for {
 		now, states := mg.Now(), m.Progress.Load()
+		advance.note(m, now)
 		switch {
 		case !mg.unswitched(ctx, m.Before):
 			return errChangedMeanwhile
@@ -121,8 +124,8 @@ func (mg *Migrator) awaitMirrors(ctx context.Context, m *model.Migration, due ti
 			return nil
 		case (states == nil || !states.Begun) && now.Sub(began) > beginWithin:
 			return errors.New("a state has no running primary from which it could be mirrored")
-		case now.Sub(began) > readyWithin:
-			return fmt.Errorf("the states are not mirrored after %v", readyWithin)
+		case now.Sub(advance.at) > readyWithin:
+			return fmt.Errorf("the states are not mirrored, and have not advanced for %v", readyWithin)
 		}
 		_ = clock.Wait(ctx, pollInterval) // the loop checks the context
 	}

@@ -5,6 +5,7 @@
 package model
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"github.com/gust-stream/gust/stateapi"
@@ -18,6 +19,8 @@ type Migration struct {
 	Before, After *Topology
 	// Progress is nil until the replica-set records have been checked for the first time.
 	Progress atomic.Pointer[MigrationProgress]
+	// Copied is how many bytes the targets have fetched or saved in their current work. Any change shows that the migration advances.
+	Copied atomic.Int64
 }
 
 // MigrationProgress describes how far the keyed states of a migration have come.
@@ -28,6 +31,8 @@ type MigrationProgress struct {
 	Mirrored bool
 	// HandedOver is true if the target is the primary of all states.
 	HandedOver bool
+	// Learners counts the replicas that are still being built for these states.
+	Learners int
 	// Fault is the reason why a state cannot be handed over, or "".
 	Fault string
 }
@@ -41,4 +46,16 @@ func (h *Migration) TargetOf(d *stateapi.Definition) replica.Peer {
 		return to
 	}
 	return ""
+}
+
+// Targets returns the supervisors that gain executors.
+func (h *Migration) Targets() []string {
+	before := SlotsByExecutor(h.Before.Assignment)
+	var nodes []string
+	for id, slot := range SlotsByExecutor(h.After.Assignment) {
+		if slot.Node != before[id].Node && !slices.Contains(nodes, slot.Node) {
+			nodes = append(nodes, slot.Node)
+		}
+	}
+	return nodes
 }

@@ -5,8 +5,13 @@
 package model
 
 import (
+	"maps"
 	"math"
+	"slices"
 	"time"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // StateRoom is what a supervisor has last reported about the space for its tables. It is immutable.
@@ -34,4 +39,34 @@ func (m *Model) StateRoom(node string, now time.Time) StateRoom {
 		return room
 	}
 	return StateRoom{Free: math.MaxUint64}
+}
+
+// WithMargin returns the room that a state of some size needs. A table is built beside its old segments, and the size may be out of date.
+func WithMargin(bytes uint64) uint64 { return bytes + bytes/8 }
+
+// StateBudget counts the memory that a series of planned migrations takes on their targets.
+type StateBudget struct {
+	// Sizes has the states that may migrate, and Free the room that each possible target has left.
+	Sizes map[stateapi.Name]uint64
+	Free  map[string]uint64
+}
+
+// Clone returns a budget whose room can be taken without changing b.
+func (b StateBudget) Clone() StateBudget {
+	return StateBudget{Sizes: b.Sizes, Free: maps.Clone(b.Free)}
+}
+
+// Take deducts the states of some executors from the room of a supervisor. It returns false, and changes nothing, if they do not fit.
+func (b StateBudget) Take(t *Topology, executors []storm.ExecutorID, node string) bool {
+	var bytes uint64
+	for name, size := range b.Sizes {
+		if id, ok := t.ExecutorOfState(name); ok && name.Topology == t.Name() && slices.Contains(executors, id) {
+			bytes += size
+		}
+	}
+	if b.Free[node] < WithMargin(bytes) {
+		return false
+	}
+	b.Free[node] -= bytes
+	return true
 }

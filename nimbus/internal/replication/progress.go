@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file follows the progress of recoveries, which the new primaries write into their inventories.
+// This file follows the progress of recoveries and migrations, which the new primaries write into their inventories.
 
 package replication
 
@@ -14,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -49,7 +50,28 @@ func (rc *Controller) followRecoveries(ctx context.Context) {
 		}
 		progress := describeWork(all)
 		rc.progress.Store(&progress)
+		rc.followMigration(ctx, rc.Migration.Current())
 	}
+}
+
+// followMigration notes how much the targets of a migration have copied. m may be nil.
+func (rc *Controller) followMigration(ctx context.Context, m *model.Migration) {
+	if m == nil {
+		return
+	}
+	var copied int64
+	for _, target := range m.Targets() {
+		inventory, err := rc.States.Inventory(ctx, target)
+		if err != nil {
+			return // The reconciliation logs a failing cluster state.
+		}
+		for _, w := range inventory.Work {
+			if m.TargetOf(&stateapi.Definition{Name: w.State}) != "" {
+				copied += w.Done
+			}
+		}
+	}
+	m.Copied.Store(copied)
 }
 
 // describeWork adds up the work of each component's tasks by phase.

@@ -3,11 +3,14 @@
 package replication
 
 import (
+	"context"
 	"testing"
 
 	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 func TestTheProgressOfTasksAddsUpByComponent(t *testing.T) {
@@ -25,5 +28,38 @@ func TestTheProgressOfTasksAddsUpByComponent(t *testing.T) {
 	got := rc.withProgress(topology, []problems.State{{Component: "count"}, {Component: "other"}})
 	if want := "150 MiB of 600 MiB fetched, 70 MiB of 300 MiB written to disk"; got[0].Progress != want || got[1].Progress != "" {
 		t.Errorf("got %+v, want %q for the first", got, want)
+	}
+}
+
+// reportedWork stands for a cluster state that has only the work of each supervisor.
+type reportedWork struct {
+	States
+	byNode map[string][]statestore.StateWork
+}
+
+func (r reportedWork) Inventory(_ context.Context, node string) (statestore.Inventory, error) {
+	return statestore.Inventory{Work: r.byNode[node]}, nil
+}
+
+func TestOnlyTheStatesOfAMigrationCountAsItsProgress(t *testing.T) {
+	t.Parallel()
+	on := func(node string) *model.Topology {
+		user := &storm.StormTopology{Bolts: map[string]*storm.Bolt{"count": {Common: &storm.ComponentCommon{}}}}
+		wc := &model.Topology{
+			Base:       &storm.StormBase{Name: "wc", ComponentExecutors: map[string]int32{"count": 1}},
+			Assignment: &storm.Assignment{ExecutorNodePort: map[storm.ExecutorID]*storm.NodeInfo{{1, 1}: {Node: node, Port: []int64{6700}}}},
+		}
+		wc.SetCode(&model.Code{User: user, System: user, Tasks: []string{"count"}})
+		return wc
+	}
+	moving := stateapi.Name{Topology: "wc", Component: "count"}
+	rc := &Controller{Deps: Deps{States: reportedWork{byNode: map[string][]statestore.StateWork{
+		"a": {{State: moving, Done: 1}},
+		"b": {{State: moving, Done: 20}, {State: stateapi.Name{Topology: "other", Component: "count"}, Done: 300}},
+	}}}}
+	m := &model.Migration{Before: on("a"), After: on("b")}
+	rc.followMigration(t.Context(), m)
+	if copied := m.Copied.Load(); copied != 20 {
+		t.Errorf("%d bytes count as copied", copied)
 	}
 }

@@ -292,6 +292,7 @@ func updateProgress(h *model.Migration, records map[stateapi.Name]*knownRecord) 
 		}
 		s.Begun = s.Begun && (c.Owner == to || c.Heir.Peer == to)
 		s.Mirrored, s.HandedOver = s.Mirrored && c.ReadyFor(to), s.HandedOver && c.Owner == to
+		s.Learners += len(slices.Concat(c.Learners...))
 		if c.Heir.Stage == replica.Failed {
 			s.Fault = fmt.Sprintf("state of task %d of %s: %s", k.Def.Task, k.Def.Component, c.Heir.Why)
 		}

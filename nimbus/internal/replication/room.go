@@ -25,9 +25,6 @@ import (
 // inventoryTimeout bounds the reading of an inventory for a caller that has no context.
 const inventoryTimeout = 5 * time.Second
 
-// withMargin returns the room that a state of some size needs. A table is built beside its old segments, and the size may be out of date.
-func withMargin(bytes uint64) uint64 { return bytes + bytes/8 }
-
 // executorSize describes the keyed states of an executor.
 type executorSize struct {
 	bytes uint64
@@ -85,7 +82,7 @@ func newPlacement(in *scheduler.Input, roomOf func(node string) model.StateRoom)
 			used[c.Slot] = true
 			if bytes := w.States[c.Executor].Lost; bytes > 0 {
 				lost[c.Slot] += bytes
-				p.need = max(p.need, withMargin(lost[c.Slot]))
+				p.need = max(p.need, model.WithMargin(lost[c.Slot]))
 			}
 		}
 	}
@@ -120,7 +117,7 @@ func (p *placement) releaseStalled(w *scheduler.Topology, name string, sizes map
 		}
 	}
 	for slot, size := range stalled {
-		need := withMargin(size.bytes)
+		need := model.WithMargin(size.bytes)
 		fits := func(node string) bool { return len(p.rooms[node].Stalled) == 0 && p.rooms[node].Free >= need }
 		if size.elsewhere && slices.ContainsFunc(p.open, fits) {
 			w.Current = slices.DeleteFunc(w.Current, func(c scheduler.Current) bool { return c.Slot == slot })
@@ -175,7 +172,7 @@ func (rc *Controller) dropFullTargets(t *model.Topology, id storm.ExecutorID, op
 	now := rc.Now()
 	slots := model.SlotsByExecutor(t.Assignment)
 	from := slots[id]
-	need := withMargin(rc.Model.StateRoom(from.Node, now).Used) // Usually all of the supervisor's states would fit.
+	need := model.WithMargin(rc.Model.StateRoom(from.Node, now).Used) // Usually all of the supervisor's states would fit.
 	lacks := func(node string) bool { return node != from.Node && rc.Model.StateRoom(node, now).Free < need }
 	if !slices.ContainsFunc(slices.Collect(maps.Keys(open)), lacks) {
 		return
@@ -184,12 +181,12 @@ func (rc *Controller) dropFullTargets(t *model.Topology, id storm.ExecutorID, op
 	defer cancel()
 	alone := t.IsDataflow() || t.OnGo(id) && t.Code.User.Bolts[t.Components[id]] != nil // Otherwise its whole worker migrates.
 	var bytes uint64
-	for name, size := range rc.sizesOn(ctx, from.Node) {
+	for name, size := range rc.SizesOn(ctx, from.Node) {
 		executor, ok := t.ExecutorOfState(name)
 		if ok && name.Topology == t.Name() && (executor == id || !alone && slots[executor] == from) {
 			bytes += size
 		}
 	}
-	need = withMargin(bytes)
+	need = model.WithMargin(bytes)
 	maps.DeleteFunc(open, func(node string, _ []int64) bool { return lacks(node) })
 }

@@ -177,7 +177,7 @@ func (rc *Controller) AddSchedulerInput(ctx context.Context, in *scheduler.Input
 	}
 	if len(stateful) > 0 {
 		for node := range lost {
-			for name, bytes := range rc.sizesOn(ctx, node) {
+			for name, bytes := range rc.SizesOn(ctx, node) {
 				add(name, 0, node, bytes)
 			}
 		}
@@ -185,9 +185,9 @@ func (rc *Controller) AddSchedulerInput(ctx context.Context, in *scheduler.Input
 	rc.addRoom(ctx, in, topologies)
 }
 
-// sizesOn returns the size of each state on a supervisor, from its last inventory. It assumes that a component's tasks are equally
+// SizesOn returns the size of each state on a supervisor, from its last inventory. It assumes that a component's tasks are equally
 // large.
-func (rc *Controller) sizesOn(ctx context.Context, node string) map[stateapi.Name]uint64 {
+func (rc *Controller) SizesOn(ctx context.Context, node string) map[stateapi.Name]uint64 {
 	report, err := rc.States.Inventory(ctx, node)
 	if err != nil {
 		rc.Log.Warn("cannot read the sizes of a supervisor's keyed states; its tasks are placed without regard to them", zap.String("node", node), zap.Error(err))
