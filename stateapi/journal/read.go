@@ -240,22 +240,3 @@ func (j *Journal) Read(from uint64) iter.Seq2[Record, error] {
 		}
 	}
 }
-
-// ReadPart reads a part of the body of the record at position. It verifies no checksum, so the caller needs its
-// own for the part.
-func (j *Journal) ReadPart(position uint64, offset, size int) ([]byte, error) {
-	spans := j.spans(position)
-	if len(spans) == 0 || position < spans[0].start {
-		return nil, fmt.Errorf("journal: no record at %d: %w", position, stateapi.ErrCorrupt)
-	}
-	f, err := regularfile.Open(spans[0].path)
-	if err != nil {
-		return nil, fmt.Errorf("journal: %w", err)
-	}
-	defer func() { _ = f.Close() }() // only read from
-	part := make([]byte, size)
-	if _, err := f.ReadAt(part, int64(position-spans[0].start)+headerSize+headSize+int64(offset)); err != nil {
-		return nil, fmt.Errorf("read %s: %w", spans[0].path, err)
-	}
-	return part, nil
-}

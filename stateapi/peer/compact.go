@@ -113,11 +113,14 @@ type shardView struct {
 	held  hostedShard
 }
 
-// nextMerge finds a replica whose tail is too long, or that keeps the journal from being truncated.
+// nextMerge finds a replica whose tail is too long, or that keeps the journal from being truncated. The first kind waits while a
+// recovery needs the disk.
 func (k *Keeper) nextMerge() (shardView, bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	end, idle := k.journal.End(), time.Since(k.asked) > idlePause
+	recovering := k.fetches.Load() > 0
+	end := k.journal.End()
+	idle := time.Since(k.asked) > idlePause
 	for _, t := range k.tasks {
 		for i, s := range t.shards {
 			maxTail := max(minTailBytes, s.BaseBytes/4)
@@ -126,7 +129,7 @@ func (k *Keeper) nextMerge() (shardView, bool) {
 			}
 			first := s.spilled()
 			holdsUp := first < len(s.Tail) && end-s.Tail[first].Position > maxJournalBytes
-			if s.Complete && (holdsUp || !s.Stripe.Coded() && s.tailBytes() > maxTail) {
+			if s.Complete && (holdsUp || !recovering && !s.Stripe.Coded() && s.tailBytes() > maxTail) {
 				return shardView{t.def, i, *s}, true
 			}
 		}

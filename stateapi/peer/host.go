@@ -52,6 +52,7 @@ type Keeper struct {
 	crowded chan struct{} // see Crowded
 	local   *Peers        // this machine as a primary, or nil; see FeedFrom
 	deleted atomic.Bool   // replicas were deleted, so a checkpoint can free their part of the journal
+	fetches atomic.Int32  // the number of recoveries that are being sent replicas
 
 	activating sync.Mutex   // held while staged replicas are renamed or deleted; taken before filesMu
 	filesMu    sync.RWMutex // held for reading while files are read, for writing while they are removed
@@ -327,22 +328,6 @@ func readEntry(entry []byte) (head, []byte, error) {
 		return head{}, nil, fmt.Errorf("%w: %w", stateapi.ErrCorrupt, err)
 	}
 	return h, entry[4+n:], nil
-}
-
-// readPart reads a part and verifies its checksum. The caller holds filesMu.
-func (k *Keeper) readPart(p part) (body []byte, err error) {
-	if p.File != "" {
-		body, err = k.readAt(p.File, int64(p.Offset), p.Size)
-	} else {
-		body, err = k.journal.ReadPart(p.Position, p.Offset, p.Size)
-	}
-	if err == nil && sum(body) != p.Sum {
-		err = stateapi.ErrCorrupt
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read a batch of the journal entry at %d: %w", p.Position, asDamage(err))
-	}
-	return body, nil
 }
 
 // wakeCompactor asks Run to check for something to compact or remove.

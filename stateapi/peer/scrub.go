@@ -102,16 +102,7 @@ func (k *Keeper) readShard(ctx context.Context, s hostedShard, image, part func(
 			return fmt.Errorf("%s: %w", s.Base, asDamage(err))
 		}
 	}
-	for _, p := range s.Tail {
-		body, err := k.readPart(p)
-		if err == nil {
-			err = errors.Join(part(body), ctx.Err())
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return k.readTail(s.Tail, func(body []byte) error { return errors.Join(part(body), ctx.Err()) })
 }
 
 // asDamage turns the error for a missing, truncated or unreadable file into stateapi.ErrCorrupt.

@@ -26,8 +26,10 @@ import (
 // fetch seals replicas for a new primary, and sends them.
 func (v *serverConn) fetch(ctx context.Context, h head) error {
 	k := v.host
+	k.fetches.Add(1)
 	k.filesMu.RLock()
 	defer func() {
+		k.fetches.Add(-1)
 		k.filesMu.RUnlock()
 		k.wakeCompactor() // to remove the files that could not be removed meanwhile
 	}()
@@ -96,10 +98,8 @@ func (v *serverConn) send(ctx context.Context, id uint64, shard int, s hostedSha
 		}
 		return frame(what, body)
 	}
-	for _, p := range s.Tail {
-		if err := send(whatPart, p); err != nil {
-			return err
-		}
+	if err := v.host.readTail(s.Tail, func(body []byte) error { return frame(whatPart, body) }); err != nil {
+		return err
 	}
 	if s.Writing.Number != 0 {
 		if err := send(whatWriting, s.Written); err != nil {
