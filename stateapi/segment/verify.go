@@ -11,6 +11,7 @@ import (
 	"hash/crc32"
 	"math/bits"
 	"slices"
+	"sync"
 )
 
 // Checksum returns the CRC-32C of a segment, excluding the header field in which images store it.
@@ -51,7 +52,8 @@ type verifier struct {
 	// wrapped counts the entries that overflowed the last block.
 	steps   []int32
 	wrapped int32
-	outside bool // a value is stored outside the segment
+	set     []uint16 // see hashesDiffer
+	outside bool     // a value is stored outside the segment
 }
 
 // Verify checks everything in a segment except the checksum. Each key must belong to the segment, be reachable
@@ -64,9 +66,27 @@ func Verify(seg []byte) error {
 
 // VerifyOutside is Verify, and also reports whether any value is stored outside the segment.
 func VerifyOutside(seg []byte) (bool, error) {
-	v := verifier{seg: seg}
+	v, ok := verifiers.Get().(*verifier)
+	if !ok {
+		v = &verifier{}
+	}
+	*v = verifier{seg: seg, entries: v.entries[:0], steps: v.steps, set: v.set}
 	err := v.verify()
-	return v.outside, err
+	outside := v.outside
+	v.seg = nil
+	clear(v.entries) // The keys would keep the segment alive.
+	verifiers.Put(v)
+	return outside, err
+}
+
+// verifiers keeps the buffers of verifiers. A recovery verifies tens of thousands of segments.
+var verifiers sync.Pool
+
+// zeroed returns n zeros, in the memory of s if that is large enough.
+func zeroed[T any](s []T, n int) []T {
+	s = slices.Grow(s[:0], n)[:n]
+	clear(s)
+	return s
 }
 
 func (v *verifier) verify() error {
@@ -77,8 +97,8 @@ func (v *verifier) verify() error {
 	if depth, prefix := Depth(seg), Prefix(seg); prefix<<depth != 0 {
 		return fmt.Errorf("prefix %x with more than %d bits: %w", prefix, depth, ErrCorrupt)
 	}
-	v.blocks, v.entries = get32(seg, atBlocks), make([]found, 0, min(Entries(seg), MaxEntries))
-	v.steps = make([]int32, v.blocks)
+	v.blocks = get32(seg, atBlocks)
+	v.steps = zeroed(v.steps, int(v.blocks))
 	if err := v.kind(); err != nil {
 		return err
 	}
@@ -154,7 +174,8 @@ func (v *verifier) checkUnique() error {
 // chosen to collide.
 func (v *verifier) hashesDiffer() bool {
 	const maxProbes = 32
-	set := make([]uint16, 4<<bits.Len(uint(len(v.entries)))) // 1 + an index into entries, or 0
+	v.set = zeroed(v.set, 4<<bits.Len(uint(len(v.entries))))
+	set := v.set // 1 + an index into entries, or 0
 	mask := uint64(len(set) - 1)
 	for i, e := range v.entries {
 		at := e.hash & mask
@@ -227,22 +248,31 @@ func (v *verifier) records() error {
 			deleted += w
 			continue
 		}
-		r, err := recordAt(v.seg, w, end)
-		if err != nil {
-			return fmt.Errorf("index word %d: %w", i, err)
+		start := wordOffset(w)
+		key, size := shortRecord(v.seg[:end], start)
+		if size == 0 || start < recordStart(v.blocks) {
+			r, err := recordAt(v.seg, w, end)
+			if err != nil {
+				return fmt.Errorf("index word %d: %w", i, err)
+			}
+			if r.size != recordSize(len(r.key), len(r.value)) {
+				return fmt.Errorf("index word %d: the record is longer than it need be: %w", i, ErrCorrupt)
+			}
+			key = r.key
+			size = uint32(r.size)
 		}
-		hash := Hash(r.key)
-		if w&^0xffff != recordTag(hash) || r.size != recordSize(len(r.key), len(r.value)) {
-			return fmt.Errorf("index word %d: tag is not the key's or the record is longer than it need be: %w", i, ErrCorrupt)
+		hash := Hash(key)
+		if w&^0xffff != recordTag(hash) {
+			return fmt.Errorf("index word %d: tag is not the key's: %w", i, ErrCorrupt)
 		}
-		live += r.size
-		if err := v.visit(i, hash, r.key); err != nil {
+		live += int(size)
+		if err := v.visit(i, hash, key); err != nil {
 			return err
 		}
-		if !takeBits(taken, wordOffset(w)/recordUnit, uint32(r.size)/recordUnit) {
-			return fmt.Errorf("the record at %d and another overlap: %w", wordOffset(w), ErrCorrupt)
+		if !takeBits(taken, start/recordUnit, size/recordUnit) {
+			return fmt.Errorf("the record at %d and another overlap: %w", start, ErrCorrupt)
 		}
-		v.outside = v.outside || r.flags&Outside != 0
+		v.outside = v.outside || v.seg[start]&Outside != 0
 	}
 	dead := int(get32(v.seg, atDead))
 	if live+dead != int(end-recordStart(v.blocks)) || deleted != get32(v.seg, atDeleted) {
