@@ -29,10 +29,15 @@ func isOnDisk(file *os.File) bool {
 }
 
 // WillRead announces that all of a piece is about to be read. On a disk, its pages are then fetched together instead of one by one.
-func (a *Arena) WillRead(offset, length uint64) {
-	if a.memory.onDisk {
+func (a *Arena) WillRead(offset, length uint64) { a.memory.willRead(a.Bytes, offset, length) }
+
+// WillRead is like Arena.WillRead.
+func (v *View) WillRead(offset, length uint64) { v.memory.willRead(v.Bytes, offset, length) }
+
+func (m *memory) willRead(bytes func(offset, length uint64) []byte, offset, length uint64) {
+	if m.onDisk {
 		start := offset &^ (Page - 1)
-		_ = unix.Madvise(a.Bytes(start, offset-start+length), unix.MADV_WILLNEED) // It is only advice.
+		_ = unix.Madvise(bytes(start, offset-start+length), unix.MADV_WILLNEED) // It is only advice.
 	}
 }
 

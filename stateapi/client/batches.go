@@ -97,27 +97,6 @@ func (s *BatchState) table() (*table, error) {
 	return s.current, nil
 }
 
-// Each visits all committed entries, in an order that depends on the keys' hashes. It stops at the first error. Nothing may be
-// committed meanwhile.
-func (s *BatchState) Each(visit func(key, value []byte) error) error {
-	for cursor := uint64(0); ; {
-		s.writeMu.Lock()
-		page, next, err := s.writer.iterate(cursor)
-		s.writeMu.Unlock()
-		if err != nil {
-			return err
-		}
-		for _, e := range page {
-			if err := visit(e.Key, e.Value); err != nil {
-				return err
-			}
-		}
-		if cursor = next; cursor == 0 {
-			return nil
-		}
-	}
-}
-
 // Prepare makes the operations of the batches durable under txid, in their order and without committing them. It replaces an earlier
 // prepare that is still uncommitted. The batches are encoded as by stateapi.Batch, and are sent without being copied.
 func (s *BatchState) Prepare(txid int64, batches ...[]byte) error {

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -60,6 +61,7 @@ type batchServer struct {
 	dir     string
 	replica slowReplica
 	stop    func()
+	remote  bool // clients do not map the table
 }
 
 func newBatchServer(t *testing.T) *batchServer {
@@ -101,7 +103,8 @@ func (s *batchServer) start() {
 
 func (s *batchServer) open() *client.BatchState {
 	s.t.Helper()
-	state, err := client.OpenBatches(s.t.Context(), client.Config{Socket: server.MachineConfig{Dir: s.dir}.SocketPath(), Wait: time.Minute},
+	cfg := client.Config{Socket: server.MachineConfig{Dir: s.dir}.SocketPath(), Wait: time.Minute, Remote: s.remote}
+	state, err := client.OpenBatches(s.t.Context(), cfg,
 		stateapi.Definition{Name: stateapi.Name{Topology: "flow", Component: "counts"}, Tasks: 1, Shards: 1, Encoder: stateapi.DataflowEncoder})
 	s.must(err)
 	s.t.Cleanup(func() { _ = state.Close() })
@@ -197,4 +200,35 @@ func TestBatchesAreReadBesideAPrepareThatCloseInterrupts(t *testing.T) {
 	if err := <-prepared; !errors.Is(err, context.Canceled) {
 		t.Errorf("the prepare ended with: %v", err)
 	}
+}
+
+func TestEachReadsManySegmentsAndLongValuesWithAndWithoutSharedMemory(t *testing.T) {
+	t.Parallel()
+	s := newBatchServer(t)
+	state := s.open()
+	want := map[string]string{}
+	var batch stateapi.Batch
+	for i := range 20000 {
+		value := strings.Repeat("v", i%200)
+		if i%1000 == 0 {
+			value = strings.Repeat(strconv.Itoa(i), 100000)
+		}
+		want[strconv.Itoa(i)] = value
+		batch.Put([]byte(strconv.Itoa(i)), []byte(value))
+	}
+	s.must(state.Prepare(1, batch.Bytes()))
+	s.must(state.Commit(1))
+	visits := 0
+	s.must(state.Each(func(key, value []byte) error {
+		visits++
+		if want[string(key)] != string(value) {
+			t.Errorf("%s has a wrong value of %d bytes", key, len(value))
+		}
+		return nil
+	}))
+	if visits != len(want) {
+		t.Errorf("%d visits for %d entries", visits, len(want))
+	}
+	s.remote = true
+	s.expect(s.open(), want)
 }
