@@ -47,8 +47,8 @@ func (m *Model) IsLeaving(node string) bool {
 type Safety struct {
 	// Live lists the supervisors that the replica-set records take to be alive.
 	Live []string
-	// Short is true if a state of a running task has fewer replicas than it asks for. Improving is true if such a state is getting more, or
-	// if one is being recovered.
+	// Short is true if a state of a running task has fewer replicas than it asks for, or none outside its primary's failure domain.
+	// Improving is true if such a state is getting more, or if one is being recovered.
 	Short, Improving bool
 	// CopyingFrom has the supervisors with a copy of a state that is getting another one.
 	CopyingFrom map[string]bool

@@ -104,3 +104,19 @@ func TestADrainWaitsForTheStatesThatAnUpdateConverts(t *testing.T) {
 		}
 	}
 }
+
+func TestAStateInOneFailureDomainImprovesWhileItsReplicaMovesOut(t *testing.T) {
+	t.Parallel()
+	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
+	for domain, want := range map[string]bool{"n1": true, "n3": false} {
+		s := newRecordSet()
+		s.load([]statestore.Record{{Word: replica.Word{Def: def, Copies: 1, Config: replica.Config{
+			Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Joining: [][]replica.Peer{nil}, Learners: [][]replica.Peer{{"c"}},
+		}}}}, 0, time.Time{})
+		s.live = []replica.Candidate{{Peer: "a", Domain: "n1"}, {Peer: "b", Domain: domain}, {Peer: "c", Domain: "n2"}}
+		safety := s.safety(func(*stateapi.Definition) bool { return true }, func(string) bool { return false })
+		if safety.Improving != want {
+			t.Errorf("with the primary on n1 and the replica on %s: %+v", domain, safety)
+		}
+	}
+}

@@ -5,6 +5,7 @@
 package replication
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -15,8 +16,10 @@ import (
 // safety summarizes the records. used reports whether a running task has a state.
 func (s *recordSet) safety(used func(*stateapi.Definition) bool, drained func(node string) bool) model.Safety {
 	all := model.Safety{CopyingFrom: map[string]bool{}, Exposed: map[string]bool{}}
+	domains := map[replica.Peer]string{}
 	for _, c := range s.live {
 		all.Live = append(all.Live, string(c.Peer))
+		domains[c.Peer] = cmp.Or(c.Domain, string(c.Peer))
 	}
 	stays := func(p replica.Peer) bool { return !drained(string(p)) }
 	for _, k := range s.records {
@@ -29,9 +32,11 @@ func (s *recordSet) safety(used func(*stateapi.Definition) bool, drained func(no
 		}
 		inUse := used(&k.Def)
 		all.Improving = all.Improving || inUse && !c.Opened
+		apart := func(p replica.Peer) bool { return domains[p] != domains[c.Owner] }
 		copying := !c.Opened || c.Heir.Active()
 		for i := range min(len(c.Copies), len(c.Learners), len(c.Joining)) {
-			short := inUse && len(c.Copies[i]) < k.Copies
+			inOneDomain := k.Copies > 0 && !slices.ContainsFunc(c.Copies[i], apart)
+			short := inUse && (len(c.Copies[i]) < k.Copies || inOneDomain)
 			building := len(c.Learners[i])+len(c.Joining[i]) > 0
 			all.Short = all.Short || short
 			all.Improving = all.Improving || short && building
