@@ -11,9 +11,16 @@ import (
 )
 
 const (
+	containerMeta = "gust.container"
 	leavingMeta   = "gust.leaving"
 	ephemeralMeta = "gust.ephemeral.with.state"
 )
+
+// SetInContainer notes in a supervisor's entry that it runs in a container, and so gives up its workers whenever it stops.
+func SetInContainer(info *storm.SupervisorInfo) { setMeta(info, containerMeta, "true") }
+
+// InContainer reports whether SetInContainer was called.
+func InContainer(info *storm.SupervisorInfo) bool { return info.SchedulerMeta[containerMeta] != "" }
 
 // SetLeaving notes in a supervisor's entry that it is about to stop, and that its workers will end with it.
 func SetLeaving(info *storm.SupervisorInfo) { setMeta(info, leavingMeta, "true") }

@@ -93,6 +93,9 @@ func (s *Supervisor) info() *storm.SupervisorInfo {
 		ResourcesMap:  s.cfg.Resources,
 		ServerPort:    &port,
 	}
+	if s.cfg.InContainer {
+		cluster.SetInContainer(info)
+	}
 	if closed(s.leaving) {
 		cluster.SetLeaving(info)
 	}

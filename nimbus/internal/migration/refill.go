@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/sys/backoff"
 	"github.com/gust-stream/gust/internal/sys/clock"
@@ -147,7 +148,13 @@ func (mg *Migrator) refillIdle(ctx context.Context, stable map[string][]int64, s
 		return nil
 	}
 	limit := int(conf.Int(config.NimbusEvenRebalanceMaxFreePerTopology, 0))
-	for _, r := range planRefill(mg.settled(func(*model.Topology) bool { return true }), stable, model.UsedPorts(mg.Model.All()), supervisors, limit) {
+	topologies := mg.settled(func(*model.Topology) bool { return true })
+	used := model.UsedPorts(mg.Model.All())
+	moves := planRefill(topologies, stable, used, supervisors, limit)
+	if len(moves) == 0 {
+		moves = planSpread(topologies, mg.inContainers(stable), used)
+	}
+	for _, r := range moves {
 		t := mg.Model.ByID(r.topology)
 		if t == nil {
 			continue
@@ -160,4 +167,12 @@ func (mg *Migrator) refillIdle(ctx context.Context, stable map[string][]int64, s
 		}
 	}
 	return nil
+}
+
+// inContainers returns the part of stable that runs in containers. Each restart empties such a supervisor.
+func (mg *Migrator) inContainers(stable map[string][]int64) map[string][]int64 {
+	infos := mg.Model.Supervisors()
+	part := maps.Clone(stable)
+	maps.DeleteFunc(part, func(node string, _ []int64) bool { return infos[node] == nil || !cluster.InContainer(infos[node]) })
+	return part
 }

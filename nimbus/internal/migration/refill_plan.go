@@ -66,6 +66,31 @@ func planRefill(topologies []*model.Topology, stable map[string][]int64, used ma
 	return moves
 }
 
+// planSpread gives one worker to an idle supervisor of stable, from the supervisor that has the most and at least two. Storm's rule moves
+// nothing where each topology has fewer workers than there are supervisors.
+func planSpread(topologies []*model.Topology, stable map[string][]int64, used map[string]map[int64]bool) []relocation {
+	nodes := slices.Sorted(maps.Keys(stable))
+	idle := slices.IndexFunc(nodes, func(node string) bool { return len(used[node]) == 0 && len(stable[node]) > 0 })
+	if idle < 0 {
+		return nil
+	}
+	to := model.Slot{Node: nodes[idle], Port: slices.Min(stable[nodes[idle]])}
+	var candidates []relocation
+	for _, t := range topologies {
+		for from := range model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment)) {
+			if len(used[from.Node]) >= 2 {
+				candidates = append(candidates, relocation{t.ID, from, to})
+			}
+		}
+	}
+	if len(candidates) == 0 {
+		return nil
+	}
+	return []relocation{slices.MaxFunc(candidates, func(a, b relocation) int {
+		return cmp.Or(len(used[a.from.Node])-len(used[b.from.Node]), cmp.Compare(a.from.Node, b.from.Node), cmp.Compare(a.from.Port, b.from.Port))
+	})}
+}
+
 // planRegain returns the tasks that one replica of a dataflow gives to an additional worker, if it has fewer than wanted. Each list comes
 // from one worker, and has tasks of all its operators.
 func planRegain(t *model.Topology, replica, wanted int) (shares [][]storm.ExecutorID) {

@@ -14,12 +14,28 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-func TestIdleSupervisorsAreRefilledAsInStorm(t *testing.T) {
-	on := func(id string, slots ...string) *model.Topology {
-		_, topology := modeltest.Dataflow(slots...)
-		topology.ID, topology.Base.NumWorkers = id, int32(len(slots))
-		return topology
+func runningOn(id string, slots ...string) *model.Topology {
+	_, topology := modeltest.Dataflow(slots...)
+	topology.ID = id
+	topology.Base.NumWorkers = int32(len(slots))
+	return topology
+}
+
+func TestAnIdleContainerGetsAWorkerOfASmallTopology(t *testing.T) {
+	for want, topologies := range map[string][]*model.Topology{
+		"[{z {a 3} {c 1}}]": {runningOn("x", "a:1", "b:1"), runningOn("y", "a:2", "b:2"), runningOn("z", "a:3")},
+		"[{y {b 2} {d 1}}]": {runningOn("x", "c:1", "b:1"), runningOn("y", "b:2")},
+		"[]":                {runningOn("x", "a:1"), runningOn("y", "b:1")},
+	} {
+		moves := planSpread(topologies, map[string][]int64{"c": {2, 1}, "d": {1}}, model.UsedPorts(topologies))
+		if got := fmt.Sprint(moves); got != want {
+			t.Errorf("%s, want %s", got, want)
+		}
 	}
+}
+
+func TestIdleSupervisorsAreRefilledAsInStorm(t *testing.T) {
+	on := runningOn
 	for name, c := range map[string]struct {
 		topologies         []*model.Topology
 		supervisors, limit int
