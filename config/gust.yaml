@@ -574,7 +574,7 @@ docs:
   supervisor.localizer.cleanup.interval.ms: Milliseconds between two cleanups of the supervisor's blob cache.
   supervisor.localizer.update.blob.interval.secs: Seconds between two checks for newer versions of blobs in use.
   supervisor.memory.capacity.mb: Memory in MB that the workers of this machine may use together.
-  supervisor.monitor.frequency.secs: Seconds between two checks of a supervisor's workers.
+  supervisor.monitor.frequency.secs: Seconds in one round of nimbus.even.rebalance.idle.supervisor.min.stable.rounds. A supervisor itself reacts to its workers at once.
   supervisor.run.worker.as.user: Whether a worker runs as the user who submitted its topology, see docs/operate/security.md.
   storm.principal.tolocal: With Storm's X509CertPrincipalToLocal, a topology belongs to the user that its submitter's certificate names.
   supervisor.scheduler.meta: Metadata about this machine that schedulers read, such as the name for the isolation scheduler.

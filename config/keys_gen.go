@@ -675,7 +675,7 @@ const (
 	SupervisorLocalizerUpdateBlobIntervalSecs = "supervisor.localizer.update.blob.interval.secs"
 	// SupervisorMemoryCapacityMb: Memory in MB that the workers of this machine may use together.
 	SupervisorMemoryCapacityMb = "supervisor.memory.capacity.mb"
-	// SupervisorMonitorFrequencySecs: Seconds between two checks of a supervisor's workers.
+	// SupervisorMonitorFrequencySecs: Seconds in one round of nimbus.even.rebalance.idle.supervisor.min.stable.rounds. A supervisor itself reacts to its workers at once.
 	SupervisorMonitorFrequencySecs = "supervisor.monitor.frequency.secs"
 	SupervisorNumaMeta             = "supervisor.numa.meta"
 	SupervisorQueueSize            = "supervisor.queue.size"
@@ -1673,7 +1673,6 @@ var idleGroups = []idleGroup{
 		NimbusWorkerHeartbeatsRecoveryStrategyClass,
 	}},
 	{reason: "a supervisor reacts to its workers at once, and has fixed limits on its Thrift port", keys: []string{
-		SupervisorMonitorFrequencySecs,
 		SupervisorQueueSize,
 		SupervisorThriftSocketTimeoutMs,
 	}},

@@ -331,6 +331,7 @@ honoured:
   - supervisor.localizer.cleanup.interval.ms
   - supervisor.localizer.update.blob.interval.secs
   - supervisor.memory.capacity.mb
+  - supervisor.monitor.frequency.secs
   - supervisor.resources.map
   - supervisor.run.worker.as.user
   - supervisor.scheduler.meta
@@ -619,7 +620,6 @@ without_effect:
       - nimbus.worker.heartbeats.recovery.strategy.class
   - reason: a supervisor reacts to its workers at once, and has fixed limits on its Thrift port
     keys:
-      - supervisor.monitor.frequency.secs
       - supervisor.queue.size
       - supervisor.thrift.socket.timeout.ms
   - reason: a supervisor starts workers without a log writer process

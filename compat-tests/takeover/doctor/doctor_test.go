@@ -135,7 +135,7 @@ func checkFields(t *testing.T, cluster *gustcluster.Site) {
 }
 
 func TestGustCluster(t *testing.T) {
-	cluster := gustcluster.NewDev(t, "gust.worker.cds.enabled: false")
+	cluster := gustcluster.NewDev(t, "gust.worker.cds.enabled: false", "supervisor.queue.size: 64")
 	start(t, cluster, []string{"WordCount", "plain", "topology.workers=1"})
 	r := examineRunning(t, cluster)
 	r.want(t, works, "Nimbus", "gust at ")
@@ -145,7 +145,7 @@ func TestGustCluster(t *testing.T) {
 	r.want(t, works, "ZooKeeper", "1 of 1")
 	r.want(t, works, "Java", "Java ")
 	r.want(t, works, fmt.Sprint("port ", cluster.NimbusPort), "in use by gust")
-	r.want(t, differs, "supervisor.monitor.frequency.secs", "no effect")
+	r.want(t, differs, "supervisor.queue.size", "no effect")
 	if r.status != 0 {
 		t.Errorf("exit status %d", r.status)
 	}
