@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/gust-stream/gust/bench/report"
@@ -195,12 +196,13 @@ func (l *largeRun) primary() (int, error) {
 	return 0, errors.New("no supervisor runs the worker")
 }
 
-func (l *largeRun) baseline(ctx context.Context, primary int) error {
-	if err := l.UncacheReplicas(); err != nil {
+// baseline stops the cluster, so that sending the replicas has the machine to itself.
+func (l *largeRun) baseline(ctx context.Context, primary int, size int64) error {
+	if err := l.Stop(); err != nil {
 		return err
 	}
-	size, err := l.StateMemoryOf(primary)
-	if err != nil {
+	syscall.Sync()
+	if err := l.UncacheReplicas(); err != nil {
 		return err
 	}
 	began := time.Now()
@@ -211,7 +213,7 @@ func (l *largeRun) baseline(ctx context.Context, primary int) error {
 	took := time.Since(began)
 	l.Samples.AddTime(largeRecovery+" baseline", took)
 	l.Say("%d MB of replicas were read and sent in %.2f s", bytes/1e6, took.Seconds())
-	return l.UncacheReplicas()
+	return nil
 }
 
 func (l *largeRun) lose(ctx context.Context) error {
@@ -219,7 +221,8 @@ func (l *largeRun) lose(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(pause(ctx, calm), l.baseline(ctx, primary)); err != nil {
+	size, err := l.StateMemoryOf(primary)
+	if err := errors.Join(err, pause(ctx, calm), l.UncacheReplicas()); err != nil {
 		return err
 	}
 	before := l.prepares()
@@ -243,7 +246,7 @@ func (l *largeRun) lose(ctx context.Context) error {
 	l.Samples.AddTime(largeRecovery, took)
 	l.note(largeRecovery, "with %d MB, the whole outage took %.1f s", l.LargeBytes/1e6, committed.Sub(killed).Seconds())
 	l.Say("%s: %.2f s after the verdict", largeRecovery, took.Seconds())
-	return nil
+	return l.baseline(ctx, primary, size)
 }
 
 // prepares counts the calls of the bolt's Prepare so far.
