@@ -9,6 +9,8 @@ package kubernetes
 import (
 	"fmt"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed/kubetest"
 )
 
 const stormChart = `
@@ -29,9 +31,9 @@ spec:
   initContainers:
     - {name: copy, image: "localhost/topologies:latest", imagePullPolicy: Never, command: [cp, /app/ids, /out/], volumeMounts: [{name: app, mountPath: /out}]}
   containers:
-    - {name: zookeeper, image: "` + image + `", imagePullPolicy: Never, args: [gust, zookeeper]}
+    - {name: zookeeper, image: "` + kubetest.Image + `", imagePullPolicy: Never, args: [gust, zookeeper]}
     - name: nimbus
-      image: ` + image + `
+      image: ` + kubetest.Image + `
       imagePullPolicy: Never
       args: [storm, nimbus, -c, storm.local.hostname=nimbus]
       volumeMounts: [{name: app, mountPath: /app}]
@@ -48,31 +50,29 @@ spec:
     spec:
       containers:
         - name: supervisor
-          image: ` + image + `
+          image: ` + kubetest.Image + `
           imagePullPolicy: Never
           command: [storm, supervisor, -c, storm.local.hostname=$(ADDRESS)]
           env: [{name: ADDRESS, valueFrom: {fieldRef: {fieldPath: status.podIP}}}]
-          volumeMounts: [{name: data, mountPath: /data}]
-      volumes: [{name: data, emptyDir: {}}]
+          volumeMounts: [{name: data, mountPath: /data}, {name: state, mountPath: /dev/shm}]
+      volumes: [{name: data, emptyDir: {}}, {name: state, emptyDir: {medium: Memory}}]
 `
 
 func TestADeploymentWithoutVolumesKeepsStateThroughTenRestarts(t *testing.T) {
 	c := newCluster(t)
-	r := c.listen()
-	c.write("storm.yaml", stormChart)
+	c.must(c.Write("storm.yaml", stormChart))
+	c.watchCopies("center")
 	c.run("kubectl apply -f storm.yaml; kubectl wait --timeout 5m --for condition=Ready pod/center; kubectl rollout status deployment/supervisor")
 	const gust = "kubectl exec -c nimbus center -- gust"
 	c.run("until " + gust + ` top --json | grep '"supervisors": 3'; do sleep 1; done`)
-	c.run(gust + " submit /app/ids -c test.reports=" + reportHost + ":" + reportPort)
-	r.goOn("the start", "ids")
+	c.run(fmt.Sprintf(`%s submit /app/ids -c 'topology.environment={"TEST_MEGABYTES":"%d","TEST_REPORTS":"%s"}'`, gust, megabytes, kubetest.ReportAddress))
+	c.expectUnharmed("the start", gust, kubetest.IDs)
 	c.run("until " + gust + " top --json | grep state-ephemeral; do sleep 1; done")
 	c.run("kubectl exec deployment/supervisor -- sh -c 'gust doctor --offline --daemons supervisor; true' | grep 'ends with'")
 	for i := range 10 {
 		c.run("kubectl rollout restart deployment/supervisor; kubectl rollout status deployment/supervisor")
 		c.run(`until [ "$(kubectl get pods -l app=supervisor -o name | wc -l)" = 3 ]; do sleep 1; done`)
-		after := fmt.Sprint("restart ", i+1)
-		r.goOn(after, "ids")
-		r.expectKept(after, gust, "ids")
+		c.expectUnharmed(fmt.Sprint("restart ", i+1), gust, kubetest.IDs)
 	}
 	// The grace period is 30 s.
 	c.run("kubectl delete --wait=false -f storm.yaml; kubectl wait --for delete --timeout 29s pods -l app=supervisor")

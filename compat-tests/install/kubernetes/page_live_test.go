@@ -13,31 +13,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed/kubetest"
 )
 
-// values run a JAR with field state, a Go topology and a dataflow on a machine with two cores. The page's own list only shows the form.
-const values = `
-image: ` + image + `
-secureSecret: gust-secure
-drpc: {enabled: true}
-supervisor: {stateMemory: 512Mi, resources: {requests: {cpu: 10m, memory: 128Mi}}}
-config:
-  worker.childopts: -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1
-  gust.worker.cds.enabled: false
-  gust.update.healthy.secs: 3
-  topology.spout.wait.progressive.level3.sleep.millis: 10
-  topology.bolt.wait.progressive.level3.sleep.millis: 10
-  topology.bolt.wait.progressive.level2.count: 1
-topologies:
-  - name: jar
-    image: localhost/topologies:latest
-    path: /app/topologies.jar
-    mainClass: org.gust.compat.ReportedIds
-    args: [jar, ` + reportHost + `, "` + reportPort + `"]
-    config: {gust.state.fields: auto, topology.workers: 2}
-  - {name: sequence, image: "localhost/topologies:latest", path: /app/sequence, config: {topology.workers: 2}}
-  - {name: ids, image: "localhost/topologies:latest", path: /app/ids, config: {test.reports: "` + reportHost + ":" + reportPort + `"%s}}
-`
+// values run a JAR with field state, a Go topology and a dataflow on a secured cluster. The page's own list only shows the form.
+func values(confOfIDs string) string {
+	return kubetest.Values(megabytes/3+1, confOfIDs, kubetest.Jar, kubetest.Sequence, kubetest.IDs) + "secureSecret: gust-secure\ndrpc: {enabled: true}\n"
+}
 
 // page holds the page's blocks of commands that have not been run yet.
 type page struct {
@@ -75,54 +58,54 @@ func (p *page) take(text string) string {
 func TestTheChartKeepsStateThroughAllThatThePageDoes(t *testing.T) {
 	p := readPage(t)
 	c := newCluster(t)
-	c.restrict()
+	c.run("kubectl label --overwrite namespace default pod-security.kubernetes.io/enforce=restricted")
 	p.take("docker build") // scripts/kubernetes/images has built the same Dockerfile with Buildah.
 	install := p.take("helm install")
 	uninstall := p.take("helm uninstall")
 	helmTest := p.take("helm test")
 
-	c.write("values.yaml", "image: "+image)
+	c.must(c.Write("values.yaml", "image: "+kubetest.Image))
 	c.run(install)
 	c.run(helmTest)
 	c.run(uninstall)
 	c.run("kubectl wait --for delete --timeout 40s pods -l app.kubernetes.io/name=gust")
 
-	r := c.listen()
+	c.watchCopies("gust-nimbus-0", "gust-nimbus-1")
 	c.run(p.take("gust secure init"))
-	c.write("values.yaml", fmt.Sprintf(values, ""))
+	c.must(c.Write("values.yaml", values("")))
 	c.submitAsTheNotesSay(c.run(install))
-	r.goOn("the start", "jar", "ids", "sequence")
-	started := len(r.of("sequence"))
 	gust := "kubectl exec -c nimbus gust-nimbus-0 -- gust"
 	unharmed := func(after string) {
 		t.Helper()
-		r.goOn(after, "jar", "ids", "sequence")
-		r.expectKept(after, gust, "jar", "ids")
-		r.expectExact(after, started)
+		c.expectUnharmed(after, gust, kubetest.Jar, kubetest.IDs, kubetest.Sequence)
 	}
 	unharmed("the install")
 
 	upgrade := p.take("helm upgrade")
-	c.write("values.yaml", fmt.Sprintf(values, ", test.version: 2"))
+	c.must(c.Write("values.yaml", values("test.version: 2")))
 	c.run(upgrade)
 	if text := c.run(gust + " history ids; " + gust + " history jar"); !regexp.MustCompile(`(?s)2 \(current\).*1 \(current\)`).MatchString(text) {
 		t.Errorf("the upgrade must update only the topology that has changed:\n%s", text)
 	}
 	unharmed("an upgrade")
-	c.write("values.yaml", fmt.Sprintf(values, `, test.broken: true`))
-	if text, err := c.try(upgrade); err == nil {
+	c.must(c.Write("values.yaml", values("test.broken: true")))
+	if text, err := c.Run(t.Context(), upgrade); err == nil {
 		t.Errorf("an upgrade to a broken version has succeeded:\n%s", text)
 	}
-	c.write("values.yaml", fmt.Sprintf(values, ", test.version: 2"))
+	c.must(c.Write("values.yaml", values("test.version: 2")))
 	unharmed("an upgrade that is rolled back")
 
-	c.run(p.take("rollout restart"))
-	unharmed("a rolling restart")
+	restart := p.take("rollout restart")
+	for i := range 10 {
+		c.run(restart)
+		unharmed(fmt.Sprint("rolling restart ", i+1))
+	}
 	c.run("kubectl rollout restart statefulset/gust-nimbus statefulset/gust-zookeeper; kubectl rollout status statefulset/gust-nimbus")
 	unharmed("a restart of Nimbus and ZooKeeper")
 	for _, supervisors := range []int{5, 3} {
 		c.run(fmt.Sprint(strings.TrimSpace(upgrade), " --set supervisor.replicas=", supervisors))
 		c.run(fmt.Sprint("kubectl wait --for delete --timeout 5m pod/gust-supervisor-", supervisors))
+		c.awaitWorkersOn(supervisors)
 		unharmed(fmt.Sprint("scaling to ", supervisors))
 	}
 	drain := p.take("kubectl drain")
@@ -132,10 +115,9 @@ func TestTheChartKeepsStateThroughAllThatThePageDoes(t *testing.T) {
 		unharmed("the drain of " + node)
 	}
 
-	node := c.busyNodeWithoutZooKeeper()
-	if c.nodeOf("gust-nimbus-0") == node {
-		gust = strings.Replace(gust, "nimbus-0", "nimbus-1", 1)
-	}
+	node, nimbus, err := c.NodeToLose(t.Context())
+	c.must(err)
+	gust = "kubectl exec -c nimbus " + nimbus + " -- gust"
 	c.run("ip link set " + node + " down")
 	t.Cleanup(func() { c.run("ip link set " + node + " up") })
 	unharmed("the loss of " + node)
@@ -148,24 +130,10 @@ func (c *cluster) submitAsTheNotesSay(notes string) {
 	c.run("kubectl exec -c nimbus gust-nimbus-0 -- storm kill -w 0 words")
 }
 
-func (c *cluster) nodeOf(pod string) string {
-	return c.run("kubectl get pod -o 'jsonpath={.spec.nodeName}' " + pod)
-}
-
-// busyNodeWithoutZooKeeper returns a node that has a supervisor with a worker, and at most one Nimbus. gust's ZooKeeper has no standby.
-func (c *cluster) busyNodeWithoutZooKeeper() string {
+// awaitWorkersOn waits until each of so many supervisors has a worker.
+func (c *cluster) awaitWorkersOn(supervisors int) {
 	c.t.Helper()
-	spared := []string{c.nodeOf("gust-zookeeper-0")}
-	if first := c.nodeOf("gust-nimbus-0"); first == c.nodeOf("gust-nimbus-1") {
-		spared = append(spared, first)
+	for i := range supervisors {
+		c.run(fmt.Sprintf("until kubectl exec -c supervisor gust-supervisor-%d -- sh -c 'ls /data/workers/*'; do sleep 1; done", i))
 	}
-	for i := range 3 {
-		pod := fmt.Sprint("gust-supervisor-", i)
-		_, idle := c.try("kubectl exec -c supervisor " + pod + " -- sh -c 'ls /data/workers/*'")
-		if node := c.nodeOf(pod); idle == nil && !slices.Contains(spared, node) {
-			return node
-		}
-	}
-	c.t.Fatalf("no node can be switched off\n%s", c.describe())
-	return ""
 }

@@ -4,12 +4,13 @@ package org.gust.compat;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.channels.DatagramChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
 import org.apache.storm.Config;
 import org.apache.storm.StormSubmitter;
 import org.apache.storm.spout.SpoutOutputCollector;
@@ -23,40 +24,43 @@ import org.apache.storm.tuple.Fields;
 import org.apache.storm.tuple.Tuple;
 import org.apache.storm.tuple.Values;
 
-/** Keeps unique ids in a bolt's field, and reports each acked one over UDP, for tests that cannot read the workers' files. */
+/**
+ * Keeps unique ids in a bolt's field, and reports each acked one over UDP to the address in TEST_REPORTS, for tests that cannot read the
+ * workers' files. Each tuple also changes a second field, which grows to TEST_MEGABYTES.
+ */
 public final class ReportedIds {
+    private static final int TASKS = 2;
+
     private ReportedIds() {
     }
 
-    /** The arguments are the topology's name, and the host and the port for the reports. */
+    /** Submits the topology "jar". */
     public static void main(String[] args) throws Exception {
         TopologyBuilder builder = new TopologyBuilder();
-        builder.setSpout("ids", new Ids(args[0], new InetSocketAddress(args[1], Integer.parseInt(args[2]))));
-        builder.setBolt("keep", new Keep(), 2).fieldsGrouping("ids", new Fields("id"));
-        StormSubmitter.submitTopology(args[0], new Config(), builder.createTopology());
+        builder.setSpout("ids", new Ids());
+        builder.setBolt("keep", new Keep(), TASKS).fieldsGrouping("ids", new Fields("id"));
+        builder.setBolt("large", new Large(), TASKS).shuffleGrouping("ids");
+        StormSubmitter.submitTopology("jar", new Config(), builder.createTopology());
+    }
+
+    private static void report(Object what) {
+        String[] address = System.getenv("TEST_REPORTS").split(":");
+        byte[] text = ("jar " + what).getBytes(StandardCharsets.UTF_8);
+        try (DatagramSocket socket = new DatagramSocket()) {
+            socket.send(new DatagramPacket(text, text.length, new InetSocketAddress(address[0], Integer.parseInt(address[1]))));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     static final class Ids extends BaseRichSpout {
         private static final long PAUSE_MILLIS = 20;
-        private final String name;
-        private final InetSocketAddress receiver;
         private transient SpoutOutputCollector out;
-        private transient DatagramChannel reports;
         private transient long last;
-
-        Ids(String name, InetSocketAddress receiver) {
-            this.name = name;
-            this.receiver = receiver;
-        }
 
         @Override
         public void open(Map<String, Object> conf, TopologyContext context, SpoutOutputCollector collector) {
             out = collector;
-            try {
-                reports = DatagramChannel.open();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
         }
 
         @Override
@@ -70,11 +74,7 @@ public final class ReportedIds {
 
         @Override
         public void ack(Object id) {
-            try {
-                reports.send(ByteBuffer.wrap((name + " " + id).getBytes(StandardCharsets.UTF_8)), receiver);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+            report(id);
         }
 
         @Override
@@ -89,6 +89,40 @@ public final class ReportedIds {
         @Override
         public void execute(Tuple input, BasicOutputCollector collector) {
             seen.merge(input.getString(0), 1, Integer::sum);
+        }
+
+        @Override
+        public void declareOutputFields(OutputFieldsDeclarer declarer) {
+        }
+    }
+
+    /** Adds 500 kB with each tuple until it is full, and then changes one entry with each. */
+    static final class Large extends BaseBasicBolt {
+        private static final int VALUE_BYTES = 1000;
+        private static final int STEP = 500;
+        private static final String PADDING = new String(new char[VALUE_BYTES]).replace('\0', 'x');
+        private final Map<Integer, String> values = new HashMap<>();
+
+        @Override
+        public void execute(Tuple input, BasicOutputCollector collector) {
+            int entries = Integer.parseInt(System.getenv("TEST_MEGABYTES")) * (1_000_000 / VALUE_BYTES) / TASKS;
+            int size = values.size();
+            if (size >= entries) {
+                String changed = input.getString(0);
+                if (values.put(ThreadLocalRandom.current().nextInt(entries), changed + PADDING.substring(changed.length())) == null) {
+                    report("wrong");
+                }
+                return;
+            }
+            if (size == 0) {
+                report("empty");
+            }
+            for (int key = size; key < size + STEP; key++) {
+                values.put(key, PADDING);
+            }
+            if (size + STEP >= entries) {
+                report("full");
+            }
         }
 
         @Override
