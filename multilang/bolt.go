@@ -28,6 +28,7 @@ type Bolt struct {
 	syncs  int64    // answers to heartbeats that were applied
 	over   int      // tuples that it acked or failed in this batch
 
+	answered  bool  // see Answered
 	delivered int64 // tuples of all time
 	probe     probe // see checkKeeping
 
@@ -157,6 +158,9 @@ func (b *Bolt) Tracked() (n int) {
 
 // Up says whether the child has shaken hands and is not given up.
 func (b *Bolt) Up() bool { return b.up && !b.broken }
+
+// Answered reports whether the child has answered a tuple or a heartbeat, which it does only after it has initialized itself.
+func (b *Bolt) Answered() bool { return b.answered }
 
 // Sync lets what was delivered go out to a child that is up, and a heartbeat behind it.
 func (b *Bolt) Sync() {

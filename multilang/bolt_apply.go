@@ -33,6 +33,7 @@ func (b *Bolt) apply(m *message) error {
 		t := s.tuple
 		b.release(place)
 		b.over++
+		b.answered = true
 		switch {
 		case t == nil: // failed before, by us
 		case m.kind == kindAck:
@@ -45,6 +46,7 @@ func (b *Bolt) apply(m *message) error {
 		b.unsaid(m)
 	case kindSync:
 		b.syncs++
+		b.answered = true
 		b.checkKeeping()
 	default:
 	}

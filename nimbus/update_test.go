@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/testbed"
@@ -369,7 +370,7 @@ func TestAVersionOfABusyTopologyIsWatchedFromItsFirstTuple(t *testing.T) {
 	u.await(update.Running)
 }
 
-func TestFiveVersionsAreKeptUntilTheKill(t *testing.T) {
+func TestFiveBuildsAreKeptUntilTheKill(t *testing.T) {
 	testbed.Long(t)
 	t.Parallel()
 	u := startUpdated(t)
@@ -385,7 +386,7 @@ func TestFiveVersionsAreKeptUntilTheKill(t *testing.T) {
 		ids = append(ids, plan.Next.ID)
 		u.await(update.Running)
 	}
-	expectError(t, errorOf(u.rollback(update.Rollback{To: 9})), "Nimbus keeps versions 1 to 5")
+	expectError(t, errorOf(u.rollback(update.Rollback{To: 9})), "Nimbus keeps the versions [1 2 3 4 5]")
 	if _, err := u.rollback(update.Rollback{To: 2}); err != nil {
 		t.Fatal(err)
 	}
@@ -396,6 +397,11 @@ func TestFiveVersionsAreKeptUntilTheKill(t *testing.T) {
 	if !strings.Contains(back.Why, "it is inactive") {
 		t.Errorf("the verdict on an inactive version is %q", back.Why)
 	}
+	if h := u.history(); h.Versions[0].Number != 1 {
+		t.Errorf("a rollback has displaced a build: %+v", h)
+	}
+	ids = append(ids, u.begin(nil))
+	u.await(update.Running)
 	u.awaitBlobs(ids[0], false)
 	u.awaitBlobs(ids[1], true)
 	if err := c.KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32(0))}); err != nil {
@@ -494,4 +500,17 @@ func TestAnUnreadableHistoryKeepsTheBlobs(t *testing.T) {
 	}
 	u.awaitBlobs(other, false)
 	u.awaitBlobs(u.first, true)
+}
+
+func TestAnUpdateDoesNotWarnOfAStateThatOnlyALostSupervisorHasReported(t *testing.T) {
+	t.Parallel()
+	u := startUpdated(t)
+	owner, _ := savedConf(t, u.Client(t), u.first)[config.TopologySubmitterUser].(string)
+	renamed := statestore.StateComponent{Topology: "words", Owner: owner, Component: "former", Tasks: 2, Here: []int32{0}, Opened: time.Now().UnixMilli()}
+	if err := statestore.New(u.State).SetInventory(t.Context(), "lost", statestore.Inventory{Components: []statestore.StateComponent{renamed}}); err != nil {
+		t.Fatal(err)
+	}
+	if plan, err := u.ask(nil, nimbustest.WordCount(1, 2, 2)); err != nil || len(plan.Warnings) > 0 {
+		t.Errorf("%q, %v", plan.Warnings, err)
+	}
 }

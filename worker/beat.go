@@ -69,6 +69,10 @@ func (w *Worker) gauges() monitor.Gauges {
 	if engine, ok := w.engine.(interface{ Gauges() []monitor.Gauge }); ok {
 		gauges.Executors = engine.Gauges()
 	}
+	if engine, ok := w.engine.(interface{ Starting() []int32 }); ok {
+		gauges.Starting = engine.Starting()
+		gauges.Started = new(len(gauges.Starting) == 0)
+	}
 	if engine, ok := w.engine.(dataflowEngine); ok {
 		gauges.Dataflow = engine.DataflowGauges()
 	}

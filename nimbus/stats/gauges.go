@@ -19,12 +19,14 @@ const (
 	maxEverySecs = 86400
 )
 
-// addDrain adds what a Java worker reports of a drain, if that is readable.
+// addDrain adds what a Java worker reports of its start and of a drain, if that is readable.
 func (b *Beat) addDrain(text []byte) {
 	const longest = 256
 	var gauges monitor.Gauges
 	if len(text) > 0 && len(text) <= longest && json.Unmarshal(text, &gauges) == nil {
 		b.Drained, b.Checkpoint = gauges.Drained, gauges.Checkpoint
+		b.Started = gauges.Started
+		b.Starting = gauges.Starting
 	}
 }
 
@@ -36,6 +38,8 @@ func (b *Beat) addGauges(text []byte, limit int) {
 	}
 	b.Size += 2 * len(text)
 	b.EverySecs, b.Drained = min(max(gauges.EverySecs, 0), maxEverySecs), gauges.Drained
+	b.Started = gauges.Started
+	b.Starting = gauges.Starting
 	if b.Dataflow = gauges.Dataflow; b.Dataflow != nil {
 		boundDataflow(b.Dataflow)
 	}

@@ -22,6 +22,10 @@ type Gauges struct {
 	Drained *bool `json:"drained,omitempty"`
 	// Checkpoint is, during such a drain, the id of the last checkpoint of which the worker's checkpoint spout has completed a step.
 	Checkpoint *int64 `json:"checkpoint,omitempty"`
+	// Started says whether all components have returned from open or prepare. It is nil if the worker cannot tell. Starting has the first
+	// tasks of some executors that have not. It is empty if the worker has not created its executors yet.
+	Started  *bool   `json:"started,omitempty"`
+	Starting []int32 `json:"starting,omitempty"`
 }
 
 // Gauge is the condition of one executor.
@@ -40,7 +44,9 @@ type Gauge struct {
 	// Restarts counts the children of one of its tasks that ended in quick succession, and Why says why the last one did.
 	Restarts int    `json:"restarts,omitempty"`
 	Why      string `json:"why,omitempty"`
+	// Crashes takes the place of Restarts for a component that is linked into the worker, and is opened again after a panic or an error.
+	Crashes int `json:"crashes,omitempty"`
 }
 
-// DrainField is the field of a heartbeat in which a Java worker reports Drained and Checkpoint, in the same form.
+// DrainField is the field of a heartbeat in which a Java worker reports Drained, Checkpoint, Started and Starting, in the same form.
 const DrainField = 1001

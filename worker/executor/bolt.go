@@ -58,6 +58,7 @@ func (b *bolt) runLinked() error {
 		}
 		t.linked = b.bolts[i]
 	}
+	b.noteStarted()
 	b.tickTimer(b.tick)
 	b.resume(b.now())
 	for !b.stops() {

@@ -30,11 +30,12 @@ type child struct {
 	backoff   multilang.Backoff
 	crashes   atomic.Pointer[crashes] // for Gauges
 
-	queue []*tuple.Tuple // of a bolt, until it has room
-	tick  *tuple.Tuple   // nil if none waits
-	met   bool           // of a spout: see shellSpout.met
-	asked bool           // of a spout: what the last next brought has not been looked at
-	next  int64          // of a spout: when to ask again
+	queue    []*tuple.Tuple // of a bolt, until it has room
+	tick     *tuple.Tuple   // nil if none waits
+	met      bool           // of a spout: see shellSpout.met
+	asked    bool           // of a spout: what the last next brought has not been looked at
+	answered bool           // of a spout: it has answered a command
+	next     int64          // of a spout: when to ask again
 	// idleSince is when a spout began to have nothing, 0 while it has something.
 	idleSince int64
 }
@@ -182,9 +183,7 @@ func (n *nursery) apply(batch *multilang.Batch) {
 	}
 	c := n.children[over.Task-n.core.first]
 	c.task.Report(err)
-	if report := n.core.engine.config.Moved; c.crashed(err) && report != nil {
-		report()
-	}
+	n.core.engine.noteCrash(&c.crashes, err)
 	c.cancel()
 	c.running, c.asked = false, false
 	now := n.core.now()

@@ -47,8 +47,8 @@ type Config struct {
 	Sources func(task int32, stream string) *tuple.Source
 	// Blocked is told when the inbox of a task's executor has come to its mark, and when it has room again. nil if nobody wants to know.
 	Blocked func(task int32, blocked bool)
-	// Moved is told when statistics are due early: an executor that was released has closed its bolts or is back, or a child has begun
-	// a crash loop. It does not block, and may be nil.
+	// Moved is told when statistics are due early: an executor that was released has closed its bolts or is back, all components have
+	// started, or one has crashed or begun a crash loop. It does not block, and may be nil.
 	Moved func()
 	// Report makes an error known as the component's. It does not block.
 	Report func(component string, task int32, err error)

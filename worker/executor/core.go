@@ -22,6 +22,9 @@ import (
 type core struct {
 	// unsettled is the number of a spout's pending tuples when it last read its inbox.
 	unsettled atomic.Int64
+	// started is set once its components have returned from open or prepare. crashes counts its lives that have ended with an error.
+	started atomic.Bool
+	crashes atomic.Pointer[crashes]
 
 	engine    *Engine
 	self      runner

@@ -228,6 +228,7 @@ func (e *Engine) supervise(ctx context.Context, r runner) {
 		}
 		c.tasks[0].Report(err)
 		c.show()
+		e.noteCrash(&c.crashes, err)
 		wait := c.backoff.Next(time.Since(began))
 		e.config.Log.Warn("executor restarts", zap.String("component_id", c.component), zap.Int32("task_id", c.first),
 			zap.Duration("wait", wait), zap.Error(err))

@@ -52,6 +52,7 @@ func (b *shellBolt) turn(now int64) plan {
 	}
 	b.timers.run(now)
 	until := b.nursery.start(now, func(*child) {})
+	b.nursery.noteStarts()
 	full := b.router.Full() && !b.router.Room(b.wake)
 	if full != b.stalled {
 		b.stalled = full

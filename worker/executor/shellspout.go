@@ -85,6 +85,8 @@ func (s *shellSpout) ask(now int64) int64 {
 			continue
 		}
 		s.met(c)
+		c.answered = true
+		s.nursery.noteStarts()
 		if c.asked {
 			c.asked = false
 			c.next = 0

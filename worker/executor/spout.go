@@ -205,6 +205,7 @@ func (s *spout) runLinked() error {
 				return err
 			}
 			opened = true
+			s.noteStarted()
 			s.wasOpen()
 		}
 		if want := active && opened && phase == running; want != s.on {

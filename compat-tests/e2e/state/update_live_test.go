@@ -135,6 +135,15 @@ func TestAnUpdateChecksKeysAndCarriesPreparedChanges(t *testing.T) {
 	m.expectWords(c, 3, false)
 	m.gust("rollback", "words")
 	m.expectWords(c, 4, false)
+
+	renamed := filepath.Join(dir, "renamed.yaml")
+	if err := os.WriteFile(renamed, []byte(strings.Replace(fmt.Sprintf(idleWords, "words", 4), "id: count", "id: totals", 1)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	m.gust("submit", "--update", "--rename", "count=totals", renamed)
+	if plan := m.gust("submit", "--update", "--dry-run", "--json", renamed); strings.Contains(plan, "left behind") {
+		t.Errorf("the update after a rename: %s\n%s", plan, m.gust("state", "ls", "--json"))
+	}
 }
 
 const idleWords = `name: %s

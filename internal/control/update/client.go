@@ -25,7 +25,7 @@ type Request struct {
 type Rollback struct {
 	Topology string `json:"topology"`
 	// To is the number of a version. If it is 0, Nimbus cancels an update that has not switched yet, or else takes the newest earlier version
-	// that has not failed and differs from the running one.
+	// that has not failed or been rolled back, and differs from the running one.
 	To int `json:"to,omitempty"`
 	// Remove lists the operators of a dataflow that the earlier version lacks, and whose state may be deleted.
 	Remove []string `json:"remove,omitempty"`
@@ -98,7 +98,7 @@ type Version struct {
 	// Changes describes the differences from the version before.
 	Changes []string `json:"changes,omitempty"`
 	Status  Status   `json:"status,omitempty"`
-	// Why is the reason for a failure, or what Nimbus is waiting for.
+	// Why is the reason for a failure, what Nimbus is waiting for, or what the trial of a healthy version could not show.
 	Why string `json:"why,omitempty"`
 }
 

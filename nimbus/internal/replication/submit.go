@@ -128,7 +128,7 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code, replac
 	if c.Conf.String(config.GustTopologyWorkerEngine, "") == topology.DataflowEngine {
 		return rc.checkUpgrade(ctx, c.Conf, topology.StagesOf(c.User), known, replaces)
 	}
-	rc.noteUnused(c, tasks, known)
+	rc.noteUnused(c, tasks, known, replaces)
 	noteEndless(c)
 	var drop []string
 	for _, line := range known {
@@ -159,7 +159,7 @@ func isRenamed(state string, renamed map[string]string, tasks map[string]int32) 
 }
 
 // noteUnused puts a warning into the conf for each known state that the topology leaves behind.
-func (rc *Controller) noteUnused(c *model.Code, tasks map[string]int32, known []statestore.StateComponent) {
+func (rc *Controller) noteUnused(c *model.Code, tasks map[string]int32, known []statestore.StateComponent, replaces bool) {
 	var states []string
 	bolts := map[string]string{}
 	for _, line := range known {
@@ -170,6 +170,12 @@ func (rc *Controller) noteUnused(c *model.Code, tasks map[string]int32, known []
 	}
 	if stored := boltsWithFields(states); stored != nil {
 		c.Conf[config.GustStateFieldsStored] = stored
+	}
+	if replaces { // Without a record, a state has been renamed or removed, and is only in an old report, such as that of a lost supervisor.
+		recorded := rc.currentSnapshot().tasks
+		states = slices.DeleteFunc(states, func(state string) bool {
+			return len(recorded[stateapi.Name{Topology: c.Conf.String(config.TopologyName, ""), Owner: c.Submitter(), Component: state}]) == 0
+		})
 	}
 	retain := time.Duration(rc.cfg.Conf.Int(config.GustStateRetainSecs, 0)) * time.Second
 	if warnings := unusedStates(c.Conf, c.User, tasks, states, bolts, retain); warnings != nil {

@@ -8,7 +8,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -113,25 +112,6 @@ func (c *Controller) Rollback(ctx context.Context, r update.Rollback) (update.Pl
 	}
 	plan, err := c.rollBack(ctx, t, v, target, order{kind: update.Restored, by: by, removed: r.Remove, dryRun: r.DryRun})
 	return plan, refusal(t, err)
-}
-
-// rollbackTarget returns the version with a number, or for 0 the newest earlier one that has other code and has not failed.
-func rollbackTarget(v *model.Versions, number int) (*model.Version, error) {
-	current := v.Current()
-	for i := len(v.List) - 2; i >= 0; i-- {
-		if x := &v.List[i]; x.Number == number || number == 0 && x.Status != update.Failed && x.Origin != current.Origin {
-			return x, nil
-		}
-	}
-	switch number {
-	case 0:
-		return nil, extension.WithCode(extension.NotFound,
-			fmt.Errorf("topology %s has no earlier version that differs from the running one and has not failed; see gust history %[1]s", v.Name))
-	case current.Number:
-		return nil, extension.WithCode(extension.Invalid, fmt.Errorf("version %d of topology %s is the one that runs", number, v.Name))
-	}
-	return nil, extension.WithCode(extension.NotFound,
-		fmt.Errorf("topology %s has no version %d; Nimbus keeps versions %d to %d", v.Name, number, v.List[0].Number, current.Number))
 }
 
 // History lists the versions of a topology.

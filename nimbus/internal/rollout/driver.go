@@ -33,7 +33,8 @@ const (
 	retryPause = time.Second
 	// replanEvery is how often the placement is computed again during the preparation.
 	replanEvery = 2 * time.Second
-	// prepareWithin limits the preparation. warmWithin limits the wait for standby JVMs, which only shorten the pause.
+	// prepareWithin limits the preparation. warmWithin limits the wait for standby JVMs, which only shorten the pause. An automatic
+	// rollback does not wait for them, because its pause has already begun.
 	prepareWithin = 30 * time.Minute
 	warmWithin    = 30 * time.Second
 	// silenceFor is how long a supervisor may fail to answer.
@@ -63,6 +64,7 @@ type stage struct {
 	drain   *drain
 	// rollbacks is the highest count of a dataflow's rollbacks that the health check has seen.
 	rollbacks int64
+	trial     trial
 }
 
 // lasted returns for how long a condition has held, given whether it holds now.
@@ -235,7 +237,7 @@ func (d *driver) prepare(ctx context.Context, t *model.Topology, v *model.Versio
 	if len(fetching) > 0 {
 		return "fetching its files and dependencies on " + listOf(fetching), nil
 	}
-	if len(warming) > 0 && d.lasted("warming", true) < warmWithin && !cluster.IsDraining(t.Base) {
+	if len(warming) > 0 && d.lasted("warming", true) < warmWithin && !cluster.IsDraining(t.Base) && v.Next.Kind != update.Reverted {
 		return "starting its JVMs on " + listOf(warming), nil
 	}
 	return "", nil
@@ -352,21 +354,15 @@ func switched(v *model.Versions, t *model.Topology, drained *drain) *model.Versi
 		old.Status = update.Replaced
 	}
 	next.Status, next.Awaits, next.Credentials = update.Stopping, nodesOf(t.Assignment), nil
-	next.EmitsExpected, next.AcksExpected = drained.emitted, drained.acked
+	next.EmitsExpected = drained.emitted
+	next.AcksExpected = drained.acked
+	if old.Status == update.Failed { // Its statistics say nothing about the input.
+		next.EmitsExpected = next.EmitsExpected || old.EmitsExpected
+		next.AcksExpected = next.AcksExpected || old.AcksExpected
+	}
 	history.List, history.Next = append(history.List, *next), nil
 	history.List = trimmed(history.List)
 	return history
-}
-
-// trimmed shortens a history to keptVersions. Failed steps of autoscaling and their rollbacks go first, because repeated ones would
-// displace all that users have submitted. The last two versions always stay.
-func trimmed(list []model.Version) []model.Version {
-	for i := 0; i+3 < len(list) && len(list) > keptVersions; i++ {
-		if list[i].By == byAutoscaling && list[i].Status == update.Failed && list[i+1].Kind == update.Reverted {
-			list = slices.Delete(list, i, i+2)
-		}
-	}
-	return list[max(0, len(list)-keptVersions):]
 }
 
 // stageCredentials gives next the credentials that old has by now, overlaid with those that came with it, and worker tokens of its own.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Step 6: the verdict on a new version, and its automatic rollback.
+// Step 6: the kinds of trouble that a new version can have, and what follows from the verdict on it (verdict.go).
 
 package rollout
 
@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -24,11 +25,10 @@ import (
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
-	"github.com/gust-stream/gust/tuple"
 )
 
 const (
-	healthPoll = 250 * time.Millisecond
+	healthPoll = 100 * time.Millisecond
 	// These are the defaults of gust.update.healthy.secs and gust.update.deadline.secs.
 	healthySecs  = 10
 	deadlineSecs = 120
@@ -36,28 +36,14 @@ const (
 	manyFailures = 100
 	// manyRollbacks is the same for the rollbacks of a dataflow. The loss of a machine causes fewer.
 	manyRollbacks = 5
-	// errorMemory is how long an error counts against a component that has done no work, and a death against a version that has completed
-	// no tuple. It is above the longest pause between two restarts.
+	// errorMemory is how long an error counts against a component that has done no work, and a death against a site part. It is
+	// above the longest pause between two restarts.
 	errorMemory = 40 * time.Second
 	// revertWithin is how long an automatic rollback is tried while something is in its way that usually passes.
 	revertWithin = 2 * time.Minute
 )
 
-// trouble is why a version is not healthy now. It is the zero value if there is none, and fatal if waiting will not help.
-type trouble struct {
-	why   string
-	fatal bool
-}
-
-// worse returns the trouble that matters more, or else the first.
-func worse(a, b trouble) trouble {
-	if a.why == "" || b.fatal && !a.fatal {
-		return b
-	}
-	return a
-}
-
-// judge looks at the running version once.
+// judge looks at the running version once, and acts on the verdict.
 func (d *driver) judge(ctx context.Context, t *model.Topology, v *model.Versions) (waiting string, err error) {
 	if t.Base.Status == storm.TopologyStatus_KILLED {
 		return "it has been killed", nil
@@ -65,54 +51,33 @@ func (d *driver) judge(ctx context.Context, t *model.Topology, v *model.Versions
 	if why := v.Current().Unconverted; why != "" {
 		return d.fail(ctx, t, v, why)
 	}
-	now, err := d.Statistics.Local(ctx, t)
+	l := d.limitsOf(t)
+	e, err := d.observe(ctx, t, v.Current(), l)
 	if err != nil {
 		return "", err
 	}
-	window, age := d.seconds(t, config.GustUpdateHealthySecs, healthySecs), d.Now().Sub(d.began)
-	memory, spouts, timeout := window, spoutTotals(t, now, stats.AllTime), d.seconds(t, config.TopologyMessageTimeoutSecs, 30)
-	if !t.IsDataflow() && spouts.Acked == 0 { // A JVM can seem up for longer than the window before it dies again.
-		memory = max(window, errorMemory)
+	result := decide(e, l)
+	switch result.status {
+	case update.Running:
+		return "", d.settle(ctx, t, v, update.Running, result.why)
+	case update.Failed:
+		if bareExit.MatchString(result.why) {
+			result.why += d.reportedCause(ctx, t)
+		}
+		return d.fail(ctx, t, v, result.why)
+	default:
+		return result.why, nil
 	}
-	found := d.workerTrouble(t, now, memory)
-	if t.IsDataflow() {
-		found = worse(found, d.dataflowTrouble(now))
-	}
+}
+
+// workTrouble looks at the tuples and the errors of this site's components.
+func (d *driver) workTrouble(ctx context.Context, t *model.Topology, now *stats.Topology) (trouble, error) {
+	found, err := d.idleErrors(ctx, t, now)
+	found = worse(found, tupleTrouble(spoutTotals(t, now, stats.AllTime)))
 	if t.MultiSite != nil {
-		found = worse(found, d.membersTrouble(ctx, t))
+		found = worse(found, boltTrouble(now.Components(stats.AllTime, false)))
 	}
-	// A JVM sends heartbeats long before it prepares its components, so a version that should have input is only watched from its first tuple.
-	unused := !t.IsDataflow() && v.Current().EmitsExpected && t.Base.Status == storm.TopologyStatus_ACTIVE && spouts.Emitted == 0 && age < timeout
-	observed := d.lasted("up", found.why == "" && !unused) >= window
-	if !t.IsDataflow() {
-		work, err := d.idleErrors(ctx, t, now)
-		if err != nil {
-			return "", err
-		}
-		if work = worse(work, tupleTrouble(spouts)); t.MultiSite != nil {
-			work = worse(work, boltTrouble(now.Components(stats.AllTime, false)))
-		}
-		work.fatal = work.fatal && observed // The first seconds prove nothing.
-		found = worse(found, work)
-		// Tuples that go nowhere fail only after one to two timeouts.
-		stuck := v.Current().AcksExpected && t.TaskCount(tuple.AckerComponent) > 0 && spouts.Emitted > 0 && spouts.Acked == 0
-		if found.why == "" && stuck && age < 2*timeout+window {
-			return "no tuple has completed yet", nil
-		}
-	}
-	switch {
-	case found.why == "" && observed && t.Base.Status == storm.TopologyStatus_INACTIVE:
-		return "", d.settle(ctx, t, v, update.Running, "it is inactive, so a fault in its components may show only when it is activated")
-	case found.why == "" && observed:
-		return "", d.settle(ctx, t, v, update.Running, "")
-	case found.why == "" && unused:
-		return "its workers are up, but have not reported a tuple yet", nil
-	case found.why == "":
-		return fmt.Sprintf("its workers are up, and must stay healthy for %v", window), nil
-	case found.fatal || age > d.seconds(t, config.GustUpdateDeadlineSecs, deadlineSecs):
-		return d.fail(ctx, t, v, found.why)
-	}
-	return found.why, nil
+	return found, err
 }
 
 // workerTrouble looks at the workers and their child processes. A single death counts for the time of window.
@@ -129,18 +94,14 @@ func (d *driver) workerTrouble(t *model.Topology, now *stats.Topology, window ti
 		host, deaths, first := t.Assignment.NodeHost[slot.Node], d.Detector.DeathsOf(t.ID, slot, d.Now()), workers[slot][0]
 		switch n := len(deaths.Times); {
 		case n > 0 && d.Now().Sub(deaths.Times[n-1]) < window:
-			found = worse(found, trouble{fmt.Sprintf("its worker on %s:%d has died: %s", host, slot.Port, deaths.Why), n >= monitor.CrashLoop})
+			found = worse(found, trouble{workerDeath(host, slot.Port, deaths.Why), n >= monitor.CrashLoop})
 		case deaths.Obstacle != "":
 			found = worse(found, trouble{why: fmt.Sprintf("its worker on %s:%d cannot start: %s", host, slot.Port, deaths.Obstacle)})
 		case !d.Detector.HeardSince(t.ID, first, t.PlacedAt[first]) || !d.Detector.AcceptsWork(slot.Node, d.Now()):
 			silent = append(silent, host)
 		}
 	}
-	for _, e := range now.Executors {
-		if g := e.Counts.Gauge(); g != nil && g.Restarts > 0 {
-			found = worse(found, trouble{fmt.Sprintf("the process of %s has died: %s", e.Component, g.Why), g.Restarts >= monitor.CrashLoop})
-		}
-	}
+	found = worse(found, componentTrouble(now))
 	if len(silent) > 0 {
 		found = worse(found, trouble{why: "no heartbeat has come from its workers on " + listOf(silent)})
 	}
@@ -168,6 +129,20 @@ func (d *driver) idleErrors(ctx context.Context, t *model.Topology, now *stats.T
 		}
 	}
 	return found, nil
+}
+
+// bareExit matches the reason for a death of which the supervisor knows only the exit code.
+var bareExit = regexp.MustCompile(`exited with code \d+$`)
+
+// reportedCause continues such a reason with the last error of a component, because an exception ends a Java worker.
+func (d *driver) reportedCause(ctx context.Context, t *model.Topology) string {
+	faulty, _ := d.Store.Faulty(ctx, t.ID) // The rollback must not wait for an explanation.
+	for _, id := range slices.Sorted(maps.Keys(faulty)) {
+		if reported, _ := d.Store.Errors(ctx, t.ID, id); len(reported) > 0 {
+			return fmt.Sprintf("; %s reports: %.*s", id, monitor.LongestWhy, rootcause.Of(reported[0].Error))
+		}
+	}
+	return ""
 }
 
 // tupleTrouble looks at the spouts' totals since the start.

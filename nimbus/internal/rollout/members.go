@@ -18,8 +18,8 @@ import (
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/model"
-	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/monitor"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // reportFor is how long a member reports a death or a rollback at least, so that one of the home's site reports has it.
@@ -105,9 +105,14 @@ func (d *driver) partTrouble(ctx context.Context, t *model.Topology, window time
 		return worse(d.workerTrouble(t, now, max(window, reportFor)), d.dataflowTrouble(now)), nil
 	}
 	found := d.workerTrouble(t, now, max(window, errorMemory))
-	work, err := d.idleErrors(ctx, t, now)
-	work = worse(work, tupleTrouble(spoutTotals(t, now, stats.AllTime)))
-	work = worse(work, boltTrouble(now.Components(stats.AllTime, false)))
+	d.remember(t, now, false)
+	if d.trial.death != "" && d.trial.completedAt.IsZero() {
+		found = trouble{d.trial.death, true}
+	}
+	if starting, _ := startingComponents(now); starting != "" && t.Base.Status == storm.TopologyStatus_ACTIVE {
+		found = worse(found, trouble{why: notStarted + starting})
+	}
+	work, err := d.workTrouble(ctx, t, now)
 	work.fatal = d.lasted("up", found.why == "") >= window && work.fatal
 	return worse(found, work), err
 }

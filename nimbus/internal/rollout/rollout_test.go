@@ -100,21 +100,3 @@ func TestADrainWaitsForACheckpointThatFollowsTheLastTuple(t *testing.T) {
 		}
 	}
 }
-
-func TestFailedAutoscalingDisplacesNoSubmittedVersion(t *testing.T) {
-	var list []model.Version
-	number := 0
-	add := func(kind update.Kind, by string, status update.Status) {
-		number++
-		list = trimmed(append(list, model.Version{Version: update.Version{Number: number, Kind: kind, By: by, Status: status}}))
-	}
-	add(update.Updated, "ann", update.Replaced)
-	add(update.Updated, "ann", update.Replaced)
-	for range 4 {
-		add(update.Updated, byAutoscaling, update.Failed)
-		add(update.Reverted, "nimbus", update.Replaced)
-	}
-	if last := len(list) - 1; last >= keptVersions || list[0].Number != 1 || list[1].Number != 2 || list[last-1].Number != 9 || list[last].Number != 10 {
-		t.Errorf("the history is %+v", list)
-	}
-}

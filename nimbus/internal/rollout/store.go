@@ -22,9 +22,6 @@ import (
 // historyDir has a child for the name of each topology that has been updated. Only the daemons may read it.
 const historyDir = "/gust-versions"
 
-// keptVersions is the length of a history, including the version that runs.
-const keptVersions = 5
-
 // Load reads the histories into the model, and marks the topologies whose workers must not start yet. A new leader calls it before it puts
 // these topologies into the model. Some of them may be nil.
 func (c *Controller) Load(ctx context.Context, topologies []*model.Topology) error {

@@ -113,7 +113,7 @@ func (u *updateFlags) follow(cmd *cobra.Command, s *command.Settings, conf confi
 			return err
 		}
 		if result.Outcome, failure = &outcome, outcome.Err(); failure == nil && !s.JSON {
-			fmt.Fprintf(cmd.OutOrStdout(), "Version %d of %s is running and healthy (%s).\n", plan.Next.Number, plan.Topology, plan.Next.ID)
+			fmt.Fprintln(cmd.OutOrStdout(), outcome.Success(plan.Topology))
 		}
 	}
 	if s.JSON {
@@ -128,9 +128,9 @@ func NewHistory() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history TOPOLOGY",
 		Short: "List the versions of a topology, and who has changed what",
-		Long: `Lists the last five versions of a running topology, with the newest last, and an update that is in
-progress or was given up. "gust rollback" returns to one of them. The history ends when the topology
-is killed.`,
+		Long: `Lists the versions of a running topology's last five builds, with the newest last, and an update
+that is in progress or was given up. "gust rollback" returns to one of them. The history ends when
+the topology is killed.`,
 		Example: "  gust history words\n  gust history words --json | jq '.versions[-1].status'",
 		Args:    command.Usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -161,8 +161,8 @@ func NewRollback() *cobra.Command {
 		Use:   "rollback TOPOLOGY",
 		Short: "Return a topology to the code and configuration of an earlier version",
 		Long: `Replaces the running version by a copy of an earlier one, in the same way as an update. By default
-that is the newest one that differs from the running version and has not failed. If an update has
-not replaced the running version yet, the command cancels it instead.
+that is the newest one that differs from the running version and has not failed or been rolled
+back. If an update has not replaced the running version yet, the command cancels it instead.
 
 Keyed state is not rolled back. The earlier code continues with what the later code has written.`,
 		Example: "  gust rollback words\n  gust rollback words --to 3 --dry-run",

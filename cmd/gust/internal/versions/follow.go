@@ -54,6 +54,15 @@ func (o Outcome) Err() error {
 	return fmt.Errorf("version %d has failed: %s; and so has the rollback to version %d: %s", x.Number, why, back.Restores, termtext.Harmless(back.Why))
 }
 
+// Success is the line that reports a healthy version, with what its trial could not show.
+func (o Outcome) Success(topology string) string {
+	line := fmt.Sprintf("Version %d of %s is running and healthy (%s)", o.Version.Number, topology, o.Version.ID)
+	if o.Version.Why != "" {
+		line += ", but " + termtext.Harmless(o.Version.Why)
+	}
+	return line + "."
+}
+
 // Follow prints the progress of the version with an id, and of its automatic rollback, until both are settled. It follows a fail-over.
 func Follow(ctx context.Context, dial Dialer, topology, id string, progress io.Writer) (o Outcome, _ error) {
 	var nimbus *leader.Nimbus
@@ -87,7 +96,7 @@ func Follow(ctx context.Context, dial Dialer, topology, id string, progress io.W
 			if heard = time.Now(); current == nil {
 				return o, fmt.Errorf("another update has followed before this one was seen to end; see gust history %s", topology)
 			} else if current.Status.Settled() {
-				if current.Status == update.Running && current.Why != "" {
+				if current == o.Rollback && current.Status == update.Running && current.Why != "" {
 					fmt.Fprintln(progress, o.describe(current))
 				}
 				return o, nil

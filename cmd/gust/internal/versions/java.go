@@ -62,7 +62,7 @@ func FollowClient(ctx context.Context, dial Dialer, client string, since time.Ti
 		if err != nil {
 			failures = append(failures, fmt.Errorf("topology %s: %w", p.Topology, err))
 		} else {
-			fmt.Fprintf(progress, "Version %d of %s is running and healthy.\n", p.Next.Number, p.Topology)
+			fmt.Fprintln(progress, o.Success(p.Topology))
 		}
 	}
 	return errors.Join(failures...)

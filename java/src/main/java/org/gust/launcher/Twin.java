@@ -190,6 +190,8 @@ public final class Twin {
                     timer.interrupt();
                     Thread.sleep(TimeUnit.SECONDS.toMillis(1));
                     if (!timer.isAlive()) {
+                        // This throws during a shutdown, which has closed the timer and has a cause and an exit code of its own.
+                        Runtime.getRuntime().removeShutdownHook(Thread.currentThread());
                         giveUp("the worker's activation timer took the waking for its end", null);
                     }
                     return;

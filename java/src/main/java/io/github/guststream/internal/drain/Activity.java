@@ -4,6 +4,7 @@ package io.github.guststream.internal.drain;
 
 import java.lang.reflect.Field;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import org.apache.storm.daemon.worker.WorkerState;
 import org.apache.storm.spout.CheckpointSpout;
@@ -23,6 +24,11 @@ record Activity(WorkerState state) {
             }
         }
         return null;
+    }
+
+    /** Returns the first task of each of the worker's executors. That of the system's own is negative. */
+    List<Integer> executors() {
+        return state.getLocalExecutors().stream().map(tasks -> tasks.get(0).intValue()).toList();
     }
 
     /** Counts the worker's tasks of the user's spouts. */

@@ -23,7 +23,7 @@ import org.apache.storm.thrift.protocol.TType;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Follows the topology's status through the worker's own connection to the cluster state, and adds the drain's progress to its statistics. */
+/** Follows the topology's status through the worker's own connection to the cluster state, and adds the progress of its start and of a drain to its statistics. */
 public final class Drain {
     /** The JVM has one worker, whose spouts find this as they are deserialized. */
     static final Drain OF_WORKER = new Drain();
@@ -42,12 +42,14 @@ public final class Drain {
 
     private final Semaphore changed = new Semaphore(0);
     private volatile Activity activity;
+    /** Only the reporter uses it. */
+    private final Startup startup = new Startup();
 
     // The monitor guards the remaining fields, and keeps the reads and writes of the cluster state in order.
     private IStormClusterState cluster;
     private String topologyId;
     private Heartbeat last;
-    private String progress = "{\"drained\":false}";
+    private String progress = "{\"started\":false,\"drained\":false}";
 
     private record Heartbeat(String topologyId, String node, Long port, ClusterWorkerHeartbeat beat) {}
 
@@ -134,7 +136,10 @@ public final class Drain {
     private void run() {
         try {
             for (int quiet = 0; ; ) {
-                boolean woken = changed.tryAcquire(draining ? POLL_MILLIS : Long.MAX_VALUE, TimeUnit.MILLISECONDS);
+                boolean woken = changed.tryAcquire(draining ? POLL_MILLIS : startup.pauseMillis(), TimeUnit.MILLISECONDS);
+                if (!startup.isComplete() && activity != null && !draining) {
+                    startup.poll(activity.executors());
+                }
                 // One look is not enough, because a tuple may be on its way to an executor that was asked earlier.
                 quiet = draining && isIdle() ? quiet + 1 : 0;
                 report(woken, quiet > 1);
@@ -155,7 +160,8 @@ public final class Drain {
             if (reread && topologyId != null) {
                 readBase(topologyId, null);
             }
-            progress = "{\"drained\":" + (draining && idle) + (draining && checkpoint >= 0 ? ",\"checkpoint\":" + checkpoint : "") + "}";
+            progress = "{" + startup.report() + ",\"drained\":" + (draining && idle)
+                    + (draining && checkpoint >= 0 ? ",\"checkpoint\":" + checkpoint : "") + "}";
             if (!progress.equals(written) && last != null && !removed) {
                 write(last);
             }

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+// This file updates a JAR, Python components and a dataflow to builds with each kind of fault.
+
+package goworker
+
+import (
+	"archive/zip"
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/compat-tests/internal/harness"
+	"github.com/gust-stream/gust/internal/control/update"
+)
+
+// faultyBuild is a fault, and what the update must say about it.
+type faultyBuild struct{ fault, why string }
+
+// trialConf shortens the trial. A build that only blocks fails at the deadline, which the others must not need.
+func trialConf(fault, deadline string) []string {
+	if fault != "open" && fault != "hang" {
+		deadline = "600"
+	}
+	return []string{"compat.fault=" + fault, "gust.update.healthy.secs=2", "gust.update.deadline.secs=" + deadline, "topology.workers=1", "topology.stats.sample.rate=1"}
+}
+
+func asFlags(conf []string) (flags []string) {
+	for _, setting := range conf {
+		flags = append(flags, "-c", setting)
+	}
+	return flags
+}
+
+// expectRollbacks submits a good build and then each faulty one, with the arguments that submit returns.
+func (r *rig) expectRollbacks(submit func(fault string) []string, builds ...faultyBuild) {
+	r.expect(true, "", submit("none")...)
+	r.expect(true, "running and healthy", submit("none")...)
+	for _, b := range builds {
+		text, err := r.gust(submit(b.fault)...)
+		_, reason, rolledBack := strings.Cut(text, "has failed and was rolled back to version")
+		r.t.Logf("%s:\n%s", b.fault, text)
+		if err == nil || err.Error() != "exit status 1" || !rolledBack || !strings.Contains(reason, b.why) {
+			r.t.Fatalf("%s: %v, and no rollback because of %q\n%s", b.fault, err, b.why, r.logs())
+		}
+		if back := r.newest(); back.Status != update.Running || back.Why != "" {
+			r.t.Fatalf("%s: the rollback is %+v", b.fault, back)
+		}
+	}
+}
+
+func TestFaultyJarsAreRolledBack(t *testing.T) {
+	jar, err := harness.Jar()
+	check(t, err)
+	r := newAiling(t)
+	submit := func(fault string) []string {
+		args := []string{"storm", "jar", "-c", "gust.topology.update=true", jar, "org.gust.compat.Faulty", name, r.out}
+		return append(args, trialConf(fault, "20")...)
+	}
+	r.expectRollbacks(submit,
+		faultyBuild{"open", "open or prepare has not returned in numbers"}, faultyBuild{"prepare", "this build is broken"},
+		faultyBuild{"execute", "this build is broken"}, faultyBuild{"fail", "more of its tuples fail than complete"})
+	r.expect(true, "but no tuple was seen.", append(submit("idle"), "topology.message.timeout.secs=3", "gust.worker.java.fast=true")...)
+}
+
+func TestFaultyPythonComponentsAreRolledBack(t *testing.T) {
+	const topology = `name: words
+spouts:
+  - {id: numbers, command: python3 faulty.py spout, fields: [number]}
+bolts:
+  - {id: sink, command: python3 faulty.py bolt, inputs: [{from: numbers}]}
+`
+	r := newAiling(t)
+	dir := t.TempDir()
+	jar, err := resourceJar(map[string]string{"faulty.py": "testdata/faulty.py"})
+	check(t, err)
+	files, err := zip.NewReader(bytes.NewReader(jar), int64(len(jar)))
+	check(t, err)
+	check(t, os.CopyFS(dir, files))
+	file := filepath.Join(dir, "words.yaml")
+	check(t, os.WriteFile(file, []byte(topology), 0o600))
+	submit := func(fault string) []string {
+		return append([]string{"submit", file, "--update", "-c", "topology.max.spout.pending=100"}, asFlags(trialConf(fault, "8"))...)
+	}
+	r.expectRollbacks(submit,
+		faultyBuild{"open", "open or prepare has not returned in numbers"}, faultyBuild{"hang", "open or prepare has not returned in sink"},
+		faultyBuild{"prepare", "this build is broken"}, faultyBuild{"execute", "this build is broken"},
+		faultyBuild{"fail", "more of its tuples fail than complete"})
+	r.expect(true, "but no tuple was seen.", append(submit("idle"), "-c", "topology.message.timeout.secs=3")...)
+}
+
+func TestFaultyDataflowsAreRolledBack(t *testing.T) {
+	program := buildProgram(t, "faultyflow")
+	r := newAiling(t)
+	submit := func(fault string) []string {
+		t.Setenv("FAULT", fault)
+		return append([]string{"submit", program, "--name", name, "--update"}, asFlags(trialConf(fault, "8"))...)
+	}
+	r.expectRollbacks(submit,
+		faultyBuild{"open", "the job is starting"}, faultyBuild{"prepare", "this build is broken"},
+		faultyBuild{"execute", "exited with code 3"}, faultyBuild{"fail", "this build fails everything"})
+}

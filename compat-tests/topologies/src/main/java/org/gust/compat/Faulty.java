@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package org.gust.compat;
+
+import java.util.Map;
+import org.apache.storm.spout.SpoutOutputCollector;
+import org.apache.storm.task.OutputCollector;
+import org.apache.storm.task.TopologyContext;
+import org.apache.storm.topology.OutputFieldsDeclarer;
+import org.apache.storm.topology.TopologyBuilder;
+import org.apache.storm.topology.base.BaseRichBolt;
+import org.apache.storm.topology.base.BaseRichSpout;
+import org.apache.storm.tuple.Fields;
+import org.apache.storm.tuple.Tuple;
+import org.apache.storm.tuple.Values;
+import org.apache.storm.utils.Utils;
+
+/**
+ * A spout and a bolt with the fault {@code compat.fault}. The spout blocks in {@code open} or is {@code idle}. The bolt crashes in
+ * {@code prepare} or in {@code execute}, or it has to {@code hang} in prepare or to {@code fail} every tuple.
+ */
+public final class Faulty {
+    private static final String FAULT = "compat.fault";
+
+    private Faulty() {}
+
+    public static void main(String[] args) throws Exception {
+        TopologyBuilder builder = new TopologyBuilder();
+        builder.setSpout("numbers", new Numbers(), 1);
+        builder.setBolt("sink", new Sink(), 1).shuffleGrouping("numbers");
+        Job.of(args).submit(builder.createTopology());
+    }
+
+    private static final class Numbers extends BaseRichSpout {
+        private transient SpoutOutputCollector collector;
+        private transient boolean idle;
+        private transient long last;
+
+        @Override
+        public void open(Map<String, Object> conf, TopologyContext context, SpoutOutputCollector collector) {
+            this.collector = collector;
+            idle = "idle".equals(conf.get(FAULT));
+            if ("open".equals(conf.get(FAULT))) {
+                Utils.sleep(3_600_000);
+            }
+        }
+
+        @Override
+        public void nextTuple() {
+            Utils.sleep(5);
+            if (!idle) {
+                last++;
+                collector.emit(new Values(last), last);
+            }
+        }
+
+        @Override
+        public void declareOutputFields(OutputFieldsDeclarer declarer) {
+            declarer.declare(new Fields("number"));
+        }
+    }
+
+    private static final class Sink extends BaseRichBolt {
+        private transient OutputCollector collector;
+        private transient Object fault;
+
+        @Override
+        public void prepare(Map<String, Object> conf, TopologyContext context, OutputCollector collector) {
+            this.collector = collector;
+            fault = conf.get(FAULT);
+            if ("prepare".equals(fault)) {
+                throw new IllegalStateException("this build is broken");
+            } else if ("hang".equals(fault)) {
+                Utils.sleep(3_600_000);
+            }
+        }
+
+        @Override
+        public void execute(Tuple tuple) {
+            if ("fail".equals(fault)) {
+                collector.fail(tuple);
+                return;
+            }
+            collector.ack(tuple);
+            if ("execute".equals(fault)) {
+                throw new IllegalStateException("this build is broken");
+            }
+        }
+
+        @Override
+        public void declareOutputFields(OutputFieldsDeclarer declarer) {}
+    }
+}

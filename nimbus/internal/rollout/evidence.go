@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The collection of the evidence on a new version, from its workers' reports and from what the driver remembers of earlier ones.
+
+package rollout
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/stats"
+	"github.com/gust-stream/gust/thrift/monitor"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/tuple"
+)
+
+// trial is what a driver remembers of a version, because a worker's counters restart with the worker.
+type trial struct {
+	death   string
+	emitted bool
+	// completions is the last result of countCompletions, and completedAt is when that has last grown.
+	completions int64
+	completedAt time.Time
+}
+
+// limitsOf returns the times that apply to a version.
+func (c *Controller) limitsOf(t *model.Topology) limits {
+	return limits{
+		window:         c.seconds(t, config.GustUpdateHealthySecs, healthySecs),
+		deadline:       c.seconds(t, config.GustUpdateDeadlineSecs, deadlineSecs),
+		messageTimeout: c.seconds(t, config.TopologyMessageTimeoutSecs, 30),
+	}
+}
+
+// observe looks at the running version x once.
+func (d *driver) observe(ctx context.Context, t *model.Topology, x *model.Version, l limits) (*evidence, error) {
+	if !t.Readable() {
+		return &evidence{age: d.Now().Sub(d.began), workers: trouble{why: "its blobs are not readable"}}, nil
+	}
+	now, err := d.Statistics.Local(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	e := &evidence{
+		age:           d.Now().Sub(d.began),
+		workers:       d.workerTrouble(t, now, l.window),
+		emitsExpected: x.EmitsExpected && !t.IsDataflow(),
+		acksExpected:  x.AcksExpected && !t.IsDataflow() && t.TaskCount(tuple.AckerComponent) > 0,
+		inactive:      t.Base.Status == storm.TopologyStatus_INACTIVE,
+		lastResort:    x.Kind == update.Reverted,
+	}
+	if t.IsDataflow() {
+		e.workers = worse(e.workers, d.dataflowTrouble(now))
+	} else {
+		e.starting, e.unreported = startingComponents(now)
+		if e.work, err = d.workTrouble(ctx, t, now); err != nil {
+			return nil, err
+		}
+	}
+	if t.MultiSite != nil {
+		e.workers = worse(e.workers, d.membersTrouble(ctx, t))
+	}
+	d.remember(t, now, e.acksExpected)
+	e.death = d.trial.death
+	e.emitted = d.trial.emitted
+	e.completed = !d.trial.completedAt.IsZero()
+	e.up = d.lasted("up", e.isUp() && !e.awaitsInput(l))
+	e.completedWhileUp = e.up > 0 && d.Now().Sub(d.trial.completedAt) < e.up
+	return e, nil
+}
+
+// remember adds the current reports to the trial.
+func (d *driver) remember(t *model.Topology, now *stats.Topology, acksExpected bool) {
+	if death := d.latestDeath(t, now); death != "" {
+		d.trial.death = death
+	}
+	completions := countCompletions(t, now, acksExpected)
+	if completions > d.trial.completions {
+		d.trial.completedAt = d.Now()
+	}
+	d.trial.completions = completions
+	if spoutTotals(t, now, stats.AllTime).Emitted > 0 || completions > 0 && !t.IsDataflow() {
+		d.trial.emitted = true
+	}
+}
+
+// countCompletions returns a number that grows while a version completes work. That is the checkpoints of a dataflow, and otherwise the
+// spouts' acks. Where the spouts get none, because they do not track their tuples or run in another site, it is what the bolts execute.
+func countCompletions(t *model.Topology, now *stats.Topology, acksExpected bool) (count int64) {
+	if t.IsDataflow() {
+		for _, r := range now.Dataflow(func(*stats.Worker) bool { return true }).Replicas {
+			if last, found := r.LastCommitted(); found && last.Millis > 0 { // Without a duration, it is the one that was restored.
+				count += last.Number + 1
+			}
+		}
+		return count
+	}
+	if spouts := spoutTotals(t, now, stats.AllTime); acksExpected || spouts.Acked+spouts.Failed > 0 {
+		return spouts.Acked
+	}
+	for _, component := range now.Components(stats.AllTime, false) {
+		count += component.Executed
+	}
+	return count
+}
+
+// latestDeath describes a death of a worker, a child process or a linked component that is still being reported, or returns "".
+func (d *driver) latestDeath(t *model.Topology, now *stats.Topology) string {
+	for _, w := range now.Workers {
+		if deaths := d.Detector.DeathsOf(t.ID, model.Slot{Node: w.Supervisor, Port: int64(w.Port)}, d.Now()); len(deaths.Times) > 0 {
+			return workerDeath(w.Host, int64(w.Port), deaths.Why)
+		}
+	}
+	return componentTrouble(now).why
+}
+
+func workerDeath(host string, port int64, why string) string {
+	return fmt.Sprintf("its worker on %s:%d has died: %s", host, port, why)
+}
+
+// componentTrouble finds the components that have died without their worker in the last minute.
+func componentTrouble(now *stats.Topology) (found trouble) {
+	for _, e := range now.Executors {
+		switch g := e.Counts.Gauge(); {
+		case g == nil:
+		case g.Restarts > 0:
+			found = worse(found, trouble{fmt.Sprintf("the process of %s has died: %s", e.Component, g.Why), g.Restarts >= monitor.CrashLoop})
+		case g.Crashes > 0:
+			found = worse(found, trouble{fmt.Sprintf("%s has crashed: %s", e.Component, g.Why), g.Crashes >= monitor.CrashLoop})
+		}
+	}
+	return found
+}
+
+// startingComponents names the components that have not started. unreported is true if a worker does not report that.
+func startingComponents(now *stats.Topology) (names string, unreported bool) {
+	var list []string
+	for _, e := range now.Executors {
+		switch w := e.Worker; {
+		case stats.IsSystem(e.Component):
+		case w.Started == nil:
+			unreported = true
+		case !*w.Started && (len(w.Starting) == 0 || slices.Contains(w.Starting, e.First)):
+			list = append(list, e.Component)
+		}
+	}
+	return listOf(list), unreported
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The rule by which a new version is healthy or has failed. It is a pure function of the evidence that evidence.go collects.
+
+package rollout
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/update"
+)
+
+// notStarted is followed by the names of components.
+const notStarted = "open or prepare has not returned in "
+
+// trouble is why a version is not healthy now. It is the zero value if there is none, and fatal if waiting will not help.
+type trouble struct {
+	why   string
+	fatal bool
+}
+
+// worse returns the trouble that matters more, or else the first.
+func worse(a, b trouble) trouble {
+	if a.why == "" || b.fatal && !a.fatal {
+		return b
+	}
+	return a
+}
+
+// evidence is what is known about a version on trial.
+type evidence struct {
+	// age is the time since its start, and up the time for which isUp has held without interruption.
+	age, up time.Duration
+	// workers is the trouble with its processes, and work the trouble with its tuples.
+	workers, work trouble
+	// starting names the components that are still in open or prepare. unreported is true if a worker does not say that.
+	starting   string
+	unreported bool
+	// death describes the latest death of a worker or a component since the start, however long ago.
+	death string
+	// emitted and completed are true once a tuple has been emitted or completed. completedWhileUp is the latter for the time of up.
+	emitted, completed, completedWhileUp bool
+	// emitsExpected and acksExpected say what the previous version did, as far as this one can do it too.
+	emitsExpected, acksExpected bool
+	// inactive is true if its spouts are deactivated, and lastResort if no rollback would follow its failure.
+	inactive, lastResort bool
+}
+
+// limits are the times that apply to a trial.
+type limits struct {
+	window, deadline, messageTimeout time.Duration
+}
+
+// verdict has the status Starting while the trial goes on. why is then what it waits for, and with Running what the trial could not show.
+type verdict struct {
+	status update.Status
+	why    string
+}
+
+// isUp reports whether all workers and components run. Storm opens no spout of an inactive topology, and prepares no bolt.
+func (e *evidence) isUp() bool {
+	return e.workers.why == "" && (e.starting == "" || e.inactive)
+}
+
+// awaitsInput reports whether a version that should have input has reported no tuple yet. Statistics arrive seconds late.
+func (e *evidence) awaitsInput(l limits) bool {
+	return e.emitsExpected && !e.emitted && !e.inactive && e.age < l.messageTimeout
+}
+
+// decide returns the verdict. Time alone never makes a version healthy: it only ends the wait for input that does not come.
+func decide(e *evidence, l limits) verdict {
+	watched := e.up >= l.window
+	switch {
+	case e.death != "" && !e.completed && !e.lastResort:
+		return verdict{update.Failed, e.death}
+	case e.workers.fatal:
+		return verdict{update.Failed, e.workers.why}
+	case e.work.fatal && watched: // The first seconds prove nothing.
+		return verdict{update.Failed, e.work.why}
+	}
+	if obstacle := e.obstacle(); obstacle != "" && e.age > l.deadline {
+		return verdict{update.Failed, fmt.Sprintf("after %v (%s), %s", l.deadline, config.GustUpdateDeadlineSecs, obstacle)}
+	} else if obstacle != "" {
+		return verdict{update.Starting, obstacle}
+	}
+	stuck := e.acksExpected && e.emitted && !e.completed
+	switch {
+	case e.awaitsInput(l):
+		return verdict{update.Starting, "its workers are up, but have not reported a tuple yet"}
+	case stuck && e.age < 2*l.messageTimeout+l.window: // Tuples that go nowhere fail only after one to two timeouts.
+		return verdict{update.Starting, "no tuple has completed yet"}
+	case !watched:
+		return verdict{update.Starting, fmt.Sprintf("its workers are up, and must stay healthy for %v", l.window)}
+	case e.inactive:
+		return verdict{update.Running, "it is inactive, so a fault in its components may show only when it is activated"}
+	case stuck:
+		return verdict{update.Running, "none of its tuples has been acked or has failed, although the previous version had acks"}
+	case !e.emitted && e.unreported:
+		return verdict{update.Running, "no tuple was seen, and its workers do not report whether their components have started"}
+	case !e.emitted:
+		return verdict{update.Running, "no tuple was seen"}
+	}
+	return verdict{update.Running, ""}
+}
+
+// obstacle returns what keeps a version from being healthy, and fails it at the deadline.
+func (e *evidence) obstacle() string {
+	switch {
+	case e.workers.why != "":
+		return e.workers.why
+	case e.work.why != "":
+		return e.work.why
+	case !e.isUp():
+		return notStarted + e.starting
+	case e.death != "" && !e.completedWhileUp && !e.inactive:
+		return "no tuple has completed since " + e.death
+	}
+	return ""
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The cases of the verdict on a new version.
+
+package rollout
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/internal/control/update"
+)
+
+func TestVerdict(t *testing.T) {
+	const (
+		s     = time.Second
+		death = "its worker has died"
+	)
+	dead := trouble{why: death}
+	failing := trouble{"more of its tuples fail than complete", true}
+	for name, c := range map[string]struct {
+		evidence
+		status update.Status
+		why    string
+	}{
+		"Works":                {evidence{age: 12 * s, up: 10 * s, emitted: true, completed: true}, update.Running, ""},
+		"WorksButIsYoung":      {evidence{age: 12 * s, up: 9 * s, emitted: true, completed: true}, update.Starting, "must stay healthy"},
+		"DoesNotTrackTuples":   {evidence{age: 12 * s, up: 10 * s, emitted: true}, update.Running, ""},
+		"Idle":                 {evidence{age: 12 * s, up: 10 * s}, update.Running, "no tuple was seen"},
+		"IdleAndSilent":        {evidence{age: 12 * s, up: 10 * s, unreported: true}, update.Running, "do not report"},
+		"InputIsLate":          {evidence{age: 29 * s, emitsExpected: true}, update.Starting, "not reported a tuple"},
+		"InputHasDriedUp":      {evidence{age: 40 * s, up: 10 * s, emitsExpected: true}, update.Running, "no tuple was seen"},
+		"BlocksInOpen":         {evidence{age: 119 * s, starting: "words"}, update.Starting, "has not returned in words"},
+		"BlocksUntilDeadline":  {evidence{age: 121 * s, starting: "words"}, update.Failed, "after 2m0s (gust.update.deadline.secs), open or"},
+		"OneOfTwoSpoutsBlocks": {evidence{age: 60 * s, starting: "b", emitted: true, completed: true}, update.Starting, "has not returned in b"},
+		"Inactive":             {evidence{age: 12 * s, up: 10 * s, starting: "words", inactive: true}, update.Running, "it is inactive"},
+		"DiesAtOnce":           {evidence{age: s, workers: dead, death: death}, update.Failed, death},
+		"DiesBeforeAnAck":      {evidence{age: 6 * s, workers: dead, death: death, emitted: true}, update.Failed, death},
+		"RollbackDiesAtOnce":   {evidence{age: s, workers: dead, death: death, lastResort: true}, update.Starting, death},
+		"DiesAfterAnAck":       {evidence{age: 8 * s, workers: dead, death: death, emitted: true, completed: true}, update.Starting, death},
+		"BetweenTwoCrashes":    {evidence{age: 90 * s, up: 60 * s, death: death, emitted: true, completed: true}, update.Starting, "no tuple has completed since"},
+		"NeverRecovers":        {evidence{age: 121 * s, up: 90 * s, death: death, emitted: true, completed: true}, update.Failed, "no tuple has completed since"},
+		"Recovers":             {evidence{age: 40 * s, up: 10 * s, death: death, emitted: true, completed: true, completedWhileUp: true}, update.Running, ""},
+		"CrashLoop":            {evidence{age: 20 * s, workers: trouble{death, true}, death: death, completed: true}, update.Failed, death},
+		"HasNoSlot":            {evidence{age: 121 * s, workers: trouble{why: "no slot"}}, update.Failed, "no slot"},
+		"FailsItsFirstTuples":  {evidence{age: 5 * s, up: 3 * s, work: failing, emitted: true}, update.Starting, "fail than complete"},
+		"FailsEveryTuple":      {evidence{age: 12 * s, up: 10 * s, work: failing, emitted: true}, update.Failed, "fail than complete"},
+		"TuplesGoNowhere":      {evidence{age: 69 * s, up: 60 * s, emitted: true, acksExpected: true}, update.Starting, "no tuple has completed yet"},
+		"TuplesNeverTimeOut":   {evidence{age: 71 * s, up: 60 * s, emitted: true, acksExpected: true}, update.Running, "none of its tuples has been acked"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := decide(&c.evidence, limits{window: 10 * s, deadline: 120 * s, messageTimeout: 30 * s})
+			if got.status != c.status || !strings.Contains(got.why, c.why) || (got.why == "") != (c.why == "") {
+				t.Errorf("got %+v, want %s with %q", got, c.status, c.why)
+			}
+		})
+	}
+}
