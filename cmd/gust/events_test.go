@@ -58,6 +58,12 @@ func TestPeopleReadEvents(t *testing.T) {
 	if err := json.Unmarshal(text.Bytes(), &some); err != nil || len(some) != 1 || some[0].Number != 3 {
 		t.Errorf("%v\n%s", err, text.String())
 	}
+	for name, want := range map[string]int{"words": 2, "eu/words": 2, "words-1-1": 2, "word": 0, "words-1": 0} {
+		text.Reset()
+		if err := run(t.Context(), &text, name); err != nil || strings.Count(text.String(), "\n") != want {
+			t.Errorf("the events of %s: %v\n%s", name, err, text.String())
+		}
+	}
 	if err := run(t.Context(), io.Discard, "--since", "-1s"); err == nil {
 		t.Error("a time in the future is taken")
 	}

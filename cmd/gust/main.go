@@ -44,6 +44,7 @@ func execute(args []string) int {
 		return 1
 	}
 	thrift.ServerConnectivityCheckInterval = 0 // rpc.Server has its own watch on dead peers; this one costs a ticker a call
+	cobra.EnableCommandSorting = false         // The help lists the commands in the order in which people need them.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	go func() { // after the first signal a second one ends the process at once
@@ -84,30 +85,26 @@ JARs unchanged on Storm's Java workers. Components in Python, Go and other langu
 own Go workers, which need no Java.
 
 "gust dev" starts a whole cluster on one machine. "storm", a link to this binary, accepts the
-commands of Storm's own client.`,
+commands of Storm's own client. "gust submit --update" updates a running topology.`,
 		SilenceErrors: true, SilenceUsage: true,
 	}
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return command.UsageError{Err: err} })
+	root.SetFlagErrorFunc(refuseFlag)
 	storm := stormcmd.NewStorm()
 	storm.Short = "Storm's client commands: jar, list, kill, ..."
-	root.Args = func(cmd *cobra.Command, args []string) error {
-		if found, _, _ := storm.Find(args); found != storm {
-			return command.Usagef("%s is one of Storm's commands; run storm %[1]s, or gust storm %[1]s", args[0])
-		}
-		return command.Usage(cobra.NoArgs)(cmd, args)
-	}
+	root.Args = refuseUnknown(storm)
 	root.RunE = command.ShowHelp
-	command.AddTitled(root, "Get started", setupcmd.NewDemo(), setupcmd.NewProject(), daemoncmd.NewDev(), setupcmd.NewStormHome(), setupcmd.NewDoctor(), setupcmd.NewCopyTransactional())
+	command.AddTitled(root, "Get started", setupcmd.NewDemo(), setupcmd.NewProject(), daemoncmd.NewDev(), setupcmd.NewStormHome(), setupcmd.NewDoctor())
 	clients := func(commands ...*cobra.Command) []*cobra.Command {
 		return stormcmd.AsClients([]string{"run", "storm", "serve", "verify", "restore", "init", "spout", "bolt"}, commands...)
 	}
-	command.AddTitled(root, "Run topologies",
-		clients(topologycmd.NewSubmit(), topologycmd.NewHistory(), topologycmd.NewRollback(), topologycmd.NewRun(), topologycmd.NewExplain(), storm)...)
-	command.AddTitled(root, "Watch a cluster", clients(topologycmd.NewTop(), topologycmd.NewTopology(), topologycmd.NewTap(), topologycmd.NewLogs(), topologycmd.NewEvents())...)
-	command.AddTitled(root, "Move work and manage keyed state", clients(topologycmd.NewMove(), topologycmd.NewDrain(), topologycmd.NewAutoscale(), topologycmd.NewCopy(), statecmd.NewState())...)
+	command.AddTitled(root, "Run and update topologies",
+		clients(topologycmd.NewRun(), topologycmd.NewSubmit(), storm, topologycmd.NewHistory(), topologycmd.NewRollback(), topologycmd.NewExplain())...)
+	command.AddTitled(root, "Watch a cluster", clients(topologycmd.NewTop(), topologycmd.NewTopology(), topologycmd.NewLogs(), topologycmd.NewEvents(), topologycmd.NewTap())...)
+	command.AddTitled(root, "Move work and manage keyed state", clients(topologycmd.NewDrain(), topologycmd.NewAutoscale(), topologycmd.NewMove(), topologycmd.NewCopy(), statecmd.NewState())...)
 	command.AddTitled(root, "Connect sites", clients(sitecmd.NewSite(), sitecmd.NewSlide(), sitecmd.NewStream())...)
 	command.AddTitled(root, "Secure a cluster", setupcmd.NewSecure())
 	command.AddTitled(root, "Run daemons", daemoncmd.NewNimbus(), daemoncmd.NewSupervisor(), daemoncmd.NewZookeeper(), daemoncmd.NewUI(), daemoncmd.NewLogviewer(), daemoncmd.NewDRPC(), daemoncmd.NewGateway(), daemoncmd.NewWorker())
+	command.AddTitled(root, "Take over from Apache Storm", setupcmd.NewCopyTransactional())
 	root.AddCommand(stormcmd.NewVersion())
 	return root
 }

@@ -66,6 +66,7 @@ func TestATopologyOverTwoSitesIsUpdatedFromItsHome(t *testing.T) {
 
 	command(t, eu, submit)
 	awaitVersion()
+	refused(eu, "state get counted 1 --component counts", "site us runs counts")
 	replace(submit + " topology.acker.executors=2")
 	refused(us, "rollback counted --dry-run", "only from its home, eu")
 	us.Daemon(gustcluster.Gateway).Kill()

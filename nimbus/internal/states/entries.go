@@ -41,7 +41,7 @@ func (s *Service) selected(ctx context.Context, operation string, asked relay.Sc
 	l, err := s.list(ctx, scope, struct{}{})
 	l.States = slices.DeleteFunc(l.States, func(state relay.State) bool { return state.Node == "" || !q.Includes(state.Definition) })
 	if err == nil && len(l.States) == 0 {
-		err = errNoState(scope)
+		err = s.errNoState(ctx, scope)
 	}
 	return l, err
 }

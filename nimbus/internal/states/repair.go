@@ -79,7 +79,7 @@ func (s *Service) chooseHolders(ctx context.Context, operation string, asked rel
 	}
 	holders, err := s.holders(ctx, scope, q)
 	if err == nil && len(holders) == 0 {
-		err = errNoState(scope)
+		err = s.errNoState(ctx, scope)
 	}
 	return scope, holders, err
 }
@@ -140,7 +140,7 @@ func (s *Service) show(ctx context.Context, asked relay.Scope, q inspect.Selecti
 	}
 	all := s.describe(ctx, scope, q, holders)
 	if len(all.Details)+len(all.Failures) == 0 {
-		return all, errNoState(scope)
+		return all, s.errNoState(ctx, scope)
 	}
 	return all, nil
 }

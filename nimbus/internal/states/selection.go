@@ -99,7 +99,7 @@ func (s *Service) choose(ctx context.Context, operation string, asked relay.Scop
 		if _, err := s.admit(ctx, operation, asked); err != nil {
 			return asked, err
 		}
-		return asked, errNoState(asked)
+		return asked, s.errNoState(ctx, asked)
 	case len(scopes) > 1:
 		owners := make([]string, len(scopes))
 		for i, scope := range scopes {
@@ -110,7 +110,23 @@ func (s *Service) choose(ctx context.Context, operation string, asked relay.Scop
 	return scopes[0], s.Authorize(ctx, operation, scopes[0], s.running(scopes[0]))
 }
 
-func errNoState(scope relay.Scope) error {
+// errNoState names the other sites in which the topology has tasks, because each site knows only its own states.
+func (s *Service) errNoState(ctx context.Context, scope relay.Scope) error {
+	if t := s.Model.ByName(scope.Topology); t != nil && t.MultiSite != nil && s.Allows(ctx, relay.Scope{Topology: t.Name(), Owner: t.StateOwner()}, t) {
+		var elsewhere []string
+		for _, site := range slices.Sorted(maps.Keys(t.MultiSite.Ports)) {
+			components := slices.DeleteFunc(slices.Sorted(maps.Keys(t.MultiSite.Plan.TasksIn(site))), func(id string) bool {
+				return strings.HasPrefix(id, "__") || strings.HasPrefix(id, "$")
+			})
+			if len(components) > 0 {
+				elsewhere = append(elsewhere, "site "+site+" runs "+strings.Join(components, ", "))
+			}
+		}
+		if len(elsewhere) > 0 {
+			return relay.Errorf(extension.NotFound, "no such state of topology %s in site %s; ask the Nimbus of the site that runs the component: %.500s",
+				t.Name(), t.MultiSite.Here, strings.Join(elsewhere, "; "))
+		}
+	}
 	return relay.Errorf(extension.NotFound, "no such state of topology %.200s; gust state ls lists the states that you may see", scope.Topology)
 }
 

@@ -8,8 +8,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 
 	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 )
 
 // ExitError is the exit status of a command that has said why itself.
@@ -56,6 +59,27 @@ func AddTitled(root *cobra.Command, title string, commands ...*cobra.Command) {
 func Quiet(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return nil
+	}
+	return err
+}
+
+// AddUndo adds --undo, which ends what a command has begun, and its released spelling --off.
+func AddUndo(cmd *cobra.Command, undo *bool, usage string) {
+	cmd.Flags().BoolVar(undo, "undo", false, usage)
+	cmd.Flags().BoolVar(undo, "off", false, usage)
+	cmd.Flags().Lookup("off").Hidden = true
+}
+
+// notAlive is how Storm's calls say that a topology is missing.
+var notAlive = regexp.MustCompile(`^(\S+) is not alive$`)
+
+// NameMissingTopology gives an error, which may be nil, the words in which gust's own calls report a missing topology.
+func NameMissingTopology(err error) error {
+	if err == nil {
+		return nil
+	}
+	if found := notAlive.FindStringSubmatch(stormcli.Explain(err).Error()); found != nil {
+		return fmt.Errorf("no topology %q is running", found[1])
 	}
 	return err
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/thrift/leader"
+	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -28,6 +29,7 @@ type snapshot struct {
 	conf       config.Conf // of Nimbus
 	confFault  error
 	topologies []running
+	problems   []monitor.Problem
 }
 
 // running is a topology of the cluster.
@@ -54,6 +56,10 @@ func survey(ctx context.Context, in Input) snapshot {
 		return s
 	}
 	s.conf, s.confFault = parseConf(nimbus.GetNimbusConf(ctx))
+	if s.isGust() {
+		overview, _ := monitor.GetOverview.Ask(ctx, nimbus.NimbusClient, monitor.Query{}) // A user may lack the right, and the rest is still useful.
+		s.problems = overview.Problems
+	}
 	var broken error
 	for _, summary := range s.summary.Topologies {
 		t := running{summary: summary, fault: broken}
@@ -141,11 +147,22 @@ func (s snapshot) judge(in Input, java int) (findings []Finding, needsJava bool)
 	}) {
 		findings = append(findings, judgeSupervisor(n, in.Sources.StormVersion))
 	}
+	findings = append(findings, s.judgeProblems()...)
 	for _, t := range s.topologies {
 		f, usesJava := s.judgeTopology(t, in, java)
 		findings, needsJava = append(findings, f), needsJava || usesJava
 	}
 	return findings, needsJava
+}
+
+// judgeProblems lists what Nimbus finds wrong with machines. A lost one is in no summary, and would otherwise go unmentioned.
+func (s snapshot) judgeProblems() (findings []Finding) {
+	for i := range s.problems {
+		if p := &s.problems[i]; p.Topology == "" && p.Severity != monitor.Notice {
+			findings = append(findings, Finding{Area: Machines, Subject: p.What, Verdict: Warning, Detail: p.Why, Action: p.Advice})
+		}
+	}
+	return findings
 }
 
 // noteReplicas adds what would keep a standby from replacing the leader.

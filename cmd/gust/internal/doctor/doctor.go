@@ -72,11 +72,12 @@ func examineClient(ctx context.Context, in Input) Report {
 		Area: Local, Subject: "daemons", Verdict: Unchecked, Detail: "this configuration was examined as that of a client",
 		Action: "To check it for daemons, name them with --daemons.",
 	}
-	nimbus := survey(ctx, in).judgeAccess()
+	found := survey(ctx, in)
+	nimbus := found.judgeAccess()
 	if nimbus.Verdict == Unchecked && in.Dial != nil {
 		nimbus.Verdict, nimbus.Action = Blocks, "Check that Nimbus is running, and check nimbus.seeds, its port and your login."
 	}
-	return NewReport(slices.Concat(judgeKeys(in), []Finding{scope}, checkSecurity(ctx, in), []Finding{nimbus}))
+	return NewReport(slices.Concat(judgeKeys(in), []Finding{scope}, checkSecurity(ctx, in), []Finding{nimbus}, found.judgeProblems()))
 }
 
 // Unreadable is the report about a configuration that cannot be read at all.

@@ -29,7 +29,7 @@ const (
 
 var (
 	// ErrNotRunning is what Topology.Workers returns for a topology that Nimbus does not know.
-	ErrNotRunning = errors.New("is not running")
+	ErrNotRunning = errors.New("no topology")
 	// ErrIncomplete says that the log of some worker could not be read; Topology.Warn was told why.
 	ErrIncomplete = errors.New("not all logs were read")
 )

@@ -55,11 +55,12 @@ func NewDemo() *cobra.Command {
 	var d daemoncmd.DaemonSettings
 	var jar, class, save string
 	var seconds, sites int
+	var length time.Duration
 	cmd := &cobra.Command{
 		Use:     "demo [--jar JAR --main CLASS | --sites N]",
 		Short:   "Run a word count on a temporary cluster and watch it",
 		Long:    demoHelp,
-		Example: "  gust demo\n  gust demo --seconds 30\n  gust demo --sites 3\n  gust demo --save-jar words.jar",
+		Example: "  gust demo\n  gust demo --for 30s\n  gust demo --sites 3\n  gust demo --save-jar words.jar",
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("save-jar") {
@@ -71,8 +72,11 @@ func NewDemo() *cobra.Command {
 			if most := daemoncmd.MaxDevSites(); cmd.Flags().Changed("sites") && (sites < 2 || sites > most || jar != "") {
 				return command.Usagef("--sites takes a number from 2 to %d, and no --jar", most)
 			}
-			if seconds <= 0 {
-				return command.Usagef("--seconds must be above 0")
+			if cmd.Flags().Changed("seconds") {
+				length = time.Duration(seconds) * time.Second
+			}
+			if length <= 0 {
+				return command.Usagef("--for must be above 0")
 			}
 			dir, err := os.MkdirTemp("", "gust-demo-")
 			if err != nil {
@@ -83,7 +87,7 @@ func NewDemo() *cobra.Command {
 				return err
 			}
 			if sites > 0 {
-				ctx, cancel := context.WithTimeout(cmd.Context(), time.Duration(seconds)*time.Second)
+				ctx, cancel := context.WithTimeout(cmd.Context(), length)
 				defer cancel()
 				return runSitesDemo(ctx, cmd.OutOrStdout(), &d, dir, sites)
 			}
@@ -99,7 +103,7 @@ func NewDemo() *cobra.Command {
 			if d.Options, err = demoPorts(cmd.Context(), d.Options); err != nil {
 				return err
 			}
-			ctx, cancel := context.WithTimeout(cmd.Context(), time.Duration(seconds)*time.Second)
+			ctx, cancel := context.WithTimeout(cmd.Context(), length)
 			defer cancel()
 			return runDemo(ctx, cmd, &d, demo{jar: jar, class: class, dir: dir})
 		},
@@ -110,7 +114,9 @@ func NewDemo() *cobra.Command {
 	flags.StringVar(&class, "main", "", "main class of the JAR")
 	flags.StringVar(&save, "save-jar", "", "only write the word count's JAR to this file")
 	flags.IntVar(&sites, "sites", 0, "number of sites over which to run a dataflow, in place of the word count")
-	flags.IntVar(&seconds, "seconds", 120, "seconds after which the demo ends by itself")
+	flags.DurationVar(&length, "for", 2*time.Minute, "time after which the demo ends by itself")
+	flags.IntVar(&seconds, "seconds", 0, "the released spelling of --for")
+	flags.Lookup("seconds").Hidden = true
 	flags.Lookup("log-level").DefValue = "error"
 	d.Level = "error"
 	return cmd

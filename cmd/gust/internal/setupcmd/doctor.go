@@ -5,6 +5,7 @@
 package setupcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -62,7 +63,7 @@ authentication and of secrets that others can read, and checks certificates, JAA
 For each running Java topology, it lists the fields that a crash would erase, as gust explain does.
 
 With --daemons none, it checks only what a client needs: the keys, the login and the way to Nimbus.
-That is the default for a user's ~/.storm/storm.yaml.
+That is the default if you have a ~/.storm/storm.yaml, which it then reads.
 
 The exit status is 0 if nothing blocks, 1 if something does, and 2 for wrong usage. With --strict,
 it is 3 if something differs.`,
@@ -80,10 +81,10 @@ it is 3 if something differs.`,
 				d.ConfFile = file
 				d.takeHomeAround(file)
 			}
-			if err := stormcmd.ApplyEnv(&d.Settings, os.Args); err != nil {
+			d.rolesGiven = cmd.Flags().Changed("daemons")
+			if err := cmp.Or(d.chooseConf(), stormcmd.ApplyEnv(&d.Settings, os.Args)); err != nil {
 				return err
 			}
-			d.rolesGiven = cmd.Flags().Changed("daemons")
 			report, err := d.examine(cmd.Context())
 			if err != nil {
 				return err
@@ -110,6 +111,14 @@ it is 3 if something differs.`,
 	flags.BoolVar(&d.noFields, "no-fields", false, topologycmd.NoFieldsUsage)
 	flags.BoolVar(&d.strict, "strict", false, "exit with status 3 if something differs")
 	return cmd
+}
+
+// chooseConf reads ~/.storm as other clients do, unless the command line is about daemons or names their configuration.
+func (d *doctorFlags) chooseConf() error {
+	if d.ConfFile != "" || d.StormHome != "" || d.rolesGiven && !slices.Equal(d.roles, []string{"none"}) {
+		return nil
+	}
+	return stormcmd.PreferUserConf()
 }
 
 // takeHomeAround examines the storm.yaml of an installation together with that installation, unless a setting names another.

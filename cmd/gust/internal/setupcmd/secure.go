@@ -291,6 +291,7 @@ func newSecureList() *cobra.Command {
 	var f secureFlags
 	return f.register(&cobra.Command{
 		Use:     "ls",
+		Aliases: []string{"list"},
 		Short:   "List the certificates and when they expire",
 		Long:    `Lists the newest certificate of each host and user. "gust doctor" checks those that are installed on a machine.`,
 		Example: "  gust secure ls\n  gust secure ls --json | jq -r '.certificates[] | [.expires, .name] | @tsv' | sort",

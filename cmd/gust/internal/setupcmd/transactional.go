@@ -54,7 +54,7 @@ source, and can be run again. It logs in with storm.zookeeper.topology.auth.payl
 	flags.StringVar(&f.to, "to", "", "the `PLACE` that gets the copy (default that of storm.yaml)")
 	flags.DurationVar(&f.wait, "wait", 5*time.Second, "how long the source must stay unchanged before it is copied")
 	flags.BoolVar(&f.options.Force, "force", false, "replace another state that the target has under the same id")
-	flags.BoolVar(&f.options.DryRun, "dry-run", false, "check everything, and write nothing")
+	flags.BoolVarP(&f.options.DryRun, "dry-run", "d", false, "check everything, and write nothing")
 	return cmd
 }
 

@@ -67,8 +67,9 @@ overwrites a file. Give the certificate to the other sites.`,
 func newSiteList() *cobra.Command {
 	var s command.Settings
 	cmd := &cobra.Command{
-		Use:   "ls",
-		Short: "List the other sites and the traffic to and from them",
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List the other sites and the traffic to and from them",
 		Long: `Shows the latest report of this site's gateway. Counts start from zero when the gateway starts and
 after each slide.
 

@@ -56,7 +56,7 @@ its standby site.`,
 	cmd.Flags().StringVar(&r.To, "to", "", "site that receives the tasks")
 	cmd.Flags().StringVar(&r.From, "from", "", "transfer only tasks that run in this site")
 	cmd.Flags().IntVar(&r.Tasks, "tasks", 0, "number of tasks to transfer (default all)")
-	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "show what would happen, without changing anything")
+	cmd.Flags().BoolVarP(&r.DryRun, "dry-run", "d", false, "show what would happen, without changing anything")
 	return cmd
 }
 
@@ -92,7 +92,7 @@ gust.balance.cores and gust.balance.contracts. Set gust.balance.auto to balance 
 		},
 	}
 	s.RegisterWithJSON(cmd)
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "show what would happen, without changing anything")
+	cmd.Flags().BoolVarP(&dryRun, "dry-run", "d", false, "show what would happen, without changing anything")
 	return cmd
 }
 

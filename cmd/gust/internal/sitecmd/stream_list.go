@@ -21,8 +21,9 @@ import (
 
 func newStreamList() *cobra.Command {
 	return streamCommand(&cobra.Command{
-		Use:   "ls [SITE]",
-		Short: "List this site's streams, or those that another site has granted to it",
+		Use:     "ls [SITE]",
+		Aliases: []string{"list"},
+		Short:   "List this site's streams, or those that another site has granted to it",
 		Long: `Lists streams with their grants and subscribers. SHED counts the rows that were dropped for
 subscribers that had fallen behind. MISSED counts the rows that were no longer retained when a
 subscriber reached them.`,

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -26,8 +27,9 @@ import (
 func newStateList() *cobra.Command {
 	var s StateSettings
 	cmd := &cobra.Command{
-		Use:   "ls",
-		Short: "List the keyed states of the site, or of one state server",
+		Use:     "ls [TOPOLOGY]",
+		Aliases: []string{"list"},
+		Short:   "List the keyed states of the site, or of one state server",
 		Long: `Lists the states that the supervisors last reported, with one line for each component and primary.
 Sizes are up to a minute old. The kept fields of a bolt are listed as BOLT/fields, and its Trident
 states as BOLT/trident-ID. For Java bolts, ENTRIES includes a few records of gust's own in each task.
@@ -41,12 +43,18 @@ not been recovered elsewhere.
 
 With --dir or --socket, the command instead lists the current state of each task on that state
 server.`,
-		Example: "  gust state ls\n  gust state ls --json\n  gust state ls --dir /tmp/state",
-		Args:    command.Usage(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Example: "  gust state ls\n  gust state ls words --json\n  gust state ls --dir /tmp/state",
+		Args:    command.Usage(cobra.MaximumNArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			only := stateFilter{statectl.Filter{Task: -1}}
+			if len(args) > 0 {
+				if err := only.name(cmd.Context(), &s.Settings, args[0]); err != nil {
+					return err
+				}
+			}
 			if s.Dir != "" || s.socket != "" {
 				return s.With(cmd.Context(), func(c *statectl.Client) error {
-					infos, err := c.List(statectl.Filter{Task: -1})
+					infos, err := c.List(only.Filter)
 					if err != nil {
 						return err
 					}
@@ -57,6 +65,7 @@ server.`,
 			if err != nil {
 				return err
 			}
+			lines = slices.DeleteFunc(lines, func(l stateview.Line) bool { return only.Topology != "" && l.Topology != only.Topology })
 			return statectl.PrintSummary(cmd.OutOrStdout(), lines, s.JSON)
 		},
 	}

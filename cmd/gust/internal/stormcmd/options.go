@@ -105,6 +105,11 @@ func chooseConf(cmd *cobra.Command, kind commandKind) error {
 	if kind != userConf {
 		return nil
 	}
+	return PreferUserConf()
+}
+
+// PreferUserConf points STORM_CONF_DIR to ~/.storm if that has a storm.yaml, and the variable names no other cluster.
+func PreferUserConf() error {
 	dir := stormcli.UserConfDir()
 	if dir == "" {
 		return nil
@@ -154,7 +159,7 @@ func AsClients(except []string, commands ...*cobra.Command) []*cobra.Command {
 			if err := chooseConf(cmd, userConf); err != nil {
 				return err
 			}
-			return run(cmd, args)
+			return command.NameMissingTopology(run(cmd, args))
 		}
 	}
 	return commands

@@ -34,7 +34,7 @@ and shrinks after five calm ones. Each step is a rebalance, or an update if the 
 tasks, and appears in "gust events". The settings last until the topology is killed.
 
 Without any setting, the command prints the advice and the bounds of each bolt.`,
-		Example: "  gust autoscale words\n  gust autoscale words split --min 2 --max 16\n  gust autoscale words split --off",
+		Example: "  gust autoscale words\n  gust autoscale words split --min 2 --max 16\n  gust autoscale words split --undo",
 		Args:    command.Usage(cobra.RangeArgs(1, 2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if r.Topology, r.WindowSecs = args[0], int(window.Seconds()); len(args) > 1 {
@@ -42,7 +42,7 @@ Without any setting, the command prints the advice and the bounds of each bolt.`
 			}
 			for flag, zero := range map[string]bool{"min": r.Min == 0, "max": r.Max == 0, "target": r.Target == 0, "window": r.WindowSecs == 0} {
 				if zero && cmd.Flags().Changed(flag) {
-					return command.Usagef("--%s is too small; --off turns autoscaling off", flag)
+					return command.Usagef("--%s is too small; --undo turns autoscaling off", flag)
 				}
 			}
 			changes := r.Off || r.Bounds != monitor.Bounds{}
@@ -62,7 +62,7 @@ Without any setting, the command prints the advice and the bounds of each bolt.`
 	cmd.Flags().IntVar(&r.Max, "max", 0, "most executors")
 	cmd.Flags().Float64Var(&r.Target, "target", 0, "fraction of time for which the executors should be busy, from 0.1 to 0.8; at first 0.7")
 	cmd.Flags().DurationVar(&window, "window", 0, "time that is measured before each decision, for all bolts of the topology; at first 1m")
-	cmd.Flags().BoolVar(&r.Off, "off", false, "stop scaling the bolt, and leave it at its present size")
+	command.AddUndo(cmd, &r.Off, "stop scaling the bolt, and leave it at its present size")
 	return cmd
 }
 

@@ -27,12 +27,12 @@ in gust.topology.copies that says how the results are merged.
 
 Run this command in the site where the bolt runs. The helper instances form the component
 BOLT.copies, which you can place with "gust move" and "gust slide".`,
-		Example: "  gust copy words count --dry-run\n  gust copy words count --copies 2 --by keys\n  gust copy words count --off",
+		Example: "  gust copy words count --dry-run\n  gust copy words count --copies 2 --by keys\n  gust copy words count --undo",
 		Args:    command.Usage(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r.Topology, r.Component = args[0], args[1]
 			if cmd.Flags().Changed("copies") && r.Copies < 1 {
-				return command.Usagef("--copies must be at least 1; use --off to stop using helper instances")
+				return command.Usagef("--copies must be at least 1; use --undo to stop using helper instances")
 			}
 			nimbus, err := s.Nimbus(cmd.Context())
 			if err != nil {
@@ -59,7 +59,7 @@ BOLT.copies, which you can place with "gust move" and "gust slide".`,
 	cmd.Flags().IntVar(&r.Copies, "copies", 0, "number of helper instances for each task (default as many as were declared)")
 	cmd.Flags().StringVar((*string)(&r.By), "by", "", "how to divide tuples: range splits the key range, keys spreads hot keys (default whichever balances the measured load)")
 	cmd.Flags().Int32Var(&r.Task, "task", 0, "change only the task with this id (default all)")
-	cmd.Flags().BoolVar(&r.Off, "off", false, "stop using helper instances")
-	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "show what would happen, without changing anything")
+	command.AddUndo(cmd, &r.Off, "stop using helper instances")
+	cmd.Flags().BoolVarP(&r.DryRun, "dry-run", "d", false, "show what would happen, without changing anything")
 	return cmd
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/clusterview"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/thrift/extension"
@@ -31,15 +32,16 @@ func NewEvents() *cobra.Command {
 	var follow bool
 	var since time.Duration
 	cmd := &cobra.Command{
-		Use:   "events",
+		Use:   "events [TOPOLOGY]",
 		Short: "List what the cluster has detected and decided, and why",
 		Long: `Lists events such as lost machines and migrated tasks, with the newest last. The cluster state keeps
-the last ` + strconv.Itoa(cluster.MostEvents) + ` events, and they survive restarts.
+the last ` + strconv.Itoa(cluster.MostEvents) + ` events, and they survive restarts. With a name, it lists only the events of that
+topology, in all its versions.
 
 With --json the output is an array. With --follow --json it is one object per line.`,
-		Example: "  gust events\n  gust events --since 1h\n  gust events --follow\n  gust events --json | jq '.[] | select(.kind == \"moved\")'",
-		Args:    command.Usage(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Example: "  gust events\n  gust events words\n  gust events --since 1h\n  gust events --follow\n  gust events --json | jq '.[] | select(.kind == \"moved\")'",
+		Args:    command.Usage(cobra.MaximumNArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if since < 0 {
 				return command.Usagef("--since must not be below 0")
 			}
@@ -48,6 +50,10 @@ With --json the output is an array. With --follow --json it is one object per li
 				return err
 			}
 			p := eventPrinter{out: cmd.OutOrStdout(), json: s.JSON}
+			if len(args) > 0 {
+				p.topology = args[0]
+				p.site = conf.String(config.GustSiteName, "")
+			}
 			if cmd.Flags().Changed("since") {
 				p.from = time.Now().Add(-since).UnixMilli()
 			}
@@ -84,6 +90,10 @@ type eventPrinter struct {
 	json bool
 	// from is the time of the oldest event that is wanted, in milliseconds since 1970.
 	from int64
+	// topology is the name, SITE/NAME or id of the only topology that is wanted, or "". running is its id, if Nimbus has told that.
+	topology, running string
+	// site is the name of this site, if the conf has it.
+	site string
 	// last is the number of the last event that was seen.
 	last uint64
 }
@@ -95,7 +105,7 @@ func (p *eventPrinter) fresh(events []cluster.Event) []cluster.Event {
 	}
 	fresh := []cluster.Event{}
 	for _, e := range events {
-		if e.Number > p.last && e.Time >= p.from {
+		if e.Number > p.last && e.Time >= p.from && p.wants(e.Topology) {
 			fresh = append(fresh, e)
 		}
 	}
@@ -103,6 +113,29 @@ func (p *eventPrinter) fresh(events []cluster.Event) []cluster.Event {
 		p.last = events[n-1].Number
 	}
 	return fresh
+}
+
+// wants reports whether an id is that of a version of the wanted topology. The ids of a multi-site topology have its home after its name.
+func (p *eventPrinter) wants(id string) bool {
+	site, name, found := strings.Cut(p.topology, "/")
+	if !found {
+		name = p.topology
+		site = p.site
+	}
+	stem := update.NameOf(id)
+	return name == "" || name == id || stem != "" && (stem == name || stem == name+"-"+site || stem == update.NameOf(p.running))
+}
+
+// findRunning asks Nimbus for the id of the wanted topology. One that has ended is found by its name alone.
+func (p *eventPrinter) findRunning(ctx context.Context, conf config.Conf) {
+	nimbus, err := command.DialNimbus(ctx, conf)
+	if err != nil {
+		return
+	}
+	defer command.HangUp(nimbus)
+	if summary, err := nimbus.GetTopologySummaryByName(ctx, p.topology); err == nil {
+		p.running = summary.ID
+	}
 }
 
 func (p *eventPrinter) list(events []cluster.Event) error {
@@ -184,6 +217,9 @@ func (p *eventPrinter) fromNimbus(ctx context.Context, conf config.Conf, follow 
 	events, err := command.ViewOfNimbus(ctx, conf, clusterview.Events())
 	if err != nil {
 		return err
+	}
+	if p.topology != "" {
+		p.findRunning(ctx, conf)
 	}
 	if !follow {
 		return p.list(events)

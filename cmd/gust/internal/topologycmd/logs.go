@@ -154,7 +154,7 @@ func (l *logsLine) workers(ctx context.Context, name string) (workers []logtail.
 		return nil
 	})
 	if err == nil && !alive {
-		err = fmt.Errorf("topology %s %w; storm list shows those that are", name, logtail.ErrNotRunning)
+		err = fmt.Errorf("%w %q is running", logtail.ErrNotRunning, name)
 	}
 	return workers, err
 }
