@@ -87,7 +87,7 @@ const (
 	// DrainBegun and DrainUndone name the user in their Why.
 	DrainBegun  EventKind = "drain begun"
 	DrainUndone EventKind = "drain undone"
-	// HostDrained reports that the machine can be switched off.
+	// HostDrained reports that the machine is empty.
 	HostDrained EventKind = "drained"
 )
 

@@ -57,7 +57,7 @@ func TestADrainEmptiesAMachineAndKeepsItEmpty(t *testing.T) {
 	s.CrashNimbus()
 	s.StartNimbus(t, nil)
 	s.awaitDrain("the drain is done", func(d machines.Drain) bool { return d.Done })
-	s.awaitEvent(cluster.HostDrained, "switched off")
+	s.awaitEvent(cluster.HostDrained, "no worker")
 	c := s.Client(t)
 	expectError(t, errorOf(move.Ask(t.Context(), c, move.Request{Topology: "wc", Task: 1, To: "a"})), "no supervisor that accepts work")
 	late := nimbustest.Submit(t, c, "late", config.Conf{config.TopologyWorkers: int64(1)}, nimbustest.WordCount(1, 1, 1))

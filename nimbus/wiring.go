@@ -162,6 +162,7 @@ func (n *Nimbus) connectParts() {
 	n.health.Deps = health.Deps{
 		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Leader: n.election, Replication: n.replication,
 		Drains: n.drain, Plugins: n.plugins, Blobs: n.blobsync, Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now, Self: self,
+		Rollout: n.rollout,
 	}
 	n.catalog.Deps = catalog.Deps{Model: n.model, Store: n.cluster, Blobs: n.blobs, Log: n.log, Self: self, Unregistered: n.blobsync.Recheck}
 	n.blobsync.Deps = blobsync.Deps{

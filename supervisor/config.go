@@ -53,7 +53,7 @@ type Config struct {
 	Private []string
 	// WorkerStores take the place of the same keys of Conf for Go workers.
 	WorkerStores config.Conf
-	// NoJava is set if Java workers cannot start here. It is reported to Nimbus, which then does not prefer them to Go workers.
+	// NoJava is set if Java workers cannot start here. It is reported to Nimbus, which then places them elsewhere.
 	NoJava bool
 	// JavaVersions has the major version of Java for each entry of gust.worker.java.home.map, and under "" for all other workers.
 	JavaVersions map[string]int

@@ -29,7 +29,10 @@ func (s *Supervisor) reportRoom(ctx context.Context) {
 			report.Volumes = append(report.Volumes, monitor.Volume{Dir: dir, Size: space.Size, Free: space.Free})
 		}
 	}
-	err := s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error { return report.Tell(ctx, c.NimbusClient) })
+	err := s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error {
+		report.Time = time.Now().UnixMilli()
+		return report.Tell(ctx, c.NimbusClient)
+	})
 	// Any other fault shows in the next report of heartbeats.
 	if refusal, ok := errors.AsType[thrift.TApplicationException](err); ok && refusal.TypeId() == thrift.UNKNOWN_METHOD {
 		s.roomDue = time.Now().Add(usagePause)

@@ -99,17 +99,23 @@ func (s *Server) nimbusSummary(ctx context.Context, _ *http.Request) (any, error
 		if n.IsLeader {
 			status = "Leader"
 		}
-		return object{
+		row := object{
 			"host": n.Host, "port": n.Port, "status": status, "version": n.Version, "nimbusUpTimeSeconds": n.UptimeSecs,
 			"nimbusUpTime": uptime(n.UptimeSecs), "nimbusLogLink": s.cfg.logviewer.daemonLog(n.Host, "nimbus"),
 		}
+		if n.GetTlsPort() > 0 {
+			row["tlsPort"] = n.GetTlsPort()
+		}
+		return row
 	})
 	for _, seed := range s.cfg.conf.Strings(config.NimbusSeeds) {
 		host, port, err := net.SplitHostPort(seed)
 		if err != nil {
 			host, port = seed, strconv.FormatInt(s.cfg.conf.Int(config.NimbusThriftPort, 0), 10)
 		}
-		runs := func(n *storm.NimbusSummary) bool { return n.Host == host && strconv.Itoa(int(n.Port)) == port }
+		runs := func(n *storm.NimbusSummary) bool {
+			return n.Host == host && (strconv.Itoa(int(n.Port)) == port || strconv.Itoa(int(n.GetTlsPort())) == port)
+		}
 		if host == "localhost" || net.ParseIP(host).IsLoopback() || slices.ContainsFunc(info.Nimbuses, runs) {
 			continue
 		}

@@ -12,9 +12,10 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/control/update"
 )
 
-// events lists those of the site, or of the topology in the path, which may have ended.
+// events lists those of the site, or of all versions of the topology in the path, which may have ended.
 func (s *Server) events(ctx context.Context, r *http.Request) (any, error) {
 	text := cmp.Or(r.URL.Query().Get("after"), "0")
 	after, err := strconv.ParseUint(text, 10, 64)
@@ -36,9 +37,15 @@ func (s *Server) events(ctx context.Context, r *http.Request) (any, error) {
 	}
 	seen := s.seen(ctx)
 	for i := range all {
-		if of := all[i].Topology; all[i].Number > after && (id == "" || of == id) && (of == "" || seen(of)) {
+		if of := all[i].Topology; all[i].Number > after && (id == "" || isVersionOf(of, id)) && (of == "" || seen(of)) {
 			list = append(list, all[i])
 		}
 	}
 	return object{"events": list}, nil
+}
+
+// isVersionOf reports whether an id belongs to the topology with another id, or with a name.
+func isVersionOf(id, topology string) bool {
+	name := update.NameOf(id)
+	return id == topology || name != "" && (name == topology || name == update.NameOf(topology))
 }

@@ -75,6 +75,34 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A keyed state of {{ $labels.component }} in {{ $labels.topology }} is damaged or has no room."
+      - alert: GustDataflowHalted
+        expr: gust_dataflow_phase{phase="halted"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The dataflow {{ $labels.topology }} has halted; gust topology says why."
+      - alert: GustCheckpointsStalled
+        expr: gust_dataflow_checkpoint_wait_seconds > 300
+        labels: {severity: critical}
+        annotations:
+          summary: "The dataflow {{ $labels.topology }} has committed no checkpoint for five minutes."
+      - alert: GustDataflowRollingBack
+        expr: delta(gust_dataflow_rollbacks[10m]) > 3
+        labels: {severity: warning}
+        annotations:
+          summary: "The dataflow {{ $labels.topology }} keeps returning to its last checkpoint."
+      - alert: GustDataflowFallingBehind
+        expr: deriv(gust_dataflow_event_time_lag_seconds[5m]) > 0.1 and on (topology, component) gust_dataflow_backlog_records > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The source {{ $labels.component }} of {{ $labels.topology }} falls further behind its input."
+      - alert: GustDataflowEdgeFull
+        expr: gust_dataflow_edge_full == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "An edge of {{ $labels.topology }} to {{ $labels.to }} is full, and its sources are paused."
       - alert: GustSiteAway
         expr: gust_peer_up == 0
         for: 2m

@@ -183,3 +183,55 @@ tests:
         exp_alerts:
           - exp_labels: {instance: bad, severity: warning}
             exp_annotations: {summary: "Metrics of bad lack series, so other alerts may stay silent."}
+  - interval: 1m
+    input_series:
+      - {series: 'gust_dataflow_phase{topology="bad",phase="halted"}', values: '1x21'}
+      - {series: 'gust_dataflow_phase{topology="good",phase="running"}', values: '1x21'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: GustDataflowHalted
+        exp_alerts:
+          - exp_labels: {topology: bad, phase: halted, severity: critical}
+            exp_annotations: {summary: "The dataflow bad has halted; gust topology says why."}
+  - interval: 1m
+    input_series:
+      - {series: 'gust_dataflow_checkpoint_wait_seconds{topology="bad"}', values: '0+60x21'}
+      - {series: 'gust_dataflow_checkpoint_wait_seconds{topology="good"}', values: '1x21'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: GustCheckpointsStalled
+        exp_alerts:
+          - exp_labels: {topology: bad, severity: critical}
+            exp_annotations: {summary: "The dataflow bad has committed no checkpoint for five minutes."}
+  - interval: 1m
+    input_series:
+      - {series: 'gust_dataflow_rollbacks{topology="bad"}', values: '0+1x21'}
+      - {series: 'gust_dataflow_rollbacks{topology="good"}', values: '9x21'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: GustDataflowRollingBack
+        exp_alerts:
+          - exp_labels: {topology: bad, severity: warning}
+            exp_annotations: {summary: "The dataflow bad keeps returning to its last checkpoint."}
+  - interval: 1m
+    input_series:
+      - {series: 'gust_dataflow_event_time_lag_seconds{topology="bad",component="in"}', values: '0+30x21'}
+      - {series: 'gust_dataflow_backlog_records{topology="bad",component="in"}', values: '5x21'}
+      - {series: 'gust_dataflow_event_time_lag_seconds{topology="good",component="in"}', values: '0+60x21'}
+      - {series: 'gust_dataflow_backlog_records{topology="good",component="in"}', values: '0x21'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: GustDataflowFallingBehind
+        exp_alerts:
+          - exp_labels: {topology: bad, component: in, severity: warning}
+            exp_annotations: {summary: "The source in of bad falls further behind its input."}
+  - interval: 1m
+    input_series:
+      - {series: 'gust_dataflow_edge_full{topology="bad",to="us"}', values: '1x21'}
+      - {series: 'gust_dataflow_edge_full{topology="good",to="us"}', values: '0x21'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: GustDataflowEdgeFull
+        exp_alerts:
+          - exp_labels: {topology: bad, to: us, severity: critical}
+            exp_annotations: {summary: "An edge of bad to us is full, and its sources are paused."}

@@ -32,6 +32,8 @@ type Bolt struct {
 	Load
 	// Inputs has the rate at which it receives from each component.
 	Inputs map[string]float64
+	// Unmeasured says that it also works on other threads than its executors, so that Load is only a lower bound.
+	Unmeasured bool
 }
 
 // share returns the fraction of an even load that the busiest of some executors has. Tasks are not divided.

@@ -173,6 +173,9 @@ func (p *plan) decide(b *Bolt, s State, demand float64) Decision {
 	if b.Busiest*demand > s.high() && b.Rate > 0 {
 		return p.grow(b, s, demand)
 	}
+	if b.Unmeasured {
+		return Decision{Executors: b.Executors, Why: "its windows run on a timer's thread, whose work is not measured, so it does not shrink", State: s}
+	}
 	fits := b.Executors
 	if hot, target := b.hot(), headroom*s.Target; demand == 1 && hot < target {
 		fits = max(b.fewest(min((target-hot)/max(b.Work-hot, 0), 1), b.Executors, 0), s.Min)

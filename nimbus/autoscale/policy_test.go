@@ -253,3 +253,12 @@ func TestConfigure(t *testing.T) {
 		}
 	}
 }
+
+func TestABoltWithUnmeasuredWorkDoesNotShrink(t *testing.T) {
+	for unmeasured, want := range map[bool]int{false: 1, true: 8} {
+		idle := Bolt{ID: "b", Executors: 8, Tasks: 8, Load: Load{Rate: 100, Work: 0.08, Busiest: 0.01}, Unmeasured: unmeasured}
+		if d := Advise(time.Unix(1, 0), []Bolt{idle}, nil)["b"]; d.Executors != want {
+			t.Errorf("unmeasured %t: %+v", unmeasured, d)
+		}
+	}
+}

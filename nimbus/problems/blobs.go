@@ -44,7 +44,7 @@ func (l check) blobs() {
 	if len(b.Conflicts) > 0 {
 		var files []string
 		for _, c := range b.Conflicts[:min(len(b.Conflicts), maxMissingKeys)] {
-			files = append(files, fmt.Sprintf("%.*s on %s", longestLine, c.File, c.Nimbus))
+			files = append(files, fmt.Sprintf("%.*s on %s", longestName, c.File, c.Nimbus))
 		}
 		l.add(nil, monitor.Problem{
 			Kind: "blobs-conflict", Severity: monitor.Critical, What: "the Nimbuses had different versions of a blob, and the older one may be in use",

@@ -26,8 +26,6 @@ const (
 	warningFail, criticalFail = 0.01, 0.5
 	// working is the capacity below which a bolt with a full queue is not the cause: it waits for the bolts after it.
 	working = 0.5
-	// longestLine bounds what a problem quotes of an error, in characters.
-	longestLine = 300
 )
 
 func (l check) components(t *Topology) {
@@ -110,12 +108,24 @@ func downstream(f *monitor.Flow, id string) map[string]bool {
 	return found
 }
 
+// fatalError returns the component whose error has preceded a worker's last restart, or nil. An exception ends a Java worker.
+func (t *Topology) fatalError(w *Worker) *monitor.Component {
+	const shutdown = time.Minute
+	for i := range t.Flow.Components {
+		c := &t.Flow.Components[i]
+		if e := c.Error; e != nil && w.HeapMB > 0 && e.Host == w.Host && e.Port == w.Port && w.Restarts[len(w.Restarts)-1].Sub(time.UnixMilli(e.Time)).Abs() < shutdown {
+			return c
+		}
+	}
+	return nil
+}
+
 // recentError reports a component's last error, if that is recent. noun says what the component is.
 func (l check) recentError(t *Topology, c *monitor.Component, noun string) {
 	if e := c.Error; e != nil && l.Now.Sub(time.UnixMilli(e.Time)) < recent {
 		l.add(t, monitor.Problem{
 			Kind: "errors", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID, Host: e.Host, Port: e.Port}, Since: e.Time,
-			What: noun + " " + c.ID + " reported an error", Why: fmt.Sprintf("%.*s", longestLine, rootcause.Of(e.Text)),
+			What: noun + " " + c.ID + " reported an error", Why: rootcause.Of(e.Text),
 			Advice: fmt.Sprintf("read all of it with storm get-errors, or in the worker.log on %s:%d", e.Host, e.Port),
 		})
 	}
@@ -164,14 +174,15 @@ func mainGrouping(f *monitor.Flow, bolt string) (grouping string) {
 }
 
 func (l check) overloaded(t *Topology, c *monitor.Component) {
-	advice := "make it faster, or submit it with more tasks: each has an executor of its own already"
+	autoscale := fmt.Sprintf("gust autoscale %s %s --max %d", t.Flow.Name, c.ID, 4*c.Executors)
+	advice := "make it faster, or submit it with more tasks, because each has an executor of its own already; or let Nimbus add them: " + autoscale
 	switch grouping := mainGrouping(t.Flow, c.ID); {
 	case grouping == "global":
 		advice = "make it faster, or aggregate in a bolt before it: its global grouping sends every tuple to one task"
 	case grouping == "all" && c.Tasks <= c.Executors:
 		advice = "make it faster, or send it fewer tuples: its all grouping sends every tuple to each task"
 	case c.Tasks > c.Executors:
-		advice = fmt.Sprintf("give it more executors: storm rebalance %s -e %s=%d", t.Flow.Name, c.ID, min(c.Tasks, 2*c.Executors))
+		advice = fmt.Sprintf("give it more executors: storm rebalance %s -e %s=%d; or let Nimbus choose: %s", t.Flow.Name, c.ID, min(c.Tasks, 2*c.Executors), autoscale)
 	}
 	why := fmt.Sprintf("its busiest executor works %.0f%% of the time", 100*min(c.Capacity, 1))
 	if c.Latency > 0 {

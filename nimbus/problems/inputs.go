@@ -7,6 +7,7 @@ package problems
 import (
 	"time"
 
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -33,6 +34,9 @@ type Site struct {
 	Idle map[string][]State
 	// Plugins lists the failures of Java plug-ins.
 	Plugins []PluginFault
+	// Drained lists the machines that get no work, and Clocks the supervisors whose clocks differ from that of Nimbus.
+	Drained []Drained
+	Clocks  []Clock
 	// Topologies are those that are meant to run.
 	Topologies []Topology
 }
@@ -42,6 +46,19 @@ type Lost struct {
 	ID, Host string
 	Since    time.Time
 	Slots    int
+}
+
+// Drained is a host, or the id of a supervisor, that an operator has drained. Done is true once it is empty.
+type Drained struct {
+	Host, By string
+	Since    time.Time
+	Done     bool
+}
+
+// Clock is a supervisor whose clock is Ahead of that of Nimbus, or behind it if that is negative.
+type Clock struct {
+	Supervisor, Host string
+	Ahead            time.Duration
 }
 
 // Full is a supervisor that has no room for keyed state.
@@ -69,6 +86,8 @@ type Topology struct {
 	Broken string
 	// Held says why an update does not let its workers start, or is "".
 	Held string
+	// Versions is the history of its updates, the oldest first. It ends with the one in progress, if there is any.
+	Versions []update.Version
 	// Unplaced counts the executors without a slot, and Verdict is the scheduler's status. Cramped is true if the topology has fewer
 	// workers than it asks for.
 	Unplaced int
@@ -99,6 +118,11 @@ type Worker struct {
 	// this slot.
 	Silence       time.Duration
 	Dead, Started bool
+	// Rebalanced is when a change of its executors or its conf has made it restart, or zero.
+	Rebalanced time.Time
+	// HeapMB is the size of its heap, if it is a Java worker. HeapAssigned is true if the scheduler has chosen that.
+	HeapMB       int64
+	HeapAssigned bool
 	// Lost is true if its supervisor is lost.
 	Lost bool
 	// Mute is the time since which it has written no statistics, or zero if they are current.

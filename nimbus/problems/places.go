@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -156,6 +157,7 @@ func (l check) worker(t *Topology, w *Worker) {
 		p.Kind, p.Severity, p.Since, p.What = "installing", monitor.Notice, w.Placed.UnixMilli(), name+" waits for its Python dependencies"
 		p.Why, p.Advice = "its supervisor is installing them", "wait; the environment is built once on each machine"
 	case len(w.Restarts) >= monitor.CrashLoop:
+	case l.Now.Sub(w.Rebalanced) < startPatience:
 	case w.Started && w.Dead:
 		p.Why = "no heartbeat for " + w.Silence.Round(time.Second).String()
 	case !w.Started && w.Dead && waited >= startPatience:
@@ -168,24 +170,50 @@ func (l check) worker(t *Topology, w *Worker) {
 	if p.Why != "" {
 		l.add(t, p)
 	}
-	if n := len(w.Restarts); n > 0 {
-		p.Kind, p.Severity, p.Since, p.What = "worker-restarting", monitor.Warning, w.Restarts[0].UnixMilli(), name+" was restarted"
-		p.Why = fmt.Sprintf("%s within ten minutes, the last %v ago", count(n, "restart"), l.Now.Sub(w.Restarts[n-1]).Round(time.Second))
-		if w.LastDeath != "" {
-			p.Why += ": " + w.LastDeath
-		}
-		p.Advice = "read the end of its worker.log and worker.log.err"
-		if strings.HasPrefix(w.LastDeath, notLaunched) { // then it has written no log
-			p.Advice = "read the log of its supervisor"
-		}
-		if strings.HasPrefix(w.LastDeath, monitor.OutOfMemory) {
-			p.Advice = "give its components more memory with storm rebalance -r, or make them use less"
-		}
-		if n >= monitor.CrashLoop {
-			p.Severity, p.What = monitor.Critical, name+" keeps restarting"
-		}
-		l.add(t, p)
+	if len(w.Restarts) > 0 {
+		l.restarts(t, w, name)
 	}
+}
+
+func (l check) restarts(t *Topology, w *Worker, name string) {
+	n := len(w.Restarts)
+	p := monitor.Problem{
+		Kind: "worker-restarting", Severity: monitor.Warning, Where: monitor.Where{Supervisor: w.Supervisor, Host: w.Host, Port: w.Port},
+		Since: w.Restarts[0].UnixMilli(), What: name + " was restarted", Advice: "read the end of its worker.log and worker.log.err",
+		Why: fmt.Sprintf("%s within ten minutes, the last %v ago", count(n, "restart"), l.Now.Sub(w.Restarts[n-1]).Round(time.Second)),
+	}
+	if w.LastDeath != "" {
+		p.Why += ": " + w.LastDeath
+	}
+	if c := t.fatalError(w); c != nil && ownError(c.Error.Text) != "" && !strings.Contains(w.LastDeath, ": ") {
+		p.Why += "; " + c.ID + " has reported: " + rootcause.Of(ownError(c.Error.Text))
+	}
+	switch {
+	case strings.HasPrefix(w.LastDeath, notLaunched): // Then it has written no log.
+		p.Advice = "read the log of its supervisor"
+	case strings.HasPrefix(w.LastDeath, monitor.OutOfMemory):
+		p.Advice = "give its components more memory with storm rebalance -r, or make them use less"
+	case w.HeapMB > 0 && strings.Contains(p.Why, "OutOfMemoryError") && !strings.Contains(p.Why, "native thread"):
+		p.Advice = fmt.Sprintf("its heap has %d MB, and the file heapdump beside its worker.log shows what fills it; for a larger one", w.HeapMB)
+		if w.HeapAssigned {
+			p.Advice += ", raise the onheap.memory.mb of its components with storm rebalance -r"
+		} else {
+			p.Advice += fmt.Sprintf(`: storm rebalance %s -w 0 -t '{"worker.heap.memory.mb": %d}'`, t.Flow.Name, 2*w.HeapMB)
+		}
+	}
+	if n >= monitor.CrashLoop {
+		p.Severity = monitor.Critical
+		p.What = name + " keeps restarting"
+	}
+	l.add(t, p)
+}
+
+// ownError returns an error without the line about its worker's restarts, which Nimbus puts before it.
+func ownError(text string) string {
+	if strings.HasPrefix(text, "The worker on ") {
+		_, text, _ = strings.Cut(text, "\n")
+	}
+	return text
 }
 
 func (l check) border(t *Topology, b Border) {

@@ -42,11 +42,14 @@ func (w *Watch) Look(site *Site) []monitor.Problem {
 	l.site()
 	l.blobs()
 	l.lowSpace()
+	l.drains()
+	l.clocks()
 	l.stuckDrains()
 	for i := range site.Topologies {
 		t := &site.Topologies[i]
 		running[t.Flow.ID] = true
 		l.topology(t)
+		l.versions(t)
 		l.topologyBlobs(t)
 		for _, b := range t.Borders {
 			key := [2]string{t.Flow.ID, b.Site}
@@ -64,10 +67,11 @@ func (w *Watch) Look(site *Site) []monitor.Problem {
 			l.found[key] = was
 		}
 	}
+	l.dropConsequences()
 	w.known, w.givenUp = l.found, givenUp
 	list := make([]monitor.Problem, 0, len(l.found))
 	for key := range l.found {
-		list = append(list, l.found[key].Problem)
+		list = append(list, bounded(l.found[key].Problem))
 	}
 	rank := map[monitor.Severity]int{monitor.Warning: 1, monitor.Notice: 2}
 	slices.SortFunc(list, func(a, b monitor.Problem) int {

@@ -105,3 +105,30 @@ func (a *asked) needs() string {
 	}
 	return fmt.Sprintf("one worker for each of the engines %s, where %d was asked for", strings.Join(names, " and "), a.workers)
 }
+
+// hideUnfit takes the slots of the supervisors that cannot run a wish's engine out of the pass, until the result is called.
+func (p *pass) hideUnfit(w *wish) (restore func()) {
+	var hidden []*node
+	for _, i := range p.noJava {
+		if n := &p.nodes[i]; w.java && !n.barred {
+			n.barred = true
+			p.recount(n)
+			hidden = append(hidden, n)
+		}
+	}
+	return func() {
+		for _, n := range hidden {
+			n.barred = false
+			p.recount(n)
+		}
+	}
+}
+
+// onlyUnfitAreFree reports whether the topology has Java executors, and all free slots are on supervisors that cannot run them.
+func (p *pass) onlyUnfitAreFree(a *asked) bool {
+	unfit := 0
+	for _, i := range p.noJava {
+		unfit += int(p.nodes[i].free)
+	}
+	return p.topologies[a.first].java && unfit > 0 && unfit == p.free
+}

@@ -7,6 +7,7 @@ package scheduler_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -262,4 +263,35 @@ func TestOneEngineChangesNothing(t *testing.T) {
 			t.Fatal(diff)
 		}
 	})
+}
+
+func TestJavaWorkersAvoidSupervisorsWithoutJava(t *testing.T) {
+	t.Parallel()
+	bare := scheduler.Supervisor{ID: "bare", Ports: []int32{1, 2, 3, 4}, NoJava: true}
+	full := scheduler.Supervisor{ID: "full", Ports: []int32{1}}
+	for name, c := range map[string]struct {
+		supervisors []scheduler.Supervisor
+		topology    scheduler.Topology
+		layout      map[string]int
+		status      string
+	}{
+		"Mixed":    {[]scheduler.Supervisor{bare, full}, mixed(2, 4, 2), map[string]int{"full:1 java": 2, "bare:1 go": 2}, "Fully Scheduled"},
+		"Cramped":  {[]scheduler.Supervisor{bare, full}, mixed(2, 4, 0), map[string]int{"full:1 java": 4}, "supervisor that has Java"},
+		"NoneFits": {[]scheduler.Supervisor{bare}, mixed(1, 4, 0), map[string]int{"bare:1 java": 4}, "Fully Scheduled"},
+	} {
+		in := scheduler.Input{Supervisors: c.supervisors, Topologies: []scheduler.Topology{c.topology}}
+		for pass := range 2 {
+			out, err := scheduler.Schedule(in)
+			if err != nil {
+				t.Fatal(err)
+			}
+			o := out.Topologies[0]
+			if diff := cmp.Diff(c.layout, layout(c.topology, o)); diff != "" || !strings.Contains(o.Status, c.status) || pass > 0 && o.Changed {
+				t.Errorf("%s, pass %d: %s\n%s", name, pass, o.Status, diff)
+			}
+			for _, p := range o.Placements {
+				in.Topologies[0].Current = append(in.Topologies[0].Current, scheduler.Current{Placement: p, Alive: true})
+			}
+		}
+	}
 }

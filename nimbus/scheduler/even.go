@@ -49,6 +49,7 @@ func (p *pass) place(i int32) {
 		p.placeDataflow(i)
 		return
 	}
+	defer p.hideUnfit(w)()
 	n := min(w.workers, p.takeable(i)+len(w.used)) - len(w.used)
 	if w.stateful && w.unplaced > 0 {
 		p.placeStateful(i, n)
@@ -148,6 +149,7 @@ func (p *pass) freeBadSlots(i int32) {
 	if w.flow != nil {
 		return
 	}
+	defer p.hideUnfit(w)()
 	usable := 0
 	for _, s := range w.used {
 		if n := p.slots[s].node; n >= 0 && !p.nodes[n].barred && !p.slots[s].dead {

@@ -64,7 +64,8 @@ func KeepWorkers(in *Input, out *Output, i int, keep Keep) Outcome {
 	if keep != KeepPorts && len(o.Unplaced) == 0 && k.oneLayout() {
 		planned = k.refill(planned, keep)
 	}
-	if !k.choosePorts(planned) {
+	unfit := func(w keptWorker) bool { return k.nodes[w.slot.Node].NoJava && k.t.Engines[w.executors[0]] == "" }
+	if slices.ContainsFunc(planned, unfit) && k.t.Dataflow == nil || !k.choosePorts(planned) {
 		return o
 	}
 	o.Placements = nil

@@ -65,9 +65,16 @@ func (p *pass) status(a *asked, o *Outcome) string {
 	if workers > 0 {
 		workers = max(workers, len(a.engines))
 	}
+	var why string
+	if len(o.Unplaced) > 0 || o.Workers < min(workers, all) {
+		why = p.why(workers)
+		if workers > 0 && p.onlyUnfitAreFree(a) {
+			why = "no free slot on a supervisor that has Java and a Storm home"
+		}
+	}
 	switch {
 	case len(o.Unplaced) > 0:
-		status := fmt.Sprintf("Not all executors scheduled: %d of %d placed on %d of %d workers, %s", placed, all, o.Workers, workers, p.why(workers))
+		status := fmt.Sprintf("Not all executors scheduled: %d of %d placed on %d of %d workers, %s", placed, all, o.Workers, workers, why)
 		if p.free > 0 && slices.ContainsFunc(o.Unplaced, func(e Executor) bool { return p.topologies[a.first].states[e].Layout != 0 }) {
 			status += ", but on supervisors with another layout of keyed states"
 		}
@@ -76,7 +83,7 @@ func (p *pass) status(a *asked, o *Outcome) string {
 		}
 		return status
 	case o.Workers < min(workers, all):
-		return fmt.Sprintf("%s on %d of %d workers, %s", fullyScheduled, o.Workers, workers, p.why(workers))
+		return fmt.Sprintf("%s on %d of %d workers, %s", fullyScheduled, o.Workers, workers, why)
 	case needs != "":
 		return fullyScheduled + " on " + needs
 	default:

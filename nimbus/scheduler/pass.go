@@ -34,6 +34,7 @@ type node struct {
 	free       int32 // slots that can be assigned
 	barred     bool  // blacklisted
 	slow       bool
+	noJava     bool // it gets no Java workers
 	layout     int
 	fetches    int32 // workers placed here in this pass that must fetch state
 }
@@ -49,6 +50,7 @@ type wish struct {
 	unplaced  int
 	had       int   // slots in the current assignment, dead or alive, if migrations or a Spread may have shaped it; else 0
 	last      int32 // index after the last wish of the same topology
+	java      bool
 	stateful  bool
 	states    map[Executor]State
 	spread    Spread
@@ -74,6 +76,7 @@ type pass struct {
 	asked      []asked
 	topologies []wish
 	free       int
+	noJava     []int32 // the nodes that get no Java workers
 	order      []int32 // scratch of bySpace: indices of nodes
 }
 
@@ -109,6 +112,7 @@ func (p *pass) addSupervisors(list []Supervisor) error {
 	slices.SortFunc(sorted, func(a, b *Supervisor) int { return javacompat.Compare(a.ID, b.ID) })
 	p.nodes = make([]node, 0, len(sorted))
 	p.slots = make([]slot, 0, total)
+	anyJava := slices.ContainsFunc(sorted, func(s *Supervisor) bool { return !s.NoJava })
 	for _, s := range sorted {
 		if _, twice := p.index[s.ID]; twice {
 			return fmt.Errorf("supervisor %q is %w", s.ID, ErrDuplicate)
@@ -123,6 +127,10 @@ func (p *pass) addSupervisors(list []Supervisor) error {
 		p.nodes = append(p.nodes, node{
 			id: s.ID, host: cmp.Or(s.Host, s.ID), rack: s.Rack, slow: s.Slow, layout: s.Layout, first: first, end: slotRef(len(p.slots)),
 		})
+		if s.NoJava && anyJava {
+			p.nodes[n].noJava = true
+			p.noJava = append(p.noJava, n)
+		}
 	}
 	return nil
 }
@@ -158,7 +166,7 @@ func (p *pass) addTopology(a *asked, t *Topology) {
 		i := int32(len(p.topologies))
 		p.topologies = append(p.topologies, wish{
 			workers: workers[k], executors: group, place: slices.Repeat([]slotRef{none}, len(group)), unplaced: len(group), last: a.last,
-			stateful: t.Stateful, states: t.States, spread: t.Spread,
+			stateful: t.Stateful, states: t.States, spread: t.Spread, java: len(a.engines) == 0 || a.engines[k] == "",
 		})
 		if !t.Rebalance {
 			p.keepPlaced(i, a.current)

@@ -222,7 +222,7 @@ func (s *search) fitsAnywhere(it *item) bool {
 // result is valid until the next call.
 func (s *search) slotsFor(it *item, n *group) []slotRef {
 	s.scratch = s.scratch[:0]
-	if n.vacant == 0 && n.executors == 0 || !s.mayHold(n, it) {
+	if n.vacant == 0 && n.executors == 0 || !s.mayHold(n, it) || n.node.noJava && it.engine == "" && s.job.flow == nil {
 		return nil
 	}
 	for _, evicted := range [...]bool{false, true} {

@@ -44,6 +44,8 @@ type Supervisor struct {
 	Ports []int32
 	// Slow says that it gets work only when no other has a free slot.
 	Slow bool
+	// NoJava says that it cannot start Java workers. It gets them only if no supervisor can, so that their failure names the cause.
+	NoJava bool
 	// Layout is the layout of the keyed states that it can host, or 0 for any.
 	Layout int
 	// Rack is the rack of its host, or "" for the default rack.

@@ -47,6 +47,8 @@ type Volume struct {
 type Room struct {
 	Volumes    []Volume `json:"volumes"`
 	Supervisor string   `json:"supervisor,omitempty"`
+	// Time is that of the supervisor's clock, in milliseconds since 1970.
+	Time int64 `json:"time,omitempty"`
 	// StateBytes is the size of its tables. StateFree is how much they may still grow, or nil if there is no bound.
 	StateBytes uint64  `json:"state_bytes,omitempty"`
 	StateFree  *uint64 `json:"state_free,omitempty"`

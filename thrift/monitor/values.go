@@ -9,8 +9,9 @@ type Overview struct {
 	Time        int64  `json:"time"`
 	Site        string `json:"site,omitempty"`
 	Supervisors int    `json:"supervisors"`
-	Slots       int    `json:"slots"`
-	UsedSlots   int    `json:"used_slots"`
+	// Slots leaves out the unused ones of drained machines.
+	Slots     int `json:"slots"`
+	UsedSlots int `json:"used_slots"`
 	// Topologies are sorted by name, and Problems by severity, the worst first.
 	Topologies []Topology `json:"topologies"`
 	Problems   []Problem  `json:"problems"`
@@ -35,6 +36,10 @@ type Topology struct {
 	Name   string `json:"name"`
 	Status string `json:"status"`
 	Uptime int32  `json:"uptime_secs"`
+	// Version is the number of the running version, or 0 if it has never been updated. Update is the status of the newest version while
+	// that is not healthy, such as "preparing", "starting" or "failed".
+	Version int    `json:"version,omitempty"`
+	Update  string `json:"update,omitempty"`
 	// Workers and Executors count those that are assigned, including system executors.
 	Workers   int `json:"workers"`
 	Executors int `json:"executors"`

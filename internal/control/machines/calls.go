@@ -24,7 +24,7 @@ type Drain struct {
 	// Since is in milliseconds since 1970. By is a user, or the address of a client that has not logged in.
 	Since int64  `json:"since,omitempty"`
 	By    string `json:"by,omitempty"`
-	// Done is true if the machine can be switched off.
+	// Done is true if no worker and no keyed state needs the machine.
 	Done bool `json:"done"`
 	// Workers counts those that are still there, and States the keyed states of running tasks that have their primary or a replica there.
 	Workers int `json:"workers"`
@@ -34,6 +34,8 @@ type Drain struct {
 	// Obstacles says why some of it cannot leave now. Stuck is true if that holds for all that is left.
 	Obstacles []string `json:"obstacles,omitempty"`
 	Stuck     bool     `json:"stuck,omitempty"`
+	// Daemons describes the other daemons on the machine, and what stops without them. The command adds it.
+	Daemons []string `json:"daemons,omitempty"`
 }
 
 // List describes the machines of a cluster.

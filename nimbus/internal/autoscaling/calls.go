@@ -139,7 +139,7 @@ func (c *Controller) Flow(ctx context.Context, q monitor.Query) (monitor.Flow, e
 	states := c.recordOf(t).Bolts
 	var measured []autoscale.Bolt
 	if t.Base.Status == storm.TopologyStatus_ACTIVE {
-		measured = boltsOf(&f)
+		measured = boltsOf(t, &f)
 	}
 	advice := autoscale.Advise(c.Now(), measured, states)
 	for _, b := range f.Components {
@@ -162,7 +162,7 @@ func (c *Controller) Flow(ctx context.Context, q monitor.Query) (monitor.Flow, e
 }
 
 // boltsOf returns the bolts of which all executors have current statistics.
-func boltsOf(f *monitor.Flow) (bolts []autoscale.Bolt) {
+func boltsOf(t *model.Topology, f *monitor.Flow) (bolts []autoscale.Bolt) {
 	inputs := map[string]map[string]float64{}
 	for _, e := range f.Edges {
 		if inputs[e.To] == nil {
@@ -173,10 +173,20 @@ func boltsOf(f *monitor.Flow) (bolts []autoscale.Bolt) {
 	for _, c := range f.Components {
 		if c.Kind == monitor.Bolt && c.Executors > 0 && c.Silent == 0 && !c.Unknown.Capacity && !math.IsNaN(c.Work) {
 			bolts = append(bolts, autoscale.Bolt{
-				ID: c.ID, Executors: c.Executors, Tasks: c.Tasks, Inputs: inputs[c.ID],
+				ID: c.ID, Executors: c.Executors, Tasks: c.Tasks, Inputs: inputs[c.ID], Unmeasured: isWindowed(t, c.ID),
 				Load: autoscale.Load{Rate: c.Executed, Work: c.Work, Busiest: c.Capacity, Full: c.BackPressure},
 			})
 		}
 	}
 	return bolts
+}
+
+// isWindowed reports whether a bolt has one of Storm's windows. Time and watermarks trigger them on other threads. The conf does not say
+// whether a window of a count waits for watermarks, so those are included.
+func isWindowed(t *model.Topology, bolt string) bool {
+	if !t.Readable() {
+		return false
+	}
+	conf := topology.ComponentConf(t.Code.User, bolt)
+	return conf[config.TopologyBoltsWindowLengthDurationMs] != nil || conf[config.TopologyBoltsWindowLengthCount] != nil
 }

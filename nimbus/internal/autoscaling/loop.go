@@ -112,7 +112,7 @@ func (c *Controller) poll(ctx context.Context, name string, r *record, w *watch)
 	if err != nil {
 		return err
 	}
-	bolts := w.measure(&f, now, r.window())
+	bolts := w.measure(t, &f, now, r.window())
 	if bolts == nil || now.Before(w.pausedUntil) {
 		return nil
 	}
@@ -121,8 +121,9 @@ func (c *Controller) poll(ctx context.Context, name string, r *record, w *watch)
 
 // measure adds a flow to the window, and returns the bolts with their typical loads if that completes it. Half a window after each
 // change and each gap is left out, because workers warm up and work off a backlog then.
-func (w *watch) measure(f *monitor.Flow, now time.Time, window time.Duration) []autoscale.Bolt {
-	bolts, shape := boltsOf(f), []byte(f.ID)
+func (w *watch) measure(t *model.Topology, f *monitor.Flow, now time.Time, window time.Duration) []autoscale.Bolt {
+	bolts := boltsOf(t, f)
+	shape := []byte(f.ID)
 	for _, b := range bolts {
 		shape = fmt.Appendf(shape, " %q %d", b.ID, b.Executors)
 	}

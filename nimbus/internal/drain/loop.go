@@ -125,7 +125,7 @@ func (d *Drainer) finish(ctx context.Context, host string, order model.Drain) er
 			return nil
 		}
 		order.Done = true
-		return d.store(ctx, host, &order, cluster.HostDrained, "it can be switched off")
+		return d.store(ctx, host, &order, cluster.HostDrained, "it has no worker and no keyed state that is needed")
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -35,6 +36,8 @@ const (
 	maxFaultText, maxFaultHost = 1000, 255
 	// lostKept is how long a lost supervisor without executors is shown as a problem.
 	lostKept = time.Hour
+	// defaultHeapMB is Storm's default of worker.heap.memory.mb.
+	defaultHeapMB = 768
 )
 
 // clusterInputs holds the inputs that a view reads once for all topologies. lost is indexed by supervisor, and the other maps by
@@ -57,6 +60,8 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 	s.NearlyFull = hm.rooms.nearlyFull()
 	s.Drains = hm.Drains.Stuck()
 	s.Plugins = hm.Plugins.Faults()
+	s.Drained = hm.drains()
+	s.Clocks = hm.skewedClocks(s.Now)
 	found, err := hm.Store.Stragglers(ctx)
 	if err != nil {
 		return nil, err
@@ -138,6 +143,7 @@ func (hm *Monitor) deadAfter() time.Duration { return 2 * hm.cfg.Detection }
 // inspect updates the tracked data of a topology, and returns its flow together with the inputs of package problems.
 func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, around *clusterInputs) (problems.Topology, error) {
 	if k.of != t {
+		k.noteRebalance(t, around.Now)
 		k.of = t
 		k.mark.Status++
 	}
@@ -147,6 +153,9 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 		Stragglers:  around.stragglers[t.ID], Borders: around.borders[t.ID], States: hm.Replication.DegradedStates(t),
 	}
 	snapshot.Flow = hm.graphOf(t)
+	history := hm.Rollout.HistoryOf(t)
+	snapshot.Versions = history.Versions
+	noteVersion(&snapshot.Flow.Topology, history)
 	if v := hm.Model.VersionsOf(t); t.Held && v != nil {
 		snapshot.Held = cmp.Or(v.Current().Unconverted, "the old workers are still ending, or the keyed state is not converted yet")
 	}
@@ -186,7 +195,7 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 	for _, b := range snapshot.Borders {
 		known.Blocked[b.Site] = b.Blocked
 	}
-	snapshot.Workers, known.Down = hm.workersOf(t, now.Local, &k.meter, around)
+	snapshot.Workers, known.Down = hm.workersOf(t, now.Local, k, around)
 	for _, w := range now.Workers {
 		if w.Site != "" && around.unreachable(w.Site) {
 			known.Down[w] = true
@@ -273,7 +282,7 @@ func (hm *Monitor) graphOf(t *model.Topology) *monitor.Flow {
 
 // workersOf describes this site's workers of a topology, and finds those that are down. Each worker is represented by the executor
 // that has been on its slot longest.
-func (hm *Monitor) workersOf(t *model.Topology, own *stats.Topology, meter *rates.Meter, around *clusterInputs) (list []problems.Worker, down map[*stats.Worker]bool) {
+func (hm *Monitor) workersOf(t *model.Topology, own *stats.Topology, k *tracked, around *clusterInputs) (list []problems.Worker, down map[*stats.Worker]bool) {
 	workers := len(own.Workers)
 	eldest := make(map[*stats.Worker]storm.ExecutorID, workers)
 	list, down = make([]problems.Worker, 0, workers), make(map[*stats.Worker]bool, workers)
@@ -285,19 +294,25 @@ func (hm *Monitor) workersOf(t *model.Topology, own *stats.Topology, meter *rate
 	}
 	supervisors := hm.Model.Supervisors()
 	for w, id := range eldest {
+		slot := model.Slot{Node: w.Supervisor, Port: int64(w.Port)}
 		placed, silence := t.PlacedAt[id], hm.Detector.WorkerSilence(t.ID, id, around.Now)
 		p := problems.Worker{
 			Supervisor: w.Supervisor, Host: w.Host, Port: w.Port, Placed: placed, Silence: silence,
 			Dead:    silence >= hm.workerDeadAfter(t, supervisors[w.Supervisor]),
-			Started: hm.Detector.HeardSince(t.ID, id, placed), Lost: around.lost[w.Supervisor], Restarts: meter.Restarts(w, placed, around.Now),
+			Started: hm.Detector.HeardSince(t.ID, id, placed), Lost: around.lost[w.Supervisor], Rebalanced: k.rebalanced[slot],
+		}
+		p.Restarts = k.meter.Restarts(w, model.Later(placed, p.Rebalanced), around.Now)
+		if !t.OnGo(id) && !t.IsDataflow() {
+			p.HeapAssigned = w.OnHeap > 0
+			p.HeapMB = cmp.Or(int64(math.Ceil(w.OnHeap)), t.Code.Conf.Int(config.WorkerHeapMemoryMb, defaultHeapMB))
 		}
 		// Uptimes miss a worker that dies before it writes statistics, but Storm's supervisors and new ones provide nothing better.
-		deaths := hm.Detector.DeathsOf(t.ID, model.Slot{Node: w.Supervisor, Port: int64(w.Port)}, around.Now)
+		deaths := hm.Detector.DeathsOf(t.ID, slot, around.Now)
 		p.Obstacle, p.Preparing = deaths.Obstacle, deaths.Preparing
 		if len(deaths.Times) >= len(p.Restarts) {
 			p.Restarts, p.LastDeath = deaths.Times, deaths.Why
 		}
-		seen, current := meter.Told(w, around.Now)
+		seen, current := k.meter.Told(w, around.Now)
 		if !current {
 			p.Mute = model.Later(seen, placed)
 		}

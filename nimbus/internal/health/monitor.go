@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -41,6 +42,7 @@ type Deps struct {
 	Leader      Leader
 	Plugins     Plugins
 	Replication Replication
+	Rollout     Rollout
 	Sites       Sites
 	Statistics  Statistics
 	Log         *zap.Logger
@@ -97,6 +99,11 @@ type Replication interface {
 	IdleConflicts() map[string][]problems.State
 }
 
+// Rollout is what this package needs from package rollout.
+type Rollout interface {
+	HistoryOf(t *model.Topology) update.History
+}
+
 // Sites is the part of the sites' znodes that this package uses.
 type Sites interface {
 	Report(ctx context.Context) (sitestore.Report, error)
@@ -130,6 +137,8 @@ type Monitor struct {
 	lost sync.Map
 	// shortages maps the id of each supervisor without room for keyed state to a shortage.
 	shortages sync.Map
+	// clocks maps the id of each supervisor to a clockReading.
+	clocks sync.Map
 	// rooms holds the free space of the daemons.
 	rooms roomTable
 	// usage holds the CPU and memory of workers.

@@ -125,6 +125,7 @@ func (hm *Monitor) ReportRoom(report monitor.Room) {
 		return
 	}
 	now := hm.Now()
+	hm.noteClock(report, now)
 	hm.rooms.put(daemon{supervisor: report.Supervisor}, info.Hostname, report.Volumes, now)
 	state := model.StateRoom{
 		Used: report.StateBytes, Free: math.MaxUint64, Until: now.Add(roomTTL),

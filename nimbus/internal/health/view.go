@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/nimbus/rates"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -29,6 +30,9 @@ const (
 	viewTimeout, pointTimeout = 8 * time.Second, 30 * time.Second
 	// checkEvery is the longest time without a view.
 	checkEvery = 10 * time.Second
+	// A topology that takes costlyFrom to read is left alone for costlyPause times as long.
+	costlyFrom  = time.Second
+	costlyPause = 5
 	// maxProblems bounds the list of a site.
 	maxProblems = 1000
 )
@@ -54,6 +58,11 @@ type tracked struct {
 	faultsRead time.Time
 	// shells caches the results of isShell.
 	shells map[string]bool
+	// rebalanced has, for each slot, when its worker last had to restart for a change of the topology.
+	rebalanced map[model.Slot]time.Time
+	// costly is the last snapshot if that took long to make. It is used again until costlyUntil.
+	costly      problems.Topology
+	costlyUntil time.Time
 }
 
 // lock acquires busy, unless ctx ends first. The caller releases it by calling done.
@@ -135,16 +144,11 @@ func (hm *Monitor) makeView(ctx context.Context, point bool) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	maps.DeleteFunc(hm.topologies, func(id string, _ *tracked) bool { return !hm.Model.Has(id) })
 	v.overview = hm.emptyOverview(topologies, around.Now)
 	for _, t := range topologies {
-		k := hm.topologies[t.ID]
-		if k == nil {
-			k = &tracked{history: rates.History{Step: hm.cfg.HistoryEvery}, shells: map[string]bool{}}
-			hm.topologies[t.ID] = k
-		}
+		k := hm.track(t)
 		k.meter.Dataflow = t.IsDataflow()
-		snapshot, err := hm.inspect(ctx, t, k, around)
+		snapshot, err := hm.inspectInTurn(ctx, t, k, around)
 		if err != nil {
 			return nil, err
 		}
@@ -158,6 +162,7 @@ func (hm *Monitor) makeView(ctx context.Context, point bool) (*view, error) {
 		v.flows[t.ID], v.marks[t.ID] = snapshot.Flow, k.mark
 		v.overview.Topologies = append(v.overview.Topologies, snapshot.Flow.Topology)
 	}
+	maps.DeleteFunc(hm.topologies, func(id string, _ *tracked) bool { return v.flows[id] == nil })
 	slices.SortFunc(v.overview.Topologies, func(a, b monitor.Topology) int { return cmp.Compare(a.Name, b.Name) })
 	v.marks[""] = monitor.Mark{Status: crc32.ChecksumIEEE(fmt.Append(nil, v.overview.Slots, slices.Sorted(maps.Keys(hm.Model.Supervisors()))))}
 	found := hm.problems.Look(&around.Site)
@@ -165,6 +170,32 @@ func (hm *Monitor) makeView(ctx context.Context, point bool) (*view, error) {
 	v.takeProblems(found)
 	v.until = began.Add(viewLife(time.Since(began)))
 	return v, nil
+}
+
+// inspectInTurn is inspect, but reads a topology whose statistics are slow to read less often, so that it cannot hold up the others.
+func (hm *Monitor) inspectInTurn(ctx context.Context, t *model.Topology, k *tracked, around *clusterInputs) (problems.Topology, error) {
+	began := time.Now()
+	if k.of != t || !began.Before(k.costlyUntil) {
+		snapshot, err := hm.inspect(ctx, t, k, around)
+		took := time.Since(began)
+		k.costly = problems.Topology{}
+		k.costlyUntil = time.Time{}
+		if took < costlyFrom {
+			return snapshot, err
+		}
+		if err != nil { // It has used up the time of this view, and does not get that of the next.
+			snapshot.Flow = hm.graphOf(t)
+			snapshot.Flow.Unknown = monitor.UnknownRates{Emitted: true, Acked: true, Failed: true, Latency: true, Capacity: true}
+		}
+		k.costly = snapshot
+		k.costlyUntil = time.Now().Add(min(costlyPause*took, pointTimeout))
+		if err != nil {
+			return snapshot, err
+		}
+	}
+	snapshot := k.costly
+	snapshot.Flow = new(*snapshot.Flow) // Each view adds its own problems.
+	return snapshot, nil
 }
 
 // viewLife returns how long a view is served, given how long it took to build. Monitoring uses a tenth of a core as long as that
@@ -178,8 +209,12 @@ func (hm *Monitor) emptyOverview(topologies []*model.Topology, now time.Time) mo
 	used := model.UsedPorts(topologies)
 	for id, info := range hm.Model.Supervisors() {
 		o.Supervisors++
-		o.Slots += len(info.Meta)
 		o.UsedSlots += len(used[id])
+		if hm.Model.IsDrained(id) {
+			o.Slots += len(used[id])
+		} else {
+			o.Slots += len(info.Meta)
+		}
 	}
 	return o
 }

@@ -6,8 +6,10 @@ package migration
 
 import (
 	"errors"
+	"maps"
 	"slices"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -17,6 +19,20 @@ var errNoResources = errors.New("no other supervisor among the candidates has th
 
 // errNoStateRoom means that the supervisors which might otherwise do cannot take the executor's keyed state.
 var errNoStateRoom = errors.New("no other supervisor among the candidates has a slot, the memory for its keyed state, and a release that can read it")
+
+// errNoJava means that a Java worker could not start on any of the candidates.
+var errNoJava = errors.New("it runs on a Java worker, and no supervisor among the candidates has Java and a Storm home; " +
+	"run gust storm-home there, and restart the supervisor")
+
+// withJava returns those of some supervisors that can start Java workers.
+func (mg *Migrator) withJava(open map[string][]int64) map[string][]int64 {
+	supervisors := mg.Model.Supervisors()
+	open = maps.Clone(open)
+	maps.DeleteFunc(open, func(node string, _ []int64) bool {
+		return supervisors[node] != nil && cluster.NoJava(supervisors[node])
+	})
+	return open
+}
 
 // planner plans migrations among some topologies, which are the model's or those of a rehearsal.
 type planner struct {
@@ -30,6 +46,12 @@ func (mg *Migrator) planner() planner { return planner{mg, mg.Model.All()} }
 func (p planner) planWithRoom(t *model.Topology, id storm.ExecutorID, open map[string][]int64) (plan, error) {
 	if t.IsDataflow() {
 		return p.planDataflow(t, []storm.ExecutorID{id}, open, 0)
+	}
+	if offered := len(open); !t.OnGo(id) {
+		open = p.withJava(open)
+		if len(open) == 0 && offered > 0 {
+			return plan{}, errNoJava
+		}
 	}
 	candidates := len(open)
 	open = p.Replication.CompatibleTargets(t, id, open)

@@ -120,6 +120,19 @@ func (c *Controller) History(ctx context.Context, q update.Query) (update.Histor
 	if err != nil {
 		return update.History{}, err
 	}
+	return c.describeHistory(t, stored), nil
+}
+
+// HistoryOf is History for another part of Nimbus. It has no versions if the topology has never been updated.
+func (c *Controller) HistoryOf(t *model.Topology) update.History {
+	if stored := c.Model.VersionsOf(t); stored != nil {
+		return c.describeHistory(t, stored)
+	}
+	return update.History{Topology: t.Name()}
+}
+
+// describeHistory adds what the version in progress is waiting for to a stored history, which may be nil.
+func (c *Controller) describeHistory(t *model.Topology, stored *model.Versions) update.History {
 	v := historyOf(t, stored)
 	h := update.History{Topology: v.Name, Current: v.Current().Number}
 	if v.Pending() != nil && cluster.IsDraining(t.Base) {
@@ -137,7 +150,7 @@ func (c *Controller) History(ctx context.Context, q update.Query) (update.Histor
 		}
 		h.Versions = append(h.Versions, x)
 	}
-	return h, nil
+	return h
 }
 
 // find returns the current version of a topology that a client has named, with its history. found is the result of the lookup, or nil.

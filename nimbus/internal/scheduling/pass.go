@@ -120,6 +120,7 @@ func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, fromScratch
 			continue
 		}
 		s := scheduler.Supervisor{ID: id, Host: info.Hostname, Slow: sl.Migration.IsSlow(id), Ports: make([]int32, 0, len(info.Meta))}
+		s.NoJava = cluster.NoJava(info)
 		for _, port := range info.Meta {
 			if port > 0 && port <= math.MaxUint16 {
 				s.Ports = append(s.Ports, int32(port))

@@ -54,9 +54,17 @@ func siteLine(o *monitor.Overview) string {
 	return line
 }
 
+// statusOf adds the progress of an update to a topology's status.
+func statusOf(t *monitor.Topology) string {
+	if t.Update == "" {
+		return t.Status
+	}
+	return t.Status + " (update " + t.Update + ")"
+}
+
 func topologyTable(all []monitor.Topology) []string {
 	return termtext.Table("TOPOLOGY\tSTATUS\tUP\tWORKERS\t"+ratesHead, all, func(t *monitor.Topology) []string {
-		return append([]string{t.Name, t.Status, secondsText(t.Uptime), strconv.Itoa(t.Workers)}, rateCells(t.Rates)...)
+		return append([]string{t.Name, statusOf(t), secondsText(t.Uptime), strconv.Itoa(t.Workers)}, rateCells(t.Rates)...)
 	})
 }
 
@@ -76,7 +84,7 @@ func topologyLines(t *monitor.Topology) []string {
 		rates = fmt.Sprintf("%s emitted, %s acked and %s failed per second, complete latency %s (%s)",
 			figure(t.Emitted), figure(t.Acked), figure(t.Failed), latency, termtext.Time(t.Time))
 	}
-	return []string{termtext.Linef("%s (%s): %s for %s, %s, %s", t.Name, t.ID, t.Status, secondsText(t.Uptime), termtext.Plural(t.Workers, "worker"), termtext.Plural(t.Executors, "executor")), rates}
+	return []string{termtext.Linef("%s (%s): %s for %s, %s, %s", t.Name, t.ID, statusOf(t), secondsText(t.Uptime), termtext.Plural(t.Workers, "worker"), termtext.Plural(t.Executors, "executor")), rates}
 }
 
 func componentTable(all []monitor.Component) []string {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
@@ -49,6 +50,16 @@ func sortedBy[T any](items []T, order int, rates func(T) monitor.Rates) []T {
 		return [...]float64{0, r.Emitted, r.Failed, r.Latency, r.Capacity}[order]
 	}
 	return slices.SortedStableFunc(slices.Values(items), func(a, b T) int { return cmp.Compare(key(b), key(a)) })
+}
+
+// currentID returns the id of the version that has replaced the one with an id, or else that id.
+func currentID(o *monitor.Overview, id string) string {
+	for i := range o.Topologies {
+		if t := &o.Topologies[i]; t.Version > 0 && update.NameOf(t.ID) == update.NameOf(id) {
+			return t.ID
+		}
+	}
+	return id
 }
 
 func (s *screen) take(d *snapshot) {

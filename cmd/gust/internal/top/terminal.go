@@ -80,10 +80,10 @@ func (s *source) fetch(ctx context.Context, at place) *snapshot {
 	}
 	d.overview, d.err = monitor.GetOverview.Ask(ctx, s.nimbus.NimbusClient, monitor.Query{})
 	if d.err == nil && at.topology != "" {
-		d.flow, d.err = monitor.GetFlow.Ask(ctx, s.nimbus.NimbusClient, monitor.Query{ID: at.topology})
+		d.flow, d.err = monitor.GetFlow.Ask(ctx, s.nimbus.NimbusClient, monitor.Query{ID: currentID(&d.overview, at.topology)})
 	}
 	if d.err == nil && at.topology != "" {
-		d.history, d.err = monitor.GetHistory.Ask(ctx, s.nimbus.NimbusClient, monitor.Query{ID: at.topology, Component: at.component})
+		d.history, d.err = monitor.GetHistory.Ask(ctx, s.nimbus.NimbusClient, monitor.Query{ID: d.flow.ID, Component: at.component})
 	}
 	if d.err != nil {
 		s.close()

@@ -42,9 +42,9 @@ func NewDrain() *cobra.Command {
 		Use:   "drain [HOST]",
 		Short: "Empty a machine so that it can be switched off, or bring it back",
 		Long: `Migrates the workers of a host, or of the supervisor with that id, to other machines, and rebuilds its
-replicas of keyed state elsewhere. The command returns when the machine can be switched off. It gets
-no new work, also after a reboot, until --undo brings it back. Without a host, the command lists the
-drained machines.
+replicas of keyed state elsewhere. The command returns when the machine is empty, and names any
+Nimbus, ZooKeeper or DRPC server that still runs there. The machine gets no new work, also after a
+reboot, until --undo brings it back. Without a host, the command lists the drained machines.
 
 Nimbus refuses a drain if something on the machine has nowhere to go. Once accepted, a drain goes on
 without this command, and under a new leader. Run the command again to follow it.`,
@@ -108,7 +108,11 @@ func drain(cmd *cobra.Command, s *command.Settings, r machines.Request, noWait b
 		return err
 	}
 	d, err := machines.DrainCall().Ask(ctx, nimbus.NimbusClient, r)
+	if err == nil && !r.Undo {
+		d.Daemons = daemonsLeft(ctx, nimbus, d.Host)
+	}
 	command.HangUp(nimbus)
+	daemons := d.Daemons
 	switch {
 	case err != nil:
 		return err
@@ -117,9 +121,9 @@ func drain(cmd *cobra.Command, s *command.Settings, r machines.Request, noWait b
 	case r.Undo:
 		return s.Tell(cmd, termtext.Linef("%s gets work again. To spread a running topology over it, use storm rebalance.", d.Host), d)
 	case r.DryRun:
-		return s.Tell(cmd, termtext.Linef("Would drain %s: %s.", d.Host, leftOn(d)), d)
+		return s.Tell(cmd, withDaemons(termtext.Linef("Would drain %s: %s.", d.Host, leftOn(d)), daemons), d)
 	case noWait:
-		return s.Tell(cmd, termtext.Linef("Draining %s: %s.", d.Host, leftOn(d)), d)
+		return s.Tell(cmd, withDaemons(termtext.Linef("Draining %s: %s.", d.Host, leftOn(d)), daemons), d)
 	}
 	dial, err := command.NimbusDialer(conf, time.Minute)
 	if err != nil {
@@ -132,6 +136,7 @@ func drain(cmd *cobra.Command, s *command.Settings, r machines.Request, noWait b
 	if d, err = followDrain(ctx, dial, d, progress); err != nil {
 		return err
 	}
+	d.Daemons = daemons
 	if !d.Done {
 		err = fmt.Errorf("%s cannot be switched off yet: %s; Nimbus keeps trying until gust drain --undo", d.Host, termtext.Harmless(leftOn(d)))
 		if s.JSON {
@@ -141,6 +146,9 @@ func drain(cmd *cobra.Command, s *command.Settings, r machines.Request, noWait b
 	}
 	if d.Idle > 0 {
 		termtext.PrintWarnings(progress, []string{fmt.Sprintf("it still holds %s that no running task uses; see gust state ls", termtext.Plural(d.Idle, "keyed state"))})
+	}
+	if len(daemons) > 0 {
+		return s.Tell(cmd, withDaemons(termtext.Linef("%s is drained.", d.Host), daemons), d)
 	}
 	return s.Tell(cmd, termtext.Linef("%s is drained, and can be switched off.", d.Host), d)
 }

@@ -19,7 +19,7 @@ func main() {
 	fault := os.Getenv("FAULT")
 	df := dataflow.New("faulty")
 	df.Conf[config.TopologyEnvironment] = map[string]any{"FAULT": fault}
-	numbers := dataflow.Generate(1, 1<<40, func(int, int64, []int64, []int64) { time.Sleep(20 * time.Millisecond) })
+	numbers := dataflow.Generate(1, 1<<40, func(int, int64, []int64, []int64) { time.Sleep(20 * time.Millisecond) }) //nolint:forbidigo // a source has no other way to be slow
 	dataflow.To(dataflow.From(df, "numbers", source{numbers, fault}), "out", dataflow.Func(func(int64) error {
 		switch fault {
 		case "execute":

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file tests what a drain says about the other daemons of a host.
+
+package topologycmd
+
+import (
+	"bytes"
+	"net"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/nimbus/nimbustest"
+)
+
+func TestWhatStopsWithoutAHost(t *testing.T) {
+	t.Parallel()
+	one := []string{"a"}
+	two := []string{"a", "b"}
+	three := []string{"a", "b", "c"}
+	for want, hosts := range map[string]daemonHosts{
+		"the only running Nimbus": {nimbus: one}, "another one will lead": {nimbus: two}, "that the quorum needs": {zookeeper: two},
+		"while 2 of the other 2 run": {zookeeper: three}, "the only DRPC server": {drpc: one},
+	} {
+		if got := hosts.on(func(host string) bool { return host == "a" }); len(got) != 1 || !strings.Contains(got[0], want) {
+			t.Errorf("%+v: %q", hosts, got)
+		}
+		if got := hosts.on(func(string) bool { return false }); len(got) > 0 {
+			t.Errorf("%+v on another host: %q", hosts, got)
+		}
+	}
+}
+
+func TestTheOnlyNimbusIsNotSaidToBeSafeToSwitchOff(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{})
+	site.SupervisorOn(t, "beside", nimbustest.Host, nil, 6700)
+	site.SupervisorOn(t, "apart", "127.0.0.9", nil, 6700)
+	host, port, err := net.SplitHostPort(site.Addr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ args, want string }{
+		{"beside --dry-run", "the only running Nimbus"}, {"beside", "the only running Nimbus"}, {"apart", "is drained, and can be switched off."},
+	} {
+		var out bytes.Buffer
+		nimbustest.Until(t, "the drain is accepted", func() bool {
+			cmd := NewDrain()
+			out.Reset()
+			cmd.SetOut(&out)
+			cmd.SetArgs(append(strings.Fields(c.args), "-c", "nimbus.seeds=["+host+"]", "-c", "nimbus.thrift.port="+port))
+			return cmd.ExecuteContext(t.Context()) == nil
+		})
+		if text := out.String(); !strings.Contains(text, c.want) || strings.Contains(text, "Nimbus") && strings.Contains(text, "can be switched off") {
+			t.Errorf("gust drain %s: %s", c.args, text)
+		}
+	}
+}

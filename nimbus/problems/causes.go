@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file keeps one cause to one problem, and the text of a problem to a length that people can read.
+
+package problems
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+const (
+	// noRoom is in the error of each call that a state server refuses for lack of room.
+	noRoom = "no room for state"
+	// These bound the texts of a problem, in characters. Topologies choose the names and the errors in them.
+	longestName  = 300
+	longestCause = 1200
+)
+
+// dropConsequences removes the problems that only repeat the shortage of room on their host, and names their topologies in that problem.
+func (l check) dropConsequences() {
+	for _, full := range l.Full {
+		var hit []string
+		maps.DeleteFunc(l.found, func(_ string, f finding) bool {
+			follows := f.Topology != "" && f.Host == full.Host && strings.Contains(f.Why, noRoom)
+			if follows {
+				hit = append(hit, f.Name)
+			}
+			return follows
+		})
+		key := "state-full/" + full.Supervisor
+		if cause, found := l.found[key]; found && len(hit) > 0 {
+			slices.Sort(hit)
+			cause.Why += "; this stops tasks of " + strings.Join(slices.Compact(hit), ", ")
+			l.found[key] = cause
+		}
+	}
+}
+
+// abridged shortens a text by its middle, because an error begins with its cause and often ends with its remedy.
+func abridged(text string, longest int) string {
+	if len(text) <= longest {
+		return text
+	}
+	runes := []rune(text)
+	if len(runes) <= longest {
+		return text
+	}
+	return string(runes[:longest/2]) + " ... " + string(runes[len(runes)-longest/2:])
+}
+
+// bounded returns a problem with abridged texts, so that one topology cannot make the list of all too large to send.
+func bounded(p monitor.Problem) monitor.Problem {
+	p.Key = abridged(p.Key, longestCause)
+	p.Component = abridged(p.Component, longestName)
+	p.What = abridged(p.What, longestName)
+	p.Why = abridged(p.Why, longestCause)
+	p.Advice = abridged(p.Advice, longestCause)
+	return p
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Tests of the problems about updates, rebalances, drains and clocks, and of those that share a cause.
+
+package problems_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+func TestEachCauseIsOneProblem(t *testing.T) {
+	t.Parallel()
+	now := time.Unix(100_000, 0)
+	one := func(topology problems.Topology, errors ...string) []problems.Topology {
+		topology.Flow = &monitor.Flow{Topology: monitor.Topology{ID: "words-1-1", Name: "words"}}
+		for _, text := range errors {
+			fault := &monitor.Fault{Time: now.UnixMilli(), Host: "h", Port: 1, Text: text}
+			topology.Flow.Components = append(topology.Flow.Components, monitor.Component{ID: text[:1], Kind: monitor.Bolt, Error: fault})
+		}
+		return []problems.Topology{topology}
+	}
+	versions := func(last update.Version) []problems.Topology {
+		return one(problems.Topology{Versions: []update.Version{{Number: 1, Status: update.Replaced}, {Number: 2, Status: update.Failed, Why: "it died"}, last}})
+	}
+	worker := func(w problems.Worker, errors ...string) []problems.Topology {
+		w.Supervisor = "s"
+		w.Host = "h"
+		w.Port = 1
+		return one(problems.Topology{Workers: []problems.Worker{w}}, errors...)
+	}
+	reverted := update.Version{Number: 3, Kind: update.Reverted, Restores: 1, Status: update.Running}
+	recent := reverted
+	recent.Time = now.Add(-time.Hour).UnixMilli()
+	died := []time.Time{now}
+	for name, c := range map[string]struct {
+		site       problems.Site
+		kind, text string
+	}{
+		"Trial":       {problems.Site{Topologies: versions(update.Version{Number: 3, Status: update.Starting, Why: "no heartbeat"})}, "updating", "no heartbeat"},
+		"Rollback":    {problems.Site{Topologies: versions(recent)}, "rolled-back", "it died"},
+		"OldRollback": {problems.Site{Topologies: versions(reverted)}, "", ""},
+		"Failed":      {problems.Site{Topologies: versions(update.Version{Number: 3, Status: update.Failed})}, "version-failed", "gust rollback words --to 1"},
+		"Rebalance":   {problems.Site{Topologies: worker(problems.Worker{Started: true, Dead: true, Rebalanced: now.Add(-15 * time.Second)})}, "", ""},
+		"NeverBack":   {problems.Site{Topologies: worker(problems.Worker{Started: true, Dead: true, Rebalanced: now.Add(-time.Minute)})}, "worker-dead", ""},
+		"Heap": {
+			problems.Site{Topologies: worker(problems.Worker{HeapMB: 64, Restarts: died, LastDeath: "exited with code 1: java.lang.OutOfMemoryError: Java heap space"})},
+			"worker-restarting", `"worker.heap.memory.mb": 128`,
+		},
+		"FullTmpfs": {
+			problems.Site{Full: []problems.Full{{Supervisor: "s", Host: "h"}}, Topologies: worker(problems.Worker{}, "a: no room for state", "b: no room for state")},
+			"state-full", "this stops tasks of words",
+		},
+		"LongError": {problems.Site{Topologies: one(problems.Topology{}, strings.Repeat("x", 5000)+" Set this key.")}, "errors", "Set this key."},
+		"Clocks": {
+			problems.Site{Supervisors: 2, Clocks: []problems.Clock{{Host: "a", Ahead: -10 * time.Minute}, {Host: "b", Ahead: time.Minute}}}, "clock-skew", "10m0s behind",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c.site.Now = now
+			list := new(problems.Watch).Look(&c.site)
+			if c.kind == "" && len(list) == 0 {
+				return
+			}
+			if len(list) != 1 || list[0].Kind != c.kind || !strings.Contains(list[0].Why+list[0].Advice, c.text) || len(list[0].Why) > 1300 {
+				t.Errorf("%+v", list)
+			}
+		})
+	}
+}
