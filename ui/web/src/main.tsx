@@ -6,6 +6,7 @@ import { render } from "preact";
 import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
 import { contact, listen, probe, useApi } from "./api";
 import { moment } from "./format";
+import { useCurrentId } from "./names";
 import { pageOf, sections, type Page, type PageProps } from "./pages";
 import { Head, Note } from "./parts/basics";
 import { toast } from "./parts/dialog";
@@ -43,7 +44,8 @@ function App() {
 /** Guarded keeps the frame alive when a page cannot draw what it got. */
 function Guarded({ page, query }: PageProps & { page: Page }) {
   const [fault, again] = useErrorBoundary((thrown) => console.error(thrown));
-  if (!fault) return <page.draw query={query} />;
+  const current = useCurrentId(page.follows && query[page.follows]);
+  if (!fault) return <page.draw query={page.follows ? { ...query, [page.follows]: current } : query} />;
   return (
     <>
       <Head title="This page cannot be displayed" />

@@ -14,3 +14,10 @@ export function useNameOf(): (id: string) => string {
   const names = new Map(useTopologies().data?.topologies.map((t) => [t.id, t.name]));
   return (id) => names.get(id) ?? nameOf(id);
 }
+
+/** useCurrentId returns the id under which a topology runs now, given its name or the id of any of its versions. Otherwise it returns what it is given. */
+export function useCurrentId(given: string | undefined): string | undefined {
+  const all = useApi<{ topologies: TopologySummary[] }>(given ? "topology/summary" : null).data?.topologies ?? [];
+  const found = all.find((t) => t.id === given) ?? all.find((t) => t.name === given) ?? all.find((t) => nameOf(t.id) === nameOf(given!));
+  return found?.id ?? given;
+}

@@ -25,6 +25,7 @@ export interface ClusterSummary
 export interface Nimbus {
   host: string;
   port: number | string;
+  tlsPort?: number;
   status: string;
   version: string;
   nimbusUpTimeSeconds: number | string;
@@ -147,6 +148,7 @@ export interface ComponentPage extends Requested {
 }
 
 export interface Problem {
+  kind: string;
   key: string;
   severity: "critical" | "warning" | "notice";
   topology?: string;
@@ -168,7 +170,8 @@ type Measured<Key extends string> = Record<Key, number | null>;
 export type Rates = Measured<"emitted" | "acked" | "failed" | "latency_ms" | "capacity">;
 
 export interface Overview {
-  topologies: (Rates & { id: string; time: number })[];
+  slots: number;
+  topologies: (Rates & Trial & { id: string; time: number })[];
   problems: Problem[];
 }
 
@@ -204,7 +207,13 @@ export interface Scaling extends Numbers<"executors" | "advised" | "per_busy_sec
   bounds?: Numbers<"min" | "max" | "target">;
 }
 
-export interface Flow extends Rates, Graph {
+/** Trial has the number of the running version after an update, and the status of the newest one while that is not healthy. */
+export interface Trial {
+  version?: number;
+  update?: string;
+}
+
+export interface Flow extends Rates, Graph, Trial {
   scaling?: Scaling[];
   time: number;
   problems: Problem[];

@@ -122,7 +122,7 @@ test("the dataflow shows capacity, back-pressure and failures; Kafka's lag is be
   await open(`topology?id=${ids.orders}`);
   await card("Kafka spouts lag").getByRole("row", { name: "a payments 7 1,234 4 1,230" }).waitFor();
   await see(hostile, card("Spouts lag errors"));
-  const node = (name) => card("Dataflow").getByRole("link", { name });
+  const node = (name) => card("Graph").getByRole("link", { name });
   await node(/^bolt enrich.*back-pressure/)
     .and(page.locator(".bad"))
     .waitFor();
@@ -148,7 +148,7 @@ test("every other page shows its facts", async () => {
     ["topology-configuration", `${topology}configuration`, "Topology configuration", "topology.max.spout.pending"],
     ["topology-state", `topology?id=${ids.views}&tab=state`, "Keyed state", "count"],
     ["worker", `worker?topology_id=${ids.orders}&host=${worker.host}&port=${worker.port}`, "Logs and dumps", "worker.log"],
-    ["supervisors", "supervisors", "Supervisor summary", worker.supervisorId],
+    ["supervisors", "supervisors", "Supervisor summary", worker.supervisorId.slice(0, 13)],
     ["supervisor", `supervisor?host=${worker.host}`, "Worker resources", "enrich"],
     ["nimbus", "nimbus", "Nimbus summary", "leader"],
     ["owners", "owners", "Owner summary", worker.owner],
@@ -233,7 +233,7 @@ test("a search leads into the log, whose end is followed", async () => {
 test("hostile names are text, and their links are right", async () => {
   await open("");
   await click(odd, card("Topology summary"));
-  await card("Dataflow").getByRole("link", { name: hostile }).click();
+  await card("Graph").getByRole("link", { name: hostile }).click();
   await title(hostile);
   await card("Errors").locator("summary").first().click();
   await see("<script>pwned=1</script>", card("Errors"));
@@ -306,7 +306,7 @@ test("a dataflow shows its stages, splits and checkpoints, and why it has halted
   await see(/^1h \d+m$/, tile("Event-time lag"));
   await see(/^[1-9].*\/s$/, tile("Read"));
   await see("committed", card("Checkpoints"));
-  await card("Dataflow")
+  await card("Graph")
     .getByRole("link", { name: /^keyed count.*lag 1h/ })
     .waitFor();
   const unexpected = (p) => p.severity !== "notice" && !p.why.startsWith("late records of split");
@@ -358,7 +358,7 @@ test("a Flux file is drawn, and a bad one is told", async () => {
     .getByLabel("Choose a file")
     .setInputFiles(fileURLToPath(new URL("../../../compat-tests/parity/engine/flux/testdata/groupings.yaml", import.meta.url)));
   await see("groupings · 8 components · 9 streams");
-  const frame = card("Dataflow").getByRole("group");
+  const frame = card("Graph").getByRole("group");
   const overflows = () => frame.evaluate((e) => e.scrollHeight > e.clientHeight);
   await frame.press("0");
   assert.equal(await overflows(), false);
@@ -402,7 +402,7 @@ test("a dataflow of 300 components zooms and pans, by keys and by the mouse", lo
   await page.route("**/flow", (route) => route.fulfill({ json: flow }));
   const began = Date.now();
   await open(`topology?id=${ids.orders}`);
-  const frame = card("Dataflow").getByRole("group");
+  const frame = card("Graph").getByRole("group");
   const node = (n) => frame.locator(`a[href$="=c${n}"]`);
   await node(299).waitFor();
   t.diagnostic(`drawn in ${Date.now() - began} ms`);
@@ -584,7 +584,7 @@ test("a topology without a slot is among the events; it is killed, and its page 
     await click("Topologies");
     await click(name, card("Topology summary"));
     await confirm("Kill", { Wait: 0 });
-    await see("No topology with the id");
+    await see(`No topology ${name} is running`);
     assert.equal(await cluster.idOf(name), undefined);
   }
   await slotsFree(1);
@@ -602,14 +602,39 @@ test("an update is listed and rolled back, Debug says that it cannot sample, and
   await click("Close", page, "button");
   await audit("versions");
   await confirm("Roll back");
-  await click("Go to the running topology with the same name.");
   await see("rollback to 1", card("Versions"));
+
+  // The page stays open, with the id of version 2 in its address, while a broken build comes and goes.
+  await card("Versions")
+    .getByRole("row", { name: /^3 running/ })
+    .waitFor();
+  await click("Overview");
+  const broken = path.join(cluster.dir, "broken.yaml");
+  fs.writeFileSync(broken, "spouts: [{id: s, command: sleep 600, fields: [n]}]\n");
+  const conf = { "gust.topology.update": true, "gust.update.deadline.secs": 8, "gust.update.removed": ["count"] };
+  const refused = assert.rejects(cluster.submit("", "idle", conf, broken), /rolled back/);
+  await see("update starting");
+  await refused;
+  await see("version 4 has failed, and was rolled back to version 3", card("Problems"));
+  await see("version 5 ·");
+  await page.getByRole("img", { name: /^Throughput.*version 4 at/ }).waitFor();
+  await shoot("rolled-back");
+  await click("Events", page.getByLabel("Topology tabs"));
+  await see("version 4: after 8s");
+  await open("topology?id=idle&tab=versions");
+  await page.setViewportSize({ width: 390, height: 800 });
+  const button = await card("Versions").getByRole("button", { name: "Roll back" }).first().boundingBox();
+  assert.ok(button.x + button.width <= 390, "a phone shows the button");
+  await shoot("versions-phone");
+  await page.setViewportSize({ width: 1360, height: 900 });
   await confirm("Kill", { Wait: 0 });
   await slotsFree(1);
 
   const { host, id: supervisor } = (await cluster.get("supervisor/summary")).supervisors[0];
   await open(`supervisor?host=${q(host)}`);
-  await see((await cluster.get("machines")).supervisor_versions[supervisor], card("Supervisor summary"));
+  await card("Supervisor summary")
+    .getByTitle((await cluster.get("machines")).supervisor_versions[supervisor])
+    .waitFor();
   await click("Drain", page, "button");
   await click("Drain", page.getByRole("dialog"), "button");
   await see("no other supervisor has a free slot", page.getByRole("alert"));

@@ -22,6 +22,7 @@ export function Cluster() {
   };
   const c = useApi<ClusterSummary>(probe).data;
   const own = useMachines()?.ui_version;
+  const slots = overview.data?.slots ?? c?.slotsTotal ?? 0; // The overview leaves out those of drained machines.
   return (
     <>
       <Head
@@ -42,9 +43,9 @@ export function Cluster() {
             {f.plural(c.executorsTotal, "executor")}, {f.plural(c.tasksTotal, "task")}
           </Tile>
           <Tile name="Supervisors" value={f.count(c.supervisors)} tone={!c.supervisors && "bad"} />
-          <Tile name="Used slots" value={`${f.count(c.slotsUsed)} of ${f.count(c.slotsTotal)}`}>
-            <Meter tone="plain" part={c.slotsUsed / c.slotsTotal}>
-              {f.count(c.slotsFree)} free
+          <Tile name="Used slots" value={`${f.count(c.slotsUsed)} of ${f.count(slots)}`}>
+            <Meter tone="plain" part={c.slotsUsed / slots}>
+              {f.count(Math.max(slots - c.slotsUsed, 0))} free
             </Meter>
           </Tile>
           {overview.data && (

@@ -69,6 +69,12 @@ export function Component({ query: { topology_id: topology = "", id = "", filter
             </Tiles>
           )}
           {dataflow && stage?.kind === "source" && <Splits topology={topology} of={dataflow} source={id} />}
+        </>
+      )}
+      {!!c?.componentErrors.length && <Errors topology={topology} rows={c.componentErrors} />}
+      {now && (
+        <>
+          <Tap key={`${topology} ${id} tap`} topology={topology} component={id} stage={!!stage} />
           <Charts topology={topology} component={id} kind={now.kind} stages={!!dataflow} />
         </>
       )}
@@ -122,8 +128,7 @@ export function Component({ query: { topology_id: topology = "", id = "", filter
               ]}
             />
             <ScalingTable topology={topology} rows={flow.data?.scaling?.filter((s) => s.component === id)} />
-            {now && <Tap key={`${topology} ${id} tap`} topology={topology} component={id} stage={!!stage} />}
-            <Errors topology={topology} rows={c.componentErrors} />
+            {c.componentErrors.length === 0 && <Errors topology={topology} rows={[]} />}
             <Profiling topology={topology} c={c} />
             {states.length > 0 && <States rows={states} running={() => topology} />}
             {states.length > 0 && <Entries key={`${topology} ${id}`} topology={topology} states={states} component={id} />}

@@ -70,7 +70,7 @@ function Drawn({ plan: { name, components, streams } }: { plan: Plan }) {
   const size = `${name && `${clip(name, 60)} · `}${plural(components.length, "component")} · ${plural(streams.length, "stream")}`;
   return (
     <>
-      <Card title="Dataflow" tools={<small>{size}</small>}>
+      <Card title="Graph" tools={<small>{size}</small>}>
         <Drawing boxes={boxes} lines={lines} />
       </Card>
       <Table<Planned>

@@ -20,6 +20,8 @@ export interface Page {
   draw: (props: PageProps) => Children;
   /** section is the page of the navigation that it lies under. */
   section: string;
+  /** follows is the key of the query that names a topology, which the page follows from version to version. */
+  follows?: string;
 }
 
 /** sections are the navigation: a name and a page. */
@@ -37,11 +39,11 @@ export const sections = [
   ["Flux viewer", "flux"],
 ];
 
-const pages: Record<string, [Page["draw"], section: string]> = {
+const pages: Record<string, [Page["draw"], section: string, follows?: string]> = {
   topologies: [cluster.TopologyList, "topologies"],
-  topology: [Topology, "topologies"],
-  component: [Component, "topologies"],
-  executor: [Executor, "topologies"],
+  topology: [Topology, "topologies", "id"],
+  component: [Component, "topologies", "topology_id"],
+  executor: [Executor, "topologies", "topology_id"],
   worker: [Worker, "topologies"],
   supervisors: [cluster.SupervisorList, "supervisors"],
   supervisor: [cluster.SupervisorPage, "supervisors"],
@@ -58,7 +60,7 @@ const pages: Record<string, [Page["draw"], section: string]> = {
   configuration: [cluster.ConfigurationPage, "configuration"],
   flux: [Flux, "flux"],
   // Storm's names for them
-  visualize: [Topology, "topologies"],
+  visualize: [Topology, "topologies", "id"],
   logviewer: [Log, "logs"],
   search_result: [Search, "logs"],
   deep_search_result: [Search, "logs"],
@@ -66,6 +68,6 @@ const pages: Record<string, [Page["draw"], section: string]> = {
 };
 
 export function pageOf(name: string): Page {
-  const [draw, section] = pages[name] ?? [cluster.Cluster, ""];
-  return { draw, section };
+  const [draw, section, follows] = pages[name] ?? [cluster.Cluster, ""];
+  return { draw, section, follows };
 }

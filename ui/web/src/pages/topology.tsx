@@ -2,12 +2,13 @@
 
 // The page of a topology.
 
+import { useEffect } from "preact/hooks";
 import type { PageProps } from ".";
-import { api, useApi, type Answer } from "../api";
+import { api, reask, useApi, type Answer } from "../api";
 import * as f from "../format";
 import { useTopologies } from "../names";
 import { LogLevels, TopologyActions } from "../parts/actions";
-import { Card, Choice, Facts, Head, Loaded, Pill, Status, Tiles } from "../parts/basics";
+import { Card, Choice, Facts, Head, Loaded, Pill, Tiles } from "../parts/basics";
 import { Crossings } from "../parts/crossings";
 import { Charts, Dataflow } from "../parts/heavy";
 import { Lags } from "../parts/lags";
@@ -18,7 +19,7 @@ import { ScalingTable } from "../parts/scaling";
 import { Checkpoints, DataflowTiles, Phases, Splits, Stages } from "../parts/stages";
 import { measured, ErrorAt, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
 import { linked, number, Table, text } from "../parts/table";
-import { VersionTable } from "../parts/versions";
+import { TopologyStatus, VersionTable } from "../parts/versions";
 import { here, link, route, to } from "../route";
 import { idOf, type ComponentLine, type Flow, type Graph, type Sites, type StateLine, type TopologyPage, type Worker } from "../types";
 import { SearchForm } from "./search";
@@ -41,14 +42,20 @@ export function Topology({ query: { id = "", tab = "" } }: PageProps) {
   const t = answer.data;
   const beside = t && (
     <>
-      <Status status={t.status} />
+      <TopologyStatus status={t.status} trial={flow.data} />
       {t.debug && <Pill tone="warn">debugging</Pill>}
       <small>
+        {flow.data?.version && `version ${flow.data.version} · `}
         up {f.duration(t.uptimeSeconds)} · {f.plural(t.workersTotal, "worker")} · {f.plural(t.executorsTotal, "executor")}
       </small>
     </>
   );
-  if (answer.fault?.status === 404) return <Ended id={id} />;
+  // The list lags behind an update for a moment, and only it can tell whether the topology has ended or has a new id.
+  const listed = useTopologies();
+  const missing = answer.fault?.status === 404;
+  useEffect(() => void (missing && reask("topology/summary")), [missing]);
+  const ended = missing && (!!listed.fault || listed.data?.topologies.every((other) => other.id !== id));
+  if (ended) return <Ended id={id} />;
   return (
     <>
       <Head title={t?.name ?? (f.nameOf(id) || "Topology")} above={[["Topologies", "./topologies"]]} beside={beside}>
@@ -58,7 +65,7 @@ export function Topology({ query: { id = "", tab = "" } }: PageProps) {
       {tab === "events" ? (
         <Events path={api`topology/${id}/events`} />
       ) : (
-        <Loaded answer={answer}>
+        <Loaded answer={missing ? {} : answer}>
           {(t) => {
             if (tab === "workers") return <WorkersTab t={t} />;
             if (tab === "state") return <StateTab t={t} />;
@@ -74,17 +81,13 @@ export function Topology({ query: { id = "", tab = "" } }: PageProps) {
   );
 }
 
-/** Ended is what is left of a topology: its events, its logs, and perhaps a successor. */
+/** Ended is what is left of a topology: its events and its logs. */
 function Ended({ id }: { id: string }) {
   const name = f.nameOf(id);
-  const next = useTopologies().data?.topologies.find((t) => (t.name === name || f.nameOf(t.id) === name) && t.id !== id);
   return (
     <>
       <Head title={name || "Topology"} above={[["Topologies", "./topologies"]]} />
-      <p class="note alone">
-        No topology with the id {id} is running.{" "}
-        {next && <a href={link("topology", { id: next.id, tab: route.value.query.tab })}>Go to the running topology with the same name.</a>}
-      </p>
+      <p class="note alone">No topology {name} is running.</p>
       {id && <Events path={api`topology/${id}/events`} />}
       <SearchForm query={{ id }} />
     </>
@@ -106,7 +109,7 @@ function OverviewTab({ t, flow }: { t: TopologyPage; flow: Answer<Flow> }) {
       <Problems inside answer={flow} />
       {dataflow && <Phases of={dataflow} />}
       {flow.data && <Tiles>{dataflow ? <DataflowTiles of={dataflow} /> : <RateTiles now={flow.data} />}</Tiles>}
-      <Card title="Dataflow" tools={flow.fault?.status === 501 && <small>10-minute averages</small>}>
+      <Card title="Graph" tools={flow.fault?.status === 501 && <small>10-minute averages</small>}>
         {flow.fault?.status === 501 ? <StormDataflow t={t} /> : <Loaded answer={flow}>{(graph) => <Dataflow topology={t.id} graph={graph} />}</Loaded>}
       </Card>
       {dataflow ? (

@@ -9,7 +9,7 @@ import { api, useApi } from "../api";
 import * as f from "../format";
 import { search } from "../route";
 import { dark } from "../theme";
-import type { History } from "../types";
+import type { Flow, History, Version, Versions } from "../types";
 import { Card, Note } from "./basics";
 
 /** A Line's tone is the class that colours it. */
@@ -18,12 +18,17 @@ type Line = [series: string, tone: string];
 /** With `stages`, the topology is a dataflow, which has neither acks nor latencies. */
 export function Charts({ topology, component, kind, stages }: { topology: string; component?: string; kind?: string; stages?: boolean }) {
   const history = useApi<History>(api`topology/${topology}/history` + search({ component })).data;
+  const updated = !!useApi<Flow>(api`topology/${topology}/flow`).data?.version;
+  const versions = useApi<Versions>(updated ? api`topology/${topology}/versions` : null).data;
+  const marks = versions?.versions.filter((v) => v.kind !== "submit" && v.number <= versions.current && v.status !== "abandoned") ?? [];
   if (!history) return null;
   if (stages)
     return (
       <div class="columns">
-        <Chart title="Throughput" history={history} lines={[["emitted", "accent"]]} format={f.rate} />
-        {kind !== "spout" && <Chart title="Busiest keyed or sink task" history={history} lines={[["capacity", "accent"]]} format={f.percent} top={1} />}
+        <Chart title="Throughput" history={history} marks={marks} lines={[["emitted", "accent"]]} format={f.rate} />
+        {kind !== "spout" && (
+          <Chart title="Busiest keyed or sink task" history={history} marks={marks} lines={[["capacity", "accent"]]} format={f.percent} top={1} />
+        )}
       </div>
     );
   const flow: Line[] = [
@@ -33,19 +38,52 @@ export function Charts({ topology, component, kind, stages }: { topology: string
   ];
   return (
     <div class="columns">
-      <Chart title="Throughput" history={history} lines={flow} format={f.rate} />
-      <Chart title={kind === "bolt" ? "Execute latency" : "Complete latency"} history={history} lines={[["latency_ms", "accent"]]} format={f.latency} />
-      {kind !== "spout" && <Chart title={kind ? "Capacity" : "Busiest bolt"} history={history} lines={[["capacity", "accent"]]} format={f.percent} top={1} />}
+      <Chart title="Throughput" history={history} marks={marks} lines={flow} format={f.rate} />
+      <Chart
+        title={kind === "bolt" ? "Execute latency" : "Complete latency"}
+        history={history}
+        marks={marks}
+        lines={[["latency_ms", "accent"]]}
+        format={f.latency}
+      />
+      {kind !== "spout" && (
+        <Chart title={kind ? "Capacity" : "Busiest bolt"} history={history} marks={marks} lines={[["capacity", "accent"]]} format={f.percent} top={1} />
+      )}
     </div>
   );
 }
 
 const clock = (secs: number, seconds = true) => f.moment(secs * 1000).slice(11, seconds ? 19 : 16);
 
-function Chart(p: { title: string; history: History; lines: Line[]; format: typeof f.rate; top?: number }) {
+/** drawMarks draws a dashed line with its number where each version has begun. A number is left out if it would run into a newer one. */
+function drawMarks(u: uPlot, marks: Version[], plain: string, failed: string) {
+  const { ctx, bbox } = u;
+  const unit = uPlot.pxRatio;
+  let labelled = Infinity;
+  ctx.save();
+  ctx.setLineDash([3 * unit, 3 * unit]);
+  Object.assign(ctx, { lineWidth: unit, font: `${11 * unit}px sans-serif`, textAlign: "right", textBaseline: "top" });
+  for (const v of marks.toReversed()) {
+    const x = Math.min(u.valToPos(v.time / 1000, "x", true), bbox.left + bbox.width);
+    if (x < bbox.left) continue;
+    ctx.strokeStyle = ctx.fillStyle = v.status === "failed" ? failed : plain;
+    ctx.beginPath();
+    ctx.moveTo(x, bbox.top);
+    ctx.lineTo(x, bbox.top + bbox.height);
+    ctx.stroke();
+    if (labelled - x < 26 * unit) continue;
+    ctx.fillText(`v${v.number}`, x - 3 * unit, bbox.top);
+    labelled = x;
+  }
+  ctx.restore();
+}
+
+function Chart(p: { title: string; history: History; marks: Version[]; lines: Line[]; format: typeof f.rate; top?: number }) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
   const [pointed, setPointed] = useState<number | null>();
+  const marks = useRef(p.marks);
+  marks.current = p.marks;
   const isDark = dark.use();
   const column = (name: string) => p.history.data[p.history.series.indexOf(name)] ?? [];
   const data = [column("time"), ...p.lines.map(([name]) => column(name))] as uPlot.AlignedData;
@@ -60,7 +98,7 @@ function Chart(p: { title: string; history: History; lines: Line[]; format: type
       element.className = "plot";
       return found;
     };
-    const [muted, rule] = [colour("plain"), colour("rule")];
+    const [muted, rule, failed] = [colour("plain"), colour("rule"), colour("bad")];
     const axis: uPlot.Axis = { stroke: muted, font: `11px ${getComputedStyle(element).fontFamily}`, ticks: { show: false }, grid: { stroke: rule, width: 1 } };
     const size = () => ({ width: element.clientWidth, height: element.clientHeight });
     const series = p.lines.map(([, tone], i): uPlot.Series => {
@@ -78,14 +116,14 @@ function Chart(p: { title: string; history: History; lines: Line[]; format: type
         { ...axis, size: 60, space: 32, values: (_, ticks) => ticks.map(p.format) },
       ],
       series: [{}, ...series],
-      hooks: { setCursor: [(u) => setPointed(u.cursor.idx)] },
+      hooks: { setCursor: [(u) => setPointed(u.cursor.idx)], draw: [(u) => drawMarks(u, marks.current, muted, failed)] },
     };
     const made = (plot.current = new uPlot(options, data, element));
     const observer = new ResizeObserver(() => made.setSize(size()));
     observer.observe(element);
     return () => (observer.disconnect(), made.destroy(), void (plot.current = null));
   }, [enough, isDark]);
-  useEffect(() => plot.current?.setData(data), [p.history]);
+  useEffect(() => plot.current?.setData(data), [p.history, p.marks.map((v) => v.status).join()]);
 
   const at = pointed ?? data[0].length - 1;
   const peak = p.format(Math.max(...Array.from(data[1], (n) => n ?? 0)));
@@ -100,7 +138,12 @@ function Chart(p: { title: string; history: History; lines: Line[]; format: type
               </span>
             ))}
           </p>
-          <div ref={box} class="plot" role="img" aria-label={`${p.title} since ${clock(data[0][0])}; the highest was ${peak}`} />
+          <div
+            ref={box}
+            class="plot"
+            role="img"
+            aria-label={`${p.title} since ${clock(data[0][0])}; the highest was ${peak}${p.marks.map((v) => `; version ${v.number} at ${clock(v.time / 1000)}`).join("")}`}
+          />
         </>
       ) : (
         <Note>The first data points will appear within 30 seconds.</Note>

@@ -4,7 +4,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { api, useApi } from "../api";
-import { useSupervisors, useTopologies } from "../names";
+import { useCurrentId, useSupervisors, useTopologies } from "../names";
 import { sections } from "../pages";
 import { link, route, to } from "../route";
 import { idOf, type TopologyPage } from "../types";
@@ -39,7 +39,7 @@ export function GoTo() {
 function Finder() {
   const [typed, setTyped] = useState("");
   const { page, query } = route.value;
-  const inside = page === "topology" ? query.id : query.topology_id;
+  const inside = useCurrentId(page === "topology" ? query.id : query.topology_id);
   const topology = useApi<TopologyPage>(inside ? api`topology/${inside}` : null).data;
   const topologies = useTopologies().data?.topologies ?? [];
   const supervisors = useSupervisors().data?.supervisors ?? [];

@@ -12,6 +12,7 @@ import { Loaded, Meter, Pill, Status } from "./basics";
 import { toneOf } from "./problems";
 import { DrainPill, drainStatus, useMachines } from "./drains";
 import { linked, number, Table, text } from "./table";
+import { TopologyStatus } from "./versions";
 
 /** useResources says whether the cluster shows CPU and generic resources (scheduler.display.resource). */
 export const useResources = () => useApi<{ schedulerDisplayResource: boolean }>(probe).data?.schedulerDisplayResource ?? false;
@@ -21,6 +22,7 @@ export function Topologies({ rows, brief }: { rows: TopologySummary[]; brief?: b
   const overview = useApi<Overview>("overview").data;
   const resources = useResources() && !brief;
   const now = new Map(overview?.topologies.filter((t) => t.time).map((t) => [t.id, t]));
+  const trials = new Map(overview?.topologies.map((t) => [t.id, t]));
   const problems = overview?.problems ?? [];
   const worst = new Map(problems.map((p, rank) => [p.topology, rank] as const).reverse());
   const rank = (t: TopologySummary) => worst.get(t.id) ?? problems.length;
@@ -28,7 +30,7 @@ export function Topologies({ rows, brief }: { rows: TopologySummary[]; brief?: b
     const own = worst.has(t.id) ? problems.filter((p) => p.topology === t.id) : [];
     return (
       <>
-        <Status status={t.status} /> {own.length > 0 && <Pill tone={toneOf(own[0])}>{f.plural(own.length, "problem")}</Pill>}
+        <TopologyStatus status={t.status} trial={trials.get(t.id)} /> {own.length > 0 && <Pill tone={toneOf(own[0])}>{f.plural(own.length, "problem")}</Pill>}
       </>
     );
   };
@@ -74,6 +76,10 @@ export function Topologies({ rows, brief }: { rows: TopologySummary[]; brief?: b
   );
 }
 
+/** gustVersion is a column that leaves the commit of a development build to its tooltip. */
+const gustVersion = <Row,>(of: (row: Row) => string | undefined) =>
+  text<Row>("gust", of, { optional: true, show: (row) => <span title={of(row)}>{f.clip(of(row) ?? "", 16)}</span> });
+
 export function Supervisors({ rows }: { rows: Supervisor[] }) {
   const resources = useResources();
   const machines = useMachines();
@@ -101,13 +107,20 @@ export function Supervisors({ rows }: { rows: Supervisor[] }) {
           "Id",
           (s) => s.id,
           (s) => to.supervisor(s.id),
+          {
+            show: (s) => (
+              <a href={to.supervisor(s.id)} title={s.id}>
+                {f.clip(s.id, 14)}
+              </a>
+            ),
+          },
         ),
         text("Blacklisted", (s) => (s.blacklisted ? "blacklisted" : ""), { optional: true, show: (s) => s.blacklisted && <Pill tone="bad">blacklisted</Pill> }),
         text("Drain", (s) => drainStatus(drain(s)), { optional: true, show: (s) => <DrainPill of={drain(s)} /> }),
         number("Uptime", (s) => s.uptimeSeconds, f.duration),
         used("Used slots", (s) => [s.slotsUsed, s.slotsTotal]),
-        number("Free slots", (s) => s.slotsFree),
-        used("Used mem (MB)", (s) => [s.usedMem, s.totalMem]),
+        number("Free slots", (s) => (drain(s) ? 0 : s.slotsFree)),
+        rows.some((s) => s.usedMem > 0) && used("Assigned mem (MB)", (s) => [s.usedMem, s.totalMem]),
         resources && number("Free mem (MB)", (s) => s.availMem),
         resources && used("Used CPU (%)", (s) => [s.usedCpu, s.totalCpu]),
         resources && number("Free CPU (%)", (s) => s.availCpu),
@@ -115,7 +128,7 @@ export function Supervisors({ rows }: { rows: Supervisor[] }) {
         resources && text("Used generic", (s) => s.usedGenericResources, { optional: true }),
         resources && text("Free generic", (s) => s.availGenericResources, { optional: true }),
         text("Version", (s) => s.version),
-        text("gust", (s) => machines?.supervisor_versions[s.id], { optional: true }),
+        gustVersion((s) => machines?.supervisor_versions[s.id]),
         linked(
           "Log",
           () => "log",
@@ -136,11 +149,11 @@ export function Nimbuses() {
           rows={nimbuses}
           columns={[
             text("Host", (n) => n.host),
-            text("Port", (n) => n.port),
+            text("Port", (n) => (n.tlsPort ? `${n.tlsPort} (TLS)` : n.port)),
             text("Status", (n) => n.status, { show: (n) => <Status status={n.status} /> }),
             number("Uptime", (n) => Number(n.nimbusUpTimeSeconds), f.duration),
             text("Version", (n) => n.version),
-            text("gust", (n) => machines?.nimbus_versions?.[`${n.host}:${n.port}`], { optional: true }),
+            gustVersion((n) => machines?.nimbus_versions?.[`${n.host}:${n.port}`]),
             linked(
               "Log",
               () => "log",

@@ -13,6 +13,7 @@ export const toneOf = (p: Problem): Tone => (p.severity === "critical" ? "bad" :
 function placeOf(p: Problem): string {
   if (p.topology && p.component) return to.component(p.topology, p.component);
   if (p.topology && p.host && p.port) return to.worker(p.topology, p.host, p.port);
+  if (p.topology && ["updating", "rolled-back", "version-failed"].includes(p.kind)) return to.topology(p.topology, "versions");
   if (p.site) return to.site(p.site);
   if (p.topology) return to.topology(p.topology);
   return p.supervisor ? "./supervisors" : "./events";
@@ -70,9 +71,8 @@ export function Problems({ answer: { data, fault }, only, inside }: Props) {
                 </a>
               )}
               <a href={placeOf(p)}>{p.what}</a>
-              <p>
-                {p.why} {p.advice && <span class="advice">{p.advice}</span>}
-              </p>
+              <p>{p.why}</p>
+              {p.advice && <p class="advice">{p.advice}</p>}
             </div>
             {p.since > 0 && <small>for {duration((Date.now() - p.since) / 1000)}</small>}
           </li>

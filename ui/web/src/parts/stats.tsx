@@ -33,7 +33,7 @@ export function WindowBar() {
 export const measures = {
   capacity: [
     "Capacity",
-    "The fraction of the last 10 minutes spent executing. A bolt near 1 needs more executors. For a shell bolt on a Java worker it stays near 0; the dataflow graph shows an estimate.",
+    "The share of the last 10 minutes spent executing. A bolt near 100% needs more executors. For a shell bolt on a Java worker it stays near 0; the graph shows an estimate.",
   ],
   emitted: ["Emitted", "Tuples emitted."],
   transferred: ["Transferred", "Tuples sent to bolts, counted once for each receiving task."],
@@ -61,7 +61,7 @@ export function statsColumns<Row extends Stats>(rows: Row[]): Column<Row>[] {
     const [name, hint] = measures[key];
     const value = (row: Row) => measured(row, key);
     const column = number(name, value, key.endsWith("Latency") ? f.fixed : f.count, { hint });
-    if (key === "capacity") column.show = (row) => <Meter part={value(row) ?? 0}>{f.fixed(value(row))}</Meter>;
+    if (key === "capacity") column.show = (row) => <Meter part={value(row) ?? 0}>{f.percent(value(row))}</Meter>;
     if (key === "failed") column.show = (row) => <span class={value(row) ? "bad" : ""}>{f.count(value(row))}</span>;
     return column;
   });

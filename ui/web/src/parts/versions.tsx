@@ -4,12 +4,18 @@
 
 import { act, api, useApi } from "../api";
 import { moment, type Tone } from "../format";
-import type { Version, Versions } from "../types";
-import { Loaded, Pill } from "./basics";
+import type { Trial, Version, Versions } from "../types";
+import { Loaded, Pill, Status } from "./basics";
 import { Action } from "./dialog";
 import { number, Table, text } from "./table";
 
 const tones: Record<string, Tone> = { running: "good", replaced: "plain", failed: "bad", abandoned: "bad" };
+
+/** TopologyStatus is not green while a version is on trial or has failed. */
+export function TopologyStatus({ status, trial }: { status: string; trial?: Trial }) {
+  if (!trial?.update || status === "KILLED") return <Status status={status} />;
+  return <Pill tone={trial.update === "failed" ? "bad" : "warn"}>update {trial.update}</Pill>;
+}
 
 export function VersionTable({ id }: { id: string }) {
   const action = (h: Versions, v: Version) => {
@@ -40,12 +46,12 @@ export function VersionTable({ id }: { id: string }) {
           columns={[
             number("Version", (v) => v.number),
             text("Status", (v) => v.status, { show: (v) => <Pill tone={tones[v.status] ?? "warn"}>{v.status}</Pill> }),
+            h.versions.length > 1 && text("Actions", () => "", { show: (v) => action(h, v) }),
             text("Time", (v) => v.time, { show: (v) => moment(v.time) }),
             text("By", (v) => v.by, { optional: true }),
             text("Kind", (v) => (v.restores ? `${v.kind} to ${v.restores}` : v.kind)),
             text("Changes", (v) => v.changes?.join("; "), { kind: "prose", optional: true, show: (v) => v.changes?.map((change) => <div>{change}</div>) }),
             text("Reason", (v) => v.why, { kind: "prose", optional: true }),
-            h.versions.length > 1 && text("Actions", () => "", { show: (v) => action(h, v) }),
           ]}
         />
       )}
