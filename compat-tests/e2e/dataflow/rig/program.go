@@ -128,7 +128,7 @@ func relayRequests(conn net.Conn, socket string) (err error) {
 		if _, err := server.Write(request); err != nil {
 			return err
 		}
-		answer, err := readFrame(server)
+		answer, err := awaitAnswer(server, conn)
 		if err != nil {
 			return err
 		}
@@ -138,6 +138,19 @@ func relayRequests(conn net.Conn, socket string) (err error) {
 		}
 		if kind == wire.Prepare {
 			calls[wire.Commit] = "state-commit"
+		}
+	}
+}
+
+// awaitAnswer returns the server's next answer, and passes the notices of progress before it on to the client.
+func awaitAnswer(server io.Reader, client io.Writer) ([]byte, error) {
+	for {
+		frame, err := readFrame(server)
+		if err != nil || wire.Type(frame[4]) != wire.Progress {
+			return frame, err
+		}
+		if _, err := client.Write(frame); err != nil {
+			return nil, err
 		}
 	}
 }
