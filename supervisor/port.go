@@ -235,24 +235,6 @@ func (p *port) tick() {
 	}
 }
 
-// excuse returns a substitute heartbeat for a worker that has stopped sending them because the clock was set back, and nil for
-// any other worker. Storm's workers schedule each heartbeat by the wall clock, so they keep working but send none until the clock
-// catches up. A hang cannot be detected during that time, but an exit still is.
-func (p *port) excuse(w *running, last *storm.LSWorkerHeartbeat, now time.Time) *storm.LSWorkerHeartbeat {
-	due := time.Unix(int64(last.TimeSecs), 0)
-	if !due.After(now) {
-		w.excused = false
-		return nil
-	}
-	if !w.excused {
-		w.excused = true
-		p.log.Warn("the clock was set back; this worker's timers are paused until it catches up", zap.String("worker_id", w.id), zap.Time("until", due))
-	}
-	reported := *last
-	reported.TimeSecs = int32(now.Unix())
-	return &reported
-}
-
 // stop waits for the jobs and stops the standby JVMs. It kills the workers if killOnStop is set, and otherwise leaves them
 // for the next supervisor.
 func (p *port) stop(ctx context.Context) {
