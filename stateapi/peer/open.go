@@ -84,7 +84,7 @@ func (t *task) resume(ctx context.Context) error {
 
 // errLost refuses a dataflow's state of which no copy is left; see replica.Config.Lost.
 var errLost = fmt.Errorf("it is missing from this supervisor's state directory and has no replica; restore the directory, "+
-	"or start from scratch with gust state rm --lost: %w", stateapi.ErrLost)
+	"or give the state up with gust state rm --lost: %w", stateapi.ErrLost)
 
 // beganIn returns an epoch in which the store's data was written, or 0 if it has never been replicated.
 func beganIn(r shard.Resumed) uint64 {

@@ -60,10 +60,14 @@ func Decide(in Input) (Decision, error) {
 		return Decision{}, err
 	}
 	if n := d.Commit.Checkpoint(); n < in.Known {
-		return Decision{}, fmt.Errorf("checkpoint %d was committed, but the stored state is that of checkpoint %d; state has been lost", in.Known, n)
+		return Decision{}, fmt.Errorf("checkpoint %d was committed, but the stored state is that of checkpoint %d; %s", in.Known, n, stateLost)
 	}
 	return d, nil
 }
+
+// stateLost ends the error about a job whose tasks cannot reach a common checkpoint.
+const stateLost = "state has been lost; kill the job, restore an export with gust state import --force " +
+	"or remove all of its state with gust state rm --all-machines, and submit it again"
 
 // preparedByAll returns the id that all tasks have prepared, or 0.
 func preparedByAll(all [][]Report) TxID {
@@ -126,7 +130,7 @@ func reconcile(in Input, d Decision) error {
 				problem = fmt.Sprintf("has the state of checkpoint %d (transaction %d), but other tasks have committed checkpoint %d (transaction %d)",
 					r.Committed.Checkpoint(), r.Committed, n, d.Commit)
 			}
-			return fmt.Errorf("task %d of operator %q %s; state has been lost", task, in.Build[i].Name, problem)
+			return fmt.Errorf("task %d of operator %q %s; %s", task, in.Build[i].Name, problem, stateLost)
 		}
 	}
 	return nil

@@ -61,7 +61,7 @@ func (s *Service) primaries(ctx context.Context, scope relay.Scope) (byNode map[
 		case len(state.Missing) > 0:
 			return nil, false, extension.WithCode(extension.Unavailable, errMissing(state))
 		case !state.Ready:
-			return nil, false, relay.Errorf(extension.Unavailable, "the state of %s is being recovered, or its supervisor %s is not running",
+			return nil, false, relay.Errorf(extension.Unavailable, "the state of %s is being recovered, or its supervisor %s has no room or is not running; gust top says which",
 				task, cmp.Or(s.Model.HostOf(state.Node), state.Node))
 		}
 		byNode[state.Node] = append(byNode[state.Node], task)

@@ -207,5 +207,7 @@ func (s *repairSettings) removeLost(cmd *cobra.Command, topology string, force b
 	case count == 0:
 		return fmt.Errorf("no task of topology %s is waiting for a lost state", s.filter.Topology)
 	}
-	return s.Tell(cmd, fmt.Sprintf("gave up the states of %d tasks, which now start with empty state", count), map[string]int{"given_up": count})
+	const told = "gave up the states of %d tasks, which now start with empty state; " +
+		"a dataflow that has other states needs a kill, and then gust state import --force or gust state rm --all-machines"
+	return s.Tell(cmd, fmt.Sprintf(told, count), map[string]int{"given_up": count})
 }
