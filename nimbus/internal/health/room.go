@@ -118,6 +118,9 @@ func (t *roomTable) nearlyFull() (list []problems.Volume) {
 
 func isNearlyFull(v monitor.Volume) bool { return !room.Space{Size: v.Size, Free: v.Free}.Fits(0) }
 
+// isFullDisk reports whether a volume lacks the room for a worker's files. A small disk has a lower threshold.
+func isFullDisk(v monitor.Volume) bool { return !v.Tables && v.Free < min(64<<20, v.Size/32) }
+
 // ReportRoom records the room of a registered supervisor.
 func (hm *Monitor) ReportRoom(report monitor.Room) {
 	info := hm.Model.Supervisors()[report.Supervisor]
@@ -132,6 +135,7 @@ func (hm *Monitor) ReportRoom(report monitor.Room) {
 		Tight:   slices.ContainsFunc(report.Volumes, func(v monitor.Volume) bool { return v.Tables && isNearlyFull(v) }),
 		Stalled: report.Stalled[:min(len(report.Stalled), monitor.MaxStalled)],
 	}
+	state.DiskFull = slices.ContainsFunc(report.Volumes, isFullDisk)
 	if report.StateFree != nil {
 		state.Free = *report.StateFree
 	}

@@ -18,7 +18,8 @@ import (
 func (mg *Migrator) Targets() map[string][]int64 {
 	open, now := map[string][]int64{}, mg.Now()
 	for node, info := range mg.Model.Supervisors() {
-		if mg.Detector.AcceptsWork(node, now) && !mg.Model.IsBlacklisted(node) && !mg.Model.IsDrained(node) {
+		excluded := mg.Model.IsBlacklisted(node) || mg.Model.IsDrained(node) || mg.Model.StateRoom(node, now).DiskFull
+		if mg.Detector.AcceptsWork(node, now) && !excluded {
 			open[node] = info.Meta
 		}
 	}

@@ -20,6 +20,8 @@ type StateRoom struct {
 	Used, Free uint64
 	// Tight is set if the space is nearly full.
 	Tight bool
+	// DiskFull is set if one of the supervisor's disks is too full for a worker to start.
+	DiskFull bool
 	// Stalled names the topologies that have a state which the supervisor cannot recover for lack of room.
 	Stalled []string
 	// Until is when the report expires.

@@ -66,7 +66,7 @@ func executorSizes(t *model.Topology, inventories map[string]statestore.Inventor
 type placement struct {
 	in    *scheduler.Input
 	rooms map[string]model.StateRoom
-	// open lists the supervisors that have a free slot.
+	// open lists the supervisors that have a free slot, and room on their disks.
 	open []string
 	// need is the room for the largest worker whose states must be recovered.
 	need uint64
@@ -88,7 +88,8 @@ func newPlacement(in *scheduler.Input, roomOf func(node string) model.StateRoom)
 	}
 	for _, s := range in.Supervisors {
 		p.rooms[s.ID] = roomOf(s.ID)
-		if slices.ContainsFunc(s.Ports, func(port int32) bool { return !used[scheduler.Slot{Node: s.ID, Port: port}] }) {
+		free := func(port int32) bool { return !used[scheduler.Slot{Node: s.ID, Port: port}] }
+		if slices.ContainsFunc(s.Ports, free) && !p.rooms[s.ID].DiskFull {
 			p.open = append(p.open, s.ID)
 		}
 	}
@@ -145,7 +146,7 @@ func (p *placement) avoidFull() {
 	}
 	for i := range p.in.Supervisors {
 		s := &p.in.Supervisors[i]
-		s.Slow = s.Slow || !preferred(s.ID)
+		s.Slow = s.Slow || !preferred(s.ID) || p.rooms[s.ID].DiskFull
 	}
 }
 

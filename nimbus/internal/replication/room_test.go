@@ -22,6 +22,7 @@ func TestAStateGoesWhereItFits(t *testing.T) {
 		"no reports":                    {"x", "a", nil},
 		"only one has room":             {"x", "c", rooms{"a": {Free: 799}, "b": {Free: 10}, "c": {Free: 1000, Tight: true}}},
 		"one is not nearly full":        {"x", "b", rooms{"a": {Free: 5000, Tight: true}, "b": {Free: 1000}, "c": {Free: 10}}},
+		"a full disk":                   {"x", "c", rooms{"a": {Free: 5000, DiskFull: true}, "b": {Free: 5000, DiskFull: true}, "c": {Free: 1000, Tight: true}}},
 		"none has room":                 {"x", "b", rooms{"a": {Free: 1}, "b": {Free: 500}, "c": {Free: 2}}},
 		"stalled, and no room":          {"a", "a", rooms{"a": stalled, "b": {Free: 500}, "c": {Free: 2}}},
 		"stalled, and room on one":      {"a", "c", rooms{"a": stalled, "b": {Free: 500}, "c": {Free: 1000}}},
