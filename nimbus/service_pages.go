@@ -13,6 +13,7 @@ import (
 	"github.com/gust-stream/gust/internal/format/javacompat"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/internal/statistics"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -98,7 +99,7 @@ func (n *Nimbus) GetComponentPageInfo(ctx context.Context, id, component, window
 	}
 	page := now.ComponentPage(component, t.Code.System.Spouts[component] != nil, stats.WindowOf(window), sys)
 	page.TopologyID, page.TopologyName, page.TopologyStatus = &t.ID, new(t.Name()), new(t.Base.Status.String())
-	all := map[string][]*storm.ErrorInfo{component: now.WithErrors(component, faults, storm.NumErrorsChoice_ALL)}
+	all := map[string][]*storm.ErrorInfo{component: now.WithErrors(component, statistics.WithoutNotices(faults), storm.NumErrorsChoice_ALL)}
 	n.detector.AddWorkerErrors(t, all, storm.NumErrorsChoice_ALL)
 	page.Errors = all[component]
 	page.DebugOptions, page.ResourcesMap = t.Base.ComponentDebug[component], resourcesOf(t, component)

@@ -64,6 +64,7 @@ func (l check) components(t *Topology) {
 	for _, s := range t.Stalls {
 		l.stalled(t, s)
 	}
+	l.fieldNotices(t)
 }
 
 // stalled reports a stall, unless it follows from another problem of the same component or of one that comes after it.

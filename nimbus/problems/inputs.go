@@ -106,6 +106,8 @@ type Topology struct {
 	Stragglers []Straggler
 	Borders    []Border
 	States     []State
+
+	FieldNotices []FieldNotice
 }
 
 // Worker is the state of one worker in this site.

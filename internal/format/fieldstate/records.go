@@ -68,19 +68,34 @@ type Field struct {
 	TypeArguments string
 	// How is "map", or "snapshot" with the reason.
 	How string
+	// Cost is zero until the task has run for some seconds. FormatCatalog leaves it out.
+	Cost Cost
+}
+
+// Cost is what a field has cost its task lately.
+type Cost struct {
+	// Size counts the entries of a map, or the field's bytes in the snapshot.
+	Size uint64 `json:"size"`
+	// Micros and Bytes are the time for encoding and the bytes written in an average commit, of the map or of the whole snapshot.
+	Micros uint64 `json:"commit_micros"`
+	Bytes  uint64 `json:"commit_bytes"`
 }
 
 // ParseCatalog reads the value of CatalogKey.
 func ParseCatalog(catalog []byte) (fields []Field, _ error) {
 	var taken [MaxMap + 1]bool
 	for line := range strings.Lines(string(catalog)) {
-		parts := strings.SplitN(strings.TrimSuffix(line, "\n"), "\t", 4)
+		parts := strings.SplitN(strings.TrimSuffix(line, "\n"), "\t", 5)
 		number, err := strconv.ParseUint(parts[min(1, len(parts)-1)], 10, 8)
 		if len(parts) < 4 || err != nil || number > MaxMap || taken[number] {
 			return nil, fmt.Errorf("the list of its stored fields is damaged at %.100q", line)
 		}
 		taken[number] = number > 0
-		fields = append(fields, Field{Path: parts[0], Map: byte(number), TypeArguments: parts[2], How: parts[3]})
+		f := Field{Path: parts[0], Map: byte(number), TypeArguments: parts[2], How: parts[3]}
+		if len(parts) == 5 {
+			_, _ = fmt.Sscan(parts[4], &f.Cost.Size, &f.Cost.Micros, &f.Cost.Bytes) // What cannot be read stays unknown.
+		}
+		fields = append(fields, f)
 	}
 	return fields, nil
 }

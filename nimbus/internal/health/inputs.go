@@ -175,12 +175,12 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 		k.mark.Stats++
 	}
 	if news || around.Now.Sub(k.faultsRead) >= faultsAge {
-		faults, err := hm.Statistics.Errors(ctx, t, now, storm.NumErrorsChoice_ONE)
-		if err != nil {
+		if err := hm.readFaults(ctx, t, k, now); err != nil {
 			return snapshot, err
 		}
-		k.faults, k.faultsRead = quoted(faults), around.Now
+		k.faultsRead = around.Now
 	}
+	snapshot.FieldNotices = k.notices
 	for i := range snapshot.Flow.Components {
 		snapshot.Flow.Components[i].Error = k.faults[snapshot.Flow.Components[i].ID]
 	}
@@ -241,6 +241,17 @@ func componentLimits(c *model.Code, component string) rates.Limits {
 	own := topology.ComponentConf(c.User, component)
 	limit := func(key string) int64 { return own.Int(key, c.Conf.Int(key, 0)) }
 	return rates.Limits{Pending: limit(config.TopologyMaxSpoutPending), Queue: limit(config.TopologyExecutorReceiveBufferSize)}
+}
+
+// readFaults updates the last errors and the notices of a topology's components.
+func (hm *Monitor) readFaults(ctx context.Context, t *model.Topology, k *tracked, now *model.CombinedStats) error {
+	faults, err := hm.Statistics.Errors(ctx, t, now, storm.NumErrorsChoice_ONE)
+	if err != nil {
+		return err
+	}
+	k.faults = quoted(faults)
+	k.notices, err = hm.Statistics.FieldNotices(ctx, t)
+	return err
 }
 
 // quoted returns each component's first error, with the text and the host truncated, because workers can write anything into both.

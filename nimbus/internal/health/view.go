@@ -56,6 +56,7 @@ type tracked struct {
 	// faults are the last errors by component, read at faultsRead.
 	faults     map[string]*monitor.Fault
 	faultsRead time.Time
+	notices    []problems.FieldNotice
 	// shells caches the results of isShell.
 	shells map[string]bool
 	// rebalanced has, for each slot, when its worker last had to restart for a change of the topology.

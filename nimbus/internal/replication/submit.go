@@ -158,7 +158,8 @@ func isRenamed(state string, renamed map[string]string, tasks map[string]int32) 
 	return tasks[component] == 0 && (renamed[component] != "" || renamed[stage] != "")
 }
 
-// noteUnused puts a warning into the conf for each known state that the topology leaves behind.
+// noteUnused puts a warning into the conf for each known state that the topology leaves behind. Unless it replaces a running topology, there
+// is also one if it continues fields or Trident state, which its code knows nothing of.
 func (rc *Controller) noteUnused(c *model.Code, tasks map[string]int32, known []statestore.StateComponent, replaces bool) {
 	var states []string
 	bolts := map[string]string{}
@@ -178,7 +179,11 @@ func (rc *Controller) noteUnused(c *model.Code, tasks map[string]int32, known []
 		})
 	}
 	retain := time.Duration(rc.cfg.Conf.Int(config.GustStateRetainSecs, 0)) * time.Second
-	if warnings := unusedStates(c.Conf, c.User, tasks, states, bolts, retain); warnings != nil {
+	warnings := unusedStates(c.Conf, c.User, tasks, states, bolts, retain)
+	if !replaces {
+		warnings = append(warnings, continuedStates(c.Conf, c.User, tasks, known, c.Submitter())...)
+	}
+	if warnings != nil {
 		c.Conf[config.GustStateWarnings] = warnings
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/format/termtext"
@@ -50,6 +51,25 @@ func unusedStates(
 		}
 	}
 	return warnings
+}
+
+// continuedStates returns one warning if the tasks will restore fields or Trident state of an earlier submit.
+func continuedStates(conf config.Conf, topo *storm.StormTopology, tasks map[string]int32, known []statestore.StateComponent, owner string) []any {
+	name := conf.String(config.TopologyName, "")
+	var continued []string
+	for _, line := range known {
+		bolt := stateapi.ComponentOf(line.Component, func(id string) bool { return tasks[id] > 0 })
+		implicit := line.Component == bolt+fieldstate.Suffix || strings.HasPrefix(line.Component, bolt+fieldstate.TridentInfix)
+		if line.Topology == name && line.Owner == owner && implicit && line.Tasks == tasks[bolt] && whyUnused(conf, topo, bolt, true, line.Component) == "" {
+			continued = append(continued, line.Component)
+		}
+	}
+	if continued == nil {
+		return nil
+	}
+	continued = slices.Compact(slices.Sorted(slices.Values(continued)))
+	return []any{fmt.Sprintf("it continues the state %.200q of an earlier submit. To start empty, kill it, run gust state rm %s --all-machines, "+
+		"and submit it again", continued[:min(len(continued), maxUnused)], shellWord(name))}
 }
 
 // hasTask reports whether t, which may be nil, has a task for a state, even one without a slot. It also does if that cannot be told, because

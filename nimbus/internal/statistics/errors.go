@@ -28,7 +28,7 @@ func (st *Cache) Errors(ctx context.Context, t *model.Topology, now *model.Combi
 		switch {
 		case choice == storm.NumErrorsChoice_NONE || !faulty[component]:
 		case choice == storm.NumErrorsChoice_ONE:
-			last, err := st.Store.LastError(ctx, t.ID, component)
+			last, err := st.lastError(ctx, t.ID, component)
 			if err != nil && !apierr.Damaged(ctx, err) {
 				return nil, err
 			}
@@ -40,7 +40,7 @@ func (st *Cache) Errors(ctx context.Context, t *model.Topology, now *model.Combi
 			if err != nil && !apierr.Damaged(ctx, err) {
 				return nil, err
 			}
-			list = append(list, all...)
+			list = WithoutNotices(all)
 		}
 		out[component] = now.WithErrors(component, list, choice)
 	}

@@ -46,6 +46,8 @@ type Input struct {
 	Topology *storm.StormTopology
 	// Sources has this machine's Storm home.
 	Sources config.Sources
+	// Jars are the topology's JARs on this machine. Without them, they are downloaded from Nimbus.
+	Jars []string
 	// Progress gets a line now and then during a long download. It may be nil.
 	Progress io.Writer
 }
@@ -93,14 +95,26 @@ func analyse(ctx context.Context, in Input, components []*Component) error {
 	args := append([]string{
 		"-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", strings.Join(classpath, string(os.PathListSeparator)), mainClass,
 	}, stormhome.Jars(filepath.Join(in.Sources.StormHome, "extlib"))...)
+	topologyJars, err := fetchJars(ctx, in, dir)
+	if err != nil {
+		return err
+	}
+	return runAnalysis(ctx, java.Path, append(args, topologyJars...), components)
+}
+
+// fetchJars returns the paths of the topology's JARs, which it downloads into a directory if necessary.
+func fetchJars(ctx context.Context, in Input, dir string) (paths []string, _ error) {
+	if in.Jars != nil {
+		return in.Jars, nil
+	}
 	for i, key := range slices.Concat([]string{in.ID + "-" + localstate.TopologyJar}, in.Topology.DependencyJars, in.Topology.DependencyArtifacts) {
 		path := filepath.Join(dir, fmt.Sprint(i, ".jar"))
 		if err := download(ctx, in, key, path); err != nil {
-			return err
+			return nil, err
 		}
-		args = append(args, path)
+		paths = append(paths, path)
 	}
-	return runAnalysis(ctx, java.Path, args, components)
+	return paths, nil
 }
 
 func download(ctx context.Context, in Input, key, path string) error {

@@ -27,6 +27,8 @@ type Field struct {
 	Reason string `json:"reason"`
 	// Kept says that the running topology's configuration selects it.
 	Kept bool `json:"kept"`
+	// Cost is nil unless a worker has noted it.
+	Cost *Cost `json:"cost,omitempty"`
 }
 
 func (f Field) canBeKept() bool { return f.How != refused && f.How != notCovered }
@@ -42,6 +44,8 @@ type Component struct {
 	Fields []Field `json:"fields,omitempty"`
 	// Unknown has the paths that the configuration names and the class lacks, each with the paths that exist in its place.
 	Unknown map[string][]string `json:"unknown,omitempty"`
+	// Position has the fields in which a spout seems to have its only position in its input.
+	Position []string `json:"position,omitempty"`
 	// Refusal says why none of its fields can be kept.
 	Refusal string `json:"refusal,omitempty"`
 	// Error says why it was not analysed.

@@ -71,6 +71,12 @@ func (c *Component) lines(id string) (lines []string) {
 			status = "lost in a crash; " + f.How + ", because"
 		}
 		lines = append(lines, fmt.Sprintf("%s, field %s: %s %s", id, f.Path, status, f.Reason))
+		if f.Cost != nil {
+			lines = append(lines, "  in its most expensive task: "+f.Cost.String())
+		}
+	}
+	if line := c.positionLine(id); line != "" {
+		lines = append(lines, "Note: "+line)
 	}
 	if c.skippedByAuto() && slices.ContainsFunc(c.Fields, func(f Field) bool { return f.canBeKept() && !f.Kept }) {
 		lines = append(lines, id+": auto skips this bolt. Name its other fields only if they do not depend on the refused ones.")

@@ -12,9 +12,15 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// StateWarnings returns what Nimbus has noted about the keyed state of the topologies that were submitted since a time. It returns
-// nothing for those that it cannot read, because the warnings are also events.
-func StateWarnings(ctx context.Context, nimbus storm.Nimbus, since time.Time) (warnings []string) {
+// Submitted is a running topology with its conf, in which Nimbus notes the warnings.
+type Submitted struct {
+	ID, Name string
+	Conf     config.Conf
+}
+
+// SubmittedSince returns the topologies that were submitted since a time. It leaves out what it cannot read, because the warnings are also
+// events.
+func SubmittedSince(ctx context.Context, nimbus storm.Nimbus, since time.Time) (submitted []Submitted) {
 	summary, err := nimbus.GetClusterInfo(ctx)
 	if err != nil {
 		return nil
@@ -23,10 +29,9 @@ func StateWarnings(ctx context.Context, nimbus storm.Nimbus, since time.Time) (w
 		if time.Duration(t.UptimeSecs-1)*time.Second > time.Since(since) {
 			continue
 		}
-		conf, _ := TopologyConf(ctx, nimbus, t.ID)
-		for _, warning := range conf.Strings(config.GustStateWarnings) {
-			warnings = append(warnings, "topology "+t.Name+": "+warning)
+		if conf, err := TopologyConf(ctx, nimbus, t.ID); err == nil {
+			submitted = append(submitted, Submitted{ID: t.ID, Name: t.Name, Conf: conf})
 		}
 	}
-	return warnings
+	return submitted
 }

@@ -173,7 +173,7 @@ func (l *JarLine) runMain(ctx context.Context, conf config.Conf, sources config.
 	if err := runProgram(ctx, argv, l.Quiet); err != nil || l.Class == localCluster {
 		return err
 	}
-	printStateWarnings(ctx, conf, began)
+	l.warnOfSubmits(ctx, conf, sources, began)
 	return nil
 }
 
@@ -194,16 +194,6 @@ func (l *JarLine) runUpdate(ctx context.Context, conf config.Conf, sources confi
 		return err
 	}
 	return versions.FollowClient(ctx, dial, client, began, os.Stderr)
-}
-
-// printStateWarnings does not wait long for Nimbus, because a main class need not have submitted anything.
-func printStateWarnings(ctx context.Context, conf config.Conf, since time.Time) {
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
-	defer cancel()
-	if nimbus, err := command.DialNimbus(ctx, conf); err == nil {
-		defer nimbus.Close() //nolint:errcheck // the answers have been read
-		termtext.PrintWarnings(os.Stderr, stormcli.StateWarnings(ctx, nimbus, since))
-	}
 }
 
 // runProgram runs a program of the user's on this process's standard streams. Its exit status becomes that of the command. If quiet is

@@ -27,6 +27,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -165,7 +166,7 @@ func explainRunning(s *command.Settings, cmd *cobra.Command, nimbus *leader.Nimb
 	}
 	var fields discovery.Report
 	if withFields {
-		if fields, err = discoverFields(s, cmd, discovery.Input{Nimbus: nimbus, ID: id, Conf: conf, Topology: system}); err != nil {
+		if fields, err = discoverFields(s, cmd, relay.Over(nimbus.Client_()), discovery.Input{Nimbus: nimbus, ID: id, Conf: conf, Topology: system}); err != nil {
 			return err
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/doctor"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -29,7 +30,7 @@ type explainedState struct {
 }
 
 // discoverFields completes the input with what this machine and Nimbus say about themselves.
-func discoverFields(s *command.Settings, cmd *cobra.Command, in discovery.Input) (_ discovery.Report, err error) {
+func discoverFields(s *command.Settings, cmd *cobra.Command, states relay.Caller, in discovery.Input) (_ discovery.Report, err error) {
 	if _, in.Sources, err = s.Load(); err != nil {
 		return discovery.Report{}, err
 	}
@@ -38,7 +39,11 @@ func discoverFields(s *command.Settings, cmd *cobra.Command, in discovery.Input)
 		in.OnStorm = err == nil && !doctor.IsGust(conf)
 	}
 	in.Progress = cmd.ErrOrStderr()
-	return discovery.Discover(cmd.Context(), in), cmd.Context().Err()
+	report := discovery.Discover(cmd.Context(), in)
+	if in.Conf[config.GustStateFields] != nil && !in.OnStorm {
+		report.AddCosts(cmd.Context(), states, relay.Scope{Topology: in.Conf.String(config.TopologyName, "")})
+	}
+	return report, cmd.Context().Err()
 }
 
 // withUserClass names the user's bolt in a reason that names only the executor around it. The JSON has that class in the component's state.

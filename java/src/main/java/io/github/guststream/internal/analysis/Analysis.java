@@ -24,12 +24,16 @@ public final class Analysis {
     private static final int[] LIBRARY_DEPTHS = {5, 2, 0};
     private static final int MAX_PATH = 4;
     private static final Pattern SETUP_FLAG = Pattern.compile("(?i).*(init(ed|iali[sz]ed|done)?|connected|prepared|registered|setup)_?");
+    private static final Pattern LOCAL_STREAM = Pattern.compile("java/(io/.*|util/zip/.*|nio/channels/FileChannel)|.*(Reader|InputStream)");
+    private static final List<String> READERS = List.of("java/io/Reader", "java/io/InputStream", "java/io/RandomAccessFile", "java/util/Scanner");
+    private static final String OTHER_THREAD = "another thread changes it";
 
     private final Heap heap;
     private final Classes classes;
     private final Instance bolt;
     private final Escapes escapes;
     private final Set<Instance> shared;
+    private final Map<ClassInfo.Method, Set<Phase>> reached;
 
     private Analysis(ClassLoader files, String type, List<String> serialized, int libraryDepth) {
         Budget budget = new Budget(STEPS);
@@ -42,7 +46,9 @@ public final class Analysis {
         classes.adopt(type);
         serialized.stream().filter(other -> classes.is(other, "org/apache/storm/topology/IComponent")).forEach(classes::adopt);
         heap = new Heap(classes, budget);
-        bolt = new Interpreter(heap, serialized, libraryDepth).run(type);
+        Interpreter interpreter = new Interpreter(heap, serialized, libraryDepth);
+        bolt = interpreter.run(type);
+        reached = interpreter.reached();
         budget.add(READING_STEPS);
         escapes = new Escapes(heap, bolt);
         shared = data(List.of(heap.statics), List.of(bolt));
@@ -79,12 +85,36 @@ public final class Analysis {
     /** Returns the fields that {@code execute} can change, the static ones last. */
     public List<Finding> changedFields() {
         List<Finding> found = changedFields("", List.of(bolt));
+        if (found.stream().anyMatch(Analysis::mayBeLeftOut)) {
+            Uses uses = Uses.of(classes, bolt.type, reached);
+            found.replaceAll(finding -> mayBeLeftOut(finding) ? uses.judge(finding) : finding);
+        }
         for (String name : heap.statics.fields.keySet()) {
             if (changes(List.of(bolt, heap.statics), name, Phase.EXECUTE) && !holdsOnlyTools(heap.statics, name) && !name.contains(".$")) {
                 found.add(new Finding(Member.simpleName(name), How.NOT_COVERED, "it is static, so all tasks of a worker share it"));
             }
         }
         return found;
+    }
+
+    /** A counter that a metric's thread resets is no reason to refuse the other fields. */
+    private static boolean mayBeLeftOut(Finding finding) {
+        return finding.canBeKept() || finding.how() == How.REFUSED && finding.reason().equals(OTHER_THREAD);
+    }
+
+    boolean isSpout() {
+        return classes.is(bolt.type, "org/apache/storm/spout/ISpout");
+    }
+
+    /** Returns the fields in which a spout seems to have its only position in its input. One that talks to a server may have it there. */
+    public List<String> position() {
+        boolean hasServer = heap.types().stream().anyMatch(type -> classes.role(type) == Role.CONNECTION && !LOCAL_STREAM.matcher(type).matches());
+        if (hasServer || !classes.isOwn(bolt.type)) {
+            return List.of();
+        }
+        Stream<String> readers = classes.fields(bolt.type).stream().map(ClassInfo.Field::member).filter(field -> READERS.stream()
+                .anyMatch(reader -> classes.is(field.type(), reader))).map(Member::name);
+        return Stream.concat(changedFields().stream().filter(Finding::canBeKept).map(Finding::path), readers).distinct().sorted().toList();
     }
 
     /** The chain holds the objects from the bolt to the owner of the fields. */
@@ -187,7 +217,7 @@ public final class Analysis {
                     && objects.stream().noneMatch(o -> classes.isOwn(o.type) || Containers.isContainer(o.type, classes));
             return new Finding(path, service ? How.NOT_COVERED : How.REFUSED, refusal(refused));
         } else if (changes(chain, name, Phase.THREAD)) {
-            return new Finding(path, changes(chain, name, Phase.EXECUTE) ? How.REFUSED : How.NOT_COVERED, "another thread changes it");
+            return new Finding(path, changes(chain, name, Phase.EXECUTE) ? How.REFUSED : How.NOT_COVERED, OTHER_THREAD);
         }
         String exclusion = exclusion(chain, name, field);
         if (exclusion != null) {
@@ -222,7 +252,7 @@ public final class Analysis {
         } else if (objects.stream().anyMatch(o -> o.lambda != null || classes.is(o.type, "java/lang/ThreadLocal"))) {
             return "it is a lambda or a ThreadLocal, whose content cannot be stored";
         } else if (objects.stream().anyMatch(o -> o.type.equals(Instance.NANO_TIME))) {
-            return "it holds a reading of System.nanoTime, which means nothing in another JVM";
+            return Uses.CLOCK;
         } else if (field.signature().matches("Z|.*Boolean;") && SETUP_FLAG.matcher(name).matches()) {
             return "by its name it records a setup that a new worker must repeat";
         } else if (field.signature().matches("Z|L[\\w/]*Boolean;") && heap.executeStartsThread) {

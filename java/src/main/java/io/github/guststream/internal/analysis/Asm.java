@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** Links the two parsers to the ASM that the worker has: version 5 up to Storm 2.5, and a shaded newer one from 2.6. */
+/** Links the parsers to the ASM that the worker has: version 5 up to Storm 2.5, and a shaded newer one from 2.6. */
 final class Asm {
     private static final String PLAIN = "org/objectweb/asm/";
     private static final String SHADED = "org/apache/storm/shade/" + PLAIN;
@@ -23,7 +23,7 @@ final class Asm {
     static {
         if (Asm.class.getResource("/" + SHADED + "ClassReader.class") != null) {
             // Nothing may refer to these classes earlier, or the class loader would define them unchanged.
-            for (String name : List.of("MethodParser", "ClassParser")) {
+            for (String name : List.of("MethodParser", "FlowParser", "ClassParser")) {
                 try (InputStream in = Asm.class.getResourceAsStream(name + ".class")) {
                     MethodHandles.lookup().defineClass(rewrite(in.readAllBytes(), text -> text.replace(PLAIN, SHADED)));
                 } catch (IOException | IllegalAccessException e) {
@@ -37,9 +37,18 @@ final class Asm {
 
     /** Parses a class file of any version. No instruction has been added since Java 8, but ASM refuses versions that it does not know. */
     static ClassInfo parse(byte[] file, boolean withCode) {
+        return ClassParser.parse(asJava8(file), withCode);
+    }
+
+    /** Adds those methods of a class file to the flows that they follow. */
+    static void follow(byte[] file, Flows flows) {
+        ClassParser.follow(asJava8(file), flows);
+    }
+
+    private static byte[] asJava8(byte[] file) {
         byte[] old = rewrite(file, text -> text);
         ByteBuffer.wrap(old).putInt(4, JAVA_8);
-        return ClassParser.parse(old, withCode);
+        return old;
     }
 
     /** Maps the texts of the constant pool. Dynamic constants, which ASM 5 cannot skip, become integers, whose entries have the same size. */

@@ -52,17 +52,24 @@ final class Classes {
     }
 
     private Optional<ClassInfo> read(String name) {
-        try (InputStream in = files.getResourceAsStream(name + ".class")) {
-            if (in == null) {
-                return Optional.empty();
-            }
-            byte[] file = in.readNBytes(MAX_FILE);
-            budget.spend(isJdk(name) ? 0 : file.length / BYTES_PER_STEP);
+        byte[] file = file(name);
+        if (file == null) {
+            return Optional.empty();
+        }
+        budget.spend(isJdk(name) ? 0 : file.length / BYTES_PER_STEP);
+        try {
             return Optional.of(Asm.parse(file, !isJdk(name)));
-        } catch (AnalysisException e) {
-            throw e;
-        } catch (IOException | RuntimeException e) {
+        } catch (RuntimeException e) {
             return Optional.empty(); // ASM has no exception of its own for a damaged file.
+        }
+    }
+
+    /** Returns null if the class is missing or cannot be read. */
+    byte[] file(String name) {
+        try (InputStream in = files.getResourceAsStream(name + ".class")) {
+            return in == null ? null : in.readNBytes(MAX_FILE);
+        } catch (IOException | RuntimeException e) {
+            return null;
         }
     }
 

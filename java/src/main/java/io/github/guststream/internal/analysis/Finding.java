@@ -10,11 +10,17 @@ public record Finding(String path, How how, String reason) {
         /** It holds what only a running worker has, and the bolt's other fields may depend on it. */
         REFUSED,
         /** It is not selected, which does not affect the bolt's other fields. */
-        NOT_COVERED
+        NOT_COVERED,
+        /** It could be kept as a snapshot or as a map, but is no state. It is selected only if it has been stored before. */
+        LEFT_OUT, MAP_LEFT_OUT
     }
 
     public boolean isMap() {
         return how == How.COMPACT_MAP || how == How.TRACKED_MAP;
+    }
+
+    public boolean isLeftOut() {
+        return how == How.LEFT_OUT || how == How.MAP_LEFT_OUT;
     }
 
     public boolean canBeKept() {

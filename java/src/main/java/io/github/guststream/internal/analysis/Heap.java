@@ -60,6 +60,13 @@ final class Heap {
         return escapes.computeIfAbsent(how, unused -> node());
     }
 
+    /** Returns the classes of all objects. */
+    Set<String> types() {
+        Set<String> types = new HashSet<>();
+        objects.values().forEach(object -> types.add(object.type));
+        return types;
+    }
+
     /** Returns the object of a type that belongs to a place. */
     Instance at(Object place, String type) {
         return objects.computeIfAbsent(List.of(place, type), unused -> new Instance(this, type, new LinkedHashMap<>(2)));

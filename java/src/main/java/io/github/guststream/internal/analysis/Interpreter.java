@@ -62,6 +62,13 @@ final class Interpreter {
         return component;
     }
 
+    /** Returns the methods that {@link #run} has followed, each with the phases in which it runs. */
+    Map<ClassInfo.Method, Set<Phase>> reached() {
+        Map<ClassInfo.Method, Set<Phase>> reached = new HashMap<>();
+        frames.keySet().forEach(context -> reached.computeIfAbsent(context.method(), unused -> new HashSet<>()).add(context.phase()));
+        return reached;
+    }
+
     private static Phase phaseOf(Member method) {
         return switch (method.name()) {
             case "execute", "nextTuple", "ack", "fail" -> Phase.EXECUTE;

@@ -64,7 +64,9 @@ public final class Survey {
         }
         try {
             Analysis analysis = Analysis.of(files, type, serialized);
-            return start + ",\"fields\":" + analysis.changedFields().stream().map(Survey::toJson).toList() + ",\"unknown\":" + unknown(analysis, named) + "}";
+            String position = analysis.isSpout() ? ",\"position\":" + analysis.position().stream().map(Survey::quote).toList() : "";
+            return start + ",\"fields\":" + analysis.changedFields().stream().map(Survey::toJson).toList() + position
+                    + ",\"unknown\":" + unknown(analysis, named) + "}";
         } catch (AnalysisException e) {
             return start + ",\"error\":" + quote(e.getMessage()) + "}";
         }
@@ -82,7 +84,7 @@ public final class Survey {
     }
 
     private static String toJson(Finding finding) {
-        String how = finding.how().name().toLowerCase(Locale.ROOT).replace('_', ' ');
+        String how = (finding.isLeftOut() ? Finding.How.NOT_COVERED : finding.how()).name().toLowerCase(Locale.ROOT).replace('_', ' ');
         return "{\"path\":" + quote(finding.path()) + ",\"how\":" + quote(how) + ",\"reason\":" + quote(finding.reason()) + "}";
     }
 

@@ -2,6 +2,7 @@
 
 package io.github.guststream.internal.drain;
 
+import io.github.guststream.internal.worker.ForwardingSpout;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;

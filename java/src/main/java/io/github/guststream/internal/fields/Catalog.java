@@ -16,8 +16,8 @@ final class Catalog {
     /** The number of a field that is part of the snapshot. */
     static final int SNAPSHOT = 0;
 
-    /** A field, the number of its map, the arguments of its type, and how and why it is kept that way. */
-    record Line(String path, int map, String typeArguments, String how) {}
+    /** A field, the number of its map, the arguments of its type, how and why it is kept that way, and what that costs, if it is known. */
+    record Line(String path, int map, String typeArguments, String how, String cost) {}
 
     private Catalog() {}
 
@@ -29,13 +29,14 @@ final class Catalog {
             if (parts.length < 4 || !parts[1].matches("\\d{1,3}")) {
                 throw new FieldException(null, "the list of its stored fields is damaged", "Import an export of the topology's state.");
             }
-            lines.put(parts[0], new Line(parts[0], Integer.parseInt(parts[1]), parts[2], parts[3]));
+            lines.put(parts[0], new Line(parts[0], Integer.parseInt(parts[1]), parts[2], parts[3], ""));
         }
         return lines;
     }
 
     static void write(Store store, Collection<Line> lines) {
-        String text = lines.stream().map(l -> l.path + "\t" + l.map + "\t" + l.typeArguments + "\t" + l.how + "\n").collect(Collectors.joining());
+        String text = lines.stream().map(l -> l.path + "\t" + l.map + "\t" + l.typeArguments + "\t" + l.how + (l.cost.isEmpty() ? "" : "\t" + l.cost) + "\n")
+                .collect(Collectors.joining());
         store.put(Keys.catalog(), text.getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -21,6 +21,7 @@ final class CommitPace {
     /** Encoding takes at most a fifth of the time while the worker has other work, and half of it otherwise. */
     private static final int BUSY_SHARE = 5;
     private static final int STALLED_SHARE = 2;
+    private static final long COST_INTERVAL = TimeUnit.SECONDS.toNanos(5);
     private static final int AUDIT_REST = 100;
     /** Each commit changes the time for gathering by this fraction. */
     private static final int STEP = 8;
@@ -31,12 +32,14 @@ final class CommitPace {
     private long gathering;
     private long gatheringSince;
     private long nextAudit;
+    private long nextCostNote;
     private boolean hasStalled;
 
     CommitPace(long now) {
         began = now;
         gatheringSince = now;
         nextAudit = now + INTERVAL;
+        nextCostNote = now + COST_INTERVAL;
     }
 
     /** Records a commit that has just been encoded. The tasks of an executor share its time. */
@@ -76,6 +79,13 @@ final class CommitPace {
     /** Reports whether the executor must wait for the commit in flight. */
     boolean isTooFarAhead(long now) {
         return now - began >= LONGEST_LEAD;
+    }
+
+    /** Reports whether it is time to record what the commits cost, and if so begins the next interval. */
+    boolean takeCostNote(long now) {
+        boolean due = now - nextCostNote >= 0;
+        nextCostNote = due ? now + COST_INTERVAL : nextCostNote;
+        return due;
     }
 
     boolean isAuditDue(long now) {

@@ -13,7 +13,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.apache.storm.ICredentialsListener;
 import org.apache.storm.task.IBolt;
@@ -37,7 +36,8 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
     private static final int IDLE_COMPARISONS = 1000;
 
     /** What a task needs from its worker. */
-    record Environment(BiFunction<Map<String, Object>, TopologyContext, Store> stores, Function<Object, List<FieldChoice>> choices, LongSupplier clock) {}
+    record Environment(BiFunction<Map<String, Object>, TopologyContext, Store> stores, BiFunction<Object, FindingsCache, List<FieldChoice>> choices,
+            LongSupplier clock) {}
 
     /** A commit in flight, and the number of held acks that it covers. */
     private record Flight(CompletableFuture<Void> durable, int acks) {}
@@ -50,6 +50,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
     private Warnings warnings;
     private CommitPace pace;
     private Thread executor;
+    private int taskIndex;
     private ExecutorCommits commits;
     /** It is null unless a commit is in flight. */
     private Flight flight;
@@ -72,17 +73,19 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
     public static IBolt around(IBolt bolt, String component, FieldSettings settings) {
         return new FieldBolt(bolt, component, settings, new Environment(
                 (conf, context) -> InternalStore.open(FieldState.PART, FieldState.ENCODER, conf, context),
-                user -> Selection.choose(user, component, settings), System::nanoTime));
+                (user, cache) -> Selection.choose(user, component, settings, cache), System::nanoTime));
     }
 
     @Override
     public void prepare(Map<String, Object> conf, TopologyContext context, OutputCollector collector) {
         executor = Thread.currentThread();
+        taskIndex = context == null ? 0 : context.getThisTaskIndex();
         warnings = new Warnings(component, conf, collector);
         Object user = Selection.userBolt(bolt);
-        List<FieldChoice> choices = choose(user, conf.get(FieldSettings.KEY) instanceof Map<?, ?>);
-        if (choices.isEmpty()) {
-            if (conf.get(FieldSettings.STORED) instanceof List<?> stored && stored.contains(component)) {
+        List<FieldChoice> choices = choose(user, conf, FindingsCache.of(conf, context));
+        boolean hasStoredState = conf.get(FieldSettings.STORED) instanceof List<?> stored && stored.contains(component);
+        if (choices.isEmpty() || !hasStoredState && choices.stream().allMatch(FieldChoice::leftOut)) {
+            if (hasStoredState) {
                 warnings.leftBehind();
             }
             bolt.prepare(conf, context, collector);
@@ -112,14 +115,15 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         }
     }
 
-    private List<FieldChoice> choose(Object user, boolean boltIsNamed) {
+    private List<FieldChoice> choose(Object user, Map<String, Object> conf, FindingsCache cache) {
         try {
-            return environment.choices.apply(user);
+            List<FieldChoice> choices = environment.choices.apply(user, cache);
+            return FieldSettings.hasSecondVersion(conf) ? choices : choices.stream().map(c -> new FieldChoice(c.path(), c.obstacle())).toList();
         } catch (FieldException e) {
             if (!settings.auto()) {
                 throw fatal(e);
             }
-            if (boltIsNamed) {
+            if (conf.get(FieldSettings.KEY) instanceof Map<?, ?>) {
                 warnings.skipped(e);
             }
             LOG.info(e.withRemedy("None of its fields is kept.").describe(component));
@@ -141,6 +145,11 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
             bolt.execute(tuple);
         } catch (CodecException e) {
             throw fatal(e);
+        } catch (RuntimeException | Error e) {
+            if (state.wasRestored()) {
+                warnings.crashedWithRestoredState(state.paths(), taskIndex);
+            }
+            throw e;
         }
         executing = false;
         commits.stalled = false;
@@ -234,6 +243,9 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         int covered = acks.count();
         long start = environment.clock.getAsLong();
         try {
+            if (executed && pace.takeCostNote(start)) {
+                state.noteCosts();
+            }
             flight = new Flight(state.commit(comparisons), covered);
         } catch (CodecException e) {
             if (e.problem() != CodecException.Problem.CONCURRENT_CHANGE || settings.auto()) {

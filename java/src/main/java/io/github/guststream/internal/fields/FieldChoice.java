@@ -2,5 +2,12 @@
 
 package io.github.guststream.internal.fields;
 
-/** A field to keep. If its byte code allows that a HashMap in it is replaced, {@code obstacle} is null. Otherwise it says why not. */
-record FieldChoice(String path, String obstacle) {}
+/**
+ * A field to keep. Its obstacle says why it cannot be replaced by a map of gust's, and is null if it can. One that is left out is kept only if it has
+ * been stored before.
+ */
+record FieldChoice(String path, String obstacle, boolean leftOut) {
+    FieldChoice(String path, String obstacle) {
+        this(path, obstacle, false);
+    }
+}

@@ -8,7 +8,6 @@ import io.github.guststream.internal.codec.Originals;
 import io.github.guststream.internal.store.Keys;
 import io.github.guststream.internal.store.Store;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -34,12 +33,14 @@ final class FieldState {
 
     private final String component;
     private final Store store;
-    private final Originals originals;
     private final SharedValues shared = new SharedValues();
     private final Map<String, Kept> fields = new TreeMap<>();
+    private Originals originals;
     private Codec codec;
     private StoredSnapshot snapshot;
     private long encodingNanos;
+    private int commits;
+    private boolean restored;
 
     /** One field. It has a map, or else an obstacle that says why it is part of the snapshot. */
     private static final class Kept {
@@ -52,11 +53,37 @@ final class FieldState {
             this.field = field;
             this.obstacle = obstacle;
         }
+
+        String how() {
+            return map != null ? "map" : "snapshot, because " + obstacle;
+        }
+
+        Catalog.Line line(String cost) {
+            return new Catalog.Line(field.path(), map != null ? map.table().number() : Catalog.SNAPSHOT, field.typeArguments(), how(), cost);
+        }
     }
 
     /** Finds the fields of a bolt that has been prepared, and checks that their content can be stored. Only then is the store opened. */
     FieldState(String component, Object bolt, List<FieldChoice> choices, Supplier<Store> opener) {
         this.component = component;
+        select(bolt, choices.stream().filter(choice -> !choice.leftOut()).toList());
+        store = opener.get();
+        Set<String> stored = choices.stream().anyMatch(FieldChoice::leftOut) ? storedPaths() : Set.of();
+        if (choices.stream().anyMatch(choice -> choice.leftOut() && stored.contains(choice.path()))) {
+            select(bolt, choices.stream().filter(choice -> !choice.leftOut() || stored.contains(choice.path())).toList());
+        }
+    }
+
+    private Set<String> storedPaths() {
+        try {
+            return Catalog.read(store).keySet();
+        } catch (FieldException e) {
+            return Set.of(); // The restore reports the damage.
+        }
+    }
+
+    private void select(Object bolt, List<FieldChoice> choices) {
+        fields.clear();
         originals = new Originals(bolt);
         choices.forEach(choice -> fields.put(choice.path(), new Kept(new FieldPath(bolt, choice.path()), choice.obstacle())));
         fields.keySet().removeIf(path -> choices.stream().anyMatch(outer -> path.startsWith(outer.path() + ".")));
@@ -70,7 +97,6 @@ final class FieldState {
                 surveyor.survey(path, value);
             }
         });
-        store = opener.get();
     }
 
     /** Gives the fields their stored content. A field that has none keeps what {@code prepare} has loaded. Nothing is committed. */
@@ -88,6 +114,7 @@ final class FieldState {
             stored.clear();
             snapshot = new StoredSnapshot(store, inPieces);
         }
+        restored = !stored.isEmpty();
         codec = new Codec(store.get(Keys.classes(Catalog.SNAPSHOT)), originals, this::visit);
         stored.values().stream().filter(line -> line.map() != Catalog.SNAPSHOT).forEach(this::restoreMap);
         byte[] bytes = snapshot.current().bytes();
@@ -184,13 +211,20 @@ final class FieldState {
     }
 
     private void writeCatalog() {
-        List<Catalog.Line> lines = new ArrayList<>();
-        fields.forEach((path, kept) -> {
-            String how = kept.map != null ? "map" : "snapshot, because " + kept.obstacle;
-            LOG.info("Bolt {} keeps its field {} as a {}", component, path, how);
-            lines.add(new Catalog.Line(path, kept.map != null ? kept.map.table().number() : Catalog.SNAPSHOT, kept.field.typeArguments(), how));
-        });
-        Catalog.write(store, lines);
+        fields.forEach((path, kept) -> LOG.info("Bolt {} keeps its field {} as a {}", component, path, kept.how()));
+        Catalog.write(store, fields.values().stream().map(kept -> kept.line("")).toList());
+    }
+
+    /** Adds to the catalog what the commits since the last time have cost. If they have written nothing, it stays as it is. */
+    void noteCosts() {
+        if (commits == 0 || snapshot.cost.bytes() == 0 && tables().allMatch(table -> table.cost.bytes() == 0)) {
+            return;
+        }
+        String ofSnapshot = snapshot.cost.take(commits);
+        Catalog.write(store, fields.values().stream().map(kept -> kept.line(kept.map == null
+                ? codec.fieldBytes().getOrDefault(kept.field.path(), 0) + " " + ofSnapshot
+                : kept.map.size() + " " + kept.map.table().cost.take(commits))).toList());
+        commits = 0;
     }
 
     private void visit(Object mutable) {
@@ -205,13 +239,16 @@ final class FieldState {
      */
     CompletableFuture<Void> commit(int comparisons) {
         encodingNanos = 0;
+        commits++;
         moveMapsToSnapshot();
         do {
             for (Kept kept : fields.values()) {
                 if (kept.map != null) {
                     long start = System.nanoTime();
                     kept.map.table().flush(comparisons);
-                    encodingNanos += kept.map.table().pinnedSlots() > 0 ? System.nanoTime() - start : 0;
+                    long took = System.nanoTime() - start;
+                    kept.map.table().cost.spent(took);
+                    encodingNanos += kept.map.table().pinnedSlots() > 0 ? took : 0;
                 }
             }
             writeSnapshot();
@@ -250,7 +287,9 @@ final class FieldState {
             store.put(Keys.classes(Catalog.SNAPSHOT), codec.classes());
         }
         snapshot.write(bytes);
-        encodingNanos += System.nanoTime() - start;
+        long took = System.nanoTime() - start;
+        snapshot.cost.spent(took);
+        encodingNanos += took;
     }
 
     /** Returns the fields of the snapshot by their paths. */
@@ -309,6 +348,11 @@ final class FieldState {
     /** Returns the highest number of mutable values that one map has on the heap. */
     int mutableValues() {
         return tables().mapToInt(MapTable::pinnedSlots).max().orElse(0);
+    }
+
+    /** Reports whether the fields have come from an earlier worker. */
+    boolean wasRestored() {
+        return restored;
     }
 
     Set<String> paths() {

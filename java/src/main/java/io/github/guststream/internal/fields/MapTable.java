@@ -35,6 +35,7 @@ final class MapTable {
     private static final byte BLIND_WRITES = 15;
     private static final Object NO_KEY = new Object();
 
+    final Cost cost = new Cost();
     private final String path;
     private final int number;
     private final Store store;
@@ -312,6 +313,7 @@ final class MapTable {
                 return false;
             }
             store.put(key, value);
+            cost.wrote(key.length + value.length);
             return true;
         } catch (CodecException e) {
             throw e.in(path);

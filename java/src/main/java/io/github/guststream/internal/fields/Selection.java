@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import org.apache.storm.topology.BasicBoltExecutor;
 import org.apache.storm.topology.CheckpointTupleForwarder;
 import org.apache.storm.topology.StatefulBoltExecutor;
@@ -22,7 +23,16 @@ final class Selection {
     /** The tasks of a bolt share one analysis, and only its findings stay on the heap. */
     private static final Map<Question, List<Finding>> FINDINGS = new HashMap<>();
 
-    private record Question(String component, Class<?> type, Set<String> submittedClasses, FieldSettings settings) {}
+    /** Its settings are null for a spout. */
+    record Question(String component, Class<?> type, Set<String> submittedClasses, FieldSettings settings) {
+        Analysis analyse() {
+            return Analysis.of(type.getClassLoader(), type.getName(), submittedClasses);
+        }
+
+        String text() {
+            return component + " " + type.getName() + " " + new TreeSet<>(submittedClasses) + " " + settings;
+        }
+    }
 
     private Selection() {}
 
@@ -38,43 +48,62 @@ final class Selection {
     }
 
     /** Returns the fields to keep of a bolt that has not been prepared. It throws a {@link FieldException} if the bolt or one of the fields is refused. */
-    static List<FieldChoice> choose(Object bolt, String component, FieldSettings settings) {
+    static List<FieldChoice> choose(Object bolt, String component, FieldSettings settings, FindingsCache cache) {
         String refusal = refusal(bolt);
         if (refusal != null) {
             throw new FieldException(String.join(", ", settings.paths()), refusal, "Remove the bolt from " + FieldSettings.KEY + ".");
         }
         SubmittedObjects submitted = new SubmittedObjects(bolt);
         List<FieldChoice> choices = new ArrayList<>();
-        for (Finding finding : findings(new Question(component, bolt.getClass(), submitted.classes(), settings))) {
+        for (Finding finding : findings(new Question(component, bolt.getClass(), submitted.classes(), settings), cache)) {
             if (finding.how() == Finding.How.REFUSED) {
                 throw new FieldException(finding.path(), finding.reason(), "Remove the field from " + FieldSettings.KEY + "; gust explain lists the others.");
-            } else if (finding.isMap()) {
-                choices.add(new FieldChoice(finding.path(), submitted.isShared(finding.path()) ? "it was submitted with a second reference to it" : null));
-            } else if (finding.canBeKept()) {
-                choices.add(new FieldChoice(finding.path(), finding.reason()));
+            } else if (finding.isMap() || finding.how() == Finding.How.MAP_LEFT_OUT) {
+                String obstacle = submitted.isShared(finding.path()) ? "it was submitted with a second reference to it" : null;
+                choices.add(new FieldChoice(finding.path(), obstacle, finding.isLeftOut()));
+            } else if (finding.canBeKept() || finding.isLeftOut()) {
+                String obstacle = finding.isLeftOut() ? "it is not a map that can be replaced" : finding.reason();
+                choices.add(new FieldChoice(finding.path(), obstacle, finding.isLeftOut()));
             }
         }
         return choices;
     }
 
+    /** Must be called before the spout is opened. */
+    static Question questionOf(Object spout, String component) {
+        return new Question(component, spout.getClass(), new SubmittedObjects(spout).classes(), null);
+    }
+
+    /** Returns the fields in which a spout seems to have its only position. */
+    static List<String> position(Question spout, FindingsCache cache) {
+        return findings(spout, cache).stream().map(Finding::path).toList();
+    }
+
     /** One analysis runs at a time, which bounds the memory that a starting worker needs. */
-    private static synchronized List<Finding> findings(Question question) {
-        return FINDINGS.computeIfAbsent(question, Selection::analyse);
+    private static synchronized List<Finding> findings(Question question, FindingsCache cache) {
+        return FINDINGS.computeIfAbsent(question, unused -> lookUp(question, cache));
     }
 
     private static List<Finding> analyse(Question question) {
-        List<String> paths = question.settings.paths();
+        Analysis analysis = question.analyse();
+        if (question.settings == null) {
+            return analysis.position().stream().map(path -> new Finding(path, Finding.How.NOT_COVERED, "")).toList();
+        }
+        return question.settings.auto() ? analysis.changedFields() : question.settings.paths().stream().map(path -> named(analysis, path)).toList();
+    }
+
+    private static List<Finding> lookUp(Question question, FindingsCache cache) {
+        boolean auto = question.settings != null && question.settings.auto();
+        List<String> paths = question.settings == null ? List.of() : question.settings.paths();
         try {
-            Analysis analysis = Analysis.of(question.type.getClassLoader(), question.type.getName(), question.submittedClasses);
-            if (!question.settings.auto()) {
-                return paths.stream().map(path -> named(analysis, path)).toList();
+            List<Finding> found = cache.computeIfAbsent(question.text(), () -> analyse(question));
+            if (auto) {
+                logChoice(question.component, found);
             }
-            List<Finding> found = analysis.changedFields();
-            logChoice(question.component, found);
             return found;
         } catch (AnalysisException | LinkageError e) {
             String reason = "the bolt could not be analysed: " + (e instanceof AnalysisException ? e.getMessage() : e);
-            if (question.settings.auto()) {
+            if (auto) {
                 LOG.warn("Bolt {} keeps no field, because {}. Name its fields in {}.", question.component, reason, FieldSettings.KEY);
             }
             return paths.stream().map(path -> new Finding(path, Finding.How.SNAPSHOT, reason)).toList();
@@ -92,7 +121,7 @@ final class Selection {
     }
 
     private static void logChoice(String component, List<Finding> found) {
-        found.stream().filter(finding -> finding.how() == Finding.How.NOT_COVERED)
+        found.stream().filter(finding -> finding.how() == Finding.How.NOT_COVERED || finding.isLeftOut())
                 .forEach(finding -> LOG.info("Bolt {} does not keep its field {}, because {}", component, finding.path(), finding.reason()));
         LOG.info("For bolt {}, auto is the same as {}", component, asConfiguration(component, found));
     }

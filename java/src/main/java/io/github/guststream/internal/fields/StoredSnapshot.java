@@ -33,6 +33,7 @@ final class StoredSnapshot {
         }
     }
 
+    final Cost cost = new Cost();
     private final Store store;
     private final boolean mayDivide;
     private Version current = Version.NONE;
@@ -98,9 +99,14 @@ final class StoredSnapshot {
             replace(Version.NONE);
         } else if (length > 0 && !(isWhole() && ByteBuffer.wrap(current.pieces.get(0).bytes()).equals(snapshot))) {
             byte[] bytes = Arrays.copyOf(snapshot.array(), length);
-            store.put(Keys.snapshot(), bytes);
+            put(Keys.snapshot(), bytes);
             replace(whole(bytes));
         }
+    }
+
+    private void put(byte[] key, byte[] value) {
+        store.put(key, value);
+        cost.wrote(key.length + value.length);
     }
 
     private boolean isWhole() {
@@ -116,10 +122,10 @@ final class StoredSnapshot {
         for (Piece piece : pieces) {
             list.putLong(piece.id());
             if (piece.id() == nextId) {
-                store.put(Keys.piece(nextId++), piece.bytes());
+                put(Keys.piece(nextId++), piece.bytes());
             }
         }
-        store.put(Keys.snapshot(), list.array());
+        put(Keys.snapshot(), list.array());
         replace(new Version(pieces, length));
     }
 

@@ -12,7 +12,10 @@ import java.util.concurrent.TimeUnit;
 import org.apache.storm.Config;
 import org.apache.storm.task.IErrorReporter;
 
-/** Tells the user what weakens or endangers one task's field state. Each warning is given once, as one of the component's errors. */
+/**
+ * Tells the user what weakens or endangers one task's field state.
+ * Each warning is given once, as one of the component's errors or as a {@link Notice}.
+ */
 final class Warnings {
     private static final String OTHER_THREAD = "Such changes are not covered by acks. Change the field only in execute, or remove it from "
             + FieldSettings.KEY + ".";
@@ -37,8 +40,19 @@ final class Warnings {
     }
 
     void unanchored(Collection<String> paths, String source) {
-        once("unanchored", paths, "it is kept, but the tuples from " + source + " are not anchored, so a crash loses those that came after the last commit",
-                "To lose none, give the spout's tuples message ids, anchor them in every bolt, and run ackers.");
+        reporter.reportError(Notice.ofWeakness(new FieldException(String.join(", ", paths),
+                "it is kept, but the tuples from " + source + " are not anchored, so a crash loses those that came after the last commit",
+                "To lose none, give the spout's tuples message ids, anchor them in every bolt, and run ackers.").describe(component)));
+    }
+
+    void positionInFields(Collection<String> paths) {
+        reporter.reportError(Notice.ofWeakness("Spout " + component + " seems to have its position only in " + String.join(", ", paths)
+                + ", so it begins again after a restart, while the bolts go on with their kept fields and get its tuples twice."
+                + " Let the spout store its position, unless its input never repeats."));
+    }
+
+    void crashedWithRestoredState(Collection<String> paths, int task) {
+        reporter.reportError(Notice.ofRestoredState("task " + task + " has failed after it restored " + String.join(", ", paths)));
     }
 
     void otherThread(String path, String thread) {
@@ -73,8 +87,8 @@ final class Warnings {
                     + " MiB", FieldException.SHRINK);
         }
         if (state.encodingNanos() > TimeUnit.SECONDS.toNanos(timeoutSeconds) / SLOW_FRACTION) {
-            once("slow", state.paths(), "encoding it takes " + TimeUnit.NANOSECONDS.toMillis(state.encodingNanos()) + " ms, and acks wait up to five times as long,"
-                    + " which approaches the message timeout of " + timeoutSeconds + " s", FieldException.SHRINK);
+            once("slow", state.paths(), "encoding it takes " + TimeUnit.NANOSECONDS.toMillis(state.encodingNanos()) + " ms, and acks wait up to five times as"
+                    + " long, which approaches the message timeout of " + timeoutSeconds + " s", FieldException.SHRINK);
         }
     }
 }

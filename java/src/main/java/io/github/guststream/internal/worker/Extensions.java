@@ -5,6 +5,7 @@ package io.github.guststream.internal.worker;
 import io.github.guststream.internal.drain.Drain;
 import io.github.guststream.internal.drain.Spouts;
 import io.github.guststream.internal.fast.FastTransport;
+import io.github.guststream.internal.fields.CheckedSpout;
 import io.github.guststream.internal.fields.CommitWhenIdle;
 import io.github.guststream.internal.fields.FieldBolt;
 import io.github.guststream.internal.fields.FieldSettings;
@@ -22,6 +23,7 @@ import org.apache.storm.generated.ComponentObject;
 import org.apache.storm.generated.InvalidTopologyException;
 import org.apache.storm.generated.JavaObject;
 import org.apache.storm.generated.StormTopology;
+import org.apache.storm.spout.ISpout;
 import org.apache.storm.task.IBolt;
 import org.apache.storm.utils.ConfigUtils;
 import org.apache.storm.utils.Utils;
@@ -62,7 +64,19 @@ public final class Extensions {
                 bolt.set_bolt_object(ComponentObject.serialized_java(Utils.javaSerialize(new Extended(bolt, id, settings, trident.contains(id)))));
             }
         });
+        system.get_spouts().forEach((id, spout) -> {
+            if (hasFields && !id.startsWith("$") && spout.get_spout_object().is_set_serialized_java()) {
+                spout.set_spout_object(ComponentObject.serialized_java(Utils.javaSerialize(new Checked(spout.get_spout_object().get_serialized_java()))));
+            }
+        });
         return system;
+    }
+
+    /** Turns into the spout when its task deserializes it. */
+    private record Checked(byte[] serialized) implements Serializable {
+        private Object readResolve() {
+            return new CheckedSpout((ISpout) Utils.javaDeserialize(serialized, Serializable.class));
+        }
     }
 
     /** Turns into the bolt when its task deserializes it. */

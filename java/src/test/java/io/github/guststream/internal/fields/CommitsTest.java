@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.github.guststream.internal.store.Keys;
+import io.github.guststream.internal.store.MemoryStore;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -41,6 +44,14 @@ class CommitsTest {
         task.execute(bolt::count);
         Counter next = task.start(new Counter());
         assertEquals("{a=1} 1", next.counts + " " + next.total);
+    }
+
+    @Test
+    void theCatalogSaysWhatEachFieldCosts() {
+        task.commit(bolt::count);
+        task.commit(bolt::count);
+        String catalog = new String(task.store.get(Keys.catalog()), StandardCharsets.UTF_8);
+        assertTrue(catalog.matches("(?s)counts\t.*\tmap\t1 \\d+ 5\n.*total\t.*\t8 \\d+ [1-9]\\d\n"), catalog);
     }
 
     @Test
@@ -174,7 +185,7 @@ class CommitsTest {
         task.wrapper.execute(Task.tuple("split", false, bolt::count));
         task.wrapper.execute(Task.tuple("split", false, bolt::count));
         assertEquals(1, task.errors.size());
-        Task.assertMentions(task.errors.get(0), "from split are not anchored");
+        Task.assertMentions(task.errors.get(0), "gust notice: Bolt count", "from split are not anchored");
         task.wrapper.cleanup();
         assertEquals(3, task.start(new Counter()).total);
     }
@@ -184,6 +195,42 @@ class CommitsTest {
         assertThrows(NullPointerException.class, () -> task.execute(() -> bolt.counts.put("a", (int) ++bolt.total + bolt.extra.hashCode())));
         task.wrapper.cleanup();
         assertEquals(0, task.start(new Counter()).total);
+    }
+
+    @Test
+    void aCrashNamesTheStateOnlyIfThatWasRestored() {
+        assertThrows(NullPointerException.class, () -> task.execute(() -> bolt.extra.hashCode()));
+        assertEquals(List.of(), task.errors);
+        Counter next = task.start(new Counter());
+        assertThrows(NullPointerException.class, () -> task.execute(() -> next.extra.hashCode()));
+        assertEquals(List.of("gust restored: task 0 has failed after it restored counts, extra, total"), task.errors);
+    }
+
+    @Test
+    void aStatisticIsKeptOnlyIfItIsStoredOrAnOlderWorkerMayRun() {
+        task.commit(bolt::count);
+        task.leftOut = List.of("total");
+        task.conf = Map.of(FieldSettings.VERSION, 2);
+        assertEquals(1, task.start(new Counter()).total);
+        for (int version = 1; version <= 2; version++) {
+            task.store = new MemoryStore();
+            task.conf = Map.of(FieldSettings.VERSION, version);
+            task.commit(task.start(new Counter())::count);
+            Counter next = task.start(new Counter());
+            assertEquals(version == 1 ? "{a=1} 1" : "{a=1} 0", next.counts + " " + next.total);
+        }
+    }
+
+    @Test
+    void aBoltWithOnlyStatisticsHasNoStateUnlessItHadOne() {
+        task.commit(bolt::count);
+        task.leftOut = task.paths;
+        task.conf = Map.of(FieldSettings.VERSION, 2, FieldSettings.STORED, List.of("count"));
+        assertEquals(1, task.start(new Counter()).total);
+        task.store = new MemoryStore();
+        task.conf = Map.of(FieldSettings.VERSION, 2);
+        task.commit(task.start(new Counter())::count);
+        assertEquals(0, task.store.size());
     }
 
     @Test

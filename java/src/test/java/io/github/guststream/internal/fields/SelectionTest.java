@@ -45,7 +45,7 @@ class SelectionTest {
     }
 
     private static List<FieldChoice> choose(Object bolt, String path) {
-        return Selection.choose(bolt, "count", path == null ? AUTO : new FieldSettings(false, List.of(path), false));
+        return Selection.choose(bolt, "count", path == null ? AUTO : new FieldSettings(false, List.of(path), false), FindingsCache.NONE);
     }
 
     private static String refusal(Object bolt, String path) {

@@ -47,6 +47,7 @@ final class Task {
     FieldSettings settings = new FieldSettings(false, List.of(), false);
     Map<String, Object> conf = Map.of();
     List<String> paths;
+    List<String> leftOut = List.of();
     String obstacle;
     FieldBolt wrapper;
     long now;
@@ -60,9 +61,10 @@ final class Task {
         store = store.reopen();
         ExecutorCommits.current().tasks.clear();
         wrapper = new FieldBolt(bolt, "count", settings, new FieldBolt.Environment((c, context) -> store,
-                user -> paths.stream().map(path -> new FieldChoice(path, obstacle)).toList(), () -> now));
+                (user, cache) -> paths.stream().map(path -> new FieldChoice(path, obstacle, leftOut.contains(path))).toList(), () -> now));
         wrapper.prepare(conf, null, new OutputCollector(fake(IOutputCollector.class, (method, args) ->
-                method.equals("reportError") ? errors.add(((Throwable) args[0]).getMessage()) : outcomes.add(method))));
+                method.equals("reportError")
+                        ? errors.add(args[0] instanceof Notice ? args[0].toString() : ((Throwable) args[0]).getMessage()) : outcomes.add(method))));
         return bolt;
     }
 

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package io.github.guststream.internal.drain;
+package io.github.guststream.internal.worker;
 
 import java.util.Map;
 import org.apache.storm.ICredentialsListener;
 import org.apache.storm.spout.ISpout;
 
 /** Passes those of Storm's calls on to another spout that a subclass leaves alone. */
-abstract class ForwardingSpout implements ISpout, ICredentialsListener {
+public abstract class ForwardingSpout implements ISpout, ICredentialsListener {
     protected final ISpout spout;
 
-    ForwardingSpout(ISpout spout) {
+    protected ForwardingSpout(ISpout spout) {
         this.spout = spout;
     }
 

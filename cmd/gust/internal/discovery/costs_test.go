@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file tests how the costs of fields are shown.
+
+package discovery
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/gust-stream/gust/internal/format/fieldstate"
+	"github.com/gust-stream/gust/internal/state/inspect"
+	"github.com/gust-stream/gust/internal/state/relay"
+)
+
+func TestAFieldHasTheCostOfItsSlowestTask(t *testing.T) {
+	t.Parallel()
+	r := Report{Components: map[string]*Component{"count": {Fields: []Field{{Path: "m", How: "compact map"}, {Path: "s", How: "snapshot"}}}}}
+	var parts []inspect.Part
+	for _, catalog := range []string{"m\t1\t\tmap\t7 20 70\ns\t0\t\tsnapshot\t900 1500 40\n", "m\t1\t\tmap\t9 30 90\ns\t0\t\tsnapshot\n", "damaged"} {
+		parts = append(parts, inspect.Part{Task: relay.Task{Component: "count/fields"}, Encoder: fieldstate.Encoder, Entries: []inspect.Raw{{Value: []byte(catalog)}}})
+	}
+	r.addCosts(parts)
+	for _, want := range []string{
+		"  in its most expensive task: 9 entries; a commit encodes them for 30µs and writes 90 bytes",
+		"  in its most expensive task: 900 bytes of a snapshot; a commit encodes that for 1.5ms and writes 40 bytes",
+	} {
+		if !slices.Contains(r.Lines(), want) {
+			t.Errorf("%q lacks %q", r.Lines(), want)
+		}
+	}
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file prints the warnings about the topologies that a main class has submitted.
+
+package stormcmd
+
+import (
+	"context"
+	"os"
+	"time"
+
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/discovery"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/termtext"
+)
+
+// warnOfSubmits does not wait long for Nimbus, because a main class need not have submitted anything.
+func (l *JarLine) warnOfSubmits(ctx context.Context, conf config.Conf, sources config.Sources, since time.Time) {
+	brief, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	nimbus, err := command.DialNimbus(brief, conf)
+	if err != nil {
+		return
+	}
+	defer nimbus.Close() //nolint:errcheck // the answers have been read
+	for _, t := range stormcli.SubmittedSince(brief, nimbus, since) {
+		warnings := t.Conf.Strings(config.GustStateWarnings)
+		if t.Conf[config.GustStateFields] != nil && !l.Quiet {
+			if topo, err := nimbus.GetUserTopology(ctx, t.ID); err == nil {
+				in := discovery.Input{Conf: t.Conf, Topology: topo, Sources: sources, Jars: append([]string{l.Jar}, l.jars...)}
+				warnings = append(warnings, discovery.SpoutWarnings(ctx, in)...)
+			}
+		}
+		for _, warning := range warnings {
+			termtext.PrintWarnings(os.Stderr, []string{"topology " + t.Name + ": " + warning})
+		}
+	}
+}

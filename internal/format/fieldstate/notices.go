@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file recognizes the notices that Java workers report among a component's errors. The class Notice writes them.
+
+package fieldstate
+
+import "strings"
+
+// Notice is a remark about field state that is no error.
+type Notice struct {
+	// Restored is set if it names the stored state with which a bolt has crashed. Otherwise it says what weakens the guarantee.
+	Restored bool
+	Text     string
+}
+
+// ParseNotice reports whether a reported error is a notice.
+func ParseNotice(reported string) (Notice, bool) {
+	if text, found := strings.CutPrefix(reported, "gust restored: "); found {
+		return Notice{Restored: true, Text: strings.TrimSpace(text)}, true
+	}
+	text, found := strings.CutPrefix(reported, "gust notice: ")
+	return Notice{Text: strings.TrimSpace(text)}, found
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import io.github.guststream.internal.analysis.Flow.Edge;
+import io.github.guststream.internal.analysis.Statement.Kind;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** Adds calls to {@link Flows}. The application's methods are followed, and the others are judged by their classes. */
+final class FlowCalls {
+    private static final Pattern METRICS = Pattern.compile("org/apache/storm/(metric/api|metrics2)/.*|(com/codahale/metrics|io/micrometer|io/prometheus)/.*");
+    /** These change nothing but their receivers and arguments. */
+    private static final Pattern LOCAL = Pattern.compile("java/lang/(invoke/StringConcatFactory|runtime/\\w+|(Strict)?Math)|java/(text|time)/.*");
+    private static final Pattern CLOCKS = Pattern.compile("(java/lang/System|org/apache/storm/utils/Time)\\.(nanoTime|currentTime\\w+|delta\\w+"
+            + "|getProperty|lineSeparator)");
+    private static final Pattern FILES = Pattern.compile("java/io/\\w*(Writer|OutputStream|PrintStream)");
+    private static final Pattern QUANTITIES = Pattern.compile("java/(lang/(Long|Double|Math)|util/concurrent/(TimeUnit|atomic/AtomicLong))");
+    private static final Pattern FUNCTIONS = Pattern.compile("java/util/(function/.*|Comparator|stream/Collector)|java/lang/Runnable");
+
+    /** A call. Its operands include the receiver, and {@code control} decides whether it runs. */
+    record Site(Flows.Method caller, Kind kind, Member target, List<Value> operands, Flow control) {
+        boolean isStatic() {
+            return kind == Kind.CALL_STATIC;
+        }
+    }
+
+    private final Flows flows;
+
+    FlowCalls(Flows flows) {
+        this.flows = flows;
+    }
+
+    static boolean isMetric(String type, Classes classes) {
+        return classes.supertypes(type).stream().anyMatch(METRICS.asMatchPredicate());
+    }
+
+    /** Returns the call's result. */
+    Value call(Site site) {
+        Value result = new Value();
+        List<Flows.Method> targets = flows.targets(site.target, site.kind == Kind.CALL_VIRTUAL);
+        for (Flows.Method target : targets) {
+            enter(target, site.operands);
+            site.control.to(target.control(), Edge.CONTROL);
+            target.result().copyTo(result);
+        }
+        ClassInfo.Method resolved = flows.classes.resolve(site.target.owner(), site.target);
+        String owner = resolved != null && flows.classes.isOwn(site.target.owner()) ? resolved.member.owner() : site.target.owner();
+        if (!flows.classes.isOwn(owner) || targets.isEmpty()) {
+            foreign(site, owner).copyTo(result);
+        }
+        return flows.partOf(result, site.target.type());
+    }
+
+    private static void enter(Flows.Method target, List<Value> operands) {
+        for (int i = 0; i < operands.size(); i++) {
+            operands.get(i).copyTo(target.parameters().get(i));
+        }
+    }
+
+    /** Returns a lambda, whose content is what it has captured and what it returns. */
+    Value lambda(String type, Statement.Lambda lambda, List<Value> captured) {
+        Value created = new Value();
+        created.lambda = lambda;
+        created.captures = captured.size();
+        captured.forEach(value -> value.content.to(created.content, Edge.DATA));
+        List<Flows.Method> targets = lambda.target().isConstructor() ? List.of() : flows.targets(lambda.target(), true);
+        for (Flows.Method target : targets) {
+            enter(target, captured);
+            target.result().content.to(created.content, Edge.DATA);
+            if (isMetric(type, flows.classes)) {
+                target.result().content.to(flows.log, Edge.DATA);
+            }
+        }
+        return created;
+    }
+
+    private Value foreign(Site site, String owner) {
+        Classes classes = flows.classes;
+        Role role = classes.role(owner);
+        String name = site.target.name();
+        Flow operands = new Flow();
+        Edge edge = QUANTITIES.matcher(owner).matches() ? Edge.QUANTITY : Edge.DATA;
+        List<String> types = Flows.operandTypes(site.target, site.isStatic());
+        for (int i = 0; i < types.size(); i++) {
+            // A spout's message id only names a tuple. It is the one parameter of a collector that takes any object.
+            boolean isId = role == Role.COLLECTOR && types.get(i).equals(Classes.OBJECT);
+            site.operands.get(i).content.to(isId ? flows.log : operands, edge);
+        }
+        Flow action = new Flow();
+        operands.to(action, Edge.QUANTITY);
+        site.control.to(action, Edge.CONTROL);
+        Value result = Value.origin();
+        operands.to(result.content, Edge.QUANTITY);
+        if (CLOCKS.matcher(owner + "." + name).matches()) {
+            if (name.equals("nanoTime")) {
+                flows.clock.to(result.content, Edge.QUANTITY);
+            }
+        } else if (role == Role.LOGGER || isMetric(owner, classes) || role == Role.CONTEXT && name.matches("register(Metric|Gauge)")
+                || !site.isStatic() && site.operands.get(0).console) {
+            action.to(flows.log, Edge.DATA);
+        } else if (FILES.matcher(owner).matches() && !site.caller.inExecute()) {
+            action.to(flows.report, Edge.DATA);
+        } else if (isLocal(owner, role)) {
+            change(site, action, result);
+        } else {
+            if (role != Role.TUPLE && !(role == Role.CONTEXT && name.startsWith("get"))) {
+                action.to(flows.effect, Edge.DATA);
+            }
+            result.changes.to(flows.effect, Edge.DATA);
+        }
+        return result;
+    }
+
+    private boolean isLocal(String owner, Role role) {
+        Classes classes = flows.classes;
+        return classes.isValue(owner) && !owner.matches("java/(io|net)/.*") || LOCAL.matcher(owner).matches()
+                || role == Role.DATA && !classes.isOwn(owner) && Containers.isContainer(owner, classes);
+    }
+
+    /** Stands in for a collection, a builder or a computation. */
+    private void change(Site site, Flow action, Value result) {
+        Member target = site.target;
+        List<String> types = Flows.operandTypes(target, site.isStatic());
+        boolean stores = !site.isStatic() && !flows.classes.isValue(target.owner()) && (target.isConstructor() || Containers.changes(target));
+        boolean fills = target.name().matches("toArray|drainTo") || site.isStatic() && target.type().matches("[VZ]") && !target.name().startsWith("eq");
+        for (int i = 0; i < types.size(); i++) {
+            Value operand = site.operands.get(i);
+            if (FUNCTIONS.matcher(types.get(i)).matches()) {
+                apply(operand, site, action);
+            } else if (!flows.classes.isValue(types.get(i))) {
+                result.changes.to(operand.changes, Edge.DATA);
+                if (fills || stores && i == 0) {
+                    action.to(operand.changes, Edge.DATA);
+                } else if (stores) {
+                    site.operands.get(0).changes.to(operand.changes, Edge.DATA);
+                }
+            }
+        }
+    }
+
+    /** Calls a function with what the other operands hold. */
+    private void apply(Value function, Site site, Flow action) {
+        Member target = function.lambda == null ? null : function.lambda.target();
+        if (target != null && isLocal(target.owner(), flows.classes.role(target.owner())) && !Containers.changes(target)) {
+            return;
+        }
+        Flows.Method method = target == null ? null : flows.method(target);
+        if (method == null) {
+            action.to(flows.effect, Edge.DATA);
+            return;
+        }
+        action.to(method.control(), Edge.CONTROL);
+        for (Value parameter : method.parameters().subList(function.captures, method.parameters().size())) {
+            site.operands.stream().filter(operand -> operand != function).forEach(operand -> operand.copyTo(parameter));
+        }
+    }
+}

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import io.github.guststream.internal.analysis.Flow.Edge;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Where the values of a component's own fields go, through the application's methods. It does not distinguish the calls of one method.
+ * Whatever it cannot follow counts as an effect, so a doubt leaves a field among the state.
+ */
+final class Flows {
+    /** A method of the application. Its parameters include the receiver, and {@code control} is what decides whether it is called. */
+    record Method(ClassInfo.Method code, boolean inExecute, List<String> types, List<Value> parameters, Value result, Flow control) {}
+
+    final Classes classes;
+    final Budget budget;
+    final FlowCalls calls = new FlowCalls(this);
+    /** The three ends of a flow: logs and metrics, files that are written outside execute, and everything else. */
+    final Flow log = new Flow();
+    final Flow report = new Flow();
+    final Flow effect = new Flow();
+    /** The two sources that matter: the content of tuples, and System.nanoTime. */
+    final Flow input = new Flow();
+    final Flow clock = new Flow();
+
+    private final String component;
+    private final Map<Member, Method> methods = new LinkedHashMap<>();
+    private final Map<String, List<Method>> byName = new HashMap<>();
+    private final Map<String, Value> fields = new HashMap<>();
+    private final Map<String, Value> statics = new HashMap<>();
+
+    /** Reads the methods that run in some phases, and all of the component's own. It throws an {@link AnalysisException} if one is not understood. */
+    Flows(Classes classes, Budget budget, String component, Map<ClassInfo.Method, Set<Phase>> reached) {
+        this.classes = classes;
+        this.budget = budget;
+        this.component = component;
+        Stream.concat(reached.keySet().stream(), classes.lineage(component).stream().flatMap(c -> c.methods().stream()))
+                .filter(code -> classes.isOwn(code.member.owner()) && (code.access & (Modifier.ABSTRACT | Modifier.NATIVE)) == 0)
+                .distinct().forEach(code -> declare(code, reached.getOrDefault(code, Set.of())));
+        methods.keySet().stream().map(Member::owner).distinct().forEach(owner -> Asm.follow(classes.file(owner), this));
+    }
+
+    static List<String> operandTypes(Member method, boolean isStatic) {
+        List<String> types = new ArrayList<>(method.parameters());
+        if (!isStatic) {
+            types.add(0, method.owner());
+        }
+        return types;
+    }
+
+    private void declare(ClassInfo.Method code, Set<Phase> phases) {
+        Member member = code.member;
+        List<String> types = operandTypes(member, code.isStatic());
+        Method method = new Method(code, phases.contains(Phase.EXECUTE), types, types.stream().map(type -> new Value()).toList(), new Value(), new Flow());
+        methods.put(member, method);
+        byName.computeIfAbsent(member.name(), unused -> new ArrayList<>()).add(method);
+        for (int i = 0; i < types.size(); i++) {
+            if (classes.role(types.get(i)) == Role.TUPLE) {
+                input.to(method.parameters.get(i).content, Edge.DATA);
+            }
+        }
+        if (phases.isEmpty() || isCallback(code)) {
+            method.parameters.stream().skip(code.isStatic() ? 0 : 1).forEach(parameter -> parameter.changes.to(effect, Edge.DATA));
+            if (!member.type().equals("V")) {
+                method.result.content.to(FlowCalls.isMetric(member.owner(), classes) ? log : effect, Edge.DATA);
+            }
+        }
+    }
+
+    /** What a collection or a logger gets from an object's own methods follows from that object, which has flowed there too. */
+    private boolean isCallback(ClassInfo.Method code) {
+        Member member = code.member;
+        if (member.isConstructor() || !isComponent(member.owner()) && member.name().matches("toString|hashCode|equals|compareTo")) {
+            return false;
+        }
+        return classes.supertypes(member.owner()).stream().filter(type -> !classes.isOwn(type)).map(classes::find)
+                .anyMatch(type -> type == null || type.methods().stream().anyMatch(other -> other.member.overrides(member)));
+    }
+
+    /** Returns null if the method is not followed. */
+    Method method(Member member) {
+        return methods.get(member);
+    }
+
+    /** Returns the followed methods that a call may run. */
+    List<Method> targets(Member called, boolean virtual) {
+        ClassInfo.Method resolved = classes.resolve(called.owner(), called);
+        return byName.getOrDefault(called.name(), List.of()).stream().filter(method -> {
+            Member member = method.code.member;
+            return method.code == resolved || virtual && !method.code.isStatic() && member.overrides(called) && classes.is(member.owner(), called.owner());
+        }).toList();
+    }
+
+    private boolean isComponent(String type) {
+        return classes.is(component, type);
+    }
+
+    /** Returns the contents of the component's fields by their names. */
+    Map<String, Flow> fields() {
+        Map<String, Flow> contents = new HashMap<>();
+        fields.forEach((name, value) -> contents.put(name, value.content));
+        return contents;
+    }
+
+    /** The holder is null for a static field. */
+    Value load(Value holder, Member field) {
+        if (holder != null && !isComponent(field.owner())) {
+            return partOf(holder, field.type());
+        }
+        Value loaded = partOf(slot(holder == null, field), field.type());
+        loaded.console = field.owner().equals("java/lang/System");
+        return loaded;
+    }
+
+    void store(Value holder, Member field, Value stored, Flow control) {
+        if (holder != null && !isComponent(field.owner())) {
+            stored.storeIn(holder);
+            control.to(holder.changes, Edge.CONTROL);
+            return;
+        }
+        Value slot = slot(holder == null, field);
+        stored.copyTo(slot);
+        control.to(slot.content, Edge.CONTROL);
+    }
+
+    /** Code that is not followed may read a static field, or one that a library declares. */
+    private Value slot(boolean isStatic, Member field) {
+        ClassInfo.Field declared = classes.field(field.owner(), field.name());
+        if (!isStatic && declared != null && classes.isOwn(declared.member().owner())) {
+            return fields.computeIfAbsent(classes.key(component, field), unused -> Value.origin());
+        }
+        return statics.computeIfAbsent(field.owner() + "." + field.name(), unused -> {
+            Value open = Value.origin();
+            open.content.to(effect, Edge.DATA);
+            return open;
+        });
+    }
+
+    /** Returns a value of a type that is read from another. Nothing can be written through an immutable one. */
+    Value partOf(Value whole, String type) {
+        Value part = new Value();
+        whole.content.to(part.content, Edge.QUANTITY);
+        if (!classes.isValue(type)) {
+            part.changes.to(whole.changes, Edge.DATA);
+        }
+        return part;
+    }
+
+    /** Lets a value, and the decision to use it, leave the followed code. */
+    void affect(Value value, Flow control) {
+        value.content.to(effect, Edge.DATA);
+        control.to(effect, Edge.CONTROL);
+    }
+}

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+import io.github.guststream.internal.analysis.Finding;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.apache.storm.task.TopologyContext;
+import org.apache.storm.utils.ConfigUtils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the results of analyses beside a worker's logs, so that the next worker in its slot need not repeat them. A file's name is a hash of the
+ * question and of the class path, and its content ends with a checksum. One that cannot be read only costs another analysis.
+ */
+final class FindingsCache {
+    static final FindingsCache NONE = new FindingsCache(null, "");
+
+    private static final Logger LOG = LoggerFactory.getLogger(FindingsCache.class);
+    private static final int MAX_BYTES = 1 << 20;
+
+    private final Path directory;
+    private final String classPath;
+
+    FindingsCache(Path directory, String classPath) {
+        this.directory = directory;
+        this.classPath = classPath;
+    }
+
+    static FindingsCache of(Map<String, Object> conf, TopologyContext context) {
+        if (context == null) {
+            return NONE;
+        }
+        Path logs = Path.of(ConfigUtils.workerArtifactsRoot(conf, context.getStormId(), context.getThisWorkerPort()));
+        return new FindingsCache(logs.resolve(".analysis"), System.getProperty("java.class.path"));
+    }
+
+    List<Finding> computeIfAbsent(String question, Supplier<List<Finding>> analysis) {
+        if (directory == null) {
+            return analysis.get();
+        }
+        Path file = directory.resolve(UUID.nameUUIDFromBytes(describe(question).getBytes(StandardCharsets.UTF_8)).toString());
+        try {
+            return read(file);
+        } catch (NoSuchFileException e) {
+            LOG.debug("No earlier worker has analysed {}", question);
+        } catch (IOException | RuntimeException e) {
+            LOG.info("The analysis in {} is repeated: {}", file, e.toString());
+        }
+        List<Finding> findings = analysis.get();
+        try {
+            Files.createDirectories(directory);
+            Files.write(file, encode(findings));
+        } catch (IOException e) {
+            LOG.info("The next worker will repeat an analysis, because {} cannot be written: {}", file, e.toString());
+        }
+        return findings;
+    }
+
+    /** The class path has gust's own JAR too, so another release analyses again. */
+    private String describe(String question) {
+        Stream<File> files = Arrays.stream(classPath.split(File.pathSeparator)).map(File::new).filter(File::isFile);
+        return Runtime.version() + " " + question + files.map(file -> file + " " + file.length() + " " + file.lastModified()).toList();
+    }
+
+    private static byte[] encode(List<Finding> findings) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        DataOutputStream out = new DataOutputStream(bytes);
+        out.writeInt(findings.size());
+        for (Finding finding : findings) {
+            out.writeUTF(finding.path());
+            out.writeUTF(finding.how().name());
+            out.writeUTF(finding.reason());
+        }
+        out.writeInt(checksum(bytes.toByteArray(), bytes.size()));
+        return bytes.toByteArray();
+    }
+
+    private static List<Finding> read(Path file) throws IOException {
+        byte[] bytes = Files.size(file) <= MAX_BYTES ? Files.readAllBytes(file) : new byte[0];
+        int end = bytes.length - Integer.BYTES;
+        if (end < Integer.BYTES || ByteBuffer.wrap(bytes).getInt(end) != checksum(bytes, end)) {
+            throw new IOException("the file is damaged");
+        }
+        DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
+        List<Finding> findings = new ArrayList<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            findings.add(new Finding(in.readUTF(), Finding.How.valueOf(in.readUTF()), in.readUTF()));
+        }
+        return findings;
+    }
+
+    private static int checksum(byte[] bytes, int length) {
+        CRC32C sum = new CRC32C();
+        sum.update(bytes, 0, length);
+        return (int) sum.getValue();
+    }
+}

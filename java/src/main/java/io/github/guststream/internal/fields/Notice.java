@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+/**
+ * Something that users should know, and that is no error. A worker can reach them only through a component's errors, so it goes that way.
+ * Nimbus recognizes the beginning of its text (Go's package fieldstate), and shows it as a problem instead.
+ */
+final class Notice extends RuntimeException {
+    private final String kind;
+
+    private Notice(String kind, String message) {
+        super(message, null, false, false);
+        this.kind = kind;
+    }
+
+    /** Says what weakens the guarantee. */
+    static Notice ofWeakness(String message) {
+        return new Notice("notice", message);
+    }
+
+    /** Names the stored state with which a bolt has just crashed. */
+    static Notice ofRestoredState(String message) {
+        return new Notice("restored", message);
+    }
+
+    @Override
+    public String toString() {
+        return "gust " + kind + ": " + getMessage();
+    }
+}

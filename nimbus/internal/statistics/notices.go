@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file separates the workers' notices about field state from the errors among which they are reported.
+
+package statistics
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+func isNotice(e *storm.ErrorInfo) bool {
+	_, is := fieldstate.ParseNotice(e.Error)
+	return is
+}
+
+// WithoutNotices returns the true errors in a list.
+func WithoutNotices(reported []*storm.ErrorInfo) []*storm.ErrorInfo {
+	return slices.DeleteFunc(slices.Clone(reported), isNotice)
+}
+
+// lastError returns a component's last true error, or nil.
+func (st *Cache) lastError(ctx context.Context, topologyID, component string) (*storm.ErrorInfo, error) {
+	last, err := st.Store.LastError(ctx, topologyID, component)
+	if last == nil || !isNotice(last) {
+		return last, err
+	}
+	all, err := st.Store.Errors(ctx, topologyID, component)
+	all = WithoutNotices(all)
+	if len(all) == 0 {
+		return nil, err
+	}
+	return all[0], err
+}
+
+// FieldNotices returns the newest notice of each kind from each component in this site.
+func (st *Cache) FieldNotices(ctx context.Context, t *model.Topology) (notices []problems.FieldNotice, _ error) {
+	if t.Code.Conf[config.GustStateFields] == nil {
+		return nil, nil
+	}
+	faulty, err := st.Store.Faulty(ctx, t.ID)
+	if err != nil && !apierr.Damaged(ctx, err) {
+		return nil, err
+	}
+	for _, component := range slices.Sorted(maps.Keys(faulty)) {
+		if t.Code.User.Bolts[component] == nil && t.Code.User.Spouts[component] == nil {
+			continue
+		}
+		reported, err := st.Store.Errors(ctx, t.ID, component)
+		if err != nil && !apierr.Damaged(ctx, err) {
+			return nil, err
+		}
+		hasKind := map[bool]bool{}
+		for _, e := range reported {
+			notice, is := fieldstate.ParseNotice(e.Error)
+			if is && !hasKind[notice.Restored] {
+				hasKind[notice.Restored] = true
+				notices = append(notices, problems.FieldNotice{
+					Component: component, Text: notice.Text, Time: time.Unix(int64(e.ErrorTimeSecs), 0), Restored: notice.Restored,
+				})
+			}
+		}
+	}
+	return notices, nil
+}
