@@ -22,6 +22,8 @@ type change struct {
 	// def and progress are those of all new states, apart from the task's index.
 	def      stateapi.Definition
 	progress relay.Progress
+	// removes is set for a Removal, and edited if that has found anything.
+	removes, edited bool
 	// old has the index in the cut of each old task's state, or absent.
 	old      []int
 	estimate uint64
@@ -35,8 +37,8 @@ type change struct {
 // absent stands for the state of a task that has none.
 const absent = -1
 
-// alters reports whether the states get another number of tasks or another name.
-func (c *change) alters() bool { return c.From != c.To || c.Renamed != "" }
+// alters reports whether the states get another number of tasks, another name or other entries.
+func (c *change) alters() bool { return c.From != c.To || c.Renamed != "" || c.edited }
 
 // rename gives the new states the name of another component, or of the same.
 func (c *change) rename(component string) {
@@ -46,6 +48,9 @@ func (c *change) rename(component string) {
 }
 
 func (c *change) refuse(err error) error {
+	if c.removes {
+		return fmt.Errorf("cannot remove anything from %s, and nothing was changed: %w", c.Component.Component, err)
+	}
 	return fmt.Errorf("cannot rescale %s, and nothing was changed: %w", c.Component.Component, err)
 }
 
@@ -65,7 +70,7 @@ func (r *run) newChange(component string, to int32) (*change, error) {
 	if to == 0 {
 		to = def.Tasks
 	}
-	c := &change{Component: Component{Component: component, From: def.Tasks, To: to}, def: def}
+	c := &change{Component: Component{Component: component, From: def.Tasks, To: to}, def: def, removes: r.Removal != nil}
 	if to < 1 || max(to, def.Tasks) > MaxTasks {
 		return nil, c.refuse(fmt.Errorf("the number of tasks must be from 1 to %d", MaxTasks))
 	}

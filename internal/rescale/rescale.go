@@ -16,7 +16,7 @@ import (
 // MaxTasks is the highest number of tasks that a topology can have.
 const MaxTasks = 32767
 
-// Options say what to rescale. Tasks, Program or Target is set, or the last two for an update of a dataflow.
+// Options say what to rescale. Tasks, Removal, Program or Target is set, or the last two for an update of a dataflow.
 type Options struct {
 	Scope relay.Scope
 	// Tasks has the new number of tasks of each bolt.
@@ -31,6 +31,8 @@ type Options struct {
 	Program *Program
 	// Target is the version of a topology that is about to start. The caller has seen to it that no worker runs.
 	Target *Target
+	// Removal is what to remove from a bolt's field state, whose number of tasks stays.
+	Removal *Removal
 	// Progress, if not nil, is told how many entries have been moved, and roughly how many there are. It may be called concurrently.
 	Progress func(done, total uint64)
 	// Waiting, if not nil, is told why the rescale is about to be repeated.
@@ -55,6 +57,8 @@ type Component struct {
 	To      int32  `json:"to"`
 	// Entries counts the committed entries of the old states.
 	Entries uint64 `json:"entries"`
+	// Removed counts the entries that a Removal has removed.
+	Removed uint64 `json:"removed,omitempty"`
 	// Keys is the format of a bolt's keys.
 	Keys string `json:"keys,omitempty"`
 }
@@ -117,6 +121,8 @@ func attempt(ctx context.Context, c relay.Caller, o Options) (Result, error) {
 // plan returns the work for each component.
 func (r *run) plan(ctx context.Context) ([]*change, error) {
 	switch {
+	case r.Removal != nil:
+		return r.planRemoval(ctx)
 	case r.Program != nil:
 		return r.planDataflow()
 	case r.Target != nil:

@@ -36,7 +36,7 @@ machine unless you pass --all-machines.`,
 		RunE: command.ShowHelp,
 	}
 	cmd.AddCommand(newStateList(), newStateGet(), newStateScan(), newStateShow(), newStateVerify(), newStateRestore(), newStateRemove(),
-		newStateConflicts(), newStateResolve(), newStateExport(), newStateImport(), newStateExports(), newStateRescale(), newStateServe())
+		newStateConflicts(), newStateResolve(), newStateExport(), newStateImport(), newStateExports(), newStateRescale(), newStateForget(), newStateServe())
 	return cmd
 }
 
