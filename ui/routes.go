@@ -78,7 +78,7 @@ func StormRoutes() (patterns []string) {
 // stormRoutes are those of Storm's UI, by the right that they need.
 func (s *Server) stormRoutes() map[httpd.Right]map[string]answer {
 	const get, post = "GET /api/v1/topology/{id}", "POST /api/v1/topology/{id}"
-	return map[httpd.Right]map[string]answer{
+	routes := map[httpd.Right]map[string]answer{
 		httpd.SeeCluster: {
 			"GET /api/v1/cluster/configuration":   s.clusterConfiguration,
 			"GET /api/v1/cluster/summary":         s.clusterSummary,
@@ -101,19 +101,25 @@ func (s *Server) stormRoutes() map[httpd.Right]map[string]answer {
 			get + "/visualization-init":         s.visualizationInit,
 		},
 		httpd.ChangeTopology: {
-			get + "/profiling/dumpheap/{worker}":                     s.profile(storm.ProfileAction_JMAP_DUMP),
-			get + "/profiling/dumpjstack/{worker}":                   s.profile(storm.ProfileAction_JSTACK_DUMP),
-			get + "/profiling/dumpprofile/{worker}":                  s.profile(storm.ProfileAction_JPROFILE_DUMP),
-			get + "/profiling/restartworker/{worker}":                s.profile(storm.ProfileAction_JVM_RESTART),
-			get + "/profiling/start/{worker}/{minutes}":              s.startProfile,
-			get + "/profiling/stop/{worker}":                         s.profile(storm.ProfileAction_JPROFILE_STOP),
-			post + "/activate":                                       s.activate,
+			post + "/activate": s.activate,
 			post + "/component/{component}/debug/{action}/{percent}": s.debug,
-			post + "/deactivate":                                     s.deactivate,
-			post + "/debug/{action}/{percent}":                       s.debug,
-			post + "/kill/{wait}":                                    s.kill,
-			post + "/logconfig":                                      s.setLogConfig,
-			post + "/rebalance/{wait}":                               s.rebalance,
+			post + "/deactivate":               s.deactivate,
+			post + "/debug/{action}/{percent}": s.debug,
+			post + "/kill/{wait}":              s.kill,
+			post + "/logconfig":                s.setLogConfig,
+			post + "/rebalance/{wait}":         s.rebalance,
 		},
 	}
+	for path, answer := range map[string]answer{
+		"dumpheap/{worker}":        s.profile(storm.ProfileAction_JMAP_DUMP),
+		"dumpjstack/{worker}":      s.profile(storm.ProfileAction_JSTACK_DUMP),
+		"dumpprofile/{worker}":     s.profile(storm.ProfileAction_JPROFILE_DUMP),
+		"restartworker/{worker}":   s.profile(storm.ProfileAction_JVM_RESTART),
+		"start/{worker}/{minutes}": s.startProfile,
+		"stop/{worker}":            s.profile(storm.ProfileAction_JPROFILE_STOP),
+	} { // Storm's later releases take POST where the earlier ones take GET.
+		routes[httpd.ChangeTopology][get+"/profiling/"+path] = answer
+		routes[httpd.ChangeTopology][post+"/profiling/"+path] = answer
+	}
+	return routes
 }

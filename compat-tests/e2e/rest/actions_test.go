@@ -77,6 +77,11 @@ func (b *bed) profiling() {
 		now := b.workers()
 		return len(now) == 2 && slices.Contains(now, workers[0]) && !slices.Contains(now, workers[1])
 	})
+	const nobody = "localhost:1" // No supervisor acts on these.
+	for _, action := range []string{"dumpjstack", "dumpheap", "dumpprofile", "stop", "restartworker"} {
+		b.want("map[id:"+nobody+" status:ok]", b.ok(http.MethodPost, b.path+"/profiling/"+action+"/"+nobody, ""))
+	}
+	b.want("ok", b.ok(http.MethodPost, b.path+"/profiling/start/"+nobody+"/1", ""), "status")
 }
 
 func (b *bed) lifeCycle() {

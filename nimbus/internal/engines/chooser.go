@@ -40,6 +40,9 @@ type Blobs interface {
 func (ch *Chooser) ForSubmit(s *model.Submission) error {
 	jar := &jarFS{open: func() (*os.File, error) { return os.Open(s.Jar) }}
 	defer jar.close()
+	if err := ch.checkGraphs(s.State.Code.User, ch.Model.Supervisors()); err != nil {
+		return apierr.AsInvalid(err)
+	}
 	c, err := ch.withEngines(withFieldStateVersion(ch.withFastPathDefault(s.State.Code), ch.Model.Supervisors()), jar)
 	if err != nil {
 		return err

@@ -23,6 +23,7 @@ type Class struct {
 	Super      string // "" for java.lang.Object
 	Interfaces []string
 	Methods    []Method
+	fields     []Method
 	pool       []constant
 	names      map[uint16]string // of classes by their text's index, each made once: a few bytes can refer to a long one
 }
@@ -91,7 +92,9 @@ func Read(data []byte) (*Class, error) {
 		}
 		c.Interfaces = append(c.Interfaces, c.class(r))
 	}
-	c.readMembers(r, func(uint16, string, string, []byte) {})
+	c.readMembers(r, func(_ uint16, name, descriptor string, _ []byte) {
+		c.fields = append(c.fields, Method{Name: name, Descriptor: descriptor})
+	})
 	c.readMembers(r, func(flags uint16, name, descriptor string, code []byte) {
 		c.Methods = append(c.Methods, Method{Name: name, Descriptor: descriptor, Code: code, Flags: flags})
 	})

@@ -48,6 +48,8 @@ type Input struct {
 	Sources config.Sources
 	// Jars are the topology's JARs on this machine. Without them, they are downloaded from Nimbus.
 	Jars []string
+	// Downloaded, if not nil, is called with the paths of the JARs while they exist.
+	Downloaded func(paths []string)
 	// Progress gets a line now and then during a long download. It may be nil.
 	Progress io.Writer
 }
@@ -98,6 +100,9 @@ func analyse(ctx context.Context, in Input, components []*Component) error {
 	topologyJars, err := fetchJars(ctx, in, dir)
 	if err != nil {
 		return err
+	}
+	if in.Downloaded != nil {
+		in.Downloaded(topologyJars)
 	}
 	return runAnalysis(ctx, java.Path, append(args, topologyJars...), components)
 }

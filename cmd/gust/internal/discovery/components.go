@@ -42,6 +42,14 @@ func WrappedClass(bolt *storm.Bolt) string {
 	return classes[own]
 }
 
+// Classes returns the sorted classes of the objects that a topology's components consist of.
+func Classes(t *storm.StormTopology) (names []string) {
+	for _, c := range javaComponents(nil, t) {
+		names = append(names, c.classes...)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}
+
 // javaComponents returns the user's components that run on Java workers. Of Trident's, it returns those that mention MemoryMapState.
 func javaComponents(conf config.Conf, t *storm.StormTopology) map[string]*Component {
 	found := map[string]*Component{}

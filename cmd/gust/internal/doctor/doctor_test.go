@@ -159,6 +159,12 @@ func TestTopologies(t *testing.T) {
 				spout.SpoutObject = &storm.ComponentObject{SerializedJava: []byte("\xac\xed\x00\x05sr\x00\x1forg.apache.storm.drpc.DRPCSpout")}
 			}
 		}, Works},
+		"workers of 2.8.3 cannot read them": {func(r *running) {
+			r.summary.StormVersion = new("2.8.7")
+			for _, bolt := range r.system.Bolts {
+				bolt.BoltObject = &storm.ComponentObject{SerializedJava: []byte("\xac\xed\x00\x05sr\x00\x28org.apache.storm.shade.org.jgrapht.Graph")}
+			}
+		}, Blocks},
 		"no DRPC server": {func(r *running) {
 			for _, spout := range r.system.Spouts {
 				spout.SpoutObject = &storm.ComponentObject{SerializedJava: []byte("\xac\xed\x00\x05sr\x00\x1forg.apache.storm.drpc.DRPCSpout")}

@@ -28,6 +28,7 @@ func (s snapshot) checkFields(ctx context.Context, in Input) (findings []Finding
 		report := discovery.Discover(ctx, discovery.Input{
 			Nimbus: nimbus, OnStorm: s.confFault == nil && !s.isGust(), ID: t.summary.ID, Conf: t.conf, Topology: t.system,
 			Sources: in.Sources, Progress: in.Progress,
+			Downloaded: func(jars []string) { findings = append(findings, checkLinkage(t, jars, in)...) },
 		})
 		_ = nimbus.Close() // All answers have been read.
 		if !report.Complete() {

@@ -47,6 +47,13 @@ func (s snapshot) judgeTopology(t running, in Input, java int) (f Finding, usesJ
 	case theirs[1] > ours[1] && usesJava:
 		f.note(Differs, fmt.Sprintf("it was submitted with Storm %s, and would run on the older %s here", version, own), sameRelease(version))
 	}
+	hasGraph := func(bolt *storm.Bolt) bool {
+		return bolt != nil && bolt.BoltObject != nil && stormversion.HasGraph(bolt.BoltObject.SerializedJava)
+	}
+	if stormversion.GraphsDiffer(version, own) && slices.ContainsFunc(slices.Collect(maps.Values(t.system.Bolts)), hasGraph) {
+		f.note(Blocks, fmt.Sprintf("Storm %s has serialized its Trident or Streams bolts, and workers of %s cannot read them", version, own),
+			fmt.Sprintf("Submit it again with Storm %s before its workers restart on that release. %s", own, sameRelease(version)))
+	}
 	if usesJava && stormversion.HasFastPath(own) && !t.conf.Has(config.GustWorkerJavaFast) {
 		f.note(Works, "its Java workers would move tuples faster on gust with "+config.GustWorkerJavaFast+": true", "")
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/linkage"
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli/artifacts"
 	"github.com/gust-stream/gust/cmd/gust/internal/versions"
@@ -169,12 +170,34 @@ func (l *JarLine) runMain(ctx context.Context, conf config.Conf, sources config.
 	if err != nil {
 		return err
 	}
+	if l.Class != localCluster {
+		l.warnOfLinkage(argv[len(argv)-len(l.Args)-2], sources)
+	}
 	began := time.Now()
 	if err := runProgram(ctx, argv, l.Quiet); err != nil || l.Class == localCluster {
 		return err
 	}
 	l.warnOfSubmits(ctx, conf, sources, began)
 	return nil
+}
+
+// warnOfLinkage names what the main class and its components use of Storm, and what is not on their class path.
+func (l *JarLine) warnOfLinkage(classPath string, sources config.Sources) {
+	var ofStorm, own []string
+	for _, entry := range filepath.SplitList(classPath) {
+		jars := []string{entry}
+		if dir, isWildcard := strings.CutSuffix(entry, "*"); isWildcard {
+			jars = stormhome.Jars(dir)
+		}
+		if entry != l.Jar && strings.HasPrefix(filepath.Base(entry), "storm-") {
+			ofStorm = append(ofStorm, jars...)
+		} else if !slices.Contains(config.WorkerLibs(sources.StormHome), filepath.Dir(entry)) {
+			own = append(own, jars...)
+		}
+	}
+	if text := linkage.Describe(linkage.Check(ofStorm, own, []string{l.Class}), sources.StormVersion); text != "" {
+		termtext.PrintWarnings(os.Stderr, []string{text + ". " + linkage.Remedy})
+	}
 }
 
 // runUpdate is runMain for a main class whose submits may replace running topologies. It waits for the verdict on those.
