@@ -55,7 +55,7 @@ keys:
     doc: The mark by which storm jar recognizes the updates that its main class has submitted. Do not set it.
   - key: gust.worker.java.fast
     checks: [{is: IsBoolean}]
-    doc: Whether Java workers use gust's queues, acking and waiting in place of Storm's. It is off unless it is set. Set it for a topology, or on Nimbus for all that are submitted afterwards. See docs/operate/fast-path.md.
+    doc: Whether Java workers use gust's queues, acking and waiting in place of Storm's. Nimbus turns it on at a submit. Set it to false for a topology, or on Nimbus for all that are submitted afterwards. See docs/operate/fast-path.md.
   - key: gust.worker.java.tap
     checks: [{is: IsBoolean}]
     doc: Whether Java workers start through gust's launcher, which gust tap needs, even if no other setting asks for it. It is off unless it is set. Set it for a topology, or on a supervisor for all of its workers. See docs/operate/tap.md.

@@ -317,7 +317,7 @@ const (
 	GustWorkerCdsEnabled = "gust.worker.cds.enabled"
 	// GustWorkerCgroupCpuCap: Whether a worker in a cgroup is throttled at its CPU share even while the machine has idle cores. See docs/operate/resource-limits.md.
 	GustWorkerCgroupCpuCap = "gust.worker.cgroup.cpu.cap"
-	// GustWorkerJavaFast: Whether Java workers use gust's queues, acking and waiting in place of Storm's. It is off unless it is set. Set it for a topology, or on Nimbus for all that are submitted afterwards. See docs/operate/fast-path.md.
+	// GustWorkerJavaFast: Whether Java workers use gust's queues, acking and waiting in place of Storm's. Nimbus turns it on at a submit. Set it to false for a topology, or on Nimbus for all that are submitted afterwards. See docs/operate/fast-path.md.
 	GustWorkerJavaFast = "gust.worker.java.fast"
 	// GustWorkerJavaFastObstacles: Nimbus lists in a topology's conf why some of its workers would run without the fast path, and gust explain prints it. Do not set it.
 	GustWorkerJavaFastObstacles = "gust.worker.java.fast.obstacles"

@@ -81,6 +81,9 @@ func (s *Site) NewCluster(kind Kind, name string, shape Shape) (*Cluster, error)
 	if err := errors.Join(os.RemoveAll(c.dir), os.MkdirAll(c.Out(), 0o755)); err != nil {
 		return nil, fmt.Errorf("prepare cluster: %w", err)
 	}
+	if kind.IsGust() { // A row that measures the fast path asks for it, and the others compare the same workers on both sides.
+		shape.Conf = append([]string{gustcluster.StormWorkers}, shape.Conf...)
+	}
 	nodes := map[string]int{standbyName: len(shape.Hosts) + 1}
 	o := gustcluster.Options{
 		Dir: c.dir, Binary: s.Gust, Home: s.Home, Plain: true, Dev: kind == Gust, DevDir: c.folder(0),

@@ -81,8 +81,11 @@ func (s *Site) WriteConfOf(daemon string) error {
 	return nil
 }
 
-// FastPath is the line that turns the Java fast path on. Every site with gust's Nimbus has it if the variable GUST_TEST_FAST_PATH is set.
-const FastPath = "gust.worker.java.fast: true"
+// The lines that turn the Java fast path on, which is the default, and off.
+const (
+	FastPath     = "gust.worker.java.fast: true"
+	StormWorkers = "gust.worker.java.fast: false"
+)
 
 // lines returns the launcher's own entries of a daemon's storm.yaml.
 func (s *Site) lines(daemon string) []string {
@@ -103,8 +106,8 @@ func (s *Site) lines(daemon string) []string {
 		lines = append(lines, "supervisor.slots.ports: "+strings.ReplaceAll(fmt.Sprint(s.SlotPorts(daemon)), " ", ", "),
 			fmt.Sprint("supervisor.thrift.port: ", s.SupervisorPort(daemon)))
 	}
-	if os.Getenv("GUST_TEST_FAST_PATH") != "" && !s.Stock[Nimbus] {
-		lines = append(lines, FastPath)
+	if s.stormWorkers && !s.Stock[Nimbus] {
+		lines = append(lines, StormWorkers)
 	}
 	if s.underTest { // by default, a Java bolt polls a thousand times after each tuple before it sleeps
 		lines = append(lines, "topology.bolt.wait.progressive.level2.count: 1")

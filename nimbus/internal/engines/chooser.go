@@ -43,9 +43,13 @@ func (ch *Chooser) ForSubmit(s *model.Submission) error {
 	if err := ch.checkGraphs(s.State.Code.User, ch.Model.Supervisors()); err != nil {
 		return apierr.AsInvalid(err)
 	}
-	c, err := ch.withEngines(withFieldStateVersion(ch.withFastPathDefault(s.State.Code), ch.Model.Supervisors()), jar)
+	c, err := ch.withEngines(withFieldStateVersion(s.State.Code, ch.Model.Supervisors()), jar)
 	if err != nil {
 		return err
+	}
+	c, err = ch.withFastPathObstacles(ch.withFastPathDefault(c), ch.Model.Supervisors())
+	if err != nil {
+		return apierr.AsInvalid(err)
 	}
 	s.State.SetCode(c)
 	if keys := c.Unsupported(); len(keys) > 0 {

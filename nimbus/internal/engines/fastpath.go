@@ -16,19 +16,28 @@ import (
 	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology/engine"
 )
 
 // namedHosts is the most hosts that one obstacle names.
 const namedHosts = 5
 
-// withFastPathDefault gives the cluster's setting to a topology that has none.
+// withFastPathDefault turns the fast path on for a topology that has Java workers, unless it or the cluster has turned it off. The result is in
+// the topology's conf, so one that was submitted under another default does not change. The engines must have been chosen.
 func (ch *Chooser) withFastPathDefault(c *model.Code) *model.Code {
-	if c.Conf[config.GustWorkerJavaFast] != nil || !ch.Conf.Bool(config.GustWorkerJavaFast, false) {
+	if c.Conf[config.GustWorkerJavaFast] != nil || !ch.Conf.Bool(config.GustWorkerJavaFast, true) || !hasJavaWorkers(c) {
 		return c
 	}
 	next := *c
 	next.Conf = config.Merge(c.Conf, config.Conf{config.GustWorkerJavaFast: true})
 	return &next
+}
+
+func hasJavaWorkers(c *model.Code) bool {
+	engines := c.Conf.Map(config.GustTopologyEngines)
+	isJava := func(id string) bool { return engines[id] != string(engine.Go) }
+	components := slices.AppendSeq(slices.Collect(maps.Keys(c.User.Spouts)), maps.Keys(c.User.Bolts))
+	return slices.ContainsFunc(components, isJava)
 }
 
 // withFastPathObstacles lists the supervisors whose workers would stay stock. That is no reason to refuse, because both kinds work together.

@@ -15,9 +15,26 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
+func oneSpout() *storm.StormTopology {
+	return &storm.StormTopology{Spouts: map[string]*storm.SpoutSpec{"words": {Common: &storm.ComponentCommon{}}}}
+}
+
+func TestTheFastPathStaysUnsetIfTheClusterHasItOffOrNoWorkerIsJava(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ cluster, own config.Conf }{
+		{config.Conf{config.GustWorkerJavaFast: false}, config.Conf{}},
+		{config.Conf{}, config.Conf{config.GustTopologyEngines: map[string]any{"words": "go"}}},
+	} {
+		code := (&Chooser{Conf: c.cluster}).withFastPathDefault(&model.Code{Conf: c.own, User: oneSpout()})
+		if code.Conf.Has(config.GustWorkerJavaFast) {
+			t.Errorf("%+v: got %v", c, code.Conf)
+		}
+	}
+}
+
 func TestTheFastPathAndItsObstacles(t *testing.T) {
 	t.Parallel()
-	ch := &Chooser{Conf: config.Conf{config.GustWorkerJavaFast: true}}
+	ch := &Chooser{Conf: config.Conf{}}
 	for _, c := range []struct {
 		own         any
 		java        int
@@ -32,7 +49,7 @@ func TestTheFastPathAndItsObstacles(t *testing.T) {
 		info := &storm.SupervisorInfo{Hostname: "one", Version: &c.storm}
 		cluster.SetFieldStateJava(info, map[string]int{"": c.java})
 		conf := config.Conf{config.GustWorkerJavaFast: c.own, config.GustWorkerJavaFastObstacles: []any{"stale"}}
-		code := ch.withFastPathDefault(&model.Code{Conf: conf, User: &storm.StormTopology{}})
+		code := ch.withFastPathDefault(&model.Code{Conf: conf, User: oneSpout()})
 		code, err := ch.withFastPathObstacles(code, map[string]*storm.SupervisorInfo{"a": info})
 		if err != nil {
 			t.Fatal(err)

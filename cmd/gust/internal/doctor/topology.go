@@ -54,8 +54,9 @@ func (s snapshot) judgeTopology(t running, in Input, java int) (f Finding, usesJ
 		f.note(Blocks, fmt.Sprintf("Storm %s has serialized its Trident or Streams bolts, and workers of %s cannot read them", version, own),
 			fmt.Sprintf("Submit it again with Storm %s before its workers restart on that release. %s", own, sameRelease(version)))
 	}
-	if usesJava && stormversion.HasFastPath(own) && !t.conf.Has(config.GustWorkerJavaFast) {
-		f.note(Works, "its Java workers would move tuples faster on gust with "+config.GustWorkerJavaFast+": true", "")
+	if usesJava && stormversion.HasFastPath(own) && !t.conf.Has(config.GustWorkerJavaFast) && in.Conf.Bool(config.GustWorkerJavaFast, true) {
+		f.note(Works, "from its next submit to gust on, its Java workers use the fast path and may send more load downstream, unless "+
+			config.GustWorkerJavaFast+" is false", "")
 	}
 	if stormversion.OfLine(in.Conf.Map(config.GustWorkerJavaHomeMap), own) != "" {
 		java = 0 // its workers have a Java of their own

@@ -207,9 +207,6 @@ func runDemo(ctx context.Context, cmd *cobra.Command, d *daemoncmd.DaemonSetting
 	if err != nil {
 		return err
 	}
-	if !conf.Has(config.GustWorkerJavaFast) {
-		run.options = []string{config.GustWorkerJavaFast + "=true"}
-	}
 	var kill func() error
 	if run.keepsFields(ctx, conf, sources) {
 		run.options, kill = append(run.options, config.GustStateFields+`={"count": ["counts"]}`), run.killWorker
