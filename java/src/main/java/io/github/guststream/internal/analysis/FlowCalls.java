@@ -124,6 +124,9 @@ final class FlowCalls {
         List<String> types = Flows.operandTypes(target, site.isStatic());
         boolean stores = !site.isStatic() && !flows.classes.isValue(target.owner()) && (target.isConstructor() || Containers.changes(target));
         boolean fills = target.name().matches("toArray|drainTo") || site.isStatic() && target.type().matches("[VZ]") && !target.name().startsWith("eq");
+        if (target.isConstructor()) { // This includes a value, which nothing changes afterwards.
+            action.to(site.operands.get(0).changes, Edge.DATA);
+        }
         for (int i = 0; i < types.size(); i++) {
             Value operand = site.operands.get(i);
             if (FUNCTIONS.matcher(types.get(i)).matches()) {

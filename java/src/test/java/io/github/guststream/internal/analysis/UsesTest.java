@@ -73,6 +73,8 @@ class UsesTest {
         leavesOut("Result", "", "Map<String, Long> m = new HashMap<>();" + REPORT, "", "m.merge(k, 1L, Long::sum);");
         leavesOut("Unread", "", "long n;", "", "n++;");
         keeps("Emitted", "", "out.emit(new Values(k, n));");
+        keeps("Constructed", "", "out.emit(new Values(new java.math.BigDecimal(n)));");
+        keeps("Converted", "", "out.emit(new Values(new String(\"\" + n).length()));");
         keeps("Sampling", "", "if (n % 10 == 0) out.emit(new Values(k));");
         keeps("Skipping", "", "if (n < 10) return; out.emit(new Values(k));");
         keeps("Chosen", "", "out.emit(new Values(n > 1 ? \"again\" : \"first\"));");
