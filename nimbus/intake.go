@@ -80,7 +80,7 @@ func (i intake) Readmit(ctx context.Context, t *model.Topology, earlier *model.C
 	if s.State, err = n.newTopology(ctx, sub, n.cfg.Site.Name, earlier, storm.TopologyStatus_ACTIVE); err != nil {
 		return nil, err
 	}
-	return s, n.engines.ForSubmit(s)
+	return s, n.engines.ForReturn(s)
 }
 
 func (i intake) StoreBlobs(ctx context.Context, s *model.Submission, batch *cluster.Batch) error {

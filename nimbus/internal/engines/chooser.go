@@ -6,6 +6,7 @@ package engines
 
 import (
 	"io/fs"
+	"maps"
 	"os"
 
 	"go.uber.org/zap"
@@ -15,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology/engine"
 )
 
@@ -38,16 +40,27 @@ type Blobs interface {
 
 // ForSubmit chooses the engines of a submitted topology.
 func (ch *Chooser) ForSubmit(s *model.Submission) error {
-	jar := &jarFS{open: func() (*os.File, error) { return os.Open(s.Jar) }}
-	defer jar.close()
-	if err := ch.checkGraphs(s.State.Code.User, ch.Model.Supervisors()); err != nil {
+	inService := maps.Clone(ch.Model.Supervisors())
+	maps.DeleteFunc(inService, func(node string, _ *storm.SupervisorInfo) bool { return ch.Model.IsDrained(node) })
+	if err := ch.checkGraphs(s.State.Code.User, inService); err != nil {
 		return apierr.AsInvalid(err)
 	}
+	return ch.choose(s, ch.withFastPathDefault)
+}
+
+// ForReturn chooses the engines of a version that has run before, as in a rollback. Today's defaults do not apply to it.
+func (ch *Chooser) ForReturn(s *model.Submission) error {
+	return ch.choose(s, func(c *model.Code) *model.Code { return c })
+}
+
+func (ch *Chooser) choose(s *model.Submission, withDefaults func(*model.Code) *model.Code) error {
+	jar := &jarFS{open: func() (*os.File, error) { return os.Open(s.Jar) }}
+	defer jar.close()
 	c, err := ch.withEngines(withFieldStateVersion(s.State.Code, ch.Model.Supervisors()), jar)
 	if err != nil {
 		return err
 	}
-	c, err = ch.withFastPathObstacles(ch.withFastPathDefault(c), ch.Model.Supervisors())
+	c, err = ch.withFastPathObstacles(withDefaults(c), ch.Model.Supervisors())
 	if err != nil {
 		return apierr.AsInvalid(err)
 	}
