@@ -164,6 +164,11 @@ func (n *Nimbus) connectParts() {
 		Drains: n.drain, Plugins: n.plugins, Blobs: n.blobsync, Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now, Self: self,
 		Rollout: n.rollout,
 	}
+	n.connectStorage(self)
+}
+
+// connectStorage is connectParts for the parts that store and delete blobs.
+func (n *Nimbus) connectStorage(self func() cluster.NimbusID) {
 	n.catalog.Deps = catalog.Deps{Model: n.model, Store: n.cluster, Blobs: n.blobs, Log: n.log, Self: self, Unregistered: n.blobsync.Recheck}
 	n.blobsync.Deps = blobsync.Deps{
 		Model: n.model, Store: n.cluster, Blobs: n.blobs, Catalog: n.catalog, Leader: n.election, Log: n.log, Self: self,

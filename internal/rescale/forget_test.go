@@ -5,6 +5,7 @@
 package rescale
 
 import (
+	"encoding/hex"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -45,7 +46,7 @@ func TestARemovalLeavesTheRest(t *testing.T) {
 						paths = append(paths, line[:1])
 					}
 				}
-				left = append(left, fmt.Sprintf("%x", key))
+				left = append(left, hex.EncodeToString(key))
 				return nil
 			})
 			got = fmt.Sprintf("%d removed, %s: %s", removed.Load(), strings.Join(paths, " "), strings.Join(left, " "))

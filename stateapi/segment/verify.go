@@ -80,7 +80,7 @@ func VerifyOutside(seg []byte) (bool, error) {
 }
 
 // verifiers keeps the buffers of verifiers. A recovery verifies tens of thousands of segments.
-var verifiers sync.Pool
+var verifiers sync.Pool //nolint:gochecknoglobals // a cache of buffers, which holds no state
 
 // zeroed returns n zeros, in the memory of s if that is large enough.
 func zeroed[T any](s []T, n int) []T {
