@@ -23,7 +23,7 @@ import org.apache.storm.thrift.protocol.TType;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Follows the topology's status through the worker's own connection to the cluster state, and adds the progress of its start and of a drain to its statistics. */
+/** Follows the topology's status through the worker's connection to the cluster state, and adds the progress of its start and of a drain to its statistics. */
 public final class Drain {
     /** The JVM has one worker, whose spouts find this as they are deserialized. */
     static final Drain OF_WORKER = new Drain();
