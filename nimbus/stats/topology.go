@@ -30,7 +30,7 @@ type Worker struct {
 	Drained    *bool
 	Checkpoint *int64
 	Started    *bool
-	Starting   []int32
+	Starting   *[]int32 // nil if it is empty; the pointer keeps Worker comparable
 	// OnHeap and OffHeap are the memory that it was given in MB, CPU is in percent of a core.
 	OnHeap, OffHeap, CPU float64
 }

@@ -145,7 +145,7 @@ func startingComponents(now *stats.Topology) (names string, unreported bool) {
 		case stats.IsSystem(e.Component):
 		case w.Started == nil:
 			unreported = true
-		case !*w.Started && (len(w.Starting) == 0 || slices.Contains(w.Starting, e.First)):
+		case !*w.Started && (w.Starting == nil || slices.Contains(*w.Starting, e.First)):
 			list = append(list, e.Component)
 		}
 	}
