@@ -129,8 +129,18 @@ func (c *Cluster) NodeOf(ctx context.Context, pod string) (string, error) {
 }
 
 // NodeToLose returns a node of the release "gust" that has a supervisor with a worker, and the pod of a Nimbus on another node. The node
-// does not have gust's ZooKeeper, which has no standby.
+// does not have gust's ZooKeeper, which has no standby. It waits for one, because a supervisor that has just started has no worker yet.
 func (c *Cluster) NodeToLose(ctx context.Context) (node, nimbus string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, Patience/2)
+	defer cancel()
+	err = testbed.Await(ctx, "a node that can be switched off", time.Second, func() (_ bool, err error) {
+		node, nimbus, err = c.findNodeToLose(ctx)
+		return node != "", err
+	})
+	return node, nimbus, err
+}
+
+func (c *Cluster) findNodeToLose(ctx context.Context) (node, nimbus string, err error) {
 	zookeeper, err := c.NodeOf(ctx, "gust-zookeeper-0")
 	if err != nil {
 		return "", "", err
@@ -149,5 +159,5 @@ func (c *Cluster) NodeToLose(ctx context.Context) (node, nimbus string, err erro
 			return node, nimbuses[survivor], nil
 		}
 	}
-	return "", "", errors.New("no node can be switched off")
+	return "", "", nil
 }
