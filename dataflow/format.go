@@ -7,7 +7,9 @@ package dataflow
 import (
 	"bytes"
 	"errors"
-	"reflect"
+
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
+	"github.com/gust-stream/gust/dataflow/internal/jsonform"
 )
 
 // Format converts between records and their bytes in another system. Its methods are called concurrently.
@@ -23,12 +25,15 @@ type Format[T any] interface {
 var ErrUnavailable = errors.New("temporarily unavailable")
 
 // JSON returns the format in which a record is one JSON value, by the rules of package encoding/json. In addition, it reads a
-// [time.Duration] from a string such as "1.5s", and writes the unexported fields of a [Result]'s key.
+// [time.Duration] from a string such as "1.5s". It also writes and reads the unexported fields of a [Result]'s key, and those of a struct that
+// has no others. A string that is not UTF-8 is an error, except in a [Failure] or a [BadRecord], where it is repaired.
 func JSON[T any]() Format[T] {
-	t := reflect.TypeFor[T]()
-	_, isResult := any(new(T)).(anyResult)
-	isResult = isResult && t.PkgPath() == reflect.TypeFor[Window]().PkgPath() // and not a type that embeds one
-	return &jsonFormat[T]{object: jsonObjectOf(t), revealsKey: isResult && hidesFields(t.Field(1).Type)}
+	t := gotype.For[T]()
+	f := &jsonFormat[T]{form: jsonform.Of(t), repairs: t.Is("Failure") || t.Is("BadRecord")}
+	if f.form.ReadsDirectly() {
+		f.object = jsonObjectOf(t.Go)
+	}
+	return f
 }
 
 // Bytes returns the format in which a record is its bytes.

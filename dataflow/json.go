@@ -6,8 +6,6 @@ package dataflow
 
 import (
 	"bytes"
-	"cmp"
-	"encoding"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,22 +18,33 @@ import (
 
 	lenient "github.com/segmentio/encoding/json"
 
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
+	"github.com/gust-stream/gust/dataflow/internal/jsonform"
 	"github.com/gust-stream/gust/dataflow/internal/slab"
 )
 
 type jsonFormat[T any] struct {
 	// object is nil unless T can take the fast path.
 	object *jsonObject
-	// revealsKey says that T is a Result whose key has unexported fields.
-	revealsKey bool
+	form   *jsonform.Form
+	// repairs says that T reports bad input, so that a string that is not UTF-8 must not halt the job.
+	repairs bool
 	// texts is nil unless one goroutine owns the format.
 	texts *slab.Strings
 }
 
 // ForSplit returns a faster form of the format, for one goroutine at a time. Sources look for this method.
 func (f *jsonFormat[T]) ForSplit() Format[T] {
-	return &jsonFormat[T]{object: f.object, revealsKey: f.revealsKey, texts: new(slab.Strings)}
+	own := *f
+	own.texts = new(slab.Strings)
+	return &own
 }
+
+// CheckWriting returns why T cannot be written. Sinks look for this method.
+func (f *jsonFormat[T]) CheckWriting() error { return f.form.WriteErr }
+
+// CheckReading returns why T cannot be read. Sources look for this method.
+func (f *jsonFormat[T]) CheckReading() error { return f.form.ReadErr }
 
 // maxRewrites is the number of durations in one record from which the lenient decoder takes over. Each rewrite costs a pass over the record.
 const maxRewrites = 64
@@ -47,14 +56,19 @@ func (f *jsonFormat[T]) Decode(data []byte, value *T) error {
 		}
 	}
 	var zero T
+	*value = zero
+	return f.form.Unmarshal(data, reflect.ValueOf(value).Elem(), unmarshalWithDurations)
+}
+
+// unmarshalWithDurations is like json.Unmarshal, but also accepts strings for durations.
+func unmarshalWithDurations(data []byte, value any) error {
 	for n := 0; n != maxRewrites || hasLongNumber(data); n++ {
-		*value = zero
 		err := json.Unmarshal(data, value)
 		if data = rewriteDuration(data, err); data == nil {
 			return err
 		}
+		reflect.ValueOf(value).Elem().SetZero()
 	}
-	*value = zero
 	return lenient.Unmarshal(data, value)
 }
 
@@ -84,66 +98,13 @@ func rewriteDuration(data []byte, err error) []byte {
 }
 
 func (f *jsonFormat[T]) Append(dst []byte, value *T) ([]byte, error) {
-	var record any = value
-	if result, ok := record.(anyResult); ok && f.revealsKey {
-		record = result.withRevealedKey()
+	data, err := f.form.Marshal(reflect.ValueOf(value).Elem())
+	_, isUnsupported := errors.AsType[*json.UnsupportedValueError](err)
+	switch {
+	case err == nil, f.repairs && errors.Is(err, gotype.ErrNotUTF8):
+		return append(dst, data...), nil
+	case isUnsupported && strings.Contains(err.Error(), "cycle"): // It could not be printed.
+		return dst, err
 	}
-	data, err := json.Marshal(record)
-	if e, ok := errors.AsType[*json.MarshalerError](err); ok && (e.Type == reflect.TypeFor[time.Time]() || e.Type == reflect.TypeFor[*time.Time]()) {
-		// One wrong timestamp can put a window beyond the year 9999, which must not halt the job.
-		data, err = lenient.Marshal(record)
-	}
-	if e, ok := errors.AsType[*json.UnsupportedValueError](err); ok && e.Value.CanFloat() { // any other such value is a cycle
-		err = fmt.Errorf("%w, in the record %s", err, abbreviate(fmt.Sprintf("%+v", *value)))
-	}
-	return append(dst, data...), err
-}
-
-// anyResult is a Result of any type.
-type anyResult interface{ withRevealedKey() any }
-
-func (r Result[K, V]) withRevealedKey() any {
-	return &struct {
-		Operator string `json:"operator"`
-		Key      any    `json:"key"`
-		Window
-		Value V `json:"value"`
-	}{r.Operator, reveal(reflect.ValueOf(&r.Key).Elem()), r.Window, r.Value}
-}
-
-// hidesFields reports whether package encoding/json would leave out a part of a key because it is unexported.
-func hidesFields(t reflect.Type) bool {
-	if p := reflect.PointerTo(t); p.Implements(reflect.TypeFor[json.Marshaler]()) || p.Implements(reflect.TypeFor[encoding.TextMarshaler]()) {
-		return false
-	}
-	if t.Kind() == reflect.Struct {
-		for f := range t.Fields() {
-			written := f.IsExported() || f.Anonymous && f.Type.Kind() == reflect.Struct
-			if f.Name != "_" && f.Tag.Get("json") != "-" && (!written || hidesFields(f.Type)) {
-				return true
-			}
-		}
-	}
-	return t.Kind() == reflect.Array && hidesFields(t.Elem())
-}
-
-// reveal returns an addressable key with maps in place of the structs that hide fields.
-func reveal(v reflect.Value) any {
-	if !hidesFields(v.Type()) {
-		return reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Interface()
-	}
-	if v.Kind() == reflect.Array {
-		elements := make([]any, v.Len())
-		for i := range elements {
-			elements[i] = reveal(v.Index(i))
-		}
-		return elements
-	}
-	members := map[string]any{}
-	for f, value := range v.Fields() {
-		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); f.Name != "_" && name != "-" {
-			members[cmp.Or(name, f.Name)] = reveal(value)
-		}
-	}
-	return members
+	return dst, fmt.Errorf("%w, in the record %s", err, abbreviate(fmt.Sprintf("%+v", *value)))
 }

@@ -9,6 +9,7 @@ import (
 	"fmt"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
 // FileFormat encodes whole files, for [FileSink]. Its methods are called concurrently.
@@ -38,7 +39,7 @@ func (l lines[T]) Describe() (string, error) {
 	if l.format == nil {
 		return "", errNoFormat
 	}
-	return ".jsonl", nil
+	return ".jsonl", gotype.CheckWriting(l.format)
 }
 
 func (l lines[T]) Begin(out *bufio.Writer) (Encoder[T], error) {

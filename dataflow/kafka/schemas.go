@@ -6,10 +6,12 @@ package kafka
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/internal/kafkaclient"
 )
 
@@ -38,7 +40,16 @@ type schemaReader interface {
 	Ready(data []byte) (bool, error)
 }
 
+// checkFormat reports the mistakes in the format of a source.
 func checkFormat[T any](format dataflow.Format[T]) error {
+	return errors.Join(checkSettings(format), gotype.CheckReading(format))
+}
+
+func checkSinkFormat[T any](format dataflow.Format[T]) error {
+	return errors.Join(checkSettings(format), gotype.CheckWriting(format))
+}
+
+func checkSettings[T any](format dataflow.Format[T]) error {
 	if format == nil {
 		return errNoFormat
 	}

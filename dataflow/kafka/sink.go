@@ -29,7 +29,7 @@ const maxBuffered = 16 << 20
 
 // Sink writes values to a topic, without keys. They become visible when a checkpoint is committed, unless [AtOnce] is given.
 func Sink[T any](cluster Cluster, topic string, format dataflow.Format[T], options ...SinkOption) dataflow.Sink[T] {
-	s := newSink[T](cluster, topic, checkFormat(format), options)
+	s := newSink[T](cluster, topic, checkSinkFormat(format), options)
 	s.encoder = func(ctx context.Context) (encoder[T], error) {
 		format, err := forTopic(ctx, format, topic)
 		return func(buffer []byte, value *T, r *kgo.Record) ([]byte, error) {
@@ -41,7 +41,7 @@ func Sink[T any](cluster Cluster, topic string, format dataflow.Format[T], optio
 
 // RecordSink is like [Sink], but also writes each record's key, headers and timestamp.
 func RecordSink[T any](cluster Cluster, topic string, format dataflow.Format[T], options ...SinkOption) dataflow.Sink[Record[T]] {
-	s := newSink[Record[T]](cluster, topic, checkFormat(format), options)
+	s := newSink[Record[T]](cluster, topic, checkSinkFormat(format), options)
 	s.encoder = func(ctx context.Context) (encoder[Record[T]], error) {
 		format, err := forTopic(ctx, format, topic)
 		return recordEncoder(format), err

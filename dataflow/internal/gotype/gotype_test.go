@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gotype_test
+
+import (
+	"database/sql"
+	"fmt"
+	"math"
+	"math/big"
+	"reflect"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+	_ "time/tzdata"
+
+	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
+)
+
+func names(t *gotype.Type) string {
+	var all []string
+	for _, f := range t.Fields(gotype.Rules{Tags: []string{"db", "json"}}) {
+		name := f.Name
+		if f.Type.Kind == gotype.Struct {
+			name += "{" + names(f.Type) + "}"
+		}
+		all = append(all, name)
+	}
+	return strings.Join(all, " ")
+}
+
+func TestFields(t *testing.T) {
+	type mixed struct{ User, page string }
+	type opaque struct{ sum, count int }
+	type Loop struct {
+		*Loop
+		N int
+	}
+	type row struct {
+		sync.Mutex
+		*Loop
+		A     int `db:"a"  json:"other"`
+		B     int `json:"b,omitempty"`
+		C     int `db:"-"`
+		Mixed mixed
+		Mean  opaque
+		note  string
+	}
+	for want, of := range map[string]*gotype.Type{
+		"N a b Mixed{User} Mean{sum count}":                             gotype.For[row](),
+		"operator key{User page} start end value{User} timing revision": gotype.For[dataflow.Update[mixed, mixed]](),
+	} {
+		if got := names(of); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+	r := row{Mean: opaque{3, 4}, note: "unused"}
+	fields := gotype.For[row]().Fields(gotype.Rules{})
+	if _, found := fields[0].Get(reflect.ValueOf(&r).Elem()); found || !fields[0].Optional {
+		t.Error("a nil pointer has a field")
+	}
+	fields[0].Fill(reflect.ValueOf(&r).Elem()).SetInt(7)
+	count, _ := gotype.For[opaque]().Fields(gotype.Rules{})[1].Get(reflect.ValueOf(r.Mean))
+	if r.N != 7 || count.Interface() != 4 {
+		t.Error(r.N, count)
+	}
+}
+
+func TestWrappers(t *testing.T) {
+	var value *sql.Null[time.Duration]
+	of := gotype.Of(reflect.TypeOf(value))
+	v := reflect.ValueOf(&value).Elem()
+	of.Elem.Fill(of.Fill(v)).SetInt(5)
+	if inner, valid := of.Elem.Get(v.Elem()); !valid || inner.Int() != 5 || of.Plain().Kind != gotype.Duration {
+		t.Error(value, of.Plain())
+	}
+	type endless *endless
+	if kind := gotype.For[endless]().Plain().Kind; kind != gotype.Nullable {
+		t.Error(kind)
+	}
+}
+
+func TestParseTag(t *testing.T) {
+	name, options := gotype.ParseTag("price,decimal(10,2), list,,alias=[a,b],default=x,y")
+	if got := fmt.Sprint(name, options); got != "price[{decimal 10,2} {list } {alias [a,b]} {default x,y}]" {
+		t.Error(got)
+	}
+}
+
+func TestUnits(t *testing.T) {
+	for _, unit := range []time.Duration{time.Nanosecond, time.Microsecond, time.Millisecond} {
+		for _, ticks := range []int64{math.MinInt64, -1, 0, 1, math.MaxInt64} {
+			if got, err := gotype.Ticks(gotype.FromTicks(ticks, unit).Add(unit-1), unit); got != ticks || err != nil {
+				t.Errorf("%d of %v: %d, %v", ticks, unit, got, err)
+			}
+		}
+		_, late := gotype.Ticks(gotype.FromTicks(math.MaxInt64, unit).Add(unit), unit)
+		_, early := gotype.Ticks(gotype.FromTicks(math.MinInt64, unit).Add(-1), unit)
+		if late == nil || early == nil {
+			t.Error(unit, late, early)
+		}
+	}
+	_, inexact := gotype.Convert(1500, time.Microsecond, time.Millisecond)
+	_, large := gotype.Convert(math.MaxInt64/999, time.Millisecond, time.Microsecond)
+	_, fine := gotype.Unscaled(big.NewRat(1, 8), 2)
+	if inexact == nil || large == nil || fine == nil {
+		t.Error(inexact, large, fine)
+	}
+	for n, want := range map[int64]string{0: "00", 127: "7f", 128: "0080", -128: "80", -129: "ff7f"} {
+		if got := gotype.TwosComplement(big.NewInt(n), 0); fmt.Sprintf("%x", got) != want || gotype.FromTwosComplement(got).Int64() != n {
+			t.Errorf("%d: %x", n, got)
+		}
+	}
+}
+
+func TestABoundKeepsItsDateAndLooksLikeUTC(t *testing.T) {
+	london, err := time.LoadLocation("Europe/London")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, zone := range []*time.Location{london, time.FixedZone("IST", 19800), time.UTC} {
+		start := time.Date(2026, 3, 30, 0, 0, 0, 0, zone)
+		stored, err := gotype.LoadLocation(gotype.CalendarUTC(zone).String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if bound := start.In(stored); bound.String() != start.UTC().String() || gotype.ForDate(bound).Day() != 30 {
+			t.Errorf("%v: %v has the date of %v", zone, bound, gotype.ForDate(bound))
+		}
+	}
+}

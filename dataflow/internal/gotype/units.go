@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gotype
+
+// This file converts times, decimals and texts to the forms of other systems, and says when a value does not fit.
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"math/big"
+	"time"
+	"unicode/utf8"
+)
+
+// Day is the unit of dates.
+const Day = 24 * time.Hour
+
+// Ticks returns a time as a number of units since 1970, rounded down. The unit must divide a second.
+func Ticks(t time.Time, unit time.Duration) (int64, error) {
+	perSecond := int64(time.Second / unit)
+	seconds := t.Unix()
+	ticks := seconds*perSecond + int64(t.Nanosecond())/int64(unit)
+	// The sum wraps around unless the time is in range.
+	if FromTicks(ticks, unit).Unix() != seconds {
+		return 0, fmt.Errorf("%v is outside the years %d to %d, which a count of %s can hold",
+			t, FromTicks(math.MinInt64, unit).Year()+1, FromTicks(math.MaxInt64, unit).Year()-1, UnitName(unit))
+	}
+	return ticks, nil
+}
+
+// FromTicks returns the time in UTC that is a number of units after 1970. The unit is a Day, or divides a second.
+func FromTicks(ticks int64, unit time.Duration) time.Time {
+	if unit == Day {
+		return time.Unix(ticks*int64(Day/time.Second), 0).UTC()
+	}
+	perSecond := int64(time.Second / unit)
+	return time.Unix(ticks/perSecond, ticks%perSecond*int64(unit)).UTC()
+}
+
+// Days returns the date of a time, by [ForDate], as the number of days since 1970.
+func Days(t time.Time) (int32, error) {
+	year, month, day := ForDate(t).Date()
+	days := time.Date(year, month, day, 0, 0, 0, 0, time.UTC).Unix() / int64(Day/time.Second)
+	if days != int64(int32(days)) {
+		return 0, fmt.Errorf("%v is too far from 1970 for a date", t)
+	}
+	return int32(days), nil
+}
+
+// Convert returns a count of the unit from as a count of the unit to, or an error unless that is exact.
+func Convert(count int64, from, to time.Duration) (int64, error) {
+	if from < to {
+		if ratio := int64(to / from); count%ratio == 0 {
+			return count / ratio, nil
+		}
+		return 0, fmt.Errorf("%d %s are no whole number of %s", count, UnitName(from), UnitName(to))
+	}
+	if ratio := int64(from / to); count*ratio/ratio == count {
+		return count * ratio, nil
+	}
+	return 0, fmt.Errorf("%d %s are too many to be counted in %s", count, UnitName(from), UnitName(to))
+}
+
+// UnitName returns the plural of a unit, for messages.
+func UnitName(unit time.Duration) string {
+	return map[time.Duration]string{
+		time.Nanosecond: "nanoseconds", time.Microsecond: "microseconds", time.Millisecond: "milliseconds", time.Second: "seconds", Day: "days",
+	}[unit]
+}
+
+// PowerOfTen returns 10 to the power of n, which must not be negative.
+func PowerOfTen(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }
+
+// Unscaled returns the digits of a decimal with scale digits after its point, or an error unless they are exact.
+func Unscaled(r *big.Rat, scale int) (*big.Int, error) {
+	digits := new(big.Int).Mul(r.Num(), PowerOfTen(scale))
+	digits, rest := digits.QuoRem(digits, r.Denom(), new(big.Int))
+	if rest.Sign() != 0 {
+		return nil, fmt.Errorf("%s has more than %d digits after the point; round it, or raise the scale", r.RatString(), scale)
+	}
+	return digits, nil
+}
+
+// Scaled is the inverse of [Unscaled]. It also takes a negative scale.
+func Scaled(digits *big.Int, scale int) *big.Rat {
+	if scale < 0 {
+		return new(big.Rat).SetInt(new(big.Int).Mul(digits, PowerOfTen(-scale)))
+	}
+	return new(big.Rat).SetFrac(digits, PowerOfTen(scale))
+}
+
+// DecimalText returns a number in full, as in "19.99", or an error if its digits have no end.
+func DecimalText(r *big.Rat) (string, error) {
+	scale, exact := r.FloatPrec()
+	if !exact {
+		return "", fmt.Errorf("%s is no finite decimal; round it", r.RatString())
+	}
+	return r.FloatString(scale), nil
+}
+
+// CheckPrecision returns an error if a decimal has more digits than its precision.
+func CheckPrecision(digits *big.Int, precision int) error {
+	if digits.CmpAbs(PowerOfTen(precision)) >= 0 {
+		return fmt.Errorf("%v has more than %d digits; raise the precision", digits, precision)
+	}
+	return nil
+}
+
+// TwosComplement returns the shortest big-endian form of a number that has at least size bytes.
+func TwosComplement(n *big.Int, size int) []byte {
+	if n.Sign() >= 0 {
+		return n.FillBytes(make([]byte, max(size, n.BitLen()/8+1)))
+	}
+	data := TwosComplement(new(big.Int).Not(n), size)
+	for i := range data {
+		data[i] = ^data[i]
+	}
+	return data
+}
+
+// FromTwosComplement is the inverse of [TwosComplement].
+func FromTwosComplement(data []byte) *big.Int {
+	n := new(big.Int).SetBytes(data)
+	if len(data) > 0 && data[0] >= 0x80 {
+		n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(8*len(data))))
+	}
+	return n
+}
+
+// ErrNotUTF8 is wrapped by the error of [CheckText].
+var ErrNotUTF8 = errors.New("is not UTF-8; repair it with strings.ToValidUTF8, or make it a []byte")
+
+// CheckText returns an error unless a string is UTF-8, which readers require of a text.
+func CheckText(text string) error {
+	if !utf8.ValidString(text) {
+		return fmt.Errorf("%.100q %w", text, ErrNotUTF8)
+	}
+	return nil
+}

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package jsonform
+
+// This file writes and reads the values of one type.
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"time"
+
+	lenient "github.com/segmentio/encoding/json"
+
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
+)
+
+// Form is the JSON form of a type. Its methods may be called concurrently.
+type Form struct {
+	// WriteErr and ReadErr say why values of the type cannot be written or read exactly. Report them when the job is built.
+	WriteErr, ReadErr error
+
+	of *gotype.Type
+	// written and read are nil if package encoding/json sees all of the type.
+	written, read *mirror
+}
+
+// Of returns the form of a type.
+func Of(t *gotype.Type) *Form {
+	f := &Form{of: t}
+	f.written, f.WriteErr = newMirrors(true).of(t, true)
+	f.read, f.ReadErr = newMirrors(false).of(t, true)
+	if f.WriteErr != nil {
+		f.WriteErr = fmt.Errorf("%v cannot be written as JSON: %w", t.Go, f.WriteErr)
+	}
+	if f.ReadErr != nil {
+		f.ReadErr = fmt.Errorf("%v cannot be read from JSON: %w", t.Go, f.ReadErr)
+	}
+	return f
+}
+
+// ReadsDirectly reports whether json.Unmarshal alone fills all of the type.
+func (f *Form) ReadsDirectly() bool { return f.read == nil && f.ReadErr == nil }
+
+// Marshal returns the text of a value. If a string is not UTF-8, the error wraps gotype.ErrNotUTF8, and the text has U+FFFD in its place.
+func (f *Form) Marshal(v reflect.Value) ([]byte, error) {
+	if f.WriteErr != nil {
+		return nil, f.WriteErr
+	}
+	v = gotype.Addressable(v)
+	shown := v.Addr()
+	if f.written != nil {
+		shown = reflect.New(f.written.of)
+		f.written.copy(shown.Elem(), v, true)
+	}
+	data, err := json.Marshal(shown.Interface())
+	if e, ok := errors.AsType[*json.MarshalerError](err); ok && (e.Type == reflect.TypeFor[time.Time]() || e.Type == reflect.TypeFor[*time.Time]()) {
+		// One wrong timestamp can put a window beyond the year 9999, which must not halt the job.
+		data, err = lenient.Marshal(shown.Interface())
+	}
+	// The library writes this escape for an invalid byte, but not for the character itself.
+	if err == nil && bytes.Contains(data, []byte(`\ufffd`)) {
+		err = checkTexts(f.of, v)
+	}
+	return data, err
+}
+
+// Unmarshal fills an addressable value that is zero. unmarshal is json.Unmarshal, or a function like it.
+func (f *Form) Unmarshal(data []byte, v reflect.Value, unmarshal func(data []byte, into any) error) error {
+	switch {
+	case f.ReadErr != nil:
+		return f.ReadErr
+	case f.read == nil:
+		return unmarshal(data, v.Addr().Interface())
+	}
+	shown := reflect.New(f.read.of)
+	err := unmarshal(data, shown.Interface())
+	f.read.copy(v, shown.Elem(), false)
+	return err
+}
+
+// checkTexts finds a string that is not UTF-8. The library has written the value, so it has no cycle.
+func checkTexts(t *gotype.Type, v reflect.Value) (err error) {
+	switch {
+	case t.Writes.JSON || t.Writes.Text:
+	case t.Kind == gotype.String:
+		return gotype.CheckText(v.String())
+	case t.Kind == gotype.Any && !v.IsNil():
+		return checkTexts(gotype.Of(v.Elem().Type()), v.Elem())
+	case t.Go.Kind() == reflect.Pointer && !v.IsNil():
+		return checkTexts(t.Elem, v.Elem())
+	case t.Kind == gotype.List:
+		for i := 0; i < v.Len() && err == nil; i++ {
+			err = checkTexts(t.Elem, v.Index(i))
+		}
+	case t.Kind == gotype.Map:
+		for entry := v.MapRange(); err == nil && entry.Next(); {
+			err = errors.Join(checkTexts(t.Key, entry.Key()), checkTexts(t.Elem, entry.Value()))
+		}
+	case t.Go.Kind() == reflect.Struct:
+		fields, _ := fieldsOf(t)
+		for _, f := range fields {
+			if value, found := f.Get(v); found {
+				err = checkTexts(f.Type, value)
+			}
+			if err != nil {
+				return f.Refuse(err)
+			}
+		}
+	}
+	return err
+}

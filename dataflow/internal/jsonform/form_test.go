@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package jsonform_test
+
+import (
+	"fmt"
+	"math/big"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
+	"github.com/gust-stream/gust/dataflow/internal/jsonform"
+)
+
+type visit struct{ user, Page string }
+
+func roundTrip[T any](t *testing.T, value T, want string) {
+	t.Helper()
+	format := dataflow.JSON[T]()
+	text, err := format.Append(nil, &value)
+	if err != nil || !strings.Contains(string(text), want) {
+		t.Fatalf("got %s and %v, want %s", text, err, want)
+	}
+	var got T
+	if err := format.Decode(text, &got); err != nil || !reflect.DeepEqual(got, value) {
+		t.Errorf("%s is read as %+v, with the error %v", text, got, err)
+	}
+}
+
+func TestPartsThatTheLibraryDoesNotSee(t *testing.T) {
+	type result = dataflow.Result[visit, int64]
+	r := result{Key: visit{"ann", "home"}, Value: 2}
+	const key = `"key":{"Page":"home","user":"ann"},"start":`
+	roundTrip(t, r, key)
+	roundTrip(t, dataflow.Update[visit, int64]{Result: r, Revision: 1}, key)
+	roundTrip(t, &r, key)
+	roundTrip(t, map[string][]result{"a": {r}, "b": nil}, key)
+	roundTrip(t, dataflow.Failure[result]{Record: r}, key)
+	roundTrip(t, struct{ Mean struct{ sum, n int } }{struct{ sum, n int }{7, 2}}, `{"Mean":{"n":2,"sum":7}}`)
+	roundTrip(t, map[string]big.Int{"a": *big.NewInt(12)}, `{"a":12}`)
+	roundTrip(t, visit{Page: "home"}, `{"Page":"home"}`)
+}
+
+func TestRefusals(t *testing.T) {
+	type order struct{ ID int }
+	type user struct{ ID int }
+	type both struct {
+		order
+		user
+	}
+	type stamped struct {
+		time.Time
+		N int
+	}
+	type tree struct {
+		Sums map[string]big.Int
+		Kids []tree
+	}
+	for want, of := range map[string]*gotype.Type{
+		`both have the name "ID"`: gotype.For[both](), "give that field a name": gotype.For[[]stamped](), "contains itself": gotype.For[tree](),
+		"field C: JSON has nothing like": gotype.For[struct{ C complex128 }](), "use strings or integers": gotype.For[map[float64]int](),
+	} {
+		if err := jsonform.Of(of).WriteErr; !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
+func TestAStringThatIsNotUTF8(t *testing.T) {
+	cut := "café"[:4]
+	if _, err := dataflow.JSON[visit]().Append(nil, &visit{Page: cut}); !strings.Contains(fmt.Sprint(err), `field Page: "caf\xc3" is not UTF-8`) {
+		t.Error(err)
+	}
+	if _, err := dataflow.JSON[dataflow.Failure[string]]().Append(nil, &dataflow.Failure[string]{Record: cut}); err != nil {
+		t.Error(err)
+	}
+	roundTrip(t, "\ufffd"+`\ufffd`, `\\ufffd`)
+}
