@@ -98,6 +98,7 @@ func (w Word) applyReport(v View, r Report) Word {
 		w = w.discarding(c.fullHistory())
 		next, ok = Config{Epoch: c.Epoch + 1}, true
 	case r.Heir.Stage == Complete && c.wouldReplace(w.site(v), r.From): // The target repeats its report.
+	case r.Heir.Stage == Complete && c.lacksRoomToMove(w.site(v), r.From):
 	case r.Heir.Stage == Complete && !w.site(v).alive(r.From) && w.site(v).works(c.Owner): // The source would give up its copy for a lost one.
 	case r.Heir.Stage != 0:
 		next, ok = c.applyMigrationReport(r.From, r.Heir)

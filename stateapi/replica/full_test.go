@@ -33,3 +33,30 @@ func TestAFullHostWaitsForItsSuccessorOnlyIfThePrimaryCanBuildOne(t *testing.T) 
 		}
 	}
 }
+
+func TestAStateLeavesAFullDiskOnlyIfItKeepsItsCopies(t *testing.T) {
+	full := []replica.Candidate{{Peer: "a", Full: true}, {Peer: "b"}}
+	migrating := stateOn(1, "a", "b")
+	migrating.Config.Heir = replica.Heir{Peer: "b", Since: 4, Stage: replica.Yielding}
+	complete := []replica.Report{{From: "b", Heir: replica.Heir{Since: 4, Stage: replica.Complete}}}
+	for name, c := range map[string]struct {
+		w       replica.Word
+		reports []replica.Report
+	}{"a recovery": {w: stateOn(1, "a", "b")}, "a migration": {migrating, complete}} {
+		v := replica.View{Live: full, Home: "b", Heir: c.w.Config.Heir.Peer, Copies: 1}
+		waiting := c.w.Decide(v, c.reports)
+		if err := c.w.CheckCopies(waiting, v, c.reports); err != nil || !waiting.AwaitsRoom(full) {
+			t.Errorf("%s: %v, %+v", name, err, waiting.Config)
+		}
+		for remedy, live := range map[string][]replica.Candidate{"room": liveHosts("a", "b"), "another supervisor": append(liveHosts("c"), full...)} {
+			v.Live = live
+			if next := waiting.Decide(v, c.reports); next.AwaitsRoom(live) || len(next.Config.Learners[0]) != 1 {
+				t.Errorf("%s builds no replica after %s: %+v", name, remedy, next.Config)
+			}
+		}
+		v.Live = liveHosts("b")
+		if next := waiting.Decide(v, c.reports); next.Config.Owner != "b" {
+			t.Errorf("%s still waits after the full supervisor has stopped: %+v", name, next.Config)
+		}
+	}
+}

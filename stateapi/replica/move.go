@@ -25,7 +25,22 @@ func (c Config) withNext(s Site, home Peer, wanted int) Config {
 
 // preparesMove reports whether the next primary has to wait. A doubted primary builds no replicas until it has confirmed its data.
 func (c Config) preparesMove(s Site) bool {
-	return c.Next != "" && s.works(c.Owner) && (c.Doubted || c.replacing(c.Next))
+	return c.Next != "" && s.works(c.Owner) && (c.Doubted || c.replacing(c.Next) || c.lacksRoomToMove(s, c.Next))
+}
+
+// lacksRoomToMove reports whether a shard would lose a copy if p became its primary: p hosts a replica that no other supervisor can take
+// over, not even the present primary, whose disk is full. That primary commits nothing either, so the wait stops nothing that runs.
+func (c Config) lacksRoomToMove(s Site, p Peer) bool {
+	return s.isFull(c.Owner) && s.works(c.Owner) && slices.ContainsFunc(c.Copies, func(hosts []Peer) bool {
+		return slices.Contains(hosts, p) && !slices.Contains(hosts, c.Owner) && besides(p, hosts) < s.Copies
+	})
+}
+
+// AwaitsRoom reports whether the state stays on a full disk, although its task has left, because moving it would cost a copy.
+func (w Word) AwaitsRoom(live []Candidate) bool {
+	c := w.Config
+	target := c.excludedHost()
+	return target != c.Owner && !c.replacing(target) && c.lacksRoomToMove(Site{Copies: w.Copies, Live: live}, target)
 }
 
 // movedOnToSource reports whether the task has left a primary that is still recovering, for a host of the replicas that it recovers from.
