@@ -177,6 +177,10 @@ type State struct {
 	Missing             []string
 	// Progress says how far the recoveries have come, if that is known.
 	Progress string
+	// Stalled lists the supervisors on which the recoveries have not advanced for a while.
+	Stalled []string
+	// FullDisks lists the supervisors that keep states whose tasks have left, because no supervisor has room for their next replica.
+	FullDisks []string
 	// Bare counts the tasks that have a shard without any replica, and Short those that have a shard with fewer than Wanted.
 	Bare, Short, Wanted int
 	// Unconfirmed have no record yet, because Nimbus is waiting for supervisors that may hold their states.

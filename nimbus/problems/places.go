@@ -282,6 +282,16 @@ func (l check) recovery(t *Topology, s State) {
 		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %s is being looked for", count(s.Unconfirmed, "task"), s.Component)
 		p.Why = "Nimbus has no record of it, and waits for all supervisors to report what they hold"
 		p.Advice = "start the supervisors that are down; otherwise the tasks start within about a minute"
+	case len(s.FullDisks) > 0:
+		full := strings.Join(s.FullDisks, ", ")
+		p.Severity, p.What = monitor.Warning, "the keyed state of "+s.Component+" cannot follow its tasks"
+		p.Why = "it would lose a replica, because the disk of " + full + " is full and no other supervisor has room"
+		p.Advice = "free space there, or add a supervisor; to go on with one replica less, stop the supervisor " + full
+	case s.Recovering > 0 && len(s.Stalled) > 0:
+		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the recovery of the keyed state of %s of %s has stalled", count(s.Recovering, "task"), s.Component)
+		p.Why = strings.Join(s.Stalled, ", ") + " fetches nothing; progress: " + cmp.Or(s.Progress, "none")
+		p.Advice = "that supervisor's log names the cause; check its disk, its shared memory and its connections to other supervisors, " +
+			"or stop it, and the state is recovered elsewhere"
 	case s.Recovering > 0:
 		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %s is being recovered", count(s.Recovering, "task"), s.Component)
 		p.Why, p.Advice = "its tasks have changed machines, and fetch it from its replicas", "wait; gust state ls shows where it is"

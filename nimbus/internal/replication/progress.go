@@ -20,11 +20,55 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// progressPause is the interval between two readings of the progress.
-const progressPause = time.Second
+const (
+	// progressPause is the interval between two readings of the progress.
+	progressPause = time.Second
+	// stalledAfter is how long a supervisor's recoveries may stand still before the problem says so.
+	stalledAfter = 30 * time.Second
+)
 
-// recoveryProgress describes the recoveries of each component. Its keys have no task.
-type recoveryProgress map[stateapi.Name]string
+// advances remembers, for each supervisor that recovers states, when the number of bytes that it has handled last changed. States queue
+// for the same disks and connections, so one that waits for another has not stalled.
+type advances map[replica.Peer]advance
+
+type advance struct {
+	done int64
+	at   time.Time
+}
+
+// next returns the advances after a reading. It forgets the supervisors that recover nothing any more.
+func (a advances) next(done map[replica.Peer]int64, now time.Time) advances {
+	next := advances{}
+	for primary, bytes := range done {
+		last, known := a[primary]
+		if !known || last.done != bytes {
+			last = advance{done: bytes, at: now}
+		}
+		next[primary] = last
+	}
+	return next
+}
+
+// stalled returns, by component, the supervisors whose recoveries stand still.
+func (a advances) stalled(recovering map[replica.Peer][]stateapi.Name, now time.Time) map[stateapi.Name][]string {
+	stalled := map[stateapi.Name][]string{}
+	for _, primary := range slices.Sorted(maps.Keys(a)) {
+		if now.Sub(a[primary].at) < stalledAfter {
+			continue
+		}
+		for _, name := range recovering[primary] {
+			component := withoutTask(name)
+			stalled[component] = slices.Compact(append(stalled[component], string(primary)))
+		}
+	}
+	return stalled
+}
+
+// recoveryProgress describes the recoveries of each component. The keys of its maps have no task.
+type recoveryProgress struct {
+	texts   map[stateapi.Name]string
+	stalled map[stateapi.Name][]string
+}
 
 // recovering returns the states that are being recovered, by their new primary.
 func (s *recordSet) recovering() map[replica.Peer][]stateapi.Name {
@@ -39,19 +83,30 @@ func (s *recordSet) recovering() map[replica.Peer][]stateapi.Name {
 
 // followRecoveries reads the inventories of the supervisors that are recovering states, until ctx ends.
 func (rc *Controller) followRecoveries(ctx context.Context) {
+	var seen advances
 	for clock.Wait(ctx, progressPause) == nil {
 		var all []statestore.StateWork
-		for primary, names := range rc.currentSnapshot().recovering {
+		done := map[replica.Peer]int64{}
+		recovering := rc.currentSnapshot().recovering
+		for primary, names := range recovering {
 			inventory, err := rc.States.Inventory(ctx, string(primary))
 			if err != nil {
 				continue // The problem is shown without its progress, and the reconciliation logs a failing cluster state.
 			}
+			done[primary] = bytesDone(inventory.Work)
 			all = append(all, slices.DeleteFunc(inventory.Work, func(w statestore.StateWork) bool { return !slices.Contains(names, w.State) })...)
 		}
-		progress := describeWork(all)
-		rc.progress.Store(&progress)
+		seen = seen.next(done, rc.Now())
+		rc.progress.Store(&recoveryProgress{texts: describeWork(all), stalled: seen.stalled(recovering, rc.Now())})
 		rc.followMigration(ctx, rc.Migration.Current())
 	}
+}
+
+func bytesDone(all []statestore.StateWork) (bytes int64) {
+	for _, w := range all {
+		bytes += w.Done
+	}
+	return bytes
 }
 
 // followMigration notes how much the targets of a migration have copied. m may be nil.
@@ -75,7 +130,7 @@ func (rc *Controller) followMigration(ctx context.Context, m *model.Migration) {
 }
 
 // describeWork adds up the work of each component's tasks by phase.
-func describeWork(all []statestore.StateWork) recoveryProgress {
+func describeWork(all []statestore.StateWork) map[stateapi.Name]string {
 	sums := map[stateapi.Name]map[stateapi.Phase]statestore.StateWork{}
 	for _, w := range all {
 		component := withoutTask(w.State)
@@ -87,7 +142,7 @@ func describeWork(all []statestore.StateWork) recoveryProgress {
 		sum.Total += w.Total
 		sums[component][w.Phase] = sum
 	}
-	progress := recoveryProgress{}
+	progress := map[stateapi.Name]string{}
 	for component, phases := range sums {
 		var texts []string
 		for _, phase := range slices.Sorted(maps.Keys(phases)) {
@@ -101,14 +156,15 @@ func describeWork(all []statestore.StateWork) recoveryProgress {
 // withProgress returns the degraded states of a topology with the progress of their recoveries.
 func (rc *Controller) withProgress(topology stateapi.Name, states []problems.State) []problems.State {
 	progress := rc.progress.Load()
-	if progress == nil || len(*progress) == 0 {
+	if progress == nil {
 		return states
 	}
 	states = slices.Clone(states)
 	for i := range states {
 		component := topology
 		component.Component = states[i].Component
-		states[i].Progress = (*progress)[component]
+		states[i].Progress = progress.texts[component]
+		states[i].Stalled = progress.stalled[component]
 	}
 	return states
 }

@@ -4,12 +4,15 @@ package replication
 
 import (
 	"context"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -24,10 +27,30 @@ func TestTheProgressOfTasksAddsUpByComponent(t *testing.T) {
 		work(0, stateapi.PhaseSaving, 70, 300), work(1, stateapi.PhaseFetching, 100, 300), work(2, stateapi.PhaseFetching, 50, 300),
 	})
 	rc := New(Config{})
-	rc.progress.Store(&progress)
+	rc.progress.Store(&recoveryProgress{texts: progress})
 	got := rc.withProgress(topology, []problems.State{{Component: "count"}, {Component: "other"}})
 	if want := "150 MiB of 600 MiB fetched, 70 MiB of 300 MiB written to disk"; got[0].Progress != want || got[1].Progress != "" {
 		t.Errorf("got %+v, want %q for the first", got, want)
+	}
+}
+
+func TestARecoveryHasStalledOnlyIfItsSupervisorDoesNothing(t *testing.T) {
+	t.Parallel()
+	count := stateapi.Name{Component: "count"}
+	recovering := map[replica.Peer][]stateapi.Name{"a": {count, {Component: "count", Task: 1}}, "b": {{Component: "count", Task: 2}}}
+	began := time.Now()
+	later := began.Add(stalledAfter)
+	seen := advances{}.next(map[replica.Peer]int64{"a": 0, "b": 5}, began)
+	if stalled := seen.stalled(recovering, later.Add(-time.Second)); len(stalled) > 0 {
+		t.Errorf("too early: %v", stalled)
+	}
+	seen = seen.next(map[replica.Peer]int64{"a": 0, "b": 6}, later)
+	if stalled := seen.stalled(recovering, later)[count]; !slices.Equal(stalled, []string{"a"}) {
+		t.Errorf("got %v, want a", stalled)
+	}
+	seen = seen.next(nil, later).next(map[replica.Peer]int64{"a": 0}, later)
+	if stalled := seen.stalled(recovering, later); len(stalled) > 0 {
+		t.Errorf("a new recovery has inherited the age of an earlier one: %v", stalled)
 	}
 }
 

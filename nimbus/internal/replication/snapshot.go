@@ -255,6 +255,8 @@ func (s *recordSet) degraded() map[stateapi.Name][]problems.State {
 			for _, peer := range k.Missing {
 				c.Missing = append(c.Missing, string(peer))
 			}
+		case k.AwaitsRoom(s.live):
+			c.FullDisks = append(c.FullDisks, string(k.Config.Owner))
 		case k.Fetch != "", !k.Config.Opened && (len(k.Config.Sources) > 0 || k.Config.Former != ""):
 			c.Recovering++
 		case k.Config.Opened && least == 0:
@@ -270,7 +272,10 @@ func (s *recordSet) degraded() map[stateapi.Name][]problems.State {
 	out := map[stateapi.Name][]problems.State{}
 	for key, c := range byComponent {
 		slices.Sort(c.Missing)
-		c.Missing, key.Component = slices.Compact(c.Missing), ""
+		c.Missing = slices.Compact(c.Missing)
+		slices.Sort(c.FullDisks)
+		c.FullDisks = slices.Compact(c.FullDisks)
+		key.Component = ""
 		out[key] = append(out[key], c)
 	}
 	return out
