@@ -284,11 +284,13 @@ func (l check) recovery(t *Topology, s State) {
 		p.Advice = "start the supervisors that are down; otherwise the tasks start within about a minute"
 	case len(s.FullDisks) > 0:
 		full := strings.Join(s.FullDisks, ", ")
-		p.Severity, p.What = monitor.Warning, "the keyed state of "+s.Component+" cannot follow its tasks"
+		p.Severity = monitor.Warning
+		p.What = "the keyed state of " + s.Component + " cannot follow its tasks"
 		p.Why = "it would lose a replica, because the disk of " + full + " is full and no other supervisor has room"
 		p.Advice = "free space there, or add a supervisor; to go on with one replica less, stop the supervisor " + full
 	case s.Recovering > 0 && len(s.Stalled) > 0:
-		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the recovery of the keyed state of %s of %s has stalled", count(s.Recovering, "task"), s.Component)
+		p.Severity = monitor.Warning
+		p.What = fmt.Sprintf("the recovery of the keyed state of %s of %s has stalled", count(s.Recovering, "task"), s.Component)
 		p.Why = strings.Join(s.Stalled, ", ") + " fetches nothing; progress: " + cmp.Or(s.Progress, "none")
 		p.Advice = "that supervisor's log names the cause; check its disk, its shared memory and its connections to other supervisors, " +
 			"or stop it, and the state is recovered elsewhere"
