@@ -85,7 +85,7 @@ func (c *control) follow(ctx context.Context, take func(replica.Word)) {
 // first writes it and then calls reread, which reads the records themselves. In that order no change is missed.
 func (c *control) register(ctx context.Context, me statestore.Host, full <-chan bool, answered <-chan uint64, reread func(context.Context) error) {
 	defer func() {
-		gone, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
+		gone, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 		defer cancel()
 		_ = c.cluster.RemoveStatePeer(gone, c.node) // otherwise it is removed when the session ends
 	}()

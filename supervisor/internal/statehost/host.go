@@ -37,6 +37,8 @@ const (
 	maxRetryPause = time.Minute
 	// callTimeout limits one call to the cluster state.
 	callTimeout = 10 * time.Second
+	// leaveTimeout limits the call by which a stopping supervisor removes its entry. The cluster state may be stopping too.
+	leaveTimeout = time.Second
 	// maxFresh limits the length of Host.fresh.
 	maxFresh = 10_000
 )
