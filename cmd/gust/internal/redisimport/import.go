@@ -142,7 +142,7 @@ const leastEntryBytes = 12
 
 func (o Options) copyAll(ctx context.Context, load *relay.Load, sources []source) error {
 	spout := sources[slices.IndexFunc(sources, func(s source) bool { return s.component == topology.CheckpointID })]
-	kryo, err := kryoOf(spout.step)
+	format, err := formatOf(spout.step)
 	if err != nil {
 		return err
 	}
@@ -166,17 +166,18 @@ func (o Options) copyAll(ctx context.Context, load *relay.Load, sources []source
 	group.SetLimit(copiers)
 	for i := range sources {
 		s := &sources[i]
-		s.def.Encoder, s.def.Shards = stateapi.ImportedEncoder(kryo), cmp.Or(o.Shards, stateapi.DefaultShards)
-		group.Go(func() error { return o.copyState(ctx, s, wrappingOf(kryo), load.State(s.def, nodes[i]), count) })
+		s.def.Encoder = stateapi.ImportedEncoder(format.kryo)
+		s.def.Shards = cmp.Or(o.Shards, stateapi.DefaultShards)
+		group.Go(func() error { return o.copyState(ctx, s, format, load.State(s.def, nodes[i]), count) })
 	}
 	return group.Wait()
 }
 
 // copyState stages one state. A commit without a checkpoint leaves deletions among the committed entries, and they are taken off its count.
-func (o Options) copyState(ctx context.Context, s *source, format wrapping, w *relay.Writer, count func()) error {
+func (o Options) copyState(ctx context.Context, s *source, format stateFormat, w *relay.Writer, count func()) error {
 	err := o.Server.eachField(ctx, s.node, s.String(), func(key, wrapped []byte) error {
 		count()
-		value, present, err := format.unwrap(wrapped)
+		value, present, err := format.value(s.component == topology.CheckpointID, key, wrapped)
 		if !present {
 			s.entries -= min(s.entries, 1)
 			return err
@@ -189,7 +190,7 @@ func (o Options) copyState(ctx context.Context, s *source, format wrapping, w *r
 	if s.progress.Prepared != nil {
 		var prepared stateapi.Batch
 		err := o.Server.eachField(ctx, s.preparedNode, s.String()+prepareSuffix, func(key, wrapped []byte) error {
-			value, present, err := format.unwrap(wrapped)
+			value, present, err := format.value(s.component == topology.CheckpointID, key, wrapped)
 			if present {
 				prepared.Put(key, value)
 			} else {

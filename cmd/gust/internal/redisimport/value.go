@@ -10,8 +10,6 @@ package redisimport
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
-	"strings"
 )
 
 // wrapping is how one version of Kryo begins an Optional, and the byte[] in it.
@@ -25,17 +23,7 @@ func wrappingOf(kryo string) wrapping {
 	return wrapping{"\x0c\x01", "\x01\x00[\xc2\x01"}
 }
 
-var errWrapping = errors.New("its value is not in the format of Storm 2's Redis state")
-
-// kryoOf returns the major version of Kryo that has written the checkpoint spout's value. It cannot tell 4 from 3.
-func kryoOf(value string) (string, error) {
-	for _, kryo := range []string{"5", "3"} {
-		if strings.HasPrefix(value, wrappingOf(kryo).optional) {
-			return kryo, nil
-		}
-	}
-	return "", fmt.Errorf("the state of the checkpoint spout: %w", errWrapping)
-}
+var errWrapping = errors.New("its value is not in the format of Storm's Redis state")
 
 // unwrap returns the bytes that the topology's serializer has written, or false for a deletion.
 func (w wrapping) unwrap(wrapped []byte) (value []byte, present bool, _ error) {
