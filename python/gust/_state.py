@@ -51,6 +51,8 @@ class Client(Protocol):
     def update_encoded(self, changes: Mapping[bytes, bytes | None], /) -> None: ...
     def items(self) -> Iterable[tuple[bytes, bytes]]: ...
     def commit(self) -> None: ...
+    def _begin_commit(self) -> None: ...
+    def _end_commit(self, *, wait: bool) -> bool: ...
     def close(self) -> None: ...
 
 
@@ -231,12 +233,12 @@ class State(MutableMapping[Any, Any]):
             self._known.update(self._changes)
         self._followed.undo()
 
-    def _commit(self) -> None:
-        """Makes the changes durable. _forget must follow."""
+    def _commit(self, commit: Callable[[], None]) -> None:
+        """Hands the changes to the client, and calls one of its ways to commit them. _forget must follow."""
         self._followed.flush()
         if self._changes:
             self._client.update_encoded(dict(self._changes))
-            self._client.commit()
+            commit()
 
     def _forget(self) -> None:
         """Drops the committed changes and what was prefetched."""

@@ -7,6 +7,8 @@ The invariant is that an ack leaves the process only after every change made bef
 2. The state server makes the changes durable.
 3. The held acks are sent.
 
+While there is input, step 2 runs in the background. Only one commit is in flight, and the acks that were held when it began wait for it.
+
 A crash before step 2 has ended loses only changes of tuples that were not acked, and those are replayed. A crash between steps 2 and 3
 replays tuples whose changes were kept, so they take effect twice. If the commit raises an error, its outcome may be unknown. The
 process then fails the held tuples and exits, and its successor starts from what the server has.
@@ -15,6 +17,8 @@ process then fails the held tuples and exits, and its successor starts from what
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
+from math import inf
 from threading import Lock, get_ident
 from time import monotonic
 from typing import TYPE_CHECKING, Any
@@ -53,6 +57,8 @@ class StatefulTask(BoltTask):
         self._thread = get_ident()
         self._releasing = Lock()  # keeps another thread from holding an ack just after the held ones were released
         self._thread_acks: list[Item] = []  # from threads that may have changed a followed value; they wait for a whole commit
+        self._acks_in_flight: list[Item] | None = None  # of the commit in the background, if there is one
+        self._enough_acks = inf  # for a commit to begin early
         self.open_client: Callable[[dict[str, Any], dict[str, Any], Encoded], Client] = gust_state.for_bolt
         self._since: float | None = None  # when the uncommitted work began
         self._key_positions: list[int] = []  # the values of a tuple that the bolt was last seen to use as keys
@@ -64,11 +70,17 @@ class StatefulTask(BoltTask):
         self._state = bolt.state = State(self._client, bolt.encoding, expires)
         self.changes = self._state._changes
         self.used = self._state._followed.used
+        if pending := bolt.conf.get("topology.max.spout.pending"):  # The spouts then have room for more input during the commit.
+            self._enough_acks = max(int(pending) // 2, _MANY_ACKS)
         super().start()
         self._commit()
 
     def stop(self) -> None:
-        self.items.extend([encode({"command": "fail", "id": held}) for held in self.acks + self._thread_acks])
+        with suppress(gust_state.StateError):  # The tuples of a commit that fails are failed below.
+            self._end_commit(wait=True)
+        uncommitted = (self._acks_in_flight or []) + self.acks + self._thread_acks
+        self.items.extend([encode({"command": "fail", "id": held}) for held in uncommitted])
+        self._acks_in_flight = None
         self._thread_acks.clear()
         self.acks.clear()
         try:
@@ -87,8 +99,9 @@ class StatefulTask(BoltTask):
                     self._state._prefetch([tup.values[position] for tup in part if position < len(tup.values)])
             super().execute(part)
             # A commit drops what was prefetched, so this is the best time for one.
-            if monotonic() - self._since >= self.component.commit_seconds / 2:
-                self.idle()
+            is_early = len(self.acks) >= self._enough_acks
+            if self._end_commit(wait=False) and (is_early or monotonic() - self._since >= self.component.commit_seconds / 2):
+                self._begin_commit()
 
     def _learn_keys(self, tup: Tuple) -> None:
         """Processes a tuple, and notes which of its values the bolt has read as keys. A wrong guess costs only time."""
@@ -104,9 +117,9 @@ class StatefulTask(BoltTask):
         self._state._followed.settle()
 
     def between_tuples(self) -> None:
+        self._end_commit(wait=False)
         if self._since is not None and monotonic() - self._since >= self.component.commit_seconds:
-            self._commit()
-            self._since = monotonic()
+            self._begin_commit()
         super().between_tuples()
 
     def tick(self) -> None:
@@ -130,14 +143,36 @@ class StatefulTask(BoltTask):
             self._commit()
         self._since = None
 
-    def _commit(self) -> None:
+    def _before_commit(self) -> None:
+        self._end_commit(wait=True)
         if self.component.state is not self._state:
             raise RuntimeError("self.state has been replaced, so nothing would be stored; use self.state.clear() or self.state.update()")
         with self._releasing:
             self.acks += self._thread_acks
             self._thread_acks.clear()
         self.channel.flush()
-        self._state._commit()
+
+    def _begin_commit(self) -> None:
+        """Commits in the background. It leaves _since set, so that idle() ends the commit if no more input comes."""
+        self._before_commit()
+        self._state._commit(self._client._begin_commit)
+        with self._releasing:  # Only now, or stop() would send them after an error in the line above.
+            self._acks_in_flight = self.acks.copy()
+            self.acks.clear()
+        self._state._forget()
+        self._since = monotonic()
+
+    def _end_commit(self, *, wait: bool) -> bool:
+        """Sends the acks of the commit in the background once it has ended, and reports whether none is in flight any more."""
+        if self._acks_in_flight is not None and self._client._end_commit(wait=wait):
+            self.items.extend(self._acks_in_flight)
+            self._acks_in_flight = None
+            self.channel.flush()
+        return self._acks_in_flight is None
+
+    def _commit(self) -> None:
+        self._before_commit()
+        self._state._commit(self._client.commit)
         self._release()  # The spouts can then send more while the changes are being freed.
         self._state._forget()
         self._release()  # Another thread may have held an ack meanwhile.
@@ -168,7 +203,8 @@ class StatefulTask(BoltTask):
             return
         ids, tup._ids = tup._ids, ()
         with self._releasing:  # without changes, no commit may follow that would release the ack
-            (self._thread_acks if self._state._followed.entries else self.acks if self.changes else self.items).extend(ids)
+            is_uncommitted = self.changes or self._acks_in_flight is not None
+            (self._thread_acks if self._state._followed.entries else self.acks if is_uncommitted else self.items).extend(ids)
 
     def fail(self, tup: Tuple) -> None:
         if tup is self.current and tup._ids:

@@ -51,6 +51,12 @@ class _MemoryClient:
     def commit(self) -> None:
         """Does nothing, since State calls update_encoded only as part of a commit."""
 
+    def _begin_commit(self) -> None:
+        self.commit()
+
+    def _end_commit(self, *, wait: bool) -> bool:
+        return True
+
     def close(self) -> None:
         """Does nothing, so that the entries remain readable."""
 

@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Kills and fences a stateful bolt on a real state server."""
 
+import collections
 import os
 import random
+import signal
 import subprocess
 import tempfile
+import threading
 import time
 
 import gust_state
@@ -85,6 +88,64 @@ def test_no_ack_comes_while_the_server_is_away(start, server):
     server.start()
     assert acks(child.until("ack")) == ["second"]
     assert server.entries() == {"first": 1, "second": 1}
+
+
+# The first tuple uses up the time for a commit, so the second one is processed while that commit is in flight.
+OVERLAP = """
+    import os, signal, time
+    import gust
+
+    class It(gust.StatefulBolt):
+        commit_seconds = 0.05
+
+        def process(self, tup):
+            count = self.state.add("n")
+            if tup["word"] == "stop":
+                os.kill(int(os.environ["SERVER"]), signal.SIGSTOP)
+                time.sleep(0.06)
+            self.emit(str(count))
+"""
+
+
+@pytest.mark.parametrize("ending", ["continues", "is restarted"])
+def test_a_bolt_goes_on_during_a_commit_but_acks_only_after_it(start, server, ending):
+    child = start(OVERLAP, GUST_STATE_SOCKET=server.socket, SERVER=str(server.process.pid))
+    child.send("stop", "next")
+    messages = child.until("emit") + child.until("emit")
+    assert [message["tuple"] for message in messages if message["command"] == "emit"] == [["1"], ["2"]]
+    assert acks(messages) == []
+    if ending == "continues":
+        server.process.send_signal(signal.SIGCONT)
+    else:
+        server.kill()
+        server.start()
+    assert acks(child.until("ack") + child.until("ack")) == ["stop", "next"]
+    assert server.entries() == {"n": 2}
+
+
+def test_a_commit_in_flight_is_read_and_its_failure_is_final(server):
+    with server.open() as state:
+        state.put("gone", 1)
+        state.commit()
+        server.open().close()  # which fences this opening
+        state.put("new", 2)
+        state.delete("gone")
+        state._begin_commit()
+        assert (state.get("new"), state.get("gone")) == (2, None)
+        for attempt in (lambda: state._end_commit(wait=True), lambda: state._end_commit(wait=False), state.commit):
+            with pytest.raises(gust_state.FencedError):
+                attempt()
+
+
+def test_counts_are_exact_while_commits_overlap_reads(start, server):
+    child = start(COUNT + "        commit_seconds = 0.002\n", GUST_STATE_SOCKET=server.socket)
+    words = [f"w{n % 37}" for n in range(20_000)]
+    sender = threading.Thread(target=child.send, args=words)
+    sender.start()
+    for _ in words:
+        child.until("ack")
+    sender.join()
+    assert server.entries() == collections.Counter(words)
 
 
 def test_a_fenced_bolt_acks_nothing_and_exits(start, server):

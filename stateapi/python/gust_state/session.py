@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A state's way to its server: connects, opens the state, and comes back to the same session after the server was away."""
 
+import copy
 import logging
 import struct
 import time
@@ -65,6 +66,13 @@ class Session:
             return self._connection.call(kind, (struct.pack("<Q", self._id) if session else b"") + body, left)
 
         return self._until(attempt)
+
+    def for_another_thread(self) -> "Session":
+        """Returns the same session with a connection of its own, which it makes at its first call."""
+        other = copy.copy(self)
+        other._connection = other._view = other.reader = None
+        other._in_place = False
+        return other
 
     def again(self):
         """Opens anew where the arena was retired."""

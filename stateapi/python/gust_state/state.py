@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import Any, Optional
 
 from . import arena, expiry, wire
+from .background import BackgroundCommit
 from .encoding import JSON
 from .errors import AwayError, ProtocolError, StateError, TooLargeError
 from .xxh64 import xxh64
@@ -51,6 +52,8 @@ class State:
         self._committed = []  # (commit number, changes) that the table may not show yet, oldest first
         self._session = expiry.open_session(socket, definition, wait, arena.suits() if in_place is None else in_place, ttl, max_gap, clock)
         self._expiry = self._session.expiry
+        self._in_flight: Optional[BackgroundCommit] = None
+        self._background = self._session.for_another_thread()
         try:
             self._settle(wait)
         except BaseException:
@@ -97,6 +100,8 @@ class State:
                     found += self._ask_many(encoded[len(found) : len(found) + _MAX_KEYS])
             except ProtocolError:
                 self._asks_many = False
+            if self._in_flight:
+                found = list(map(self._in_flight.changes.get, encoded, found))
         found += map(self._get, encoded[len(found) :])
         if self._expiry:
             found = [self._expiry.unexpired(value, self._session) for value in found]
@@ -150,12 +155,14 @@ class State:
 
     def prepare(self, txid):
         """Makes the changes safe under a number, not yet for good, with what was prepared before."""
+        self._end_commit(wait=True)
         changes = {**(self._prepared or {}), **self._dirty}
         self._session.call(wire.PREPARE, struct.pack("<q", txid) + wire.sized(wire.batch(changes)))
         self._prepared, self._txid, self._dirty = changes, txid, {}
 
     def commit(self, txid=None):
         """Without a number: makes the changes safe, for good. With one: makes what was prepared under it for good."""
+        self._end_commit(wait=True)
         if txid is None:
             number = self._session.call(wire.WRITE, wire.sized(wire.batch(self._dirty))).number("Q")
             self._keep(number, self._dirty)
@@ -166,14 +173,34 @@ class State:
             self._keep(number, self._prepared)
             self._prepared = None
 
+    def _begin_commit(self) -> None:
+        """Like commit without a number, but the changes are safe only when _end_commit has returned True. They can be read meanwhile."""
+        self._end_commit(wait=True)
+        request = wire.sized(wire.batch(self._dirty))
+        self._in_flight = BackgroundCommit(self._dirty, lambda: self._background.call(wire.WRITE, request).number("Q"))
+        self._dirty = {}
+
+    def _end_commit(self, *, wait: bool) -> bool:
+        """Reports whether no commit is in flight any more. If one has failed, this and every later commit raise its error."""
+        if self._in_flight:
+            number = self._in_flight.number(wait=wait)
+            if number is None:
+                return False
+            self._keep(number, self._in_flight.changes)
+            self._in_flight = None
+        return True
+
     def rollback(self):
         """Drops what is prepared and what is not yet prepared."""
+        self._end_commit(wait=True)
         self._session.call(wire.ROLLBACK, b"")
         self._dirty, self._prepared = {}, None
 
     def close(self):
         """Ends the session. What was not committed is dropped, but for what is prepared."""
         self._session.close()
+        if not self._in_flight:  # Otherwise its thread may still use the connection.
+            self._background.close()
 
     def __enter__(self):
         return self
@@ -198,6 +225,8 @@ class State:
             value = self._prepared.get(key, _NONE)
             if value is not _NONE:
                 return value
+        if self._in_flight and key in self._in_flight.changes:
+            return self._in_flight.changes[key]
         while self._session.reader is not None:
             try:
                 self._forget()
@@ -227,6 +256,7 @@ class State:
             del self._committed[0]
 
     def _items(self):
+        self._end_commit(wait=True)
         over = {**(self._prepared or {}), **self._dirty}  # the server's answers have all that is committed
         cursor = 0
         while True:
