@@ -18,10 +18,9 @@ import (
 // OldestJava is the release for which the Java library is compiled.
 const OldestJava = 17
 
-// WorksOn reports whether the Java library can extend the workers of a Storm release.
+// WorksOn reports whether the Java library can extend the workers of a Storm release. A worker that lacks a part of Storm names it.
 func WorksOn(stormVersion string) bool {
-	version := stormversion.Parse(stormVersion)
-	return !version.Before(2, 2) && version.Before(2, 9)
+	return !stormversion.Parse(stormVersion).Before(2, 2)
 }
 
 // auto lets the worker choose the fields, for a topology or for one component.

@@ -4,8 +4,7 @@
 
 package stormversion
 
-// HasFastPath reports whether the workers of a release can use the fast path. The class FastTransport makes the same check.
+// HasFastPath reports whether the workers of a release try the fast path. Each of them probes whether its Storm has what that needs.
 func HasFastPath(release string) bool {
-	v := Parse(release)
-	return !v.Before(2, 4) && v.Before(2, 9)
+	return !Parse(release).Before(2, 4)
 }

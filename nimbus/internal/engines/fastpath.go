@@ -48,7 +48,7 @@ func (ch *Chooser) withFastPathObstacles(c *model.Code, supervisors map[string]*
 	hosts := map[string][]string{}
 	if c.Conf.Bool(config.GustWorkerJavaFast, false) {
 		for _, info := range supervisors {
-			if why := fastPathObstacle(info, ch.releaseOn(info, c.User)); why != "" {
+			if why := fastPathObstacle(c.Conf, info, ch.releaseOn(info, c.User)); why != "" {
 				hosts[why] = append(hosts[why], info.Hostname)
 			}
 		}
@@ -70,12 +70,28 @@ func (ch *Chooser) withFastPathObstacles(c *model.Code, supervisors map[string]*
 	return &next, nil
 }
 
-func fastPathObstacle(info *storm.SupervisorInfo, release string) string {
+// settingAgainstFastPath returns the key of a feature of Storm 3 that works only in the code that the fast path replaces, or "". The class
+// FastTransport has the same list.
+func settingAgainstFastPath(conf config.Conf) string {
+	for _, key := range []string{config.TopologyUpstreamFeedbackEnable, config.TopologyStatsEwmaEnable} {
+		if conf.Bool(key, false) {
+			return key
+		}
+	}
+	if conf[config.TopologyTracingTracer] != nil {
+		return config.TopologyTracingTracer
+	}
+	return ""
+}
+
+func fastPathObstacle(conf config.Conf, info *storm.SupervisorInfo, release string) string {
 	switch java, known := cluster.FieldStateJava(info, release); {
 	case cluster.NoJava(info):
 		return ""
 	case !stormversion.HasFastPath(release):
-		return ", because it needs Storm 2.4 to 2.8 and they have Storm " + release
+		return ", because it needs Storm 2.4 or later and they have Storm " + release
+	case stormversion.Parse(release).Major >= 3 && settingAgainstFastPath(conf) != "":
+		return ", because " + settingAgainstFastPath(conf) + " needs Storm's own queues and collectors"
 	case !known:
 		return fmt.Sprintf(", unless they have Java %d or later and a gust newer than 0.2.0", fieldstate.OldestJava)
 	case java != 0 && java < fieldstate.OldestJava:

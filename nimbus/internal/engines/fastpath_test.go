@@ -42,13 +42,14 @@ func TestTheFastPathAndItsObstacles(t *testing.T) {
 	}{
 		{nil, 17, "2.4.0", "true []"},
 		{false, 11, "2.2.1", "false []"},
-		{nil, 17, "2.2.1", "on one run without the fast path, because it needs Storm 2.4 to 2.8 and they have Storm 2.2.1"},
-		{true, 21, "3.0.0", "they have Storm 3.0.0"},
+		{nil, 17, "2.2.1", "on one run without the fast path, because it needs Storm 2.4 or later and they have Storm 2.2.1"},
+		{true, 25, "3.0.0", "because topology.stats.ewma.enable needs"},
 		{true, 11, "2.6.4", "they have Java 11"},
 	} {
 		info := &storm.SupervisorInfo{Hostname: "one", Version: &c.storm}
 		cluster.SetFieldStateJava(info, map[string]int{"": c.java})
 		conf := config.Conf{config.GustWorkerJavaFast: c.own, config.GustWorkerJavaFastObstacles: []any{"stale"}}
+		conf[config.TopologyStatsEwmaEnable] = true // Only Storm 3 reads it.
 		code := ch.withFastPathDefault(&model.Code{Conf: conf, User: oneSpout()})
 		code, err := ch.withFastPathObstacles(code, map[string]*storm.SupervisorInfo{"a": info})
 		if err != nil {

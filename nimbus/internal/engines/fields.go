@@ -37,7 +37,7 @@ func (ch *Chooser) checkFieldState(conf config.Conf, topo *storm.StormTopology, 
 			return fmt.Errorf("%s needs keyed state and a gust newer than 0.2.0 on every supervisor; upgrade the one on %s, or set %s: true there",
 				key, info.Hostname, config.GustStateEnabled)
 		case !fieldstate.WorksOn(release):
-			return fmt.Errorf("%s works on Storm 2.2 to 2.8, and the workers on %s would run Storm %s; submit with one of those releases and give "+
+			return fmt.Errorf("%s needs Storm 2.2 or later, and the workers on %s would run Storm %s; submit with such a release and give "+
 				"the supervisors its libraries (see gust storm-home), or remove the key", key, info.Hostname, release)
 		case java != 0 && java < fieldstate.OldestJava:
 			return fmt.Errorf("%s needs Java %d or later, and the workers on %s would run on Java %d; set JAVA_HOME or %s for that supervisor. "+

@@ -38,7 +38,8 @@ func TestFieldStateIsCheckedAtTheSubmit(t *testing.T) {
 		{`{"count": null}`, "2.8.3", modern, "give it a list of fields"},
 		{`["counts"]`, "2.8.3", modern, "it must be auto, or a map"},
 		{`"auto"`, "2.1.0", modern, "would run Storm 2.1.0"},
-		{`"auto"`, "3.0.0", modern, "would run Storm 3.0.0"},
+		{`"auto"`, "3.0.0", modern, ""},
+		{`"auto"`, "2.1.0", modern, "would run Storm 2.1.0"},
 		{`"auto"`, "2.4.0", map[string]int{"": 17, "2.4.1": 11}, "would run on Java 11"},
 		{`"auto"`, "2.8.3", nil, "upgrade the one on one"},
 	} {

@@ -84,6 +84,11 @@ final class CheckpointWatch {
         return condition.getAsBoolean();
     }
 
+    /** The time is an int in Storm 2 and a long in Storm 3, so no one getter links against both. */
+    private static long timeOf(ClusterWorkerHeartbeat beat) {
+        return ((Number) beat.getFieldValue(ClusterWorkerHeartbeat._Fields.TIME_SECS)).longValue();
+    }
+
     /** Returns the assignment once a stateless worker is younger than the last step, or null if the spout goes on or the time is up. */
     private Assignment awaitNewWorker(Map<String, Object> conf, TopologyContext context, long step, long millis) throws Exception {
         long since = steppedAt;
@@ -95,7 +100,7 @@ final class CheckpointWatch {
                     ClusterWorkerHeartbeat beat = cluster.getWorkerHeartbeat(context.getStormId(), slot.get_node(), slot.get_port().iterator().next());
                     // The uptime guards against a clock that is ahead, and the start against an old heartbeat.
                     if (beat != null && beat.get_uptime_secs() * 1000L <= System.currentTimeMillis() - since
-                            && (beat.get_time_secs() - beat.get_uptime_secs()) * 1000L + ROUNDING_MS > since) {
+                            && (timeOf(beat) - beat.get_uptime_secs()) * 1000L + ROUNDING_MS > since) {
                         return assignment;
                     }
                 }

@@ -122,7 +122,7 @@ public final class Drain {
         String text = progress;
         ClusterWorkerHeartbeat beat = heartbeat.beat();
         cluster.workerHeartbeat(heartbeat.topologyId(), heartbeat.node(), heartbeat.port(),
-                new ClusterWorkerHeartbeat(beat.get_storm_id(), beat.get_executor_stats(), beat.get_time_secs(), beat.get_uptime_secs()) {
+                new ClusterWorkerHeartbeat(beat) {
                     @Override
                     public void write(TProtocol out) throws TException {
                         out.writeFieldBegin(FIELD); // The binary protocol does not mark the beginning of a struct.

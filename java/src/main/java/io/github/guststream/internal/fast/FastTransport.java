@@ -2,17 +2,22 @@
 
 package io.github.guststream.internal.fast;
 
+import io.github.guststream.internal.worker.Linkage;
+import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.apache.storm.Config;
+import org.apache.storm.daemon.worker.WorkerState;
 import org.apache.storm.messaging.IConnection;
 import org.apache.storm.messaging.IConnectionCallback;
 import org.apache.storm.messaging.IContext;
 import org.apache.storm.messaging.TransportFactory;
 import org.apache.storm.metrics2.StormMetricRegistry;
-import org.apache.storm.utils.VersionInfo;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,19 +28,34 @@ import org.slf4j.LoggerFactory;
 public final class FastTransport implements IContext {
     private static final Logger LOG = LoggerFactory.getLogger(FastTransport.class);
     private static final String WRAPPED = "gust.wrapped." + Config.STORM_MESSAGING_TRANSPORT;
+    /** These features of Storm 3 measure, trace or answer tuples in the code that the fast path replaces. Go's package engines has the same list. */
+    private static final List<String> NEED_STORMS_EXECUTORS =
+            List.of("topology.upstream.feedback.enable", "topology.stats.ewma.enable", "topology.tracing.tracer");
 
     private IContext transport;
     private FastWorker worker;
 
-    /** Returns a topology's configuration with this transport around its own, if the fast path knows this release of Storm. */
+    /** Returns a topology's configuration with this transport around its own, if this worker's Storm has what the fast path needs. */
     public static Map<String, Object> configure(Map<String, Object> conf) {
-        if (!VersionInfo.getVersion().matches("2\\.[4-8]\\..*")) {
-            LOG.warn("This worker runs without the fast path, which needs Storm 2.4 to 2.8. It has Storm {}.", VersionInfo.getVersion());
+        Optional<String> obstacle = Linkage.missingFor(FastTransport.class).map(missing -> "its Storm lacks " + missing).or(() -> unsupportedSetting(conf));
+        if (obstacle.isPresent()) {
+            LOG.warn("This worker runs without the fast path, because {}.", obstacle.get());
             return conf;
         }
         Map<String, Object> changed = new HashMap<>(conf);
         changed.put(WRAPPED, changed.put(Config.STORM_MESSAGING_TRANSPORT, FastTransport.class.getName()));
         return changed;
+    }
+
+    /** A setting counts only if this Storm declares its key, because an older one ignores it. */
+    private static Optional<String> unsupportedSetting(Map<String, Object> conf) {
+        return NEED_STORMS_EXECUTORS.stream().filter(key -> conf.get(key) != null && !Boolean.FALSE.equals(conf.get(key)))
+                .filter(FastTransport::isKeyOfStorm).findFirst().map(key -> key + " needs Storm's own queues and collectors");
+    }
+
+    private static boolean isKeyOfStorm(String key) {
+        String constant = key.replace('.', '_').toUpperCase(Locale.ROOT);
+        return Arrays.stream(Config.class.getFields()).anyMatch(field -> field.getName().equals(constant));
     }
 
     /** Returns the configured transport. */
@@ -60,9 +80,11 @@ public final class FastTransport implements IContext {
     public IConnection bind(String topologyId, int port, IConnectionCallback callback, Supplier<Object> greeting) {
         try {
             Seam.checkAll();
-            worker = new FastWorker(Seam.workerOf(callback));
+            WorkerState state = Seam.workerOf(callback);
+            SelfTest.run(state.getWorkerTopologyContext());
+            worker = new FastWorker(state);
         } catch (RuntimeException | LinkageError e) {
-            LOG.warn("This worker runs without the fast path, because its build of Storm differs from Apache's.", e);
+            LOG.warn("This worker runs without the fast path, whose self-test has failed on this Storm: " + e.getMessage(), e);
         }
         if (worker != null) {
             worker.install(callback);

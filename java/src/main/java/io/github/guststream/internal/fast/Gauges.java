@@ -79,7 +79,7 @@ final class Gauges {
     }
 
     private static ClusterWorkerHeartbeat withField(ClusterWorkerHeartbeat beat, String json) {
-        return new ClusterWorkerHeartbeat(beat.get_storm_id(), beat.get_executor_stats(), beat.get_time_secs(), beat.get_uptime_secs()) {
+        return new ClusterWorkerHeartbeat(beat) {
             @Override
             public void write(TProtocol out) throws TException {
                 out.writeFieldBegin(FIELD); // The binary protocol does not mark the beginning of a struct.

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.io.Serializable;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.storm.Constants;
 import org.apache.storm.Thrift;
 import org.apache.storm.daemon.StormCommon;
@@ -34,7 +35,12 @@ public final class Extensions {
 
     /** The launcher calls this before the worker's main class. */
     public static void install() {
-        Drain.install();
+        Optional<String> missingForDrain = Linkage.missingFor(Drain.class).or(() -> Linkage.missingFor(Spouts.class));
+        if (missingForDrain.isEmpty()) {
+            Drain.install();
+        } else {
+            System.err.println("An update may replay some of this worker's tuples, because its Storm lacks " + missingForDrain.get() + ".");
+        }
         ConfigUtils.setInstance(new ConfigUtils() {
             @Override
             public Map<String, Object> readSupervisorStormConfImpl(Map<String, Object> conf, String topologyId) throws IOException {
@@ -49,7 +55,9 @@ public final class Extensions {
             @Override
             protected StormTopology systemTopologyImpl(Map<String, Object> conf, StormTopology topology) throws InvalidTopologyException {
                 StormTopology system = wrap(conf, super.systemTopologyImpl(conf, topology), TridentBolt.components(conf, topology));
-                Spouts.wrap(system);
+                if (missingForDrain.isEmpty()) {
+                    Spouts.wrap(system);
+                }
                 return system;
             }
         });
@@ -58,6 +66,12 @@ public final class Extensions {
     /** Storm builds the system topology several times, so this has no side effects and runs none of the topology's code. */
     static StormTopology wrap(Map<String, Object> conf, StormTopology system, List<String> trident) {
         boolean hasFields = conf.get(FieldSettings.KEY) != null;
+        if (hasFields) {
+            require(FieldBolt.class, FieldSettings.KEY);
+        }
+        if (!trident.isEmpty()) {
+            require(TridentBolt.class, "gust.state.trident");
+        }
         system.get_bolts().forEach((id, bolt) -> {
             FieldSettings settings = Utils.isSystemId(id) ? null : FieldSettings.of(conf, id);
             if ((hasFields && !id.equals(Constants.SYSTEM_COMPONENT_ID) || trident.contains(id)) && !bolt.get_bolt_object().is_set_shell()) {
@@ -70,6 +84,13 @@ public final class Extensions {
             }
         });
         return system;
+    }
+
+    /** A worker that ran without its state would give wrong results. */
+    private static void require(Class<?> extension, String key) {
+        Linkage.missingFor(extension).ifPresent(missing -> {
+            throw new IllegalStateException(key + " does not work on this worker's Storm, which lacks " + missing + ". Use another release of Storm.");
+        });
     }
 
     /** Turns into the spout when its task deserializes it. */

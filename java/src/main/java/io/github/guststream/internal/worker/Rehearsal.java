@@ -2,6 +2,8 @@
 
 package io.github.guststream.internal.worker;
 
+import io.github.guststream.internal.fast.FastTransport;
+import io.github.guststream.internal.fields.FieldBolt;
 import io.github.guststream.internal.fields.Preloading;
 import java.io.File;
 import java.io.IOException;
@@ -37,6 +39,8 @@ public final class Rehearsal {
     public static void run() throws IOException, URISyntaxException, InvalidTopologyException {
         loadOwnClasses();
         Preloading.run();
+        Linkage.missingFor(FastTransport.class);
+        Linkage.missingFor(FieldBolt.class);
         Map<String, Object> conf = new HashMap<>(Utils.readDefaultConfig());
         conf.put(Config.TOPOLOGY_NAME, "rehearsal");
         TopologyBuilder builder = new TopologyBuilder();

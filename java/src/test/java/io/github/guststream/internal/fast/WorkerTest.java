@@ -248,7 +248,11 @@ class WorkerTest {
 
     /** Returns the bytes of a heartbeat of a component's worker, which Storm must still be able to read. */
     private static String heartbeat(Workers workers, String component) {
-        ClusterWorkerHeartbeat beat = new ClusterWorkerHeartbeat("id", Map.of(), 1, 2);
+        ClusterWorkerHeartbeat beat = new ClusterWorkerHeartbeat(); // No other constructor is the same in Storm 2 and 3.
+        beat.set_storm_id("id");
+        beat.set_executor_stats(Map.of());
+        beat.set_time_secs_isSet(true);
+        beat.set_uptime_secs(2);
         Seam.CLUSTER_STATE.<IStormClusterState>get(workers.executor(component).getWorkerData()).workerHeartbeat("id", "node", 0L, beat);
         byte[] stored = Utils.serialize(workers.heartbeats.remove(0));
         assertEquals(beat, Utils.deserialize(stored, ClusterWorkerHeartbeat.class));

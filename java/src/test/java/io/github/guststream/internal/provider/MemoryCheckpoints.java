@@ -26,6 +26,10 @@ final class MemoryCheckpoints implements CheckpointStore {
     private static final class PlainKryo implements Serializer<Object> {
         private final Kryo kryo = new Kryo();
 
+        PlainKryo() {
+            kryo.setRegistrationRequired(false);
+        }
+
         @Override
         public byte[] serialize(Object object) {
             Output out = new Output(64, -1);
