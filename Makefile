@@ -10,6 +10,7 @@ FLINK_VERSION := 2.3.0
 # The latest release for which there is a Kafka connector, and that connector.
 FLINK_KAFKA_VERSION := 2.2.1
 FLINK_CONNECTOR_VERSION := 5.0.0-2.2
+SPARK_VERSION := 4.1.4
 STORM_STOCK_DIR := build/storm-stock/$(STORM_VERSION)
 TOPOLOGIES_JAR := build/topologies.jar
 STATE_JAR := build/gust-state.jar
@@ -24,13 +25,13 @@ export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 
 # Only two areas install packages on a Debian root, and three need none of the parts for live tests.
 MANUAL_PARTS := $(if $(filter-out manual kubernetes,$(AREA)),,debian-root test-dist) $(if $(filter-out kubernetes,$(AREA)),,kubernetes)
-LIVE_PARTS := $(if $(filter checks fuzz kubernetes,$(AREA)),,storm-older storm-redis storm-hdfs zookeeper kafka-older kdc s3 jres flink-table connector-parts)
+LIVE_PARTS := $(if $(filter checks fuzz kubernetes,$(AREA)),,storm-older storm-redis storm-hdfs zookeeper kafka-older kdc s3 jres flink-table connector-parts spark)
 
 # The option of scripts/setup. "make test" needs fewer packages than the other targets.
 SETUP :=
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table connector-parts topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root helm kubernetes check test test-rest ci test-all test-binary test-parts ci-packages ci-go-parts ci-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table oracles connector-parts spark topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root helm kubernetes check test test-rest ci test-all test-binary test-parts ci-packages ci-go-parts ci-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -84,7 +85,14 @@ kdc: setup ## install MIT Kerberos, for the live tests and the benchmarks of sec
 s3: ## install an S3-compatible server with micromamba, for the live tests of exports
 	@scripts/seaweedfs build/seaweedfs
 
-connector-parts: setup ## install PostgreSQL, a schema registry, Apache Avro and DuckDB, for the live tests of dataflow connectors
+oracles: setup ## install Apache Avro, Java's Protobuf, pyarrow and DuckDB, with which the formats of dataflows are compared
+	@scripts/connector-parts --oracles build/connectors
+
+spark: setup ## lay out Apache Spark from Maven, for the live tests of Parquet files
+	@[ -f build/connectors/spark/spark-sql_2.13-$(SPARK_VERSION).jar ] || scripts/maven-jars build/connectors/spark --without=org.rocksdb \
+		org.apache.spark:spark-sql_2.13:$(SPARK_VERSION)
+
+connector-parts: setup ## install the oracles, PostgreSQL, a schema registry and Confluent's serializers, for the live tests of dataflow connectors
 	@scripts/setup --postgres
 	@scripts/connector-parts build/connectors
 
@@ -156,7 +164,7 @@ ci-go-parts:
 	@scripts/lint --tools
 
 ci-other-parts: ci-packages
-	@. scripts/go-settings && $(MAKE) -s -j1 storm-home storm-stock topologies multilang-children kafka helm $(MORE_PARTS)
+	@. scripts/go-settings && $(MAKE) -s -j1 storm-home storm-stock topologies multilang-children kafka helm oracles $(MORE_PARTS)
 
 check: ## the short tests and the linters of what has changed; needs only Go and git
 	@go run ./scripts/testrun -check $(ARGS)

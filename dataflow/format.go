@@ -29,7 +29,7 @@ var ErrUnavailable = errors.New("temporarily unavailable")
 // has no others. A string that is not UTF-8 is an error, except in a [Failure] or a [BadRecord], where it is repaired.
 func JSON[T any]() Format[T] {
 	t := gotype.For[T]()
-	f := &jsonFormat[T]{form: jsonform.Of(t), repairs: t.Is("Failure") || t.Is("BadRecord")}
+	f := &jsonFormat[T]{form: jsonform.Of(t)}
 	if f.form.ReadsDirectly() {
 		f.object = jsonObjectOf(t.Go)
 	}

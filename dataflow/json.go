@@ -8,17 +8,14 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"reflect"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 	"unsafe"
 
 	lenient "github.com/segmentio/encoding/json"
 
-	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/jsonform"
 	"github.com/gust-stream/gust/dataflow/internal/slab"
 )
@@ -27,8 +24,6 @@ type jsonFormat[T any] struct {
 	// object is nil unless T can take the fast path.
 	object *jsonObject
 	form   *jsonform.Form
-	// repairs says that T reports bad input, so that a string that is not UTF-8 must not halt the job.
-	repairs bool
 	// texts is nil unless one goroutine owns the format.
 	texts *slab.Strings
 }
@@ -98,13 +93,5 @@ func rewriteDuration(data []byte, err error) []byte {
 }
 
 func (f *jsonFormat[T]) Append(dst []byte, value *T) ([]byte, error) {
-	data, err := f.form.Marshal(reflect.ValueOf(value).Elem())
-	_, isUnsupported := errors.AsType[*json.UnsupportedValueError](err)
-	switch {
-	case err == nil, f.repairs && errors.Is(err, gotype.ErrNotUTF8):
-		return append(dst, data...), nil
-	case isUnsupported && strings.Contains(err.Error(), "cycle"): // It could not be printed.
-		return dst, err
-	}
-	return dst, fmt.Errorf("%w, in the record %s", err, abbreviate(fmt.Sprintf("%+v", *value)))
+	return f.form.Append(dst, reflect.ValueOf(value).Elem())
 }

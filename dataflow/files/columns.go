@@ -9,17 +9,20 @@ import (
 	"encoding"
 	"errors"
 	"fmt"
+	"math/big"
 	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
 // column is a field of the struct. Its key is the result of columnKey.
 type column struct {
 	name, key string
-	index     []int
+	field     gotype.Field
 	optional  bool
 	parse     parser
 }
@@ -27,81 +30,71 @@ type column struct {
 // parser sets a field from the text of a cell.
 type parser func(cell []byte, field reflect.Value) error
 
-func columnsOf[T any](o csvOptions) ([]*column, error) {
-	t := reflect.TypeFor[T]()
-	if t.Kind() != reflect.Struct {
-		return nil, fmt.Errorf("CSV is read into a struct, but %v is none", t)
-	}
-	columns, err := appendColumns(nil, t, nil, o)
-	if err == nil && len(columns) == 0 {
-		err = fmt.Errorf("%v has no exported field to read a column into", t)
-	}
-	return columns, err
-}
+func columnsOf[T any](o csvOptions) ([]*column, error) { return columnsIn(gotype.For[T](), o) }
 
-// appendColumns adds the fields of the struct t, which lies at index, and of the structs that it embeds.
-func appendColumns(columns []*column, t reflect.Type, index []int, o csvOptions) (_ []*column, err error) {
-	for i := range t.NumField() {
-		field := t.Field(i)
-		tag, ok := field.Tag.Lookup("csv")
-		if !ok {
-			tag, _, _ = strings.Cut(field.Tag.Get("json"), ",")
-		}
-		name, option, _ := strings.Cut(tag, ",")
-		c := &column{name: cmp.Or(name, field.Name), index: append(slices.Clone(index), i), optional: option == "optional", parse: parserOf(field.Type, o)}
-		c.key = columnKey(c.name)
-		switch {
-		case tag == "-":
-		case field.Anonymous && field.Type.Kind() == reflect.Struct && c.parse == nil:
-			if columns, err = appendColumns(columns, field.Type, c.index, o); err != nil {
-				return nil, err
-			}
-		case !field.IsExported():
+func columnsIn(t *gotype.Type, o csvOptions) (columns []*column, err error) {
+	if t.Go.Kind() != reflect.Struct {
+		return nil, fmt.Errorf("CSV is read into a struct, but %v is none", t.Go)
+	}
+	// An embedded wrapper such as sql.NullString has always had two columns.
+	inline := func(f gotype.Field) bool { return f.Embedded && (f.Type.Wrapper || parserOf(f.Type, o) == nil) }
+	for _, field := range t.Fields(gotype.Rules{Tags: []string{"csv", "json"}, Inline: inline}) {
+		c := &column{name: field.Name, key: columnKey(field.Name), field: field, optional: field.Options.Has("optional"), parse: parserOf(field.Type, o)}
+		switch unknown := slices.IndexFunc(field.Options, func(o gotype.Option) bool { return o.Name != "optional" }); {
 		case c.parse == nil:
-			return nil, fmt.Errorf("the field %s has the type %v, which cannot be read from CSV; the tag `csv:\"-\"` leaves it out", field.Name, field.Type)
-		case option != "" && !c.optional:
-			return nil, fmt.Errorf("the tag of the field %s has the unknown option %q", field.Name, option)
+			return nil, fmt.Errorf("the field %s has the type %v, which cannot be read from CSV; the tag `csv:\"-\"` leaves it out", field.GoName, field.Type.Go)
+		case unknown >= 0:
+			return nil, fmt.Errorf("the tag of the field %s has the unknown option %q", field.GoName, field.Options[unknown].Name)
 		case slices.ContainsFunc(columns, func(other *column) bool { return other.key == c.key }):
 			return nil, fmt.Errorf("two fields would be read from the column %q", c.name)
-		default:
-			columns = append(columns, c)
 		}
+		columns = append(columns, c)
+	}
+	if len(columns) == 0 || t.Whole {
+		return nil, fmt.Errorf("%v has no exported field to read a column into", t.Go)
 	}
 	return columns, nil
 }
 
 // parserOf returns nil for a type that cannot be read.
-func parserOf(t reflect.Type, o csvOptions) parser {
-	switch zero := reflect.Zero(t); {
-	case t == reflect.TypeFor[time.Time]():
+func parserOf(t *gotype.Type, o csvOptions) parser {
+	switch {
+	case t.Kind == gotype.Time:
 		return o.parseTime
-	case t == reflect.TypeFor[time.Duration]():
+	case t.Kind == gotype.Duration:
 		return func(cell []byte, field reflect.Value) error {
 			d, err := time.ParseDuration(string(cell))
 			field.SetInt(int64(d))
 			return err
 		}
-	case reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]()):
+	case t.Kind == gotype.BigInt: // Its own method would take a leading zero for an octal number.
+		return func(cell []byte, field reflect.Value) error {
+			if _, ok := gotype.Pointer[big.Int](field).SetString(string(cell), 10); !ok {
+				return fmt.Errorf("%.50q is not a whole number", cell)
+			}
+			return nil
+		}
+	case t.Reads.Text && t.Lender() == "":
 		return func(cell []byte, field reflect.Value) error {
 			target, _ := reflect.TypeAssert[encoding.TextUnmarshaler](field.Addr())
 			return target.UnmarshalText(cell)
 		}
-	case t.Kind() == reflect.Pointer && t.Elem().Kind() != reflect.Pointer:
-		return pointerParser(parserOf(t.Elem(), o))
-	case t.Kind() == reflect.String:
+	case t.Kind == gotype.Nullable && t.Elem.Kind != gotype.Nullable:
+		return nullableParser(t, parserOf(t.Elem, o))
+	case t.Kind == gotype.String:
 		return func(cell []byte, field reflect.Value) error {
 			field.SetString(string(cell))
 			return nil
 		}
-	case t.Kind() == reflect.Bool:
+	case t.Kind == gotype.Bool:
 		return parseBool
-	case zero.CanInt(), zero.CanUint(), zero.CanFloat():
+	case t.Kind == gotype.Int, t.Kind == gotype.Uint, t.Kind == gotype.Float:
 		return o.parseNumber
 	}
 	return nil
 }
 
-func pointerParser(parse parser) parser {
+func nullableParser(t *gotype.Type, parse parser) parser {
 	if parse == nil {
 		return nil
 	}
@@ -109,8 +102,7 @@ func pointerParser(parse parser) parser {
 		if len(cell) == 0 {
 			return nil
 		}
-		field.Set(reflect.New(field.Type().Elem()))
-		return parse(cell, field.Elem())
+		return parse(cell, t.Fill(field))
 	}
 }
 

@@ -137,7 +137,11 @@ func (f *csvFormat[T]) skip(record []byte) bool {
 	return true
 }
 
-func (f *csvFormat[T]) Decode(data []byte, value *T) (err error) {
+func (f *csvFormat[T]) Decode(data []byte, value *T) error {
+	return f.decode(data, reflect.ValueOf(value).Elem())
+}
+
+func (f *csvFormat[T]) decode(data []byte, into reflect.Value) (err error) {
 	if f.fields, err = splitFields(f.fields[:0], data, f.separator); err != nil {
 		return err
 	}
@@ -148,12 +152,11 @@ func (f *csvFormat[T]) Decode(data []byte, value *T) (err error) {
 	if len(fields) != len(f.columns) {
 		return fmt.Errorf("it has %d values, but the header has %d columns", len(fields), len(f.columns))
 	}
-	into := reflect.ValueOf(value).Elem()
 	for i, c := range f.columns {
 		if c == nil || c.optional && len(fields[i]) == 0 {
 			continue
 		}
-		switch err := c.parse(fields[i], into.FieldByIndex(c.index)); {
+		switch err := c.parse(fields[i], c.field.Fill(into)); {
 		case err == nil:
 		case !errors.Is(err, errAmbiguous):
 			return fmt.Errorf("column %q: %w", c.name, err)

@@ -17,7 +17,8 @@ import (
 )
 
 func TestDuckDBReadsTheOutput(t *testing.T) {
-	library, dir := testbed.NeedPart(t, "build/connectors/duckdb", "make connector-parts"), t.TempDir()
+	library := testbed.NeedPart(t, "build/connectors/python", "make oracles")
+	dir := t.TempDir()
 	type row struct {
 		dataflow.Result[string, int64]
 		Note *string  `parquet:"note"`

@@ -59,6 +59,8 @@ type Type struct {
 	// Whole says that the unexported fields of a Struct are part of its value. That holds within the key of a Result, whose fields all tell
 	// it from other keys, and for a struct that would otherwise be empty. Other structs follow Go's convention, and leave them out.
 	Whole bool
+	// InKey says that the type occurs within the key of a Result.
+	InKey bool
 	// Writes and Reads have the methods with which the type, or a pointer to it, converts itself. A pointer type has none.
 	Writes, Reads Methods
 
@@ -95,7 +97,7 @@ func (d describer) describe(of reflect.Type, inKey bool) *Type {
 	if t := d[occurrence{of, inKey}]; t != nil {
 		return t
 	}
-	t := &Type{Go: of, Kind: kindOf(of)}
+	t := &Type{Go: of, Kind: kindOf(of), InKey: inKey}
 	t.Writes, t.Reads = methodsOf(of)
 	d[occurrence{of, inKey}] = t
 	switch {
@@ -128,7 +130,7 @@ func (d describer) describeMembers(t *Type, inKey bool) {
 			t.members = append(t.members, member{field, &bare})
 			continue
 		}
-		t.members = append(t.members, member{field, d.describe(field.Type, t.Whole || isResult && field.Name == "Key")})
+		t.members = append(t.members, member{field, d.describe(field.Type, inKey || isResult && field.Name == "Key")})
 	}
 }
 
@@ -210,6 +212,26 @@ func methodsOf(t reflect.Type) (writes, reads Methods) {
 		SQL:  p.Implements(reflect.TypeFor[interface{ Scan(src any) error }]()),
 	}
 	return writes, reads
+}
+
+// Lender returns the name of an embedded field, such as a time.Time, whose methods would write it in place of the whole struct, although that
+// has other fields. Package reflect does not say where a method comes from, so it compares the texts of the zero values.
+func (t *Type) Lender() string {
+	fields := t.Fields(Rules{Tags: []string{"json"}, Inline: func(Field) bool { return false }})
+	for _, f := range fields {
+		if len(fields) > 1 && f.Embedded && (f.Type.Writes.JSON || f.Type.Writes.Text) {
+			if own := zeroText(t.Go); own != "" && own[0] != '{' && own == zeroText(f.Type.Go) {
+				return f.GoName
+			}
+		}
+	}
+	return ""
+}
+
+func zeroText(t reflect.Type) string {
+	defer func() { _ = recover() }() // A method need not expect the zero value.
+	text, _ := json.Marshal(reflect.New(t).Interface())
+	return string(text)
 }
 
 // Name returns the type's name without its package and its type arguments. It is empty for a type that has none.

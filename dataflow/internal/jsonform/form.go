@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 	"time"
 
 	lenient "github.com/segmentio/encoding/json"
@@ -65,6 +66,21 @@ func (f *Form) Marshal(v reflect.Value) ([]byte, error) {
 		err = checkTexts(f.of, v)
 	}
 	return data, err
+}
+
+// Append appends the text of a whole record. Its error names the record.
+func (f *Form) Append(dst []byte, v reflect.Value) ([]byte, error) {
+	data, err := f.Marshal(v)
+	_, isUnsupported := errors.AsType[*json.UnsupportedValueError](err)
+	switch {
+	case err == nil:
+		return append(dst, data...), nil
+	case errors.Is(err, gotype.ErrNotUTF8) && (f.of.Is("Failure") || f.of.Is("BadRecord")): // Their purpose is to take bad input.
+		return append(dst, data...), nil
+	case isUnsupported && strings.Contains(err.Error(), "cycle"): // It could not be printed.
+		return dst, err
+	}
+	return dst, fmt.Errorf("%w, in the record %.1000s", err, fmt.Sprintf("%+v", v))
 }
 
 // Unmarshal fills an addressable value that is zero. unmarshal is json.Unmarshal, or a function like it.

@@ -39,7 +39,7 @@ func TestPartsThatTheLibraryDoesNotSee(t *testing.T) {
 	roundTrip(t, &r, key)
 	roundTrip(t, map[string][]result{"a": {r}, "b": nil}, key)
 	roundTrip(t, dataflow.Failure[result]{Record: r}, key)
-	roundTrip(t, struct{ Mean struct{ sum, n int } }{struct{ sum, n int }{7, 2}}, `{"Mean":{"n":2,"sum":7}}`)
+	roundTrip(t, struct{ Mean struct{ sum, n int } }{struct{ sum, n int }{7, 2}}, `{"Mean":{"sum":7,"n":2}}`)
 	roundTrip(t, map[string]big.Int{"a": *big.NewInt(12)}, `{"a":12}`)
 	roundTrip(t, visit{Page: "home"}, `{"Page":"home"}`)
 }

@@ -5,7 +5,6 @@ package jsonform
 // This file derives a type in which package encoding/json sees all parts of another, or says why there is none.
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -88,33 +87,13 @@ func (d mirrors) of(t *gotype.Type, addressable bool) (m *mirror, err error) {
 
 // ofConverter handles a type that has methods for JSON or for text.
 func (d mirrors) ofConverter(t *gotype.Type, addressable bool) (*mirror, error) {
-	if name := embeddedConverter(t); name != "" {
+	if name := t.Lender(); name != "" {
 		return nil, fmt.Errorf("%v has the methods of its embedded field %s, which leave out all other fields; give that field a name", t.Go, name)
 	}
 	if addressable || !d.writing {
 		return nil, nil
 	}
 	return &mirror{reflect.PointerTo(t.Go), func(dst, src reflect.Value, _ bool) { dst.Set(gotype.Addressable(src).Addr()) }}, nil
-}
-
-// embeddedConverter returns the name of an embedded field that is written in place of the whole struct, although that has other fields.
-// Package reflect does not say where a method comes from, so it compares the texts of the zero values.
-func embeddedConverter(t *gotype.Type) string {
-	fields := t.Fields(gotype.Rules{Tags: []string{"json"}, Inline: func(gotype.Field) bool { return false }})
-	for _, f := range fields {
-		if len(fields) > 1 && f.Embedded && (f.Type.Writes.JSON || f.Type.Writes.Text) {
-			if own := zeroText(t.Go); own != nil && !bytes.HasPrefix(own, []byte("{")) && bytes.Equal(own, zeroText(f.Type.Go)) {
-				return f.GoName
-			}
-		}
-	}
-	return ""
-}
-
-func zeroText(t reflect.Type) (text []byte) {
-	defer func() { _ = recover() }() // A method need not expect the zero value.
-	text, _ = json.Marshal(reflect.New(t).Interface())
-	return text
 }
 
 func (d mirrors) ofPointer(t *gotype.Type) (*mirror, error) {
@@ -187,11 +166,11 @@ func needsAddress(t *gotype.Type) bool {
 	return slices.ContainsFunc(fields, func(f gotype.Field) bool { return needsAddress(f.Type) })
 }
 
-// fieldsOf returns the members of an object. Those of a struct that hides some are sorted, and have no options and no embedding, because
+// fieldsOf returns the members of an object. Those of a key that hides some are sorted, and have no options and no embedding, because
 // that is how the keys of results have always been written.
 func fieldsOf(t *gotype.Type) ([]gotype.Field, error) {
 	rules := gotype.Rules{Tags: []string{"json"}}
-	if !hides(t) {
+	if !t.InKey || !hides(t) {
 		return gotype.Dominant(t.Fields(rules), func(a, b gotype.Field) int { return cmp.Or(gotype.ByDepth(a, b), gotype.ByTag(a, b)) })
 	}
 	rules.Inline = func(gotype.Field) bool { return false }

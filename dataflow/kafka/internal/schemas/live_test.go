@@ -206,7 +206,7 @@ func (s *services) testAvroLikeJava(t *testing.T) {
 	must(t, writeAll(t, kafka.Sink(kafka.Brokers(s.Plain), "orders", avro.Format[order](s.registry)), orders...), os.WriteFile(s.Dir+"/orders", lines, 0o600))
 	registered, err := s.client.SchemaByVersion(t.Context(), "orders-value", -1)
 	must(t, err)
-	library := testbed.NeedPart(t, "build/connectors/avro", "make connector-parts")
+	library := testbed.NeedPart(t, "build/connectors/java", "make oracles")
 	out, err := exec.CommandContext(t.Context(), "java", "-XX:TieredStopAtLevel=1", "-cp", library+"/*", "testdata/Records.java", registered.Schema.Schema, s.Dir+"/orders").Output()
 	must(t, err)
 	records, err := s.ReadCommitted(t.Context(), "orders")

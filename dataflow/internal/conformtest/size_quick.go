@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build !live
+
+package conformtest
+
+// This file sets the length of a run in CI.
+
+const defaultTypes = 120
