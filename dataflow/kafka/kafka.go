@@ -42,7 +42,7 @@ type Record[T any] struct {
 	Partition int32
 	Offset    int64
 	// Time is the record's timestamp. If it is zero, a sink uses the time of writing.
-	Time time.Time
+	Time time.Time `parquet:",timestamp(microsecond)"`
 	// Key chooses the partition in a sink, in the same way as in Java's producer. Records with a nil key are spread over all partitions.
 	Key     []byte
 	Headers []Header
