@@ -10,8 +10,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/sasl"
 
@@ -71,13 +73,49 @@ func (m *mechanism) Authenticate(ctx context.Context, address string) (sasl.Sess
 	var client gustsasl.Client
 	login, err := m.open()
 	if err == nil {
-		client, err = login.GSSAPI(ctx, cmp.Or(m.client.Service, "kafka"), kerberos.FullHostName(ctx, host), "")
+		client, err = m.begin(ctx, login, host)
 	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("log in with Kerberos: %w", err)
 	}
 	ticket, _, err := client.Step(nil)
 	return session{client}, ticket, err
+}
+
+// begin gets the ticket for a broker. One that is given by its address may have that in its principal. Usually it has its name there, which
+// Java's client looks up.
+func (m *mechanism) begin(ctx context.Context, login *kerberos.Login, host string) (gustsasl.Client, error) {
+	service := cmp.Or(m.client.Service, "kafka")
+	client, err := login.GSSAPI(ctx, service, kerberos.FullHostName(ctx, host), "")
+	if err == nil {
+		return client, nil
+	}
+	name := nameOf(ctx, host)
+	if name == "" {
+		return nil, err
+	}
+	client, nameErr := login.GSSAPI(ctx, service, kerberos.FullHostName(ctx, name), "")
+	if nameErr != nil {
+		return nil, errors.Join(nameErr, err)
+	}
+	return client, nil
+}
+
+// nameOf returns the name of an address, or "". Like Java, it accepts only a name that leads back to the address.
+func nameOf(ctx context.Context, host string) string {
+	address := net.ParseIP(host)
+	if address == nil {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	names, _ := net.DefaultResolver.LookupAddr(ctx, host) // Without an answer, the error for the address stands.
+	for _, name := range names {
+		if addresses, _ := net.DefaultResolver.LookupIP(ctx, "ip", name); slices.ContainsFunc(addresses, address.Equal) {
+			return name
+		}
+	}
+	return ""
 }
 
 type session struct{ client gustsasl.Client }
