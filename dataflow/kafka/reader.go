@@ -123,13 +123,13 @@ func (r *reader[T]) Assign(split dataflow.Split, stored []byte) (dataflow.SplitR
 		return nil, dataflow.Halt(fmt.Errorf("%q is not the name of a partition", split.ID))
 	}
 	p := kafkaclient.Partition{Topic: split.ID[:cut], Number: int32(number)}
-	s := &partitionReader[T]{sourceOptions: &r.source.sourceOptions, schemas: r.source.schemas, report: r.report}
+	s := &partitionReader[T]{sourceOptions: &r.source.sourceOptions, report: r.report}
 	if !r.source.marksTombstones {
 		s.warnOfTombstones = sync.OnceFunc(func() {
 			r.log.Warn("decoding tombstones as empty values; "+tombstoneAdvice, zap.Stringer("partition", p))
 		})
 	}
-	s.format = r.source.formatFor(&s.current)
+	s.format, s.schemas = r.source.formatFor(p.Topic, &s.current)
 	if stored == nil {
 		if s.position, err = r.firstPosition(p, split.Added); err != nil {
 			return nil, err
@@ -224,7 +224,7 @@ type partitionReader[T any] struct {
 	// fetched has the records that were taken from the queue and not read yet.
 	fetched []*kgo.Record
 	current *kgo.Record
-	// schemas is that of the source, and reportedAt is the time of the last report that the registry has failed.
+	// schemas is nil unless the format uses a registry, and reportedAt is the time of the last report that the registry has failed.
 	schemas    schemaReader
 	report     func(error)
 	reportedAt time.Time

@@ -23,6 +23,7 @@ import (
 //	User              string // without a user, the password is sent as a bearer token
 //	PasswordFile      string
 //	Password          func() (string, error) // in place of PasswordFile
+//	Headers           map[string]string // for each request, such as Confluent Cloud's target-sr-cluster and Confluent-Identity-Pool-Id
 type Registry = kafkaclient.Registry
 
 // schemaFormat is a format that uses a registry.
@@ -59,12 +60,18 @@ func checkSettings[T any](format dataflow.Format[T]) error {
 	return nil
 }
 
-// forSplit returns the format that one partition's reader uses.
-func forSplit[T any](format dataflow.Format[T]) dataflow.Format[T] {
-	if f, ok := format.(interface{ ForSplit() dataflow.Format[T] }); ok {
-		return f.ForSplit()
+// forSplit returns the format that one partition's reader uses, and the same as a schemaReader if it uses a registry.
+func forSplit[T any](format dataflow.Format[T], topic string) (dataflow.Format[T], schemaReader) {
+	switch f := format.(type) {
+	case interface {
+		ForPartition(topic string) dataflow.Format[T]
+	}:
+		format = f.ForPartition(topic)
+	case interface{ ForSplit() dataflow.Format[T] }:
+		format = f.ForSplit()
 	}
-	return format
+	schemas, _ := format.(schemaReader)
+	return format, schemas
 }
 
 func forTopic[T any](ctx context.Context, format dataflow.Format[T], topic string) (dataflow.Format[T], error) {

@@ -25,17 +25,16 @@ import (
 // The records' timestamps are their event times if the source has the option [dataflow.OutOfOrderness].
 func Source[T any](cluster Cluster, topics string, format dataflow.Format[T], options ...SourceOption) dataflow.Source[T] {
 	s := newSource[T](cluster, topics, checkFormat(format), options)
-	s.schemas, _ = format.(schemaReader)
-	s.formatFor = func(**kgo.Record) dataflow.Format[T] { return forSplit(format) }
+	s.formatFor = func(topic string, _ **kgo.Record) (dataflow.Format[T], schemaReader) { return forSplit(format, topic) }
 	return s
 }
 
 // RecordSource is like [Source], but also provides each record's key, headers, timestamp and offset.
 func RecordSource[T any](cluster Cluster, topics string, format dataflow.Format[T], options ...SourceOption) dataflow.Source[Record[T]] {
 	s := newSource[Record[T]](cluster, topics, checkFormat(format), options)
-	s.schemas, _ = format.(schemaReader)
-	s.formatFor = func(current **kgo.Record) dataflow.Format[Record[T]] {
-		return recordFormat[T]{forSplit(format), current}
+	s.formatFor = func(topic string, current **kgo.Record) (dataflow.Format[Record[T]], schemaReader) {
+		value, schemas := forSplit(format, topic)
+		return recordFormat[T]{value, current}, schemas
 	}
 	s.marksTombstones = true
 	return s
@@ -47,11 +46,9 @@ type source[T any] struct {
 	cluster Cluster
 	topics  []string
 	// formatFor returns the format of one split. *current is the record whose value is being decoded.
-	formatFor       func(current **kgo.Record) dataflow.Format[T]
+	formatFor       func(topic string, current **kgo.Record) (dataflow.Format[T], schemaReader)
 	marksTombstones bool
-	// schemas is nil unless the format uses a registry.
-	schemas schemaReader
-	err     error
+	err             error
 
 	// mu guards the last list of partitions, which the tasks of a process share.
 	mu     sync.Mutex

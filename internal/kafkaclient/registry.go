@@ -7,6 +7,7 @@ package kafkaclient
 import (
 	"errors"
 	"net/url"
+	"strings"
 
 	"github.com/gust-stream/gust/internal/identity/connectorlogin"
 )
@@ -21,6 +22,8 @@ type Registry struct {
 	User         string
 	PasswordFile string
 	Password     func() (string, error)
+	// Headers are sent with each request.
+	Headers map[string]string
 }
 
 // RegistryLogin returns the TLS settings and the password of a registry.
@@ -40,6 +43,11 @@ func CheckRegistry(r Registry) error {
 			return errors.New("the URL of the schema registry must begin with http:// or https://, and must not contain a user or a password")
 		case u.Scheme == "http" && r.CAFile+r.CertFile != "":
 			return errors.New("CAFile and CertFile of the schema registry need a URL that begins with https://")
+		}
+	}
+	for name, value := range r.Headers {
+		if name == "" || strings.ContainsAny(name, " \t\r\n:") || strings.ContainsAny(value, "\r\n\x00") {
+			return errors.New("a header for the schema registry has a line break, or an empty name, or a name with a space or a colon")
 		}
 	}
 	if r.User != "" && !RegistryLogin(r).HasPassword() {

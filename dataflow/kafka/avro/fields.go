@@ -2,40 +2,62 @@
 
 package avro
 
-// This file finds the fields of a struct that a schema would never fill, as happens when their tags are forgotten.
+// This file matches the fields of a struct with those of a record. It finds the ones that a schema would never fill, as happens when their
+// tags are forgotten.
 
 import (
 	"cmp"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 
-	"github.com/twmb/avro"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
-func checkFields(t reflect.Type, node *avro.SchemaNode) error {
-	switch kind := t.Kind(); {
-	case node == nil:
-	case kind == reflect.Pointer:
-		return checkFields(t.Elem(), node)
-	case len(node.Branches) > 0:
-		// A struct for a union of several records has the fields of all, so it cannot be checked.
-		if others := slices.DeleteFunc(slices.Clone(node.Branches), func(n avro.SchemaNode) bool { return n.Type == "null" }); len(others) == 1 {
-			return checkFields(t, &others[0])
-		}
-	case kind == reflect.Slice || kind == reflect.Array:
-		return checkFields(t.Elem(), node.Items)
-	case kind == reflect.Map:
-		return checkFields(t.Elem(), node.Values)
-	case kind == reflect.Struct && node.Type == "record":
-		for field := range t.Fields() {
-			if err := checkField(field, node); err != nil {
-				return err
-			}
+func fieldsOf(t *gotype.Type) ([]gotype.Field, error) {
+	inline := func(f gotype.Field) bool { return f.Options.Has("inline") || f.Promotes() && !isText(f.Type.Plain()) }
+	fields := t.Fields(gotype.Rules{Tags: []string{"avro"}, Inline: inline})
+	return gotype.Dominant(fields, func(a, b gotype.Field) int { return cmp.Or(gotype.ByTag(a, b), gotype.ByDepth(a, b)) })
+}
+
+// isText reports whether a type is written as the text that its method gives.
+func isText(t *gotype.Type) bool { return t.Writes.Text && t.Lender() == "" }
+
+// listed returns the arguments of all options that have a name, such as alias=a and alias=[b,c].
+func listed(options gotype.Options, name string) (values []string) {
+	for _, option := range options {
+		if option.Name == name {
+			values = append(values, strings.Split(strings.Trim(option.Argument, "[]"), ",")...)
 		}
 	}
-	return nil
+	return values
+}
+
+// unitOf returns the logical type of times that a tag names, or none.
+func unitOf(options gotype.Options) (logical, kind) {
+	for _, option := range options {
+		if l, base := timeType(option.Name); l.standard {
+			return l, base
+		}
+	}
+	return logical{}, ""
+}
+
+// find returns the index of the field that has the first of the names that any has, or -1.
+func (n *node) find(name string, aliases []string) int {
+	for _, name := range append([]string{name}, aliases...) {
+		if at := slices.IndexFunc(n.fields, func(f field) bool { return f.name == name }); at >= 0 {
+			return at
+		}
+	}
+	return -1
+}
+
+// findOwn returns the index of the record's field for a struct's, or -1. An alias does not take what is another field's by its name.
+func (n *node) findOwn(f *gotype.Field, all []gotype.Field) int {
+	return n.find(f.Name, slices.DeleteFunc(listed(f.Options, "alias"), func(alias string) bool {
+		return slices.ContainsFunc(all, func(other gotype.Field) bool { return other.Name == alias })
+	}))
 }
 
 // resembles reports whether two names differ only in case and underscores, as user_id and UserID do.
@@ -43,20 +65,36 @@ func resembles(a, b string) bool {
 	return strings.EqualFold(strings.ReplaceAll(a, "_", ""), strings.ReplaceAll(b, "_", ""))
 }
 
-func checkField(field reflect.StructField, record *avro.SchemaNode) error {
-	tag := strings.Split(field.Tag.Get("avro"), ",")
-	name := cmp.Or(tag[0], field.Name)
-	switch i := slices.IndexFunc(record.Fields, func(f avro.SchemaField) bool { return resembles(f.Name, name) }); {
-	case field.Anonymous && tag[0] == "" || slices.Contains(tag[1:], "inline"):
-		return checkFields(field.Type, record)
-	case !field.IsExported() || name == "-":
-	case slices.ContainsFunc(record.Fields, func(f avro.SchemaField) bool { return f.Name == name }):
-		i = slices.IndexFunc(record.Fields, func(f avro.SchemaField) bool { return f.Name == name })
-		return checkFields(field.Type, &record.Fields[i].Type)
-	case i >= 0 && (tag[0] == "" || strings.EqualFold(record.Fields[i].Name, name)):
-		return fmt.Errorf("the field %s needs the tag `avro:%q`", field.Name, record.Fields[i].Name)
-	case field.Type.Kind() != reflect.Pointer && !slices.Contains(tag[1:], "omitzero"):
-		return fmt.Errorf("the record %s has no field %q; if it may be missing, make %s a pointer or give its tag the option omitzero", record.Name, name, field.Name)
+// checkTag reports a tag that is forgotten or misspelled, for a field that the record lacks.
+func checkTag(f *gotype.Field, record *node) error {
+	for _, other := range record.fields {
+		if resembles(other.name, f.Name) && (!f.Named || strings.EqualFold(other.name, f.Name)) {
+			return fmt.Errorf("the field %s needs the tag `avro:%q`", f.GoName, other.name)
+		}
 	}
 	return nil
+}
+
+// checkMissing returns why a record cannot fill a struct. A struct for a union of several records has the fields of all, so it is enough
+// that the record has one of them.
+func checkMissing(fields []gotype.Field, record *node, union []*node) error {
+	others := slices.ContainsFunc(union, func(n *node) bool { return n.kind == kindRecord && n != record })
+	fillsAny := len(record.fields) == 0 || slices.ContainsFunc(fields, func(f gotype.Field) bool { return record.findOwn(&f, fields) >= 0 })
+	var lacking error
+	for i := range fields {
+		f := &fields[i]
+		has := func(n *node) bool { return n.findOwn(f, fields) >= 0 }
+		if has(record) {
+			continue
+		}
+		if err := checkTag(f, record); err != nil && !slices.ContainsFunc(union, has) {
+			return err
+		}
+		optional := f.Type.Kind == gotype.Nullable || f.Options.Has("omitzero") || f.Options.Has("default")
+		if lacking == nil && !optional && (!others || !fillsAny) {
+			lacking = fmt.Errorf("the record %s has no field %q; if it may be missing, make %s a pointer or give its tag the option omitzero or default",
+				shortName(record.name), f.Name, f.GoName)
+		}
+	}
+	return lacking
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
 func TestAForgottenTagOfAnOptionalFieldIsNamed(t *testing.T) {
@@ -25,7 +26,7 @@ func TestAForgottenTagOfAnOptionalFieldIsNamed(t *testing.T) {
 }
 
 func TestTheResultsOfWindowsHaveASchema(t *testing.T) {
-	if schema, err := schemaFor[dataflow.Result[string, int64]](); err != nil || !strings.Contains(schema.String(), `"name":"Result"`) {
+	if schema, err := derive(gotype.For[dataflow.Result[string, int64]]()); err != nil || !strings.Contains(schema, `"name":"Result"`) {
 		t.Error(schema, err)
 	}
 }

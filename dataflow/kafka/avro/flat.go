@@ -2,20 +2,17 @@
 
 package avro
 
-// This file decodes flat records, whose fields are primitive or nullable, faster than the library. It decides no doubtful
-// case: it leaves all other schemas and types to the library, and gives up on a record that is invalid or unusual.
+// This file decodes flat records, whose fields are primitive or nullable, faster than the general decoder. It decides no doubtful
+// case: it leaves all other schemas and types to that, and gives up on a record that is invalid or unusual.
 
 import (
-	"cmp"
 	"encoding/binary"
 	"reflect"
 	"slices"
-	"strings"
 	"time"
 	"unsafe"
 
-	"github.com/twmb/avro"
-
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/slab"
 	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
 )
@@ -48,24 +45,21 @@ type flatField struct {
 type flatRecord []flatField
 
 // flatRecordOf returns nil unless each field of the schema is flat, and t has it with the obvious type or not at all.
-func flatRecordOf(t reflect.Type, schema *avro.SchemaNode) (record flatRecord) {
-	if t.Kind() != reflect.Struct || schema.Type != "record" {
+func flatRecordOf(t *gotype.Type, schema *node) (record flatRecord) {
+	fields, err := fieldsOf(t)
+	if t.Kind != gotype.Struct || schema.kind != kindRecord || schema.meaning != plain || err != nil {
 		return nil
 	}
 	own := map[string]reflect.StructField{}
-	for f := range t.Fields() {
-		name, options, _ := strings.Cut(f.Tag.Get("avro"), ",")
-		name = cmp.Or(name, f.Name)
-		if _, taken := own[name]; taken || f.Anonymous || options != "" && options != "omitzero" {
+	for _, f := range fields {
+		if len(f.Index) > 1 || slices.ContainsFunc(f.Options, func(o gotype.Option) bool { return o.Name != "omitzero" }) {
 			return nil
 		}
-		if f.IsExported() && name != "-" {
-			own[name] = f
-		}
+		own[f.Name] = t.Go.Field(f.Index[0])
 	}
-	for _, f := range schema.Fields {
-		field, ok := flatFieldOf(&f.Type, own[f.Name])
-		if !ok || len(f.Aliases) > 0 {
+	for _, f := range schema.fields {
+		field, ok := flatFieldOf(f.of, own[f.name])
+		if !ok {
 			return nil
 		}
 		record = append(record, field)
@@ -74,31 +68,36 @@ func flatRecordOf(t reflect.Type, schema *avro.SchemaNode) (record flatRecord) {
 }
 
 // flatFieldOf takes the zero StructField for a field that is skipped.
-func flatFieldOf(node *avro.SchemaNode, target reflect.StructField) (f flatField, ok bool) {
-	if null := slices.IndexFunc(node.Branches, func(n avro.SchemaNode) bool { return n.Type == "null" }); len(node.Branches) == 2 && null >= 0 {
-		f.nullable, f.null, f.present, node = true, byte(2*null), byte(2*(1-null)), &node.Branches[1-null]
+func flatFieldOf(n *node, target reflect.StructField) (f flatField, ok bool) {
+	if null := n.nullBranch(); len(n.branches) == 2 && null >= 0 {
+		f = flatField{nullable: true, null: byte(2 * null), present: byte(2 * (1 - null))}
+		n = n.branches[1-null]
 	}
 	t := target.Type
-	if f.wanted, f.offset = t != nil, target.Offset; f.wanted && f.nullable && t.Kind() == reflect.Pointer && t.Name() == "" {
+	f.wanted = t != nil
+	f.offset = target.Offset
+	if f.wanted && f.nullable && t.Kind() == reflect.Pointer && t.Name() == "" {
 		t = t.Elem()
 		f.allocate = func() unsafe.Pointer { return reflect.New(t).UnsafePointer() }
 	}
 	for _, match := range []struct {
-		avro, logical string
-		own           reflect.Type
-		kind          primitive
+		avro kind
+		unit time.Duration
+		own  reflect.Type
+		kind primitive
 	}{
-		{"string", "", reflect.TypeFor[string](), text},
-		{"bytes", "", nil, text},
-		{"int", "", reflect.TypeFor[int32](), integer},
-		{"long", "", reflect.TypeFor[int64](), long},
-		{"long", "timestamp-millis", reflect.TypeFor[time.Time](), millis},
-		{"long", "timestamp-micros", reflect.TypeFor[time.Time](), micros},
-		{"boolean", "", reflect.TypeFor[bool](), boolean},
-		{"float", "", reflect.TypeFor[float32](), float},
-		{"double", "", reflect.TypeFor[float64](), double},
+		{kindString, 0, reflect.TypeFor[string](), text},
+		{kindBytes, 0, nil, text},
+		{kindInt, 0, reflect.TypeFor[int32](), integer},
+		{kindLong, 0, reflect.TypeFor[int64](), long},
+		{kindLong, time.Millisecond, reflect.TypeFor[time.Time](), millis},
+		{kindLong, time.Microsecond, reflect.TypeFor[time.Time](), micros},
+		{kindBoolean, 0, reflect.TypeFor[bool](), boolean},
+		{kindFloat, 0, reflect.TypeFor[float32](), float},
+		{kindDouble, 0, reflect.TypeFor[float64](), double},
 	} {
-		if node.Type == match.avro && (!f.wanted || node.LogicalType == match.logical && t == match.own) {
+		// A number without a tag counts the writer's unit.
+		if n.kind == match.avro && (!f.wanted || t == match.own && (match.unit == 0 || match.unit == n.unit)) {
 			f.kind = match.kind
 			return f, true
 		}
@@ -179,8 +178,7 @@ func store[V any](p unsafe.Pointer, value V, size int) int {
 }
 
 // withFlatPath returns a decoder that calls general only for what it cannot decode itself.
-func withFlatPath[T any](schema *avro.SchemaNode, general schemas.Decode[T]) schemas.Decode[T] {
-	record := flatRecordOf(reflect.TypeFor[T](), schema)
+func withFlatPath[T any](record flatRecord, general schemas.Decode[T]) schemas.Decode[T] {
 	if record == nil {
 		return general
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/twmb/avro"
 
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/slab"
 )
 
@@ -82,6 +83,15 @@ func appendValue(dst []byte, rng *rand.Rand, t string) []byte {
 	return dst
 }
 
+func flatSample(t *testing.T, text string) flatRecord {
+	t.Helper()
+	schema, err := parseSchema(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return flatRecordOf(gotype.For[sample](), schema)
+}
+
 // compare reports whether the flat path has taken the record.
 func compare(t *testing.T, schema *avro.Schema, record flatRecord, data []byte) bool {
 	t.Helper()
@@ -109,7 +119,7 @@ func TestFlatRecordsOnGeneratedInput(t *testing.T) {
 	for range 1000 {
 		text, types := generate(rng)
 		schema := avro.MustParse(text)
-		record := flatRecordOf(reflect.TypeFor[sample](), schema.Root())
+		record := flatSample(t, text)
 		for i := 0; i < 50 && record != nil; i++ {
 			var data []byte
 			for _, t := range types {
@@ -130,7 +140,7 @@ func TestFlatRecordsOnGeneratedInput(t *testing.T) {
 	}
 }
 
-func TestTheLibraryDecidesOnOtherRecords(t *testing.T) {
+func TestTheGeneralDecoderDecidesOnOtherRecords(t *testing.T) {
 	type record struct{ A, B string }
 	decode, err := decoder[record](`{"type":"record","name":"r","fields":[{"name":"A","type":"string"},{"name":"B","type":"string"}]}`, nil, nil)
 	if err != nil {
@@ -150,7 +160,7 @@ func FuzzFlatRecord(f *testing.F) {
 	f.Fuzz(func(t *testing.T, seed uint64, data []byte) {
 		text, _ := generate(rand.New(rand.NewPCG(seed, 0)))
 		schema := avro.MustParse(text)
-		if record := flatRecordOf(reflect.TypeFor[sample](), schema.Root()); record != nil {
+		if record := flatSample(t, text); record != nil {
 			compare(t, schema, record, data)
 		}
 	})

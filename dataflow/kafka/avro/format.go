@@ -2,19 +2,20 @@
 
 package avro
 
-// This file decodes and encodes records.
+// This file connects the decoders and encoders to a registry.
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"reflect"
-	"strings"
+	"slices"
 	"sync"
 
-	"github.com/twmb/avro"
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/slab"
 	"github.com/gust-stream/gust/dataflow/kafka"
 	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
@@ -25,7 +26,9 @@ type Option struct{ apply func(*options) }
 
 type options struct {
 	schemas.Settings
-	schema *avro.Schema
+	// schema is nil without the option Schema.
+	text   string
+	schema *node
 	err    error
 }
 
@@ -33,7 +36,9 @@ type options struct {
 // and aliases apply.
 func Schema(text string) Option {
 	return Option{func(o *options) {
-		if o.schema, o.err = avro.Parse(text); o.err != nil {
+		o.text = text
+		o.schema, o.err = parseSchema(text)
+		if o.err != nil {
 			o.err = fmt.Errorf("the Avro schema is not valid: %w", o.err)
 		}
 	}}
@@ -48,7 +53,7 @@ func Registered() Option { return Option{func(o *options) { o.LookUp = true }} }
 // Format returns the format of records of type T.
 //
 // Without the option [Schema], it writes with a schema that it derives from T, and reads each record with the schema that wrote it. Fields that
-// T lacks are skipped. A record that lacks a field of T is rejected, unless that field is a pointer or has the tag option omitzero.
+// T lacks are skipped. A record that lacks a field of T is rejected, unless that field is a pointer or has the tag option omitzero or default.
 func Format[T any](registry kafka.Registry, given ...Option) dataflow.Format[T] {
 	o := options{Settings: schemas.Settings{Registry: registry}}
 	for _, option := range given {
@@ -56,63 +61,118 @@ func Format[T any](registry kafka.Registry, given ...Option) dataflow.Format[T] 
 			option.apply(&o)
 		}
 	}
-	own := sync.OnceValues(func() (*avro.Schema, error) {
-		if o.schema != nil {
-			return o.schema, nil
-		}
-		return schemaFor[T]()
-	})
+	t := gotype.For[T]()
+	own := sync.OnceValues(func() (*encoder, error) { return newEncoder(t, o.text, o.schema) })
 	return &schemas.Format[T]{Settings: o.Settings, Codec: schemas.Codec[T]{
 		Type: sr.TypeAvro, Err: o.err,
+		Readable: func() error { return checkReadable(t, o.schema) },
+		Writable: func() error {
+			_, err := own()
+			return err
+		},
 		Decoder: func(text string, referenced []string) (schemas.Decode[T], error) {
 			return decoder[T](text, referenced, o.schema)
 		},
-		Encoder: func(subject string, register schemas.Register) (int, func([]byte, *T) ([]byte, error), error) {
-			schema, err := own()
+		Encoder: func(subject string, registry schemas.Registrar) (int, func([]byte, *T) ([]byte, error), error) {
+			e, err := own()
 			if err != nil {
-				return 0, nil, dataflow.Halt(fmt.Errorf("derive an Avro schema from %v, which the option avro.Schema could give: %w", reflect.TypeFor[T](), err))
+				return 0, nil, dataflow.Halt(err)
 			}
-			found, err := register(subject, sr.Schema{Schema: schema.String()})
-			return found.ID, func(dst []byte, value *T) ([]byte, error) { return schema.AppendEncode(dst, value) }, err
+			found, err := registry.Register(subject, sr.Schema{Schema: e.text})
+			return found.ID, func(dst []byte, value *T) ([]byte, error) { return e.append(dst, reflect.ValueOf(value).Elem()) }, err
 		},
 	}}
 }
 
-// schemaFor leaves out the type arguments of a generic type such as dataflow.Result, which the name of a record cannot have.
-func schemaFor[T any]() (*avro.Schema, error) {
-	name, _, _ := strings.Cut(reflect.TypeFor[T]().Name(), "[")
-	return avro.SchemaFor[T](avro.WithName(name))
+// encoder writes the records of one type with one schema.
+type encoder struct {
+	text   string
+	schema *node
+	write  write
 }
 
-func decoder[T any](text string, referenced []string, reader *avro.Schema) (schemas.Decode[T], error) {
-	var cache avro.SchemaCache
-	for _, other := range referenced {
-		if _, err := cache.Parse(other); err != nil {
-			return nil, err
+// newEncoder derives the schema if it is nil.
+func newEncoder(t *gotype.Type, text string, schema *node) (e *encoder, err error) {
+	if schema == nil {
+		if text, err = derive(t); err == nil {
+			schema, err = parseSchema(text)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("derive an Avro schema from %v, which the option avro.Schema could give: %w", t.Go, err)
 		}
 	}
-	schema, err := cache.Parse(text)
+	e = &encoder{text: text, schema: schema}
+	if e.write, err = compileWriter(schema, t); err != nil {
+		return nil, fmt.Errorf("%v cannot be written with its Avro schema: %w", t.Go, err)
+	}
+	return e, nil
+}
+
+func (e *encoder) append(dst []byte, v reflect.Value) ([]byte, error) {
+	data, err := e.write(dst, v, 0)
+	switch {
+	case errors.Is(err, errTooDeep): // It may be a cycle, which could not be printed.
+		return dst, err
+	case err != nil:
+		return dst, fmt.Errorf("%w, in the record %.1000s", err, fmt.Sprintf("%+v", v))
+	case e.schema.kind == kindBytes: // Confluent's serializers leave out the length.
+		_, size := binary.Varint(data[len(dst):])
+		data = slices.Delete(data, len(dst), len(dst)+size)
+	}
+	return data, nil
+}
+
+// checkReadable returns why no record could be read into a type. Without a reader's schema, that depends on the writers.
+func checkReadable(t *gotype.Type, reader *node) (err error) {
+	if reader != nil {
+		_, err = compileReader(reader, reader, t)
+	}
+	if err != nil {
+		return fmt.Errorf("%v cannot be read with its Avro schema: %w", t.Go, err)
+	}
+	return nil
+}
+
+// recordReader reads the records of one writer's schema.
+type recordReader struct {
+	schema *node
+	read   read
+}
+
+func newRecordReader(t *gotype.Type, text string, referenced []string, reader *node) (r recordReader, err error) {
+	if r.schema, err = parseSchema(text, referenced...); err != nil {
+		return r, err
+	}
+	if reader == nil {
+		reader = r.schema
+	}
+	r.read, err = compileReader(r.schema, reader, t)
+	return r, err
+}
+
+func (r recordReader) decode(data []byte, v reflect.Value, texts *slab.Strings) error {
+	if r.schema.kind == kindBytes { // Confluent's serializers leave out the length.
+		data = appendLength(nil, data)
+	}
+	in := newInput(data, texts)
+	err := r.read(in, v)
+	if err == nil && len(in.data) > 0 {
+		err = errors.New("it is longer than its schema says")
+	}
+	return err
+}
+
+func decoder[T any](text string, referenced []string, reader *node) (schemas.Decode[T], error) {
+	t := gotype.For[T]()
+	r, err := newRecordReader(t, text, referenced, reader)
 	if err != nil {
 		return nil, err
 	}
-	shape := schema
-	if reader != nil {
-		shape = reader
-		if schema, err = avro.Resolve(schema, reader); err != nil {
-			return nil, err
-		}
+	var flat flatRecord
+	if reader == nil || reflect.DeepEqual(reader, r.schema) {
+		flat = flatRecordOf(t, r.schema)
 	}
-	skip := []avro.Opt{avro.SkipUnknown()}
-	decode := func(data []byte, value *T, _ *slab.Strings) error {
-		rest, err := schema.Decode(data, value, skip...)
-		if err == nil && len(rest) > 0 {
-			err = errors.New("it is longer than its schema says")
-		}
-		return err
-	}
-	root := shape.Root().ExpandReferences()
-	if reader == nil {
-		decode = withFlatPath(root, decode)
-	}
-	return decode, checkFields(reflect.TypeFor[T](), root)
+	return withFlatPath(flat, func(data []byte, value *T, texts *slab.Strings) error {
+		return r.decode(data, reflect.ValueOf(value).Elem(), texts)
+	}), nil
 }

@@ -5,15 +5,13 @@ package protobuf
 // This file decodes and encodes records. After the ID of its schema, a record has the path to its message type within that file.
 
 import (
-	"encoding/base64"
+	"encoding/binary"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/sr"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protodesc"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/gust-stream/gust/dataflow"
@@ -40,85 +38,127 @@ func (m *Message[M]) UnmarshalBinary(data []byte) error {
 }
 
 // Option configures a format.
-type Option struct{ apply func(*schemas.Settings) }
+type Option struct{ apply func(*options) }
+
+type options struct {
+	schemas.Settings
+	latest bool
+	id     *int
+}
 
 // Subject sets the subject under which the schema is registered. In a Kafka sink, the default is the topic's name and "-value".
 // A file that it imports is registered under its path.
-func Subject(name string) Option { return Option{func(s *schemas.Settings) { s.Subject = name }} }
+func Subject(name string) Option { return Option{func(o *options) { o.Subject = name }} }
 
-// Registered makes a sink wait until its schema is in the subject, instead of adding it there.
-func Registered() Option { return Option{func(s *schemas.Settings) { s.LookUp = true }} }
+// Registered makes a sink wait until its schema is in the subject, instead of adding it there. Any version will do in which the message type
+// has the same fields.
+func Registered() Option { return Option{func(o *options) { o.LookUp = true }} }
 
-// Format returns the format of messages of the generated type M. It rejects a record whose message type has another name.
-func Format[M proto.Message](registry kafka.Registry, options ...Option) dataflow.Format[Message[M]] {
-	f := &schemas.Format[Message[M]]{Settings: schemas.Settings{Registry: registry}}
-	for _, option := range options {
+// Latest makes a sink write with the version that is the subject's latest when it starts. The job halts if that lacks a field of the message.
+func Latest() Option { return Option{func(o *options) { o.latest = true }} }
+
+// ID is like [Latest] for the schema that has the given ID.
+func ID(id int) Option { return Option{func(o *options) { o.id = &id }} }
+
+// Format returns the format of messages of the generated type M. It rejects a record whose message type has another name, or a field that M
+// would misread. A type of the same name in another package is accepted only if its fields have the same numbers and names.
+func Format[M proto.Message](registry kafka.Registry, given ...Option) dataflow.Format[Message[M]] {
+	o := options{Settings: schemas.Settings{Registry: registry}}
+	for _, option := range given {
 		if option.apply != nil {
-			option.apply(&f.Settings)
+			option.apply(&o)
 		}
 	}
 	var none M
 	own := none.ProtoReflect().Descriptor()
+	f := &schemas.Format[Message[M]]{Settings: o.Settings}
 	f.Type = sr.TypeProtobuf
+	if o.latest && o.id != nil {
+		f.Err = errors.New("only one of the options Latest and ID may be given")
+	}
 	f.Decoder = func(text string, _ []string) (schemas.Decode[Message[M]], error) {
-		file := outlineOf(text)
+		r := &reader{file: outlineOf(text), own: own}
 		return func(data []byte, into *Message[M], _ *slab.Strings) error {
-			path, data, err := new(sr.ConfluentHeader).DecodeIndex(data, maxNesting)
+			body, err := r.bodyOf(data)
 			if err != nil {
-				return errors.New("the path to its message type is damaged")
+				return err
 			}
-			if name := file.nameAt(path); name != string(own.Name()) {
-				return fmt.Errorf("its message type is %q, and not %q", name, own.Name())
-			}
-			return into.UnmarshalBinary(data)
+			return into.UnmarshalBinary(body)
 		}, nil
 	}
-	f.Encoder = func(subject string, register schemas.Register) (int, func([]byte, *Message[M]) ([]byte, error), error) {
-		found, err := registerFile(subject, own.ParentFile(), register)
-		header, _ := new(sr.ConfluentHeader).AppendEncode(nil, 0, pathOf(own)) // It never fails.
-		path := header[len("\x00ID.."):]
-		return found.ID, func(dst []byte, m *Message[M]) ([]byte, error) {
-			return proto.MarshalOptions{}.MarshalAppend(append(dst, path...), m.Value)
-		}, err
+	f.Encoder = func(subject string, registry schemas.Registrar) (int, func([]byte, *Message[M]) ([]byte, error), error) {
+		id, path, err := o.schemaFor(own, subject, registry)
+		return id, func(dst []byte, m *Message[M]) ([]byte, error) { return appendMessage(dst, path, m.Value) }, err
 	}
 	return f
 }
 
-func pathOf(d protoreflect.Descriptor) (path []int) {
-	for ; d.Parent() != nil; d = d.Parent() {
-		index := d.Index()
-		if parent, nested := d.Parent().(protoreflect.MessageDescriptor); nested {
-			for i := range d.Index() {
-				if parent.Messages().Get(i).IsMapEntry() {
-					index--
-				}
-			}
-		}
-		path = slices.Insert(path, 0, index)
+func appendMessage(dst []byte, path []int, m proto.Message) ([]byte, error) {
+	if len(path) == 1 && path[0] == 0 { // The first type has a short form.
+		path = nil
 	}
-	return path
-}
-
-// isBuiltIn reports whether registries have a file without its registration. They lack Google's other files, such as those of google/api.
-func isBuiltIn(path string) bool {
-	return strings.HasPrefix(path, "google/protobuf/") || strings.HasPrefix(path, "google/type/")
-}
-
-// registerFile registers a file after its imports. Registries accept a descriptor in Base64 for the text.
-func registerFile(subject string, file protoreflect.FileDescriptor, register schemas.Register) (sr.SubjectSchema, error) {
-	data, err := proto.MarshalOptions{Deterministic: true}.Marshal(protodesc.ToFileDescriptorProto(file))
+	dst = binary.AppendVarint(dst, int64(len(path)))
+	for _, index := range path {
+		dst = binary.AppendVarint(dst, int64(index))
+	}
+	dst, err := proto.MarshalOptions{}.MarshalAppend(dst, m)
 	if err != nil {
-		return sr.SubjectSchema{}, err
+		err = fmt.Errorf("%w, in the record %.1000s", err, fmt.Sprint(m))
 	}
-	schema := sr.Schema{Schema: base64.StdEncoding.EncodeToString(data)}
-	for i := range file.Imports().Len() {
-		if other := file.Imports().Get(i); !isBuiltIn(other.Path()) {
-			found, err := registerFile(other.Path(), other, register)
-			if err != nil {
-				return found, err
-			}
-			schema.References = append(schema.References, sr.SchemaReference{Name: other.Path(), Subject: other.Path(), Version: found.Version})
+	return dst, err
+}
+
+// reader checks the records of one schema.
+type reader struct {
+	file *outline
+	own  protoreflect.MessageDescriptor
+	// accepted has the limits for each encoded path that leads to a type like own.
+	accepted sync.Map
+}
+
+// bodyOf returns the message in a record, if the generated type can take it.
+func (r *reader) bodyOf(data []byte) ([]byte, error) {
+	path, body, err := new(sr.ConfluentHeader).DecodeIndex(data, maxNesting)
+	if err != nil {
+		return nil, errors.New("the path to its message type is damaged")
+	}
+	var buffer [16]byte
+	key := buffer[:0]
+	for _, index := range path {
+		key = binary.AppendVarint(key, int64(index))
+	}
+	known, _ := r.accepted.Load(string(key))
+	narrowed, found := known.(limits)
+	if !found {
+		if narrowed, err = r.accept(path); err != nil {
+			return nil, err
+		}
+		r.accepted.Store(string(key), narrowed)
+	}
+	if narrowed != nil {
+		err = narrowed.check(body, 0)
+	}
+	return body, err
+}
+
+func (r *reader) accept(path []int) (limits, error) {
+	isMessage := func(o *outline) bool { return o != nil && !o.entry && o.parent != nil }
+	isOwn := func(o *outline) bool { return isMessage(o) && shortName(o.name) == string(r.own.Name()) }
+	stored := r.file.at(path, countsStated)
+	for _, other := range []*outline{r.file.at(path, countsOwn), r.file.at(path, countsAll)} {
+		if !isOwn(stored) && isOwn(other) && (!isMessage(stored) || r.file.statesJSONNames()) {
+			stored = other
 		}
 	}
-	return register(subject, schema)
+	switch {
+	case !isMessage(stored):
+		return nil, fmt.Errorf("its schema has no message type at the path %v", path)
+	case !isOwn(stored):
+		return nil, fmt.Errorf("its message type is %q, and not %q", stored.name, r.own.FullName())
+	}
+	narrowed, err := match(stored, r.own, demand{names: stored.name != string(r.own.FullName())})
+	if err != nil {
+		return nil, fmt.Errorf("its message type %q cannot be read as %q: %w", stored.name, r.own.FullName(), err)
+	}
+	return narrowed, nil
 }

@@ -5,8 +5,13 @@ package schemas
 // This file connects to a registry.
 
 import (
+	"bytes"
+	"context"
 	"errors"
+	"fmt"
+	"io"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sr"
@@ -26,6 +31,9 @@ func newClient(r kafkaclient.Registry) (*sr.Client, error) {
 	transport := limited{&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, DisableKeepAlives: true}}
 	return sr.NewClient(sr.URLs(kafkaclient.List(r.URL)...), sr.UserAgent("gust"), sr.HTTPClient(&http.Client{Transport: transport, Timeout: requestLimit}),
 		sr.PreReq(func(request *http.Request) error {
+			for name, value := range r.Headers {
+				request.Header.Set(name, value)
+			}
 			if !login.HasPassword() {
 				return nil
 			}
@@ -39,14 +47,41 @@ func newClient(r kafkaclient.Registry) (*sr.Client, error) {
 		}))
 }
 
+// limited bounds the size of an answer. It turns the answers of a server that is overloaded or down into errors, after which the client
+// tries the next URL, as Java's does.
 type limited struct{ http.RoundTripper }
 
 func (l limited) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := l.RoundTripper.RoundTrip(request)
-	if err == nil {
-		response.Body = http.MaxBytesReader(nil, response.Body, maxAnswer)
+	if err != nil {
+		return nil, err
 	}
-	return response, err
+	response.Body = http.MaxBytesReader(nil, response.Body, maxAnswer)
+	if status := response.StatusCode; status < http.StatusInternalServerError && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests {
+		return response, nil
+	}
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxQuoted))
+	return nil, errors.Join(fmt.Errorf("the server answers %d %q", response.StatusCode, bytes.TrimSpace(text)), err, response.Body.Close())
+}
+
+// maxQuoted is the most bytes of an answer that an error shows.
+const maxQuoted = 300
+
+// contextOf returns the beginning of a subject such as ":.site:orders-value", or "" for one in the default context.
+func contextOf(subject string) string {
+	if name, _, found := strings.Cut(strings.TrimPrefix(subject, ":"), ":"); found && strings.HasPrefix(subject, ":.") {
+		return ":" + name + ":"
+	}
+	return ""
+}
+
+// schemaByID sends the subject, because an ID is unique only within a context, and the registry finds that by the subject.
+func schemaByID(ctx context.Context, client *sr.Client, subject string, id int) (sr.Schema, error) {
+	schema, err := client.SchemaByID(sr.WithParams(ctx, sr.Subject(subject)), id)
+	if err != nil && !unreachable(err) && subject != "" && contextOf(subject) == "" { // Its producer may name subjects in another way.
+		return client.SchemaByID(ctx, id)
+	}
+	return schema, err
 }
 
 // codeOf returns the registry's own code for an error, or 0. A proxy or a wrong path also answers with status 404, but without such a code.

@@ -10,7 +10,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -40,9 +39,6 @@ type Settings struct {
 	LookUp bool
 }
 
-// Register returns the entry of a schema in a subject, which it adds if necessary and allowed.
-type Register func(subject string, schema sr.Schema) (sr.SubjectSchema, error)
-
 // Decode fills *value from what follows the header. It may take the memory of strings from texts.
 type Decode[T any] func(data []byte, value *T, texts *slab.Strings) error
 
@@ -52,9 +48,11 @@ type Codec[T any] struct {
 	// Decoder returns the function for records of a schema. referenced has the schemas that it needs, each after those that it needs itself.
 	Decoder func(schema string, referenced []string) (Decode[T], error)
 	// Encoder registers the schema of T, and returns its ID and the function that appends what follows the header.
-	Encoder func(subject string, register Register) (id int, encode func(dst []byte, value *T) ([]byte, error), err error)
+	Encoder func(subject string, registry Registrar) (id int, encode func(dst []byte, value *T) ([]byte, error), err error)
 	// Err is a mistake in the type or in an option.
 	Err error
+	// Readable and Writable may be nil. They return why T cannot be carried in one direction.
+	Readable, Writable func() error
 }
 
 // Format is a dataflow.Format with the further methods that package kafka looks for.
@@ -62,19 +60,25 @@ type Format[T any] struct {
 	Settings
 	Codec[T]
 
-	// last spares most records the lock.
+	// last spares most records the lock. Each split has its own.
 	last    atomic.Pointer[entry[T]]
 	mu      sync.Mutex
-	entries map[uint32]*entry[T]
+	entries map[address]*entry[T]
 	// own is the format that writes to Subject.
 	own dataflow.Format[T]
 	// slabs has the *slab.Strings values for calls of Decode.
 	slabs sync.Pool
 }
 
+// address identifies a schema. The subject is empty if it is not known.
+type address struct {
+	subject string
+	id      uint32
+}
+
 // entry is the result of one request for an ID. Its other fields are set when finished is, and then done is closed.
 type entry[T any] struct {
-	id       uint32
+	address
 	finished atomic.Bool
 	done     chan struct{}
 	decode   Decode[T]
@@ -88,31 +92,46 @@ type entry[T any] struct {
 // Check reports mistakes in the settings.
 func (f *Format[T]) Check() error { return errors.Join(kafkaclient.CheckRegistry(f.Registry), f.Err) }
 
+// CheckReading returns why T cannot be read. Sources look for this method.
+func (f *Format[T]) CheckReading() error { return f.check(f.Readable) }
+
+// CheckWriting returns why T cannot be written. Sinks look for this method.
+func (f *Format[T]) CheckWriting() error { return f.check(f.Writable) }
+
+func (f *Format[T]) check(direction func() error) error {
+	if direction == nil || f.Err != nil {
+		return nil
+	}
+	return direction()
+}
+
 // entryOf returns nil if data has no header. It starts a request if none has a result that is still valid.
-func (f *Format[T]) entryOf(data []byte) *entry[T] {
+func (f *Format[T]) entryOf(data []byte, subject string, last *atomic.Pointer[entry[T]]) *entry[T] {
 	if len(data) < headerBytes || data[0] != 0 {
 		return nil
 	}
 	id := binary.BigEndian.Uint32(data[1:])
-	if e := f.last.Load(); e != nil && e.id == id {
+	if e := last.Load(); e != nil && e.id == id {
 		return e
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	e := f.entries[id]
+	at := address{subject, id}
+	e := f.entries[at]
 	switch {
 	case e != nil && !e.finished.Load():
 	case e != nil && e.expires.IsZero():
-		f.last.Store(e)
+		last.Store(e)
 	case e == nil || time.Now().After(e.expires):
-		next := &entry[T]{id: id, done: make(chan struct{})}
+		next := &entry[T]{address: at, done: make(chan struct{})}
 		if e != nil && e.outage {
 			next.earlier = e.err
 		}
 		if f.entries == nil || len(f.entries) >= maxCached {
-			f.entries = map[uint32]*entry[T]{}
+			f.entries = map[address]*entry[T]{}
 		}
-		e, f.entries[id] = next, next
+		e = next
+		f.entries[at] = next
 		go f.fetch(next) // The timeouts of its requests end it.
 	}
 	return e
@@ -121,7 +140,7 @@ func (f *Format[T]) entryOf(data []byte) *entry[T] {
 func (f *Format[T]) fetch(e *entry[T]) {
 	defer close(e.done)
 	defer e.finished.Store(true)
-	schema, referenced, err := f.download(int(e.id))
+	schema, referenced, err := f.download(e.address)
 	switch {
 	case unreachable(err):
 		e.err, e.outage, e.expires = fmt.Errorf("%w: get the schema %d from the registry: %w", dataflow.ErrUnavailable, e.id, err), true, time.Now().Add(retryAfter)
@@ -136,7 +155,7 @@ func (f *Format[T]) fetch(e *entry[T]) {
 	}
 }
 
-func (f *Format[T]) download(id int) (schema sr.Schema, referenced []string, err error) {
+func (f *Format[T]) download(at address) (schema sr.Schema, referenced []string, err error) {
 	if err := f.Check(); err != nil {
 		return schema, nil, err
 	}
@@ -154,6 +173,9 @@ func (f *Format[T]) download(id int) (schema sr.Schema, referenced []string, err
 			if seen[r] = true; len(seen) > maxReferences {
 				return fmt.Errorf("it refers to more than %d others", maxReferences)
 			}
+			if contextOf(r.Subject) == "" {
+				r.Subject = contextOf(at.subject) + r.Subject
+			}
 			found, err := client.SchemaByVersion(sr.WithParams(ctx, sr.ShowDeleted), r.Subject, r.Version)
 			if err == nil {
 				err = follow(found.References)
@@ -165,7 +187,7 @@ func (f *Format[T]) download(id int) (schema sr.Schema, referenced []string, err
 		}
 		return nil
 	}
-	if schema, err = client.SchemaByID(ctx, id); err == nil {
+	if schema, err = schemaByID(ctx, client, at.subject, int(at.id)); err == nil {
 		err = follow(schema.References)
 	}
 	return schema, referenced, err
@@ -173,7 +195,11 @@ func (f *Format[T]) download(id int) (schema sr.Schema, referenced []string, err
 
 // Ready reports whether Decode would not wait, and would not fail for want of the registry. The error is that of the last request.
 func (f *Format[T]) Ready(data []byte) (bool, error) {
-	switch e := f.entryOf(data); {
+	return f.entryOf(data, f.Subject, &f.last).ready()
+}
+
+func (e *entry[T]) ready() (bool, error) {
+	switch {
 	case e == nil:
 		return true, nil
 	case !e.finished.Load():
@@ -191,21 +217,30 @@ func (f *Format[T]) Decode(data []byte, value *T) error {
 		texts = new(slab.Strings)
 	}
 	defer f.slabs.Put(texts)
-	return f.decode(data, value, texts)
+	return f.entryOf(data, f.Subject, &f.last).read(data, value, texts)
 }
 
-// ForSplit returns a faster form of the format, for one goroutine at a time.
-func (f *Format[T]) ForSplit() dataflow.Format[T] { return &splitFormat[T]{Format: f} }
+// ForPartition returns a faster form of the format, for one goroutine at a time, which looks for schemas in the subject of a topic.
+func (f *Format[T]) ForPartition(topic string) dataflow.Format[T] {
+	return &partitionFormat[T]{Format: f, subject: cmp.Or(f.Subject, topic+"-value")}
+}
 
-type splitFormat[T any] struct {
+type partitionFormat[T any] struct {
 	*Format[T]
-	texts slab.Strings
+	subject string
+	last    atomic.Pointer[entry[T]]
+	texts   slab.Strings
 }
 
-func (f *splitFormat[T]) Decode(data []byte, value *T) error { return f.decode(data, value, &f.texts) }
+func (f *partitionFormat[T]) Ready(data []byte) (bool, error) {
+	return f.entryOf(data, f.subject, &f.last).ready()
+}
 
-func (f *Format[T]) decode(data []byte, value *T, texts *slab.Strings) error {
-	e := f.entryOf(data)
+func (f *partitionFormat[T]) Decode(data []byte, value *T) error {
+	return f.entryOf(data, f.subject, &f.last).read(data, value, &f.texts)
+}
+
+func (e *entry[T]) read(data []byte, value *T, texts *slab.Strings) error {
 	if e == nil {
 		return errors.New("it does not begin with the ID of a schema")
 	}
@@ -243,22 +278,7 @@ func (f *Format[T]) ForTopic(ctx context.Context, topic string) (dataflow.Format
 	if err != nil {
 		return nil, err
 	}
-	id, encode, err := f.Encoder(cmp.Or(f.Subject, topic+"-value"), func(subject string, schema sr.Schema) (sr.SubjectSchema, error) {
-		schema.Type = f.Type
-		found, err := client.LookupSchema(ctx, subject, schema)
-		if err != nil && !unreachable(err) && !f.LookUp {
-			if _, err = client.RegisterSchema(ctx, subject, schema, -1, -1); err == nil {
-				found, err = client.LookupSchema(ctx, subject, schema)
-			}
-		}
-		if answer, ok := errors.AsType[*sr.ResponseError](err); ok &&
-			(answer.StatusCode == http.StatusConflict || answer.StatusCode == http.StatusUnprocessableEntity) {
-			return found, dataflow.Halt(fmt.Errorf("the registry refuses the schema for the subject %q: %w", subject, err))
-		} else if err != nil {
-			return found, fmt.Errorf("%w: find the schema in the subject %q of the registry: %w", dataflow.ErrUnavailable, subject, err)
-		}
-		return found, nil
-	})
+	id, encode, err := f.Encoder(cmp.Or(f.Subject, topic+"-value"), newRegistrar(ctx, client, f.Type, !f.LookUp))
 	if err != nil {
 		return nil, err
 	}
