@@ -120,7 +120,7 @@ func TestFaults(t *testing.T) {
 	c.submit("counts", final, perCommit)
 
 	small := start(t, []string{"gust.state.memory.max.mb: 3"}, "one")
-	small.refused("no room", "import", "counts", dir)
+	small.refused("of memory, but no supervisor", "import", "counts", dir)
 	small.refused("has no keyed state", "export", "counts", t.TempDir())
 	small.run(nil, "import", "sample", "../../../internal/state/backup/testdata/version1")
 }
