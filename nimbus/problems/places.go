@@ -287,7 +287,7 @@ func (l check) recovery(t *Topology, s State) {
 		p.Severity = monitor.Warning
 		p.What = "the keyed state of " + s.Component + " cannot follow its tasks"
 		p.Why = "it would lose a replica, because the disk of " + full + " is full and no other supervisor has room"
-		p.Advice = "free space there, or add a supervisor; to go on with one replica less, stop the supervisor " + full
+		p.Advice = "free 256 MiB there, or add a supervisor; to go on with one replica less, stop the supervisor " + full
 	case s.Recovering > 0 && len(s.Stalled) > 0:
 		p.Severity = monitor.Warning
 		p.What = fmt.Sprintf("the recovery of the keyed state of %s of %s has stalled", count(s.Recovering, "task"), s.Component)

@@ -76,7 +76,7 @@ class StatefulTask(BoltTask):
         self._commit()
 
     def stop(self) -> None:
-        with suppress(gust_state.StateError):  # The tuples of a commit that fails are failed below.
+        with suppress(gust_state.StateError, OSError):  # The tuples of a failed commit are failed below, and the worker may be gone.
             self._end_commit(wait=True)
         uncommitted = (self._acks_in_flight or []) + self.acks + self._thread_acks
         self.items.extend([encode({"command": "fail", "id": held}) for held in uncommitted])

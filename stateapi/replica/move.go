@@ -29,14 +29,14 @@ func (c Config) preparesMove(s Site) bool {
 }
 
 // lacksRoomToMove reports whether a shard would lose a copy if p became its primary: p hosts a replica that no other supervisor can take
-// over, not even the present primary, whose disk is full. That primary commits nothing either, so the wait stops nothing that runs.
+// over, not even the present primary, whose disk is full. In a migration, the task goes on there meanwhile.
 func (c Config) lacksRoomToMove(s Site, p Peer) bool {
 	return s.isFull(c.Owner) && s.works(c.Owner) && slices.ContainsFunc(c.Copies, func(hosts []Peer) bool {
 		return slices.Contains(hosts, p) && !slices.Contains(hosts, c.Owner) && besides(p, hosts) < s.Copies
 	})
 }
 
-// AwaitsRoom reports whether the state stays on a full disk, although its task has left, because moving it would cost a copy.
+// AwaitsRoom reports whether the state stays on a full disk, although its task is to leave, because moving it would cost a copy.
 func (w Word) AwaitsRoom(live []Candidate) bool {
 	c := w.Config
 	target := c.excludedHost()

@@ -49,7 +49,8 @@ func (c Command) Build() (*Invocation, error) {
 	args := []string{"-server"}
 	release := cmp.Or(c.release().Version, version)
 	if slices.Contains(c.launcherArgs(release), "--extend") && stormversion.Parse(release).Before(2, 4) {
-		args = append(args, "-XX:+IgnoreUnrecognizedVMOptions") // The default options of these releases are for Java 8.
+		args = append(args, "-XX:+IgnoreUnrecognizedVMOptions")      // The default options of these releases are for Java 8.
+		args = append(args, "-D"+config.GustWorkerJavaFast+"=false") // It has not been tested on them, although it may link.
 	}
 	args = append(args, archive...)
 	args = append(args, options...)

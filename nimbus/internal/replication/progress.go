@@ -70,11 +70,11 @@ type recoveryProgress struct {
 	stalled map[stateapi.Name][]string
 }
 
-// recovering returns the states that are being recovered, by their new primary.
-func (s *recordSet) recovering() map[replica.Peer][]stateapi.Name {
+// recovering returns the states that are being recovered and that keep accepts, by their new primary.
+func (s *recordSet) recovering(keep func(*knownRecord) bool) map[replica.Peer][]stateapi.Name {
 	all := map[replica.Peer][]stateapi.Name{}
 	for name, k := range s.records {
-		if c := k.Config; c.Owner != "" && (!c.Opened || k.Fetch != "") {
+		if c := k.Config; c.Owner != "" && (!c.Opened || k.Fetch != "") && keep(k) {
 			all[c.Owner] = append(all[c.Owner], name)
 		}
 	}
@@ -87,17 +87,19 @@ func (rc *Controller) followRecoveries(ctx context.Context) {
 	for clock.Wait(ctx, progressPause) == nil {
 		var all []statestore.StateWork
 		done := map[replica.Peer]int64{}
-		recovering := rc.currentSnapshot().recovering
-		for primary, names := range recovering {
+		current := rc.currentSnapshot()
+		for primary, names := range current.recovering {
 			inventory, err := rc.States.Inventory(ctx, string(primary))
 			if err != nil {
 				continue // The problem is shown without its progress, and the reconciliation logs a failing cluster state.
 			}
-			done[primary] = bytesDone(inventory.Work)
+			if len(current.unhindered[primary]) > 0 {
+				done[primary] = bytesDone(inventory.Work)
+			}
 			all = append(all, slices.DeleteFunc(inventory.Work, func(w statestore.StateWork) bool { return !slices.Contains(names, w.State) })...)
 		}
 		seen = seen.next(done, rc.Now())
-		rc.progress.Store(&recoveryProgress{texts: describeWork(all), stalled: seen.stalled(recovering, rc.Now())})
+		rc.progress.Store(&recoveryProgress{texts: describeWork(all), stalled: seen.stalled(current.unhindered, rc.Now())})
 		rc.followMigration(ctx, rc.Migration.Current())
 	}
 }

@@ -192,7 +192,7 @@ func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (er
 	}
 	s.applied(steps)
 	rc.publish(s.snapshot())
-	updateProgress(s.migration, s.records)
+	updateProgress(s.migration, s.records, s.live)
 	rc.answerHoldings(s)
 	rc.reportSteps(steps, s.claims)
 	rc.reportBreaches(s)
@@ -280,7 +280,7 @@ func (rc *Controller) reportSteps(steps []statestore.Update, claims map[stateapi
 
 // updateProgress checks the replica-set record of each state that a migration affects, and stores whether all are mirrored, whether
 // all are handed over, and whether one has failed. It does nothing if h is nil.
-func updateProgress(h *model.Migration, records map[stateapi.Name]*knownRecord) {
+func updateProgress(h *model.Migration, records map[stateapi.Name]*knownRecord, live []replica.Candidate) {
 	if h == nil {
 		return
 	}
@@ -291,7 +291,8 @@ func updateProgress(h *model.Migration, records map[stateapi.Name]*knownRecord) 
 			continue
 		}
 		s.Begun = s.Begun && (c.Owner == to || c.Heir.Peer == to)
-		s.Mirrored, s.HandedOver = s.Mirrored && c.ReadyFor(to), s.HandedOver && c.Owner == to
+		s.Mirrored = s.Mirrored && c.ReadyFor(to) && !k.AwaitsRoom(live)
+		s.HandedOver = s.HandedOver && c.Owner == to
 		s.Learners += len(slices.Concat(c.Learners...))
 		if c.Heir.Stage == replica.Failed {
 			s.Fault = fmt.Sprintf("state of task %d of %s: %s", k.Def.Task, k.Def.Component, c.Heir.Why)

@@ -40,6 +40,8 @@ type snapshot struct {
 
 	// recovering has the states that are being recovered, by their new primary.
 	recovering map[replica.Peer][]stateapi.Name
+	// unhindered has those of them that wait for neither a lost supervisor nor another site.
+	unhindered map[replica.Peer][]stateapi.Name
 	// degraded is indexed by topologyOf.
 	degraded map[stateapi.Name][]problems.State
 	// stale lists the records of states that have a newer version in another site.
@@ -59,7 +61,8 @@ type snapshot struct {
 // snapshot summarizes the records.
 func (s *recordSet) snapshot() *snapshot {
 	p := &snapshot{topologies: map[string]bool{}, components: map[stateapi.Name]bool{}, degraded: s.degraded()}
-	p.recovering = s.recovering()
+	p.recovering = s.recovering(func(*knownRecord) bool { return true })
+	p.unhindered = s.recovering(func(k *knownRecord) bool { return k.Fetch == "" && len(k.Missing) == 0 })
 	for name, k := range s.records {
 		p.topologies[name.Topology] = true
 		p.components[withoutTask(name)], p.components[s.componentOf(name)] = true, true

@@ -31,6 +31,9 @@ import org.apache.storm.utils.Utils;
 
 /** Changes the topology and its configuration as the worker reads them. What is stored stays as it was submitted. */
 public final class Extensions {
+    /** The topology's key. The supervisor sets the system property of that name to false for a release that is too old. */
+    private static final String FAST = "gust.worker.java.fast";
+
     private Extensions() {}
 
     /** The launcher calls this before the worker's main class. */
@@ -48,7 +51,8 @@ public final class Extensions {
                 if (read.get(FieldSettings.KEY) != null) {
                     Preloading.start();
                 }
-                return Boolean.TRUE.equals(read.get("gust.worker.java.fast")) ? FastTransport.configure(read) : read;
+                boolean isFast = Boolean.TRUE.equals(read.get(FAST)) && !"false".equals(System.getProperty(FAST));
+                return isFast ? FastTransport.configure(read) : read;
             }
         });
         StormCommon.setInstance(new StormCommon() {
