@@ -21,6 +21,7 @@ import (
 const (
 	drainHost    = "drain-host"
 	drainWorkers = 4
+	drainSamples = 5
 )
 
 // drainHost gives all workers to the first of three supervisors, by draining the others until the topology runs.
@@ -59,18 +60,32 @@ func (r *Run) drainHost(ctx context.Context) error {
 		if _, _, err := ackGap(ctx, c, drainHost, began, time.Now(), false); err != nil {
 			return err
 		}
-		began = time.Now()
-		if err := watchReplicas(ctx, c, func() error { return c.Command(ctx, "drain", hosts[0]) }); err != nil {
+		return r.drainInTurn(ctx, c, hosts)
+	})
+}
+
+// drainInTurn drains the hosts one after another, and records the worst pause. The first has all workers, and the others their share of them.
+func (r *Run) drainInTurn(ctx context.Context, c *rig.Cluster, hosts []string) error {
+	var worst time.Duration
+	for sample := range drainSamples {
+		host := hosts[sample%len(hosts)]
+		began := time.Now()
+		if err := watchReplicas(ctx, c, func() error { return c.Command(ctx, "drain", host) }); err != nil {
 			return err
 		}
 		took := time.Since(began)
 		gap, _, err := ackGap(ctx, c, drainHost, began, time.Now(), false)
-		if err == nil {
-			r.Samples.AddTime(drainHost, gap)
-			r.Say("%s: no ack for %.2f s, of %.1f s in all", drainHost, gap.Seconds(), took.Seconds())
+		if err != nil {
+			return err
 		}
-		return err
-	})
+		r.Say("%s: no ack for %.2f s, of %.1f s in all", drainHost, gap.Seconds(), took.Seconds())
+		worst = max(worst, gap)
+		if err := errors.Join(c.Command(ctx, "drain", host, "--undo"), awaitReplicas(ctx, c)); err != nil {
+			return err
+		}
+	}
+	r.Samples.AddTime(drainHost, worst)
+	return nil
 }
 
 // watchReplicas fails if a shard of any state has no complete replica while do runs.

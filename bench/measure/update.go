@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gust-stream/gust/bench/report"
@@ -23,6 +24,9 @@ const (
 	updateJar     = "update-jar"
 	updateStorm   = "update-jar-storm"
 	updateRescale = "update-rescale"
+	updateBroken  = "update-broken"
+	// updateAllowance is the series of the longest pauses that updateBroken may have.
+	updateAllowance = "update-broken-allowance"
 	// steadyFor is how long acks are watched before an update, and after the first of the new version.
 	steadyFor = time.Second
 )
@@ -38,7 +42,11 @@ func updates() Group {
 			Unit: report.Seconds, Factor: 0.1, Target: "at most 1/10",
 		},
 		row(updateRescale, "the same, from 4 to 8 stateful tasks", 5*time.Second),
-		row(drainHost, "drain of a host with four workers and 512 MB of state: longest time without an ack", 2*time.Second),
+		{
+			ID: updateBroken, Title: "the same, to a build that crashes in prepare, until the old version acks again", Stock: updateAllowance, Gust: updateBroken,
+			Beside: "3 good updates and 2 s", Unit: report.Seconds, Factor: 1, Target: "at most 1",
+		},
+		row(drainHost, "drain of a host with four workers and 512 MB of state: longest time without an ack, worst of five", 2*time.Second),
 	}
 	return Group{ID: "updates", Name: "updates and drains", Rows: rows, Measure: func(ctx context.Context, r *Run) (failures error) {
 		for _, part := range []struct {
@@ -46,7 +54,7 @@ func updates() Group {
 			measure func(context.Context) error
 		}{
 			{r.Wanted[updateStorm] && !r.skips(rig.Stock), r.redeployOnStorm},
-			{(r.Wanted[updateJar] || r.Wanted[updateStorm] || r.Wanted[updateRescale]) && !r.skips(rig.Three), r.updateJar},
+			{(r.Wanted[updateJar] || r.Wanted[updateStorm] || r.Wanted[updateRescale] || r.Wanted[updateBroken]) && !r.skips(rig.Three), r.updateJar},
 			{r.Wanted[drainHost] && !r.skips(rig.Three), r.drainHost},
 		} {
 			if part.wanted {
@@ -120,10 +128,10 @@ func jarConf(c *rig.Cluster, tasks int) []string {
 
 func (r *Run) updateJar(ctx context.Context) error {
 	return r.with(ctx, rig.Three, updateShape(), func(c *rig.Cluster) error {
-		submit := func(tasks int) func() error {
+		submit := func(tasks int, more ...string) func() error {
 			return func() error {
 				conf := append(jarConf(c, tasks), "topology.state.provider=io.github.guststream.state.KeyValueStateProvider")
-				return c.UpdateByJar(ctx, rig.StateMain, updateJar, conf...)
+				return c.UpdateByJar(ctx, rig.StateMain, updateJar, append(conf, more...)...)
 			}
 		}
 		if _, err := c.Start(ctx); err != nil {
@@ -134,8 +142,11 @@ func (r *Run) updateJar(ctx context.Context) error {
 		if err == nil {
 			_, _, err = ackGap(ctx, c, updateJar, began, began, true)
 		}
-		for rep := 0; rep < r.WorkerReps && err == nil && (r.Wanted[updateJar] || r.Wanted[updateStorm]); rep++ {
+		for rep := 0; rep < r.WorkerReps && err == nil && (r.Wanted[updateJar] || r.Wanted[updateStorm] || r.Wanted[updateBroken]); rep++ {
 			err = r.replace(ctx, c, updateJar, submit(4))
+		}
+		for rep := 0; rep < r.WorkerReps && err == nil && r.Wanted[updateBroken]; rep++ {
+			err = r.updateToBroken(ctx, c, submit(4, "bench.broken=true"))
 		}
 		for rep := 0; rep < r.WorkerReps && err == nil && r.Wanted[updateRescale]; rep++ {
 			if rep > 0 {
@@ -147,6 +158,24 @@ func (r *Run) updateJar(ctx context.Context) error {
 		}
 		return err
 	})
+}
+
+// updateToBroken takes one sample of the pause that a failed update and its rollback cause. Tuples that the broken build has emitted may fail.
+func (r *Run) updateToBroken(ctx context.Context, c *rig.Cluster, submit func() error) error {
+	if err := awaitReplicas(ctx, c); err != nil {
+		return err
+	}
+	began := time.Now()
+	if err := submit(); err == nil || !strings.Contains(err.Error(), "was rolled back") {
+		return errors.Join(errors.New("a broken build was not rolled back"), err)
+	}
+	gap, _, err := ackGap(ctx, c, updateJar, began, time.Now(), true)
+	if err == nil {
+		r.Samples.AddTime(updateBroken, gap)
+		r.Samples.Add(updateAllowance, 3*report.Median(r.Samples[updateJar])+2)
+		r.Say("%s: no ack for %.2f s", updateBroken, gap.Seconds())
+	}
+	return err
 }
 
 // redeployOnStorm kills through Thrift, and submits as soon as the name is free, so Storm is not charged for the JVM of "storm kill".

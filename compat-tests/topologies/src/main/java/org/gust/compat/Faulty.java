@@ -17,7 +17,8 @@ import org.apache.storm.utils.Utils;
 
 /**
  * A spout and a bolt with the fault {@code compat.fault}. The spout blocks in {@code open} or is {@code idle}. The bolt crashes in
- * {@code prepare} or in {@code execute}, or it has to {@code hang} in prepare or to {@code fail} every tuple.
+ * {@code prepare} or in {@code execute}, or it has to {@code hang} in prepare or to {@code fail} every tuple. With
+ * {@code heap}, it needs 80 MB.
  */
 public final class Faulty {
     private static final String FAULT = "compat.fault";
@@ -63,6 +64,7 @@ public final class Faulty {
     private static final class Sink extends BaseRichBolt {
         private transient OutputCollector collector;
         private transient Object fault;
+        private transient byte[] ballast;
 
         @Override
         public void prepare(Map<String, Object> conf, TopologyContext context, OutputCollector collector) {
@@ -70,6 +72,8 @@ public final class Faulty {
             fault = conf.get(FAULT);
             if ("prepare".equals(fault)) {
                 throw new IllegalStateException("this build is broken");
+            } else if ("heap".equals(fault)) {
+                ballast = new byte[80 << 20];
             } else if ("hang".equals(fault)) {
                 Utils.sleep(3_600_000);
             }

@@ -47,6 +47,9 @@ public final class WordStateBolt extends BaseStatefulBolt<KeyValueState<String, 
 
     @Override
     public void prepare(Map<String, Object> conf, TopologyContext context, OutputCollector collector) {
+        if (Boolean.TRUE.equals(conf.get("bench.broken"))) {
+            throw new IllegalStateException("this build is broken");
+        }
         this.collector = collector;
         this.conf = conf;
         index = context.getThisTaskIndex();
