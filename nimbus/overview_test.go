@@ -6,10 +6,12 @@ package nimbus_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/machines"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -54,4 +56,33 @@ func TestAJavaWorkerIsNotPutOnASupervisorWithoutJava(t *testing.T) {
 	id := nimbustest.Submit(t, c, "wc", nil, nimbustest.WordCount(1, 1, 1))
 	nimbustest.Until(t, "it runs where there is Java", func() bool { return full.Executors(id) > 0 })
 	expectError(t, errorOf(move.Ask(t.Context(), c, move.Request{Topology: "wc", Component: "count", To: "bare"})), "has Java and a Storm home")
+}
+
+func TestAJavaWorkerGoesWhereItsReleaseOfStormIs(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"DefaultScheduler", "resource.ResourceAwareScheduler"} {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			site := nimbustest.Start(t, nimbustest.Options{Conf: config.Conf{config.StormScheduler: "org.apache.storm.scheduler." + kind}})
+			supervisor := func(id string, installed bool, ports ...int64) *nimbustest.Supervisor {
+				var info storm.SupervisorInfo
+				cluster.SetStormReleases(&info, map[string]bool{"2.4.0": installed})
+				return site.SupervisorOn(t, id, nimbustest.Host, info.SchedulerMeta, ports...)
+			}
+			hollow := supervisor("hollow", false, 1, 2, 3)
+			c := site.Client(t)
+			old := nimbustest.WordCount(1, 1, 1)
+			old.StormVersion = new("2.4.0")
+			id := nimbustest.Submit(t, c, "old", nil, old)
+			nimbustest.Until(t, "a problem names the cause", func() bool {
+				o, _ := monitor.GetOverview.Ask(t.Context(), c, monitor.Query{}) // It is asked again.
+				return slices.ContainsFunc(o.Problems, func(p monitor.Problem) bool { return strings.Contains(p.Why, "release of Storm") })
+			})
+			other := nimbustest.Submit(t, c, "other", nil, nimbustest.WordCount(1, 1, 1))
+			nimbustest.Until(t, "another release runs there", func() bool { return hollow.Executors(other) > 0 })
+			full := supervisor("full", true, 4)
+			nimbustest.Until(t, "it runs where its release is", func() bool { return full.Executors(id) > 0 })
+			expectError(t, errorOf(move.Ask(t.Context(), c, move.Request{Topology: "old", Component: "count", To: "hollow"})), "the release for Storm 2.4.0")
+		})
+	}
 }

@@ -117,7 +117,10 @@ func (s *Supervisor) info() *storm.SupervisorInfo {
 	}
 	if s.cfg.NoJava {
 		cluster.SetNoJava(info)
-	} else if s.cfg.State.Dir != "" {
+		return info
+	}
+	cluster.SetStormReleases(info, installedReleases(s.cfg.Conf))
+	if s.cfg.State.Dir != "" {
 		cluster.SetFieldStateJava(info, s.cfg.JavaVersions)
 		cluster.SetFieldStateVersion(info, fieldstate.Version)
 	}

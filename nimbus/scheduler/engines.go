@@ -106,11 +106,25 @@ func (a *asked) needs() string {
 	return fmt.Sprintf("one worker for each of the engines %s, where %d was asked for", strings.Join(names, " and "), a.workers)
 }
 
+// unfitNodes returns the supervisors that cannot run the Java workers of a wish.
+func (p *pass) unfitNodes(w *wish) []int32 {
+	if !w.java {
+		return nil
+	}
+	unfit := slices.Clip(p.noJava)
+	for id := range w.noRelease {
+		if i, present := p.index[id]; present && !p.nodes[i].noJava {
+			unfit = append(unfit, i)
+		}
+	}
+	return unfit
+}
+
 // hideUnfit takes the slots of the supervisors that cannot run a wish's engine out of the pass, until the result is called.
 func (p *pass) hideUnfit(w *wish) (restore func()) {
 	var hidden []*node
-	for _, i := range p.noJava {
-		if n := &p.nodes[i]; w.java && !n.barred {
+	for _, i := range p.unfitNodes(w) {
+		if n := &p.nodes[i]; !n.barred {
 			n.barred = true
 			p.recount(n)
 			hidden = append(hidden, n)
@@ -124,11 +138,21 @@ func (p *pass) hideUnfit(w *wish) (restore func()) {
 	}
 }
 
-// onlyUnfitAreFree reports whether the topology has Java executors, and all free slots are on supervisors that cannot run them.
-func (p *pass) onlyUnfitAreFree(a *asked) bool {
-	unfit := 0
-	for _, i := range p.noJava {
-		unfit += int(p.nodes[i].free)
+// whyUnfit returns what the supervisors with free slots lack, if none of them can run the topology's Java executors, and otherwise "".
+func (p *pass) whyUnfit(a *asked) string {
+	w := &p.topologies[a.first]
+	free := 0
+	for _, i := range p.unfitNodes(w) {
+		free += int(p.nodes[i].free)
 	}
-	return p.topologies[a.first].java && unfit > 0 && unfit == p.free
+	switch {
+	case free == 0 || free < p.free:
+		return ""
+	case len(w.noRelease) > 0:
+		return "no free slot on a supervisor that has Java and " + OwnRelease
+	}
+	return "no free slot on a supervisor that has Java and a Storm home"
 }
+
+// OwnRelease is in the status of a topology that has no slots because of Topology.LackingRelease.
+const OwnRelease = "the topology's release of Storm"

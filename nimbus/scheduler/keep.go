@@ -64,7 +64,9 @@ func KeepWorkers(in *Input, out *Output, i int, keep Keep) Outcome {
 	if keep != KeepPorts && len(o.Unplaced) == 0 && k.oneLayout() {
 		planned = k.refill(planned, keep)
 	}
-	unfit := func(w keptWorker) bool { return k.nodes[w.slot.Node].NoJava && k.t.Engines[w.executors[0]] == "" }
+	unfit := func(w keptWorker) bool {
+		return (k.nodes[w.slot.Node].NoJava || k.t.LackingRelease[w.slot.Node]) && k.t.Engines[w.executors[0]] == ""
+	}
 	if slices.ContainsFunc(planned, unfit) && k.t.Dataflow == nil || !k.choosePorts(planned) {
 		return o
 	}

@@ -68,8 +68,8 @@ func (p *pass) status(a *asked, o *Outcome) string {
 	var why string
 	if len(o.Unplaced) > 0 || o.Workers < min(workers, all) {
 		why = p.why(workers)
-		if workers > 0 && p.onlyUnfitAreFree(a) {
-			why = "no free slot on a supervisor that has Java and a Storm home"
+		if unfit := p.whyUnfit(a); workers > 0 && unfit != "" {
+			why = unfit
 		}
 	}
 	switch {

@@ -51,6 +51,7 @@ type wish struct {
 	had       int   // slots in the current assignment, dead or alive, if migrations or a Spread may have shaped it; else 0
 	last      int32 // index after the last wish of the same topology
 	java      bool
+	noRelease map[string]bool // Topology.LackingRelease
 	stateful  bool
 	states    map[Executor]State
 	spread    Spread
@@ -166,7 +167,7 @@ func (p *pass) addTopology(a *asked, t *Topology) {
 		i := int32(len(p.topologies))
 		p.topologies = append(p.topologies, wish{
 			workers: workers[k], executors: group, place: slices.Repeat([]slotRef{none}, len(group)), unplaced: len(group), last: a.last,
-			stateful: t.Stateful, states: t.States, spread: t.Spread, java: len(a.engines) == 0 || a.engines[k] == "",
+			stateful: t.Stateful, states: t.States, spread: t.Spread, java: len(a.engines) == 0 || a.engines[k] == "", noRelease: t.LackingRelease,
 		})
 		if !t.Rebalance {
 			p.keepPlaced(i, a.current)

@@ -222,7 +222,8 @@ func (s *search) fitsAnywhere(it *item) bool {
 // result is valid until the next call.
 func (s *search) slotsFor(it *item, n *group) []slotRef {
 	s.scratch = s.scratch[:0]
-	if n.vacant == 0 && n.executors == 0 || !s.mayHold(n, it) || n.node.noJava && it.engine == "" && s.job.flow == nil {
+	unfit := (n.node.noJava || s.job.noRelease[n.node.id]) && it.engine == "" && s.job.flow == nil
+	if n.vacant == 0 && n.executors == 0 || !s.mayHold(n, it) || unfit {
 		return nil
 	}
 	for _, evicted := range [...]bool{false, true} {
@@ -331,7 +332,11 @@ func (s *search) failure() string {
 }
 
 func (j *job) cannotSchedule(effort string, placed, waiting int) string {
-	return fmt.Sprintf("Cannot schedule by %s (%s, %d of %d executors scheduled)", j.strategy, effort, placed, waiting)
+	status := fmt.Sprintf("Cannot schedule by %s (%s, %d of %d executors scheduled)", j.strategy, effort, placed, waiting)
+	if len(j.noRelease) > 0 {
+		status += "; some supervisors lack " + OwnRelease
+	}
+	return status
 }
 
 func effort(states int, took time.Duration, backtracks int) string {

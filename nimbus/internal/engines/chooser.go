@@ -40,7 +40,7 @@ type Blobs interface {
 
 // ForSubmit chooses the engines of a submitted topology.
 func (ch *Chooser) ForSubmit(s *model.Submission) error {
-	inService := maps.Clone(ch.Model.Supervisors())
+	inService := ch.withRelease(s.State.Code)
 	maps.DeleteFunc(inService, func(node string, _ *storm.SupervisorInfo) bool { return ch.Model.IsDrained(node) })
 	if err := ch.checkGraphs(s.State.Code.User, inService); err != nil {
 		return apierr.AsInvalid(err)
@@ -60,7 +60,7 @@ func (ch *Chooser) choose(s *model.Submission, withDefaults func(*model.Code) *m
 	if err != nil {
 		return err
 	}
-	c, err = ch.withFastPathObstacles(withDefaults(c), ch.Model.Supervisors())
+	c, err = ch.withFastPathObstacles(withDefaults(c), ch.withRelease(c))
 	if err != nil {
 		return apierr.AsInvalid(err)
 	}
@@ -87,10 +87,10 @@ func (ch *Chooser) ForRebalance(id string, c *model.Code) (*model.Code, error) {
 // withEngines returns the code with an engine chosen for each component, replacing any choice in its conf. The components of a
 // running topology keep their engines where possible.
 func (ch *Chooser) withEngines(c *model.Code, jar fs.FS) (*model.Code, error) {
-	if err := ch.checkFieldState(c.Conf, c.User, ch.Model.Supervisors()); err != nil {
+	if err := ch.checkFieldState(c.Conf, c.User, ch.withRelease(c)); err != nil {
 		return nil, apierr.AsInvalid(err)
 	}
-	c, err := ch.withFastPathObstacles(c, ch.Model.Supervisors())
+	c, err := ch.withFastPathObstacles(c, ch.withRelease(c))
 	if err != nil {
 		return nil, apierr.AsInvalid(err)
 	}
@@ -128,6 +128,15 @@ func (ch *Chooser) runningEngines(next *model.Code) map[string]engine.Engine {
 		}
 	}
 	return running
+}
+
+// withRelease returns a new map of the supervisors, without those that lack a topology's release of Storm and so get none of its Java workers.
+func (ch *Chooser) withRelease(c *model.Code) map[string]*storm.SupervisorInfo {
+	supervisors := maps.Clone(ch.Model.Supervisors())
+	for id := range model.LackingRelease(supervisors, c.User.GetStormVersion()) {
+		delete(supervisors, id)
+	}
+	return supervisors
 }
 
 // noJava reports whether some supervisor cannot start Java workers. The scheduler may choose any of them.

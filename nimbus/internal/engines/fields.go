@@ -16,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/format/spelling"
 	"github.com/gust-stream/gust/internal/format/stormversion"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -50,6 +51,9 @@ func (ch *Chooser) checkFieldState(conf config.Conf, topo *storm.StormTopology, 
 // releaseOn returns the version of Storm with which a supervisor would run a topology's workers.
 func (ch *Chooser) releaseOn(info *storm.SupervisorInfo, topo *storm.StormTopology) string {
 	wanted := cmp.Or(topo.GetStormVersion(), ch.Conf.String(config.SupervisorWorkerDefaultVersion, ""), info.GetVersion())
+	if version, reported := model.ReleaseOn(info, wanted); reported {
+		return version
+	}
 	release, _ := stormversion.Choose(ch.Conf.Map(config.SupervisorWorkerVersionClasspathMap), info.GetVersion(), wanted)
 	return release.Version
 }

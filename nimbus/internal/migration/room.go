@@ -6,10 +6,12 @@ package migration
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -51,6 +53,12 @@ func (p planner) planWithRoom(t *model.Topology, id storm.ExecutorID, open map[s
 		open = p.withJava(open)
 		if len(open) == 0 && offered > 0 {
 			return plan{}, errNoJava
+		}
+		lacking := model.LackingRelease(p.Model.Supervisors(), t.StormVersion())
+		maps.DeleteFunc(open, func(node string, _ []int64) bool { return lacking[node] })
+		if len(open) == 0 && offered > 0 {
+			return plan{}, fmt.Errorf("it runs on a Java worker, and no supervisor among the candidates has the release for Storm %.50s; "+
+				"install that there, and add it to %s", t.StormVersion(), config.SupervisorWorkerVersionClasspathMap)
 		}
 	}
 	candidates := len(open)

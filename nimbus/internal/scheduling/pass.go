@@ -128,8 +128,14 @@ func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, fromScratch
 		}
 		in.Supervisors = append(in.Supervisors, s)
 	}
+	lacking := map[string]map[string]bool{}
 	for i, t := range topologies {
 		in.Topologies[i] = schedulerTopology(t, j, t.ID == fromScratch || halfSwitched(t) || reshaped(t))
+		version := t.StormVersion()
+		if _, known := lacking[version]; !known {
+			lacking[version] = model.LackingRelease(sl.Model.Supervisors(), version)
+		}
+		in.Topologies[i].LackingRelease = lacking[version]
 	}
 	if sl.needsRacks(topologies) {
 		sl.nameRacks(in.Supervisors)

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file records in a supervisor's entry the Storm releases that it has besides its Storm home.
+
+package cluster
+
+import (
+	"net/url"
+
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+const (
+	releasesMeta = "gust.storm.releases"
+	// These are the values of a release.
+	releaseInstalled = "installed"
+	releaseMissing   = "missing"
+)
+
+// SetStormReleases notes the versions in a supervisor's supervisor.worker.version.classpath.map, and whether it has the JARs of each.
+func SetStormReleases(info *storm.SupervisorInfo, installed map[string]bool) {
+	values := url.Values{}
+	for version, has := range installed {
+		values.Set(version, releaseMissing)
+		if has {
+			values.Set(version, releaseInstalled)
+		}
+	}
+	setMeta(info, releasesMeta, values.Encode())
+}
+
+// StormReleases returns what SetStormReleases has noted, or nil if it was not called, as in Apache Storm and in gust up to 0.3.0.
+func StormReleases(info *storm.SupervisorInfo) (installed map[string]bool) {
+	text, reported := info.SchedulerMeta[releasesMeta]
+	if !reported {
+		return nil
+	}
+	values, err := url.ParseQuery(text)
+	if err != nil {
+		return nil
+	}
+	installed = map[string]bool{}
+	for version := range values {
+		installed[version] = values.Get(version) != releaseMissing
+	}
+	return installed
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The supervisors that lack the Storm release of a topology's Java workers.
+
+package model
+
+import (
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/format/stormversion"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// LackingRelease returns the supervisors that must not run the Java workers of a topology that was submitted with a version of Storm. Such a
+// supervisor has no release with that major version, or lacks the JARs of the one that it would choose, or lacks a better match that another
+// has in its class path map. Storm homes alone may differ within a major version, so that they can be upgraded one by one. A supervisor that
+// does not report its releases is assumed to have all.
+func LackingRelease(supervisors map[string]*storm.SupervisorInfo, wanted string) (lacking map[string]bool) {
+	if !stormversion.Parse(wanted).Known() {
+		return nil
+	}
+	reports := map[string]map[string]bool{}
+	anywhere := map[string]bool{}
+	for id, info := range supervisors {
+		reports[id] = cluster.StormReleases(info)
+		for version, installed := range reports[id] {
+			if installed {
+				anywhere[version] = true
+			}
+		}
+	}
+	lacking = map[string]bool{}
+	for id, installed := range reports {
+		home := supervisors[id].GetVersion()
+		if installed == nil || !stormversion.Parse(home).Known() {
+			continue
+		}
+		own, found := chooseRelease(installed, home, wanted)
+		best, _ := chooseRelease(anywhere, home, wanted)
+		if !found || own != home && !installed[own] || stormversion.Parse(own) != stormversion.Parse(best) {
+			lacking[id] = true
+		}
+	}
+	return lacking
+}
+
+// ReleaseOn returns the version of Storm with which a supervisor would run Java workers, and false if it does not report its releases.
+func ReleaseOn(info *storm.SupervisorInfo, wanted string) (version string, reported bool) {
+	installed := cluster.StormReleases(info)
+	version, _ = chooseRelease(installed, info.GetVersion(), wanted)
+	return version, installed != nil
+}
+
+func chooseRelease(versions map[string]bool, home, wanted string) (version string, found bool) {
+	entries := make(map[string]any, len(versions))
+	for version := range versions {
+		entries[version] = version
+	}
+	release, found := stormversion.Choose(entries, home, wanted)
+	return release.Version, found
+}
+
+// StormVersion returns the version of Storm with which a topology was submitted, or "" if that is unknown or it is a dataflow.
+func (t *Topology) StormVersion() string {
+	if !t.Readable() || t.IsDataflow() {
+		return ""
+	}
+	return t.Code.User.GetStormVersion()
+}
