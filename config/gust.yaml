@@ -25,7 +25,7 @@ keys:
     doc: Whether a submit replaces the running topology of the same name. Give it to storm jar with -c. See docs/operate/updating.md.
   - key: gust.update.removed
     checks: [{is: IsStringOrStringList}]
-    doc: Components with keyed state that an update removes. The state of a dataflow's operator is deleted, and any other stays stored.
+    doc: Components with keyed state that an update removes. The state of a dataflow's operator is deleted, and any other stays stored. An entry BOLT/FIELD deletes a kept field if it no longer fits.
   - key: gust.update.renamed
     checks: [{is: IsStringOrStringList}]
     doc: Components that an update renames, each as OLD=NEW. Their keyed states move to the new names.

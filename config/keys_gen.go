@@ -307,7 +307,7 @@ const (
 	GustUpdateKeysIntegerBits = "gust.update.keys.integer.bits"
 	// GustUpdateKeysTrusted: Whether an update may rescale the state of a bolt that has one task, whose keys cannot be checked.
 	GustUpdateKeysTrusted = "gust.update.keys.trusted"
-	// GustUpdateRemoved: Components with keyed state that an update removes. The state of a dataflow's operator is deleted, and any other stays stored.
+	// GustUpdateRemoved: Components with keyed state that an update removes. The state of a dataflow's operator is deleted, and any other stays stored. An entry BOLT/FIELD deletes a kept field if it no longer fits.
 	GustUpdateRemoved = "gust.update.removed"
 	// GustUpdateRenamed: Components that an update renames, each as OLD=NEW. Their keyed states move to the new names.
 	GustUpdateRenamed = "gust.update.renamed"

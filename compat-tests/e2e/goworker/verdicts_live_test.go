@@ -11,6 +11,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -67,6 +68,72 @@ func TestFaultyJarsAreRolledBack(t *testing.T) {
 	r.expect(true, "but no tuple was seen.", append(submit("idle"), "topology.message.timeout.secs=3", "gust.worker.java.fast=true")...)
 }
 
+// expectRefusal runs an update that must change nothing, and returns what it has printed.
+func (r *rig) expectRefusal(why string, args ...string) string {
+	r.t.Helper()
+	before := r.newest()
+	text, err := r.gust(args...)
+	r.t.Log(text)
+	if err == nil || err.Error() != "exit status 1" || !strings.Contains(text, why) || r.newest().ID != before.ID {
+		r.t.Fatalf("%v: %v, and no refusal because of %q", args, err, why)
+	}
+	return text
+}
+
+func TestAJarWithChangedFieldsIsRefused(t *testing.T) {
+	jar, err := harness.Jar()
+	check(t, err)
+	r := newAiling(t)
+	submit := func(bolt, fault, fields string, flags ...string) []string {
+		args := append([]string{"storm", "jar", "-c", "gust.topology.update=true", "-c", `gust.state.fields={"sink":[` + fields + `]}`}, flags...)
+		args = append(args, jar, "org.gust.compat.Faulty", name, r.out, "compat.bolt="+bolt)
+		return append(args, trialConf(fault, "")...)
+	}
+	origin := func() string {
+		text, _ := r.gust("state", "get", name, "origin", "--component", "sink", "--field", "origin") // It fails until the first commit.
+		return regexp.MustCompile(`\d{13}`).FindString(text)
+	}
+	const fields = `"counts","last","origin"`
+	r.expect(true, "", submit("first", "none", fields)...)
+	r.await("the first commit", func() bool { return origin() != "" })
+	first := origin()
+
+	text := r.expectRefusal("sink/last, because its type has changed from int to long", submit("retyped", "none", fields)...)
+	advised := regexp.MustCompile(`for storm jar, use -c '(.*?)'`).FindStringSubmatch(text)
+	r.expect(true, "running and healthy", submit("retyped", "none", fields, "-c", advised[1])...)
+
+	text = r.expectRefusal("sink/counts, because its type has changed", "rollback", name)
+	flags := strings.Fields(regexp.MustCompile(`add (--remove .*)`).FindStringSubmatch(text)[1])
+	r.expect(true, "is deleted at the switch", append([]string{"rollback", name}, flags...)...)
+
+	// The old build does not know the field that this one stores before it fails.
+	r.expect(false, "has failed and was rolled back", submit("grown", "fail", fields+`,"added"`)...)
+	if back := r.newest(); back.Status != update.Running || origin() != first {
+		t.Errorf("the rollback is %+v, and the untouched field has changed from %s to %s", back, first, origin())
+	}
+}
+
+func TestPythonStateOfAnotherTypeIsRolledBack(t *testing.T) {
+	const topology = `name: words
+spouts:
+  - {id: numbers, command: python3 retyped.py spout, fields: [number]}
+bolts:
+  - {id: sink, command: python3 retyped.py bolt, inputs: [{from: numbers}]}
+`
+	r := newAiling(t)
+	dir := t.TempDir()
+	script, err := os.ReadFile("testdata/retyped.py")
+	check(t, err)
+	check(t, os.Mkdir(filepath.Join(dir, "resources"), 0o700))
+	check(t, os.WriteFile(filepath.Join(dir, "resources/retyped.py"), script, 0o600))
+	file := filepath.Join(dir, "words.yaml")
+	check(t, os.WriteFile(file, []byte(topology), 0o600))
+	submit := func(fault string) []string {
+		return append([]string{"submit", file, "--update", "-c", "topology.max.spout.pending=100"}, asFlags(trialConf(fault, ""))...)
+	}
+	r.expectRollbacks(submit, faultyBuild{"type", "more of its tuples fail than complete"})
+}
+
 func TestFaultyPythonComponentsAreRolledBack(t *testing.T) {
 	const topology = `name: words
 spouts:
@@ -103,4 +170,5 @@ func TestFaultyDataflowsAreRolledBack(t *testing.T) {
 	r.expectRollbacks(submit,
 		faultyBuild{"open", "the job is starting"}, faultyBuild{"prepare", "this build is broken"},
 		faultyBuild{"execute", "exited with code 3"}, faultyBuild{"fail", "this build fails everything"})
+	r.expectRefusal("total", submit("type")...)
 }

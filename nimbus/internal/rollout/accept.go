@@ -32,7 +32,7 @@ type order struct {
 	// target is the version to which a rollback returns, and failure is why the running one has failed if that is automatic.
 	target  *model.Version
 	failure string
-	// removed lists the components with keyed state that may be missing.
+	// removed lists the components with keyed state that may be missing, and the kept fields that may be dropped.
 	removed []string
 	// sameCode says that only parallelisms change. A plain rollback then passes over the running version, since it would undo nothing else.
 	sameCode bool
@@ -218,6 +218,11 @@ func (c *Controller) accept(ctx context.Context, t *model.Topology, v *model.Ver
 	if x.Changes, err = c.compare(ctx, t, s, x.Renamed); err != nil {
 		return plan, err
 	}
+	ofFields, err := c.checkFields(ctx, t, v, s, x, o)
+	if err != nil {
+		return plan, err
+	}
+	plan.Warnings = append(plan.Warnings, ofFields...)
 	if t.MultiSite != nil {
 		err = c.checkSites(ctx, t, next, x)
 	} else {
@@ -344,7 +349,7 @@ func (c *Controller) checkStates(ctx context.Context, t, next *model.Topology, r
 	for _, id := range o.removed {
 		if next.TaskCount(id) > 0 {
 			return nil, nil, fmt.Errorf("the component %q is declared as removed, but the new version has it", id)
-		} else if !slices.Contains(missing, id) {
+		} else if !slices.Contains(missing, id) && !isFieldOf(next.Code, id) {
 			warnings = append(warnings, fmt.Sprintf("the component %q is declared as removed, but the running version does not have it", id))
 		}
 	}

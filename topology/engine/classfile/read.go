@@ -23,7 +23,7 @@ type Class struct {
 	Super      string // "" for java.lang.Object
 	Interfaces []string
 	Methods    []Method
-	fields     []Method
+	Fields     []Field
 	pool       []constant
 	names      map[uint16]string // of classes by their text's index, each made once: a few bytes can refer to a long one
 }
@@ -34,6 +34,12 @@ type Method struct {
 	Descriptor string
 	Code       []byte // nil if there is none
 	Flags      uint16
+}
+
+// Field is a field that a class declares. Signature is its generic type, or "" if Descriptor says all.
+type Field struct {
+	Name, Descriptor, Signature string
+	Flags                       uint16
 }
 
 // Kinds of constants.
@@ -92,11 +98,9 @@ func Read(data []byte) (*Class, error) {
 		}
 		c.Interfaces = append(c.Interfaces, c.class(r))
 	}
-	c.readMembers(r, func(_ uint16, name, descriptor string, _ []byte) {
-		c.fields = append(c.fields, Method{Name: name, Descriptor: descriptor})
-	})
-	c.readMembers(r, func(flags uint16, name, descriptor string, code []byte) {
-		c.Methods = append(c.Methods, Method{Name: name, Descriptor: descriptor, Code: code, Flags: flags})
+	c.readMembers(r, func(f Field, _ []byte) { c.Fields = append(c.Fields, f) })
+	c.readMembers(r, func(f Field, code []byte) {
+		c.Methods = append(c.Methods, Method{Name: f.Name, Descriptor: f.Descriptor, Code: code, Flags: f.Flags})
 	})
 	if r.err != nil {
 		return nil, r.err
@@ -206,13 +210,12 @@ func (c *Class) className(r *reader, index uint16) string {
 }
 
 // readMembers reads fields or methods.
-func (c *Class) readMembers(r *reader, add func(flags uint16, name, descriptor string, code []byte)) {
+func (c *Class) readMembers(r *reader, add func(member Field, code []byte)) {
 	for range r.uint16() {
 		if r.err != nil {
 			return
 		}
-		flags, name, descriptor := r.uint16(), c.utf8(r, r.uint16()), ""
-		descriptor = c.utf8(r, r.uint16())
+		member := Field{Flags: r.uint16(), Name: c.utf8(r, r.uint16()), Descriptor: c.utf8(r, r.uint16())}
 		var code []byte
 		for range r.uint16() {
 			if r.err != nil {
@@ -220,6 +223,9 @@ func (c *Class) readMembers(r *reader, add func(flags uint16, name, descriptor s
 			}
 			attribute := c.utf8(r, r.uint16())
 			body := &reader{rest: r.take(r.uint32())}
+			if attribute == "Signature" {
+				member.Signature = c.utf8(body, body.uint16()) // The JVM also loads a class in which this is invalid.
+			}
 			if attribute != "Code" || r.err != nil {
 				continue
 			}
@@ -229,6 +235,6 @@ func (c *Class) readMembers(r *reader, add func(flags uint16, name, descriptor s
 				r.fail("a method whose code ends too early")
 			}
 		}
-		add(flags, name, descriptor, code)
+		add(member, code)
 	}
 }

@@ -4,6 +4,8 @@
 
 package classfile
 
+import "slices"
+
 // Reference names a class, or a field or method of it if Name is set.
 type Reference struct {
 	Class, Name, Descriptor string
@@ -32,12 +34,6 @@ func (c *Class) References() (references []Reference) {
 
 // Declares reports whether the class itself has a field or a method.
 func (c *Class) Declares(name, descriptor string) bool {
-	for _, members := range [][]Method{c.Methods, c.fields} {
-		for i := range members {
-			if members[i].Name == name && members[i].Descriptor == descriptor {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.Methods, func(m Method) bool { return m.Name == name && m.Descriptor == descriptor }) ||
+		slices.ContainsFunc(c.Fields, func(f Field) bool { return f.Name == name && f.Descriptor == descriptor })
 }

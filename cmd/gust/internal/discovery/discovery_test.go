@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/format/javaserial"
 	"github.com/gust-stream/gust/internal/runtimes/jars"
 	"github.com/gust-stream/gust/internal/testbed"
@@ -143,7 +144,7 @@ func TestDiscover(t *testing.T) {
 }
 
 func TestSerializedClasses(t *testing.T) {
-	got := serializedClasses(javaserial.PartialKeyGrouping([]string{"word"}))
+	got := fieldstate.SerializedClasses(javaserial.PartialKeyGrouping([]string{"word"}))
 	if slices.Index(got, "org.apache.storm.grouping.PartialKeyGrouping") != 0 || !slices.Contains(got, "org.apache.storm.tuple.Fields") {
 		t.Errorf("classes: %q", got)
 	}
@@ -154,7 +155,7 @@ func FuzzSerializedClasses(f *testing.F) {
 	f.Add(boltOf("two words", "line\n").BoltObject.SerializedJava)
 	f.Add([]byte("r\x00\x01A12345678"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		for _, name := range serializedClasses(data) {
+		for _, name := range fieldstate.SerializedClasses(data) {
 			if name == "" || strings.ContainsAny(name, " \r\n/") {
 				t.Errorf("%q is taken for a class", name)
 			}

@@ -35,7 +35,8 @@ type updateFlags struct {
 
 func (u *updateFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&u.remove, "remove", nil,
-		"a `COMPONENT` with keyed state that the new version lacks; the state of a dataflow's operator is deleted; may be repeated")
+		"a `COMPONENT` with keyed state that the new version lacks, or BOLT/FIELD for a kept field that no longer fits; "+
+			"the state of such a field or of a dataflow's operator is deleted; may be repeated")
 	cmd.Flags().BoolVar(&u.noWait, "no-wait", false, "return once Nimbus has accepted the new version, without waiting until it is healthy")
 }
 

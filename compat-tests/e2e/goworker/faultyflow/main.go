@@ -20,7 +20,12 @@ func main() {
 	df := dataflow.New("faulty")
 	df.Conf[config.TopologyEnvironment] = map[string]any{"FAULT": fault}
 	numbers := dataflow.Generate(1, 1<<40, func(int, int64, []int64, []int64) { time.Sleep(20 * time.Millisecond) }) //nolint:forbidigo // a source has no other way to be slow
-	dataflow.To(dataflow.From(df, "numbers", source{numbers, fault}), "out", dataflow.Func(func(int64) error {
+	keyed := dataflow.KeyBy(dataflow.From(df, "numbers", source{numbers, fault}), func(n int64) int64 { return n % 2 })
+	withState := passOn[int64]
+	if fault == "type" {
+		withState = passOn[string]
+	}
+	dataflow.To(withState(keyed), "out", dataflow.Func(func(int64) error {
 		switch fault {
 		case "execute":
 			os.Exit(3)
@@ -30,6 +35,16 @@ func main() {
 		return nil
 	}))
 	program.Main(df.Topology())
+}
+
+// passOn adds an operator that has a state of type S.
+func passOn[S any](keyed dataflow.KeyedStream[int64, int64]) dataflow.Stream[int64] {
+	return dataflow.Process(keyed, "total", dataflow.ProcessFunction[int64, int64, S, int64]{
+		OnRecord: func(c *dataflow.ProcessContext[int64, S, int64], n int64) {
+			c.State()
+			c.Emit(n)
+		},
+	})
 }
 
 type source struct {

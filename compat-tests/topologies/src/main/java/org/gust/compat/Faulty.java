@@ -2,6 +2,7 @@
 
 package org.gust.compat;
 
+import java.util.HashMap;
 import java.util.Map;
 import org.apache.storm.spout.SpoutOutputCollector;
 import org.apache.storm.task.OutputCollector;
@@ -18,7 +19,7 @@ import org.apache.storm.utils.Utils;
 /**
  * A spout and a bolt with the fault {@code compat.fault}. The spout blocks in {@code open} or is {@code idle}. The bolt crashes in
  * {@code prepare} or in {@code execute}, or it has to {@code hang} in prepare or to {@code fail} every tuple. With
- * {@code heap}, it needs 80 MB.
+ * {@code heap}, it needs 80 MB. {@code compat.bolt} chooses a build of the bolt with other fields.
  */
 public final class Faulty {
     private static final String FAULT = "compat.fault";
@@ -28,8 +29,10 @@ public final class Faulty {
     public static void main(String[] args) throws Exception {
         TopologyBuilder builder = new TopologyBuilder();
         builder.setSpout("numbers", new Numbers(), 1);
-        builder.setBolt("sink", new Sink(), 1).shuffleGrouping("numbers");
-        Job.of(args).submit(builder.createTopology());
+        Job job = Job.of(args);
+        Sink sink = Map.of("first", new First(), "retyped", new Retyped(), "grown", new Grown()).get(job.given("compat.bolt", "first"));
+        builder.setBolt("sink", sink, 1).shuffleGrouping("numbers");
+        job.submit(builder.createTopology());
     }
 
     private static final class Numbers extends BaseRichSpout {
@@ -61,7 +64,32 @@ public final class Faulty {
         }
     }
 
-    private static final class Sink extends BaseRichBolt {
+    private static class First extends Sink {
+        private final Map<String, Integer> counts = new HashMap<>();
+        private int last;
+
+        @Override
+        void count() {
+            last = counts.merge("all", 1, Integer::sum);
+        }
+    }
+
+    private static final class Grown extends First {
+        private int added;
+    }
+
+    private static final class Retyped extends Sink {
+        private final Map<String, Long> counts = new HashMap<>();
+        private long last;
+
+        @Override
+        void count() {
+            last = counts.merge("all", 1L, Long::sum);
+        }
+    }
+
+    private abstract static class Sink extends BaseRichBolt {
+        private long origin;
         private transient OutputCollector collector;
         private transient Object fault;
         private transient byte[] ballast;
@@ -79,8 +107,12 @@ public final class Faulty {
             }
         }
 
+        abstract void count();
+
         @Override
         public void execute(Tuple tuple) {
+            origin = origin == 0 ? System.currentTimeMillis() : origin;
+            count();
             if ("fail".equals(fault)) {
                 collector.fail(tuple);
                 return;

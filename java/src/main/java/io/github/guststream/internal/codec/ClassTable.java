@@ -101,6 +101,14 @@ final class ClassTable {
         return stored;
     }
 
+    /** Returns how many fields a stored class has, whatever has become of it. */
+    int countFields(long id) {
+        if (!lines.containsKey(id)) {
+            throw CodecException.damaged("a class is not in the state's table of classes");
+        }
+        return lines.get(id).split("\t").length - 1;
+    }
+
     private static Stored match(String[] parts) {
         Layout layout = Layout.of(load(parts[0]));
         Map<String, String> today = describe(layout);

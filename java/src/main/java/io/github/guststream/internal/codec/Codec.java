@@ -157,14 +157,24 @@ public final class Codec {
 
     /** Decodes a snapshot into the {@link Originals}, and assigns each field its value. If it fails, they may be partly restored. */
     public void restore(byte[] snapshot, BiConsumer<String, Object> assign) {
-        withEnoughStack(() -> new GraphReader(this, new Input(snapshot, 0), true).fields(assign));
+        restore(snapshot, Set.of(), assign);
+    }
+
+    /** Is like {@link #restore(byte[], BiConsumer)}, but passes over the dropped fields. */
+    public void restore(byte[] snapshot, Set<String> dropped, BiConsumer<String, Object> assign) {
+        withEnoughStack(() -> new GraphReader(this, new Input(snapshot, 0), true).without(dropped).fields(assign));
         originals.redirectAliases();
         snapshotObjects = new Numbering(); // The names of objects have changed.
     }
 
     /** Decodes a snapshot into new objects. */
     public Map<String, Object> inspect(byte[] snapshot) {
-        return withEnoughStack(() -> new GraphReader(this, new Input(snapshot, 0), false).inspect());
+        return inspect(snapshot, Set.of());
+    }
+
+    /** Is like {@link #inspect(byte[])}, but passes over the dropped fields. */
+    public Map<String, Object> inspect(byte[] snapshot, Set<String> dropped) {
+        return withEnoughStack(() -> new GraphReader(this, new Input(snapshot, 0), false).without(dropped).inspect());
     }
 
     /** Fails unless all stored classes fit today's. Decoding checks only those that it meets. */

@@ -14,11 +14,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /** Decodes one graph that a {@link GraphWriter} has written. */
 final class GraphReader {
+    /** Stands for the objects of the fields that are dropped. */
+    private static final Object DROPPED = new Object();
+
     private final Codec codec;
     private final Input in;
     private final boolean restoring;
@@ -29,6 +33,7 @@ final class GraphReader {
     private final List<Runnable> assignments = new ArrayList<>();
     private final List<Runnable> insertions = new ArrayList<>();
     private Map<Integer, Object> existing = Map.of();
+    private Set<String> dropped = Set.of();
     private int cycles;
     private int depth;
     private boolean inspecting;
@@ -52,6 +57,12 @@ final class GraphReader {
         return value();
     }
 
+    /** Leaves some fields of a snapshot out. Their classes need not exist. */
+    GraphReader without(Set<String> paths) {
+        dropped = paths;
+        return this;
+    }
+
     /** Reads a snapshot that the bolt does not have, so that a comparator which consults the bolt may fail. */
     Map<String, Object> inspect() {
         inspecting = true;
@@ -73,7 +84,11 @@ final class GraphReader {
             for (int left = in.count(); left > 0; left--) {
                 String path = in.string();
                 try {
-                    values.put(path, read());
+                    if (dropped.contains(path)) {
+                        skip();
+                    } else {
+                        values.put(path, read());
+                    }
                 } catch (RuntimeException | LinkageError e) {
                     throw unreadable(e).in(path);
                 }
@@ -132,6 +147,53 @@ final class GraphReader {
         };
     }
 
+    /** Passes over a value. What only Java's serialization can take apart is read in full. */
+    private void skip() {
+        if (in.atScalar()) {
+            in.scalar();
+            return;
+        }
+        int tag = in.next();
+        switch (tag) {
+            case Tag.SKIPPED -> { }
+            case Tag.ENUM, Tag.CONSTANT -> {
+                in.string();
+                in.string();
+            }
+            case Tag.MARK -> in.fixed(Long.BYTES);
+            case Tag.REFERENCE -> in.unsigned();
+            case Tag.ORIGINAL -> {
+                in.fixed(Long.BYTES);
+                skip();
+            }
+            case Tag.VALUE, Tag.ARRAY, Tag.CONTAINER, Tag.OBJECT -> {
+                objects.add(DROPPED);
+                for (long left = countParts(tag); left > 0; left--) {
+                    skip();
+                }
+            }
+            default -> object(tag, null);
+        }
+    }
+
+    /** Reads the header of an object that is skipped, and returns how many values follow. */
+    private long countParts(int tag) {
+        if (tag == Tag.OBJECT) {
+            return codec.classTable().countFields(in.fixed(Long.BYTES));
+        } else if (tag == Tag.ARRAY) {
+            in.string();
+            return in.count();
+        } else if (tag == Tag.VALUE) {
+            in.next();
+            return 1;
+        }
+        ContainerType type = ContainerType.ALL.get(in.next());
+        if (type.hasOrder()) {
+            skip();
+        }
+        return in.count() * (Map.class.isAssignableFrom(type.type()) ? 2L : 1L);
+    }
+
     private static Object enumConstant(Class<?> type, String name) {
         return Arrays.stream(type.getEnumConstants()).filter(c -> ((Enum<?>) c).name().equals(name)).findAny().orElseThrow(() -> gone(type, name));
     }
@@ -154,6 +216,9 @@ final class GraphReader {
     }
 
     private Object reference(int number) {
+        if (objects.get(number) == DROPPED) {
+            throw new CodecException(CodecException.Problem.CHANGED_CLASS, "it shares an object with a field that is dropped");
+        }
         if (!complete.get(number)) {
             cycles++;
         }

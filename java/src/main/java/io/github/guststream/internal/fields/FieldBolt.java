@@ -102,7 +102,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
             return;
         }
         try {
-            state.restore(settings.dropOnChange(), FieldSettings.hasSecondVersion(conf));
+            state.restore(settings.dropOnChange(), FieldSettings.droppable(conf, component), FieldSettings.hasSecondVersion(conf));
         } catch (FieldException | CodecException e) {
             throw fatal(e); // Even with auto, a bolt must not start from zero beside its stored state.
         }

@@ -3,6 +3,8 @@
 package io.github.guststream.internal.fields;
 
 import io.github.guststream.internal.codec.CodecException;
+import java.util.List;
+import java.util.stream.Collectors;
 
 /** Says why a field cannot be kept, and what to do about it. {@link #describe} adds the bolt. */
 final class FieldException extends RuntimeException {
@@ -29,6 +31,16 @@ final class FieldException extends RuntimeException {
             case TOO_LARGE -> SHRINK;
             default -> "Remove the field from " + FieldSettings.KEY + ", or name only those of its own fields that hold data, as in field.part.";
         });
+    }
+
+    String path() {
+        return path;
+    }
+
+    /** Adds to the remedy how to drop only some fields. */
+    FieldException orDrop(String component, List<String> paths) {
+        String entries = paths.stream().map(other -> '"' + component + "/" + other + '"').collect(Collectors.joining(",", "[", "]"));
+        return withRemedy(remedy + " To keep the other fields, submit with -c '" + FieldSettings.REMOVED + "=" + entries + "' instead.");
     }
 
     FieldException withRemedy(String other) {

@@ -14,6 +14,13 @@ public record FieldSettings(boolean auto, List<String> paths, boolean dropOnChan
     static final String STORED = "gust.state.fields.stored";
     static final String VERSION = "gust.state.fields.version";
     static final String ON_CHANGE = "gust.state.on.change";
+    static final String REMOVED = "gust.update.removed";
+
+    /** Returns the paths of a bolt's fields that are to be dropped if they do not fit. */
+    static List<String> droppable(Map<String, Object> conf, String component) {
+        Stream<?> entries = conf.get(REMOVED) instanceof Collection<?> list ? list.stream() : Stream.ofNullable(conf.get(REMOVED));
+        return entries.map(String::valueOf).filter(entry -> entry.startsWith(component + "/")).map(entry -> entry.substring(component.length() + 1)).toList();
+    }
 
     /** Reports whether every worker that may run the topology stores large snapshots in pieces, and leaves statistics out of {@code auto}. */
     static boolean hasSecondVersion(Map<String, Object> conf) {

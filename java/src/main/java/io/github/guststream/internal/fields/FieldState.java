@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -100,11 +101,12 @@ final class FieldState {
     }
 
     /** Gives the fields their stored content. A field that has none keeps what {@code prepare} has loaded. Nothing is committed. */
-    void restore(boolean dropOnChange, boolean inPieces) {
+    void restore(boolean dropOnChange, List<String> droppable, boolean inPieces) {
         Map<String, Catalog.Line> stored = Catalog.read(store);
         snapshot = new StoredSnapshot(store, inPieces);
+        Set<String> dropped = new HashSet<>();
         try {
-            check(stored, dropOnChange);
+            checkOrDrop(stored, dropOnChange, droppable, dropped);
         } catch (FieldException e) {
             if (!dropOnChange) {
                 throw e;
@@ -114,23 +116,57 @@ final class FieldState {
             stored.clear();
             snapshot = new StoredSnapshot(store, inPieces);
         }
+        byte[] bytes = snapshotUnless(stored, dropped);
+        dropped.stream().map(stored::remove).filter(line -> line != null && line.map() != Catalog.SNAPSHOT).forEach(line -> MapTable.erase(store, line.map()));
         restored = !stored.isEmpty();
         codec = new Codec(store.get(Keys.classes(Catalog.SNAPSHOT)), originals, this::visit);
         stored.values().stream().filter(line -> line.map() != Catalog.SNAPSHOT).forEach(this::restoreMap);
-        byte[] bytes = snapshot.current().bytes();
         if (bytes != null) {
             // Some bolts compare a field with a string literal by identity.
-            codec.restore(bytes, (path, value) -> Optional.ofNullable(fields.get(path))
+            codec.restore(bytes, dropped, (path, value) -> Optional.ofNullable(fields.get(path))
                     .ifPresent(kept -> kept.field.set(value instanceof String text ? text.intern() : value)));
         }
         fields.values().stream().filter(kept -> kept.map == null && kept.obstacle == null).forEach(this::replaceMap);
         writeCatalog();
     }
 
+    /** Adds to dropped the droppable fields that do not fit, and fails if another does not. */
+    private void checkOrDrop(Map<String, Catalog.Line> stored, boolean dropOnChange, List<String> droppable, Set<String> dropped) {
+        while (true) {
+            try {
+                check(stored, dropOnChange, droppable, dropped);
+                return;
+            } catch (FieldException e) {
+                if (e.path() == null || !stored.containsKey(e.path())) {
+                    throw e;
+                }
+                // A field that fails again cannot be passed over, and the snapshot can then be dropped only as a whole.
+                List<String> culprits = dropped.contains(e.path()) ? snapshotPaths(stored) : List.of(e.path());
+                if (!droppable.containsAll(culprits)) {
+                    throw e.orDrop(component, culprits);
+                }
+                LOG.warn("Bolt {} drops its fields {} as {} allows, because {}", component, culprits, FieldSettings.REMOVED, e.getMessage());
+                dropped.addAll(culprits);
+            }
+        }
+    }
+
+    private static List<String> snapshotPaths(Map<String, Catalog.Line> stored) {
+        return stored.values().stream().filter(line -> line.map() == Catalog.SNAPSHOT).map(Catalog.Line::path).toList();
+    }
+
+    /** Returns the stored snapshot, or null if there is none or all of its fields are dropped. */
+    private byte[] snapshotUnless(Map<String, Catalog.Line> stored, Set<String> dropped) {
+        return !dropped.isEmpty() && dropped.containsAll(snapshotPaths(stored)) ? null : snapshot.current().bytes();
+    }
+
     /** Checks that the stored state fits the bolt, before anything is changed. */
-    private void check(Map<String, Catalog.Line> stored, boolean dropOnChange) {
+    private void check(Map<String, Catalog.Line> stored, boolean dropOnChange, List<String> droppable, Set<String> dropped) {
         try {
             for (Catalog.Line line : stored.values()) {
+                if (dropped.contains(line.path())) {
+                    continue;
+                }
                 if (fields.containsKey(line.path())) {
                     checkField(line, fields.get(line.path()).field);
                 } else if (!dropOnChange) {
@@ -138,12 +174,12 @@ final class FieldState {
                             "The stored state is untouched. Name it in " + FieldSettings.KEY + " again," + FieldException.OR_DROP + "discard it.");
                 }
             }
-            byte[] bytes = snapshot.current().bytes();
+            byte[] bytes = snapshotUnless(stored, dropped);
             if (bytes != null) {
-                new Codec(store.get(Keys.classes(Catalog.SNAPSHOT)), originals, mutable -> { }).inspect(bytes).forEach(this::checkType);
+                new Codec(store.get(Keys.classes(Catalog.SNAPSHOT)), originals, mutable -> { }).inspect(bytes, dropped).forEach(this::checkType);
             }
         } catch (CodecException e) {
-            if (dropOnChange && e.problem() != CodecException.Problem.CHANGED_CLASS) {
+            if ((dropOnChange || !droppable.isEmpty()) && e.problem() != CodecException.Problem.CHANGED_CLASS) {
                 throw e; // Damage is not a change, and no reason to delete the rest.
             }
             throw new FieldException(e.field(), e.getMessage(), FieldException.REVERT);

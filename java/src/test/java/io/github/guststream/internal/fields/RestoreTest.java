@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.github.guststream.internal.store.Keys;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
@@ -17,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.storm.ICredentialsListener;
@@ -231,6 +234,89 @@ class RestoreTest {
             Retyped next = task.start(new Retyped());
             assertEquals("{} 0", next.counts + " " + next.capacity);
         }
+    }
+
+    @Test
+    void aFieldThatDoesNotFitIsDroppedAloneAndOnce() {
+        for (String path : List.of("counts", "capacity")) {
+            Task task = new Task(path, "note");
+            Noted old = task.start(new Noted());
+            task.commit(() -> {
+                old.counts.put("a", 1);
+                old.capacity = 9;
+                old.note.add("kept");
+            });
+            Task.assertFatal(() -> task.start(new Renoted()), "gust.update.removed=[\"count/" + path + "\"]");
+            task.conf = Map.of(FieldSettings.REMOVED, List.of("count/" + path, "count/note"));
+            Renoted next = task.start(new Renoted());
+            assertEquals("{} 0 [kept]", next.counts + " " + next.capacity + " " + next.note);
+            task.commit(() -> {
+                next.counts.put("b", 2L);
+                next.capacity = 3;
+            });
+            Renoted third = task.start(new Renoted());
+            assertEquals(path.equals("counts") ? "{b=2} 0" : "{} 3", third.counts + " " + third.capacity);
+        }
+    }
+
+    @Test
+    void aDroppedFieldOfTheSnapshotNeedsNoneOfItsClasses() {
+        Task task = new Task("detail", "note");
+        Noted old = task.start(new Noted());
+        task.commit(() -> {
+            old.detail = new Object[] {new Detail(), new TreeMap<>(Map.of("a", Thread.State.NEW)), new int[] {1}, new UUID(1, 2)};
+            List<String> twice = new ArrayList<>(List.of("kept"));
+            old.note.addAll(List.of(twice, twice));
+        });
+        task.paths = List.of("note");
+        task.conf = Map.of(FieldSettings.REMOVED, "count/detail");
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        Renoted next = new Renoted();
+        try {
+            Thread.currentThread().setContextClassLoader(new ClassLoader(loader) {
+                @Override
+                public Class<?> loadClass(String name) throws ClassNotFoundException {
+                    return super.loadClass(name.replace("Detail", "Missing"));
+                }
+            });
+            task.start(next);
+        } finally {
+            Thread.currentThread().setContextClassLoader(loader);
+        }
+        assertEquals("[[kept], [kept]]", next.note.toString());
+        assertSame(next.note.get(0), next.note.get(1));
+    }
+
+    @Test
+    void aFieldThatSharesAnObjectWithADroppedOneIsRefused() {
+        Task task = new Task("detail", "note");
+        Noted old = task.start(new Noted());
+        task.commit(() -> {
+            old.detail = new Detail();
+            old.note.add(old.detail);
+        });
+        task.paths = List.of("note");
+        task.conf = Map.of(FieldSettings.REMOVED, "count/detail");
+        Task.assertFatal(() -> task.start(new Renoted()), "field note: it shares an object");
+        assertEquals(0, task.store.writes());
+    }
+
+    static final class Detail {
+        int number;
+        String text = "text";
+    }
+
+    static final class Noted extends Task.Bolt {
+        final Map<String, Integer> counts = new HashMap<>();
+        final List<Object> note = new ArrayList<>();
+        int capacity;
+        Object detail;
+    }
+
+    static final class Renoted extends Task.Bolt {
+        final Map<String, Long> counts = new HashMap<>();
+        final List<Object> note = new ArrayList<>();
+        long capacity;
     }
 
     @Test
