@@ -354,6 +354,40 @@ func TestAVersionThatKeepsDyingIsRolledBack(t *testing.T) {
 	u.expectOnly(id)
 }
 
+func TestThePreviousVersionIsKeptReadyDuringATrial(t *testing.T) {
+	testbed.Long(t)
+	t.Parallel()
+	u := startUpdated(t)
+	c := u.Client(t)
+	awaitFallback := func(trial string) (id string) {
+		u.await(update.Starting)
+		nimbustest.Until(t, "a supervisor prepares for another version", func() bool {
+			p := u.supervisors[0].Prepared()
+			id = p.Topology
+			return id != trial && len(p.Workers) == 1
+		})
+		return id
+	}
+	broken := u.begin(config.Conf{config.GustUpdateHealthySecs: int64(3600)})
+	ready := awaitFallback(broken)
+	nimbustest.Until(t, "the version has failed", func() bool {
+		deaths := monitor.Deaths{Supervisor: "one", Topology: broken, Port: 6700, Ago: []time.Duration{0}, Why: "exit status 1"}
+		return deaths.Tell(t.Context(), c) == nil && len(u.history().Versions) == 3
+	})
+	if back := u.await(update.Running); back.ID != ready {
+		t.Errorf("the rollback is %s, but %s was prepared", back.ID, ready)
+	}
+	u.awaitBlobs(ready, true)
+
+	unneeded := awaitFallback(u.begin(config.Conf{config.GustUpdateHealthySecs: int64(3600)}))
+	u.awaitBlobs(unneeded, true)
+	if err := c.KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32(0))}); err != nil {
+		t.Fatal(err)
+	}
+	u.awaitBlobs(unneeded, false)
+	nimbustest.Until(t, "the supervisor discards it", func() bool { return len(u.supervisors[0].Prepared().Workers) == 0 })
+}
+
 func TestAVersionOfABusyTopologyIsWatchedFromItsFirstTuple(t *testing.T) {
 	t.Parallel()
 	u := startUpdated(t)

@@ -40,6 +40,7 @@ func (s *Supervisor) reportBeats(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-timer.C:
+		case <-s.board.died: // A rollback may be waiting for that.
 		}
 		err := s.reportBeatsOnce(ctx)
 		if ctx.Err() != nil {

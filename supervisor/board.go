@@ -19,6 +19,8 @@ import (
 // board holds the newest heartbeat, the current assignment and the dead workers of each port.
 type board struct {
 	usage usageWatch // has a lock of its own
+	// died has a value if a worker has died since it was last read.
+	died chan struct{}
 
 	mu      sync.Mutex
 	beats   map[int]*storm.LSWorkerHeartbeat
@@ -41,7 +43,10 @@ type dead struct {
 }
 
 func newBoard() *board {
-	return &board{beats: map[int]*storm.LSWorkerHeartbeat{}, current: map[int]*storm.LocalAssignment{}, dead: map[int]dead{}, preparing: map[preparation]bool{}}
+	return &board{
+		beats: map[int]*storm.LSWorkerHeartbeat{}, current: map[int]*storm.LocalAssignment{}, dead: map[int]dead{}, preparing: map[preparation]bool{},
+		died: make(chan struct{}, 1),
+	}
 }
 
 func (b *board) setBeat(port int, beat *storm.LSWorkerHeartbeat) {
@@ -76,6 +81,12 @@ func (b *board) setDeaths(port int, of *storm.LocalAssignment, deaths []slot.Dea
 	if of == nil || len(deaths) == 0 && obstacle == "" {
 		delete(b.dead, port)
 		return
+	}
+	if len(deaths) > len(b.dead[port].deaths) {
+		select {
+		case b.died <- struct{}{}:
+		default:
+		}
 	}
 	b.dead[port] = dead{of.TopologyID, deaths, obstacle}
 }

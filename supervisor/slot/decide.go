@@ -45,6 +45,8 @@ func (m *Machine) decideLocalization() bool {
 func (m *Machine) decideAlive() bool {
 	w := m.worker
 	switch {
+	case !Equivalent(m.want, m.cur) && w.doomed:
+		return m.stopWorker(Kill, 0, "assignment changed")
 	case !Equivalent(m.want, m.cur):
 		return m.stopWorker(Kill, m.cfg.KillGrace, "assignment changed")
 	case w.exited != "":

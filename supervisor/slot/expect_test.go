@@ -78,3 +78,36 @@ func TestSuccession(t *testing.T) {
 		t.Fatalf("when the successor is assigned: %v", got)
 	}
 }
+
+func TestAnUpdateDoesNotWaitForAWorkerThatRepeatsAFailedStart(t *testing.T) {
+	t.Parallel()
+	for _, dies := range []bool{false, true} {
+		m := New(DefaultConfig())
+		var grace []time.Duration
+		var step func(ev Event)
+		step = func(ev Event) {
+			for _, action := range m.Step(time.Second, ev) {
+				switch a := action.(type) {
+				case Localize:
+					step(Localized{Attempt: a.Attempt, Limits: Limits{Java: true, FirstHeartbeat: time.Hour}})
+				case Launch:
+					step(Started{Seq: a.Seq})
+				case Stop:
+					grace = append(grace, a.Grace)
+					step(Gone{Seq: a.Seq})
+				}
+			}
+		}
+		step(Assigned{Assignment: &storm.LocalAssignment{TopologyID: "old"}})
+		want := []time.Duration{m.cfg.KillGrace}
+		if dies {
+			step(Exited{Seq: m.Worker()})
+			want = []time.Duration{0, 0}
+		}
+		step(Succession{Assignment: &storm.LocalAssignment{TopologyID: "next"}})
+		step(Assigned{})
+		if !slices.Equal(grace, want) {
+			t.Errorf("after a death: %v; the grace periods are %v", dies, grace)
+		}
+	}
+}

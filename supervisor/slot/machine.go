@@ -72,6 +72,8 @@ type worker struct {
 	exited  string // why the process ended, or ""
 	restart string // why a new one was asked for, or ""
 	stop    *stop
+	// doomed is set if an update replaces it while it repeats a start that has failed. It then has nothing to finish.
+	doomed bool
 }
 
 // stop is a pending order to stop the worker.
@@ -269,6 +271,9 @@ func (m *Machine) assigned(ev Assigned) {
 		m.setCurrent(a)
 	}
 	m.since = ev.Since
+	if w := m.worker; w != nil && a == nil && m.Successor() != nil && m.streak > 0 && m.now-w.since < m.cfg.QuickDeath {
+		w.doomed = m.held[m.cur.TopologyID].limits.Java // A JVM that is starting takes all of its grace period.
+	}
 	if a == nil || m.want == nil || a.TopologyID != m.want.TopologyID {
 		m.streak, m.launchAt, m.mute = 0, 0, 0
 		m.standbyFaults, m.standbyAt = 0, 0

@@ -32,6 +32,8 @@ type order struct {
 	// target is the version to which a rollback returns, and failure is why the running one has failed if that is automatic.
 	target  *model.Version
 	failure string
+	// fallback may have the blobs of an automatic rollback already. It may be nil.
+	fallback *fallback
 	// removed lists the components with keyed state that may be missing, and the kept fields that may be dropped.
 	removed []string
 	// sameCode says that only parallelisms change. A plain rollback then passes over the running version, since it would undo nothing else.
@@ -115,9 +117,18 @@ func (c *Controller) rollBack(ctx context.Context, t *model.Topology, v *model.V
 	if err := checkRunning(t, v, o.kind); err != nil {
 		return update.Plan{}, err
 	}
-	code, err := c.readCode(ctx, target)
+	s, err := c.readmit(ctx, t, v, target, &o)
 	if err != nil {
 		return update.Plan{}, err
+	}
+	return c.accept(ctx, t, v, s, o)
+}
+
+// readmit returns a copy of an earlier version of t, and completes the order for it.
+func (c *Controller) readmit(ctx context.Context, t *model.Topology, v *model.Versions, target *model.Version, o *order) (*model.Submission, error) {
+	code, err := c.readCode(ctx, target)
+	if err != nil {
+		return nil, err
 	}
 	renamed := restoreNames(v, target, t.Code, code)
 	if t.IsDataflow() {
@@ -127,23 +138,23 @@ func (c *Controller) rollBack(ctx context.Context, t *model.Topology, v *model.V
 		}
 		for _, operator := range missing {
 			if !slices.Contains(o.removed, operator) {
-				return update.Plan{}, fmt.Errorf("version %d lacks the operator %q; to delete its state, add --remove %[2]q%s",
+				return nil, fmt.Errorf("version %d lacks the operator %q; to delete its state, add --remove %[2]q%s",
 					target.Number, operator, alsoMissing(operator, missing, o.removed))
 			}
 		}
 		if err := declareRemoved(code.Conf, o.removed); err != nil {
-			return update.Plan{}, err
+			return nil, err
 		}
 	}
 	delete(code.Conf, config.GustUpdateClient)
 	s, err := c.Intake.Readmit(ctx, t, code)
 	if err != nil {
-		return update.Plan{}, err
+		return nil, err
 	}
 	s.State.Base.NumWorkers, s.State.Base.ComponentExecutors = target.Workers, target.Executors
 	s.State.SetCode(s.State.Code)
 	o.target = target
-	return c.accept(ctx, t, v, s, o)
+	return s, nil
 }
 
 func (c *Controller) readCode(ctx context.Context, x *model.Version) (code *model.Code, err error) {
@@ -239,23 +250,29 @@ func (c *Controller) accept(ctx context.Context, t *model.Topology, v *model.Ver
 		return err
 	})
 	if err == nil && !o.dryRun {
-		x.ID, x.Status, history.Next = s.ID, update.Preparing, x
+		x.Status = update.Preparing
+		history.Next = x
 		if o.failure != "" {
 			history.Current().Status, history.Current().Why = update.Failed, o.failure
 		}
-		err = c.store(ctx, t.ID, v, history, s)
+		err = c.store(ctx, t.ID, v, history, s, o.fallback)
 	}
 	plan.Next = x.Version
 	return plan, err
 }
 
-// store stores the blobs of a submission, and then the history next in the place of was.
-func (c *Controller) store(ctx context.Context, id string, was, next *model.Versions, s *model.Submission) error {
+// store stores the blobs of a submission, unless those of ready serve, and then the history next in the place of was.
+func (c *Controller) store(ctx context.Context, id string, was, next *model.Versions, s *model.Submission, ready *fallback) error {
 	defer c.Model.ExpectBlobs(s.ID)()
 	batch := c.Store.Batch()
-	if err := c.Intake.StoreBlobs(ctx, s, batch); err != nil {
+	if ready.serves(s) {
+		ready.taken = true
+		s = ready.submission
+		batch = ready.batch
+	} else if err := c.Intake.StoreBlobs(ctx, s, batch); err != nil {
 		return err
 	}
+	next.Next.ID = s.ID
 	ctx, cancel := detached(ctx)
 	defer cancel()
 	err := c.change(id, was, func(t *model.Topology) error {

@@ -87,8 +87,8 @@ func (d *driver) beginDrain(ctx context.Context, t *model.Topology, v *model.Ver
 	if v.Current().Status != update.Running || d.workerTrouble(t, now, time.Minute).fatal || len(t.LocalSlots()) < len(t.Executors) {
 		w.limit = min(w.limit, brokenWait)
 	}
-	if v.Current().Status == update.Failed && !w.emitted && !t.IsDataflow() && d.latestDeath(t, now) != "" { // It has died at its start.
-		w.limit = 0
+	if v.Current().Status == update.Failed && !t.IsDataflow() && d.latestDeath(t, now) != "" && countCompletions(t, now, v.Current().AcksExpected) == 0 {
+		w.limit = 0 // It has died at its start.
 	}
 	if t.IsDataflow() { // A checkpoint that is taken while windows fire cannot be divided, so the sources pause as they do in a kill.
 		w.limit, w.fixed = min(w.limit, brokenWait), true

@@ -47,6 +47,8 @@ const (
 type driver struct {
 	*Controller
 	links links
+	// fallback is nil unless the previous version is being kept ready.
+	fallback *fallback
 	stage
 }
 
@@ -83,6 +85,7 @@ func (c *Controller) drive(ctx context.Context, name string) {
 	d, term := &driver{Controller: c, links: links{byNode: map[string]*link{}}}, c.Model.Term()
 	defer func() {
 		d.tell(ctx, nil)
+		d.endFallback(ctx)
 		c.mu.Lock()
 		delete(c.driven, name)
 		c.mu.Unlock()
@@ -96,7 +99,10 @@ func (c *Controller) drive(ctx context.Context, name string) {
 			return
 		}
 		if d.id != x.ID {
-			d.tell(ctx, nil)
+			if ready := d.fallback.stored(); ready == nil || ready.ID != x.ID {
+				d.tell(ctx, nil)
+			}
+			d.endFallback(ctx)
 		}
 		if d.id != x.ID || d.status != x.Status {
 			d.stage = stage{id: x.ID, status: x.Status, began: c.Now(), since: map[string]time.Time{}}
@@ -128,8 +134,11 @@ func (d *driver) step(ctx context.Context, t *model.Topology, v *model.Versions)
 		waiting, err = d.awaitStop(ctx, t, v)
 		return waiting, quickPoll, err
 	default:
-		d.tell(ctx, nil)
+		d.keepReady(ctx, t, v)
 		waiting, err = d.judge(ctx, t, v)
+		if err == nil && d.Model.VersionsOf(t) != v {
+			return waiting, 0, nil // A rollback may be due.
+		}
 		return waiting, healthPoll, err
 	}
 }

@@ -204,18 +204,9 @@ func (d *driver) settle(ctx context.Context, t *model.Topology, v *model.Version
 
 // fail begins the rollback of a version that has failed, or records why there is none.
 func (d *driver) fail(ctx context.Context, t *model.Topology, v *model.Versions, why string) (waiting string, err error) {
-	var kept string
-	switch x, previous := v.Current(), &v.List[max(0, len(v.List)-2)]; {
-	case x.Kind == update.Reverted, x.Kind == update.Restored && !t.Held: // A held version has never started, and has changed nothing.
-		kept = "it is a rollback itself"
-	case !t.Held && !t.Code.Conf.Bool(config.GustUpdateRollback, d.cfg.Conf.Bool(config.GustUpdateRollback, true)):
-		kept = config.GustUpdateRollback + " is false"
-	case !t.Held && len(x.Discards) > 0:
-		kept = "it has deleted the keyed state of " + strings.Join(x.Discards, ", ")
-	case previous.Status == update.Failed:
-		kept = "the previous version had failed too"
-	default:
-		_, err = d.rollBack(ctx, t, v, previous, order{kind: update.Reverted, by: "nimbus", failure: why})
+	kept := d.whyKept(t, v)
+	if kept == "" {
+		_, err = d.rollBack(ctx, t, v, previousOf(v), order{kind: update.Reverted, by: "nimbus", failure: why, fallback: d.fallback})
 		if err == nil || errors.Is(err, errChanged) || errors.Is(err, cluster.ErrOutcomeUnknown) || !d.Leader.Ready() {
 			return why, cmp.Or(ctx.Err(), err)
 		}
@@ -227,3 +218,20 @@ func (d *driver) fail(ctx context.Context, t *model.Topology, v *model.Versions,
 	}
 	return "", d.settle(ctx, t, v, update.Failed, why+"; it is not rolled back, because "+kept)
 }
+
+// whyKept returns why the running version would not be rolled back if it failed, or "".
+func (c *Controller) whyKept(t *model.Topology, v *model.Versions) string {
+	switch x := v.Current(); {
+	case x.Kind == update.Reverted, x.Kind == update.Restored && !t.Held: // A held version has never started, and has changed nothing.
+		return "it is a rollback itself"
+	case !t.Held && !t.Code.Conf.Bool(config.GustUpdateRollback, c.cfg.Conf.Bool(config.GustUpdateRollback, true)):
+		return config.GustUpdateRollback + " is false"
+	case !t.Held && len(x.Discards) > 0:
+		return "it has deleted the keyed state of " + strings.Join(x.Discards, ", ")
+	case previousOf(v).Status == update.Failed:
+		return "the previous version had failed too"
+	}
+	return ""
+}
+
+func previousOf(v *model.Versions) *model.Version { return &v.List[max(0, len(v.List)-2)] }

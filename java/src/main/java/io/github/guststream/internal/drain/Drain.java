@@ -72,6 +72,7 @@ public final class Drain {
         Thread reporter = new Thread(this::run, "gust-drain");
         reporter.setDaemon(true);
         reporter.start();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> QuickEnd.afterCrash(activity), "gust-quick-end"));
         return (IStormClusterState) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {IStormClusterState.class}, (self, method, args) -> {
             if (method.getName().equals("stormBase")) {
                 return readBase((String) args[0], (Runnable) args[1]);

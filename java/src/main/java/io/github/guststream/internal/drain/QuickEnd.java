@@ -6,6 +6,7 @@ import io.github.guststream.internal.fast.FastTransport;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.util.Arrays;
 import java.util.function.BooleanSupplier;
 import org.apache.storm.daemon.worker.WorkerState;
 import org.apache.storm.messaging.IContext;
@@ -13,7 +14,7 @@ import org.apache.storm.messaging.netty.Context;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Removes two waits from the shutdown of a worker that an update replaces. Either would hold up the next version until the worker is halted. */
+/** Removes two waits from the shutdown of a worker that an update replaces, or that has crashed. Either would last until it is halted. */
 final class QuickEnd {
     private static final Logger LOG = LoggerFactory.getLogger(QuickEnd.class);
 
@@ -26,6 +27,15 @@ final class QuickEnd {
             exitAside(worker, replaced);
         } catch (ReflectiveOperationException | RuntimeException e) {
             LOG.warn("This build of Storm differs from Apache's, so the update waits for the whole shutdown of this worker.", e);
+        }
+    }
+
+    /** Runs beside Storm's shutdown, which first waits for the executor that has crashed. A restart or a rollback is waiting for the end. */
+    static void afterCrash(Activity activity) {
+        boolean crashed = Thread.getAllStackTraces().entrySet().stream().anyMatch(thread -> thread.getKey().getName().contains("-executor[")
+                && Arrays.stream(thread.getValue()).anyMatch(frame -> frame.getMethodName().equals("exitProcess")));
+        if (crashed && activity != null) {
+            arrange(activity.state(), () -> true);
         }
     }
 
