@@ -95,6 +95,10 @@ type Config struct {
 	CheckCertificate func() error
 	// Mechanisms, if set, makes every connection log in with one of these SASL mechanisms. Each function begins one exchange.
 	Mechanisms map[string]func() (sasl.Server, error)
+	// CheckToken, if set, is asked before a call whether the worker token with which its connection has logged in is still valid. An
+	// error closes the connection. An answer counts for CheckTokenEvery.
+	CheckToken      func(token string) error
+	CheckTokenEvery time.Duration
 	// OptionalSASL lets a peer that uses TLS make calls without logging in with one of Mechanisms.
 	OptionalSASL bool
 	// LocalSASL lets a peer on this machine do without TLS if it logs in with one of Mechanisms.

@@ -27,6 +27,8 @@ type conn struct {
 	frames frameReader
 	vector net.Buffers // for a reply in several pieces
 
+	token *tokenLogin // nil unless it has logged in with a worker token
+
 	request frame    // of the current call
 	session *Session // nil without Config.Sessions
 
@@ -77,7 +79,7 @@ func (c *conn) next(ctx context.Context) (frame, error) {
 		// The connection was closed, reset or idle for too long. No call is in progress, so this is a regular end.
 		return frame{}, io.EOF
 	}
-	if !c.server.conns.busy(c) {
+	if !c.server.conns.busy(c) || !c.keepsLogin() {
 		return frame{}, io.EOF
 	}
 	until := time.Now().Add(cfg.FrameTimeout)

@@ -147,11 +147,32 @@ func (c *conn) login() error {
 	c.peer.Principal, c.peer.ActingAs, c.peer.Topology, c.peer.Mechanism = who.Principal, who.ActingAs, who.Topology, mechanism
 	if who.Topology != "" {
 		c.peer.Mechanism = MechanismToken
+		c.token = &tokenLogin{name: who.Token, checked: time.Now()}
 	}
 	if err != nil {
 		c.refuseSASL(publicText(err))
 	}
 	return err
+}
+
+// tokenLogin is the worker token with which a connection has logged in.
+type tokenLogin struct {
+	name    string
+	checked time.Time
+}
+
+// keepsLogin reports whether the connection may make another call.
+func (c *conn) keepsLogin() bool {
+	cfg := &c.server.cfg
+	if c.token == nil || cfg.CheckToken == nil || time.Since(c.token.checked) < cfg.CheckTokenEvery {
+		return true
+	}
+	err := cfg.CheckToken(c.token.name)
+	c.token.checked = time.Now()
+	if err != nil {
+		c.server.log.Info("connection closed, because its worker token is no longer valid", zap.Stringer("peer", c.peer.Addr), zap.Error(err))
+	}
+	return err == nil
 }
 
 func (c *conn) refuseSASL(text string) {

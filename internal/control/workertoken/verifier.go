@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -118,7 +119,7 @@ func (v *Verifier) secret(ctx context.Context, id keyID) ([]byte, error) {
 	case err != nil && known && now.Sub(cached.confirmed) < maxUnconfirmed:
 		cached.asked = v.now()
 	case err != nil:
-		return nil, fmt.Errorf("its key cannot be read: %w", err)
+		return nil, fmt.Errorf("%w: %w", thriftauth.ErrUndecided, err)
 	case key == nil:
 		v.mu.Lock()
 		delete(v.cache, id)

@@ -37,4 +37,6 @@ type Identity struct {
 	ActingAs string
 	// Topology is the id of the topology whose worker token the client proved, or "".
 	Topology string
+	// Token is the user name of that token, which is no secret.
+	Token string
 }

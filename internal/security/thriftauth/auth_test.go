@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -155,6 +156,46 @@ func TestDigest(t *testing.T) {
 	must(t, os.Remove(servers))
 	nimbus.says(ann, "cannot check logins now")
 	nimbus.reports(servers)
+}
+
+// revocable is oneToken until it has an error.
+type revocable struct{ err atomic.Pointer[error] }
+
+func (r *revocable) Password(user string) (password, principal, topology string, err error) {
+	if err := r.err.Load(); err != nil {
+		return "", "", "", *err
+	}
+	return oneToken{}.Password(user)
+}
+
+func TestADRPCConnectionEndsWithItsToken(t *testing.T) {
+	t.Parallel()
+	conf := digestConf(file(t, digestSection("StormServer", `user_ann="one"`)))
+	var tokens revocable
+	cfg := rpc.Config{Addr: "127.0.0.1:0", FrameTimeout: patience}
+	must(t, thriftauth.Serve(conf, thriftauth.DRPCInvocations, &tokens, &cfg))
+	cfg.CheckTokenEvery = 0
+	running := rpc.New(cfg, storm.NewNimbusProcessor(mirror{}), zap.NewNop())
+	addr, err := running.Listen()
+	must(t, err)
+	ended := make(chan error, 1)
+	go func() { ended <- running.Run(t.Context()) }()
+	t.Cleanup(func() { must(t, <-ended) })
+	client := thriftauth.WorkerClient(conf, thriftauth.DRPCInvocations).WithToken(token)
+	conn, err := rpc.Dial(t.Context(), addr.String(), client.Config(rpc.ClientConfig{ConnectTimeout: patience}))
+	must(t, err)
+	defer func() { _ = conn.Close() }() // The server has closed it.
+	call := func() error {
+		_, err := storm.NewNimbusClient(conn).GetNimbusConf(t.Context())
+		return err
+	}
+	must(t, call())
+	tokens.err.Store(new(fmt.Errorf("%w: no ZooKeeper", thriftauth.ErrUndecided)))
+	must(t, call())
+	tokens.err.Store(new(errors.New("the topology was killed")))
+	if call() == nil {
+		t.Error("the connection has outlasted its token")
+	}
 }
 
 func TestPlainAndUnenforcedTransports(t *testing.T) {

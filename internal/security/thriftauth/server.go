@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"time"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/identity/jaas"
@@ -22,7 +23,12 @@ const (
 	saslFrame = 16_384_000
 	// largeBuffered bounds the memory for large messages on all connections of such a port, in bytes.
 	largeBuffered = 64 << 20
+	// checkTokenEvery is how long a connection to a DRPC server can outlast its worker token.
+	checkTokenEvery = 5 * time.Second
 )
+
+// ErrUndecided is in the error of a TokenVerifier that cannot tell now whether a token is valid.
+var ErrUndecided = errors.New("its key cannot be read")
 
 // TokenVerifier checks worker tokens. It must be safe for concurrent use.
 type TokenVerifier interface {
@@ -50,6 +56,16 @@ func Serve(conf config.Conf, port Port, tokens TokenVerifier, cfg *rpc.Config) e
 	}
 	if cfg.Mechanisms, err = t.mechanisms(conf, tokens); err != nil {
 		return err
+	}
+	// The other daemons ask at each call whether the caller's topology exists.
+	if tokens != nil && (port == DRPC || port == DRPCInvocations) {
+		cfg.CheckTokenEvery = checkTokenEvery
+		cfg.CheckToken = func(token string) error {
+			if _, _, _, err := tokens.Password(token); !errors.Is(err, ErrUndecided) {
+				return err
+			}
+			return nil // An outage of ZooKeeper does not stop DRPC.
+		}
 	}
 	if port == Nimbus && t.plugin.isSASL() {
 		cfg.MaxFrame, cfg.MaxBuffered = max(cfg.MaxFrame, saslFrame), cmp.Or(cfg.MaxBuffered, largeBuffered)
@@ -140,6 +156,7 @@ func (t transport) digestExchange(users map[string]string, tokens TokenVerifier)
 		if password, principal, e.topology, err = tokens.Password(user); err != nil {
 			return "", "", fmt.Errorf("%.32q is neither a user nor a valid worker token: %w", user, err)
 		}
+		e.token = user
 		return password, principal, nil
 	})
 	return e
@@ -150,6 +167,7 @@ type exchange struct {
 	sasl.Server
 	impersonation bool   // the client may ask to act as another user
 	topology      string // of the worker token that the client names
+	token         string
 	done          bool
 }
 
@@ -171,7 +189,9 @@ func (e *exchange) Identity() sasl.Identity {
 		return sasl.Identity{}
 	}
 	who := e.Server.Identity()
-	if who.Topology = e.topology; who.ActingAs == who.Principal {
+	who.Topology = e.topology
+	who.Token = e.token
+	if who.ActingAs == who.Principal {
 		who.ActingAs = ""
 	}
 	return who
