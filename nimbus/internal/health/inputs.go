@@ -165,8 +165,9 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 	}
 	snapshot.BlobReplicas, snapshot.MinBlobReplicas = hm.Blobs.Replicas(model.TopologyKeys(t.ID)), t.MinReplicas(hm.cfg.Conf)
 	snapshot.Unsupported = t.Code.Unsupported()
-	now, err := hm.Statistics.AllSites(ctx, t)
-	if err != nil {
+	now, err := hm.statisticsOf(ctx, t, k)
+	if now == nil {
+		snapshot.Flow.Unknown = monitor.UnknownRates{Emitted: true, Acked: true, Failed: true, Latency: true, Capacity: true}
 		return snapshot, err
 	}
 	k.meter.Every = time.Duration(t.Code.Conf.Int(config.ExecutorMetricsFrequencySecs, 0)) * time.Second

@@ -134,6 +134,8 @@ type Monitor struct {
 	// recorded holds, by key, when each problem that has caused an event was last seen.
 	recorded map[string]time.Time
 
+	readings readings
+
 	// lost maps the id of each lost supervisor to a problems.Lost.
 	lost sync.Map
 	// shortages maps the id of each supervisor without room for keyed state to a shortage.

@@ -30,9 +30,6 @@ const (
 	viewTimeout, pointTimeout = 8 * time.Second, 30 * time.Second
 	// checkEvery is the longest time without a view.
 	checkEvery = 10 * time.Second
-	// A topology that takes costlyFrom to read is left alone for costlyPause times as long.
-	costlyFrom  = time.Second
-	costlyPause = 5
 	// maxProblems bounds the list of a site.
 	maxProblems = 1000
 )
@@ -61,9 +58,8 @@ type tracked struct {
 	shells map[string]bool
 	// rebalanced has, for each slot, when its worker last had to restart for a change of the topology.
 	rebalanced map[model.Slot]time.Time
-	// costly is the last snapshot if that took long to make. It is used again until costlyUntil.
-	costly      problems.Topology
-	costlyUntil time.Time
+	// read is the last reading of its statistics that has ended, and reading the one in progress. Either may be nil.
+	read, reading *statsReading
 }
 
 // lock acquires busy, unless ctx ends first. The caller releases it by calling done.
@@ -81,6 +77,7 @@ func (hm *Monitor) lock(ctx context.Context) (done func(), err error) {
 func (hm *Monitor) Run(ctx context.Context) error {
 	var watching sync.WaitGroup
 	defer watching.Wait()
+	defer hm.readings.stop()
 	watching.Go(func() { hm.watchNimbuses(ctx) })
 	var steps, checks <-chan time.Time
 	if hm.cfg.HistoryEvery > 0 {
@@ -149,7 +146,7 @@ func (hm *Monitor) makeView(ctx context.Context, point bool) (*view, error) {
 	for _, t := range topologies {
 		k := hm.track(t)
 		k.meter.Dataflow = t.IsDataflow()
-		snapshot, err := hm.inspectInTurn(ctx, t, k, around)
+		snapshot, err := hm.inspect(ctx, t, k, around)
 		if err != nil {
 			return nil, err
 		}
@@ -171,32 +168,6 @@ func (hm *Monitor) makeView(ctx context.Context, point bool) (*view, error) {
 	v.takeProblems(found)
 	v.until = began.Add(viewLife(time.Since(began)))
 	return v, nil
-}
-
-// inspectInTurn is inspect, but reads a topology whose statistics are slow to read less often, so that it cannot hold up the others.
-func (hm *Monitor) inspectInTurn(ctx context.Context, t *model.Topology, k *tracked, around *clusterInputs) (problems.Topology, error) {
-	began := time.Now()
-	if k.of != t || !began.Before(k.costlyUntil) {
-		snapshot, err := hm.inspect(ctx, t, k, around)
-		took := time.Since(began)
-		k.costly = problems.Topology{}
-		k.costlyUntil = time.Time{}
-		if took < costlyFrom {
-			return snapshot, err
-		}
-		if err != nil { // It has used up the time of this view, and does not get that of the next.
-			snapshot.Flow = hm.graphOf(t)
-			snapshot.Flow.Unknown = monitor.UnknownRates{Emitted: true, Acked: true, Failed: true, Latency: true, Capacity: true}
-		}
-		k.costly = snapshot
-		k.costlyUntil = time.Now().Add(min(costlyPause*took, pointTimeout))
-		if err != nil {
-			return snapshot, err
-		}
-	}
-	snapshot := k.costly
-	snapshot.Flow = new(*snapshot.Flow) // Each view adds its own problems.
-	return snapshot, nil
 }
 
 // viewLife returns how long a view is served, given how long it took to build. Monitoring uses a tenth of a core as long as that
