@@ -351,7 +351,7 @@ keys:
     doc: Program in the JAR's resources directory, with Go components linked in, that runs as the topology's Go worker; unset means gust itself.
   - key: gust.python.dependencies
     checks: [{is: IsString}]
-    doc: A topology's requirements.txt or pyproject.toml, relative to its file, whose packages are installed for its components. In a JAR it is a requirements file below resources. See docs/develop/projects.md.
+    doc: A topology's requirements.txt, pyproject.toml or lock file, relative to its file, whose packages are installed for its components. In a JAR it is a requirements file below resources. See docs/develop/projects.md.
   - key: gust.python.interpreter
     checks: [{is: IsString}, {is: NotNull}]
     default: python3

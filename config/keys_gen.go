@@ -171,7 +171,7 @@ const (
 	GustPluginsChildopts = "gust.plugins.childopts"
 	// GustPluginsTimeoutSecs: Seconds that one call of a Java plug-in may take before Nimbus restarts the plug-ins' JVM. See docs/operate/plugins.md.
 	GustPluginsTimeoutSecs = "gust.plugins.timeout.secs"
-	// GustPythonDependencies: A topology's requirements.txt or pyproject.toml, relative to its file, whose packages are installed for its components. In a JAR it is a requirements file below resources. See docs/develop/projects.md.
+	// GustPythonDependencies: A topology's requirements.txt, pyproject.toml or lock file, relative to its file, whose packages are installed for its components. In a JAR it is a requirements file below resources. See docs/develop/projects.md.
 	GustPythonDependencies = "gust.python.dependencies"
 	// GustPythonInterpreter: The Python, by name or path, from which the environment for gust.python.dependencies is built. A topology may set it.
 	GustPythonInterpreter = "gust.python.interpreter"

@@ -215,3 +215,10 @@ func tooManyPaths() error { return fmt.Errorf("more than %d local paths are name
 func notAnArchive(reference string) error {
 	return fmt.Errorf(`%s is not a wheel or a source archive; build one with "pip wheel", or put the code into the resources`, reference)
 }
+
+// Constrain makes pip choose certain versions of the packages that it installs. Each pin is a line of a constraints file.
+func (b *Bundle) Constrain(pins []string) {
+	const name = "locked.txt"
+	b.texts[name] = strings.Join(slices.Compact(slices.Sorted(slices.Values(pins))), "\n") + "\n"
+	b.texts[Main] = "-c " + name + "\n" + b.texts[Main]
+}

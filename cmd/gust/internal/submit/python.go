@@ -68,33 +68,65 @@ func (d *Topology) hintAtPython(dir string) {
 }
 
 func readDependencies(file string) (*pyenv.Bundle, error) {
-	if !pyenv.IsTOML(file) {
+	isLock := slices.Contains([]string{"uv.lock", "poetry.lock", "pdm.lock"}, filepath.Base(file))
+	if !isLock && !pyenv.IsTOML(file) {
 		return pyenv.Read(file)
 	}
-	text, err := pyenv.ReadText(file)
+	project := file
+	if isLock {
+		project = filepath.Join(filepath.Dir(file), "pyproject.toml")
+	}
+	requirements, err := readProject(project)
 	if err != nil {
 		return nil, err
 	}
+	bundle, err := pyenv.Parse(project, strings.Join(requirements, "\n"))
+	if err != nil || !isLock {
+		return bundle, err
+	}
+	pins, err := readLock(file)
+	bundle.Constrain(pins)
+	return bundle, err
+}
+
+func readTOML(file string, into any) error {
+	text, err := pyenv.ReadText(file)
+	if err != nil {
+		return err
+	}
+	err = toml.Unmarshal([]byte(text), into)
+	if fault, ok := errors.AsType[*toml.DecodeError](err); ok {
+		line, _ := fault.Position()
+		return fmt.Errorf("%s, line %d: %w", file, line, err)
+	} else if err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	return nil
+}
+
+// readProject returns the requirements of a pyproject.toml.
+func readProject(file string) ([]string, error) {
 	var parsed struct {
 		Project *struct{ Dependencies, Dynamic []string }
 		Tool    pythonTools
 	}
-	if err := toml.Unmarshal([]byte(text), &parsed); err != nil {
-		if fault, ok := errors.AsType[*toml.DecodeError](err); ok {
-			line, _ := fault.Position()
-			return nil, fmt.Errorf("%s, line %d: %w", file, line, err)
-		}
-		return nil, fmt.Errorf("%s: %w", file, err)
+	if err := readTOML(file, &parsed); err != nil {
+		return nil, err
 	}
-	project := parsed.Project
-	if project == nil || slices.Contains(project.Dynamic, "dependencies") || project.Dependencies == nil && parsed.Tool.Poetry.Dependencies != nil {
-		return nil, fmt.Errorf("%s does not list its dependencies under [project]; export them to a requirements file and name that", file)
-	}
-	// pip does not read these tables, and would install a private package's namesake from the public index.
-	if parsed.Tool.nameSources() {
+	switch project := parsed.Project; {
+	case parsed.Tool.nameSources(): // pip does not read these tables, and would install a private package's namesake from the public index.
 		return nil, fmt.Errorf("%s names sources of packages under [tool], which pip does not read; export them to a requirements file and name that", file)
+	case parsed.Tool.Poetry.Dependencies != nil && (project == nil || project.Dependencies == nil):
+		requirements, err := poetryRequirements(parsed.Tool.Poetry.Dependencies)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w; export the dependencies to a requirements file and name that", file, err)
+		}
+		return requirements, nil
+	case project == nil || slices.Contains(project.Dynamic, "dependencies"):
+		return nil, fmt.Errorf("%s does not list its dependencies under [project]; export them to a requirements file and name that", file)
+	default:
+		return project.Dependencies, nil
 	}
-	return pyenv.Parse(file, strings.Join(project.Dependencies, "\n"))
 }
 
 // pythonTools has the tables of a pyproject.toml in which other installers are told where packages come from.
