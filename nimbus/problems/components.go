@@ -36,7 +36,7 @@ func (l check) components(t *Topology) {
 		l.add(t, monitor.Problem{
 			Kind: "child-restarting", Severity: monitor.Critical, Where: monitor.Where{Component: c.Component, Host: c.Host, Port: c.Port},
 			What: "the process of " + c.Component + " keeps restarting", Why: fmt.Sprintf("%s in a row: %s", count(c.Restarts, "restart"), c.Why),
-			Advice: fmt.Sprintf("read all of it with storm get-errors, or in the worker.log on %s:%d", c.Host, c.Port),
+			Advice: fmt.Sprintf("read all of it with storm get-errors %s, or in the worker.log on %s:%d", t.Flow.Name, c.Host, c.Port),
 		})
 	}
 	var failers []string
@@ -127,7 +127,7 @@ func (l check) recentError(t *Topology, c *monitor.Component, noun string) {
 		l.add(t, monitor.Problem{
 			Kind: "errors", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID, Host: e.Host, Port: e.Port}, Since: e.Time,
 			What: noun + " " + c.ID + " reported an error", Why: rootcause.Of(e.Text),
-			Advice: fmt.Sprintf("read all of it with storm get-errors, or in the worker.log on %s:%d", e.Host, e.Port),
+			Advice: fmt.Sprintf("read all of it with storm get-errors %s, or in the worker.log on %s:%d", t.Flow.Name, e.Host, e.Port),
 		})
 	}
 }

@@ -2,16 +2,17 @@
 
 //go:build live
 
-// This file runs the commands that problems advise, as gust top prints them.
+// This file breaks clusters, and repairs each with nothing but what gust top prints.
 
 package goworker
 
 import (
 	"encoding/json"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
+	"strings"
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/internal/harness"
@@ -19,72 +20,166 @@ import (
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
-func (a *ailing) problems() []monitor.Problem {
-	var o monitor.Overview
-	text, err := a.gust("top", "--json")
-	check(a.t, err)
-	check(a.t, json.Unmarshal([]byte(text), &o))
-	return o.Problems
-}
-
-// follow waits for a problem, and has a shell run the command with which its advice ends.
-func (a *ailing) follow(kind string) {
+// advised waits until gust top shows a problem with a title, and returns the first group of a pattern in its cause and its remedy.
+func (a *ailing) advised(title, pattern string) string {
 	a.t.Helper()
-	advised := regexp.MustCompile(`(?::| with) (?:gust )?((?:storm|rollback|drain|autoscale) [^;]*)$`)
+	problem := regexp.MustCompile(regexp.QuoteMeta(title) + `.*\n( +why: .*\n +do: .*)`)
+	var shown string
 	var found []string
-	var seen []monitor.Problem
-	defer func() { a.t.Logf("%+v", seen) }()
-	a.await("advice for "+kind, func() bool {
-		seen = a.problems()
-		if i := slices.IndexFunc(seen, func(p monitor.Problem) bool { return p.Kind == kind }); i >= 0 {
-			found = advised.FindStringSubmatch(seen[i].Advice)
+	defer func() { a.t.Log(shown) }()
+	a.await("advice for "+title, func() bool {
+		shown, _ = a.gust("top", "--once") // It is asked again.
+		if lines := problem.FindStringSubmatch(shown); lines != nil {
+			found = regexp.MustCompile(pattern).FindStringSubmatch(lines[1])
 		}
 		return found != nil
 	})
-	cmd := exec.CommandContext(a.t.Context(), "sh", "-c", `"$0" `+found[1], testbed.Gust(a.t))
-	cmd.Env = append(cmd.Environ(), "STORM_CONF_DIR="+filepath.Join(a.dir, "conf"))
-	if out, err := cmd.CombinedOutput(); err != nil {
-		a.t.Fatalf("%s: %v\n%s", found[1], err, out)
-	}
+	return found[len(found)-1]
 }
 
-func TestTheAdviceForAJarWorks(t *testing.T) {
-	jar, err := harness.Jar()
-	check(t, err)
-	a := newAiling(t)
-	submit := func(conf ...string) []string {
-		return append([]string{"storm", "jar", "-c", "gust.topology.update=true", jar, "org.gust.compat.Faulty", name, a.out, "gust.update.healthy.secs=1"}, conf...)
+// follow has a shell run the command of a problem that begins with some words, and returns its output.
+func (a *ailing) follow(title, words string) string {
+	a.t.Helper()
+	command := a.advised(title, `do: .*(`+words+`(?:'[^']*'|[^;,])*)`)
+	cmd := exec.CommandContext(a.t.Context(), "sh", "-c", `"$0" `+strings.TrimPrefix(command, "gust "), testbed.Gust(a.t))
+	cmd.Env = append(cmd.Environ(), "STORM_CONF_DIR="+filepath.Join(a.dir, "conf"))
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		a.t.Fatalf("%s: %v\n%s", command, err, out)
 	}
-	repaired := func() {
-		a.await("acks, and no problem", func() bool {
-			var f monitor.Flow
-			text, err := a.gust("topology", name, "--json")
-			return err == nil && json.Unmarshal([]byte(text), &f) == nil && f.Acked > 0 && len(a.problems()) == 0
-		})
-	}
-	a.expect(true, "", submit("compat.fault=heap", "worker.heap.memory.mb=72")...)
-	a.follow("worker-restarting")
-	if dumps, _ := filepath.Glob(filepath.Join(a.dir, "logs/one/workers-artifacts/*/*/heapdump")); len(dumps) != 1 { // the pattern is valid
-		t.Errorf("the heap dumps are %v", dumps)
-	}
-	a.await("acks", func() bool {
+	return string(out)
+}
+
+// awaitFlow waits until the running version of the topology meets a condition.
+func (a *ailing) awaitFlow(what string, holds func(f *monitor.Flow) bool) {
+	a.t.Helper()
+	a.await(what, func() bool {
 		var f monitor.Flow
 		text, err := a.gust("topology", name, "--json")
-		return err == nil && json.Unmarshal([]byte(text), &f) == nil && f.Acked > 0
+		return err == nil && json.Unmarshal([]byte(text), &f) == nil && holds(&f)
 	})
-
-	a.expect(false, "it is not rolled back", submit("compat.fault=prepare", "gust.update.rollback=false")...)
-	a.follow("version-failed")
-	repaired()
-
-	a.expect(true, "the only running Nimbus", "drain", "localhost", "--force", "--no-wait")
-	a.follow("drain-stuck")
-	repaired()
 }
 
-func TestTheAdviceForAnOverloadedBoltWorks(t *testing.T) {
+// awaitRepair waits until tuples are acked, and gust top no longer shows a title.
+func (a *ailing) awaitRepair(title string) {
+	a.t.Helper()
+	a.awaitFlow("acks, and the end of: "+title, func(f *monitor.Flow) bool {
+		shown, err := a.gust("top", "--once")
+		return f.Acked > 0 && err == nil && !strings.Contains(shown, title)
+	})
+}
+
+// pythonSubmitter returns a function that returns the arguments which submit testdata/faulty.py with a fault.
+func (a *ailing) pythonSubmitter() func(fault string, conf ...string) []string {
+	file := faultyProject(a.t)
+	return func(fault string, conf ...string) []string {
+		conf = append(append(trialConf(fault, ""), "topology.max.spout.pending=100"), conf...)
+		return append([]string{"submit", file, "--update"}, asFlags(conf)...)
+	}
+}
+
+func TestRepairOfMachines(t *testing.T) {
 	a := newAiling(t)
-	a.submitBolt("patient.py", nil, map[string]any{"test.ailment": "slow"})
-	a.follow("overloaded")
+	submit := a.pythonSubmitter()
+
+	a.expect(true, "", "drain", "localhost")
+	a.expect(true, "", submit("none")...)
+	a.advised("no slot for", "add a supervisor")
+	a.follow("localhost is drained", "gust drain")
+	a.awaitRepair("no slot for")
+
+	a.expect(true, "the only running Nimbus", "drain", "localhost", "--force", "--no-wait")
+	a.follow("the drain of localhost cannot go on", "gust drain")
+	a.awaitRepair("drain")
+
+	a.expect(true, "", append(submit("none"), "--name", "second")...)
+	a.advised("second: no slot for", "add a supervisor")
+	check(t, a.site.AddSupervisor("two", "127.0.0.1"))
+	check(t, a.site.StartDaemon(t.Context(), "two"))
+	a.awaitRepair("no slot for")
+
+	check(t, a.site.Kill("two"))
+	a.advised("the supervisor on 127.0.0.1 is lost", "start the supervisor again")
+	check(t, a.site.StartDaemon(t.Context(), "two"))
+	a.awaitRepair("CRITICAL")
+}
+
+func TestRepairOfBuilds(t *testing.T) {
+	a := newAiling(t)
+	submit := a.pythonSubmitter()
+
+	a.expect(true, "", submit("prepare")...)
+	if errors := a.follow("the process of sink keeps restarting", "storm get-errors"); !strings.Contains(errors, "this build is broken") {
+		t.Errorf("the errors lack the cause:\n%s", errors)
+	}
+	a.expect(true, "running and healthy", submit("none")...)
+	a.awaitRepair("restarting")
+
+	a.expect(false, "it is not rolled back", submit("prepare", "gust.update.rollback=false")...)
+	a.follow("has failed, and still runs", "gust rollback")
+	a.awaitRepair("has failed")
+
+	a.expect(true, "", append(submit("none", "gust.update.healthy.secs=3600"), "--no-wait")...)
+	a.advised("is starting", "gust history")
+	text := a.expectRefusal("is still starting", submit("none")...)
+	a.expect(true, "", regexp.MustCompile(`undo it with gust (\w+)`).FindStringSubmatch(text)[1], name)
+	a.awaitRepair("is starting")
+}
+
+func TestRepairOfABlob(t *testing.T) {
+	a := newAiling(t)
+	check(t, a.site.PutBlob(t.Context(), "model.tgz", []byte("\x1f\x8b"+strings.Repeat("no archive", 100)), false))
+	a.expect(true, "", a.pythonSubmitter()("none", `topology.blobstore.map={"model.tgz":{"uncompress":true}}`)...)
+	key := a.advised("cannot start", `(model\.tgz).*\n.*remove the cause`)
+	archive := filepath.Join(t.TempDir(), key)
+	check(t, exec.CommandContext(t.Context(), "tar", "-czf", archive, "testdata/faulty.py").Run())
+	a.expect(true, "", "storm", "blobstore", "update", "--file", archive, key)
+	a.awaitRepair("cannot start")
+}
+
+func TestRepairOfAFullStateDirectory(t *testing.T) {
+	memory := filepath.Join(testbed.OpenDir(t), "memory")
+	testbed.SmallDisk(t, memory, "16m")
+	filler := testbed.Fill(t, memory)
+	a := newAiling(t, "gust.state.dir: "+memory)
+	a.expect(true, "", "submit", statefulProject(t), "-c", "compat.fault=none", "-c", "topology.max.spout.pending=100")
+	a.advised("there is no room for keyed state", regexp.QuoteMeta(memory)+`.*\n.*make room there`)
+	check(t, os.Remove(filler))
+	a.awaitRepair("there is no room for keyed state")
+}
+
+func TestRepairOfAnOverloadedBolt(t *testing.T) {
+	a := newAiling(t)
+	a.submitBolt("patient.py", nil, map[string]any{"test.ailment": "slow", "gust.update.healthy.secs": 1})
+	a.follow("bolt split is overloaded", "gust autoscale")
 	a.expect(true, "1 to 4", "autoscale", name)
+	a.expect(true, "", "storm", "kill", name, "-w", "0")
+	a.await("the topology to end", func() bool {
+		info, err := a.site.Info(t.Context())
+		return err == nil && len(info.Topologies) == 0
+	})
+
+	a.submitBolt("patient.py", nil, map[string]any{"test.ailment": "slow", "topology.tasks": 2})
+	a.follow("bolt split is overloaded", "storm rebalance")
+	a.awaitFlow("more than one executor can do", func(f *monitor.Flow) bool { return f.Components[1].Executors == 2 && f.Components[1].Acked > 21 })
+}
+
+func TestRepairOfAFullHeap(t *testing.T) {
+	jar, err := harness.Jar()
+	check(t, err)
+	for kind, c := range map[string]struct{ scheduler, heap string }{
+		"Default":       {"DefaultScheduler", "worker.heap.memory.mb=72"},
+		"ResourceAware": {"resource.ResourceAwareScheduler", "topology.component.resources.onheap.memory.mb=36"},
+	} {
+		t.Run(kind, func(t *testing.T) {
+			a := newAiling(t, "storm.scheduler: org.apache.storm.scheduler."+c.scheduler)
+			a.expect(true, "", "storm", "jar", jar, "org.gust.compat.Faulty", name, a.out, "compat.fault=heap", c.heap,
+				"topology.acker.resources.onheap.memory.mb=1", "topology.stats.sample.rate=1")
+			a.follow("restart", "storm rebalance")
+			if dumps := a.artifacts("*", "*", "heapdump"); len(dumps) != 1 {
+				t.Errorf("the heap dumps are %v", dumps)
+			}
+			a.awaitRepair("keeps restarting")
+		})
+	}
 }

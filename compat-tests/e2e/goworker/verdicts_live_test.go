@@ -113,14 +113,15 @@ func TestAJarWithChangedFieldsIsRefused(t *testing.T) {
 	}
 }
 
-func TestPythonStateOfAnotherTypeIsRolledBack(t *testing.T) {
+// statefulProject returns the file of a topology that runs testdata/retyped.py.
+func statefulProject(t *testing.T) string {
+	t.Helper()
 	const topology = `name: words
 spouts:
   - {id: numbers, command: python3 retyped.py spout, fields: [number]}
 bolts:
   - {id: sink, command: python3 retyped.py bolt, inputs: [{from: numbers}]}
 `
-	r := newAiling(t)
 	dir := t.TempDir()
 	script, err := os.ReadFile("testdata/retyped.py")
 	check(t, err)
@@ -128,20 +129,27 @@ bolts:
 	check(t, os.WriteFile(filepath.Join(dir, "resources/retyped.py"), script, 0o600))
 	file := filepath.Join(dir, "words.yaml")
 	check(t, os.WriteFile(file, []byte(topology), 0o600))
+	return file
+}
+
+func TestPythonStateOfAnotherTypeIsRolledBack(t *testing.T) {
+	r := newAiling(t)
+	file := statefulProject(t)
 	submit := func(fault string) []string {
 		return append([]string{"submit", file, "--update", "-c", "topology.max.spout.pending=100"}, asFlags(trialConf(fault, ""))...)
 	}
 	r.expectRollbacks(submit, faultyBuild{"type", "more of its tuples fail than complete"})
 }
 
-func TestFaultyPythonComponentsAreRolledBack(t *testing.T) {
+// faultyProject returns the file of a topology that runs testdata/faulty.py.
+func faultyProject(t *testing.T) string {
+	t.Helper()
 	const topology = `name: words
 spouts:
   - {id: numbers, command: python3 faulty.py spout, fields: [number]}
 bolts:
   - {id: sink, command: python3 faulty.py bolt, inputs: [{from: numbers}]}
 `
-	r := newAiling(t)
 	dir := t.TempDir()
 	jar, err := resourceJar(map[string]string{"faulty.py": "testdata/faulty.py"})
 	check(t, err)
@@ -150,6 +158,12 @@ bolts:
 	check(t, os.CopyFS(dir, files))
 	file := filepath.Join(dir, "words.yaml")
 	check(t, os.WriteFile(file, []byte(topology), 0o600))
+	return file
+}
+
+func TestFaultyPythonComponentsAreRolledBack(t *testing.T) {
+	r := newAiling(t)
+	file := faultyProject(t)
 	submit := func(fault string) []string {
 		return append([]string{"submit", file, "--update", "-c", "topology.max.spout.pending=100"}, asFlags(trialConf(fault, "8"))...)
 	}
