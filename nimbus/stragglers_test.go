@@ -3,7 +3,10 @@
 package nimbus_test
 
 import (
+	"cmp"
+	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +15,8 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/thrift/monitor"
+	"github.com/gust-stream/gust/thrift/move"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -142,4 +147,40 @@ func TestStragglersOfAnEarlierNimbusGo(t *testing.T) {
 		list, err := site.State.Stragglers(t.Context())
 		return err == nil && len(list) == 0
 	})
+}
+
+func TestTheAdvisedMoveTakesAStragglerOffItsMachine(t *testing.T) {
+	t.Parallel()
+	s := nimbustest.Start(t, nimbustest.Options{Tune: func(c *nimbus.Config) { c.StragglersEvery = time.Millisecond }})
+	c := s.Client(t)
+	s.Supervisor(t, "a", 1, 2)
+	s.Supervisor(t, "b", 1, 2)
+	conf := config.Conf{config.TopologyWorkers: int64(2), config.TopologyAckerExecutors: int64(0)}
+	id := nimbustest.Submit(t, c, "slow", conf, nimbustest.WordCount(1, 1, 2))
+	var slow string
+	onSlow := func() bool {
+		a, err := s.State.Assignment(t.Context(), id)
+		if err != nil || a == nil {
+			return false
+		}
+		slow = cmp.Or(slow, a.ExecutorNodePort[storm.ExecutorID{1, 1}].Node)
+		return a.NodeHost[slow] != ""
+	}
+	nimbustest.Until(t, "it is placed", onSlow)
+	s.Supervisor(t, "c", 1, 2)
+	var request move.Request
+	uptime := int32(0)
+	nimbustest.Until(t, "a problem advises a move", func() bool {
+		uptime += 60
+		tellStats(t, s, id, uptime, slow)
+		o, _ := monitor.GetOverview.Ask(t.Context(), c, monitor.Query{}) // It is asked again.
+		return slices.ContainsFunc(o.Problems, func(p monitor.Problem) bool {
+			_, arguments, _ := strings.Cut(p.Advice, "gust move ")
+			_, err := fmt.Sscanf(arguments, "%s --task %d", &request.Topology, &request.Task)
+			return err == nil
+		})
+	})
+	if _, err := move.Ask(t.Context(), c, request); err != nil || onSlow() {
+		t.Errorf("after the move of %+v, the slow machine still has work: %v", request, err)
+	}
 }

@@ -102,7 +102,7 @@ func (r *run) planRemoval(ctx context.Context) ([]*change, error) {
 	m := r.Removal
 	component := m.Bolt + fieldstate.Suffix
 	if !slices.Contains(componentsOf(r.old.states), component) {
-		return nil, fmt.Errorf("no bolt %q has field state; gust state ls lists the states, and gust state rm removes one of any kind", m.Bolt)
+		return nil, fmt.Errorf("no bolt %q has field state; gust state ls lists the states, and gust state rm --all-machines removes one of any kind", m.Bolt)
 	}
 	c, err := r.newChange(component, 0)
 	if err != nil {

@@ -53,7 +53,8 @@ func (t *Target) Changes(states []relay.State) (changes []Component, _ error) {
 			continue
 		}
 		if slices.ContainsFunc(states, func(other relay.State) bool { return other.Component == c.Renamed }) {
-			return nil, fmt.Errorf("cannot rename %s to %s, which has keyed state from an earlier version; remove that with gust state rm", s.Component, name)
+			return nil, fmt.Errorf("cannot rename %s to %s, which has keyed state from an earlier version; remove that with: "+
+				"gust state rm %s --component %[2]s --all-machines", s.Component, name, s.Topology)
 		}
 		changes = append(changes, c)
 	}

@@ -39,7 +39,8 @@ func (l check) fieldNotices(t *Topology) {
 			p.What = "each new worker restores the state " + n.Component + "/fields, with which the bolt keeps failing"
 			p.Why = fmt.Sprintf("%.*s", monitor.LongestWhy, n.Text)
 			p.Advice = "read its error, since the cause may be elsewhere, such as a database. If it is a stored entry, kill the topology, and remove " +
-				"one key or field with gust state forget, or reset the task with gust state rm --component " + n.Component + "/fields --task"
+				"one key or field with gust state forget, or reset a task with gust state rm " + t.Flow.Name + " --component " + n.Component +
+				"/fields --all-machines --task INDEX"
 		default:
 			continue
 		}

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,7 +41,24 @@ func (a *ailing) advised(title, pattern string) string {
 // follow has a shell run the command of a problem that begins with some words, and returns its output.
 func (a *ailing) follow(title, words string) string {
 	a.t.Helper()
-	command := a.advised(title, `do: .*(`+words+`(?:'[^']*'|[^;,])*)`)
+	return a.shell(a.advised(title, `do: .*(`+words+restOfCommand+`)`))
+}
+
+// restOfCommand matches up to the end of a clause.
+const restOfCommand = `(?:'[^']*'|[^;,\n])*`
+
+// followText is follow for the text of a refusal or a warning.
+func (a *ailing) followText(text, words string) {
+	a.t.Helper()
+	command := regexp.MustCompile(words + restOfCommand).FindString(text)
+	if command == "" {
+		a.t.Fatalf("%s is not advised in: %s", words, text)
+	}
+	a.shell(command)
+}
+
+func (a *ailing) shell(command string) string {
+	a.t.Helper()
 	cmd := exec.CommandContext(a.t.Context(), "sh", "-c", `"$0" `+strings.TrimPrefix(command, "gust "), testbed.Gust(a.t))
 	cmd.Env = append(cmd.Environ(), "STORM_CONF_DIR="+filepath.Join(a.dir, "conf"))
 	out, err := cmd.CombinedOutput()
@@ -76,6 +94,16 @@ func (a *ailing) pythonSubmitter() func(fault string, conf ...string) []string {
 		conf = append(append(trialConf(fault, ""), "topology.max.spout.pending=100"), conf...)
 		return append([]string{"submit", file, "--update"}, asFlags(conf)...)
 	}
+}
+
+// kill ends the topology, and waits until its workers are gone.
+func (a *ailing) kill() {
+	a.t.Helper()
+	a.expect(true, "", "storm", "kill", name, "-w", "0")
+	a.await("the topology to end", func() bool {
+		info, err := a.site.Info(a.t.Context())
+		return err == nil && len(info.Topologies) == 0 && len(a.workers()) == 0
+	})
 }
 
 func TestRepairOfMachines(t *testing.T) {
@@ -148,16 +176,34 @@ func TestRepairOfAFullStateDirectory(t *testing.T) {
 	a.awaitRepair("there is no room for keyed state")
 }
 
+func TestRepairOfAFullMachineByAMove(t *testing.T) {
+	for _, title := range []string{"% used", "there is no room for keyed state"} {
+		t.Run(title, func(t *testing.T) {
+			memory := filepath.Join(testbed.OpenDir(t), "memory")
+			testbed.SmallDisk(t, memory, "256m")
+			a := newAiling(t, "gust.state.dir: "+memory)
+			a.expect(true, "", "submit", statefulProject(t), "-c", "compat.fault=none", "-c", "topology.max.spout.pending=100")
+			a.awaitRepair("CRITICAL")
+			filler := testbed.Fill(t, memory)
+			if title == "% used" {
+				check(t, os.Truncate(filler, 220<<20))
+			}
+			a.advised(title, "gust move")
+			a.site.MoreOf = map[string][]string{"two": {"gust.state.dir: " + t.TempDir()}}
+			check(t, a.site.AddSupervisor("two", "127.0.0.1"))
+			check(t, a.site.StartDaemon(t.Context(), "two"))
+			a.expect(true, "127.0.0.1", "move", name, "sink")
+			a.awaitFlow("the bolt to work on the other machine", func(f *monitor.Flow) bool { return f.Workers == 2 && f.Acked > 0 && f.Failed == 0 })
+		})
+	}
+}
+
 func TestRepairOfAnOverloadedBolt(t *testing.T) {
 	a := newAiling(t)
 	a.submitBolt("patient.py", nil, map[string]any{"test.ailment": "slow", "gust.update.healthy.secs": 1})
 	a.follow("bolt split is overloaded", "gust autoscale")
 	a.expect(true, "1 to 4", "autoscale", name)
-	a.expect(true, "", "storm", "kill", name, "-w", "0")
-	a.await("the topology to end", func() bool {
-		info, err := a.site.Info(t.Context())
-		return err == nil && len(info.Topologies) == 0
-	})
+	a.kill()
 
 	a.submitBolt("patient.py", nil, map[string]any{"test.ailment": "slow", "topology.tasks": 2})
 	a.follow("bolt split is overloaded", "storm rebalance")
@@ -182,4 +228,100 @@ func TestRepairOfAFullHeap(t *testing.T) {
 			a.awaitRepair("keeps restarting")
 		})
 	}
+}
+
+func TestRepairOfAStateThatCrashesItsBolt(t *testing.T) {
+	jar, err := harness.Jar()
+	check(t, err)
+	a := newAiling(t)
+	submit := func(fault string) []string {
+		return append([]string{"storm", "jar", "-c", `gust.state.fields={"sink":["counts"]}`, jar, "org.gust.compat.Faulty", name, a.out}, trialConf(fault, "")...)
+	}
+	a.expect(true, "", submit("none")...)
+	a.awaitRepair("CRITICAL")
+	a.kill()
+	a.expect(true, "it continues the state", submit("restored")...)
+	command := a.advised("each new worker restores the state", `(gust state rm .*)INDEX`)
+	a.kill()
+	a.shell(command + "0")
+	a.expect(true, "", submit("restored")...)
+	a.awaitRepair("CRITICAL")
+
+	a.kill()
+	text, err := a.gust(submit("restored")...)
+	check(t, err)
+	a.kill()
+	a.followText(text, "gust state rm")
+	a.expect(true, "", submit("restored")...)
+	a.awaitRepair("CRITICAL")
+}
+
+func TestTheAdviceOfRefusalsAboutStateWorks(t *testing.T) {
+	a := newAiling(t)
+	file := statefulProject(t)
+	original, err := os.ReadFile(file)
+	check(t, err)
+	submit := func(bolt, tasks string, flags ...string) []string {
+		text := strings.NewReplacer("id: sink", "id: "+bolt, "parallelism: 2", "parallelism: "+tasks).Replace(string(original))
+		check(t, os.WriteFile(file, []byte(text), 0o600))
+		return slices.Concat([]string{"submit", file, "-c", "topology.max.spout.pending=100"}, asFlags(trialConf("none", "")), flags)
+	}
+	refusal := func(why string, args []string) (text string) {
+		a.await("the refusal: "+why, func() bool { // Nimbus learns of states from reports.
+			text, err = a.gust(append(args, "--update", "--dry-run")...)
+			return err != nil && strings.Contains(text, why)
+		})
+		return text
+	}
+	accept := func(args []string) {
+		a.await("the advice to take effect", func() bool {
+			_, err := a.gust(append(args, "--update", "--dry-run")...)
+			return err == nil
+		})
+		a.expect(true, "", append(args, "--update")...)
+		a.awaitRepair("CRITICAL")
+	}
+	accept(submit("sink", "2"))
+	refusal(`leave it behind with --remove "sink"`, submit("other", "2"))
+	accept(submit("other", "2", "--remove", "sink"))
+	text := refusal("which has keyed state from an earlier version", submit("sink", "2", "--rename", "other=sink"))
+	a.followText(text, "gust state rm")
+	accept(submit("sink", "2", "--rename", "other=sink"))
+
+	a.kill()
+	a.followText(refusal("has keyed state of 2 tasks", submit("sink", "3")), "gust state rescale")
+	accept(submit("sink", "3"))
+	a.kill()
+	a.followText(refusal("has keyed state of 3 tasks", submit("sink", "1")), "gust state rm")
+	accept(submit("sink", "1"))
+}
+
+func TestTheAdviceOfRefusalsAboutDataflowsWorks(t *testing.T) {
+	program := buildProgram(t, "faultyflow")
+	a := newAiling(t)
+	check(t, a.site.AddSupervisor("two", "127.0.0.1"))
+	check(t, a.site.StartDaemon(t.Context(), "two"))
+	submit := append([]string{"submit", program, "--name", name}, asFlags(trialConf("none", ""))...)
+	a.expect(true, "", submit...)
+	a.awaitRepair("CRITICAL")
+
+	a.expect(false, "use gust move", "copy", name, "total")
+	a.expect(true, "", "move", name, "total")
+	a.expect(false, "change the number of workers with gust storm rebalance", "autoscale", name, "total", "--max", "8")
+	a.expect(true, "", "storm", "rebalance", name, "-w", "0", "-n", "2")
+	a.awaitFlow("two workers", func(f *monitor.Flow) bool { return f.Workers == 2 && f.Acked > 0 })
+
+	a.kill()
+	t.Setenv("FAULT", "type")
+	var text string
+	a.await("the refusal", func() bool {
+		text, _ = a.gust(append(submit, "--update", "--dry-run")...) // Nimbus learns of states from reports.
+		return strings.Contains(text, "cannot continue from its last checkpoint")
+	})
+	a.followText(text, "gust state rm")
+	a.await("the submit", func() bool {
+		_, err := a.gust(submit...)
+		return err == nil
+	})
+	a.awaitRepair("CRITICAL")
 }

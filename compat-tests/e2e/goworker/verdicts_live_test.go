@@ -120,12 +120,14 @@ func statefulProject(t *testing.T) string {
 spouts:
   - {id: numbers, command: python3 retyped.py spout, fields: [number]}
 bolts:
-  - {id: sink, command: python3 retyped.py bolt, inputs: [{from: numbers}]}
+  - {id: sink, command: python3 retyped.py bolt, parallelism: 2, inputs: [{from: numbers, fields: [number]}]}
 `
 	dir := t.TempDir()
 	script, err := os.ReadFile("testdata/retyped.py")
 	check(t, err)
-	check(t, os.Mkdir(filepath.Join(dir, "resources"), 0o700))
+	for _, library := range []string{"gust", "gust_state"} {
+		check(t, os.CopyFS(filepath.Join(dir, "resources", library), os.DirFS(filepath.Join("../../../python", library))))
+	}
 	check(t, os.WriteFile(filepath.Join(dir, "resources/retyped.py"), script, 0o600))
 	file := filepath.Join(dir, "words.yaml")
 	check(t, os.WriteFile(file, []byte(topology), 0o600))

@@ -62,6 +62,7 @@ func (c *Controller) checkFields(ctx context.Context, t *model.Topology, v *mode
 		switch m := misfits[name]; {
 		case slices.Contains(droppable, name):
 			warnings = append(warnings, fmt.Sprintf("the stored content of the field %s is deleted at the switch, because %s", name, m.Why))
+			x.Changes = append(x.Changes, fmt.Sprintf("kept field deleted: %.150s", name))
 		case o.kind != update.Reverted:
 			refused = append(refused, name)
 			reasons = append(reasons, fmt.Sprintf("%.200s, because %.400s", name, m.Why))

@@ -81,7 +81,7 @@ func checkAddedSites(t *model.Topology, next *storm.StormTopology, holdings []sp
 		own := h.Home == t.MultiSite.Home && h.Topology == t.Name() && !h.Removed && h.Site == sites[h.Component]
 		if own && !t.MultiSite.Plan.Placement.Has(h.Site) && cmp.Or(outboxes[h.Component], inboxes[h.Component]) != "" {
 			return fmt.Errorf("site %s still has the state of %s from an earlier version, so that edge would halt; "+
-				"delete the job's state in that site with gust state rm, and try again after a few seconds", h.Site, h.Component)
+				"delete the job's state in that site with gust state rm --all-machines, and try again after a few seconds", h.Site, h.Component)
 		}
 	}
 	return nil
@@ -104,7 +104,7 @@ func describeDiscards(t, next *model.Topology, discards []string) (warnings []st
 			strings.Join(deleted, ", ")))
 	}
 	for _, site := range slices.Sorted(maps.Keys(kept)) {
-		warnings = append(warnings, fmt.Sprintf("site %s leaves the job, and keeps the state of %s until you delete it there with gust state rm",
+		warnings = append(warnings, fmt.Sprintf("site %s leaves the job, and keeps the state of %s until you delete it there with gust state rm --all-machines",
 			site, strings.Join(kept[site], ", ")))
 	}
 	return warnings

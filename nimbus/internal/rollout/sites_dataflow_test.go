@@ -48,7 +48,7 @@ func TestASiteThatLeavesIsSaidToKeepItsState(t *testing.T) {
 	got := describeDiscards(counting("asia", "eu", "us"), counting("asia"), []string{"eu.inbox", "eu.outbox", "us.inbox", "us.outbox"})
 	if !slices.Equal(got, []string{
 		"the keyed state of eu.inbox, eu.outbox, us.inbox is deleted at the switch, so this version is not rolled back automatically",
-		"site us leaves the job, and keeps the state of us.outbox until you delete it there with gust state rm",
+		"site us leaves the job, and keeps the state of us.outbox until you delete it there with gust state rm --all-machines",
 	}) {
 		t.Error(got)
 	}

@@ -13,15 +13,15 @@ class Numbers(gust.Spout):
     def next_tuple(self) -> None:
         time.sleep(0.005)
         self.last += 1
-        self.emit([self.last], id=self.last)
+        self.emit(str(self.last % 10), id=self.last)
 
 
 class Sink(gust.StatefulBolt):
     def process(self, tup: gust.Tuple) -> None:
         if self.conf["compat.fault"] == "type":
-            self.state.setdefault("all", []).append(tup["number"])
+            self.state.setdefault(tup["number"], []).append(tup["number"])
         else:
-            self.state.add("all")
+            self.state.add(tup["number"])
 
 
 (Numbers() if sys.argv[1] == "spout" else Sink()).run()

@@ -19,7 +19,8 @@ import org.apache.storm.utils.Utils;
 /**
  * A spout and a bolt with the fault {@code compat.fault}. The spout blocks in {@code open} or is {@code idle}. The bolt crashes in
  * {@code prepare} or in {@code execute}, or it has to {@code hang} in prepare or to {@code fail} every tuple. With
- * {@code heap}, it needs 80 MB. {@code compat.bolt} chooses a build of the bolt with other fields.
+ * {@code heap}, it needs 80 MB, and with {@code restored} it crashes on restored fields.
+ * {@code compat.bolt} chooses a build of the bolt with other fields.
  */
 public final class Faulty {
     private static final String FAULT = "compat.fault";
@@ -69,8 +70,9 @@ public final class Faulty {
         private int last;
 
         @Override
-        void count() {
+        long count() {
             last = counts.merge("all", 1, Integer::sum);
+            return last;
         }
     }
 
@@ -83,13 +85,15 @@ public final class Faulty {
         private long last;
 
         @Override
-        void count() {
+        long count() {
             last = counts.merge("all", 1L, Long::sum);
+            return last;
         }
     }
 
     private abstract static class Sink extends BaseRichBolt {
         private long origin;
+        private transient boolean hasExecuted;
         private transient OutputCollector collector;
         private transient Object fault;
         private transient byte[] ballast;
@@ -107,12 +111,15 @@ public final class Faulty {
             }
         }
 
-        abstract void count();
+        abstract long count();
 
         @Override
         public void execute(Tuple tuple) {
             origin = origin == 0 ? System.currentTimeMillis() : origin;
-            count();
+            if (count() > 1 && !hasExecuted && "restored".equals(fault)) {
+                throw new IllegalStateException("this build cannot use what is stored");
+            }
+            hasExecuted = true;
             if ("fail".equals(fault)) {
                 collector.fail(tuple);
                 return;
