@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/internal/telemetry/rootcause"
+	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -76,6 +77,12 @@ func (l check) site() {
 // placementAdvice returns the remedy for executors without a slot. The resource-aware scheduler, in gust and in Storm, begins its
 // status with these words, and more ports seldom help it.
 func placementAdvice(status string) string {
+	if strings.Contains(status, scheduler.OwnRelease) {
+		return "install that release on more supervisors, and add it to their supervisor.worker.version.classpath.map; see docs/start/storm-home.md"
+	}
+	if strings.Contains(status, "Java and a Storm home") {
+		return "install Java on more supervisors, run gust storm-home there, and restart them"
+	}
 	if strings.HasPrefix(status, "Not enough resources") || strings.HasPrefix(status, "Failed to make enough resources") {
 		return "lower its requests, add supervisors, capacity or ports, or kill another topology; see docs/operate/scheduling.md"
 	}
@@ -97,7 +104,7 @@ func (l check) topology(t *Topology) {
 	case t.Cramped:
 		l.add(t, monitor.Problem{
 			Kind: "no-slots", Severity: monitor.Notice, What: "the topology has fewer workers than it asks for", Why: t.Verdict,
-			Advice: "add a supervisor or ports (supervisor.slots.ports); it spreads out by itself",
+			Advice: placementAdvice(t.Verdict) + "; it then spreads out by itself",
 		})
 	}
 	if len(t.Unsupported) > 0 && t.Flow.Dataflow != nil {
@@ -196,7 +203,7 @@ func (l check) restarts(t *Topology, w *Worker, name string) {
 	case w.HeapMB > 0 && strings.Contains(p.Why, "OutOfMemoryError") && !strings.Contains(p.Why, "native thread"):
 		p.Advice = fmt.Sprintf("its heap has %d MB, and the file heapdump beside its worker.log shows what fills it; for a larger one", w.HeapMB)
 		if w.HeapAssigned {
-			p.Advice += ", raise the onheap.memory.mb of its components with storm rebalance -r"
+			p.Advice += ", raise the request of one of its components" + t.moreHeap(w)
 		} else {
 			p.Advice += fmt.Sprintf(`: storm rebalance %s -w 0 -t '{"worker.heap.memory.mb": %d}'`, t.Flow.Name, 2*w.HeapMB)
 		}
@@ -206,6 +213,15 @@ func (l check) restarts(t *Topology, w *Worker, name string) {
 		p.What = name + " keeps restarting"
 	}
 	l.add(t, p)
+}
+
+// moreHeap returns the command that gives a worker's whole heap to the component that has run out of it, in addition to what the others have.
+func (t *Topology) moreHeap(w *Worker) string {
+	component := "COMPONENT"
+	if c := t.fatalError(w); c != nil {
+		component = c.ID
+	}
+	return fmt.Sprintf(`: storm rebalance %s -w 0 -r '{%q: {"topology.component.resources.onheap.memory.mb": %d}}'`, t.Flow.Name, component, w.HeapMB)
 }
 
 // ownError returns an error without the line about its worker's restarts, which Nimbus puts before it.
