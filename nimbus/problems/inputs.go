@@ -16,8 +16,10 @@ type Site struct {
 	Now         time.Time
 	Supervisors int
 	Lost        []Lost
-	Full        []Full
-	Unlimited   []Unlimited
+	// Silent lists the supervisors that are down while their workers run.
+	Silent    []Lost
+	Full      []Full
+	Unlimited []Unlimited
 	// OnlyEphemeral is true if all keyed state is on storage that ends with its pod.
 	OnlyEphemeral bool
 	// NearlyFull lists the volumes that are nearly full.

@@ -38,6 +38,14 @@ func (l check) site() {
 		}
 		l.add(nil, p)
 	}
+	for _, s := range l.Silent {
+		l.add(nil, monitor.Problem{
+			Kind: "supervisor-down", Severity: monitor.Warning, Where: monitor.Where{Supervisor: s.ID, Host: s.Host}, Since: s.Since.UnixMilli(),
+			What:   "the supervisor on " + cmp.Or(s.Host, s.ID) + " is down",
+			Why:    "its workers still run, but nothing restarts or stops them, and their keyed state is not served",
+			Advice: "read its log, and start the supervisor again; it adopts the workers",
+		})
+	}
 	for _, s := range l.Full {
 		l.add(nil, monitor.Problem{
 			Kind: "state-full", Severity: monitor.Critical, Where: monitor.Where{Supervisor: s.Supervisor, Host: s.Host},

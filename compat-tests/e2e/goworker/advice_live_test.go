@@ -126,10 +126,11 @@ func TestRepairOfMachines(t *testing.T) {
 	check(t, a.site.StartDaemon(t.Context(), "two"))
 	a.awaitRepair("no slot for")
 
+	a.await("both workers", func() bool { return len(a.children()) == 4 })
 	check(t, a.site.Kill("two"))
-	a.advised("the supervisor on 127.0.0.1 is lost", "start the supervisor again")
+	a.advised("the supervisor on 127.0.0.1 is down", "start the supervisor again")
 	check(t, a.site.StartDaemon(t.Context(), "two"))
-	a.awaitRepair("CRITICAL")
+	a.awaitRepair("the supervisor on")
 }
 
 func TestRepairOfBuilds(t *testing.T) {

@@ -55,6 +55,7 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 	s.Blobs = hm.Blobs.Status()
 	s.Idle = hm.Replication.IdleConflicts()
 	hm.findLost(s, model.UsedPorts(topologies))
+	s.Silent = hm.silentSupervisors(s, topologies)
 	s.Full, s.Unlimited = hm.shortagesAt(s.Now), hm.unlimited()
 	s.OnlyEphemeral = onlyEphemeral(hm.Model.Supervisors())
 	s.NearlyFull = hm.rooms.nearlyFull()

@@ -97,3 +97,24 @@ func (hm *Monitor) skewedClocks(now time.Time) (list []problems.Clock) {
 	}
 	return list
 }
+
+// silentSupervisors returns the supervisors that have ended while their workers go on, so that the failure detector does not call them lost.
+func (hm *Monitor) silentSupervisors(s *clusterInputs, topologies []*model.Topology) (list []problems.Lost) {
+	seen := map[string]bool{}
+	registered := hm.Model.Supervisors()
+	for _, t := range topologies {
+		if t.Assignment == nil {
+			continue
+		}
+		for id, host := range t.Assignment.NodeHost {
+			if registered[id] != nil || s.lost[id] || seen[id] {
+				continue
+			}
+			seen[id] = true
+			if silence, _ := hm.Detector.SupervisorSilence(id, s.Now); silence >= hm.deadAfter() {
+				list = append(list, problems.Lost{ID: id, Host: host, Since: s.Now.Add(-silence)})
+			}
+		}
+	}
+	return list
+}
