@@ -111,16 +111,6 @@ func isSimple(t reflect.Type) bool {
 	return t.Kind() <= reflect.Float64 || t.Kind() == reflect.String || t == reflect.TypeFor[time.Time]()
 }
 
-func appendEscaped[S string | []byte](dst []byte, text S) []byte {
-	start := 0
-	for i := range len(text) {
-		if c := text[i]; c == '\\' || c <= '\r' {
-			dst, start = append(append(dst, text[start:i]...), '\\', '0'+c>>6, '0'+c>>3&7, '0'+c&7), i+1
-		}
-	}
-	return append(dst, text[start:]...)
-}
-
 // rowEncoder encodes the records of one writer.
 type rowEncoder struct {
 	columns   []column

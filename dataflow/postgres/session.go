@@ -2,22 +2,17 @@
 
 package postgres
 
-// This file has the statements of a sink.
+// This file looks up the table, and begins and commits transactions.
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
-
-	"github.com/gust-stream/gust/dataflow"
 )
 
 // target says where rows go. It is part of a handle, because an upgrade may change it.
@@ -27,6 +22,8 @@ type target struct {
 	Commits string   `json:"commits"`
 	Columns []string `json:"columns"`
 	Key     []string `json:"key,omitempty"`
+	// staged says that rows pass through a temporary table. It is not stored, because the table may change.
+	staged bool
 }
 
 func quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
@@ -43,7 +40,8 @@ func list(format string, names []string) string {
 type session struct {
 	ctx  context.Context //nolint:containedctx // it interrupts the calls of dataflow.Writer, which take none
 	conn *pgconn.PgConn
-	// staged says that the open transaction has the temporary table for upserts.
+	user string
+	// staged says that the open transaction has the temporary table.
 	staged bool
 }
 
@@ -62,6 +60,15 @@ func (s *session) query(statement string, args ...string) ([][]byte, error) {
 	return result.Rows[0], result.Err
 }
 
+// requirePrimary fails on a standby, which may only lag. It must not be taken for a database that has lost transactions.
+func (s *session) requirePrimary() error {
+	row, err := s.query("SELECT 1 WHERE pg_catalog.pg_is_in_recovery()")
+	if row != nil {
+		return errors.New("the server is a standby; if the URL names several hosts, add target_session_attrs=read-write to it")
+	}
+	return err
+}
+
 // resolve looks up the table, creates the table of commits beside it, and returns the types of the columns.
 func (s *session) resolve(t *target) (oids []uint32, err error) {
 	row, err := s.query(`SELECT n.nspname, c.relname, pg_catalog.to_regclass(pg_catalog.quote_ident(n.nspname) || '.gust_commits')
@@ -73,7 +80,8 @@ func (s *session) resolve(t *target) (oids []uint32, err error) {
 		return nil, fmt.Errorf("the table %s does not exist", t.Table)
 	}
 	schema := quote(string(row[0]))
-	t.Table, t.Commits = schema+"."+quote(string(row[1])), schema+".gust_commits"
+	t.Table = schema + "." + quote(string(row[1]))
+	t.Commits = schema + ".gust_commits"
 	if create := "CREATE TABLE IF NOT EXISTS " + t.Commits + " (writer text PRIMARY KEY, number bigint NOT NULL)"; row[2] == nil {
 		// The lock keeps two sinks from creating it at once.
 		if err := s.run("SELECT pg_catalog.pg_advisory_xact_lock(1735750516); " + create); err != nil {
@@ -113,68 +121,32 @@ func (s *session) begin(t *target, writer string, evict bool) (number int64, err
 			return 0, err
 		}
 	}
-	// A commit must be durable before the next checkpoint forgets its rows, and must not fail for a deferred constraint.
+	// A commit must be durable before the next checkpoint forgets its rows, and must not fail for a deferred constraint. The rows of a
+	// checkpoint cannot be divided, so a time limit that they exceed once would also fail every recovery. Version 17 added transaction_timeout.
 	if err := s.run(`BEGIN ISOLATION LEVEL READ COMMITTED; SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL idle_in_transaction_session_timeout = 0;
+		SET LOCAL statement_timeout = 0;
+		SELECT pg_catalog.set_config('transaction_timeout', '0', true) WHERE current_setting('transaction_timeout', true) IS NOT NULL;
 		SELECT pg_catalog.set_config('synchronous_commit', 'local', true) WHERE current_setting('synchronous_commit') = 'off'`); err != nil {
 		return 0, err
 	}
 	row, err := s.query("SELECT number, pg_catalog.set_config('application_name', "+name+", true) FROM "+t.Commits+" WHERE writer = $1 FOR UPDATE", writer)
 	if row == nil {
-		return -1, err
+		return -1, s.nameGrant(err, t)
 	}
 	return strconv.ParseInt(string(row[0]), 10, 64)
 }
 
 func (s *session) commit(t *target, writer string, number int64) error {
 	if _, err := s.query("INSERT INTO "+t.Commits+" VALUES ($1, $2) ON CONFLICT (writer) DO UPDATE SET number = $2", writer, strconv.FormatInt(number, 10)); err != nil {
-		return err
+		return s.nameGrant(err, t)
 	}
 	return s.run("COMMIT")
 }
 
-// send adds lines to the open transaction.
-func (s *session) send(t *target, rows []byte) error {
-	columns, table := list("%s", t.Columns), t.Table
-	if t.Key != nil {
-		prepare := "TRUNCATE pg_temp.gust_rows"
-		if !s.staged {
-			prepare = "CREATE TEMPORARY TABLE gust_rows ON COMMIT DROP AS SELECT " + columns + " FROM " + t.Table + " WITH NO DATA; " +
-				"ALTER TABLE pg_temp.gust_rows ADD gust_line bigint GENERATED ALWAYS AS IDENTITY"
-		}
-		if err := s.run(prepare); err != nil {
-			return err
-		}
-		s.staged, table = true, "pg_temp.gust_rows"
+// nameGrant adds the remedy if the user may not use the table of commits, which belongs to the role whose sink has created it.
+func (s *session) nameGrant(err error, t *target) error {
+	if answer, ok := errors.AsType[*pgconn.PgError](err); ok && answer.Code == insufficientPrivilege {
+		return fmt.Errorf("%w; all sinks of a schema share that table, so have its owner run: GRANT SELECT, INSERT, UPDATE ON %s TO %s", err, t.Commits, quote(s.user))
 	}
-	_, err := s.conn.CopyFrom(s.ctx, bytes.NewReader(rows), "COPY "+table+" ("+columns+") FROM STDIN")
-	if err == nil && t.Key != nil {
-		err = s.run(t.merge())
-	}
-	return explain(err, t, rows)
-}
-
-// merge returns the statement that moves the last staged row of each key into the table.
-func (t *target) merge() string {
-	action, key := "NOTHING", list("%s", t.Key)
-	if others := slices.DeleteFunc(slices.Clone(t.Columns), func(name string) bool { return slices.Contains(t.Key, name) }); len(others) > 0 {
-		action = "UPDATE SET " + list("%[1]s = EXCLUDED.%[1]s", others)
-	}
-	return fmt.Sprintf("INSERT INTO %s (%[2]s) SELECT DISTINCT ON (%[3]s) %[2]s FROM pg_temp.gust_rows ORDER BY %[3]s, gust_line DESC ON CONFLICT (%[3]s) DO %[4]s",
-		t.Table, list("%s", t.Columns), key, action)
-}
-
-// explain halts the job for bad data or a violated constraint, which a rollback would only repeat, and names the record.
-func explain(err error, t *target, rows []byte) error {
-	answer, ok := errors.AsType[*pgconn.PgError](err)
-	if !ok || !strings.HasPrefix(answer.Code, "22") && !strings.HasPrefix(answer.Code, "23") {
-		return err
-	}
-	record := "a record"
-	if found := regexp.MustCompile(`(?m)^COPY .*?, \pL+ (\d+)`).FindStringSubmatch(answer.Where); found != nil {
-		lines := bytes.Split(rows, []byte("\n"))
-		if n, _ := strconv.Atoi(found[1]); n >= 1 && n < len(lines) {
-			record = fmt.Sprintf("the record (%s) = (%.1000s)", strings.Join(t.Columns, ", "), bytes.ReplaceAll(lines[n-1], []byte("\t"), []byte(", ")))
-		}
-	}
-	return dataflow.Halt(fmt.Errorf("the table %s refuses %s: %w %s", t.Table, record, err, answer.Detail))
+	return err
 }

@@ -2,7 +2,7 @@
 
 package postgres
 
-// This file describes servers and sinks.
+// This file describes sinks.
 
 import (
 	"context"
@@ -10,43 +10,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
-
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gust-stream/gust/dataflow"
-	"github.com/gust-stream/gust/internal/identity/connectorlogin"
 )
-
-// Server says how to reach a database. The files must exist on each worker's machine.
-type Server struct {
-	// URL is a connection string as psql takes it, such as "postgres://views@db/shop?sslmode=verify-full".
-	URL string
-	// PasswordFile contains the password. Alternatively, Password returns it. Either is consulted for each new connection.
-	PasswordFile string
-	Password     func() (string, error)
-}
-
-func (s Server) login() connectorlogin.Settings {
-	return connectorlogin.Settings{PasswordFile: s.PasswordFile, Password: s.Password}
-}
-
-func (s Server) connect(ctx context.Context) (*pgconn.PgConn, error) {
-	config, err := pgconn.ParseConfig(s.URL)
-	if err != nil {
-		return nil, dataflow.Halt(err) // The library leaves out the password.
-	}
-	if s.login().HasPassword() {
-		if config.Password, err = s.login().ReadPassword(); err != nil {
-			return nil, err
-		}
-	}
-	if config.ConnectTimeout == 0 {
-		config.ConnectTimeout = 10 * time.Second
-	}
-	config.RuntimeParams["client_encoding"] = "UTF8"
-	return pgconn.ConnectConfig(ctx, config)
-}
 
 // Insert adds a row for each record. The rows become visible when a checkpoint is committed. table is written as in SQL, and may have a
 // schema. A record that the table refuses halts the job. The sink has one task.
@@ -55,7 +21,8 @@ func Insert[T any](server Server, table string) dataflow.Sink[T] {
 }
 
 // Upsert is like [Insert], but replaces the other columns of a row that has the same values in the key's columns. Those need a primary key
-// or a unique constraint. Of several records with one key, the one that reaches the sink last stays.
+// or a unique constraint. Of several records with one key, the one that reaches the sink last stays. Records that the table accepts one
+// by one are also accepted together.
 func Upsert[T any](server Server, table string, key ...string) dataflow.Sink[T] {
 	s := newSink[T](server, table, slices.Clone(key))
 	if len(key) == 0 {
@@ -85,7 +52,7 @@ func newSink[T any](server Server, table string, key []string) *sink[T] {
 	if server.URL == "" || table == "" {
 		s.err = errors.Join(s.err, errors.New("the URL of the server and the name of the table must not be empty"))
 	}
-	s.err = errors.Join(s.err, server.login().Check())
+	s.err = errors.Join(s.err, server.check())
 	return s
 }
 
@@ -95,12 +62,12 @@ func (s *sink[T]) Describe() (dataflow.SinkInfo, error) {
 }
 
 func (s *sink[T]) Open(ctx context.Context, task dataflow.Task, handle []byte) (dataflow.Writer[T], error) {
-	conn, err := s.server.connect(ctx)
+	conn, user, err := s.server.connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	ctx, interrupt := context.WithCancel(ctx)
-	w := &writer[T]{session: session{ctx: ctx, conn: conn}, interrupt: interrupt, sink: s}
+	w := &writer[T]{session: session{ctx: ctx, conn: conn, user: user}, interrupt: interrupt, sink: s}
 	if err := w.open(task, handle); err != nil {
 		return nil, errors.Join(err, w.Close())
 	}

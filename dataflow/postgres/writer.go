@@ -8,6 +8,9 @@ package postgres
 // the handle therefore has all its rows. Transactions are numbered, and each stores its number in the writer's row of gust_commits, which
 // it locks from its start. After a crash, that row shows whether the handle's rows must be written again.
 //
+// A checkpoint without rows has a handle too, for the next transaction with no rows in it. So every recovery knows the number that the
+// database must have reached, and notices if a failover or a restore has lost transactions.
+//
 // A goroutine sends each part of the rows, while the writer compresses that part for the handle and encodes the next.
 
 import (
@@ -41,7 +44,7 @@ type header struct {
 func decodeHandle(handle []byte) (h header, rows []byte, err error) {
 	line, packed, _ := bytes.Cut(handle, []byte("\n"))
 	if size, err := s2.DecodedLen(packed); err == nil && size <= maxRows && json.Unmarshal(line, &h) == nil && h.Version == handleVersion {
-		if rows, err = s2.Decode(nil, packed); err == nil {
+		if rows, err = s2.Decode(nil, packed); err == nil && (len(rows) == 0 || rows[len(rows)-1] == '\n') {
 			return h, rows, nil
 		}
 	}
@@ -54,7 +57,7 @@ type writer[T any] struct {
 	interrupt func()
 	sink      *sink[T]
 	encoder   rowEncoder
-	// next describes the transaction that is open or will be, and prepared says that it has been prepared.
+	// next describes the transaction that is open or will be, and prepared says that it has rows and has been prepared.
 	next     header
 	prepared bool
 	// rows has the lines since the last Prepare. The first sent bytes have been passed to the server, and parts has them compressed.
@@ -67,6 +70,9 @@ type writer[T any] struct {
 
 func (w *writer[T]) open(task dataflow.Task, handle []byte) error {
 	w.next = header{Version: handleVersion, Target: w.sink.target, Writer: task.Dataflow + "/" + task.Operator + "/" + task.JobID}
+	if err := w.requirePrimary(); err != nil {
+		return err
+	}
 	if handle != nil {
 		if err := w.complete(task, handle); err != nil {
 			return err
@@ -90,6 +96,9 @@ func (w *writer[T]) open(task dataflow.Task, handle []byte) error {
 		return err
 	}
 	w.next.Number = max(last, 0) + 1
+	if err := w.chooseRoute(t); err != nil {
+		return err
+	}
 	if err := w.send(t, nil); err != nil { // A missing privilege or key must show before the first record.
 		return err
 	}
@@ -102,6 +111,9 @@ func (w *writer[T]) complete(task dataflow.Task, handle []byte) error {
 	if err != nil {
 		return err
 	}
+	if len(rows) == 0 && (task.Copied || h.Number == 1) {
+		return nil // This job has committed nothing that could be lost.
+	}
 	last := int64(-1)
 	if exists, err := w.query("SELECT 1 WHERE pg_catalog.to_regclass($1) IS NOT NULL", h.Target.Commits); err != nil {
 		return err
@@ -111,17 +123,30 @@ func (w *writer[T]) complete(task dataflow.Task, handle []byte) error {
 		}
 	}
 	switch {
-	case last == h.Number-1:
-		if err := w.send(&h.Target, rows); err != nil {
-			return err
-		}
-		return w.commit(&h.Target, h.Writer, h.Number)
-	case last < h.Number && !task.Copied:
-		return dataflow.Halt(fmt.Errorf("the checkpoint has the transaction %d of %q, but %s lacks the ones before it; this is another database, "+
-			"or it was restored from a backup; to continue without their rows, rename the sink and list its old name in Dataflow.Removed",
-			h.Number, h.Writer, h.Target.Commits))
+	case last == h.Number-1 && len(rows) > 0:
+		return w.repeat(&h, rows)
+	case last < h.Number-1 && !task.Copied:
+		return dataflow.Halt(fmt.Errorf("the job has committed %d transactions as %q, but %s records only %d; this is another database, a standby "+
+			"that was promoted before it had them, or a restored backup; to write their rows again, restore an earlier export of the job's state; "+
+			"to continue without them, rename the sink and list its old name in Dataflow.Removed", h.Number-1, h.Writer, h.Target.Commits, max(last, 0)))
 	}
 	return w.run("ROLLBACK")
+}
+
+// repeat writes the rows of a handle in the open transaction, in parts like those of the first attempt, and commits it.
+func (w *writer[T]) repeat(h *header, rows []byte) error {
+	if err := w.chooseRoute(&h.Target); err != nil {
+		return err
+	}
+	for len(rows) > 0 {
+		size := min(sendBytes, len(rows)-1)
+		size += bytes.IndexByte(rows[size:], '\n') + 1
+		if err := w.send(&h.Target, rows[:size]); err != nil {
+			return err
+		}
+		rows = rows[size:]
+	}
+	return w.commit(&h.Target, h.Writer, h.Number)
 }
 
 func (w *writer[T]) Write(values []T, _ []int64) (err error) {
@@ -182,21 +207,32 @@ func (w *writer[T]) Flush() error {
 func (w *writer[T]) HandleBytes() int64 { return int64(len(w.rows)) }
 
 func (w *writer[T]) Prepare(int64) ([]byte, error) {
-	if err := w.Flush(); err != nil || len(w.rows) == 0 {
+	if err := w.Flush(); err != nil {
 		return nil, err
 	}
 	line, err := json.Marshal(w.next)
 	if err != nil {
 		return nil, err
 	}
-	handle, err := s2.ConcatBlocks(append(line, '\n'), w.parts...)
-	w.rows, w.sent, w.parts, w.prepared = w.rows[:0], 0, nil, true
+	line = append(line, '\n')
+	if len(w.rows) == 0 {
+		return append(line, s2.Encode(nil, nil)...), nil
+	}
+	handle, err := s2.ConcatBlocks(line, w.parts...)
+	w.rows = w.rows[:0]
+	w.sent = 0
+	w.parts = nil
+	w.prepared = true
 	return handle, err
 }
 
 func (w *writer[T]) Commit([]byte) error {
+	if !w.prepared {
+		return nil // The checkpoint had no rows, and a transaction that is open now belongs to the next one.
+	}
 	err := w.commit(&w.next.Target, w.next.Writer, w.next.Number)
-	w.next.Number, w.prepared = w.next.Number+1, false
+	w.next.Number++
+	w.prepared = false
 	return err
 }
 

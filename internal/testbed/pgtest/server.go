@@ -49,6 +49,16 @@ func Start(ctx context.Context) (*Server, error) { return StartOn(ctx, "127.0.0.
 
 // StartOn is like Start for a server that listens on an IP address of this machine, and accepts clients from that subnet.
 func StartOn(ctx context.Context, host string) (*Server, error) {
+	return start(ctx, host, "initdb", "-U", "ann", "-A", "scram-sha-256", "--pwfile=password", "-E", "UTF8", "--no-locale")
+}
+
+// StartStandby copies the server, and starts the copy as an asynchronous standby of it. The function pg_promote promotes it.
+func (s *Server) StartStandby(ctx context.Context) (*Server, error) {
+	return start(ctx, "127.0.0.1", "pg_basebackup", "-d", s.URL+"?password="+Password, "--write-recovery-conf", "--checkpoint=fast")
+}
+
+// start runs one of PostgreSQL's programs that create a data directory, and then the server.
+func start(ctx context.Context, host, program string, args ...string) (*Server, error) {
 	bin, err := Programs()
 	if err != nil {
 		return nil, err
@@ -63,9 +73,10 @@ func StartOn(ctx context.Context, host string) (*Server, error) {
 	}
 	var as []string
 	if err = os.WriteFile(s.dir+"/password", []byte(Password), 0o644); os.Getuid() == 0 { // The server refuses to run as root.
-		as, err = []string{"setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--pdeathsig=keep"}, errors.Join(err, os.Chown(s.dir, 65534, 65534))
+		as = []string{"setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--pdeathsig=keep"}
+		err = errors.Join(err, os.Chown(s.dir, 65534, 65534))
 	}
-	argv := slices.Concat(as, []string{bin + "/initdb", "-D", "data", "-U", "ann", "-A", "scram-sha-256", "--pwfile=password", "-E", "UTF8", "--no-locale", "--no-sync"})
+	argv := slices.Concat(as, []string{bin + "/" + program, "-D", "data", "--no-sync"}, args)
 	create := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	create.Dir = s.dir
 	if text, createErr := create.CombinedOutput(); err == nil && createErr != nil {
@@ -76,7 +87,7 @@ func StartOn(ctx context.Context, host string) (*Server, error) {
 		Argv: slices.Concat(as, []string{bin + "/postgres", "-D", "data", "-h", host, "-p", strconv.Itoa(ports[0]), "-k", ""}),
 	}
 	if err == nil {
-		err = os.WriteFile(s.dir+"/data/pg_hba.conf", []byte("host all all samenet scram-sha-256\n"), 0o600)
+		err = os.WriteFile(s.dir+"/data/pg_hba.conf", []byte("host all,replication all samenet scram-sha-256\n"), 0o600)
 	}
 	if err == nil {
 		err = s.Resume(ctx)
