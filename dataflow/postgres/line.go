@@ -8,10 +8,12 @@ import "bytes"
 
 const null = `\N`
 
-func appendEscaped[S string | []byte](dst []byte, text S) []byte {
+func needsEscape(c byte) bool { return c == '\\' || c <= '\r' }
+
+func appendEscaped(dst, text []byte) []byte {
 	start := 0
-	for i := range len(text) {
-		if c := text[i]; c == '\\' || c <= '\r' {
+	for i, c := range text {
+		if needsEscape(c) {
 			dst = append(append(dst, text[start:i]...), '\\', '0'+c>>6, '0'+c>>3&7, '0'+c&7)
 			start = i + 1
 		}

@@ -34,7 +34,8 @@ func TestAPromotedStandby(t *testing.T) {
 			standby := database{Server: server, t: t}
 			address := primary.address
 			address.URL = strings.TrimSuffix(primary.URL, "/postgres") + "," + strings.TrimPrefix(standby.URL, "postgres://ann@")
-			df, in := dataflow.New("test"), dataflowtest.NewInput[pair]()
+			df := dataflow.New("test")
+			in := dataflowtest.NewInput[pair]()
 			dataflow.To(dataflow.From(df, "in", in), "out", Insert[pair](address, "t"))
 			job := dataflowtest.Start(t, df)
 			send := func(count int) {
@@ -71,7 +72,8 @@ func TestAPromotedStandby(t *testing.T) {
 // The commit of a checkpoint without rows can come after the first part of the next one has been sent.
 func TestACheckpointWithoutRowsCommitsNothing(t *testing.T) {
 	d := start(t, "CREATE TABLE t (k bigint, v text)")
-	s, task := Insert[pair](d.address, "t"), dataflow.Task{JobID: "1"}
+	s := Insert[pair](d.address, "t")
+	task := dataflow.Task{JobID: "1"}
 	w := open(t, s, task, nil)
 	must(t, w.Commit(prepare(t, w, pair{1, "a"})))
 	empty := prepare(t, w)
@@ -95,7 +97,8 @@ func TestRecoverySendsPartsWithoutTimeLimits(t *testing.T) {
 		CREATE TRIGGER note AFTER INSERT ON t REFERENCING NEW TABLE AS added EXECUTE FUNCTION note();
 		ALTER ROLE ann SET statement_timeout = '1min';
 		DO $$ BEGIN ALTER ROLE ann SET transaction_timeout = '1min'; EXCEPTION WHEN undefined_object THEN END $$`)
-	s, task := Upsert[pair](d.address, "t", "k"), dataflow.Task{JobID: "1"}
+	s := Upsert[pair](d.address, "t", "k")
+	task := dataflow.Task{JobID: "1"}
 	w := open(t, s, task, nil)
 	for k := range int64(count) {
 		must(t, w.Write([]pair{{k, strings.Repeat("x", 1000)}}, nil))

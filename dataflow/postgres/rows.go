@@ -5,139 +5,103 @@ package postgres
 // This file turns records into lines in the text format of COPY, which the server can parse for a column of any type.
 
 import (
-	"cmp"
-	"database/sql/driver"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"reflect"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgtype"
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
 var errNullKey = errors.New("it is null, so the upsert would add another row for the key; give it a value, or declare the key as UNIQUE NULLS NOT DISTINCT")
 
-// column is a field of the records.
+// columnsOf returns the fields of the records, with the names of their columns.
+func columnsOf(t *gotype.Type) ([]gotype.Field, error) {
+	if t.Kind != gotype.Struct {
+		return nil, fmt.Errorf("the records must be structs, and not %v", t.Go)
+	}
+	fields := t.Fields(gotype.Rules{Tags: []string{"db", "json"}, Inline: isInlined})
+	if len(fields) == 0 {
+		return nil, fmt.Errorf("%v has no exported fields", t.Go)
+	}
+	boundary := regexp.MustCompile(`([a-z0-9])([A-Z])|([A-Z])([A-Z][a-z]{2})`)
+	for i := range fields {
+		f := &fields[i]
+		if !f.Named {
+			f.Name = strings.ToLower(boundary.ReplaceAllString(f.GoName, "$1${3}_$2$4"))
+		}
+		if plain := f.Type.Plain(); plain.Kind == gotype.Unsupported && plain.Writes == (gotype.Methods{}) {
+			return nil, f.Refuse(fmt.Errorf(`no column can hold a %v; leave it out with the tag db:"-"`, plain.Go))
+		}
+	}
+	return fields, gotype.Unique(fields)
+}
+
+// isInlined reports whether the fields of a field are columns. An embedded pointer is one column, and so is an opaque value such as netip.Addr.
+func isInlined(f gotype.Field) bool {
+	isOpaque := f.Type.Whole && f.Type.Writes != gotype.Methods{}
+	return f.Promotes() && f.Type.Go.Kind() == reflect.Struct && !isOpaque
+}
+
+// column encodes one field.
 type column struct {
-	name  string
-	index []int
-}
+	gotype.Field
 
-func columnsOf[T any]() (columns []column, err error) {
-	t := reflect.TypeFor[T]()
-	if t.Kind() != reflect.Struct {
-		return nil, fmt.Errorf("the records must be structs, and not %v", t)
-	}
-	if columns = appendColumns(nil, t, nil); len(columns) == 0 {
-		return nil, fmt.Errorf("%v has no exported fields", t)
-	}
-	for i, c := range columns {
-		if slices.ContainsFunc(columns[:i], func(other column) bool { return other.name == c.name }) {
-			return nil, fmt.Errorf("two fields of %v have the column %q", t, c.name)
-		}
-	}
-	return columns, nil
-}
-
-func appendColumns(columns []column, t reflect.Type, index []int) []column {
-	for field := range t.Fields() {
-		name, _, _ := strings.Cut(cmp.Or(field.Tag.Get("db"), field.Tag.Get("json")), ",")
-		switch own := slices.Concat(index, field.Index); {
-		case field.Anonymous && name == "" && field.Type.Kind() == reflect.Struct && field.Type != reflect.TypeFor[time.Time]():
-			columns = appendColumns(columns, field.Type, own)
-		case field.IsExported() && name != "-":
-			words := regexp.MustCompile(`([a-z0-9])([A-Z])|([A-Z])([A-Z][a-z]{2})`).ReplaceAllString(field.Name, "$1${3}_$2$4")
-			columns = append(columns, column{cmp.Or(name, strings.ToLower(words)), own})
-		}
-	}
-	return columns
-}
-
-// appender appends the text of a value.
-type appender func(dst []byte, v reflect.Value) ([]byte, error)
-
-// appenderFor leaves all but the simplest cases to pgx, which knows the type oid of the column.
-func appenderFor(t reflect.Type, oid uint32, types *pgtype.Map) appender {
-	plain := !t.Implements(reflect.TypeFor[driver.Valuer]()) && t != reflect.TypeFor[time.Duration]()
-	switch kind := t.Kind(); {
-	case plain && kind == reflect.Pointer && isSimple(t.Elem()):
-		value := appenderFor(t.Elem(), oid, types)
-		return func(dst []byte, v reflect.Value) ([]byte, error) {
-			if v.IsNil() {
-				return append(dst, `\N`...), nil
-			}
-			return value(dst, v.Elem())
-		}
-	case t == reflect.TypeFor[time.Time]() && (oid == pgtype.TimestamptzOID || oid == pgtype.TextOID || oid == pgtype.VarcharOID):
-		return func(dst []byte, v reflect.Value) ([]byte, error) {
-			at, _ := reflect.TypeAssert[time.Time](v)
-			return at.UTC().Truncate(time.Microsecond).AppendFormat(dst, time.RFC3339Nano), nil
-		}
-	case plain && kind >= reflect.Int && kind <= reflect.Int64:
-		return func(dst []byte, v reflect.Value) ([]byte, error) { return strconv.AppendInt(dst, v.Int(), 10), nil }
-	case plain && kind >= reflect.Uint && kind <= reflect.Uint64:
-		return func(dst []byte, v reflect.Value) ([]byte, error) { return strconv.AppendUint(dst, v.Uint(), 10), nil }
-	case plain && (kind == reflect.Float32 || kind == reflect.Float64): // pgx would cut off the fraction for a column of integers.
-		bits := t.Bits()
-		return func(dst []byte, v reflect.Value) ([]byte, error) {
-			return strconv.AppendFloat(dst, v.Float(), 'f', -1, bits), nil
-		}
-	case plain && kind == reflect.Bool:
-		return func(dst []byte, v reflect.Value) ([]byte, error) { return strconv.AppendBool(dst, v.Bool()), nil }
-	case plain && kind == reflect.String && oid == pgtype.ByteaOID: // The server would take its backslashes for escapes.
-		return func(dst []byte, v reflect.Value) ([]byte, error) {
-			return hex.AppendEncode(append(dst, `\\x`...), []byte(v.String())), nil
-		}
-	case plain && kind == reflect.String:
-		return func(dst []byte, v reflect.Value) ([]byte, error) { return appendEscaped(dst, v.String()), nil }
-	}
-	buffer := make([]byte, 0, 256)
-	return func(dst []byte, v reflect.Value) ([]byte, error) {
-		text, err := types.Encode(oid, pgtype.TextFormatCode, v.Interface(), buffer)
-		if text == nil {
-			return append(dst, `\N`...), err
-		}
-		return appendEscaped(dst, text), err
-	}
-}
-
-// isSimple reports whether a pointer to a type is written like its value.
-func isSimple(t reflect.Type) bool {
-	return t.Kind() <= reflect.Float64 || t.Kind() == reflect.String || t == reflect.TypeFor[time.Time]()
+	text appender
+	// required says that the column is part of an upsert's key, and that the table regards two nulls as different keys.
+	required bool
+	// harmless says that no text of the field needs escapes.
+	harmless bool
 }
 
 // rowEncoder encodes the records of one writer.
 type rowEncoder struct {
-	columns   []column
-	appenders []appender
-	// notNull has the names of the columns of an upsert's key, unless the table regards two nulls as the same key.
-	notNull []string
+	columns []column
+	buffer  []byte
 }
 
-func newRowEncoder(t reflect.Type, columns []column, oids []uint32) rowEncoder {
-	e, types := rowEncoder{columns: columns}, pgtype.NewMap()
-	for i, c := range columns {
-		e.appenders = append(e.appenders, appenderFor(t.FieldByIndex(c.index).Type, oids[i], types))
+func newRowEncoder(fields []gotype.Field, types []columnType, required []string, log *zap.Logger) (*rowEncoder, error) {
+	e := new(rowEncoder)
+	library := pgtype.NewMap()
+	for i, f := range fields {
+		p := planner{library: library, rounds: func(text []byte) {
+			log.Warn("a column rounds the values that it receives; give it a more precise type, or round them in the job",
+				zap.String("column", f.Name), zap.ByteString("value", text))
+		}}
+		text, err := p.appenderFor(f.Type, types[i])
+		if err != nil {
+			return nil, f.Refuse(err)
+		}
+		harmless := slices.Contains([]gotype.Kind{gotype.Bool, gotype.Int, gotype.Uint, gotype.Float}, f.Type.Kind) && !f.Type.Writes.SQL ||
+			f.Type.Kind == gotype.Time && types[i].oid == pgtype.TimestamptzOID
+		e.columns = append(e.columns, column{Field: f, text: text, required: slices.Contains(required, f.Name), harmless: harmless})
 	}
-	return e
+	return e, nil
 }
 
-func (e rowEncoder) appendRow(dst []byte, record reflect.Value) (_ []byte, err error) {
-	for i, c := range e.columns {
-		start := len(dst)
-		dst, err = e.appenders[i](dst, record.FieldByIndex(c.index))
-		if err == nil && e.notNull != nil && string(dst[start:]) == `\N` && slices.Contains(e.notNull, c.name) {
+func (e *rowEncoder) appendRow(dst []byte, record reflect.Value) ([]byte, error) {
+	for i := range e.columns {
+		c := &e.columns[i]
+		value, _ := c.Get(record) // No pointer is inlined.
+		grown, isNull, err := c.text(dst, value)
+		if isNull && c.required {
 			err = errNullKey
 		}
-		if err != nil {
-			return nil, fmt.Errorf("encode the column %q of the record %.1000s: %w", c.name, fmt.Sprintf("%+v", record), err)
+		switch {
+		case err != nil:
+			return nil, fmt.Errorf("encode the column %q of the record %.1000s: %w", c.Name, fmt.Sprintf("%+v", record), err)
+		case isNull:
+			grown = append(dst, null...)
+		case !c.harmless && slices.ContainsFunc(grown[len(dst):], needsEscape):
+			e.buffer = append(e.buffer[:0], grown[len(dst):]...)
+			grown = appendEscaped(grown[:len(dst)], e.buffer)
 		}
-		dst = append(dst, '\t')
+		dst = append(grown, '\t') //nolint:gocritic // grown extends dst
 	}
 	dst[len(dst)-1] = '\n'
 	return dst, nil

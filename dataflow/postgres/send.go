@@ -20,7 +20,10 @@ import (
 	"github.com/gust-stream/gust/dataflow"
 )
 
-const insufficientPrivilege, foreignKeyViolation = "42501", "23503"
+const (
+	insufficientPrivilege = "42501"
+	foreignKeyViolation   = "23503"
+)
 
 // chooseRoute decides whether rows are staged. COPY cannot upsert, fails under row-level security and on a view without an INSTEAD OF
 // INSERT trigger (the bits 64 and 4 of tgtype), and bypasses rules for INSERT (the event 3).
@@ -62,7 +65,8 @@ func (s *session) prepareSending(t *target) error {
 
 // sendTogether releases the savepoint if it succeeds.
 func (s *session) sendTogether(t *target, rows []byte) error {
-	table, finish := t.Table, "RELEASE gust_part"
+	table := t.Table
+	finish := "RELEASE gust_part"
 	if t.staged {
 		table = "pg_temp.gust_rows"
 		finish = t.insert(t.stagedRows()) + "; " + finish

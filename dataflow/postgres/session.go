@@ -70,7 +70,7 @@ func (s *session) requirePrimary() error {
 }
 
 // resolve looks up the table, creates the table of commits beside it, and returns the types of the columns.
-func (s *session) resolve(t *target) (oids []uint32, err error) {
+func (s *session) resolve(t *target) ([]columnType, error) {
 	row, err := s.query(`SELECT n.nspname, c.relname, pg_catalog.to_regclass(pg_catalog.quote_ident(n.nspname) || '.gust_commits')
 		FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = pg_catalog.to_regclass($1)`, t.Table)
 	if err != nil {
@@ -92,10 +92,30 @@ func (s *session) resolve(t *target) (oids []uint32, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("match the records' fields to the table %s: %w", t.Table, err)
 	}
-	for _, field := range described.Fields {
-		oids = append(oids, field.DataTypeOID)
+	types := make([]columnType, len(described.Fields))
+	for i, field := range described.Fields {
+		types[i] = columnType{oid: field.DataTypeOID, modifier: field.TypeModifier}
 	}
-	return oids, nil
+	for i := range types {
+		if types[i].element, err = s.elementOf(types[i]); err != nil {
+			return nil, fmt.Errorf("look up the type of the column %q: %w", t.Columns[i], err)
+		}
+	}
+	return types, nil
+}
+
+// elementOf returns the type of an array's elements, or nil for any other type. It follows domains to their base type.
+func (s *session) elementOf(c columnType) (*columnType, error) {
+	row, err := s.query(`WITH RECURSIVE e (type, modifier, depth) AS (
+			SELECT typelem, $2::int, 0 FROM pg_catalog.pg_type WHERE oid = $1::oid AND typinput = 'pg_catalog.array_in'::regproc AND typdelim = ','
+			UNION ALL SELECT typbasetype, typtypmod, depth + 1 FROM e JOIN pg_catalog.pg_type ON oid = type AND typtype = 'd')
+		SELECT type, modifier FROM e ORDER BY depth DESC LIMIT 1`, strconv.FormatUint(uint64(c.oid), 10), strconv.Itoa(int(c.modifier)))
+	if row == nil {
+		return nil, err
+	}
+	element := new(columnType)
+	_, err = fmt.Sscan(string(row[0])+" "+string(row[1]), &element.oid, &element.modifier)
+	return element, err
 }
 
 // mergesNulls reports whether an upsert finds a row whose key has a null. Servers before version 15 lack the column that says so.

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
 // Insert adds a row for each record. The rows become visible when a checkpoint is committed. table is written as in SQL, and may have a
@@ -39,15 +40,19 @@ func Upsert[T any](server Server, table string, key ...string) dataflow.Sink[T] 
 type sink[T any] struct {
 	server  Server
 	target  target
-	columns []column
+	columns []gotype.Field
 	err     error
 }
 
 func newSink[T any](server Server, table string, key []string) *sink[T] {
+	return sinkOf[T](gotype.For[T](), server, table, key)
+}
+
+func sinkOf[T any](record *gotype.Type, server Server, table string, key []string) *sink[T] {
 	s := &sink[T]{server: server, target: target{Table: table, Key: key}}
-	s.columns, s.err = columnsOf[T]()
+	s.columns, s.err = columnsOf(record)
 	for _, c := range s.columns {
-		s.target.Columns = append(s.target.Columns, c.name)
+		s.target.Columns = append(s.target.Columns, c.Name)
 	}
 	if server.URL == "" || table == "" {
 		s.err = errors.Join(s.err, errors.New("the URL of the server and the name of the table must not be empty"))

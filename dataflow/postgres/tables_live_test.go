@@ -42,7 +42,8 @@ func TestInsertsWhereCopyDoesNotApply(t *testing.T) {
 		t.Fatal(err)
 	}
 	d.query(grant)
-	s, task := Insert[pair](bob, "secured"), dataflow.Task{JobID: "1"}
+	s := Insert[pair](bob, "secured")
+	task := dataflow.Task{JobID: "1"}
 	w := open(t, s, task, prepare(t, open(t, s, task, nil), pair{1, "bob"}))
 	d.expect("SELECT count(*) FROM secured", "1")
 	expectHalt(t, write(t, s, pair{2, "bob"}, pair{3, "ann"}), "(k, v) = (3, ann)")

@@ -15,6 +15,7 @@ package postgres
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,6 +24,7 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/s2"
+	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/dataflow"
 )
@@ -56,7 +58,7 @@ type writer[T any] struct {
 	// interrupt ends the context of the session.
 	interrupt func()
 	sink      *sink[T]
-	encoder   rowEncoder
+	encoder   *rowEncoder
 	// next describes the transaction that is open or will be, and prepared says that it has rows and has been prepared.
 	next     header
 	prepared bool
@@ -79,17 +81,8 @@ func (w *writer[T]) open(task dataflow.Task, handle []byte) error {
 		}
 	}
 	t := &w.next.Target
-	oids, err := w.resolve(t)
-	if err != nil {
+	if err := w.matchColumns(t, cmp.Or(task.Log, zap.NewNop())); err != nil {
 		return err
-	}
-	w.encoder = newRowEncoder(reflect.TypeFor[T](), w.sink.columns, oids)
-	if t.Key != nil {
-		if merges, err := w.mergesNulls(t); err != nil {
-			return err
-		} else if !merges {
-			w.encoder.notNull = t.Key
-		}
 	}
 	last, err := w.begin(t, w.next.Writer, true)
 	if err != nil {
@@ -103,6 +96,24 @@ func (w *writer[T]) open(task dataflow.Task, handle []byte) error {
 		return err
 	}
 	return w.commit(t, w.next.Writer, w.next.Number-1)
+}
+
+// matchColumns looks up the table, and creates the encoder for its columns.
+func (w *writer[T]) matchColumns(t *target, log *zap.Logger) error {
+	types, err := w.resolve(t)
+	if err != nil {
+		return err
+	}
+	required := t.Key
+	if t.Key != nil {
+		if merges, err := w.mergesNulls(t); err != nil {
+			return err
+		} else if merges {
+			required = nil
+		}
+	}
+	w.encoder, err = newRowEncoder(w.sink.columns, types, required, log)
+	return dataflow.Halt(err)
 }
 
 // complete writes the rows of a handle unless they have been committed. It waits for the original of a copied job, which may be running.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/internal/identity/connectorlogin"
 )
 
@@ -86,6 +87,7 @@ func Sink[T any](server Server, prefix string, identity func(T) string, format d
 	if prefix == "" || identity == nil || format == nil {
 		s.err = errors.Join(s.err, errors.New("a Redis sink needs a prefix, an identity and a format"))
 	}
+	s.err = errors.Join(s.err, gotype.CheckWriting(format))
 	for _, option := range options {
 		if option.apply != nil {
 			s.err = errors.Join(s.err, option.apply(&s.options))

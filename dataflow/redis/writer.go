@@ -85,9 +85,11 @@ func (w *writer[T]) Write(values []T, _ []int64) error {
 	for i := range values {
 		grown, err := w.format.Append(w.buffer, &values[i])
 		if err != nil {
-			return dataflow.Halt(fmt.Errorf("encode a result for Redis: %w", err))
+			return dataflow.Halt(fmt.Errorf("encode the result %.200q for Redis: %w", w.identity(values[i]), err))
 		}
-		w.keys, w.values, w.buffer = append(w.keys, w.prefix+w.identity(values[i])), append(w.values, grown[len(w.buffer):]), grown
+		w.keys = append(w.keys, w.prefix+w.identity(values[i]))
+		w.values = append(w.values, grown[len(w.buffer):])
+		w.buffer = grown
 		if len(w.keys) >= batchResults || len(w.buffer) >= batchBytes {
 			if err := w.Flush(); err != nil {
 				return err
