@@ -41,13 +41,9 @@ type Codec[T any] struct {
 // field that cannot be encoded.
 func For[T any]() (Codec[T], error) {
 	t := reflect.TypeFor[T]()
-	c, err := deriver{}.derive(t)
+	c, plain, err := codersOf(t)
 	if err != nil {
-		return Codec[T]{}, fmt.Errorf("type %v cannot be encoded: %w", t, err)
-	}
-	plain := c
-	if mayShare(t) {
-		c = tracking(plain)
+		return Codec[T]{}, err
 	}
 	return Codec[T]{
 		Append:    func(dst []byte, v *T) ([]byte, error) { return c.append(dst, unsafe.Pointer(v), level{}) },
@@ -59,6 +55,17 @@ func For[T any]() (Codec[T], error) {
 		plain:     plain,
 		targets:   targetsOf(nil, t, 0),
 	}, nil
+}
+
+// codersOf returns the coder of a whole value, and one that repeats what is shared.
+func codersOf(t reflect.Type) (whole, plain *coder, err error) {
+	if plain, err = (deriver{}).derive(t); err != nil {
+		return nil, nil, fmt.Errorf("type %v cannot be encoded: %w", t, err)
+	}
+	if mayShare(t) {
+		return tracking(plain), plain, nil
+	}
+	return plain, plain, nil
 }
 
 // AppendCanonical is like Append, but repeats what is shared, so that equal values have equal encodings.

@@ -8,10 +8,10 @@ package codec
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"reflect"
-	"slices"
 	"time"
 	"unsafe"
 
@@ -44,22 +44,27 @@ func NewMigration[From, To any](f func(From) (To, error)) (Migration, error) {
 // Converter returns a function that appends the encoding of a T to dst, for the value of the stored type with which src begins. Several
 // goroutines may call it at once.
 func Converter[T any](stored *statetype.Type, migrations []Migration) (func(dst, src []byte) (out, rest []byte, err error), error) {
-	c, err := For[T]()
+	return converterTo(reflect.TypeFor[T](), stored, migrations)
+}
+
+func converterTo(t reflect.Type, stored *statetype.Type, migrations []Migration) (func(dst, src []byte) (out, rest []byte, err error), error) {
+	c, _, err := codersOf(t)
 	if err != nil {
 		return nil, err
 	}
 	p := planner{migrations: migrations, readers: map[change]*reader{}, skippers: map[*statetype.Type]*skipper{}}
-	skip, read := p.skipper(stored), p.reader(stored, reflect.TypeFor[T]())
+	skip := p.skipper(stored)
+	read := p.reader(stored, t)
 	return func(dst, src []byte) (out, rest []byte, err error) {
-		var value T
+		value := reflect.New(t).UnsafePointer()
 		var r reading
 		if _, err = (*skip)(src, level{}, &r.references); err != nil {
 			return nil, nil, err
 		}
-		if rest, err = (*read)(src, unsafe.Pointer(&value), level{}, &r); err != nil {
+		if rest, err = (*read)(src, value, level{}, &r); err != nil {
 			return nil, nil, err
 		}
-		out, err = c.Append(dst, &value)
+		out, err = c.append(dst, value, level{})
 		return out, rest, err
 	}, p.err
 }
@@ -255,10 +260,18 @@ func (p *planner) structReader(from *statetype.Type, to reflect.Type) reader {
 		skip   *skipper
 		offset uintptr
 	}
-	parts, fields := make([]part, len(from.Fields)), slices.Collect(to.Fields())
-	for i, old := range from.Fields {
-		if at := slices.IndexFunc(fields, func(f reflect.StructField) bool { return f.Name == old.Name }); at >= 0 {
-			parts[i] = part{read: p.reader(old.Type, fields[at].Type), offset: fields[at].Offset}
+	next, err := statetype.Parse(p.coderOf(to).signature)
+	if err != nil {
+		p.err = cmp.Or(p.err, err)
+		return nil
+	}
+	stored := from.Members(next)
+	needed := next.Members(from)
+	parts := make([]part, len(stored))
+	for i, old := range stored {
+		if m := statetype.Find(needed, old.Name); m != nil {
+			field, offset := fieldAt(to, m.Path)
+			parts[i] = part{read: p.reader(old.Type, field), offset: offset}
 		} else {
 			parts[i].skip = p.skipper(old.Type)
 		}
@@ -273,6 +286,16 @@ func (p *planner) structReader(from *statetype.Type, to reflect.Type) reader {
 		}
 		return src, err
 	}
+}
+
+// fieldAt returns the type and the offset of a field within nested structs.
+func fieldAt(t reflect.Type, path []string) (_ reflect.Type, offset uintptr) {
+	for _, name := range path {
+		field, _ := t.FieldByName(name)
+		t = field.Type
+		offset += field.Offset
+	}
+	return t, offset
 }
 
 func (p *planner) sequenceReader(from *statetype.Type, to reflect.Type) reader {

@@ -77,6 +77,19 @@ func (l *List[T]) Search(test func(*T) bool) Place {
 	return Place{i, sort.Search(len(c), func(j int) bool { return test(&c[j]) })}
 }
 
+// SearchBack is like Search, but is faster if the place is near the end.
+func (l *List[T]) SearchBack(test func(*T) bool) Place {
+	const near = 4
+	last := l.lastChunk()
+	c := *l.chunk(last)
+	for i := len(c); i > max(len(c)-near, 0); i-- {
+		if !test(&c[i-1]) {
+			return Place{last, i}
+		}
+	}
+	return l.Search(test)
+}
+
 // divide shortens the chunk of a place if necessary, and returns the new place. A decoded list has one chunk of any length.
 func (l *List[T]) divide(p Place) Place {
 	const half = maxChunk / 2

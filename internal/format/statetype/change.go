@@ -32,7 +32,7 @@ func (m Migration) replaces(old, added string) bool {
 
 // Check returns why values of one type cannot be converted to another, or nil.
 func Check(from, to *Type, migrations []Migration) error {
-	return (&checker{migrations: migrations, assumed: map[pair]bool{}}).check(from, to)
+	return (&checker{migrations: migrations, assumed: map[pair]bool{}}).checkWhole(from, to)
 }
 
 type checker struct {
@@ -42,6 +42,20 @@ type checker struct {
 	assumed map[pair]bool
 	// deleted has the paths of the removed fields that have been found so far.
 	deleted []string
+	// removed and added have the names that the current value has lost and gained.
+	removed, added names
+}
+
+const ifUnrelated = "; if they are unrelated, make these changes in two updates"
+
+// checkWhole checks a value that is not part of another.
+func (c *checker) checkWhole(from, to *Type) error {
+	c.removed = newNames(from)
+	c.added = newNames(to)
+	if err := c.check(from, to); err != nil {
+		return err
+	}
+	return checkMoves(c.removed, c.added)
 }
 
 func (c *checker) check(from, to *Type) error {
@@ -64,26 +78,30 @@ func (c *checker) check(from, to *Type) error {
 
 // checkFields refuses what looks like a renamed field, whose values would otherwise be lost in silence.
 func (c *checker) checkFields(from, to *Type) error {
+	stored := from.Members(to)
+	needed := to.Members(from)
+	added := slices.DeleteFunc(slices.Clone(needed), func(m Member) bool { return Find(stored, m.Name) != nil })
+	for _, m := range added {
+		c.added.add(m.Field)
+	}
 	kept := 0
-	for _, old := range from.Fields {
-		if next := to.Field(old.Name); next != nil {
+	for _, old := range stored {
+		if next := Find(needed, old.Name); next != nil {
 			kept++
 			first := len(c.deleted)
-			if err := c.check(old.Type, next); err != nil {
-				return fmt.Errorf("field %s: %w", old.Name, err)
+			if err := c.check(old.Type, next.Type); err != nil {
+				return fmt.Errorf("field %s: %w", old.String(), err)
 			}
 			for i := first; i < len(c.deleted); i++ {
-				c.deleted[i] = old.Name + "." + c.deleted[i]
+				c.deleted[i] = old.String() + "." + c.deleted[i]
 			}
 			continue
 		}
-		c.deleted = append(c.deleted, old.Name)
-		for _, added := range to.Fields {
-			if from.Field(added.Name) != nil {
-				continue
-			}
-			if doubt := c.doubt(old, added); doubt != "" {
-				return fmt.Errorf("the field %s is gone and %s is new, %s", old.Name, added.Name, doubt)
+		c.deleted = append(c.deleted, old.String())
+		c.removed.add(old.Field)
+		for _, m := range added {
+			if doubt := c.doubt(old.Field, m.Field); doubt != "" {
+				return fmt.Errorf("the field %s is gone and %s is new, %s", old.Name, m.Name, doubt)
 			}
 		}
 	}
@@ -96,7 +114,6 @@ func (c *checker) checkFields(from, to *Type) error {
 // doubt says why the values of a removed field may belong in a new one, or returns "".
 func (c *checker) doubt(old, added Field) string {
 	isNumber := func(t *Type) bool { return t.Kind >= reflect.Int && t.Kind <= reflect.Float64 }
-	const ifUnrelated = "; if they are unrelated, make these changes in two updates"
 	switch {
 	case slices.ContainsFunc(c.migrations, func(m Migration) bool { return m.replaces(old.Name, added.Name) }):
 		return "and the migration function does not apply, because its argument does not have exactly the stored fields in their order"

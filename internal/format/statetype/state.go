@@ -74,7 +74,7 @@ func (c *checker) compare(stored, needed string) (values []*Type, err error) {
 		if old[i].values == nil {
 			continue
 		}
-		if err := c.check(old[i].values, next[i].values); err != nil {
+		if err := c.checkWhole(old[i].values, next[i].values); err != nil {
 			return nil, fmt.Errorf("%w; dataflow.Migrate can convert the stored values", err)
 		}
 		values = append(values, old[i].values)

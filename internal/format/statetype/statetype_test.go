@@ -27,6 +27,15 @@ func TestCompare(t *testing.T) {
 		{process + "{A bool; Count int32}", process + "{A bool; Total int64}", "may be a rename"},
 		{process + "{A bool; Euros float64}", process + "{A bool; Cents int64}", "may be a rename"},
 		{process + "{A bool; Text string}", process + "{A bool; Number int64}", "the migration function does not apply"},
+		{process + "{A bool; B int32; C time}", process + "{A bool; In {B int64; Deep {C time}}}", ""},
+		{process + "[]{A bool; In {B int32}}", process + "[]{A bool; B int32}", ""},
+		{process + "{A bool; B int32; C *^0}", process + "{A bool; B int32; D []^0}", ""},
+		{process + "{A bool; B int64}", process + "{A bool; In {B int32}}", "int64 cannot become int32"},
+		{process + "{A bool; B int32}", process + "{A bool; In {B int32; C time}}", "a field B is gone in one place"},
+		{process + "{A bool; B int32}", process + "{A bool; In *{B int32}}", "may be a move"},
+		{process + "{A bool; B int32}", process + "{A bool; X {B int32}; Y {B int32}}", "may be a move"},
+		{process + "{X {A bool; B int32}; Y {A bool}}", process + "{X {A bool}; Y {A bool; B int32}}", "may be a move"},
+		{process + "{A bool; Old {B int32}}", process + "{A bool; New {B int32; C time}}", "may be a move"},
 		{process + "{A bool}", process + "{B string}", "none of the stored fields"},
 		{process + "map[{A bool; B bool}]bool", process + "map[{A bool}]bool", "key of a map"},
 		{process + "int32", process + "int64; in order bool", "only the types"},
@@ -80,6 +89,7 @@ func TestDeletedFieldsAreNamed(t *testing.T) {
 
 func FuzzCompare(f *testing.F) {
 	f.Add("p; state {A map[int8]*^0; B [2][]time}", "p; state {A map[int16]*^0}")
+	f.Add("p; s {A ^0; B ^0}", "p; s {C ^0}")
 	f.Add("p; s "+strings.Repeat("*", 100000), "p; s ^0")
 	f.Fuzz(func(t *testing.T, stored, needed string) {
 		if _, err := Compare(stored, needed, nil); err == nil {
