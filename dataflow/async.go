@@ -4,8 +4,8 @@ package dataflow
 
 // This file implements concurrent calls to other systems.
 //
-// Calls are started in the order of the records and wait in a queue, from whose front the results are passed on. The task empties the
-// queue before it sends a tag or a barrier. So no result is behind the progress of event time, and a checkpoint has no call to remember.
+// Calls are started in the order of the records and wait in a queue, from whose front the results are passed on. The progress of event
+// time waits in that queue too, so no result is behind it. The task empties the queue before a barrier, so a checkpoint has no call to remember.
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/dataflow/internal/graph"
+	"github.com/gust-stream/gust/dataflow/internal/progress"
 )
 
 // MapAsync is like [Map] for a function that waits for another system. Each task runs up to limit calls at once, and passes on the results
@@ -54,6 +55,8 @@ type caller[T, U any] struct {
 	background background
 	queue      []*pendingCall[T, U]
 	results    records[U]
+	// finished has the times whose results have all been passed on.
+	finished progress.Ranges
 }
 
 type pendingCall[T, U any] struct {
@@ -65,6 +68,8 @@ type pendingCall[T, U any] struct {
 	over   chan struct{}
 	result U
 	err    error
+	// finished, if not nil, is what the input had finished before the next record.
+	finished progress.Ranges
 }
 
 func (c *caller[T, U]) open(ctx context.Context) error {
@@ -141,6 +146,15 @@ func (c *caller[T, U]) release(all bool) error {
 	return c.shorten(c.limit)
 }
 
+func (c *caller[T, U]) restrain(finished progress.Ranges) progress.Ranges {
+	if len(c.queue) == 0 {
+		c.finished = finished
+	} else {
+		c.queue[len(c.queue)-1].finished = finished
+	}
+	return c.finished
+}
+
 // shorten passes on the results at the front of the queue that are ready, and waits for more while the queue is longer than length.
 func (c *caller[T, U]) shorten(length int) error {
 	for len(c.queue) > length || len(c.queue) > 0 && isClosed(c.queue[0].over) {
@@ -156,7 +170,11 @@ func (c *caller[T, U]) shorten(length int) error {
 				return err
 			}
 		}
-		c.queue[0], c.queue = nil, c.queue[1:]
+		if p.finished != nil {
+			c.finished = p.finished
+		}
+		c.queue[0] = nil
+		c.queue = c.queue[1:]
 	}
 	if err := c.results.drain(c.emit); err != nil {
 		return err

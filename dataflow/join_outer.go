@@ -66,13 +66,15 @@ func FullIntervalJoin[K comparable, L, R, O any](
 //
 // Both inputs need event time. A record waits until both have finished its time, so give a source that is often silent the option
 // [IdleAfter]. A late change is not dropped, but applies only to the records that are still waiting or arrive after it. A deletion is
-// remembered for a day of event time, so that a late change from before it does not bring the row back.
+// remembered for a day of event time, so that a late change from before it does not bring the row back. A [Process] on the way of the
+// changes receives the late ones too, unless it has InOrder.
 func JoinTable[K comparable, T, R, O any](
 	records KeyedStream[K, T], changes KeyedStream[K, R], name string, deletes func(change R) bool, join func(record T, row *R) O,
 ) Stream[O] {
 	b := newKeyedBuilder[K](name)
 	b.checks.require(join != nil, "function")
 	b.checks.refuseReplicas("the order of arrival decides on late changes of its table, and on changes with the same time")
+	b.spec.hasTable = true
 	l, r, plan := keyed.TableJoin(b.stage, records.key, changes.key, deletes, join)
 	return finishJoin(b, records, changes, l, r, plan)
 }

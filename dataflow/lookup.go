@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/dataflow/internal/each"
+	"github.com/gust-stream/gust/dataflow/internal/progress"
 )
 
 // Table is reference data for [Lookup]. Each worker process holds one copy of it in memory. It is not part of checkpoints.
@@ -163,5 +164,7 @@ func (u *tableUser[K, V]) entries() *tableIndex[K, V] {
 }
 
 func (u *tableUser[K, V]) release(bool) error { return nil }
+
+func (*tableUser[K, V]) restrain(finished progress.Ranges) progress.Ranges { return finished }
 
 func (u *tableUser[K, V]) close() { u.background.close() }

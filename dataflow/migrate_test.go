@@ -187,3 +187,48 @@ func expectMistakes(t *testing.T, df *dataflow.Dataflow, want ...string) {
 		}
 	}
 }
+
+// Fields move into an embedded struct, and back as in a rollback.
+func TestFieldsThatMoveKeepTheirValues(t *testing.T) {
+	type flat struct {
+		Cents int64
+		Name  string
+		Tags  []string
+	}
+	type totals struct {
+		Tags  []string
+		Cents int64
+	}
+	type nested struct {
+		Name string
+		totals
+	}
+	in := dataflowtest.NewInput[visit]()
+	out := new(dataflowtest.Output[string])
+	job := dataflowtest.Start(t, keeping(in, out, flat{7, "ann", []string{"a"}}))
+	for _, next := range []struct {
+		df   *dataflow.Dataflow
+		want string
+	}{{nil, "{7 ann [a]}"}, {keeping(in, out, nested{}), "{ann {[a] 7}}"}, {keeping(in, out, flat{}), "{7 ann [a]}"}} {
+		if next.df != nil {
+			job.Upgrade(next.df)
+		}
+		in.Send(visit{})
+		job.Drain()
+		expectTexts(t, out, next.want)
+	}
+}
+
+// keeping emits the state for each record. A key without state gets first.
+func keeping[S any](in *dataflowtest.Input[visit], out *dataflowtest.Output[string], first S) *dataflow.Dataflow {
+	df := dataflow.New("test")
+	dataflow.To(dataflow.Process(dataflow.KeyBy(dataflow.From(df, "in", in), userOf), "state", dataflow.ProcessFunction[string, visit, S, string]{
+		OnRecord: func(c *dataflow.ProcessContext[string, S, string], _ visit) {
+			if !c.HasState() {
+				*c.State() = first
+			}
+			c.Emit(fmt.Sprint(*c.State()))
+		},
+	}), "out", out)
+	return df
+}

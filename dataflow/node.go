@@ -116,6 +116,8 @@ type stageSpec struct {
 	// convert is nil unless the types in the state can change. migrations has the user's functions for that.
 	convert    func(stored []*statetype.Type, migrations []codec.Migration) (graph.Conversion, error)
 	migrations []codec.Migration
+	// passesLate says that the operator can pass a late record on, and hasTable that its second input has the changes of a table.
+	passesLate, hasTable bool
 	// border is that of graph.Stage.
 	border *graph.Border
 }

@@ -58,19 +58,25 @@ func Process[K comparable, T, S, O any](s KeyedStream[K, T], name string, f Proc
 	}
 	in, stateType, create := keyed.Process[S](b.stage, s.key, options)
 	readKeyed(b, s, in)
+	b.spec.passesLate = !f.InOrder
 	var sides []AnySideOutput
-	results := finishKeyed(b, stateType, func(t *task, out graph.Consumer[O]) keyed.Operator {
+	var results Stream[O]
+	results = finishKeyed(b, stateType, func(t *task, out graph.Consumer[O]) keyed.Operator {
 		c := &ProcessContext[K, S, O]{out: keyed.Buffer[O]{To: out, Detach: codec.Detacher[O](reflect.TypeFor[S]())}}
 		for _, side := range sides {
 			c.sides = append(c.sides, sideBuffer{side, side.connect(t, reflect.TypeFor[S]())})
 		}
-		return create(t, func(call *keyed.Call[K, S]) keyed.Function[T] {
+		operator := create(t, func(call *keyed.Call[K, S]) keyed.Function[T] {
 			c.call = call
 			return keyed.Function[T]{
 				OnRecord: func(record T) { f.OnRecord(c, record) },
 				OnTimer:  c.callback(f.OnTimer), OnProcessingTimer: c.callback(f.OnProcessingTimer), Flush: c.flush,
 			}
 		})
+		if late, ok := operator.(interface{ TakeLate() }); ok && lateReadersOf(results.node()).table {
+			late.TakeLate()
+		}
+		return operator
 	})
 	for _, side := range f.SideOutputs {
 		results.node().require(side != nil, "side output")

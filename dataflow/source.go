@@ -52,7 +52,7 @@ type SourceInfo struct {
 
 // Split is a part of a source that is read in order.
 type Split struct {
-	// ID names the split in checkpoints and errors. It must be unique within the source.
+	// ID names the split in checkpoints and errors. It must be unique within the source. It is shown only up to any zero byte.
 	ID string
 	// Number chooses the task that reads the split, modulo the number of tasks. It must never change for an ID. Use consecutive numbers
 	// if there are any, and otherwise a hash of the ID.

@@ -32,10 +32,12 @@ type sourceHead[T any] struct {
 	sourceState
 	discovery
 	lateness
-	task   *task
-	timed  bool
-	reader Reader[T]
-	output Output[T]
+	task  *task
+	timed bool
+	// aligned says that the splits wait for those of other tasks, because their records lead to a keyed operator.
+	aligned bool
+	reader  Reader[T]
+	output  Output[T]
 	// budget is the number of records for the next step, and batchLength that of a full batch.
 	budget, batchLength int
 	// emitLate and emitRejected are nil unless the dataflow has these side outputs.
@@ -66,15 +68,16 @@ type sourceHead[T any] struct {
 
 // splitState is a split and how far it has been read.
 type splitState[T any] struct {
+	// The ID of Split is the part that is shown, and key is the whole.
 	Split
+	key string
+	lead
 	reader SplitReader[T]
 	clock  *eventtime.Clock
 	// silentSince is the processing time since which Read has had nothing, or zero.
 	silentSince time.Time
 	idle, ended bool
 	backlog     int64
-	// flowing says that the last Read had records.
-	flowing bool
 	// dropped counts the late records that no side output has taken, and warnAt is the earliest time for the next warning of them.
 	dropped int64
 	warnAt  time.Time
@@ -85,7 +88,9 @@ type splitState[T any] struct {
 func newSourceHead[T any](t *task, spec *sourceSpec[T]) *sourceHead[T] {
 	main := spec.out.out
 	h := &sourceHead[T]{sourceSpec: spec, task: t, timed: main.timed, emit: emitter(t, spec.out), splits: map[string]*splitState[T]{}}
-	if h.findEdges(main); main.late != nil && !spec.lateByWindow && h.admits == nil {
+	h.findEdges(main)
+	h.aligned = h.timed && len(h.keyedEdges) > 0
+	if main.late != nil && !spec.lateByWindow && h.admits == nil {
 		h.keyedEdges, h.sinkEdges = nil, nil
 	}
 	if main.late != nil {
@@ -125,7 +130,7 @@ func (h *sourceHead[T]) Step(inherited progress.Ranges) (graph.Status, error) {
 		return graph.Status{}, err
 	}
 	h.pace(h.report.In - before)
-	status := graph.Status{Idle: h.advance(h.vet(inherited)), More: more, Reached: h.reached}
+	status := graph.Status{Idle: h.advance(h.vet(inherited)), More: more, Reached: h.reached, Pace: h.ownPace()}
 	status.Waiting = status.Idle && h.waiting()
 	status.Finished, status.WakeAt = h.stated, h.wakeAt
 	return status, nil
@@ -156,19 +161,24 @@ func (h *sourceHead[T]) wakeBy(t time.Time) {
 
 // readSome reads the splits in turn until none has records or the step is long enough, and reports whether there may be more.
 func (h *sourceHead[T]) readSome() (more bool, err error) {
-	budget, horizon := h.budget, h.horizon()
+	budget := h.budget
+	horizon := h.horizon()
+	shared := h.sharedHorizon()
+	yielded := false
 	for empty := 0; empty < len(h.live); {
 		if budget <= 0 {
 			return true, nil
 		}
 		h.turn %= len(h.live)
 		s := h.live[h.turn]
-		if s.flowing && s.clock.Watermark() > horizon {
-			h.turn, empty, more = h.turn+1, empty+1, true
+		if s.yields(horizon, shared) {
+			h.turn++
+			empty++
+			yielded = true
 			continue
 		}
 		count, err := h.read(s)
-		s.flowing = count > 0
+		s.delivered(count, h.now)
 		switch {
 		case err != nil:
 			return false, err
@@ -186,7 +196,7 @@ func (h *sourceHead[T]) readSome() (more bool, err error) {
 		}
 		empty, budget = 0, budget-max(count, stepRecords/stepReads)
 	}
-	return more, nil
+	return yielded && h.horizon() != horizon, nil
 }
 
 // read calls a split's Read once, and returns the number of records that it added or rejected.

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/dataflow/internal/graph"
+	"github.com/gust-stream/gust/dataflow/internal/keyed"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 )
 
@@ -27,6 +28,8 @@ type lateness struct {
 	keyedEdges, sinkEdges []int
 	// admits has the keyed.Input.Admits of each keyed edge that has one.
 	admits map[int]func(t int64, finished progress.Ranges) bool
+	// mayMiss says that a process function passes late records on to a table, but also to an operator for which they may be too late.
+	mayMiss bool
 	// reportError, if not nil, shows an error as a problem of the stage. reportAt is the earliest time for the next one.
 	reportError func(error)
 	reportAt    time.Time
@@ -42,15 +45,50 @@ func (h *sourceHead[T]) findEdges(from *outlet) {
 		case r.node.stage.kind == graph.Sink:
 			h.sinkEdges = append(h.sinkEdges, h.task.edges[r])
 		default:
-			h.keyedEdges = append(h.keyedEdges, h.task.edges[r])
-			if r.input.admits != nil {
-				if h.admits == nil {
-					h.admits = map[int]func(int64, progress.Ranges) bool{}
-				}
-				h.admits[h.task.edges[r]] = r.input.admits
-			}
+			h.addKeyedEdge(h.task.edges[r], r)
 		}
 	}
+}
+
+func (h *sourceHead[T]) addKeyedEdge(edge int, r *reader) {
+	h.keyedEdges = append(h.keyedEdges, edge)
+	admits := r.input.admits
+	if r.node.stage.passesLate {
+		if readers := lateReadersOf(r.node); readers.table {
+			admits = keyed.AdmitsAll
+			h.mayMiss = h.mayMiss || readers.other
+		}
+	}
+	if admits != nil {
+		if h.admits == nil {
+			h.admits = map[int]func(int64, progress.Ranges) bool{}
+		}
+		h.admits[edge] = admits
+	}
+}
+
+// lateReaders says which keyed operators a late result would reach: a table, for which no change is too late, and any other.
+type lateReaders struct{ table, other bool }
+
+func lateReadersOf(n *node) (found lateReaders) {
+	for _, out := range n.outlets {
+		for _, r := range out.readers {
+			var behind lateReaders
+			switch stage := r.node.stage; {
+			case stage == nil:
+				behind = lateReadersOf(r.node)
+			case stage.passesLate:
+				behind = lateReadersOf(r.node)
+				behind.other = behind.other || !behind.table
+			case stage.hasTable && r.index == 1:
+				behind.table = true
+			default:
+				behind.other = stage.kind == graph.Keyed
+			}
+			found = lateReaders{found.table || behind.table, found.other || behind.other}
+		}
+	}
+	return found
 }
 
 // closedEdges returns the keyed edges that can no longer take a split's record of the time t.
@@ -103,7 +141,7 @@ func sendStragglers[T any](sender graph.Sender[T], values []T, times []int64) er
 // those operators and sliding windows that can still use it.
 func (h *sourceHead[T]) behind(s *splitState[T], values []T, times []int64) (keep bool, err error) {
 	closed := h.closedEdges(s, times[0])
-	if len(closed) == 0 && len(h.keyedEdges) > 0 {
+	if len(closed) == 0 && len(h.keyedEdges) > 0 && !h.mayMiss {
 		return true, nil
 	}
 	if h.report.Late++; h.emitLate != nil {

@@ -161,18 +161,3 @@ func outside(split Split) progress.Ranges {
 	}
 	return progress.Between(from, to).Complement()
 }
-
-// maxLead is how far in event time a split is read ahead of another one of its task.
-const maxLead = time.Hour
-
-// horizon returns the event time beyond which splits pause, because their records would only wait in the state. Only a split that is
-// delivering records makes others pause, so a silent one blocks nothing. Neither does a back-fill that has declared its period.
-func (h *sourceHead[T]) horizon() int64 {
-	horizon := progress.End
-	for _, s := range h.live {
-		if t := s.clock.Watermark(); s.flowing && s.To.IsZero() && t != progress.Start {
-			horizon = min(horizon, t+maxLead.Milliseconds())
-		}
-	}
-	return horizon
-}

@@ -20,6 +20,8 @@ type sourceRescaler struct {
 	saved  savedSource
 	tasks  codec.Codec[savedSource]
 	splits codec.Codec[savedSplit]
+	// byContents says that the old tasks have byContentsKey.
+	byContents bool
 }
 
 func rescaleSource(_, to int) graph.Rescaler {
@@ -30,6 +32,7 @@ func rescaleSource(_, to int) graph.Rescaler {
 }
 
 func (r *sourceRescaler) Survey(_ int, key, value []byte) error {
+	r.byContents = r.byContents || string(key) == byContentsKey
 	if string(key) != sourceTaskKey {
 		return nil
 	}
@@ -44,6 +47,9 @@ func (r *sourceRescaler) Plan(emit graph.Emit) error {
 	entry, err := r.tasks.Append(nil, &r.saved)
 	for task := range r.to {
 		emit(task, []byte(sourceTaskKey), entry)
+		if r.byContents {
+			emit(task, []byte(byContentsKey), []byte{1})
+		}
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -61,6 +62,10 @@ func (h *sourceHead[T]) Open(ctx context.Context) error {
 		return h.wrap("open", err)
 	}
 	h.reader, h.unanchored = reader, h.info.StartsAtPresent && !restored
+	if r, ok := reader.(interface{ IdentifyByContents(may bool) }); ok {
+		h.unsavedMark = !restored
+		r.IdentifyByContents(h.byContents || !restored)
+	}
 	ids := slices.Sorted(maps.Keys(saved))
 	for _, id := range ids {
 		if listener, ok := reader.(EndListener); ok && saved[id].Ended {
@@ -117,7 +122,8 @@ func (h *sourceHead[T]) adopt(listed []Split, added bool) error {
 }
 
 func (h *sourceHead[T]) assign(split Split, saved *savedSplit) error {
-	s := &splitState[T]{Split: split, ended: saved.Ended, backlog: -1}
+	s := &splitState[T]{Split: split, key: split.ID, ended: saved.Ended, backlog: -1}
+	s.ID, _, _ = strings.Cut(split.ID, "\x00")
 	if h.splits[split.ID] = s; s.ended {
 		return nil
 	}
@@ -135,7 +141,7 @@ func (h *sourceHead[T]) assign(split Split, saved *savedSplit) error {
 	}
 	var err error
 	if s.reader, err = h.reader.Assign(split, s.position); err != nil {
-		return h.wrap(fmt.Sprintf("assign split %q", split.ID), err)
+		return h.wrap(fmt.Sprintf("assign split %q", s.ID), err)
 	}
 	h.live = append(h.live, s)
 	return nil

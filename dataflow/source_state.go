@@ -27,6 +27,9 @@ const (
 	splitPrefix   = "s"
 )
 
+// byContentsKey marks a source whose splits have been identified by their contents from its start. Earlier releases ignore it.
+const byContentsKey = "c"
+
 // savedSource and savedSplit are stored formats. A change to either needs a new version in the stage's state type, and a migration.
 type savedSource struct {
 	Stated   progress.Ranges
@@ -58,6 +61,8 @@ type sourceState struct {
 	positions map[string][]byte
 	// unanchored says that the task must not read, because no committed checkpoint has its first positions.
 	unanchored bool
+	// byContents says that the state has byContentsKey, and unsavedMark that the next snapshot must add it.
+	byContents, unsavedMark bool
 }
 
 // restore reads the state, and reports whether there was any.
@@ -75,6 +80,7 @@ func (h *sourceHead[T]) restore() (splits map[string]*savedSplit, restored bool,
 			restored = true
 			return decodeSourceEntry(h.taskCodec, key, value, &saved)
 		}
+		h.byContents = h.byContents || string(key) == byContentsKey
 		if id, ok := strings.CutPrefix(string(key), splitPrefix); ok {
 			splits[id] = new(savedSplit)
 			return decodeSourceEntry(h.splitCodec, key, value, splits[id])
@@ -119,13 +125,17 @@ func (h *sourceHead[T]) Snapshot(_ int64, changes *stateapi.Batch) error {
 			saved.Clock = s.clock.State()
 		}
 		if saved.Position = s.position; h.positions != nil {
-			h.positions[s.ID] = s.position
+			h.positions[s.key] = s.position
 		}
-		if err := putChanged(changes, h.splitCodec, splitPrefix+s.ID, &saved, &s.saved); err != nil {
+		if err := putChanged(changes, h.splitCodec, splitPrefix+s.key, &saved, &s.saved); err != nil {
 			return err
 		}
 	}
 	h.ended = nil
+	if h.unsavedMark {
+		h.unsavedMark = false
+		changes.Put([]byte(byContentsKey), []byte{1})
+	}
 	return putChanged(changes, h.taskCodec, sourceTaskKey, &savedSource{h.stated, h.furthest}, &h.savedTask)
 }
 

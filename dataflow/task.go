@@ -43,6 +43,8 @@ type helper interface {
 	open(ctx context.Context) error
 	// release passes on the records that are ready. With all, it waits until it has passed on every record.
 	release(all bool) error
+	// restrain takes what its input has finished, and returns the latest such argument of which it has passed on all records.
+	restrain(finished progress.Ranges) progress.Ranges
 	// close ends the operator's goroutines.
 	close()
 }
@@ -65,6 +67,9 @@ type task struct {
 	senders []flusher
 	// helpers has each operator that holds records after all that it emits to.
 	helpers []helper
+	// finished is what the head has finished, and holding says that the helpers had not at the last step.
+	finished progress.Ranges
+	holding  bool
 	// slow says that the stage waits for another system for each record.
 	slow bool
 	sent int64
@@ -183,8 +188,25 @@ func (t *task) Step(finished progress.Ranges) (status graph.Status, err error) {
 	if status, err = t.head.Step(finished); err != nil {
 		return status, err
 	}
-	// Records that are still held do not restrain status.Finished, because Flush releases them before any tag is sent.
-	return status, t.release(false)
+	t.finished = status.Finished
+	if err := t.release(false); err != nil {
+		return status, err
+	}
+	for _, h := range slices.Backward(t.helpers) {
+		status.Finished = h.restrain(status.Finished)
+	}
+	t.holding = t.helpers != nil && !status.Finished.Equal(t.finished)
+	return status, nil
+}
+
+// Release implements graph.Holder.
+func (t *task) Release() (_ progress.Ranges, err error) {
+	defer guard(t.name, &err)
+	if t.holding {
+		t.holding = false
+		t.Wake() // The engine takes in a status only after a step.
+	}
+	return t.finished, t.release(true)
 }
 
 func (t *task) release(all bool) error {
@@ -215,8 +237,17 @@ func (t *task) Idle() (err error) {
 
 func (t *task) Flush(edge int) (err error) {
 	defer guard(t.name, &err)
-	if err := t.release(true); err != nil || t.senders[edge] == nil {
+	if err := t.release(true); err != nil {
 		return err
+	}
+	return t.FlushReady(edge)
+}
+
+// FlushReady implements graph.Holder.
+func (t *task) FlushReady(edge int) (err error) {
+	defer guard(t.name, &err)
+	if t.senders[edge] == nil {
+		return nil
 	}
 	return t.senders[edge].Flush()
 }

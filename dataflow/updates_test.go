@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 	_ "time/tzdata"
@@ -224,4 +225,65 @@ func TestMistakesInWindows(t *testing.T) {
 		dataflow.AggregateUpdates(users, fmt.Sprint("w", i), w, dataflow.Count[visit](), dataflow.Firing{Early: -time.Second})
 	}
 	expectMistakes(t, df, "time zone is nil", "time.Local", "1, 2, 3, 4, 6 or 12", "sessions cannot", "negative duration")
+}
+
+func TestALateChangePassesAProcessFunction(t *testing.T) {
+	for _, counted := range []bool{false, true} {
+		df, in, visits := newVisits()
+		prices := dataflowtest.NewInput[visit]()
+		changes := dataflow.From(df, "prices", prices)
+		late := dataflowtest.Collect(dataflow.Late(changes), "late")
+		for _, name := range []string{"first", "second"} {
+			changes = dataflow.Process(dataflow.KeyBy(changes, userOf), name, dataflow.ProcessFunction[string, visit, bool, visit]{
+				OnRecord: func(c *dataflow.ProcessContext[string, bool, visit], v visit) { c.Emit(v) },
+			})
+		}
+		if counted {
+			dataflow.Discard(dataflow.Aggregate(dataflow.KeyBy(changes, userOf), "count", dataflow.Tumbling(time.Second), dataflow.Count[visit]()))
+		}
+		out := dataflowtest.Collect(dataflow.JoinTable(dataflow.KeyBy(visits, userOf), dataflow.KeyBy(changes, userOf), "join", nil,
+			func(_ visit, price *visit) string { return strconv.FormatInt(price.Cents, 10) }), "out")
+		job := dataflowtest.Start(t, df)
+		prices.SendAt(second(1), visit{Cents: 1})
+		prices.Mark(second(100))
+		in.Mark(second(50))
+		job.Drain()
+		prices.SendAt(second(2), visit{Cents: 2})
+		job.Drain()
+		in.SendAt(second(60), visit{})
+		in.Mark(second(61))
+		job.Drain()
+		expectTexts(t, out, "2")
+		if got := late.Take(); (len(got) == 1) != counted {
+			t.Errorf("with a window that misses the change (%t), the late records are %v", counted, got)
+		}
+	}
+}
+
+func TestTheOffsetOfAFixedZoneCannotChange(t *testing.T) {
+	for _, c := range []struct{ updates, fired bool }{{false, false}, {false, true}, {true, false}} {
+		in := dataflowtest.NewInput[visit]()
+		build := func(hours int) *dataflow.Dataflow {
+			df := dataflow.New("test")
+			days := dataflow.Days(time.FixedZone("shop", hours*3600))
+			if users := dataflow.KeyBy(dataflow.From(df, "in", in), userOf); c.updates {
+				dataflow.Discard(dataflow.AggregateUpdates(users, "count", days, dataflow.Count[visit](), dataflow.Firing{}))
+			} else {
+				dataflow.Discard(dataflow.Aggregate(users, "count", days, dataflow.Count[visit]()))
+			}
+			return df
+		}
+		job := dataflowtest.Start(t, build(1))
+		in.SendAt(second(50_000), visit{})
+		if c.fired {
+			in.Mark(second(100_000))
+		}
+		job.Drain()
+		job.Upgrade(build(2))
+		if err := job.TryDrain(); !strings.Contains(fmt.Sprint(err), `the offset of its time zone "shop" has changed`) {
+			t.Errorf("%+v: %v", c, err)
+		}
+		job.Upgrade(build(1))
+		job.Drain()
+	}
 }

@@ -58,6 +58,7 @@ type attempt struct {
 
 	checkpoints
 	inheritance
+	alignment
 	busy   int       // tasks that have been given a turn
 	wakeAt time.Time // no later than the earliest time for which a task has asked
 }
@@ -72,6 +73,7 @@ type member struct {
 	sources, told []summary
 	pulse         bool         // its last flagPulse
 	full          map[int]bool // the outboxes of which it has a full task
+	slowest       []int64      // its alignment.ownSlowest
 }
 
 // all reports whether a condition holds for the statuses of all other workers.

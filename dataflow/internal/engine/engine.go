@@ -217,6 +217,7 @@ func (e *Engine) advance() {
 		e.wakeDue(a)
 		e.throttle(a)
 		e.inherit(a)
+		e.alignSources(a)
 		e.checkpoint(a)
 	}
 	if e.stopping && (e.attempt == nil || !e.attempt.steady) {

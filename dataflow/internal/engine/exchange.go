@@ -116,6 +116,7 @@ func (e *Engine) assemble(id uint64) *attempt {
 		e.connect(a, i)
 	}
 	e.expectSources(a)
+	a.expectAlignment()
 	return a
 }
 

@@ -39,6 +39,7 @@ const (
 	kindCredit                  // edge, bytes
 	kindSources                 // stage, summary
 	kindFull                    // stage, and 1 if one of the worker's tasks of that outbox is full or else 0
+	kindSlowest                 // stage, event time
 )
 
 // ErrMalformed reports a frame that no engine would have sent.

@@ -6,7 +6,6 @@ package engine
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"go.uber.org/zap"
@@ -89,7 +88,7 @@ type SlowStore interface {
 
 // ErrHalted marks errors that another attempt cannot cure, such as a lost state or an incompatible upgrade. With Config.Retry, the
 // engine reports such an error and waits. Otherwise Run returns it.
-var ErrHalted = errors.New("the dataflow is halted")
+var ErrHalted = graph.ErrHalted
 
 // Stats is the state of one worker's engine. Its counters never decrease while the process lives.
 type Stats struct {

@@ -138,7 +138,7 @@ func (e *Engine) handle(p *peer, attempt uint64, k kind, r *reader) bool {
 			p.report = found
 		}
 		return r.whole()
-	case kindBatch, kindTag, kindBarrier, kindCredit, kindSources, kindFull:
+	case kindBatch, kindTag, kindBarrier, kindCredit, kindSources, kindFull, kindSlowest:
 		if a := e.attempt; p.member == nil || attempt != a.id {
 			return true // It belongs to an attempt that has been abandoned.
 		}
@@ -153,6 +153,12 @@ func (e *Engine) handleFlow(m *member, k kind, r *reader) bool {
 	if k == kindSources {
 		stage := r.below(len(m.sources))
 		m.sources[stage], a.heardSources = r.summary(), true
+		return r.whole()
+	}
+	if k == kindSlowest {
+		stage := r.below(len(m.slowest))
+		m.slowest[stage] = int64(r.fixed())
+		a.realign = true
 		return r.whole()
 	}
 	if k == kindFull {

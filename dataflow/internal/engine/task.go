@@ -71,6 +71,7 @@ type task struct {
 	// What a source has said in its last step.
 	stated summary
 	idle   bool
+	pace   graph.Pace
 }
 
 // link is a task's own part of an edge on which it sends.
@@ -202,6 +203,7 @@ func (e *Engine) planWork(t *task) {
 	if t.next(); t.needsStep() {
 		t.attempt.changed = t.attempt.changed || t.wantsStep || t.more
 		u.step, u.finished = true, t.finished
+		u.slowest = t.attempt.allSlowest[t.stage.index]
 		t.wantsStep, t.afterCommit = false, false
 		t.instance.woken.Store(false)
 	}
@@ -270,6 +272,7 @@ func (e *Engine) stepped(t *task) {
 	if t.stage.Kind == graph.Source {
 		complete = s.Finished
 		a.state(t)
+		a.paced(t)
 	}
 	t.tally.frontier, t.tally.stepped = complete.Frontier(), true
 	if !t.ended && !s.More && !s.Undelivered && complete.IsAll() && (s.Finished.IsAll() || len(t.outlets) == 0) {

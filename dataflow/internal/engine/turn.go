@@ -30,6 +30,7 @@ type plan struct {
 	room      bool  // the task may send
 	step      bool
 	finished  progress.Ranges
+	slowest   int64 // the result of graph.Aligner
 	barrier   int64 // a checkpoint to take, or 0
 	describe  bool
 }
@@ -149,6 +150,13 @@ func (t *task) process() error {
 // flush flushes the edges that get a tag or a barrier, and makes their tags.
 func (t *task) flush() error {
 	u := &t.turn
+	flush := t.instance.operator.Flush
+	if holder, ok := t.instance.operator.(graph.Holder); ok {
+		flush = holder.FlushReady
+		if err := t.release(holder); err != nil {
+			return err
+		}
+	}
 	for _, out := range t.stage.outputs {
 		l := &t.links[out.index]
 		if (u.idled || u.barrier != 0 || u.began.Sub(l.at) >= tagInterval) && !l.of.Equal(t.status.Finished) {
@@ -162,12 +170,22 @@ func (t *task) flush() error {
 		}
 		broken := t.instance.engine.tuning.Broken
 		if l.tagged && broken != RuleFlushTag || u.barrier != 0 && broken != RuleFlushBarrier {
-			if err := t.instance.operator.Flush(out.index); err != nil {
+			if err := flush(out.index); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// release lets the tags before a barrier have the progress that has waited for held records, because a source may be paused after it.
+func (t *task) release(holder graph.Holder) error {
+	if t.turn.barrier == 0 {
+		return nil
+	}
+	finished, err := holder.Release()
+	t.status.Finished = t.status.Finished.Union(finished)
+	return err
 }
 
 func (t *task) snapshot() error {

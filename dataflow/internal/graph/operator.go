@@ -6,6 +6,7 @@ package graph
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"go.uber.org/zap"
@@ -13,6 +14,9 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 	"github.com/gust-stream/gust/stateapi"
 )
+
+// ErrHalted marks an operator's error that a rollback cannot cure.
+var ErrHalted = errors.New("the dataflow is halted")
 
 // Operator runs one task of a stage. The engine never calls two of its methods at once. After an error it calls only Close, and a
 // rollback closes the operator and creates another. A panic in a user's function is returned as an error.
@@ -44,6 +48,30 @@ type Operator interface {
 	Close() error
 }
 
+// Holder is an Operator that may hold records between its calls, and whose Status.Finished then waits for them. Flush waits for them too.
+type Holder interface {
+	// FlushReady is like Flush without those records. It precedes a tag in place of Flush.
+	FlushReady(edge int) error
+	// Release precedes a barrier. It passes on all those records, and returns what the task has finished then.
+	Release() (progress.Ranges, error)
+}
+
+// Pace is what a source's task says about its splits, so that the tasks of its stage read at about the same event time.
+type Pace struct {
+	// Behind says that a split has more to deliver. At is the event time of the slowest such split.
+	Behind bool
+	At     int64
+	// Waits asks for a step when Aligner.Slowest has reached Until.
+	Waits bool
+	Until int64
+}
+
+// Aligner is a Context that knows the Pace of the other tasks.
+type Aligner interface {
+	// Slowest returns the least Pace.At in the stage, or progress.End. It may be called only in the Step of a source.
+	Slowest() int64
+}
+
 // Status is the result of a step.
 type Status struct {
 	// Finished has the times of which the task will emit no more records. It only grows, and is progress.All when the task has ended.
@@ -58,6 +86,8 @@ type Status struct {
 	Waiting bool
 	// Reached has the times that a source which has ended had finished before that. Idle sources inherit them.
 	Reached progress.Ranges
+	// Pace is set only by sources.
+	Pace Pace
 	// Dirty estimates the bytes that the next Snapshot would write. The engine starts a checkpoint early, and then pauses the sources,
 	// if there are too many. More than Context.Memory always starts a checkpoint.
 	Dirty int64

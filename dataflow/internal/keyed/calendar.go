@@ -10,6 +10,8 @@ package keyed
 import (
 	"fmt"
 	"time"
+
+	"github.com/gust-stream/gust/dataflow/internal/graph"
 )
 
 // Calendar divides time into periods of Days days or of Months months. The other number is 0.
@@ -70,4 +72,27 @@ func (c *Calendar) around(t int64) (start, end int64) {
 		period, start = period+1, end
 	}
 	return start, end
+}
+
+// isFixed reports whether there is a calendar whose zone has always had one offset, as those of time.FixedZone do.
+func (c *Calendar) isFixed() bool {
+	if c == nil {
+		return false
+	}
+	start, end := time.Unix(0, 0).In(c.Location).ZoneBounds()
+	return start.IsZero() && end.IsZero()
+}
+
+// checkBoundary halts the job unless a period begins at a time at which one did in the stored state. A StateType has only the name of the
+// zone, which says nothing about the offset of a fixed one. Other zones are not checked, because their rules may be corrected.
+func (c *Calendar) checkBoundary(operator string, t int64) error {
+	if !c.isFixed() || checkTime(t) != nil {
+		return nil
+	}
+	if start, _ := c.around(t); start == t {
+		return nil
+	}
+	return fmt.Errorf("%w: operator %q has stored a window that begins or ends at %v, so the offset of its time zone %q has changed; its state is "+
+		"unchanged: restore the offset, or rename the operator and list its old name in Dataflow.Removed",
+		graph.ErrHalted, operator, time.UnixMilli(t).In(c.Location).Format(time.RFC3339), c.Location)
 }

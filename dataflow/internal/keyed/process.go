@@ -190,6 +190,9 @@ func Process[S any, K comparable, T any](s *Stage[K], key func(T) K, options Pro
 	}
 }
 
+// TakeLate makes a process function without InOrder receive the records that are behind its frontier, instead of counting them as late.
+func (p *process[K, T, S]) TakeLate() { p.takesLate = true }
+
 // inspect has a cache look for what would not survive a restart in the user's part of its states.
 func inspect[K comparable, E, S any](c *cache[K, E], own codec.Codec[S], part func(*E) *S) {
 	if check := own.Checker(); check != nil {

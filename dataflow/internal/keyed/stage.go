@@ -66,6 +66,7 @@ type limits struct {
 
 // Stage is what the senders and the tasks of one operator know about its keys.
 type Stage[K comparable] struct {
+	name string
 	keys codec.Codec[K]
 	hash func(K) uint64
 	// seed differs between stages, so that the order in which one stage emits keys is random to the next. Keys that arrive in the order
@@ -82,7 +83,7 @@ type Stage[K comparable] struct {
 
 // NewStage describes the operator with the given name. blame describes a panic in a user's function; its record may be nil.
 func NewStage[K comparable](name string, blame func(record, recovered any) error) *Stage[K] {
-	s := &Stage[K]{seed: xxhash.Sum64String(name) | 1, blame: blame, limits: limits{
+	s := &Stage[K]{name: name, seed: xxhash.Sum64String(name) | 1, blame: blame, limits: limits{
 		batchBytes: 16 << 10, combinerBytes: 1 << 20, combinerSample: 4096, pageBytes: 64 << 10, step: 8192, run: 256,
 	}}
 	s.hash, s.err = codec.Hasher[K]()

@@ -42,7 +42,7 @@ func TableJoin[K comparable, L, R, O any](
 	records, rows, states := newLane[L](s, recordBatch), newLane[R](s, recordBatch), codecOf[timedSides[L, R]](s)
 	converts[timedSides[L, R], timedSides[firstType, secondType]](s, convertKeys)
 	changes := recordInput(rows, rowKey, toFrontier)
-	changes.Admits = func(t int64, _ progress.Ranges) bool { return checkTime(t) == nil }
+	changes.Admits = AdmitsAll
 	return recordInput(records, recordKey, toFrontier), changes, Plan[O]{
 		StateType: fmt.Sprintf("table join/1; key %s; left %s; right %s", s.keys.Signature, records.values.Signature, rows.values.Signature),
 		New: func(c graph.Context, out graph.Consumer[O]) Operator {
@@ -52,6 +52,9 @@ func TableJoin[K comparable, L, R, O any](
 		},
 	}
 }
+
+// AdmitsAll is the Input.Admits of an input for which no record is too late.
+func AdmitsAll(t int64, _ progress.Ranges) bool { return checkTime(t) == nil }
 
 func (j *tableJoin[K, L, R, O]) Open(ctx context.Context) error {
 	err := j.perKey.Open(ctx)

@@ -8,6 +8,7 @@ package keyed
 // last millisecond as their time, so the frontier of the output is behind that of the input by the allowed lateness.
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/gust-stream/gust/dataflow/internal/codec"
@@ -64,6 +65,8 @@ type updates[K comparable, T, A, O any] struct {
 	copied [1]A
 	buffer []byte
 	err    error
+	// completeBefore is a time before which all windows have had their result on time.
+	completeBefore int64
 }
 
 // Updates plans an aggregate with early and late results. The other arguments are those of Aggregate.
@@ -82,9 +85,32 @@ func Updates[K comparable, T, A, O any](
 			o := &updates[K, T, A, O]{lanes: lanes, shape: shape, firing: firing, fold: fold, result: result, out: Buffer[O]{To: out}}
 			o.perKey = newPerKey(c, s, states, o)
 			o.takesLate = true
+			o.completeBefore = progress.Start
 			return o
 		},
 	}
+}
+
+// Open also compares a calendar in a fixed zone with the windows of one key.
+func (o *updates[K, T, A, O]) Open(ctx context.Context) error {
+	if err := o.perKey.Open(ctx); err != nil || !o.shape.calendar.isFixed() {
+		return err
+	}
+	var sample revisedWindows[A]
+	err := restore(o.context, func(key, value []byte) error {
+		if key[0] != keyPrefix || !sample.open.Empty() {
+			return nil
+		}
+		state, err := decodeTimes(value, new(dueTimes)[:])
+		if err != nil {
+			return err
+		}
+		return atEnd(o.states.Decode(state, &sample))
+	})
+	if err != nil || sample.open.Empty() {
+		return err
+	}
+	return o.shape.calendar.checkBoundary(o.stage.name, sample.open.First().end)
 }
 
 func (o *updates[K, T, A, O]) Process(_ int, b graph.Batch) error {
@@ -129,7 +155,7 @@ func (o *updates[K, T, A, O]) add(key K, s *revisedWindows[A], t int64, fold fun
 		if end+o.firing.Lateness <= o.input || end <= o.output {
 			continue
 		}
-		place := s.open.Search(func(w *revisedWindow[A]) bool { return w.end >= end })
+		place := s.open.SearchBack(func(w *revisedWindow[A]) bool { return w.end >= end })
 		w := s.open.At(place)
 		if o.at[0], taken = 0, true; w == nil || w.end != end {
 			w, o.at[0] = s.open.Insert(place, revisedWindow[A]{end: end, complete: end <= o.input}), freshSlot
@@ -152,9 +178,9 @@ func (o *updates[K, T, A, O]) emit(key K, w *revisedWindow[A], timing Timing) {
 }
 
 // firstIncomplete returns the place of the first window that is not complete. Complete windows precede the others, except for one that has
-// begun late while an earlier one waited for its timer.
-func firstIncomplete[A any](open *codec.List[revisedWindow[A]]) codec.Place {
-	var p codec.Place
+// begun late while an earlier one waited for its timer. The search skips those that are only kept for late records.
+func (o *updates[K, T, A, O]) firstIncomplete(open *codec.List[revisedWindow[A]]) codec.Place {
+	p := open.SearchBack(func(w *revisedWindow[A]) bool { return w.end > o.completeBefore })
 	for w := open.At(p); w != nil && w.complete; w = open.At(p) {
 		p = open.Next(p)
 	}
@@ -166,7 +192,7 @@ func (o *updates[K, T, A, O]) due(s *revisedWindows[A]) (event, processing int64
 		return progress.End, progress.End, true
 	}
 	event, processing = s.open.First().end-1+o.firing.Lateness, progress.End
-	if w := s.open.At(firstIncomplete(&s.open)); w != nil {
+	if w := s.open.At(o.firstIncomplete(&s.open)); w != nil {
 		event = min(event, w.end-1)
 	}
 	if s.due {
@@ -176,7 +202,10 @@ func (o *updates[K, T, A, O]) due(s *revisedWindows[A]) (event, processing int64
 }
 
 func (o *updates[K, T, A, O]) fire(key K, s *revisedWindows[A], c clock, t int64) {
-	p := firstIncomplete(&s.open)
+	if c == eventClock { // Timers fire in the order of their times.
+		o.completeBefore = max(o.completeBefore, t)
+	}
+	p := o.firstIncomplete(&s.open)
 	switch w := s.open.At(p); {
 	case c == processingClock:
 		for s.due = false; w != nil; w = s.open.At(p) {
@@ -194,6 +223,7 @@ func (o *updates[K, T, A, O]) fire(key K, s *revisedWindows[A], c clock, t int64
 
 func (o *updates[K, T, A, O]) frontier(input, reminder int64) int64 {
 	t := min(input, reminder)
+	o.completeBefore = max(o.completeBefore, t)
 	if t < -rangeLimit || t > rangeLimit {
 		return t
 	}

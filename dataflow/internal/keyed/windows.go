@@ -295,7 +295,21 @@ func (w *windows[K, A, O]) Open(context.Context) error {
 		return errMalformed
 	})
 	w.adopt(byStart)
-	return err
+	if err != nil {
+		return err
+	}
+	return w.checkZone()
+}
+
+// checkZone compares the calendar with the first open window, or else with the next one to fire.
+func (w *windows[K, A, O]) checkZone() error {
+	switch {
+	case len(w.list) > 0:
+		return w.shape.calendar.checkBoundary(w.lane.stage.name, w.list[0].start)
+	case len(w.ready) > 0 && w.ready[0].To != progress.End:
+		return w.shape.calendar.checkBoundary(w.lane.stage.name, w.ready[0].To+1)
+	}
+	return nil
 }
 
 func (w *windows[K, A, O]) Snapshot(_ int64, changes *stateapi.Batch) (err error) {
