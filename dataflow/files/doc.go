@@ -7,7 +7,8 @@
 // that begin with ".", "_" or "~$", or end in "~", ".tmp", ".part" or ".crdownload", are left out.
 //
 // A file may be compressed with gzip. It may be in UTF-8, UTF-16 or UTF-32, with any kind of line break, and with or without one at its end.
-// Blank lines are skipped. Files must not change once they are listed: the job halts if it finds that one has.
+// Blank lines are skipped. A file may be appended to, renamed, rotated and compressed, and each of its records is still read once. A
+// file with another first record than its predecessor at the same path is a new one. Any other edit halts the job.
 //
 // [Sink] writes files that appear when a checkpoint is committed.
 //

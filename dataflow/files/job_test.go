@@ -24,7 +24,7 @@ import (
 func TestCopyIsExactAcrossKills(t *testing.T) {
 	in, out := t.TempDir(), t.TempDir()
 	var want []string
-	for file := range 2 * maxOpen {
+	for file := range 2 * maxReading {
 		var text strings.Builder
 		for line := range 3000 {
 			want = append(want, fmt.Sprint(file, "/", line))
@@ -76,14 +76,17 @@ func TestWatch(t *testing.T) {
 		job.Await("the file "+name, func() bool { return len(got.Values()) > i })
 	}
 	must(t, os.Rename(save(t, filepath.Join(dir, "a.tmp"), "a\nmore"), filepath.Join(dir, "a")))
-	if err := job.Wait(); !errors.Is(err, engine.ErrHalted) || !strings.Contains(err.Error(), "/a has changed") || len(got.Values()) != 2 {
+	job.Await("the added line", func() bool { return slices.Contains(got.Values(), "more") })
+	must(t, os.Rename(save(t, filepath.Join(dir, "a.tmp"), "a\nedited"), filepath.Join(dir, "a")))
+	if err := job.Wait(); !errors.Is(err, engine.ErrHalted) || !strings.Contains(err.Error(), "/a has changed") || len(got.Values()) != 3 {
 		t.Errorf("got %v and %v", got.Values(), err)
 	}
 }
 
-func TestAppendingToAFinishedFileHaltsTheNextRun(t *testing.T) {
+func TestEditingAFinishedFileHaltsTheNextRun(t *testing.T) {
 	for _, options := range [][]SourceOption{nil, {Watch(10 * time.Millisecond)}} {
-		path, state := save(t, filepath.Join(t.TempDir(), "in"), "a\n"), new(engine.Memory)
+		path := save(t, filepath.Join(t.TempDir(), "in"), "a\nb\n")
+		state := new(engine.Memory)
 		start := func() *jobtest.Job {
 			df := jobtest.New("copy")
 			dataflow.Discard(dataflow.From(df, "in", Lines(path, dataflow.Text(), options...), dataflow.Tasks(1)))
@@ -98,8 +101,8 @@ func TestAppendingToAFinishedFileHaltsTheNextRun(t *testing.T) {
 			job.Stop()
 		}
 		must(t, job.Wait())
-		save(t, path, "a\nb\n")
-		if err := start().Wait(); !errors.Is(err, engine.ErrHalted) || !strings.Contains(err.Error(), "it had 2 bytes, and now has 4") {
+		save(t, path, "a\nc\nd\n")
+		if err := start().Wait(); !errors.Is(err, engine.ErrHalted) || !strings.Contains(err.Error(), "it had 4 bytes, and now has 6") {
 			t.Errorf("with %d options, the run ended with %v", len(options), err)
 		}
 	}

@@ -2,14 +2,17 @@
 
 package files
 
-// This file recognizes the files that the tasks of this process have begun, whatever has become of their paths. A renamed file keeps its
-// size and its time of modification, and the checksum in its position confirms it. gzip keeps the time too, and stores the same checksum.
+// This file finds out how much of a file the tasks of this process have read already, whatever has become of its path.
 //
-// The path decides which task reads a file, and tasks in different processes tell each other nothing. A task can therefore only report
-// that one of its files has got a name which belongs to another process.
+// A file continues a known one if it begins with all the text that was read of that, and one of these holds:
+//   - It has the same path.
+//   - The text has left its path, and the file has the same time of modification and no further text. A rename and gzip keep that time.
+//   - The text has left its path, the file's name is a rotation of that path, and the file has grown or another has taken the path.
+//
+// An equal file beside the known one is thus a file of its own, and so is one that arrives after the known one was deleted.
 
 import (
-	"encoding/binary"
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -21,70 +24,46 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/dataflow"
-	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
-// aliasLines, as the number of lines in a position, marks a path that was skipped as another name of a known file.
-const aliasLines = -1
-
-type stamp struct{ size, modified int64 }
-
-func stampOf(info fs.FileInfo) stamp { return stamp{info.Size(), info.ModTime().UnixNano()} }
-
-func (p position) stamp() stamp { return stamp{p.Size, p.Modified} }
-
-// zippedStamp identifies a compressed file by the checksum of its text. No file has such a size.
-func zippedStamp(sum uint32, modified int64) stamp { return stamp{^int64(sum), modified} }
-
-// stampsOf returns the stamps under which a file may be known.
-func stampsOf(path string, info fs.FileInfo) []stamp {
-	stamps := []stamp{stampOf(info)}
-	if !strings.HasSuffix(path, ".gz") {
-		return stamps
-	}
-	// Whoever reads the file reports its errors.
-	if file, err := regularfile.Open(path); err == nil {
-		var trailer [8]byte
-		_, err := file.ReadAt(trailer[:], info.Size()-int64(len(trailer)))
-		if errors.Join(err, file.Close()) == nil {
-			stamps = append(stamps, zippedStamp(binary.LittleEndian.Uint32(trailer[:]), stamps[0].modified))
-		}
-	}
-	return stamps
-}
-
+// knownFile is a split that has been begun.
 type knownFile[T any] struct {
 	reader *reader[T]
-	at     position
-	// open is not nil while a file is being read, and so has no checksum yet.
-	open     fs.FileInfo
+	path   string
+	// head is 0 if it is unknown.
+	head     uint32
+	at       position
 	finished bool
 }
 
-func (f *knownFile[T]) stamps() []stamp {
-	switch {
-	case f == nil:
-		return nil
-	case f.finished:
-		return []stamp{f.at.stamp(), zippedStamp(f.at.Place.Sum, f.at.Modified)}
-	}
-	return []stamp{f.at.stamp()}
+// clue is a key under which known files are found. It has a path, or else a head with a stem or with a time of modification.
+type clue struct {
+	path, stem string
+	modified   int64
+	head       uint32
 }
 
-// remember needs s.mu.
-func (s *source[T]) remember(path string, f *knownFile[T]) {
-	for _, stamp := range f.stamps() {
-		if !slices.Contains(s.known[path].stamps(), stamp) {
-			s.byStamp[stamp] = append(s.byStamp[stamp], path)
+// remember adds a file, or indexes it again after its position has changed. It needs s.mu.
+func (s *source[T]) remember(f *knownFile[T]) {
+	for _, c := range []clue{{path: f.path}, {stem: stemOf(f.path), head: f.head}, {modified: f.at.Modified, head: f.head}} {
+		if s.known[c] == nil {
+			s.known[c] = map[*knownFile[T]]bool{}
 		}
+		s.known[c][f] = true
 	}
-	s.known[path] = f
 }
 
-func (r *reader[T]) noteFinished(path string, at position) {
+// note records how far a split has been read. f is nil unless the split is known already.
+func (r *reader[T]) note(f *knownFile[T], v version, at position, finished bool) *knownFile[T] {
 	r.source.mu.Lock()
 	defer r.source.mu.Unlock()
-	r.source.remember(path, &knownFile[T]{reader: r, at: at, finished: true})
+	if f == nil {
+		f = &knownFile[T]{reader: r, path: v.path, head: v.head}
+	}
+	f.at = at
+	f.finished = finished
+	r.source.remember(f)
+	return f
 }
 
 // forget leaves it to the next reader's checkpoint to say which files are known.
@@ -92,95 +71,189 @@ func (r *reader[T]) forget() {
 	s := r.source
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.known, func(_ string, f *knownFile[T]) bool { return f.reader == r })
 	delete(s.tasks, r.task.Index)
-	clear(s.byStamp)
-	for path, f := range s.known {
-		for _, stamp := range f.stamps() {
-			s.byStamp[stamp] = append(s.byStamp[stamp], path)
-		}
+	clear(s.checked)
+	maps.DeleteFunc(s.known, func(_ clue, files map[*knownFile[T]]bool) bool {
+		maps.DeleteFunc(files, func(f *knownFile[T], _ bool) bool { return f.reader == r })
+		return len(files) == 0
+	})
+}
+
+// prefix says whether a file begins with the text that was read up to a place, and whether it has more.
+type prefix struct{ matches, grown bool }
+
+// compare reads a file once for all places, which must be sorted by their offsets.
+func (s *source[T]) compare(path string, places ...place) (_ []prefix, err error) {
+	t, err := openText(path, s.encoding)
+	if err != nil {
+		return nil, err
 	}
+	defer func() { err = errors.Join(err, t.file.Close()) }()
+	results := make([]prefix, len(places))
+	sum := crc32.NewIEEE()
+	var offset int64
+	for i, p := range places {
+		n, err := io.Copy(sum, io.LimitReader(t, p.Offset-offset))
+		if err != nil {
+			return nil, damaged(err)
+		}
+		offset += n
+		results[i].matches = offset == p.Offset && sum.Sum32() == p.Sum
+	}
+	more, err := io.Copy(io.Discard, io.LimitReader(t, 1))
+	if err != nil {
+		return nil, damaged(err)
+	}
+	for i, p := range places {
+		results[i].grown = offset+more > p.Offset
+	}
+	return results, nil
 }
 
 // begins reports whether a file begins with the text that was read up to a place.
 func (s *source[T]) begins(path string, read place) (bool, error) {
-	t, err := openText(path, s.encoding)
-	if err != nil {
-		return false, err
-	}
-	sum := crc32.NewIEEE()
-	n, err := io.Copy(sum, io.LimitReader(t, read.Offset))
-	return n == read.Offset && sum.Sum32() == read.Sum, errors.Join(err, t.file.Close())
+	results, err := s.compare(path, read)
+	return err == nil && results[0].matches, err
 }
 
-// checkFinished halts the job if a path whose split has ended has other contents now. It needs s.mu.
-func (s *source[T]) checkFinished(path string, info fs.FileInfo) error {
-	f := s.known[path]
-	if f == nil || !f.finished || f.at.stamp() == stampOf(info) {
+// candidates returns the known files that a file may continue, by the offsets that they have reached. names has its paths. It needs s.mu.
+func (s *source[T]) candidates(v version, names ...string) []*knownFile[T] {
+	found := map[*knownFile[T]]bool{}
+	for _, head := range []uint32{v.head, 0} {
+		maps.Copy(found, s.known[clue{modified: v.stamp.modified, head: head}])
+		for _, name := range names {
+			for _, stem := range stemsOf(name) {
+				maps.Copy(found, s.known[clue{stem: stem, head: head}])
+			}
+		}
+	}
+	maps.DeleteFunc(found, func(f *knownFile[T], _ bool) bool { return f.finished && f.at.Place.Offset == 0 })
+	return slices.SortedFunc(maps.Keys(found), func(a, b *knownFile[T]) int {
+		return cmp.Or(cmp.Compare(a.at.Place.Offset, b.at.Place.Offset), cmp.Compare(a.at.Place.Lines, b.at.Place.Lines), strings.Compare(a.path, b.path))
+	})
+}
+
+// predecessor returns the known file of which the file v continues the most text, or nil. If that one is not finished, the answer is still
+// open. listedAs is the path under which v was listed, and self is its own entry if it has one. It needs s.mu.
+func (s *source[T]) predecessor(v version, listedAs string, self *knownFile[T]) (_ *knownFile[T], grown bool, err error) {
+	candidates := slices.DeleteFunc(s.candidates(v, v.path, listedAs), func(f *knownFile[T]) bool { return f == self })
+	if len(candidates) == 0 {
+		return nil, false, nil
+	}
+	info, err := os.Stat(v.path)
+	if err != nil {
+		return nil, false, err
+	}
+	isOwn := func(f *knownFile[T]) bool { return f.path == v.path || f.path == listedAs }
+	candidates = slices.DeleteFunc(candidates, func(f *knownFile[T]) bool {
+		if isOwn(f) {
+			return false
+		}
+		there, err := os.Stat(f.path)
+		return err == nil && stampOf(there) == f.at.stamp() && !os.SameFile(there, info)
+	})
+	var places []place
+	for _, f := range candidates {
+		if !f.finished {
+			return f, false, nil
+		}
+		places = append(places, f.at.Place)
+	}
+	if places == nil {
+		return nil, false, nil
+	}
+	results, err := s.compare(v.path, places...)
+	for i := len(results) - 1; i >= 0 && err == nil; i-- {
+		f := candidates[i]
+		result := results[i]
+		continues := result.matches
+		if continues && !isOwn(f) {
+			continues, err = s.hasMoved(f, v, info, result.grown)
+		}
+		if continues {
+			return f, result.grown, err
+		}
+	}
+	return nil, false, err
+}
+
+// hasMoved applies the last two rules to a file v that begins with the text of f.
+func (s *source[T]) hasMoved(f *knownFile[T], v version, info fs.FileInfo, grown bool) (bool, error) {
+	renamed := f.at.Modified == v.stamp.modified && !grown
+	rotated := slices.Contains(stemsOf(v.path), stemOf(f.path))
+	there, err := os.Stat(f.path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return renamed || rotated && grown, nil
+	case err != nil:
+		return false, err
+	case os.SameFile(there, info):
+		return true, nil
+	case !renamed && !rotated:
+		return false, nil
+	}
+	stays, err := s.begins(f.path, f.at.Place)
+	return !stays && err == nil, err
+}
+
+// wasRead reports whether a version that no longer exists was only another name of a file that has been read.
+func (s *source[T]) wasRead(v version) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(s.candidates(v), func(f *knownFile[T]) bool {
+		if !f.finished || f.head != v.head || f.at.stamp() != v.stamp {
+			return false
+		}
+		there, err := os.Stat(f.path)
+		return err != nil || stampOf(there) != v.stamp
+	})
+}
+
+// latestAt returns the known file that was last at a path, or nil, and whether any had the given stamp. It needs s.mu.
+func (s *source[T]) latestAt(path string, now stamp) (latest *knownFile[T], unchanged bool) {
+	for f := range s.known[clue{path: path}] {
+		unchanged = unchanged || f.at.stamp() == now
+		if latest == nil || cmp.Or(cmp.Compare(f.at.Modified, latest.at.Modified), cmp.Compare(f.at.Place.Offset, latest.at.Place.Offset)) > 0 {
+			latest = f
+		}
+	}
+	return latest, unchanged
+}
+
+// checkEdit halts the job if v is an edited form of the file f that was read at its path, because its new records cannot be told from the
+// old ones. A file with another first record is a new one, and so is any file whose predecessor has another name now. It needs s.mu.
+func (s *source[T]) checkEdit(f *knownFile[T], v version) error {
+	if !f.finished || f.at.Place.Offset == 0 || v.head == 0 || f.head != 0 && f.head != v.head || s.checked[v.path] == v.stamp {
 		return nil
 	}
-	change := fmt.Sprintf("it had %d bytes, and now has %d", f.at.Size, info.Size())
-	if f.at.Size == info.Size() {
-		same, err := s.begins(path, f.at.Place)
-		if err != nil {
-			return fmt.Errorf("compare %s with what was read: %w", path, err)
-		}
-		if same {
-			touched := *f
-			touched.at.Modified = stampOf(info).modified
-			s.remember(path, &touched)
-			return nil
-		}
+	same, err := s.begins(v.path, f.at.Place)
+	if err == nil && !same {
+		var moved string
+		moved, err = s.search(version{path: f.path, exact: f.head != 0, stamp: f.at.stamp(), head: f.head}, f.at)
+		same = moved != ""
+	}
+	if err != nil {
+		return fmt.Errorf("compare %s with what was read: %w", v.path, err)
+	}
+	if same {
+		s.checked[v.path] = v.stamp
+		return nil
+	}
+	change := fmt.Sprintf("it had %d bytes, and now has %d", f.at.Size, v.stamp.size)
+	if f.at.Size == v.stamp.size {
 		change = "it has the same size, but other contents"
 	}
 	return dataflow.Halt(fmt.Errorf("the file %s has changed since it was read: %s; "+
-		"put its new records into a file with a new name, and remove this one or undo the change", path, change))
+		"put its new records into a file with a new name, and remove this one or undo the change", v.path, change))
 }
 
-// claim returns the path under which a file is known already, and how far it was read. If there is none, the file becomes known.
-func (r *reader[T]) claim(path string, info fs.FileInfo) (earlier string, at position, err error) {
-	s := r.source
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	at = position{Size: info.Size(), Modified: stampOf(info).modified}
-	if earlier, err = s.earlierName(path, info); earlier != "" {
-		at.Place = s.known[earlier].at.Place
-	} else {
-		s.remember(path, &knownFile[T]{reader: r, at: at, open: info})
-	}
-	return earlier, at, err
-}
-
-// earlierName returns another path under which a file is known, or "". It needs s.mu.
-func (s *source[T]) earlierName(path string, info fs.FileInfo) (_ string, err error) {
-	for _, stamp := range stampsOf(path, info) {
-		for _, other := range s.byStamp[stamp] {
-			f := s.known[other]
-			if other == path || f.at.Place.Lines == aliasLines {
-				continue
-			}
-			same := f.open != nil && os.SameFile(f.open, info)
-			if f.at.Place.Offset > 0 {
-				// An equal file beside the known one is a file of its own.
-				if now, statErr := os.Stat(other); errors.Is(statErr, fs.ErrNotExist) || statErr == nil && os.SameFile(now, info) {
-					same, err = s.begins(path, f.at.Place)
-				}
-			}
-			if same || err != nil {
-				return other, err
-			}
-		}
-	}
-	return "", nil
-}
-
-// ReviewListing reports the files of this task that are also listed under a path which a task of another process reads. The source's
-// task calls it after each listing, once all tasks of the process are open.
+// ReviewListing concerns a source whose tasks are chosen by the paths. It reports the files of this task that are also listed under a path
+// which a task of another process reads. The source's task calls it after each listing, once all tasks of the process are open.
 func (r *reader[T]) ReviewListing() {
 	s := r.source
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.tasks) >= r.task.Count {
+	if s.byContents || len(s.tasks) >= r.task.Count {
 		return
 	}
 	own := map[stamp][]string{}
@@ -189,23 +262,33 @@ func (r *reader[T]) ReviewListing() {
 		switch task := int(numberOf(path) % uint64(r.task.Count)); {
 		case task == r.task.Index:
 			own[stampOf(info)] = append(own[stampOf(info)], path)
-		case !s.tasks[task] && !r.reviewed[path] && info.Size() > 0:
-			foreign, r.reviewed[path] = append(foreign, path), true
+		case !s.tasks[task] && r.reviewed[path] != stampOf(info) && info.Size() > 0:
+			foreign = append(foreign, path)
+			r.reviewed[path] = stampOf(info)
 		}
 	}
 	for _, path := range foreign {
-		info := s.listed[path]
-		earlier, err := s.earlierName(path, info)
-		if err != nil || earlier != "" && s.known[earlier].reader != r {
-			continue // the task that has the file reports it
-		}
-		links := own[stampOf(info)]
-		if i := slices.IndexFunc(links, func(link string) bool { return os.SameFile(s.listed[link], info) }); i >= 0 {
-			earlier = links[i]
-		}
-		if earlier != "" {
-			r.warn(fmt.Errorf("the file %s is another name of %s and belongs to another worker, so its records may be read twice; "+
-				"move files out of the input instead of renaming them, or give the source dataflow.Tasks(1)", path, earlier))
+		if earlier := r.ownNameOf(path, own[stampOf(s.listed[path])]); earlier != "" {
+			r.warn(fmt.Errorf("the file %s is another name of %s and belongs to another worker, so its records may be read twice; an earlier "+
+				"release has started this source, so give it dataflow.Tasks(1), or move the files that were read and rename it", path, earlier))
 		}
 	}
+}
+
+// ownNameOf returns the path under which this task reads a listed file, or "". links has its own paths with that file's stamp.
+func (r *reader[T]) ownNameOf(path string, links []string) string {
+	s := r.source
+	info := s.listed[path]
+	if i := slices.IndexFunc(links, func(link string) bool { return os.SameFile(s.listed[link], info) }); i >= 0 {
+		return links[i]
+	}
+	v, err := s.versionAt(path, info)
+	if err != nil {
+		return "" // the task that has the file reports it
+	}
+	f, _, err := s.predecessor(v, path, nil)
+	if err != nil || f == nil || f.reader != r || !f.finished && f.at.stamp() != v.stamp {
+		return ""
+	}
+	return f.path
 }

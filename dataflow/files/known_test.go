@@ -46,7 +46,10 @@ func TestEachFileIsReadOnce(t *testing.T) {
 	must(t, os.Chtimes(save(t, dir+"/other", "b\n"), then, then))
 	save(t, twin, "a\n")
 	run("[b] <nil>")
-	save(t, twin, "c\n")
+	must(t, os.Remove(dir+"/link"))
+	save(t, twin, "c\nd\n")
+	run("[c d] <nil>")
+	must(t, os.Chtimes(save(t, twin, "c\ne\n"), time.Time{}, time.Now().Add(time.Minute)))
 	run("the same size, but other contents")
 }
 

@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io/fs"
 	"maps"
 	"os"
@@ -25,28 +24,63 @@ func (s *source[T]) Splits(ctx context.Context) ([]dataflow.Split, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.heads.keepOnly(found)
 	var splits []dataflow.Split
-	s.listed = map[string]fs.FileInfo{}
+	listed := map[string]fs.FileInfo{}
 	for _, path := range slices.Sorted(maps.Keys(found)) {
 		info := found[path]
-		if s.isOutput(path) {
+		if s.isOutput(path) || !s.isAtRest(stampOf(info)) {
 			continue
 		}
-		if err := s.checkFinished(path, info); err != nil {
+		listed[path] = info
+		switch split, err := s.splitOf(path, info); {
+		case s.watch > 0 && (errors.Is(err, errUnstable) || errors.Is(err, fs.ErrNotExist)): // The next listing has it, under some name.
+		case errors.Is(err, errUnstable):
+			return nil, fmt.Errorf("the file %s is being rewritten; files.Watch waits for such a file", path)
+		case err != nil:
 			return nil, err
-		}
-		// A time far in the future comes from a wrong clock, and must not keep the file from being read.
-		if time.Since(info.ModTime()).Abs() >= s.watch {
-			splits = append(splits, dataflow.Split{ID: path, Number: numberOf(path)})
-			s.listed[path] = info
+		case split.ID != "":
+			splits = append(splits, split)
 		}
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.listed = listed
 	return splits, nil
 }
 
-func numberOf(path string) uint64 { return uint64(crc32.ChecksumIEEE([]byte(path))) }
+// isAtRest reports whether a file is old enough. A time far in the future comes from a wrong clock, and must not keep it from being read.
+func (s *source[T]) isAtRest(at stamp) bool {
+	return time.Since(time.Unix(0, at.modified)).Abs() >= s.watch
+}
+
+// splitOf returns no split for a version that has been begun already.
+func (s *source[T]) splitOf(path string, info fs.FileInfo) (split dataflow.Split, err error) {
+	s.mu.Lock()
+	earlier, unchanged := s.latestAt(path, stampOf(info))
+	byContents := s.byContents
+	s.mu.Unlock()
+	switch {
+	case unchanged:
+		return split, nil
+	case earlier == nil && !byContents:
+		return dataflow.Split{ID: path, Number: numberOf(path)}, nil
+	}
+	v, err := s.versionAt(path, info)
+	if err != nil || !s.isAtRest(v.stamp) {
+		return split, err
+	}
+	split = dataflow.Split{ID: v.id(), Number: numberOf(path)}
+	if byContents {
+		split.Number = uint64(v.head)
+	}
+	if earlier == nil {
+		return split, nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return split, s.checkEdit(earlier, v)
+}
 
 // ExcludeOutput receives the directories of the dataflow's file sinks when it is built.
 func (s *source[T]) ExcludeOutput(dirs []string) {
@@ -61,6 +95,8 @@ func (s *source[T]) isOutput(path string) bool {
 		return false
 	}
 	parent, err := os.Stat(filepath.Dir(path))
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	return err == nil && slices.ContainsFunc(s.outputs, func(dir string) bool {
 		info, err := os.Stat(dir)
 		return err == nil && os.SameFile(info, parent)

@@ -6,7 +6,7 @@ package files
 //
 // A position has the file's size and time of modification, and the place in its text with a checksum of everything before it. A plain file
 // with the same size and time continues there directly. Any other file is read up to the place again, and must give the same checksum, so a
-// copy on another machine is accepted, and a file that was edited is not.
+// copy on another machine and a longer version are accepted, and a file that was edited is not.
 
 import (
 	"context"
@@ -14,7 +14,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"time"
 	"unicode/utf8"
 
@@ -25,9 +24,9 @@ import (
 )
 
 const (
+	// A split whose ID is more than a path has exactVersion, with the same fields. That stops earlier releases, which would read it again.
 	positionVersion = 1
-	// maxOpen is the number of files that a task reads at a time.
-	maxOpen = 4
+	exactVersion    = 2
 	// maxStep is the number of bytes after which Read returns, even if it has found no record.
 	maxStep = 1 << 20
 )
@@ -38,9 +37,16 @@ type position struct {
 	Size, Modified int64
 }
 
-func decodePosition(stored []byte) (p position, err error) {
+func (v version) positionVersion() byte {
+	if v.exact {
+		return exactVersion
+	}
+	return positionVersion
+}
+
+func (v version) decodePosition(stored []byte) (p position, err error) {
 	_, err = binary.Decode(stored[min(1, len(stored)):], binary.BigEndian, &p)
-	if err != nil || len(stored) != 1+binary.Size(p) || stored[0] != positionVersion || p.Place.Offset < 0 {
+	if err != nil || len(stored) != 1+binary.Size(p) || stored[0] != v.positionVersion() || p.Place.Offset < 0 {
 		return p, dataflow.Halt(errors.New("its position in the checkpoint is damaged, or was written by a newer version of gust"))
 	}
 	return p, nil
@@ -52,6 +58,7 @@ type output[T any] interface {
 	Decode(format dataflow.Format[T], data []byte, offset int64, t time.Time)
 	Reject(data []byte, offset int64, reason error)
 	SetBacklog(records int64)
+	RetryAfter(d time.Duration)
 	End()
 }
 
@@ -62,7 +69,7 @@ type reader[T any] struct {
 	// report, if not nil, shows an error as a problem of the stage.
 	report func(error)
 	// reviewed has the paths of other processes that ReviewListing has looked at.
-	reviewed map[string]bool
+	reviewed map[string]stamp
 }
 
 func (r *reader[T]) warn(err error) {
@@ -81,23 +88,38 @@ func (s *source[T]) Open(ctx context.Context, task dataflow.Task) (dataflow.Read
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.tasks[task.Index] = true
-	return &reader[T]{source: s, task: task, open: map[*fileReader[T]]bool{}, report: ambient.From(ctx).Report, reviewed: map[string]bool{}}, nil
+	return &reader[T]{source: s, task: task, open: map[*fileReader[T]]bool{}, report: ambient.From(ctx).Report, reviewed: map[string]stamp{}}, nil
+}
+
+// IdentifyByContents is called before the splits are listed. Its argument is false if an earlier release has started the source.
+func (r *reader[T]) IdentifyByContents(may bool) {
+	r.source.mu.Lock()
+	defer r.source.mu.Unlock()
+	r.source.byContents = may
 }
 
 func (r *reader[T]) Assign(split dataflow.Split, stored []byte) (_ dataflow.SplitReader[T], err error) {
-	f := &fileReader[T]{reader: r, path: split.ID}
-	if stored != nil {
-		if f.saved, err = decodePosition(stored); err != nil {
-			return nil, err
-		}
+	f := &fileReader[T]{reader: r}
+	if f.version, err = parseVersion(split.ID); err == nil && stored != nil {
+		f.saved, err = f.decodePosition(stored)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if f.saved.Place.Offset > 0 {
+		f.known = r.note(nil, f.version, f.saved, false)
 	}
 	return f, nil
 }
 
 func (r *reader[T]) Ended(split dataflow.Split, stored []byte) error {
-	end, err := decodePosition(stored)
+	v, err := parseVersion(split.ID)
+	if err != nil {
+		return err
+	}
+	end, err := v.decodePosition(stored)
 	if err == nil {
-		r.noteFinished(split.ID, end)
+		r.note(nil, v, end, true)
 	}
 	return err
 }
@@ -111,8 +133,12 @@ func (r *reader[T]) Close() (err error) {
 }
 
 type fileReader[T any] struct {
+	version
+
 	reader *reader[T]
-	path   string
+	// known is nil until the file has been begun, and yields says that it has been skipped since its last Read.
+	known  *knownFile[T]
+	yields bool
 	// saved is the position unless the file is open and has caught up with it.
 	saved      position
 	catchingUp bool
@@ -138,19 +164,27 @@ func (f *numberedFormat[T]) Decode(data []byte, value *T) error {
 
 func (f *fileReader[T]) Read(out *dataflow.Output[T]) error { return f.read(out) }
 
+// read starts again if the file changes under its hands, as when a rotation truncates it. That halts the job unless its text is found.
 func (f *fileReader[T]) read(out output[T]) error {
+	f.yields = false
+	var err error
 	if f.text == nil {
-		// A backlog keeps a file that waits for its turn from counting as idle.
-		if out.SetBacklog(1); len(f.reader.open) >= maxOpen {
-			return nil
-		}
-		if err := f.open(); err != nil {
-			return err
-		}
-		if skipped, err := f.skipIfKnown(out); skipped || err != nil {
-			return err
-		}
+		err = f.start(out)
 	}
+	if f.text != nil && err == nil {
+		err = f.readRecords(out)
+	}
+	if !errors.Is(err, errUnstable) {
+		return err
+	}
+	out.RetryAfter(retryAfter)
+	if f.text == nil {
+		return nil
+	}
+	return f.close()
+}
+
+func (f *fileReader[T]) readRecords(out output[T]) error {
 	limit := f.scanner.at.Offset + maxStep
 	if err := f.catchUp(limit); err != nil {
 		return err
@@ -163,10 +197,7 @@ func (f *fileReader[T]) read(out output[T]) error {
 		r, err := f.scanner.next()
 		switch {
 		case errors.Is(err, io.EOF):
-			out.SetBacklog(0)
-			out.End()
-			f.reader.noteFinished(f.path, f.position())
-			return f.close()
+			return f.end(out)
 		case err != nil:
 			return err
 		case r.problem != nil:
@@ -189,53 +220,6 @@ func (f *fileReader[T]) read(out output[T]) error {
 		out.SetBacklog((f.text.info.Size()-at.Offset)/max(at.Offset/at.Lines, 1) + 1) // estimated from the lines so far
 	}
 	return nil
-}
-
-func (f *fileReader[T]) open() (err error) {
-	s := f.reader.source
-	if f.text, err = openText(f.path, s.encoding); errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("the file was removed before it was read to its end, or is missing on this machine: %w", err)
-	} else if err != nil {
-		return err
-	}
-	f.reader.open[f], f.catchingUp = true, true
-	info, resumed := f.text.info, f.saved.Place.Offset > 0
-	if resumed && info.Size() != f.saved.Size {
-		return dataflow.Halt(fmt.Errorf("%w: it had %d bytes, and now has %d", errChanged, f.saved.Size, info.Size()))
-	}
-	if f.scanner, err = newScanner(f.text.Reader, s.maxRecord); err != nil {
-		return err
-	}
-	if f.layout, err = s.begin(f.scanner); err != nil {
-		return err
-	}
-	switch {
-	case !resumed:
-		if f.catchingUp = false; f.layout.titles > 0 {
-			f.reader.task.Log.Info("skipping the lines above a header", zap.String("file", f.path), zap.Int("lines", f.layout.titles))
-		}
-	case f.text.plain && info.ModTime().UnixNano() == f.saved.Modified:
-		f.text.seek(f.saved.Place.Offset)
-		f.scanner.jump(f.text.Reader, f.saved.Place)
-		f.catchingUp = false
-	}
-	return nil
-}
-
-// skipIfKnown ends the split of a file that has just been opened, if it is known under another path.
-func (f *fileReader[T]) skipIfKnown(out output[T]) (bool, error) {
-	earlier, at, err := f.reader.claim(f.path, f.text.info)
-	if earlier == "" || err != nil || f.saved.Place.Offset > 0 {
-		return false, err
-	}
-	f.reader.task.Log.Info("skipping a file that was read under another name", zap.String("file", f.path), zap.String("earlier", earlier))
-	out.SetBacklog(0)
-	out.End()
-	err = f.close()
-	at.Place.Lines = aliasLines
-	f.saved = at
-	f.reader.noteFinished(f.path, at)
-	return true, err
 }
 
 // catchUp reads towards the saved place. Unless it gets there, it returns at the offset limit or beyond.
@@ -262,16 +246,13 @@ func (f *fileReader[T]) position() position {
 	if f.text == nil || f.catchingUp {
 		return f.saved
 	}
-	return position{Place: f.scanner.place(), Size: f.text.info.Size(), Modified: f.text.info.ModTime().UnixNano()}
+	at := position{Place: f.scanner.place(), Size: f.text.info.Size(), Modified: f.text.info.ModTime().UnixNano()}
+	if f.scanner.heldBack { // The file must not seem to have been read whole.
+		at.Size = at.Place.Offset
+	}
+	return at
 }
 
 func (f *fileReader[T]) Position() ([]byte, error) {
-	return binary.Append([]byte{positionVersion}, binary.BigEndian, f.position())
-}
-
-func (f *fileReader[T]) close() error {
-	file := f.text.file
-	f.saved, f.text, f.scanner = f.position(), nil, nil
-	delete(f.reader.open, f)
-	return file.Close()
+	return binary.Append([]byte{f.positionVersion()}, binary.BigEndian, f.position())
 }

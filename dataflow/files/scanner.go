@@ -40,6 +40,9 @@ type scanner struct {
 	start, summed int
 	at            place
 	eof           bool
+	// isGrowing, if not nil, says whether a last line without a line break may be incomplete. heldBack says that one was left unread.
+	isGrowing func() bool
+	heldBack  bool
 }
 
 // record is a line, or several within quotes. Its data is valid until the scanner is used again.
@@ -153,6 +156,10 @@ func (s *scanner) next() (record, error) {
 				return record{}, err
 			}
 			continue
+		}
+		if size == 0 && complete && s.isGrowing != nil && s.isGrowing() {
+			s.heldBack = true
+			return record{}, io.EOF
 		}
 		if size == 0 {
 			size = len(window)

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/text/encoding"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
 // JSONLines reads files in which each line is a JSON value.
@@ -28,6 +29,7 @@ func Lines[T any](path string, format dataflow.Format[T], options ...SourceOptio
 	if format == nil {
 		s.err = errors.Join(s.err, errNoFormat)
 	}
+	s.err = errors.Join(s.err, gotype.CheckReading(format))
 	if s.csvOptions != (csvOptions{}) {
 		s.err = errors.Join(s.err, errors.New("the options Separator, DecimalComma and TimeLayout apply only to CSV"))
 	}
@@ -74,18 +76,24 @@ type source[T any] struct {
 	begin func(*scanner) (layout[T], error)
 	err   error
 
-	// mu guards the files that the open readers have begun, in this run or an earlier one, and the directories of the sinks.
+	heads heads
+
+	// mu guards the files that the open readers have begun, in this run or an earlier one, and the directories of the sinks. It is taken
+	// before that of heads.
 	mu      sync.Mutex
-	known   map[string]*knownFile[T]
-	byStamp map[stamp][]string
+	known   map[clue]map[*knownFile[T]]bool
 	outputs []string
 	// mu also guards the indexes of the open readers, and the files of the last listing.
 	tasks  map[int]bool
 	listed map[string]fs.FileInfo
+	// checked has the version of each path that checkEdit has last accepted, and byContents says that heads choose the tasks.
+	checked    map[string]stamp
+	byContents bool
 }
 
 func newSource[T any](path string, options []SourceOption) *source[T] {
-	s := &source[T]{path: filepath.Clean(path), known: map[string]*knownFile[T]{}, byStamp: map[stamp][]string{}, tasks: map[int]bool{}}
+	s := &source[T]{path: filepath.Clean(path), known: map[clue]map[*knownFile[T]]bool{}, checked: map[string]stamp{}, tasks: map[int]bool{}}
+	s.heads.seen = map[string]version{}
 	s.maxRecord = 1 << 20
 	if path == "" {
 		s.err = errors.New("the path is empty")
@@ -130,7 +138,7 @@ type csvOptions struct {
 }
 
 // Watch looks for new files at an interval, so the source never ends. A file is read once it has not changed for that long. The safe
-// way to add one is to write it under a name that is left out, and then to rename it.
+// way to add one is to write it under a name that is left out, and then to rename it. The path should also match the names that a rotation gives a log.
 func Watch(interval time.Duration) SourceOption {
 	return SourceOption{func(o *sourceOptions) error {
 		if o.watch = interval; interval <= 0 {

@@ -53,9 +53,10 @@ type batches[T any] struct {
 	ended  bool
 }
 
-func (b *batches[T]) Room() int        { return b.room }
-func (b *batches[T]) SetBacklog(int64) {}
-func (b *batches[T]) End()             { b.ended = true }
+func (b *batches[T]) Room() int                { return b.room }
+func (b *batches[T]) SetBacklog(int64)         {}
+func (b *batches[T]) RetryAfter(time.Duration) {}
+func (b *batches[T]) End()                     { b.ended = true }
 
 func (b *batches[T]) Reject(_ []byte, line int64, reason error) {
 	b.bad = append(b.bad, fmt.Sprint(line, ": ", reason))
@@ -195,7 +196,7 @@ func TestChangedFile(t *testing.T) {
 		changed       bool
 	}{
 		"copied":           {ordersCSV, ordersCSV, false},
-		"appended":         {ordersCSV, ordersCSV + "4,x,1\n", true},
+		"appended":         {ordersCSV[:30], ordersCSV, false},
 		"truncated":        {ordersCSV, ordersCSV[:25], true},
 		"edited":           {ordersCSV, strings.Replace(ordersCSV, "1.5", "2.5", 1), true},
 		"compressed again": {zipped(ordersCSV), zipped(strings.Replace(ordersCSV, "1.5", "2.5", 1)), true},

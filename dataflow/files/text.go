@@ -32,6 +32,8 @@ type text struct {
 	info fs.FileInfo
 	// plain says that Read returns the file's own bytes.
 	plain bool
+	// start has its first bytes, once they have been read.
+	start []byte
 }
 
 func openText(path string, fallback encoding.Encoding) (*text, error) {
@@ -87,23 +89,41 @@ func damaged(err error) error {
 // seek continues a plain file at an offset.
 func (t *text) seek(offset int64) { t.Reader = &stableFile{t, offset} }
 
-var errChanged = errors.New("the file has changed since the job began to read it")
+var (
+	errChanged = errors.New("the file has changed since the job began to read it")
+	// errUnstable says that it has done so while it was open.
+	errUnstable = fmt.Errorf("%w", errChanged)
+)
 
-// stableFile reads a file's bytes. It checks after each read that the file is unchanged, so that it never returns a mixture of two versions.
+// stableFile reads the bytes that a file had when it was opened. It checks after each read that the file is unchanged or has only grown, so
+// that it never returns a mixture of two versions.
 type stableFile struct {
 	text   *text
 	offset int64
 }
 
 func (f *stableFile) Read(p []byte) (int, error) {
-	n, err := f.text.file.ReadAt(p, f.offset)
-	now, statErr := f.text.file.Stat()
+	t := f.text
+	n, err := io.NewSectionReader(t.file, 0, t.info.Size()).ReadAt(p, f.offset)
+	now, statErr := t.file.Stat()
 	if statErr != nil {
 		return 0, statErr
 	}
-	if before := f.text.info; now.Size() != before.Size() || !now.ModTime().Equal(before.ModTime()) {
-		return 0, fmt.Errorf("%w: it had %d bytes, and now has %d", errChanged, before.Size(), now.Size())
+	if stampOf(now) != stampOf(t.info) && (now.Size() <= t.info.Size() || !t.hasItsStart()) {
+		return 0, fmt.Errorf("%w: it had %d bytes, and now has %d", errUnstable, t.info.Size(), now.Size())
+	}
+	if f.offset == 0 && t.start == nil {
+		t.start = bytes.Clone(p[:min(n, startBytes)])
 	}
 	f.offset += int64(n)
 	return n, err
+}
+
+// startBytes is how much of a file's start tells one that has grown from one that was written again.
+const startBytes = 1 << 10
+
+func (t *text) hasItsStart() bool {
+	now := make([]byte, len(t.start))
+	_, err := t.file.ReadAt(now, 0)
+	return err == nil && bytes.Equal(now, t.start)
 }

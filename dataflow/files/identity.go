@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package files
+
+// This file identifies files by their contents, so that a log keeps its identity when it is rotated, compressed or appended to.
+//
+// A split is one version of a file: its path, its size and its time of modification. The checksum of the first record, its head, chooses the
+// task. All versions of a file under all its names therefore go to one task, whose checkpoints have all that was read of it.
+//
+// Release 0.3.0 and earlier ones chose the task by the path, and their splits are only paths. Tasks in different processes cannot exchange
+// what they have read, so a source that such a release has started keeps that rule.
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"strings"
+	"sync"
+	"unicode"
+
+	"github.com/gust-stream/gust/dataflow"
+)
+
+type stamp struct{ size, modified int64 }
+
+func stampOf(info fs.FileInfo) stamp { return stamp{info.Size(), info.ModTime().UnixNano()} }
+
+func (p position) stamp() stamp { return stamp{p.Size, p.Modified} }
+
+// version is what the ID of a split says.
+type version struct {
+	path string
+	// exact is false if the ID is only the path.
+	exact bool
+	stamp stamp
+	// head is 0 for a file without a record.
+	head uint32
+}
+
+// versionFormat follows the path in an ID. A dataflow shows an ID only up to a zero byte.
+const versionFormat = "%x/%d/%d"
+
+func (v version) id() string {
+	if !v.exact {
+		return v.path
+	}
+	return v.path + "\x00" + fmt.Sprintf(versionFormat, v.head, v.stamp.size, v.stamp.modified)
+}
+
+func parseVersion(id string) (v version, err error) {
+	var rest string
+	v.path, rest, v.exact = strings.Cut(id, "\x00")
+	if v.exact {
+		if _, err := fmt.Sscanf(rest, versionFormat, &v.head, &v.stamp.size, &v.stamp.modified); err != nil {
+			return v, dataflow.Halt(errors.New("its ID in the checkpoint is damaged, or was written by a newer version of gust"))
+		}
+	}
+	return v, nil
+}
+
+func numberOf(path string) uint64 { return uint64(crc32.ChecksumIEEE([]byte(path))) }
+
+// heads has the last version that was seen at each path, because to find a head reads the file.
+type heads struct {
+	mu   sync.Mutex
+	seen map[string]version
+}
+
+// versionAt returns the version of the file that a listing has found. The file may have been replaced since.
+func (s *source[T]) versionAt(path string, info fs.FileInfo) (version, error) {
+	s.heads.mu.Lock()
+	defer s.heads.mu.Unlock()
+	if v, ok := s.heads.seen[path]; ok && v.stamp == stampOf(info) {
+		return v, nil
+	}
+	v := version{path: path, exact: true, stamp: stampOf(info)}
+	t, err := openText(path, s.encoding)
+	if err == nil {
+		v.stamp = stampOf(t.info)
+		v.head, err = s.headOf(t)
+		err = errors.Join(err, t.file.Close())
+	}
+	_, passing := errors.AsType[*fs.PathError](err)
+	switch {
+	case errors.Is(err, errUnstable), passing && !errors.Is(err, fs.ErrPermission):
+		return v, err
+	case err != nil: // Every process finds the same fault, and the task that reads the file reports it.
+		v.head = max(uint32(numberOf(path)), 1)
+	default:
+		s.heads.seen[path] = v
+	}
+	return v, nil
+}
+
+func (s *source[T]) headOf(t *text) (uint32, error) {
+	in, err := newScanner(t.Reader, s.maxRecord)
+	if err != nil {
+		return 0, err
+	}
+	l, err := s.begin(in)
+	for err == nil {
+		var r record
+		if r, err = in.next(); err == nil && len(r.data) > 0 && (l.skip == nil || !l.skip(r.data)) {
+			return max(crc32.ChecksumIEEE(r.data), 1), nil
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		return 0, nil
+	}
+	return 0, err
+}
+
+// keepOnly forgets the paths that a listing no longer has.
+func (h *heads) keepOnly(found map[string]fs.FileInfo) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for path := range h.seen {
+		if found[path] == nil {
+			delete(h.seen, path)
+		}
+	}
+}
+
+// stemOf returns the part of a path that a rotation keeps. "app.log" may become "app.log.1", "app.1.log" or "app-2030-01-02.log.gz".
+func stemOf(path string) string {
+	extension := filepath.Ext(path)
+	if strings.ContainsFunc(extension, unicode.IsDigit) || extension == filepath.Base(path) {
+		return path
+	}
+	return strings.TrimSuffix(path, extension)
+}
+
+// stemsOf returns the stems of all paths of which a path may be a rotation. One of them is its own.
+func stemsOf(path string) []string {
+	stems := []string{path}
+	start := len(path) - len(filepath.Base(path))
+	for i, c := range path[start:] {
+		if i > 0 && !unicode.IsLetter(c) && !unicode.IsDigit(c) {
+			stems = append(stems, path[:start+i])
+		}
+	}
+	return stems
+}
