@@ -32,6 +32,9 @@ func (n *Nimbus) warnOfConf(t *model.Topology) {
 	warnings := append(own.Strings(config.GustStateWarnings), config.TopologyWarnings(own)...)
 	if !n.plugins.Schedules() || !config.JavaScheduled(t.Code.Conf) { // A Java scheduler may read any key.
 		warnings = append(warnings, n.cfg.Scheduler.Warnings(own, t.Code.Conf, t.Code.Tasks)...)
+		if t.IsDataflow() {
+			warnings = append(warnings, n.cfg.Scheduler.DataflowWarnings(own)...)
+		}
 	}
 	for _, warning := range warnings[:min(len(warnings), maxConfWarnings)] {
 		warning = strings.ToValidUTF8(warning[:min(len(warning), maxConfWarningBytes)], "")

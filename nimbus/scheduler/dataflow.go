@@ -7,6 +7,7 @@ package scheduler
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/gust-stream/gust/config"
@@ -41,6 +42,8 @@ type flow struct {
 	favored, unfavored []string
 	// rebalance is true until the rebalance that was asked for has been carried out. tried is true once the default scheduler has had its turn.
 	rebalance, tried bool
+	// stuck says for each replica that its last arrangement has left tasks where they were, although they no longer fit there.
+	stuck [maxReplicas]bool
 }
 
 // addDataflow is addTopology for a dataflow. Both replicas are one wish, and live executors keep their slots even in a rebalance.
@@ -115,9 +118,27 @@ type resourceAccount struct {
 	job    *job
 }
 
-func (a resourceAccount) fits(k int, s slotRef) bool { return a.ledger.fits(a.job, &a.job.items[k], s) }
-func (a resourceAccount) put(k int, s slotRef)       { a.ledger.put(a.job, k, s) }
-func (a resourceAccount) lift(k int)                 { a.ledger.lift(a.job, k) }
+func (a resourceAccount) fits(k int, s slotRef) bool {
+	return a.ledger.fits(a.job, &a.job.items[k], s) && a.isolates(s)
+}
+
+// isolates reports whether a worker on s keeps to topology.isolate.machines: a further supervisor must be within the limit, and run no other
+// topology.
+func (a resourceAccount) isolates(s slotRef) bool {
+	l := a.ledger
+	j := a.job
+	if j.strategy != roundRobinStrategy || j.machines == math.MaxInt32 || l.slots[s].node < 0 {
+		return true
+	}
+	nodes := map[string]bool{}
+	for _, own := range j.used {
+		nodes[l.slots[own].Node] = true
+	}
+	return nodes[l.slots[s].Node] || len(nodes) < j.machines && l.exclusive(j, l.supervisors[l.slots[s].node])
+}
+
+func (a resourceAccount) put(k int, s slotRef) { a.ledger.put(a.job, k, s) }
+func (a resourceAccount) lift(k int)           { a.ledger.lift(a.job, k) }
 
 // scheduleDataflow is schedule for a dataflow. It evicts topologies from the end of lower only as far as that completes another replica.
 func (l *ledger) scheduleDataflow(j *job, lower []*job) {
@@ -173,6 +194,25 @@ func commonRack(racks [maxReplicas][]string) string {
 	return ""
 }
 
+const inOneRack = "; both replicas run in rack "
+
+// RackStatus returns what the status of a dataflow says about its racks if another scheduler has placed it. racks is by supervisor.
+func (d *Dataflow) RackStatus(placements []Placement, racks map[string]string) string {
+	var used [maxReplicas][]string
+	for _, p := range placements {
+		own := &used[d.Stages[p.Executor].Replica]
+		if rack := racks[p.Slot.Node]; rack != "" && rack != defaultRack && !slices.Contains(*own, rack) {
+			*own = append(*own, rack)
+		}
+	}
+	if rack := commonRack(used); rack != "" {
+		return inOneRack + rack
+	}
+	return ""
+}
+
+func (f *flow) isStuck() bool { return f != nil && slices.Contains(f.stuck[:], true) }
+
 // dataflowStatus is status for a dataflow.
 func (p *pass) dataflowStatus(w *wish) string {
 	f := w.flow
@@ -191,9 +231,12 @@ func (p *pass) dataflowStatus(w *wish) string {
 	if workers := min(f.Workers, len(w.place)); len(w.used) < workers {
 		status += fmt.Sprintf(" on %d of %d workers; it gets the others when there is room for them", len(w.used), workers)
 	}
+	if f.isStuck() {
+		status += "; the cluster has no room for the requested resources, so tasks have stayed where they were"
+	}
 	if f.replicas > 1 {
 		if rack := commonRack(p.racksOf(w)); rack != "" {
-			status += "; both replicas run in rack " + rack
+			status += inOneRack + rack
 		}
 	}
 	return status

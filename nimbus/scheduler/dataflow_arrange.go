@@ -67,8 +67,9 @@ func arrange(p *pass, w *wish, books account) {
 	// If both fail in the first round, one may fit on the machines that the other has given up.
 	for range f.replicas {
 		for r := range f.replicas {
-			if !a.deal(r) {
+			if len(a.on(r, none)) > 0 && !a.deal(r) {
 				a.restore(a.tasks[r], a.before)
+				f.stuck[r] = len(a.on(r, none)) == 0
 			}
 		}
 	}

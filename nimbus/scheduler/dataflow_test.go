@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 )
 
@@ -114,6 +115,58 @@ func TestADataflowUnderResourceLimits(t *testing.T) {
 	c.addDataflow(2, 2, 50)
 	if out := c.pass("", "b1 b1 d1 d1 a1 a1 c1 c1"); out.Topologies[0].EvictedBy != "flow" {
 		t.Errorf("the less important topology was evicted by %q", out.Topologies[0].EvictedBy)
+	}
+}
+
+func TestADataflowKeepsToItsIsolatedMachines(t *testing.T) {
+	t.Parallel()
+	c := newRacked(t, 100, 100, 100, 100)
+	c.submit("other", rank(0), 10)
+	c.pass("a1")
+	conf := c.addDataflow(1, 4, 10).Demand.Conf
+	conf[config.TopologySchedulerStrategy] = "org.apache.storm.scheduler.resource.strategies.scheduling.RoundRobinResourceAwareStrategy"
+	conf[config.TopologyIsolateMachines] = int64(2)
+	out, err := scheduler.Schedule(c.in)
+	nodes := map[string]bool{}
+	for _, p := range out.Topologies[1].Placements {
+		nodes[p.Slot.Node] = true
+	}
+	if err != nil || len(out.Topologies[1].Unplaced) > 0 || len(nodes) != 2 || nodes["a"] {
+		t.Errorf("got %+v and %v", out.Topologies[1], err)
+	}
+}
+
+func TestARebalanceWithoutRoomSaysSo(t *testing.T) {
+	t.Parallel()
+	for cpu, stuck := range map[float64]bool{40: false, 60: true} {
+		c := newRacked(t, 100, 100)
+		c.addDataflow(1, 1, 10)
+		c.pass("a1 a1 a1 a1")
+		current := c.in.Topologies[0].Current
+		c.in.Topologies = nil
+		topo := c.addDataflow(1, 1, cpu)
+		topo.Current = current
+		topo.Rebalance = true
+		out, err := scheduler.Schedule(c.in)
+		if o := out.Topologies[0]; err != nil || o.Stuck != stuck || o.Changed == stuck || strings.Contains(o.Status, "no room") != stuck {
+			t.Errorf("with %v for each task: %+v and %v", cpu, o, err)
+		}
+	}
+}
+
+func TestACommonRackOfAnotherSchedulerIsNamed(t *testing.T) {
+	t.Parallel()
+	topo := newRacked(t, 100).addDataflow(2, 2, 1)
+	placements := []scheduler.Placement{
+		{Executor: topo.Executors[0], Slot: scheduler.Slot{Node: "a"}}, {Executor: topo.Executors[7], Slot: scheduler.Slot{Node: "b"}},
+	}
+	for rack, want := range map[string]string{"r1": "; both replicas run in rack r1", "r2": ""} {
+		if got := topo.Dataflow.RackStatus(placements, map[string]string{"a": "r1", "b": rack}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	if got := scheduler.ResourceAware.DataflowWarnings(config.Conf{config.TopologySpreadComponents: []any{"c0"}}); len(got) != 1 {
+		t.Errorf("a constraint gave the warnings %q", got)
 	}
 }
 

@@ -39,6 +39,7 @@ func (p *pass) outcome(a *asked) Outcome {
 	}
 	o.Changed = differs(o.Placements, a.current)
 	o.Status = p.status(a, &o)
+	o.Stuck = len(wishes) > 0 && wishes[0].flow.isStuck()
 	return o
 }
 

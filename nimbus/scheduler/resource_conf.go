@@ -220,6 +220,18 @@ func constraintsFrom(conf config.Conf) constraints {
 	return c
 }
 
+// DataflowWarnings adds to Warnings the keys that steer a strategy's search, which does not place dataflows.
+func (k Kind) DataflowWarnings(own config.Conf) []string {
+	keys := slices.DeleteFunc([]string{
+		config.TopologyRasConstraints, config.TopologySpreadComponents, config.TopologyRasOneExecutorPerWorker,
+		config.TopologyRasOneComponentPerWorker, config.TopologyRasOrderExecutorsByProximityNeeds,
+	}, func(key string) bool { return own[key] == nil })
+	if k != ResourceAware || len(keys) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("set, and without effect: %s (each worker of a dataflow gets an equal share of every operator)", strings.Join(keys, ", "))}
+}
+
 // Warnings describes the scheduling keys that a topology sets in vain. own holds the keys that differ from Nimbus's conf, saved is the
 // whole conf, and tasks has the topology's components.
 func (k Kind) Warnings(own, saved config.Conf, tasks []string) []string {

@@ -143,6 +143,8 @@ type Outcome struct {
 	Status string
 	// EvictedBy is the id of the topology for which this one has lost its workers in this pass, or "". It may have been placed again.
 	EvictedBy string
+	// Stuck says that the rebalance of a dataflow has found no room for its tasks, which keep their slots.
+	Stuck bool
 }
 
 // ErrDuplicate marks an input that names a supervisor or a topology twice.

@@ -104,6 +104,9 @@ func (sl *Loop) applyAnswer(ctx context.Context, q *question, proposals map[stri
 			continue
 		}
 		out := outcomeOf(t, proposals[t.ID])
+		if t.Replicas > 1 {
+			out.Status += schedulerDataflow(t).RackStatus(out.Placements, sl.SupervisorRacks())
+		}
 		if sl.byPlugin(t) || !sameSlots(t, slotsOf(t, out, q.verdict.Lost)) {
 			accepted, outcomes = append(accepted, t), append(outcomes, out)
 		}

@@ -158,8 +158,9 @@ func (sl *Loop) predict(ctx context.Context, t *model.Topology) *model.Topology 
 	return &tr.after
 }
 
-// CheckRebalance refuses a rebalance after which the resource-aware scheduler would leave a running topology without workers. A multi-site
-// topology is not checked, because each site schedules its own part, and neither is one with a Java strategy.
+// CheckRebalance refuses a rebalance after which the resource-aware scheduler would leave a running topology without workers, or a dataflow
+// without the resources that it asks for. A multi-site topology is not checked, because each site schedules its own part, and
+// neither is one with a Java strategy.
 func (sl *Loop) CheckRebalance(ctx context.Context, id string, options *storm.RebalanceOptions) error {
 	if sl.cfg.Scheduler != scheduler.ResourceAware {
 		return nil
@@ -175,7 +176,7 @@ func (sl *Loop) CheckRebalance(ctx context.Context, id string, options *storm.Re
 			return err
 		}
 		sl.keepWorkers(&tr.after, &tr.in, &tr.out, tr.index)
-		if o := tr.out.Topologies[tr.index]; len(o.Placements) == 0 && len(o.Unplaced) > 0 && !tr.out.Again {
+		if o := tr.out.Topologies[tr.index]; (o.Stuck || len(o.Placements) == 0 && len(o.Unplaced) > 0) && !tr.out.Again {
 			return apierr.Invalid("Topology %s would not fit into the cluster after this rebalance, so it stays as it is. %s", t.Name(), o.Status)
 		}
 		return nil
