@@ -85,6 +85,8 @@ type item struct {
 	batch       graph.Batch
 	data        []byte
 	finished    progress.Ranges
+	// records is the length of a batch, once it has been processed.
+	records int
 }
 
 // assemble creates the tasks and channels of an attempt with the latest placement.

@@ -125,6 +125,24 @@ func TestCreditStopsSendersButNotBarriers(t *testing.T) {
 	p.finish()
 }
 
+func TestInputIsCountedByItsSender(t *testing.T) {
+	t.Parallel()
+	p := startPair(t, slowJob(), sim.Options{}, alternate)
+	p.finish()
+	received := map[int]int64{}
+	var all int64
+	for _, task := range append(p.a.Stats().Tasks, p.b.Stats().Tasks...) {
+		if task.Stage == stageSums {
+			all += task.In
+			received[stageClicks] += task.Received[stageClicks]
+			received[stageViews] += task.Received[stageViews]
+		}
+	}
+	if received[stageClicks] == 0 || received[stageViews] == 0 || received[stageClicks]+received[stageViews] != all {
+		t.Errorf("of %d records, the join has received %v", all, received)
+	}
+}
+
 func TestTagsAndBarriersDoNotGrowWithTasks(t *testing.T) {
 	t.Parallel()
 	control := func(groups int) int64 {

@@ -107,6 +107,8 @@ type Stats struct {
 type TaskStats struct {
 	Stage, Index int
 	graph.Report
+	// Received counts the records that the task has taken from each stage, by the stage's index.
+	Received map[int]int64
 	// Busy is the time spent in the operator, and Blocked the time spent waiting for room on an edge.
 	Busy, Blocked time.Duration
 	// Frontier is the time before which the task's input is complete. For a source it is that of its output.

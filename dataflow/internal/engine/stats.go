@@ -6,6 +6,7 @@ package engine
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -22,6 +23,18 @@ type tally struct {
 	// running is the task whose turn has begun, even if its attempt has been abandoned. shown is the last result of busyAt.
 	running *task
 	shown   time.Duration
+	// received is TaskStats.Received.
+	received map[int]int64
+}
+
+// countInput adds the batches of a turn.
+func (t *tally) countInput(batches []item) {
+	if t.received == nil {
+		t.received = map[int]int64{}
+	}
+	for i := range batches {
+		t.received[batches[i].inlet.From] += int64(batches[i].records)
+	}
 }
 
 // busyAt returns the busy time including that of a turn which has not ended, because a user's function may never return.
@@ -95,6 +108,7 @@ func (e *Engine) taskStats() []TaskStats {
 	l.each(e.config.Self, func(stage, index int) {
 		t := &e.tallies[stage][index]
 		s := TaskStats{Stage: stage, Index: index, Report: sum(t.current, t.closed), Busy: t.busyAt(e.now), Blocked: t.blocked, Frontier: progress.Start}
+		s.Received = maps.Clone(t.received)
 		if t.stepped {
 			s.Frontier = t.frontier
 		}

@@ -216,6 +216,7 @@ func (e *Engine) finish(t *task) {
 	t.scheduled, t.tally.running = false, nil
 	t.attempt.busy--
 	t.tally.busy += e.now.Sub(u.began) - u.stalled
+	t.tally.countInput(u.batches)
 	if u.describe && u.err == nil {
 		t.tally.current = t.instance.report
 	}

@@ -139,6 +139,7 @@ func (t *task) process() error {
 				return fmt.Errorf("decode a batch from worker %s: %w", it.inlet.peer.name, err)
 			}
 		}
+		it.records = batch.Len()
 		if err := t.instance.operator.Process(it.inlet.Input, batch); err != nil {
 			return err
 		}

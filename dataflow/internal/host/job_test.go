@@ -127,6 +127,26 @@ func TestStatisticsAreThoseOfExecutors(t *testing.T) {
 	}
 }
 
+func TestEachInputOfAStageHasItsOwnStatistics(t *testing.T) {
+	t.Parallel()
+	g := twice()
+	g.Edges = append(g.Edges, graph.Edge{From: 0, To: 2, Routing: graph.Forward})
+	out := worker.Executor{7, 7}
+	s := submitted(g, nil, out)
+	m := newMeters(must(newLayout(g, s)), s.Conf)
+	task := engine.TaskStats{Stage: 2, Report: graph.Report{In: 40}, Received: map[int]int64{0: 30, 1: 10}, Busy: 80 * time.Millisecond}
+	bolt := m.render(s.Executors, []engine.TaskStats{task}, time.Now())[out].Specific.Bolt
+	want := map[string]int64{"in": 30, "counts": 10}
+	if len(bolt.Executed[":all-time"]) != len(want) {
+		t.Fatalf("executed %v", bolt.Executed)
+	}
+	for from, executed := range bolt.Executed[":all-time"] {
+		if took := bolt.ExecuteMsAvg[":all-time"][from]; executed != want[from.ComponentId] || took != 2 {
+			t.Errorf("executed %d from %s in %v ms each", executed, from.ComponentId, took)
+		}
+	}
+}
+
 func TestSubmitsHaveDifferentOrigins(t *testing.T) {
 	t.Parallel()
 	east, west := config.Conf{config.NimbusSeeds: []any{"east"}}, config.Conf{config.NimbusSeeds: []any{"west"}}

@@ -5,7 +5,6 @@ package host
 // This file turns the engine's statistics into those of Storm's executors.
 
 import (
-	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/config"
@@ -17,7 +16,7 @@ import (
 )
 
 // meters keeps Storm's windows of time for the executors of one worker. A record that a stage receives counts as executed and acked,
-// on its first input, and one that it sends counts as emitted. Busy time is the execute latency, so Storm's capacity is the busy share.
+// and one that it sends counts as emitted. Busy time is the execute latency, so Storm's capacity is the busy share.
 type meters struct {
 	layout  *layout
 	buckets int
@@ -27,14 +26,15 @@ type meters struct {
 
 type meter struct {
 	executor *metrics.Executor
-	in       *metrics.Input  // nil for a source
-	out      *metrics.Output // nil for a sink
+	in       map[int]*metrics.Input // by the index of the sending stage; empty for a source
+	out      *metrics.Output        // nil for a sink
 }
 
 // tally is what has been counted for a task so far.
 type tally struct {
-	in, out int64
-	busy    time.Duration
+	in, out  int64
+	busy     time.Duration
+	received map[int]int64
 }
 
 func newMeters(l *layout, conf config.Conf) *meters {
@@ -46,7 +46,7 @@ func (m *meters) render(executors []worker.Executor, tasks []engine.TaskStats, n
 	totals := make(map[int32]tally, len(tasks))
 	for i := range tasks {
 		t := &tasks[i]
-		totals[m.layout.first[t.Stage]+int32(t.Index)] = tally{t.In, t.Out, t.Busy}
+		totals[m.layout.first[t.Stage]+int32(t.Index)] = tally{t.In, t.Out, t.Busy, t.Received}
 	}
 	kept, stats := make(map[worker.Executor]*meter, len(executors)), make(map[worker.Executor]*storm.ExecutorStats, len(executors))
 	for _, e := range executors {
@@ -70,10 +70,14 @@ func (m *meters) newMeter(stage int, now time.Time) *meter {
 	g := m.layout.graph
 	one := &meter{executor: metrics.New(metrics.Config{Bolt: !isSpout(&g.Stages[stage]), Rate: 1, Buckets: m.buckets, Start: now})}
 	task := one.executor.Task()
-	if i := slices.IndexFunc(g.Edges, func(e graph.Edge) bool { return e.To == stage }); i >= 0 {
-		one.in = task.Input(m.layout.component(g.Edges[i].From), stream)
-	} else if s := &g.Stages[stage]; s.IsInbox() {
-		one.in = task.Input(s.Border.Outbox, stream)
+	one.in = map[int]*metrics.Input{}
+	for _, e := range g.Edges {
+		if e.To == stage && one.in[e.From] == nil {
+			one.in[e.From] = task.Input(m.layout.component(e.From), stream)
+		}
+	}
+	if s := &g.Stages[stage]; len(one.in) == 0 && s.IsInbox() {
+		one.in[stage] = task.Input(s.Border.Outbox, stream)
 	}
 	if s := &g.Stages[stage]; s.Kind != graph.Sink || s.IsOutbox() {
 		one.out = task.Output(stream)
@@ -82,8 +86,19 @@ func (m *meters) newMeter(stage int, now time.Time) *meter {
 }
 
 func (m *meter) add(total, before tally) {
-	if m.in != nil {
-		m.in.Add(total.in-before.in, total.busy-before.busy)
+	var all int64
+	for from := range m.in {
+		all += total.received[from] - before.received[from]
+	}
+	for from, in := range m.in { // Busy time is divided in proportion to the records.
+		records := total.received[from] - before.received[from]
+		share := 1 / float64(len(m.in))
+		if len(m.in) == 1 {
+			records = total.in - before.in // That also counts what an inbox has read from its border.
+		} else if all > 0 {
+			share = float64(records) / float64(all)
+		}
+		in.Add(records, time.Duration(share*float64(total.busy-before.busy)))
 	}
 	if m.out != nil {
 		m.out.Add(total.out - before.out)
