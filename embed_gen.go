@@ -14,7 +14,7 @@ import "embed"
 //go:embed dataflow/bridge/*[^t].go dataflow/bridge/bolt.go dataflow/bridge/component.go dataflow/bridge/spout.go
 //go:embed dataflow/dataflowtest/*[^t].go dataflow/dataflowtest/input.go dataflow/dataflowtest/output.go
 //go:embed dataflow/files/*[^t].go dataflow/files/list.go dataflow/files/text.go
-//go:embed dataflow/files/parquet/*[^t].go dataflow/files/parquet/format.go dataflow/files/parquet/layout.go
+//go:embed dataflow/files/parquet/*[^t].go dataflow/files/parquet/format.go dataflow/files/parquet/layout.go dataflow/files/parquet/variant.go
 //go:embed dataflow/internal/ambient/*[^t].go dataflow/internal/ambient/ambient.go
 //go:embed dataflow/internal/codec/*[^t].go dataflow/internal/codec/convert.go dataflow/internal/codec/list.go
 //go:embed dataflow/internal/crossing/*[^t].go dataflow/internal/crossing/format.go

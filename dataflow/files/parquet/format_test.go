@@ -38,6 +38,9 @@ func TestTypesThatCannotBeWritten(t *testing.T) {
 		"must be structs": Format[int](), "contains itself": Format[node](), "is not exported": Format[struct{ Key struct{ Shop, user string } }](),
 		"field C: chan int has no column type": Format[struct{ C chan int }](), "field At: the option date": Format[mistagged](),
 		"an interface": Format[struct{ A any }](), "use *int": Format[struct{ A **int }](), "needs the option decimal": Format[struct{ A *big.Rat }](),
+		"a variant lacks": Format[struct {
+			R dataflow.Result[struct{ Shop, user string }, int] `parquet:",variant"`
+		}](),
 		`the name "x"`: Format[twice](), `the name "At"`: Format[shadowed](),
 	} {
 		if _, err := f.Describe(); !strings.Contains(fmt.Sprint(err), want) {
@@ -58,6 +61,8 @@ func TestValuesThatCannotBeWritten(t *testing.T) {
 		Text     string
 		Extra    string        `parquet:",json"`
 		Clock    time.Duration `parquet:",time"`
+		Any      any           `parquet:",variant"`
+		Next     *row          `parquet:",optional,json"`
 		List     []*int        `parquet:",list"`
 	}
 	if _, err := Format[row]().Describe(); err != nil {
@@ -72,6 +77,7 @@ func TestValuesThatCannotBeWritten(t *testing.T) {
 		"128 does not fit int(8)":                {Plain: now, Small: 128},
 		"-1 does not fit uint(64)":               {Plain: now, Natural: -1},
 		`field Text: "\xff" is not UTF-8`:        {Plain: now, Text: "\xff"},
+		"field Any: a variant cannot hold":       {Plain: now, Any: []any{big.NewInt(1)}},
 		`field Extra: "{" is not JSON`:           {Plain: now, Extra: "{"},
 		"field Clock: 24h0m0s is no time of day": {Plain: now, Clock: 24 * time.Hour},
 	} {

@@ -92,11 +92,13 @@ func layoutOf(t *gotype.Type) (l *layout, err error) {
 
 // part returns the form of a field, an element, a key or a value.
 func (b *builder) part(t *gotype.Type, at place) (p part, err error) {
-	if b.open[t] {
+	if b.open[t] && !at.options.Has("json") && !at.options.Has("variant") {
 		return p, fmt.Errorf("%v contains itself; give the field the option json", t.Go)
 	}
-	b.open[t] = true
-	defer delete(b.open, t)
+	if !b.open[t] {
+		b.open[t] = true
+		defer delete(b.open, t)
+	}
 	id, hasID := at.options.Get("id")
 	at = at.without("id")
 	if p, err = b.nullable(t, at); err != nil || !hasID {
@@ -154,7 +156,7 @@ func (b *builder) required(t *gotype.Type, at place) (part, error) {
 		// The library has taken this part of a name for the option, and existing files have such columns.
 		at.options = append(slices.Clone(at.options), gotype.Option{Name: "json"})
 	case at.options.Has("variant"):
-		return b.variant(at)
+		return b.variant(t, at)
 	case at.options.Has("json"):
 	case t.Go == reflect.TypeFor[deprecated.Int96]():
 	case t.Kind == gotype.List || t.Kind == gotype.Bytes && at.options.Has("list"):

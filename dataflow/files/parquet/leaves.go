@@ -21,7 +21,6 @@ import (
 	"github.com/parquet-go/parquet-go/deprecated"
 	pages "github.com/parquet-go/parquet-go/encoding"
 	metadata "github.com/parquet-go/parquet-go/format"
-	"github.com/parquet-go/parquet-go/variant"
 
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/jsonform"
@@ -273,20 +272,5 @@ func intervalColumn(t *gotype.Type, _ gotype.Option) (column, error) {
 	return column{parquet.IntervalNode(), func(v reflect.Value) (parquet.Value, error) {
 		data, err := binary.Append(nil, binary.LittleEndian, gotype.Pointer[parquet.Interval](v))
 		return parquet.FixedLenByteArrayValue(data), err
-	}}, nil
-}
-
-// variant returns a group of two columns, whose contents the library encodes.
-func (b *builder) variant(at place) (part, error) {
-	if others := at.without("variant").options; len(others) > 0 {
-		return part{}, fmt.Errorf("the option variant cannot be combined with %s", others[0].Name)
-	}
-	first := b.columns
-	b.columns += 2
-	return part{node: parquet.Variant(), first: first, end: b.columns, write: func(b batch, v reflect.Value, at levels) error {
-		names, value, err := variant.Marshal(v.Interface())
-		b.add(first, parquet.ByteArrayValue(names), at)
-		b.add(first+1, parquet.ByteArrayValue(value), at)
-		return err
 	}}, nil
 }

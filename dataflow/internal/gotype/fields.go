@@ -102,6 +102,9 @@ func (f Field) Promotes() bool { return f.Embedded && !f.Named }
 
 // Get returns the field of a struct, or false if an embedded pointer on its path is nil. The result can be used even if it is Hidden.
 func (f *Field) Get(v reflect.Value) (reflect.Value, bool) {
+	if len(f.Index) == 1 && !f.Hidden {
+		return v.Field(f.Index[0]), true
+	}
 	for _, i := range f.Index {
 		if v.Kind() == reflect.Pointer {
 			if v.IsNil() {
@@ -116,6 +119,9 @@ func (f *Field) Get(v reflect.Value) (reflect.Value, bool) {
 
 // Fill returns the field of an addressable struct to be set. It allocates the embedded pointers on its path.
 func (f *Field) Fill(v reflect.Value) reflect.Value {
+	if len(f.Index) == 1 && !f.Hidden {
+		return v.Field(f.Index[0])
+	}
 	for _, i := range f.Index {
 		if v.Kind() == reflect.Pointer {
 			if v.IsNil() {

@@ -12,7 +12,9 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"time"
+	"unsafe"
 )
 
 // Kind says what the values of a type mean.
@@ -57,7 +59,7 @@ type Type struct {
 	// Wrapper says that a Nullable is a struct. It has Fields too, for the formats that have always written it as a record.
 	Wrapper bool
 	// Whole says that the unexported fields of a Struct are part of its value. That holds within the key of a Result, whose fields all tell
-	// it from other keys, and for a struct that would otherwise be empty. Other structs follow Go's convention, and leave them out.
+	// it from other keys, and for a struct outside the standard library that would otherwise be empty. Other structs leave them out.
 	Whole bool
 	// InKey says that the type occurs within the key of a Result.
 	InKey bool
@@ -83,7 +85,18 @@ type member struct {
 func For[T any]() *Type { return Of(reflect.TypeFor[T]()) }
 
 // Of returns the description of the type of a record.
-func Of(t reflect.Type) *Type { return describer{}.describe(t, false) }
+func Of(t reflect.Type) *Type {
+	cached, _ := described.Load(t)
+	if known, ok := cached.(*Type); ok {
+		return known
+	}
+	own := describer{}.describe(t, false)
+	described.Store(t, own)
+	return own
+}
+
+// described has the results of Of, which connectors call for each value in an interface.
+var described sync.Map //nolint:gochecknoglobals // Like the types that it describes, it never changes.
 
 type occurrence struct {
 	of    reflect.Type
@@ -118,7 +131,7 @@ func (d describer) describe(of reflect.Type, inKey bool) *Type {
 
 func (d describer) describeMembers(t *Type, inKey bool) {
 	isResult := t.Is("Result")
-	t.Whole = inKey || !hasExported(t.Go)
+	t.Whole = inKey || !hasExported(t.Go) && !isStandard(t.Go)
 	for field := range t.Go.Fields() {
 		if field.Name == "_" {
 			continue
@@ -132,6 +145,12 @@ func (d describer) describeMembers(t *Type, inKey bool) {
 		}
 		t.members = append(t.members, member{field, d.describe(field.Type, inKey || isResult && field.Name == "Key")})
 	}
+}
+
+// isStandard reports whether a type is in a part of the standard library that has opaque structs. These hide locks, caches and passwords.
+func isStandard(t reflect.Type) bool {
+	root, _, _ := strings.Cut(t.PkgPath(), "/")
+	return slices.Contains(strings.Fields("bufio bytes container context crypto database errors fmt internal io log math net os reflect regexp strings sync time unique weak"), root)
 }
 
 // isEmbeddedRecord reports whether a field is an embedded struct that is no more than its fields.
@@ -295,6 +314,8 @@ func Addressable(v reflect.Value) reflect.Value {
 
 // Pointer returns the address of a value of the type T, or that of a copy if it has none.
 func Pointer[T any](v reflect.Value) *T {
-	p, _ := reflect.TypeAssert[*T](Addressable(v).Addr())
-	return p
+	if v.Type() != reflect.TypeFor[T]() {
+		return nil
+	}
+	return (*T)(unsafe.Pointer(Addressable(v).UnsafeAddr())) // This is several times as fast as Addr.
 }

@@ -18,8 +18,11 @@ const Day = 24 * time.Hour
 
 // Ticks returns a time as a number of units since 1970, rounded down. The unit must divide a second.
 func Ticks(t time.Time, unit time.Duration) (int64, error) {
-	perSecond := int64(time.Second / unit)
 	seconds := t.Unix()
+	if seconds >= 0 && seconds < math.MaxInt64/int64(time.Second) { // Most times are, and need only one division.
+		return t.UnixNano() / int64(unit), nil
+	}
+	perSecond := int64(time.Second / unit)
 	ticks := seconds*perSecond + int64(t.Nanosecond())/int64(unit)
 	// The sum wraps around unless the time is in range.
 	if FromTicks(ticks, unit).Unix() != seconds {

@@ -26,6 +26,8 @@ type Form struct {
 	of *gotype.Type
 	// written and read are nil if package encoding/json sees all of the type.
 	written, read *mirror
+	// opened is not nil if the type has an interface. It also mirrors the values within those, which is slow.
+	opened *mirror
 }
 
 // Of returns the form of a type.
@@ -33,6 +35,11 @@ func Of(t *gotype.Type) *Form {
 	f := &Form{of: t}
 	f.written, f.WriteErr = newMirrors(true).of(t, true)
 	f.read, f.ReadErr = newMirrors(false).of(t, true)
+	opener := newMirrors(true)
+	opener.held = new(heldMirrors)
+	if opened, err := opener.of(t, true); err == nil && opener.held.found {
+		f.opened = opened
+	}
 	if f.WriteErr != nil {
 		f.WriteErr = fmt.Errorf("%v cannot be written as JSON: %w", t.Go, f.WriteErr)
 	}
@@ -51,19 +58,28 @@ func (f *Form) Marshal(v reflect.Value) ([]byte, error) {
 		return nil, f.WriteErr
 	}
 	v = gotype.Addressable(v)
-	shown := v.Addr()
-	if f.written != nil {
-		shown = reflect.New(f.written.of)
-		f.written.copy(shown.Elem(), v, true)
-	}
-	data, err := json.Marshal(shown.Interface())
-	if e, ok := errors.AsType[*json.MarshalerError](err); ok && (e.Type == reflect.TypeFor[time.Time]() || e.Type == reflect.TypeFor[*time.Time]()) {
-		// One wrong timestamp can put a window beyond the year 9999, which must not halt the job.
-		data, err = lenient.Marshal(shown.Interface())
+	data, err := marshal(f.written, v)
+	// A key within an interface leaves one of these traces. The value has been written once, so it has no cycle.
+	if err == nil && f.opened != nil && (bytes.Contains(data, []byte("{}")) || bytes.Contains(data, []byte(`"operator":`))) {
+		data, err = marshal(f.opened, v)
 	}
 	// The library writes this escape for an invalid byte, but not for the character itself.
 	if err == nil && bytes.Contains(data, []byte(`\ufffd`)) {
 		err = checkTexts(f.of, v)
+	}
+	return data, err
+}
+
+func marshal(m *mirror, v reflect.Value) ([]byte, error) {
+	shown := v.Addr()
+	if m != nil {
+		shown = reflect.New(m.of)
+		m.copy(shown.Elem(), v, true)
+	}
+	data, err := json.Marshal(shown.Interface())
+	if e, ok := errors.AsType[*json.MarshalerError](err); ok && (e.Type == reflect.TypeFor[time.Time]() || e.Type == reflect.TypeFor[*time.Time]()) {
+		// One wrong timestamp can put a window beyond the year 9999, which must not halt the job.
+		return lenient.Marshal(shown.Interface())
 	}
 	return data, err
 }

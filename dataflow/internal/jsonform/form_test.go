@@ -5,6 +5,7 @@ package jsonform_test
 import (
 	"fmt"
 	"math/big"
+	"net/url"
 	"reflect"
 	"strings"
 	"testing"
@@ -41,6 +42,9 @@ func TestPartsThatTheLibraryDoesNotSee(t *testing.T) {
 	roundTrip(t, dataflow.Failure[result]{Record: r}, key)
 	roundTrip(t, struct{ Mean struct{ sum, n int } }{struct{ sum, n int }{7, 2}}, `{"Mean":{"sum":7,"n":2}}`)
 	roundTrip(t, map[string]big.Int{"a": *big.NewInt(12)}, `{"a":12}`)
+	if text, err := dataflow.JSON[url.URL]().Append(nil, &url.URL{User: url.UserPassword("ann", "secret")}); err != nil || strings.Contains(string(text), "secret") {
+		t.Errorf("got %s and %v", text, err)
+	}
 	roundTrip(t, visit{Page: "home"}, `{"Page":"home"}`)
 }
 
@@ -78,4 +82,15 @@ func TestAStringThatIsNotUTF8(t *testing.T) {
 		t.Error(err)
 	}
 	roundTrip(t, "\ufffd"+`\ufffd`, `\\ufffd`)
+}
+
+func TestAKeyWithinAnInterface(t *testing.T) {
+	type opaque struct{ user string }
+	type open struct{ File *int }
+	type foreign struct{ file *int }
+	record := map[string]any{"a": []any{dataflow.Result[visit, int]{Key: visit{"ann", "home"}}, nil}, "b": opaque{"bob"}, "c": foreign{new(1)}, "d": open{}}
+	text, err := dataflow.JSON[map[string]any]().Append(nil, &record)
+	if err != nil || !strings.Contains(string(text), `"user":"ann"`) || !strings.HasSuffix(string(text), `null],"b":{"user":"bob"},"c":{},"d":{"File":null}}`) {
+		t.Errorf("got %s and %v", text, err)
+	}
 }

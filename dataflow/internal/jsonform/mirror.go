@@ -44,6 +44,9 @@ type mirrors struct {
 	writing bool
 	// open has the types that enclose the current one, and says whether each has been found within itself.
 	open map[*gotype.Type]bool
+	// held is not nil if the values in interfaces are mirrored too. within says that the current type is that of such a value.
+	held   *heldMirrors
+	within bool
 }
 
 func newMirrors(writing bool) mirrors {
@@ -74,6 +77,8 @@ func (d mirrors) of(t *gotype.Type, addressable bool) (m *mirror, err error) {
 		m, err = d.ofStruct(t, addressable)
 	case t.Kind == gotype.Nullable:
 		m, err = d.ofPointer(t)
+	case t.Kind == gotype.Any && d.held != nil && t.Go.NumMethod() == 0:
+		return d.held.ofInterface(), nil
 	case t.Kind == gotype.List:
 		m, err = d.ofList(t, addressable)
 	case t.Kind == gotype.Map:
@@ -206,6 +211,9 @@ func (d mirrors) ofStruct(t *gotype.Type, addressable bool) (*mirror, error) {
 	inner := make([]*mirror, len(fields))
 	shown := make([]reflect.StructField, len(fields))
 	for i, f := range fields {
+		if d.within && f.Hidden && !isPlain(f.Type) {
+			return nil, errForeign
+		}
 		if inner[i], err = d.of(f.Type, addressable || f.Optional || !needsAddress(f.Type)); err != nil {
 			return nil, f.Refuse(err)
 		}

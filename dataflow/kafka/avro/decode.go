@@ -148,19 +148,26 @@ func elementOf(t *gotype.Type) *gotype.Type {
 	return t.Elem
 }
 
+// maxReserved is the most elements for which a slice grows before they have been read.
+const maxReserved = 16
+
 func (c readers) elements(r reading) read {
 	element := c.lazily(reading{writer: r.writer.items, reader: r.reader.items, into: elementOf(r.into), unit: r.unit})
 	isSlice := r.into.Go.Kind() == reflect.Slice
+	var empty reflect.Value
+	if isSlice {
+		empty = reflect.MakeSlice(r.into.Go, 0, 0)
+	}
 	errLength := fmt.Errorf("the array does not have the length of %v; use a slice", r.into.Go)
 	return func(in *input, v reflect.Value) error {
 		if isSlice {
-			v.Set(reflect.MakeSlice(v.Type(), 0, 0))
+			v.Set(empty)
 		}
 		count := 0
 		err := in.each(func() error {
 			count++
 			if isSlice {
-				v.Grow(1)
+				v.Grow(min(in.expected, maxReserved))
 				v.SetLen(count)
 			} else if count > v.Len() {
 				return errLength

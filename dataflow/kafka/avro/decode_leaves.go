@@ -36,6 +36,8 @@ func readLeaf(r reading) (read, error) {
 		}
 	case !fits(&n, t, t.Reads.Text):
 		return nil, mismatch(&n, t)
+	case n.kind == kindBoolean:
+		return readBoolean, nil
 	case n.kind == kindEnum:
 		return readEnum(r), nil
 	case n.unit != 0:
@@ -84,6 +86,15 @@ func naturalType(n, reader *node) reflect.Type {
 		kindBoolean: false, kindInt: int32(0), kindLong: int64(0), kindFloat: float32(0), kindDouble: float64(0),
 		kindString: "", kindEnum: "", kindBytes: []byte{}, kindFixed: []byte{},
 	}[reader.kind])
+}
+
+func readBoolean(in *input, v reflect.Value) error {
+	data, err := in.take(1)
+	if err != nil || data[0] > 1 {
+		return errShort
+	}
+	v.SetBool(data[0] == 1)
+	return nil
 }
 
 func setInteger(v reflect.Value, n int64) error {

@@ -25,7 +25,10 @@ func (c readers) record(r reading) (read, error) {
 	c.records[r] = decode
 	steps, err := c.steps(r)
 	*decode = func(in *input, v reflect.Value) error {
-		if err := errors.Join(err, in.enter()); err != nil {
+		if err != nil {
+			return err
+		}
+		if err := in.enter(); err != nil {
 			return err
 		}
 		for _, step := range steps {

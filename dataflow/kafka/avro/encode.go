@@ -139,6 +139,12 @@ func (c writers) union(w writing) (write, error) {
 		return nil, cmp.Or(firstErr, mismatch(w.schema, t))
 	}
 	nillable := w.schema.nullBranch() >= 0 && (t.Go.Kind() == reflect.Slice || t.Kind == gotype.Map)
+	if len(choices) == 1 && tagged == nil && !nillable { // That is the union of a pointer.
+		only := choices[0]
+		return func(dst []byte, v reflect.Value, depth int) ([]byte, error) {
+			return only.encode(binary.AppendVarint(dst, int64(only.index)), v, depth)
+		}, nil
+	}
 	return func(dst []byte, v reflect.Value, depth int) ([]byte, error) {
 		if nillable && v.IsNil() {
 			return appendNull(dst, w.schema)

@@ -26,6 +26,8 @@ func writeLeaf(w writing) (write, error) {
 	switch t := w.from; {
 	case !fits(n, t, t.Writes.Text) || t.Kind == gotype.Struct && t.Lender() != "":
 		return nil, mismatch(n, t)
+	case n.kind == kindBoolean:
+		return writeBoolean, nil
 	case n.kind == kindEnum:
 		return writeEnum(n, t), nil
 	case n.unit != 0 && t.Kind != gotype.Float && t.Go != reflect.TypeFor[json.Number]():
@@ -63,6 +65,13 @@ func writeLeaf(w writing) (write, error) {
 	return func(dst []byte, v reflect.Value, _ int) ([]byte, error) {
 		return schema.AppendEncode(dst, gotype.Addressable(v).Addr().Interface())
 	}, err
+}
+
+func writeBoolean(dst []byte, v reflect.Value, _ int) ([]byte, error) {
+	if v.Bool() {
+		return append(dst, 1), nil
+	}
+	return append(dst, 0), nil
 }
 
 // textIn returns the text of a string, of bytes, or of a type that has a method for it.

@@ -61,7 +61,7 @@ func (c writers) steps(w writing) (steps []write, err error) {
 		f := &fields[i]
 		if at := w.schema.findOwn(f, fields); at >= 0 {
 			steps[at], err = c.fromStruct(f, &w.schema.fields[at])
-		} else if f.Whole {
+		} else if f.Hidden && f.Whole {
 			err = fmt.Errorf("the %v lacks it, but it is part of a key; add it there", w.schema)
 		}
 		if err != nil {

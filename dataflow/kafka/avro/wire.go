@@ -36,6 +36,8 @@ type input struct {
 	texts *slab.Strings
 	// depth counts the enclosing records, and parts is the number that may follow.
 	depth, parts int
+	// expected is the number of elements that are left in the block, when each calls its function.
+	expected int
 }
 
 func newInput(data []byte, texts *slab.Strings) *input {
@@ -125,7 +127,8 @@ func (in *input) each(read func() error) error {
 			return errShort
 		}
 		in.parts -= int(count)
-		for range count {
+		for left := int(count); left > 0; left-- {
+			in.expected = left
 			if err := read(); err != nil {
 				return err
 			}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Writes a record with Confluent's serializers for Python, and reads another. oracles.go describes the protocol.
 
-The argument is the directory of their packages. A request has a "schema", and a "record" in Base64 that lacks its schema's ID. The answer has
+The argument is the directory of their packages. A request has a "schema", and a "record" in Base64 that lacks its ID. The answer has
 the record as they write it after reading it, again without that ID, and the schema as they register it.
 """
 

@@ -65,11 +65,30 @@ def rows(table: Any, letter: str) -> list[Any]:
     return [{name: from_arrow(table[name][i], letter) for name in table.column_names} for i in range(table.num_rows)]
 
 
+def check_statistics(file: Any, table: Any) -> None:
+    """Raises an error if a number or a text is outside the bounds of its column, since a query would then skip its file."""
+    group = file.metadata.row_group(0)
+    for column in map(group.column, range(group.num_columns)):
+        bounds = column.statistics
+        if column.path_in_schema not in table.column_names or not bounds or not bounds.has_min_max:
+            continue
+        if bounds.logical_type.type not in ("NONE", "INT", "DECIMAL", "STRING"):
+            continue
+        for value in table[column.path_in_schema].to_pylist():
+            if value is not None and (value < bounds.min or value > bounds.max):
+                raise ValueError(f"{value!r} is outside the statistics of {column.path_in_schema}, {bounds.min!r} to {bounds.max!r}")
+
+
 def read_pyarrow(request: dict[str, Any]) -> list[Any]:
     """Reads the Parquet files "paths" as one table."""
     paths = request["paths"]
     parquet = importlib.import_module("pyarrow.parquet")
-    return rows(parquet.read_table(paths) if len(paths) > 1 else parquet.ParquetFile(paths[0]).read(use_threads=False), "t")
+    if len(paths) > 1:
+        return rows(parquet.read_table(paths), "t")
+    file = parquet.ParquetFile(paths[0])
+    table = file.read(use_threads=False)
+    check_statistics(file, table)
+    return rows(table, "t")
 
 
 @functools.cache
