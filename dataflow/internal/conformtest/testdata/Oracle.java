@@ -72,7 +72,8 @@ public final class Oracle {
             case "write_avro" -> new Schema.Parser(NameValidator.NO_VALIDATION).setValidateDefaults(false).parse(text);
             default -> null;
         };
-        FileDescriptor file = schema != null ? null : FileDescriptor.buildFrom(FileDescriptorProto.parseFrom(Base64.getDecoder().decode(text)), new FileDescriptor[0]);
+        FileDescriptor file = schema != null ? null
+                : FileDescriptor.buildFrom(FileDescriptorProto.parseFrom(Base64.getDecoder().decode(text)), new FileDescriptor[0]);
         List<Object> values = new ArrayList<>();
         for (JsonNode record : request.get("records")) {
             values.add(switch (action) {
@@ -101,7 +102,8 @@ public final class Oracle {
     /** Takes Avro's JSON encoding. If blocks is true, arrays and maps are written in blocks that have their sizes. */
     private static String writeAvro(Schema schema, String json, boolean blocks) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        Encoder encoder = blocks ? new EncoderFactory().configureBlockSize(64).blockingBinaryEncoder(bytes, null) : EncoderFactory.get().binaryEncoder(bytes, null);
+        Encoder encoder = blocks ? new EncoderFactory().configureBlockSize(64).blockingBinaryEncoder(bytes, null)
+                : EncoderFactory.get().binaryEncoder(bytes, null);
         new GenericDatumWriter<>(schema).write(new GenericDatumReader<>(schema).read(null, DecoderFactory.get().jsonDecoder(schema, json)), encoder);
         encoder.flush();
         return hex(bytes.toByteArray());
