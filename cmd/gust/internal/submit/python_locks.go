@@ -99,10 +99,11 @@ func poetryRequirement(name string, details map[string]any) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	var comparisons []string
 	for _, b := range version {
-		name += b.operator + b.version + ","
+		comparisons = append(comparisons, b.operator+b.version)
 	}
-	name = strings.TrimSuffix(name, ",")
+	name += strings.Join(comparisons, ",")
 	python, err := poetryBounds(details["python"])
 	var markers []string
 	for _, b := range python {
