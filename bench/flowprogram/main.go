@@ -7,8 +7,11 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
+	"strconv"
+	"time"
 
 	"github.com/gust-stream/gust/bench/flow"
 	"github.com/gust-stream/gust/dataflow"
@@ -25,6 +28,21 @@ func main() {
 func run(args []string) error {
 	if len(args) == 5 && args[0] == "kafka" {
 		return flow.FromKafka(args[1], args[2], args[3], args[4]).Run(context.Background(), dataflow.RunOptions{})
+	}
+	if len(args) == 4 && args[0] == "floor" {
+		records, err := strconv.ParseInt(args[3], 10, 64)
+		if err != nil {
+			return err
+		}
+		return flow.Floor(context.Background(), args[1], args[2], records)
+	}
+	if len(args) == 3 && args[0] == "punctual" {
+		records, err := strconv.ParseInt(args[1], 10, 64)
+		lateness, durationErr := time.ParseDuration(args[2])
+		if err := errors.Join(err, durationErr); err != nil {
+			return err
+		}
+		return flow.Punctual(context.Background(), records, lateness)
 	}
 	var job flow.Job
 	if err := json.Unmarshal([]byte(os.Getenv(flow.Variable)), &job); err != nil {

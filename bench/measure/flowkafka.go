@@ -14,6 +14,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -104,7 +105,31 @@ func (f *flows) fromKafka(ctx context.Context, e encoding) (err error) {
 		o.Seconds = o.CPUSeconds
 		f.addRate(e.workload()+engine, o)
 	}
+	if !f.needs(e.workload() + byGust) {
+		return nil
+	}
+	o, err := f.runGo(ctx, flowProgram, "floor", broker.Plain, eventsTopic, t.events)
+	if err != nil {
+		return fmt.Errorf("%s: %w", e.workload()+byClient, err)
+	}
+	o.Events = float64(t.events)
+	o.Seconds = o.CPUSeconds
+	f.addRate(e.workload()+byClient, o)
 	return nil
+}
+
+// byClient names the floor of a workload, which only fetches the same bytes.
+const byClient = " by franz-go alone"
+
+func (f *flows) noteFloors() {
+	for _, e := range encodings() {
+		own := f.Samples[e.workload()+byGust]
+		floor := f.Samples[e.workload()+byClient]
+		if len(own) > 0 && len(floor) > 0 {
+			f.note(e.id, "%sfranz-go alone fetches %.2f million events for each CPU second, and gust reaches %.2f of that",
+				strings.TrimPrefix(f.Notes[e.id]+"; ", "; "), report.Median(floor)/1e6, report.Median(own)/report.Median(floor))
+		}
+	}
 }
 
 // serveSchema stands in for a registry. Both engines ask it for the events' schema only when they start.
