@@ -66,8 +66,9 @@ func TestLiteralACLsSuffice(t *testing.T) {
 	handle, want := exported, []string{"a"}
 	for range idsPerTask + 1 {
 		fenced := w
-		if w = open(t, s, handle); errors.Join(fenced.Write([]string{"fenced"}, nil), fenced.Flush()) == nil {
-			t.Error("the old process can still write")
+		w = open(t, s, handle)
+		if err := errors.Join(fenced.Write([]string{"fenced"}, nil), fenced.Flush()); err == nil || !strings.Contains(err.Error(), fixedIDsRisk) {
+			t.Errorf("the old process wrote with the result %v", err)
 		}
 		handle, want = prepare(t, w, "b"), append(want, "b")
 		write(t, w, "lost")

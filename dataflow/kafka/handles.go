@@ -195,6 +195,9 @@ func (w *transactionalWriter[T]) commitByHandle(t *transaction, from provenance)
 	default:
 		err = fmt.Errorf("the Kafka transaction %q of the last checkpoint has expired, so its records may be missing from the topic; "+
 			"it was not committed within the transaction timeout of %v, or another process has aborted it", t.id(), w.sink.timeout)
+		if t.Run == "" {
+			err = fmt.Errorf("%w; it has a fixed transactional ID: %s", err, fixedIDsRisk)
+		}
 	}
 	if w.sink.skipExpired {
 		w.report(err)

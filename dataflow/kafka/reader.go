@@ -240,6 +240,7 @@ func (s *partitionReader[T]) Read(out *dataflow.Output[T]) error {
 				return err // with SkipRemoved, the rollback leads to verify
 			}
 			if len(s.fetched) == 0 {
+				s.passGap()
 				break
 			}
 		}
@@ -273,6 +274,25 @@ func (s *partitionReader[T]) Read(out *dataflow.Output[T]) error {
 		out.End()
 	}
 	return nil
+}
+
+// passGap advances over the offsets at the end of the partition whose records compaction has removed.
+func (s *partitionReader[T]) passGap() {
+	next, drained := s.queue.Drained()
+	if s.End != noEnd {
+		next = min(next, s.End)
+	}
+	if drained && next > s.Next {
+		s.Next = next
+		s.Epoch = kafkaclient.NoEpoch
+	}
+}
+
+// Yield is called when the partition is skipped because it is ahead of others in event time. A pause drops what the client has buffered.
+func (s *partitionReader[T]) Yield(long bool) {
+	if long {
+		s.queue.Suspend()
+	}
 }
 
 func (s *partitionReader[T]) Staleness() time.Duration { return s.queue.Staleness() }

@@ -138,9 +138,23 @@ func (w *transactionalWriter[T]) restore(handle []byte) (err error) {
 	return err
 }
 
+const fixedIDsRisk = "a replaced worker that was paused can then abort a transaction of its successor, which Kafka 3.0 and a prefixed ACL prevent"
+
+// errAborted says that a transaction has ended without a commit, although its writer had not asked for that.
+var errAborted = errors.New("it was aborted before the checkpoint")
+
+// explain adds the likely cause if a transaction with a fixed ID has been taken from its writer.
+func (w *transactionalWriter[T]) explain(err error) error {
+	if w.run == "" && (isGone(err) || errors.Is(err, errAborted)) {
+		return fmt.Errorf("%w; the sink has fixed transactional IDs: %s", err, fixedIDsRisk)
+	}
+	return err
+}
+
 // chooseIDs gives the writer IDs of its own, if the brokers can list them and allow them.
 func (w *transactionalWriter[T]) chooseIDs() error {
 	if !w.lists {
+		w.task.Log.Warn("using fixed transactional IDs, because the brokers are older than Kafka 3.0; " + fixedIDsRisk)
 		return nil
 	}
 	shared := w.stem
@@ -150,7 +164,7 @@ func (w *transactionalWriter[T]) chooseIDs() error {
 	if !errors.Is(err, kerr.TransactionalIDAuthorizationFailed) {
 		return err
 	}
-	w.task.Log.Info("using fixed transactional IDs, because the ACLs allow none with a random part", zap.String("prefix", shared))
+	w.task.Log.Warn("using fixed transactional IDs, because the ACLs allow none with a random part; "+fixedIDsRisk, zap.String("prefix", shared))
 	w.stem, w.run = shared, ""
 	return nil
 }
@@ -187,8 +201,10 @@ func (w *transactionalWriter[T]) Write(values []T, times []int64) error {
 			return err
 		}
 	}
-	return w.writer.Write(values, times)
+	return w.explain(w.writer.Write(values, times))
 }
+
+func (w *transactionalWriter[T]) Flush() error { return w.explain(w.writer.Flush()) }
 
 // nextTransaction chooses an ID that no recovery needs, and gives it a producer.
 func (w *transactionalWriter[T]) nextTransaction() (t *transaction, err error) {
@@ -229,13 +245,13 @@ func (w *transactionalWriter[T]) Prepare(int64) ([]byte, error) {
 	}
 	// A client that has recovered from an error with a new epoch has aborted the records before it.
 	if producer, epoch, err := w.client.ProducerID(w.ctx); err != nil {
-		return nil, fmt.Errorf("prepare the Kafka transaction %q: %w", t.id(), err)
+		return nil, fmt.Errorf("prepare the Kafka transaction %q: %w", t.id(), w.explain(err))
 	} else if producer != t.Producer || epoch != t.Epoch {
-		return nil, fmt.Errorf("the Kafka transaction %q was aborted before the checkpoint", t.id())
+		return nil, fmt.Errorf("prepare the Kafka transaction %q: %w", t.id(), w.explain(errAborted))
 	}
 	if w.lists {
 		if err := t.noteBeginning(w.ctx, w.client); err != nil {
-			return nil, fmt.Errorf("prepare the Kafka transaction %q: %w", t.id(), err)
+			return nil, fmt.Errorf("prepare the Kafka transaction %q: %w", t.id(), w.explain(err))
 		}
 	}
 	w.prepared, w.open, w.client = t, nil, nil

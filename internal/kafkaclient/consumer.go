@@ -71,6 +71,8 @@ type Queue struct {
 	// next is the offset after the last fetched record.
 	next            int64
 	paused, stopped bool
+	// suspended says that the partition is to be paused as soon as it has records.
+	suspended bool
 }
 
 // NewConsumer creates a consumer. Its caller must close it, after Run has returned.
@@ -127,6 +129,7 @@ func (c *Consumer) Run(ctx context.Context) {
 	wg.Go(func() { c.Link.Run(ctx, c.config.Warn) })
 	wg.Go(func() { c.keepCommitting(ctx) })
 	wg.Go(func() { c.followEnds(ctx) })
+	wg.Go(func() { c.passGaps(ctx) })
 	timer := time.NewTimer(pauseAfter)
 	defer timer.Stop()
 	for {
@@ -179,6 +182,9 @@ func (c *Consumer) distribute(fetches kgo.Fetches) error {
 			} else if q.records = f.Records; !q.paused {
 				c.full++
 			}
+			if q.suspended {
+				q.pause()
+			}
 		}
 	})
 	return c.err
@@ -204,12 +210,35 @@ func (c *Consumer) pauseFull() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, q := range c.queues {
-		if len(q.records) > 0 && !q.paused {
-			q.paused = true
-			c.Client.PauseFetchPartitions(q.asMap())
+		q.pause()
+	}
+}
+
+// pause stops fetching the partition if the queue has records. The caller holds Consumer.mu.
+func (q *Queue) pause() {
+	if len(q.records) > 0 && !q.paused {
+		q.paused = true
+		q.consumer.Client.PauseFetchPartitions(q.asMap())
+		q.consumer.oneLessFull()
+	}
+}
+
+func (c *Consumer) oneLessFull() {
+	c.full--
+	if c.full == 0 {
+		select {
+		case c.emptied <- struct{}{}:
+		default:
 		}
 	}
-	c.full = 0
+}
+
+// Suspend says that Take will not be called for a while, so that the queue does not hold up the others until then.
+func (q *Queue) Suspend() {
+	q.consumer.mu.Lock()
+	defer q.consumer.mu.Unlock()
+	q.suspended = true
+	q.pause()
 }
 
 func (q *Queue) asMap() map[string][]int32 {
@@ -221,6 +250,7 @@ func (q *Queue) Take() ([]*kgo.Record, error) {
 	c := q.consumer
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	q.suspended = false
 	if len(q.records) == 0 {
 		return nil, c.err
 	}
@@ -244,12 +274,7 @@ func (q *Queue) Stop() {
 func (q *Queue) empty() []*kgo.Record {
 	c, records := q.consumer, q.records
 	if len(records) > 0 && !q.paused {
-		if c.full--; c.full == 0 {
-			select {
-			case c.emptied <- struct{}{}:
-			default:
-			}
-		}
+		c.oneLessFull()
 	}
 	q.records, q.paused = nil, false
 	return records
