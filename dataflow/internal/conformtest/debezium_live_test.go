@@ -15,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -132,13 +133,13 @@ func linesOf(rows []any) string {
 	for _, row := range rows {
 		columns, _ := row.(map[string]any)
 		var words []string
-		for _, name := range strings.Fields("id price rate placed paid due transit size tags") {
+		for name := range strings.FieldsSeq("id price rate placed paid due transit size tags") {
 			word := fmt.Sprint(columns[name])
 			switch value := columns[name].(type) {
 			case nil:
 				word = "null"
 			case conformtest.Ticks:
-				word = fmt.Sprint(value.Count)
+				word = strconv.FormatInt(value.Count, 10)
 			case *big.Rat:
 				word = value.FloatString(map[string]int{"price": 9, "rate": 9}[name])
 			}

@@ -63,6 +63,8 @@ type Option struct {
 	Scale int
 	// ZeroIsNull says that a zero value is null, or is left out.
 	ZeroIsNull bool
+	// Limits has the integers on both sides of the limits of its column.
+	Limits []int64
 	// Texts, unless it is nil, has the strings for the field. The first must be accepted.
 	Texts []string
 }

@@ -36,7 +36,7 @@ func on[T any](fault func(T) any) func(any) any {
 
 func findingsOf(t *testing.T, carry func(*Case, *Record)) []string {
 	t.Helper()
-	findings, _ := Connector{Carry: func(_ *testing.T, cases []*Case) { //nolint:thelper // It is no helper.
+	findings, _ := Connector{Carry: func(_ *testing.T, cases []*Case) {
 		for _, c := range cases {
 			for _, r := range c.Records {
 				carry(c, r)

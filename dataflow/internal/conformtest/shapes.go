@@ -218,6 +218,8 @@ type visit struct {
 	page int32
 }
 
+var _ = visit{page: 0} // Only package reflect sets it.
+
 // own returns one of the project's own types.
 func (g *generator) own() *Shape {
 	field := func(name string, s *Shape, index ...int) Field {

@@ -117,6 +117,9 @@ func (g *generator) ordinary(s *Shape) any {
 
 func (g *generator) edge(s *Shape) any {
 	huge := new(big.Int).Lsh(big.NewInt(pick[int64](g, 1, -1)), pick[uint](g, 31, 63, 64, 120))
+	if (s.Kind == Int || s.Kind == Uint) && s.Option.Limits != nil && g.IntN(3) > 0 {
+		return pick(g, s.Option.Limits...)
+	}
 	switch s.Kind {
 	case Bool:
 		return false

@@ -55,7 +55,7 @@ func TestFields(t *testing.T) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
-	r := row{Mean: opaque{3, 4}, note: "unused"}
+	r := row{Mean: opaque{3, 4}, Mixed: mixed{"a", "b"}, note: "unused"}
 	fields := gotype.For[row]().Fields(gotype.Rules{})
 	if _, found := fields[0].Get(reflect.ValueOf(&r).Elem()); found || !fields[0].Optional {
 		t.Error("a nil pointer has a field")

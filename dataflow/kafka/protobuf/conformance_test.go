@@ -188,7 +188,7 @@ func TestConformance(t *testing.T) {
 				got := dynamicpb.NewMessage(types[i])
 				body, err := r.bodyOf(data)
 				if err = cmp.Or(err, proto.Unmarshal(body, got)); err != nil || !proto.Equal(got, messageOf(types[i], record.Want())) {
-					record.Saw("gust", fmt.Errorf("Java's record is read as %v, with the error %w", got, err)) //nolint:staticcheck // Java is a name.
+					record.Saw("gust", fmt.Errorf("the record from Java is read as %v, with the error %w", got, err))
 				}
 			}
 		}
