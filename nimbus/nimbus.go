@@ -20,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/internal/security/audit"
 	"github.com/gust-stream/gust/internal/security/authz/javaplugin"
 	"github.com/gust-stream/gust/internal/sys/fdlimit"
@@ -63,6 +64,8 @@ type Deps struct {
 	Log   *zap.Logger
 	// Audit receives the decisions about callers. It may be nil.
 	Audit *audit.Log
+	// ConfFiles lets Nimbus follow changes of gust.federation.peers.
+	ConfFiles roster.Files
 	// Now is the clock, or nil for time.Now. Ages use its monotonic reading.
 	Now func() time.Time
 }
@@ -104,6 +107,7 @@ type Nimbus struct {
 	engines     *engines.Chooser
 	summaries   *summary.Builder
 	guard       *guard.Guard
+	peers       *roster.Directory
 	// accessPlugins runs the Java classes of the guard, if it has any.
 	accessPlugins *javaplugin.Plugins
 	// unguarded is the reason why the conf's access rules cannot be enforced, or nil.
@@ -147,6 +151,7 @@ func New(cfg Config, deps Deps) *Nimbus {
 		started: now(),
 	}
 	cfg.tokens.Use(state)
+	n.peers = roster.NewDirectory(roster.Listed{Config: cfg.Site}, state.Nodes(), deps.ConfFiles, log)
 	n.createParts()
 	n.connectParts()
 	n.createGuard(deps.Audit)
@@ -246,6 +251,9 @@ func (n *Nimbus) run(ctx context.Context) error {
 	n.inbox.dropIncomplete(n.log)
 	if err := n.history.load(); err != nil {
 		n.log.Warn("the history of killed topologies is not readable; starting a new one", zap.Error(err))
+	}
+	if n.cfg.Site.Name != "" {
+		_ = n.peers.Refresh(ctx) // Its job repeats this, and logs a failure.
 	}
 	defer n.transfers.close()
 	group, ctx := errgroup.WithContext(ctx)

@@ -7,6 +7,8 @@ package nimbus
 import (
 	"github.com/apache/thrift/lib/go/thrift"
 
+	"github.com/gust-stream/gust/federation/roster"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/control/clusterview"
 	"github.com/gust-stream/gust/internal/control/machines"
@@ -14,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/nimbus/internal/guard"
+	"github.com/gust-stream/gust/nimbus/internal/multisite"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/move"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -39,6 +42,7 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 	span.StepCall().Serve(p, n.multisite.Step)
 	span.SlideCall().Serve(p, pinnedSlide(n))
 	span.WorkCall().Serve(p, n.multisite.Work)
+	n.servePeers(p)
 	n.blobsync.Serve(p)
 	relay.Serve(p, n.stateCalls.Clients())
 	n.serveMonitor(p)
@@ -46,6 +50,14 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 	clusterview.States().Serve(p, n.guard.States)
 	clusterview.Sites().Serve(p, n.guard.Sites)
 	return p
+}
+
+func (n *Nimbus) servePeers(p thrift.TProcessor) {
+	s := &multisite.PeerService{Directory: n.peers, Model: n.model, Report: sitestore.New(n.cluster).Report, Leading: n.election.AssertLeader}
+	roster.InviteCall().Serve(p, s.Invite)
+	roster.JoinCall().Serve(p, s.Join)
+	roster.GrantCall().Serve(p, s.Grant)
+	roster.RemoveCall().Serve(p, s.Remove)
 }
 
 func (n *Nimbus) serveMonitor(p thrift.TProcessor) {

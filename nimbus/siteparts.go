@@ -64,7 +64,7 @@ func (s siteIntake) Topology(ctx context.Context, d span.Delivery, part span.Sha
 	shipped = span.Shipped(shipped, nil)
 	sub := submission{id: d.ID, name: shipped.String(config.TopologyName, ""), owner: n.cfg.User}
 	sub.placement = part.Plan.Placement
-	if user := n.cfg.Site.Peers[d.Peer].User; user != "" {
+	if user := n.peers.Peers()[d.Peer].User; user != "" {
 		sub.owner, sub.principal = user, user
 		if err := n.replication.CheckFormerOwners(ctx, sub.name, d.Peer, user); err != nil {
 			return nil, err

@@ -51,7 +51,7 @@ func (n *Nimbus) createParts() {
 	}, n.started)
 	n.scheduling = scheduling.New(scheduling.Config{
 		Blacklist: cfg.Blacklist, Conf: cfg.Conf, Detection: cfg.Detection, LocalDir: cfg.LocalDir, MonitorEvery: cfg.MonitorEvery,
-		Scheduler: cfg.Scheduler, ConfDir: cfg.ConfDir, Site: cfg.Site, Supervisors: cfg.clients.supervisors,
+		Scheduler: cfg.Scheduler, ConfDir: cfg.ConfDir, Site: cfg.Site, Directory: n.peers, Supervisors: cfg.clients.supervisors,
 	}, n.started, n.log)
 	n.replication = replication.New(replication.Config{
 		Conf: cfg.Conf, Detection: cfg.Detection, ListenAddr: cfg.Server.Addr, SiteName: cfg.Site.Name, TaskTimeout: cfg.TaskTimeout,
@@ -61,7 +61,7 @@ func (n *Nimbus) createParts() {
 	n.rollout = rollout.New(rollout.Config{Conf: cfg.Conf, Supervisors: cfg.clients.supervisors})
 	n.drain = drain.New(drain.Config{Conf: cfg.Conf, GustVersion: cfg.GustVersion})
 	n.multisite = multisite.New(multisite.Config{
-		Conf: cfg.Conf, GatewayPorts: cfg.GatewayPorts, Host: cfg.Host, Site: cfg.Site,
+		Conf: cfg.Conf, GatewayPorts: cfg.GatewayPorts, Host: cfg.Host, Site: cfg.Site, Directory: n.peers,
 	})
 	n.scaleout = scaleout.New()
 	n.autoscaling = autoscaling.New()
@@ -75,7 +75,7 @@ func (n *Nimbus) createParts() {
 	})
 	n.statistics = statistics.New(statistics.Config{Conf: cfg.Conf})
 	n.health = health.New(health.Config{
-		Conf: cfg.Conf, Detection: cfg.Detection, HistoryEvery: cfg.HistoryEvery, Site: cfg.Site,
+		Conf: cfg.Conf, Detection: cfg.Detection, HistoryEvery: cfg.HistoryEvery, Site: cfg.Site, Directory: n.peers,
 		Dirs: []string{cfg.LocalDir, config.BlobRoot(cfg.Conf, cfg.StormHome)},
 	}, n.started)
 	n.catalog = catalog.New(catalog.Config{MonitorEvery: cfg.MonitorEvery})
@@ -195,6 +195,7 @@ func (n *Nimbus) jobs() []job {
 		n.detector,
 		n.replication,
 		n.multisite,
+		n.peers,
 		n.cleaner,
 		n.catalog,
 		n.blobsync,

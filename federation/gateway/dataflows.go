@@ -74,7 +74,7 @@ func (g *Gateway) newCarrier(s span.Span) *edges.Carrier {
 
 // checkGrant refuses the edges of a site part whose home has lost its grant. The part itself ends only when the home is reachable.
 func (g *Gateway) checkGrant(home string) error {
-	if home != g.cfg.Site.Name && !g.cfg.Site.Peers[home].May(sites.Run) {
+	if home != g.cfg.Site.Name && !g.directory.Peers()[home].May(sites.Run) {
 		return fmt.Errorf("site %s may not run topologies in site %s", home, g.cfg.Site.Name)
 	}
 	return nil

@@ -57,7 +57,7 @@ func (g *Gateway) topologiesAndPeers() ([]span.Span, map[string]span.Seen) {
 func (g *Gateway) failoverLoop(ctx context.Context) {
 	logLimit := rate.Sometimes{Interval: time.Minute}
 	var watch span.Watch
-	for clock.Wait(ctx, viewInterval) == nil {
+	for clock.WaitTick(ctx, viewInterval) == nil {
 		spans, peers := g.topologiesAndPeers()
 		for _, s := range spans {
 			step, expired := s.Expired(peers)

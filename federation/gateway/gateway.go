@@ -8,11 +8,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -25,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/federation/edges"
+	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
@@ -39,12 +38,15 @@ const (
 	viewKind     = "view"
 	sitePartKind = "share"
 	tuplesKind   = "tuples"
+	membersKind  = "members"
 )
 
 // Config holds the settings of a gateway.
 type Config struct {
 	Site    sites.Config
 	Streams stream.Config
+	// Introducers are the peers whose introductions the site accepts. nil stands for all.
+	Introducers []string
 	// Bind is the address on which all ports listen, or "" for every interface. Port is the port for other sites.
 	Bind string
 	Port int
@@ -75,32 +77,27 @@ func ConfigFrom(conf config.Conf, stormHome, bind string) (Config, error) {
 	if err == nil && site.Name == "" {
 		err = fmt.Errorf("a gateway needs %s; gust site init NAME prints what goes into storm.yaml", config.GustSiteName)
 	}
-	contracts, peersErr := balance.ConfigFrom(conf)
-	standby := conf.String(config.GustSiteStandby, "")
-	for _, name := range slices.AppendSeq([]string{standby}, maps.Keys(contracts.Contracts)) {
-		if _, known := site.Peers[name]; !known && name != "" {
-			peersErr = fmt.Errorf("site %s is named as the standby or in a contract, but is not listed in %s", name, config.GustFederationPeers)
-		}
-	}
+	contracts, contractsErr := balance.ConfigFrom(conf)
 	election, electionErr := electionFrom(conf, bind)
 	stateTLS, tlsErr := peer.TLSFrom(conf)
 	return Config{
-		StateTLS:   stateTLS,
-		WorkerTLS:  workerTLS(conf),
-		Election:   election,
-		Standby:    standby,
-		Failover:   time.Duration(conf.Int(config.GustSiteFailoverSecs, 0)) * time.Second,
-		Balance:    contracts,
-		Site:       site,
-		Bind:       bind,
-		Port:       int(conf.Int(config.GustFederationPort, 0)),
-		Dir:        filepath.Join(config.LocalDir(conf, stormHome), "gateway"),
-		Buffer:     conf.Int(config.GustGatewayBufferMb, 0) << 20,
-		StatePort:  int(conf.Int(config.GustGatewayStatesPort, 0)),
-		StateBytes: uint64(max(conf.Int(config.GustGatewayStatesMaxMb, 0), 0)) << 20,
-		Retain:     time.Duration(conf.Int(config.GustStateRetainSecs, 0)) * time.Second,
-		Streams:    stream.ConfigFrom(conf, stormHome, bind),
-	}, errors.Join(err, peersErr, electionErr, tlsErr)
+		StateTLS:    stateTLS,
+		WorkerTLS:   workerTLS(conf),
+		Election:    election,
+		Standby:     conf.String(config.GustSiteStandby, ""),
+		Introducers: roster.IntroducersFrom(conf),
+		Failover:    time.Duration(conf.Int(config.GustSiteFailoverSecs, 0)) * time.Second,
+		Balance:     contracts,
+		Site:        site,
+		Bind:        bind,
+		Port:        int(conf.Int(config.GustFederationPort, 0)),
+		Dir:         filepath.Join(config.LocalDir(conf, stormHome), "gateway"),
+		Buffer:      conf.Int(config.GustGatewayBufferMb, 0) << 20,
+		StatePort:   int(conf.Int(config.GustGatewayStatesPort, 0)),
+		StateBytes:  uint64(max(conf.Int(config.GustGatewayStatesMaxMb, 0), 0)) << 20,
+		Retain:      time.Duration(conf.Int(config.GustStateRetainSecs, 0)) * time.Second,
+		Streams:     stream.ConfigFrom(conf, stormHome, bind),
+	}, errors.Join(err, contractsErr, electionErr, tlsErr)
 }
 
 // Deps holds the dependencies of a gateway.
@@ -110,6 +107,8 @@ type Deps struct {
 	// Nimbus connects to the leading Nimbus of this site.
 	Nimbus func(context.Context) (*leader.Nimbus, error)
 	Log    *zap.Logger
+	// ConfFiles lets the gateway follow changes of its peers and certificates.
+	ConfFiles roster.Files
 }
 
 // Gateway connects one site to its peers.
@@ -118,13 +117,16 @@ type Gateway struct {
 	cfg  Config
 	mesh *sites.Mesh
 	hub  *stream.Hub
+	// directory has the peers, and known what follows from them. The peers of cfg are only those at the start.
+	directory *roster.Directory
+	known     atomic.Pointer[acquaintance]
 	// siteStore reads and writes the multi-site znodes in the cluster state.
 	siteStore *sitestore.Store
 	// stats and secrets have their own locks.
 	stats   statsExchange
 	secrets secretCache
-	// shipping has one semaphore for each peer, so that a peer fetches only one site part at a time.
-	transfers map[string]chan struct{}
+	// transfers has a semaphore, a chan struct{}, for each peer's name, so that a peer fetches only one site part at a time.
+	transfers sync.Map
 	// replicaStore is nil until the site first needs a remote replica store.
 	replicaStore atomic.Pointer[depot.Depot]
 	// spans holds the site's multi-site topologies, and is nil until they have been read. The slice is never changed in place.
@@ -180,16 +182,14 @@ func assemble(cfg Config, deps Deps, t *term) *Gateway {
 		Deps:      deps,
 		cfg:       cfg,
 		siteStore: sitestore.New(deps.Cluster),
-		transfers: map[string]chan struct{}{},
 		borders:   map[string]*borderRunner{},
 		carriers:  map[string]*carrierRunner{},
 		peerViews: map[string]span.View{},
 		refused:   map[string]map[string]string{},
 		holdings:  map[string]depot.Reported{},
 	}
-	for name := range cfg.Site.Peers {
-		g.transfers[name] = make(chan struct{}, 1)
-	}
+	g.directory = roster.NewDirectory(roster.Listed{Config: cfg.Site, Introducers: cfg.Introducers}, deps.Cluster.Nodes(), deps.ConfFiles, deps.Log)
+	g.known.Store(newAcquaintance(g.directory.Current(), deps.Identity))
 	g.hub = stream.NewHub(cfg.Streams, deps.Cluster, deps.Log)
 	g.hub.SetAccounts(g.streamAccount)
 	g.mesh = sites.NewMesh(cfg.Site, deps.Identity, map[string]sites.Handler{
@@ -200,7 +200,9 @@ func assemble(cfg Config, deps Deps, t *term) *Gateway {
 		depot.Kind:   g.receiveState,
 		edges.Kind:   g.serveEdge,
 		statsKind:    g.serveStats,
+		membersKind:  g.serveMembers,
 	}, deps.Log)
+	g.mesh.SetHost(invitations{g})
 	if t != nil {
 		g.siteStore = g.siteStore.During(t.number)
 		g.hub.SetElected(g.siteStore, t.self)
@@ -239,6 +241,9 @@ func (cfg Config) listen(ctx context.Context, key string, port int) (net.Listene
 
 // serve acts for the site until ctx ends or the cluster state is closed.
 func (g *Gateway) serve(ctx context.Context) error {
+	if err := g.readPeers(ctx); err != nil {
+		return err
+	}
 	ln, err := g.cfg.listen(ctx, config.GustFederationPort, g.cfg.Port)
 	if err != nil {
 		return err
@@ -258,9 +263,7 @@ func (g *Gateway) serve(ctx context.Context) error {
 	if g.cfg.Balance.Cores > 0 {
 		parts.Go(func() { g.balanceLoop(ctx) })
 	}
-	for _, other := range g.cfg.Site.Peers {
-		parts.Go(func() { g.pollViews(ctx, other) })
-		parts.Go(func() { g.pollStats(ctx, other.Name) })
-	}
+	parts.Go(func() { g.followPeers(ctx) })
+	parts.Go(func() { g.presentInvitations(ctx) })
 	return g.siteStore.WatchSpans(ctx, func() { g.syncBorders(ctx, &parts) })
 }

@@ -37,7 +37,7 @@ func (g *Gateway) restoreHoldings(ctx context.Context) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.inherited = slices.DeleteFunc(slices.Clone(report.Holdings), func(h span.Holding) bool { return h.Site != g.cfg.Site.Name })
-	for name := range g.cfg.Site.Peers {
+	for name := range g.directory.Peers() {
 		if _, known := g.peerViews[name]; !known { // the peer may be changing its gateway at this moment
 			g.peerViews[name] = span.View{Terms: span.Terms{TakeoverSecs: report.Terms[name].TakeoverSecs}}
 		}
@@ -107,7 +107,7 @@ func (g *Gateway) recordHoldings(peer string, theirs span.View) {
 		return
 	}
 	var kept []span.Holding
-	room := maxHoldingBytes / max(len(g.cfg.Site.Peers), 1)
+	room := maxHoldingBytes / max(len(g.directory.Peers()), 1)
 	for _, h := range theirs.Holdings {
 		text, _ := json.Marshal(h) // it was decoded from JSON
 		room -= len(text)
@@ -134,7 +134,7 @@ func (g *Gateway) allHoldings() map[string]depot.Reported {
 // those of the peers. The caller holds mu.
 func (g *Gateway) reportedHoldings() []span.Holding {
 	all := g.storedReplicas()
-	for _, name := range slices.Sorted(maps.Keys(g.cfg.Site.Peers)) {
+	for _, name := range slices.Sorted(maps.Keys(g.directory.Peers())) {
 		all = append(all, g.holdings[name].Holdings...)
 	}
 	return all

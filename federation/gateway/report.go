@@ -10,6 +10,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"go.uber.org/zap"
@@ -59,6 +60,7 @@ func (g *Gateway) report() sitestore.Report {
 		Gateways: g.gatewayStatus(), Disk: g.disk(),
 		Flows: []span.Flow{}, Parts: []span.Part{}, Terms: map[string]span.Terms{},
 	}
+	g.describeSite(&r)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, peer := range r.Peers {
@@ -131,7 +133,7 @@ func truncateView(v span.View, spans []span.Span) span.View {
 	for _, s := range spans {
 		v.Troubles[s.ID] = span.Trouble{Why: short(original.Troubles[s.ID].Why), Fatal: original.Troubles[s.ID].Fatal}
 		flows := original.Flows[s.ID]
-		flows = flows[:min(len(flows), len(s.Plan.Placement.Members))]
+		flows = slices.Clone(flows[:min(len(flows), len(s.Plan.Placement.Members))]) // The caller keeps the view.
 		v.Refused[s.ID], v.Flows[s.ID] = short(original.Refused[s.ID]), flows
 		for i := range flows {
 			f, shed := &flows[i], map[string]int64{}

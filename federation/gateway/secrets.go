@@ -130,7 +130,7 @@ func (g *Gateway) streamAccount(ctx context.Context, id string) (stream.Account,
 	secret, err := g.secretOf(ctx, id)
 	account := stream.Account{Secret: secret.payload}
 	if home, _, foreign := strings.Cut(secret.submitter, "/"); foreign {
-		if peer, listed := g.cfg.Site.Peers[home]; !listed || peer.User != "" {
+		if peer, listed := g.directory.Peers()[home]; !listed || peer.User != "" {
 			account.Site = home
 		}
 	}

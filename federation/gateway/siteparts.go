@@ -51,9 +51,11 @@ func (g *Gateway) serveSitePart(ctx context.Context, c *sites.Call) error {
 		return fmt.Errorf("site %s does not offer topology %s to site %s", g.cfg.Site.Name, to.ID, to.Site)
 	}
 	// Each transfer takes a connection to Nimbus, so a peer gets one at a time. Its previous one may be just about to end.
+	stored, _ := g.transfers.LoadOrStore(to.Site, make(chan struct{}, 1))
+	turn, _ := stored.(chan struct{})
 	select {
-	case g.transfers[to.Site] <- struct{}{}:
-		defer func() { <-g.transfers[to.Site] }()
+	case turn <- struct{}{}:
+		defer func() { <-turn }()
 	case <-time.After(retryPause):
 		return fmt.Errorf("site %s %s", to.Site, alreadyFetching)
 	}

@@ -183,7 +183,7 @@ func (g *Gateway) ownErrors(ctx context.Context, s span.Span) (map[string][]*sto
 func (g *Gateway) pollStats(ctx context.Context, peer string) {
 	logLimit := rate.Sometimes{Interval: time.Minute}
 	var stored map[string]span.Stats
-	for clock.Wait(ctx, statsInterval) == nil {
+	for clock.WaitTick(ctx, statsInterval) == nil {
 		next, freshness := map[string]span.Stats{}, map[string]span.Heard{}
 		for _, s := range g.sharedWith(peer) {
 			have, known := stored[s.ID]

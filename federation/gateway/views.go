@@ -2,7 +2,7 @@
 
 // This file keeps the members of a multi-site topology in agreement by exchanging views.
 //
-// Sites send each other no commands. Each gateway polls every peer for its view, which lists the topologies that the two sites
+// Sites send each other no commands. Each gateway asks every peer for its view (view_polls.go), which lists the topologies that the two sites
 // share, with their orders (activate, kill and so on), placements and replica status. span.Reconcile compares that view with
 // the local topologies and returns steps, such as fetching a site part or adopting a newer placement. The local Nimbus carries
 // out each step and stores the result in the cluster state.
@@ -27,10 +27,9 @@ import (
 
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
-// viewInterval is how often each peer is polled. Both gateways build their views from memory, so a poll involves no Nimbus
+// viewInterval is how often each peer is polled while its view changes. Both gateways build their views from memory, so a poll involves no Nimbus
 // while the sites agree.
 const viewInterval = 500 * time.Millisecond
 
@@ -57,7 +56,7 @@ func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
 		}
 	}
 	g.addHoldings(&view, peer)
-	granted := g.cfg.Site.Peers[peer]
+	granted := g.directory.Peers()[peer]
 	view.Terms = span.Terms{
 		Run:     granted.May(sites.Run),
 		Workers: granted.Workers,
@@ -76,37 +75,12 @@ func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
 	return view, spans, nil
 }
 
-func (g *Gateway) serveView(_ context.Context, c *sites.Call) error {
-	view, _, err := g.viewFor(c.From.Name)
-	if err != nil {
-		return err
-	}
-	return c.Answer(view)
-}
-
-// pollViews fetches and reconciles a peer's view until ctx ends. It polls more slowly while a step is being refused.
-func (g *Gateway) pollViews(ctx context.Context, peer sites.Peer) {
-	var leaderless time.Time
-	for pause := viewInterval; clock.Wait(ctx, pause) == nil; {
-		var theirs span.View
-		stream, err := g.mesh.Open(ctx, peer.Name, viewKind, nil, &theirs)
-		if err != nil {
-			continue // the mesh reports an unreachable peer
-		}
-		stream.End()
-		pause = viewInterval
-		if !g.reconcile(ctx, peer, theirs, &leaderless) {
-			pause = retryPause
-		}
-	}
-}
-
-// reconcile takes the steps that a peer's view calls for, records the view, and reports whether no step was refused.
+// reconcile takes the steps that a peer's view calls for, records the view, and returns their number and whether none was refused.
 // *leaderless is the time since which steps have failed for lack of a leading Nimbus, or zero.
-func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs span.View, leaderless *time.Time) bool {
+func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs span.View, leaderless *time.Time) (int, bool) {
 	ours, spans, err := g.viewFor(peer.Name)
-	if err != nil {
-		return false
+	if err != nil || peer.Name == "" { // The peer has just been removed.
+		return 0, false
 	}
 	g.recordHoldings(peer.Name, theirs)
 	refused, since := map[string]string{}, cmp.Or(*leaderless, time.Now())
@@ -118,7 +92,8 @@ func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs span.Vi
 		}
 		theirs.Offered = nil
 	}
-	for _, step := range span.Reconcile(g.cfg.Site.Name, peer.Name, spans, theirs, peer.May(sites.Steer)) {
+	steps := span.Reconcile(g.cfg.Site.Name, peer.Name, spans, theirs, peer.May(sites.Steer))
+	for _, step := range steps {
 		err := g.withNimbus(ctx, func(nimbus localNimbus) error {
 			if step.Do == span.Admit || step.Do == span.Renew {
 				return g.fetchSitePart(ctx, nimbus, step)
@@ -143,5 +118,5 @@ func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs span.Vi
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.peerViews[peer.Name], g.refused[peer.Name] = truncateView(theirs, spans), refused
-	return len(refused) == 0
+	return len(steps), len(refused) == 0
 }

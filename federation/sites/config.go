@@ -7,6 +7,7 @@ package sites
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -37,8 +38,10 @@ type Peer struct {
 	// Addresses replaces Address for a peer that has several gateways, of which only the active one listens.
 	Addresses []string `json:"addresses,omitempty"`
 	// Certificate is the path of a PEM file with the peer's own certificate, or that of the authority that signed it.
-	Certificate string  `json:"certificate"`
-	Grants      []Grant `json:"may"`
+	Certificate string `json:"certificate"`
+	// PEM replaces that file for a peer that is not listed in the configuration, but has joined or was introduced.
+	PEM    string  `json:"-"`
+	Grants []Grant `json:"may"`
 	// Workers limits the total workers of the peer's topologies in this site. 0 means no limit.
 	Workers int `json:"workers"`
 	// MB limits the total size of the JARs and blobs of the peer's topologies in this site. 0 means no limit.
@@ -52,8 +55,8 @@ type Peer struct {
 // May reports whether the peer has a grant.
 func (p Peer) May(g Grant) bool { return slices.Contains(p.Grants, g) }
 
-// addresses returns all addresses at which the peer is dialed.
-func (p Peer) addresses() []string {
+// AllAddresses returns all addresses at which the peer is dialed.
+func (p Peer) AllAddresses() []string {
 	if p.Address != "" {
 		return []string{p.Address}
 	}
@@ -102,6 +105,19 @@ func ConfigFrom(conf config.Conf) (Config, error) {
 	return cfg, errors.Join(faults...)
 }
 
+// With returns the configuration with a peer, in place of any of that name. It returns an error if the entry is invalid.
+func (c Config) With(p Peer) (Config, error) {
+	next := c
+	next.Peers = map[string]Peer{}
+	maps.Copy(next.Peers, c.Peers)
+	delete(next.Peers, p.Name)
+	if err := next.check(p); err != nil {
+		return c, err
+	}
+	next.Peers[p.Name] = p
+	return next, nil
+}
+
 func (c Config) check(p Peer) error {
 	if _, twice := c.Peers[p.Name]; twice || p.Name == c.Name {
 		return errors.New("the name is already used by this site or by another peer")
@@ -109,7 +125,7 @@ func (c Config) check(p Peer) error {
 	if p.Address != "" && len(p.Addresses) > 0 {
 		return errors.New("the entry has both address and addresses; list all of the site's gateways in addresses")
 	}
-	for i, address := range p.addresses() {
+	for i, address := range p.AllAddresses() {
 		if _, _, err := net.SplitHostPort(address); err != nil {
 			return err
 		}
@@ -117,7 +133,7 @@ func (c Config) check(p Peer) error {
 			return fmt.Errorf("addresses lists %s twice", address)
 		}
 	}
-	if p.Certificate == "" {
+	if p.Certificate == "" && p.PEM == "" {
 		return errors.New("the entry needs a certificate")
 	}
 	if p.Workers < 0 || p.MB < 0 {

@@ -9,10 +9,12 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/gust-stream/gust/config"
@@ -68,6 +70,36 @@ type Identity struct {
 	own tls.Certificate
 	// trusted has a separate pool for each peer, so that one site's authority cannot vouch for another site.
 	trusted map[string]*x509.CertPool
+	// texts has the same certificates as PEM, without anything else that their files contain.
+	texts map[string]string
+}
+
+// Own returns the site's certificate as PEM.
+func (id *Identity) Own() string { return pemOf(id.own.Leaf.Raw) }
+
+// Of returns the certificates that are trusted for a peer, as PEM.
+func (id *Identity) Of(peer string) string { return id.texts[peer] }
+
+func pemOf(der []byte) string {
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+}
+
+// onlyCertificates leaves out the other blocks of a PEM file, which may have a key.
+func onlyCertificates(text []byte) string {
+	var kept strings.Builder
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type == "CERTIFICATE" {
+			kept.WriteString(pemOf(block.Bytes))
+		}
+	}
+	return kept.String()
+}
+
+func (p Peer) readCertificate() ([]byte, error) {
+	if p.PEM != "" {
+		return []byte(p.PEM), nil
+	}
+	return os.ReadFile(p.Certificate)
 }
 
 // LoadIdentity reads the files that a Config names.
@@ -80,24 +112,29 @@ func LoadIdentity(cfg Config) (*Identity, error) {
 		return nil, fmt.Errorf("read %s and %s (gust site init %s creates them): %w",
 			config.GustSiteCertificate, config.GustSiteKey, cfg.Name, err)
 	}
-	id := &Identity{own: own, trusted: map[string]*x509.CertPool{}}
+	id := &Identity{own: own, trusted: map[string]*x509.CertPool{}, texts: map[string]string{}}
 	for name, p := range cfg.Peers {
-		text, err := os.ReadFile(p.Certificate)
+		text, err := p.readCertificate()
 		if err != nil {
 			return nil, fmt.Errorf("read the certificate of site %s: %w", name, err)
 		}
 		if id.trusted[name] = certs.PEMPool(text); id.trusted[name] == nil {
 			return nil, fmt.Errorf("read the certificate of site %s: %s contains no PEM certificate", name, p.Certificate)
 		}
+		id.texts[name] = onlyCertificates(text)
 	}
 	return id, nil
 }
 
 // clientConfig returns the TLS settings for dialing a peer.
 func (id *Identity) clientConfig(peer string) *tls.Config {
+	roots := id.trusted[peer]
+	if roots == nil { // The peer has just been removed, and nil would stand for the system's authorities.
+		roots = x509.NewCertPool()
+	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{protocol}, Certificates: []tls.Certificate{id.own},
-		ServerName: peer, RootCAs: id.trusted[peer], VerifyConnection: checkProtocol,
+		ServerName: peer, RootCAs: roots, VerifyConnection: checkProtocol,
 	}
 }
 
@@ -107,6 +144,9 @@ func (id *Identity) serverConfig(peer *string) *tls.Config {
 		MinVersion: tls.VersionTLS13, NextProtos: []string{protocol}, Certificates: []tls.Certificate{id.own},
 		ClientAuth: tls.RequireAnyClientCert, SessionTicketsDisabled: true,
 		VerifyConnection: func(s tls.ConnectionState) (err error) {
+			if s.NegotiatedProtocol == joinProtocol {
+				return nil // The caller gets nothing but the chance to present an invitation.
+			}
 			*peer, err = id.nameOf(s.PeerCertificates)
 			return errors.Join(err, checkProtocol(s))
 		},
@@ -137,5 +177,5 @@ func (id *Identity) nameOf(chain []*x509.Certificate) (string, error) {
 			return name, nil
 		}
 	}
-	return "", fmt.Errorf("the certificate names no site that is listed in %s", config.GustFederationPeers)
+	return "", fmt.Errorf("the certificate names no site that has joined or is listed in %s", config.GustFederationPeers)
 }

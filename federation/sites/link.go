@@ -8,9 +8,13 @@ package sites
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"hash/fnv"
+	"io"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,7 +33,10 @@ const (
 	maxAdvertised = 256
 )
 
-var errReplaced = errors.New("replaced by another connection")
+var (
+	errReplaced = errors.New("replaced by another connection")
+	errRemoved  = errors.New("the site is no longer a peer")
+)
 
 // session is one connection to a peer.
 type session struct {
@@ -37,16 +44,19 @@ type session struct {
 	caller string   // the site that dialed
 	via    []string // the relaying sites, nearest first; empty for a direct connection
 	term   uint64   // the term of the peer's gateway
+	chain  []*x509.Certificate
 }
 
 // link holds a peer's current connection, status and counters.
 type link struct {
-	peer                    Peer
+	name                    string
+	entry                   atomic.Pointer[Peer]
 	sent, received, relayed atomic.Int64
 	quiet                   atomic.Int64 // nanoseconds since the last byte; see Mesh.countSilence
 
 	mu      sync.Mutex // guards the fields below
 	session *session
+	removed bool
 	status  Status
 	term    uint64               // the latest term of any session so far
 	paths   map[string]relayPath // relay paths that the peer advertises, by destination; replaced, never modified
@@ -56,7 +66,20 @@ type link struct {
 type heartbeatReply struct {
 	Sees  []string    `json:"sees"`
 	Paths []relayPath `json:"ways,omitempty"`
+	// Digest identifies both. They are left out if it is the one in the question, so that a heartbeat does not grow with the federation.
+	// Releases without it always send them.
+	Digest uint32 `json:"digest,omitempty"`
 }
+
+func (r heartbeatReply) digest() uint32 {
+	hash := fnv.New32a()
+	for _, path := range append([]relayPath{r.Sees}, r.Paths...) {
+		_, _ = io.WriteString(hash, strings.Join(path, " ")+"\n") // A hash never fails.
+	}
+	return max(hash.Sum32(), 1)
+}
+
+func (l *link) peer() Peer { return *l.entry.Load() }
 
 func (l *link) current() *session {
 	l.mu.Lock()
@@ -78,6 +101,9 @@ func (l *link) direct() *session {
 func (l *link) adopt(s *session) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.removed {
+		return errRemoved
+	}
 	if s.term != 0 && s.term < l.term {
 		return errEarlierTerm
 	}
@@ -137,8 +163,13 @@ func (l *link) markUp(s *session, took time.Duration, sees []string, paths map[s
 
 // serveSession serves an authenticated connection until it or ctx ends, and then closes it.
 func (m *Mesh) serveSession(ctx context.Context, l *link, conn *secureConn, caller string, via []string) {
+	if l == nil { // The peer was removed during the handshake.
+		_ = conn.Close() // Nothing has been written.
+		return
+	}
 	conn.link = l
-	s := &session{mux.New(conn, mux.Config{Caller: caller == m.name, Compress: l.peer.Compress}), caller, via, conn.term}
+	streams := mux.New(conn, mux.Config{Caller: caller == m.name, Compress: l.peer().Compress})
+	s := &session{streams, caller, via, conn.term, conn.ConnectionState().PeerCertificates}
 	if err := l.adopt(s); err != nil {
 		s.Close(err)
 		if errors.Is(err, errEarlierTerm) {
@@ -146,36 +177,42 @@ func (m *Mesh) serveSession(ctx context.Context, l *link, conn *secureConn, call
 		}
 		return
 	}
+	l.closeIfUntrusted(m.identity()) // The certificates may have changed during the handshake.
 	var heartbeats sync.WaitGroup
 	defer heartbeats.Wait()
 	open, stop := context.WithCancel(ctx)
 	defer stop()
 	heartbeats.Go(func() { s.Close(m.sendHeartbeats(open, l, s)) })
-	s.Run(func(stream mux.Stream) { m.serve(open, &Call{Stream: stream, From: l.peer, leg: l.isLeg(s)}) }, func(why error) {
+	s.Run(func(stream mux.Stream) { m.serve(open, &Call{Stream: stream, From: l.peer(), leg: l.isLeg(s)}) }, func(why error) {
 		stop()
 		if l.markDown(s, why) && ctx.Err() == nil {
-			m.log.Warn("site is unreachable", zap.String("site", l.peer.Name), zap.Error(why))
+			m.log.Warn("site is unreachable", zap.String("site", l.name), zap.Error(why))
 		}
 	})
 }
 
 // sendHeartbeats sends heartbeats until one is not answered or ctx ends. A reply proves that both directions work.
 func (m *Mesh) sendHeartbeats(ctx context.Context, l *link, s *session) error {
+	var last heartbeatReply
 	for {
 		var reply heartbeatReply
 		began := time.Now()
-		stream, err := open(ctx, s, heartbeatKind, nil, &reply)
+		stream, err := open(ctx, s, heartbeatKind, last.Digest, &reply)
 		if err != nil {
 			return fmt.Errorf("no answer to a heartbeat: %w", err)
 		}
 		stream.End()
+		if reply.Digest == 0 || reply.Digest != last.Digest {
+			last = reply
+		}
+		reply = last
 		if !l.isLeg(s) {
 			reply.Paths = nil
 		}
-		if l.markUp(s, time.Since(began), reply.Sees, m.usablePaths(l.peer.Name, reply.Paths)) {
-			m.log.Info("site is up", zap.String("site", l.peer.Name), zap.Strings("via", s.via))
+		if l.markUp(s, time.Since(began), reply.Sees, m.usablePaths(l.name, reply.Paths)) {
+			m.log.Info("site is up", zap.String("site", l.name), zap.Strings("via", s.via))
 		}
-		if err := clock.Wait(ctx, heartbeatEvery); err != nil {
+		if err := clock.WaitTick(ctx, heartbeatEvery); err != nil {
 			return err
 		}
 	}
@@ -190,6 +227,11 @@ func (m *Mesh) answerHeartbeat(_ context.Context, c *Call) error {
 	}
 	if c.leg {
 		reply.Paths = m.pathsFor(c.From.Name)
+	}
+	reply.Digest = reply.digest()
+	var known uint32
+	if c.Question(&known) == nil && known == reply.Digest {
+		reply = heartbeatReply{Digest: known}
 	}
 	return c.Answer(reply)
 }

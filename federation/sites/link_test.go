@@ -82,7 +82,7 @@ func TestAPeerThatSendsGarbageOrNeverReadsIsDropped(t *testing.T) {
 			raw, err := x.dial(t.Context(), "tcp", "a")
 			must(t, err)
 			defer func() { _ = raw.Close() }()
-			_, err = io.WriteString(tls.Client(raw, x.identity.clientConfig("a")), sent)
+			_, err = io.WriteString(tls.Client(raw, x.identity().clientConfig("a")), sent)
 			must(t, err)
 			<-time.After(time.Second)
 			began := time.Now()
@@ -100,7 +100,7 @@ func TestAPeerThatSendsGarbageOrNeverReadsIsDropped(t *testing.T) {
 func TestGarbageInAStreamEndsOnlyThatStream(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "ab", nil)
-		s := w.sites["a"].links["b"].current()
+		s := w.sites["a"].link("b").current()
 		for _, sent := range []string{"", "\x80\x00\x00\x00", "\x00\x00\x00\x09{", "\x00\x00\x00\x02[[", "\x00\x00\x00\x10{\"kind\":\"relay\"}"} {
 			stream, err := s.Open()
 			must(t, err)

@@ -10,9 +10,8 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"slices"
-	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -40,9 +39,12 @@ const (
 // Mesh holds a site's connections to its peers. Its methods may be called from any goroutine.
 type Mesh struct {
 	name     string
-	identity *Identity
 	handlers map[string]Handler
-	links    map[string]*link
+	// peers is replaced by SetPeers, which then signals changed.
+	peers   atomic.Pointer[peerSet]
+	changed chan struct{}
+	// host is nil if no site can join through this one.
+	host     Host
 	dial     func(ctx context.Context, network, address string) (net.Conn, error)
 	log      *zap.Logger
 	refusals rate.Sometimes
@@ -55,21 +57,16 @@ type Mesh struct {
 func NewMesh(cfg Config, identity *Identity, handlers map[string]Handler, log *zap.Logger) *Mesh {
 	m := &Mesh{
 		name:     cfg.Name,
-		identity: identity,
 		handlers: maps.Clone(handlers),
-		links:    map[string]*link{},
+		changed:  make(chan struct{}, 1),
 		log:      log,
 		refusals: rate.Sometimes{Interval: Patience},
 	}
 	m.handlers[heartbeatKind] = m.answerHeartbeat
 	m.handlers[relayKind] = m.relay
 	m.dial = (&net.Dialer{Timeout: Patience}).DialContext
-	for name, p := range cfg.Peers {
-		m.links[name] = &link{
-			peer:   p,
-			status: Status{Name: name, Address: strings.Join(p.addresses(), ","), Since: time.Now().UnixMilli(), Why: "no heartbeat reply yet"},
-		}
-	}
+	m.peers.Store(&peerSet{})
+	m.SetPeers(cfg, identity)
 	return m
 }
 
@@ -77,36 +74,38 @@ func NewMesh(cfg Config, identity *Identity, handlers map[string]Handler, log *z
 func (m *Mesh) Run(ctx context.Context, ln net.Listener) {
 	var callers sync.WaitGroup
 	callers.Go(func() { m.countSilence(ctx) })
-	relays := slices.ContainsFunc(slices.Collect(maps.Values(m.links)), func(l *link) bool { return l.peer.May(Relay) })
-	for _, l := range m.links {
-		if relays {
-			callers.Go(func() { m.keepRelayed(ctx, l) })
-		}
-		for _, address := range l.peer.addresses() {
-			callers.Go(func() { m.keepDialing(ctx, l, address) })
-		}
-	}
-	accept.Serve(ctx, ln, maxUnauthenticated, func(raw net.Conn, known func()) {
-		var peer string
-		conn, err := m.handshake(ctx, raw, tls.Server, m.identity.serverConfig(&peer))
-		if err != nil {
-			m.refusals.Do(func() {
-				m.log.Warn("rejected a connection that did not authenticate as a peer", zap.Stringer("address", raw.RemoteAddr()), zap.Error(err))
-			})
-			return
-		}
-		known()
-		m.serveSession(ctx, m.links[peer], conn, peer, nil)
-	})
+	callers.Go(func() { m.keepCalling(ctx) })
+	accept.Serve(ctx, ln, maxUnauthenticated, func(raw net.Conn, known func()) { m.accept(ctx, raw, known) })
 	callers.Wait()
+}
+
+// accept serves an incoming connection. It calls known once that belongs to a peer.
+func (m *Mesh) accept(ctx context.Context, raw net.Conn, known func()) {
+	var peer string
+	cfg := m.identity().serverConfig(&peer)
+	if m.host != nil && m.host.Invites() {
+		cfg.NextProtos = append(cfg.NextProtos, joinProtocol)
+	}
+	conn, err := m.handshake(ctx, raw, tls.Server, cfg)
+	if err == nil && peer == "" {
+		err = m.serveJoin(ctx, conn)
+	} else if err == nil {
+		known()
+		m.serveSession(ctx, m.link(peer), conn, peer, nil)
+	}
+	if err != nil {
+		m.refusals.Do(func() {
+			m.log.Warn("rejected a connection that did not authenticate as a peer", zap.Stringer("address", raw.RemoteAddr()), zap.Error(err))
+		})
+	}
 }
 
 // countSilence advances each link's quiet time. It counts its own ticks instead of reading the clock, because a gateway
 // that was paused has read nothing, and must not suspect its peers for that. Without a clock reading, it has no need for
 // clock.ForgivePause.
 func (m *Mesh) countSilence(ctx context.Context) {
-	for clock.Wait(ctx, silenceStep) == nil {
-		for _, l := range m.links {
+	for clock.WaitTick(ctx, silenceStep) == nil {
+		for _, l := range m.links() {
 			l.quiet.Add(int64(silenceStep))
 		}
 	}
@@ -115,20 +114,22 @@ func (m *Mesh) countSilence(ctx context.Context) {
 // keepDialing dials one of a peer's addresses whenever there is no direct connection. A peer with several gateways is also dialed
 // while it is suspect, because another of them may have taken over.
 func (m *Mesh) keepDialing(ctx context.Context, l *link, address string) {
-	for again := true; again; again = clock.Wait(ctx, redialPause) == nil {
-		if l.direct() != nil && (len(l.peer.Addresses) < 2 || time.Duration(l.quiet.Load()) <= Silence) {
+	for ctx.Err() == nil {
+		if l.direct() != nil && (len(l.peer().Addresses) < 2 || time.Duration(l.quiet.Load()) <= Silence) {
+			_ = clock.WaitTick(ctx, redialPause) // The loop checks ctx.
 			continue
 		}
 		var conn *secureConn
 		raw, err := m.dial(ctx, "tcp", address)
 		if err == nil {
-			conn, err = m.handshake(ctx, raw, tls.Client, m.identity.clientConfig(l.peer.Name))
+			conn, err = m.handshake(ctx, raw, tls.Client, m.identity().clientConfig(l.name))
 		}
 		if err == nil {
 			m.serveSession(ctx, l, conn, m.name, nil)
 		} else {
 			l.markDown(nil, fmt.Errorf("connect to %s: %w", address, err))
 		}
+		_ = clock.Wait(ctx, redialPause) // The loop checks ctx.
 	}
 }
 
@@ -158,9 +159,9 @@ type Status struct {
 
 // Status returns the status of all peers, sorted by name.
 func (m *Mesh) Status() []Status {
-	all := make([]Status, 0, len(m.links))
-	for _, name := range slices.Sorted(maps.Keys(m.links)) {
-		l := m.links[name]
+	links := m.links()
+	all := make([]Status, 0, len(links))
+	for _, l := range links {
 		l.mu.Lock()
 		s := l.status
 		l.mu.Unlock()

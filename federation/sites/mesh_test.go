@@ -57,7 +57,7 @@ func TestOnlyPeersGetIn(t *testing.T) {
 	eu, address := run(t, dir, "eu", Peer{Name: "us", Certificate: ofUS})
 	for _, c := range [][3]string{{forged, "us", protocol}, {forged, "mars", protocol}, {dir, "us", "gust-sites/0"}} {
 		impostor, _ := run(t, c[0], c[1], Peer{Name: "eu", Certificate: ofEU})
-		clientConfig := impostor.identity.clientConfig("eu")
+		clientConfig := impostor.identity().clientConfig("eu")
 		clientConfig.NextProtos = c[2:]
 		conn, err := tls.Dial("tcp", address, clientConfig)
 		if err == nil {

@@ -60,7 +60,7 @@ func (path relayPath) check() error {
 }
 
 // isLeg reports whether this end allows s to be a leg. The other end checks its own grant.
-func (l *link) isLeg(s *session) bool { return s != nil && len(s.via) == 0 && l.peer.May(Relay) }
+func (l *link) isLeg(s *session) bool { return s != nil && len(s.via) == 0 && l.peer().May(Relay) }
 
 func (l *link) advertisedPaths() map[string]relayPath {
 	l.mu.Lock()
@@ -83,7 +83,7 @@ func (m *Mesh) usablePaths(peer string, advertised []relayPath) map[string]relay
 // peer could extend.
 func (m *Mesh) pathsFor(peer string) []relayPath {
 	best := map[string]relayPath{m.name: nil}
-	for _, l := range m.links {
+	for _, l := range m.links() {
 		for end, path := range l.advertisedPaths() {
 			old, known := best[end]
 			if len(path) <= maxRelays && !slices.Contains(path, peer) && (!known || path.compare(old) < 0) {
@@ -105,8 +105,8 @@ func (m *Mesh) shorterPaths(to *link) (paths []relayPath) {
 	if now != nil && len(now.via) <= 1 {
 		return nil
 	}
-	for _, l := range m.links {
-		if path := l.advertisedPaths()[to.peer.Name]; len(path) > 1 && (now == nil || len(path)-1 < len(now.via)) {
+	for _, l := range m.links() {
+		if path := l.advertisedPaths()[to.name]; len(path) > 1 && (now == nil || len(path)-1 < len(now.via)) {
 			paths = append(paths, path)
 		}
 	}
@@ -118,7 +118,7 @@ func (m *Mesh) shorterPaths(to *link) (paths []relayPath) {
 func (m *Mesh) keepRelayed(ctx context.Context, l *link) {
 	var sessions sync.WaitGroup
 	defer sessions.Wait()
-	for failed := 0; clock.Wait(ctx, redialPause) == nil; {
+	for failed := 0; clock.WaitTick(ctx, redialPause) == nil; {
 		paths := m.shorterPaths(l)
 		if len(paths) == 0 {
 			continue
@@ -129,7 +129,7 @@ func (m *Mesh) keepRelayed(ctx context.Context, l *link) {
 		var conn *secureConn
 		stream, err := m.openLeg(ctx, path[0], append(relayPath{m.name}, path...))
 		if err == nil {
-			conn, err = m.handshake(ctx, stream, tls.Client, m.identity.clientConfig(l.peer.Name))
+			conn, err = m.handshake(ctx, stream, tls.Client, m.identity().clientConfig(l.name))
 		}
 		if err != nil {
 			failed++
@@ -143,7 +143,7 @@ func (m *Mesh) keepRelayed(ctx context.Context, l *link) {
 
 // openLeg asks the next site on a path to continue the connection.
 func (m *Mesh) openLeg(ctx context.Context, next string, path relayPath) (*Stream, error) {
-	if l := m.links[next]; l != nil {
+	if l := m.link(next); l != nil {
 		if s := l.current(); l.isLeg(s) {
 			return open(ctx, s, relayKind, path, new(struct{}))
 		}
@@ -170,7 +170,10 @@ func (m *Mesh) relay(ctx context.Context, c *Call) error {
 	if here == len(path)-1 {
 		return m.takeRelayed(ctx, c, path)
 	}
-	from := m.links[c.From.Name]
+	from := m.link(c.From.Name)
+	if from == nil {
+		return errRemoved
+	}
 	defer from.relayed.Add(-1)
 	// Without this limit, one peer could use up all the streams that this site may open to another.
 	if from.relayed.Add(1) > maxAdvertised {
@@ -200,7 +203,7 @@ func pipe(to, from io.ReadWriteCloser) {
 
 // takeRelayed accepts a relayed connection. The handshake must prove that the caller is the first site of the path.
 func (m *Mesh) takeRelayed(ctx context.Context, c *Call, path relayPath) error {
-	l := m.links[path[0]]
+	l := m.link(path[0])
 	if l == nil {
 		return fmt.Errorf("site %s is not a peer of site %s", path[0], m.name)
 	}
@@ -208,7 +211,7 @@ func (m *Mesh) takeRelayed(ctx context.Context, c *Call, path relayPath) error {
 		return err
 	}
 	var caller string
-	conn, err := m.handshake(ctx, c, tls.Server, m.identity.serverConfig(&caller))
+	conn, err := m.handshake(ctx, c, tls.Server, m.identity().serverConfig(&caller))
 	if err != nil {
 		return err
 	}

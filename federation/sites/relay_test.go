@@ -53,7 +53,7 @@ func TestRelayPathsAreBoundedAndChecked(t *testing.T) {
 		b := w.sites["b"]
 		stream, err := b.openLeg(t.Context(), "c", relayPath{"a", "b", "c"})
 		must(t, err)
-		if _, err := tls.Client(stream, b.identity.clientConfig("c")).Read([]byte{0}); err == nil {
+		if _, err := tls.Client(stream, b.identity().clientConfig("c")).Read([]byte{0}); err == nil {
 			t.Error("a relay got in under another's name")
 		}
 		for range maxAdvertised {

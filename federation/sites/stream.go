@@ -78,7 +78,7 @@ type message struct {
 // Open opens a stream of the given kind to a site, sends question, and decodes the reply into answer. The stream ends with
 // ctx or End. The error matches ErrAway if there is no connection, and contains the peer's reason if it refused.
 func (m *Mesh) Open(ctx context.Context, site, kind string, question, answer any) (*Stream, error) {
-	l := m.links[site]
+	l := m.link(site)
 	if l == nil {
 		return nil, fmt.Errorf("site %s is not a peer of site %s", site, m.name)
 	}

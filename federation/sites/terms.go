@@ -46,7 +46,7 @@ func (m *Mesh) handshake(ctx context.Context, raw net.Conn, as func(net.Conn, *t
 	if err := m.checkTerm(); err != nil {
 		return nil, errors.Join(err, raw.Close())
 	}
-	cfg.NextProtos = []string{protocolWithTerms, protocol}
+	cfg.NextProtos = append([]string{protocolWithTerms}, cfg.NextProtos...)
 	conn, err := secure(ctx, raw, as, cfg)
 	if err != nil || conn.ConnectionState().NegotiatedProtocol != protocolWithTerms {
 		return conn, err

@@ -101,11 +101,11 @@ func TestAReleaseWithoutTermsIsSentNone(t *testing.T) {
 	us, _ := run(t, dir, "us", Peer{Name: "eu", Certificate: ofEU})
 	raw, err := net.Dial("tcp", address)
 	must(t, err)
-	conn, err := secure(t.Context(), raw, tls.Client, us.identity.clientConfig("eu"))
+	conn, err := secure(t.Context(), raw, tls.Client, us.identity().clientConfig("eu"))
 	must(t, err)
 	var serving sync.WaitGroup
 	t.Cleanup(serving.Wait)
-	serving.Go(func() { us.serveSession(t.Context(), us.links["eu"], conn, "us", nil) })
+	serving.Go(func() { us.serveSession(t.Context(), us.link("eu"), conn, "us", nil) })
 	testbed.Until(t, "an answer", func() bool { return termSeenBy(t, us) == 7 && eu.Status()[0].Up })
 }
 

@@ -53,6 +53,11 @@ type Report struct {
 	Advice *balance.Advice `json:"advice,omitempty"`
 	// Gateways lists the site's own gateways. It is empty without gust.gateway.hosts.
 	Gateways []GatewayStatus `json:"gateways,omitempty"`
+	// Addresses are where the site's gateways listen, by their own host names. Fingerprint is that of the site's certificate.
+	Addresses   []string `json:"addresses,omitempty"`
+	Fingerprint string   `json:"fingerprint,omitempty"`
+	// Grants has what each peer may do in this site.
+	Grants map[string][]sites.Grant `json:"grants,omitempty"`
 	// Disk is the file system of the active gateway's directory.
 	Disk Disk `json:"disk,omitzero"`
 }

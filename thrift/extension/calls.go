@@ -41,6 +41,18 @@ const (
 	TapWorkers Call = "gustTapWorkers1"
 )
 
+// These calls change the peers of a site (package federation/roster).
+const (
+	// InviteSite returns a token with which one site can join.
+	InviteSite Call = "gustInviteSite1"
+	// JoinSites presents such a token.
+	JoinSites Call = "gustJoinSites1"
+	// GrantSite changes what a peer may do.
+	GrantSite Call = "gustGrantSite1"
+	// RemoveSite takes a peer out.
+	RemoveSite Call = "gustRemoveSite1"
+)
+
 // These calls concern the machines of a cluster (package internal/control/machines).
 const (
 	// Drain takes a machine out of service, or brings it back.

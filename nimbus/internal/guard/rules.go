@@ -121,6 +121,11 @@ func (g *Guard) ownRules() map[extension.Call]authz.Rule {
 		extension.Rollback:     {Name: "rollback", Operation: killTopology, Target: named, Changes: true},
 		extension.GetVersions:  {Name: "getVersions", Operation: authz.SeeTopology, Target: versioned},
 
+		extension.InviteSite: {Name: "inviteSite", Operation: authz.Administer, Tokens: authz.NoTokens, Changes: true},
+		extension.JoinSites:  {Name: "joinSites", Operation: authz.Administer, Tokens: authz.NoTokens, Changes: true},
+		extension.GrantSite:  {Name: "grantSite", Operation: authz.Administer, Tokens: authz.NoTokens, Changes: true},
+		extension.RemoveSite: {Name: "removeSite", Operation: authz.Administer, Tokens: authz.NoTokens, Changes: true},
+
 		extension.Drain:       {Name: "drain", Operation: authz.Administer, Tokens: authz.NoTokens, Changes: true},
 		extension.GetMachines: {Name: "getMachines", Operation: authz.SeeCluster},
 

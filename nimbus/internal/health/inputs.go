@@ -86,7 +86,7 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 	if err != nil && !apierr.Damaged(ctx, err) {
 		return nil, err
 	}
-	s.takeReport(&report, len(hm.cfg.Site.Peers) > 0)
+	s.takeReport(&report, len(hm.cfg.Directory.Peers()) > 0)
 	return s, nil
 }
 

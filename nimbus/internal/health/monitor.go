@@ -13,6 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/control/update"
@@ -27,6 +28,8 @@ type Config struct {
 	Detection    time.Duration
 	HistoryEvery time.Duration
 	Site         sites.Config
+	// Directory has the current peers. Those of Site are the ones at the start.
+	Directory *roster.Directory
 	// Dirs are the directories in which this Nimbus stores files.
 	Dirs []string
 }

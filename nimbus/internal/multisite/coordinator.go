@@ -13,6 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
@@ -28,6 +29,8 @@ type Config struct {
 	GatewayPorts [2]int
 	Host         string
 	Site         sites.Config
+	// Directory has the current peers. Those of Site are the ones at the start.
+	Directory *roster.Directory
 }
 
 // Deps holds the collaborators of a Coordinator. They must be set before any method is called.

@@ -51,7 +51,8 @@ func (co *Coordinator) Step(ctx context.Context, asked span.Proved[span.Step]) (
 		return none, err
 	}
 	step := asked.Request
-	peer, t := co.cfg.Site.Peers[step.Peer], co.Model.ByID(step.ID)
+	peer := co.cfg.Directory.Peers()[step.Peer]
+	t := co.Model.ByID(step.ID)
 	switch {
 	case step.Do == span.Forget && t == nil:
 		batch := co.Store.Batch()

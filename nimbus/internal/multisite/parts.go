@@ -127,7 +127,7 @@ func (co *Coordinator) DeliverPart(ctx context.Context, asked span.Proved[span.D
 		}
 		return nil, nil
 	}
-	if !co.cfg.Site.Peers[d.Peer].May(sites.Run) {
+	if !co.cfg.Directory.Peers()[d.Peer].May(sites.Run) {
 		return nil, apierr.Denied(fmt.Sprintf("Site %s does not admit topology %s for site %s", co.cfg.Site.Name, d.ID, d.Peer))
 	}
 	if err := co.unpack(d); err != nil {
@@ -172,7 +172,8 @@ func (co *Coordinator) unpack(d *delivery) error {
 
 // checkBytes checks a delivery against its home site's storage quota.
 func (co *Coordinator) checkBytes(d *delivery) error {
-	all, limit := d.bytes, co.cfg.Site.Peers[d.Peer].MB // A peer's site parts are delivered one at a time.
+	all := d.bytes
+	limit := co.cfg.Directory.Peers()[d.Peer].MB // A peer's site parts are delivered one at a time.
 	for _, other := range co.Model.All() {
 		if other.MultiSite != nil && other.MultiSite.Home == d.Peer && other.ID != d.ID {
 			all += other.MultiSite.Bytes

@@ -37,9 +37,10 @@ func (co *Coordinator) Plan(id, name, home string, placement span.Placement, c *
 		return nil, apierr.Invalid("Topology %s cannot span sites: %v", name, err)
 	}
 	for _, other := range plan.Placement.Neighbours(site.Name) {
-		if _, known := site.Peers[other]; !known && plan.Placement.Runs(other) {
-			return nil, apierr.Invalid("Topology %s names site %s; %s of site %s has %v", name, other, config.GustFederationPeers, site.Name,
-				slices.Sorted(maps.Keys(site.Peers)))
+		if _, known := co.cfg.Directory.Peers()[other]; !known && plan.Placement.Runs(other) {
+			return nil, apierr.Invalid("Topology %s names site %s, which has neither joined nor is listed in %s; the peers of site %s are %v",
+				name, other, config.GustFederationPeers, site.Name,
+				slices.Sorted(maps.Keys(co.cfg.Directory.Peers())))
 		}
 	}
 	if workers, limit := span.Workers(c.Conf, site.Name), co.cfg.Conf.Int(config.NimbusSlotsPerTopology, math.MaxInt32); int64(workers) > limit {
@@ -59,7 +60,7 @@ func (co *Coordinator) Plan(id, name, home string, placement span.Placement, c *
 // CheckOwner refuses a topology that would belong to the user of a peer other than its home, because the two could open each other's
 // keyed state.
 func (co *Coordinator) CheckOwner(home, owner string) error {
-	for _, peer := range co.cfg.Site.Peers {
+	for _, peer := range co.cfg.Directory.Peers() {
 		if peer.User != "" && peer.User == owner && peer.Name != home {
 			return apierr.Denied(fmt.Sprintf("The topology would belong to %s, whom %s reserves for the topologies of site %s",
 				owner, config.GustFederationPeers, peer.Name))
@@ -91,7 +92,7 @@ func (co *Coordinator) allotPorts(s *model.MultiSite) error {
 	var nonPeers []string
 	common := 0
 	for _, site := range s.Plan.Placement.Neighbours(s.Here) {
-		_, known := co.cfg.Site.Peers[site]
+		_, known := co.cfg.Directory.Peers()[site]
 		ports[site] = s.Ports[site]
 		switch {
 		case !known:
@@ -127,7 +128,8 @@ func (co *Coordinator) allotPorts(s *model.MultiSite) error {
 
 // CheckQuota returns an error if this many workers for t would exceed what this site grants to t's home site.
 func (co *Coordinator) CheckQuota(t *model.Topology, workers int32) error {
-	all, limit := max(int(workers), t.MinWorkers()), co.cfg.Site.Peers[t.MultiSite.Home].Workers
+	all := max(int(workers), t.MinWorkers())
+	limit := co.cfg.Directory.Peers()[t.MultiSite.Home].Workers
 	for _, other := range co.Model.All() {
 		if other.MultiSite != nil && other.MultiSite.Home == t.MultiSite.Home && other.ID != t.ID {
 			asked := other.Base.NumWorkers

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/internal/telemetry/histogram"
@@ -33,6 +34,8 @@ type Config struct {
 	MonitorEvery time.Duration
 	Scheduler    scheduler.Kind
 	Site         sites.Config
+	// Directory has the current peers. Those of Site are the ones at the start.
+	Directory *roster.Directory
 	// Supervisors secures the pushes of assignments. It may be nil.
 	Supervisors *thriftauth.Client
 }

@@ -44,7 +44,7 @@ func (sl *Loop) addResources(in *scheduler.Input, topologies []*model.Topology) 
 func (sl *Loop) demandOf(t *model.Topology) *scheduler.Demand {
 	d := &scheduler.Demand{Owner: t.Base.GetOwner(), Launched: int64(t.Base.GetLaunchTimeSecs()), Status: t.SchedulerStatus}
 	if t.MultiSite != nil && !t.AtHome() {
-		d.Quota = scheduler.Quota{Name: "site " + t.MultiSite.Home, Workers: sl.cfg.Site.Peers[t.MultiSite.Home].Workers}
+		d.Quota = scheduler.Quota{Name: "site " + t.MultiSite.Home, Workers: sl.cfg.Directory.Peers()[t.MultiSite.Home].Workers}
 	}
 	if t.Readable() {
 		d.Conf, d.User, d.Tasks, d.Requests = t.Code.Conf, t.Code.User, t.Code.Tasks, t.Code.Requests

@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/cmd/gust/internal/rungroup"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/internal/security/audit"
 	"github.com/gust-stream/gust/internal/sys/fdlimit"
@@ -220,7 +221,7 @@ func startDev(ctx context.Context, site DevSite, stack *rungroup.Stack) (*nimbus
 		if err != nil {
 			return nil, err
 		}
-		g := build(state)
+		g := build(state, roster.Files{})
 		stack.Start("gateway", g.Run)
 		watched.Gateway(g, local)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/gateway"
+	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sites"
 )
 
@@ -24,8 +25,8 @@ func NewGateway() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "gateway",
 		Short: "Run the gateway, which connects this site to other sites",
-		Long: `Keeps one TLS connection to each site in gust.federation.peers, and sends tuples and topologies over
-it. Tuples that are waiting for another site are buffered in storm.local.dir.
+		Long: `Keeps one TLS connection to each site that has joined or is in gust.federation.peers, and sends tuples and
+topologies over it. Tuples that are waiting for another site are buffered in storm.local.dir.
 
 Run the gateway on gust.gateway.host or, if that key is not set, on the machine of a Nimbus. For a
 standby gateway, set gust.gateway.hosts instead, and run a gateway on each of those hosts. They elect
@@ -42,7 +43,7 @@ the active one.`,
 				return Told(ctx, err)
 			}
 			defer state.Close()
-			g := build(state)
+			g := build(state, p.confFiles)
 			p.monitor.Gateway(g, p.local())
 			return p.serve(ctx, g.Run)
 		}),
@@ -59,8 +60,11 @@ func withGatewaySession(conf config.Conf) config.Conf {
 	return config.Merge(conf, config.Conf{config.StormZookeeperSessionTimeout: 1000 * conf.Int(config.GustGatewayFailoverSecs, 0)})
 }
 
+// GatewayBuilder makes a gateway whose settings have been checked.
+type GatewayBuilder func(*cluster.State, roster.Files) *gateway.Gateway
+
 // PrepareGateway finds what is wrong with conf and certificates before anybody waits for the cluster state.
-func PrepareGateway(conf config.Conf, sources config.Sources, bind string, log *zap.Logger) (func(*cluster.State) *gateway.Gateway, error) {
+func PrepareGateway(conf config.Conf, sources config.Sources, bind string, log *zap.Logger) (GatewayBuilder, error) {
 	cfg, err := gateway.ConfigFrom(conf, sources.StormHome, bind)
 	if err != nil {
 		return nil, err
@@ -73,7 +77,7 @@ func PrepareGateway(conf config.Conf, sources config.Sources, bind string, log *
 	if err != nil {
 		return nil, err
 	}
-	return func(state *cluster.State) *gateway.Gateway {
-		return gateway.New(cfg, gateway.Deps{Identity: identity, Cluster: state, Nimbus: dial, Log: log})
+	return func(state *cluster.State, files roster.Files) *gateway.Gateway {
+		return gateway.New(cfg, gateway.Deps{Identity: identity, Cluster: state, Nimbus: dial, Log: log, ConfFiles: files})
 	}, nil
 }

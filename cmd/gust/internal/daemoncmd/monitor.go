@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/cmd/gust/internal/rungroup"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/internal/identity/keystore"
 	"github.com/gust-stream/gust/internal/security/audit"
@@ -99,6 +100,8 @@ type Process struct {
 	files   *fdlimit.Pool
 	monitor *monitor.Server
 	audit   *audit.Log
+	// confFiles reads the configuration again.
+	confFiles roster.Files
 }
 
 // local is storm.local.dir.
@@ -130,7 +133,11 @@ func (d *DaemonSettings) run(ctx context.Context, key string, daemon func(contex
 	}
 	stack := rungroup.New(ctx)
 	m.start(stack, files)
-	err = daemon(ctx, Process{Conf: conf, sources: sources, log: log, files: files, monitor: m.Server, audit: trail})
+	confFiles := roster.Files{Paths: sources.Files, Load: func() (config.Conf, error) {
+		again, _, err := d.Load()
+		return again, err
+	}}
+	err = daemon(ctx, Process{Conf: conf, sources: sources, log: log, files: files, monitor: m.Server, audit: trail, confFiles: confFiles})
 	return errors.Join(explainPort(err, conf), stack.Stop())
 }
 

@@ -14,6 +14,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/format/termtext"
@@ -24,9 +25,12 @@ func PrintReport(out io.Writer, r sitestore.Report) error {
 	if r.Stale {
 		fmt.Fprintf(out, "The gateway of site %s is not reporting. This is its last report, from %s.\n\n", r.Site, termtext.Time(r.Time))
 	}
+	if r.Fingerprint != "" {
+		fmt.Fprintf(out, "This is site %s, with the certificate %.16s.\n\n", r.Site, r.Fingerprint)
+	}
 	table := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
 	printGateways(table, r.Gateways)
-	fmt.Fprintln(table, "SITE\tSINCE\tROUND TRIP\tSEES\tSENT\tRECEIVED\tSTATUS")
+	fmt.Fprintln(table, "SITE\tSINCE\tROUND TRIP\tSEES\tSENT\tRECEIVED\tMAY\tSTATUS")
 	for _, p := range r.Peers {
 		status, trip := "unreachable: "+p.Why, "-"
 		if p.Up {
@@ -38,8 +42,8 @@ func PrintReport(out io.Writer, r sitestore.Report) error {
 		if len(p.Via) > 0 {
 			status += " via " + strings.Join(p.Via, ", ")
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", p.Name, termtext.Time(p.Since), trip, cmp.Or(strings.Join(p.Sees, ","), "-"),
-			termtext.Bytes(uint64(p.Sent)), termtext.Bytes(uint64(p.Received)), status)
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", p.Name, termtext.Time(p.Since), trip, seesText(r, p),
+			termtext.Bytes(uint64(p.Sent)), termtext.Bytes(uint64(p.Received)), grantsText(r.Grants[p.Name]), status)
 	}
 	if len(r.Flows) > 0 {
 		fmt.Fprintln(table, "\nTOPOLOGY\tSITE\tTUPLES OUT\tDROPPED\tWAITING\tTUPLES IN\tREPEATED\tSTATUS")
@@ -68,6 +72,36 @@ func PrintReport(out io.Writer, r sitestore.Report) error {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", p.Topology, p.Site, p.Placement, countsText(p.Tasks)+replicasText(p))
 	}
 	return table.Flush()
+}
+
+// namedSites is the most sites that one cell names.
+const namedSites = 4
+
+// seesText lists the sites that a peer hears from. In a large federation, it lists those that the peer does not.
+func seesText(r sitestore.Report, peer sites.Status) string {
+	if len(peer.Sees) <= namedSites {
+		return cmp.Or(strings.Join(peer.Sees, ","), "-")
+	}
+	unseen := []string{r.Site}
+	for _, other := range r.Peers {
+		unseen = append(unseen, other.Name)
+	}
+	unseen = slices.DeleteFunc(unseen, func(name string) bool { return name == peer.Name || slices.Contains(peer.Sees, name) })
+	switch {
+	case len(unseen) == 0:
+		return "all"
+	case len(unseen) < namedSites:
+		return "all but " + strings.Join(unseen, ",")
+	}
+	return fmt.Sprintf("all but %d", len(unseen))
+}
+
+func grantsText(grants []sites.Grant) string {
+	var names []string
+	for _, g := range grants {
+		names = append(names, string(g))
+	}
+	return cmp.Or(strings.Join(names, ","), "-")
 }
 
 // printGateways prints the site's own gateways, if it has several.

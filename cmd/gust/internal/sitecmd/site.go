@@ -28,11 +28,11 @@ import (
 func NewSite() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "site",
-		Short:   "Set up this cluster as a site, and inspect its peers",
+		Short:   "Set up this cluster as a site, and manage its peers",
 		Example: "  gust site init eu --dir /etc/gust\n  gust site ls",
 		Args:    command.Usage(cobra.NoArgs), RunE: command.ShowHelp,
 	}
-	cmd.AddCommand(newSiteInit(), newSiteList(), newSiteBalance(), newSiteForget())
+	cmd.AddCommand(newSiteInit(), newSiteInvite(), newSiteJoin(), newSiteList(), newSiteGrant(), newSiteRemove(), newSiteBalance(), newSiteForget())
 	return cmd
 }
 
@@ -43,7 +43,7 @@ func newSiteInit() *cobra.Command {
 		Use:   "init NAME",
 		Short: "Create a site's key and certificate",
 		Long: `Writes NAME.key and a self-signed NAME.crt, and prints the lines to add to storm.yaml. It never
-overwrites a file. Give the certificate to the other sites.`,
+overwrites a file. To connect the site to others, see "gust site join".`,
 		Example: "  gust site init eu --dir /etc/gust >> /etc/storm/storm.yaml",
 		Args:    command.Usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file follows the changes of the site's peers and certificates, and exchanges introductions with the peers. Package roster has the rules.
+
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"sync"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/roster"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/sys/clock"
+)
+
+// acquaintance is what the gateway derives from one snapshot of its peers and one reading of the certificates. It is immutable.
+type acquaintance struct {
+	*roster.Snapshot
+	identity *sites.Identity
+	// toJoined has the introductions for the peers that have joined, and toListed those for the others.
+	toJoined, toListed digested[roster.Introductions]
+}
+
+// digested is a value with a hash of its JSON.
+type digested[T any] struct {
+	value  T
+	digest string
+}
+
+func newAcquaintance(s *roster.Snapshot, id *sites.Identity) *acquaintance {
+	introduce := func(toJoined bool) digested[roster.Introductions] {
+		in := s.Roster.Introduce(s.Listed.Config, id, toJoined)
+		return digested[roster.Introductions]{in, digestOf(in)}
+	}
+	return &acquaintance{Snapshot: s, identity: id, toJoined: introduce(true), toListed: introduce(false)}
+}
+
+func (a *acquaintance) introductionsFor(peer string) digested[roster.Introductions] {
+	if a.Roster.Members[peer].Joined != 0 {
+		return a.toJoined
+	}
+	return a.toListed
+}
+
+// certificateFiles lists the files that sites.LoadIdentity reads.
+func (g *Gateway) certificateFiles() []string {
+	listed := g.directory.Current().Listed
+	paths := []string{listed.Certificate, listed.Key}
+	for _, p := range listed.Peers {
+		paths = append(paths, p.Certificate)
+	}
+	slices.Sort(paths)
+	return paths
+}
+
+// readPeers reads the roster, and checks that the sites which the configuration names are peers.
+func (g *Gateway) readPeers(ctx context.Context) error {
+	for err := g.directory.Refresh(ctx); err != nil; err = g.directory.Refresh(ctx) { // Without its grants, a peer's topologies would be ended.
+		g.Log.Error("cannot read the site's peers from the cluster state; retrying", zap.Error(err))
+		if err := clock.Wait(ctx, retryPause); err != nil {
+			return err
+		}
+	}
+	for _, name := range slices.AppendSeq([]string{g.cfg.Standby}, maps.Keys(g.cfg.Balance.Contracts)) {
+		if _, known := g.directory.Peers()[name]; !known && name != "" {
+			return fmt.Errorf("site %s is named as the standby or in a contract, but has not joined and is not listed in %s", name, config.GustFederationPeers)
+		}
+	}
+	g.applyPeers()
+	return nil
+}
+
+// applyPeers passes the current peers and certificates to the mesh. If a file cannot be read, it keeps the previous ones, but no peer that
+// has been removed and no grant that has been revoked.
+func (g *Gateway) applyPeers() {
+	s := g.directory.Current()
+	id, err := sites.LoadIdentity(s.All)
+	if err != nil {
+		g.Log.Error("cannot read the certificates of sites; keeping the previous ones", zap.Error(err))
+		id = g.known.Load().identity
+	}
+	g.mesh.SetPeers(s.All, id)
+	g.known.Store(newAcquaintance(s, id))
+}
+
+// followPeers keeps the mesh current, and runs the loops for each peer, until ctx ends.
+func (g *Gateway) followPeers(ctx context.Context) {
+	var parts sync.WaitGroup
+	defer parts.Wait()
+	filesChanged := make(chan struct{}, 1)
+	applied := make(chan struct{}, 1)
+	names := func() []string { return slices.Collect(maps.Keys(g.known.Load().All.Peers)) }
+	parts.Go(func() { _ = g.directory.Run(ctx) }) // It ends only with ctx or the cluster state, which ends the gateway too.
+	parts.Go(func() { roster.WatchFiles(ctx, g.certificateFiles, func() { signal(filesChanged) }) })
+	parts.Go(func() { sites.Each(ctx, applied, names, g.followPeer) })
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-g.known.Load().Outdated:
+		case <-filesChanged:
+		}
+		g.applyPeers()
+		signal(applied)
+	}
+}
+
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default: // A signal is waiting already.
+	}
+}
+
+func (g *Gateway) followPeer(ctx context.Context, peer string) {
+	var stats sync.WaitGroup
+	defer stats.Wait()
+	stats.Go(func() { g.pollStats(ctx, peer) })
+	g.pollViews(ctx, peer)
+}
+
+func (g *Gateway) serveMembers(_ context.Context, c *sites.Call) error {
+	return c.Answer(g.known.Load().introductionsFor(c.From.Name).value)
+}
+
+// sourceOf returns what decides about a peer's introductions, besides the roster.
+func (g *Gateway) sourceOf(peer string) roster.Source {
+	from := roster.Source{Name: peer, Introduces: g.directory.Current().Listed.Accepts(peer)}
+	for _, s := range g.topologies() {
+		for _, site := range s.Plan.Placement.Members {
+			if !s.Ended && s.Plan.Placement.Runs(site) {
+				from.InUse = append(from.InUse, site)
+			}
+		}
+	}
+	return from
+}
+
+// learningKey changes whenever a peer's introductions with the given digest may have another effect than before.
+func (g *Gateway) learningKey(peer, digest string) string {
+	r := g.directory.Current().Roster
+	return digestOf([]any{digest, g.sourceOf(peer), r.Self.Joined, slices.Sorted(maps.Keys(r.Grants))})
+}
+
+// learnMembers fetches a peer's introductions, and stores what the site accepts of them.
+func (g *Gateway) learnMembers(ctx context.Context, peer string) error {
+	var in roster.Introductions
+	stream, err := g.mesh.Open(ctx, peer, membersKind, nil, &in)
+	if err != nil {
+		return err
+	}
+	stream.End()
+	before := g.directory.Peers()
+	if err := roster.Update(ctx, g.Cluster.Nodes(), func(r *roster.Roster) error {
+		r.Learn(g.directory.Current().Listed.Config, g.sourceOf(peer), in)
+		for name, m := range r.Members {
+			if _, known := before[name]; !known && m.Introducer == peer {
+				g.Log.Info("a peer introduces a site", zap.String("site", name), zap.String("by", peer), zap.Strings("addresses", m.Addresses))
+			}
+		}
+		return nil
+	}); err != nil {
+		g.Log.Warn("cannot store a peer's introductions; retrying", zap.String("site", peer), zap.Error(err))
+		return err
+	}
+	return nil
+}
+
+// describeSite adds to a report what invitations need, and the peers' grants.
+func (g *Gateway) describeSite(r *sitestore.Report) {
+	known := g.known.Load()
+	if own, err := roster.FirstCertificate(known.toListed.value.Self.Certificate); err == nil {
+		r.Fingerprint = sites.Fingerprint(own)
+	}
+	for _, host := range g.cfg.ownHosts() {
+		r.Addresses = append(r.Addresses, net.JoinHostPort(host, strconv.Itoa(g.cfg.Port)))
+	}
+	r.Grants = map[string][]sites.Grant{}
+	for name, p := range known.All.Peers {
+		if len(p.Grants) > 0 {
+			r.Grants[name] = p.Grants
+		}
+	}
+}
+
+// ownHosts returns the names of the site's gateways.
+func (cfg Config) ownHosts() []string {
+	if len(cfg.Election.Hosts) > 0 {
+		return cfg.Election.Hosts
+	}
+	if bound := net.ParseIP(cfg.Bind); bound != nil && !bound.IsUnspecified() {
+		return []string{cfg.Bind}
+	}
+	host, _ := os.Hostname() // An operator can give the address instead.
+	return []string{cmp.Or(cfg.Streams.Host, host)}
+}
+
+func digestOf(value any) string {
+	text, _ := json.Marshal(value) // The callers' values are sent as JSON too.
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:12])
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file tests joins, grants and removals between real Nimbuses and their gateways.
+
+package gateway
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/roster"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// startAlone starts a site without peers.
+func startAlone(t *testing.T, name string) *site {
+	t.Helper()
+	dir := t.TempDir()
+	ports, err := testbed.Ports(2)
+	must(t, err, sites.NewIdentity(dir, name))
+	certificate, key := sites.Files(dir, name)
+	s := &site{Site: nimbustest.Start(t, nimbustest.Options{Quiet: true, Conf: config.Conf{
+		config.GustSiteName: name, config.GustSiteCertificate: certificate, config.GustSiteKey: key,
+		config.GustFederationPort: int64(ports[0]), config.GustGatewayPorts: []any{int64(ports[1]), int64(ports[1])},
+		config.NimbusTopologyBlobstoreDeletionDelayMs: int64(0), config.NimbusMonitorFreqSecs: int64(1),
+	}})}
+	s.start(t, nil)
+	return s
+}
+
+func (s *site) awaitReport(t *testing.T) {
+	t.Helper()
+	nimbustest.Until(t, "a report", func() bool {
+		report, err := sitestore.New(s.State).Report(t.Context())
+		return err == nil && report.Fingerprint != ""
+	})
+}
+
+func (s *site) invite(t *testing.T, valid time.Duration) string {
+	t.Helper()
+	s.awaitReport(t)
+	invited, err := roster.InviteCall().Ask(t.Context(), s.Client(t), roster.InviteOrder{Valid: valid})
+	must(t, err)
+	return invited.Token
+}
+
+func (s *site) join(t *testing.T, token string) error {
+	t.Helper()
+	s.awaitReport(t)
+	_, err := roster.JoinCall().Ask(t.Context(), s.Client(t), roster.JoinOrder{Token: token})
+	return err
+}
+
+// awaitPeers waits until a site has exactly these peers, and all are up.
+func (s *site) awaitPeers(t *testing.T, want ...string) {
+	t.Helper()
+	nimbustest.Until(t, fmt.Sprint("the peers ", want), func() bool {
+		return slices.EqualFunc(s.gateway.mesh.Status(), want, func(p sites.Status, name string) bool { return p.Up && p.Name == name })
+	})
+}
+
+func expectError(t *testing.T, err error, want string) {
+	t.Helper()
+	if !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("got %v, want %q", err, want)
+	}
+}
+
+func TestASiteJoinsIsGrantedWorkAndIsTakenOut(t *testing.T) {
+	testbed.Long(t)
+	t.Parallel()
+	ctx := t.Context()
+	eu, us := startPair(t)
+	asia := startAlone(t, "asia")
+	must(t, asia.join(t, us.invite(t, time.Hour)))
+	eu.awaitPeers(t, "asia", "us")
+	asia.awaitPeers(t, "eu", "us")
+
+	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{config.GustTopologySites: map[string]any{"count": "asia"}}, nimbustest.WordCount(1, 1, 1))
+	eu.awaitFlowReason(t, "may not run")
+	_, err := roster.GrantCall().Ask(ctx, asia.Client(t), roster.GrantChange{Site: "eu", Add: []sites.Grant{sites.Run}})
+	must(t, err)
+	asia.awaitStatus(t, id, storm.TopologyStatus_ACTIVE)
+	_, err = roster.RemoveCall().Ask(ctx, eu.Client(t), roster.RemoveOrder{Site: "asia"})
+	expectError(t, err, "has tasks or its home in site asia")
+
+	asia.stop()
+	asia.StopNimbus()
+	asia.StartNimbus(t, nil)
+	asia.start(t, nil)
+	asia.awaitPeers(t, "eu", "us")
+	_, err = roster.GrantCall().Ask(ctx, asia.Client(t), roster.GrantChange{Site: "eu", Revoke: []sites.Grant{sites.Run}})
+	must(t, err)
+	asia.awaitStatus(t, id, 0)
+
+	_, err = roster.RemoveCall().Ask(ctx, us.Client(t), roster.RemoveOrder{Site: "asia"})
+	must(t, err)
+	us.awaitPeers(t, "eu")
+	must(t, eu.Client(t).KillTopologyWithOpts(ctx, "words", &storm.KillOptions{WaitSecs: new(int32)}))
+	eu.awaitPeers(t, "us")
+
+	must(t, asia.join(t, us.invite(t, time.Hour)))
+	eu.awaitPeers(t, "asia", "us")
+}
+
+func TestATokenWorksOnceAndOnlyWithItsSite(t *testing.T) {
+	testbed.Long(t)
+	t.Parallel()
+	eu := startAlone(t, "eu")
+	us := startAlone(t, "us")
+	twin := startAlone(t, "us")
+	expectError(t, us.join(t, eu.invite(t, time.Nanosecond)), "the token has expired")
+	text := eu.invite(t, time.Hour)
+	expectError(t, us.join(t, text[:len(text)-9]), "damaged or incomplete")
+	expectError(t, eu.join(t, text), "both sites have the name eu")
+	token, err := roster.ParseToken(text)
+	must(t, err)
+	guessed := token
+	misdirected := token
+	guessed.Secret = "guess"
+	misdirected.Fingerprint = strings.Repeat("0", 64)
+	expectError(t, us.join(t, guessed.Text()), "no such invitation")
+	expectError(t, us.join(t, misdirected.Text()), "does not have the certificate")
+	eu.awaitPeers(t)
+
+	must(t, us.join(t, " "+text[:40]+"\r\n"+text[40:]+"\n"))
+	expectError(t, twin.join(t, text), "has been used")
+	expectError(t, twin.join(t, eu.invite(t, time.Hour)), "already has a peer us with another certificate")
+	eu.awaitPeers(t, "us")
+	twin.awaitPeers(t)
+}
+
+func TestAMemberReplacesItsCertificate(t *testing.T) {
+	testbed.Long(t)
+	t.Parallel()
+	eu := startAlone(t, "eu")
+	us := startAlone(t, "us")
+	must(t, us.join(t, eu.invite(t, time.Hour)))
+	eu.awaitPeers(t, "us")
+	dir := t.TempDir()
+	must(t, sites.NewIdentity(dir, "us"))
+	certificate, key := sites.Files(dir, "us")
+	text, err := os.ReadFile(certificate)
+	must(t, err, os.Rename(certificate, us.gateway.cfg.Site.Certificate), os.Rename(key, us.gateway.cfg.Site.Key))
+	nimbustest.Until(t, "eu trusts the new certificate", func() bool { return eu.gateway.known.Load().identity.Of("us") == string(text) })
+	us.stop()
+	us.start(t, nil)
+	us.awaitPeers(t, "eu")
+}

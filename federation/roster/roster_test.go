@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package roster
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sites"
+)
+
+func newMember(tb testing.TB, name string) Member {
+	tb.Helper()
+	dir := tb.TempDir()
+	if err := sites.NewIdentity(dir, name); err != nil {
+		tb.Fatal(err)
+	}
+	path, _ := sites.Files(dir, name)
+	text, err := os.ReadFile(path)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return Member{Name: name, Addresses: []string{name + ":6629"}, Certificate: string(text), Inviter: "us", Joined: 10}
+}
+
+// eu lists us and za.
+func eu() sites.Config {
+	return sites.Config{Name: "eu", Peers: map[string]sites.Peer{
+		"us": {Name: "us", Certificate: "us.crt", Grants: []sites.Grant{sites.Steer}}, "za": {Name: "za", Certificate: "za.crt"},
+	}}
+}
+
+func TestWhatASiteAcceptsFromAPeer(t *testing.T) {
+	t.Parallel()
+	asia := newMember(t, "asia")
+	rejoined := newMember(t, "asia")
+	rejoined.Joined = 20
+	neverJoined := asia
+	neverJoined.Joined = 0
+	us := Source{Name: "us", Introduces: true}
+	za := Source{Name: "za", Introduces: true}
+	tell := func(m Member) Introductions { return Introductions{Members: []Member{m}} }
+	removal := Introductions{Removed: []Removal{{Name: "asia", Joined: 10, Inviter: "us"}}}
+	known := func(r *Roster) { r.Learn(eu(), us, tell(asia)) }
+	granted := func(r *Roster) {
+		known(r)
+		r.setGrants("asia", Grants{May: []sites.Grant{sites.Run}})
+	}
+	removed := func(r *Roster) {
+		known(r)
+		r.Learn(eu(), us, removal)
+	}
+	removedHere := func(r *Roster) { r.Removed = []Removal{{Name: "asia", Joined: 10}} }
+	nothing := func(*Roster) {}
+	for name, c := range map[string]struct {
+		before func(*Roster)
+		from   Source
+		in     Introductions
+		want   Member
+	}{
+		"a site that has joined":              {nothing, za, tell(asia), asia},
+		"from a peer that is no introducer":   {nothing, Source{Name: "us"}, tell(asia), Member{}},
+		"a site that has never joined":        {nothing, us, tell(neverJoined), Member{}},
+		"the same after a join of this site":  {func(r *Roster) { r.Self.Joined = 1 }, us, tell(neverJoined), asia},
+		"a site of the configuration":         {nothing, us, tell(newMember(t, "za")), Member{}},
+		"this site":                           {nothing, us, tell(newMember(t, "eu")), Member{}},
+		"a new certificate from the inviter":  {known, us, tell(rejoined), rejoined},
+		"a new certificate from another peer": {known, za, tell(rejoined), asia},
+		"that of a site with a grant":         {granted, us, tell(rejoined), asia},
+		"that of a site with tasks":           {known, Source{Name: "us", Introduces: true, InUse: []string{"asia"}}, tell(rejoined), asia},
+		"one from the site itself":            {granted, Source{Name: "asia"}, Introductions{Self: rejoined}, rejoined},
+		"one in the name of the site":         {known, za, Introductions{Self: rejoined}, asia},
+		"a removal by the inviter":            {known, us, removal, Member{}},
+		"a removal by another peer":           {known, za, removal, asia},
+		"the removal of a site with a grant":  {granted, us, removal, asia},
+		"a site that was removed":             {removed, za, tell(asia), Member{}},
+		"one that has joined again":           {removed, za, tell(rejoined), rejoined},
+		"one that an operator has removed":    {removedHere, us, tell(rejoined), Member{}},
+	} {
+		var r Roster
+		c.before(&r)
+		r.Learn(eu(), c.from, c.in)
+		if r.Members["asia"].Certificate != c.want.Certificate || len(r.Members) > len(c.want.Addresses) {
+			t.Errorf("%s: the members are %v", name, slices.Collect(maps.Keys(r.Members)))
+		}
+	}
+}
+
+func TestGrantsAddToThoseOfTheConfiguration(t *testing.T) {
+	t.Parallel()
+	r := Roster{Grants: map[string]Grants{"asia": {May: []sites.Grant{sites.Run}}}} // An earlier peer of that name has left this.
+	r.Learn(eu(), Source{Name: "us", Introduces: true}, Introductions{Members: []Member{newMember(t, "asia")}})
+	for _, c := range []struct {
+		change GrantChange
+		want   string
+	}{
+		{GrantChange{Site: "asia"}, "[] 0 <nil>"},
+		{GrantChange{Site: "us", Add: []sites.Grant{sites.Run}, Workers: new(3), User: new("jobs")}, "[run steer] 3 <nil>"},
+		{GrantChange{Site: "us", Revoke: []sites.Grant{sites.Steer}}, "remove it there"},
+		{GrantChange{Site: "us", Revoke: []sites.Grant{sites.Run}}, "[steer] 3 <nil>"},
+		{GrantChange{Site: "asia", Add: []sites.Grant{"rnu"}}, `not "rnu"`},
+		{GrantChange{Site: "asia", Revoke: []sites.Grant{"rnu"}}, `not "rnu"`},
+		{GrantChange{Site: "asia", User: new("jobs")}, "already the user of site us"},
+		{GrantChange{Site: "mars"}, "whose peers are [asia us za]"},
+	} {
+		p, err := r.Grant(eu(), c.change)
+		if got := fmt.Sprint(p.Grants, p.Workers, err); !strings.Contains(got, c.want) {
+			t.Errorf("%+v: got %s, want %s", c.change, got, c.want)
+		}
+	}
+}
+
+func TestAChangedConfigurationCountsOnceItIsWholeAndValid(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "storm.yaml")
+	synctest.Test(t, func(t *testing.T) {
+		load := func() (config.Conf, error) {
+			text, err := os.ReadFile(path)
+			peer := map[string]any{"name": string(text), "certificate": "any.crt"}
+			return config.Conf{config.GustSiteName: "eu", config.GustFederationPeers: []any{peer}}, err
+		}
+		d := NewDirectory(Listed{Config: eu()}, nil, Files{Paths: []string{path}, Load: load}, zap.NewNop())
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		go WatchFiles(ctx, func() []string { return d.files.Paths }, d.reload)
+		for _, c := range []struct {
+			text  string
+			stays time.Duration
+			want  string
+		}{{"as", FileInterval, "[us za]"}, {"asia", 2 * FileInterval, "[asia]"}, {"Not a name", 3 * FileInterval, "[asia]"}} {
+			if err := os.WriteFile(path, []byte(c.text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			<-time.After(c.stays)
+			synctest.Wait()
+			if got := fmt.Sprint(slices.Sorted(maps.Keys(d.Peers()))); got != c.want {
+				t.Errorf("after %q: got %s, want %s", c.text, got, c.want)
+			}
+		}
+	})
+}
+
+// FuzzIntroductions checks that whatever a peer sends leaves a roster from which a gateway can load its certificates, and gives no grant.
+func FuzzIntroductions(f *testing.F) {
+	own := f.TempDir()
+	if err := sites.NewIdentity(own, "eu"); err != nil {
+		f.Fatal(err)
+	}
+	listed := sites.Config{Name: "eu"}
+	listed.Certificate, listed.Key = sites.Files(own, "eu")
+	valid, _ := json.Marshal(Introductions{Members: []Member{newMember(f, "asia")}})
+	f.Add(valid)
+	f.Add([]byte(strings.ReplaceAll(string(valid), "asia", "../a")))
+	f.Add([]byte(`{"members":[{"name":"a","joined":1,"certificate":"x"}],"removed":[{}]}`))
+	f.Fuzz(func(t *testing.T, sent []byte) {
+		var in Introductions
+		if json.Unmarshal(sent, &in) != nil {
+			return
+		}
+		var r Roster
+		r.Learn(listed, Source{Name: "us", Introduces: true}, in)
+		all, err := r.Apply(listed)
+		if err == nil {
+			_, err = sites.LoadIdentity(all)
+		}
+		for name, p := range all.Peers {
+			if len(p.Grants) > 0 || sites.CheckName(name) != nil {
+				t.Errorf("accepted %+v", p)
+			}
+		}
+		if err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func FuzzParseToken(f *testing.F) {
+	f.Add(Token{Site: "eu", Addresses: []string{"eu:1"}, Secret: "s"}.Text())
+	f.Add(Token{Site: "eu", Addresses: []string{"\x1b[2J:1"}}.Text())
+	f.Fuzz(func(t *testing.T, text string) {
+		token, err := ParseToken(text)
+		if err == nil && (sites.CheckName(token.Site) != nil || strings.Contains(strings.Join(token.Addresses, ""), "\x1b")) {
+			t.Errorf("accepted %+v", token)
+		}
+	})
+}
