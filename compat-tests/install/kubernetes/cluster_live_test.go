@@ -4,6 +4,8 @@
 
 // This file turns the errors of a kubetest.Cluster into failures of a test.
 
+//testrun:divide
+
 package kubernetes
 
 import (
@@ -31,7 +33,7 @@ type cluster struct {
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
 	testbed.NeedRoot(t, "to run kubelets")
-	testbed.JVMs(t, 2)
+	testbed.JVMs(t, testbed.JVMBudget) // Its pods starve beside another cluster.
 	testbed.NeedPart(t, "build/kubernetes", "make kubernetes")
 	testbed.NeedPart(t, "build/debian", "make debian-root")
 	testbed.NeedPart(t, "build/dist", "make test-dist")
