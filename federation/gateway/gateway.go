@@ -189,7 +189,7 @@ func assemble(cfg Config, deps Deps, t *term) *Gateway {
 		holdings:  map[string]depot.Reported{},
 	}
 	g.directory = roster.NewDirectory(roster.Listed{Config: cfg.Site, Introducers: cfg.Introducers}, deps.Cluster.Nodes(), deps.ConfFiles, deps.Log)
-	g.known.Store(newAcquaintance(g.directory.Current(), deps.Identity))
+	g.known.Store(newAcquaintance(g.directory.Current(), deps.Identity, cfg))
 	g.hub = stream.NewHub(cfg.Streams, deps.Cluster, deps.Log)
 	g.hub.SetAccounts(g.streamAccount)
 	g.mesh = sites.NewMesh(cfg.Site, deps.Identity, map[string]sites.Handler{

@@ -10,7 +10,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"net"
 	"os"
@@ -41,9 +40,12 @@ type digested[T any] struct {
 	digest string
 }
 
-func newAcquaintance(s *roster.Snapshot, id *sites.Identity) *acquaintance {
+func newAcquaintance(s *roster.Snapshot, id *sites.Identity, cfg Config) *acquaintance {
 	introduce := func(toJoined bool) digested[roster.Introductions] {
 		in := s.Roster.Introduce(s.Listed.Config, id, toJoined)
+		if len(cfg.Election.Hosts) > max(len(in.Self.Addresses), 1) { // The site has added a standby since it gave its addresses.
+			in.Self.Addresses = slices.Compact(slices.Sorted(slices.Values(slices.Concat(in.Self.Addresses, cfg.ownAddresses()))))
+		}
 		return digested[roster.Introductions]{in, digestOf(in)}
 	}
 	return &acquaintance{Snapshot: s, identity: id, toJoined: introduce(true), toListed: introduce(false)}
@@ -67,21 +69,32 @@ func (g *Gateway) certificateFiles() []string {
 	return paths
 }
 
-// readPeers reads the roster, and checks that the sites which the configuration names are peers.
+// readPeers reads the roster and the configuration, which a standby last read at its start. It waits until both are valid, because a peer's
+// topologies would be ended without its grants.
 func (g *Gateway) readPeers(ctx context.Context) error {
-	for err := g.directory.Refresh(ctx); err != nil; err = g.directory.Refresh(ctx) { // Without its grants, a peer's topologies would be ended.
-		g.Log.Error("cannot read the site's peers from the cluster state; retrying", zap.Error(err))
+	for {
+		err := g.directory.Refresh(ctx)
+		if err == nil {
+			err = g.directory.Reload()
+		}
+		if err == nil {
+			g.applyPeers()
+			return nil
+		}
+		g.Log.Error("cannot read the site's peers; retrying", zap.Error(err))
 		if err := clock.Wait(ctx, retryPause); err != nil {
 			return err
 		}
 	}
-	for _, name := range slices.AppendSeq([]string{g.cfg.Standby}, maps.Keys(g.cfg.Balance.Contracts)) {
-		if _, known := g.directory.Peers()[name]; !known && name != "" {
-			return fmt.Errorf("site %s is named as the standby or in a contract, but has not joined and is not listed in %s", name, config.GustFederationPeers)
-		}
+}
+
+// partners returns the sites that the configuration names as the standby or in a contract.
+func (cfg Config) partners() []string {
+	all := slices.Sorted(maps.Keys(cfg.Balance.Contracts))
+	if cfg.Standby != "" {
+		all = append(all, cfg.Standby)
 	}
-	g.applyPeers()
-	return nil
+	return all
 }
 
 // applyPeers passes the current peers and certificates to the mesh. If a file cannot be read, it keeps the previous ones, but no peer that
@@ -93,8 +106,13 @@ func (g *Gateway) applyPeers() {
 		g.Log.Error("cannot read the certificates of sites; keeping the previous ones", zap.Error(err))
 		id = g.known.Load().identity
 	}
+	for _, name := range g.cfg.partners() {
+		if _, known := s.All.Peers[name]; !known {
+			g.Log.Error("a site is named as the standby or in a contract, but has not joined and is not listed in "+config.GustFederationPeers, zap.String("site", name))
+		}
+	}
 	g.mesh.SetPeers(s.All, id)
-	g.known.Store(newAcquaintance(s, id))
+	g.known.Store(newAcquaintance(s, id, g.cfg))
 }
 
 // followPeers keeps the mesh current, and runs the loops for each peer, until ctx ends.
@@ -140,11 +158,10 @@ func (g *Gateway) serveMembers(_ context.Context, c *sites.Call) error {
 // sourceOf returns what decides about a peer's introductions, besides the roster.
 func (g *Gateway) sourceOf(peer string) roster.Source {
 	from := roster.Source{Name: peer, Introduces: g.directory.Current().Listed.Accepts(peer)}
+	from.InUse = g.cfg.partners()
 	for _, s := range g.topologies() {
-		for _, site := range s.Plan.Placement.Members {
-			if !s.Ended && s.Plan.Placement.Runs(site) {
-				from.InUse = append(from.InUse, site)
-			}
+		if !s.Ended {
+			from.InUse = append(from.InUse, s.Plan.Placement.Members...)
 		}
 	}
 	return from
@@ -153,7 +170,7 @@ func (g *Gateway) sourceOf(peer string) roster.Source {
 // learningKey changes whenever a peer's introductions with the given digest may have another effect than before.
 func (g *Gateway) learningKey(peer, digest string) string {
 	r := g.directory.Current().Roster
-	return digestOf([]any{digest, g.sourceOf(peer), r.Self.Joined, slices.Sorted(maps.Keys(r.Grants))})
+	return digestOf([]any{digest, g.sourceOf(peer), r.Self.Joined, r.Removed, slices.Sorted(maps.Keys(r.Grants))})
 }
 
 // learnMembers fetches a peer's introductions, and stores what the site accepts of them.
@@ -186,15 +203,20 @@ func (g *Gateway) describeSite(r *sitestore.Report) {
 	if own, err := roster.FirstCertificate(known.toListed.value.Self.Certificate); err == nil {
 		r.Fingerprint = sites.Fingerprint(own)
 	}
-	for _, host := range g.cfg.ownHosts() {
-		r.Addresses = append(r.Addresses, net.JoinHostPort(host, strconv.Itoa(g.cfg.Port)))
-	}
+	r.Addresses = g.cfg.ownAddresses()
 	r.Grants = map[string][]sites.Grant{}
 	for name, p := range known.All.Peers {
 		if len(p.Grants) > 0 {
 			r.Grants[name] = p.Grants
 		}
 	}
+}
+
+func (cfg Config) ownAddresses() (all []string) {
+	for _, host := range cfg.ownHosts() {
+		all = append(all, net.JoinHostPort(host, strconv.Itoa(cfg.Port)))
+	}
+	return all
 }
 
 // ownHosts returns the names of the site's gateways.

@@ -91,7 +91,7 @@ func TestASiteJoinsIsGrantedWorkAndIsTakenOut(t *testing.T) {
 	must(t, err)
 	asia.awaitStatus(t, id, storm.TopologyStatus_ACTIVE)
 	_, err = roster.RemoveCall().Ask(ctx, eu.Client(t), roster.RemoveOrder{Site: "asia"})
-	expectError(t, err, "has tasks or its home in site asia")
+	expectError(t, err, "is a member of the topology words")
 
 	asia.stop()
 	asia.StopNimbus()

@@ -145,12 +145,25 @@ func (d *Directory) Run(ctx context.Context) error {
 }
 
 func (d *Directory) reload() {
+	if err := d.Reload(); err != nil {
+		d.log.Error("the configuration has changed and is invalid; keeping the previous peers", zap.Error(err))
+	}
+}
+
+// Reload reads the files, if there are any. It refuses a configuration under which a peer would lose the grants that the roster has for it.
+func (d *Directory) Reload() error {
+	if d.files.Load == nil {
+		return nil
+	}
 	listed, err := d.readFiles()
 	if err != nil {
-		d.log.Error("the configuration has changed and is invalid; keeping the previous peers", zap.Error(err))
-		return
+		return err
+	}
+	if _, err := d.Current().Roster.Apply(listed.Config); err != nil {
+		return err
 	}
 	d.change(func(s *Snapshot) { s.Listed = listed })
+	return nil
 }
 
 func (d *Directory) readFiles() (Listed, error) {

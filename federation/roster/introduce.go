@@ -37,7 +37,7 @@ func (r *Roster) Introduce(listed sites.Config, id *sites.Identity, toJoined boo
 	for name, p := range listed.Peers {
 		delete(all, name)
 		if toJoined {
-			all[name] = Member{Name: name, Addresses: p.AllAddresses(), Certificate: id.Of(name)}
+			all[name] = Member{Name: name, Addresses: p.AllAddresses(), Certificate: onlyFirst(id.Of(name))}
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -52,7 +52,7 @@ type Source struct {
 	Name string
 	// Introduces is set if this site accepts what the peer says of other sites.
 	Introduces bool
-	// InUse has the sites that are members of a topology here.
+	// InUse has the sites that are members of a topology here, or that the configuration names as the standby or in a contract.
 	InUse []string
 }
 
@@ -73,7 +73,7 @@ func (r *Roster) Learn(listed sites.Config, from Source, in Introductions) {
 		_, inFile := listed.Peers[m.Name]
 		if !inFile && m.Name != listed.Name && m.Name != from.Name && m.check() == nil && r.accepts(from, m) {
 			m.Introducer = from.Name
-			_ = r.add(m) // A full roster takes no more.
+			_ = r.add(m) // accepts has checked that there is room.
 		}
 	}
 }
@@ -107,6 +107,9 @@ func (r *Roster) accepts(from Source, m Member) bool {
 		isProtected := r.hasGrants(m.Name) || slices.Contains(from.InUse, m.Name)
 		vouches := from.Name == old.Introducer || from.Name == old.Inviter
 		return vouches && !isProtected && (m.Joined > old.Joined || isNewer(m.Certificate, old.Certificate))
+	}
+	if len(r.Members) >= maxIntroduced {
+		return false
 	}
 	if i := slices.IndexFunc(r.Removed, func(one Removal) bool { return one.Name == m.Name }); i >= 0 {
 		return r.Removed[i].Inviter != "" && m.Joined > r.Removed[i].Joined

@@ -19,7 +19,9 @@ import (
 
 // These limits keep the roster below the size of a znode, whatever the peers send.
 const (
-	maxMembers     = 256
+	maxMembers = 256
+	// maxIntroduced leaves room for invitations, whatever the peers introduce.
+	maxIntroduced  = maxMembers - 16
 	maxAddresses   = 4
 	maxAddress     = 100
 	maxCertificate = 3000
@@ -79,6 +81,15 @@ func FirstCertificate(text string) (*x509.Certificate, error) {
 	return x509.ParseCertificate(block.Bytes)
 }
 
+// onlyFirst returns the first certificate of a PEM text, or "".
+func onlyFirst(text string) string {
+	first, err := FirstCertificate(text)
+	if err != nil {
+		return ""
+	}
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: first.Raw}))
+}
+
 func (m Member) peer() sites.Peer {
 	return sites.Peer{Name: m.Name, Addresses: m.Addresses, PEM: m.Certificate}
 }
@@ -91,8 +102,8 @@ func (m Member) check() error {
 	if len(m.Certificate) > maxCertificate {
 		return fmt.Errorf("its certificate has more than %d bytes", maxCertificate)
 	}
-	if _, err := FirstCertificate(m.Certificate); err != nil {
-		return err
+	if m.Certificate == "" || m.Certificate != onlyFirst(m.Certificate) { // A second one would be trusted, but have no fingerprint.
+		return errors.New("it does not have exactly one certificate")
 	}
 	if m.Inviter != "" && sites.CheckName(m.Inviter) != nil {
 		return errors.New("its inviter has an invalid name")
@@ -204,7 +215,8 @@ func notAPeer(all sites.Config, name string) error {
 }
 
 // Remove takes a member out, and returns it. If this site has invited it, the other sites learn of that.
-func (r *Roster) Remove(listed sites.Config, name string) (Member, error) {
+// The sites that it has introduced go with it until another peer introduces them, unless they have a grant or are in use.
+func (r *Roster) Remove(listed sites.Config, name string, inUse []string) (Member, error) {
 	if _, inFile := listed.Peers[name]; inFile {
 		return Member{}, fmt.Errorf("site %s is listed in %s; remove it there, which needs no restart", name, config.GustFederationPeers)
 	}
@@ -218,6 +230,9 @@ func (r *Roster) Remove(listed sites.Config, name string) (Member, error) {
 		removal.Inviter = listed.Name
 	}
 	r.remove(removal)
+	maps.DeleteFunc(r.Members, func(other string, m Member) bool {
+		return m.Introducer == name && !r.hasGrants(other) && !slices.Contains(inUse, other)
+	})
 	return m, nil
 }
 

@@ -47,6 +47,8 @@ func TestWhatASiteAcceptsFromAPeer(t *testing.T) {
 	asia := newMember(t, "asia")
 	rejoined := newMember(t, "asia")
 	rejoined.Joined = 20
+	twoCertificates := asia
+	twoCertificates.Certificate += rejoined.Certificate
 	neverJoined := asia
 	neverJoined.Joined = 0
 	us := Source{Name: "us", Introduces: true}
@@ -75,6 +77,7 @@ func TestWhatASiteAcceptsFromAPeer(t *testing.T) {
 		"a site that has never joined":        {nothing, us, tell(neverJoined), Member{}},
 		"the same after a join of this site":  {func(r *Roster) { r.Self.Joined = 1 }, us, tell(neverJoined), asia},
 		"a site of the configuration":         {nothing, us, tell(newMember(t, "za")), Member{}},
+		"two certificates":                    {nothing, us, tell(twoCertificates), Member{}},
 		"this site":                           {nothing, us, tell(newMember(t, "eu")), Member{}},
 		"a new certificate from the inviter":  {known, us, tell(rejoined), rejoined},
 		"a new certificate from another peer": {known, za, tell(rejoined), asia},

@@ -143,13 +143,18 @@ func (s *PeerService) Remove(ctx context.Context, order roster.RemoveOrder) (rem
 	if err := s.Leading(); err != nil {
 		return removed, err
 	}
+	var inUse []string
 	for _, t := range s.Model.All() {
-		if span := t.MultiSite; span != nil && order.Site != span.Here && (span.Home == order.Site || span.Plan.Placement.Runs(order.Site)) {
-			return removed, apierr.Invalid("Topology %s has tasks or its home in site %s; slide them away, or kill it first", t.Name(), order.Site)
+		if t.MultiSite == nil {
+			continue
+		}
+		inUse = append(inUse, t.MultiSite.Plan.Placement.Members...)
+		if order.Site != t.MultiSite.Here && t.MultiSite.Plan.Placement.Has(order.Site) {
+			return removed, apierr.Invalid("Site %s is a member of the topology %s, and may have its tuples or state; kill that first", order.Site, t.Name())
 		}
 	}
 	err = s.update(ctx, func(r *roster.Roster, listed sites.Config) error {
-		m, err := r.Remove(listed, order.Site)
+		m, err := r.Remove(listed, order.Site, inUse)
 		removed = roster.Removed{Site: order.Site, Inviter: m.Inviter, Everywhere: m.Inviter == listed.Name}
 		return err
 	})
