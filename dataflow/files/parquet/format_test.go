@@ -94,7 +94,8 @@ func TestValuesThatCannotBeWritten(t *testing.T) {
 func TestTheFormsThatAllReadersKnow(t *testing.T) {
 	type row struct {
 		dataflow.Update[struct{}, []string]
-		Extra string `parquet:",json"`
+		Extra string  `parquet:",json"`
+		Rate  float64 `parquet:",dict"`
 	}
 	var contents bytes.Buffer
 	out := bufio.NewWriter(&contents)
@@ -114,7 +115,7 @@ func TestTheFormsThatAllReadersKnow(t *testing.T) {
 		t.Error(schema, file.NumRows())
 	}
 	for _, column := range file.Metadata().RowGroups[0].Columns {
-		if encodings := fmt.Sprint(column.MetaData.Encoding); strings.Contains(encodings, "DELTA") {
+		if encodings := fmt.Sprint(column.MetaData.Encoding); strings.Contains(encodings, "DELTA") || strings.Contains(encodings, "DICTIONARY") {
 			t.Error(column.MetaData.PathInSchema, encodings)
 		}
 	}

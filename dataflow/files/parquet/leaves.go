@@ -117,7 +117,8 @@ func withStorage(node parquet.Node, option string) (parquet.Node, error) {
 	switch node.Type().Kind() {
 	case parquet.ByteArray, parquet.FixedLenByteArray:
 		encodings["delta"] = &parquet.DeltaByteArray
-	case parquet.Boolean: // Readers know no dictionary of booleans.
+	case parquet.Boolean, parquet.Float, parquet.Double:
+		// Readers know no dictionary of booleans. For one of floats with a NaN, the library states bounds by which queries skip other rows.
 		encodings["dict"] = &parquet.Plain
 	default:
 	}
