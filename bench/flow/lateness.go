@@ -16,7 +16,7 @@ import (
 // Punctual counts the records of one key, which are a second apart, in windows of a second. It fails unless each has a result on time.
 func Punctual(ctx context.Context, records int64, lateness time.Duration) error {
 	df := dataflow.New("punctual")
-	sensor := dataflow.From(df, "sensor", dataflow.Generate(1, records, func(_ int, first int64, values []int64, times []int64) {
+	sensor := dataflow.From(df, "sensor", dataflow.Generate(1, records, func(_ int, first int64, values, times []int64) {
 		for i := range values {
 			values[i] = 0
 			times[i] = (first + int64(i)) * 1000
