@@ -13,7 +13,9 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/localstate"
+	"github.com/gust-stream/gust/stateapi/server"
 	"github.com/gust-stream/gust/supervisor/container"
 	"github.com/gust-stream/gust/supervisor/localizer"
 	"github.com/gust-stream/gust/supervisor/slot"
@@ -88,6 +90,10 @@ func (s *Supervisor) adopt(ctx context.Context, id string, number int, a *storm.
 	}
 	if w.User() != s.cfg.Users[a.GetOwner()] {
 		logger.Warn("worker does not run as a listed user who owns its topology, it will be ended", zap.String("owner", a.GetOwner()))
+		return false
+	}
+	if socket := w.Getenv(server.SocketVariable); socket != "" && s.cfg.State.Dir != "" && socket != s.cfg.State.SocketPath() {
+		logger.Warn(config.GustStateDir+" has changed, so the worker can no longer reach keyed state; it will be restarted", zap.String("its_socket", socket))
 		return false
 	}
 	p := s.ports[number]

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
+	"github.com/gust-stream/gust/stateapi/server"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -69,6 +70,30 @@ func TestKilledSupervisorsWorkerIsAdopted(t *testing.T) {
 		saved, err := localstate.New(site.layout().State(), time.Now, site.log).LocalAssignments()
 		site.ok(err)
 		return len(saved) == 0
+	})
+}
+
+func TestAWorkerIsRestartedWhenTheTablesHaveMoved(t *testing.T) {
+	t.Parallel()
+	site := newSite(t, 1, nil)
+	dir := t.TempDir()
+	tablesIn := func(memory string) func(*Config) {
+		return func(cfg *Config) {
+			patient(cfg)
+			cfg.State = server.MachineConfig{Dir: dir, Memory: memory}
+		}
+	}
+	first, stop := site.start(tablesIn(server.MemoryFolder(dir)))
+	site.Nimbus.submit(topology, nil)
+	site.assign(first.ID(), topology, site.plan.Ports[0])
+	site.push(first)
+	_, pid := site.oneWorker(true)
+	stop()
+	site.start(tablesIn(filepath.Join(site.layout().Local, "m")))
+	site.oneWorker(true, pid)
+	site.until("the old tables are freed", func() bool {
+		_, err := os.Stat(server.MemoryFolder(dir))
+		return os.IsNotExist(err)
 	})
 }
 

@@ -259,6 +259,7 @@ func (m *Machine) prepareMemoryDir() error {
 		m.log.Info("the tables of keyed state are on a disk, so they may exceed memory, but are slower than on a tmpfs",
 			zap.String("dir", m.cfg.Memory))
 	}
+	m.freeDefaultDir()
 	m.warnIfTmpfsSmall()
 	if filepath.Dir(m.cfg.Memory) == platform.SharedMemory() {
 		m.sweep()
@@ -268,6 +269,24 @@ func (m *Machine) prepareMemoryDir() error {
 		}
 	}
 	return nil
+}
+
+// freeDefaultDir removes the tables that an earlier process has left in the default directory, if they now lie elsewhere. The disk has all
+// that they hold, and this process has its lock.
+func (m *Machine) freeDefaultDir() {
+	dir := MemoryFolder(m.cfg.Dir)
+	var s unix.Stat_t
+	if unix.Lstat(dir, &s) != nil || int(s.Uid) != os.Geteuid() {
+		return
+	}
+	used, err := filepath.EvalSymlinks(m.cfg.Memory)
+	realDir, dirErr := filepath.EvalSymlinks(dir)
+	if err != nil || dirErr != nil || strings.HasPrefix(used+"/", realDir+"/") {
+		return
+	}
+	if os.RemoveAll(dir) == nil {
+		m.log.Info("freed the shared memory of states whose tables are now in another directory", zap.String("dir", dir))
+	}
 }
 
 // free releases the shared memory by removing the arena, the socket and, if nothing else is in it, their

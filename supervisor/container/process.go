@@ -140,6 +140,16 @@ func argv(pid int) []string { return readList(pid, "cmdline") }
 // environ returns the environment that a process was started with, or nil in the same cases as argv.
 func environ(pid int) []string { return readList(pid, "environ") }
 
+// Getenv returns a variable with which the worker was started, or "" if it has none or that cannot be read.
+func (w *Worker) Getenv(name string) string {
+	for _, entry := range environ(w.Pid()) {
+		if value, ok := strings.CutPrefix(entry, name+"="); ok {
+			return value
+		}
+	}
+	return ""
+}
+
 func readList(pid int, name string) []string {
 	text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/" + name)
 	if err != nil || len(text) == 0 {
