@@ -156,8 +156,8 @@ ends that site's topologies here. Without a grant or a flag, the command shows w
 		},
 	}
 	cmd.Flags().BoolVar(&undo, "undo", false, "take the grants back")
-	cmd.Flags().IntVar(&values.Workers, "workers", 0, "most workers of the site's topologies here; 0 lifts the limit")
-	cmd.Flags().Int64Var(&values.MB, "mb", 0, "most MB of their JARs and blobs; 0 lifts the limit")
+	cmd.Flags().IntVar(&values.Workers, "workers", 0, "most workers of the site's topologies here; with 0, only storm.yaml limits them")
+	cmd.Flags().Int64Var(&values.MB, "mb", 0, "most MB of their JARs and blobs; with 0, only storm.yaml limits them")
 	cmd.Flags().StringVar(&values.User, "user", "", "the account that owns them here")
 	s.RegisterWithJSON(cmd)
 	return cmd
@@ -205,7 +205,7 @@ they have granted it something or share a topology with it. It can return with a
 			if removed.Everywhere {
 				others = "The other sites drop it too, unless they have granted it something or share a topology with it."
 			} else if removed.Inviter != "" {
-				others = "The other sites keep it until you run this in site " + removed.Inviter + ", which has invited it."
+				others = "The other sites follow only its inviter, site " + removed.Inviter + "."
 			}
 			return s.Tell(cmd, "Site "+removed.Site+" is no longer a peer of this one. "+others, removed)
 		},
