@@ -57,6 +57,11 @@ func (f *fileReader[T]) start(out output[T]) error {
 		return err
 	}
 	path, verified, err := s.locate(f.version, f.saved)
+	if errors.Is(err, errReplaced) && s.watch == 0 { // No later listing would find the file that is there now.
+		f.warnOfReplacement(err)
+		path = f.path
+		err = nil
+	}
 	if gone := errors.Is(err, errReplaced) || errors.Is(err, fs.ErrNotExist); gone && !begun && f.exact {
 		return f.abandon(out, err)
 	} else if err != nil {
@@ -77,13 +82,20 @@ func (f *fileReader[T]) start(out output[T]) error {
 
 // abandon ends the split of a file that has disappeared before it was begun, unless it was removed with unread records.
 func (f *fileReader[T]) abandon(out output[T], cause error) error {
-	if f.head != 0 && !f.reader.source.wasRead(f.version) {
-		if !errors.Is(cause, errReplaced) {
-			return cause
-		}
-		f.reader.warn(fmt.Errorf("the file %s: %w, so its earlier records are lost", f.path, cause))
+	if errors.Is(cause, errReplaced) {
+		f.warnOfReplacement(cause)
+	} else if f.hasUnreadRecords() {
+		return cause
 	}
 	return f.end(out)
+}
+
+func (f *fileReader[T]) hasUnreadRecords() bool { return f.head != 0 && !f.reader.source.wasRead(f.version) }
+
+func (f *fileReader[T]) warnOfReplacement(cause error) {
+	if f.hasUnreadRecords() {
+		f.reader.warn(fmt.Errorf("the file %s: %w, so its earlier records are lost", f.path, cause))
+	}
 }
 
 func (f *fileReader[T]) open(path string) (err error) {
@@ -96,7 +108,9 @@ func (f *fileReader[T]) open(path string) (err error) {
 	if f.scanner, err = newScanner(f.text.Reader, s.maxRecord); err != nil {
 		return err
 	}
-	f.scanner.isGrowing = f.isGrowing
+	if s.watch > 0 {
+		f.scanner.isGrowing = f.isGrowing
+	}
 	f.layout, err = s.begin(f.scanner)
 	return err
 }
@@ -128,7 +142,9 @@ func (f *fileReader[T]) claim(out output[T], path string) (proceed bool, err err
 	}
 	// The comparisons go by the path, so they are void if that has got another file meanwhile.
 	now, statErr := os.Stat(path)
-	waits := found != nil && !earlier.finished || statErr != nil || !os.SameFile(now, f.text.info) || f.exact && v.head != f.head
+	// The head of an unchanged file differs if the job's options or the file's permissions have changed.
+	isReplaced := s.watch > 0 && f.exact && v.head != f.head && v.stamp != f.stamp
+	waits := found != nil && !earlier.finished || statErr != nil || !os.SameFile(now, f.text.info) || isReplaced
 	if err == nil && !waits && f.known == nil {
 		f.known = &knownFile[T]{reader: f.reader, path: f.path, head: v.head, at: at}
 		s.remember(f.known)

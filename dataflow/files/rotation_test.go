@@ -192,7 +192,7 @@ func TestAFileThatWasBegunIsFoundAfterARotation(t *testing.T) {
 func TestALineThatIsBeingWrittenIsLeftForLater(t *testing.T) {
 	path := save(t, t.TempDir()+"/app.log", "a\nb")
 	out := &batches[string]{room: 1}
-	s := Lines(path, dataflow.Text())
+	s := Lines(path, dataflow.Text(), Watch(time.Nanosecond))
 	r, err := s.Open(t.Context(), dataflow.Task{Wake: func() {}, Log: zap.NewNop()})
 	must(t, err)
 	for _, contents := range []string{"a\nbc\n", ""} {
@@ -210,6 +210,27 @@ func TestALineThatIsBeingWrittenIsLeftForLater(t *testing.T) {
 	must(t, r.Close())
 	if !slices.Equal(out.values, []string{"a", "bc"}) {
 		t.Errorf("got %q", out.values)
+	}
+}
+
+func TestWithoutWatchAFileIsReadAsItIsAtItsTurn(t *testing.T) {
+	for _, listed := range []string{"", "a\n"} {
+		path := save(t, t.TempDir()+"/app.log", listed)
+		out := &batches[string]{room: 10}
+		s := Lines(path, dataflow.Text())
+		r, err := s.Open(t.Context(), dataflow.Task{Wake: func() {}, Log: zap.NewNop()})
+		must(t, err)
+		splits, err := s.Splits(t.Context())
+		must(t, err)
+		split, err := r.Assign(splits[0], nil)
+		must(t, err)
+		save(t, path, "a\nb")
+		f, _ := split.(*fileReader[string])
+		must(t, f.read(out))
+		must(t, r.Close())
+		if !slices.Equal(out.values, []string{"a", "b"}) {
+			t.Errorf("listed with %q: got %q", listed, out.values)
+		}
 	}
 }
 
