@@ -35,8 +35,20 @@ func CalendarUTC(zone *time.Location) *time.Location {
 	return namedUTC(calendarPrefix + name)
 }
 
+// namedLocations has the results of namedUTC, because the operator == and maps compare a time's location by its address.
+var namedLocations sync.Map //nolint:gochecknoglobals // Like time.UTC, each exists once in a process.
+
 // namedUTC differs from time.FixedZone in that times still print with the abbreviation UTC.
 func namedUTC(name string) *time.Location {
+	known, ok := namedLocations.Load(name)
+	if !ok {
+		known, _ = namedLocations.LoadOrStore(name, newUTC(name))
+	}
+	location, _ := known.(*time.Location)
+	return location
+}
+
+func newUTC(name string) *time.Location {
 	// This is the header of RFC 8536, the counts for one type of time with four bytes of abbreviations, that type, and its abbreviation.
 	data := bytes.Join([][]byte{[]byte("TZif"), make([]byte, 32), {0, 0, 0, 1, 0, 0, 0, 4}, make([]byte, 6), []byte("UTC\x00")}, nil)
 	location, _ := time.LoadLocationFromTZData(name, data) // The data is valid.
