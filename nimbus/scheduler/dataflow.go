@@ -134,7 +134,8 @@ func (a resourceAccount) isolates(s slotRef) bool {
 	for _, own := range j.used {
 		nodes[l.slots[own].Node] = true
 	}
-	return nodes[l.slots[s].Node] || len(nodes) < j.machines && l.exclusive(j, l.supervisors[l.slots[s].node])
+	limit := max(j.machines, j.flow.replicas) // Replicas cannot share a machine.
+	return nodes[l.slots[s].Node] || len(nodes) < limit && l.exclusive(j, l.supervisors[l.slots[s].node])
 }
 
 func (a resourceAccount) put(k int, s slotRef) { a.ledger.put(a.job, k, s) }

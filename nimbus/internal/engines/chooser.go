@@ -133,7 +133,7 @@ func (ch *Chooser) runningEngines(next *model.Code) map[string]engine.Engine {
 // withRelease returns a new map of the supervisors, without those that lack a topology's release of Storm and so get none of its Java workers.
 func (ch *Chooser) withRelease(c *model.Code) map[string]*storm.SupervisorInfo {
 	supervisors := maps.Clone(ch.Model.Supervisors())
-	for id := range model.LackingRelease(supervisors, c.User.GetStormVersion()) {
+	for id := range ch.Model.LackingRelease(c.User.GetStormVersion()) {
 		delete(supervisors, id)
 	}
 	return supervisors

@@ -96,14 +96,3 @@ func (j *Jar) follow(class, path string) (f *classfile.Field, gone bool) {
 	}
 	return f, false
 }
-
-// supertypes returns the names of a class, its superclasses and their direct interfaces.
-func (j *Jar) supertypes(class string) []string {
-	names := []string{class}
-	classes, _ := j.lineage(class)
-	for _, c := range classes {
-		names = append(names, c.Super)
-		names = append(names, c.Interfaces...)
-	}
-	return names
-}

@@ -110,7 +110,7 @@ func changedClass(s Stored, declared *classfile.Field, old, next *Jar) string {
 	if s.Map == 0 {
 		// A snapshot's table is that of all its fields, and still has the classes of those that were dropped.
 		lines = slices.DeleteFunc(lines, func(line string) bool { return compareClass(line, old, old) != "" || old.class(classOf(line)) == nil })
-		lines = reachable(lines, declared, old)
+		lines = reachable(lines, declared)
 	}
 	for _, line := range lines {
 		if why := compareClass(line, old, next); why != "" {
@@ -125,23 +125,21 @@ func classOf(line string) string {
 	return class
 }
 
-// reachable returns the lines of the classes that a field's declared type leads to.
-func reachable(lines []string, declared *classfile.Field, jar *Jar) (found []string) {
+// reachable returns the lines of the classes that a field's declared type names, directly or through their fields. It leaves out subclasses,
+// because the table also has those that the field held earlier. The worker checks those that it meets.
+func reachable(lines []string, declared *classfile.Field) (found []string) {
 	if declared == nil {
 		return nil
 	}
-	bySupertype := map[string][]string{}
+	byClass := map[string][]string{}
 	for _, line := range lines {
-		for _, name := range jar.supertypes(classOf(line)) {
-			bySupertype[name] = append(bySupertype[name], line)
-		}
+		byClass[classOf(line)] = append(byClass[classOf(line)], line)
 	}
-	delete(bySupertype, "java.lang.Object")
 	for texts := []string{declared.Type()}; len(texts) > 0; texts = texts[1:] {
 		for _, name := range strings.FieldsFunc(texts[0], func(r rune) bool { return strings.ContainsRune("<>[], :\t\n", r) }) {
-			found = append(found, bySupertype[name]...)
-			texts = append(texts, bySupertype[name]...)
-			delete(bySupertype, name)
+			found = append(found, byClass[name]...)
+			texts = append(texts, byClass[name]...)
+			delete(byClass, name)
 		}
 	}
 	return found

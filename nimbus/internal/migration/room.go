@@ -54,7 +54,7 @@ func (p planner) planWithRoom(t *model.Topology, id storm.ExecutorID, open map[s
 		if len(open) == 0 && offered > 0 {
 			return plan{}, errNoJava
 		}
-		lacking := model.LackingRelease(p.Model.Supervisors(), t.StormVersion())
+		lacking := p.Model.LackingRelease(t.StormVersion())
 		maps.DeleteFunc(open, func(node string, _ []int64) bool { return lacking[node] })
 		if len(open) == 0 && offered > 0 {
 			return plan{}, fmt.Errorf("it runs on a Java worker, and no supervisor among the candidates has the release for Storm %.50s; "+

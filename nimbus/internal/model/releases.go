@@ -5,6 +5,8 @@
 package model
 
 import (
+	"maps"
+
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -41,6 +43,14 @@ func LackingRelease(supervisors map[string]*storm.SupervisorInfo, wanted string)
 		}
 	}
 	return lacking
+}
+
+// LackingRelease is the function of that name for the supervisors that are not drained. A release that only those have must not keep their
+// workers from leaving.
+func (m *Model) LackingRelease(wanted string) map[string]bool {
+	supervisors := maps.Clone(m.Supervisors())
+	maps.DeleteFunc(supervisors, func(id string, _ *storm.SupervisorInfo) bool { return m.IsDrained(id) })
+	return LackingRelease(supervisors, wanted)
 }
 
 // ReleaseOn returns the version of Storm with which a supervisor would run Java workers, and false if it does not report its releases.

@@ -133,7 +133,7 @@ func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, fromScratch
 		in.Topologies[i] = schedulerTopology(t, j, t.ID == fromScratch || halfSwitched(t) || reshaped(t))
 		version := t.StormVersion()
 		if _, known := lacking[version]; !known {
-			lacking[version] = model.LackingRelease(sl.Model.Supervisors(), version)
+			lacking[version] = sl.Model.LackingRelease(version)
 		}
 		in.Topologies[i].LackingRelease = lacking[version]
 	}

@@ -30,7 +30,7 @@ func (sl *Loop) PlaceSuccessor(ctx context.Context, old, next *model.Topology) (
 	now, hinted := sl.Now(), *next
 	slots, same := inheritedSlots(old, next)
 	hinted.Assignment = sl.Reassign(next, slots, true, now).Next
-	if same && (sl.cfg.Scheduler != scheduler.ResourceAware || sameDemand(old, &hinted)) {
+	if same && !sl.lacksRelease(&hinted) && (sl.cfg.Scheduler != scheduler.ResourceAware || sameDemand(old, &hinted)) {
 		return hinted.Assignment, nil
 	}
 	if sl.byPlugin(next) {
@@ -161,4 +161,15 @@ func placedAt(t *model.Topology, now time.Time) map[storm.ExecutorID]time.Time {
 		placed[id] = now
 	}
 	return placed
+}
+
+// lacksRelease reports whether a Java worker of a topology is on a supervisor that lacks its release of Storm.
+func (sl *Loop) lacksRelease(t *model.Topology) bool {
+	lacking := sl.Model.LackingRelease(t.StormVersion())
+	for id, slot := range model.SlotsByExecutor(t.Assignment) {
+		if lacking[slot.Node] && !t.OnGo(id) {
+			return true
+		}
+	}
+	return false
 }
