@@ -3,6 +3,8 @@
 package table
 
 import (
+	"errors"
+	"sync"
 	"syscall"
 	"testing"
 )
@@ -28,5 +30,26 @@ func TestReadersTouchNoHoles(t *testing.T) {
 	}
 	if after := blocks(); after > before {
 		t.Errorf("the arena had %d blocks, and has %d after it was read", before, after)
+	}
+}
+
+// The worker of a task that has migrated still reads while its supervisor frees the table.
+func TestAReaderNeverMissesAKeyOfATableThatIsBeingFreed(t *testing.T) {
+	t.Parallel()
+	const entries = 200_000
+	table := newTable1(t)
+	fill(t, table, 0, entries)
+	r := reader(t, table)
+	var freeing sync.WaitGroup
+	defer freeing.Wait()
+	freeing.Go(table.Free)
+	for n := uint64(0); ; n = (n + 1) % entries {
+		_, found, err := r.Get(nil, number(n))
+		if errors.Is(err, ErrRetired) {
+			return
+		}
+		if err == nil && !found {
+			t.Fatalf("key %d is reported to be absent", n)
+		}
 	}
 }

@@ -172,6 +172,7 @@ func (t *Table) runsIn(seg []byte) (runs []run, err error) {
 func (t *Table) Free() {
 	var err error
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
+	t.save(wordID, 0) // Readers must give up before the first segment goes, or they would find its keys absent.
 	// After damage, the remaining memory stays allocated until the arena is adopted or retired.
 	_ = t.Clear(0, 0)
 	t.arena.FreeDescriptor(t.offset)

@@ -193,6 +193,7 @@ class Reader:
             (offset and view.word(offset) != number)
             or (depth and view.word(entry_at) != entry)
             or words[at] != directory
+            or words[at + 1] != self._namespace
             or view.retired()
         ):
             raise _Torn

@@ -147,7 +147,7 @@ final class Reader {
         VarHandle.acquireFence();
         return (long) LONGS.getAcquire((ByteBuffer) entryRegion, entryAt) == entry
                 && (long) LONGS.getAcquire((ByteBuffer) home, descriptor) == directory
-                && (long) LONGS.getAcquire((ByteBuffer) first, Arena.RETIRED) == 0;
+                && !gone();
     }
 
     /** Searches a segment; false if it is not what the directory promised. */
