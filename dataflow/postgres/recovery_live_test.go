@@ -7,6 +7,7 @@ package postgres
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -104,6 +105,6 @@ func TestRecoverySendsPartsWithoutTimeLimits(t *testing.T) {
 		must(t, w.Write([]pair{{k, strings.Repeat("x", 1000)}}, nil))
 	}
 	open(t, s, task, prepare(t, w))
-	d.expect("SELECT count(*) FROM t", fmt.Sprint(count))
+	d.expect("SELECT count(*) FROM t", strconv.Itoa(count))
 	d.expect(fmt.Sprintf("SELECT (max(size) <= %d) || ' ' || max(limits) FROM statements", sendBytes), "true 00")
 }

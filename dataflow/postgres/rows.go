@@ -96,7 +96,7 @@ func (e *rowEncoder) appendRow(dst []byte, record reflect.Value) ([]byte, error)
 		case err != nil:
 			return nil, fmt.Errorf("encode the column %q of the record %.1000s: %w", c.Name, fmt.Sprintf("%+v", record), err)
 		case isNull:
-			grown = append(dst, null...)
+			grown = append(dst, null...) //nolint:gocritic // dst keeps its length, which is where the value begins.
 		case !c.harmless && slices.ContainsFunc(grown[len(dst):], needsEscape):
 			e.buffer = append(e.buffer[:0], grown[len(dst):]...)
 			grown = appendEscaped(grown[:len(dst)], e.buffer)

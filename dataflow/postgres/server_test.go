@@ -31,12 +31,12 @@ func TestHostsKeepTheirAddressesAndNamesInAnyOrder(t *testing.T) {
 		if err := applyOptions(config); err != nil {
 			t.Fatal(err)
 		}
-		var order string
+		var order strings.Builder
 		for _, attempts := range hostsOf(config) {
 			first := attempts[0]
-			order += fmt.Sprintf("%s=%s,%d,%t ", first.TLSConfig.ServerName, first.Host, len(attempts), first.TLSConfig.MinVersion == tls.VersionTLS13)
+			fmt.Fprintf(&order, "%s=%s,%d,%t ", first.TLSConfig.ServerName, first.Host, len(attempts), first.TLSConfig.MinVersion == tls.VersionTLS13)
 		}
-		orders[order] = true
+		orders[order.String()] = true
 	}
 	if len(orders) != 2 || !orders["a=::1,2,true b=::2,2,true "] || !orders["b=::2,2,true a=::1,2,true "] {
 		t.Error(orders)

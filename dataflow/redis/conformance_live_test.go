@@ -7,8 +7,8 @@ package redis
 // This file runs the conformance suite. Python's module json reads what the server returns for each record.
 
 import (
-	"fmt"
 	"reflect"
+	"strconv"
 	"testing"
 
 	redigo "github.com/gomodule/redigo/redis"
@@ -32,7 +32,7 @@ func (g generated) Append(dst []byte, v *reflect.Value) ([]byte, error) {
 	return g.form.Append(dst, *v)
 }
 
-func serialOf(record reflect.Value) string { return fmt.Sprint(record.Field(0).Int()) }
+func serialOf(record reflect.Value) string { return strconv.FormatInt(record.Field(0).Int(), 10) }
 
 func TestConformance(t *testing.T) {
 	python := conformtest.Python(t)

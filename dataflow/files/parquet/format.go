@@ -58,7 +58,7 @@ func (e encoder[T]) End() error { return e.file.writer.Close() }
 // file is a file that is being written.
 type file struct {
 	layout *layout
-	writer *parquet.Writer
+	writer *parquet.Writer //nolint:staticcheck // GenericWriter needs a Go type, and the rows here are already values.
 	batch  batch
 	// flushed is the size of the file at the start of the row group, and rows is the number of rows since then.
 	flushed int64

@@ -77,15 +77,15 @@ func decimalColumn(t *gotype.Type, option gotype.Option) (column, error) {
 	size := len(gotype.TwosComplement(gotype.PowerOfTen(precision), 0))
 	physical := parquet.FixedLenByteArrayType(size)
 	var digitsOf func(reflect.Value) (*big.Int, error)
-	switch {
-	case t.Kind == gotype.Int:
+	switch t.Kind {
+	case gotype.Int:
 		return smallDecimalColumn(t, scale, precision)
-	case t.Kind == gotype.Decimal:
+	case gotype.Decimal:
 		digitsOf = func(v reflect.Value) (*big.Int, error) { return gotype.Unscaled(gotype.Pointer[big.Rat](v), scale) }
-	case t.Kind == gotype.BigInt:
-		digitsOf = func(v reflect.Value) (*big.Int, error) { return gotype.Pointer[big.Int](v), nil }
-	case t.Kind == gotype.Bytes:
-		digitsOf = func(v reflect.Value) (*big.Int, error) { return gotype.FromTwosComplement(bytesOf(v)), nil }
+	case gotype.BigInt:
+		digitsOf = func(v reflect.Value) (*big.Int, error) { return gotype.Pointer[big.Int](v), nil } //nolint:unparam // It has the type of digitsOf.
+	case gotype.Bytes:
+		digitsOf = func(v reflect.Value) (*big.Int, error) { return gotype.FromTwosComplement(bytesOf(v)), nil } //nolint:unparam // It has the type of digitsOf.
 	default:
 		return column{}, errMismatch
 	}

@@ -4,6 +4,7 @@ package gotype_test
 
 import (
 	"database/sql"
+	"encoding/hex"
 	"fmt"
 	"math"
 	"math/big"
@@ -108,7 +109,7 @@ func TestUnits(t *testing.T) {
 		t.Error(inexact, large, fine)
 	}
 	for n, want := range map[int64]string{0: "00", 127: "7f", 128: "0080", -128: "80", -129: "ff7f"} {
-		if got := gotype.TwosComplement(big.NewInt(n), 0); fmt.Sprintf("%x", got) != want || gotype.FromTwosComplement(got).Int64() != n {
+		if got := gotype.TwosComplement(big.NewInt(n), 0); hex.EncodeToString(got) != want || gotype.FromTwosComplement(got).Int64() != n {
 			t.Errorf("%d: %x", n, got)
 		}
 	}

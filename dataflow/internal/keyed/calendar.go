@@ -87,7 +87,7 @@ func (c *Calendar) isFixed() bool {
 // zone, which says nothing about the offset of a fixed one. Other zones are not checked, because their rules may be corrected.
 func (c *Calendar) checkBoundary(operator string, t int64) error {
 	if !c.isFixed() || checkTime(t) != nil {
-		return nil
+		return nil //nolint:nilerr // A time beyond the calendar has no boundary to compare.
 	}
 	if start, _ := c.around(t); start == t {
 		return nil

@@ -113,7 +113,7 @@ func (c *Controller) findMisfits(ctx context.Context, t *model.Topology, v *mode
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = blob.File.Close() }() // only read
+	defer func() { _ = blob.Close() }() // only read
 	file, err := os.Open(s.Jar)
 	if err != nil {
 		return nil, err

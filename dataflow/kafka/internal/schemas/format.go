@@ -100,7 +100,7 @@ func (f *Format[T]) CheckWriting() error { return f.check(f.Writable) }
 
 func (f *Format[T]) check(direction func() error) error {
 	if direction == nil || f.Err != nil {
-		return nil
+		return nil //nolint:nilerr // Err is reported on its own.
 	}
 	return direction()
 }
