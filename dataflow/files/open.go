@@ -90,7 +90,9 @@ func (f *fileReader[T]) abandon(out output[T], cause error) error {
 	return f.end(out)
 }
 
-func (f *fileReader[T]) hasUnreadRecords() bool { return f.head != 0 && !f.reader.source.wasRead(f.version) }
+func (f *fileReader[T]) hasUnreadRecords() bool {
+	return f.head != 0 && !f.reader.source.wasRead(f.version)
+}
 
 func (f *fileReader[T]) warnOfReplacement(cause error) {
 	if f.hasUnreadRecords() {
