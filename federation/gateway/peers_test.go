@@ -6,6 +6,7 @@ package gateway
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -21,18 +22,23 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// startAlone starts a site without peers.
-func startAlone(t *testing.T, name string) *site {
+// siteConf returns the settings of a new site without peers.
+func siteConf(t *testing.T, name string) config.Conf {
 	t.Helper()
 	dir := t.TempDir()
 	ports, err := testbed.Ports(2)
 	must(t, err, sites.NewIdentity(dir, name))
 	certificate, key := sites.Files(dir, name)
-	s := &site{Site: nimbustest.Start(t, nimbustest.Options{Quiet: true, Conf: config.Conf{
+	return config.Conf{
 		config.GustSiteName: name, config.GustSiteCertificate: certificate, config.GustSiteKey: key,
 		config.GustFederationPort: int64(ports[0]), config.GustGatewayPorts: []any{int64(ports[1]), int64(ports[1])},
 		config.NimbusTopologyBlobstoreDeletionDelayMs: int64(0), config.NimbusMonitorFreqSecs: int64(1),
-	}})}
+	}
+}
+
+func startAlone(t *testing.T, name string) *site {
+	t.Helper()
+	s := &site{Site: nimbustest.Start(t, nimbustest.Options{Quiet: true, Conf: siteConf(t, name)})}
 	s.start(t, nil)
 	return s
 }
@@ -137,6 +143,28 @@ func TestATokenWorksOnceAndOnlyWithItsSite(t *testing.T) {
 	expectError(t, twin.join(t, eu.invite(t, time.Hour)), "already has a peer us with another certificate")
 	eu.awaitPeers(t, "us")
 	twin.awaitPeers(t)
+
+	_, err = roster.RemoveCall().Ask(t.Context(), eu.Client(t), roster.RemoveOrder{Site: "us"})
+	must(t, err, twin.join(t, eu.invite(t, time.Hour)))
+	twin.awaitPeers(t, "eu")
+}
+
+func TestAnInvitationNeedsASiteAndItsGateway(t *testing.T) {
+	testbed.Long(t)
+	t.Parallel()
+	s := &site{Site: nimbustest.Start(t, nimbustest.Options{Quiet: true, Conf: config.Conf{}})}
+	invite := func() error {
+		_, err := roster.InviteCall().Ask(t.Context(), s.Client(t), roster.InviteOrder{Valid: time.Hour})
+		return err
+	}
+	expectError(t, invite(), "run gust site init NAME")
+	maps.Copy(s.Conf, siteConf(t, "eu"))
+	s.StopNimbus()
+	s.StartNimbus(t, nil)
+	expectError(t, invite(), "start gust gateway")
+	s.start(t, nil)
+	s.awaitReport(t)
+	must(t, invite())
 }
 
 func TestAMemberReplacesItsCertificate(t *testing.T) {
