@@ -6,7 +6,6 @@ package gateway
 
 import (
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -158,8 +157,8 @@ func TestAnInvitationNeedsASiteAndItsGateway(t *testing.T) {
 		return err
 	}
 	expectError(t, invite(), "run gust site init NAME")
-	maps.Copy(s.Conf, siteConf(t, "eu"))
 	s.StopNimbus()
+	s.Conf = config.Merge(s.Conf, siteConf(t, "eu"))
 	s.StartNimbus(t, nil)
 	expectError(t, invite(), "start gust gateway")
 	s.start(t, nil)
