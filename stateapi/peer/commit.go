@@ -14,8 +14,11 @@
 // that a replica never knows more than its primary. Until a recovered state is on the primary's disk, the journal alone cannot restore
 // it, and the replicas are the recovery's sources (recover_save.go).
 //
-// A crash before step 2 completes leaves the change on no replica. After a later crash, the restarted primary finds the change in its
-// journal and sends it again before the state can be used (open.go). If the primary's machine is lost during step 3, the client has no
+// In a run of Writes, step 3 begins as soon as the change is appended to the journal (Appended), so that the syncs overlap. A power loss may
+// then leave that unacknowledged change only on replicas. The restarted primary takes it back, and a recovery keeps or drops it.
+//
+// Otherwise, a crash before step 2 completes leaves the change on no replica. After a later crash, the restarted primary finds the change in
+// its journal and sends it again before the state can be used (open.go). If the primary's machine is lost during step 3, the client has no
 // answer, and the recovery keeps or drops the change in all shards (recover.go). If a replica host is lost, step 3 blocks until Nimbus
 // removes that host from the record.
 
@@ -67,8 +70,24 @@ func (p *Peers) Begin(ctx context.Context, def stateapi.Definition, kind shard.K
 	case shard.KindRollback:
 		n.Record = t.primary.Propose(replica.Rollback, txid, pending.Shards, pending.Number)
 	}
-	t.parts, t.writing = parts, true
+	t.parts = parts
+	t.writing = true
+	t.early = false
 	return json.Marshal(n)
+}
+
+// Appended begins to send a change that the store is about to sync, if that is safe; see shard.Copies.
+func (p *Peers) Appended(name stateapi.Name) {
+	t := p.find(name)
+	if t == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.writing && t.config.Opened && t.primary.MaySendEarly() {
+		t.early = true
+		t.sendDue()
+	}
 }
 
 // Abandon forgets the change that Begin numbered; see shard.Copies.

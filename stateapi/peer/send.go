@@ -30,8 +30,8 @@ func (t *task) members() []replica.Peer {
 	return slices.Sorted(maps.Keys(all))
 }
 
-// sendDue starts every request that is due. A host gets its syncs first, and a change only once that is on this machine's disk. The caller
-// holds mu.
+// sendDue starts every request that is due. A host gets its syncs first, and a change only once that is on this machine's disk or
+// may be sent early. The caller holds mu.
 func (t *task) sendDue() {
 	if t.primary == nil {
 		return
@@ -50,7 +50,7 @@ func (t *task) sendDue() {
 			t.peers.spawn(func(ctx context.Context) { t.sync(ctx, primary, p, syncs) })
 			continue
 		}
-		if t.writing {
+		if t.writing && !t.early {
 			continue
 		}
 		if sends := t.primary.Sends(p); len(sends) > 0 {

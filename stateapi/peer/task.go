@@ -46,6 +46,7 @@ type task struct {
 	hasData  bool           // a change of the open state is on this machine's disk
 
 	writing  bool                  // the change in progress is not on this machine's disk yet, so it must not be sent
+	early    bool                  // the change that is being written may be sent already
 	parts    [][]byte              // the batch of the change in progress, by shard
 	prepared [][]byte              // the batch that is prepared on this machine's disk, by shard
 	busy     map[replica.Peer]bool // the hosts with a change or a sync in flight

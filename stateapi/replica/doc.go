@@ -21,7 +21,8 @@
 // replica of each shard is enough for a recovery.
 //
 // The primary has one change in progress at a time. It writes the change to its own disk, then sends it to the replicas of the shards that
-// the change touches, and acknowledges it when all of them have it on disk (primary.go). A new replica starts as a learner, for which
+// the change touches, and acknowledges it when all of them have it on disk (primary.go). In a run of Writes, the two overlap.
+// A new replica starts as a learner, for which
 // commits do not wait (config.go). place.go chooses the hosts.
 //
 // # Fencing and recovery

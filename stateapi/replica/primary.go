@@ -6,7 +6,7 @@
 //
 //  1. It waits until the primary is Idle, and numbers the change with Propose.
 //  2. It writes the change to its own disk. This comes first so that no replica knows more than its primary, which can therefore resend the
-//     change after a restart (see NewOwner).
+//     change after a restart (see NewOwner). If MaySendEarly, step 3 need not wait for this one, but step 4 does.
 //  3. It sends what Sends lists, and passes each verdict to Answered. Shard 0 receives every change, so that a change without keys is
 //     replicated too.
 //  4. It acknowledges the change when Done returns true.
@@ -55,6 +55,7 @@ type Owner struct {
 	shards     []primaryShard
 	number     uint64 // the number of the newest change
 	current    Record // the change in progress; its Number is 0 if there is none
+	lastDone   Record // the change that Done has ended last
 	overtaken  uint64 // the number of a change that a learner may have as final before it is Certain; see full.go
 	syncedOnce bool   // every awaited replica has been in sync once; see Idle
 	fenced     bool   // a replica has seen a newer epoch, so nothing is acknowledged any more
@@ -81,10 +82,11 @@ type member struct {
 	holding
 }
 
-// NewOwner returns the primary of a task whose shards are at the given positions. It numbers its changes from number + 1. current is a
-// change that may not be on all replicas yet: the last one that an earlier process of this primary wrote to its disk, or Decision.Current.
+// NewOwner returns the primary of a task whose shards are at the given positions. current is a change that may not be on all
+// replicas yet: the last one that an earlier process of this primary wrote to its disk, or Decision.Current. The number after that of the
+// newest known change is left out, because that process may have sent a change with it early, and then lost it.
 func NewOwner(at []Position, number uint64, current Record) *Owner {
-	o := &Owner{shards: make([]primaryShard, len(at)), number: max(number, current.Number), current: current, overtaken: current.Number}
+	o := &Owner{shards: make([]primaryShard, len(at)), number: max(number, current.Number) + 1, current: current, overtaken: current.Number}
 	for i := range at {
 		o.shards[i].at = at[i]
 	}
@@ -172,7 +174,17 @@ func (o *Owner) Propose(kind Kind, txid int64, shards, prepares uint64) Record {
 	return o.current
 }
 
-// Abandon forgets the change in progress. No part of it may have been sent, or be on the primary's disk.
+// MaySendEarly reports whether the change in progress may be sent before it is on the primary's disk. A power loss then leaves replicas with
+// a change that their primary lacks, which is harmless on two conditions:
+//
+//   - A Sync can take it back. That holds for a Write, which is not final until the next change. The change before it must be a Write too,
+//     because the restarted primary may send that one again, and a replica that is past it recognizes only a Write.
+//   - Its number is never used again. It must therefore follow directly on one that is on the disk; see NewOwner.
+func (o *Owner) MaySendEarly() bool {
+	return o.current.Kind == Write && o.lastDone.Kind == Write && o.current.Number == o.lastDone.Number+1
+}
+
+// Abandon forgets the change in progress, which is not on the primary's disk. If a part of it was sent, the primary must begin no other.
 func (o *Owner) Abandon() { o.current = Record{} }
 
 // Sends lists the parts of the change in progress that a host has not confirmed, for its replicas that are in sync. An empty name stands
@@ -216,6 +228,7 @@ func (o *Owner) Done() bool {
 	for i := range o.shards {
 		o.shards[i].at = o.Ahead(i)
 	}
+	o.lastDone = o.current
 	o.current = Record{}
 	return true
 }

@@ -36,6 +36,12 @@ type Copies interface {
 	Damaged(name stateapi.Name)
 }
 
+// earlySender is a Copies that can replicate a change while the store syncs it.
+type earlySender interface {
+	// Appended is called between Begin and Spread, when only the sync remains. If that fails, the store journals nothing more.
+	Appended(name stateapi.Name)
+}
+
 // Change is a journaled change that may not have reached every replica yet.
 type Change struct {
 	Kind  Kind

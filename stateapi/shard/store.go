@@ -111,8 +111,12 @@ func (s *Store) write(ctx context.Context, n *namespace, r record, batch []byte)
 	}
 	n.mu.Lock()
 	n.writing++
+	name := n.saved.Def.Name
 	n.mu.Unlock()
 	_, end, err := s.journal.Append(n.id, parts...)
+	if sender, ok := s.replicator.(earlySender); ok && err == nil && r.Note != nil {
+		sender.Appended(name)
+	}
 	if err == nil {
 		// A restart may replay the record from now on, so this process must apply it too, even if the caller
 		// gives up.
@@ -169,9 +173,9 @@ func (s *Store) requestSnapshotIfDue(end uint64) {
 //
 //  1. Check that the session is the newest one, and have replication number the change. A crash leaves no
 //     trace.
-//  2. Journal and sync the change, together with its number. This precedes sending, so a replica is never ahead
-//     of its primary. After a crash from here on, the restart replays the change and hands it to replication
-//     through Resume.
+//  2. Journal and sync the change, together with its number. This precedes sending, unless replication
+//     finds it safe to overlap the two. After a crash from here on, the restart replays the change and hands it to
+//     replication through Resume.
 //  3. Wait until every replica has the change, and answer. If this fails, the change stays in the local store
 //     although the client sees an error.
 //

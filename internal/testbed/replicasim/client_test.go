@@ -68,6 +68,7 @@ func (c *client) open(w *world, n *node) {
 		return
 	}
 	w.tell("the bolt opens at %d", n.id)
+	n.synced = nil // An open waits for the change in progress.
 	c.at, c.session, c.truth = n, n.server, n.own.state
 	c.judge(w, "the owner has", c.truth)
 	c.asking = w.oneIn(2) // like a repeated commit, which is acknowledged without a new record
@@ -84,7 +85,7 @@ func (c *client) change(w *world) {
 	c.changes++
 	kind, batch := replica.Commit, keys{}
 	switch {
-	case w.oneIn(3):
+	case w.oneIn(3), w.writing && !w.oneIn(3):
 		kind = replica.Write
 	case c.truth.preparedTx == 0 || w.oneIn(8):
 		kind = replica.Prepare

@@ -48,6 +48,7 @@ func (w *world) follow(n, owner *node) {
 		if asked.source == nil { // the first request waits until the primary is notified
 			w.read(owner)
 		}
+		owner.synced = nil // The target gets only what is synced.
 		s, h := owner.server, owner.config.Heir
 		switch {
 		case s == nil || asked.source != nil && asked.source != s || !h.Active() || h.Since != asked.Since:

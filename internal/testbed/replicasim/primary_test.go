@@ -25,6 +25,7 @@ type server struct {
 // serve makes a machine the primary of the state on its disk, under the replica-set record that it has read.
 func (n *node) serve() {
 	if n.server == nil || n.server.Fenced() {
+		n.synced = nil
 		n.server = &server{Owner: replica.NewOwner(n.own.at[:], n.own.number, n.own.last)}
 	}
 	c := &n.config
@@ -39,6 +40,7 @@ func (n *node) serve() {
 // propose puts a record on the primary's disk.
 func (w *world) propose(n *node, kind replica.Kind, txid int64, batch keys) {
 	d, pending := n.own, n.server.Position(0).Pending
+	before := *d
 	var touched uint64
 	if kind != replica.Write {
 		touched = pending.Shards
@@ -50,6 +52,9 @@ func (w *world) propose(n *node, kind replica.Kind, txid int64, batch keys) {
 	}
 	d.state, d.batch, d.last = d.after(kind, txid, batch), batch, n.server.Propose(kind, txid, touched, pending.Number)
 	w.tell("%d begins %x with %v", n.id, d.last, batch)
+	if w.writing && n.config.Opened && n.server.MaySendEarly() && len(n.server.transfers) == 0 {
+		n.synced = &before
+	}
 }
 
 // spread sends every request that is due, and completes the current record once all replicas have it.
@@ -81,6 +86,10 @@ func (w *world) spread(n *node, s *server) {
 			w.append(n, s, x)
 		}
 	}
+	if n.synced != nil && !w.oneIn(8) {
+		return
+	}
+	n.synced = nil
 	if n.config.Opened {
 		w.transfer(n, s)
 	}

@@ -50,6 +50,25 @@ func TestSchedules(t *testing.T) {
 	}
 }
 
+// writingSeeds is the first seed of the schedules in which most changes are Writes, and are sent before the primary has synced them.
+const writingSeeds = 1 << 32
+
+func TestSchedulesWithEarlyWrites(t *testing.T) {
+	testbed.Long(t)
+	lost := 0
+	for i := range uint64(*schedules / 3) {
+		seed := writingSeeds + *first + i
+		w := run(seed, false)
+		if w.problem != "" {
+			t.Fatalf("%s\nseed %d: %s", strings.Join(run(seed, true).story, "\n"), seed, w.problem)
+		}
+		lost += w.seen["changes lost after they were sent"]
+	}
+	if lost < *schedules/10 {
+		t.Errorf("too calm to show anything: only %d changes were lost after they were sent", lost)
+	}
+}
+
 // run plays one schedule. Fault-free periods let rounds and migrations progress before the next faults. Half of the
 // schedules end by losing as many machines as the replicas tolerate, the primary first.
 func run(seed uint64, telling bool) *world { return play(seed, telling, replica.Word.Decide) }
@@ -59,6 +78,7 @@ func play(seed uint64, telling bool, decide decision) *world {
 	w := newWorld(seed, coded, telling, decide)
 	w.replacing = seed%4 >= 2
 	w.filling = seed%5 < 2
+	w.writing = seed >= writingSeeds
 	b := &w.nimbus
 	for range 10 {
 		if moves && b.view.Heir == "" {
@@ -71,6 +91,9 @@ func play(seed uint64, telling bool, decide decision) *world {
 			if w.calm(); b.Config.Heir.Stage == replica.Yielding && w.oneIn(60) { // this stage is short and the most delicate
 				w.crash([]*node{w.node(b.Config.Owner), w.node(b.Config.Heir.Peer), w.anyNode()}[w.rng.IntN(3)], false)
 			}
+		}
+		if primary := w.node(b.Config.Owner); primary.synced != nil && w.oneIn(2) {
+			w.crash(primary, false)
 		}
 		for range 40 {
 			w.chaos()

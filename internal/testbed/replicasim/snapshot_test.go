@@ -28,6 +28,7 @@ func (s *server) replaces(p replica.Peer, shard int) bool {
 
 // export begins to read a shard.
 func (w *world) export(n *node, r replica.Round) {
+	n.synced = nil // A snapshot has only what is synced.
 	w.tell("%d exports shard %d: %v on %v, for %v", n.id, r.Shard, r.Stripe, r.Peers, r.Gaps)
 	n.server.transfers = append(n.server.transfers, &transfer{Round: r, keys: n.own.keys.of(r.Shard), pending: n.own.prepared.of(r.Shard)})
 }

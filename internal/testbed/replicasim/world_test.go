@@ -30,6 +30,7 @@ type world struct {
 	snapshots []keys // by their stripe's ID - 1
 
 	replacing bool // the cluster state is wiped and restored
+	writing   bool // most changes are Writes, which may be sent early
 	filling   bool // disks become full
 
 	telling bool // a trace is recorded, which is slow
@@ -65,6 +66,8 @@ type memory struct {
 	server   *server
 	recovery *recovery
 	attempt  attempt
+	// synced is what a power loss would leave of own while a change that is sent early is not synced yet, and otherwise nil.
+	synced *ownDisk
 }
 
 func newWorld(seed uint64, coded, telling bool, decide decision) *world {
@@ -159,6 +162,11 @@ func (w *world) cut(a, b *node) {
 func (w *world) crash(n *node, gone bool) {
 	w.tell("%d dies, machine lost: %v", n.id, gone)
 	w.countKill(n)
+	if n.synced != nil && !w.oneIn(4) {
+		w.tell("%d loses its last change with its power", n.id)
+		w.seen["changes lost after they were sent"]++
+		n.own = n.synced
+	}
 	for _, o := range w.nodes {
 		w.cut(n, o)
 	}
@@ -183,6 +191,9 @@ func (w *world) read(n *node) {
 	w.tell("%d reads epoch %d", n.id, c.Epoch)
 	recovered := n.recovery != nil && n.recovery.done && n.config.Epoch == c.Epoch-1
 	n.config, n.sent, n.recovery = *c, &record, nil
+	if c.Owner != n.name || !c.Opened {
+		n.synced = nil
+	}
 	switch {
 	case c.Owner != n.name:
 		if n.server = nil; c.Opened && !c.Heir.Is(n.name) {
