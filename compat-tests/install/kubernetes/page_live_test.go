@@ -17,9 +17,12 @@ import (
 	"github.com/gust-stream/gust/internal/testbed/kubetest"
 )
 
-// values run a JAR with field state, a Go topology and a dataflow on a secured cluster. The page's own list only shows the form.
+// values run a JAR with field state, a Go topology and a dataflow on a secured site. The page's own list only shows the form.
 func values(confOfIDs string) string {
-	return kubetest.Values(megabytes/3+1, confOfIDs, kubetest.Jar, kubetest.Sequence, kubetest.IDs) + "secureSecret: gust-secure\ndrpc: {enabled: true}\n"
+	const site = "config:\n  gust.site.name: eu\n  gust.site.certificate: /secrets/site/eu.crt\n  gust.site.key: /secrets/site/eu.key\n"
+	const daemons = "secureSecret: gust-secure\ndrpc: {enabled: true}\ngateway: {enabled: true}\nsecrets: [site]\n"
+	topologies := kubetest.Values(megabytes/3+1, confOfIDs, kubetest.Jar, kubetest.Sequence, kubetest.IDs)
+	return strings.Replace(topologies, "config:\n", site, 1) + daemons
 }
 
 // page holds the page's blocks of commands that have not been run yet.
@@ -72,6 +75,7 @@ func TestTheChartKeepsStateThroughAllThatThePageDoes(t *testing.T) {
 
 	c.watchCopies("gust-nimbus-0", "gust-nimbus-1")
 	c.run(p.take("gust secure init"))
+	c.run(p.take("gust site init"))
 	c.must(c.Write("values.yaml", values("")))
 	c.submitAsTheNotesSay(c.run(install))
 	gust := "kubectl exec -c nimbus gust-nimbus-0 -- gust"
@@ -80,6 +84,7 @@ func TestTheChartKeepsStateThroughAllThatThePageDoes(t *testing.T) {
 		c.expectUnharmed(after, gust, kubetest.Jar, kubetest.IDs, kubetest.Sequence)
 	}
 	unharmed("the install")
+	c.awaitGateway(gust)
 
 	upgrade := p.take("helm upgrade")
 	c.must(c.Write("values.yaml", values("test.version: 2")))
@@ -114,6 +119,7 @@ func TestTheChartKeepsStateThroughAllThatThePageDoes(t *testing.T) {
 		c.run("kubectl rollout status statefulset/gust-supervisor; kubectl rollout status statefulset/gust-nimbus")
 		unharmed("the drain of " + node)
 	}
+	c.awaitGateway(gust)
 
 	node, nimbus, err := c.NodeToLose(t.Context())
 	c.must(err)
@@ -136,4 +142,10 @@ func (c *cluster) awaitWorkersOn(supervisors int) {
 	for i := range supervisors {
 		c.run(fmt.Sprintf("until kubectl exec -c supervisor gust-supervisor-%d -- sh -c 'ls /data/workers/*'; do sleep 1; done", i))
 	}
+}
+
+// awaitGateway waits until Nimbus has a current report of the gateway, which an invitation needs.
+func (c *cluster) awaitGateway(gust string) {
+	c.t.Helper()
+	c.run("until " + gust + " site invite; do sleep 1; done")
 }

@@ -40,7 +40,7 @@ nimbus:
 supervisor:
   # Keyed state with one replica needs two supervisors, and three to keep its redundancy while one restarts.
   replicas: 3
-  # The number of workers of each. Leave enough slots free for the workers of one supervisor.
+  # The number of workers of each. Leave enough slots free for the workers of one node.
   slots: 4
   # The size of /dev/shm, which holds the keyed state. It counts towards the memory limit, like the workers.
   stateMemory: 1Gi

@@ -3,6 +3,8 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: {{ .Release.Name }}-test
+  labels:
+    app.kubernetes.io/instance: {{ .Release.Name | quote }}
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
