@@ -6,7 +6,7 @@
 //
 // [Open] opens any task's state. [ForTask] opens that of a bolt, whether the bolt is linked into a Go worker or
 // runs as a child process of any worker. A [State] buffers changes until Prepare or CommitNow. It also keeps
-// committed changes until the shared table has them, so Get always sees them.
+// committed changes until the shared table has them, so Get always sees them. [Task.AckAfterCommit] commits in the background.
 //
 // [OpenBatches] opens a state for a client that buffers and encodes its changes itself, as a dataflow does.
 //

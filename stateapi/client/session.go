@@ -45,6 +45,8 @@ type session struct {
 	table  *table // nil if reads go through the server
 	opened wire.Opened
 
+	background *sentWrite // nil unless a goroutine may be using conn
+
 	patience patience
 	steps    uint64 // of the last notice that showed progress
 }
@@ -92,6 +94,7 @@ func (s *session) waitApplied(ctx context.Context) error {
 
 // reopen resumes the session and maps the table again, after the old one was retired.
 func (s *session) reopen() error {
+	s.awaitBackground()
 	s.drop()
 	return s.do(s.life, func(*conn) error { return nil })
 }
@@ -100,7 +103,9 @@ func (s *session) reopen() error {
 // is executed twice. That is safe because a session has one request in progress at a time, puts and deletes are
 // absolute, and the server accepts a repeated commit.
 func (s *session) do(ctx context.Context, ask func(*conn) error) error {
-	start, warned := time.Now(), false
+	s.awaitBackground()
+	start := time.Now()
+	warned := false
 	s.patience = patience{deadline: start.Add(s.cfg.Wait), logged: start}
 	for try := 0; ; try++ {
 		err := s.attempt(ctx, ask)

@@ -64,9 +64,11 @@ type State struct {
 
 	// dirty holds the changes that have not been sent to the server.
 	dirty     *changes
-	prepared  *changes // nil if nothing is prepared
-	txid      int64    // the txid of prepared
-	committed []commit // commits that the table may not have yet, oldest first
+	inFlight  *changes   // nil unless a commit runs in the background
+	attempt   *sentWrite // the write of inFlight
+	prepared  *changes   // nil if nothing is prepared
+	txid      int64      // the txid of prepared
+	committed []commit   // commits that the table may not have yet, oldest first
 	batch     stateapi.Batch
 }
 
@@ -109,6 +111,11 @@ func (s *State) Get(dst, key []byte) ([]byte, bool, error) {
 func (s *State) get(dst, key []byte) ([]byte, bool, error) {
 	if e, ok := s.dirty.get(key); ok {
 		return e.append(dst)
+	}
+	if s.inFlight != nil {
+		if e, ok := s.inFlight.get(key); ok {
+			return e.append(dst)
+		}
 	}
 	if s.prepared != nil {
 		if e, ok := s.prepared.get(key); ok {
@@ -203,6 +210,9 @@ func (s *State) each(yield func([]byte, []byte) bool) error {
 	if s.prepared != nil {
 		over.merge(s.prepared)
 	}
+	if s.inFlight != nil {
+		over.merge(s.inFlight)
+	}
 	over.merge(s.dirty)
 	for cursor := uint64(0); ; {
 		page, next, err := s.session.iterate(cursor)
@@ -229,6 +239,9 @@ func (s *State) each(yield func([]byte, []byte) bool) error {
 
 // Prepare makes the changes durable under txid.
 func (s *State) Prepare(txid int64) error {
+	if err := s.endCommit(); err != nil {
+		return err
+	}
 	s.batch.Reset()
 	all := s.dirty
 	if s.prepared != nil {
@@ -247,6 +260,9 @@ func (s *State) Prepare(txid int64) error {
 
 // Commit commits the changes that were prepared under txid.
 func (s *State) Commit(txid int64) error {
+	if err := s.endCommit(); err != nil {
+		return err
+	}
 	number, err := s.session.commit(txid)
 	if err != nil {
 		return err
@@ -260,6 +276,9 @@ func (s *State) Commit(txid int64) error {
 
 // CommitNow commits the unprepared changes in one step.
 func (s *State) CommitNow() error {
+	if err := s.endCommit(); err != nil {
+		return err
+	}
 	s.batch.Reset()
 	s.dirty.into(&s.batch)
 	number, err := s.session.write(s.batch.Bytes())
@@ -294,6 +313,9 @@ func (s *State) shrink() {
 
 // Rollback drops all uncommitted changes, whether prepared or not.
 func (s *State) Rollback() error {
+	if err := s.endCommit(); err != nil {
+		return err
+	}
 	if err := s.session.rollback(); err != nil {
 		return err
 	}
@@ -302,4 +324,4 @@ func (s *State) Rollback() error {
 }
 
 // Close ends the session.
-func (s *State) Close() error { return s.session.close() }
+func (s *State) Close() error { return errors.Join(s.endCommit(), s.session.close()) }

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,15 +28,18 @@ type Task struct {
 
 	out  *component.Output
 	held []*component.Tuple
+	// covered is how many of the held tuples the commit in flight covers.
+	covered int
 }
 
 // ForTask opens the state of a bolt that is being prepared, whether the bolt is linked into a worker or runs as
 // its child process. Keys and values are raw bytes, and expire as gust.state.ttl.secs says.
 //
 // A tuple must be acked only after its change is committed, or a crash between the two would lose the change. A
-// bolt therefore passes each tuple to Hold instead of acking it, and calls CommitAndAck on each tick. A tuple
-// that is replayed after a crash changes the state again. Counts can thus be too high but never too low, and
-// idempotent updates are exact.
+// bolt therefore passes each tuple to AckAfterCommit instead of acking it, and calls CommitAndAck in its Flush
+// if any is Held. A bolt that chooses its own times for commits calls Hold instead. A tuple that is replayed
+// after a crash changes the state again. Counts can thus be too high but never too low, and idempotent updates
+// are exact.
 func ForTask(ctx *component.Context, out *component.Output) (*Task, error) {
 	socket := cmp.Or(ctx.StateSocket, os.Getenv(SocketVariable))
 	if socket == "" {
@@ -101,20 +105,50 @@ func (t *Task) Hold(of *component.Tuple) { t.held = append(t.held, of) }
 // Held returns the number of tuples that wait for a commit.
 func (t *Task) Held() int { return len(t.held) }
 
+// AckAfterCommit holds a tuple, and commits the changes made so far in the background as soon as no other commit is in flight. Each
+// call acks the tuples whose commit has ended. If that has failed, it discards the buffered changes, fails all held tuples so that they
+// are replayed, and reports the error as the component's.
+func (t *Task) AckAfterCommit(of *component.Tuple) {
+	t.Hold(of)
+	if t.inFlight != nil {
+		if !t.attempt.isDue() {
+			return
+		}
+		if err := t.ackCommitInFlight(); err != nil {
+			t.out.Report(err)
+			return
+		}
+	}
+	t.covered = len(t.held)
+	t.beginCommit()
+}
+
 // CommitAndAck commits the changes and acks the held tuples. If the commit fails, it discards the buffered
 // changes, fails the tuples so that they are replayed, and returns the error.
 func (t *Task) CommitAndAck() error {
-	settle := t.out.Ack
-	err := t.CommitNow()
+	if t.inFlight != nil {
+		err := t.ackCommitInFlight()
+		if err != nil || len(t.held)+len(t.dirty.list) == 0 {
+			return err
+		}
+	}
+	return t.settle(len(t.held), t.CommitNow())
+}
+
+func (t *Task) ackCommitInFlight() error { return t.settle(t.covered, t.endCommit()) }
+
+// settle acks the oldest held tuples after their commit. If that has failed, it fails all, because later changes build on the lost ones.
+func (t *Task) settle(covered int, err error) error {
+	end := t.out.Ack
 	if err != nil {
 		t.dirty = newChanges()
-		settle = t.out.Fail
+		end = t.out.Fail
+		covered = len(t.held)
 	}
-	for _, of := range t.held {
-		settle(of)
+	for _, of := range t.held[:covered] {
+		end(of)
 	}
-	clear(t.held)
-	t.held = t.held[:0]
+	t.held = slices.Delete(t.held, 0, covered)
 	return err
 }
 
