@@ -21,12 +21,15 @@ final class CommitPace {
     /** Encoding takes at most a fifth of the time while the worker has other work, and half of it otherwise. */
     private static final int BUSY_SHARE = 5;
     private static final int STALLED_SHARE = 2;
+    /** If the spouts wait for the acks of a commit, a rest after it gathers nothing. It is then divided by this. */
+    private static final int BLOCKED_DIVISOR = 8;
     private static final long COST_INTERVAL = TimeUnit.SECONDS.toNanos(5);
     private static final int AUDIT_REST = 100;
     /** Each commit changes the time for gathering by this fraction. */
     private static final int STEP = 8;
 
     private long began;
+    private long lastEncoding;
     private long busyRest;
     private long stalledRest;
     private long gathering;
@@ -42,15 +45,26 @@ final class CommitPace {
         nextCostNote = now + COST_INTERVAL;
     }
 
-    /** Records a commit that has just been encoded. The tasks of an executor share its time. */
+    /**
+     * Records a commit that has just been encoded. The tasks of an executor share its time. The shorter of the last two encodings counts, because
+     * one may have included a pause of the whole JVM.
+     */
     void began(long now, long encoding, int tasks) {
+        long usual = Math.min(encoding, lastEncoding);
+        lastEncoding = encoding;
         began = now;
-        busyRest = encoding * ((long) BUSY_SHARE * tasks - 1);
-        stalledRest = encoding * ((long) STALLED_SHARE * tasks - 1);
+        busyRest = usual * ((long) BUSY_SHARE * tasks - 1);
+        stalledRest = usual * ((long) STALLED_SHARE * tasks - 1);
     }
 
-    /** Records that the commit is durable. Gathering for less time than it took would split the spouts' tuples over two commits in a row. */
-    void ended(long now) {
+    /**
+     * Records that the commit is durable, and whether tuples have arrived since it began. Gathering for less time than it took would split the
+     * spouts' tuples over two commits in a row.
+     */
+    void ended(long now, boolean hadInput) {
+        if (!hadInput) {
+            stalledRest /= BLOCKED_DIVISOR;
+        }
         long adjusted = hasStalled ? gathering - gathering / STEP : gathering + gathering / STEP;
         gathering = Math.min(Math.max(adjusted, now - began), LONGEST_GATHERING);
         gatheringSince = now;

@@ -278,7 +278,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         }
         int covered = flight.acks;
         flight = null;
-        pace.ended(environment.clock.getAsLong());
+        pace.ended(environment.clock.getAsLong(), executed);
         acks.release(covered);
     }
 

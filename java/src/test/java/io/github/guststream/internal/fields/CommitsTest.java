@@ -133,12 +133,12 @@ class CommitsTest {
         CommitPace pace = new CommitPace(0);
         for (int i = 0; i < 100; i++) {
             pace.began(0, 0, 1);
-            pace.ended(1000_000);
+            pace.ended(1000_000, true);
         }
         assertEquals(CommitPace.LONGEST_GATHERING, pace.delay(1000_000, false));
         for (int i = 0; i < 100; i++) {
             pace.stalled();
-            pace.ended(1000_000);
+            pace.ended(1000_000, true);
         }
         assertEquals(1000_000, pace.delay(1000_000, false));
     }
@@ -164,8 +164,15 @@ class CommitsTest {
         assertTrue(pace.delay(0, true) <= 0 && !pace.isDue(CommitPace.INTERVAL - 1) && pace.isDue(CommitPace.INTERVAL));
         long second = TimeUnit.SECONDS.toNanos(1);
         pace.began(0, second, 1);
+        assertTrue(pace.delay(0, false) <= 0, "one slow encoding may have been a pause of the JVM");
+        pace.began(0, second, 1);
         assertEquals(List.of(4 * second, second), List.of(pace.delay(0, false), pace.delay(0, true)));
         assertTrue(!pace.isDue(4 * second - 1) && pace.isDue(4 * second));
+        pace.ended(0, true);
+        assertEquals(second, pace.delay(0, true));
+        pace.began(0, second, 1);
+        pace.ended(0, false);
+        assertEquals(second / 8, pace.delay(0, true), "the spouts wait for the acks");
     }
 
     @Test
