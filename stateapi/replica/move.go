@@ -59,8 +59,10 @@ func (c Config) replacing(p Peer) bool {
 	return false
 }
 
-// wouldReplace is replacing for the configuration as it will be repaired. It is false if the primary can build no replicas.
+// wouldReplace is replacing for the configuration as it will be repaired, once a doubted primary has confirmed its data. It is false if
+// the primary can build no replicas.
 func (c Config) wouldReplace(s Site, p Peer) bool {
+	c.Doubted = c.Lost
 	repaired, _ := c.Repair(s)
 	return s.works(c.Owner) && repaired.replacing(p)
 }

@@ -52,7 +52,7 @@ func (w *world) propose(n *node, kind replica.Kind, txid int64, batch keys) {
 	}
 	d.state, d.batch, d.last = d.after(kind, txid, batch), batch, n.server.Propose(kind, txid, touched, pending.Number)
 	w.tell("%d begins %x with %v", n.id, d.last, batch)
-	if w.writing && n.config.Opened && n.server.MaySendEarly() && len(n.server.transfers) == 0 {
+	if w.writing && n.config.Opened && n.server.MaySendEarly() {
 		n.synced = &before
 	}
 }
