@@ -79,7 +79,8 @@ func checkAdvisories(in Input) (findings []Finding) {
 func judgeAdvisories(version string, dirs []string, setting string) []Finding {
 	f := Finding{Area: Security, Subject: "known vulnerabilities of Storm " + version, Verdict: Works}
 	action := `Run "gust storm-home VERSION --dir DIR" for a release with the fixes, name it in ` + setting + ", and restart the daemons and workers. " +
-		"Storm 3 needs Java 25. Until then, close the workers' ports to untrusted hosts."
+		"Storm 3 needs Java 25. A topology runs only on the major release that submitted it, so keep the old one in " +
+		config.SupervisorWorkerVersionClasspathMap + " until all have been submitted again. Until then, close the workers' ports to untrusted hosts."
 	if stormversion.GraphsDiffer(version, stormversion.GraphRelease) {
 		action += " Topologies with Trident or the Streams API do not restart on " + stormversion.GraphRelease +
 			" or later: kill them first, and submit them again with the new release."

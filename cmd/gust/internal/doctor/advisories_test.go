@@ -14,6 +14,16 @@ import (
 	"github.com/gust-stream/gust/config"
 )
 
+func TestTheAdviceOnVulnerabilitiesKeepsTopologiesRunning(t *testing.T) {
+	t.Parallel()
+	for version, hasOldGraphs := range map[string]bool{"2.8.3": true, "2.8.9": false} {
+		advice := fmt.Sprint(judgeAdvisories(version, nil, "STORM_HOME"))
+		if !strings.Contains(advice, "keep the old one in supervisor.worker.version.classpath.map") || strings.Contains(advice, "Trident") != hasOldGraphs {
+			t.Errorf("Storm %s: %s", version, advice)
+		}
+	}
+}
+
 func TestKnownVulnerabilities(t *testing.T) {
 	t.Parallel()
 	numbers := func(in Input) string {
