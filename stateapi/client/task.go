@@ -36,10 +36,10 @@ type Task struct {
 // its child process. Keys and values are raw bytes, and expire as gust.state.ttl.secs says.
 //
 // A tuple must be acked only after its change is committed, or a crash between the two would lose the change. A
-// bolt therefore passes each tuple to AckAfterCommit instead of acking it, and calls CommitAndAck in its Flush
-// if any is Held. A bolt that chooses its own times for commits calls Hold instead. A tuple that is replayed
-// after a crash changes the state again. Counts can thus be too high but never too low, and idempotent updates
-// are exact.
+// bolt therefore passes each tuple to AckAfterCommit instead of acking it, and calls CommitAndAck on each tick,
+// and in its Flush if any is Held. A bolt that chooses its own times for commits calls Hold instead. A tuple that
+// is replayed after a crash changes the state again. Counts can thus be too high but never too low, and idempotent
+// updates are exact.
 func ForTask(ctx *component.Context, out *component.Output) (*Task, error) {
 	socket := cmp.Or(ctx.StateSocket, os.Getenv(SocketVariable))
 	if socket == "" {
