@@ -7,6 +7,7 @@ package dataflow
 import (
 	"time"
 
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/keyed"
 )
 
@@ -39,7 +40,9 @@ func (b *keyedBuilder[K]) calendar(w Windows) keyed.Shape {
 	case w.months < 0 || w.months > 0 && 12%w.months != 0:
 		b.checks.failf("the number of months in its windows must be 1, 2, 3, 4, 6 or 12")
 	default:
-		return keyed.CalendarShape(keyed.Calendar{Location: w.location, Days: int64(w.days), Months: int64(w.months), Offset: b.millis("offset", w.offset)})
+		c := keyed.Calendar{Location: w.location, Days: int64(w.days), Months: int64(w.months), Offset: b.millis("offset", w.offset)}
+		b.spec.calendar = &gotype.Calendar{Zone: w.location, IsBound: c.IsBound}
+		return keyed.CalendarShape(c)
 	}
 	return keyed.NewShape(1, 1, 0)
 }

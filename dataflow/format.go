@@ -25,8 +25,8 @@ type Format[T any] interface {
 var ErrUnavailable = errors.New("temporarily unavailable")
 
 // JSON returns the format in which a record is one JSON value, by the rules of package encoding/json. In addition, it reads a
-// [time.Duration] from a string such as "1.5s". It also writes and reads the unexported fields of a [Result]'s key, and those of a struct that
-// has no others. A string that is not UTF-8 is an error, except in a [Failure] or a [BadRecord], where it is repaired.
+// [time.Duration] from a string such as "1.5s". It also writes and reads the unexported fields of a [Result]'s key.
+// A string that is not UTF-8 is an error, except in a [Failure] or a [BadRecord], where it is repaired.
 func JSON[T any]() Format[T] {
 	t := gotype.For[T]()
 	f := &jsonFormat[T]{form: jsonform.Of(t)}

@@ -21,7 +21,6 @@ func Join[K comparable, L, R, O any](
 ) Stream[O] {
 	b := newKeyedBuilder[K](name)
 	b.checks.require(join != nil, "function")
-	windowOf := w.bounds()
 	l, r, plan := keyed.WindowJoin(b.stage, left.key, right.key, b.joinShape(w), func(window progress.Range, l L, r R) O {
 		return join(windowOf(window), l, r)
 	})

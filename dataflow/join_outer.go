@@ -17,7 +17,6 @@ func LeftJoin[K comparable, L, R, O any](
 ) Stream[O] {
 	b := newKeyedBuilder[K](name)
 	b.checks.require(join != nil, "function")
-	windowOf := w.bounds()
 	l, r, plan := keyed.OuterWindowJoin(b.stage, left.key, right.key, b.joinShape(w), false, func(window progress.Range, l *L, r *R) O {
 		return join(windowOf(window), *l, r)
 	})
@@ -30,7 +29,6 @@ func FullJoin[K comparable, L, R, O any](
 ) Stream[O] {
 	b := newKeyedBuilder[K](name)
 	b.checks.require(join != nil, "function")
-	windowOf := w.bounds()
 	l, r, plan := keyed.OuterWindowJoin(b.stage, left.key, right.key, b.joinShape(w), true, func(window progress.Range, l *L, r *R) O {
 		return join(windowOf(window), l, r)
 	})

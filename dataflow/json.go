@@ -6,6 +6,7 @@ package dataflow
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"reflect"
@@ -16,6 +17,7 @@ import (
 
 	lenient "github.com/segmentio/encoding/json"
 
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/jsonform"
 	"github.com/gust-stream/gust/dataflow/internal/slab"
 )
@@ -36,10 +38,14 @@ func (f *jsonFormat[T]) ForSplit() Format[T] {
 }
 
 // CheckWriting returns why T cannot be written. Sinks look for this method.
-func (f *jsonFormat[T]) CheckWriting() error { return f.form.WriteErr }
+func (f *jsonFormat[T]) CheckWriting() error {
+	return cmp.Or(f.form.WriteErr, gotype.For[T]().CheckRecord())
+}
 
 // CheckReading returns why T cannot be read. Sources look for this method.
-func (f *jsonFormat[T]) CheckReading() error { return f.form.ReadErr }
+func (f *jsonFormat[T]) CheckReading() error {
+	return cmp.Or(f.form.ReadErr, gotype.For[T]().CheckRecord())
+}
 
 // maxRewrites is the number of durations in one record from which the lenient decoder takes over. Each rewrite costs a pass over the record.
 const maxRewrites = 64

@@ -16,6 +16,7 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/dataflow/internal/codec"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 	"github.com/gust-stream/gust/internal/format/statetype"
@@ -48,6 +49,8 @@ type node struct {
 	retries *Retries
 	// site is the one that the user has named, or "".
 	site string
+	// calendars has those of the windows of this operator and of all before it.
+	calendars gotype.Calendars
 }
 
 // fail records a mistake, which Build reports with the operator's name. It ignores nil.
@@ -120,6 +123,8 @@ type stageSpec struct {
 	passesLate, hasTable bool
 	// border is that of graph.Stage.
 	border *graph.Border
+	// calendar is nil unless the operator's windows follow one.
+	calendar *gotype.Calendar
 }
 
 // exchange describes how records of type T reach an operator that has state.
@@ -184,6 +189,9 @@ func addKeyed(spec stageSpec) *node {
 func (df *Dataflow) addStage(spec stageSpec) *node {
 	n := &node{df: df, name: spec.name, named: true, stage: &spec, timed: true}
 	df.nodes = append(df.nodes, n)
+	if spec.calendar != nil {
+		n.calendars = gotype.Calendars{spec.calendar}
+	}
 	for i := range spec.inputs {
 		n.read(spec.inputs[i].from, &reader{node: n, input: &spec.inputs[i], index: i})
 	}
@@ -219,6 +227,11 @@ func (n *node) read(from *outlet, r *reader) {
 		return
 	}
 	n.timed = n.timed && from.timed
+	for _, calendar := range from.node.calendars {
+		if !slices.Contains(n.calendars, calendar) {
+			n.calendars = append(n.calendars, calendar)
+		}
+	}
 	from.readers = append(from.readers, r)
 }
 

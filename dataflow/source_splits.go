@@ -164,8 +164,10 @@ func (h *sourceHead[T]) end(s *splitState[T]) error {
 func (h *sourceHead[T]) discover(inherited progress.Ranges) error {
 	if !h.reviewed {
 		h.reviewed = true
-		if r, ok := h.reader.(interface{ ReviewListing() }); ok {
-			r.ReviewListing()
+		if r, ok := h.reader.(interface{ ReviewListing() error }); ok {
+			if err := r.ReviewListing(); err != nil {
+				return h.wrap("list the splits", err)
+			}
 		}
 	}
 	if h.info.Discover <= 0 {

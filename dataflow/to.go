@@ -23,6 +23,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/codec"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 	"github.com/gust-stream/gust/stateapi"
@@ -71,7 +72,9 @@ func To[T any](s Stream[T], name string, sink Sink[T], options ...Option) {
 		n.stage.guarantee = exactlyOnce
 	}
 	n.stage.rescale = rescaleSink
-	n.stage.newHead = func(t *task) head { return &sinkHead[T]{task: t, sink: sink, transactional: info.Transactional} }
+	n.stage.newHead = func(t *task) head {
+		return &sinkHead[T]{task: t, sink: sink, transactional: info.Transactional, calendars: n.calendars}
+	}
 }
 
 type sinkHead[T any] struct {
@@ -79,6 +82,7 @@ type sinkHead[T any] struct {
 	task          *task
 	sink          Sink[T]
 	transactional bool
+	calendars     gotype.Calendars
 	writer        Writer[T]
 	// transactions is the writer if the sink is transactional.
 	transactions TransactionalWriter[T]
@@ -120,7 +124,7 @@ func (h *sinkHead[T]) Open(ctx context.Context) error {
 			return err
 		}
 	}
-	writer, err := h.sink.Open(ctx, task, handle)
+	writer, err := h.sink.Open(gotype.WithCalendars(ctx, h.calendars), task, handle)
 	if err != nil {
 		return h.wrap("open", err)
 	}

@@ -71,7 +71,6 @@ func updates[K comparable, T, A, V any](
 ) Stream[Update[K, V]] {
 	name, timings := b.spec.name, [...]Timing{keyed.Early: TimingEarly, keyed.OnTime: TimingOnTime, keyed.Late: TimingLate}
 	firing := keyed.Firing{Early: b.millis("delay of early results", f.Early), Lateness: b.millis("lateness", f.Lateness)}
-	windowOf := w.bounds()
 	in, plan := keyed.Updates(b.stage, s.key, b.shape(w), firing, kind, fold, func(key K, r keyed.Revision, acc *A) Update[K, V] {
 		return Update[K, V]{Result[K, V]{Operator: name, Key: key, Window: windowOf(r.Window), Value: value(*acc)}, timings[r.Timing], r.Number}
 	})

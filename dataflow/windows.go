@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/keyed"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 )
@@ -58,22 +57,15 @@ func (b *keyedBuilder[K]) shape(w Windows) keyed.Shape {
 	return keyed.NewShape(size, slide, b.millis("offset", w.offset))
 }
 
-// Window is the period from Start up to, but not including, End. Both show the clock of UTC; compare them with [time.Time.Equal].
-// Those of [Days], [Weeks] and [Months] also remember their time zone, so that a column of dates gets the date that they have there.
+// Window is the period from Start up to, but not including, End. Both are in UTC. In a column of dates, a bound of [Days], [Weeks] or
+// [Months] gets the date that it has in their time zone.
 type Window struct {
 	Start time.Time `json:"start"`
 	End   time.Time `json:"end"`
 }
 
-// bounds returns the function that gives a window for its range.
-func (w Windows) bounds() func(progress.Range) Window {
-	location := time.UTC
-	if w.location != nil {
-		location = gotype.CalendarUTC(w.location)
-	}
-	return func(r progress.Range) Window {
-		return Window{time.UnixMilli(r.From).In(location), time.UnixMilli(r.To).In(location)}
-	}
+func windowOf(r progress.Range) Window {
+	return Window{time.UnixMilli(r.From).UTC(), time.UnixMilli(r.To).UTC()}
 }
 
 // Result is the aggregate of one key's records in one window. Its event time is the window's last millisecond.
@@ -111,7 +103,6 @@ func aggregate[K comparable, T, A, V any](
 	b *keyedBuilder[K], s KeyedStream[K, T], w Windows, kind string, fold keyed.Fold[T, A], value func(A) V,
 ) Stream[Result[K, V]] {
 	name := b.spec.name
-	windowOf := w.bounds()
 	result := func(key K, window progress.Range, acc *A) Result[K, V] {
 		return Result[K, V]{Operator: name, Key: key, Window: windowOf(window), Value: value(*acc)}
 	}

@@ -50,7 +50,7 @@ func columnsIn(t *gotype.Type, o csvOptions) (columns []*column, err error) {
 		}
 		columns = append(columns, c)
 	}
-	if len(columns) == 0 || t.Whole {
+	if len(columns) == 0 {
 		return nil, fmt.Errorf("%v has no exported field to read a column into", t.Go)
 	}
 	return columns, nil

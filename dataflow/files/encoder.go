@@ -20,6 +20,11 @@ type FileFormat[T any] interface {
 	Begin(out *bufio.Writer) (Encoder[T], error)
 }
 
+// datedFormat is a format that can have columns of dates.
+type datedFormat[T any] interface {
+	WithCalendars(gotype.Calendars) FileFormat[T]
+}
+
 // Encoder writes one file. It is abandoned without a call of End if the job rolls back.
 type Encoder[T any] interface {
 	// Write adds records, and must not keep the slice.

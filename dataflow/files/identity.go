@@ -4,13 +4,15 @@ package files
 
 // This file identifies files by their contents, so that a log keeps its identity when it is rotated, compressed or appended to.
 //
-// A split is one version of a file: its path, its size and its time of modification. The checksum of the first record, its head, chooses the
-// task. All versions of a file under all its names therefore go to one task, whose checkpoints have all that was read of it.
+// A split is one version of a file: its path, its size and its time of modification. The checksum of its first line, or in CSV of its
+// second, is its head and chooses the task. All versions of a file under all its names therefore go to one task, whose checkpoints have all
+// that was read of it. The head must depend on nothing but the file's bytes: an upgrade may change the options and the type of the records.
 //
 // Release 0.3.0 and earlier ones chose the task by the path, and their splits are only paths. Tasks in different processes cannot exchange
 // what they have read, so a source that such a release has started keeps that rule.
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -36,27 +38,32 @@ type version struct {
 	// exact is false if the ID is only the path.
 	exact bool
 	stamp stamp
-	// head is 0 for a file without a record.
-	head uint32
+	// head is 0 for a file without a record. above is the number of lines before the head, apart from blank ones.
+	head  uint32
+	above int
 }
 
 // versionFormat follows the path in an ID. A dataflow shows an ID only up to a zero byte.
-const versionFormat = "%x/%d/%d"
+const versionFormat = "%x/%d/%d/%d"
 
 func (v version) id() string {
 	if !v.exact {
 		return v.path
 	}
-	return v.path + "\x00" + fmt.Sprintf(versionFormat, v.head, v.stamp.size, v.stamp.modified)
+	return v.path + "\x00" + fmt.Sprintf(versionFormat, v.head, v.above, v.stamp.size, v.stamp.modified)
 }
 
-func parseVersion(id string) (v version, err error) {
+func (s *source[T]) parseVersion(id string) (v version, err error) {
 	var rest string
 	v.path, rest, v.exact = strings.Cut(id, "\x00")
 	if v.exact {
-		if _, err := fmt.Sscanf(rest, versionFormat, &v.head, &v.stamp.size, &v.stamp.modified); err != nil {
+		if _, err := fmt.Sscanf(rest, versionFormat, &v.head, &v.above, &v.stamp.size, &v.stamp.modified); err != nil {
 			return v, dataflow.Halt(errors.New("its ID in the checkpoint is damaged, or was written by a newer version of gust"))
 		}
+	}
+	if v.exact && v.above != s.aboveHead {
+		return v, dataflow.Halt(errors.New("the source has changed between CSV and lines, so it would not recognize the files that it has read; " +
+			"move those away, and rename the source"))
 	}
 	return v, nil
 }
@@ -76,16 +83,16 @@ func (s *source[T]) versionAt(path string, info fs.FileInfo) (version, error) {
 	if v, ok := s.heads.seen[path]; ok && v.stamp == stampOf(info) {
 		return v, nil
 	}
-	v := version{path: path, exact: true, stamp: stampOf(info)}
-	t, err := openText(path, s.encoding)
+	v := version{path: path, exact: true, stamp: stampOf(info), above: s.aboveHead}
+	t, err := openText(path, nil)
 	if err == nil {
 		v.stamp = stampOf(t.info)
-		v.head, err = s.headOf(t)
+		v.head, err = headOf(t, v.above)
 		err = errors.Join(err, t.file.Close())
 	}
 	_, passing := errors.AsType[*fs.PathError](err)
 	switch {
-	case errors.Is(err, errUnstable), passing && !errors.Is(err, fs.ErrPermission):
+	case errors.Is(err, errUnstable), passing:
 		return v, err
 	case err != nil: // Every process finds the same fault, and the task that reads the file reports it.
 		v.head = max(uint32(numberOf(path)), 1)
@@ -95,22 +102,31 @@ func (s *source[T]) versionAt(path string, info fs.FileInfo) (version, error) {
 	return v, nil
 }
 
-func (s *source[T]) headOf(t *text) (uint32, error) {
-	in, err := newScanner(t.Reader, s.maxRecord)
-	if err != nil {
-		return 0, err
-	}
-	l, err := s.begin(in)
-	for err == nil {
-		var r record
-		if r, err = in.next(); err == nil && len(r.data) > 0 && (l.skip == nil || !l.skip(r.data)) {
-			return max(crc32.ChecksumIEEE(r.data), 1), nil
+// maxHead is the most bytes that are read to find a head.
+const maxHead = 1 << 20
+
+func headOf(text io.Reader, above int) (uint32, error) {
+	in := bufio.NewReader(io.LimitReader(text, maxHead))
+	var line []byte
+	for {
+		c, err := in.ReadByte()
+		switch {
+		case err == nil && c != '\n' && c != '\r':
+			line = append(line, c)
+			continue
+		case err != nil && !errors.Is(err, io.EOF):
+			return 0, damaged(err)
+		case trimLine(line) == nil:
+		case above == 0:
+			return max(crc32.ChecksumIEEE(trimLine(line)), 1), nil
+		default:
+			above--
 		}
+		if err != nil {
+			return 0, nil
+		}
+		line = line[:0]
 	}
-	if errors.Is(err, io.EOF) {
-		return 0, nil
-	}
-	return 0, err
 }
 
 // keepOnly forgets the paths that a listing no longer has.

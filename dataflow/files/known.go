@@ -23,6 +23,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/encoding"
+
 	"github.com/gust-stream/gust/dataflow"
 )
 
@@ -83,8 +85,8 @@ func (r *reader[T]) forget() {
 type prefix struct{ matches, grown bool }
 
 // compare reads a file once for all places, which must be sorted by their offsets.
-func (s *source[T]) compare(path string, places ...place) (_ []prefix, err error) {
-	t, err := openText(path, s.encoding)
+func compare(path string, fallback encoding.Encoding, places ...place) (_ []prefix, err error) {
+	t, err := openText(path, fallback)
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +114,7 @@ func (s *source[T]) compare(path string, places ...place) (_ []prefix, err error
 
 // begins reports whether a file begins with the text that was read up to a place.
 func (s *source[T]) begins(path string, read place) (bool, error) {
-	results, err := s.compare(path, read)
+	results, err := compare(path, s.encoding, read)
 	return err == nil && results[0].matches, err
 }
 
@@ -162,10 +164,14 @@ func (s *source[T]) predecessor(v version, listedAs string, self *knownFile[T]) 
 	if places == nil {
 		return nil, false, nil
 	}
-	results, err := s.compare(v.path, places...)
+	results, err := compare(v.path, s.encoding, places...)
 	for i := len(results) - 1; i >= 0 && err == nil; i-- {
 		f := candidates[i]
 		result := results[i]
+		if !result.matches && s.encoding != nil && f.at.Modified == v.stamp.modified {
+			result.matches = isUndecoded(v.path, f.at.Place)
+			result.grown = false
+		}
 		continues := result.matches
 		if continues && !isOwn(f) {
 			continues, err = s.hasMoved(f, v, info, result.grown)
@@ -175,6 +181,12 @@ func (s *source[T]) predecessor(v version, listedAs string, self *knownFile[T]) 
 		}
 	}
 	return nil, false, err
+}
+
+// isUndecoded reports whether a file has exactly the text that was read up to a place before the source got the option Encoding.
+func isUndecoded(path string, read place) bool {
+	results, err := compare(path, nil, read)
+	return err == nil && results[0].matches && !results[0].grown
 }
 
 // hasMoved applies the last two rules to a file v that begins with the text of f.
@@ -247,12 +259,10 @@ func (s *source[T]) checkEdit(f *knownFile[T], v version) error {
 		"put its new records into a file with a new name, and remove this one or undo the change", v.path, change))
 }
 
-// ReviewListing concerns a source whose tasks are chosen by the paths. It reports the files of this task that are also listed under a path
-// which a task of another process reads. The source's task calls it after each listing, once all tasks of the process are open.
-func (r *reader[T]) ReviewListing() {
+// reviewNames concerns a source whose tasks are chosen by the paths. It reports the files of this task that are also listed under a path
+// which a task of another process reads. It needs s.mu.
+func (r *reader[T]) reviewNames() {
 	s := r.source
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	if s.byContents || len(s.tasks) >= r.task.Count {
 		return
 	}

@@ -122,7 +122,7 @@ func TestARenameBeyondTheWorkerIsReported(t *testing.T) {
 			for range 2 {
 				_, err = s.Splits(t.Context())
 				must(t, err)
-				first.ReviewListing()
+				must(t, first.ReviewListing())
 			}
 			if logs.Len() != want || want > 0 && !strings.Contains(fmt.Sprint(logs.All()[0].ContextMap()), paths[1][0]+" is another name of "+path) {
 				t.Errorf("a %s with %d local tasks gave %v", name, tasks, logs.All())

@@ -27,6 +27,7 @@ func (s *source[T]) Splits(ctx context.Context) ([]dataflow.Split, error) {
 	s.heads.keepOnly(found)
 	var splits []dataflow.Split
 	listed := map[string]fs.FileInfo{}
+	denied := map[string]bool{}
 	for _, path := range slices.Sorted(maps.Keys(found)) {
 		info := found[path]
 		if s.isOutput(path) || !s.isAtRest(stampOf(info)) {
@@ -35,6 +36,8 @@ func (s *source[T]) Splits(ctx context.Context) ([]dataflow.Split, error) {
 		listed[path] = info
 		switch split, err := s.splitOf(path, info); {
 		case s.watch > 0 && (errors.Is(err, errUnstable) || errors.Is(err, fs.ErrNotExist)): // The next listing has it, under some name.
+		case errors.Is(err, fs.ErrPermission): // Without its head, no task can be chosen.
+			denied[path] = false
 		case errors.Is(err, errUnstable):
 			return nil, fmt.Errorf("the file %s is being rewritten; files.Watch waits for such a file", path)
 		case err != nil:
@@ -46,7 +49,37 @@ func (s *source[T]) Splits(ctx context.Context) ([]dataflow.Split, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.listed = listed
+	for path := range denied {
+		denied[path] = s.denied[path]
+	}
+	s.denied = denied
 	return splits, nil
+}
+
+// ReviewListing is called by the source's task after each listing, once all tasks of the process are open.
+func (r *reader[T]) ReviewListing() error {
+	r.source.mu.Lock()
+	defer r.source.mu.Unlock()
+	r.reviewNames()
+	return r.reviewDenied()
+}
+
+// reviewDenied reports the files that cannot be opened, unless they are known to have been read. It is an error if no later listing can find
+// them. It needs s.mu.
+func (r *reader[T]) reviewDenied() error {
+	s := r.source
+	for path, reported := range s.denied {
+		if _, unchanged := s.latestAt(path, stampOf(s.listed[path])); unchanged || reported {
+			continue
+		}
+		err := fmt.Errorf("open %s: %w; make it readable, or move it away if it has been read", path, fs.ErrPermission)
+		if s.watch == 0 {
+			return err
+		}
+		s.denied[path] = true
+		r.warn(err)
+	}
+	return nil
 }
 
 // isAtRest reports whether a file is old enough. A time far in the future comes from a wrong clock, and must not keep it from being read.

@@ -144,8 +144,7 @@ func (f *fileReader[T]) claim(out output[T], path string) (proceed bool, err err
 	}
 	// The comparisons go by the path, so they are void if that has got another file meanwhile.
 	now, statErr := os.Stat(path)
-	// The head of an unchanged file differs if the job's options or the file's permissions have changed.
-	isReplaced := s.watch > 0 && f.exact && v.head != f.head && v.stamp != f.stamp
+	isReplaced := s.watch > 0 && f.exact && v.head != f.head
 	waits := found != nil && !earlier.finished || statErr != nil || !os.SameFile(now, f.text.info) || isReplaced
 	if err == nil && !waits && f.known == nil {
 		f.known = &knownFile[T]{reader: f.reader, path: f.path, head: v.head, at: at}

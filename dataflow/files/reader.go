@@ -68,7 +68,7 @@ type reader[T any] struct {
 	open   map[*fileReader[T]]bool
 	// report, if not nil, shows an error as a problem of the stage.
 	report func(error)
-	// reviewed has the paths of other processes that ReviewListing has looked at.
+	// reviewed has the paths of other processes that reviewNames has looked at.
 	reviewed map[string]stamp
 }
 
@@ -100,7 +100,7 @@ func (r *reader[T]) IdentifyByContents(may bool) {
 
 func (r *reader[T]) Assign(split dataflow.Split, stored []byte) (_ dataflow.SplitReader[T], err error) {
 	f := &fileReader[T]{reader: r}
-	if f.version, err = parseVersion(split.ID); err == nil && stored != nil {
+	if f.version, err = r.source.parseVersion(split.ID); err == nil && stored != nil {
 		f.saved, err = f.decodePosition(stored)
 	}
 	if err != nil {
@@ -113,7 +113,7 @@ func (r *reader[T]) Assign(split dataflow.Split, stored []byte) (_ dataflow.Spli
 }
 
 func (r *reader[T]) Ended(split dataflow.Split, stored []byte) error {
-	v, err := parseVersion(split.ID)
+	v, err := r.source.parseVersion(split.ID)
 	if err != nil {
 		return err
 	}

@@ -26,22 +26,22 @@ import (
 )
 
 // apart is a source whose four tasks share nothing, like those of four workers.
-type apart [4]dataflow.Source[string]
+type apart[T any] [4]dataflow.Source[T]
 
-func newApart(path string, options ...SourceOption) (a apart) {
+func newApart(path string, options ...SourceOption) (a apart[string]) {
 	for i := range a {
 		a[i] = Lines(path, dataflow.Text(), options...)
 	}
 	return a
 }
 
-func (a apart) Describe() (dataflow.SourceInfo, error) { return a[0].Describe() }
+func (a apart[T]) Describe() (dataflow.SourceInfo, error) { return a[0].Describe() }
 
-func (a apart) Open(ctx context.Context, task dataflow.Task) (dataflow.Reader[string], error) {
+func (a apart[T]) Open(ctx context.Context, task dataflow.Task) (dataflow.Reader[T], error) {
 	return a[task.Index].Open(ctx, task)
 }
 
-func (a apart) Splits(ctx context.Context) (all []dataflow.Split, _ error) {
+func (a apart[T]) Splits(ctx context.Context) (all []dataflow.Split, _ error) {
 	for i, s := range a {
 		splits, err := s.Splits(ctx)
 		if err != nil {

@@ -31,6 +31,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
@@ -122,6 +123,8 @@ func (t *transaction) final() string  { return filepath.Join(t.Dir, t.Name) }
 type writer[T any] struct {
 	*sink[T]
 
+	// own is the sink's format for this dataflow.
+	own FileFormat[T]
 	// prefix begins the names of all hidden files of the task, and shared also those of other jobs with the same names.
 	prefix, shared string
 	index          int
@@ -142,9 +145,13 @@ func (s *sink[T]) Describe() (dataflow.SinkInfo, error) {
 // OutputDirectory lets the dataflow keep its sources from reading the output.
 func (s *sink[T]) OutputDirectory() string { return s.dir }
 
-func (s *sink[T]) Open(_ context.Context, task dataflow.Task, handle []byte) (dataflow.Writer[T], error) {
+func (s *sink[T]) Open(ctx context.Context, task dataflow.Task, handle []byte) (dataflow.Writer[T], error) {
 	owner := sha256.Sum256(fmt.Appendf(nil, "%q%q", task.Dataflow, task.Operator))
 	w := &writer[T]{sink: s, index: task.Index, log: task.Log, out: bufio.NewWriterSize(nil, 64<<10)}
+	w.own = s.format
+	if f, ok := s.format.(datedFormat[T]); ok {
+		w.own = f.WithCalendars(gotype.CalendarsFrom(ctx))
+	}
 	job := sha256.Sum256([]byte(task.JobID))
 	w.shared = fmt.Sprintf(".gust-%x-%d-", owner[:8], task.Index)
 	w.prefix = fmt.Sprintf("%s%x-", w.shared, job[:6])
@@ -258,7 +265,7 @@ func (w *writer[T]) begin() error {
 	}
 	w.open = t
 	w.out.Reset(w.file)
-	w.encoder, err = w.format.Begin(w.out)
+	w.encoder, err = w.own.Begin(w.out)
 	return err
 }
 

@@ -51,6 +51,7 @@ func CSV[T any](path string, options ...SourceOption) dataflow.Source[T] {
 	s := newSource[T](path, options)
 	columns, err := columnsOf[T](s.csvOptions)
 	s.err = errors.Join(s.err, err)
+	s.aboveHead = 1
 	s.begin = func(in *scanner) (layout[T], error) { return readHeader[T](in, columns, s.separator) }
 	return s
 }
@@ -77,6 +78,8 @@ type source[T any] struct {
 	err   error
 
 	heads heads
+	// aboveHead is that of its versions.
+	aboveHead int
 
 	// mu guards the files that the open readers have begun, in this run or an earlier one, and the directories of the sinks. It is taken
 	// before that of heads.
@@ -86,6 +89,8 @@ type source[T any] struct {
 	// mu also guards the indexes of the open readers, and the files of the last listing.
 	tasks  map[int]bool
 	listed map[string]fs.FileInfo
+	// denied has the files of that listing that this process may not open, and says whether each has been reported.
+	denied map[string]bool
 	// checked has the version of each path that checkEdit has last accepted, and byContents says that heads choose the tasks.
 	checked    map[string]stamp
 	byContents bool

@@ -44,8 +44,19 @@ func columnsOf(t *gotype.Type) ([]gotype.Field, error) {
 
 // isInlined reports whether the fields of a field are columns. An embedded pointer is one column, and so is an opaque value such as netip.Addr.
 func isInlined(f gotype.Field) bool {
-	isOpaque := f.Type.Whole && f.Type.Writes != gotype.Methods{}
+	isOpaque := f.Type.Opaque && f.Type.Writes != gotype.Methods{}
 	return f.Promotes() && f.Type.Go.Kind() == reflect.Struct && !isOpaque
+}
+
+// checkVisible returns an error if the value of a Result, or a part of an upsert's key, would always be {}.
+func checkVisible(fields []gotype.Field, types []columnType, key []string) error {
+	for i, f := range fields {
+		matters := f.Outcome || slices.Contains(key, f.Name)
+		if err := f.Type.CheckVisible(); err != nil && matters && types[i].isJSON() {
+			return f.Refuse(err)
+		}
+	}
+	return nil
 }
 
 // column encodes one field.
@@ -65,11 +76,11 @@ type rowEncoder struct {
 	buffer  []byte
 }
 
-func newRowEncoder(fields []gotype.Field, types []columnType, required []string, log *zap.Logger) (*rowEncoder, error) {
+func newRowEncoder(fields []gotype.Field, types []columnType, required []string, calendars gotype.Calendars, log *zap.Logger) (*rowEncoder, error) {
 	e := new(rowEncoder)
 	library := pgtype.NewMap()
 	for i, f := range fields {
-		p := planner{library: library, rounds: func(text []byte) {
+		p := planner{library: library, calendars: calendars, rounds: func(text []byte) {
 			log.Warn("a column rounds the values that it receives; give it a more precise type, or round them in the job",
 				zap.String("column", f.Name), zap.ByteString("value", text))
 		}}

@@ -46,7 +46,8 @@ type appender func(dst []byte, v reflect.Value) (_ []byte, isNull bool, _ error)
 
 // planner creates the appenders of one column.
 type planner struct {
-	library *pgtype.Map
+	library   *pgtype.Map
+	calendars gotype.Calendars
 	// rounds receives the first value that the server will round, and is nil afterwards.
 	rounds func(text []byte)
 }
@@ -68,7 +69,7 @@ func (p *planner) appenderFor(t *gotype.Type, c columnType) (appender, error) {
 	case t.Kind == gotype.Decimal && !c.isJSON():
 		return p.watch(t, c, decimalAppender(c)), nil
 	}
-	if text := scalarAppender(t, c); text != nil {
+	if text := p.scalar(t, c); text != nil {
 		return p.watch(t, c, text), nil
 	}
 	if c.isJSON() && t.Go != reflect.TypeFor[[]byte]() && t.Go != reflect.TypeFor[json.RawMessage]() {
@@ -178,8 +179,8 @@ func quoted(text appender) appender {
 	}
 }
 
-// scalarAppender returns nil unless the type is a plain value that has a rule for the column.
-func scalarAppender(t *gotype.Type, c columnType) appender {
+// scalar returns nil unless the type is a plain value that has a rule for the column.
+func (p *planner) scalar(t *gotype.Type, c columnType) appender {
 	switch {
 	case t.Kind == gotype.Int:
 		return func(dst []byte, v reflect.Value) ([]byte, bool, error) {
@@ -213,7 +214,7 @@ func scalarAppender(t *gotype.Type, c columnType) appender {
 	case t.Kind == gotype.String:
 		return func(dst []byte, v reflect.Value) ([]byte, bool, error) { return append(dst, v.String()...), false, nil }
 	case t.Kind == gotype.Time:
-		return timeAppender(c)
+		return timeAppender(c, p.calendars)
 	case t.Kind == gotype.Struct && t.Writes.Text && c.isText(): // pgx would take the method String, which is for people.
 		return func(dst []byte, v reflect.Value) ([]byte, bool, error) {
 			marshaler, _ := reflect.TypeAssert[encoding.TextMarshaler](gotype.Addressable(v).Addr())
@@ -224,7 +225,7 @@ func scalarAppender(t *gotype.Type, c columnType) appender {
 	return nil
 }
 
-func timeAppender(c columnType) appender {
+func timeAppender(c columnType, calendars gotype.Calendars) appender {
 	var layout string
 	switch c.oid {
 	case pgtype.TimestamptzOID, pgtype.TextOID, pgtype.VarcharOID:
@@ -243,7 +244,7 @@ func timeAppender(c columnType) appender {
 		if isInstant {
 			at = at.UTC()
 		} else if c.oid == pgtype.DateOID {
-			at = gotype.ForDate(at)
+			at = calendars.ForDate(at)
 		}
 		switch year := at.Year(); {
 		case isText, isInstant && year > 0: // Package time has a fast path for this layout.

@@ -132,3 +132,15 @@ func TestResultsKeepTheirKeysAndDates(t *testing.T) {
 	d.expect(`SELECT string_agg(concat_ws(' ', key->>'user', start, "end"), ', ' ORDER BY key, start) FROM days`,
 		"ann 2026-03-29 2026-03-29 23:00:00, ann 2026-03-30 2026-03-30 23:00:00, bob 2026-03-29 2026-03-29 23:00:00")
 }
+
+func TestUnexportedFieldsOutsideAKeyAreLeftOut(t *testing.T) {
+	type token struct{ secret string }
+	type login struct{ Token token }
+	d := start(t, "CREATE TABLE logins (token jsonb UNIQUE)")
+	if got := stored(d, "jsonb", token{"a"}); got != "{}" {
+		t.Errorf("got %s", got)
+	}
+	if err := write(t, Upsert[login](d.address, "logins", "token"), login{}); !strings.Contains(fmt.Sprint(err), "field Token: postgres.token has no exported") {
+		t.Errorf("all records would have one key: %v", err)
+	}
+}

@@ -27,6 +27,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
 const (
@@ -104,6 +105,9 @@ func (w *writer[T]) matchColumns(t *target, log *zap.Logger) error {
 	if err != nil {
 		return err
 	}
+	if err := checkVisible(w.sink.columns, types, t.Key); err != nil {
+		return dataflow.Halt(err)
+	}
 	required := t.Key
 	if t.Key != nil {
 		if merges, err := w.mergesNulls(t); err != nil {
@@ -112,7 +116,7 @@ func (w *writer[T]) matchColumns(t *target, log *zap.Logger) error {
 			required = nil
 		}
 	}
-	w.encoder, err = newRowEncoder(w.sink.columns, types, required, log)
+	w.encoder, err = newRowEncoder(w.sink.columns, types, required, gotype.CalendarsFrom(w.ctx), log)
 	return dataflow.Halt(err)
 }
 

@@ -15,7 +15,6 @@ import (
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/dataflowtest"
 	"github.com/gust-stream/gust/dataflow/files"
-	"github.com/gust-stream/gust/dataflow/internal/codec"
 )
 
 func TestCalendarWindowsKeepTheirDates(t *testing.T) {
@@ -24,8 +23,8 @@ func TestCalendarWindowsKeepTheirDates(t *testing.T) {
 		t.Fatal(err)
 	}
 	type row struct {
-		Day   time.Time `parquet:",date"`
-		Clock string
+		Day, Other time.Time `parquet:",date"`
+		Clock      string
 	}
 	dir := t.TempDir()
 	df := dataflow.New("test")
@@ -33,8 +32,10 @@ func TestCalendarWindowsKeepTheirDates(t *testing.T) {
 	keys := dataflow.KeyBy(dataflow.From(df, "in", in), func(int) int { return 0 })
 	days := dataflow.Aggregate(keys, "days", dataflow.Days(london), dataflow.Count[int]())
 	dataflow.To(dataflow.Map(days, func(r dataflow.Result[int, int64]) row {
-		start := throughTheCodec(t, r.Start)
-		return row{start, start.Format("2 15:04 MST")}
+		if r.Start != r.Start.UTC() || r.End.Location() != time.UTC { //nolint:staticcheck // Jobs use bounds as the keys of maps.
+			t.Errorf("the window is in %v", r.Start.Location())
+		}
+		return row{r.Start, r.Start.Add(time.Minute), r.Start.Format("2 15:04 MST")}
 	}), "out", files.FileSink(dir, Format[row]()))
 	job := dataflowtest.Start(t, df)
 	for day := 29; day <= 30; day++ { // Summer time begins on the first of them.
@@ -43,8 +44,8 @@ func TestCalendarWindowsKeepTheirDates(t *testing.T) {
 	in.Mark(time.Date(2026, 4, 1, 0, 0, 0, 0, time.UTC))
 	job.Drain()
 	type stored struct {
-		Day   int32 `parquet:",date"`
-		Clock string
+		Day, Other int32 `parquet:",date"`
+		Clock      string
 	}
 	var got []string
 	paths, _ := filepath.Glob(dir + "/part-*")
@@ -54,6 +55,9 @@ func TestCalendarWindowsKeepTheirDates(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, r := range rows {
+			if r.Other != 20541 { // A time that is no bound has its own date, 29 March.
+				t.Errorf("got %+v", r)
+			}
 			got = append(got, fmt.Sprint(time.Unix(int64(r.Day)*86400, 0).UTC().Day(), " begins on ", r.Clock))
 		}
 	}
@@ -61,22 +65,4 @@ func TestCalendarWindowsKeepTheirDates(t *testing.T) {
 	if want := []string{"29 begins on 29 00:00 UTC", "30 begins on 29 23:00 UTC"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-}
-
-// throughTheCodec returns a time as it arrives at another worker.
-func throughTheCodec(t *testing.T, sent time.Time) time.Time {
-	t.Helper()
-	c, err := codec.For[time.Time]()
-	received := make([]time.Time, 1)
-	var data []byte
-	if err == nil {
-		data, err = c.AppendAll(nil, []time.Time{sent})
-	}
-	if err == nil {
-		_, err = c.DecodeAll(data, received)
-	}
-	if err != nil {
-		t.Error(err)
-	}
-	return received[0]
 }

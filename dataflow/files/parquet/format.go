@@ -25,14 +25,17 @@ const (
 )
 
 // Format returns the format of files whose rows are structs of type T. Its pages are compressed with Snappy.
-func Format[T any]() files.FileFormat[T] {
-	l, err := layoutOf(gotype.For[T]())
-	return format[T]{layout: l, err: err}
-}
+func Format[T any]() files.FileFormat[T] { return format[T]{}.WithCalendars(nil) }
 
 type format[T any] struct {
 	layout *layout
 	err    error
+}
+
+// WithCalendars returns the format for a sink behind calendar windows. Sinks look for this method.
+func (format[T]) WithCalendars(calendars gotype.Calendars) files.FileFormat[T] {
+	l, err := layoutOf(gotype.For[T](), calendars...)
+	return format[T]{layout: l, err: err}
 }
 
 func (f format[T]) Describe() (extension string, err error) {

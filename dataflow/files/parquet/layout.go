@@ -72,17 +72,18 @@ func (at place) inner(tag string) place {
 
 // builder counts the columns so far. open has the types that enclose the current one.
 type builder struct {
-	columns int
-	open    map[*gotype.Type]bool
+	columns   int
+	open      map[*gotype.Type]bool
+	calendars gotype.Calendars
 }
 
 var errNoColumns = errors.New("it has no fields, and a group needs a column; the tag `parquet:\"-\"` leaves it out")
 
-func layoutOf(t *gotype.Type) (l *layout, err error) {
+func layoutOf(t *gotype.Type, calendars ...*gotype.Calendar) (l *layout, err error) {
 	if t.Kind != gotype.Struct {
 		return nil, fmt.Errorf("the rows of a Parquet file must be structs, and not %v", t.Go)
 	}
-	b := builder{open: map[*gotype.Type]bool{t: true}}
+	b := builder{open: map[*gotype.Type]bool{t: true}, calendars: calendars}
 	root, err := b.group(t)
 	if err != nil {
 		return nil, fmt.Errorf("%v cannot be written as Parquet: %w", t.Go, err)
@@ -119,7 +120,7 @@ func (b *builder) nullable(t *gotype.Type, at place) (part, error) {
 	whole := at.options.Has("json") || at.options.Has("variant")
 	switch {
 	case t.Kind == gotype.Nullable && whole && !tagged:
-	case t.Kind == gotype.Nullable && (!t.Wrapper || hasTypeOption(at)):
+	case t.Kind == gotype.Nullable && (!t.Wrapper || b.hasTypeOption(at)):
 		inner, err := b.part(t.Elem, at)
 		if err == nil && inner.node.Optional() {
 			err = fmt.Errorf("%v has two kinds of null, and a column has one; use %v", t.Go, t.Elem.Go)
@@ -254,7 +255,7 @@ func fieldsOf(t *gotype.Type) ([]gotype.Field, error) {
 	inline := func(f gotype.Field) bool { return f.Embedded && (f.Type.Wrapper || isGroup(f.Type.Plain())) }
 	fields := t.Fields(gotype.Rules{Tags: []string{"parquet"}, Inline: inline, Hidden: true})
 	for i, f := range fields {
-		if f.Hidden && !f.Whole {
+		if f.Hidden && !f.InKey {
 			return nil, fmt.Errorf("the field %s is not exported; the tag `parquet:\"-\"` leaves it out", f.GoName)
 		}
 		_, options := gotype.ParseTag(f.Tag.Get("protobuf"))

@@ -36,7 +36,7 @@ type column struct {
 var errMismatch = errors.New("mismatch")
 
 // typeOption returns the function for an option that chooses the type of a column, or nil.
-func typeOption(name string) func(t *gotype.Type, option gotype.Option) (column, error) {
+func (b *builder) typeOption(name string) func(t *gotype.Type, option gotype.Option) (column, error) {
 	switch name {
 	case "string", "enum", "bytes", "geometry", "geography":
 		return textColumn
@@ -51,7 +51,7 @@ func typeOption(name string) func(t *gotype.Type, option gotype.Option) (column,
 	case "decimal":
 		return decimalColumn
 	case "date":
-		return dateColumn
+		return b.dateColumn
 	case "time":
 		return clockColumn
 	case "timestamp":
@@ -60,8 +60,8 @@ func typeOption(name string) func(t *gotype.Type, option gotype.Option) (column,
 	return nil
 }
 
-func hasTypeOption(at place) bool {
-	return slices.ContainsFunc(at.options, func(o gotype.Option) bool { return typeOption(o.Name) != nil })
+func (b *builder) hasTypeOption(at place) bool {
+	return slices.ContainsFunc(at.options, func(o gotype.Option) bool { return b.typeOption(o.Name) != nil })
 }
 
 func (b *builder) leaf(t *gotype.Type, at place) (p part, err error) {
@@ -70,9 +70,9 @@ func (b *builder) leaf(t *gotype.Type, at place) (p part, err error) {
 			err = fmt.Errorf("its options do not fit the type %v: %v", t.Go, cause)
 		}
 	}()
-	c, err := columnOf(t, at)
+	c, err := b.columnOf(t, at)
 	for _, option := range at.options {
-		if err == nil && typeOption(option.Name) == nil {
+		if err == nil && b.typeOption(option.Name) == nil {
 			c.node, err = withStorage(c.node, option.Name)
 		}
 	}
@@ -88,8 +88,8 @@ func (b *builder) leaf(t *gotype.Type, at place) (p part, err error) {
 	}}, nil
 }
 
-func columnOf(t *gotype.Type, at place) (column, error) {
-	given := slices.DeleteFunc(slices.Clone(at.options), func(o gotype.Option) bool { return typeOption(o.Name) == nil })
+func (b *builder) columnOf(t *gotype.Type, at place) (column, error) {
+	given := slices.DeleteFunc(slices.Clone(at.options), func(o gotype.Option) bool { return b.typeOption(o.Name) == nil })
 	switch {
 	case len(given) > 1:
 		return column{}, fmt.Errorf("the options %s and %s both choose its type; remove one", given[0].Name, given[1].Name)
@@ -98,7 +98,7 @@ func columnOf(t *gotype.Type, at place) (column, error) {
 	case len(given) == 0:
 		return plainColumn(t)
 	}
-	c, err := typeOption(given[0].Name)(t, given[0])
+	c, err := b.typeOption(given[0].Name)(t, given[0])
 	if errors.Is(err, errMismatch) {
 		err = fmt.Errorf("the option %s does not apply to the type %v; remove it, or change the type", given[0].Name, t.Go)
 	}

@@ -118,7 +118,7 @@ func smallDecimalColumn(t *gotype.Type, scale, precision int) (column, error) {
 	}}, nil
 }
 
-func dateColumn(t *gotype.Type, _ gotype.Option) (column, error) {
+func (b *builder) dateColumn(t *gotype.Type, _ gotype.Option) (column, error) {
 	switch {
 	case t.Kind == gotype.Int:
 		return integerColumn(parquet.Date(), true, 32), nil
@@ -126,7 +126,7 @@ func dateColumn(t *gotype.Type, _ gotype.Option) (column, error) {
 		return column{}, errMismatch
 	}
 	return column{parquet.Date(), func(v reflect.Value) (parquet.Value, error) {
-		days, err := gotype.Days(*gotype.Pointer[time.Time](v))
+		days, err := b.calendars.Days(*gotype.Pointer[time.Time](v))
 		return parquet.Int32Value(days), err
 	}}, nil
 }

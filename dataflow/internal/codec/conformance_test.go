@@ -30,7 +30,7 @@ func earlierType(s *conformtest.Shape) reflect.Type {
 }
 
 func TestAStateThroughAnUpgrade(t *testing.T) {
-	conformtest.Run(t, conformtest.Connector{Carry: func(t *testing.T, cases []*conformtest.Case) {
+	conformtest.Run(t, conformtest.Connector{Unexported: true, Carry: func(t *testing.T, cases []*conformtest.Case) {
 		t.Helper()
 		for _, c := range cases {
 			earlier := earlierType(c.Shape)

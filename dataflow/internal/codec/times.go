@@ -12,8 +12,6 @@ import (
 	"sync"
 	"time"
 	"unsafe"
-
-	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
 // The zones of an encoded time.
@@ -43,7 +41,7 @@ func (c *times) load(name string) (*time.Location, error) {
 	if location, ok := cached.(*time.Location); ok {
 		return location, nil
 	}
-	location, err := gotype.LoadLocation(name)
+	location, err := time.LoadLocation(name)
 	if err != nil {
 		return nil, fmt.Errorf("load the location of a time: %w; import time/tzdata, or convert the time to UTC", err)
 	}

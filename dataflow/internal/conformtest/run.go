@@ -42,6 +42,8 @@ type Connector struct {
 	Allows func(*Shape) bool
 	// Flat generates only structs whose fields have no parts.
 	Flat bool
+	// Unexported says that the connector carries unexported fields outside the key of a Result too.
+	Unexported bool
 	// Reads says that the records come from another program, so that an error need not name its record: the source adds the offset.
 	Reads bool
 	// Divisor shortens the run of a slow connector to that fraction.

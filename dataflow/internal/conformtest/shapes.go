@@ -134,7 +134,7 @@ func (g *generator) shape(depth int) *Shape {
 		key := pick(g, reflect.TypeFor[string](), reflect.TypeFor[string](), reflect.TypeFor[label](), reflect.TypeFor[int32]())
 		return &Shape{Kind: Map, Type: reflect.MapOf(key, inner.Type), Elem: inner}
 	case choice < 14:
-		return g.record(depth-1, nil, g.IntN(4) == 0)
+		return g.record(depth-1, nil, g.IntN(4) == 0 && g.Unexported)
 	}
 	return g.own()
 }

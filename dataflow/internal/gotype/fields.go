@@ -23,12 +23,14 @@ type Field struct {
 	Type    *Type
 	// Index is the path to the field, as for reflect.Value.FieldByIndex.
 	Index []int
-	// Embedded says that the field itself is embedded. Hidden says that it is not exported, and Whole that its struct is Whole.
-	Embedded, Hidden, Whole bool
+	// Embedded says that the field itself is embedded. Hidden says that it is not exported, and InKey that its struct is.
+	Embedded, Hidden, InKey bool
 	// Optional says that the path leads through an embedded pointer, so that the field may be missing.
 	Optional bool
 	// Bound says that the field is the start or the end of a Window. It is a whole number of milliseconds, and a user cannot tag it.
 	Bound bool
+	// Outcome says that the field is the Value of a Result.
+	Outcome bool
 }
 
 // Rules has what connectors differ in when they list fields.
@@ -37,12 +39,12 @@ type Rules struct {
 	Tags []string
 	// Inline reports whether the fields of a struct, or of a pointer to one, replace the field that holds it. The default is [Field.Promotes].
 	Inline func(Field) bool
-	// Hidden also lists the unexported fields of a struct that is not Whole, for a connector that refuses them.
+	// Hidden also lists the unexported fields of a struct that is not InKey, for a connector that refuses them.
 	Hidden bool
 }
 
 // Fields returns the fields of a Struct or a Wrapper in their order. It leaves out those with the tag "-", and those that are not exported
-// unless their struct is Whole. Several fields may have one name; see [Unique] and [Dominant].
+// unless their struct is InKey. Several fields may have one name; see [Unique] and [Dominant].
 func (t *Type) Fields(r Rules) []Field {
 	if r.Inline == nil {
 		r.Inline = Field.Promotes
@@ -57,8 +59,9 @@ func (r Rules) appendFields(fields []Field, t *Type, outer Field, around []refle
 		f, kept := r.fieldOf(m)
 		f.Index = slices.Concat(outer.Index, m.Index)
 		f.Optional = outer.Optional
-		f.Whole = t.Whole
+		f.InKey = t.InKey
 		f.Bound = t.Is("Window")
+		f.Outcome = t.Is("Result") && m.Name == "Value"
 		inner := m.of
 		if inner.Go.Kind() == reflect.Pointer {
 			inner = inner.Elem
@@ -66,7 +69,7 @@ func (r Rules) appendFields(fields []Field, t *Type, outer Field, around []refle
 		isStruct := inner.Kind == Struct || inner.Wrapper
 		switch {
 		case !kept:
-		case f.Hidden && !t.Whole && !r.Hidden && (!f.Embedded || !isStruct):
+		case f.Hidden && !t.InKey && !r.Hidden && (!f.Embedded || !isStruct):
 		case !isStruct || !r.Inline(f):
 			fields = append(fields, f)
 		case !slices.Contains(around, inner.Go):

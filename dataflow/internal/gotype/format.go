@@ -4,6 +4,8 @@ package gotype
 
 // This file asks a format, when the job is built, whether it can carry its type.
 
+import "fmt"
+
 // CheckWriting returns why a format cannot write its records exactly. A sink reports that from Describe.
 func CheckWriting(format any) error {
 	if f, ok := format.(interface{ CheckWriting() error }); ok {
@@ -18,4 +20,24 @@ func CheckReading(format any) error {
 		return f.CheckReading()
 	}
 	return nil
+}
+
+// CheckVisible returns an error if a format would see nothing of a value. That is a mistake only for a value that matters to its record.
+func (t *Type) CheckVisible() error {
+	if p := t.Plain(); p.Opaque && !p.InKey && p.Writes == (Methods{}) && p.Reads == (Methods{}) {
+		return fmt.Errorf("%v has no exported fields, so its value would be lost; export them, or give it methods that convert it", p.Go)
+	}
+	return nil
+}
+
+// CheckRecord applies [Type.CheckVisible] to a record, and to its Value if it is a Result or embeds one.
+func (t *Type) CheckRecord() error {
+	if p := t.Plain(); p.Kind == Struct && !p.Writes.JSON && !p.Writes.Text {
+		for _, f := range p.Fields(Rules{}) {
+			if err := f.Type.CheckVisible(); f.Outcome && err != nil {
+				return f.Refuse(err)
+			}
+		}
+	}
+	return t.CheckVisible()
 }

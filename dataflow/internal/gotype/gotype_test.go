@@ -13,7 +13,6 @@ import (
 	"sync"
 	"testing"
 	"time"
-	_ "time/tzdata"
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
@@ -49,7 +48,7 @@ func TestFields(t *testing.T) {
 		note  string
 	}
 	for want, of := range map[string]*gotype.Type{
-		"N a b Mixed{User} Mean{sum count}":                             gotype.For[row](),
+		"N a b Mixed{User} Mean{}":                                      gotype.For[row](),
 		"operator key{User page} start end value{User} timing revision": gotype.For[dataflow.Update[mixed, mixed]](),
 	} {
 		if got := names(of); got != want {
@@ -62,7 +61,7 @@ func TestFields(t *testing.T) {
 		t.Error("a nil pointer has a field")
 	}
 	fields[0].Fill(reflect.ValueOf(&r).Elem()).SetInt(7)
-	count, _ := gotype.For[opaque]().Fields(gotype.Rules{})[1].Get(reflect.ValueOf(r.Mean))
+	count, _ := gotype.For[opaque]().Fields(gotype.Rules{Hidden: true})[1].Get(reflect.ValueOf(r.Mean))
 	if r.N != 7 || count.Interface() != 4 {
 		t.Error(r.N, count)
 	}
@@ -111,23 +110,6 @@ func TestUnits(t *testing.T) {
 	for n, want := range map[int64]string{0: "00", 127: "7f", 128: "0080", -128: "80", -129: "ff7f"} {
 		if got := gotype.TwosComplement(big.NewInt(n), 0); hex.EncodeToString(got) != want || gotype.FromTwosComplement(got).Int64() != n {
 			t.Errorf("%d: %x", n, got)
-		}
-	}
-}
-
-func TestABoundKeepsItsDateAndLooksLikeUTC(t *testing.T) {
-	london, err := time.LoadLocation("Europe/London")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, zone := range []*time.Location{london, time.FixedZone("IST", 19800), time.UTC} {
-		start := time.Date(2026, 3, 30, 0, 0, 0, 0, zone)
-		stored, err := gotype.LoadLocation(gotype.CalendarUTC(zone).String())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if bound := start.In(stored); bound.String() != start.UTC().String() || gotype.ForDate(bound).Day() != 30 {
-			t.Errorf("%v: %v has the date of %v", zone, bound, gotype.ForDate(bound))
 		}
 	}
 }

@@ -58,11 +58,11 @@ type Type struct {
 	Elem, Key *Type
 	// Wrapper says that a Nullable is a struct. It has Fields too, for the formats that have always written it as a record.
 	Wrapper bool
-	// Whole says that the unexported fields of a Struct are part of its value. That holds within the key of a Result, whose fields all tell
-	// it from other keys, and for a struct outside the standard library that would otherwise be empty. Other structs leave them out.
-	Whole bool
-	// InKey says that the type occurs within the key of a Result.
+	// InKey says that the type occurs within the key of a Result. All fields there tell one key from another, so the unexported ones are part
+	// of the value. Elsewhere they are left out, because they may hold anything, such as a password.
 	InKey bool
+	// Opaque says that a Struct has a value, but no exported field.
+	Opaque bool
 	// Writes and Reads have the methods with which the type, or a pointer to it, converts itself. A pointer type has none.
 	Writes, Reads Methods
 
@@ -131,26 +131,12 @@ func (d describer) describe(of reflect.Type, inKey bool) *Type {
 
 func (d describer) describeMembers(t *Type, inKey bool) {
 	isResult := t.Is("Result")
-	t.Whole = inKey || !hasExported(t.Go) && !isStandard(t.Go)
+	t.Opaque = t.Go.Size() > 0 && !hasExported(t.Go)
 	for field := range t.Go.Fields() {
-		if field.Name == "_" {
-			continue
+		if field.Name != "_" {
+			t.members = append(t.members, member{field, d.describe(field.Type, inKey || isResult && field.Name == "Key")})
 		}
-		// The fields of an embedded struct are the outer one's, which may well have others.
-		if !t.Whole && isEmbeddedRecord(field) && !hasExported(field.Type) {
-			bare := *d.describe(field.Type, false)
-			bare.Whole = false
-			t.members = append(t.members, member{field, &bare})
-			continue
-		}
-		t.members = append(t.members, member{field, d.describe(field.Type, inKey || isResult && field.Name == "Key")})
 	}
-}
-
-// isStandard reports whether a type is in a part of the standard library that has opaque structs. These hide locks, caches and passwords.
-func isStandard(t reflect.Type) bool {
-	root, _, _ := strings.Cut(t.PkgPath(), "/")
-	return slices.Contains(strings.Fields("bufio bytes container context crypto database errors fmt internal io log math net os reflect regexp strings sync time unique weak"), root)
 }
 
 // isEmbeddedRecord reports whether a field is an embedded struct that is no more than its fields.

@@ -41,16 +41,6 @@ func FromTicks(ticks int64, unit time.Duration) time.Time {
 	return time.Unix(ticks/perSecond, ticks%perSecond*int64(unit)).UTC()
 }
 
-// Days returns the date of a time, by [ForDate], as the number of days since 1970.
-func Days(t time.Time) (int32, error) {
-	year, month, day := ForDate(t).Date()
-	days := time.Date(year, month, day, 0, 0, 0, 0, time.UTC).Unix() / int64(Day/time.Second)
-	if days != int64(int32(days)) {
-		return 0, fmt.Errorf("%v is too far from 1970 for a date", t)
-	}
-	return int32(days), nil
-}
-
 // Convert returns a count of the unit from as a count of the unit to, or an error unless that is exact.
 func Convert(count int64, from, to time.Duration) (int64, error) {
 	if from < to {

@@ -59,8 +59,8 @@ func (f *Form) Marshal(v reflect.Value) ([]byte, error) {
 	}
 	v = gotype.Addressable(v)
 	data, err := marshal(f.written, v)
-	// A key within an interface leaves one of these traces. The value has been written once, so it has no cycle.
-	if err == nil && f.opened != nil && (bytes.Contains(data, []byte("{}")) || bytes.Contains(data, []byte(`"operator":`))) {
+	// A key within an interface leaves the first trace, and a big.Int the second. The value has been written, so it has no cycle.
+	if err == nil && f.opened != nil && (bytes.Contains(data, []byte(`"operator":`)) || bytes.Contains(data, []byte("{}"))) {
 		data, err = marshal(f.opened, v)
 	}
 	// The library writes this escape for an invalid byte, but not for the character itself.

@@ -40,7 +40,6 @@ func TestPartsThatTheLibraryDoesNotSee(t *testing.T) {
 	roundTrip(t, &r, key)
 	roundTrip(t, map[string][]result{"a": {r}, "b": nil}, key)
 	roundTrip(t, dataflow.Failure[result]{Record: r}, key)
-	roundTrip(t, struct{ Mean struct{ sum, n int } }{struct{ sum, n int }{7, 2}}, `{"Mean":{"sum":7,"n":2}}`)
 	roundTrip(t, map[string]big.Int{"a": *big.NewInt(12)}, `{"a":12}`)
 	if text, err := dataflow.JSON[url.URL]().Append(nil, &url.URL{User: url.UserPassword("ann", "secret")}); err != nil || strings.Contains(string(text), "secret") {
 		t.Errorf("got %s and %v", text, err)
@@ -90,7 +89,34 @@ func TestAKeyWithinAnInterface(t *testing.T) {
 	type foreign struct{ file *int }
 	record := map[string]any{"a": []any{dataflow.Result[visit, int]{Key: visit{"ann", "home"}}, nil}, "b": opaque{"bob"}, "c": foreign{new(1)}, "d": open{}}
 	text, err := dataflow.JSON[map[string]any]().Append(nil, &record)
-	if err != nil || !strings.Contains(string(text), `"user":"ann"`) || !strings.HasSuffix(string(text), `null],"b":{"user":"bob"},"c":{},"d":{"File":null}}`) {
+	if err != nil || !strings.Contains(string(text), `"user":"ann"`) || !strings.HasSuffix(string(text), `null],"b":{},"c":{},"d":{"File":null}}`) {
 		t.Errorf("got %s and %v", text, err)
+	}
+}
+
+func TestUnexportedFieldsOutsideAKeyAreLeftOut(t *testing.T) {
+	type token struct{ secret string }
+	type login struct {
+		User  string
+		Token token
+		Extra any
+	}
+	record := dataflow.Result[visit, login]{Key: visit{"ann", "home"}, Value: login{"ann", token{"a"}, []any{token{"b"}}}}
+	text, err := dataflow.JSON[dataflow.Result[visit, login]]().Append(nil, &record)
+	if err != nil || !strings.HasSuffix(string(text), `"value":{"User":"ann","Token":{},"Extra":[{}]}}`) {
+		t.Errorf("got %s and %v", text, err)
+	}
+	var read login
+	if err := dataflow.JSON[login]().Decode([]byte(`{"Token":{"secret":"a"}}`), &read); err != nil || read.Token.secret != "" {
+		t.Errorf("got %+v and %v", read, err)
+	}
+	for want, err := range map[string]error{
+		"<nil>":                   gotype.CheckWriting(dataflow.JSON[dataflow.Failure[token]]()),
+		"has no exported fields":  gotype.CheckReading(dataflow.JSON[token]()),
+		"field Value: jsonform_t": gotype.CheckWriting(dataflow.JSON[dataflow.Update[visit, *token]]()),
+	} {
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
 	}
 }

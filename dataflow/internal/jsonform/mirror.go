@@ -175,7 +175,7 @@ func needsAddress(t *gotype.Type) bool {
 // that is how the keys of results have always been written.
 func fieldsOf(t *gotype.Type) ([]gotype.Field, error) {
 	rules := gotype.Rules{Tags: []string{"json"}}
-	if !t.InKey || !hides(t) {
+	if !hides(t) {
 		return gotype.Dominant(t.Fields(rules), func(a, b gotype.Field) int { return cmp.Or(gotype.ByDepth(a, b), gotype.ByTag(a, b)) })
 	}
 	rules.Inline = func(gotype.Field) bool { return false }
@@ -187,7 +187,7 @@ func fieldsOf(t *gotype.Type) ([]gotype.Field, error) {
 	return fields, gotype.Unique(fields)
 }
 
-// hides reports whether a Whole struct, or a struct or an array within it, has a field that is not exported.
+// hides reports whether a struct in a key, or a struct or an array within it, has a field that is not exported.
 func hides(t *gotype.Type) bool {
 	switch {
 	case t.Writes.JSON || t.Writes.Text:
@@ -197,7 +197,7 @@ func hides(t *gotype.Type) bool {
 	}
 	valuesOnly := func(f gotype.Field) bool { return f.Promotes() && f.Type.Kind == gotype.Struct }
 	fields := t.Fields(gotype.Rules{Tags: []string{"json"}, Inline: valuesOnly})
-	return t.Whole && slices.ContainsFunc(fields, func(f gotype.Field) bool { return f.Hidden || hides(f.Type) })
+	return t.InKey && slices.ContainsFunc(fields, func(f gotype.Field) bool { return f.Hidden || hides(f.Type) })
 }
 
 var errOptional = errors.New("it is in an embedded pointer, beside parts that package encoding/json does not see; embed the struct itself")

@@ -74,6 +74,15 @@ func (c *Calendar) around(t int64) (start, end int64) {
 	return start, end
 }
 
+// IsBound reports whether a period begins at the time t.
+func (c *Calendar) IsBound(t int64) bool {
+	if checkTime(t) != nil {
+		return false
+	}
+	start, _ := c.around(t)
+	return start == t
+}
+
 // isFixed reports whether there is a calendar whose zone has always had one offset, as those of time.FixedZone do.
 func (c *Calendar) isFixed() bool {
 	if c == nil {
@@ -89,7 +98,7 @@ func (c *Calendar) checkBoundary(operator string, t int64) error {
 	if !c.isFixed() || checkTime(t) != nil {
 		return nil //nolint:nilerr // A time beyond the calendar has no boundary to compare.
 	}
-	if start, _ := c.around(t); start == t {
+	if c.IsBound(t) {
 		return nil
 	}
 	return fmt.Errorf("%w: operator %q has stored a window that begins or ends at %v, so the offset of its time zone %q has changed; its state is "+

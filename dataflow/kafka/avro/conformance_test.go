@@ -18,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow/internal/conformtest"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
+	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -99,7 +100,7 @@ func TestConformanceOfReading(t *testing.T) {
 				data, written := answer.Value(j, len(records)).([]byte)
 				if !written || schemaErr != nil {
 					r.Saw("gust", fmt.Errorf("%w; Java says %q of %s", schemaErr, answer.Error, requests[i]["schema"]))
-				} else if err := reader.decode(data, got, nil); err != nil {
+				} else if err := reader.decode(data, got, new(schemas.Memory)); err != nil {
 					r.Saw("gust", err)
 				} else {
 					r.Read(got)

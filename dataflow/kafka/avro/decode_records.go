@@ -90,7 +90,13 @@ func (c readers) initial(f *field, to *target) (read, error) {
 		return nil, err
 	}
 	decode, err := c.compile(reading{writer: f.of, reader: f.of, into: to.of, unit: to.unit})
-	return to.within(func(in *input, v reflect.Value) error { return decode(newInput(data, in.texts), v) }), err
+	return to.within(func(in *input, v reflect.Value) error {
+		record := *in
+		in.begin(data, in.texts)
+		err := decode(in, v)
+		*in = record
+		return err
+	}), err
 }
 
 // targets returns the target of each of the reader's fields, or nil for one that is skipped. extra has the steps for the defaults in tags.
@@ -105,6 +111,9 @@ func (c readers) targets(r reading) (targets []*target, extra []read, err error)
 	}
 	if t.Kind != gotype.Struct && !t.Wrapper {
 		return nil, nil, mismatch(r.reader, t)
+	}
+	if t.Opaque && !t.InKey && len(r.reader.fields) > 0 {
+		return nil, nil, fmt.Errorf("%v has no exported fields, so the %v cannot fill it; export them", t.Go, r.reader)
 	}
 	fields, err := fieldsOf(t)
 	var union []*node

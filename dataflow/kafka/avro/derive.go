@@ -81,7 +81,7 @@ func reveals(t *gotype.Type) bool {
 		return reveals(t.Elem)
 	}
 	fields, _ := fieldsOf(t)
-	return t.Whole && slices.ContainsFunc(fields, func(f gotype.Field) bool { return f.Hidden || reveals(f.Type) })
+	return t.InKey && slices.ContainsFunc(fields, func(f gotype.Field) bool { return f.Hidden || reveals(f.Type) })
 }
 
 // record returns a struct's schema. One without a name takes that of the field in which it is.

@@ -28,19 +28,22 @@ type writing struct {
 }
 
 // writers holds the encoders of the records so far.
-type writers map[writing]*write
+type writers struct {
+	records   map[writing]*write
+	calendars gotype.Calendars
+}
+
+func newWriters(calendars gotype.Calendars) writers {
+	return writers{records: map[writing]*write{}, calendars: calendars}
+}
 
 var errNil = errors.New("it is null, which its schema does not allow; add null to its type there")
-
-func compileWriter(schema *node, t *gotype.Type) (write, error) {
-	return writers{}.compile(writing{schema: schema, from: t})
-}
 
 func (c writers) compile(w writing) (write, error) {
 	n := w.schema
 	switch t := w.from; {
 	case t.Kind == gotype.Any:
-		return writeDynamic(w), nil
+		return c.dynamic(w), nil
 	case t.Kind == gotype.Nullable && t.Plain().Kind != gotype.Nullable && !holdsWrapper(n, t):
 		return c.nullable(w)
 	case n.kind == kindUnion:
@@ -52,7 +55,7 @@ func (c writers) compile(w writing) (write, error) {
 	case n.kind == kindRecord && (n.meaning != variableDecimal || !takesDecimal(t)):
 		return c.record(w)
 	}
-	return writeLeaf(w)
+	return c.leaf(w)
 }
 
 func holdsWrapper(n *node, t *gotype.Type) bool {
@@ -88,8 +91,8 @@ func (c writers) nullable(w writing) (write, error) {
 	}, nil
 }
 
-// writeDynamic compiles an encoder for each type that an interface turns out to hold.
-func writeDynamic(w writing) write {
+// dynamic compiles an encoder for each type that an interface turns out to hold.
+func (c writers) dynamic(w writing) write {
 	var known sync.Map
 	return func(dst []byte, v reflect.Value, depth int) ([]byte, error) {
 		if v.IsNil() {
@@ -99,7 +102,7 @@ func writeDynamic(w writing) write {
 		encode, found := cached.(write)
 		if !found {
 			var err error
-			if encode, err = (writers{}).compile(writing{w.schema, gotype.Of(v.Elem().Type()), w.unit}); err != nil {
+			if encode, err = newWriters(c.calendars).compile(writing{w.schema, gotype.Of(v.Elem().Type()), w.unit}); err != nil {
 				return nil, err
 			}
 			known.Store(v.Elem().Type(), encode)
@@ -188,7 +191,7 @@ func (c writers) taggedBranches(w writing) (tagged map[string]choice) {
 	}
 	tagged = map[string]choice{}
 	for i, branch := range w.schema.branches {
-		named := choice{i, writeDynamic(writing{schema: branch, unit: w.unit})}
+		named := choice{i, c.dynamic(writing{schema: branch, unit: w.unit})}
 		tagged[shortName(branch.name)] = named
 		tagged[string(branch.kind)+"."+branch.label] = named
 		tagged[cmp.Or(branch.name, string(branch.kind))] = named

@@ -21,7 +21,7 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
-func writeLeaf(w writing) (write, error) {
+func (c writers) leaf(w writing) (write, error) {
 	n := w.schema
 	switch t := w.from; {
 	case !fits(n, t, t.Writes.Text) || t.Kind == gotype.Struct && t.Lender() != "":
@@ -31,7 +31,7 @@ func writeLeaf(w writing) (write, error) {
 	case n.kind == kindEnum:
 		return writeEnum(n, t), nil
 	case n.unit != 0 && t.Kind != gotype.Float && t.Go != reflect.TypeFor[json.Number]():
-		return writeTicks(w)
+		return c.ticks(w)
 	case (n.meaning == decimal || n.meaning == variableDecimal) && takesDecimal(t):
 		return func(dst []byte, v reflect.Value, _ int) ([]byte, error) {
 			r, err := decimalIn(t, v)
@@ -130,7 +130,7 @@ func writeEnum(n *node, t *gotype.Type) write {
 	}
 }
 
-func writeTicks(w writing) (write, error) {
+func (c writers) ticks(w writing) (write, error) {
 	n := w.schema
 	// An integer counts the unit that its tag states.
 	own := cmp.Or(w.unit, n.logical)
@@ -141,9 +141,9 @@ func writeTicks(w writing) (write, error) {
 		var ticks int64
 		switch w.from.Kind {
 		case gotype.Time:
-			ticks, err = ticksOf(*gotype.Pointer[time.Time](v), n.logical)
+			ticks, err = c.ticksOf(*gotype.Pointer[time.Time](v), n.logical)
 		case gotype.String:
-			ticks, err = ticksOfText(v.String(), n.logical)
+			ticks, err = c.ticksOfText(v.String(), n.logical)
 		case gotype.Duration:
 			ticks = v.Int() / int64(n.unit)
 		default:
@@ -158,7 +158,7 @@ func writeTicks(w writing) (write, error) {
 	}, nil
 }
 
-func ticksOfText(text string, l logical) (int64, error) {
+func (c writers) ticksOfText(text string, l logical) (int64, error) {
 	layout := time.RFC3339Nano
 	if len(text) == len(time.DateOnly) && l.unit == gotype.Day {
 		layout = time.DateOnly
@@ -167,12 +167,12 @@ func ticksOfText(text string, l logical) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return ticksOf(t, l)
+	return c.ticksOf(t, l)
 }
 
-func ticksOf(t time.Time, l logical) (int64, error) {
+func (c writers) ticksOf(t time.Time, l logical) (int64, error) {
 	if l.unit == gotype.Day {
-		days, err := gotype.Days(t)
+		days, err := c.calendars.Days(t)
 		return int64(days), err
 	}
 	if l.meaning != instant {

@@ -17,11 +17,11 @@ import (
 // record compiles each record once, which also ends the recursion of one that contains itself.
 func (c writers) record(w writing) (write, error) {
 	w.unit = logical{}
-	if known := c[w]; known != nil {
+	if known := c.records[w]; known != nil {
 		return func(dst []byte, v reflect.Value, depth int) ([]byte, error) { return (*known)(dst, v, depth) }, nil
 	}
 	encode := new(write)
-	c[w] = encode
+	c.records[w] = encode
 	steps, err := c.steps(w)
 	*encode = func(dst []byte, v reflect.Value, depth int) ([]byte, error) {
 		if depth > maxDepth {
@@ -61,7 +61,7 @@ func (c writers) steps(w writing) (steps []write, err error) {
 		f := &fields[i]
 		if at := w.schema.findOwn(f, fields); at >= 0 {
 			steps[at], err = c.fromStruct(f, &w.schema.fields[at])
-		} else if f.Hidden && f.Whole {
+		} else if f.Hidden && f.InKey {
 			err = fmt.Errorf("the %v lacks it, but it is part of a key; add it there", w.schema)
 		}
 		if err != nil {

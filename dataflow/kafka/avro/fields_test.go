@@ -13,14 +13,14 @@ import (
 
 func TestAForgottenTagOfAnOptionalFieldIsNamed(t *testing.T) {
 	const schema = `{"type": "record", "name": "r", "fields": [{"name": "user_id", "type": ["null", "string"]}]}`
-	if _, err := decoder[struct{ UserID *string }](schema, nil, nil); !strings.Contains(fmt.Sprint(err), `avro:"user_id"`) {
+	if _, err := decoder[struct{ UserID *string }](schema, nil, options{}); !strings.Contains(fmt.Sprint(err), `avro:"user_id"`) {
 		t.Error(err)
 	}
 	type later struct {
 		Old *string `avro:"user_id"`
 		New *string `avro:"userId"`
 	}
-	if _, err := decoder[later](schema, nil, nil); err != nil {
+	if _, err := decoder[later](schema, nil, options{}); err != nil {
 		t.Error(err)
 	}
 }

@@ -182,12 +182,12 @@ func withFlatPath[T any](record flatRecord, general schemas.Decode[T]) schemas.D
 	if record == nil {
 		return general
 	}
-	return func(data []byte, value *T, texts *slab.Strings) error {
-		if record.decode(data, unsafe.Pointer(value), texts) {
+	return func(data []byte, value *T, m *schemas.Memory) error {
+		if record.decode(data, unsafe.Pointer(value), &m.Texts) {
 			return nil
 		}
 		var zero T
 		*value = zero
-		return general(data, value, texts)
+		return general(data, value, m)
 	}
 }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/slab"
+	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
 )
 
 type sample struct {
@@ -142,15 +143,15 @@ func TestFlatRecordsOnGeneratedInput(t *testing.T) {
 
 func TestTheGeneralDecoderDecidesOnOtherRecords(t *testing.T) {
 	type record struct{ A, B string }
-	decode, err := decoder[record](`{"type":"record","name":"r","fields":[{"name":"A","type":"string"},{"name":"B","type":"string"}]}`, nil, nil)
+	decode, err := decoder[record](`{"type":"record","name":"r","fields":[{"name":"A","type":"string"},{"name":"B","type":"string"}]}`, nil, options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	var got record
-	if err := decode([]byte("\x02a\x04bc"), &got, new(slab.Strings)); err != nil || got != (record{"a", "bc"}) {
+	if err := decode([]byte("\x02a\x04bc"), &got, new(schemas.Memory)); err != nil || got != (record{"a", "bc"}) {
 		t.Errorf("got %+v and %v", got, err)
 	}
-	if err := decode([]byte("\x02a\x04bcd"), new(record), new(slab.Strings)); !strings.Contains(fmt.Sprint(err), "longer than its schema") {
+	if err := decode([]byte("\x02a\x04bcd"), new(record), new(schemas.Memory)); !strings.Contains(fmt.Sprint(err), "longer than its schema") {
 		t.Errorf("got the error %v", err)
 	}
 }

@@ -5,18 +5,17 @@ package avro
 // This file connects the decoders and encoders to a registry.
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"reflect"
 	"slices"
-	"sync"
 
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
-	"github.com/gust-stream/gust/dataflow/internal/slab"
 	"github.com/gust-stream/gust/dataflow/kafka"
 	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
 )
@@ -30,6 +29,7 @@ type options struct {
 	text   string
 	schema *node
 	err    error
+	bare   bool
 }
 
 // Schema sets the schema, as JSON, with which records are written. Records that are read are resolved to it by Avro's rules, so its defaults
@@ -50,6 +50,11 @@ func Subject(name string) Option { return Option{func(o *options) { o.Subject = 
 // Registered makes a sink wait until its schema is in the subject, instead of adding it there.
 func Registered() Option { return Option{func(o *options) { o.LookUp = true }} }
 
+// BareBytes says that no record whose whole schema is "bytes" begins with its length. Confluent's serializers and gust leave the length out,
+// but gust 0.3.0 wrote it. Without this option, a record that seems to begin with its length is read as one of that release, or is rejected if
+// an earlier record of its partition had none.
+func BareBytes() Option { return Option{func(o *options) { o.bare = true }} }
+
 // Format returns the format of records of type T.
 //
 // Without the option [Schema], it writes with a schema that it derives from T, and reads each record with the schema that wrote it. Fields that
@@ -62,19 +67,18 @@ func Format[T any](registry kafka.Registry, given ...Option) dataflow.Format[T] 
 		}
 	}
 	t := gotype.For[T]()
-	own := sync.OnceValues(func() (*encoder, error) { return newEncoder(t, o.text, o.schema) })
 	return &schemas.Format[T]{Settings: o.Settings, Codec: schemas.Codec[T]{
 		Type: sr.TypeAvro, Err: o.err,
 		Readable: func() error { return checkReadable(t, o.schema) },
 		Writable: func() error {
-			_, err := own()
-			return err
+			_, err := newEncoder(t, o.text, o.schema)
+			return cmp.Or(err, t.CheckRecord())
 		},
 		Decoder: func(text string, referenced []string) (schemas.Decode[T], error) {
-			return decoder[T](text, referenced, o.schema)
+			return decoder[T](text, referenced, o)
 		},
-		Encoder: func(subject string, registry schemas.Registrar) (int, func([]byte, *T) ([]byte, error), error) {
-			e, err := own()
+		Encoder: func(subject string, registry schemas.Registrar, calendars gotype.Calendars) (int, func([]byte, *T) ([]byte, error), error) {
+			e, err := newEncoder(t, o.text, o.schema, calendars...)
 			if err != nil {
 				return 0, nil, dataflow.Halt(err)
 			}
@@ -92,7 +96,7 @@ type encoder struct {
 }
 
 // newEncoder derives the schema if it is nil.
-func newEncoder(t *gotype.Type, text string, schema *node) (e *encoder, err error) {
+func newEncoder(t *gotype.Type, text string, schema *node, calendars ...*gotype.Calendar) (e *encoder, err error) {
 	if schema == nil {
 		if text, err = derive(t); err == nil {
 			schema, err = parseSchema(text)
@@ -102,7 +106,7 @@ func newEncoder(t *gotype.Type, text string, schema *node) (e *encoder, err erro
 		}
 	}
 	e = &encoder{text: text, schema: schema}
-	if e.write, err = compileWriter(schema, t); err != nil {
+	if e.write, err = newWriters(calendars).compile(writing{schema: schema, from: t}); err != nil {
 		return nil, fmt.Errorf("%v cannot be written with its Avro schema: %w", t.Go, err)
 	}
 	return e, nil
@@ -137,6 +141,8 @@ func checkReadable(t *gotype.Type, reader *node) (err error) {
 type recordReader struct {
 	schema *node
 	read   read
+	// bare is set by the option BareBytes.
+	bare bool
 }
 
 func newRecordReader(t *gotype.Type, text string, referenced []string, reader *node) (r recordReader, err error) {
@@ -150,29 +156,68 @@ func newRecordReader(t *gotype.Type, text string, referenced []string, reader *n
 	return r, err
 }
 
-func (r recordReader) decode(data []byte, v reflect.Value, texts *slab.Strings) error {
-	if r.schema.kind == kindBytes { // Confluent's serializers leave out the length.
-		data = appendLength(nil, data)
+func (r recordReader) decode(data []byte, v reflect.Value, m *schemas.Memory) (err error) {
+	kept := keptIn(m)
+	if r.schema.kind == kindBytes {
+		if data, err = r.withLength(data, kept, m.Ordered); err != nil {
+			return err
+		}
 	}
-	in := newInput(data, texts)
-	err := r.read(in, v)
+	in := &kept.input
+	in.begin(data, &m.Texts)
+	err = r.read(in, v)
 	if err == nil && len(in.data) > 0 {
 		err = errors.New("it is longer than its schema says")
 	}
+	in.data = nil
 	return err
 }
 
-func decoder[T any](text string, referenced []string, reader *node) (schemas.Decode[T], error) {
+// kept is the codec's part of a schemas.Memory.
+type kept struct {
+	input input
+	// bare says that a record of the schema bytes has come without its length.
+	bare bool
+}
+
+func keptIn(m *schemas.Memory) *kept {
+	k, ok := m.Own.(*kept)
+	if !ok {
+		k = new(kept)
+		m.Own = k
+	}
+	return k
+}
+
+var errAmbiguous = errors.New("it seems to begin with its length, as the bytes of earlier releases of gust do, but an earlier record of the " +
+	"partition does not; give the format the option avro.BareBytes once none of those are left to read")
+
+// withLength returns a record whose whole schema is bytes in Avro's encoding. Confluent's serializers leave out the length, and release
+// f870b8cf did not. Nothing else tells the two apart, so the length is taken for one unless the partition has shown otherwise.
+func (r recordReader) withLength(data []byte, k *kept, ordered bool) ([]byte, error) {
+	length, size := binary.Varint(data)
+	switch {
+	case r.bare, size <= 0, length != int64(len(data)-size):
+		k.bare = ordered
+		return appendLength(nil, data), nil
+	case k.bare:
+		return nil, errAmbiguous
+	}
+	return data, nil
+}
+
+func decoder[T any](text string, referenced []string, o options) (schemas.Decode[T], error) {
 	t := gotype.For[T]()
-	r, err := newRecordReader(t, text, referenced, reader)
+	r, err := newRecordReader(t, text, referenced, o.schema)
 	if err != nil {
 		return nil, err
 	}
+	r.bare = o.bare
 	var flat flatRecord
-	if reader == nil || reflect.DeepEqual(reader, r.schema) {
+	if o.schema == nil || reflect.DeepEqual(o.schema, r.schema) {
 		flat = flatRecordOf(t, r.schema)
 	}
-	return withFlatPath(flat, func(data []byte, value *T, texts *slab.Strings) error {
-		return r.decode(data, reflect.ValueOf(value).Elem(), texts)
+	return withFlatPath(flat, func(data []byte, value *T, m *schemas.Memory) error {
+		return r.decode(data, reflect.ValueOf(value).Elem(), m)
 	}), nil
 }

@@ -14,9 +14,12 @@ import (
 	"time"
 	_ "time/tzdata"
 
+	"github.com/twmb/avro"
+
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/kafka"
+	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
 )
 
 // recordOf takes names, each followed by a type and any further attributes.
@@ -47,9 +50,9 @@ func readAs[T any](writer, reader string, data []byte) string {
 		resolved, _ = parseSchema(reader)
 	}
 	var value T
-	decode, err := decoder[T](writer, nil, resolved)
+	decode, err := decoder[T](writer, nil, options{schema: resolved})
 	if err == nil {
-		err = decode(data, &value, nil)
+		err = decode(data, &value, new(schemas.Memory))
 	}
 	if err != nil {
 		return "error: " + err.Error()
@@ -160,13 +163,13 @@ func TestUnionsOfRecords(t *testing.T) {
 }
 
 // writeAs returns the record or the error, as text.
-func writeAs[T any](schema string, value T) string {
+func writeAs[T any](schema string, value T, calendars ...*gotype.Calendar) string {
 	var own *node
 	if schema != "" {
 		own, _ = parseSchema(schema)
 	}
 	var data []byte
-	e, err := newEncoder(gotype.For[T](), schema, own)
+	e, err := newEncoder(gotype.For[T](), schema, own, calendars...)
 	if err == nil {
 		data, err = e.append(nil, reflect.ValueOf(&value).Elem())
 	}
@@ -181,8 +184,10 @@ func TestWritingWithASchema(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	bound := time.Date(2026, 3, 30, 0, 0, 0, 0, london).In(gotype.CalendarUTC(london))
-	expect(t, writeAs(logicalSchema("int", "date"), bound), string(encoded(20542)))
+	bound := time.Date(2026, 3, 30, 0, 0, 0, 0, london).UTC()
+	days := &gotype.Calendar{Zone: london, IsBound: func(millis int64) bool { return millis == bound.UnixMilli() }}
+	expect(t, writeAs(logicalSchema("int", "date"), bound), string(encoded(20541)))
+	expect(t, writeAs[any](logicalSchema("int", "date"), bound, days), string(encoded(20542)))
 	expect(t, writeAs(connect("long", "io.debezium.time.MicroDuration"), time.Millisecond), string(encoded(1000)))
 	expect(t, writeAs(recordOf("io.debezium.data.VariableScaleDecimal", "scale", `"int"`, "value", `"bytes"`), 19.99), string(encoded(2, "\x07\xcf")))
 	expect(t, writeAs(`"double"`, int64(1<<53+1)), "error: does not fit the type double")
@@ -197,9 +202,44 @@ func TestWritingWithASchema(t *testing.T) {
 	expect(t, writeAs("", loop), "error: nested too deeply")
 }
 
-func TestBytesHaveNoLength(t *testing.T) {
+func TestBytesWithAndWithoutTheirLength(t *testing.T) {
 	expect(t, writeAs(`"bytes"`, []byte("\x02a")), "\x02a")
-	expect(t, readAs[string](`{"type":"bytes"}`, "", []byte("\x02a")), "\x02a")
+	old, err := avro.MustParse(`"bytes"`).Encode([]byte("old"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		bare, ordered bool
+		want          [4]string
+	}{
+		{false, true, [4]string{"old", "new", "", "error: avro.BareBytes"}},
+		{false, false, [4]string{"old", "new", "", "old"}},
+		{true, true, [4]string{"\x06old", "new", "", "\x06old"}},
+	} {
+		decode, err := decoder[string](`{"type":"bytes"}`, nil, options{bare: c.bare})
+		if err != nil {
+			t.Fatal(err)
+		}
+		m := &schemas.Memory{Ordered: c.ordered}
+		for i, record := range [][]byte{old, []byte("new"), {}, old} {
+			var got string
+			if err := decode(record, &got, m); err != nil {
+				got = "error: " + err.Error()
+			}
+			expect(t, got, c.want[i])
+		}
+	}
+}
+
+func TestUnexportedFieldsOutsideAKeyAreLeftOut(t *testing.T) {
+	type token struct{ secret string }
+	type login struct {
+		User  string
+		Token token
+	}
+	expect(t, writeAs("", login{"ann", token{"a"}}), string(encoded("ann")))
+	expect(t, readAs[login](recordOf("r", "User", `"string"`, "Token", recordOf("token")), "", encoded("ann")), "{ann {}}")
+	expect(t, readAs[token](recordOf("token", "secret", `"string"`), "", encoded("a")), "error: has no exported fields")
 }
 
 func TestTypesAreRefusedWhenTheJobIsBuilt(t *testing.T) {

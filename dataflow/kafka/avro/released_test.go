@@ -21,6 +21,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
+	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
 )
 
 type (
@@ -105,7 +106,7 @@ func TestSchemasAndRecordsThatWereRightStayTheSame(t *testing.T) {
 		}
 		var read, wantRead wide
 		_, wantErr = old.Decode(want, &wantRead)
-		if err := reader.decode(want, reflect.ValueOf(&read).Elem(), nil); err != nil || wantErr != nil || asJSON(&read) != asJSON(&wantRead) {
+		if err := reader.decode(want, reflect.ValueOf(&read).Elem(), new(schemas.Memory)); err != nil || wantErr != nil || asJSON(&read) != asJSON(&wantRead) {
 			t.Errorf("got %s and %v, want %s and %v", asJSON(&read), err, asJSON(&wantRead), wantErr)
 		}
 	}
@@ -173,7 +174,7 @@ func TestPairsThatTheLibraryCarries(t *testing.T) {
 			got := reflect.New(of)
 			reader, err := newRecordReader(gotype.Of(of), text, nil, nil)
 			if err == nil {
-				err = reader.decode([]byte(data), got.Elem(), nil)
+				err = reader.decode([]byte(data), got.Elem(), new(schemas.Memory))
 			}
 			if err != nil || asJSON(got.Interface()) != asJSON(want.Interface()) {
 				t.Errorf("read %s into %v: got %s and %v, want %s", text, of, asJSON(got.Interface()), err, asJSON(want.Interface()))

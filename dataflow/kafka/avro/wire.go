@@ -40,8 +40,8 @@ type input struct {
 	expected int
 }
 
-func newInput(data []byte, texts *slab.Strings) *input {
-	return &input{data: data, texts: texts, parts: freeParts + partsPerByte*len(data)}
+func (in *input) begin(data []byte, texts *slab.Strings) {
+	*in = input{data: data, texts: texts, parts: freeParts + partsPerByte*len(data)}
 }
 
 func (in *input) long() (int64, error) {

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/gust-stream/gust/dataflow"
-	"github.com/gust-stream/gust/dataflow/internal/slab"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/kafka"
 	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
 )
@@ -78,7 +78,7 @@ func Format[M proto.Message](registry kafka.Registry, given ...Option) dataflow.
 	}
 	f.Decoder = func(text string, _ []string) (schemas.Decode[Message[M]], error) {
 		r := &reader{file: outlineOf(text), own: own}
-		return func(data []byte, into *Message[M], _ *slab.Strings) error {
+		return func(data []byte, into *Message[M], _ *schemas.Memory) error {
 			body, err := r.bodyOf(data)
 			if err != nil {
 				return err
@@ -86,7 +86,7 @@ func Format[M proto.Message](registry kafka.Registry, given ...Option) dataflow.
 			return into.UnmarshalBinary(body)
 		}, nil
 	}
-	f.Encoder = func(subject string, registry schemas.Registrar) (int, func([]byte, *Message[M]) ([]byte, error), error) {
+	f.Encoder = func(subject string, registry schemas.Registrar, _ gotype.Calendars) (int, func([]byte, *Message[M]) ([]byte, error), error) {
 		id, path, err := o.schemaFor(own, subject, registry)
 		return id, func(dst []byte, m *Message[M]) ([]byte, error) { return appendMessage(dst, path, m.Value) }, err
 	}

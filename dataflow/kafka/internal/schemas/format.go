@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/slab"
 	"github.com/gust-stream/gust/internal/kafkaclient"
 )
@@ -39,8 +40,17 @@ type Settings struct {
 	LookUp bool
 }
 
-// Decode fills *value from what follows the header. It may take the memory of strings from texts.
-type Decode[T any] func(data []byte, value *T, texts *slab.Strings) error
+// Decode fills *value from what follows the header.
+type Decode[T any] func(data []byte, value *T, m *Memory) error
+
+// Memory is what one goroutine keeps from record to record.
+type Memory struct {
+	Texts slab.Strings
+	// Ordered says that the records are those of one partition, in their order.
+	Ordered bool
+	// Own belongs to the codec.
+	Own any
+}
 
 // Codec is the part of a format that depends on the kind of schema.
 type Codec[T any] struct {
@@ -48,7 +58,7 @@ type Codec[T any] struct {
 	// Decoder returns the function for records of a schema. referenced has the schemas that it needs, each after those that it needs itself.
 	Decoder func(schema string, referenced []string) (Decode[T], error)
 	// Encoder registers the schema of T, and returns its ID and the function that appends what follows the header.
-	Encoder func(subject string, registry Registrar) (id int, encode func(dst []byte, value *T) ([]byte, error), err error)
+	Encoder func(subject string, registry Registrar, calendars gotype.Calendars) (id int, encode func(dst []byte, value *T) ([]byte, error), err error)
 	// Err is a mistake in the type or in an option.
 	Err error
 	// Readable and Writable may be nil. They return why T cannot be carried in one direction.
@@ -66,8 +76,8 @@ type Format[T any] struct {
 	entries map[address]*entry[T]
 	// own is the format that writes to Subject.
 	own dataflow.Format[T]
-	// slabs has the *slab.Strings values for calls of Decode.
-	slabs sync.Pool
+	// memories has the *Memory values for calls of Decode.
+	memories sync.Pool
 }
 
 // address identifies a schema. The subject is empty if it is not known.
@@ -212,24 +222,24 @@ func (e *entry[T]) ready() (bool, error) {
 
 // Decode implements dataflow.Format.
 func (f *Format[T]) Decode(data []byte, value *T) error {
-	texts, ok := f.slabs.Get().(*slab.Strings)
+	m, ok := f.memories.Get().(*Memory)
 	if !ok {
-		texts = new(slab.Strings)
+		m = new(Memory)
 	}
-	defer f.slabs.Put(texts)
-	return f.entryOf(data, f.Subject, &f.last).read(data, value, texts)
+	defer f.memories.Put(m)
+	return f.entryOf(data, f.Subject, &f.last).read(data, value, m)
 }
 
 // ForPartition returns a faster form of the format, for one goroutine at a time, which looks for schemas in the subject of a topic.
 func (f *Format[T]) ForPartition(topic string) dataflow.Format[T] {
-	return &partitionFormat[T]{Format: f, subject: cmp.Or(f.Subject, topic+"-value")}
+	return &partitionFormat[T]{Format: f, subject: cmp.Or(f.Subject, topic+"-value"), memory: Memory{Ordered: true}}
 }
 
 type partitionFormat[T any] struct {
 	*Format[T]
 	subject string
 	last    atomic.Pointer[entry[T]]
-	texts   slab.Strings
+	memory  Memory
 }
 
 func (f *partitionFormat[T]) Ready(data []byte) (bool, error) {
@@ -237,10 +247,10 @@ func (f *partitionFormat[T]) Ready(data []byte) (bool, error) {
 }
 
 func (f *partitionFormat[T]) Decode(data []byte, value *T) error {
-	return f.entryOf(data, f.subject, &f.last).read(data, value, &f.texts)
+	return f.entryOf(data, f.subject, &f.last).read(data, value, &f.memory)
 }
 
-func (e *entry[T]) read(data []byte, value *T, texts *slab.Strings) error {
+func (e *entry[T]) read(data []byte, value *T, m *Memory) error {
 	if e == nil {
 		return errors.New("it does not begin with the ID of a schema")
 	}
@@ -250,7 +260,7 @@ func (e *entry[T]) read(data []byte, value *T, texts *slab.Strings) error {
 	if e.err != nil {
 		return e.err
 	}
-	return e.decode(data[headerBytes:], value, texts)
+	return e.decode(data[headerBytes:], value, m)
 }
 
 // Append implements dataflow.Format, outside a Kafka sink.
@@ -278,7 +288,7 @@ func (f *Format[T]) ForTopic(ctx context.Context, topic string) (dataflow.Format
 	if err != nil {
 		return nil, err
 	}
-	id, encode, err := f.Encoder(cmp.Or(f.Subject, topic+"-value"), newRegistrar(ctx, client, f.Type, !f.LookUp))
+	id, encode, err := f.Encoder(cmp.Or(f.Subject, topic+"-value"), newRegistrar(ctx, client, f.Type, !f.LookUp), gotype.CalendarsFrom(ctx))
 	if err != nil {
 		return nil, err
 	}

@@ -9,14 +9,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/dataflow/internal/slab"
 	"github.com/gust-stream/gust/internal/kafkaclient"
 )
 
 // echo returns a format that reads each record as the texts of its schemas.
 func echo(settings Settings) *Format[string] {
 	return &Format[string]{Settings: settings, Codec: Codec[string]{Decoder: func(schema string, referenced []string) (Decode[string], error) {
-		return func(_ []byte, value *string, _ *slab.Strings) error {
+		return func(_ []byte, value *string, _ *Memory) error {
 			*value = strings.Join(append(referenced, schema), " ")
 			return nil
 		}, nil

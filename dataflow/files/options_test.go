@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package files
+
+// This file tests that no file is read again, by any worker, when an upgrade changes how it would be read.
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"golang.org/x/text/encoding/charmap"
+
+	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/engine"
+	"github.com/gust-stream/gust/dataflow/internal/jobtest"
+)
+
+// count runs a job with four workers to its end, and returns the number of its records and its error.
+func count[T any](t *testing.T, state *engine.Memory, open func() dataflow.Source[T]) string {
+	t.Helper()
+	df := jobtest.New("copy")
+	in := dataflow.From(df, "in", apart[T]{open(), open(), open(), open()})
+	dataflow.Discard(dataflow.Rejected(in))
+	out := jobtest.Collect(in, "out")
+	err := jobtest.Start(t, df, state, false).Wait()
+	return fmt.Sprintf("[%d] %v", len(out.Values()), err)
+}
+
+func TestNoFileIsReadAgainWithOtherOptions(t *testing.T) {
+	dir := t.TempDir()
+	state := new(engine.Memory)
+	for i := range 8 {
+		save(t, fmt.Sprint(dir, "/", i), fmt.Sprint("name\ncaf\xe9", i, "\ntea\n"))
+	}
+	type before struct{ Name string }
+	type after struct{ Name, Shop string }
+	latin := func() dataflow.Source[before] { return CSV[before](dir, Encoding(charmap.Windows1252)) }
+	expect := func(got, want string) {
+		t.Helper()
+		if !strings.Contains(got, want) {
+			t.Fatalf("got %s, want %s", got, want)
+		}
+	}
+	expect(count(t, state, func() dataflow.Source[before] { return CSV[before](dir) }), "[8] <nil>")
+	expect(count(t, state, latin), "[0] <nil>")
+	expect(count(t, state, func() dataflow.Source[after] { return CSV[after](dir, Separator(';'), MaxRecord(3)) }), "[0] <nil>")
+	must(t, os.Rename(dir+"/0", dir+"/0.1"))
+	save(t, dir+"/new", "name\ncaf\xe9\n")
+	expect(count(t, state, latin), "[1] <nil>")
+	expect(count(t, state, func() dataflow.Source[string] { return Lines(dir, dataflow.Text()) }), "between CSV and lines")
+}
