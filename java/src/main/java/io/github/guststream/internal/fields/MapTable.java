@@ -51,6 +51,9 @@ final class MapTable {
     private long cachedBytes;
     /** The key of the last miss, which is usually put next. */
     private Object absent = NO_KEY;
+    /** The key and the slot of the last hit, which is usually put next too. */
+    private Object foundKey = NO_KEY;
+    private Slot found;
     private Slot encoding;
     private int modifications;
     private int flushes;
@@ -144,8 +147,13 @@ final class MapTable {
 
     /** Returns a key's slot, which it loads if necessary, or null. */
     synchronized Slot find(Object key) {
+        if (key == foundKey && !found.evicted && !found.removed) {
+            return found;
+        }
         Slot slot = resident.get(key);
         if (slot != null) {
+            foundKey = key;
+            found = slot;
             slot.used = true;
             return slot;
         }
