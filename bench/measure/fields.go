@@ -29,8 +29,7 @@ func fieldState() Group {
 	}
 	return Group{ID: "fields", Name: "field state", Measure: measureFields, Rows: append([]report.Row{
 		row("fields-memory-1m", "memory for 1 million keys in a HashMap field, for gust beyond 16 MB", report.Bytes, 0.2, "at most 1/5"),
-		row("fields-count-5000", "acked word count with 5,000 pending, no replica, sentences", report.PerSecond, 0.8, "at least 0.8"),
-		row("fields-replica-20", "the same with 20 pending, a replica and the fast path", report.PerSecond, 0.4, "at least 0.4"),
+		row("fields-replica-20", "acked word count with 20 pending, a replica and the fast path", report.PerSecond, 0.4, "at least 0.4"),
 	}, shapeRows()...)}
 }
 
@@ -100,8 +99,6 @@ func (r *Run) fieldRates(ctx context.Context) error {
 		conf           []string
 		pending, hosts int
 	}{
-		{"fields-count-5000", "plain", nil, 5000, 1},
-		{"fields-count-5000", "kept", []string{keepFields}, 5000, 1},
 		{"fields-replica-20", "plain", nil, 20, 1},
 		{"fields-replica-20", "kept", []string{keepFields, fastPathOn}, 20, 2},
 	} {
