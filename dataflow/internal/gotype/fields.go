@@ -23,6 +23,8 @@ type Field struct {
 	Type    *Type
 	// Index is the path to the field, as for reflect.Value.FieldByIndex.
 	Index []int
+	// Offset is that of the field within the struct, unless it is Optional.
+	Offset uintptr
 	// Embedded says that the field itself is embedded. Hidden says that it is not exported, and InKey that its struct is.
 	Embedded, Hidden, InKey bool
 	// Optional says that the path leads through an embedded pointer, so that the field may be missing.
@@ -58,6 +60,7 @@ func (r Rules) appendFields(fields []Field, t *Type, outer Field, around []refle
 	for _, m := range t.members {
 		f, kept := r.fieldOf(m)
 		f.Index = slices.Concat(outer.Index, m.Index)
+		f.Offset = outer.Offset + m.Offset
 		f.Optional = outer.Optional
 		f.InKey = t.InKey
 		f.Bound = t.Is("Window")

@@ -73,6 +73,8 @@ type Type struct {
 type Methods struct {
 	// JSON stands for the interfaces of package encoding/json, Text for those of package encoding, and SQL for driver.Valuer or sql.Scanner.
 	JSON, Text, SQL bool
+	// Append stands for encoding.TextAppender, which package encoding/json does not call.
+	Append bool
 }
 
 // member is a field as the struct declares it.
@@ -207,9 +209,10 @@ func isWrapper(t reflect.Type) bool {
 func methodsOf(t reflect.Type) (writes, reads Methods) {
 	p := reflect.PointerTo(t)
 	writes = Methods{
-		JSON: p.Implements(reflect.TypeFor[json.Marshaler]()),
-		Text: p.Implements(reflect.TypeFor[encoding.TextMarshaler]()),
-		SQL:  p.Implements(reflect.TypeFor[driver.Valuer]()),
+		JSON:   p.Implements(reflect.TypeFor[json.Marshaler]()),
+		Text:   p.Implements(reflect.TypeFor[encoding.TextMarshaler]()),
+		SQL:    p.Implements(reflect.TypeFor[driver.Valuer]()),
+		Append: p.Implements(reflect.TypeFor[encoding.TextAppender]()),
 	}
 	reads = Methods{
 		JSON: p.Implements(reflect.TypeFor[json.Unmarshaler]()),

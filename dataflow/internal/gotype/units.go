@@ -20,7 +20,7 @@ const Day = 24 * time.Hour
 func Ticks(t time.Time, unit time.Duration) (int64, error) {
 	seconds := t.Unix()
 	if seconds >= 0 && seconds < math.MaxInt64/int64(time.Second) { // Most times are, and need only one division.
-		return t.UnixNano() / int64(unit), nil
+		return ticksIn(t.UnixNano(), unit), nil
 	}
 	perSecond := int64(time.Second / unit)
 	ticks := seconds*perSecond + int64(t.Nanosecond())/int64(unit)
@@ -32,13 +32,33 @@ func Ticks(t time.Time, unit time.Duration) (int64, error) {
 	return ticks, nil
 }
 
+// ticksIn divides by constants, which is several times as fast as by a variable.
+func ticksIn(nanoseconds int64, unit time.Duration) int64 {
+	switch unit {
+	case time.Nanosecond:
+		return nanoseconds
+	case time.Microsecond:
+		return nanoseconds / int64(time.Microsecond)
+	case time.Millisecond:
+		return nanoseconds / int64(time.Millisecond)
+	default:
+		return nanoseconds / int64(unit)
+	}
+}
+
 // FromTicks returns the time in UTC that is a number of units after 1970. The unit is a Day, or divides a second.
 func FromTicks(ticks int64, unit time.Duration) time.Time {
-	if unit == Day {
+	switch unit {
+	case Day:
 		return time.Unix(ticks*int64(Day/time.Second), 0).UTC()
+	case time.Millisecond:
+		return time.UnixMilli(ticks).UTC()
+	case time.Microsecond:
+		return time.UnixMicro(ticks).UTC()
+	default:
+		perSecond := int64(time.Second / unit)
+		return time.Unix(ticks/perSecond, ticks%perSecond*int64(unit)).UTC()
 	}
-	perSecond := int64(time.Second / unit)
-	return time.Unix(ticks/perSecond, ticks%perSecond*int64(unit)).UTC()
 }
 
 // Convert returns a count of the unit from as a count of the unit to, or an error unless that is exact.
@@ -63,7 +83,15 @@ func UnitName(unit time.Duration) string {
 }
 
 // PowerOfTen returns 10 to the power of n, which must not be negative.
-func PowerOfTen(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }
+func PowerOfTen(n int) *big.Int {
+	if n > maxInt64Digits {
+		return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil)
+	}
+	return big.NewInt(int64(math.Pow10(n))) // A float holds these powers exactly.
+}
+
+// maxInt64Digits is the highest power of ten in an int64.
+const maxInt64Digits = 18
 
 // Unscaled returns the digits of a decimal with scale digits after its point, or an error unless they are exact.
 func Unscaled(r *big.Rat, scale int) (*big.Int, error) {
@@ -94,7 +122,7 @@ func DecimalText(r *big.Rat) (string, error) {
 
 // CheckPrecision returns an error if a decimal has more digits than its precision.
 func CheckPrecision(digits *big.Int, precision int) error {
-	if digits.CmpAbs(PowerOfTen(precision)) >= 0 {
+	if digits.BitLen() > 3*precision && digits.CmpAbs(PowerOfTen(precision)) >= 0 { // Three bits are less than a digit.
 		return fmt.Errorf("%v has more than %d digits; raise the precision", digits, precision)
 	}
 	return nil

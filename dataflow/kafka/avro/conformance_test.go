@@ -50,7 +50,7 @@ func TestConformanceOfWriting(t *testing.T) {
 				for _, r := range c.Accepted() {
 					request["schema"] = e.text
 					var data []byte
-					data, r.Err = e.append(nil, r.Value)
+					data, r.Err = e.append(nil, gotype.Address(r.Value))
 					if r.Err == nil {
 						records = append(records, data)
 					}
@@ -100,7 +100,7 @@ func TestConformanceOfReading(t *testing.T) {
 				data, written := answer.Value(j, len(records)).([]byte)
 				if !written || schemaErr != nil {
 					r.Saw("gust", fmt.Errorf("%w; Java says %q of %s", schemaErr, answer.Error, requests[i]["schema"]))
-				} else if err := reader.decode(data, got, new(schemas.Memory)); err != nil {
+				} else if err := reader.decode(data, gotype.Address(got), new(schemas.Memory)); err != nil {
 					r.Saw("gust", err)
 				} else {
 					r.Read(got)

@@ -11,12 +11,20 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"unsafe"
 
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
-// read fills an addressable value that is zero.
-type read func(in *input, v reflect.Value) error
+// read fills the value at p, which is zero.
+type read func(in *input, p unsafe.Pointer) error
+
+// valueReader is for the types that are too rare to be worth a decoder without package reflect.
+type valueReader func(in *input, v reflect.Value) error
+
+func readValue(t *gotype.Type, decode valueReader) read {
+	return func(in *input, p unsafe.Pointer) error { return decode(in, t.At(p)) }
+}
 
 // reading is a part of the data with the value that it fills.
 type reading struct {
@@ -30,12 +38,12 @@ type reading struct {
 
 // readers holds the decoders of the records so far, and the types for the values in an interface.
 type readers struct {
-	records      map[reading]*read
+	records      map[reading]*recordSteps
 	list, object *gotype.Type
 }
 
 func compileReader(writer, reader *node, t *gotype.Type) (read, error) {
-	c := readers{records: map[reading]*read{}, list: gotype.For[[]any](), object: gotype.For[map[string]any]()}
+	c := readers{records: map[reading]*recordSteps{}, list: gotype.For[[]any](), object: gotype.For[map[string]any]()}
 	return c.compile(reading{writer: writer, reader: reader, into: t})
 }
 
@@ -43,7 +51,7 @@ func compileReader(writer, reader *node, t *gotype.Type) (read, error) {
 func (c readers) lazily(r reading) read {
 	decode, err := c.compile(r)
 	if err != nil {
-		return func(*input, reflect.Value) error { return err }
+		return func(*input, unsafe.Pointer) error { return err }
 	}
 	return decode
 }
@@ -62,11 +70,11 @@ func (c readers) compile(r reading) (read, error) {
 	case !r.reader.resolves(r.writer):
 		return nil, fmt.Errorf("the writer's %v cannot be resolved to the reader's %v", r.writer, r.reader)
 	case r.writer.kind == kindNull:
-		return func(*input, reflect.Value) error { return nil }, nil
+		return func(*input, unsafe.Pointer) error { return nil }, nil
 	case t.Kind == gotype.Nullable && t.Plain().Kind != gotype.Nullable && !isWrapperRecord(r.reader, t):
 		r.into = t.Elem
 		inner, err := c.compile(r)
-		return func(in *input, v reflect.Value) error { return inner(in, t.Fill(v)) }, err
+		return func(in *input, p unsafe.Pointer) error { return inner(in, t.Hold(p)) }, err
 	case t.Kind == gotype.Any && t.Go.NumMethod() == 0 && r.writer.kind.in(kindRecord, kindMap, kindArray):
 		r.into = c.object
 		if r.writer.kind == kindArray {
@@ -91,10 +99,10 @@ func isWrapperRecord(n *node, t *gotype.Type) bool {
 
 // through decodes into a value of another type, and then stores that in an interface.
 func through(of reflect.Type, inner read) read {
-	return func(in *input, v reflect.Value) error {
-		value := reflect.New(of).Elem()
-		err := inner(in, value)
-		v.Set(value)
+	return func(in *input, p unsafe.Pointer) error {
+		value := reflect.New(of)
+		err := inner(in, value.UnsafePointer())
+		*(*any)(p) = value.Elem().Interface()
 		return err
 	}
 }
@@ -131,12 +139,12 @@ func (c readers) branches(r reading) read {
 		r.writer = branch
 		decoders = append(decoders, c.lazily(r))
 	}
-	return func(in *input, v reflect.Value) error {
+	return func(in *input, p unsafe.Pointer) error {
 		branch, err := in.index(len(decoders))
 		if err != nil {
 			return err
 		}
-		return decoders[branch](in, v)
+		return decoders[branch](in, p)
 	}
 }
 
@@ -149,32 +157,73 @@ func elementOf(t *gotype.Type) *gotype.Type {
 }
 
 // maxReserved is the most elements for which a slice grows before they have been read.
-const maxReserved = 16
+const maxReserved = 64
 
 func (c readers) elements(r reading) read {
-	element := c.lazily(reading{writer: r.writer.items, reader: r.reader.items, into: elementOf(r.into), unit: r.unit})
-	isSlice := r.into.Go.Kind() == reflect.Slice
-	var empty reflect.Value
-	if isSlice {
-		empty = reflect.MakeSlice(r.into.Go, 0, 0)
+	t := r.into
+	element := c.lazily(reading{writer: r.writer.items, reader: r.reader.items, into: elementOf(t), unit: r.unit})
+	if t.Go.Kind() == reflect.Array {
+		return readArray(t.Go, element)
 	}
-	errLength := fmt.Errorf("the array does not have the length of %v; use a slice", r.into.Go)
-	return func(in *input, v reflect.Value) error {
-		if isSlice {
-			v.Set(empty)
+	stride := t.Go.Elem().Size()
+	empty := gotype.Slice{First: reflect.MakeSlice(t.Go, 0, 0).UnsafePointer()}
+	grow := growerOf(t)
+	return func(in *input, p unsafe.Pointer) error {
+		list := (*gotype.Slice)(p)
+		*list = empty
+		for {
+			count, err := in.block()
+			if count == 0 {
+				return err
+			}
+			for ; count > 0; count-- {
+				if list.Len == list.Cap {
+					grow(p, min(count, maxReserved))
+				}
+				list.Len++
+				if err := element(in, unsafe.Add(list.First, uintptr(list.Len-1)*stride)); err != nil {
+					return err
+				}
+			}
 		}
+	}
+}
+
+// growerOf returns the function that makes room for more elements in a slice.
+func growerOf(t *gotype.Type) func(p unsafe.Pointer, more int) {
+	switch t.Go.Elem().Kind() {
+	case reflect.String:
+		return growSlice[string]
+	case reflect.Int64, reflect.Float64:
+		return growSlice[int64]
+	default:
+		return func(p unsafe.Pointer, more int) { t.At(p).Grow(more) }
+	}
+}
+
+func growSlice[E any](p unsafe.Pointer, more int) {
+	list := (*[]E)(p)
+	if len(*list) == 0 {
+		*list = make([]E, 0, more)
+		return
+	}
+	*list = slices.Grow(*list, more)
+}
+
+func readArray(t reflect.Type, element read) read {
+	elementsAt := gotype.Elements(t)
+	errLength := fmt.Errorf("the array does not have the length of %v; use a slice", t)
+	return func(in *input, p unsafe.Pointer) error {
+		all := elementsAt(p)
 		count := 0
 		err := in.each(func() error {
 			count++
-			if isSlice {
-				v.Grow(min(in.expected, maxReserved))
-				v.SetLen(count)
-			} else if count > v.Len() {
+			if count > all.Len {
 				return errLength
 			}
-			return element(in, v.Index(count-1))
+			return element(in, all.At(count-1))
 		})
-		if err == nil && count != v.Len() {
+		if err == nil && count != all.Len {
 			return errLength
 		}
 		return err
@@ -184,19 +233,41 @@ func (c readers) elements(r reading) read {
 func (c readers) entries(r reading) read {
 	t := r.into
 	decode := c.lazily(reading{writer: r.writer.items, reader: r.reader.items, into: t.Elem, unit: r.unit})
-	return func(in *input, v reflect.Value) error {
+	switch t.Go {
+	case reflect.TypeFor[map[string]string]():
+		return readEntries[string](decode)
+	case reflect.TypeFor[map[string]int64]():
+		return readEntries[int64](decode)
+	}
+	return readValue(t, func(in *input, v reflect.Value) error {
 		v.Set(reflect.MakeMap(t.Go))
 		key := reflect.New(t.Key.Go).Elem()
 		value := reflect.New(t.Elem.Go).Elem()
 		return in.each(func() error {
-			name, err := in.bytes(r.writer)
+			if err := readString(in, gotype.Address(key)); err != nil {
+				return err
+			}
+			value.SetZero()
+			err := decode(in, gotype.Address(value))
+			v.SetMapIndex(key, value)
+			return err
+		})
+	})
+}
+
+func readEntries[V any](decode read) read {
+	return func(in *input, p unsafe.Pointer) error {
+		entries := map[string]V{}
+		*(*map[string]V)(p) = entries
+		var zero, value V
+		return in.each(func() error {
+			key, err := in.text()
 			if err != nil {
 				return err
 			}
-			key.SetString(string(name))
-			value.SetZero()
-			err = decode(in, value)
-			v.SetMapIndex(key, value)
+			value = zero
+			err = decode(in, unsafe.Pointer(&value))
+			entries[in.texts.CopyOf(key)] = value
 			return err
 		})
 	}

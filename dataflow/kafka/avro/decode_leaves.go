@@ -14,6 +14,7 @@ import (
 	"reflect"
 	"slices"
 	"time"
+	"unsafe"
 
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
@@ -36,22 +37,76 @@ func readLeaf(r reading) (read, error) {
 		}
 	case !fits(&n, t, t.Reads.Text):
 		return nil, mismatch(&n, t)
+	default:
+		if decode := commonReader(&n, r); decode != nil {
+			return decode, nil
+		}
+		decode, err := rareReader(&n, r)
+		return readValue(t, decode), err
+	}
+	decode, err := libraryReader(&n)
+	return readValue(t, decode), err
+}
+
+// commonReader returns nil unless the type is the natural one for the writer's schema n.
+func commonReader(n *node, r reading) read {
+	t := r.into
+	sameUnit := n.unit == 0 || cmp.Or(r.unit, r.reader.logical, n.logical).label == n.label
+	switch k := t.Go.Kind(); {
 	case n.kind == kindBoolean:
-		return readBoolean, nil
+		return readBoolean
+	case n.kind == kindString && n.meaning == plain && t.Go == reflect.TypeFor[string]():
+		return readString
+	case n.kind == kindBytes && n.meaning == plain && t.Go == reflect.TypeFor[[]byte]():
+		return readBytes
+	case n.kind == kindLong && t.Kind == gotype.Int && t.Go.Size() == 8 && sameUnit:
+		return func(in *input, p unsafe.Pointer) (err error) {
+			*(*int64)(p), err = in.long()
+			return err
+		}
+	case n.kind == kindInt && k == reflect.Int32 && sameUnit:
+		return func(in *input, p unsafe.Pointer) error {
+			i, err := in.integer(kindInt)
+			*(*int32)(p) = int32(i)
+			return err
+		}
+	case n.kind == kindDouble && k == reflect.Float64:
+		return func(in *input, p unsafe.Pointer) (err error) {
+			*(*float64)(p), err = in.number(kindDouble)
+			return err
+		}
+	case n.kind == kindLong && t.Kind == gotype.Time:
+		return func(in *input, p unsafe.Pointer) error {
+			ticks, err := in.long()
+			*(*time.Time)(p) = gotype.FromTicks(ticks, n.unit)
+			return err
+		}
+	}
+	return nil
+}
+
+func readString(in *input, p unsafe.Pointer) error {
+	text, err := in.text()
+	*(*string)(p) = in.texts.CopyOf(text)
+	return err
+}
+
+func readBytes(in *input, p unsafe.Pointer) error {
+	data, err := in.text()
+	*(*[]byte)(p) = slices.Clone(data)
+	return err
+}
+
+func rareReader(n *node, r reading) (valueReader, error) {
+	switch t := r.into; {
 	case n.kind == kindEnum:
 		return readEnum(r), nil
 	case n.unit != 0:
-		return readTicks(&n, r)
+		return readTicks(n, r)
 	case (n.meaning == decimal || n.meaning == variableDecimal) && takesDecimal(t):
-		return readDecimal(&n, t), nil
+		return readDecimal(n, t), nil
 	case n.meaning == decimal && r.reader.meaning == decimal && n.scale != r.reader.scale:
 		return nil, fmt.Errorf("the writer's decimal has the scale %d, and the reader's has %d; read it into a *big.Rat", n.scale, r.reader.scale)
-	case n.kind == kindString && n.meaning == plain && t.Go == reflect.TypeFor[string]():
-		return func(in *input, v reflect.Value) error {
-			text, err := in.bytes(&n)
-			v.SetString(in.texts.CopyOf(text))
-			return err
-		}, nil
 	case t.Kind == gotype.Float && (n.kind.in(kindFloat, kindDouble) || r.reader.kind.in(kindFloat, kindDouble)):
 		return func(in *input, v reflect.Value) error {
 			x, err := in.number(n.kind)
@@ -63,7 +118,11 @@ func readLeaf(r reading) (read, error) {
 			return cmp.Or(err, setInteger(v, i))
 		}, nil
 	}
-	schema, err := forLibrary(&n)
+	return libraryReader(n)
+}
+
+func libraryReader(n *node) (valueReader, error) {
+	schema, err := forLibrary(n)
 	return func(in *input, v reflect.Value) (err error) {
 		in.data, err = schema.Decode(in.data, v.Addr().Interface())
 		return err
@@ -88,12 +147,12 @@ func naturalType(n, reader *node) reflect.Type {
 	}[reader.kind])
 }
 
-func readBoolean(in *input, v reflect.Value) error {
+func readBoolean(in *input, p unsafe.Pointer) error {
 	data, err := in.take(1)
 	if err != nil || data[0] > 1 {
 		return errShort
 	}
-	v.SetBool(data[0] == 1)
+	*(*bool)(p) = data[0] == 1
 	return nil
 }
 
@@ -129,7 +188,7 @@ func setText(t *gotype.Type, v reflect.Value, text string) error {
 }
 
 // readEnum fills an integer with the index of the symbol in the reader's schema.
-func readEnum(r reading) read {
+func readEnum(r reading) valueReader {
 	indexes := map[string]int{}
 	for i, symbol := range slices.Backward(r.reader.symbols) {
 		indexes[symbol] = i
@@ -154,7 +213,7 @@ func readEnum(r reading) read {
 }
 
 // readTicks reads a time or a duration.
-func readTicks(n *node, r reading) (read, error) {
+func readTicks(n *node, r reading) (valueReader, error) {
 	set, err := ticksSetter(n, r)
 	if n.kind == kindDouble && r.into.Kind == gotype.Float {
 		return func(in *input, v reflect.Value) error {
@@ -224,7 +283,7 @@ func ticksSetter(n *node, r reading) (func(v reflect.Value, ticks int64) error, 
 	}, err
 }
 
-func readDecimal(n *node, t *gotype.Type) read {
+func readDecimal(n *node, t *gotype.Type) valueReader {
 	return func(in *input, v reflect.Value) error {
 		scale := int64(n.scale)
 		var err error

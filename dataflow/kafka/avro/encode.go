@@ -12,12 +12,20 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+	"unsafe"
 
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
-// write appends a value. depth counts the records around it.
-type write func(dst []byte, v reflect.Value, depth int) ([]byte, error)
+// write appends the value at p. depth counts the records around it.
+type write func(dst []byte, p unsafe.Pointer, depth int) ([]byte, error)
+
+// valueWriter is for the types that are too rare to be worth an encoder without package reflect.
+type valueWriter func(dst []byte, v reflect.Value, depth int) ([]byte, error)
+
+func writeValue(t *gotype.Type, encode valueWriter) write {
+	return func(dst []byte, p unsafe.Pointer, depth int) ([]byte, error) { return encode(dst, t.At(p), depth) }
+}
 
 // writing is a value with its part of the schema.
 type writing struct {
@@ -29,12 +37,12 @@ type writing struct {
 
 // writers holds the encoders of the records so far.
 type writers struct {
-	records   map[writing]*write
+	records   map[writing]*recordWriter
 	calendars gotype.Calendars
 }
 
 func newWriters(calendars gotype.Calendars) writers {
-	return writers{records: map[writing]*write{}, calendars: calendars}
+	return writers{records: map[writing]*recordWriter{}, calendars: calendars}
 }
 
 var errNil = errors.New("it is null, which its schema does not allow; add null to its type there")
@@ -43,7 +51,7 @@ func (c writers) compile(w writing) (write, error) {
 	n := w.schema
 	switch t := w.from; {
 	case t.Kind == gotype.Any:
-		return c.dynamic(w), nil
+		return writeValue(t, c.dynamic(w)), nil
 	case t.Kind == gotype.Nullable && t.Plain().Kind != gotype.Nullable && !holdsWrapper(n, t):
 		return c.nullable(w)
 	case n.kind == kindUnion:
@@ -79,11 +87,12 @@ func (c writers) nullable(w writing) (write, error) {
 	if err != nil && w.schema.kind != kindNull {
 		return nil, err
 	}
-	return func(dst []byte, v reflect.Value, depth int) ([]byte, error) {
-		value, valid := t.Get(v)
+	null, nullErr := appendNull(nil, w.schema)
+	return func(dst []byte, p unsafe.Pointer, depth int) ([]byte, error) {
+		value := t.Held(p)
 		switch {
-		case !valid:
-			return appendNull(dst, w.schema)
+		case value == nil:
+			return append(dst, null...), nullErr
 		case err != nil:
 			return nil, err
 		}
@@ -92,7 +101,7 @@ func (c writers) nullable(w writing) (write, error) {
 }
 
 // dynamic compiles an encoder for each type that an interface turns out to hold.
-func (c writers) dynamic(w writing) write {
+func (c writers) dynamic(w writing) valueWriter {
 	var known sync.Map
 	return func(dst []byte, v reflect.Value, depth int) ([]byte, error) {
 		if v.IsNil() {
@@ -110,7 +119,7 @@ func (c writers) dynamic(w writing) write {
 		if depth > maxDepth {
 			return nil, errTooDeep
 		}
-		return encode(dst, v.Elem(), depth+1)
+		return encode(dst, gotype.Address(v.Elem()), depth+1)
 	}
 }
 
@@ -118,6 +127,10 @@ func (c writers) dynamic(w writing) write {
 type choice struct {
 	index  int
 	encode write
+}
+
+func (c choice) write(dst []byte, p unsafe.Pointer, depth int) ([]byte, error) {
+	return c.encode(binary.AppendVarint(dst, int64(c.index)), p, depth)
 }
 
 // union writes the first branch that takes the value. It begins with the type's own.
@@ -144,25 +157,24 @@ func (c writers) union(w writing) (write, error) {
 	nillable := w.schema.nullBranch() >= 0 && (t.Go.Kind() == reflect.Slice || t.Kind == gotype.Map)
 	if len(choices) == 1 && tagged == nil && !nillable { // That is the union of a pointer.
 		only := choices[0]
-		return func(dst []byte, v reflect.Value, depth int) ([]byte, error) {
-			return only.encode(binary.AppendVarint(dst, int64(only.index)), v, depth)
-		}, nil
+		return only.write, nil
 	}
-	return func(dst []byte, v reflect.Value, depth int) ([]byte, error) {
-		if nillable && v.IsNil() {
+	return func(dst []byte, p unsafe.Pointer, depth int) ([]byte, error) {
+		if nillable && *(*unsafe.Pointer)(p) == nil { // A slice begins with a pointer too.
 			return appendNull(dst, w.schema)
 		}
-		if tagged != nil && v.Len() == 1 {
-			key := v.MapKeys()[0]
-			if named, found := tagged[key.String()]; found {
-				if data, err := named.encode(binary.AppendVarint(dst, int64(named.index)), v.MapIndex(key), depth); err == nil || errors.Is(err, errTooDeep) {
+		if tagged != nil && t.At(p).Len() == 1 {
+			entry := t.At(p).MapRange()
+			entry.Next()
+			if named, found := tagged[entry.Key().String()]; found {
+				if data, err := named.write(dst, gotype.Address(entry.Value()), depth); err == nil || errors.Is(err, errTooDeep) {
 					return data, err
 				}
 			}
 		}
 		err := firstErr
 		for i, choice := range choices {
-			data, choiceErr := choice.encode(binary.AppendVarint(dst, int64(choice.index)), v, depth)
+			data, choiceErr := choice.write(dst, p, depth)
 			if choiceErr == nil || errors.Is(choiceErr, errTooDeep) {
 				return data, choiceErr
 			}
@@ -191,7 +203,7 @@ func (c writers) taggedBranches(w writing) (tagged map[string]choice) {
 	}
 	tagged = map[string]choice{}
 	for i, branch := range w.schema.branches {
-		named := choice{i, c.dynamic(writing{schema: branch, unit: w.unit})}
+		named := choice{i, writeValue(w.from.Elem, c.dynamic(writing{schema: branch, unit: w.unit}))}
 		tagged[shortName(branch.name)] = named
 		tagged[string(branch.kind)+"."+branch.label] = named
 		tagged[cmp.Or(branch.name, string(branch.kind))] = named
@@ -202,29 +214,51 @@ func (c writers) taggedBranches(w writing) (tagged map[string]choice) {
 
 func (c writers) elements(w writing) (write, error) {
 	element, err := c.compile(writing{w.schema.items, elementOf(w.from), w.unit})
-	return func(dst []byte, v reflect.Value, depth int) (_ []byte, err error) {
-		if v.Len() > 0 {
-			dst = binary.AppendVarint(dst, int64(v.Len()))
-		}
-		for i := 0; i < v.Len() && err == nil; i++ {
-			dst, err = element(dst, v.Index(i), depth)
+	elementsAt := gotype.Elements(w.from.Go)
+	return func(dst []byte, p unsafe.Pointer, depth int) (_ []byte, err error) {
+		all := elementsAt(p)
+		dst = appendCount(dst, all.Len)
+		for i := 0; i < all.Len && err == nil; i++ {
+			dst, err = element(dst, all.At(i), depth)
 		}
 		return append(dst, 0), err
 	}, err
 }
 
+// appendCount begins the only block of an array or a map.
+func appendCount(dst []byte, count int) []byte {
+	if count == 0 {
+		return dst
+	}
+	return binary.AppendVarint(dst, int64(count))
+}
+
 func (c writers) entries(w writing) (write, error) {
-	value, err := c.compile(writing{w.schema.items, w.from.Elem, w.unit})
-	return func(dst []byte, v reflect.Value, depth int) (_ []byte, err error) {
-		if v.Len() > 0 {
-			dst = binary.AppendVarint(dst, int64(v.Len()))
-		}
-		for entry := v.MapRange(); err == nil && entry.Next(); {
-			key := entry.Key().String()
-			if err = gotype.CheckText(key); err == nil {
-				dst, err = value(appendLength(dst, key), entry.Value(), depth)
+	encode, err := c.compile(writing{w.schema.items, w.from.Elem, w.unit})
+	if w.from.Go == reflect.TypeFor[map[string]string]() && w.schema.items.kind == kindString {
+		return writeTexts, err
+	}
+	return func(dst []byte, p unsafe.Pointer, depth int) ([]byte, error) {
+		dst = appendCount(dst, w.from.At(p).Len())
+		err := w.from.Entries(p, func(key, value unsafe.Pointer) (err error) {
+			if dst, err = writeString(dst, key, depth); err == nil {
+				dst, err = encode(dst, value, depth)
 			}
-		}
+			return err
+		})
 		return append(dst, 0), err
 	}, err
+}
+
+// writeTexts is for the most common type of map.
+func writeTexts(dst []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+	texts := *(*map[string]string)(p)
+	dst = appendCount(dst, len(texts))
+	for key, value := range texts {
+		if err := cmp.Or(gotype.CheckText(key), gotype.CheckText(value)); err != nil {
+			return nil, err
+		}
+		dst = appendLength(appendLength(dst, key), value)
+	}
+	return append(dst, 0), nil
 }

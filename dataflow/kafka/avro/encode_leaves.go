@@ -17,17 +17,70 @@ import (
 	"slices"
 	"strconv"
 	"time"
+	"unsafe"
 
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
 func (c writers) leaf(w writing) (write, error) {
+	t := w.from
+	if !fits(w.schema, t, hasText(t)) || t.Kind == gotype.Struct && t.Lender() != "" {
+		return nil, mismatch(w.schema, t)
+	}
+	if encode := commonWriter(w); encode != nil {
+		return encode, nil
+	}
+	encode, err := c.rareLeaf(w)
+	return writeValue(t, encode), err
+}
+
+// commonWriter returns nil unless the type is the natural one for its schema.
+func commonWriter(w writing) write {
+	n := w.schema
+	t := w.from
+	sameUnit := n.unit == 0 || w.unit.unit == 0 || w.unit.label == n.label
+	switch k := t.Go.Kind(); {
+	case n.kind == kindBoolean:
+		return writeBoolean
+	case n.kind == kindString && k == reflect.String && !hasText(t):
+		return writeString
+	case n.kind == kindBytes && n.meaning == plain && t.Kind == gotype.Bytes && k == reflect.Slice:
+		return func(dst []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+			return appendLength(dst, *(*[]byte)(p)), nil
+		}
+	case n.kind == kindLong && t.Kind == gotype.Int && t.Go.Size() == 8 && sameUnit:
+		return writeInteger[int64]
+	case n.kind.in(kindInt, kindLong) && k == reflect.Int32 && sameUnit:
+		return writeInteger[int32]
+	case n.kind == kindDouble && k == reflect.Float64:
+		return func(dst []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+			return binary.LittleEndian.AppendUint64(dst, *(*uint64)(p)), nil
+		}
+	case n.kind == kindFloat && k == reflect.Float32:
+		return func(dst []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+			return binary.LittleEndian.AppendUint32(dst, *(*uint32)(p)), nil
+		}
+	case n.meaning == instant && t.Kind == gotype.Time:
+		return func(dst []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+			ticks, err := gotype.Ticks(*(*time.Time)(p), n.unit)
+			return binary.AppendVarint(dst, ticks), err
+		}
+	}
+	return nil
+}
+
+func writeInteger[N int32 | int64](dst []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+	return binary.AppendVarint(dst, int64(*(*N)(p))), nil
+}
+
+func writeString(dst []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+	text := *(*string)(p)
+	return appendLength(dst, text), gotype.CheckText(text)
+}
+
+func (c writers) rareLeaf(w writing) (valueWriter, error) {
 	n := w.schema
 	switch t := w.from; {
-	case !fits(n, t, t.Writes.Text) || t.Kind == gotype.Struct && t.Lender() != "":
-		return nil, mismatch(n, t)
-	case n.kind == kindBoolean:
-		return writeBoolean, nil
 	case n.kind == kindEnum:
 		return writeEnum(n, t), nil
 	case n.unit != 0 && t.Kind != gotype.Float && t.Go != reflect.TypeFor[json.Number]():
@@ -40,7 +93,7 @@ func (c writers) leaf(w writing) (write, error) {
 			}
 			return appendDecimal(dst, n, r)
 		}, nil
-	case n.kind == kindString && (n.meaning == plain || t.Kind == gotype.String) && (t.Kind != gotype.Bytes || t.Go.Kind() == reflect.Slice || t.Writes.Text):
+	case n.kind == kindString && (n.meaning == plain || t.Kind == gotype.String) && (t.Kind != gotype.Bytes || t.Go.Kind() == reflect.Slice || hasText(t)):
 		return func(dst []byte, v reflect.Value, _ int) ([]byte, error) {
 			text, err := textIn(t, v)
 			return appendLength(dst, text), cmp.Or(err, gotype.CheckText(text))
@@ -63,12 +116,12 @@ func (c writers) leaf(w writing) (write, error) {
 	}
 	schema, err := forLibrary(n)
 	return func(dst []byte, v reflect.Value, _ int) ([]byte, error) {
-		return schema.AppendEncode(dst, gotype.Addressable(v).Addr().Interface())
+		return schema.AppendEncode(dst, v.Addr().Interface())
 	}, err
 }
 
-func writeBoolean(dst []byte, v reflect.Value, _ int) ([]byte, error) {
-	if v.Bool() {
+func writeBoolean(dst []byte, p unsafe.Pointer, _ int) ([]byte, error) {
+	if *(*bool)(p) {
 		return append(dst, 1), nil
 	}
 	return append(dst, 0), nil
@@ -77,8 +130,12 @@ func writeBoolean(dst []byte, v reflect.Value, _ int) ([]byte, error) {
 // textIn returns the text of a string, of bytes, or of a type that has a method for it.
 func textIn(t *gotype.Type, v reflect.Value) (string, error) {
 	switch {
+	case t.Writes.Append && !t.Writes.Text:
+		appender, _ := reflect.TypeAssert[encoding.TextAppender](v.Addr())
+		text, err := appender.AppendText(nil)
+		return string(text), err
 	case t.Writes.Text:
-		marshaler, _ := reflect.TypeAssert[encoding.TextMarshaler](gotype.Addressable(v).Addr())
+		marshaler, _ := reflect.TypeAssert[encoding.TextMarshaler](v.Addr())
 		text, err := marshaler.MarshalText()
 		return string(text), err
 	case t.Kind == gotype.Bytes:
@@ -113,10 +170,10 @@ func appendInteger(dst []byte, k kind, n int64) ([]byte, error) {
 	return appendFloat(dst, k, x), nil
 }
 
-func writeEnum(n *node, t *gotype.Type) write {
+func writeEnum(n *node, t *gotype.Type) valueWriter {
 	return func(dst []byte, v reflect.Value, _ int) (_ []byte, err error) {
 		var index int64
-		if isInteger(t) && !t.Writes.Text {
+		if isInteger(t) && !hasText(t) {
 			index, err = integerIn(v)
 		} else {
 			var symbol string
@@ -130,7 +187,7 @@ func writeEnum(n *node, t *gotype.Type) write {
 	}
 }
 
-func (c writers) ticks(w writing) (write, error) {
+func (c writers) ticks(w writing) (valueWriter, error) {
 	n := w.schema
 	// An integer counts the unit that its tag states.
 	own := cmp.Or(w.unit, n.logical)
@@ -191,7 +248,7 @@ func decimalIn(t *gotype.Type, v reflect.Value) (_ *big.Rat, err error) {
 	switch {
 	case t.Kind == gotype.Decimal:
 		return gotype.Pointer[big.Rat](v), nil
-	case t.Writes.Text || t.Kind == gotype.String || t.Kind == gotype.Struct:
+	case hasText(t) || t.Kind == gotype.String || t.Kind == gotype.Struct:
 		text, err = textIn(t, v)
 	case t.Kind == gotype.Float:
 		text = strconv.FormatFloat(v.Float(), 'e', -1, t.Go.Bits())

@@ -8,44 +8,70 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"unsafe"
 
 	"github.com/twmb/avro"
 
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
+// recordWriter has a step for each field of a record, or the reason why it has none.
+type recordWriter struct {
+	steps []writeStep
+	err   error
+}
+
+// writeStep encodes what is at an offset within the value of a record. field is nil unless that is a struct.
+type writeStep struct {
+	offset uintptr
+	encode write
+	field  *gotype.Field
+}
+
 // record compiles each record once, which also ends the recursion of one that contains itself.
 func (c writers) record(w writing) (write, error) {
 	w.unit = logical{}
-	if known := c.records[w]; known != nil {
-		return func(dst []byte, v reflect.Value, depth int) ([]byte, error) { return (*known)(dst, v, depth) }, nil
+	r := c.records[w]
+	if r == nil {
+		r = new(recordWriter)
+		c.records[w] = r
+		r.steps, r.err = c.steps(w)
 	}
-	encode := new(write)
-	c.records[w] = encode
-	steps, err := c.steps(w)
-	*encode = func(dst []byte, v reflect.Value, depth int) ([]byte, error) {
-		if depth > maxDepth {
-			return nil, errTooDeep
-		}
-		err := err
-		for i := 0; i < len(steps) && err == nil; i++ {
-			dst, err = steps[i](dst, v, depth+1)
-		}
-		return dst, err
-	}
-	return *encode, err
+	return r.write, r.err
 }
 
-// steps returns the encoders of a record's fields, each of which takes the whole record.
-func (c writers) steps(w writing) (steps []write, err error) {
+func (r *recordWriter) write(dst []byte, p unsafe.Pointer, depth int) (_ []byte, err error) {
+	if depth > maxDepth {
+		return nil, errTooDeep
+	}
+	for i := range r.steps {
+		step := &r.steps[i]
+		if dst, err = step.encode(dst, unsafe.Add(p, step.offset), depth+1); err != nil {
+			return nil, within(step.field, depth, err)
+		}
+	}
+	return dst, r.err
+}
+
+// maxNamed is the depth up to which an error names the fields around it.
+const maxNamed = 20
+
+func within(f *gotype.Field, depth int, err error) error {
+	if f == nil || depth >= maxNamed {
+		return err
+	}
+	return f.Refuse(err)
+}
+
+func (c writers) steps(w writing) (steps []writeStep, err error) {
 	t := w.from
 	if t.Kind == gotype.Map && t.Key.Kind == gotype.String || t.Go == reflect.TypeFor[avro.ArrayRecord]() {
 		for i := range w.schema.fields {
-			step, err := c.fromCollection(w, i)
+			encode, err := c.fromCollection(w, i)
 			if err != nil {
 				return nil, err
 			}
-			steps = append(steps, step)
+			steps = append(steps, writeStep{encode: encode})
 		}
 		return steps, nil
 	}
@@ -56,11 +82,11 @@ func (c writers) steps(w writing) (steps []write, err error) {
 	if err != nil {
 		return nil, err
 	}
-	steps = make([]write, len(w.schema.fields))
+	steps = make([]writeStep, len(w.schema.fields))
 	for i := range fields {
 		f := &fields[i]
 		if at := w.schema.findOwn(f, fields); at >= 0 {
-			steps[at], err = c.fromStruct(f, &w.schema.fields[at])
+			steps[at], err = c.fromStruct(t, f, &w.schema.fields[at])
 		} else if f.Hidden && f.InKey {
 			err = fmt.Errorf("the %v lacks it, but it is part of a key; add it there", w.schema)
 		}
@@ -68,51 +94,56 @@ func (c writers) steps(w writing) (steps []write, err error) {
 			return nil, f.Refuse(err)
 		}
 	}
-	if at := slices.IndexFunc(steps, func(step write) bool { return step == nil }); at >= 0 {
+	if at := slices.IndexFunc(steps, func(step writeStep) bool { return step.encode == nil }); at >= 0 {
 		return nil, fmt.Errorf("%v has no field for the schema's %[2]q; give one the tag `avro:%[2]q`", t.Go, w.schema.fields[at].name)
 	}
 	return steps, nil
 }
 
-func (c writers) fromStruct(f *gotype.Field, in *field) (write, error) {
+func (c writers) fromStruct(t *gotype.Type, f *gotype.Field, in *field) (writeStep, error) {
 	unit, _ := unitOf(f.Options)
 	encode, err := c.compile(writing{in.of, f.Type, unit})
-	if err != nil {
-		return nil, err
+	if err == nil && f.Options.Has("omitzero") {
+		encode, err = omitZero(f.Type, in, encode)
 	}
-	// The option omitzero writes the default or null for a zero value, if the schema has either.
-	var omitted []byte
-	switch {
-	case !f.Options.Has("omitzero"):
-	case in.hasInitial:
+	if !f.Optional {
+		return writeStep{f.Offset, encode, f}, err
+	}
+	// The fields of an embedded pointer that is nil are zero, as they have always been written.
+	zero := gotype.Address(reflect.Zero(f.Type.Go))
+	return writeStep{field: f, encode: writeValue(t, func(dst []byte, v reflect.Value, depth int) ([]byte, error) {
+		if value, found := f.Get(v); found {
+			return encode(dst, gotype.Address(value), depth)
+		}
+		return encode(dst, zero, depth)
+	})}, err
+}
+
+// omitZero writes the default or null for a zero value, if the schema has either.
+func omitZero(t *gotype.Type, in *field, encode write) (_ write, err error) {
+	omitted, _ := appendNull(nil, in.of)
+	if in.hasInitial {
 		omitted, err = in.encodedDefault()
-	default:
-		omitted, _ = appendNull(nil, in.of)
 	}
-	return func(dst []byte, v reflect.Value, depth int) (_ []byte, err error) {
-		switch value, found := f.Get(v); {
-		case !found:
-			dst, err = appendNull(dst, in.of)
-		case omitted != nil && isZero(value):
-			dst = append(dst, omitted...)
-		default:
-			dst, err = encode(dst, value, depth)
+	if omitted == nil {
+		return encode, err
+	}
+	return func(dst []byte, p unsafe.Pointer, depth int) ([]byte, error) {
+		if isZero(t.At(p)) {
+			return append(dst, omitted...), nil
 		}
-		if err != nil && depth < maxNamed {
-			err = f.Refuse(err)
-		}
-		return dst, err
-	}, err
+		return encode(dst, p, depth)
+	}, nil
 }
 
 func isZero(v reflect.Value) bool {
 	if v.IsZero() {
 		return true
 	}
-	own, ok := reflect.TypeAssert[interface{ IsZero() bool }](v)
-	if !ok {
-		own, ok = reflect.TypeAssert[interface{ IsZero() bool }](gotype.Addressable(v).Addr())
+	if v.Kind() != reflect.Pointer && v.Kind() != reflect.Interface {
+		v = v.Addr()
 	}
+	own, ok := reflect.TypeAssert[interface{ IsZero() bool }](v)
 	return ok && own.IsZero()
 }
 
@@ -121,7 +152,7 @@ func (c writers) fromCollection(w writing, index int) (write, error) {
 	f := &w.schema.fields[index]
 	t := w.from
 	encode, err := c.compile(writing{schema: f.of, from: t.Elem})
-	return func(dst []byte, v reflect.Value, depth int) ([]byte, error) {
+	return writeValue(t, func(dst []byte, v reflect.Value, depth int) ([]byte, error) {
 		var value reflect.Value
 		if t.Kind == gotype.Map {
 			value = v.MapIndex(reflect.ValueOf(f.name).Convert(t.Key.Go))
@@ -130,7 +161,7 @@ func (c writers) fromCollection(w writing, index int) (write, error) {
 		}
 		switch {
 		case value.IsValid():
-			return encode(dst, value, depth)
+			return encode(dst, gotype.Address(value), depth)
 		case t.Kind == gotype.Map && f.hasInitial:
 			data, err := f.encodedDefault()
 			return append(dst, data...), err
@@ -138,5 +169,5 @@ func (c writers) fromCollection(w writing, index int) (write, error) {
 			return appendNull(dst, f.of)
 		}
 		return nil, fmt.Errorf("it has no value for the field %q", f.name)
-	}, err
+	}), err
 }

@@ -21,7 +21,9 @@ func fieldsOf(t *gotype.Type) ([]gotype.Field, error) {
 }
 
 // isText reports whether a type is written as the text that its method gives.
-func isText(t *gotype.Type) bool { return t.Writes.Text && t.Lender() == "" }
+func isText(t *gotype.Type) bool { return hasText(t) && t.Lender() == "" }
+
+func hasText(t *gotype.Type) bool { return t.Writes.Text || t.Writes.Append }
 
 // listed returns the arguments of all options that have a name, such as alias=a and alias=[b,c].
 func listed(options gotype.Options, name string) (values []string) {

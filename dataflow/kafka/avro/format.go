@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"unsafe"
 
 	"github.com/twmb/franz-go/pkg/sr"
 
@@ -83,13 +84,14 @@ func Format[T any](registry kafka.Registry, given ...Option) dataflow.Format[T] 
 				return 0, nil, dataflow.Halt(err)
 			}
 			found, err := registry.Register(subject, sr.Schema{Schema: e.text})
-			return found.ID, func(dst []byte, value *T) ([]byte, error) { return e.append(dst, reflect.ValueOf(value).Elem()) }, err
+			return found.ID, func(dst []byte, value *T) ([]byte, error) { return e.append(dst, unsafe.Pointer(value)) }, err
 		},
 	}}
 }
 
 // encoder writes the records of one type with one schema.
 type encoder struct {
+	of     *gotype.Type
 	text   string
 	schema *node
 	write  write
@@ -105,21 +107,22 @@ func newEncoder(t *gotype.Type, text string, schema *node, calendars ...*gotype.
 			return nil, fmt.Errorf("derive an Avro schema from %v, which the option avro.Schema could give: %w", t.Go, err)
 		}
 	}
-	e = &encoder{text: text, schema: schema}
+	e = &encoder{of: t, text: text, schema: schema}
 	if e.write, err = newWriters(calendars).compile(writing{schema: schema, from: t}); err != nil {
 		return nil, fmt.Errorf("%v cannot be written with its Avro schema: %w", t.Go, err)
 	}
 	return e, nil
 }
 
-func (e *encoder) append(dst []byte, v reflect.Value) ([]byte, error) {
-	data, err := e.write(dst, v, 0)
+func (e *encoder) append(dst []byte, p unsafe.Pointer) ([]byte, error) {
+	data, err := e.write(dst, p, 0)
 	switch {
+	case err == nil && e.schema.kind != kindBytes:
 	case errors.Is(err, errTooDeep): // It may be a cycle, which could not be printed.
 		return dst, err
 	case err != nil:
-		return dst, fmt.Errorf("%w, in the record %.1000s", err, fmt.Sprintf("%+v", v))
-	case e.schema.kind == kindBytes: // Confluent's serializers leave out the length.
+		return dst, fmt.Errorf("%w, in the record %.1000s", err, fmt.Sprintf("%+v", e.of.At(p)))
+	default: // Confluent's serializers leave out the length of bytes.
 		_, size := binary.Varint(data[len(dst):])
 		data = slices.Delete(data, len(dst), len(dst)+size)
 	}
@@ -156,7 +159,7 @@ func newRecordReader(t *gotype.Type, text string, referenced []string, reader *n
 	return r, err
 }
 
-func (r recordReader) decode(data []byte, v reflect.Value, m *schemas.Memory) (err error) {
+func (r recordReader) decode(data []byte, p unsafe.Pointer, m *schemas.Memory) (err error) {
 	kept := keptIn(m)
 	if r.schema.kind == kindBytes {
 		if data, err = r.withLength(data, kept, m.Ordered); err != nil {
@@ -165,7 +168,7 @@ func (r recordReader) decode(data []byte, v reflect.Value, m *schemas.Memory) (e
 	}
 	in := &kept.input
 	in.begin(data, &m.Texts)
-	err = r.read(in, v)
+	err = r.read(in, p)
 	if err == nil && len(in.data) > 0 {
 		err = errors.New("it is longer than its schema says")
 	}
@@ -218,6 +221,6 @@ func decoder[T any](text string, referenced []string, o options) (schemas.Decode
 		flat = flatRecordOf(t, r.schema)
 	}
 	return withFlatPath(flat, func(data []byte, value *T, m *schemas.Memory) error {
-		return r.decode(data, reflect.ValueOf(value).Elem(), m)
+		return r.decode(data, unsafe.Pointer(value), m)
 	}), nil
 }

@@ -171,7 +171,7 @@ func writeAs[T any](schema string, value T, calendars ...*gotype.Calendar) strin
 	var data []byte
 	e, err := newEncoder(gotype.For[T](), schema, own, calendars...)
 	if err == nil {
-		data, err = e.append(nil, reflect.ValueOf(&value).Elem())
+		data, err = e.append(nil, gotype.Address(reflect.ValueOf(&value).Elem()))
 	}
 	if err != nil {
 		return "error: " + err.Error()

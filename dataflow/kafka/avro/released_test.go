@@ -12,6 +12,7 @@ import (
 	"math/big"
 	"net/netip"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -79,6 +80,24 @@ type wide struct {
 	Counts  map[string][]float32
 	Twice   **uint32
 	Maybe   *[]byte
+	*Extra
+	Stamp  stamp
+	Labels map[string]string
+	Sums   map[string]int64
+	Words  []string
+}
+
+// Extra is an embedded pointer, and stamp has only the newer of the methods for a text.
+type (
+	Extra struct{ More int64 }
+	stamp struct{ n byte }
+)
+
+func (s stamp) AppendText(dst []byte) ([]byte, error) { return append(dst, 'a'+s.n), nil }
+
+func (s *stamp) UnmarshalText(text []byte) error {
+	s.n = slices.Concat(text, []byte("a"))[0] - 'a'
+	return nil
 }
 
 func TestSchemasAndRecordsThatWereRightStayTheSame(t *testing.T) {
@@ -96,17 +115,18 @@ func TestSchemasAndRecordsThatWereRightStayTheSame(t *testing.T) {
 		Value: 1, Work: &address{"b"}, Inlined: address{"c"}, Age: 2, Note: new(""), Tree: tree{[]*tree{nil, {}}}, Hashes: [2]hash{{1}, {2}}, ID: uuid.Max,
 		Fixed: uuid.Max, Text: uuid.Max.String(), Price: big.NewRat(-1999, 100), Big: big.NewInt(3), Day: now, Local: now, Clock: now, Micros: 4, Length: -1500 * time.Microsecond,
 		Span: avro.Duration{Days: 5}, Null: sql.NullString{String: "d", Valid: true}, Address: netip.IPv6Loopback(), Mood: 2, Loud: "e",
-		Counts: map[string][]float32{"f": {1.5}}, Twice: new(new(uint32(6))), Maybe: &[]byte{},
+		Counts: map[string][]float32{"f": {1.5}}, Twice: new(new(uint32(6))), Maybe: &[]byte{}, Extra: &Extra{7}, Stamp: stamp{8},
+		Labels: map[string]string{"g": "h"}, Sums: map[string]int64{"i": 9}, Words: strings.Split(strings.Repeat("jk", maxReserved), ""),
 	}
 	for _, value := range []wide{{}, full} {
 		want, wantErr := old.Encode(&value)
-		got, err := e.append(nil, reflect.ValueOf(&value).Elem())
+		got, err := e.append(nil, gotype.Address(reflect.ValueOf(&value).Elem()))
 		if err != nil || wantErr != nil || !bytes.Equal(got, want) {
 			t.Fatalf("got %q and %v, want %q and %v", got, err, want, wantErr)
 		}
 		var read, wantRead wide
 		_, wantErr = old.Decode(want, &wantRead)
-		if err := reader.decode(want, reflect.ValueOf(&read).Elem(), new(schemas.Memory)); err != nil || wantErr != nil || asJSON(&read) != asJSON(&wantRead) {
+		if err := reader.decode(want, gotype.Address(reflect.ValueOf(&read).Elem()), new(schemas.Memory)); err != nil || wantErr != nil || asJSON(&read) != asJSON(&wantRead) {
 			t.Errorf("got %s and %v, want %s and %v", asJSON(&read), err, asJSON(&wantRead), wantErr)
 		}
 	}
@@ -174,7 +194,7 @@ func TestPairsThatTheLibraryCarries(t *testing.T) {
 			got := reflect.New(of)
 			reader, err := newRecordReader(gotype.Of(of), text, nil, nil)
 			if err == nil {
-				err = reader.decode([]byte(data), got.Elem(), new(schemas.Memory))
+				err = reader.decode([]byte(data), gotype.Address(got.Elem()), new(schemas.Memory))
 			}
 			if err != nil || asJSON(got.Interface()) != asJSON(want.Interface()) {
 				t.Errorf("read %s into %v: got %s and %v, want %s", text, of, asJSON(got.Interface()), err, asJSON(want.Interface()))
@@ -185,7 +205,7 @@ func TestPairsThatTheLibraryCarries(t *testing.T) {
 			var written []byte
 			e, err := newEncoder(gotype.Of(of), text, reader.schema)
 			if err == nil {
-				written, err = e.append(nil, want.Elem())
+				written, err = e.append(nil, gotype.Address(want.Elem()))
 			}
 			if err != nil || string(written) != data {
 				t.Errorf("write %v as %s: got %q and %v, want %q", of, text, written, err, data)

@@ -36,8 +36,6 @@ type input struct {
 	texts *slab.Strings
 	// depth counts the enclosing records, and parts is the number that may follow.
 	depth, parts int
-	// expected is the number of elements that are left in the block, when each calls its function.
-	expected int
 }
 
 func (in *input) begin(data []byte, texts *slab.Strings) {
@@ -45,6 +43,11 @@ func (in *input) begin(data []byte, texts *slab.Strings) {
 }
 
 func (in *input) long() (int64, error) {
+	if len(in.data) > 0 && in.data[0] < 0x80 { // Most lengths and branches take one byte.
+		n := int64(in.data[0])
+		in.data = in.data[1:]
+		return n>>1 ^ -(n & 1), nil
+	}
 	n, size := binary.Varint(in.data)
 	if size <= 0 {
 		return 0, errShort
@@ -84,6 +87,11 @@ func (in *input) bytes(n *node) ([]byte, error) {
 	if n.kind == kindFixed {
 		return in.take(int64(n.size))
 	}
+	return in.text()
+}
+
+// text reads a string or bytes.
+func (in *input) text() ([]byte, error) {
 	size, err := in.long()
 	if err != nil {
 		return nil, err
@@ -112,23 +120,28 @@ func (in *input) number(k kind) (float64, error) {
 	}
 }
 
+// block begins a block of an array or a map, and returns the number of its elements. That is 0 at the end, and with an error.
+func (in *input) block() (int, error) {
+	count, err := in.long()
+	if err == nil && count < 0 { // The size of the block follows.
+		count = -count
+		_, err = in.long()
+	}
+	if err != nil || count < 0 || count > int64(in.parts) || count > int64(len(in.data)+freeParts) {
+		return 0, errShort
+	}
+	in.parts -= int(count)
+	return int(count), nil
+}
+
 // each calls read for each element of an array or a map.
 func (in *input) each(read func() error) error {
 	for {
-		count, err := in.long()
-		if err == nil && count < 0 { // The size of the block follows.
-			count = -count
-			_, err = in.long()
-		}
-		if err != nil || count == 0 {
+		count, err := in.block()
+		if count == 0 {
 			return err
 		}
-		if count < 0 || count > int64(in.parts) || count > int64(len(in.data)+freeParts) {
-			return errShort
-		}
-		in.parts -= int(count)
-		for left := int(count); left > 0; left-- {
-			in.expected = left
+		for range count {
 			if err := read(); err != nil {
 				return err
 			}
