@@ -66,6 +66,8 @@ func (p *planner) appenderFor(t *gotype.Type, c columnType) (appender, error) {
 		return p.valuer(t, c), nil
 	case t.Kind == gotype.List && c.element != nil:
 		return p.array(t, *c.element, 1)
+	case t.Kind == gotype.Struct && !c.isJSON() && t.Lender() != "":
+		return nil, fmt.Errorf("%v has the methods of its embedded field %s, which leave out all other fields; give that field a name", t.Go, t.Lender())
 	case t.Kind == gotype.Decimal && !c.isJSON():
 		return p.watch(t, c, decimalAppender(c)), nil
 	}

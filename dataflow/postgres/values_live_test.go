@@ -54,7 +54,9 @@ func stored[V any](d database, columnType string, value V) string {
 	d.query("DROP TABLE IF EXISTS one; CREATE TABLE one (v " + columnType + ")")
 	core, log := observer.New(zap.WarnLevel)
 	opened, err := Insert[row](d.address, "one").Open(d.t.Context(), dataflow.Task{Log: zap.New(core)}, nil)
-	must(d.t, err)
+	if err != nil {
+		return "refused: " + err.Error()
+	}
 	w, _ := opened.(dataflow.TransactionalWriter[row])
 	defer func() { must(d.t, w.Close()) }()
 	if err = w.Write([]row{{value}, {value}}, nil); err == nil {
@@ -69,6 +71,10 @@ func stored[V any](d database, columnType string, value V) string {
 
 func TestWrappedValuesFollowTheRulesOfPlainOnes(t *testing.T) {
 	d := start(t, "CREATE DOMAIN price AS numeric(6, 2); CREATE TYPE mood AS ENUM ('fine')")
+	type peer struct {
+		netip.Addr
+		Port int
+	}
 	at := time.Date(2030, 1, 2, 0, 30, 0, 1999, time.FixedZone("", 3600))
 	for i, c := range [][2]string{
 		{stored(d, "bigint", sql.NullFloat64{Float64: 19.99, Valid: true}), "refused"},
@@ -89,6 +95,7 @@ func TestWrappedValuesFollowTheRulesOfPlainOnes(t *testing.T) {
 		{stored(d, "mood[]", []string{"fine"}), "{fine}"},
 		{stored(d, "jsonb", []int(nil)), "NULL"},
 		{stored(d, "jsonb", []byte("[1]")), "[1]"},
+		{stored(d, "text", peer{netip.IPv6Loopback(), 443}), "refused"},
 		{stored(d, "inet", netip.MustParseAddr("::1")), "::1/128"},
 		{stored(d, "text", &url.URL{Scheme: "a", Host: "b"}), "a://b"},
 		{stored(d, "numeric", new(big.Int).Lsh(big.NewInt(1), 70)), "1180591620717411303424"},

@@ -32,7 +32,7 @@ func TestCalendarWindowsKeepTheirDates(t *testing.T) {
 	keys := dataflow.KeyBy(dataflow.From(df, "in", in), func(int) int { return 0 })
 	days := dataflow.Aggregate(keys, "days", dataflow.Days(london), dataflow.Count[int]())
 	dataflow.To(dataflow.Map(days, func(r dataflow.Result[int, int64]) row {
-		if r.Start != r.Start.UTC() || r.End.Location() != time.UTC { //nolint:staticcheck // Jobs use bounds as the keys of maps.
+		if r.Start.Location() != time.UTC || r.End.Location() != time.UTC { // The operator == and maps compare locations too.
 			t.Errorf("the window is in %v", r.Start.Location())
 		}
 		return row{r.Start, r.Start.Add(time.Minute), r.Start.Format("2 15:04 MST")}

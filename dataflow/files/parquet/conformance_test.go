@@ -78,12 +78,11 @@ func readFiles(t *testing.T, cases []*conformtest.Case, oracle conformtest.Oracl
 		}
 		accepted := reflect.Zero(reflect.SliceOf(c.Shape.Type))
 		trial := l.begin(io.Discard)
+		trial.batch.columns = nil
 		for _, r := range c.Records {
 			r.Err = trial.write(reflect.Append(reflect.Zero(accepted.Type()), r.Value))
 			if r.Err == nil {
 				accepted = reflect.Append(accepted, r.Value)
-			} else {
-				trial.batch = make(batch, len(trial.batch))
 			}
 		}
 		path := filepath.Join(dir, fmt.Sprint(i, ".parquet"))

@@ -10,7 +10,9 @@ import (
 	"io"
 	"reflect"
 
+	"github.com/klauspost/compress/s2"
 	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/compress"
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/files"
@@ -63,6 +65,8 @@ type file struct {
 	layout *layout
 	writer *parquet.Writer //nolint:staticcheck // GenericWriter needs a Go type, and the rows here are already values.
 	batch  batch
+	// records has the cells of the last batch.
+	records []cell
 	// flushed is the size of the file at the start of the row group, and rows is the number of rows since then.
 	flushed int64
 	rows    int
@@ -70,37 +74,54 @@ type file struct {
 
 func (l *layout) begin(out io.Writer) *file {
 	// The library's own default for strings is an encoding that the vectorized readers of Spark and Iceberg have long refused.
-	writer := parquet.NewWriter(out, l.schema, parquet.Compression(&parquet.Snappy), parquet.DefaultEncodingFor(parquet.ByteArray, &parquet.Plain))
-	return &file{layout: l, writer: writer, batch: make(batch, l.root.end)}
+	writer := parquet.NewWriter(out, l.schema, parquet.Compression(fastSnappy{&parquet.Snappy}), parquet.WriteBufferSize(0),
+		parquet.DefaultEncodingFor(parquet.ByteArray, &parquet.Plain))
+	return &file{layout: l, writer: writer, batch: batch{columns: writer.ColumnWriters(), derived: make([][]cell, l.derived)}}
+}
+
+// fastSnappy compresses at the level of Snappy's own implementation. The library's higher one takes half of the time of writing a file.
+type fastSnappy struct{ compress.Codec }
+
+func (fastSnappy) Encode(dst, src []byte) ([]byte, error) {
+	return s2.EncodeSnappy(dst[:cap(dst)], src), nil
 }
 
 // write adds a slice of records.
 func (f *file) write(records reflect.Value) error {
-	count := records.Len()
-	for i := range count {
-		record := records.Index(i)
-		if err := f.layout.root.write(f.batch, record, levels{}); err != nil {
-			return dataflow.Halt(fmt.Errorf("write the record %.1000s as Parquet: %w", fmt.Sprintf("%+v", record), err))
+	all := gotype.Run{First: records.UnsafePointer(), Stride: records.Type().Elem().Size(), Len: records.Len()}
+	for first := 0; first < all.Len; first += batchRows {
+		end := min(first+batchRows, all.Len)
+		f.records = f.records[:0]
+		for i := first; i < end; i++ {
+			f.records = append(f.records, cell{value: all.At(i)})
 		}
-		f.rows++
-		if (i+1)%batchRows == 0 || i+1 == count {
-			if err := f.pass(); err != nil {
-				return err
-			}
+		if err := f.layout.root.write(&f.batch, f.records, 0); err != nil {
+			return dataflow.Halt(f.blame(records.Slice(first, end), err))
+		}
+		if err := f.count(end - first); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// pass gives the batch to the library, which copies its values.
-func (f *file) pass() error {
-	for i, column := range f.writer.ColumnWriters() {
-		if _, err := column.WriteRowValues(f.batch[i]); err != nil {
-			return err
+// blame finds the record that has caused the error of a batch.
+func (f *file) blame(records reflect.Value, cause error) error {
+	trial := &batch{derived: f.batch.derived}
+	for i, record := range f.records {
+		if err := f.layout.root.write(trial, []cell{record}, 0); err != nil {
+			return fmt.Errorf("write the record %.1000s as Parquet: %w", fmt.Sprintf("%+v", records.Index(i)), err)
 		}
-		clear(f.batch[i])
-		f.batch[i] = f.batch[i][:0]
 	}
+	return fmt.Errorf("write a record as Parquet: %w", cause)
+}
+
+// count notes the rows of a batch, and ends the row group if that is full.
+func (f *file) count(rows int) error {
+	if f.batch.err != nil {
+		return f.batch.err
+	}
+	f.rows += rows
 	if f.rows < groupRows && f.writer.Size()-f.flushed < groupBytes {
 		return nil
 	}

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unsafe"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/deprecated"
@@ -24,30 +25,14 @@ import (
 type layout struct {
 	schema *parquet.Schema
 	root   part
+	// derived is the number of parts that derive cells.
+	derived int
 }
 
-// part is the form of a value, which has the columns from first up to end.
+// part is the form of a value.
 type part struct {
-	node       parquet.Node
-	first, end int
-	write      func(b batch, v reflect.Value, at levels) error
-}
-
-// levels says where a value is, in the terms of Parquet's specification. lists is the number of lists and maps around it.
-type levels struct{ repetition, definition, lists int }
-
-// batch has the values of each column.
-type batch [][]parquet.Value
-
-func (b batch) add(column int, value parquet.Value, at levels) {
-	b[column] = append(b[column], value.Level(at.repetition, at.definition, column))
-}
-
-// skip notes in each column of a part that it is missing.
-func (b batch) skip(p *part, at levels) {
-	for column := p.first; column < p.end; column++ {
-		b.add(column, parquet.NullValue(), at)
-	}
+	node  parquet.Node
+	write write
 }
 
 // place says where a type occurs.
@@ -70,10 +55,12 @@ func (at place) inner(tag string) place {
 	return at
 }
 
-// builder counts the columns so far. open has the types that enclose the current one.
+// builder counts the columns so far, and the parts that derive cells.
 type builder struct {
-	columns   int
+	columns, derived int
+	// open has the types that enclose the current one, and lists is the number of lists and maps among them.
 	open      map[*gotype.Type]bool
+	lists     uint8
 	calendars gotype.Calendars
 }
 
@@ -88,7 +75,7 @@ func layoutOf(t *gotype.Type, calendars ...*gotype.Calendar) (l *layout, err err
 	if err != nil {
 		return nil, fmt.Errorf("%v cannot be written as Parquet: %w", t.Go, err)
 	}
-	return &layout{schema: parquet.NewSchema(t.Go.Name(), root.node), root: root}, nil
+	return &layout{schema: parquet.NewSchema(t.Go.Name(), root.node), root: root, derived: b.derived}, nil
 }
 
 // part returns the form of a field, an element, a key or a value.
@@ -125,29 +112,26 @@ func (b *builder) nullable(t *gotype.Type, at place) (part, error) {
 		if err == nil && inner.node.Optional() {
 			err = fmt.Errorf("%v has two kinds of null, and a column has one; use %v", t.Go, t.Elem.Go)
 		}
-		return optional(inner, t.Get), err
+		return b.optional(inner, t.Held), err
 	case tagged && (t.Kind != gotype.List || whole || at.options.Has("list")):
 		inner, err := b.required(t, at)
-		return optional(inner, func(v reflect.Value) (reflect.Value, bool) { return v, !isZero(t, v) }), err
+		return b.optional(inner, unlessZero(t)), err
 	}
 	return b.required(t, at)
 }
 
-func optional(inner part, get func(reflect.Value) (reflect.Value, bool)) part {
-	p := inner
+// optional takes the function that returns the address of a value, or nil for null.
+func (b *builder) optional(inner part, get func(unsafe.Pointer) unsafe.Pointer) part {
 	if inner.node != nil {
-		p.node = parquet.Optional(inner.node)
+		inner.node = parquet.Optional(inner.node)
 	}
-	p.write = func(b batch, v reflect.Value, at levels) error {
-		value, valid := get(v)
-		if !valid {
-			b.skip(&inner, at)
-			return nil
+	return b.deriving(inner, func(dst []cell, c cell) []cell {
+		c.value = get(c.value)
+		if c.value != nil {
+			c.definition++
 		}
-		at.definition++
-		return inner.write(b, value, at)
-	}
-	return p
+		return append(dst, c)
+	})
 }
 
 func (b *builder) required(t *gotype.Type, at place) (part, error) {
@@ -170,10 +154,10 @@ func (b *builder) required(t *gotype.Type, at place) (part, error) {
 	return b.leaf(t, at)
 }
 
-// isGroup reports whether a struct is written as its fields. Others are times, numbers, or texts that only their methods know.
+// isGroup reports whether a struct is written as its fields. Others are times, numbers, or texts that only their own methods know.
 func isGroup(t *gotype.Type) bool {
 	hides := slices.ContainsFunc(t.Fields(gotype.Rules{Tags: []string{"parquet"}, Hidden: true}), func(f gotype.Field) bool { return f.Hidden })
-	return t.Wrapper || t.Kind == gotype.Struct && (!t.Writes.Text || !hides)
+	return t.Wrapper || t.Kind == gotype.Struct && (!t.Writes.Text || !hides || t.Lender() != "")
 }
 
 func (b *builder) list(t *gotype.Type, at place) (part, error) {
@@ -190,39 +174,38 @@ func (b *builder) list(t *gotype.Type, at place) (part, error) {
 		element.options = append(element.options, gotype.Option{Name: "list"})
 	}
 	element.inList = true
+	b.lists++
+	defer func() { b.lists-- }()
 	inner, err := b.part(of, element)
 	if err != nil {
 		return inner, err
 	}
-	p := inner
-	p.node = parquet.List(inner.node)
-	p.write = func(b batch, v reflect.Value, at levels) error {
-		if v.Len() == 0 {
-			b.skip(&inner, at)
-		}
-		at = at.enter()
-		for i := range v.Len() {
-			if err := inner.write(b, v.Index(i), at); err != nil {
-				return err
-			}
-			at.repetition = at.lists
-		}
-		return nil
-	}
-	return p, nil
+	inner.node = parquet.List(inner.node)
+	return b.repeated(inner, gotype.Elements(t.Go)), nil
 }
 
-// enter returns the levels of the first element of a list or a map.
-func (at levels) enter() levels {
-	at.definition++
-	at.lists++
-	return at
+// repeated returns the part for the innermost list or map.
+func (b *builder) repeated(inner part, elementsAt func(unsafe.Pointer) gotype.Run) part {
+	level := b.lists
+	return b.deriving(inner, func(dst []cell, c cell) []cell {
+		elements := elementsAt(c.value)
+		if elements.Len == 0 {
+			return append(dst, cell{nil, c.repetition, c.definition})
+		}
+		for i := range elements.Len {
+			dst = append(dst, cell{elements.At(i), c.repetition, c.definition + 1})
+			c.repetition = level
+		}
+		return dst
+	})
 }
 
 func (b *builder) entries(t *gotype.Type, at place) (part, error) {
 	if len(at.options) > 0 {
 		return part{}, fmt.Errorf("a map cannot have the option %s; put it into the tag parquet-key or parquet-value", at.options[0].Name)
 	}
+	b.lists++
+	defer func() { b.lists-- }()
 	key, err := b.part(t.Key, at.inner("parquet-key"))
 	if err != nil {
 		return key, err
@@ -234,107 +217,24 @@ func (b *builder) entries(t *gotype.Type, at place) (part, error) {
 	if err != nil {
 		return value, err
 	}
-	p := part{node: parquet.Map(key.node, value.node), first: key.first, end: value.end}
-	p.write = func(b batch, v reflect.Value, at levels) error {
+	// The entries of a map have no addresses, so they are copied into an array of pairs.
+	pair := reflect.StructOf([]reflect.StructField{{Name: "Key", Type: t.Key.Go}, {Name: "Value", Type: t.Elem.Go}})
+	pairs := reflect.SliceOf(pair)
+	valueAt := pair.Field(1).Offset
+	both := part{parquet.Map(key.node, value.node), func(b *batch, cells []cell, _ uintptr) error {
+		return cmp.Or(key.write(b, cells, 0), value.write(b, cells, valueAt))
+	}}
+	return b.repeated(both, func(p unsafe.Pointer) gotype.Run {
+		v := t.At(p)
 		if v.Len() == 0 {
-			b.skip(&p, at)
+			return gotype.Run{}
 		}
-		at = at.enter()
-		for entry := v.MapRange(); entry.Next(); at.repetition = at.lists {
-			if err := errors.Join(key.write(b, entry.Key(), at), value.write(b, entry.Value(), at)); err != nil {
-				return err
-			}
+		copied := reflect.MakeSlice(pairs, v.Len(), v.Len())
+		entry := v.MapRange()
+		for i := 0; entry.Next(); i++ {
+			copied.Index(i).Field(0).SetIterKey(entry)
+			copied.Index(i).Field(1).SetIterValue(entry)
 		}
-		return nil
-	}
-	return p, nil
-}
-
-// fieldsOf returns the fields of a group. An embedded struct adds its fields even if its tag has a name.
-func fieldsOf(t *gotype.Type) ([]gotype.Field, error) {
-	inline := func(f gotype.Field) bool { return f.Embedded && (f.Type.Wrapper || isGroup(f.Type.Plain())) }
-	fields := t.Fields(gotype.Rules{Tags: []string{"parquet"}, Inline: inline, Hidden: true})
-	for i, f := range fields {
-		if f.Hidden && !f.InKey {
-			return nil, fmt.Errorf("the field %s is not exported; the tag `parquet:\"-\"` leaves it out", f.GoName)
-		}
-		_, options := gotype.ParseTag(f.Tag.Get("protobuf"))
-		if name, _ := options.Get("name"); !f.Named {
-			fields[i].Name = cmp.Or(name, f.Name)
-		}
-	}
-	return fields, gotype.Unique(fields)
-}
-
-func (b *builder) group(t *gotype.Type) (part, error) {
-	fields, err := fieldsOf(t)
-	if err != nil {
-		return part{}, err
-	}
-	first := b.columns
-	node := group{Group: parquet.Group{}}
-	var parts []part
-	for i := range fields {
-		f := &fields[i]
-		p, err := b.field(f)
-		switch {
-		case errors.Is(err, errNoColumns) && f.Type.Go.Size() == 0: // It has no value, like the key of an aggregate over all records.
-		case err != nil:
-			return p, f.Refuse(err)
-		default:
-			node.Group[f.Name] = p.node
-			node.order = append(node.order, f.Name)
-			parts = append(parts, p)
-		}
-	}
-	if len(parts) == 0 {
-		return part{}, errNoColumns
-	}
-	return part{node: node, first: first, end: b.columns, write: func(b batch, v reflect.Value, at levels) error {
-		if t.Wrapper {
-			v = withoutZeroTime(t, v)
-		}
-		for i := range parts {
-			if err := parts[i].write(b, v, at); err != nil {
-				return err
-			}
-		}
-		return nil
-	}}, nil
-}
-
-// field returns a part that takes the struct.
-func (b *builder) field(f *gotype.Field) (part, error) {
-	inner, err := b.part(f.Type, place{options: f.Options, field: f})
-	if err != nil {
-		return inner, err
-	}
-	if f.Optional && !inner.node.Optional() {
-		inner = optional(inner, func(v reflect.Value) (reflect.Value, bool) { return v, true })
-	}
-	p := inner
-	p.write = func(b batch, v reflect.Value, at levels) error {
-		value, found := f.Get(v)
-		if !found {
-			b.skip(&inner, at)
-		} else if err := inner.write(b, value, at); err != nil {
-			return f.Refuse(err)
-		}
-		return nil
-	}
-	return p, nil
-}
-
-// group keeps the order of its fields, which the library's would sort.
-type group struct {
-	parquet.Group
-	order []string
-}
-
-func (g group) Fields() []parquet.Field {
-	fields := g.Group.Fields()
-	slices.SortFunc(fields, func(a, b parquet.Field) int {
-		return cmp.Compare(slices.Index(g.order, a.Name()), slices.Index(g.order, b.Name()))
-	})
-	return fields
+		return gotype.Run{First: copied.UnsafePointer(), Stride: pair.Size(), Len: v.Len()}
+	}), nil
 }

@@ -81,9 +81,18 @@ func (b *builder) leaf(t *gotype.Type, at place) (p part, err error) {
 	}
 	index := b.columns
 	b.columns++
-	return part{node: c.node, first: index, end: index + 1, write: func(b batch, v reflect.Value, at levels) error {
-		value, err := c.convert(v)
-		b.add(index, value, at)
+	fill := fillerOf(t, c.node.Type())
+	return part{c.node, func(b *batch, cells []cell, offset uintptr) (err error) {
+		values := b.room(len(cells))
+		filled := fill != nil && fill(values, cells, offset)
+		for i := 0; i < len(cells) && !filled && err == nil; i++ {
+			if cells[i].value != nil {
+				values[i], err = c.convert(t.At(unsafe.Add(cells[i].value, offset)))
+			}
+		}
+		if err == nil {
+			b.pass(index, values, cells)
+		}
 		return err
 	}}, nil
 }
@@ -108,7 +117,7 @@ func (b *builder) columnOf(t *gotype.Type, at place) (column, error) {
 // withStorage applies an option that chooses a compression or an encoding.
 func withStorage(node parquet.Node, option string) (parquet.Node, error) {
 	codecs := map[string]compress.Codec{
-		"snappy": &parquet.Snappy, "gzip": &parquet.Gzip, "brotli": &parquet.Brotli, "lz4": &parquet.Lz4Raw, "zstd": &parquet.Zstd,
+		"snappy": fastSnappy{&parquet.Snappy}, "gzip": &parquet.Gzip, "brotli": &parquet.Brotli, "lz4": &parquet.Lz4Raw, "zstd": &parquet.Zstd,
 		"uncompressed": &parquet.Uncompressed,
 	}
 	encodings := map[string]pages.Encoding{
@@ -186,7 +195,7 @@ func fixedValue(v reflect.Value) (parquet.Value, error) {
 func textColumn(t *gotype.Type, option gotype.Option) (column, error) {
 	isText := option.Name == "string" || option.Name == "enum"
 	isBytes := t.Kind == gotype.String || t.Kind == gotype.Bytes && (t.Go.Kind() == reflect.Slice || !isText)
-	if !isBytes && (!isText || !t.Writes.Text) {
+	if !isBytes && (!isText || !t.Writes.Text || t.Lender() != "") {
 		return column{}, errMismatch
 	}
 	node, err := textNode(option)

@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unsafe"
 
 	"github.com/parquet-go/parquet-go"
 
@@ -191,20 +192,21 @@ func timestampColumn(t *gotype.Type, option gotype.Option) (column, error) {
 	}}, nil
 }
 
-// isZero reports whether the option optional makes a value null. A struct never is.
-func isZero(t *gotype.Type, v reflect.Value) bool {
-	if t.Kind == gotype.Time {
-		return gotype.Pointer[time.Time](v).IsZero()
+// unlessZero returns the function by which the option optional makes a zero value null. A struct never is.
+func unlessZero(t *gotype.Type) func(unsafe.Pointer) unsafe.Pointer {
+	isZero := func(p unsafe.Pointer) bool { return t.Go.Kind() != reflect.Struct && t.At(p).IsZero() }
+	switch {
+	case t.Kind == gotype.Time:
+		isZero = func(p unsafe.Pointer) bool { return (*time.Time)(p).IsZero() }
+	case t.Kind == gotype.String:
+		isZero = func(p unsafe.Pointer) bool { return *(*string)(p) == "" }
+	case t.Go.Kind() == reflect.Int64, t.Go.Kind() == reflect.Float64: // A negative zero is a value.
+		isZero = func(p unsafe.Pointer) bool { return *(*int64)(p) == 0 }
 	}
-	return v.Kind() != reflect.Struct && v.IsZero()
-}
-
-// withoutZeroTime replaces the time in a wrapper that is not valid. It means nothing, and nanoseconds cannot hold it.
-func withoutZeroTime(wrapper *gotype.Type, v reflect.Value) reflect.Value {
-	if _, valid := wrapper.Get(v); valid || wrapper.Elem.Kind != gotype.Time {
-		return v
+	return func(p unsafe.Pointer) unsafe.Pointer {
+		if isZero(p) {
+			return nil
+		}
+		return p
 	}
-	replaced := reflect.New(wrapper.Go).Elem()
-	replaced.Field(0).Set(reflect.ValueOf(time.Unix(0, 0)))
-	return replaced
 }

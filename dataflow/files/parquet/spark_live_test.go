@@ -30,5 +30,11 @@ func TestConformanceWithSpark(t *testing.T) {
 func TestSparkReadsOldAndNewFilesTogether(t *testing.T) {
 	spark := conformtest.Spark(t)
 	testbed.JVMs(t, 1)
-	readTogether(t, spark, oldRow{Tags: []string{"a"}, Items: []item{{1, []int32{2}}}, Sizes: map[string][]int64{"k": {3}}}, "Spark")
+	// A slice in a map is missing here, because Spark has always taken that of an old file for a single value.
+	type row struct {
+		Tags  []string
+		Items []item
+		Sizes map[string]int64
+	}
+	readTogether(t, spark, row{Tags: []string{"a", "b"}, Items: []item{{1, []int32{2, 3}}, {}}, Sizes: map[string]int64{"k": 4}}, "Spark")
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"unsafe"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/variant"
@@ -25,14 +26,28 @@ func (b *builder) variant(t *gotype.Type, at place) (part, error) {
 	}
 	first := b.columns
 	b.columns += 2
-	return part{node: parquet.Variant(), first: first, end: b.columns, write: func(b batch, v reflect.Value, at levels) error {
-		if err := checkVariant(t, v, 0); err != nil {
-			return err
+	return part{parquet.Variant(), func(b *batch, cells []cell, offset uintptr) error {
+		both := b.room(2 * len(cells))
+		names := both[:len(cells)]
+		values := both[len(cells):]
+		for i, c := range cells {
+			if c.value == nil {
+				continue
+			}
+			v := t.At(unsafe.Add(c.value, offset))
+			if err := checkVariant(t, v, 0); err != nil {
+				return err
+			}
+			metadata, value, err := variant.Marshal(v.Interface())
+			if err != nil {
+				return err
+			}
+			names[i] = parquet.ByteArrayValue(metadata)
+			values[i] = parquet.ByteArrayValue(value)
 		}
-		names, value, err := variant.Marshal(v.Interface())
-		b.add(first, parquet.ByteArrayValue(names), at)
-		b.add(first+1, parquet.ByteArrayValue(value), at)
-		return err
+		b.pass(first, names, cells)
+		b.pass(first+1, values, cells)
+		return nil
 	}}, checkVariant(t, reflect.Zero(t.Go), 0)
 }
 
