@@ -5,10 +5,11 @@ package protobuf
 // This file decodes and encodes records. After the ID of its schema, a record has the path to its message type within that file.
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"sync"
+	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/sr"
 	"google.golang.org/protobuf/proto"
@@ -76,8 +77,8 @@ func Format[M proto.Message](registry kafka.Registry, given ...Option) dataflow.
 	if o.latest && o.id != nil {
 		f.Err = errors.New("only one of the options Latest and ID may be given")
 	}
-	f.Decoder = func(text string, _ []string) (schemas.Decode[Message[M]], error) {
-		r := &reader{file: outlineOf(text), own: own}
+	f.Decoder = func(text string, imported []string) (schemas.Decode[Message[M]], error) {
+		r := &reader{file: outlineOf(text, imported...), own: own}
 		return func(data []byte, into *Message[M], _ *schemas.Memory) error {
 			body, err := r.bodyOf(data)
 			if err != nil {
@@ -112,33 +113,39 @@ func appendMessage(dst []byte, path []int, m proto.Message) ([]byte, error) {
 type reader struct {
 	file *outline
 	own  protoreflect.MessageDescriptor
-	// accepted has the limits for each encoded path that leads to a type like own.
-	accepted sync.Map
+	// last is the latest path that has led to a type like own. A schema rarely has a second.
+	last atomic.Pointer[accepted]
+}
+
+// accepted is an encoded path, with the limits of its message type.
+type accepted struct {
+	path   []byte
+	limits limits
 }
 
 // bodyOf returns the message in a record, if the generated type can take it.
 func (r *reader) bodyOf(data []byte) ([]byte, error) {
-	path, body, err := new(sr.ConfluentHeader).DecodeIndex(data, maxNesting)
-	if err != nil {
-		return nil, errors.New("the path to its message type is damaged")
-	}
-	var buffer [16]byte
-	key := buffer[:0]
-	for _, index := range path {
-		key = binary.AppendVarint(key, int64(index))
-	}
-	known, _ := r.accepted.Load(string(key))
-	narrowed, found := known.(limits)
-	if !found {
-		if narrowed, err = r.accept(path); err != nil {
-			return nil, err
-		}
-		r.accepted.Store(string(key), narrowed)
-	}
+	narrowed, body, err := r.limitsOf(data)
 	if narrowed != nil {
 		err = narrowed.check(body, 0)
 	}
 	return body, err
+}
+
+// limitsOf reads the path with which a record begins.
+func (r *reader) limitsOf(data []byte) (_ limits, body []byte, err error) {
+	if last := r.last.Load(); last != nil && bytes.HasPrefix(data, last.path) {
+		return last.limits, data[len(last.path):], nil
+	}
+	path, body, err := new(sr.ConfluentHeader).DecodeIndex(data, maxNesting)
+	if err != nil {
+		return nil, nil, errors.New("the path to its message type is damaged")
+	}
+	narrowed, err := r.accept(path)
+	if err == nil {
+		r.last.Store(&accepted{bytes.Clone(data[:len(data)-len(body)]), narrowed})
+	}
+	return narrowed, body, err
 }
 
 func (r *reader) accept(path []int) (limits, error) {

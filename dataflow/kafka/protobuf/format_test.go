@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
 	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/typepb"
 
 	"github.com/gust-stream/gust/dataflow/internal/conformtest"
 	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
@@ -64,8 +65,9 @@ func TestWhichRecordsAreAccepted(t *testing.T) {
 		{duration, "package billing; message Duration { int32 months = 5; }", "\x00", "lacks the field"},
 		{duration, "package billing; message Duration { int64 seconds = 1; string note = 3; }", "\x00", ""},
 		{duration, google + "{ int64 renamed = 1; }", "\x00", ""},
-		{duration, google + "{ sint64 seconds = 1; }", "\x00", "has the type sint64"},
-		{duration, google + "{ repeated int64 seconds = 1; }", "\x00", "is repeated"},
+		{duration, google + "{ sint64 seconds = 1; }", "\x00\x08\x02", "has the type sint64"},
+		{duration, google + "{ sint64 seconds = 1; int32 nanos = 2; }", "\x00\x10\x07", ""},
+		{duration, google + "{ repeated int64 seconds = 1; }", "\x00\x0a\x01\x02", "is repeated"},
 		{duration, google + "{ int64 nanos = 2; }", "\x00\x10\x07", ""},
 		{duration, google + "{ int64 nanos = 2; }", nanos, "does not fit the type int32"},
 		{row, current, "\x04\x00\x04", ""},
@@ -80,6 +82,17 @@ func TestWhichRecordsAreAccepted(t *testing.T) {
 		r := reader{file: outlineOf(c.schema), own: c.own}
 		if _, err := r.bodyOf([]byte(c.data)); (err == nil) != (c.problem == "") || !strings.Contains(fmt.Sprint(err), c.problem) {
 			t.Errorf("%q with %s: got %v, want %q", c.data, c.schema, err, c.problem)
+		}
+	}
+}
+
+func TestImportedTypesAreComparedToo(t *testing.T) {
+	const schema = "package google.protobuf; message Type { SourceContext source_context = 5; Style syntax = 6; }"
+	for fields, want := range map[string]string{"string file_name = 1;": "<nil>", "int32 file_name = 1;": "has the type int32"} {
+		imported := "package google.protobuf; enum Style { A = 0; } message SourceContext { " + fields + " }"
+		r := reader{file: outlineOf(schema, imported), own: new(typepb.Type).ProtoReflect().Descriptor()}
+		if _, err := r.bodyOf([]byte("\x00\x2a\x02\x08\x01\x30\x01")); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %s", err, want)
 		}
 	}
 }

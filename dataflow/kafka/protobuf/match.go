@@ -30,6 +30,8 @@ type limit struct {
 	// signed says that the writer's number is. inner is not nil for a message.
 	signed bool
 	inner  limits
+	// err is not nil if no value of the field fits.
+	err error
 }
 
 // matcher holds the pairs of types that have been compared.
@@ -73,8 +75,12 @@ func (m *matcher) messages(stored *outline, own protoreflect.MessageDescriptor) 
 		case m.names && f.name != string(mine.Name()):
 			return nil, fmt.Errorf("the field %d is %s there, and %s in %s", f.number, f.name, mine.Name(), own.FullName())
 		}
-		if err := m.fields(stored, f, mine, found); err != nil {
+		switch err := m.fields(stored, f, mine, found); {
+		case err != nil && m.demand != demand{}:
 			return nil, err
+		case err != nil: // It is the same type, so the records that lack this field can be read.
+			found[mine.Number()] = limit{field: mine, err: err}
+			m.narrows = true
 		}
 		shared++
 	}
@@ -122,7 +128,7 @@ func (m *matcher) fields(stored *outline, f field, mine protoreflect.FieldDescri
 			return err
 		case mine.Kind() == protoreflect.BytesKind && !m.equal:
 			return nil
-		case message == nil && (mine.Message() != nil || mine.Enum() != nil): // It is in another file.
+		case message == nil && (mine.Message() != nil || mine.Enum() != nil): // Its file is not known.
 			if m.names && shortName(of) != typeName(mine) {
 				return differs
 			}
@@ -151,7 +157,7 @@ func typeName(f protoreflect.FieldDescriptor) string {
 
 var errDamaged = errors.New("it is damaged")
 
-// check returns an error if an integer in a message would change its value in the generated type.
+// check returns an error if a field of a message would be skipped, or would change its value in the generated type.
 func (l limits) check(data []byte, depth int) error {
 	for len(data) > 0 {
 		number, encoding, size := protowire.ConsumeTag(data)
@@ -169,6 +175,8 @@ func (l limits) check(data []byte, depth int) error {
 		}
 		var err error
 		switch own := l[number]; {
+		case own.err != nil:
+			err = own.err
 		case own.field == nil, encoding == protowire.StartGroupType:
 		case own.inner != nil:
 			err = own.inner.check(value, depth+1)

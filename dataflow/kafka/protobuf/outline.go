@@ -25,6 +25,8 @@ type outline struct {
 	fields []field
 	// entry says that the type stands for the entries of a map. implied says that the text has only the map, and not this type.
 	entry, implied bool
+	// files has a file itself and those that it imports.
+	files []*outline
 }
 
 type field struct {
@@ -45,7 +47,19 @@ func (o *outline) add(name string) *outline {
 
 func shortName(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
 
-func outlineOf(schema string) *outline {
+// outlineOf returns that of a schema, whose fields may refer to the types of the imported ones.
+func outlineOf(schema string, imported ...string) *outline {
+	files := []*outline{fileOf(schema)}
+	for _, other := range imported {
+		files = append(files, fileOf(other))
+	}
+	for _, file := range files {
+		file.files = files
+	}
+	return files[0]
+}
+
+func fileOf(schema string) *outline {
 	var file descriptorpb.FileDescriptorProto
 	if data, err := base64.StdEncoding.DecodeString(schema); err == nil && proto.Unmarshal(data, &file) == nil {
 		root := &outline{name: file.GetPackage()}
@@ -202,7 +216,7 @@ func (o *outline) find(name string) *outline {
 	return nil
 }
 
-// resolve returns the message type that a field of o refers to. It is nil for an enum, and for a type in another file.
+// resolve returns the message type that a field of o refers to. It is nil for an enum, and for a type whose file is not known.
 func (o *outline) resolve(reference string) (message *outline, isEnum bool) {
 	root := o
 	for root.parent != nil {
@@ -215,18 +229,25 @@ func (o *outline) resolve(reference string) (message *outline, isEnum bool) {
 	}
 	for {
 		full := strings.TrimPrefix(scope+"."+name, ".")
-		if message := root.find(full); message != nil {
-			return message, false
+		for _, file := range root.files {
+			if message := file.find(full); message != nil {
+				return message, false
+			}
+			isEnum = isEnum || file.hasEnum(full)
 		}
-		around := root
-		if name := enclosing(full); name != root.name {
-			around = root.find(name)
-		}
-		if isEnum := around != nil && slices.Contains(around.enums, shortName(full)); isEnum || scope == "" {
+		if isEnum || scope == "" {
 			return nil, isEnum
 		}
 		scope = enclosing(scope)
 	}
+}
+
+// hasEnum reports whether a file has an enum with a full name.
+func (o *outline) hasEnum(name string) bool {
+	if around := enclosing(name); around != o.name {
+		o = o.find(around)
+	}
+	return o != nil && slices.Contains(o.enums, shortName(name))
 }
 
 func enclosing(name string) string { return name[:max(strings.LastIndexByte(name, '.'), 0)] }

@@ -78,10 +78,16 @@ func contextOf(subject string) string {
 // schemaByID sends the subject, because an ID is unique only within a context, and the registry finds that by the subject.
 func schemaByID(ctx context.Context, client *sr.Client, subject string, id int) (sr.Schema, error) {
 	schema, err := client.SchemaByID(sr.WithParams(ctx, sr.Subject(subject)), id)
-	if err != nil && !unreachable(err) && subject != "" && contextOf(subject) == "" { // Its producer may name subjects in another way.
+	if refused(err) && subject != "" && contextOf(subject) == "" { // Its producer may name subjects in another way.
 		return client.SchemaByID(ctx, id)
 	}
 	return schema, err
+}
+
+// refused reports whether the registry lacks a subject, or does not let the client read it.
+func refused(err error) bool {
+	answer, isAnswer := errors.AsType[*sr.ResponseError](err)
+	return isAnswer && (!unreachable(err) || answer.StatusCode == http.StatusForbidden || answer.StatusCode == http.StatusUnprocessableEntity)
 }
 
 // codeOf returns the registry's own code for an error, or 0. A proxy or a wrong path also answers with status 404, but without such a code.

@@ -177,7 +177,7 @@ func (f *Format[T]) download(at address) (schema sr.Schema, referenced []string,
 	var follow func(references []sr.SchemaReference) error
 	follow = func(references []sr.SchemaReference) error {
 		for _, r := range references {
-			if seen[r] || f.Type != sr.TypeAvro {
+			if seen[r] {
 				continue
 			}
 			if seen[r] = true; len(seen) > maxReferences {
@@ -187,6 +187,9 @@ func (f *Format[T]) download(at address) (schema sr.Schema, referenced []string,
 				r.Subject = contextOf(at.subject) + r.Subject
 			}
 			found, err := client.SchemaByVersion(sr.WithParams(ctx, sr.ShowDeleted), r.Subject, r.Version)
+			if f.Type == sr.TypeProtobuf && refused(err) { // Its records can be read without it, with fewer checks.
+				continue
+			}
 			if err == nil {
 				err = follow(found.References)
 			}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/sr"
+
 	"github.com/gust-stream/gust/internal/kafkaclient"
 )
 
@@ -43,6 +45,8 @@ func TestAnIDIsFetchedWithItsSubject(t *testing.T) {
 			fmt.Fprintf(w, `{"schema": %q}`, r.URL.Path)
 		case strings.Contains(subject, "unknown"):
 			http.Error(w, `{"error_code": 40403}`, http.StatusNotFound)
+		case strings.Contains(subject, "denied"):
+			http.Error(w, `{"error_code": 40301}`, http.StatusForbidden)
 		default:
 			fmt.Fprintf(w, `{"schema": "of %s", "references": [{"subject": "part", "version": 2}]}`, subject)
 		}
@@ -50,6 +54,7 @@ func TestAnIDIsFetchedWithItsSubject(t *testing.T) {
 	plain := echo(Settings{Registry: registry})
 	for got, want := range map[string]string{
 		schemaOfOne(plain.ForPartition("orders")):                                              "/subjects/part/versions/2 of orders-value",
+		schemaOfOne(plain.ForPartition("denied")) + "!":                                        "/subjects/part/versions/2 of !",
 		schemaOfOne(plain.ForPartition("linked")):                                              "/subjects/part/versions/2 of linked-value",
 		schemaOfOne(plain.ForPartition("unknown")):                                             "/subjects/part/versions/2 of ",
 		schemaOfOne(echo(Settings{Registry: registry, Subject: ":.east:a"}).ForPartition("b")): "/subjects/:.east:part/versions/2 of :.east:a",
@@ -60,6 +65,23 @@ func TestAnIDIsFetchedWithItsSubject(t *testing.T) {
 	}
 	if got := schemaOfOne(echo(Settings{Registry: registry, Subject: ":.east:unknown"})); !strings.Contains(got, "does not know its schema") {
 		t.Errorf("got %q from another context", got)
+	}
+}
+
+func TestProtobufDoesWithoutAnImportThatItMayNotRead(t *testing.T) {
+	format := echo(Settings{Registry: kafkaclient.Registry{URL: serve(t, func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case strings.Contains(r.URL.Path, "denied"):
+			http.Error(w, `{"error_code": 40301}`, http.StatusForbidden)
+		case strings.Contains(r.URL.Path, "part"):
+			fmt.Fprint(w, `{"schema": "part"}`)
+		default:
+			fmt.Fprint(w, `{"schema": "own", "schemaType": "PROTOBUF", "references": [{"subject": "denied", "version": 1}, {"subject": "part", "version": 1}]}`)
+		}
+	})}})
+	format.Type = sr.TypeProtobuf
+	if got := schemaOfOne(format); got != "part own" {
+		t.Errorf("got %q", got)
 	}
 }
 
