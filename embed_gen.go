@@ -41,6 +41,7 @@ import "embed"
 //go:embed dataflow/postgres/*[^t].go
 //go:embed dataflow/redis/*[^t].go
 //go:embed federation/balance/*[^t].go
+//go:embed federation/internal/mirror/*[^t].go federation/internal/mirror/set.go
 //go:embed federation/sites/*[^t].go
 //go:embed federation/sites/mux/*[^t].go federation/sites/mux/direct.go
 //go:embed federation/sitestore/*[^t].go
@@ -76,6 +77,7 @@ import "embed"
 //go:embed internal/identity/sasl/*[^t].go internal/identity/sasl/digest.go
 //go:embed internal/kafkaclient/*[^t].go
 //go:embed internal/netio/accept/*[^t].go internal/netio/accept/accept.go
+//go:embed internal/netio/framing/*[^t].go
 //go:embed internal/netio/lowlatency/*[^t].go
 //go:embed internal/netio/moved/*[^t].go
 //go:embed internal/netio/tlsconn/*[^t].go

@@ -144,6 +144,10 @@ func (n *Nimbus) prepare(ctx context.Context, r rollout.Submit) (*model.Submissi
 		return nil, err
 	}
 	n.addSecurityWarnings(ctx, c)
+	if text := n.multisite.AckWarning(ctx, t); text != "" {
+		warnings, _ := c.Conf[config.GustStateWarnings].([]any)
+		c.Conf[config.GustStateWarnings] = append(warnings, text)
+	}
 	s := &model.Submission{ID: sub.id, State: t, HomeUser: t.AuthenticatedOwner()}
 	if options.Creds != nil {
 		s.Creds = &storm.Credentials{Creds: maps.Clone(options.Creds.Creds), TopoOwner: options.Creds.TopoOwner}

@@ -13,6 +13,8 @@ import (
 	"github.com/gust-stream/gust/bench/report"
 	"github.com/gust-stream/gust/bench/rig"
 	"github.com/gust-stream/gust/bench/standin"
+	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const (
@@ -36,6 +38,7 @@ func betweenSites() Group {
 		ID: "sites", Name: "between sites", Measure: measureSites,
 		Rows: []report.Row{
 			row("sites-line", "tuples of 100 bytes over 200 Mbit/s", rate, 0.9, "at least 0.9", "the line's rate"),
+			row("sites-standby", "the same with a standby gateway that has each tuple", rate, 0.8, "at least 0.8", "no standby"),
 			row("sites-blocked", "tuples to 99 bolts while the hundredth is blocked", rate, 0.95, "at least 0.95", "none blocked"),
 			lostSiteRow(),
 			manySitesRow(),
@@ -49,6 +52,8 @@ type crossing struct {
 	*standin.Ends
 	pair *rig.Pair
 	line *rig.Line
+	// standby gives the near site a standby gateway.
+	standby bool
 }
 
 func measureSites(ctx context.Context, r *Run) (err error) {
@@ -56,19 +61,21 @@ func measureSites(ctx context.Context, r *Run) (err error) {
 		return nil
 	}
 	for _, part := range []struct {
-		rows  []string
-		bolts int
-		tbf   string
-		do    func(crossing, context.Context) error
+		rows    []string
+		bolts   int
+		tbf     string
+		standby bool
+		do      func(crossing, context.Context) error
 	}{
-		{[]string{"sites-line"}, 1, "200mbit", crossing.slowLine},
-		{[]string{"sites-blocked"}, 100, "", crossing.blocked},
+		{[]string{"sites-line", "sites-standby"}, 1, "200mbit", false, crossing.slowLine},
+		{[]string{"sites-standby"}, 1, "200mbit", true, crossing.mirrored},
+		{[]string{"sites-blocked"}, 100, "", false, crossing.blocked},
 	} {
 		if !r.wantsAny(part.rows...) {
 			continue
 		}
 		err = errors.Join(err, r.Lock.Hold(ctx, func() (err error) {
-			c := crossing{Run: r}
+			c := crossing{Run: r, standby: part.standby}
 			if part.tbf != "" {
 				if c.line, err = rig.NewLine(part.tbf); err != nil {
 					return err
@@ -84,7 +91,7 @@ func measureSites(ctx context.Context, r *Run) (err error) {
 func (c crossing) run(ctx context.Context, bolts int, do func(crossing, context.Context) error) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, stepLimit)
 	defer cancel()
-	if c.pair, err = c.Site.NewPair(ctx, c.line); err != nil {
+	if c.pair, err = c.Site.NewPair(ctx, c.line, c.standby); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.pair.Stop()) }()
@@ -142,7 +149,32 @@ func (c crossing) overLine(ctx context.Context, id string, pending int64) error 
 
 func (c crossing) slowLine(ctx context.Context) error {
 	c.Samples.Add("sites-line beside", lineBits/8/standin.Size)
-	return c.overLine(ctx, "sites-line", 100_000)
+	err := c.overLine(ctx, "sites-line", 100_000)
+	c.Samples["sites-standby beside"] = c.Samples["sites-line"]
+	return err
+}
+
+// mirrored fails if the standby is behind at several reports, because acks would not have waited for it.
+func (c crossing) mirrored(ctx context.Context) error {
+	if err := testbed.Await(ctx, "the standby gateway", 100*time.Millisecond, func() (bool, error) { return c.pair.Near.InSync(ctx) }); err != nil {
+		return err
+	}
+	measured := make(chan error, 1)
+	go func() { measured <- c.rates(ctx, "sites-standby", c.reps(), 1, 100_000) }()
+	behind := 0
+	for {
+		select {
+		case err := <-measured:
+			if behind > 1 { // One report may fall into the moment in which the buffer is created.
+				err = errors.Join(err, errors.New("the standby gateway fell behind"))
+			}
+			return err
+		case <-time.After(sitestore.ReportInterval):
+			if inSync, _ := c.pair.Near.InSync(ctx); !inSync {
+				behind++
+			}
+		}
+	}
 }
 
 func (c crossing) blocked(ctx context.Context) error {

@@ -12,12 +12,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -60,6 +62,26 @@ type Half struct {
 	Gateway int // pid
 	// GatewayHost is where this process finds the gateway, and Host where that finds this process.
 	GatewayHost, Host string
+	// elects is set if the site has a standby gateway.
+	elects bool
+}
+
+// startGateways starts the active gateway and its standby.
+func (h *Half) startGateways(ctx context.Context, under []string) error {
+	l := h.launcher
+	l.Under = map[string][]string{gustcluster.Gateway: under, standbyName: under}
+	if err := errors.Join(l.StartDaemon(ctx, gustcluster.Gateway, "--bind", h.GatewayHost), l.WriteConfOf(standbyName)); err != nil {
+		return err
+	}
+	h.Gateway = l.Daemon(gustcluster.Gateway).PID()
+	_, err := l.LaunchCommand(standbyName, []string{h.site.Gust, gustcluster.Gateway, "--bind", standbyHost})
+	return err
+}
+
+// InSync reports whether the site's last report has a standby gateway that is in sync.
+func (h *Half) InSync(ctx context.Context) (bool, error) {
+	report, err := sitestore.New(h.State).Report(ctx)
+	return slices.ContainsFunc(report.Gateways, func(g sitestore.GatewayStatus) bool { return g.InSync }), err
 }
 
 // StopNimbus leaves the assignments to the caller.
@@ -72,8 +94,9 @@ type Pair struct {
 	Near, Far Half
 }
 
-// NewPair starts two sites. The near gateway is behind line, or with nil on the loopback device as all else.
-func (s *Site) NewPair(ctx context.Context, line *Line) (*Pair, error) {
+// NewPair starts two sites. The near gateway is behind line, or with nil on the loopback device as all else. With
+// standby, it has a standby gateway on its own side of the line.
+func (s *Site) NewPair(ctx context.Context, line *Line, standby bool) (*Pair, error) {
 	const loopback = "127.0.0.1"
 	ports, err := testbed.Ports(2)
 	if err != nil {
@@ -92,6 +115,10 @@ func (s *Site) NewPair(ctx context.Context, line *Line) (*Pair, error) {
 	if err != nil {
 		return nil, err
 	}
+	if standby {
+		near = append(near, fmt.Sprintf("gust.gateway.hosts: [%q, %q]", p.Near.GatewayHost, standbyHost))
+		p.Near.elects = true
+	}
 	if err := errors.Join(p.Far.start(ctx, s, "far", far, nil), p.Near.start(ctx, s, "near", near, under)); err != nil {
 		return nil, errors.Join(err, p.Stop())
 	}
@@ -105,7 +132,12 @@ func (h *Half) start(ctx context.Context, s *Site, name string, conf, under []st
 	if _, err := h.Start(ctx); err != nil {
 		return err
 	}
-	if h.Gateway, err = h.StartGateway(ctx, under...); err != nil {
+	if h.elects {
+		err = h.startGateways(ctx, under)
+	} else {
+		h.Gateway, err = h.StartGateway(ctx, under...)
+	}
+	if err != nil {
 		return err
 	}
 	h.State, err = h.Connect(ctx)
@@ -125,7 +157,7 @@ func (p *Pair) Stop() (err error) {
 			h.State.Close()
 		}
 		if h.Cluster != nil {
-			err = errors.Join(err, h.Stop(), os.RemoveAll(filepath.Join(h.folder(0), "local", "gateway")))
+			err = errors.Join(err, h.Stop(), os.RemoveAll(filepath.Join(h.folder(0), "local", "gateway")), os.RemoveAll(h.folder(1)))
 		}
 	}
 	return err

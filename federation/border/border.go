@@ -13,11 +13,13 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
 	"golang.org/x/time/rate"
 
+	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/netio/accept"
 	"github.com/gust-stream/gust/internal/sys/clock"
@@ -53,6 +55,8 @@ type Config struct {
 	Buffer int64
 	// Adopts enables Adopt.
 	Adopts bool
+	// Mirrors has the site's standby gateways, and may be nil.
+	Mirrors *mirror.Set
 	// Open opens a stream to the Receive method of another site's Border. The stream ends with ctx. Open also returns the
 	// position from which the receiver wants batches.
 	Open func(ctx context.Context, site string, hello Hello) (conn net.Conn, from uint64, err error)
@@ -78,6 +82,7 @@ type Border struct {
 	parts     sync.WaitGroup          // the goroutines that Run waits for
 	stop      context.CancelCauseFunc // ends Run
 	adoptions chan adoption
+	resumed   atomic.Bool   // set once the buffers on the disk are open
 	inherited []*workerConn // connections of the previous Border, until Run serves them
 	// These are the results of Config.Guard. Run sets them before it starts any goroutine.
 	secureClient, secureServer func(net.Conn) (net.Conn, error)
@@ -181,6 +186,7 @@ func (b *Border) open(ctx context.Context) error {
 	if err := b.resume(ctx); err != nil {
 		return err
 	}
+	b.resumed.Store(true)
 	b.serveInherited(ctx)
 	opened := map[int]bool{}
 	for site, number := range b.cfg.Span.Ports {
@@ -202,6 +208,9 @@ func (b *Border) open(ctx context.Context) error {
 	}
 	return b.drainStranded(ctx)
 }
+
+// Resumed reports whether Run has opened the buffers that it found on the disk.
+func (b *Border) Resumed() bool { return b.resumed.Load() }
 
 // Flow returns the traffic between this site and another, summed over all channels.
 func (b *Border) Flow(site string) span.Flow {

@@ -19,6 +19,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/stateapi/journal"
 )
@@ -31,6 +32,7 @@ const (
 	maxRead   = 256 << 10
 	// batchVersion is the tag of a batch in the journal.
 	batchVersion = 1
+	markFile     = "released"
 )
 
 // buffer is a journal of batches. The end position of a batch in the journal serves as its sequence number.
@@ -41,6 +43,8 @@ type buffer struct {
 	journal *journal.Journal
 	mark    *os.File
 	log     *zap.Logger
+	// mirror is nil unless the site has standby gateways and the buffer is in use.
+	mirror *mirror.Item
 	// incarnation is chosen at random each time the buffer is opened. Batches are sent before their fsync, so after a crash
 	// the same position may belong to a different batch. A new incarnation tells the receiver to forget the positions that
 	// it has seen.
@@ -59,7 +63,7 @@ func openBuffer(ctx context.Context, dir string, log *zap.Logger) (*buffer, erro
 	if err != nil {
 		return nil, fmt.Errorf("open upstream buffer: %w", err)
 	}
-	mark, err := regularfile.OpenFile(filepath.Join(dir, "released"), os.O_RDWR|os.O_CREATE, 0o600)
+	mark, err := regularfile.OpenFile(filepath.Join(dir, markFile), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open upstream buffer: %w", err), j.Close(ctx))
 	}
@@ -183,21 +187,31 @@ func (b *buffer) release(position uint64) error {
 
 // trim frees the disk space of the released batches, and records the released position in the mark file.
 func (b *buffer) trim() error {
-	released, _ := b.extent()
-	// The mark must not pass the synced position, because after a crash other batches may be written there.
-	position := min(released, b.journal.Synced())
+	position := b.markable()
 	if position == b.marked {
 		return nil
 	}
+	b.mirror.Wake()
 	if err := b.journal.Truncate(position); err != nil {
 		return err
 	}
 	return b.setMark(position)
 }
 
-func (b *buffer) setMark(position uint64) error {
+// markable returns the position for the mark. That must not pass the synced position, because after a crash other batches may be
+// written there.
+func (b *buffer) markable() uint64 {
+	released, _ := b.extent()
+	return min(released, b.journal.Synced())
+}
+
+func encodeMark(position uint64) []byte {
 	raw := binary.LittleEndian.AppendUint64(nil, position)
-	if _, err := b.mark.WriteAt(binary.LittleEndian.AppendUint64(raw, xxhash.Sum64(raw)), 0); err != nil && !noRoom(err) {
+	return binary.LittleEndian.AppendUint64(raw, xxhash.Sum64(raw))
+}
+
+func (b *buffer) setMark(position uint64) error {
+	if _, err := b.mark.WriteAt(encodeMark(position), 0); err != nil && !noRoom(err) {
 		return err
 	}
 	b.marked = position
@@ -205,5 +219,6 @@ func (b *buffer) setMark(position uint64) error {
 }
 
 func (b *buffer) close(ctx context.Context) error {
+	b.mirror.Close()
 	return errors.Join(b.sync(ctx), b.trim(), b.mark.Close(), b.journal.Close(ctx))
 }

@@ -53,13 +53,17 @@ func (b *Border) queueFor(ctx context.Context, ch channel) (*outboundQueue, erro
 	if err := b.unbuffered[ch].err; err != nil {
 		return nil, err
 	}
-	dir := filepath.Join(b.cfg.Dir, b.version, fmt.Sprintf(channelDirFormat, ch.Bolt, ch.Shed, ch.site))
+	name := filepath.Join(b.version, fmt.Sprintf(channelDirFormat, ch.Bolt, ch.Shed, ch.site))
+	dir := filepath.Join(b.cfg.Dir, name)
 	buffer, err := openBuffer(ctx, dir, b.log)
 	if noRoom(err) {
 		b.noBuffer(ch, err)
 	}
 	if err != nil {
 		return nil, err
+	}
+	if err := buffer.startMirror(b.cfg.Mirrors, filepath.Join(b.cfg.Span.ID, name), dir); err != nil {
+		return nil, errors.Join(err, buffer.close(ctx))
 	}
 	q := &outboundQueue{Border: b, channel: ch, buffer: buffer, toSync: newSignal(), toSend: newSignal()}
 	if q.syncSoon, err = lowlatency.NewAlarm(); err != nil {

@@ -17,7 +17,8 @@
 //     channel's buffer (channels.go, buffer.go).
 //  2. The batch is sent at once, without waiting for the disk (sender.go).
 //  3. After the buffer's fsync, the border acks the anchors on behalf of the remote bolt (outbound.go). From now on the
-//     spout does not replay the tuple, so this must not happen before the fsync.
+//     spout does not replay the tuple, so this must not happen before the fsync, nor before the site's standby gateways
+//     have the batch (mirror.go).
 //  4. The receiver keeps the batch in memory (receiver.go). It acts as a spout: it starts a new tree for each tuple,
 //     delivers the tuple, and repeats it after a failure or a timeout (trees.go, deliver.go).
 //  5. When the trees of a batch and of all earlier batches are complete, the receiver releases the batch by reporting its

@@ -4,7 +4,8 @@
 //
 // The tuples have been acked, so the order is that of a re-routing (reroute.go): the standby frees a run of batches only after
 // the active gateway has synced them in its own buffers. A crash of either gateway in between repeats the run. The tuples queue
-// up behind those that the active gateway has accepted meanwhile, so they arrive out of order.
+// up behind those that the active gateway has accepted meanwhile, so they arrive out of order. Those that it has taken over from
+// its mirrors are released first (mirror.go).
 
 package border
 

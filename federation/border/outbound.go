@@ -120,12 +120,13 @@ func (q *outboundQueue) updatePressure() {
 	}
 }
 
-// syncAndAck makes batches durable and then acks their anchors, until ctx ends or the disk fails. It collects the anchors
-// before the fsync, so that it acks only batches that the fsync covers.
+// syncAndAck makes batches durable, here and on the standby gateways, and then acks their anchors, until ctx ends or the disk
+// fails. It collects the anchors before the fsync, so that it acks only batches that the fsync covers.
 func (q *outboundQueue) syncAndAck(ctx context.Context) error {
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()
 	var durable []anchor
+	var mirrored uint64
 	for {
 		select {
 		case <-ctx.Done():
@@ -149,6 +150,12 @@ func (q *outboundQueue) syncAndAck(ctx context.Context) error {
 			continue
 		} else if err != nil {
 			return fmt.Errorf("upstream buffer for site %s: %w", q.channel.site, err)
+		}
+		if synced := q.buffer.journal.Synced(); synced > mirrored {
+			if err := q.buffer.mirror.Await(ctx); err != nil {
+				return err
+			}
+			mirrored = synced
 		}
 		before := len(durable)
 		durable = q.ack(durable)

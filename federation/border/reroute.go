@@ -122,6 +122,9 @@ func (b *Border) rerouteBatches(ctx context.Context, batches []journal.Record) (
 			return 0, err
 		}
 		h.to.toSend.raise()
+		if err := h.to.buffer.mirror.Await(ctx); err != nil {
+			return 0, err
+		}
 	}
 	return done, err
 }

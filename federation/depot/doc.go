@@ -18,6 +18,7 @@
 //   - history.go: how a replica is protected from a state with an unrelated history.
 //   - restore.go: how a site gets back a state that it has lost.
 //   - retention.go: who may delete a replica, and when.
+//   - mirror.go and standby.go: how replicas are kept on the disks of standby gateways.
 //   - ledger.go and handover.go: how replicas are found and moved in a site with standby gateways.
 //
 // Exported and stored names use these spellings: a Span is a multi-site topology, a Tenure is a placement epoch (one

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/stateapi"
@@ -51,6 +52,12 @@ type entry struct {
 	// Elsewhere is set if the newest complete replica lies on the disk of another gateway of this site. Stamp is then that of
 	// the newest replica, and Whole is empty or holds an older one, which must not be used.
 	Elsewhere sitestore.GatewayID `json:",omitzero"`
+	// Mirrors names the standbys that are in sync with the newest replica. It is used only together with Elsewhere.
+	Mirrors *mirror.Holders `json:",omitempty"`
+	// MirrorOf is set on a standby, and is the disk of the gateway whose replica Whole mirrors. Continues is the Owner of that
+	// replica's namespace, and stays if the mirror takes its place.
+	MirrorOf  string `json:",omitempty"`
+	Continues string `json:",omitempty"`
 
 	// conflict is the stamp of the data that the last stream would have replaced, if it was refused for that reason.
 	conflict replica.Stamp

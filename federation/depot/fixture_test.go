@@ -19,6 +19,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/testbed"
@@ -65,6 +66,7 @@ type site struct {
 	parts     *sync.WaitGroup
 	ends      func() (near, far net.Conn) // returns the ends of a new stream to the other site
 	ledger    sitestore.Ledger            // that of the current gateway, or nil; see ledger_test.go
+	mirrors   *mirror.Set                 // that of the next gateway, or nil; see mirror_test.go
 
 	mu         sync.Mutex
 	span       span.Span
@@ -108,7 +110,7 @@ func (s *site) depotDir() string {
 }
 
 func (s *site) newDepot(limit uint64) *Depot {
-	return New(Config{Site: s.name, Dir: s.depotDir(), Ledger: s.ledger, Most: limit, Listen: "127.0.0.1:0", Open: s.call, Spans: func() []span.Span {
+	return New(Config{Site: s.name, Dir: s.depotDir(), Ledger: s.ledger, Mirrors: s.mirrors, Most: limit, Listen: "127.0.0.1:0", Open: s.call, Spans: func() []span.Span {
 		return []span.Span{s.topology()}
 	}, Holdings: func() map[string]Reported {
 		s.mu.Lock()

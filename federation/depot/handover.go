@@ -47,20 +47,35 @@ func (d *Depot) HandOver(ctx context.Context, dial func() (net.Conn, error)) (ke
 		if err := d.removeLeftovers(ctx); err != nil {
 			return err
 		}
-		conn, err := dial()
-		if err != nil {
-			return err
-		}
-		defer func() { _ = conn.Close() }() // everything that matters has been answered
-		l := newFrameConn(conn)
-		for _, e := range slices.Collect(maps.Values(d.entries)) {
-			if err := d.offer(ctx, l, e); err != nil {
-				return err
-			}
-		}
-		return nil
+		_, err := d.offerAll(ctx, func(*entry) bool { return true }, dial)
+		return err
 	})
 	return len(d.entries), errors.Join(err, ctx.Err())
+}
+
+// offerAll offers the chosen replicas, and returns how many of them remain. It dials only if there are any.
+func (d *Depot) offerAll(ctx context.Context, chosen func(*entry) bool, dial func() (net.Conn, error)) (kept int, _ error) {
+	left := func() []*entry {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		return slices.DeleteFunc(slices.Collect(maps.Values(d.entries)), func(e *entry) bool { return !chosen(e) })
+	}
+	all := left()
+	if len(all) == 0 {
+		return 0, nil
+	}
+	conn, err := dial()
+	if err != nil {
+		return len(all), err
+	}
+	defer func() { _ = conn.Close() }() // everything that matters has been answered
+	l := newFrameConn(conn)
+	for _, e := range all {
+		if err := d.offer(ctx, l, e); err != nil {
+			return len(left()), err
+		}
+	}
+	return len(left()), nil
 }
 
 // offer offers one replica, and deletes it if the active store allows that. An entry without keys is only deleted.
@@ -84,6 +99,11 @@ func (d *Depot) offer(ctx context.Context, l frameConn, e *entry) error {
 	if verdict.Kind != kindDrop {
 		return nil
 	}
+	return d.remove(ctx, e)
+}
+
+// remove deletes a replica from a standby's disk.
+func (d *Depot) remove(ctx context.Context, e *entry) error {
 	d.mu.Lock()
 	delete(d.entries, e.Hello.key())
 	err := d.writeIndex()
@@ -157,10 +177,19 @@ func answerTo(own, offered *entry, from sitestore.GatewayID) string {
 		return kindKeep
 	case own.Elsewhere.Disk == from.Disk && offered.complete():
 		return kindSend
+	case own.isElsewhere() && own.Mirrors.Has(offered.Continues, from.Disk) && offered.complete():
+		return kindSend
+	case own.complete() && own.continues(offered):
+		return kindDrop
 	case own.Taken, own.complete() && own.Stamp.History == offered.Stamp.History && !offered.Step.After(own.Step):
 		return kindDrop
 	}
 	return kindKeep
+}
+
+// continues reports whether the entry's replica was a mirror in sync with another replica, or with the source of that.
+func (e *entry) continues(other *entry) bool {
+	return e.Continues != "" && (e.Continues == other.Whole.Owner || e.Continues == other.Continues)
 }
 
 // storeOffered asks for the keys of an offered replica and stores them. It returns the answer for the standby.
@@ -196,6 +225,11 @@ func (d *Depot) installOffered(offered *entry, def stateapi.Definition, from sit
 	if verdict := answerTo(e, offered, from); verdict != kindSend {
 		return verdict, def.Name, nil
 	}
+	continues := ""
+	if e != nil && e.Mirrors.Has(offered.Continues, from.Disk) {
+		continues = offered.Continues
+	}
+	offered.MirrorOf = ""
 	if e == nil {
 		e, offered.Whole, offered.Elsewhere = offered, stateapi.Definition{}, from
 		d.entries[k] = e
@@ -206,6 +240,7 @@ func (d *Depot) installOffered(offered *entry, def stateapi.Definition, from sit
 		e.Step = step
 		return kindKeep, def.Name, err
 	}
+	e.Continues = continues // The next write of the index stores it. Without it, an outdated replica is only kept longer.
 	d.unseal(k)
 	return kindDrop, old, nil
 }

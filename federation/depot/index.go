@@ -83,7 +83,11 @@ func (d *Depot) writeIndex() error {
 	if err != nil {
 		return err
 	}
-	return localstate.WriteFile(filepath.Join(d.cfg.Dir, indexFile), slices.Concat(text, []byte("\n"), checksum(text)), 0o600)
+	if err := localstate.WriteFile(filepath.Join(d.cfg.Dir, indexFile), slices.Concat(text, []byte("\n"), checksum(text)), 0o600); err != nil {
+		return err
+	}
+	d.syncMirrors()
+	return nil
 }
 
 // removeLeftovers deletes the temporary files and the unindexed or damaged namespaces that an earlier process left behind. It

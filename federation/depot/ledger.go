@@ -6,7 +6,8 @@
 // is. A gateway that takes over merges the ledger into its own index, and so has an entry for every replica of the site. Such an
 // entry is marked as Elsewhere, and behaves like a replica that cannot be read for the time being. It is reported in the
 // holdings and protects its history, and a task that must start from it waits. It ends when the primary has sent the state again,
-// or when the other gateway has handed the replica over (handover.go).
+// or when the other gateway has handed the replica over (handover.go). A replica is not marked if the ledger names this
+// gateway's mirror of it as in sync (mirror.go).
 //
 // The invariant is that the ledger names the disk with the newest answered round. A store therefore writes its index first, then
 // the ledger, and only then answers the first in-sync round of a stream or reports the replica as complete. A crash before the
@@ -19,8 +20,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
+	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -49,12 +52,22 @@ func (d *Depot) readLedger(ctx context.Context) error {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	hadMirrors := slices.ContainsFunc(slices.Collect(maps.Values(d.entries)), func(e *entry) bool { return e.MirrorOf != "" })
 	for _, recorded := range l.Entries {
 		k := recorded.Hello.key()
 		d.entries[k] = merge(d.entries[k], recorded, l.Writer, d.cfg.Ledger.Self())
 	}
+	for _, e := range d.entries {
+		if e.MirrorOf != "" { // The ledger does not vouch for it.
+			e.MirrorOf = ""
+			e.Continues = ""
+		}
+	}
 	d.loaded = true
 	d.version++
+	if hadMirrors { // They are now this gateway's own replicas, which their source must not replace.
+		return d.writeIndex()
+	}
 	return nil
 }
 
@@ -64,12 +77,17 @@ func merge(local, recorded *entry, writer, self sitestore.GatewayID) *entry {
 	switch {
 	case local == nil:
 		return recorded
+	case local.Whole.Topology != "" && recorded.isElsewhere() && recorded.Mirrors.Has(local.Continues, self.Disk):
+		recorded.Whole = local.Whole
+		recorded.Continues = local.Continues
+		recorded.Elsewhere = sitestore.GatewayID{}
 	case writer.Disk == self.Disk, recorded.Elsewhere.Disk == self.Disk: // no other gateway has replaced the replica
 		return local
 	case recorded.Taken || local.Whole.Topology == "":
 		return recorded
 	case !recorded.isElsewhere(): // the writer had a newer replica and lost it, or this one has been given up
 		local.Elsewhere = writer
+		local.Mirrors = nil
 		return local
 	case local.Stamp.History == recorded.Stamp.History: // the older replica is kept, in case the newer one never returns
 		recorded.Whole, recorded.Step = local.Whole, local.Step
@@ -90,17 +108,29 @@ func (d *Depot) writeLedger(ctx context.Context) error {
 		d.mu.Unlock()
 		return nil
 	}
-	for _, e := range d.entries {
+	claims := map[replicaKey]*mirror.Holders{}
+	mirrors := maps.Clone(d.mirrors)
+	for k, m := range mirrors {
+		claims[k] = m.item.Claim()
+	}
+	for k, e := range d.entries {
 		recorded := *e
+		if !e.isElsewhere() {
+			recorded.Mirrors = claims[k]
+		}
 		if e.complete() {
 			recorded.Elsewhere = l.Writer
 		}
+		recorded.Continues = ""
 		recorded.Whole = stateapi.Definition{}
 		l.Entries = append(l.Entries, &recorded)
 	}
 	d.mu.Unlock()
 	if err := d.cfg.Ledger.Write(ctx, l); err != nil {
 		return fmt.Errorf("record which gateway has the remote replicas: %w", err)
+	}
+	for k, m := range mirrors {
+		m.item.Recorded(claims[k])
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()

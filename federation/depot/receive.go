@@ -10,7 +10,7 @@
 //     then deletes the previous namespace.
 //
 // The invariant is that a complete replica is replaced only by another complete one, and that a round is answered only when it
-// is durable. A crash in step 2, or in step 3 before the index is written, leaves the previous replica in force. A crash after
+// is durable, also on the site's standby gateways. A crash in step 2, or in step 3 before the index is written, leaves the previous replica in force. A crash after
 // that leaves the new one. Either way, removeLeftovers deletes the other namespace at the next start.
 //
 // acceptRound also checks the placement again after each round is durable and before it is answered. This is the fence of a
@@ -178,12 +178,18 @@ func (d *Depot) storeStream(ctx context.Context, from string, e *entry, hello He
 	for err == nil {
 		var last frameHeader
 		var tail shard.Tail
-		last, tail.Changes, err = receiveRound(l)
+		last, tail.Changes, err = receiveRound(l, frameTimeout)
 		if err != nil {
 			break
 		}
 		if err = mirror.Apply(diskCtx, tail); err == nil {
 			err = d.acceptRound(diskCtx, from, e, hello, def, last, &complete)
+		}
+		if err == nil && complete {
+			err = d.awaitMirrors(ctx, hello.key())
+		}
+		if err == nil && last.InSync {
+			d.notePromise(e, last.Promise)
 		}
 		if l.sendError(err) == nil {
 			err = l.send(frameHeader{Kind: kindDone}, nil)
@@ -192,10 +198,10 @@ func (d *Depot) storeStream(ctx context.Context, from string, e *entry, hello He
 	return err
 }
 
-// receiveRound reads the changes of one round, and the sync that ends it.
-func receiveRound(l frameConn) (last frameHeader, changes []shard.Change, _ error) {
+// receiveRound reads the changes of one round, and the sync that ends it. limit applies to each frame.
+func receiveRound(l frameConn, limit time.Duration) (last frameHeader, changes []shard.Change, _ error) {
 	for bytes := 0; bytes <= shard.MostFed; {
-		h, body, err := l.receive(frameTimeout)
+		h, body, err := l.receive(limit)
 		if err != nil || h.Kind == kindSync {
 			return h, changes, err
 		}
@@ -208,8 +214,8 @@ func receiveRound(l frameConn) (last frameHeader, changes []shard.Change, _ erro
 	return frameHeader{}, nil, fmt.Errorf("a replication round has more than %d MB of changes: %w", shard.MostFed>>20, stateapi.ErrTooLarge)
 }
 
-// acceptRound returns an error if a durable round must not be answered. If the round is in sync, it records the promise. At the
-// first such round it also makes def the entry's replica, and sets *complete.
+// acceptRound returns an error if a durable round must not be answered. At the first round that is in sync, it makes
+// def the entry's replica, and sets *complete.
 func (d *Depot) acceptRound(
 	ctx context.Context, from string, e *entry, hello Hello, def stateapi.Definition, last frameHeader, complete *bool,
 ) (err error) {
@@ -219,7 +225,8 @@ func (d *Depot) acceptRound(
 	case d.roleOf(d.cfg.Spans(), e.Hello.key()).from != from:
 		err = fmt.Errorf("the task has left site %s, or no longer needs a replica in site %s", from, d.cfg.Site)
 	case last.InSync:
-		e.Step, e.promised, e.fault = time.Now(), fmt.Sprintf("%.30s", last.Promise), ""
+		e.Step = time.Now()
+		e.fault = ""
 		if !*complete {
 			if err = d.install(e, def, hello.stamp()); err != nil {
 				e.promised, e.fault = "", fmt.Sprintf("%.300s", err)
@@ -237,12 +244,21 @@ func (d *Depot) acceptRound(
 	return err
 }
 
+// notePromise records the promise of a round that is in sync. The standby gateways must have that round, because a slide relies on it.
+func (d *Depot) notePromise(e *entry, promise string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	e.promised = fmt.Sprintf("%.30s", promise)
+}
+
 // install makes a namespace the entry's replica and writes the index, or changes nothing if that fails. The caller holds mu, and
 // afterwards writes the ledger and deletes the previous namespace.
 func (d *Depot) install(e *entry, def stateapi.Definition, stamp replica.Stamp) error {
 	before := *e
 	e.Whole, e.Stamp, e.Elsewhere = def, stamp, sitestore.GatewayID{}
+	e.Continues = ""
 	if err := d.writeIndex(); err != nil {
+		e.Continues = before.Continues
 		e.Whole, e.Stamp, e.Elsewhere = before.Whole, before.Stamp, before.Elsewhere
 		return err
 	}

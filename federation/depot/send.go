@@ -282,14 +282,8 @@ func (s *sender) round(ctx context.Context, l frameConn, feed *shard.Feed, p *pr
 	if err != nil {
 		return err
 	}
-	bytes := 0
-	for _, c := range tail.Changes {
-		bytes += c.Cost()
-		if err := l.queue(frameHeader{Kind: kindChange, Change: c.Kind, TxID: c.TxID}, c.Batch); err != nil {
-			return err
-		}
-	}
-	if err := l.roundTrip(last); err != nil {
+	bytes, err := l.sendRound(tail.Changes, last)
+	if err != nil {
 		return err
 	}
 	short := len(tail.Changes) <= shortRound || bytes <= shortRoundBytes

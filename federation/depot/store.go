@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/sys/clock"
@@ -53,6 +54,8 @@ type Config struct {
 	Retain time.Duration
 	// Ledger is nil unless the site has standby gateways.
 	Ledger sitestore.Ledger
+	// Mirrors has those gateways. It may be nil, and needs a Ledger.
+	Mirrors *mirror.Set
 }
 
 // GatewaysCluster is what a Depot needs of its site's cluster state; see cluster.State.
@@ -72,6 +75,8 @@ type Depot struct {
 	store   *shard.Store
 	// bulkTurn is shared by the senders that forward replicas; see senderSource.
 	bulkTurn chan struct{}
+	// mirrorTurn is the same for the streams to standby gateways, and limits their memory.
+	mirrorTurn chan struct{}
 	// proof is the secret with which supervisors authenticate. It is nil until publishPort has read it.
 	proof atomic.Pointer[[]byte]
 	// users counts the goroutines that use store, which is stopped only after they have ended.
@@ -86,6 +91,7 @@ type Depot struct {
 	fault   string // the error that ended Run
 	open    bool   // whether new streams are accepted
 	entries map[replicaKey]*entry
+	mirrors map[replicaKey]*mirrored
 	// leaving has the result of listLeaving by topology id. Only Listed and Leaving are set.
 	leaving map[string]span.Keeping
 	// loaded is set once the entries include those of the ledger. version counts the changes of the index, and recorded is the
@@ -102,12 +108,14 @@ func New(cfg Config, state GatewaysCluster, log *zap.Logger) *Depot {
 		capacity = (cfg.Most>>28 + 4) << 30 // four times the limit and some headroom, in whole GiB
 	}
 	return &Depot{
-		cfg:      cfg,
-		cluster:  state,
-		log:      log,
-		bulkTurn: make(chan struct{}, 1),
-		entries:  map[replicaKey]*entry{},
-		leaving:  map[string]span.Keeping{},
+		cfg:        cfg,
+		cluster:    state,
+		log:        log,
+		bulkTurn:   make(chan struct{}, 1),
+		entries:    map[replicaKey]*entry{},
+		leaving:    map[string]span.Keeping{},
+		mirrors:    map[replicaKey]*mirrored{},
+		mirrorTurn: make(chan struct{}, 1),
 		// No worker reads these tables through shared memory, so the arena is a file on the disk. It occupies memory only while the
 		// machine has some to spare.
 		store: shard.New(shard.Config{
@@ -170,6 +178,7 @@ func (d *Depot) serveAndMaintain(ctx context.Context) error {
 	d.users.Go(func() { d.serve(ctx, ln) })
 	d.mu.Lock()
 	d.open = true
+	d.syncMirrors()
 	d.mu.Unlock()
 	var published time.Time
 	for again := true; again; again = clock.Wait(ctx, maintenanceInterval) == nil {
@@ -216,6 +225,7 @@ type portReader interface {
 func (d *Depot) closeStreams() {
 	d.mu.Lock()
 	d.open = false
+	d.syncMirrors()
 	for _, e := range d.entries {
 		if e.stream != nil {
 			e.stream.cancel()

@@ -130,6 +130,17 @@ func (l frameConn) roundTrip(h frameHeader) error {
 	return err
 }
 
+// sendRound sends changes and then last, and waits for the answer. It returns the size of the changes.
+func (l frameConn) sendRound(changes []shard.Change, last frameHeader) (bytes int, _ error) {
+	for _, c := range changes {
+		bytes += c.Cost()
+		if err := l.queue(frameHeader{Kind: kindChange, Change: c.Kind, TxID: c.TxID}, c.Batch); err != nil {
+			return 0, err
+		}
+	}
+	return bytes, l.roundTrip(last)
+}
+
 // sendError reports a non-nil err to the other end, if that is still listening, and returns err.
 func (l frameConn) sendError(err error) error {
 	if err != nil {

@@ -24,6 +24,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/border"
+	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/security/workerauth"
@@ -130,7 +131,7 @@ func (g *Gateway) stopBorder(s span.Span, p *borderRunner, ended bool) {
 func (g *Gateway) warnOfOrphanedBuffers() {
 	entries, _ := os.ReadDir(g.cfg.Dir) // the borders report an unreadable directory
 	for _, e := range entries {
-		if e.IsDir() && g.borderOf(e.Name()) == nil {
+		if holdsBuffers(e) && g.borderOf(e.Name()) == nil {
 			g.Log.Warn("found tuple buffers of an unknown topology; they are sent if it returns, as after a restore of the cluster state; "+
 				"if it has ended, move the directory away to keep its undelivered tuples",
 				zap.String("dir", filepath.Join(g.cfg.Dir, e.Name())))
@@ -138,10 +139,13 @@ func (g *Gateway) warnOfOrphanedBuffers() {
 	}
 }
 
+// holdsBuffers reports whether an entry of the gateway's directory is that of a topology.
+func holdsBuffers(e os.DirEntry) bool { return e.IsDir() && e.Name() != mirror.LogsDir }
+
 func (g *Gateway) newBorder(s span.Span) *border.Border {
 	return border.New(border.Config{
 		Site: g.cfg.Site.Name, Span: s, Bind: g.cfg.Bind, Dir: filepath.Join(g.cfg.Dir, s.ID), Buffer: g.cfg.Buffer,
-		Adopts: g.term != nil,
+		Adopts: g.term != nil, Mirrors: g.mirrors,
 		Open: func(ctx context.Context, site string, hello border.Hello) (conn net.Conn, from uint64, err error) {
 			conn, err = g.mesh.Open(ctx, site, tuplesKind, hello, &from)
 			return conn, from, err

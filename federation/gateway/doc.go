@@ -17,6 +17,7 @@
 //   - borders.go: how tuples are re-routed when the placement changes.
 //   - conflicts.go: how a conflict between a keyed state and its remote replica is reported.
 //   - election.go: how a site with several gateways chooses the active one, and fences the others.
+//   - mirrors.go: how the standbys get what the active gateway has on its disk.
 //   - standby.go and handover.go: how a standby watches the active gateway, and hands over what is on its own disk.
 //
 // Names from other packages use these spellings: a Span is a multi-site topology, a Share is a site part, the Depot is the

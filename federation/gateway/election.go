@@ -18,7 +18,7 @@
 //  3. Its calls to Nimbus carry the term, and Nimbus refuses an earlier term than the current one.
 //  4. Its connections to peers carry the term too (terms.go in federation/sites).
 //
-// It can still ack a tuple that it has written to its own disk. That is safe, because it hands the tuple over later.
+// It acks nothing either, because an ack waits for the standbys, and goes on without them only while the term lasts.
 //
 // The election is the only step of a fail-over. Nimbus sees the new record and updates the assignments, the new gateway dials
 // the peers, and the ledgers tell it which data is on another disk. A gateway that crashes at any point is replaced in turn.
@@ -56,6 +56,8 @@ const (
 	firstRetry = 25 * time.Millisecond
 	// maxUnauthenticated limits the connections that have not yet proved that they can read the cluster state.
 	maxUnauthenticated = 64
+	// headStart is how long a gateway that has not mirrored the previous one leaves the election to those that have.
+	headStart = time.Second
 	// maxNotices limits the events that wait for Nimbus.
 	maxNotices = 64
 )
@@ -69,6 +71,8 @@ type term struct {
 	began  time.Time
 	// confirmedFor is the time after began until which no other gateway can be elected, in nanoseconds.
 	confirmedFor atomic.Int64
+	// ending is closed when the gateway begins to stop.
+	ending <-chan struct{}
 	// notices holds the events that Nimbus has yet to record. It outlasts the term.
 	notices chan span.Notice
 
@@ -82,6 +86,16 @@ func (t *term) remaining() time.Duration {
 
 // lasts reports whether the term certainly has not ended by the expiry of its session.
 func (t *term) lasts() bool { return t.remaining() > 0 && t.state.Epoch() == t.epoch }
+
+// acts reports whether the term lasts and its gateway is not stopping.
+func (t *term) acts() bool {
+	select {
+	case <-t.ending:
+		return false
+	default:
+		return t.lasts()
+	}
+}
 
 // termNumber returns the gateway's term, or 0 in a site without an election.
 func (g *Gateway) termNumber() uint64 {
@@ -108,7 +122,7 @@ type candidate struct {
 	acting   atomic.Pointer[acting]
 	standing atomic.Bool
 
-	// Only the goroutine of run writes these.
+	// Only the goroutine of run writes these, apart from disk.Follows while standBy runs.
 	disk disk
 	self sitestore.GatewayID
 	port int
@@ -204,6 +218,17 @@ func (c *candidate) campaign(ctx context.Context) (_ *term, previous sitestore.A
 	case lasts && previous.Disk != c.self.Disk && !c.standBy(ctx, previous):
 		return nil, previous, nil
 	}
+	if previous.Term != 0 && previous.Disk != c.self.Disk && previous.Disk != c.disk.Follows {
+		if err := clock.Wait(ctx, headStart); err != nil {
+			return nil, previous, err
+		}
+		if now, err := c.store.ActiveGateway(ctx); err != nil || now.Term != previous.Term {
+			return nil, previous, err
+		}
+		if lasts, err = c.store.TermLasts(ctx, previous.Term); err != nil {
+			return nil, previous, err
+		}
+	}
 	// The time keeps terms growing even if the cluster state has been lost.
 	number := max(previous.Term+1, uint64(time.Now().UnixMilli()))
 	t := &term{
@@ -236,17 +261,26 @@ func (c *candidate) setRole(role string) {
 	}
 }
 
+func (c *candidate) setFollows(disk string) {
+	if c.disk.Follows == disk {
+		return
+	}
+	c.disk.Follows = disk
+	if err := c.disk.write(c.cfg.Dir); err != nil { // it only decides who gets a head start
+		c.Log.Warn("cannot store which gateway this one mirrors", zap.Error(err))
+	}
+}
+
 // act runs a Gateway until its term is over, and then returns nil. It returns an error if the Gateway stops for another reason.
 func (c *candidate) act(ctx context.Context, t *term, previous sitestore.ActiveGateway) error {
 	c.Log.Info("this gateway is now the site's active gateway", zap.Uint64("term", t.number))
+	mirrored := c.disk.Follows == previous.Disk
+	c.disk.Follows = ""
 	c.setRole(roleActive)
-	g := assemble(c.cfg, c.Deps, t)
 	during, end := context.WithCancel(ctx)
 	defer end()
-	c.acting.Store(&acting{g, func(conn net.Conn) {
-		defer context.AfterFunc(during, func() { _ = conn.Close() })()
-		g.serveSite(during, conn)
-	}})
+	t.ending = during.Done()
+	g := assemble(c.cfg, c.Deps, t)
 	var parts sync.WaitGroup
 	var lost error
 	parts.Go(func() {
@@ -255,9 +289,16 @@ func (c *candidate) act(ctx context.Context, t *term, previous sitestore.ActiveG
 	})
 	parts.Go(func() { g.sendNotices(during) })
 	if previous.Term != 0 && previous.Disk != c.self.Disk {
-		parts.Go(func() { g.announceFailover(during, previous.Host) })
+		parts.Go(func() { g.announceFailover(during, previous.Host, mirrored) })
 	}
-	err := g.serve(during)
+	err := c.promote(during, c.self.Disk)
+	if err == nil {
+		c.acting.Store(&acting{g, func(conn net.Conn) {
+			defer context.AfterFunc(during, func() { _ = conn.Close() })()
+			g.serveSite(during, conn)
+		}})
+		err = g.serve(during)
+	}
 	c.acting.Store(nil)
 	end()
 	parts.Wait()

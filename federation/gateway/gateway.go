@@ -23,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/federation/edges"
+	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
@@ -138,6 +139,8 @@ type Gateway struct {
 	// another Gateway for each term that it wins, which has term and does the work. Otherwise both are nil.
 	candidate *candidate
 	term      *term
+	// mirrors has the standbys of a term, and is nil without one.
+	mirrors *mirror.Set
 
 	// mu guards the fields below. The values behind load and slots and the inner maps of refused are replaced and never
 	// changed in place, so they remain usable after mu is released.
@@ -206,6 +209,8 @@ func assemble(cfg Config, deps Deps, t *term) *Gateway {
 	if t != nil {
 		g.siteStore = g.siteStore.During(t.number)
 		g.hub.SetElected(g.siteStore, t.self)
+		g.mirrors = mirror.NewSet(mirror.Config{Timeout: cfg.Election.Timeout, Lasts: t.acts, Gone: g.gone, Log: deps.Log})
+		g.hub.SetMirrors(g.mirrors)
 		g.mesh.SetTerm(t.number, t.lasts)
 	}
 	return g

@@ -33,7 +33,12 @@ const (
 	doReplicas = "replicas" // depot.Depot.HandOver follows
 	doStream   = "stream"   // stream.HandOver follows
 	doForget   = "forget"   // a second answer follows, with the result
+	doMirror   = "mirror"   // mirror.Standby.Follow follows
+	doTaken    = "taken"    // a second answer follows, whose body lists the buffers that were taken over from mirrors
 )
+
+// unknownRequest begins the refusal of a request. Standbys compare the text, which must not change.
+const unknownRequest = "unknown request"
 
 // siteRequest is the first message of a connection.
 type siteRequest struct {
@@ -41,6 +46,8 @@ type siteRequest struct {
 	// From is the standby. In doForget, its Host is the gateway to forget.
 	From     sitestore.GatewayID `json:"from"`
 	Topology string              `json:"topology,omitempty"`
+	// Term is the one that a standby wants to mirror.
+	Term uint64 `json:"term,omitempty"`
 }
 
 // siteAnswer answers a siteRequest, or a run of batches.
@@ -109,11 +116,23 @@ func writeAnswer(conn net.Conn, answer siteAnswer, err error) error {
 	return errors.Join(err, peer.WriteFrame(conn, answer))
 }
 
+func (g *Gateway) checkRequest(r siteRequest) error {
+	switch {
+	case !slices.Contains([]string{doWatch, doTuples, doReplicas, doStream, doForget, doMirror, doTaken}, r.Do):
+		return fmt.Errorf("%s %.80q", unknownRequest, r.Do)
+	case r.Do == doMirror && r.Term != g.term.number: // The standby would take the data for that of another disk.
+		return errors.New("the gateway has begun another term")
+	case r.Do == doMirror && (r.From.Disk == "" || r.From.Disk == g.term.self.Disk):
+		return errors.New("a standby needs a disk of its own")
+	}
+	return nil
+}
+
 // serveSite serves one request from this site.
 func (g *Gateway) serveSite(ctx context.Context, conn net.Conn) {
 	r, _, err := peer.ReadFrame[siteRequest](conn, nil)
-	if err == nil && !slices.Contains([]string{doWatch, doTuples, doReplicas, doStream, doForget}, r.Do) {
-		err = fmt.Errorf("unknown request %.80q", r.Do)
+	if err == nil {
+		err = g.checkRequest(r)
 	}
 	if writeAnswer(conn, siteAnswer{}, err) != nil || conn.SetDeadline(time.Time{}) != nil {
 		return
@@ -122,6 +141,10 @@ func (g *Gateway) serveSite(ctx context.Context, conn net.Conn) {
 	switch r.Do {
 	case doWatch:
 		g.serveWatch(conn, r.From.Host)
+	case doMirror:
+		err = g.mirrors.Serve(ctx, conn, r.From)
+	case doTaken:
+		err = g.serveTaken(conn)
 	case doForget:
 		forgotten, forgetErr := g.forget(ctx, r.From.Host)
 		err = writeAnswer(conn, siteAnswer{Forgotten: forgotten}, forgetErr)

@@ -11,9 +11,11 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/federation/stream"
 	"github.com/gust-stream/gust/internal/testbed"
@@ -40,7 +42,7 @@ func TestTheDiskFileSurvivesPowerLoss(t *testing.T) {
 
 // FuzzSiteRequests checks that a gateway without topologies or data accepts nothing, whatever a standby sends.
 func FuzzSiteRequests(f *testing.F) {
-	for _, do := range []string{doWatch, doTuples, doReplicas, doStream, doForget, "other"} {
+	for _, do := range []string{doWatch, doTuples, doReplicas, doStream, doForget, doMirror, doTaken, "other"} {
 		var all bytes.Buffer
 		_ = peer.WriteFrame(&all, siteRequest{Do: do, Topology: "../words"})
 		_ = peer.WriteFrame(&all, batchHeader{}, []byte("first"))
@@ -52,6 +54,7 @@ func FuzzSiteRequests(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		current := &term{standbys: map[string]int{}, notices: make(chan span.Notice, 1)}
 		g := &Gateway{Deps: Deps{Log: zap.NewNop()}, term: current, hub: stream.NewHub(stream.Config{Dir: t.TempDir()}, nil, zap.NewNop())}
+		g.mirrors = mirror.NewSet(mirror.Config{Timeout: time.Second, Gone: g.gone, Log: zap.NewNop()})
 		conn, _ := net.Pipe()
 		defer func() { _ = conn.Close() }()
 		g.serveSite(t.Context(), replayed{conn, bytes.NewReader(data)})

@@ -103,16 +103,24 @@ type disk struct {
 	ID      string `json:"id"`
 	// Role is the gateway's last role, or "" if it has had none.
 	Role string `json:"role,omitempty"`
+	// Follows is the disk that the gateway has mirrored since it was last active.
+	Follows string `json:"follows,omitempty"`
 }
 
 // openDisk reads the file in dir, or creates it.
 func openDisk(dir string) (disk, error) {
+	d, err := readDisk(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		d = disk{Version: diskVersion, ID: rand.Text()}
+		return d, errors.Join(d.write(dir), regularfile.SyncDir(filepath.Dir(dir)))
+	}
+	return d, err
+}
+
+func readDisk(dir string) (disk, error) {
 	path := filepath.Join(dir, diskFile)
 	text, err := regularfile.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		d := disk{Version: diskVersion, ID: rand.Text()}
-		return d, errors.Join(d.write(dir), regularfile.SyncDir(filepath.Dir(dir)))
-	} else if err != nil {
+	if err != nil {
 		return disk{}, err
 	}
 	var d disk

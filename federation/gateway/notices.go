@@ -30,12 +30,16 @@ func (g *Gateway) gatewayStatus() (all []sitestore.GatewayStatus) {
 	}
 	replicas, _ := g.replicaStore.Load().Elsewhere()
 	streams, _ := g.hub.Elsewhere()
+	faults := g.mirrorFaults()
 	g.term.mu.Lock()
 	defer g.term.mu.Unlock()
 	hosts := slices.Concat(g.cfg.Election.Hosts, slices.Collect(maps.Keys(replicas)), slices.Collect(maps.Keys(streams)))
 	slices.Sort(hosts)
 	for _, host := range slices.Compact(hosts) {
 		s := sitestore.GatewayStatus{Host: host, Role: roleUnreachable, Replicas: replicas[host], Streams: streams[host]}
+		fault, standby := faults[host]
+		s.InSync = standby && fault == ""
+		s.Behind = fault
 		if host == g.term.self.Host {
 			s.Role = roleActive
 		} else if g.term.standbys[host] > 0 {
@@ -65,7 +69,7 @@ func describeData(replicas int, streams []string) string {
 }
 
 // announceFailover raises the event that this gateway has replaced another, once it knows what has stayed on that one's disk.
-func (g *Gateway) announceFailover(ctx context.Context, previous string) {
+func (g *Gateway) announceFailover(ctx context.Context, previous string, mirrored bool) {
 	var replicas map[string]int
 	var streams map[string][]string
 	for began, known := time.Now(), false; !known && time.Since(began) < sites.Patience && clock.Wait(ctx, statesPollInterval) == nil; {
@@ -76,6 +80,10 @@ func (g *Gateway) announceFailover(ctx context.Context, previous string) {
 	}
 	why := fmt.Sprintf("the gateway on %s has replaced the one on %s; any tuples in the buffers there wait until that gateway returns",
 		g.term.self.Host, previous)
+	if mirrored {
+		why = fmt.Sprintf("the gateway on %s has replaced the one on %s, and continues from its mirrors; "+
+			"any tuples that were acked while it was not in sync wait until that gateway returns", g.term.self.Host, previous)
+	}
 	if data := describeData(replicas[previous], streams[previous]); data != "" {
 		why += ", and its disk also has " + data
 	}

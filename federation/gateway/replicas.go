@@ -43,6 +43,7 @@ func (g *Gateway) runReplicaStore(ctx context.Context) {
 		Spans:    g.topologies,
 		Holdings: g.allHoldings,
 		Retain:   g.cfg.Retain,
+		Mirrors:  g.mirrors,
 		Open: func(ctx context.Context, site string, hello depot.Hello) (net.Conn, error) {
 			return g.mesh.Open(ctx, site, depot.Kind, hello, new(struct{}))
 		},

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is what a standby gateway does: it watches the active gateway, and hands over the data on its own disk.
+// This file is what a standby gateway does: it watches the active gateway, and hands over the data on its own disk. mirrors.go
+// has its mirrors.
 //
-// A standby has data if it was active before. It sends the buffered tuples, the remote replicas and the named streams to the
+// A standby has data of its own if it was active before, or has mirrored another gateway than the active one. It sends the buffered tuples, the remote replicas and the named streams to the
 // active gateway, and deletes each only when that has it on disk. The packages border, depot and stream each describe their
 // part in a handover.go. The standby stops before it begins a term itself, so its disk has only one user at a time.
 //
@@ -61,7 +62,7 @@ func (c *candidate) standBy(ctx context.Context, active sitestore.ActiveGateway)
 			}
 		})
 	})
-	parts.Go(func() { c.keepHandingOver(ctx, active) })
+	parts.Go(func() { c.keepFollowing(ctx, active) })
 	return c.watch(ctx, active)
 }
 
@@ -150,7 +151,7 @@ func readAnswer(conn net.Conn) (siteAnswer, error) {
 }
 
 // keepHandingOver hands over the data on this disk, until none is left or ctx ends.
-func (c *candidate) keepHandingOver(ctx context.Context, active sitestore.ActiveGateway) {
+func (c *candidate) keepHandingOver(ctx context.Context, active sitestore.ActiveGateway, store *depot.Depot) {
 	faults := failurelog.New(c.Log, "cannot hand this gateway's data over to the active gateway; keeping it and retrying", "handed over this gateway's data")
 	dial := func(do, topology string) func() (net.Conn, error) {
 		return func() (net.Conn, error) {
@@ -161,13 +162,16 @@ func (c *candidate) keepHandingOver(ctx context.Context, active sitestore.Active
 		var err error
 		entries, listErr := os.ReadDir(c.cfg.Dir)
 		for _, e := range entries {
-			if e.IsDir() {
-				err = errors.Join(err, c.handOverTuples(ctx, e.Name(), dial(doTuples, e.Name())))
+			if holdsBuffers(e) {
+				err = errors.Join(err, c.handOverTuples(ctx, e.Name(), dial(doTaken, ""), dial(doTuples, e.Name())))
 			}
 		}
 		streams, streamsErr := stream.HandOver(c.cfg.Streams.Dir, c.Log, dial(doStream, ""))
-		store := depot.New(depot.Config{Site: c.cfg.Site.Name, Dir: c.cfg.replicaStoreDir(), Most: c.cfg.StateBytes}, c.Cluster, c.Log)
-		replicas, replicasErr := store.HandOver(ctx, dial(doReplicas, ""))
+		replicas := 1 // The store is still opening, or has failed and reported that.
+		var replicasErr error
+		if store.Serving() {
+			replicas, replicasErr = store.Offer(ctx, active.Disk, dial(doReplicas, ""))
+		}
 		if err = errors.Join(listErr, err, streamsErr, replicasErr); ctx.Err() != nil {
 			return
 		}
@@ -177,8 +181,15 @@ func (c *candidate) keepHandingOver(ctx context.Context, active sitestore.Active
 	}
 }
 
-// handOverTuples hands over the buffers of one topology. It dials only if they hold tuples.
-func (c *candidate) handOverTuples(ctx context.Context, id string, dial func() (net.Conn, error)) error {
+// handOverTuples hands over the buffers of one topology. It calls dial only if they hold tuples that the active gateway lacks.
+func (c *candidate) handOverTuples(ctx context.Context, id string, dialTaken, dial func() (net.Conn, error)) error {
+	taken, err := askTaken(dialTaken)
+	if err != nil {
+		return err
+	}
+	if err := border.SkipTaken(ctx, filepath.Join(c.cfg.Dir, id), taken, c.Log); err != nil {
+		return err
+	}
 	var conn net.Conn
 	defer func() {
 		if conn != nil {

@@ -89,7 +89,7 @@ func withNotes(t *testing.T) (eu, us *site, client *stream.Client) {
 	return eu, us, client
 }
 
-// failOver starts both gateways, and stops the first when the second is its standby.
+// failOver starts both gateways, and lets the second take over without its mirror of the stream.
 func (s *site) failOver(t *testing.T) (first *Gateway, second *site) {
 	t.Helper()
 	second = s.startOn(t, hostB) // it has no data, so it must not be the first to be elected
@@ -100,7 +100,10 @@ func (s *site) failOver(t *testing.T) (first *Gateway, second *site) {
 		must(t, first.siteStore.StreamLedger(sitestore.GatewayID{}).Read(t.Context(), &recorded))
 		return first.gatewayStatus()[1].Role == roleStandby && len(recorded.Streams) == 1
 	})
+	second.stop()
 	a.stop()
+	must(t, os.RemoveAll(second.gateway.cfg.Streams.Dir))
+	second = s.startOn(t, hostB)
 	second.awaitRole(t, roleActive)
 	s.awaitEvent(t, "has replaced the one on "+hostA)
 	nimbustest.Until(t, "the missing stream", func() bool { return len(second.gateway.candidate.active().gatewayStatus()[0].Streams) == 1 })
@@ -187,7 +190,7 @@ func TestAForgottenStreamDoesNotComeBack(t *testing.T) {
 
 func TestASiteThatElectsRefusesOtherGatewaysAndCallers(t *testing.T) {
 	t.Parallel()
-	eu, _ := startPair(t)
+	eu, us := startPair(t)
 	eu.stop()
 	a := eu.startOn(t, hostA)
 	a.awaitRole(t, roleActive)
@@ -202,6 +205,16 @@ func TestASiteThatElectsRefusesOtherGatewaysAndCallers(t *testing.T) {
 	nimbustest.Until(t, "the refusal of an unknown request", func() bool {
 		_, err := dialSite(t.Context(), sitestore.New(eu.State), nil, active, siteRequest{Do: "other"})
 		return strings.Contains(fmt.Sprint(err), "unknown request")
+	})
+
+	mirror := siteRequest{Do: doMirror, From: sitestore.GatewayID{Host: hostB, Disk: "b"}, Term: active.Term}
+	if _, err := dialSite(t.Context(), sitestore.New(us.State), nil, active, mirror); err == nil {
+		t.Error("a caller with the key of another site may mirror the gateway")
+	}
+	mirror.Term--
+	nimbustest.Until(t, "the refusal of another term", func() bool {
+		_, err := dialSite(t.Context(), sitestore.New(eu.State), nil, active, mirror)
+		return strings.Contains(fmt.Sprint(err), "another term")
 	})
 
 	cfg := a.gateway.cfg

@@ -78,6 +78,9 @@ type GatewayStatus struct {
 	// Replicas counts the remote replicas, and Streams names the streams, that are unavailable until it has handed them over.
 	Replicas int      `json:"replicas,omitempty"`
 	Streams  []string `json:"streams,omitempty"`
+	// InSync reports that a standby has everything that the active gateway has acknowledged. Otherwise Behind says why it has not.
+	InSync bool   `json:"in_sync,omitempty"`
+	Behind string `json:"behind,omitempty"`
 }
 
 // SetReport writes the gateway's report, which stays when the gateway stops.

@@ -28,7 +28,7 @@
 // subscriber crashes, its successor starts from the position of step 4, which may be old but is never ahead. Rows are thus
 // delivered in order and at least once, unless they were shed or are no longer retained.
 //
-// In a site with standby gateways, a stream is served only from the disk that has its rows (ledger.go and handover.go).
+// In a site with standby gateways, a stream is served only from the disk that has its rows (mirror.go, ledger.go and handover.go).
 //
 // DESIGN.md explains the design choices, and docs/multi-site/named-streams.md is the user's guide.
 package stream

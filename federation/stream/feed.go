@@ -42,6 +42,11 @@ func (o *ownedStream) feed(ctx context.Context, l *lineConn, site string, r requ
 		return err
 	}
 	defer f.leave()
+	if r.Subscription.Name != "" { // A new name must also outlast a failover.
+		if err := o.mirrored().Await(ctx); err != nil {
+			return errors.New("the gateway of " + o.name + " cannot record the subscriber at the moment")
+		}
+	}
 	for answer := (reply{Schema: f.run.Schema}); ; {
 		answer.Cursor, answer.End = Cursor{o.terms.ID, f.run.Resume()}, o.rowLog.extent().end
 		var p pull

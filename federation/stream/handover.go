@@ -26,6 +26,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/internal/disk/regularfile"
@@ -51,6 +52,8 @@ var errHubStopped = errors.New("the gateway does not serve named streams at the 
 type offer struct {
 	Name string `json:"name"`
 	ID   string `json:"id"`
+	// Mirror is the id under which the files were last mirrored.
+	Mirror string `json:"mirror,omitempty"`
 }
 
 // piece is the next part of a file. A piece without a name ends the stream's files.
@@ -101,7 +104,7 @@ func handOver(dir string, log *zap.Logger, dial func() (net.Conn, error)) (gone 
 	l := newLineConn(conn, maxLine)
 	defer l.close()
 	var answer ruling
-	err = l.roundTrip(offer{filepath.Base(dir), t.ID}, &answer)
+	err = l.roundTrip(offer{filepath.Base(dir), t.ID, mirror.LogID(dir)}, &answer)
 	if err == nil && answer.Verdict == verdictSend {
 		if err = sendFiles(l, dir); err == nil {
 			err = l.roundTrip(piece{}, &answer)
@@ -183,7 +186,7 @@ func (h *Hub) answerTo(ctx context.Context, o offer, from sitestore.GatewayID) (
 		return verdictAside, nil
 	case own.elsewhere == nil:
 		return verdictDrop, h.writeLedger(ctx)
-	case own.elsewhere.Gateway.Disk == from.Disk:
+	case own.elsewhere.Gateway.Disk == from.Disk, own.elsewhere.Mirrors.Has(o.Mirror, from.Disk):
 		return verdictSend, nil
 	}
 	return verdictKeep, nil
@@ -217,7 +220,7 @@ func (h *Hub) storeOffered(ctx context.Context, l *lineConn, o offer, from sites
 	if err := errors.Join(os.Rename(incoming, dir), regularfile.SyncDir(h.cfg.Dir), regularfile.SyncDir(filepath.Dir(h.cfg.Dir))); err != nil {
 		return "", err
 	}
-	owned := openOwned(ctx, h.cfg.Site, dir, h.log)
+	owned := h.open(ctx, dir)
 	if owned.fault != nil {
 		return "", errors.Join(owned.fault, os.RemoveAll(dir)) // The ledger has never named these files.
 	}

@@ -27,6 +27,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream/query"
@@ -77,6 +78,8 @@ type Hub struct {
 	log    *zap.Logger
 	store  *sitestore.Store
 	ledger sitestore.Ledger // nil unless the site has standby gateways
+	// mirrors has those gateways, and may be nil.
+	mirrors *mirror.Set
 	// guarded is set if workers may not read the token, because ZooKeeper requires a login.
 	guarded bool
 	// accounts looks up the topologies that log in, and may be nil. refusals limits the warnings about failed logins.
@@ -147,7 +150,7 @@ func (h *Hub) load(ctx context.Context) error {
 		if query.CheckName(e.Name()) != nil {
 			continue
 		}
-		o := openOwned(ctx, h.cfg.Site, filepath.Join(h.cfg.Dir, e.Name()), h.log)
+		o := h.open(ctx, filepath.Join(h.cfg.Dir, e.Name()))
 		streams[e.Name()] = o
 		if o.fault != nil && ctx.Err() == nil {
 			h.log.Error("stream cannot be used", zap.String("stream", o.name), zap.Error(o.fault))
@@ -236,7 +239,7 @@ func (h *Hub) create(ctx context.Context, name string, d query.Definition) error
 	if err := os.Rename(draft, dir); err != nil {
 		return err
 	}
-	o := openOwned(ctx, h.cfg.Site, dir, h.log)
+	o := h.open(ctx, dir)
 	h.streams[name] = o
 	return errors.Join(o.fault, regularfile.SyncDir(h.cfg.Dir), regularfile.SyncDir(filepath.Dir(h.cfg.Dir)), h.writeLedger(ctx))
 }

@@ -2,9 +2,9 @@
 
 // This file records in the cluster state on which gateway's disk each stream lies, in a site that has standby gateways.
 //
-// A gateway that takes over has neither the rows of such a stream nor their number. If it continued the stream, it would give new
-// rows the numbers of old ones. The invariant is therefore that only the gateway which the ledger names serves a stream. On any
-// other gateway the stream is listed but unavailable, and its name stays taken, until the stream is handed over (handover.go) or
+// A gateway that lacks some rows of a stream would give new rows the numbers of old ones. The invariant is therefore that only the
+// gateway which the ledger names serves a stream, and that a successor names itself only if its mirror is recorded as in sync. On
+// any other gateway the stream is listed but unavailable, and its name stays taken, until the stream is handed over (handover.go) or
 // removed. Clients retry meanwhile, as they do while a gateway restarts.
 //
 // The ledger also has the ids of removed streams, so that a gateway which returns does not bring them back. Files that the ledger
@@ -26,6 +26,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/internal/disk/regularfile"
@@ -47,6 +48,8 @@ type location struct {
 	Definition query.Definition    `json:"definition"`
 	// Granted lists the sites that may learn that the stream exists.
 	Granted []string `json:"granted,omitempty"`
+	// Mirrors names the standbys that have every confirmed row.
+	Mirrors *mirror.Holders `json:"mirrors,omitempty"`
 }
 
 // SetElected makes the Hub that of an elected gateway. store is the result of During. It must be called before Run.
@@ -54,7 +57,8 @@ func (h *Hub) SetElected(store *sitestore.Store, self sitestore.GatewayID) {
 	h.store, h.ledger = store, store.StreamLedger(self)
 }
 
-// readLedger returns the ledger, after it has set aside the streams on this disk that must not be served.
+// readLedger returns the ledger, after it has set aside the streams on this disk that must not be served. It records the others as
+// lying on this disk alone, because they are mirrored again from the start.
 func (h *Hub) readLedger(ctx context.Context) (l ledger, _ error) {
 	if h.ledger == nil {
 		return l, nil
@@ -62,6 +66,8 @@ func (h *Hub) readLedger(ctx context.Context) (l ledger, _ error) {
 	if err := h.ledger.Read(ctx, &l); err != nil {
 		return l, err
 	}
+	self := h.ledger.Self()
+	changed := false
 	entries, _ := os.ReadDir(h.cfg.Dir) // load reports an unreadable directory
 	for _, e := range entries {
 		dir := filepath.Join(h.cfg.Dir, e.Name())
@@ -73,13 +79,23 @@ func (h *Hub) readLedger(ctx context.Context) (l ledger, _ error) {
 		}
 		t, _ := readTerms(dir) // a damaged stream has no id
 		at, recorded := l.Streams[e.Name()]
-		if recorded && at.Gateway.Disk != h.ledger.Self().Disk || t.ID != "" && slices.Contains(l.Removed, t.ID) {
+		current := at.Gateway.Disk == self.Disk || t.ID != "" && at.Mirrors.Has(mirror.LogID(dir), self.Disk)
+		switch {
+		case recorded && !current, t.ID != "" && slices.Contains(l.Removed, t.ID):
 			if err := setAside(dir, h.log); err != nil {
 				return l, err
 			}
+		case at.Mirrors != nil:
+			at.Gateway = self
+			at.Mirrors = nil
+			l.Streams[e.Name()] = at
+			changed = true
 		}
 	}
-	return l, nil
+	if !changed {
+		return l, nil
+	}
+	return l, h.ledger.Write(ctx, l)
 }
 
 // setAside gives a stream's directory a name that is not valid for a stream. It does nothing if the directory does not exist.
@@ -90,7 +106,7 @@ func setAside(dir string, log *zap.Logger) error {
 	} else if err != nil {
 		return err
 	}
-	log.Warn("set aside the files of a named stream that was removed or replaced on another gateway; delete them if they are not needed",
+	log.Warn("set aside the files of a named stream that was removed, replaced or continued on another gateway; delete them if they are not needed",
 		zap.String("dir", aside))
 	return regularfile.SyncDir(filepath.Dir(dir))
 }
@@ -130,14 +146,16 @@ func (h *Hub) writeLedger(ctx context.Context) error {
 	for name, o := range h.streams {
 		l.Streams[name] = o.location(h.ledger.Self())
 	}
-	if reflect.DeepEqual(l, h.recorded) {
-		return nil
+	if !reflect.DeepEqual(l, h.recorded) {
+		h.recorded = nil // the outcome of a failed write may be unknown
+		if err := h.ledger.Write(ctx, l); err != nil {
+			return err
+		}
+		h.recorded = l
 	}
-	h.recorded = nil // the outcome of a failed write may be unknown
-	if err := h.ledger.Write(ctx, l); err != nil {
-		return err
+	for name, o := range h.streams {
+		o.mirrored().Recorded(l.Streams[name].Mirrors)
 	}
-	h.recorded = l
 	return nil
 }
 
@@ -147,7 +165,7 @@ func (o *ownedStream) location(self sitestore.GatewayID) location {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	at := location{ID: o.terms.ID, Gateway: self, Definition: o.terms.Definition}
+	at := location{ID: o.terms.ID, Gateway: self, Definition: o.terms.Definition, Mirrors: o.mirrored().Claim()}
 	for _, g := range o.terms.Grants {
 		at.Granted = append(at.Granted, g.Site)
 	}

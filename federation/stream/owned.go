@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -51,12 +52,13 @@ type grant struct {
 
 func checkLine(text []byte) []byte { return fmt.Appendf(nil, "%016x\n", xxhash.Sum64(text)) }
 
+func (t terms) encode() []byte {
+	text, _ := json.Marshal(t) // Everything in it was decoded from JSON, or is a string or an integer.
+	return append(checkLine(text), text...)
+}
+
 func (t terms) write(dir string) error {
-	text, err := json.Marshal(t)
-	if err != nil {
-		return err
-	}
-	return localstate.WriteFile(filepath.Join(dir, termsFile), append(checkLine(text), text...), 0o600)
+	return localstate.WriteFile(filepath.Join(dir, termsFile), t.encode(), 0o600)
 }
 
 func readTerms(dir string) (t terms, err error) {
@@ -88,6 +90,8 @@ type ownedStream struct {
 	rowLog          *rowLog
 	// elsewhere is set, together with fault, if the stream lies on another gateway of the site.
 	elsewhere *location
+	// stored is the encoded metadata as it was last written.
+	stored atomic.Pointer[[]byte]
 
 	// mu guards the fields below, except terms.ID and terms.Definition, which never change. It is held while the file is
 	// written.
@@ -105,6 +109,7 @@ func openOwned(ctx context.Context, site, dir string, log *zap.Logger) *ownedStr
 	if o.fault != nil {
 		o.terms, o.closed = terms{}, true
 	}
+	o.stored.Store(new(o.terms.encode()))
 	return o
 }
 
@@ -119,6 +124,8 @@ func (o *ownedStream) store(grants []*grant, subscribers []*query.Subscriber) er
 	if err := next.write(o.dir); err != nil {
 		return err
 	}
+	o.stored.Store(new(next.encode()))
+	o.mirrored().Wake()
 	o.terms.Grants, o.terms.Subscribers = grants, subscribers
 	o.dirty = false
 	return nil

@@ -17,6 +17,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/stateapi/journal"
 )
@@ -40,6 +41,8 @@ type rowLog struct {
 	retain  uint64
 	log     *zap.Logger
 	adding  sync.WaitGroup
+	// mirror is nil unless the site has standby gateways.
+	mirror *mirror.Item
 
 	mu            sync.Mutex // guards the fields below, and keeps numbers and times in the journal's order
 	closed        bool
@@ -49,8 +52,10 @@ type rowLog struct {
 	grown         chan struct{} // closed and replaced when durable grows
 }
 
+func fileSize(d query.Definition) int64 { return min(d.RetainMB<<20/4, journal.DefaultFileSize) }
+
 func openRowLog(ctx context.Context, dir string, d query.Definition, log *zap.Logger) (*rowLog, error) {
-	j, err := journal.Open(dir, journal.Options{FileSize: min(d.RetainMB<<20/4, journal.DefaultFileSize)}, log)
+	j, err := journal.Open(dir, journal.Options{FileSize: fileSize(d)}, log)
 	if err != nil {
 		return nil, err
 	}
@@ -94,8 +99,8 @@ func (t *rowLog) note(m mark) {
 	}
 }
 
-// add appends rows, and returns when they are durable. Subscribers see them only then, so a number that they have seen
-// never refers to a different row after a crash.
+// add appends rows, and returns when they are durable, also on the standby gateways. Subscribers see them only then, so a number
+// that they have seen never refers to a different row after a crash or a failover.
 func (t *rowLog) add(ctx context.Context, rows []json.RawMessage) error {
 	body := new([8]byte)[:]
 	for i, row := range rows {
@@ -111,12 +116,19 @@ func (t *rowLog) add(ctx context.Context, rows []json.RawMessage) error {
 	if err != nil {
 		return err
 	}
-	defer t.adding.Done()
-	if err := t.journal.Sync(ctx, end.position); err != nil {
+	err = t.journal.Sync(ctx, end.position)
+	t.adding.Done() // Await may need the Hub's lock, which is held while the log is closed.
+	if err != nil {
+		return err
+	}
+	if err := t.mirror.Await(ctx); err != nil {
 		return err
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if t.closed {
+		return nil
+	}
 	if end.row > t.durable {
 		close(t.grown)
 		t.durable, t.grown = end.row, make(chan struct{})
@@ -224,6 +236,7 @@ func (t *rowLog) close(ctx context.Context) error {
 	t.mu.Lock()
 	t.closed = true
 	t.mu.Unlock()
+	t.mirror.Close()
 	t.adding.Wait()
 	return t.journal.Close(ctx)
 }

@@ -102,6 +102,9 @@ func (h *Hub) serve(ctx context.Context, l *lineConn, site string, r request) (e
 	default:
 		return refusef("unknown request %.80q", r.Do)
 	}
+	if err == nil {
+		err = h.awaitMirrors(ctx, r.Stream)
+	}
 	if err != nil {
 		return err
 	}

@@ -30,6 +30,8 @@ type Site struct {
 	// zero otherwise.
 	Away          []Away
 	GatewaySilent time.Time
+	// Standbys lists the standby gateways that lack data of the active one.
+	Standbys []Standby
 	// Blobs is the state of the replication between Nimbuses.
 	Blobs Blobs
 	// Idle has, by name, the keyed states with conflicts whose topologies do not run.
@@ -80,6 +82,9 @@ type Away struct {
 	Site, Why string
 	Since     time.Time
 }
+
+// Standby is a standby gateway that is not in sync.
+type Standby struct{ Host, Why string }
 
 // Topology is the state of one topology.
 type Topology struct {

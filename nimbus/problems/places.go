@@ -74,6 +74,16 @@ func (l check) site() {
 			Advice: "check its gateway and the network path to it (gust site ls); tuples for it wait at the border",
 		})
 	}
+	var behind []string
+	for _, s := range l.Standbys {
+		behind = append(behind, s.Host+": "+s.Why)
+	}
+	if behind != nil {
+		l.add(nil, monitor.Problem{
+			Kind: "standby-behind", Severity: monitor.Warning, What: "a standby gateway lacks acked data", Why: strings.Join(behind, "; "),
+			Advice: "start that gateway, or read its log and check its disk; until it is in sync, keep the active gateway and its disk",
+		})
+	}
 	if !l.GatewaySilent.IsZero() {
 		l.add(nil, monitor.Problem{
 			Kind: "site-away", Severity: monitor.Critical, Since: l.GatewaySilent.UnixMilli(),

@@ -36,7 +36,7 @@ func racedInCI() []string {
 	return []string{
 		"cluster", "zookeeper/server", "thrift/rpc", "nimbus", "nimbus/internal/...", "supervisor", "worker", "worker/executor",
 		"worker/transfer", "messaging/link", "stateapi/peer", "stateapi/server", "federation/border", "federation/gateway",
-		"federation/sites/mux", "internal/drpc", "dataflow/internal/engine",
+		"federation/sites/mux", "federation/internal/mirror", "internal/drpc", "dataflow/internal/engine",
 	}
 }
 

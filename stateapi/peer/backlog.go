@@ -14,7 +14,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// A request ends with the change that brings it to one of these limits. The first keeps its head below maxHead.
+// A request ends with the change that brings it to one of these limits. The first keeps its head below framing.MaxHead.
 const maxBacklogChanges, maxBacklogBytes = 2048, 4 << 20
 
 // backlogEntry is one change of a request of kindBacklog. The body has their parts in order.

@@ -21,6 +21,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/netio/framing"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -171,7 +172,7 @@ func TestPeersWithNonsense(t *testing.T) {
 	}
 	for i := range 20 { // half a frame must cost only the memory of the bytes that have arrived
 		c := greeted(t, addr, replica.Peer("half"+string(rune('a'+i))))
-		if _, err := c.Write(append(append(announce(2, maxBody), "{}"...), make([]byte, 1000)...)); err != nil {
+		if _, err := c.Write(append(append(announce(2, framing.MaxBody), "{}"...), make([]byte, 1000)...)); err != nil {
 			t.Fatal(err)
 		}
 	}

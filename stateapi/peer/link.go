@@ -14,6 +14,8 @@ import (
 	"runtime"
 	"sync"
 	"time"
+
+	"github.com/gust-stream/gust/internal/netio/framing"
 )
 
 const dialTimeout = 5 * time.Second
@@ -240,7 +242,7 @@ func (l *link) readFrame(in io.Reader) (h head, body []byte, err error) {
 		return h, nil, err
 	}
 	if l.buffers == nil || size == 0 || size > maxChunk || !h.isChunk() {
-		body, err = readExactly(in, size, nil)
+		body, err = framing.ReadExactly(in, size, nil)
 		return h, body, err
 	}
 	buffer, ok := l.buffers.Get().(*[maxChunk]byte)

@@ -6,11 +6,11 @@
 package peer
 
 import (
-	"encoding/binary"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 
+	"github.com/gust-stream/gust/internal/netio/framing"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -19,8 +19,6 @@ import (
 const Version = 1
 
 const (
-	maxHead = 1 << 20
-	maxBody = 300 << 20
 	// chunk is how many bytes of images go into one frame.
 	chunk = 256 << 10
 	// maxChunk is how many may go into a frame of a recovery, which holds whole images if it can.
@@ -111,87 +109,34 @@ const (
 // WriteFrame writes one frame: the lengths of the head and of the body as u32, the head as JSON, and the body. The head may have up to 1
 // MiB, and the body up to 300 MiB.
 func WriteFrame(w io.Writer, h any, body ...[]byte) error {
-	size := 0
-	for _, b := range body {
-		size += len(b)
-	}
-	if err := writeHead(w, h, size); err != nil {
-		return err
-	}
-	for _, b := range body {
-		if _, err := w.Write(b); err != nil {
-			return err
-		}
-	}
-	return nil
+	return frameError(framing.Write(w, h, body...))
 }
 
 // writeHead writes the part of a frame that precedes a body of the given size.
-func writeHead(w io.Writer, h any, size int) error {
-	encoded, err := json.Marshal(h)
-	if err != nil {
-		return fmt.Errorf("encode a message: %w", err)
-	}
-	if len(encoded) > maxHead || size > maxBody {
-		return fmt.Errorf("message of %d and %d bytes: %w", len(encoded), size, stateapi.ErrTooLarge)
-	}
-	var lengths [8]byte
-	binary.LittleEndian.PutUint32(lengths[:], uint32(len(encoded)))
-	binary.LittleEndian.PutUint32(lengths[4:], uint32(size))
-	if _, err := w.Write(lengths[:]); err != nil {
-		return err
-	}
-	_, err = w.Write(encoded)
-	return err
-}
+func writeHead(w io.Writer, h any, size int) error { return frameError(framing.WriteHead(w, h, size)) }
 
 // ReadFrame reads one frame. It reads the body into spare if that is a suitable size. Its memory use grows with the bytes that have
 // arrived, not with the announced length.
 func ReadFrame[Head any](r io.Reader, spare []byte) (Head, []byte, error) {
-	h, size, err := readHead[Head](r)
-	if err != nil {
-		return h, nil, err
-	}
-	body, err := readExactly(r, size, spare)
-	return h, body, err
+	h, body, err := framing.Read[Head](r, spare)
+	return h, body, frameError(err)
 }
 
 // readHead reads a frame up to its body, and returns the body's size.
-func readHead[Head any](r io.Reader) (none Head, _ int, _ error) {
-	var lengths [8]byte
-	if _, err := io.ReadFull(r, lengths[:]); err != nil {
-		return none, 0, err
-	}
-	headSize, size := binary.LittleEndian.Uint32(lengths[:]), binary.LittleEndian.Uint32(lengths[4:])
-	if headSize > maxHead || size > maxBody {
-		return none, 0, fmt.Errorf("a message of %d and %d bytes is announced: %w", headSize, size, stateapi.ErrTooLarge)
-	}
-	encoded, err := readExactly(r, int(headSize), nil)
-	if err != nil {
-		return none, 0, err
-	}
-	var h Head
-	if err := json.Unmarshal(encoded, &h); err != nil {
-		return none, 0, fmt.Errorf("head of a message: %w: %w", stateapi.ErrCorrupt, err)
-	}
-	return h, int(size), nil
+func readHead[Head any](r io.Reader) (Head, int, error) {
+	h, size, err := framing.ReadHead[Head](r)
+	return h, size, frameError(err)
 }
 
-// readExactly reads n bytes. It allocates a small buffer at once, and a large one as the bytes arrive.
-func readExactly(r io.Reader, n int, spare []byte) ([]byte, error) {
-	if n <= maxHead || n <= cap(spare) {
-		b := spare[:min(n, cap(spare))]
-		if len(b) < n || cap(b) > 2*n { // a small body should not pin a large buffer
-			b = make([]byte, n)
-		}
-		_, err := io.ReadFull(r, b)
-		return b, err
+// frameError adds the error of package stateapi that describes a bad frame.
+func frameError(err error) error {
+	switch {
+	case errors.Is(err, framing.ErrTooLarge):
+		return fmt.Errorf("%w: %w", err, stateapi.ErrTooLarge)
+	case errors.Is(err, framing.ErrMalformed):
+		return fmt.Errorf("%w: %w", err, stateapi.ErrCorrupt)
 	}
-	b, err := io.ReadAll(io.LimitReader(r, int64(n)))
-	if err == nil && len(b) < n {
-		err = io.ErrUnexpectedEOF
-	}
-	return b, err
+	return err
 }
 
 // split cuts a body into its items' parts.

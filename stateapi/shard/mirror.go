@@ -254,6 +254,9 @@ func (m *Mirror) write(ctx context.Context, changes []Change) error {
 		return err
 	}
 	for i, change := range changes {
+		for _, f := range n.feeds {
+			f.add(m.record(change), change.Batch)
+		}
 		if c, ok := n.saved.applyRecord(m.record(change), change.Batch); ok {
 			c.position = ends[i]
 			n.push(c, s)

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -76,13 +77,12 @@ func TestWordCountOverTheFailoversOfAGateway(t *testing.T) {
 	out := submitWords(t, eu)
 	before := workerPIDs(t, eu, us)
 
-	t.Log("the active gateway dies with acked tuples on its disk, which arrive when it returns as a standby")
+	t.Log("the active gateway dies with acked tuples on its disk, which the standby has mirrored or gets when it returns")
 	gateways.processes[0].Kill()
 	must(t, asia.StartDaemon(ctx, gustcluster.Gateway))
 	awaitText(t, eu, "events", "the gateway on 127.0.0.2 has replaced the one on 127.0.0.1")
 	out.acked(t)
 	gateways.start(t, 0)
-	awaitText(t, eu, "events", "of buffered tuples of topology")
 	out.counted(t)
 	awaitRoles(t, eu, 1, "standby")
 
@@ -175,9 +175,11 @@ func TestAnOperatorForgetsALostGateway(t *testing.T) {
 	refused("never had standby gateways")
 	gateways := withTwoGateways(t, eu)
 	const create = "stream create notes n:int"
+	gateways.processes[1].Kill() // It must not mirror the stream.
 	command(t, eu, create)
 	refused("no replica or stream is waiting")
 	gateways.processes[0].Kill()
+	gateways.start(t, 1)
 	awaitText(t, eu, "events", "has replaced the one on "+hostOf(0))
 	if text := command(t, eu, "site forget "+hostOf(0)); !strings.Contains(text, "gave up the named stream notes") {
 		t.Errorf("the command says %q", text)
@@ -185,4 +187,52 @@ func TestAnOperatorForgetsALostGateway(t *testing.T) {
 	awaitText(t, eu, "events", "an operator has given up the named stream notes")
 	refused("no replica or stream is waiting")
 	command(t, eu, create)
+}
+
+func TestAckedTuplesOutlastTheDiskOfAGateway(t *testing.T) {
+	t.Parallel()
+	program := buildCounting(t)
+	all := start(t, countingConf+"\ngust.state.standby: wait", "eu", "us")
+	eu := all[0]
+	us := all[1]
+	listBothAddresses(t, us, "eu")
+	configure(t, us, "gust.site.standby: eu\n")
+	gateways := withTwoGateways(t, eu)
+	out, counts := submitCounting(t, eu, program)
+	counts()
+	const replica = "complete replicas of the states of 1 of 1 tasks"
+	awaitText(t, eu, "site ls", replica)
+	command(t, eu, "stream create notes n:int")
+
+	t.Log("tuples are acked while the other site is away")
+	us.Daemon(gustcluster.Gateway).Stop()
+	awaitText(t, eu, "site ls", "unreachable")
+	notes := func(name, word string) int {
+		text, _ := os.ReadFile(filepath.Join(out, name))
+		return strings.Count(string(text), word)
+	}
+	before := notes("spout.notes", "ack")
+	poll().Check(t, "further acks", func() (bool, error) { return notes("spout.notes", "ack") > before+5000, nil })
+	poll().Check(t, "the standby to be in sync", func() (bool, error) {
+		return strings.Contains(strings.Join(strings.Fields(command(t, eu, "site ls")), " "), "standby 0 - in sync"), nil
+	})
+
+	t.Log("the active gateway is lost with its disk")
+	gateways.processes[0].Kill()
+	must(t, os.RemoveAll(eu.LocalDir(gustcluster.Gateway)+"/gateway"), os.RemoveAll(eu.LocalDir(gustcluster.Gateway)+"/gateway-states"),
+		os.RemoveAll(eu.LocalDir(gustcluster.Gateway)+"/streams"))
+	awaitRoles(t, eu, 1, "unreachable 0 - behind")
+	awaitText(t, eu, "site ls", replica)
+	command(t, eu, "stream grant notes us --fields n")
+	awaitText(t, eu, "top", "a standby gateway lacks acked data")
+	// The spout stops, so that new tuples cannot make up for lost ones.
+	command(t, eu, "storm deactivate counting")
+	poll().Check(t, "the spout to stop", func() (bool, error) { return notes("spout.notes", "stop") > 0, nil })
+	must(t, us.StartDaemon(t.Context(), gustcluster.Gateway))
+	poll().Check(t, "the bolt to count every acked tuple", func() (bool, error) {
+		text, err := os.ReadFile(filepath.Join(out, "linked"))
+		fields := strings.Fields(string(text))
+		counted, _ := strconv.Atoi(fields[len(fields)-1])
+		return counted >= notes("spout.notes", "ack"), err
+	})
 }

@@ -102,6 +102,11 @@ func (s *clusterInputs) takeReport(report *sitestore.Report, hasPeers bool) {
 			s.Away = append(s.Away, problems.Away{Site: p.Name, Why: p.Why, Since: time.UnixMilli(p.Since)})
 		}
 	}
+	for _, g := range report.Gateways {
+		if g.Behind != "" {
+			s.Standbys = append(s.Standbys, problems.Standby{Host: g.Host, Why: g.Behind})
+		}
+	}
 	for _, f := range report.Flows {
 		b := problems.Border{Site: f.Site, Why: f.Why, Blocked: f.Blocked, Waiting: f.Waiting, GivenUp: f.Abandoned}
 		for _, shed := range f.Shed {

@@ -109,9 +109,15 @@ func printGateways(table io.Writer, gateways []sitestore.GatewayStatus) {
 	if len(gateways) == 0 {
 		return
 	}
-	fmt.Fprintln(table, "GATEWAY\tROLE\tREPLICAS TO HAND OVER\tSTREAMS TO HAND OVER")
+	fmt.Fprintln(table, "GATEWAY\tROLE\tREPLICAS TO HAND OVER\tSTREAMS TO HAND OVER\tMIRROR")
 	for _, g := range gateways {
-		fmt.Fprintf(table, "%s\t%s\t%d\t%s\n", g.Host, g.Role, g.Replicas, cmp.Or(strings.Join(g.Streams, ", "), "-"))
+		mirror := "-"
+		if g.InSync {
+			mirror = "in sync"
+		} else if g.Behind != "" {
+			mirror = "behind: " + g.Behind
+		}
+		fmt.Fprintf(table, "%s\t%s\t%d\t%s\t%s\n", g.Host, g.Role, g.Replicas, cmp.Or(strings.Join(g.Streams, ", "), "-"), mirror)
 	}
 	fmt.Fprintln(table)
 }
