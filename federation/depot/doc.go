@@ -13,6 +13,7 @@
 // Each protocol is described at the top of its file:
 //
 //   - send.go and receive.go: how a state is replicated, when commits wait, and how the old primary is fenced.
+//   - resume.go: how a transfer continues after its stream has broken.
 //   - admission.go: when a state may be opened and changed.
 //   - arrive.go: how a state is filled after its task has moved here.
 //   - history.go: how a replica is protected from a state with an unrelated history.

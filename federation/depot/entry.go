@@ -73,6 +73,7 @@ type entry struct {
 	sealed   bool    // see Depot.seal
 	fault    string  // why the replica cannot be stored; this makes the home abandon a slide
 	stream   *stream // the stream that writes the replica, or nil
+	parked   *intake // the transfer that the next stream may resume, or nil
 	senders  senders // forward the replica while its task is here but its state has not arrived
 }
 

@@ -53,6 +53,9 @@ func (d *Depot) Receive(ctx context.Context, from string, hello Hello, conn net.
 	if hello.Restore != (Origin{}) {
 		return d.serveRestore(ctx, from, hello, conn, acknowledge)
 	}
+	if hello.Resume {
+		hello.Shards = d.entryOf(hello.key()).Hello.Shards
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	mine := &stream{cancel: cancel, done: make(chan struct{})}
@@ -70,11 +73,21 @@ func (d *Depot) Receive(ctx context.Context, from string, hello Hello, conn net.
 		d.endStream(e, mine, nil)
 		return err
 	}
+	in, err := d.takeParked(ctx, e, hello)
+	if err != nil {
+		d.endStream(e, mine, nil)
+		return err
+	}
 	err = acknowledge()
+	if err == nil && in == nil {
+		in, err = d.beginIntake(hello)
+	}
 	if err == nil {
 		defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-		err = d.storeStream(ctx, from, e, hello, newFrameConn(conn))
+		err = d.storeStream(ctx, from, e, hello, in, newFrameConn(conn))
+		in.spoiled = in.spoiled || isFault(err)
 	}
+	err = errors.Join(err, d.park(ctx, e, in))
 	if d.endStream(e, mine, err) {
 		return err
 	}
@@ -88,11 +101,15 @@ func (d *Depot) endStream(e *entry, mine *stream, err error) (fault bool) {
 	if e.stream == mine {
 		e.stream = nil
 	}
-	if errors.Is(err, stateapi.ErrNoRoom) || errors.Is(err, stateapi.ErrCorrupt) || errors.Is(err, stateapi.ErrTooLarge) {
+	if isFault(err) {
 		e.fault = fmt.Sprintf("%.300s", err)
 		return true
 	}
 	return false
+}
+
+func isFault(err error) bool {
+	return errors.Is(err, stateapi.ErrNoRoom) || errors.Is(err, stateapi.ErrCorrupt) || errors.Is(err, stateapi.ErrTooLarge)
 }
 
 // registerStream validates a hello, and makes mine the stream that writes its replica. It returns the previous stream, if any.
@@ -110,6 +127,8 @@ func (d *Depot) registerStream(from string, hello Hello, mine *stream) (_ *entry
 	s := d.roleOf(d.cfg.Spans(), k)
 	kept := hello
 	kept.Record = nil // the index stores only the stamp
+	kept.Transfer = ""
+	kept.Resume = false
 	switch {
 	case !d.open:
 		return nil, nil, errNotRunning
@@ -150,9 +169,8 @@ func (d *Depot) registerStream(from string, hello Hello, mine *stream) (_ *entry
 
 func validShards(n int32) bool { return n >= 1 && n <= replica.MaxShards && n&(n-1) == 0 }
 
-// storeStream writes a stream into a new namespace, which replaces the entry's replica once it is in sync. If the stream ends
-// before that, the namespace is deleted.
-func (d *Depot) storeStream(ctx context.Context, from string, e *entry, hello Hello, l frameConn) (err error) {
+// beginIntake creates the namespace of a new transfer.
+func (d *Depot) beginIntake(hello Hello) (*intake, error) {
 	def := stateapi.Definition{
 		Name:    stateapi.Name{Topology: hello.Topology, Owner: rand.Text(), Component: hello.State, Task: hello.Task},
 		Shards:  hello.Shards,
@@ -160,21 +178,20 @@ func (d *Depot) storeStream(ctx context.Context, from string, e *entry, hello He
 	}
 	adopting, err := d.store.BeginAdoption(def)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer adopting.Cancel()
-	base, err := l.receiveBase(0, applyChecked(adopting)) // no time limit, because the sender may wait long for its turn
-	if err != nil {
-		return err
+	return &intake{id: hello.Transfer, def: def, adopting: adopting}, nil
+}
+
+// storeStream writes a stream into the namespace of its transfer, which replaces the entry's replica once it is in sync.
+func (d *Depot) storeStream(ctx context.Context, from string, e *entry, hello Hello, in *intake, l frameConn) (err error) {
+	if hello.Resume {
+		err = l.send(frameHeader{Kind: kindDone, Reached: in.reached}, nil)
 	}
-	complete := false
+	if err == nil {
+		err = in.storeKeys(ctx, l)
+	}
 	diskCtx := context.WithoutCancel(ctx) // a write to the disk is finished even if the stream is cancelled
-	defer func() {
-		if !complete {
-			err = errors.Join(err, d.store.Evict(diskCtx, def.Name))
-		}
-	}()
-	mirror, err := adopting.Mirror(ctx, base, nil)
 	for err == nil {
 		var last frameHeader
 		var tail shard.Tail
@@ -182,10 +199,12 @@ func (d *Depot) storeStream(ctx context.Context, from string, e *entry, hello He
 		if err != nil {
 			break
 		}
-		if err = mirror.Apply(diskCtx, tail); err == nil {
-			err = d.acceptRound(diskCtx, from, e, hello, def, last, &complete)
+		if err = in.mirror.Apply(diskCtx, tail); err == nil {
+			in.reached.Changes += uint64(len(tail.Changes))
+			err = d.acceptRound(diskCtx, from, e, hello, in.def, last, &in.complete)
 		}
-		if err == nil && complete {
+		in.spoiled = err != nil
+		if err == nil && in.complete {
 			err = d.awaitMirrors(ctx, hello.key())
 		}
 		if err == nil && last.InSync {
@@ -195,6 +214,32 @@ func (d *Depot) storeStream(ctx context.Context, from string, e *entry, hello He
 			err = l.send(frameHeader{Kind: kindDone}, nil)
 		}
 	}
+	return err
+}
+
+// storeKeys returns when all keys and the base are on the disk.
+func (in *intake) storeKeys(ctx context.Context, l frameConn) error {
+	if !in.reached.HasBase {
+		apply := applyChecked(in.adopting)
+		// There is no time limit, because the sender may wait long for its turn.
+		base, err := l.receiveKeys(0, func(cursor uint64, batch []byte) error {
+			in.reached.Cursor = cursor
+			return in.spoil(ctx, apply(batch))
+		})
+		if err != nil {
+			return err
+		}
+		if in.mirror, err = in.adopting.Follow(ctx, base, nil); err != nil {
+			in.spoiled = true
+			return err
+		}
+		in.reached.HasBase = true
+	}
+	if in.saved {
+		return nil
+	}
+	err := in.spoil(ctx, in.mirror.Save(ctx))
+	in.saved = err == nil
 	return err
 }
 

@@ -12,6 +12,7 @@ import (
 	"net"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -57,6 +58,7 @@ type Courier struct {
 	cluster  Cluster
 	log      *zap.Logger
 	bulkTurn chan struct{} // shared by all senders; see senderSource
+	backlog  atomic.Int64  // likewise
 	wake     chan struct{} // signals to Run that there are jobs
 
 	// mu guards the fields below. It is taken before a sender's mu.
@@ -213,12 +215,12 @@ func (c *Courier) updateSenders(st *admittedState) bool {
 	if current {
 		wants = p.Wants(p.component, p.hello.Task)
 	}
-	o := senderSource{store: c.store, name: st.def.Name, bulkTurn: c.bulkTurn, log: c.log}
+	o := senderSource{store: c.store, name: st.def.Name, bulkTurn: c.bulkTurn, backlog: &c.backlog, log: c.log}
 	o.checkPrimary = func(ctx context.Context) error {
 		_, err := c.primaryRecord(ctx, st.def.Name)
 		return err
 	}
-	o.open = func(ctx context.Context, site string) (net.Conn, error) {
+	o.open = func(ctx context.Context, site string, t *transfer) (net.Conn, error) {
 		w, err := c.primaryRecord(ctx, st.def.Name)
 		if err != nil {
 			return nil, err
@@ -228,7 +230,7 @@ func (c *Courier) updateSenders(st *admittedState) bool {
 		}
 		hello := st.hello
 		hello.Site, hello.Epoch, hello.Record = site, w.Config.Epoch, recordSummary(w)
-		return c.dial(ctx, p.Host, hello)
+		return c.dial(ctx, p.Host, hello.forTransfer(t))
 	}
 	// If another gateway has taken over, the streams to the previous one may hang, so the senders are replaced. Commits that waited
 	// for the old senders must wait for the new ones.

@@ -33,9 +33,14 @@ func (d *Depot) deleteUnneeded(ctx context.Context) error {
 	d.mu.Lock()
 	spans, changed, now := d.cfg.Spans(), false, time.Now()
 	var unneeded []stateapi.Name
+	var abandoned []*intake
 	for k, e := range d.entries {
 		s := d.roleOf(spans, k)
 		changed = e.trackPlacement(s, k, now) || changed
+		if in := e.parked; in != nil && (s.from == "" || now.Sub(in.parked) > resumeWindow) {
+			abandoned = append(abandoned, in)
+			e.parked = nil
+		}
 		switch {
 		case s.from != "":
 		case e.stream != nil:
@@ -53,6 +58,9 @@ func (d *Depot) deleteUnneeded(ctx context.Context) error {
 		err = d.writeIndex()
 	}
 	d.mu.Unlock()
+	for _, in := range abandoned {
+		err = errors.Join(err, d.discard(ctx, in))
+	}
 	for _, name := range unneeded {
 		if err == nil {
 			err = d.store.Evict(ctx, name)
@@ -99,8 +107,10 @@ func (d *Depot) handleArrivals(running, ctx context.Context, spans []span.Span) 
 			err = d.writeIndex()
 		}
 		e.senders = e.senders.reconcile(wants, senderSource{
-			store: d.store, name: namespace, bulkTurn: d.bulkTurn, log: d.log,
-			open: func(ctx context.Context, site string) (net.Conn, error) { return d.cfg.Open(ctx, site, hello) },
+			store: d.store, name: namespace, bulkTurn: d.bulkTurn, backlog: &d.backlog, log: d.log,
+			open: func(ctx context.Context, site string, t *transfer) (net.Conn, error) {
+				return d.cfg.Open(ctx, site, hello.forTransfer(t))
+			},
 		}, func(job func(context.Context)) { d.users.Go(func() { job(running) }) })
 		d.mu.Unlock()
 		if arrived && err == nil {

@@ -20,8 +20,8 @@
 // If span.Want.Wait is not set, the replica may lag: commits stop waiting after maxCommitWait or when the stream fails, and the
 // sender is back in stage 2. If it is set, commits wait without a limit, from the moment the state is opened.
 //
-// A sender stores nothing. After a crash of the primary, a gateway or the link at any stage, a new stream starts at stage 1.
-// The receiver keeps its previous complete replica until the new one is in sync (receive.go).
+// A sender stores nothing. After a crash of the primary or the receiver at any stage, a new stream starts at stage 1. After a
+// break of the link, it continues (resume.go). The receiver keeps its previous complete replica until the new one is in sync (receive.go).
 
 package depot
 
@@ -32,6 +32,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -65,14 +66,16 @@ const (
 type senderSource struct {
 	store *shard.Store
 	name  stateapi.Name
-	// open opens a stream to a site's Depot, and returns once that has accepted the hello.
-	open func(ctx context.Context, site string) (net.Conn, error)
+	// open opens a stream to a site's Depot, and returns once that has accepted the hello, which it completes with forTransfer.
+	open func(ctx context.Context, site string, t *transfer) (net.Conn, error)
 	// checkPrimary fails if this store is no longer the state's primary. It is nil in a Depot.
 	checkPrimary func(ctx context.Context) error
 	// bulkTurn is a semaphore that is held while keys are sent. Streams take turns on a connection, so a hundred concurrent
 	// transfers would leave little bandwidth for tuples.
 	bulkTurn chan struct{}
-	log      *zap.Logger
+	// backlog is the size of the changes that the machine's broken transfers hold.
+	backlog *atomic.Int64
+	log     *zap.Logger
 }
 
 // sender replicates one state to one site.
@@ -184,17 +187,26 @@ func (s *sender) run(ctx context.Context) {
 		}
 	})
 	logLimit := rate.Sometimes{Interval: time.Minute}
+	t := newTransfer()
+	defer func() { s.giveUp(t) }()
 	for try := 0; ; try++ {
 		var p progress
-		err := s.stream(ctx, &p)
+		err := s.stream(ctx, t, &p)
 		s.update(func() { s.fault = err })
 		s.allowLag()
 		if p.inSync {
-			try, p.keysTime = 0, 0
+			try = 0
+			t.keysTime = 0
 		}
 		pause := backoff.Delay(minRetryPause, maxRetryPause, try)
-		// Waiting for as long as the keys took means that a stream that keeps failing leaves half of the time to other states.
-		if clock.Wait(ctx, max(pause, p.keysTime)) != nil {
+		wait := pause
+		if !s.keep(t) {
+			// Waiting for as long as the keys took means that a transfer that keeps failing leaves half of the time to other states.
+			wait = max(pause, t.keysTime)
+			s.giveUp(t)
+			t = newTransfer()
+		}
+		if clock.Wait(ctx, wait) != nil {
 			return
 		}
 		if pause == maxRetryPause && !errors.Is(err, errNotPrimary) {
@@ -208,63 +220,71 @@ func (s *sender) run(ctx context.Context) {
 
 // progress records how far one stream has come.
 type progress struct {
-	keysTime time.Duration // how long the transfer of the keys took
-	inSync   bool          // whether a round marked InSync was answered
-	promise  string        // the last promise before which checkPrimary succeeded
+	inSync  bool   // whether a round marked InSync was answered
+	promise string // the last promise before which checkPrimary succeeded
 }
 
-// stream sends all keys and then rounds of changes. It always ends with an error.
-func (s *sender) stream(ctx context.Context, p *progress) error {
-	trial, _, _, err := s.store.Feed(s.name, s.site)
-	if err != nil { // the state has not been opened yet, or has migrated within the site
-		return errNotPrimary
+// stream sends the keys that the receiver lacks, and then rounds of changes. It always ends with an error.
+func (s *sender) stream(ctx context.Context, t *transfer, p *progress) error {
+	resumes := t.feed != nil
+	if !resumes {
+		trial, _, _, err := s.store.Feed(s.name, s.site)
+		if err != nil { // the state has not been opened yet, or has migrated within the site
+			return errNotPrimary
+		}
+		trial.Close()
 	}
-	trial.Close()
-	conn, err := s.open(ctx, s.site)
+	conn, err := s.open(ctx, s.site, t)
 	if err != nil {
+		t.dead = refusesToResume(err) || errors.Is(err, errNotPrimary)
 		return err
 	}
 	defer func() { _ = conn.Close() }() // only answered rounds count, so the error does not matter
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	defer func() { t.broke = time.Now() }()
+	s.hold(t, 0)
 	l := newFrameConn(conn)
-	feed, err := s.sendKeys(ctx, l, p)
-	if feed != nil {
-		defer feed.Close()
+	var at reached
+	if resumes {
+		at, err = t.resume(l)
+	}
+	if err == nil && !at.HasBase {
+		err = s.sendKeys(ctx, l, t, at.Cursor)
 	}
 	for err == nil {
-		err = s.round(ctx, l, feed, p)
+		err = s.round(ctx, l, t, p)
 	}
 	return err
 }
 
-// sendKeys waits for its turn, starts a feed of the state's changes, and sends all keys. The caller closes a non-nil feed, also
-// after an error.
-func (s *sender) sendKeys(ctx context.Context, l frameConn, p *progress) (*shard.Feed, error) {
+// sendKeys waits for its turn, starts the transfer's feed of changes unless it has one, and sends the keys from a cursor on.
+func (s *sender) sendKeys(ctx context.Context, l frameConn, t *transfer, cursor uint64) (err error) {
 	select {
 	case s.bulkTurn <- struct{}{}:
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return ctx.Err()
 	}
 	began := time.Now()
 	defer func() {
 		<-s.bulkTurn
-		p.keysTime = time.Since(began)
+		t.keysTime += time.Since(began)
 	}()
-	feed, base, _, err := s.store.Feed(s.name, s.site)
-	if err != nil {
-		return nil, err
+	if t.feed == nil {
+		if t.feed, t.base, _, err = s.store.Feed(s.name, s.site); err != nil {
+			return err
+		}
 	}
-	bytes, err := l.sendBase(ctx, s.store, s.name, base)
+	bytes, err := l.sendBaseFrom(ctx, s.store, s.name, t.base, cursor)
 	// The socket buffers on the way hold megabytes, so the turn is kept until the keys have arrived.
 	if err == nil && bytes > smallState {
 		err = l.roundTrip(frameHeader{Kind: kindSync})
 	}
-	return feed, err
+	return err
 }
 
 // round sends the changes since the last round, and waits for the answer to its sync. If the replica is in sync, it then waits
 // for the next commit or for idleSyncInterval.
-func (s *sender) round(ctx context.Context, l frameConn, feed *shard.Feed, p *progress) error {
+func (s *sender) round(ctx context.Context, l frameConn, t *transfer, p *progress) error {
 	// These are read before the changes are taken. The changes then include every commit that was answered without waiting,
 	// and those of all callers of await that are counted in requested.
 	s.mu.Lock()
@@ -278,15 +298,16 @@ func (s *sender) round(ctx context.Context, l frameConn, feed *shard.Feed, p *pr
 		}
 		p.promise = last.Promise
 	}
-	tail, err := feed.Take(ctx, false)
+	changes, err := t.take(ctx)
 	if err != nil {
 		return err
 	}
-	bytes, err := l.sendRound(tail.Changes, last)
+	bytes, err := l.sendRound(changes, last)
 	if err != nil {
 		return err
 	}
-	short := len(tail.Changes) <= shortRound || bytes <= shortRoundBytes
+	t.confirm()
+	short := len(changes) <= shortRound || bytes <= shortRoundBytes
 	s.update(func() {
 		s.waits = s.waits || short
 		s.fault = nil

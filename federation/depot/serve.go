@@ -140,6 +140,9 @@ func (d *Depot) seal(ctx context.Context, k replicaKey) error {
 		if e.complete() {
 			replicas = append(replicas, e.Whole)
 		}
+		if e.parked != nil && e.parked.complete { // finishCheckpoint may change what its sender would continue
+			e.parked = nil
+		}
 	}
 	d.mu.Unlock()
 	err := d.finishCheckpoint(ctx, replicas)

@@ -73,9 +73,10 @@ type Depot struct {
 	cluster GatewaysCluster
 	log     *zap.Logger
 	store   *shard.Store
-	// bulkTurn is shared by the senders that forward replicas; see senderSource.
+	// bulkTurn and backlog are shared by the senders that forward replicas; see senderSource.
 	bulkTurn chan struct{}
-	// mirrorTurn is the same for the streams to standby gateways, and limits their memory.
+	backlog  atomic.Int64
+	// mirrorTurn is like bulkTurn for the streams to standby gateways, and limits their memory.
 	mirrorTurn chan struct{}
 	// proof is the secret with which supervisors authenticate. It is nil until publishPort has read it.
 	proof atomic.Pointer[[]byte]
@@ -233,4 +234,11 @@ func (d *Depot) closeStreams() {
 	}
 	d.mu.Unlock()
 	d.users.Wait()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, e := range d.entries {
+		if e.parked != nil {
+			e.parked.adopting.Cancel() // The next start deletes a namespace that is already on the disk.
+		}
+	}
 }

@@ -52,6 +52,9 @@ type Hello struct {
 	Record *replica.Word `json:"record,omitempty"`
 	// Restore, if set, asks Site to send back its replica of this task.
 	Restore Origin `json:"restore,omitzero"`
+	// Transfer identifies a transfer that its sender can resume. With Resume, the stream continues it, and Shards is 0.
+	Transfer string `json:"transfer,omitempty"`
+	Resume   bool   `json:"resume,omitempty"`
 }
 
 // These are the kinds of frames. A replication stream consists of keys, one base, and then rounds of changes that each end
@@ -81,6 +84,8 @@ type frameHeader struct {
 	// In a Depot's hello, Stamp is that of the replica that follows, and Taken reports that the state has already arrived.
 	Stamp replica.Stamp `json:"stamp,omitzero"`
 	Taken bool          `json:"taken,omitempty"`
+	// Reached is in the first frame of a Depot on a resumed stream. On a batch of keys, its Cursor says which have all been sent.
+	Reached reached `json:"reached,omitzero"`
 }
 
 // frameConn reads and writes the frames of one stream.
@@ -152,8 +157,14 @@ func (l frameConn) sendError(err error) error {
 // sendBase sends all keys of a state and then base, and returns the number of bytes. The state may change meanwhile, so some
 // keys may be newer than base. Applying the changes since base makes the replica consistent.
 func (l frameConn) sendBase(ctx context.Context, store *shard.Store, name stateapi.Name, base shard.Finish) (bytes int, _ error) {
+	return l.sendBaseFrom(ctx, store, name, base, 0)
+}
+
+// sendBaseFrom is sendBase without the keys before a cursor.
+func (l frameConn) sendBaseFrom(ctx context.Context, store *shard.Store, name stateapi.Name, base shard.Finish, cursor uint64) (bytes int, _ error) {
 	var p shuffleBuffer
-	for cursor, more := uint64(0), true; more; {
+	keys := frameHeader{Kind: kindKeys, Reached: reached{Cursor: cursor}}
+	for more := true; more; {
 		page, next, err := store.Entries(ctx, name, cursor, pageBytes)
 		if err != nil {
 			return 0, err
@@ -164,9 +175,10 @@ func (l frameConn) sendBase(ctx context.Context, store *shard.Store, name statea
 			continue
 		}
 		bytes += len(p.bytes)
-		if err := p.drain(func(batch []byte) error { return l.queue(frameHeader{Kind: kindKeys}, batch) }); err != nil {
+		if err := p.drain(func(batch []byte) error { return l.queue(keys, batch) }); err != nil {
 			return 0, err
 		}
+		keys.Reached.Cursor = cursor
 	}
 	pending := base.Pending
 	base.Pending, base.Mark = nil, nil
@@ -176,12 +188,17 @@ func (l frameConn) sendBase(ctx context.Context, store *shard.Store, name statea
 // receiveBase passes each batch of keys to take, and returns the base that ends them. first limits the wait for the first
 // frame.
 func (l frameConn) receiveBase(first time.Duration, take func(batch []byte) error) (shard.Finish, error) {
+	return l.receiveKeys(first, func(_ uint64, batch []byte) error { return take(batch) })
+}
+
+// receiveKeys is receiveBase, but also passes on the cursor before which all keys have arrived.
+func (l frameConn) receiveKeys(first time.Duration, take func(cursor uint64, batch []byte) error) (shard.Finish, error) {
 	for limit := first; ; limit = frameTimeout {
 		h, body, err := l.receive(limit)
 		switch {
 		case err != nil:
 		case h.Kind == kindKeys:
-			err = take(body)
+			err = take(h.Reached.Cursor, body)
 		case h.Kind == kindBase:
 			b := h.Base
 			return shard.Finish{
