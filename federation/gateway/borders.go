@@ -98,18 +98,18 @@ func (g *Gateway) syncBorders(ctx context.Context, parts *sync.WaitGroup) {
 	for _, s := range before {
 		if p := obsolete[s.ID]; p != nil {
 			markedEnded := slices.ContainsFunc(spans, func(o span.Span) bool { return o.ID == s.ID })
-			g.stopBorder(s, p, s.Home == g.cfg.Site.Name || s.Order.Kill != nil || markedEnded)
+			g.stopBorder(ctx, s, p, s.Home == g.cfg.Site.Name || s.Order.Kill != nil || markedEnded)
 		}
 	}
 	if before == nil {
-		g.warnOfOrphanedBuffers()
+		g.warnOfOrphanedBuffers(ctx)
 	}
 }
 
 // stopBorder stops the border of a topology that no longer runs here, and deletes its buffers if ended is set. If a member's
 // record has merely disappeared, it was lost with the cluster state. The home then sends the topology again, and the buffered
 // tuples, which were acked, must still be delivered.
-func (g *Gateway) stopBorder(s span.Span, p *borderRunner, ended bool) {
+func (g *Gateway) stopBorder(ctx context.Context, s span.Span, p *borderRunner, ended bool) {
 	p.stop()
 	<-p.ended
 	if !ended {
@@ -121,17 +121,21 @@ func (g *Gateway) stopBorder(s span.Span, p *borderRunner, ended bool) {
 				zap.String("topology_id", s.ID), zap.String("site", site), zap.Int64("bytes", waiting))
 		}
 	}
+	g.recordEnd(ctx, s.ID)
 	if err := os.RemoveAll(filepath.Join(g.cfg.Dir, s.ID)); err != nil {
 		g.Log.Warn("cannot delete the buffers of an ended topology", zap.Error(err))
 	}
 }
 
-// warnOfOrphanedBuffers logs the buffers that belong to no topology. It does not delete them, because the gateway may have been
-// started against the wrong cluster state.
-func (g *Gateway) warnOfOrphanedBuffers() {
+// warnOfOrphanedBuffers logs the buffers that belong to no topology. It deletes only those whose end is recorded, because the gateway
+// may have been started against the wrong cluster state.
+func (g *Gateway) warnOfOrphanedBuffers(ctx context.Context) {
 	entries, _ := os.ReadDir(g.cfg.Dir) // the borders report an unreadable directory
 	for _, e := range entries {
-		if holdsBuffers(e) && g.borderOf(e.Name()) == nil {
+		if !holdsBuffers(e) || g.borderOf(e.Name()) != nil {
+			continue
+		}
+		if discarded, err := g.cfg.discardIfEnded(ctx, g.siteStore, e.Name(), g.Log); !discarded || err != nil {
 			g.Log.Warn("found tuple buffers of an unknown topology; they are sent if it returns, as after a restore of the cluster state; "+
 				"if it has ended, move the directory away to keep its undelivered tuples",
 				zap.String("dir", filepath.Join(g.cfg.Dir, e.Name())))

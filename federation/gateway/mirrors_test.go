@@ -22,6 +22,7 @@ import (
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // twoDisks is the site eu with two gateways, a topology that sends tuples to us, and the stream "notes".
@@ -221,5 +222,36 @@ func TestASiteIsToldWhatAnAckMeans(t *testing.T) {
 	active := eu.startOn(t, hostA).awaitRole(t, roleActive)
 	if status := active.gatewayStatus()[1]; status.InSync || !strings.Contains(status.Behind, "unreachable") {
 		t.Errorf("the missing standby has the status %+v", status)
+	}
+}
+
+func TestTheBuffersOfAnEndedTopologyLeaveEveryDisk(t *testing.T) {
+	t.Parallel()
+	testbed.Long(t)
+	d := startTwoDisks(t)
+	d.work(t)
+	d.awaitInSync(t)
+	former := d.active.gateway.cfg
+	unknown := filepath.Join(former.Dir, "absent", "0.0")
+	d.active.stop()
+	d.standby.awaitRole(t, roleActive)
+	d.sender.emitAcked(t, 1)
+
+	// The former gateway has a buffer that nobody has taken over, and cannot hand it over.
+	labels, _ := filepath.Glob(filepath.Join(former.Dir, d.id, "*", "*", "mirror"))
+	must(t, os.Remove(labels[0]), os.CopyFS(unknown, os.DirFS(filepath.Join(former.Dir, d.id, "0.0"))))
+	d.eu.StartNimbus(t, nil)
+	must(t, d.eu.Client(t).KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
+	gone := func(dir string) func() bool {
+		return func() bool {
+			_, err := os.Stat(filepath.Join(dir, d.id))
+			return err != nil
+		}
+	}
+	nimbustest.Until(t, "the active gateway to delete its buffers", gone(d.standby.gateway.cfg.Dir))
+	d.eu.startOn(t, hostA)
+	nimbustest.Until(t, "the former gateway to delete its buffers", gone(former.Dir))
+	if left, _ := os.ReadDir(unknown); len(left) == 0 {
+		t.Error("the buffers of a topology that is merely unknown were deleted")
 	}
 }

@@ -183,6 +183,9 @@ func (c *candidate) keepHandingOver(ctx context.Context, active sitestore.Active
 
 // handOverTuples hands over the buffers of one topology. It calls dial only if they hold tuples that the active gateway lacks.
 func (c *candidate) handOverTuples(ctx context.Context, id string, dialTaken, dial func() (net.Conn, error)) error {
+	if discarded, err := c.cfg.discardIfEnded(ctx, c.store, id, c.Log); discarded || err != nil {
+		return err
+	}
 	taken, err := askTaken(dialTaken)
 	if err != nil {
 		return err

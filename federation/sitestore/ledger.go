@@ -33,6 +33,9 @@ func (s *Store) ReplicaLedger(self GatewayID) Ledger { return ledger{s.nodes, re
 // StreamLedger returns the ledger of the named streams. Call it on the result of During.
 func (s *Store) StreamLedger(self GatewayID) Ledger { return ledger{s.nodes, streamLedgerNode, self} }
 
+// EndedLedger returns the ledger of the topologies that have ended. To write it, call it on the result of During.
+func (s *Store) EndedLedger(self GatewayID) Ledger { return ledger{s.nodes, endedLedgerNode, self} }
+
 type ledger struct {
 	nodes znode.Conn
 	node  string

@@ -21,6 +21,7 @@ const (
 	termsDir          = "/gust-gateway-terms"    // an ephemeral child for the current term
 	replicaLedgerNode = "/gust-gateway-replicas" // the Ledger of the remote replicas
 	streamLedgerNode  = "/gust-gateway-streams"  // the Ledger of the named streams
+	endedLedgerNode   = "/gust-gateway-ended"    // the Ledger of the topologies whose buffers may be deleted
 )
 
 // Store reads and writes the znodes of sites. It caches nothing, and is safe for concurrent use.
