@@ -65,7 +65,7 @@ func (s Span) settle(r Slide) Placement {
 	ended.Had = s.Plan.hadWith(ended)
 	why := fmt.Sprintf("site %s %s a slide of site %s (%.500s)", at.Deputy, how, s.Home, at.Bringing.Why)
 	s.Plan.Placement = ended
-	if next, err := s.Slide(at.Deputy, r); err == nil {
+	if next, err := s.Slide(at.Deputy, r); err == nil && !r.NoRoom {
 		next.Why = why + "; " + next.Why
 		return next
 	}

@@ -193,3 +193,16 @@ func TestADecisionOutlastsTheFailOverOfTheDeputy(t *testing.T) {
 		t.Errorf("in the end: %s", got)
 	}
 }
+
+func TestAStandbyWithoutRoomStillEndsTheSlide(t *testing.T) {
+	t.Parallel()
+	w := decided(t, "us")
+	next, err := w.held["us"].Slide("us", Slide{From: "eu", To: "us", Away: []string{"eu"}, NoRoom: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.store("us", next)
+	if at := w.agree("us", "asia", "mars"); at.Bringing != nil || fmt.Sprint(at.Sites) != "map[count:[mars] spout:[eu us]]" {
+		t.Errorf("without the home: %+v", at)
+	}
+}

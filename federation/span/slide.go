@@ -37,6 +37,8 @@ type Slide struct {
 	// Away lists the sites that the deciding site cannot reach, and Copies has the replicas in site To. Nimbus fills both in.
 	Away   []string       `json:"-"`
 	Copies map[int32]Copy `json:"-"`
+	// NoRoom is set by Nimbus if its quota does not let the home's standby take over. That still ends a slide of the home.
+	NoRoom bool `json:"-"`
 }
 
 // Slid is the result of a Slide.

@@ -49,6 +49,10 @@ func (co *Coordinator) slide(ctx context.Context, r span.Slide) (none span.Slid,
 	}
 	if r.To == t.MultiSite.Here {
 		err = co.checkGrowth(t, next.Final())
+		if err != nil && !t.AtHome() && t.MultiSite.Plan.Placement.InLastStep() { // The other members must not wait for the lost home.
+			r.NoRoom = true
+			next, err = t.MultiSite.Slide(t.MultiSite.Here, r)
+		}
 	} else {
 		err = co.checkTarget(ctx, t, r.To, next.Final())
 	}
