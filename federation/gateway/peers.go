@@ -203,6 +203,7 @@ func (g *Gateway) describeSite(r *sitestore.Report) {
 	if own, err := roster.FirstCertificate(known.toListed.value.Self.Certificate); err == nil {
 		r.Fingerprint = sites.Fingerprint(own)
 	}
+	r.ConfFault = g.directory.Fault()
 	r.Addresses = g.cfg.ownAddresses()
 	r.Grants = map[string][]sites.Grant{}
 	for name, p := range known.All.Peers {

@@ -63,6 +63,8 @@ type Snapshot struct {
 
 // Directory has a site's current peers. It is safe for concurrent use.
 type Directory struct {
+	// fault holds the result of Fault.
+	fault atomic.Value
 	nodes znode.Conn
 	files Files
 	log   *zap.Logger
@@ -145,9 +147,18 @@ func (d *Directory) Run(ctx context.Context) error {
 }
 
 func (d *Directory) reload() {
+	fault := ""
 	if err := d.Reload(); err != nil {
 		d.log.Error("the configuration has changed and is invalid; keeping the previous peers", zap.Error(err))
+		fault = fmt.Sprintf("%.500s", err)
 	}
+	d.fault.Store(fault)
+}
+
+// Fault says why the last change of the files is not in force, or is "".
+func (d *Directory) Fault() string {
+	fault, _ := d.fault.Load().(string) // It is unset until the files have been read.
+	return fault
 }
 
 // Reload reads the files, if there are any. It refuses a configuration under which a peer would lose the grants that the roster has for it.

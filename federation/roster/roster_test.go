@@ -5,6 +5,7 @@ package roster
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -197,4 +198,16 @@ func FuzzParseToken(f *testing.F) {
 			t.Errorf("accepted %+v", token)
 		}
 	})
+}
+
+func TestAnInvalidEditIsAFaultUntilItIsRepaired(t *testing.T) {
+	broken := errors.New("line 3 is not valid")
+	d := NewDirectory(Listed{}, nil, Files{Load: func() (config.Conf, error) { return config.Conf{}, broken }}, zap.NewNop())
+	for _, want := range []string{broken.Error(), ""} {
+		d.reload()
+		if got := d.Fault(); got != want {
+			t.Errorf("the fault is %q, want %q", got, want)
+		}
+		broken = nil
+	}
 }

@@ -32,6 +32,8 @@ type Site struct {
 	GatewaySilent time.Time
 	// Standbys lists the standby gateways that lack data of the active one.
 	Standbys []Standby
+	// PeersFault says why Nimbus or the gateway does not follow the last change of its peers, or is "".
+	PeersFault string
 	// Blobs is the state of the replication between Nimbuses.
 	Blobs Blobs
 	// Idle has, by name, the keyed states with conflicts whose topologies do not run.

@@ -74,6 +74,16 @@ func (l check) site() {
 			Advice: "check its gateway and the network path to it (gust site ls); tuples for it wait at the border",
 		})
 	}
+	l.gateways()
+}
+
+func (l check) gateways() {
+	if l.PeersFault != "" {
+		l.add(nil, monitor.Problem{
+			Kind: "peers-invalid", Severity: monitor.Warning, What: "a change of the site's peers is not in force", Why: l.PeersFault,
+			Advice: "correct that daemon's storm.yaml; it keeps the previous peers and grants until then, and may not start again",
+		})
+	}
 	var behind []string
 	for _, s := range l.Standbys {
 		behind = append(behind, s.Host+": "+s.Why)

@@ -87,6 +87,9 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 		return nil, err
 	}
 	s.takeReport(&report, len(hm.cfg.Directory.Peers()) > 0)
+	if fault := hm.cfg.Directory.Fault(); fault != "" {
+		s.PeersFault = "Nimbus: " + fault
+	}
 	return s, nil
 }
 
@@ -101,6 +104,9 @@ func (s *clusterInputs) takeReport(report *sitestore.Report, hasPeers bool) {
 		if p := &report.Peers[i]; !p.Up {
 			s.Away = append(s.Away, problems.Away{Site: p.Name, Why: p.Why, Since: time.UnixMilli(p.Since)})
 		}
+	}
+	if report.ConfFault != "" {
+		s.PeersFault = "the gateway: " + report.ConfFault
 	}
 	for _, g := range report.Gateways {
 		if g.Behind != "" {
