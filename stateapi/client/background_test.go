@@ -4,7 +4,6 @@ package client_test
 
 import (
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -86,7 +85,7 @@ func TestAnAckFollowsTheCommitOfItsChange(t *testing.T) {
 	want := map[string]int{}
 	var keys []string
 	for len(c.acked) < 5000 {
-		key := fmt.Sprint(random.IntN(50))
+		key := strconv.Itoa(random.IntN(50))
 		keys = append(keys, key)
 		want[key]++
 		c.count(key)
