@@ -76,20 +76,23 @@ func (s *Supervisor) portsFor(r update.Preparation) (ports []*port, unsure bool)
 	return slices.Collect(maps.Values(s.ports)), false
 }
 
-// prepareUpdate runs in the port's goroutine. A port that prepares for something else counts as ready, because it would only be slower.
+// prepareUpdate runs in the port's goroutine. A port that prepares for another topology counts as ready, because it would only be slower.
+// Another version of the same topology gives way, because Nimbus has dropped it, and its withdrawal may arrive later or never.
 func (p *port) prepareUpdate(r update.Preparation) (answer update.Readiness) {
 	for _, a := range [...]*storm.LocalAssignment{p.machine.Wanted(), p.machine.Current()} {
 		answer.Previous = answer.Previous || a != nil && a.TopologyID == r.Previous
 	}
 	had, next := p.machine.Successor(), r.Workers[p.number]
-	if p.stopping || had == nil && next == nil || had != nil && had.TopologyID != r.Topology {
+	renews := had != nil && had.TopologyID == r.Topology
+	begins := next != nil && (had == nil || update.NameOf(had.TopologyID) == update.NameOf(r.Topology))
+	if p.stopping || !renews && !begins {
 		return answer
 	}
 	p.step(slot.Succession{Assignment: next})
 	if p.machine.Successor() == nil {
 		return answer
 	}
-	if had == nil {
+	if !renews {
 		p.log.Info("preparing for the next version of a topology", zap.String("topology_id", r.Topology))
 	}
 	p.successorUntil = time.Now().Add(update.Lease)
