@@ -17,7 +17,7 @@ import (
 
 // limitedWorker returns the worker if it has resource limits and is not being stopped, and nil otherwise.
 func (p *port) limitedWorker() *running {
-	if state := p.machine.State(); !p.limited || state != slot.Running && state != slot.WaitingForWorkerStart {
+	if state := p.machine.State(); p.groups == nil || state != slot.Running && state != slot.WaitingForWorkerStart {
 		return nil
 	}
 	return p.alive[p.machine.Worker()]

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/container"
+	"github.com/gust-stream/gust/supervisor/internal/cgroup"
 	"github.com/gust-stream/gust/supervisor/internal/statehost"
 	"github.com/gust-stream/gust/supervisor/localizer"
 	"github.com/gust-stream/gust/supervisor/slot"
@@ -39,7 +40,7 @@ type port struct {
 	states  *statehost.Host
 	log     *zap.Logger
 
-	limited bool // workers have resource limits
+	groups *cgroup.Manager // nil without resource limits
 	// goOnly is the id of the last topology without Java workers for which the port has launched a worker.
 	goOnly atomic.Value
 
@@ -98,7 +99,7 @@ type files struct {
 func newPort(number int, s *Supervisor) *port {
 	p := &port{
 		number: number, cfg: s.cfg, store: s.store, blobs: s.blobs, workers: s.workers, command: s.command, board: s.board, states: s.states,
-		othersEnd: s.othersEnd, awaitPeers: s.awaitPeers, rebalancedAt: s.rebalancedAt, limited: s.groups != nil,
+		othersEnd: s.othersEnd, awaitPeers: s.awaitPeers, rebalancedAt: s.rebalancedAt, groups: s.groups,
 		gateway:  s.gatewayOf,
 		log:      s.log.With(zap.Int("port", number)),
 		wake:     make(chan struct{}, 1),

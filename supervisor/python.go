@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"go.uber.org/zap"
@@ -19,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/runtimes/pyenv"
 	"github.com/gust-stream/gust/localstate"
+	"github.com/gust-stream/gust/supervisor/container"
 	"github.com/gust-stream/gust/supervisor/localizer"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -37,7 +39,7 @@ func (p *port) fetch(ctx context.Context, a *storm.LocalAssignment) (*localizer.
 		return t, err
 	}
 	defer p.board.markPreparing(p.number, t.ID)()
-	if err := p.installPython(ctx, t); err != nil {
+	if err := p.installWithinLimits(ctx, t, a.Resources); err != nil {
 		if failed, ok := errors.AsType[*pyenv.CommandError](err); ok && ctx.Err() == nil {
 			p.log.Warn("Python dependencies could not be installed", zap.String("topology_id", t.ID), zap.String("output", failed.Output))
 		}
@@ -46,7 +48,24 @@ func (p *port) fetch(ctx context.Context, a *storm.LocalAssignment) (*localizer.
 	return t, nil
 }
 
-func (p *port) installPython(ctx context.Context, t *localizer.Topology) error {
+// installWithinLimits runs the installation in a control group, because it runs programs that the topology has chosen.
+func (p *port) installWithinLimits(ctx context.Context, t *localizer.Topology, resources *storm.WorkerResources) error {
+	worker := container.Command{Topology: container.Topology(*t), Resources: resources}
+	group := p.groups.Create(fmt.Sprintf("python-%d-%s", p.number, t.ID), worker.InstallationRequest())
+	err := p.installPython(ctx, t, group.Join)
+	if killed := group.Killed(); err != nil && killed != "" {
+		err = fmt.Errorf("the installation %s: %w", killed, err)
+	}
+	for pid := range group.Pids() {
+		_ = syscall.Kill(pid, syscall.SIGKILL) // Remove reports what is left.
+	}
+	if err := group.Remove(); err != nil {
+		p.log.Warn("cannot remove the control group of an installation", zap.String("topology_id", t.ID), zap.Error(err))
+	}
+	return err
+}
+
+func (p *port) installPython(ctx context.Context, t *localizer.Topology, confine func(pid int)) error {
 	name := t.Conf.String(config.GustPythonDependencies, "")
 	if !filepath.IsLocal(name) || pyenv.IsTOML(name) {
 		return fmt.Errorf("%s is %q, but in a JAR it must name a requirements file below resources/", config.GustPythonDependencies, name)
@@ -59,6 +78,7 @@ func (p *port) installPython(ctx context.Context, t *localizer.Topology) error {
 		Holder: t.ID, Owner: t.Owner, User: user, Environ: p.cfg.inherited(), Variables: pyenv.Variables(t.Conf.Map(config.TopologyEnvironment)),
 		Interpreter: t.Conf.String(config.GustPythonInterpreter, p.cfg.Conf.String(config.GustPythonInterpreter, "python3")),
 		Building:    func() { p.log.Info("installing Python dependencies", zap.String("topology_id", t.ID)) },
+		Confine:     confine,
 	}
 	err = user.Do(func() (err error) { // the file can name any path, so it is read with its owner's rights
 		r.Bundle, err = pyenv.Read(filepath.Join(t.Dir, localstate.Resources, name))

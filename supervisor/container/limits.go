@@ -23,6 +23,14 @@ func (c Command) request() cgroup.Request {
 	return r
 }
 
+// InstallationRequest returns the resources for the installation of a worker's dependencies. They are the worker's own, but a small worker's
+// would not be enough for pip.
+func (c Command) InstallationRequest() cgroup.Request {
+	const leastMB, oneCore = 1024, 100
+	own := c.request()
+	return cgroup.Request{MemoryMB: max(own.MemoryMB, leastMB), CPU: max(own.CPU, oneCore)}
+}
+
 // Limit sets the worker's limits for these resources, unless they are in force already. It does nothing without Config.Groups.
 func (w *Worker) Limit(topology Topology, resources *storm.WorkerResources) {
 	w.group.Limit(Command{Topology: topology, Resources: resources}.request())

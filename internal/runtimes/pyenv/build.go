@@ -114,7 +114,7 @@ func (r Request) run(ctx context.Context, what, dir, program string, args ...str
 	}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = 5 * time.Second
-	err := cmd.Run()
+	err := r.runConfined(cmd)
 	if err == nil || errors.Is(err, exec.ErrWaitDelay) {
 		return string(out), nil
 	}
@@ -122,6 +122,25 @@ func (r Request) run(ctx context.Context, what, dir, program string, args ...str
 		err = context.Cause(ctx)
 	}
 	return "", &CommandError{what: what, cause: err, Output: string(bytes.TrimSpace(out))}
+}
+
+// runConfined runs a command behind a shell that waits for the end of its input, which comes after Confine.
+func (r Request) runConfined(cmd *exec.Cmd) error {
+	if r.Confine == nil {
+		return cmd.Run()
+	}
+	cmd.Args = append([]string{"/bin/sh", "-c", `read -r _; exec "$@"`, "sh"}, cmd.Args...)
+	cmd.Path = cmd.Args[0]
+	gate, err := cmd.StdinPipe()
+	if err != nil {
+		return err
+	}
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	r.Confine(cmd.Process.Pid)
+	_ = gate.Close() // Wait reports a shell that has ended.
+	return cmd.Wait()
 }
 
 // tail keeps the end of what is written to it.

@@ -51,6 +51,8 @@ type Request struct {
 	Retry bool
 	// Building, if set, is called before pip is run.
 	Building func()
+	// Confine, if set, is called with each process before that runs its program, so that it can be given resource limits.
+	Confine func(pid int)
 }
 
 // Ensure returns the directory of an environment that has the requested packages. It builds the environment, or waits for whoever is building it.

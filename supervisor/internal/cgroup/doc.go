@@ -13,6 +13,8 @@
 // After a crash at any step, the next supervisor therefore finds the directory, and from its name the group ([Manager.Find]). Storm
 // names its groups in the same way, so they are found too. A process that is still stopped in step 3 ends with its supervisor.
 //
+// The installation of a topology's Python dependencies has a group too. One that a crash leaves behind is removed after the next attempt.
+//
 // A limit that cannot be set does not keep a worker from running. [Manager.Fault] reports it for as long as it lasts, and Nimbus raises
 // a critical problem.
 //

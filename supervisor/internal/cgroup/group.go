@@ -118,6 +118,13 @@ func (g *Group) Start(path string, args []string, attr *os.ProcAttr) (*os.Proces
 	return process, nil
 }
 
+// Join moves a process into the group. The caller keeps it from doing anything before that.
+func (g *Group) Join(pid int) {
+	if g != nil {
+		g.join(pid, nil)
+	}
+}
+
 // join moves a process into the group, and reports a failure together with an earlier fault.
 func (g *Group) join(pid int, fault error) {
 	for _, p := range g.places {

@@ -53,6 +53,15 @@ func (s *Source) readPython(d *Topology) error {
 	return nil
 }
 
+// ReadPython reads a program that runs itself, for its Python dependencies. If it does not describe itself, it has none.
+func (s *Source) ReadPython(ctx context.Context) (*Topology, error) {
+	d, err := Describe(ctx, s.File)
+	if err != nil {
+		return &Topology{}, nil //nolint:nilerr // the program reports its fault when it runs
+	}
+	return d, s.readPython(d)
+}
+
 // hintAtPython warns of dependencies beside the topology's file that its conf does not name.
 func (d *Topology) hintAtPython(dir string) {
 	for _, name := range []string{"requirements.txt", "pyproject.toml"} {

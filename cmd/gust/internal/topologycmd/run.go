@@ -131,6 +131,13 @@ func (r *runLine) program(cmd *cobra.Command) error {
 	if system := platform.SystemOf(path); system != "" && system != platform.ThisSystem() {
 		return fmt.Errorf("%s was built for %s and cannot run on this machine, which is %s; build it without GOOS and GOARCH", r.File, system, platform.ThisSystem())
 	}
+	d, err := r.ReadPython(cmd.Context())
+	if err != nil {
+		return err
+	}
+	if err := activatePython(cmd, d); err != nil {
+		return err
+	}
 	child := exec.CommandContext(cmd.Context(), path, "--run", "--for", r.length.String())
 	if r.state != "" {
 		child.Args = append(child.Args, "--state-dir", r.state)
