@@ -200,10 +200,10 @@ func TestOuterJoinsAgreeWithAReference(t *testing.T) {
 	}
 }
 
-func TestALateChangeOfATableIsApplied(t *testing.T) {
-	df, in, visits := newVisits()
-	prices := dataflowtest.NewInput[visit]()
-	out := dataflowtest.Collect(dataflow.JoinTable(dataflow.KeyBy(visits, userOf), dataflow.KeyBy(dataflow.From(df, "prices", prices), userOf), "join", nil,
+// expectLatePrice joins visits, which come from in, with changes, which come from prices. A visit must find a price that was late.
+func expectLatePrice(t *testing.T, df *dataflow.Dataflow, in, prices *dataflowtest.Input[visit], visits, changes dataflow.Stream[visit]) {
+	t.Helper()
+	out := dataflowtest.Collect(dataflow.JoinTable(dataflow.KeyBy(visits, userOf), dataflow.KeyBy(changes, userOf), "join", nil,
 		func(_ visit, price *visit) string { return strconv.FormatInt(price.Cents, 10) }), "out")
 	job := dataflowtest.Start(t, df)
 	prices.SendAt(second(1), visit{Cents: 1})
@@ -216,6 +216,12 @@ func TestALateChangeOfATableIsApplied(t *testing.T) {
 	in.Mark(second(61))
 	job.Drain()
 	expectTexts(t, out, "2")
+}
+
+func TestALateChangeOfATableIsApplied(t *testing.T) {
+	df, in, visits := newVisits()
+	prices := dataflowtest.NewInput[visit]()
+	expectLatePrice(t, df, in, prices, visits, dataflow.From(df, "prices", prices))
 }
 
 func TestMistakesInWindows(t *testing.T) {
@@ -241,19 +247,7 @@ func TestALateChangePassesAProcessFunction(t *testing.T) {
 		if counted {
 			dataflow.Discard(dataflow.Aggregate(dataflow.KeyBy(changes, userOf), "count", dataflow.Tumbling(time.Second), dataflow.Count[visit]()))
 		}
-		out := dataflowtest.Collect(dataflow.JoinTable(dataflow.KeyBy(visits, userOf), dataflow.KeyBy(changes, userOf), "join", nil,
-			func(_ visit, price *visit) string { return strconv.FormatInt(price.Cents, 10) }), "out")
-		job := dataflowtest.Start(t, df)
-		prices.SendAt(second(1), visit{Cents: 1})
-		prices.Mark(second(100))
-		in.Mark(second(50))
-		job.Drain()
-		prices.SendAt(second(2), visit{Cents: 2})
-		job.Drain()
-		in.SendAt(second(60), visit{})
-		in.Mark(second(61))
-		job.Drain()
-		expectTexts(t, out, "2")
+		expectLatePrice(t, df, in, prices, visits, changes)
 		if got := late.Take(); (len(got) == 1) != counted {
 			t.Errorf("with a window that misses the change (%t), the late records are %v", counted, got)
 		}
