@@ -207,6 +207,25 @@ func TestUpdatesAndDeletionsReachAStandbyEvenIfItWasDown(t *testing.T) {
 	awaitWords(t, a, "three")
 }
 
+func TestMissingBlobsCanBeUploadedOrDeleted(t *testing.T) {
+	t.Parallel()
+	a := nimbustest.Start(t, nimbustest.Options{})
+	b := addStandby(t, a)
+	b.StopNimbus()
+	putBlob(t, a.Client(t), "words", "lost")
+	putBlob(t, a.Client(t), "unused", "lost")
+	a.StopNimbus()
+	b.StartNimbus(t, patient)
+	awaitProblems(t, b, "blobs-missing", true)
+	c := b.Client(t)
+	putBlob(t, c, "words", "again")
+	if err := c.DeleteBlob(t.Context(), "unused"); err != nil {
+		t.Fatal(err)
+	}
+	awaitProblems(t, b, "blobs-missing", false)
+	awaitWords(t, b, "again")
+}
+
 func TestALeaderWithAnEmptyDiskDeletesNothingAndFetchesTheBlobs(t *testing.T) {
 	t.Parallel()
 	a := startCutSite(t, nil, nil)

@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	viewer "github.com/gust-stream/gust/logviewer"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 )
@@ -178,4 +179,24 @@ func TestSearchesOfTopologiesAreBoundedTogether(t *testing.T) {
 	release()
 	searches.Wait()
 	nimbustest.Until(t, "there is room again", func() bool { return strings.HasPrefix(b.as("", search+"x"), "200") })
+}
+
+func TestLogsAreShownOnceTheAdvisedLogviewerRuns(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{})
+	site.Supervisor(t, "s1", 6700)
+	ports, err := testbed.Ports(1)
+	must(t, err)
+	conf := config.Conf{config.LogviewerPort: int64(ports[0]), config.StormLocalHostname: nimbustest.Host}
+	b := serveSite(t, site, conf, nil)
+	files := func() string { return b.as("", "logs/"+nimbustest.Host+"/files") }
+	nimbustest.Until(t, "the advice", func() bool { return strings.Contains(files(), "does gust logviewer run there?") })
+	cfg, err := viewer.ConfigFrom(conf, t.TempDir())
+	must(t, err)
+	listeners, err := cfg.HTTP.Listen(t.Context(), nimbustest.Host)
+	must(t, err)
+	nimbustest.Background(t, "logviewer", viewer.New(cfg, viewer.Deps{Listeners: listeners, Log: site.Log}).Run)
+	if got := files(); !strings.HasPrefix(got, "200") {
+		t.Error(got)
+	}
 }

@@ -126,7 +126,7 @@ func findAdvice(t *testing.T) (found []advice) {
 	return found
 }
 
-// readTested returns the test, or the reason for its absence, of each "FILE COMMAND" in the list.
+// readTested returns the test of each "FILE COMMAND" in the list.
 func readTested(t *testing.T) map[string]string {
 	t.Helper()
 	text, err := os.ReadFile("testdata/advice.txt")
@@ -176,7 +176,7 @@ func TestAdvisedCommandsExistAndAreTested(t *testing.T) {
 	for key, test := range tested {
 		if advised[key] == "" {
 			t.Errorf("testdata/advice.txt has %q, which is no longer advised", key)
-		} else if err := checkTest(test); err != nil && !strings.HasPrefix(test, "untested") {
+		} else if err := checkTest(test); err != nil {
 			t.Errorf("%s: %v", key, err)
 		}
 	}

@@ -38,7 +38,7 @@ func (l check) blobs() {
 		l.add(nil, monitor.Problem{
 			Kind: "blobs-missing", Severity: monitor.Critical, What: "no running Nimbus has the latest version of " + count(len(b.Missing), "blob"),
 			Why:    "their holders are down or have lost their disks; among them: " + strings.Join(b.Missing[:min(len(b.Missing), maxMissingKeys)], ", "),
-			Advice: "start the other Nimbuses; otherwise upload or delete the blobs with storm blobstore, and submit their topologies again",
+			Advice: "start the other Nimbuses; otherwise upload each blob with storm blobstore create or remove it with storm blobstore delete, and submit their topologies again",
 		})
 	}
 	if len(b.Conflicts) > 0 {

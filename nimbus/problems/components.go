@@ -121,9 +121,21 @@ func (t *Topology) fatalError(w *Worker) *monitor.Component {
 	return nil
 }
 
+// endedWorker reports whether a component's last error is the cause that the problem of its worker's restarts already gives.
+func (t *Topology) endedWorker(c *monitor.Component) bool {
+	cause := rootcause.Of(ownError(c.Error.Text))
+	message := strings.TrimSpace(cause[strings.LastIndexByte(cause, ':')+1:])
+	for i := range t.Workers {
+		if w := &t.Workers[i]; len(w.Restarts) > 0 && t.fatalError(w) == c && message != "" && strings.HasSuffix(w.LastDeath, message) {
+			return true
+		}
+	}
+	return false
+}
+
 // recentError reports a component's last error, if that is recent. noun says what the component is.
 func (l check) recentError(t *Topology, c *monitor.Component, noun string) {
-	if e := c.Error; e != nil && l.Now.Sub(time.UnixMilli(e.Time)) < recent {
+	if e := c.Error; e != nil && l.Now.Sub(time.UnixMilli(e.Time)) < recent && !t.endedWorker(c) {
 		l.add(t, monitor.Problem{
 			Kind: "errors", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID, Host: e.Host, Port: e.Port}, Since: e.Time,
 			What: noun + " " + c.ID + " reported an error", Why: rootcause.Of(e.Text),

@@ -29,6 +29,7 @@ func (s State) conflict(topology string, where monitor.Where) monitor.Problem {
 	}
 	if s.Unrecorded > 0 {
 		p.Why += fmt.Sprintf(", and %s cannot start", count(s.Unrecorded, "task"))
+		p.Advice = fmt.Sprintf("compare them with gust state conflicts %s, then name the holder of the right one with gust state resolve %[1]s --keep NODE", topology)
 	}
 	return p
 }

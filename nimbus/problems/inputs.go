@@ -24,6 +24,8 @@ type Site struct {
 	OnlyEphemeral bool
 	// NearlyFull lists the volumes that are nearly full.
 	NearlyFull []Volume
+	// Largest has, by supervisor, the task whose keyed state takes most room there. It covers those in Full and NearlyFull.
+	Largest map[string]Task
 	// Drains lists the drains that cannot go on.
 	Drains []Drain
 	// Away lists the unreachable sites. GatewaySilent is the time of the local gateway's last report if it has stopped reporting, and
@@ -69,6 +71,12 @@ type Clock struct {
 
 // Full is a supervisor that has no room for keyed state.
 type Full struct{ Supervisor, Host, Why string }
+
+// Task is a task of the topology with a name.
+type Task struct {
+	Topology string
+	ID       int64
+}
 
 // Drain is the drain of a host or a supervisor, with the reasons why nothing more can leave.
 type Drain struct {
@@ -131,9 +139,15 @@ type Worker struct {
 	Dead, Started bool
 	// Rebalanced is when a change of its executors or its conf has made it restart, or zero.
 	Rebalanced time.Time
-	// HeapMB is the size of its heap, if it is a Java worker. HeapAssigned is true if the scheduler has chosen that.
-	HeapMB       int64
-	HeapAssigned bool
+	// HeapMB is the size of its heap, if it is a Java worker, and MemoryMB all that it may use. HeapAssigned is true if those follow from
+	// the requests of its components.
+	HeapMB, MemoryMB int64
+	HeapAssigned     bool
+	// HeapFixedBy is the key whose Java options set the heap regardless of HeapMB, or "". NoHeapDump is true if they ask for no dump.
+	HeapFixedBy string
+	NoHeapDump  bool
+	// Component is one of its spouts and bolts, or "" if it has only Storm's own.
+	Component string
 	// Lost is true if its supervisor is lost.
 	Lost bool
 	// Mute is the time since which it has written no statistics, or zero if they are current.

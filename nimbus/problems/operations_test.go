@@ -52,6 +52,13 @@ func TestEachCauseIsOneProblem(t *testing.T) {
 			problems.Site{Topologies: worker(problems.Worker{HeapMB: 64, Restarts: died, LastDeath: "exited with code 1: java.lang.OutOfMemoryError: Java heap space"})},
 			"worker-restarting", `"worker.heap.memory.mb": 128`,
 		},
+		"FixedHeap": {
+			problems.Site{Topologies: worker(
+				problems.Worker{HeapMB: 64, HeapFixedBy: "worker.childopts", Restarts: died, LastDeath: "Async loop died!: java.lang.OutOfMemoryError: Java heap space"},
+				"java.lang.RuntimeException: java.lang.OutOfMemoryError: Java heap space",
+			)},
+			"worker-restarting", "raise -Xmx in worker.childopts",
+		},
 		"FullTmpfs": {
 			problems.Site{Full: []problems.Full{{Supervisor: "s", Host: "h"}}, Topologies: worker(problems.Worker{}, "a: no room for state", "b: no room for state")},
 			"state-full", "this stops tasks of words",

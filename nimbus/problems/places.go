@@ -50,7 +50,7 @@ func (l check) site() {
 		l.add(nil, monitor.Problem{
 			Kind: "state-full", Severity: monitor.Critical, Where: monitor.Where{Supervisor: s.Supervisor, Host: s.Host},
 			What: "there is no room for keyed state on " + s.Host, Why: s.Why,
-			Advice: "make room there, or move tasks away with gust move; gust state ls shows the sizes of the states",
+			Advice: "make room there, or " + l.moveAway(s.Supervisor),
 		})
 	}
 	for _, s := range l.Unlimited {
@@ -227,29 +227,15 @@ func (l check) restarts(t *Topology, w *Worker, name string) {
 	case strings.HasPrefix(w.LastDeath, notLaunched): // Then it has written no log.
 		p.Advice = "read the log of its supervisor"
 	case strings.HasPrefix(w.LastDeath, monitor.OutOfMemory):
-		p.Advice = "give its components more memory with storm rebalance -r, or make them use less"
+		p.Advice = t.moreMemory(w)
 	case w.HeapMB > 0 && strings.Contains(p.Why, "OutOfMemoryError") && !strings.Contains(p.Why, "native thread"):
-		p.Advice = fmt.Sprintf("its heap has %d MB, and the file heapdump beside its worker.log shows what fills it; for a larger one", w.HeapMB)
-		if w.HeapAssigned {
-			p.Advice += ", raise the request of one of its components" + t.moreHeap(w)
-		} else {
-			p.Advice += fmt.Sprintf(`: storm rebalance %s -w 0 -t '{"worker.heap.memory.mb": %d}'`, t.Flow.Name, 2*w.HeapMB)
-		}
+		p.Advice = t.moreHeap(w)
 	}
 	if n >= monitor.CrashLoop {
 		p.Severity = monitor.Critical
 		p.What = name + " keeps restarting"
 	}
 	l.add(t, p)
-}
-
-// moreHeap returns the command that gives a worker's whole heap to the component that has run out of it, in addition to what the others have.
-func (t *Topology) moreHeap(w *Worker) string {
-	component := "COMPONENT"
-	if c := t.fatalError(w); c != nil {
-		component = c.ID
-	}
-	return fmt.Sprintf(`: storm rebalance %s -w 0 -r '{%q: {"topology.component.resources.onheap.memory.mb": %d}}'`, t.Flow.Name, component, w.HeapMB)
 }
 
 // ownError returns an error without the line about its worker's restarts, which Nimbus puts before it.
@@ -263,8 +249,9 @@ func ownError(text string) string {
 func (l check) border(t *Topology, b Border) {
 	p := monitor.Problem{
 		Kind: "border-blocked", Severity: monitor.Warning, Where: monitor.Where{Site: b.Site}, What: "no tuples pass to site " + b.Site,
-		Why:    fmt.Sprintf("%s; %.1f MB wait", cmp.Or(b.Why, "it accepts tuples more slowly than they arrive"), float64(b.Waiting)/1e6),
-		Advice: "see gust site ls; bring that site back or give it more workers, or take its tasks elsewhere with gust slide",
+		Why: fmt.Sprintf("%s; %.1f MB wait", cmp.Or(b.Why, "it accepts tuples more slowly than they arrive"), float64(b.Waiting)/1e6),
+		Advice: fmt.Sprintf("see gust site ls; bring that site back or give it more workers, or take its tasks elsewhere with gust slide %s --from %s --to SITE",
+			t.Flow.Name, b.Site),
 	}
 	if b.Blocked {
 		p.Severity, p.What = monitor.Critical, "the buffer for site "+b.Site+" is full, and senders wait"

@@ -69,8 +69,17 @@ func (v Volume) trend() string {
 	return text
 }
 
-func (v Volume) remedy() string {
-	const elsewhere = ", put gust.state.dir on a disk, or add a supervisor and use gust move; gust state ls shows the sizes of the states"
+// moveAway returns the advice to take keyed state off a supervisor.
+func (l check) moveAway(supervisor string) string {
+	const sizes = "; gust state ls shows the sizes of the states"
+	if task, known := l.Largest[supervisor]; known {
+		return fmt.Sprintf("take the largest state to another supervisor with gust move %s --task %d", task.Topology, task.ID) + sizes
+	}
+	return "take tasks to another supervisor with gust move" + sizes
+}
+
+func (l check) remedy(v Volume) string {
+	elsewhere := ", put gust.state.dir on a disk, or " + l.moveAway(v.Supervisor)
 	switch {
 	case v.Bound != monitor.BoundByFileSystem:
 		return "raise that limit" + elsewhere
@@ -97,7 +106,7 @@ func (l check) lowSpace() {
 		Kind: "space-low", Severity: monitor.Warning, Where: monitor.Where{Host: fullest.Host},
 		What:   fmt.Sprintf("%s is %d %% used", fullest.name(), int(fullest.percent())),
 		Why:    fmt.Sprintf("%s of %s are free, and %s", termtext.Bytes(fullest.Free), termtext.Bytes(fullest.Size), fullest.trend()),
-		Advice: fullest.remedy(),
+		Advice: l.remedy(fullest),
 	}
 	if slices.ContainsFunc(volumes, func(v Volume) bool { return v.Free < min(exhaustedBytes, v.Size/16) }) {
 		p.Severity = monitor.Critical

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gust-stream/gust/compat-tests/e2e/dataflow/rig"
 	"github.com/gust-stream/gust/internal/state/backup"
@@ -57,5 +58,33 @@ func TestExactAfterARestore(t *testing.T) {
 	}
 	if got[first] != 1 {
 		t.Errorf("%q, which precedes the export, was written %d times", first, got[first])
+	}
+}
+
+// TestTheAdviceAfterALossWorks loses a part of the state for good, which halts the job and fails an update that would divide it.
+func TestTheAdviceAfterALossWorks(t *testing.T) {
+	for _, remedy := range []string{"import", "rm"} {
+		t.Run(remedy, func(t *testing.T) {
+			c := rig.Start(t, rig.Options{Supervisors: []string{"one", "two"}})
+			j := submit(t, c, "sums", "with-extra", "-c", "gust.state.copies=0")
+			export := t.TempDir()
+			j.StateCommand("export", j.name, export)
+			j.Lose("two")
+			j.awaitProblem("state-recovering", "all of it is only on")
+			j.AwaitEvery(time.Second, "the job to halt", func() bool {
+				_ = j.TryStateCommand("rm", j.name, "--lost") // Nimbus may have noticed only some of the lost states.
+				return j.hasProblem("dataflow-halted", "restore an export with gust state import --force or remove all of its state")
+			})
+			expectRefusal(t, j.submit("more-groups", "--update"), "or start from scratch with gust state rm sums --all-machines")
+
+			j.Kill(j.name)
+			if remedy == "import" {
+				j.StateCommand("import", j.name, export, "--force")
+			} else {
+				j.StateCommand("rm", j.name, "--all-machines")
+			}
+			j.Must(j.submit("with-extra"))
+			j.progress()
+		})
 	}
 }

@@ -19,20 +19,26 @@ import (
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
+// hasProblem reports whether Nimbus shows a problem of a kind whose cause has a text.
+func (j *job) hasProblem(kind, why string) bool {
+	var overview monitor.Overview
+	_ = j.Ask(j.t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) (err error) { // The caller asks again.
+		overview, err = monitor.GetOverview.Ask(ctx, nimbus.NimbusClient, monitor.Query{})
+		return err
+	})
+	return slices.ContainsFunc(overview.Problems, func(p monitor.Problem) bool { return p.Kind == kind && strings.Contains(p.Why, why) })
+}
+
+func (j *job) awaitProblem(kind, why string) {
+	j.t.Helper()
+	j.Await("the problem "+kind, func() bool { return j.hasProblem(kind, why) })
+}
+
 func TestAJobHaltsWithoutItsStateDirectory(t *testing.T) {
 	j := submit(t, rig.Start(t, rig.Options{Supervisors: []string{"one"}}), "sums", "")
 	j.progress()
 	j.RebootWith("one", func(dir string) error { return os.Rename(dir, dir+".saved") })
-	j.Await("the job to halt, and to name the remedy", func() bool {
-		var overview monitor.Overview
-		_ = j.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) (err error) { // The next poll asks again.
-			overview, err = monitor.GetOverview.Ask(ctx, nimbus.NimbusClient, monitor.Query{})
-			return err
-		})
-		return slices.ContainsFunc(overview.Problems, func(p monitor.Problem) bool {
-			return p.Kind == "dataflow-halted" && strings.Contains(p.Why, "gust state rm --lost")
-		})
-	})
+	j.awaitProblem("dataflow-halted", "gust state rm --lost")
 	j.RebootWith("one", func(dir string) error { return errors.Join(os.RemoveAll(dir), os.Rename(dir+".saved", dir)) })
 	j.progress()
 	j.expectExact()

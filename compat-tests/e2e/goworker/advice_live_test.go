@@ -13,13 +13,21 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gust-stream/gust/compat-tests/internal/harness"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
+
+// awaitSlowly is await for a condition that starts a process each time.
+func (a *ailing) awaitSlowly(what string, holds func() bool) {
+	a.t.Helper()
+	testbed.Poll{Limit: patience, Every: 500 * time.Millisecond, Explain: a.logs}.Until(a.t, what, holds)
+}
 
 // advised waits until gust top shows a problem with a title, and returns the first group of a pattern in its cause and its remedy.
 func (a *ailing) advised(title, pattern string) string {
@@ -28,7 +36,7 @@ func (a *ailing) advised(title, pattern string) string {
 	var shown string
 	var found []string
 	defer func() { a.t.Log(shown) }()
-	a.await("advice for "+title, func() bool {
+	a.awaitSlowly("advice for "+title, func() bool {
 		shown, _ = a.gust("top", "--once") // It is asked again.
 		if lines := problem.FindStringSubmatch(shown); lines != nil {
 			found = regexp.MustCompile(pattern).FindStringSubmatch(lines[1])
@@ -68,22 +76,45 @@ func (a *ailing) shell(command string) string {
 	return string(out)
 }
 
+// awaitSuccess repeats a command that is refused until Nimbus has learned of a change, such as a new supervisor's state server.
+func (a *ailing) awaitSuccess(args ...string) {
+	a.t.Helper()
+	var text string
+	defer func() { a.t.Log(text) }()
+	a.awaitSlowly("gust "+args[0]+" to succeed", func() bool {
+		var err error
+		text, err = a.gust(args...)
+		return err == nil
+	})
+}
+
 // awaitFlow waits until the running version of the topology meets a condition.
 func (a *ailing) awaitFlow(what string, holds func(f *monitor.Flow) bool) {
 	a.t.Helper()
-	a.await(what, func() bool {
+	a.awaitSlowly(what, func() bool {
 		var f monitor.Flow
 		text, err := a.gust("topology", name, "--json")
 		return err == nil && json.Unmarshal([]byte(text), &f) == nil && holds(&f)
 	})
 }
 
+// completes reports whether tuples are acked, or records reach the sink of a dataflow.
+func completes(f *monitor.Flow) bool {
+	if f.Dataflow == nil {
+		return f.Acked > 0
+	}
+	return slices.ContainsFunc(f.Dataflow.Stages, func(s monitor.Stage) bool { return s.Kind == monitor.Sink && s.InRate > 0 })
+}
+
 // awaitRepair waits until tuples are acked, and gust top no longer shows a title.
 func (a *ailing) awaitRepair(title string) {
 	a.t.Helper()
+	var shown string
+	defer func() { a.t.Log(shown) }()
 	a.awaitFlow("acks, and the end of: "+title, func(f *monitor.Flow) bool {
-		shown, err := a.gust("top", "--once")
-		return f.Acked > 0 && err == nil && !strings.Contains(shown, title)
+		var err error
+		shown, err = a.gust("top", "--once")
+		return completes(f) && err == nil && !strings.Contains(shown, title)
 	})
 }
 
@@ -129,6 +160,9 @@ func TestRepairOfMachines(t *testing.T) {
 	a.await("both workers", func() bool { return len(a.children()) == 4 })
 	check(t, a.site.Kill("two"))
 	a.advised("the supervisor on 127.0.0.1 is down", "start the supervisor again")
+	if text, _ := a.gust("doctor", "--daemons", "none"); !strings.Contains(text, "the supervisor on 127.0.0.1 is") { // Other findings set its status.
+		t.Errorf("gust doctor does not list the machine:\n%s", text)
+	}
 	check(t, a.site.StartDaemon(t.Context(), "two"))
 	a.awaitRepair("the supervisor on")
 }
@@ -189,14 +223,36 @@ func TestRepairOfAFullMachineByAMove(t *testing.T) {
 			if title == "% used" {
 				check(t, os.Truncate(filler, 220<<20))
 			}
-			a.advised(title, "gust move")
-			a.site.MoreOf = map[string][]string{"two": {"gust.state.dir: " + t.TempDir()}}
-			check(t, a.site.AddSupervisor("two", "127.0.0.1"))
-			check(t, a.site.StartDaemon(t.Context(), "two"))
-			a.expect(true, "127.0.0.1", "move", name, "sink")
-			a.awaitFlow("the bolt to work on the other machine", func(f *monitor.Flow) bool { return f.Workers == 2 && f.Acked > 0 && f.Failed == 0 })
+			first := a.advised(title, `(gust move words --task \d+)`)
+			a.addRoomySupervisor()
+			a.awaitSuccess(strings.Fields(first)[1:]...)
+			a.await("the advice for the other task", func() bool { return a.advised(title, `(gust move words --task \d+)`) != first })
+			a.follow(title, "gust move")
+			a.awaitFlow("the bolt to work on the other machine", worksOnTwoWorkers)
 		})
 	}
+}
+
+func TestRepairOfAMachineThatWasFullFromTheStart(t *testing.T) {
+	memory := filepath.Join(testbed.OpenDir(t), "memory")
+	testbed.SmallDisk(t, memory, "16m")
+	testbed.Fill(t, memory)
+	a := newAiling(t, "gust.state.dir: "+memory)
+	a.expect(true, "", "submit", statefulProject(t), "-c", "compat.fault=none", "-c", "topology.max.spout.pending=100")
+	a.advised("there is no room for keyed state", `with gust move;`)
+	a.addRoomySupervisor()
+	a.awaitSuccess("move", name, "sink")
+	a.awaitFlow("the bolt to work on the other machine", worksOnTwoWorkers)
+}
+
+func worksOnTwoWorkers(f *monitor.Flow) bool { return f.Workers == 2 && completes(f) && f.Failed == 0 }
+
+// addRoomySupervisor starts the supervisor "two", which has a state directory of its own.
+func (a *ailing) addRoomySupervisor() {
+	a.t.Helper()
+	a.site.MoreOf = map[string][]string{"two": {"gust.state.dir: " + a.t.TempDir()}}
+	check(a.t, a.site.AddSupervisor("two", "127.0.0.1"))
+	check(a.t, a.site.StartDaemon(a.t.Context(), "two"))
 }
 
 func TestRepairOfAnOverloadedBolt(t *testing.T) {
@@ -211,17 +267,22 @@ func TestRepairOfAnOverloadedBolt(t *testing.T) {
 	a.awaitFlow("more than one executor can do", func(f *monitor.Flow) bool { return f.Components[1].Executors == 2 && f.Components[1].Acked > 21 })
 }
 
+// memoryRequests returns the two ways in which a worker with a spout and a bolt gets a number of megabytes.
+func memoryRequests(mb int) map[string][]string {
+	const each, noAcker = "topology.component.resources.onheap.memory.mb=", "topology.acker.resources.onheap.memory.mb=0"
+	return map[string][]string{
+		"ByComponent": {each + strconv.Itoa(mb/2), noAcker},
+		"ByWorker":    {each + "0", noAcker, "worker.heap.memory.mb=" + strconv.Itoa(mb)},
+	}
+}
+
 func TestRepairOfAFullHeap(t *testing.T) {
 	jar, err := harness.Jar()
 	check(t, err)
-	for kind, c := range map[string]struct{ scheduler, heap string }{
-		"Default":       {"DefaultScheduler", "worker.heap.memory.mb=72"},
-		"ResourceAware": {"resource.ResourceAwareScheduler", "topology.component.resources.onheap.memory.mb=36"},
-	} {
+	for kind, requests := range memoryRequests(80) {
 		t.Run(kind, func(t *testing.T) {
-			a := newAiling(t, "storm.scheduler: org.apache.storm.scheduler."+c.scheduler)
-			a.expect(true, "", "storm", "jar", jar, "org.gust.compat.Faulty", name, a.out, "compat.fault=heap", c.heap,
-				"topology.acker.resources.onheap.memory.mb=1", "topology.stats.sample.rate=1")
+			a := newAiling(t, `worker.childopts: "-Xmx%HEAP-MEM%m -XX:+UseG1GC -XX:TieredStopAtLevel=1 -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=artifacts/heapdump"`)
+			a.expect(true, "", slices.Concat([]string{"storm", "jar", jar, "org.gust.compat.Faulty", name, a.out}, trialConf("heap", ""), requests)...)
 			a.follow("restart", "storm rebalance")
 			if dumps := a.artifacts("*", "*", "heapdump"); len(dumps) != 1 {
 				t.Errorf("the heap dumps are %v", dumps)
@@ -268,17 +329,14 @@ func TestTheAdviceOfRefusalsAboutStateWorks(t *testing.T) {
 		return slices.Concat([]string{"submit", file, "-c", "topology.max.spout.pending=100"}, asFlags(trialConf("none", "")), flags)
 	}
 	refusal := func(why string, args []string) (text string) {
-		a.await("the refusal: "+why, func() bool { // Nimbus learns of states from reports.
+		a.awaitSlowly("the refusal: "+why, func() bool { // Nimbus learns of states from reports.
 			text, err = a.gust(append(args, "--update", "--dry-run")...)
 			return err != nil && strings.Contains(text, why)
 		})
 		return text
 	}
 	accept := func(args []string) {
-		a.await("the advice to take effect", func() bool {
-			_, err := a.gust(append(args, "--update", "--dry-run")...)
-			return err == nil
-		})
+		a.awaitSuccess(append(args, "--update", "--dry-run")...)
 		a.expect(true, "", append(args, "--update")...)
 		a.awaitRepair("CRITICAL")
 	}
@@ -295,34 +353,4 @@ func TestTheAdviceOfRefusalsAboutStateWorks(t *testing.T) {
 	a.kill()
 	a.followText(refusal("has keyed state of 3 tasks", submit("sink", "1")), "gust state rm")
 	accept(submit("sink", "1"))
-}
-
-func TestTheAdviceOfRefusalsAboutDataflowsWorks(t *testing.T) {
-	program := buildProgram(t, "faultyflow")
-	a := newAiling(t)
-	check(t, a.site.AddSupervisor("two", "127.0.0.1"))
-	check(t, a.site.StartDaemon(t.Context(), "two"))
-	submit := append([]string{"submit", program, "--name", name}, asFlags(trialConf("none", ""))...)
-	a.expect(true, "", submit...)
-	a.awaitRepair("CRITICAL")
-
-	a.expect(false, "use gust move", "copy", name, "total")
-	a.expect(true, "", "move", name, "total")
-	a.expect(false, "change the number of workers with gust storm rebalance", "autoscale", name, "total", "--max", "8")
-	a.expect(true, "", "storm", "rebalance", name, "-w", "0", "-n", "2")
-	a.awaitFlow("two workers", func(f *monitor.Flow) bool { return f.Workers == 2 && f.Acked > 0 })
-
-	a.kill()
-	t.Setenv("FAULT", "type")
-	var text string
-	a.await("the refusal", func() bool {
-		text, _ = a.gust(append(submit, "--update", "--dry-run")...) // Nimbus learns of states from reports.
-		return strings.Contains(text, "cannot continue from its last checkpoint")
-	})
-	a.followText(text, "gust state rm")
-	a.await("the submit", func() bool {
-		_, err := a.gust(submit...)
-		return err == nil
-	})
-	a.awaitRepair("CRITICAL")
 }

@@ -32,8 +32,10 @@ func groupOf(t *testing.T, pid int, controller string) string {
 	return filepath.Join("/sys/fs/cgroup", controller, string(found[1]))
 }
 
-func TestARebalanceOfLimitedWorkersLosesNothing(t *testing.T) {
-	root := "gust-test-" + rand.Text()
+// limitedConf returns the name of a parent group that is removed after the test, and the lines that put workers below it.
+func limitedConf(t *testing.T) (root string, lines []string) {
+	t.Helper()
+	root = "gust-test-" + rand.Text()
 	t.Cleanup(func() {
 		for _, controller := range []string{"cpu", "memory"} {
 			parent := filepath.Join(groupOf(t, os.Getpid(), controller), root)
@@ -43,7 +45,12 @@ func TestARebalanceOfLimitedWorkersLosesNothing(t *testing.T) {
 			}
 		}
 	})
-	r, _ := newSiteRig(t, "storm.resource.isolation.plugin.enable: true", "storm.cgroup.memory.enforcement.enable: true", "storm.supervisor.cgroup.rootdir: "+root)
+	return root, []string{"storm.resource.isolation.plugin.enable: true", "storm.cgroup.memory.enforcement.enable: true", "storm.supervisor.cgroup.rootdir: " + root}
+}
+
+func TestARebalanceOfLimitedWorkersLosesNothing(t *testing.T) {
+	root, lines := limitedConf(t)
+	r, _ := newSiteRig(t, lines...)
 	r.submit(map[string]any{"topology.workers": 3, "topology.acker.executors": 1})
 	r.goesOn()
 	before := r.workers()

@@ -9,6 +9,7 @@ package goworker
 import (
 	"archive/zip"
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -116,21 +117,10 @@ func TestAJarWithChangedFieldsIsRefused(t *testing.T) {
 // statefulProject returns the file of a topology that runs testdata/retyped.py.
 func statefulProject(t *testing.T) string {
 	t.Helper()
-	const topology = `name: words
-spouts:
-  - {id: numbers, command: python3 retyped.py spout, fields: [number]}
-bolts:
-  - {id: sink, command: python3 retyped.py bolt, parallelism: 2, inputs: [{from: numbers, fields: [number]}]}
-`
-	dir := t.TempDir()
-	script, err := os.ReadFile("testdata/retyped.py")
-	check(t, err)
+	file := scriptProject(t, "retyped.py", "parallelism: 2, inputs: [{from: numbers, fields: [number]}]")
 	for _, library := range []string{"gust", "gust_state"} {
-		check(t, os.CopyFS(filepath.Join(dir, "resources", library), os.DirFS(filepath.Join("../../../python", library))))
+		check(t, os.CopyFS(filepath.Join(filepath.Dir(file), "resources", library), os.DirFS(filepath.Join("../../../python", library))))
 	}
-	check(t, os.WriteFile(filepath.Join(dir, "resources/retyped.py"), script, 0o600))
-	file := filepath.Join(dir, "words.yaml")
-	check(t, os.WriteFile(file, []byte(topology), 0o600))
 	return file
 }
 
@@ -140,20 +130,26 @@ func TestPythonStateOfAnotherTypeIsRolledBack(t *testing.T) {
 	submit := func(fault string) []string {
 		return append([]string{"submit", file, "--update", "-c", "topology.max.spout.pending=100"}, asFlags(trialConf(fault, ""))...)
 	}
-	r.expectRollbacks(submit, faultyBuild{"type", "more of its tuples fail than complete"})
+	r.expectRollbacks(submit, faultyBuild{"type", "has no attribute 'append'"})
 }
 
 // faultyProject returns the file of a topology that runs testdata/faulty.py.
 func faultyProject(t *testing.T) string {
 	t.Helper()
-	const topology = `name: words
+	return scriptProject(t, "faulty.py", "inputs: [{from: numbers}]")
+}
+
+// scriptProject returns the file of a topology whose spout and bolt run a script of testdata. bolt has the bolt's further keys.
+func scriptProject(t *testing.T, script, bolt string) string {
+	t.Helper()
+	topology := fmt.Sprintf(`name: words
 spouts:
-  - {id: numbers, command: python3 faulty.py spout, fields: [number]}
+  - {id: numbers, command: python3 %[1]s spout, fields: [number]}
 bolts:
-  - {id: sink, command: python3 faulty.py bolt, inputs: [{from: numbers}]}
-`
+  - {id: sink, command: python3 %[1]s bolt, %[2]s}
+`, script, bolt)
 	dir := t.TempDir()
-	jar, err := resourceJar(map[string]string{"faulty.py": "testdata/faulty.py"})
+	jar, err := resourceJar(map[string]string{script: filepath.Join("testdata", script)})
 	check(t, err)
 	files, err := zip.NewReader(bytes.NewReader(jar), int64(len(jar)))
 	check(t, err)
@@ -177,12 +173,9 @@ func TestFaultyPythonComponentsAreRolledBack(t *testing.T) {
 }
 
 func TestFaultyDataflowsAreRolledBack(t *testing.T) {
-	program := buildProgram(t, "faultyflow")
 	r := newAiling(t)
-	submit := func(fault string) []string {
-		t.Setenv("FAULT", fault)
-		return append([]string{"submit", program, "--name", name, "--update"}, asFlags(trialConf(fault, "8"))...)
-	}
+	_, submitWith := r.dataflowSubmitter()
+	submit := func(fault string) []string { return submitWith(fault, trialConf(fault, "8")...) }
 	r.expectRollbacks(submit,
 		faultyBuild{"open", "the job is starting"}, faultyBuild{"prepare", "this build is broken"},
 		faultyBuild{"execute", "exited with code 3"}, faultyBuild{"fail", "this build fails everything"})

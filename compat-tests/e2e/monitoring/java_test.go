@@ -104,6 +104,6 @@ func TestJavaWorkersThatAil(t *testing.T) {
 	must(t, s.Resubmit(ctx, id, "crashing", map[string]any{"compat.crash": true}), s.KillTopology(ctx, "ailing"), s.KillTopology(ctx, "stillborn"))
 	awaitFlow(t, s, "crashing", "a crash loop with its error", func(f *flow) bool {
 		return f.has("worker-restarting", "", "critical", "keeps restarting", "exited with code") &&
-			slices.ContainsFunc(f.Problems, func(p monitor.Problem) bool { return p.Kind == "errors" && strings.Contains(p.Why, "cannot start") })
+			slices.ContainsFunc(f.Problems, func(p monitor.Problem) bool { return strings.Contains(p.Why, "cannot start") })
 	})
 }

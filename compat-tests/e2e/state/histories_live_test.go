@@ -8,10 +8,12 @@ package state
 
 import (
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/releasedapi"
 )
 
@@ -75,6 +77,41 @@ func TestASupervisorReturnsAfterItsStateWasGivenUp(t *testing.T) {
 		if _, there, err := w.state.Get(nil, []byte(key)); err != nil || there && w.truth[key] == "" {
 			t.Fatalf("key %s of the state that was given up: %t, %v", key, there, err)
 		}
+	}
+}
+
+// Without the cluster state, neither of two histories is the current one.
+func TestTheAdviceForAConflictWithoutARecordWorks(t *testing.T) {
+	for _, remedy := range []string{"resolve", "rm"} {
+		t.Run(remedy, func(t *testing.T) {
+			w := newWriter(t, impatient, "one", "two")
+			for _, machine := range []string{"one", "two"} {
+				w.stop("one", "two")
+				w.replaceMaster("")
+				w.start(machine)
+				clear(w.truth)
+				w.open(machine)
+				w.commit()
+			}
+			w.start("one")
+			w.replaceMaster("")
+			w.awaitText("gust state resolve alone --keep NODE", "top", "--once")
+			if remedy == "resolve" {
+				node, err := w.site.SupervisorID("two")
+				w.must(err)
+				w.gust("state", "resolve", "alone", "--keep", node)
+			} else {
+				cmd := exec.CommandContext(w.ctx, testbed.Gust(t), "state", "resolve", "alone", "--keep", "current")
+				cmd.Env = append(cmd.Environ(), "STORM_CONF_DIR="+w.site.ClientConf())
+				if said, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(said), "gust state rm alone --lost") {
+					t.Fatalf("%v: %s", err, said)
+				}
+				w.gust("state", "rm", "alone", "--lost")
+				clear(w.truth)
+			}
+			w.moveTo("two")
+			w.awaitText("no conflicts", "state", "conflicts")
+		})
 	}
 }
 

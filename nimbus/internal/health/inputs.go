@@ -59,6 +59,7 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 	s.Full, s.Unlimited = hm.shortagesAt(s.Now), hm.unlimited()
 	s.OnlyEphemeral = onlyEphemeral(hm.Model.Supervisors())
 	s.NearlyFull = hm.rooms.nearlyFull()
+	s.Largest = hm.largestStates(ctx, &s.Site)
 	s.Drains = hm.Drains.Stuck()
 	s.Plugins = hm.Plugins.Faults()
 	s.Drained = hm.drains()
@@ -310,7 +311,11 @@ func (hm *Monitor) workersOf(t *model.Topology, own *stats.Topology, k *tracked,
 	workers := len(own.Workers)
 	eldest := make(map[*stats.Worker]storm.ExecutorID, workers)
 	list, down = make([]problems.Worker, 0, workers), make(map[*stats.Worker]bool, workers)
+	components := make(map[*stats.Worker]string, workers)
 	for _, e := range own.Executors {
+		if !stats.IsSystem(e.Component) {
+			components[e.Worker] = max(components[e.Worker], e.Component)
+		}
 		id := storm.ExecutorID{int64(e.First), int64(e.Last)}
 		if other, ok := eldest[e.Worker]; !ok || t.PlacedAt[id].Before(t.PlacedAt[other]) {
 			eldest[e.Worker] = id
@@ -326,9 +331,13 @@ func (hm *Monitor) workersOf(t *model.Topology, own *stats.Topology, k *tracked,
 			Started: hm.Detector.HeardSince(t.ID, id, placed), Lost: around.lost[w.Supervisor], Rebalanced: k.rebalanced[slot],
 		}
 		p.Restarts = k.meter.Restarts(w, model.Later(placed, p.Rebalanced), around.Now)
+		heapMB := cmp.Or(int64(math.Ceil(w.OnHeap)), t.Code.Conf.Int(config.WorkerHeapMemoryMb, defaultHeapMB))
+		p.HeapAssigned = w.OnHeap > 0
+		p.MemoryMB = heapMB + int64(math.Ceil(w.OffHeap))
+		p.Component = components[w]
 		if !t.OnGo(id) && !t.IsDataflow() {
-			p.HeapAssigned = w.OnHeap > 0
-			p.HeapMB = cmp.Or(int64(math.Ceil(w.OnHeap)), t.Code.Conf.Int(config.WorkerHeapMemoryMb, defaultHeapMB))
+			p.HeapMB = heapMB
+			p.HeapFixedBy, p.NoHeapDump = heapOptions(hm.cfg.Conf, t.Code.Conf)
 		}
 		// Uptimes miss a worker that dies before it writes statistics, but Storm's supervisors and new ones provide nothing better.
 		deaths := hm.Detector.DeathsOf(t.ID, slot, around.Now)
@@ -345,4 +354,23 @@ func (hm *Monitor) workersOf(t *model.Topology, own *stats.Topology, k *tracked,
 		down[w] = replaced || p.Dead && (p.Started || placed.Before(hm.started))
 	}
 	return list, down
+}
+
+// heapOptions returns the values of Worker.HeapFixedBy and Worker.NoHeapDump. It assumes that supervisors have the options of Nimbus's conf.
+func heapOptions(nimbus, own config.Conf) (fixedBy string, noDump bool) {
+	noDump = true
+	for _, source := range []struct {
+		key  string
+		conf config.Conf
+	}{{config.WorkerChildopts, nimbus}, {config.TopologyWorkerChildopts, own}} {
+		options := strings.Join(source.conf.Strings(source.key), " ")
+		if last := strings.LastIndex(options, "-Xmx"); last >= 0 {
+			fixedBy = source.key
+			if strings.HasPrefix(options[last:], "-Xmx%HEAP-MEM%") {
+				fixedBy = ""
+			}
+		}
+		noDump = noDump && !strings.Contains(options, "-XX:+HeapDumpOnOutOfMemoryError")
+	}
+	return fixedBy, noDump
 }

@@ -100,6 +100,7 @@ type Plugins interface {
 type Replication interface {
 	DegradedStates(t *model.Topology) []problems.State
 	IdleConflicts() map[string][]problems.State
+	LargestOn(ctx context.Context, node string) (problems.Task, bool)
 }
 
 // Rollout is what this package needs from package rollout.

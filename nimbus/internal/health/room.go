@@ -194,3 +194,23 @@ func (hm *Monitor) readOtherDisks(ctx context.Context) {
 		hm.rooms.put(daemon{kind: problems.Gateway}, host, []monitor.Volume{{Dir: d.Dir, Size: d.Size, Free: d.Free}}, hm.Now())
 	}
 }
+
+// largestStates returns the value of Site.Largest.
+func (hm *Monitor) largestStates(ctx context.Context, s *problems.Site) map[string]problems.Task {
+	short := map[string]bool{}
+	for _, full := range s.Full {
+		short[full.Supervisor] = true
+	}
+	for _, v := range s.NearlyFull {
+		if v.Tables {
+			short[v.Supervisor] = true
+		}
+	}
+	largest := map[string]problems.Task{}
+	for node := range short {
+		if task, found := hm.Replication.LargestOn(ctx, node); found {
+			largest[node] = task
+		}
+	}
+	return largest
+}

@@ -8,6 +8,7 @@
 package replication
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -190,4 +192,24 @@ func (rc *Controller) dropFullTargets(t *model.Topology, id storm.ExecutorID, op
 	}
 	need = model.WithMargin(bytes)
 	maps.DeleteFunc(open, func(node string, _ []int64) bool { return lacks(node) })
+}
+
+// LargestOn returns the first task of the executor whose keyed states take most room on the supervisor that it runs on.
+func (rc *Controller) LargestOn(ctx context.Context, node string) (problems.Task, bool) {
+	sizes := map[problems.Task]uint64{}
+	for name, size := range rc.SizesOn(ctx, node) {
+		t := rc.Model.ByName(name.Topology)
+		if t == nil || !t.Readable() || t.StateOwner() != name.Owner {
+			continue
+		}
+		if executor, ok := t.ExecutorOfState(name); ok && string(t.NodeOfState(&stateapi.Definition{Name: name})) == node {
+			sizes[problems.Task{Topology: t.Name(), ID: executor[0]}] += size
+		}
+	}
+	if len(sizes) == 0 {
+		return problems.Task{}, false
+	}
+	return slices.MaxFunc(slices.Collect(maps.Keys(sizes)), func(a, b problems.Task) int {
+		return cmp.Or(cmp.Compare(sizes[a], sizes[b]), cmp.Compare(b.Topology, a.Topology), cmp.Compare(b.ID, a.ID))
+	}), true
 }

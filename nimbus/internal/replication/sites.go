@@ -160,8 +160,9 @@ func (rc *Controller) checkStale(t *model.Topology) error {
 		if ok && abroad == "" && stamp == "" &&
 			!t.Code.Conf.Bool(config.GustStateTakeStale, false) && !w.Def.Dropped(t.Code.Conf.Strings(config.GustStateDrop)) {
 			return apierr.Invalid("The keyed state of %s, task %d, has gone to site %s with an earlier topology %s, and site %s has an older one. Run the task there with %s; "+
-				"or set %s to continue from the older one; or remove that with gust state rm --all-machines to start with empty state",
-				w.Def.Component, w.Def.Task, w.Left, t.Name(), rc.cfg.SiteName, config.GustTopologySites, config.GustStateTakeStale)
+				"or set %s to continue from the older one; to start with empty state, also run in site %[5]s: gust state rm %[8]s --owner %[9]s --all-machines",
+				w.Def.Component, w.Def.Task, w.Left, t.Name(), rc.cfg.SiteName, config.GustTopologySites, config.GustStateTakeStale,
+				shellWord(t.Name()), shellWord(w.Def.Owner))
 		}
 	}
 	return nil

@@ -230,8 +230,8 @@ func (rc *Controller) CheckFormerOwners(ctx context.Context, name, home, user st
 		for _, line := range report.Components {
 			if line.Topology == name && strings.HasPrefix(line.Owner, home+"/") && stateapi.UserOf(line.Owner) != user && rc.Retained(line) {
 				return apierr.Invalid("Topology %s of site %s has keyed state of the owner %s here, but its user is now %s; "+
-					"restore the former user in %s, or remove that state with gust state rm --all-machines",
-					name, home, line.Owner, user, config.GustFederationPeers)
+					"restore the former user in %s, or remove that state with gust state rm %s --owner %s --all-machines",
+					name, home, line.Owner, user, config.GustFederationPeers, shellWord(name), shellWord(line.Owner))
 			}
 		}
 	}

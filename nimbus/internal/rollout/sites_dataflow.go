@@ -81,7 +81,8 @@ func checkAddedSites(t *model.Topology, next *storm.StormTopology, holdings []sp
 		own := h.Home == t.MultiSite.Home && h.Topology == t.Name() && !h.Removed && h.Site == sites[h.Component]
 		if own && !t.MultiSite.Plan.Placement.Has(h.Site) && cmp.Or(outboxes[h.Component], inboxes[h.Component]) != "" {
 			return fmt.Errorf("site %s still has the state of %s from an earlier version, so that edge would halt; "+
-				"delete the job's state in that site with gust state rm --all-machines, and try again after a few seconds", h.Site, h.Component)
+				"delete the job's state in that site with gust state rm %s --all-machines, with --owner if another topology there has this name, "+
+				"and try again after a few seconds", h.Site, h.Component, t.Name())
 		}
 	}
 	return nil

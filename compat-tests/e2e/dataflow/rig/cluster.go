@@ -159,13 +159,20 @@ func Submit(ctx context.Context, s *gustcluster.Site, name string, settings map[
 // StateCommand runs "gust state" with arguments.
 func (c *Cluster) StateCommand(args ...string) {
 	c.t.Helper()
+	c.Must(c.TryStateCommand(args...))
+}
+
+// TryStateCommand is StateCommand for one that may fail. The error has its output.
+func (c *Cluster) TryStateCommand(args ...string) error {
+	c.t.Helper()
 	gust, err := testbed.Binary()
 	c.Must(err)
 	cmd := exec.CommandContext(c.t.Context(), gust, append([]string{"state"}, args...)...)
 	cmd.Env = append(cmd.Environ(), "STORM_CONF_DIR="+filepath.Join(c.Dir, "conf"))
 	if out, err := cmd.CombinedOutput(); err != nil {
-		c.t.Fatalf("%v: %v\n%s", args, err, out)
+		return fmt.Errorf("%v: %w\n%s", args, err, out)
 	}
+	return nil
 }
 
 // Kill kills a job, and waits until its workers have ended.

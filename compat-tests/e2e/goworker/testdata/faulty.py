@@ -29,6 +29,8 @@ class Sink(storm.Bolt):
             raise ValueError("this build is broken")
         if self.fault == "hang":
             time.sleep(3600)
+        if self.fault == "greedy":
+            self.ballast = b"x" * (360 << 20)
 
     def process(self, tup: storm.Tuple) -> None:
         if self.fault == "fail":

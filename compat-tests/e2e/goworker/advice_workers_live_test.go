@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+// This file follows the advice for workers that lack memory, Java or the right release of Storm.
+
+package goworker
+
+import (
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/compat-tests/internal/harness"
+	"github.com/gust-stream/gust/internal/format/stormversion"
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+func TestRepairOfAWorkerThatItsControlGroupKills(t *testing.T) {
+	for kind, requests := range memoryRequests(200) {
+		t.Run(kind, func(t *testing.T) {
+			_, lines := limitedConf(t)
+			a := newAiling(t, lines...)
+			a.expect(true, "", a.pythonSubmitter()("greedy", requests...)...)
+			a.follow("restart", "storm rebalance")
+			a.awaitRepair("keeps restarting")
+		})
+	}
+}
+
+func TestABoltWithASnapshotIsRebalancedInstead(t *testing.T) {
+	jar, err := harness.Jar()
+	check(t, err)
+	a := newAiling(t)
+	submit := func(tasks string) []string {
+		args := []string{"storm", "jar", "-c", "gust.topology.update=true", "-c", `gust.state.fields={"sink":["origin"]}`, jar, "org.gust.compat.Faulty", name, a.out}
+		return append(append(args, trialConf("none", "")...), "topology.tasks="+tasks)
+	}
+	a.expect(true, "", submit("2")...)
+	a.awaitRepair("CRITICAL")
+	a.expectRefusal("change its executors or workers with storm rebalance", submit("3")...)
+	a.expect(true, "", "storm", "rebalance", name, "-w", "0", "-e", "sink=2")
+	a.awaitFlow("two executors", func(f *monitor.Flow) bool { return f.Components[1].Executors == 2 && f.Acked > 0 })
+}
+
+// withoutHome returns a copy of gust, and the command under which that finds only the Storm homes that it has made itself.
+func withoutHome(t *testing.T) (binary string, under []string) {
+	t.Helper()
+	testbed.NeedProgram(t, "mvn", "make setup")
+	dir := t.TempDir()
+	binary = filepath.Join(dir, "bin", "gust")
+	check(t, exec.CommandContext(t.Context(), "install", "-D", testbed.Gust(t), binary).Run())
+	return binary, []string{"env", "STORM_HOME=", "XDG_DATA_HOME=" + dir}
+}
+
+// expectUnder is expect for the results of withoutHome.
+func (a *ailing) expectUnder(binary string, under []string, succeeds bool, want string, args ...string) {
+	a.t.Helper()
+	argv := slices.Concat(under, []string{"STORM_CONF_DIR=" + a.site.ClientConf(), binary}, args)
+	out, err := exec.CommandContext(a.t.Context(), argv[0], argv[1:]...).CombinedOutput()
+	if (err == nil) != succeeds || !strings.Contains(string(out), want) {
+		a.t.Fatalf("gust %v: %v, and no %q in:\n%s", args, err, want, out)
+	}
+}
+
+func TestRepairOfASupervisorWithoutAStormHome(t *testing.T) {
+	jar, err := harness.Jar()
+	check(t, err)
+	a := newAiling(t)
+	binary, under := withoutHome(t)
+	a.site.Binary = binary
+	a.site.Under = map[string][]string{"two": under}
+	a.addRoomySupervisor()
+	for _, topology := range []string{name, "second"} {
+		a.expect(true, "", append([]string{"storm", "jar", jar, "org.gust.compat.Faulty", topology, a.out}, trialConf("none", "")...)...)
+	}
+	a.advised("second: no slot for", "run gust storm-home there, and restart")
+	move := []string{"move", name, "sink", "--to", "127.0.0.1"}
+	a.expect(false, "run gust storm-home there, and restart", move...)
+
+	a.expectUnder(binary, under, true, "", "storm-home")
+	a.site.Daemon("two").Stop()
+	check(t, a.site.StartDaemon(t.Context(), "two"))
+	a.awaitRepair("no slot for")
+	a.expect(true, "", "storm", "kill", "second", "-w", "0")
+	a.awaitSuccess(move...)
+	a.awaitFlow("acks on that supervisor", func(f *monitor.Flow) bool { return len(f.Slots) == 1 && f.Slots[0].Host == "127.0.0.1" && f.Acked > 0 })
+}
+
+func TestATridentJarIsSubmittedWithTheAdvisedRelease(t *testing.T) {
+	jar, err := harness.Jar()
+	check(t, err)
+	a := newAiling(t)
+	binary, under := withoutHome(t)
+	submit := []string{"storm", "jar", jar, "org.gust.compat.TridentWordCount", name, a.out, "compat.rows=1000000", "topology.workers=1", "topology.stats.sample.rate=1"}
+	a.expectUnder(binary, under, true, "", "storm-home", stormversion.GraphRelease, "--workers-only")
+	a.expectUnder(binary, under, false, "with Storm "+testbed.Version+" (see gust storm-home)", submit...)
+	a.expectUnder(binary, under, true, "", "storm-home", testbed.Version, "--workers-only")
+	a.expectUnder(binary, under, true, "", submit...)
+	a.awaitRepair("CRITICAL")
+}
