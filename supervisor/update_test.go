@@ -25,7 +25,8 @@ func TestAPortPreparesForTheLatestVersionOfATopology(t *testing.T) {
 		worker := &storm.LocalAssignment{TopologyID: id, Owner: new("somebody"), Executors: []*storm.ExecutorInfo{{TaskStart: 1, TaskEnd: 1}}}
 		return ask(id, map[int]*storm.LocalAssignment{site.plan.Ports[0]: worker}).Fetching
 	}
-	const fallback, rollback = "words-2-1", "words-3-1"
+	const fallback = "words-2-1"
+	const rollback = "words-3-1"
 	site.Nimbus.submit(fallback, nil)
 	site.until("the files of the fallback", func() bool { return !fetches(fallback) })
 	if fetches("other-4-1") {

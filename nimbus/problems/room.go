@@ -71,11 +71,11 @@ func (v Volume) trend() string {
 
 // moveAway returns the advice to take keyed state off a supervisor.
 func (l check) moveAway(supervisor string) string {
-	const sizes = "; gust state ls shows the sizes of the states"
+	const sizes = "gust state ls shows the sizes of the states"
 	if task, known := l.Largest[supervisor]; known {
-		return fmt.Sprintf("take the largest state to another supervisor with gust move %s --task %d", task.Topology, task.ID) + sizes
+		return fmt.Sprintf("take the largest state to another supervisor with gust move %s --task %d; ", task.Topology, task.ID) + sizes
 	}
-	return "take tasks to another supervisor with gust move" + sizes
+	return "take tasks to another supervisor with gust move; " + sizes
 }
 
 func (l check) remedy(v Volume) string {

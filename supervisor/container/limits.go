@@ -26,7 +26,8 @@ func (c Command) request() cgroup.Request {
 // InstallationRequest returns the resources for the installation of a worker's dependencies. They are the worker's own, but a small worker's
 // would not be enough for pip.
 func (c Command) InstallationRequest() cgroup.Request {
-	const leastMB, oneCore = 1024, 100
+	const leastMB = 1024
+	const oneCore = 100
 	own := c.request()
 	return cgroup.Request{MemoryMB: max(own.MemoryMB, leastMB), CPU: max(own.CPU, oneCore)}
 }

@@ -68,7 +68,8 @@ func TestAStaleStateIsRemovedAsAdvised(t *testing.T) {
 
 func TestTheStateOfAPeersFormerUserIsRemovedAsAdvised(t *testing.T) {
 	all := start(t, "", "eu", "us")
-	eu, us := all[0], all[1]
+	eu := all[0]
+	us := all[1]
 	r := submitKeeper(t, eu, "testdata/once.py")
 	r.countsTo(20)
 	file := r.endRows(all...)
@@ -85,7 +86,8 @@ func TestTheStateOfAPeersFormerUserIsRemovedAsAdvised(t *testing.T) {
 
 func TestTasksSlideAwayFromABlockedBorder(t *testing.T) {
 	all := start(t, "", "eu", "us", "asia")
-	eu, us := all[0], all[1]
+	eu := all[0]
+	us := all[1]
 	r := submitKeeper(t, eu, "testdata/acker.py")
 	arrivals := func() int {
 		text, _ := os.ReadFile(filepath.Join(r.dir, "acker")) // It is absent at first.
@@ -107,7 +109,8 @@ func TestASiteReturnsToADataflowAsAdvised(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "threesites")
 	harness.Build(t, program, "./threesites")
 	all := start(t, "gust.update.healthy.secs: 1", "eu", "us", "asia")
-	eu, us := all[0], all[1]
+	eu := all[0]
+	us := all[1]
 	update := "submit " + program + " --update"
 	command(t, eu, update)
 	awaitText(t, eu, "site ls --json", `"component": "out.us.outbox"`)

@@ -269,7 +269,8 @@ func TestRepairOfAnOverloadedBolt(t *testing.T) {
 
 // memoryRequests returns the two ways in which a worker with a spout and a bolt gets a number of megabytes.
 func memoryRequests(mb int) map[string][]string {
-	const each, noAcker = "topology.component.resources.onheap.memory.mb=", "topology.acker.resources.onheap.memory.mb=0"
+	const each = "topology.component.resources.onheap.memory.mb="
+	const noAcker = "topology.acker.resources.onheap.memory.mb=0"
 	return map[string][]string{
 		"ByComponent": {each + strconv.Itoa(mb/2), noAcker},
 		"ByWorker":    {each + "0", noAcker, "worker.heap.memory.mb=" + strconv.Itoa(mb)},
