@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/e2e/dataflow/rig"
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/internal/state/backup"
 )
 
@@ -65,7 +66,7 @@ func TestExactAfterARestore(t *testing.T) {
 func TestTheAdviceAfterALossWorks(t *testing.T) {
 	for _, remedy := range []string{"import", "rm"} {
 		t.Run(remedy, func(t *testing.T) {
-			c := rig.Start(t, rig.Options{Supervisors: []string{"one", "two"}})
+			c := rig.Start(t, rig.Options{Supervisors: []string{"one", "two"}, Adjust: func(o *gustcluster.Options) { o.JVMs = gustcluster.NoJVMs }})
 			j := submit(t, c, "sums", "with-extra", "-c", "gust.state.copies=0")
 			export := t.TempDir()
 			j.StateCommand("export", j.name, export)

@@ -17,6 +17,11 @@ import (
 	"github.com/gust-stream/gust/compat-tests/internal/harness"
 )
 
+func startWithoutJava(t *testing.T, conf string, names ...string) []*gustcluster.Site {
+	t.Helper()
+	return startSites(t, gustcluster.NoJVMs, map[string]string{"one": "localhost"}, conf, names...)
+}
+
 // advised repeats a command, which may fail, until it prints a reason. It returns the arguments of the command that is advised after that.
 func advised(t *testing.T, s *gustcluster.Site, line, reason, words string) (advice string) {
 	t.Helper()
@@ -54,7 +59,7 @@ func (r *rows) endRows(sites ...*gustcluster.Site) (file string) {
 }
 
 func TestAStaleStateIsRemovedAsAdvised(t *testing.T) {
-	all := start(t, "", "us", "eu")
+	all := startWithoutJava(t, "", "us", "eu")
 	us := all[0]
 	r := submitKeeper(t, us, "testdata/once.py")
 	r.countsTo(20)
@@ -67,7 +72,7 @@ func TestAStaleStateIsRemovedAsAdvised(t *testing.T) {
 }
 
 func TestTheStateOfAPeersFormerUserIsRemovedAsAdvised(t *testing.T) {
-	all := start(t, "", "eu", "us")
+	all := startWithoutJava(t, "", "eu", "us")
 	eu := all[0]
 	us := all[1]
 	r := submitKeeper(t, eu, "testdata/once.py")
@@ -85,7 +90,7 @@ func TestTheStateOfAPeersFormerUserIsRemovedAsAdvised(t *testing.T) {
 }
 
 func TestTasksSlideAwayFromABlockedBorder(t *testing.T) {
-	all := start(t, "", "eu", "us", "asia")
+	all := startWithoutJava(t, "", "eu", "us", "asia")
 	eu := all[0]
 	us := all[1]
 	r := submitKeeper(t, eu, "testdata/acker.py")
@@ -108,7 +113,7 @@ func TestTasksSlideAwayFromABlockedBorder(t *testing.T) {
 func TestASiteReturnsToADataflowAsAdvised(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "threesites")
 	harness.Build(t, program, "./threesites")
-	all := start(t, "gust.update.healthy.secs: 1", "eu", "us", "asia")
+	all := startWithoutJava(t, "gust.update.healthy.secs: 1", "eu", "us", "asia")
 	eu := all[0]
 	us := all[1]
 	update := "submit " + program + " --update"

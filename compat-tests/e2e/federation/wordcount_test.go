@@ -36,8 +36,15 @@ func start(t *testing.T, conf string, names ...string) []*gustcluster.Site {
 	return startWith(t, map[string]string{"one": "localhost"}, conf, names...)
 }
 
-// startWith starts sites on loopback. If GUST_TEST_ROUND_TRIP has a duration, it puts them into namespaces that are so far apart.
-func startWith(t *testing.T, supervisors map[string]string, conf string, names ...string) (all []*gustcluster.Site) {
+// startWith is start for sites with certain supervisors.
+func startWith(t *testing.T, supervisors map[string]string, conf string, names ...string) []*gustcluster.Site {
+	t.Helper()
+	return startSites(t, 0, supervisors, conf, names...)
+}
+
+// startSites starts sites on loopback. If GUST_TEST_ROUND_TRIP has a duration, it puts them into namespaces that are so far apart. jvms is
+// the value of gustcluster.Options.JVMs.
+func startSites(t *testing.T, jvms int, supervisors map[string]string, conf string, names ...string) (all []*gustcluster.Site) {
 	t.Helper()
 	dir := t.TempDir()
 	ports, err := testbed.Ports(len(names))
@@ -63,7 +70,7 @@ func startWith(t *testing.T, supervisors map[string]string, conf string, names .
 				lines = append(lines, fmt.Sprintf(`  - {name: %s, address: "localhost:%d", certificate: %q, may: [run]}`, peer, ports[j], certificate))
 			}
 		}
-		options := gustcluster.Options{Dir: filepath.Join(dir, name), Supervisors: supervisors, Slots: 1, More: lines}
+		options := gustcluster.Options{Dir: filepath.Join(dir, name), Supervisors: supervisors, Slots: 1, JVMs: jvms, More: lines}
 		if apart != nil {
 			options.More = []string{conf, "gust.gateway.buffer.mb: 1"}
 			apart.Place(name, &options)

@@ -21,7 +21,7 @@ func (a *ailing) dataflowSubmitter() (program string, submit func(fault string, 
 }
 
 func TestRepairOfAnOverloadedDataflow(t *testing.T) {
-	a := newAiling(t)
+	a := newAilingWithoutJava(t)
 	a.addRoomySupervisor()
 	_, submit := a.dataflowSubmitter()
 	a.expect(true, "", submit("slow")...)
@@ -31,7 +31,7 @@ func TestRepairOfAnOverloadedDataflow(t *testing.T) {
 
 // A version whose conversion has failed is not rolled back if the one before it had failed too.
 func TestRepairOfAFailedConversion(t *testing.T) {
-	a := newAiling(t)
+	a := newAilingWithoutJava(t)
 	_, submit := a.dataflowSubmitter()
 	a.expect(true, "", submit("none")...)
 	a.awaitRepair("CRITICAL")
@@ -48,7 +48,7 @@ func TestRepairOfAFailedConversion(t *testing.T) {
 }
 
 func TestAStateThatIsTooLargeToConvertIsRescaled(t *testing.T) {
-	a := newAiling(t)
+	a := newAilingWithoutJava(t)
 	program, submit := a.dataflowSubmitter()
 	a.expect(true, "", submit("lean")...)
 	a.expect(true, "running and healthy", submit("lean")...) // It has taken a checkpoint.
@@ -62,7 +62,7 @@ func TestAStateThatIsTooLargeToConvertIsRescaled(t *testing.T) {
 
 func TestTheAdviceOfRefusalsAboutDataflowsWorks(t *testing.T) {
 	program := buildProgram(t, "faultyflow")
-	a := newAiling(t)
+	a := newAilingWithoutJava(t)
 	check(t, a.site.AddSupervisor("two", "127.0.0.1"))
 	check(t, a.site.StartDaemon(t.Context(), "two"))
 	submit := append([]string{"submit", program, "--name", name}, asFlags(trialConf("none", ""))...)

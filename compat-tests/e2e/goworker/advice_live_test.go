@@ -18,10 +18,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/compat-tests/internal/harness"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
+
+func newAilingWithoutJava(t *testing.T, conf ...string) *ailing {
+	t.Helper()
+	return startAiling(t, gustcluster.NoJVMs, conf)
+}
 
 // awaitSlowly is await for a condition that starts a process each time.
 func (a *ailing) awaitSlowly(what string, holds func() bool) {
@@ -138,7 +144,7 @@ func (a *ailing) kill() {
 }
 
 func TestRepairOfMachines(t *testing.T) {
-	a := newAiling(t)
+	a := newAilingWithoutJava(t)
 	submit := a.pythonSubmitter()
 
 	a.expect(true, "", "drain", "localhost")
@@ -168,7 +174,7 @@ func TestRepairOfMachines(t *testing.T) {
 }
 
 func TestRepairOfBuilds(t *testing.T) {
-	a := newAiling(t)
+	a := newAilingWithoutJava(t)
 	submit := a.pythonSubmitter()
 
 	a.expect(true, "", submit("prepare")...)
@@ -190,7 +196,7 @@ func TestRepairOfBuilds(t *testing.T) {
 }
 
 func TestRepairOfABlob(t *testing.T) {
-	a := newAiling(t)
+	a := newAilingWithoutJava(t)
 	check(t, a.site.PutBlob(t.Context(), "model.tgz", []byte("\x1f\x8b"+strings.Repeat("no archive", 100)), false))
 	a.expect(true, "", a.pythonSubmitter()("none", `topology.blobstore.map={"model.tgz":{"uncompress":true}}`)...)
 	key := a.advised("cannot start", `(model\.tgz).*\n.*remove the cause`)
@@ -204,7 +210,7 @@ func TestRepairOfAFullStateDirectory(t *testing.T) {
 	memory := filepath.Join(testbed.OpenDir(t), "memory")
 	testbed.SmallDisk(t, memory, "16m")
 	filler := testbed.Fill(t, memory)
-	a := newAiling(t, "gust.state.dir: "+memory)
+	a := newAilingWithoutJava(t, "gust.state.dir: "+memory)
 	a.expect(true, "", "submit", statefulProject(t), "-c", "compat.fault=none", "-c", "topology.max.spout.pending=100")
 	a.advised("there is no room for keyed state", regexp.QuoteMeta(memory)+`.*\n.*make room there`)
 	check(t, os.Remove(filler))
@@ -216,7 +222,7 @@ func TestRepairOfAFullMachineByAMove(t *testing.T) {
 		t.Run(title, func(t *testing.T) {
 			memory := filepath.Join(testbed.OpenDir(t), "memory")
 			testbed.SmallDisk(t, memory, "256m")
-			a := newAiling(t, "gust.state.dir: "+memory)
+			a := newAilingWithoutJava(t, "gust.state.dir: "+memory)
 			a.expect(true, "", "submit", statefulProject(t), "-c", "compat.fault=none", "-c", "topology.max.spout.pending=100")
 			a.awaitRepair("CRITICAL")
 			filler := testbed.Fill(t, memory)
@@ -237,7 +243,7 @@ func TestRepairOfAMachineThatWasFullFromTheStart(t *testing.T) {
 	memory := filepath.Join(testbed.OpenDir(t), "memory")
 	testbed.SmallDisk(t, memory, "16m")
 	testbed.Fill(t, memory)
-	a := newAiling(t, "gust.state.dir: "+memory)
+	a := newAilingWithoutJava(t, "gust.state.dir: "+memory)
 	a.expect(true, "", "submit", statefulProject(t), "-c", "compat.fault=none", "-c", "topology.max.spout.pending=100")
 	a.advised("there is no room for keyed state", `with gust move;`)
 	a.addRoomySupervisor()
@@ -256,7 +262,7 @@ func (a *ailing) addRoomySupervisor() {
 }
 
 func TestRepairOfAnOverloadedBolt(t *testing.T) {
-	a := newAiling(t)
+	a := newAilingWithoutJava(t)
 	a.submitBolt("patient.py", nil, map[string]any{"test.ailment": "slow", "gust.update.healthy.secs": 1})
 	a.follow("bolt split is overloaded", "gust autoscale")
 	a.expect(true, "1 to 4", "autoscale", name)
@@ -320,7 +326,7 @@ func TestRepairOfAStateThatCrashesItsBolt(t *testing.T) {
 }
 
 func TestTheAdviceOfRefusalsAboutStateWorks(t *testing.T) {
-	a := newAiling(t)
+	a := newAilingWithoutJava(t)
 	file := statefulProject(t)
 	original, err := os.ReadFile(file)
 	check(t, err)

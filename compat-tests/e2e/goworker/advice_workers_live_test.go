@@ -23,7 +23,7 @@ func TestRepairOfAWorkerThatItsControlGroupKills(t *testing.T) {
 	for kind, requests := range memoryRequests(200) {
 		t.Run(kind, func(t *testing.T) {
 			_, lines := limitedConf(t)
-			a := newAiling(t, lines...)
+			a := newAilingWithoutJava(t, lines...)
 			a.expect(true, "", a.pythonSubmitter()("greedy", requests...)...)
 			a.follow("restart", "storm rebalance")
 			a.awaitRepair("keeps restarting")

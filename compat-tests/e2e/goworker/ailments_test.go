@@ -29,10 +29,15 @@ type ailing struct {
 
 func newAiling(t *testing.T, conf ...string) *ailing {
 	t.Helper()
+	return startAiling(t, 1, conf)
+}
+
+func startAiling(t *testing.T, jvms int, conf []string) *ailing {
+	t.Helper()
 	testbed.NeedPython(t)
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	check(t, err)
-	s := gustcluster.Prepare(t, gustcluster.Options{Dir: dir, Supervisors: map[string]string{"one": "localhost"}, Slots: 1, JVMs: 1, More: append(quick(), conf...)})
+	s := gustcluster.Prepare(t, gustcluster.Options{Dir: dir, Supervisors: map[string]string{"one": "localhost"}, Slots: 1, JVMs: jvms, More: append(quick(), conf...)})
 	r := &rig{t: t, dir: dir, port: s.NimbusPort, out: t.TempDir()}
 	t.Cleanup(func() { r.end(s.Stop) })
 	check(t, s.Start(t.Context()))

@@ -125,7 +125,7 @@ func statefulProject(t *testing.T) string {
 }
 
 func TestPythonStateOfAnotherTypeIsRolledBack(t *testing.T) {
-	r := newAiling(t)
+	r := newAilingWithoutJava(t)
 	file := statefulProject(t)
 	submit := func(fault string) []string {
 		return append([]string{"submit", file, "--update", "-c", "topology.max.spout.pending=100"}, asFlags(trialConf(fault, ""))...)
@@ -160,7 +160,7 @@ bolts:
 }
 
 func TestFaultyPythonComponentsAreRolledBack(t *testing.T) {
-	r := newAiling(t)
+	r := newAilingWithoutJava(t)
 	file := faultyProject(t)
 	submit := func(fault string) []string {
 		return append([]string{"submit", file, "--update", "-c", "topology.max.spout.pending=100"}, asFlags(trialConf(fault, "8"))...)
@@ -173,7 +173,7 @@ func TestFaultyPythonComponentsAreRolledBack(t *testing.T) {
 }
 
 func TestFaultyDataflowsAreRolledBack(t *testing.T) {
-	r := newAiling(t)
+	r := newAilingWithoutJava(t)
 	_, submitWith := r.dataflowSubmitter()
 	submit := func(fault string) []string { return submitWith(fault, trialConf(fault, "8")...) }
 	r.expectRollbacks(submit,
