@@ -44,13 +44,18 @@ func TestAFileThatCannotBeOpenedGoesToNoTask(t *testing.T) {
 	end, err := step(t, Lines(path, dataflow.Text()), readable[0].ID, nil, -1, new(batches[string]))
 	must(t, err)
 	for _, c := range []struct {
-		option      SourceOption
-		read, fails bool
-		warnings    int
-	}{{fails: true}, {read: true}, {option: Watch(time.Nanosecond), warnings: 1}} {
+		option            SourceOption
+		read, fails       bool
+		workers, warnings int
+	}{
+		{workers: 2, fails: true},
+		{workers: 1, read: true},
+		{workers: 1, option: Watch(time.Nanosecond), fails: true},
+		{workers: 2, option: Watch(time.Nanosecond), warnings: 1},
+	} {
 		core, logs := observer.New(zap.WarnLevel)
 		s := Lines(path, dataflow.Text(), c.option)
-		opened, err := s.Open(t.Context(), dataflow.Task{Count: 1, Log: zap.New(core)})
+		opened, err := s.Open(t.Context(), dataflow.Task{Count: c.workers, Log: zap.New(core)})
 		must(t, err, os.Chmod(path, 0))
 		r, _ := opened.(*reader[string])
 		r.IdentifyByContents(true)

@@ -110,11 +110,12 @@ func headOf(text io.Reader, above int) (uint32, error) {
 	var line []byte
 	for {
 		c, err := in.ReadByte()
+		atEnd := errors.Is(err, io.EOF)
 		switch {
 		case err == nil && c != '\n' && c != '\r':
 			line = append(line, c)
 			continue
-		case err != nil && !errors.Is(err, io.EOF):
+		case err != nil && !atEnd:
 			return 0, damaged(err)
 		case trimLine(line) == nil:
 		case above == 0:
@@ -122,7 +123,7 @@ func headOf(text io.Reader, above int) (uint32, error) {
 		default:
 			above--
 		}
-		if err != nil {
+		if atEnd {
 			return 0, nil
 		}
 		line = line[:0]

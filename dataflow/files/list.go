@@ -64,8 +64,8 @@ func (r *reader[T]) ReviewListing() error {
 	return r.reviewDenied()
 }
 
-// reviewDenied reports the files that cannot be opened, unless they are known to have been read. It is an error if no later listing can find
-// them. It needs s.mu.
+// reviewDenied reports the files that cannot be opened, unless they are known to have been read. It is an error unless another worker may
+// have read them, and a later listing would find them if not. It needs s.mu.
 func (r *reader[T]) reviewDenied() error {
 	s := r.source
 	for path, reported := range s.denied {
@@ -73,11 +73,11 @@ func (r *reader[T]) reviewDenied() error {
 			continue
 		}
 		err := fmt.Errorf("open %s: %w; make it readable, or move it away if it has been read", path, fs.ErrPermission)
-		if s.watch == 0 {
+		if s.watch == 0 || len(s.tasks) >= r.task.Count {
 			return err
 		}
 		s.denied[path] = true
-		r.warn(err)
+		r.warn(fmt.Errorf("%w; event time goes on without it, so its records may be late", err))
 	}
 	return nil
 }

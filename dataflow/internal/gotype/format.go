@@ -4,7 +4,10 @@ package gotype
 
 // This file asks a format, when the job is built, whether it can carry its type.
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // CheckWriting returns why a format cannot write its records exactly. A sink reports that from Describe.
 func CheckWriting(format any) error {
@@ -33,8 +36,12 @@ func (t *Type) CheckVisible() error {
 // CheckRecord applies [Type.CheckVisible] to a record, and to its Value if it is a Result or embeds one.
 func (t *Type) CheckRecord() error {
 	if p := t.Plain(); p.Kind == Struct && !p.Writes.JSON && !p.Writes.Text {
-		for _, f := range p.Fields(Rules{}) {
-			if err := f.Type.CheckVisible(); f.Outcome && err != nil {
+		fields := p.Fields(Rules{Tags: []string{"json"}})
+		for _, f := range fields {
+			shadows := func(other Field) bool {
+				return ByDepth(other, f) < 0 && (other.Name == f.Name || other.GoName == f.GoName)
+			}
+			if err := f.Type.CheckVisible(); f.Outcome && err != nil && !slices.ContainsFunc(fields, shadows) {
 				return f.Refuse(err)
 			}
 		}

@@ -106,6 +106,13 @@ func TestUnexportedFieldsOutsideAKeyAreLeftOut(t *testing.T) {
 	if err != nil || !strings.HasSuffix(string(text), `"value":{"User":"ann","Token":{},"Extra":[{}]}}`) {
 		t.Errorf("got %s and %v", text, err)
 	}
+	type shadowing struct {
+		dataflow.Result[visit, token]
+		Value int `json:"value"`
+	}
+	if err := gotype.CheckWriting(dataflow.JSON[shadowing]()); err != nil {
+		t.Error(err)
+	}
 	var read login
 	if err := dataflow.JSON[login]().Decode([]byte(`{"Token":{"secret":"a"}}`), &read); err != nil || read.Token.secret != "" {
 		t.Errorf("got %+v and %v", read, err)

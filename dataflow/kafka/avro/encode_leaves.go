@@ -200,7 +200,7 @@ func (c writers) ticks(w writing) (valueWriter, error) {
 		case gotype.Time:
 			ticks, err = c.ticksOf(*gotype.Pointer[time.Time](v), n.logical)
 		case gotype.String:
-			ticks, err = c.ticksOfText(v.String(), n.logical)
+			ticks, err = ticksOfText(v.String(), n.logical)
 		case gotype.Duration:
 			ticks = v.Int() / int64(n.unit)
 		default:
@@ -215,7 +215,7 @@ func (c writers) ticks(w writing) (valueWriter, error) {
 	}, nil
 }
 
-func (c writers) ticksOfText(text string, l logical) (int64, error) {
+func ticksOfText(text string, l logical) (int64, error) {
 	layout := time.RFC3339Nano
 	if len(text) == len(time.DateOnly) && l.unit == gotype.Day {
 		layout = time.DateOnly
@@ -224,7 +224,7 @@ func (c writers) ticksOfText(text string, l logical) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return c.ticksOf(t, l)
+	return writers{}.ticksOf(t, l) // A text has its date, whichever windows lie before it.
 }
 
 func (c writers) ticksOf(t time.Time, l logical) (int64, error) {

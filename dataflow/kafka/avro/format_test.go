@@ -187,6 +187,7 @@ func TestWritingWithASchema(t *testing.T) {
 	bound := time.Date(2026, 3, 30, 0, 0, 0, 0, london).UTC()
 	days := &gotype.Calendar{Zone: london, IsBound: func(millis int64) bool { return millis == bound.UnixMilli() }}
 	expect(t, writeAs(logicalSchema("int", "date"), bound), string(encoded(20541)))
+	expect(t, writeAs(logicalSchema("int", "date"), bound.Format(time.RFC3339), days), string(encoded(20541)))
 	expect(t, writeAs[any](logicalSchema("int", "date"), bound, days), string(encoded(20542)))
 	expect(t, writeAs(connect("long", "io.debezium.time.MicroDuration"), time.Millisecond), string(encoded(1000)))
 	expect(t, writeAs(recordOf("io.debezium.data.VariableScaleDecimal", "scale", `"int"`, "value", `"bytes"`), 19.99), string(encoded(2, "\x07\xcf")))

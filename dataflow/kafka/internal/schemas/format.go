@@ -187,7 +187,7 @@ func (f *Format[T]) download(at address) (schema sr.Schema, referenced []string,
 				r.Subject = contextOf(at.subject) + r.Subject
 			}
 			found, err := client.SchemaByVersion(sr.WithParams(ctx, sr.ShowDeleted), r.Subject, r.Version)
-			if f.Type == sr.TypeProtobuf && refused(err) { // Its records can be read without it, with fewer checks.
+			if _, isAnswer := errors.AsType[*sr.ResponseError](err); isAnswer && f.Type == sr.TypeProtobuf { // Its records can be read without it, with fewer checks.
 				continue
 			}
 			if err == nil {

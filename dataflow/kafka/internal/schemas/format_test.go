@@ -72,7 +72,7 @@ func TestProtobufDoesWithoutAnImportThatItMayNotRead(t *testing.T) {
 	format := echo(Settings{Registry: kafkaclient.Registry{URL: serve(t, func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case strings.Contains(r.URL.Path, "denied"):
-			http.Error(w, `{"error_code": 40301}`, http.StatusForbidden)
+			http.Error(w, "no", http.StatusUnauthorized)
 		case strings.Contains(r.URL.Path, "part"):
 			fmt.Fprint(w, `{"schema": "part"}`)
 		default:
