@@ -63,11 +63,11 @@ func (p *planner) appenderFor(t *gotype.Type, c columnType) (appender, error) {
 	case t.Kind == gotype.Nullable && (!isPointer || !t.Go.Implements(valuer) || t.Elem.Go.Implements(valuer)):
 		return p.nullable(t, c)
 	case t.Go.Implements(valuer), t.Writes.SQL && t.Kind == gotype.Struct && !c.isJSON():
-		return p.valuer(t, c), nil
+		return p.valuer(t, c), checkValuer(t)
 	case t.Kind == gotype.List && c.element != nil:
 		return p.array(t, *c.element, 1)
 	case t.Kind == gotype.Struct && !c.isJSON() && t.Lender() != "":
-		return nil, fmt.Errorf("%v has the methods of its embedded field %s, which leave out all other fields; give that field a name", t.Go, t.Lender())
+		return nil, errLent(t, t.Lender())
 	case t.Kind == gotype.Decimal && !c.isJSON():
 		return p.watch(t, c, decimalAppender(c)), nil
 	}
@@ -126,6 +126,30 @@ func (p *planner) valuer(t *gotype.Type, c columnType) appender {
 		}
 		return text(dst, reflect.ValueOf(&value).Elem())
 	}
+}
+
+func errLent(t *gotype.Type, field string) error {
+	return fmt.Errorf("%v has the methods of its embedded field %s, which leave out all other fields; give that field a name", t.Go, field)
+}
+
+// checkValuer refuses a struct whose method Value is that of one of its fields. It compares their zero values, as gotype.Type.Lender does.
+func checkValuer(t *gotype.Type) error {
+	fields := t.Fields(gotype.Rules{Tags: []string{"db", "json"}, Inline: func(gotype.Field) bool { return false }})
+	for _, f := range fields {
+		if len(fields) > 1 && f.Embedded && f.Type.Writes.SQL {
+			if own := zeroValue(t); own != nil && reflect.DeepEqual(own, zeroValue(f.Type)) {
+				return errLent(t, f.GoName)
+			}
+		}
+	}
+	return nil
+}
+
+func zeroValue(t *gotype.Type) driver.Value {
+	defer func() { _ = recover() }() // A method need not expect the zero value.
+	valuer, _ := reflect.TypeAssert[driver.Valuer](reflect.New(t.Go))
+	value, _ := valuer.Value()
+	return value
 }
 
 var errEmptyDimension = errors.New("an array cannot have an inner list that is empty or nil; use a column of the type jsonb")

@@ -16,6 +16,7 @@ import (
 	"time"
 	_ "time/tzdata"
 
+	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgtype"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
@@ -71,6 +72,10 @@ func stored[V any](d database, columnType string, value V) string {
 
 func TestWrappedValuesFollowTheRulesOfPlainOnes(t *testing.T) {
 	d := start(t, "CREATE DOMAIN price AS numeric(6, 2); CREATE TYPE mood AS ENUM ('fine')")
+	type named struct {
+		uuid.UUID
+		Name string
+	}
 	type peer struct {
 		netip.Addr
 		Port int
@@ -96,6 +101,7 @@ func TestWrappedValuesFollowTheRulesOfPlainOnes(t *testing.T) {
 		{stored(d, "jsonb", []int(nil)), "NULL"},
 		{stored(d, "jsonb", []byte("[1]")), "[1]"},
 		{stored(d, "text", peer{netip.IPv6Loopback(), 443}), "refused"},
+		{stored(d, "text", named{uuid.Max, "ann"}), "refused"},
 		{stored(d, "inet", netip.MustParseAddr("::1")), "::1/128"},
 		{stored(d, "text", &url.URL{Scheme: "a", Host: "b"}), "a://b"},
 		{stored(d, "numeric", new(big.Int).Lsh(big.NewInt(1), 70)), "1180591620717411303424"},
