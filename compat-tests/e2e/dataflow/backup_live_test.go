@@ -62,7 +62,7 @@ func TestExactAfterARestore(t *testing.T) {
 	}
 }
 
-// TestTheAdviceAfterALossWorks loses a part of the state for good, which halts the job and fails an update that would divide it.
+// TestTheAdviceAfterALossWorks loses a part of the state for good, which fails an update that would divide it, and halts its rollback.
 func TestTheAdviceAfterALossWorks(t *testing.T) {
 	for _, remedy := range []string{"import", "rm"} {
 		t.Run(remedy, func(t *testing.T) {
@@ -72,11 +72,16 @@ func TestTheAdviceAfterALossWorks(t *testing.T) {
 			j.StateCommand("export", j.name, export)
 			j.Lose("two")
 			j.awaitProblem("state-recovering", "all of it is only on")
-			j.AwaitEvery(time.Second, "the job to halt", func() bool {
+			update := make(chan error, 1)
+			go func() { update <- j.submit("more-groups", "--update", "-c", "gust.update.drain.secs=1") }()
+			j.AwaitEvery(time.Second, "the conversion to wait for the lost state", func() bool { return j.hasProblem("updating", "converting") })
+			j.AwaitEvery(time.Second, "the update to fail", func() bool {
 				_ = j.TryStateCommand("rm", j.name, "--lost") // Nimbus may have noticed only some of the lost states.
-				return j.hasProblem("dataflow-halted", "restore an export with gust state import --force or remove all of its state")
+				return len(update) > 0
 			})
-			expectRefusal(t, j.submit("more-groups", "--update"), "or start from scratch with gust state rm sums --all-machines")
+			failure := <-update
+			expectRefusal(t, failure, "or start from scratch with gust state rm sums --all-machines")
+			expectRefusal(t, failure, "restore an export with gust state import --force or remove all of its state")
 
 			j.Kill(j.name)
 			if remedy == "import" {
