@@ -20,7 +20,10 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -181,5 +184,42 @@ func TestAHomeThatLiesAboutItsShare(t *testing.T) {
 		if _, err := span.DeliveryCall().Ask(ctx, member, span.Proved[span.Delivery]{Proof: ofUS, Request: d}); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: %v", want, err)
 		}
+	}
+}
+
+func TestAMemberListsTheVersionsOfItsHome(t *testing.T) {
+	t.Parallel()
+	testbed.Long(t)
+	eu, us := startPairWith(t, func(_ string, conf config.Conf, peer map[string]any) {
+		peer["may"] = []any{"run"}
+		ports, err := testbed.PortRanges(1, 2) // Both versions need one at the switch.
+		must(t, err)
+		conf[config.GustGatewayPorts] = []any{int64(ports[0]), int64(ports[0] + 1)}
+	})
+	eu.SupervisorOn(t, "e", nimbustest.Host, map[string]string{"gust.version": "test"}, 6700)
+	us.awaitSitePart(t, eu.submit(t, 1))
+	client := eu.Client(t)
+	code, err := rpc.Encode(t.Context(), nimbustest.WordCount(1, 2, 4))
+	must(t, err)
+	nimbustest.Until(t, "the update to be accepted", func() bool {
+		conf := `{"gust.topology.sites": {"count": "us"}, "gust.update.drain.secs": 1, "gust.update.rollback": false}`
+		_, err := update.Call().Ask(t.Context(), client, update.Request{Topology: "words", Jar: nimbustest.Upload(t, client), Conf: conf, Code: code})
+		if !strings.Contains(fmt.Sprint(err), "unreachable") { // The gateway may not have reported the member yet.
+			must(t, err)
+		}
+		return err == nil
+	})
+	var h update.History
+	member := us.Client(t)
+	describe := func() string {
+		home, err := update.HistoryCall().Ask(t.Context(), client, update.Query{Topology: "words"})
+		return fmt.Sprintf("us has %+v, and eu %+v, %v", h, home, err)
+	}
+	testbed.Poll{Explain: describe}.Until(t, "the second version in us", func() bool {
+		h, _ = update.HistoryCall().Ask(t.Context(), member, update.Query{Topology: "words"})
+		return h.Current == 2
+	})
+	if len(h.Versions) != 2 || h.Versions[1].Kind != update.Updated || h.Versions[1].By != "site eu" {
+		t.Errorf("the history in us is %+v", h)
 	}
 }

@@ -37,6 +37,8 @@ type Share struct {
 	Active bool `json:"active"`
 	// Judged means that the topology is a new version on which the home has no verdict yet.
 	Judged bool `json:"judged,omitempty"`
+	// Versions is the topology's history, and is empty if the topology has never been updated.
+	Versions []Version `json:"versions,omitempty"`
 	// Revision is the home's Span.Revision. Files and Credentials are at least as new as it.
 	Revision int64  `json:"revision"`
 	Files    []File `json:"files"`

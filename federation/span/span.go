@@ -52,6 +52,8 @@ type Span struct {
 	// Judged is set in a member while it watches its workers for the home's verdict on an update. Trouble is what it has found.
 	Judged  bool    `json:"judged,omitempty"`
 	Trouble Trouble `json:"trouble,omitzero"`
+	// Versions is set in a member, and is the Share.Versions with which it has admitted the topology.
+	Versions []Version `json:"versions,omitempty"`
 	// Ended means that the topology was removed from this site. The record stays while the home still offers the topology, which would
 	// otherwise be admitted again.
 	Ended bool `json:"ended,omitempty"`

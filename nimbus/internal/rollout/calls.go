@@ -120,7 +120,26 @@ func (c *Controller) History(ctx context.Context, q update.Query) (update.Histor
 	if err != nil {
 		return update.History{}, err
 	}
+	if t.MultiSite != nil && len(t.MultiSite.Versions) > 0 {
+		return historyInMember(t), nil
+	}
 	return c.describeHistory(t, stored), nil
+}
+
+// historyInMember lists the versions that the home has sent with a site part. The home's verdict on the last one is not sent.
+func historyInMember(t *model.Topology) update.History {
+	var versions []update.Version
+	for _, x := range t.MultiSite.Versions {
+		versions = append(versions, update.Version{
+			Number: x.Number, Kind: update.Kind(x.Kind), Restores: x.Restores, Time: x.Time, Status: update.Status(x.Status),
+			By: "site " + t.MultiSite.Home,
+		})
+	}
+	current := &versions[len(versions)-1]
+	current.ID = t.ID
+	current.Status = update.Running
+	current.Why = t.MultiSite.Trouble.Why
+	return update.History{Topology: t.Name(), Current: current.Number, Versions: versions}
 }
 
 // HistoryOf is History for another part of Nimbus. It has no versions if the topology has never been updated.
