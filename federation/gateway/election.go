@@ -38,6 +38,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/netio/accept"
@@ -291,7 +292,7 @@ func (c *candidate) act(ctx context.Context, t *term, previous sitestore.ActiveG
 	if previous.Term != 0 && previous.Disk != c.self.Disk {
 		parts.Go(func() { g.announceFailover(during, previous.Host, mirrored) })
 	}
-	err := c.promote(during, c.self.Disk)
+	err := c.promote(during, mirror.Elected)
 	if err == nil {
 		c.acting.Store(&acting{g, func(conn net.Conn) {
 			defer context.AfterFunc(during, func() { _ = conn.Close() })()

@@ -213,6 +213,22 @@ func TestNothingAckedIsLostUnderFaults(t *testing.T) {
 	d.checkRows(t)
 }
 
+func TestAMirrorThatNoLedgerNamesIsNotServed(t *testing.T) {
+	t.Parallel()
+	testbed.Long(t)
+	d := startTwoDisks(t)
+	d.awaitInSync(t)
+	d.standby.stop()
+	d.work(t)
+	d.active.stop()
+	must(t, sitestore.New(d.eu.State).StreamLedger(sitestore.GatewayID{}).Write(t.Context(), struct{}{}))
+	d.eu.startOn(t, hostB).awaitRole(t, roleActive)
+	nimbustest.Until(t, "the mirror to be set aside", func() bool {
+		aside, _ := filepath.Glob(filepath.Join(d.standby.gateway.cfg.Streams.Dir, "_notes.*"))
+		return len(aside) == 1
+	})
+}
+
 func TestASiteIsToldWhatAnAckMeans(t *testing.T) {
 	t.Parallel()
 	eu, _ := startPair(t, "run")

@@ -190,6 +190,7 @@ func (c *candidate) handOverTuples(ctx context.Context, id string, dialTaken, di
 	if err != nil {
 		return err
 	}
+	taken = border.Mirrors(c.cfg.Dir, c.Log).Redundant(taken)
 	if err := border.SkipTaken(ctx, filepath.Join(c.cfg.Dir, id), taken, c.Log); err != nil {
 		return err
 	}

@@ -53,6 +53,8 @@ type Terms struct {
 	// TakeoverSecs is how long the site may be unreachable while a standby gateway replaces the active one. It is 0 in a site with one
 	// gateway.
 	TakeoverSecs int `json:"takeover_secs,omitempty"`
+	// Mirrors means that the site has a standby gateway configured, and runs a release that mirrors the active one's disk.
+	Mirrors bool `json:"mirrors,omitempty"`
 }
 
 // ViewFor returns the view that the site here, which stores these records, reports to a peer.

@@ -54,6 +54,8 @@ type offer struct {
 	ID   string `json:"id"`
 	// Mirror is the id under which the files were last mirrored.
 	Mirror string `json:"mirror,omitempty"`
+	// Promoted is set if they are a mirror, which may lack rows.
+	Promoted bool `json:"promoted,omitempty"`
 }
 
 // piece is the next part of a file. A piece without a name ends the stream's files.
@@ -104,7 +106,7 @@ func handOver(dir string, log *zap.Logger, dial func() (net.Conn, error)) (gone 
 	l := newLineConn(conn, maxLine)
 	defer l.close()
 	var answer ruling
-	err = l.roundTrip(offer{filepath.Base(dir), t.ID, mirror.LogID(dir)}, &answer)
+	err = l.roundTrip(offer{filepath.Base(dir), t.ID, mirror.LogID(dir), mirror.Promoted(dir)}, &answer)
 	if err == nil && answer.Verdict == verdictSend {
 		if err = sendFiles(l, dir); err == nil {
 			err = l.roundTrip(piece{}, &answer)
@@ -176,7 +178,7 @@ func (h *Hub) answerTo(ctx context.Context, o offer, from sitestore.GatewayID) (
 	switch own := h.streams[o.Name]; {
 	case h.streams == nil:
 		return "", errHubStopped
-	case slices.Contains(h.removed, o.ID):
+	case slices.Contains(h.removed, o.ID), own == nil && o.Promoted:
 		return verdictAside, nil
 	case own == nil && len(h.streams) < maxStreams:
 		return verdictSend, nil

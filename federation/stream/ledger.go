@@ -81,7 +81,7 @@ func (h *Hub) readLedger(ctx context.Context) (l ledger, _ error) {
 		at, recorded := l.Streams[e.Name()]
 		current := at.Gateway.Disk == self.Disk || t.ID != "" && at.Mirrors.Has(mirror.LogID(dir), self.Disk)
 		switch {
-		case recorded && !current, t.ID != "" && slices.Contains(l.Removed, t.ID):
+		case recorded && !current, !recorded && mirror.Promoted(dir), t.ID != "" && slices.Contains(l.Removed, t.ID):
 			if err := setAside(dir, h.log); err != nil {
 				return l, err
 			}

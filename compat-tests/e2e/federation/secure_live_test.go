@@ -50,6 +50,7 @@ func TestStateAndStreamsPassProtectedGateways(t *testing.T) {
 	eu, us := all[0], all[1]
 	configure(t, us, "gust.site.standby: eu\n")
 	gateways := withTwoGateways(t, eu)
+	gateways.processes[1].Kill() // It must not mirror the stream.
 	command(t, eu, "stream create notes n:int")
 	_, counts := submitCounting(t, eu, program)
 	counts()
@@ -58,6 +59,7 @@ func TestStateAndStreamsPassProtectedGateways(t *testing.T) {
 	counts()
 
 	gateways.processes[0].Kill()
+	gateways.start(t, 1)
 	awaitText(t, eu, "events", "has replaced the one on "+hostOf(0))
 	if text := command(t, eu, "site forget "+hostOf(0)); !strings.Contains(text, "the named stream notes") {
 		t.Errorf("the command says %q", text)

@@ -62,3 +62,9 @@ func LogID(dir string) string {
 	l, _ := readFile[label](filepath.Join(dir, labelFile)) // the label is empty after an error
 	return l.Ref.ID
 }
+
+// Promoted reports whether the journal in dir was a mirror, and has not been opened as the gateway's own since.
+func Promoted(dir string) bool {
+	l, _ := readFile[label](filepath.Join(dir, labelFile)) // the label is empty after an error
+	return l.Source != ""
+}

@@ -13,6 +13,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -176,7 +177,7 @@ func (b *bed) write(ctx context.Context, body string) error {
 // promoted makes the standby take over, and returns its records.
 func (b *bed) promoted(t *testing.T) string {
 	t.Helper()
-	must(t, logsIn(b.root).Promote(t.Context(), "b"))
+	must(t, logsIn(b.root).Promote(t.Context(), Elected))
 	j, err := journal.Open(filepath.Join(b.root, "log"), journal.Options{}, zap.NewNop())
 	must(t, err)
 	var all []string
@@ -214,6 +215,21 @@ func TestAnAcknowledgementWaitsForTheStandby(t *testing.T) {
 	}
 	if taken := logsIn(b.root).Taken(); len(taken) != 1 || taken[0] != (Taken{LogID(b.dir), b.journal.End()}) {
 		t.Errorf("it has taken over %v", taken)
+	}
+}
+
+func TestADiskKeepsWhatItClaimsToHave(t *testing.T) {
+	t.Parallel()
+	for active, redundant := range map[string]int{Elected: 0, "c": 1} {
+		b := newBed(t, t.TempDir(), time.Minute)
+		leave := b.connect(t)
+		b.awaitInSync(t)
+		leave()
+		logs := logsIn(b.root)
+		must(t, logs.Promote(t.Context(), active))
+		if got := logs.Redundant([]Taken{{ID: LogID(b.dir)}}); len(got) != redundant || len(logs.Taken()) != 1-redundant {
+			t.Errorf("with the active disk %q, it lists %v and would delete %v", active, logs.Taken(), got)
+		}
 	}
 }
 
@@ -264,7 +280,7 @@ func TestAStandbyContinuesOnlyTheSameJournal(t *testing.T) {
 		leave := b.connect(t)
 		b.awaitInSync(t)
 		leave()
-		must(t, b.write(t.Context(), fmt.Sprint(i)))
+		must(t, b.write(t.Context(), strconv.Itoa(i)))
 		if got := b.received.Load() / large; got != want {
 			t.Errorf("after connection %d, the first record was sent %d times", i, got)
 		}
@@ -333,7 +349,7 @@ func TestADamagedLabelIsLeftAlone(t *testing.T) {
 	must(t, err)
 	newer := []byte(`{"version":2,"content":{"ref":{"id":"id"}}}`)
 	for _, text := range [][]byte{whole[:len(whole)-1], bytes.Replace(whole, []byte(`"a"`), []byte(`"c"`), 1), append(checkLine(newer), newer...)} {
-		must(t, os.WriteFile(path, text, 0o600), logsIn(root).Promote(t.Context(), "b"))
+		must(t, os.WriteFile(path, text, 0o600), logsIn(root).Promote(t.Context(), Elected))
 		if _, err := os.Stat(path); err != nil || LogID(dir) != "" {
 			t.Errorf("%q: the id is %q, %v", text, LogID(dir), err)
 		}
@@ -364,6 +380,6 @@ func FuzzReceive(f *testing.F) {
 		if logs.Receive(t.Context(), "a", Ref{"log", "log", "id"}, replayed{in: bytes.NewReader(data)}) == nil {
 			t.Error("a stream has ended without an error")
 		}
-		must(t, logs.Promote(t.Context(), "b"))
+		must(t, logs.Promote(t.Context(), Elected))
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"go.uber.org/zap"
 
@@ -30,11 +31,23 @@ type Taken struct {
 	End uint64 `json:"end"`
 }
 
-// Taken lists what Promote has taken over, the oldest first. The gateways from which it came need not hand that over.
+// Taken lists what Promote has taken over at elections, the oldest first. Other gateways need not hand that over.
 func (l *Logs) Taken() []Taken {
 	taken, _ := readFile[[]Taken](filepath.Join(l.dir, takenFile)) // Without the list, records are only repeated.
 	return taken
 }
+
+// Redundant returns the entries of the active gateway's Taken whose records this disk may delete. It leaves out those that this
+// disk lists too, because others may have deleted their records for that reason.
+func (l *Logs) Redundant(theirs []Taken) []Taken {
+	own := l.Taken()
+	return slices.DeleteFunc(theirs, func(t Taken) bool {
+		return slices.ContainsFunc(own, func(o Taken) bool { return o.ID == t.ID })
+	})
+}
+
+// Elected is the argument of Promote on the gateway that has been elected.
+const Elected = ""
 
 // Promote installs all mirrors except those from the active gateway's disk. Nothing else may use the mirrors or the gateway's own
 // items meanwhile. After a crash, the next call installs the rest.
@@ -62,7 +75,7 @@ func (l *Logs) Promote(ctx context.Context, active string) error {
 		l.forget(dir)
 		taken = append(taken, Taken{found.Ref.ID, end})
 	}
-	if taken == nil {
+	if taken == nil || active != Elected { // A standby hands over what it has installed.
 		return nil
 	}
 	taken = append(l.Taken(), taken...)

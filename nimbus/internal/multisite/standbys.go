@@ -23,7 +23,7 @@ func (co *Coordinator) AckWarning(ctx context.Context, t *model.Topology) string
 	var alone []string
 	for _, site := range t.MultiSite.Plan.Placement.Members {
 		terms, known := report.Terms[site]
-		single := known && terms.TakeoverSecs == 0
+		single := known && !terms.Mirrors
 		if site == t.MultiSite.Here {
 			single = max(len(report.Gateways), len(co.cfg.Conf.Strings(config.GustGatewayHosts))) < 2
 		}
