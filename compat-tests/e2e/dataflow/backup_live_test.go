@@ -12,8 +12,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gust-stream/gust/compat-tests/e2e/dataflow/rig"
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/internal/state/backup"
 )
 
@@ -57,5 +59,38 @@ func TestExactAfterARestore(t *testing.T) {
 	}
 	if got[first] != 1 {
 		t.Errorf("%q, which precedes the export, was written %d times", first, got[first])
+	}
+}
+
+// TestTheAdviceAfterALossWorks loses a part of the state for good, which fails an update that would divide it, and halts its rollback.
+func TestTheAdviceAfterALossWorks(t *testing.T) {
+	for _, remedy := range []string{"import", "rm"} {
+		t.Run(remedy, func(t *testing.T) {
+			c := rig.Start(t, rig.Options{Supervisors: []string{"one", "two"}, Adjust: func(o *gustcluster.Options) { o.JVMs = gustcluster.NoJVMs }})
+			j := submit(t, c, "sums", "with-extra", "-c", "gust.state.copies=0")
+			export := t.TempDir()
+			j.StateCommand("export", j.name, export)
+			j.Lose("two")
+			j.awaitProblem("state-recovering", "all of it is only on")
+			update := make(chan error, 1)
+			go func() { update <- j.submit("more-groups", "--update", "-c", "gust.update.drain.secs=1") }()
+			j.AwaitEvery(time.Second, "the conversion to wait for the lost state", func() bool { return j.hasProblem("updating", "converting") })
+			j.AwaitEvery(time.Second, "the update to fail", func() bool {
+				_ = j.TryStateCommand("rm", j.name, "--lost") // Nimbus may have noticed only some of the lost states.
+				return len(update) > 0
+			})
+			failure := <-update
+			expectRefusal(t, failure, "or start from scratch with gust state rm sums --all-machines")
+			expectRefusal(t, failure, "restore an export with gust state import --force or remove all of its state")
+
+			j.Kill(j.name)
+			if remedy == "import" {
+				j.StateCommand("import", j.name, export, "--force")
+			} else {
+				j.StateCommand("rm", j.name, "--all-machines")
+			}
+			j.Must(j.submit("with-extra"))
+			j.progress()
+		})
 	}
 }
