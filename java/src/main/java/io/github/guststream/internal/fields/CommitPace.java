@@ -29,7 +29,7 @@ final class CommitPace {
     private static final int STEP = 8;
 
     private long began;
-    private long lastEncoding;
+    private long lastEncoding = Long.MAX_VALUE;
     private long busyRest;
     private long stalledRest;
     private long gathering;
