@@ -41,23 +41,31 @@ type version struct {
 	// head is 0 for a file without a record. above is the number of lines before the head, apart from blank ones.
 	head  uint32
 	above int
+	// first is the checksum of the first record below the titles of a CSV file, or of the first line that does not begin with "#". It is 0 if
+	// that is the head. It depends on the type of the records, so it chooses no task, and only tells apart two files with one head.
+	first uint32
+}
+
+// differs reports whether two files begin with different records.
+func (v version) differs(other version) bool {
+	return v.head != other.head || v.first != 0 && other.first != 0 && v.first != other.first
 }
 
 // versionFormat follows the path in an ID. A dataflow shows an ID only up to a zero byte.
-const versionFormat = "%x/%d/%d/%d"
+const versionFormat = "%x/%x/%d/%d/%d"
 
 func (v version) id() string {
 	if !v.exact {
 		return v.path
 	}
-	return v.path + "\x00" + fmt.Sprintf(versionFormat, v.head, v.above, v.stamp.size, v.stamp.modified)
+	return v.path + "\x00" + fmt.Sprintf(versionFormat, v.head, v.first, v.above, v.stamp.size, v.stamp.modified)
 }
 
 func (s *source[T]) parseVersion(id string) (v version, err error) {
 	var rest string
 	v.path, rest, v.exact = strings.Cut(id, "\x00")
 	if v.exact {
-		if _, err := fmt.Sscanf(rest, versionFormat, &v.head, &v.above, &v.stamp.size, &v.stamp.modified); err != nil {
+		if _, err := fmt.Sscanf(rest, versionFormat, &v.head, &v.first, &v.above, &v.stamp.size, &v.stamp.modified); err != nil {
 			return v, dataflow.Halt(errors.New("its ID in the checkpoint is damaged, or was written by a newer version of gust"))
 		}
 	}
@@ -97,9 +105,39 @@ func (s *source[T]) versionAt(path string, info fs.FileInfo) (version, error) {
 	case err != nil: // Every process finds the same fault, and the task that reads the file reports it.
 		v.head = max(uint32(numberOf(path)), 1)
 	default:
+		v.first = s.firstBelowTitles(path, v.stamp)
 		s.heads.seen[path] = v
 	}
 	return v, nil
+}
+
+// firstBelowTitles returns version.first, or 0 if the file no longer has the given stamp. The task that reads the file reports any fault.
+func (s *source[T]) firstBelowTitles(path string, listed stamp) uint32 {
+	t, err := openText(path, s.encoding)
+	if err != nil {
+		return 0
+	}
+	defer t.file.Close() //nolint:errcheck // it was only read
+	in, err := newScanner(io.LimitReader(t, maxHead), s.maxRecord)
+	if err != nil || stampOf(t.info) != listed {
+		return 0
+	}
+	layout, err := s.begin(in)
+	isBelow := layout.titles > 0
+	for err == nil {
+		var r record
+		r, err = in.next()
+		switch {
+		case err != nil, len(r.data) == 0, layout.skip != nil && layout.skip(r.data):
+		case s.aboveHead == 0 && r.data[0] == '#': // The logs of IIS and Zeek begin with such lines.
+			isBelow = true
+		case isBelow:
+			return max(crc32.ChecksumIEEE(r.data), 1)
+		default:
+			return 0
+		}
+	}
+	return 0
 }
 
 // maxHead is the most bytes that are read to find a head.

@@ -7,7 +7,8 @@ package files
 // A file continues a known one if it begins with all the text that was read of that, and one of these holds:
 //   - It has the same path.
 //   - The text has left its path, and the file has the same time of modification and no further text. A rename and gzip keep that time.
-//   - The text has left its path, the file's name is a rotation of that path, and the file has grown or another has taken the path.
+//   - The text has left its path, the file's name is a rotation of that path, and the file has grown or been compressed, or another has
+//     taken the path.
 //
 // An equal file beside the known one is thus a file of its own, and so is one that arrives after the known one was deleted.
 
@@ -32,8 +33,9 @@ import (
 type knownFile[T any] struct {
 	reader *reader[T]
 	path   string
-	// head is 0 if it is unknown.
+	// head and first are those of its version. Each is 0 if it is unknown.
 	head     uint32
+	first    uint32
 	at       position
 	finished bool
 }
@@ -60,7 +62,7 @@ func (r *reader[T]) note(f *knownFile[T], v version, at position, finished bool)
 	r.source.mu.Lock()
 	defer r.source.mu.Unlock()
 	if f == nil {
-		f = &knownFile[T]{reader: r, path: v.path, head: v.head}
+		f = &knownFile[T]{reader: r, path: v.path, head: v.head, first: v.first}
 	}
 	f.at = at
 	f.finished = finished
@@ -196,7 +198,8 @@ func (s *source[T]) hasMoved(f *knownFile[T], v version, info fs.FileInfo, grown
 	there, err := os.Stat(f.path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return renamed || rotated && grown, nil
+		compressed := strings.HasSuffix(v.path, ".gz") && !strings.HasSuffix(f.path, ".gz")
+		return renamed || rotated && (grown || compressed), nil
 	case err != nil:
 		return false, err
 	case os.SameFile(there, info):
@@ -235,13 +238,14 @@ func (s *source[T]) latestAt(path string, now stamp) (latest *knownFile[T], unch
 // checkEdit halts the job if v is an edited form of the file f that was read at its path, because its new records cannot be told from the
 // old ones. A file with another first record is a new one, and so is any file whose predecessor has another name now. It needs s.mu.
 func (s *source[T]) checkEdit(f *knownFile[T], v version) error {
-	if !f.finished || f.at.Place.Offset == 0 || v.head == 0 || f.head != 0 && f.head != v.head || s.checked[v.path] == v.stamp {
+	read := version{path: f.path, exact: f.head != 0, stamp: f.at.stamp(), head: f.head, first: f.first}
+	if !f.finished || f.at.Place.Offset == 0 || v.head == 0 || read.exact && read.differs(v) || s.checked[v.path] == v.stamp {
 		return nil
 	}
 	same, err := s.begins(v.path, f.at.Place)
 	if err == nil && !same {
 		var moved string
-		moved, err = s.search(version{path: f.path, exact: f.head != 0, stamp: f.at.stamp(), head: f.head}, f.at)
+		moved, err = s.search(read, f.at)
 		same = moved != ""
 	}
 	if err != nil {

@@ -96,6 +96,11 @@ func TestAFileIsNotReadAgainWhenItIsCompressed(t *testing.T) {
 	run()
 	must(t, os.Rename(dir+"/log.gz", dir+"/log.1.gz"), os.Chtimes(save(t, dir+"/other.gz", zipped("a\nb\n")), then, then))
 	run("a", "b")
+	must(t, os.Chtimes(save(t, dir+"/app-01.log", "c\n"), then, then))
+	run("c")
+	save(t, dir+"/app-01.log.gz", zipped("c\n")) // A logger does not keep the time of modification.
+	must(t, os.Remove(dir+"/app-01.log"))
+	run()
 }
 
 func TestARenameBeyondTheWorkerIsReported(t *testing.T) {

@@ -51,7 +51,7 @@ func (s *source[T]) locate(v version, at position) (path string, verified bool, 
 // holds reports whether the file at a path has the head of v, and begins with what was read of it.
 func (s *source[T]) holds(path string, info fs.FileInfo, v version, at position) (bool, error) {
 	if v.exact {
-		if found, err := s.versionAt(path, info); err != nil || found.head != v.head {
+		if found, err := s.versionAt(path, info); err != nil || found.head != v.head || at.Place.Offset == 0 && found.differs(v) {
 			return false, err
 		}
 	}

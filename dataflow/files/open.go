@@ -144,10 +144,10 @@ func (f *fileReader[T]) claim(out output[T], path string) (proceed bool, err err
 	}
 	// The comparisons go by the path, so they are void if that has got another file meanwhile.
 	now, statErr := os.Stat(path)
-	isReplaced := s.watch > 0 && f.exact && v.head != f.head
+	isReplaced := s.watch > 0 && f.exact && v.differs(f.version)
 	waits := found != nil && !earlier.finished || statErr != nil || !os.SameFile(now, f.text.info) || isReplaced
 	if err == nil && !waits && f.known == nil {
-		f.known = &knownFile[T]{reader: f.reader, path: f.path, head: v.head, at: at}
+		f.known = &knownFile[T]{reader: f.reader, path: f.path, head: v.head, first: v.first, at: at}
 		s.remember(f.known)
 	}
 	s.mu.Unlock()

@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/text/encoding/charmap"
 
@@ -50,4 +51,34 @@ func TestNoFileIsReadAgainWithOtherOptions(t *testing.T) {
 	save(t, dir+"/new", "name\ncaf\xe9\n")
 	expect(count(t, state, latin), "[1] <nil>")
 	expect(count(t, state, func() dataflow.Source[string] { return Lines(dir, dataflow.Text()) }), "between CSV and lines")
+}
+
+func TestAReportWithATitleIsReplaced(t *testing.T) {
+	dir := t.TempDir()
+	state := new(engine.Memory)
+	type row struct{ Name, Shop string }
+	for i, c := range []struct{ records, want string }{
+		{"ann,a\n", "[1] <nil>"},
+		{"ann,a\nbob,b\n", "[1] <nil>"},
+		{"cat,c\ndan,d\neve,e\n", "[3] <nil>"},
+		{"cat,c\nfay,f\n", "has changed since it was read"},
+	} {
+		path := save(t, dir+"/report.csv", "Daily report\n\nname,shop\n"+c.records)
+		must(t, os.Chtimes(path, time.Time{}, time.Unix(int64(1000+i), 0)))
+		if got := count(t, state, func() dataflow.Source[row] { return CSV[row](dir) }); !strings.Contains(got, c.want) {
+			t.Fatalf("%q: got %s, want %s", c.records, got, c.want)
+		}
+	}
+}
+
+func TestALogWithABannerIsReplaced(t *testing.T) {
+	dir := t.TempDir()
+	state := new(engine.Memory)
+	for i := range int64(2) {
+		path := save(t, dir+"/log", fmt.Sprintf("#Software: a server\n#Fields: time\n%d\n", i))
+		must(t, os.Chtimes(path, time.Time{}, time.Unix(1000+i, 0)))
+		if got := count(t, state, func() dataflow.Source[string] { return Lines(dir, dataflow.Text()) }); got != "[3] <nil>" {
+			t.Fatalf("got %s from log %d", got, i)
+		}
+	}
 }

@@ -280,17 +280,22 @@ func TestABackFillFromManyFilesFiresWindowsEarly(t *testing.T) {
 		}
 		save(t, fmt.Sprintf("%s/%03d", dir, day), string(text))
 	}
-	var read, readAtFirstResult atomic.Int64
+	var read atomic.Int64
+	var fired atomic.Bool
 	df := jobtest.New("count")
 	df.CheckpointInterval = time.Hour
 	seconds := dataflow.From(df, "in", JSONLines[int64](dir), dataflow.Tasks(1), dataflow.EventTime(func(s int64) time.Time {
-		read.Add(1)
+		if read.Add(1) == days*perDay*9/10 { // The source could otherwise end before the windows' task has had a core.
+			if err := testbed.Await(t.Context(), "the first result", time.Millisecond, func() (bool, error) { return fired.Load(), nil }); err != nil {
+				t.Error(err)
+			}
+		}
 		return time.Unix(s, 0)
 	}, 0))
 	counts := dataflow.Aggregate(dataflow.KeyBy(seconds, func(int64) bool { return true }), "count", dataflow.Tumbling(time.Hour), dataflow.Count[int64]())
-	dataflow.Discard(dataflow.Map(counts, func(dataflow.Result[bool, int64]) bool { return readAtFirstResult.CompareAndSwap(0, read.Load()) }))
+	dataflow.Discard(dataflow.Map(counts, func(dataflow.Result[bool, int64]) bool { return fired.Swap(true) }))
 	must(t, jobtest.Start(t, df, nil, false).Wait())
-	if read.Load() != days*perDay || readAtFirstResult.Load() > days*perDay*9/10 {
-		t.Errorf("the first result came after %d of %d records", readAtFirstResult.Load(), read.Load())
+	if read.Load() != days*perDay {
+		t.Errorf("%d records were read", read.Load())
 	}
 }
