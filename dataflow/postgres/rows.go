@@ -5,6 +5,7 @@ package postgres
 // This file turns records into lines in the text format of COPY, which the server can parse for a column of any type.
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"reflect"
@@ -48,11 +49,16 @@ func isInlined(f gotype.Field) bool {
 	return f.Promotes() && f.Type.Go.Kind() == reflect.Struct && !isOpaque
 }
 
-// checkVisible returns an error if the value of a Result, or a part of an upsert's key, would always be {}.
+// checkVisible returns an error if the value of a Result would always be {}, or if a part of an upsert's key would be left out.
 func checkVisible(fields []gotype.Field, types []columnType, key []string) error {
 	for i, f := range fields {
-		matters := f.Outcome || slices.Contains(key, f.Name)
-		if err := f.Type.CheckVisible(); err != nil && matters && types[i].isJSON() {
+		var err error
+		if slices.Contains(key, f.Name) {
+			err = cmp.Or(f.Type.CheckVisible(), f.Type.CheckKey())
+		} else if f.Outcome {
+			err = f.Type.CheckVisible()
+		}
+		if err != nil && types[i].isJSON() {
 			return f.Refuse(err)
 		}
 	}

@@ -23,6 +23,8 @@ import (
 const (
 	insufficientPrivilege = "42501"
 	foreignKeyViolation   = "23503"
+	syntaxError           = "42601"
+	internalError         = "XX000"
 )
 
 // chooseRoute decides whether rows are staged. COPY cannot upsert, fails under row-level security and on a view without an INSTEAD OF
@@ -133,6 +135,11 @@ func blamesRecords(err error) bool {
 	answer, ok := errors.AsType[*pgconn.PgError](err)
 	if !ok || len(answer.Code) < 2 {
 		return false
+	}
+	// The input functions of tsquery, jsonpath and ltree report a syntax error. Extensions such as PostGIS report an internal one, in the
+	// context of the line or the parameter.
+	if answer.Code == syntaxError || answer.Code == internalError && answer.Where != "" {
+		return true
 	}
 	switch answer.Code[:2] {
 	case "08", "25", "40", "53", "55", "57", "58", "72", "F0", "HV", "XX":

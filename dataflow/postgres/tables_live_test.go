@@ -61,6 +61,7 @@ func TestEveryRefusedRecordIsNamed(t *testing.T) {
 		CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
 			IF NEW.k = 2 THEN RAISE 'no' USING ERRCODE = NEW.v; END IF; RETURN NULL; END $$;
 		CREATE TRIGGER refuse AFTER INSERT ON raising FOR EACH ROW EXECUTE FUNCTION refuse();
+		CREATE TABLE queries (k bigint PRIMARY KEY, v tsquery);
 		CREATE TABLE parent (k bigint PRIMARY KEY); INSERT INTO parent VALUES (1), (3); CREATE TABLE child (k bigint PRIMARY KEY REFERENCES parent, v text)`)
 	var long []byte
 	for random := rand.New(rand.NewPCG(1, 1)); len(long) < 20000; {
@@ -71,6 +72,8 @@ func TestEveryRefusedRecordIsNamed(t *testing.T) {
 		{"raising", "P0001", "P0001"},
 		{"raising", "ZZ123", "ZZ123"},
 		{"raising", "42501", "42501"},
+		{"raising", "XX000", "XX000"},
+		{"queries", "a & & b", "42601"},
 		{"child", "b", "If another sink writes that row"},
 	} {
 		for _, s := range []dataflow.Sink[pair]{Insert[pair](d.address, c.table), Upsert[pair](d.address, c.table, "k")} {
@@ -83,6 +86,17 @@ func TestEveryRefusedRecordIsNamed(t *testing.T) {
 	if err := write(t, Insert[pair](d.address, "raising"), pair{2, "40001"}); err == nil || errors.Is(err, engine.ErrHalted) {
 		t.Errorf("a failure of serialization: %v", err)
 	}
+}
+
+func TestAKeyWithAnUnexportedFieldIsRefused(t *testing.T) {
+	type visit struct {
+		Shop string
+		page int
+	}
+	type row struct{ Key []visit }
+	d := start(t, "CREATE TABLE visits (key jsonb PRIMARY KEY)")
+	err := write(t, Upsert[row](d.address, "visits", "key"), row{[]visit{{"a", 1}}}, row{[]visit{{"a", 2}}})
+	expectHalt(t, err, "the field page")
 }
 
 // Two users swap their names by way of a third, which the last row of each key does not show.

@@ -9,6 +9,8 @@ package redis
 import (
 	"fmt"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -17,7 +19,10 @@ import (
 	redigo "github.com/gomodule/redigo/redis"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/jobtest"
+	"github.com/gust-stream/gust/dataflow/kafka"
+	"github.com/gust-stream/gust/dataflow/kafka/avro"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -114,4 +119,21 @@ func TestWriter(t *testing.T) {
 	if _, err := sink(server).Open(t.Context(), dataflow.Task{}, nil); err == nil || !strings.Contains(err.Error(), "WRONGPASS") || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("a wrong password gave %v", err)
 	}
+}
+
+func TestAvroHasTheDateOfACalendarWindow(t *testing.T) {
+	server, conn := start(t)
+	registry := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"id":7}`) }))
+	defer registry.Close()
+	type row struct {
+		Day time.Time `avro:"day,date"`
+	}
+	begins := time.Date(1970, 1, 2, 23, 0, 0, 0, time.UTC)
+	calendar := &gotype.Calendar{Zone: time.FixedZone("east", 3600), IsBound: func(millis int64) bool { return millis == begins.UnixMilli() }}
+	format := avro.Format[row](kafka.Registry{URL: registry.URL}, avro.Subject("days"))
+	sink := Sink(server, "days", func(row) string { return "a" }, format)
+	w, err := sink.Open(gotype.WithCalendars(t.Context(), gotype.Calendars{calendar}), dataflow.Task{}, nil)
+	must(t, err)
+	must(t, w.Write([]row{{begins}}, nil), w.Flush(), w.Close())
+	expect(t, conn, "\x00\x00\x00\x00\x07\x04", "GET", "days:a") // Avro writes day 2 as 4.
 }

@@ -36,19 +36,32 @@ for i = 1, count do
 end
 return count`
 
+// registeredFormat is a format that registers its schema, and takes the dates of calendar windows from the sink's context.
+type registeredFormat[T any] interface {
+	ForSink(ctx context.Context) (dataflow.Format[T], error)
+}
+
 type writer[T any] struct {
 	*sink[T]
 
 	ctx    context.Context //nolint:containedctx // it interrupts the calls of dataflow.Writer, which take none
 	conn   redigo.Conn
 	script *redigo.Script
+	// encoder is the sink's format, or what that has returned for this writer.
+	encoder dataflow.Format[T]
 	// keys and values have the batch, and buffer the bytes of its values.
 	keys, values []any
 	buffer       []byte
 }
 
 func (s *sink[T]) Open(ctx context.Context, _ dataflow.Task, _ []byte) (dataflow.Writer[T], error) {
-	w := &writer[T]{sink: s, ctx: ctx, script: redigo.NewScript(-1, script)}
+	w := &writer[T]{sink: s, ctx: ctx, script: redigo.NewScript(-1, script), encoder: s.format}
+	if f, ok := s.format.(registeredFormat[T]); ok {
+		var err error
+		if w.encoder, err = f.ForSink(ctx); err != nil {
+			return nil, err
+		}
+	}
 	if err := w.connect(); err != nil {
 		return nil, fmt.Errorf("connect to Redis at %s: %w", s.server.Address, err)
 	}
@@ -83,7 +96,7 @@ func (w *writer[T]) connect() error {
 
 func (w *writer[T]) Write(values []T, _ []int64) error {
 	for i := range values {
-		grown, err := w.format.Append(w.buffer, &values[i])
+		grown, err := w.encoder.Append(w.buffer, &values[i])
 		if err != nil {
 			return dataflow.Halt(fmt.Errorf("encode the result %.200q for Redis: %w", w.identity(values[i]), err))
 		}

@@ -33,6 +33,31 @@ func (t *Type) CheckVisible() error {
 	return nil
 }
 
+// CheckKey returns an error if two values that differ only in an unexported field, at any depth, would have the same JSON.
+func (t *Type) CheckKey() error { return t.checkKey(map[*Type]bool{}) }
+
+func (t *Type) checkKey(seen map[*Type]bool) error {
+	if seen[t] || t.InKey || t.Writes.JSON || t.Writes.Text || t.Writes.SQL {
+		return nil
+	}
+	seen[t] = true
+	if t.Elem != nil {
+		return t.Elem.checkKey(seen)
+	}
+	if t.Kind != Struct {
+		return nil
+	}
+	for _, f := range t.Fields(Rules{Tags: []string{"json"}, Hidden: true}) {
+		if f.Hidden && !f.InKey {
+			return fmt.Errorf("the field %s of %v is not exported, so keys that differ in it would be equal; export it, or give it the tag `json:\"-\"`", f.GoName, t.Go)
+		}
+		if err := f.Type.checkKey(seen); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // CheckRecord applies [Type.CheckVisible] to a record, and to its Value if it is a Result or embeds one.
 func (t *Type) CheckRecord() error {
 	if p := t.Plain(); p.Kind == Struct && !p.Writes.JSON && !p.Writes.Text {

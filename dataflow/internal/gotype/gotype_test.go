@@ -113,3 +113,63 @@ func TestUnits(t *testing.T) {
 		}
 	}
 }
+
+type (
+	appended struct{ n byte }
+	object   struct{ N int }
+	labelled struct {
+		time.Time
+		Label string
+	}
+	extended struct {
+		object
+		Label string `json:",omitempty"`
+	}
+)
+
+func (a appended) AppendText(dst []byte) ([]byte, error) { return append(dst, 'a'+a.n), nil }
+func (o object) MarshalJSON() ([]byte, error)            { return fmt.Appendf(nil, `{"n":%d}`, o.N), nil }
+func (l labelled) MarshalJSON() ([]byte, error)          { return fmt.Appendf(nil, "%q", l.Label), nil }
+
+func (e extended) MarshalJSON() ([]byte, error) {
+	if e.Label == "" {
+		return e.object.MarshalJSON()
+	}
+	return fmt.Appendf(nil, `{"n":%d,"label":%q}`, e.N, e.Label), nil
+}
+
+func TestMethodsOfAnEmbeddedField(t *testing.T) {
+	type (
+		Appended = appended
+		Object   = object
+		Stamp    struct{ *time.Time }
+	)
+	for _, c := range []struct {
+		value any
+		want  string
+	}{
+		{struct {
+			*time.Time
+			Label string
+		}{}, "Time"},
+		{struct {
+			Stamp
+			Tags []string
+		}{}, "Stamp"},
+		{struct {
+			Appended
+			Label string
+		}{}, "Appended"},
+		{struct {
+			Object
+			Label string
+		}{}, "Object"},
+		{Stamp{}, ""},
+		{labelled{}, ""},
+		{extended{}, ""},
+	} {
+		if got := gotype.Of(reflect.TypeOf(c.value)).Lender(); got != c.want {
+			t.Errorf("%T: got %q, want %q", c.value, got, c.want)
+		}
+	}
+}

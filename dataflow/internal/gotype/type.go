@@ -222,26 +222,6 @@ func methodsOf(t reflect.Type) (writes, reads Methods) {
 	return writes, reads
 }
 
-// Lender returns the name of an embedded field, such as a time.Time, whose methods would write it in place of the whole struct, although that
-// has other fields. Package reflect does not say where a method comes from, so it compares the texts of the zero values.
-func (t *Type) Lender() string {
-	fields := t.Fields(Rules{Tags: []string{"json"}, Inline: func(Field) bool { return false }})
-	for _, f := range fields {
-		if len(fields) > 1 && f.Embedded && (f.Type.Writes.JSON || f.Type.Writes.Text) {
-			if own := zeroText(t.Go); own != "" && own[0] != '{' && own == zeroText(f.Type.Go) {
-				return f.GoName
-			}
-		}
-	}
-	return ""
-}
-
-func zeroText(t reflect.Type) string {
-	defer func() { _ = recover() }() // A method need not expect the zero value.
-	text, _ := json.Marshal(reflect.New(t).Interface())
-	return string(text)
-}
-
 // Name returns the type's name without its package and its type arguments. It is empty for a type that has none.
 func (t *Type) Name() string {
 	name, _, _ := strings.Cut(t.Go.Name(), "[")

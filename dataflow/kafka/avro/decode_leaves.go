@@ -26,6 +26,9 @@ func readLeaf(r reading) (read, error) {
 		n.logical = r.reader.logical
 	}
 	t := r.into
+	if err := checkUnit(&n, t, r.unit); err != nil {
+		return nil, err
+	}
 	switch {
 	case n.unit != 0 && r.reader.unit != 0 && n.isTime() != r.reader.isTime():
 		return nil, fmt.Errorf("the writer's %v cannot be resolved to the reader's %v", r.writer, r.reader)

@@ -27,6 +27,9 @@ func (c writers) leaf(w writing) (write, error) {
 	if !fits(w.schema, t, hasText(t)) || t.Kind == gotype.Struct && t.Lender() != "" {
 		return nil, mismatch(w.schema, t)
 	}
+	if err := checkUnit(w.schema, t, w.unit); err != nil {
+		return nil, err
+	}
 	if encode := commonWriter(w); encode != nil {
 		return encode, nil
 	}

@@ -98,5 +98,8 @@ func checkMissing(fields []gotype.Field, record *node, union []*node) error {
 				shortName(record.name), f.Name, f.GoName)
 		}
 	}
+	if lacking == nil && others && !fillsAny {
+		return fmt.Errorf("the record %s of the union fills no field; add one of its fields to the struct", shortName(record.name))
+	}
 	return lacking
 }

@@ -162,7 +162,7 @@ func newRecordReader(t *gotype.Type, text string, referenced []string, reader *n
 func (r recordReader) decode(data []byte, p unsafe.Pointer, m *schemas.Memory) (err error) {
 	kept := keptIn(m)
 	if r.schema.kind == kindBytes {
-		if data, err = r.withLength(data, kept, m.Ordered); err != nil {
+		if data, err = r.withLength(data, m); err != nil {
 			return err
 		}
 	}
@@ -181,6 +181,8 @@ type kept struct {
 	input input
 	// bare says that a record of the schema bytes has come without its length.
 	bare bool
+	// shortened counts the records before that whose first bytes were taken for their length.
+	shortened int
 }
 
 func keptIn(m *schemas.Memory) *kept {
@@ -196,16 +198,23 @@ var errAmbiguous = errors.New("it seems to begin with its length, as the bytes o
 	"partition does not; give the format the option avro.BareBytes once none of those are left to read")
 
 // withLength returns a record whose whole schema is bytes in Avro's encoding. Confluent's serializers leave out the length, and release
-// f870b8cf did not. Nothing else tells the two apart, so the length is taken for one unless the partition has shown otherwise.
-func (r recordReader) withLength(data []byte, k *kept, ordered bool) ([]byte, error) {
+// f870b8cf did not. Nothing else tells the two apart, so the length is taken for one unless the partition has shown otherwise. If it does so
+// afterwards, that is reported.
+func (r recordReader) withLength(data []byte, m *schemas.Memory) ([]byte, error) {
+	k := keptIn(m)
 	length, size := binary.Varint(data)
 	switch {
 	case r.bare, size <= 0, length != int64(len(data)-size):
-		k.bare = ordered
+		if k.shortened > 0 && !k.bare && m.Report != nil {
+			m.Report(fmt.Errorf("the first bytes of %d records were taken for their length; that is wrong unless gust 0.3.0 has written them, "+
+				"and the format then needs the option avro.BareBytes", k.shortened))
+		}
+		k.bare = m.Ordered
 		return appendLength(nil, data), nil
 	case k.bare:
 		return nil, errAmbiguous
 	}
+	k.shortened++
 	return data, nil
 }
 

@@ -101,6 +101,16 @@ func TestUnits(t *testing.T) {
 	expect(t, readAs[time.Duration](connect("long", "io.debezium.time.MicroDuration"), "", encoded(1<<62)), "error: too many")
 }
 
+func TestADurationWhoseSchemaHasNoUnit(t *testing.T) {
+	type call struct {
+		Wait time.Duration `avro:"wait,time-millis"`
+	}
+	plain := recordOf("r", "wait", `"int"`)
+	expect(t, readAs[call](plain, "", encoded(1500)), "error: has no unit")
+	expect(t, writeAs(plain, call{time.Second}), "error: has no unit")
+	expect(t, readAs[call](plain, recordOf("r", "wait", `{"type":"int","logicalType":"time-millis"}`), encoded(1500)), "{1.5s}")
+}
+
 func TestDecimals(t *testing.T) {
 	of := func(attributes string) string { return recordOf("r", "N", `{"type":"bytes",`+attributes+`}`) }
 	scaled := func(scale int) string {
@@ -159,6 +169,10 @@ func TestUnionsOfRecords(t *testing.T) {
 	}
 	expect(t, readAs[change](union, "", encoded(1, 42)), "{42 0}")
 	expect(t, readAs[change](union, "", encoded(2, 42)), `error: no field "order_id"`)
+	type optional struct {
+		ID *int64 `avro:"order_id"`
+	}
+	expect(t, readAs[optional](union, "", encoded(2, 42)), "error: fills no field")
 	expect(t, readAs[struct{ OrderID int64 }](union, "", encoded(1, 42)), "error: needs the tag `avro:\"order_id\"`")
 }
 
@@ -221,13 +235,17 @@ func TestBytesWithAndWithoutTheirLength(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		m := &schemas.Memory{Ordered: c.ordered}
+		var reports []error
+		m := &schemas.Memory{Ordered: c.ordered, Report: func(err error) { reports = append(reports, err) }}
 		for i, record := range [][]byte{old, []byte("new"), {}, old} {
 			var got string
 			if err := decode(record, &got, m); err != nil {
 				got = "error: " + err.Error()
 			}
 			expect(t, got, c.want[i])
+		}
+		if reported := strings.Contains(fmt.Sprint(reports), "of 1 records"); c.ordered && (reported == c.bare || len(reports) > 1) {
+			t.Errorf("with BareBytes %v, the reports are %v", c.bare, reports)
 		}
 	}
 }

@@ -22,6 +22,14 @@ func mismatch(n *node, t *gotype.Type) error {
 	return fmt.Errorf("the %v does not fit %v; %s", n, t.Go, remedy)
 }
 
+// checkUnit returns an error if the tag of a duration states a unit and its schema does not, because the number would be nanoseconds.
+func checkUnit(n *node, t *gotype.Type, tag logical) error {
+	if t.Kind != gotype.Duration || tag.unit == 0 || n.unit != 0 {
+		return nil
+	}
+	return fmt.Errorf("its tag has %s, but the %v has no unit; use an integer, or give avro.Schema one with that logical type", tag.label, n)
+}
+
 func isInteger(t *gotype.Type) bool {
 	return t.Kind == gotype.Int || t.Kind == gotype.Uint || t.Kind == gotype.Duration
 }

@@ -48,6 +48,8 @@ type Memory struct {
 	Texts slab.Strings
 	// Ordered says that the records are those of one partition, in their order.
 	Ordered bool
+	// Report, if not nil, shows an error as a problem of the source.
+	Report func(error)
 	// Own belongs to the codec.
 	Own any
 }
@@ -245,6 +247,8 @@ type partitionFormat[T any] struct {
 	memory  Memory
 }
 
+func (f *partitionFormat[T]) ReportTo(report func(error)) { f.memory.Report = report }
+
 func (f *partitionFormat[T]) Ready(data []byte) (bool, error) {
 	return f.entryOf(data, f.subject, &f.last).ready()
 }
@@ -266,10 +270,20 @@ func (e *entry[T]) read(data []byte, value *T, m *Memory) error {
 	return e.decode(data[headerBytes:], value, m)
 }
 
+var errNoSubject = errors.New("the format needs the option Subject, except in a Kafka sink")
+
+// ForSink returns the format for a sink other than Kafka's, which was opened with ctx. Such sinks look for this method.
+func (f *Format[T]) ForSink(ctx context.Context) (dataflow.Format[T], error) {
+	if f.Subject == "" {
+		return nil, dataflow.Halt(errNoSubject)
+	}
+	return f.ForTopic(ctx, "")
+}
+
 // Append implements dataflow.Format, outside a Kafka sink.
 func (f *Format[T]) Append(dst []byte, value *T) (_ []byte, err error) {
 	if f.Subject == "" {
-		return dst, errors.New("the format needs the option Subject, except in a Kafka sink")
+		return dst, errNoSubject
 	}
 	f.mu.Lock()
 	if f.own == nil {

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gotype
+
+// This file finds the structs whose methods for JSON or text come from an embedded field. Package reflect does not say where a method comes
+// from, so the text of a sample is compared with that of the field.
+
+import (
+	"encoding"
+	"encoding/json"
+	"reflect"
+)
+
+// Lender returns the name of an embedded field, such as a time.Time, whose methods would write it in place of the whole struct, although that
+// has other fields.
+func (t *Type) Lender() string {
+	if t.Kind != Struct || !t.Writes.hasText() {
+		return ""
+	}
+	fields := t.Fields(Rules{Tags: []string{"json"}, Inline: func(Field) bool { return false }})
+	sample := reflect.New(t.Go).Elem()
+	allocateEmbedded(sample, maxEmbedding)
+	marked := false
+	for _, f := range fields {
+		if !f.Embedded {
+			marked = mark(f.Fill(sample)) || marked
+		}
+	}
+	own := textOf(sample)
+	// A method of the struct itself may write an object that omits its empty fields.
+	if len(fields) < 2 || own == "" || own[0] == '{' && !marked {
+		return ""
+	}
+	for _, f := range fields {
+		if f.Embedded && f.Type.Plain().Writes.hasText() && own == textOf(reflect.Indirect(f.Fill(sample))) {
+			return f.GoName
+		}
+	}
+	return ""
+}
+
+func (m Methods) hasText() bool { return m.JSON || m.Text || m.Append }
+
+// maxEmbedding ends the allocation for a struct that embeds a pointer to itself.
+const maxEmbedding = 8
+
+// allocateEmbedded sets the embedded pointers of a struct, so that their methods can be called.
+func allocateEmbedded(v reflect.Value, depth int) {
+	if v.Kind() != reflect.Struct || depth == 0 {
+		return
+	}
+	for i := range v.NumField() {
+		if !v.Type().Field(i).Anonymous {
+			continue
+		}
+		field := exposed(v, i)
+		if field.Kind() == reflect.Pointer {
+			field.Set(reflect.New(field.Type().Elem()))
+		}
+		allocateEmbedded(reflect.Indirect(field), depth-1)
+	}
+}
+
+// mark gives a number, a string or a boolean another value than zero, and reports whether v is one of those.
+func mark(v reflect.Value) bool {
+	switch {
+	case v.CanInt():
+		v.SetInt(1)
+	case v.CanUint():
+		v.SetUint(1)
+	case v.CanFloat():
+		v.SetFloat(1)
+	case v.Kind() == reflect.String:
+		v.SetString("1")
+	case v.Kind() == reflect.Bool:
+		v.SetBool(true)
+	default:
+		return false
+	}
+	return true
+}
+
+// textOf returns what the methods of an addressable value write, or "" if they fail.
+func textOf(v reflect.Value) string {
+	defer func() { _ = recover() }() // A method need not expect the sample.
+	pointer := v.Addr().Interface()
+	writes, _ := methodsOf(v.Type())
+	var text []byte
+	if appender, ok := pointer.(encoding.TextAppender); ok && !writes.JSON && !writes.Text {
+		text, _ = appender.AppendText([]byte{'"'})
+	} else {
+		text, _ = json.Marshal(pointer)
+	}
+	return string(text)
+}
