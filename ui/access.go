@@ -12,10 +12,12 @@ import (
 	"encoding/hex"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -81,13 +83,28 @@ func (s *Server) seen(ctx context.Context) func(id string) bool {
 			return ok
 		}
 		ok, err := s.may(ctx, httpd.SeeTopology, id)
-		if _, ended := errors.AsType[*storm.NotAliveException](err); err == nil || ended {
+		if _, ended := errors.AsType[*storm.NotAliveException](err); ended {
+			ok, err = s.seesLaterVersion(ctx, id)
+		}
+		if err == nil {
 			known[id] = ok
 		} else {
 			doubted = time.Now()
 		}
 		return ok
 	}
+}
+
+// seesLaterVersion reports whether an id is that of an earlier version of a running topology which the caller may see.
+func (s *Server) seesLaterVersion(ctx context.Context, id string) (bool, error) {
+	asking, cancel := context.WithTimeout(ctx, s.cfg.HTTP.Timeout)
+	defer cancel()
+	history, err := update.HistoryCall().Ask(asking, s.nimbus(), update.Query{Topology: id})
+	current := slices.IndexFunc(history.Versions, func(v update.Version) bool { return v.Number == history.Current })
+	if err != nil || current < 0 || !slices.ContainsFunc(history.Versions, func(v update.Version) bool { return v.ID == id }) {
+		return false, asking.Err() // Any other error means that there is no such topology, or no such call.
+	}
+	return s.may(ctx, httpd.SeeTopology, history.Versions[current].ID)
 }
 
 // principal returns the name under which Nimbus knows the caller, or "" without a login. That is the principal, as with Storm's UI, unless

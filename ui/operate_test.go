@@ -10,6 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 )
 
@@ -40,4 +43,27 @@ func TestVersionsAndDrains(t *testing.T) {
 	b.expect(http.StatusOK, `"host":"s1"`, "GET machines")
 	drain(http.StatusOK, `"host":"s1"`, `{"host": "s1", "undo": true}`)
 	b.expect(http.StatusOK, `{"drains":[],"supervisor_versions":{},"ui_version":"9.9"}`, "GET machines")
+}
+
+func TestAReaderSeesTheEventsOfEarlierVersions(t *testing.T) {
+	t.Parallel()
+	testbed.Long(t)
+	site := nimbustest.Start(t, nimbustest.Options{Quiet: true, Conf: config.Conf{config.GustUpdateDrainSecs: int64(1)}})
+	supervisor := site.SupervisorOn(t, "s1", nimbustest.Host, map[string]string{"gust.version": "test"}, 6700, 6701)
+	conf := config.Conf{config.TopologyReadonlyUsers: []any{"reader"}, config.GustTopologyUpdate: true}
+	client := site.Client(t)
+	first := nimbustest.Submit(t, client, "words", conf, nimbustest.WordCount(1, 1, 1))
+	nimbustest.Until(t, "it is assigned", func() bool { return supervisor.Executors(first) > 0 })
+	nimbustest.Submit(t, client, "words", conf, nimbustest.WordCount(1, 1, 1))
+	nimbustest.Until(t, "the first version has ended", func() bool {
+		_, err := client.GetTopologyConf(t.Context(), first)
+		return err != nil
+	})
+	must(t, site.State.AddEvents(t.Context(), []cluster.Event{{Topology: first, Why: "of the first"}, {Topology: "words-9-9", Why: "of a namesake"}}))
+	b := serveSite(t, site, config.Conf{config.UiFilter: "gust.ProxyHeader", config.NimbusAuthorizer: acl}, nil)
+	for user, want := range map[string]int{"stranger": 0, "reader": 1} {
+		if _, body, _ := b.do("GET events", as, user); strings.Count(body, `"of `) != want {
+			t.Errorf("%s sees %s", user, body)
+		}
+	}
 }

@@ -22,7 +22,7 @@ export function Cluster() {
   };
   const c = useApi<ClusterSummary>(probe).data;
   const own = useMachines()?.ui_version;
-  const slots = overview.data?.slots ?? c?.slotsTotal ?? 0; // The overview leaves out those of drained machines.
+  const slots = overview.data?.slots ?? c?.slotsTotal ?? 0;
   return (
     <>
       <Head

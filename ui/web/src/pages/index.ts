@@ -44,7 +44,7 @@ const pages: Record<string, [Page["draw"], section: string, follows?: string]> =
   topology: [Topology, "topologies", "id"],
   component: [Component, "topologies", "topology_id"],
   executor: [Executor, "topologies", "topology_id"],
-  worker: [Worker, "topologies"],
+  worker: [Worker, "topologies", "topology_id"],
   supervisors: [cluster.SupervisorList, "supervisors"],
   supervisor: [cluster.SupervisorPage, "supervisors"],
   nimbus: [cluster.NimbusPage, "nimbus"],
