@@ -40,7 +40,7 @@ func families() []family {
 		{"gust_nimbus_scheduling_duration_seconds", "", "Histogram of the duration of scheduling passes, including the writing of assignments."},
 		{"gust_cluster_supervisors", "", "Registered supervisors."},
 		{"gust_cluster_blacklisted_supervisors", "", "Supervisors that the scheduler has blacklisted."},
-		{"gust_cluster_slots", "", "Slots of all supervisors."},
+		{"gust_cluster_slots", "", "Slots of all supervisors, without the unused ones of drained machines."},
 		{"gust_cluster_used_slots", "", "Slots that have an assignment."},
 		{"gust_cluster_topologies", "", "Topologies, including those omitted because of the series limit."},
 		{"gust_topology_info", "topology id status", "1 for each topology; status is ACTIVE, INACTIVE, REBALANCING or KILLED."},

@@ -6,11 +6,11 @@ package supervisor
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/gust-stream/gust/internal/sys/backoff"
 	"github.com/gust-stream/gust/internal/telemetry/failurelog"
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -88,7 +88,7 @@ func (s *Supervisor) reportBeatsOnce(ctx context.Context) error {
 // reportShortage reports to Nimbus if this machine has no room for keyed state.
 func (s *Supervisor) reportShortage(ctx context.Context) {
 	if why := s.states.Shortage(); why != "" {
-		shortage := monitor.Shortage{Supervisor: s.id, Why: fmt.Sprintf("%.*s", monitor.LongestWhy, why)}
+		shortage := monitor.Shortage{Supervisor: s.id, Why: rootcause.Abridged(why, monitor.LongestWhy)}
 		// Storm's Nimbus does not know the call, and any other fault shows in the next report.
 		_ = s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error { return shortage.Tell(ctx, c.NimbusClient) })
 	}

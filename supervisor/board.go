@@ -5,12 +5,12 @@ package supervisor
 // This file holds the status that the ports publish and that the supervisor reports to Nimbus.
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -109,14 +109,15 @@ func (b *board) deaths(supervisor string, now time.Duration) (list []monitor.Dea
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for port, d := range b.dead {
-		entry := monitor.Deaths{Topology: d.topologyID, Supervisor: supervisor, Port: int64(port), Obstacle: fmt.Sprintf("%.*s", monitor.LongestObstacle, d.obstacle)}
+		entry := monitor.Deaths{Topology: d.topologyID, Supervisor: supervisor, Port: int64(port)}
+		entry.Obstacle = rootcause.Abridged(d.obstacle, monitor.LongestObstacle)
 		for _, death := range d.deaths {
 			if ago := now - death.At; ago < monitor.DeathsKept {
 				entry.Ago, entry.Why = append(entry.Ago, ago), death.Why
 			}
 		}
 		if len(entry.Ago) > 0 || entry.Obstacle != "" {
-			entry.Why = fmt.Sprintf("%.*s", monitor.LongestWhy, entry.Why)
+			entry.Why = rootcause.Abridged(entry.Why, monitor.LongestWhy)
 			list = append(list, entry)
 		}
 	}

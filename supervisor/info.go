@@ -7,7 +7,6 @@ package supervisor
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"path/filepath"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/telemetry/failurelog"
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/supervisor/internal/addresses"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -113,7 +113,7 @@ func (s *Supervisor) info() *storm.SupervisorInfo {
 		cluster.SetEphemeral(info, len(states) > 0)
 	}
 	if why := s.groups.Fault(); why != "" {
-		cluster.SetLimitsFault(info, fmt.Sprintf("%.*s", monitor.LongestWhy, why))
+		cluster.SetLimitsFault(info, rootcause.Abridged(why, monitor.LongestWhy))
 	}
 	if s.cfg.NoJava {
 		cluster.SetNoJava(info)

@@ -6,13 +6,13 @@ package supervisor
 
 import (
 	"context"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/container"
 	"github.com/gust-stream/gust/supervisor/internal/cgroup"
@@ -200,7 +200,7 @@ func (p *port) withCause(ev slot.Exited) slot.Exited {
 		if why := w.process.OutOfMemory(); why != "" {
 			ev.Reason = monitor.OutOfMemory + why
 		} else if words := w.process.LastWords(); words != "" {
-			ev.Reason = fmt.Sprintf("%s: %.*s", ev.Reason, monitor.LongestWhy, words)
+			ev.Reason += ": " + rootcause.Abridged(words, monitor.LongestWhy)
 		}
 	}
 	return ev

@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/runtimes/pyenv"
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/extension"
@@ -99,7 +100,8 @@ func (p *port) prepareUpdate(r update.Preparation) (answer update.Readiness) {
 	standby, readiness := p.standbys[p.machine.Twin()], p.machine.Readiness()
 	answer.Fetching, answer.Warming = readiness == slot.Unready, readiness == slot.Twinning && (standby == nil || !standby.warm.Load())
 	why, failures := p.machine.SuccessorObstacle()
-	answer.Obstacle, answer.Failures = fmt.Sprintf("%.*s", monitor.LongestObstacle, why), failures
+	answer.Obstacle = rootcause.Abridged(why, monitor.LongestObstacle)
+	answer.Failures = failures
 	return answer
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -40,24 +41,12 @@ func (l check) dropConsequences() {
 	}
 }
 
-// abridged shortens a text by its middle, because an error begins with its cause and often ends with its remedy.
-func abridged(text string, longest int) string {
-	if len(text) <= longest {
-		return text
-	}
-	runes := []rune(text)
-	if len(runes) <= longest {
-		return text
-	}
-	return string(runes[:longest/2]) + " ... " + string(runes[len(runes)-longest/2:])
-}
-
 // bounded returns a problem with abridged texts, so that one topology cannot make the list of all too large to send.
 func bounded(p monitor.Problem) monitor.Problem {
-	p.Key = abridged(p.Key, longestCause)
-	p.Component = abridged(p.Component, longestName)
-	p.What = abridged(p.What, longestName)
-	p.Why = abridged(p.Why, longestCause)
-	p.Advice = abridged(p.Advice, longestCause)
+	p.Key = rootcause.Abridged(p.Key, longestCause)
+	p.Component = rootcause.Abridged(p.Component, longestName)
+	p.What = rootcause.Abridged(p.What, longestName)
+	p.Why = rootcause.Abridged(p.Why, longestCause)
+	p.Advice = rootcause.Abridged(p.Advice, longestCause)
 	return p
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
@@ -186,16 +187,26 @@ func mainGrouping(f *monitor.Flow, bolt string) (grouping string) {
 	return grouping
 }
 
+// AdvisedGrowth is the factor by which the advice for an overloaded bolt lets the autoscaler multiply its executors.
+const AdvisedGrowth = 4
+
 func (l check) overloaded(t *Topology, c *monitor.Component) {
-	autoscale := fmt.Sprintf("gust autoscale %s %s --max %d", t.Flow.Name, c.ID, 4*c.Executors)
-	advice := "make it faster, or submit it with more tasks, because each has an executor of its own already; or let Nimbus add them: " + autoscale
+	orAutoscale := func(verb string) string {
+		if slices.Contains(t.Unscalable, c.ID) {
+			return ""
+		}
+		return fmt.Sprintf("; or let Nimbus %s: gust autoscale %s %s --max %d",
+			verb, termtext.ShellWord(t.Flow.Name), termtext.ShellWord(c.ID), AdvisedGrowth*c.Executors)
+	}
+	advice := "make it faster, or submit it with more tasks, because each has an executor of its own already" + orAutoscale("add them")
 	switch grouping := mainGrouping(t.Flow, c.ID); {
 	case grouping == "global":
 		advice = "make it faster, or aggregate in a bolt before it: its global grouping sends every tuple to one task"
 	case grouping == "all" && c.Tasks <= c.Executors:
 		advice = "make it faster, or send it fewer tuples: its all grouping sends every tuple to each task"
 	case c.Tasks > c.Executors:
-		advice = fmt.Sprintf("give it more executors: storm rebalance %s -e %s=%d; or let Nimbus choose: %s", t.Flow.Name, c.ID, min(c.Tasks, 2*c.Executors), autoscale)
+		advice = fmt.Sprintf("give it more executors: storm rebalance %s -e %s=%d",
+			termtext.ShellWord(t.Flow.Name), termtext.ShellWord(c.ID), min(c.Tasks, 2*c.Executors)) + orAutoscale("choose")
 	}
 	why := fmt.Sprintf("its busiest executor works %.0f%% of the time", 100*min(c.Capacity, 1))
 	if c.Latency > 0 {

@@ -101,6 +101,7 @@ func (l check) unreachableSource(t *Topology, s *monitor.Stage) {
 func (l check) bottleneck(t *Topology, s *monitor.Stage) {
 	advice := fmt.Sprintf("make its functions faster, or give the dataflow more workers: storm rebalance %s -n %d", t.Flow.Name, 2*t.Flow.Workers)
 	switch {
+	case s.Saturating:
 	case s.Kind == monitor.Outbox:
 		advice = "raise the dataflow's OutboxTasks, or send less to the other site"
 	case s.Kind == monitor.Sink:
@@ -108,9 +109,13 @@ func (l check) bottleneck(t *Topology, s *monitor.Stage) {
 	case s.Busy >= working && s.Busy > s.Load/2 && s.Tasks > 2:
 		advice = "one task does most of its work, so more workers would not help; use keys whose values are more even"
 	}
+	why := fmt.Sprintf("its senders wait for it at least half of the time, and its busiest task works %.0f%% of the time", 100*s.Busy)
+	if s.Saturating {
+		why = "all cores of a worker are busy, and this stage takes the largest share of them; a further worker needs another machine"
+	}
 	l.keep(t, monitor.Problem{
 		Kind: "overloaded", Severity: monitor.Warning, Where: monitor.Where{Component: s.ID}, What: "stage " + s.ID + " is overloaded",
-		Why: fmt.Sprintf("its senders wait for it at least half of the time, and its busiest task works %.0f%% of the time", 100*s.Busy), Advice: advice,
+		Why: why, Advice: advice,
 	}, swings)
 }
 

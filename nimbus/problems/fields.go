@@ -5,11 +5,12 @@
 package problems
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -31,16 +32,16 @@ func (l check) fieldNotices(t *Topology) {
 			p.Kind = "state-inexact"
 			p.Severity = monitor.Notice
 			p.What = "kept fields can be inexact after a crash, because of " + n.Component
-			p.Why = fmt.Sprintf("%.*s", monitor.LongestWhy, why)
-			p.Advice = fmt.Sprintf("%.*s", monitor.LongestWhy, advice)
+			p.Why = rootcause.Abridged(why, monitor.LongestWhy)
+			p.Advice = rootcause.Abridged(advice, monitor.LongestWhy)
 		case loops && l.Now.Sub(n.Time) < recent:
 			p.Kind = "state-suspect"
 			p.Severity = monitor.Warning
 			p.What = "each new worker restores the state " + n.Component + "/fields, with which the bolt keeps failing"
-			p.Why = fmt.Sprintf("%.*s", monitor.LongestWhy, n.Text)
+			p.Why = rootcause.Abridged(n.Text, monitor.LongestWhy)
 			p.Advice = "read its error, since the cause may be elsewhere, such as a database. If it is a stored entry, kill the topology, and remove " +
-				"one key or field with gust state forget, or reset a task with gust state rm " + t.Flow.Name + " --component " + n.Component +
-				"/fields --all-machines --task INDEX"
+				"one key or field with gust state forget, or reset a task with gust state rm " + termtext.ShellWord(t.Flow.Name) +
+				" --component " + termtext.ShellWord(n.Component+"/fields") + " --all-machines --task INDEX"
 		default:
 			continue
 		}

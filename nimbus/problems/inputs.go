@@ -116,6 +116,8 @@ type Topology struct {
 	TimeoutSecs int64
 	// Unsupported are the keys of its conf that have no effect on its Go workers.
 	Unsupported []string
+	// Unscalable has the bolts under back-pressure that the autoscaler would refuse to let grow by AdvisedGrowth.
+	Unscalable []string
 
 	Workers    []Worker
 	Crashes    []Crash

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -23,7 +24,7 @@ const (
 
 // versions reports an update that is in progress, a failed version that still runs, or the rollback that has followed one.
 func (l check) versions(t *Topology) {
-	all := slices.DeleteFunc(slices.Clone(t.Versions), func(x update.Version) bool { return x.Status == update.Abandoned })
+	all := t.begunVersions()
 	if len(all) < 2 {
 		return
 	}
@@ -36,7 +37,15 @@ func (l check) versions(t *Topology) {
 		p.Severity = monitor.Warning
 		p.What = fmt.Sprintf("version %d has failed, and still runs", last.Number)
 		p.Why = last.Why
-		p.Advice = fmt.Sprintf("submit a corrected build as an update, or return to an earlier one: gust rollback %s --to %d", t.Flow.Name, lastGood(all))
+		p.Advice = "submit a corrected build as an update"
+		if good := lastGood(all); good > 0 {
+			p.Advice += fmt.Sprintf(", or return to an earlier one: gust rollback %s --to %d", termtext.ShellWord(t.Flow.Name), good)
+		}
+		if t.isHeldByFailure() {
+			p.Severity = monitor.Critical
+			p.What = fmt.Sprintf("version %d has failed, and no worker runs", last.Number)
+			p.Why = t.Held
+		}
 	case last.Kind == update.Reverted && l.Now.Sub(time.UnixMilli(last.Time)) < rollbackShown:
 		p.Kind = "rolled-back"
 		p.What = fmt.Sprintf("version %d has failed, and was rolled back to version %d", before.Number, last.Restores)
@@ -56,14 +65,25 @@ func (l check) versions(t *Topology) {
 	l.add(t, p)
 }
 
-// lastGood returns the number of the newest version before the last that has not failed, or else that of the oldest.
+func (t *Topology) begunVersions() []update.Version {
+	return slices.DeleteFunc(slices.Clone(t.Versions), func(x update.Version) bool { return x.Status == update.Abandoned })
+}
+
+// isHeldByFailure reports whether an update has failed before its workers were allowed to start.
+func (t *Topology) isHeldByFailure() bool {
+	all := t.begunVersions()
+	return t.Held != "" && len(all) > 1 && all[len(all)-1].Status == update.Failed
+}
+
+// lastGood returns the number of the newest version that has not failed, and that the last one does not restore. It is 0 if there is none.
 func lastGood(all []update.Version) int {
-	for i := len(all) - 2; i > 0; i-- {
-		if all[i].Status != update.Failed {
-			return all[i].Number
+	last := all[len(all)-1]
+	for _, v := range slices.Backward(all) {
+		if v.Status != update.Failed && v.Number != last.Restores && (v.Restores == 0 || v.Restores != last.Restores) {
+			return v.Number
 		}
 	}
-	return all[0].Number
+	return 0
 }
 
 func (l check) drains() {

@@ -5,6 +5,7 @@
 package problems_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -38,6 +39,9 @@ func TestEachCauseIsOneProblem(t *testing.T) {
 	recent := reverted
 	recent.Time = now.Add(-time.Hour).UnixMilli()
 	died := []time.Time{now}
+	held := versions(update.Version{Number: 3, Status: update.Failed})
+	held[0].Held = "cannot rescale"
+	held[0].Workers = []problems.Worker{{}}
 	for name, c := range map[string]struct {
 		site       problems.Site
 		kind, text string
@@ -46,6 +50,7 @@ func TestEachCauseIsOneProblem(t *testing.T) {
 		"Rollback":    {problems.Site{Topologies: versions(recent)}, "rolled-back", "it died"},
 		"OldRollback": {problems.Site{Topologies: versions(reverted)}, "", ""},
 		"Failed":      {problems.Site{Topologies: versions(update.Version{Number: 3, Status: update.Failed})}, "version-failed", "gust rollback words --to 1"},
+		"Unconverted": {problems.Site{Topologies: held}, "version-failed", "cannot rescale"},
 		"Rebalance":   {problems.Site{Topologies: worker(problems.Worker{Started: true, Dead: true, Rebalanced: now.Add(-15 * time.Second)})}, "", ""},
 		"NeverBack":   {problems.Site{Topologies: worker(problems.Worker{Started: true, Dead: true, Rebalanced: now.Add(-time.Minute)})}, "worker-dead", ""},
 		"Heap": {
@@ -79,5 +84,30 @@ func TestEachCauseIsOneProblem(t *testing.T) {
 				t.Errorf("%+v", list)
 			}
 		})
+	}
+}
+
+func TestAdviceThatWouldFailIsLeftOut(t *testing.T) {
+	t.Parallel()
+	bolt := monitor.Component{ID: "split it", Kind: monitor.Bolt, Executors: 1, Tasks: 2, BackPressure: true}
+	bolt.Capacity = 1
+	failed := []update.Version{{Number: 1, Status: update.Replaced}, {Number: 2, Status: update.Failed}, {Number: 3, Restores: 1, Status: update.Failed}}
+	for _, c := range []struct {
+		topology problems.Topology
+		suffix   string
+	}{
+		{problems.Topology{}, "gust autoscale words 'split it' --max 4"},
+		{problems.Topology{Unscalable: []string{bolt.ID}}, "storm rebalance words -e 'split it'=2"},
+		{problems.Topology{Versions: failed}, "as an update"},
+	} {
+		c.topology.Flow = &monitor.Flow{Topology: monitor.Topology{ID: "words-1-1", Name: "words", Status: "ACTIVE"}, Components: []monitor.Component{bolt}}
+		var watch problems.Watch
+		var list []monitor.Problem
+		for second := range int64(60) {
+			list = watch.Look(&problems.Site{Now: time.Unix(1000+second, 0), Topologies: []problems.Topology{c.topology}})
+		}
+		if !slices.ContainsFunc(list, func(p monitor.Problem) bool { return strings.HasSuffix(p.Advice, c.suffix) }) {
+			t.Errorf("no advice ends with %q: %+v", c.suffix, list)
+		}
 	}
 }

@@ -179,12 +179,14 @@ func (l check) worker(t *Topology, w *Worker) {
 	switch waited := l.Now.Sub(w.Placed); {
 	case w.Lost:
 		p.Why, p.Advice = "its supervisor is lost", "bring the supervisor back, or add one with a free slot"
+	case t.isHeldByFailure(): // The problem of its version says so.
+		return
 	case t.Held != "" && waited >= startPatience:
 		p.Kind = "cannot-start"
 		p.Since = w.Placed.UnixMilli()
 		p.What = name + " waits for an update"
 		p.Why = t.Held
-		p.Advice = "gust history " + t.Flow.Name + " shows the step; if the version has failed, choose another with gust rollback --to or gust submit --update"
+		p.Advice = "gust history " + t.Flow.Name + " shows the step"
 	case w.Obstacle != "":
 		p.Kind, p.Since, p.What, p.Why = "cannot-start", w.Placed.UnixMilli(), name+" cannot start", w.Obstacle
 		p.Advice = "the supervisor keeps trying to fetch the topology's files and to install its dependencies; remove the cause, or kill the topology"

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -156,7 +157,7 @@ func (l check) stuckDrains() {
 	for _, d := range l.Drains {
 		l.add(nil, monitor.Problem{
 			Kind: "drain-stuck", Severity: monitor.Warning, Where: monitor.Where{Host: d.Host},
-			What: "the drain of " + d.Host + " cannot go on", Why: fmt.Sprintf("%.*s", monitor.LongestWhy, strings.Join(d.Obstacles, "; ")),
+			What: "the drain of " + d.Host + " cannot go on", Why: rootcause.Abridged(strings.Join(d.Obstacles, "; "), monitor.LongestWhy),
 			Advice: "add a supervisor or make room on the others, and it continues by itself; or end it with gust drain " + d.Host + " --undo",
 		})
 	}

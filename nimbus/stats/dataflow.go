@@ -130,9 +130,10 @@ func mergeStages(reports []*monitor.DataflowGauges) (stages []monitor.StageGauge
 }
 
 // findBottlenecks marks the busiest receiver of each stage that is held up, unless some receiver is held up itself and so passes on the
-// back-pressure of a later stage.
+// back-pressure of a later stage. It also marks the stages that saturate a worker, where senders wait for a core and not for room.
 func findBottlenecks(stages []monitor.StageGauge) {
 	for from := range stages {
+		stages[from].Bottleneck = stages[from].Bottleneck || stages[from].Saturating
 		if stages[from].Blocked < heldUp {
 			continue
 		}

@@ -6,8 +6,8 @@ package stats
 
 import (
 	"encoding/json"
-	"fmt"
 
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -57,7 +57,8 @@ func (b *Beat) addGauges(text []byte, limit int) {
 				*share = min(max(*share, 0), 1)
 			}
 		}
-		g.Queued, g.Why = min(max(g.Queued, 0), maxQueued), fmt.Sprintf("%.*s", monitor.LongestWhy, g.Why)
+		g.Queued = min(max(g.Queued, 0), maxQueued)
+		g.Why = rootcause.Abridged(g.Why, monitor.LongestWhy)
 		counts.gauge = &g
 	}
 }

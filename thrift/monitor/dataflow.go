@@ -162,8 +162,10 @@ type Stage struct {
 	Load float64 `json:"load"`
 	// Blocked is the highest share of time for which a task waited for later stages.
 	Blocked float64 `json:"blocked"`
-	// Bottleneck says that earlier stages wait for this one.
+	// Bottleneck says that earlier stages wait for this one, or that it is Saturating.
 	Bottleneck bool `json:"bottleneck"`
+	// Saturating says that all cores of a worker are busy, and that this stage takes the largest share of them.
+	Saturating bool `json:"saturating,omitempty"`
 	// Cached estimates the bytes of state in the workers' memory.
 	Cached int64 `json:"cached_bytes"`
 
@@ -195,6 +197,7 @@ func (s *Stage) Add(part *Stage) {
 	s.Reporting, s.Cached, s.Splits = s.Reporting+part.Reporting, s.Cached+part.Cached, s.Splits+part.Splits
 	s.InRate, s.OutRate, s.Load = s.InRate+part.InRate, s.OutRate+part.OutRate, s.Load+part.Load
 	s.Busy, s.Blocked = max(s.Busy, part.Busy), max(s.Blocked, part.Blocked)
+	s.Saturating = s.Saturating || part.Saturating
 	switch s.Unreachable += part.Unreachable; {
 	case s.Unreachable > 0:
 		s.Backlog = nil

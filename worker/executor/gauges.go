@@ -5,7 +5,6 @@ package executor
 // This file measures what Storm's statistics lack: queues, how busy children are, and components that do not start or keep ending.
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -29,7 +28,7 @@ func (c *crashes) current() bool { return c != nil && time.Since(c.last) < loopM
 
 // after returns the row with one more crash. The receiver may be nil.
 func (c *crashes) after(err error) *crashes {
-	next := &crashes{count: 1, last: time.Now(), why: fmt.Sprintf("%.*s", monitor.LongestWhy, rootcause.Of(err.Error()))}
+	next := &crashes{count: 1, last: time.Now(), why: rootcause.Abridged(rootcause.Of(err.Error()), monitor.LongestWhy)}
 	if c.current() {
 		next.count += c.count
 	}

@@ -21,12 +21,16 @@ func (a *ailing) dataflowSubmitter() (program string, submit func(fault string, 
 }
 
 func TestRepairOfAnOverloadedDataflow(t *testing.T) {
-	a := newAilingWithoutJava(t)
-	a.addRoomySupervisor()
-	_, submit := a.dataflowSubmitter()
-	a.expect(true, "", submit("slow")...)
-	a.follow("stage total is overloaded", "storm rebalance")
-	a.awaitFlow("two workers", worksOnTwoWorkers)
+	for _, fault := range []string{"slow", "saturating"} {
+		t.Run(fault, func(t *testing.T) {
+			a := newAilingWithoutJava(t)
+			a.addRoomySupervisor()
+			_, submit := a.dataflowSubmitter()
+			a.expect(true, "", submit(fault)...)
+			a.follow("stage total is overloaded", "storm rebalance")
+			a.awaitFlow("two workers", worksOnTwoWorkers)
+		})
+	}
 }
 
 // A version whose conversion has failed is not rolled back if the one before it had failed too.
@@ -36,12 +40,15 @@ func TestRepairOfAFailedConversion(t *testing.T) {
 	a.expect(true, "", submit("none")...)
 	a.awaitRepair("CRITICAL")
 	for advice, follow := range map[string]func() []string{
-		"gust rollback --to":   func() []string { return []string{"rollback", name, "--to", "1"} },
-		"gust submit --update": func() []string { return submit("none") },
+		"gust rollback .* --to": func() []string { return []string{"rollback", name, "--to", "1"} },
+		"as an update":          func() []string { return submit("none") },
 	} {
 		a.expect(false, "it is not rolled back", submit("fail", "gust.update.rollback=false")...)
 		a.expect(false, "the previous version had failed too", submit("indivisible")...)
-		a.advised("waits for an update", `divides nothing.*\n.*`+advice)
+		a.advised("has failed, and no worker runs", `divides nothing.*\n.*`+advice)
+		if shown, _ := a.gust("top", "--once"); strings.Count(shown, "divides nothing") != 1 {
+			t.Errorf("one cause is not one problem:\n%s", shown)
+		}
 		a.expect(true, "running and healthy", follow()...)
 		a.awaitRepair("CRITICAL")
 	}

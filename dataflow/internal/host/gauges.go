@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -17,11 +18,15 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
 // shortestSpan is the least time over which rates are computed. A move can cause a report just after a regular one.
 const shortestSpan = 500 * time.Millisecond
+
+// saturatedFrom is the share of time from which a worker's cores count as busy.
+const saturatedFrom = 0.9
 
 // DataflowGauges reports this worker's part of the dataflow.
 func (s *slot) DataflowGauges() *monitor.DataflowGauges {
@@ -43,6 +48,7 @@ func (b *broken) DataflowGauges() *monitor.DataflowGauges {
 // gauges holds what is carried from one report to the next.
 type gauges struct {
 	layout *layout
+	cores  int
 	// latest and earlier are the counters at the last two reports. They keep the tasks that have left, so that no total decreases.
 	latest, earlier sample
 	// committed is the start of the last checkpoint that was seen to be committed, and rollbacks is the engine's count at the last report.
@@ -67,7 +73,7 @@ type counters struct {
 }
 
 func newGauges(l *layout, now time.Time) *gauges {
-	return &gauges{layout: l, latest: sample{at: now}, earlier: sample{at: now}, lanes: map[taskID]laneSeen{}}
+	return &gauges{layout: l, cores: runtime.GOMAXPROCS(0), latest: sample{at: now}, earlier: sample{at: now}, lanes: map[taskID]laneSeen{}}
 }
 
 func (g *gauges) render(stats engine.Stats, now time.Time) *monitor.DataflowGauges {
@@ -105,8 +111,27 @@ func (g *gauges) render(stats engine.Stats, now time.Time) *monitor.DataflowGaug
 	for id, c := range tasks {
 		out.Stages[id.stage].Add(&monitor.Stage{Records: c.records})
 	}
+	g.markSaturating(out.Stages)
 	out.Splits = chooseSplits(splits)
 	return out
+}
+
+// markSaturating marks the busiest stage if all cores are busy. A stage that may block does not count, because it is also busy while it waits.
+func (g *gauges) markSaturating(stages []monitor.StageGauge) {
+	var busiest *monitor.StageGauge
+	var load float64
+	for i := range stages {
+		if g.layout.graph.Stages[i].Blocking {
+			continue
+		}
+		load += stages[i].Load
+		if busiest == nil || stages[i].Load > busiest.Load {
+			busiest = &stages[i]
+		}
+	}
+	if load >= saturatedFrom*float64(g.cores) {
+		busiest.Saturating = true
+	}
 }
 
 // stages describes the stages, without any statistics.
@@ -215,5 +240,5 @@ func (g *gauges) replica(stats *engine.Stats, now time.Time) monitor.Replica {
 // reasonOf returns an error's text as one short line, without the stack of a panic. The component's error has all of it.
 func reasonOf(text string) string {
 	text, _, _ = strings.Cut(text, "\ngoroutine ")
-	return fmt.Sprintf("%.*s", monitor.LongestReason, strings.Join(strings.Fields(text), " "))
+	return rootcause.Abridged(strings.Join(strings.Fields(text), " "), monitor.LongestReason)
 }

@@ -130,3 +130,20 @@ func TestOneUnreachableSplitMakesTheBacklogUnknown(t *testing.T) {
 		t.Errorf("got %+v", s)
 	}
 }
+
+func TestTheBusiestStageSaturatesTheCores(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		cores          int
+		blocking, want bool
+	}{{2, false, true}, {3, false, false}, {2, true, false}} {
+		g := timedGauges(twice())
+		g.cores = c.cores
+		g.layout.graph.Stages[1].Blocking = c.blocking
+		tasks := []engine.TaskStats{{Busy: 3 * time.Second}, {Stage: 1, Busy: 8 * time.Second}, {Stage: 1, Index: 1, Busy: 8 * time.Second}}
+		stages := g.render(engine.Stats{Tasks: tasks}, time.Unix(10, 0)).Stages
+		if stages[0].Saturating || stages[1].Saturating != c.want {
+			t.Errorf("%+v: got %v and %v", c, stages[0].Saturating, stages[1].Saturating)
+		}
+	}
+}

@@ -125,3 +125,14 @@ func BytesOf(done, total int64) string {
 
 // Time formats milliseconds since 1970 in the local time zone.
 func Time(ms int64) string { return time.UnixMilli(ms).Format("2006-01-02 15:04:05") }
+
+// ShellWord quotes a name, if necessary, so that a shell reads it as one word and expands nothing in it.
+func ShellWord(name string) string {
+	special := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_./", r)
+	}
+	if name != "" && !strings.ContainsFunc(name, special) {
+		return name
+	}
+	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
+}

@@ -64,3 +64,17 @@ func rootCause(lines []string) string {
 	}
 	return ""
 }
+
+// Abridged shortens a text to a number of characters by its middle, because an error begins with its cause and often ends with its remedy.
+func Abridged(text string, longest int) string {
+	const gap = " ... "
+	if len(text) <= longest {
+		return text
+	}
+	runes := []rune(text)
+	if len(runes) <= longest {
+		return text
+	}
+	kept := max(longest-len(gap), 0)
+	return string(runes[:kept-kept/2]) + gap + string(runes[len(runes)-kept/2:])
+}

@@ -30,3 +30,13 @@ func TestOf(t *testing.T) {
 		}
 	}
 }
+
+func TestAbridged(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{"größer als zehn": "größer als zehn", "cause, details and remedy": "cause ... emedy"} {
+		once := rootcause.Abridged(text, 15)
+		if once != want || rootcause.Abridged(once, 15) != want {
+			t.Errorf("%q became %q, want %q", text, once, want)
+		}
+	}
+}

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"strings"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
@@ -21,9 +20,6 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
-
-// inMemoryProvider is Storm's default, whose states end with their workers in any case.
-const inMemoryProvider = "org.apache.storm.state.InMemoryKeyValueStateProvider"
 
 // Set turns autoscaling on or off for a bolt, or changes its settings. The policy then forgets what it has learned about that bolt.
 func (c *Controller) Set(ctx context.Context, r monitor.Autoscale) (bounds *monitor.Bounds, _ error) {
@@ -73,60 +69,10 @@ func (c *Controller) Set(ctx context.Context, r monitor.Autoscale) (bounds *moni
 
 // checkBolt returns why a component cannot have up to so many executors.
 func (c *Controller) checkBolt(ctx context.Context, t *model.Topology, id string, most int) error {
-	_, hasHelpers := topology.CopiesOf(t.Code.User, id)
-	switch {
-	case t.IsDataflow():
-		return errors.New("the tasks of a dataflow already share all cores of their workers; change the number of workers with gust storm rebalance")
-	case t.MultiSite != nil:
-		return errors.New("its topology spans sites")
-	case t.Code.User.Spouts[id] != nil:
-		return errors.New("it is a spout, whose busy time is not measured")
-	case t.Code.User.Bolts[id] == nil:
-		return errors.New("the running version has no such bolt")
-	case hasHelpers || topology.Original(t.Code.User, id) != id || strings.HasPrefix(id, "__"):
-		return errors.New("it has helper instances or is one, or belongs to the system")
-	case most <= int(t.TaskCount(id)):
-		return nil
+	if err := t.CheckAutoscaling(c.Conf, id, most); err != nil || most <= int(t.TaskCount(id)) {
+		return err
 	}
-	err := checkNewTasks(c.Conf, t.Code, id, most)
-	if size := map[string]int32{id: int32(most)}; err == nil {
-		err = c.Rollout.Resize(ctx, t, nil, size, true)
-	}
-	if err != nil {
-		return fmt.Errorf("a maximum above its %d tasks takes an update, but %w", t.TaskCount(id), err)
-	}
-	return nil
-}
-
-// checkNewTasks returns why a bolt must keep its number of tasks.
-func checkNewTasks(defaults config.Conf, code *model.Code, id string, tasks int) error {
-	conf := config.Merge(code.Conf, topology.ComponentConf(code.User, id))
-	if most := conf.Int(config.TopologyMaxTaskParallelism, math.MaxInt32); int64(tasks) > most {
-		return fmt.Errorf("%s is %d", config.TopologyMaxTaskParallelism, most)
-	}
-	for in, g := range code.User.Bolts[id].Common.Inputs {
-		divided := g.All == nil && g.Direct == nil && (g.Fields == nil || len(g.Fields) > 0)
-		if !divided && !strings.HasPrefix(in.StreamId, "$checkpoint") {
-			return fmt.Errorf("its grouping of %s is all, global or direct, so more tasks would not divide that stream", in.ComponentId)
-		}
-	}
-	return checkProviders(defaults, code)
-}
-
-// checkProviders refuses new tasks if states are stored outside gust. Storm names each state after the id of its task, and new tasks of
-// one bolt shift the ids of others.
-func checkProviders(defaults config.Conf, code *model.Code) error {
-	if code.User.Spouts[topology.CheckpointID] == nil {
-		return nil
-	}
-	conf := config.Merge(defaults, code.Conf)
-	for id := range code.User.Bolts {
-		provider := config.Merge(conf, topology.ComponentConf(code.User, id)).String(config.TopologyStateProvider, "")
-		if provider != "" && provider != inMemoryProvider && !strings.HasPrefix(provider, "io.github.guststream.") {
-			return fmt.Errorf("%s finds its states by the ids of tasks, which that would change", provider)
-		}
-	}
-	return nil
+	return t.NeedsUpdate(id, c.Rollout.Resize(ctx, t, nil, map[string]int32{id: int32(most)}, true))
 }
 
 // Flow returns the flow of a topology with the advice on its bolts.

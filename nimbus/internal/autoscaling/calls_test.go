@@ -29,7 +29,7 @@ func TestStatesOutsideGustKeepTheirTaskIDs(t *testing.T) {
 		{redis, "", true, false},
 		{redis, "", false, true},
 		{redis, own, true, true},
-		{"", inMemoryProvider, true, true},
+		{"", "org.apache.storm.state.InMemoryKeyValueStateProvider", true, true},
 		{"", "", true, true},
 	} {
 		user := storm.NewStormTopology()
@@ -37,7 +37,8 @@ func TestStatesOutsideGustKeepTheirTaskIDs(t *testing.T) {
 		if test.stateful {
 			user.Spouts = map[string]*storm.SpoutSpec{topology.CheckpointID: {Common: &storm.ComponentCommon{}}}
 		}
-		if err := checkNewTasks(conf(test.cluster), &model.Code{Conf: conf(test.topology), User: user}, "split", 4); (err == nil) != test.allowed {
+		code := &model.Code{Conf: conf(test.topology), User: user}
+		if err := code.CheckNewTasks(conf(test.cluster), "split", 4); (err == nil) != test.allowed {
 			t.Errorf("%+v: %v", test, err)
 		}
 	}

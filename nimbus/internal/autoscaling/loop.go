@@ -223,7 +223,7 @@ func (c *Controller) apply(ctx context.Context, t *model.Topology, executors, ta
 		return "a rebalance", c.Rebalance(ctx, t.Name(), &storm.RebalanceOptions{WaitSecs: new(int32(wait)), NumExecutors: executors})
 	}
 	for id, n := range tasks { // An update by a user may have changed the bolt.
-		if err := checkNewTasks(c.Conf, t.Code, id, int(n)); err != nil {
+		if err := t.Code.CheckNewTasks(c.Conf, id, int(n)); err != nil {
 			return "", fmt.Errorf("%s needs more tasks, but %w", id, err)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -33,8 +34,8 @@ func (fd *Detector) ReportDeaths(report monitor.Deaths) {
 	}
 	d := model.WorkerDeaths{
 		Received:  fd.Now(),
-		Why:       fmt.Sprintf("%.*s", monitor.LongestWhy, report.Why),
-		Obstacle:  fmt.Sprintf("%.*s", monitor.LongestObstacle, report.Obstacle),
+		Why:       rootcause.Abridged(report.Why, monitor.LongestWhy),
+		Obstacle:  rootcause.Abridged(report.Obstacle, monitor.LongestObstacle),
 		Preparing: report.Preparing,
 	}
 	for _, ago := range report.Ago {

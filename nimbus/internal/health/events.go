@@ -5,11 +5,11 @@
 package health
 
 import (
-	"fmt"
 	"maps"
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
@@ -67,7 +67,7 @@ type shortage struct {
 // ReportShortage records that a registered supervisor has no room for keyed state.
 func (hm *Monitor) ReportShortage(report monitor.Shortage) {
 	if info := hm.Model.Supervisors()[report.Supervisor]; info != nil && hm.Leader.Ready() {
-		full := problems.Full{Supervisor: report.Supervisor, Host: info.Hostname, Why: fmt.Sprintf("%.*s", monitor.LongestWhy, report.Why)}
+		full := problems.Full{Supervisor: report.Supervisor, Host: info.Hostname, Why: rootcause.Abridged(report.Why, monitor.LongestWhy)}
 		hm.shortages.Store(report.Supervisor, shortage{full, hm.Now()})
 	}
 }
@@ -91,7 +91,7 @@ const shortageTTL = 10 * time.Second
 func (hm *Monitor) unlimited() (list []problems.Unlimited) {
 	for id, info := range hm.Model.Supervisors() {
 		if why := cluster.LimitsFault(info); why != "" {
-			list = append(list, problems.Unlimited{Supervisor: id, Host: info.Hostname, Why: fmt.Sprintf("%.*s", monitor.LongestWhy, why)})
+			list = append(list, problems.Unlimited{Supervisor: id, Host: info.Hostname, Why: rootcause.Abridged(why, monitor.LongestWhy)})
 		}
 	}
 	return list

@@ -222,6 +222,11 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 	}
 	snapshot.Cramped = strings.Contains(t.SchedulerStatus, "no free slot")
 	k.meter.Fill(snapshot.Flow, known)
+	for _, c := range snapshot.Flow.Components {
+		if c.BackPressure && !t.IsDataflow() && t.CheckAutoscaling(hm.cfg.Conf, c.ID, problems.AdvisedGrowth*c.Executors) != nil {
+			snapshot.Unscalable = append(snapshot.Unscalable, c.ID)
+		}
+	}
 	for _, s := range k.meter.Stalls() {
 		snapshot.Stalls = append(snapshot.Stalls, problems.Stall(s))
 	}
@@ -289,7 +294,7 @@ func shortened(text string) string {
 		return text
 	}
 	_, rest, _ := strings.Cut(strings.TrimSpace(text), "\n")
-	return fmt.Sprintf("%.*s", maxFaultText, rootcause.Of(text)+"\n"+rest)
+	return fmt.Sprintf("%.*s", maxFaultText, rootcause.Abridged(rootcause.Of(text), maxFaultText)+"\n"+rest)
 }
 
 // graphOf returns a topology's flow without statistics.

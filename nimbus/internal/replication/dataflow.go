@@ -18,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
@@ -61,7 +62,7 @@ func (u upgrade) check() error {
 	refuse := func(format string, args ...any) error {
 		return apierr.Invalid("Dataflow %s cannot continue from its last checkpoint: "+format+". The build that took it can still continue. "+
 			"To start again without any state, submit under another name, or run: gust state rm %s --all-machines",
-			slices.Concat([]any{u.name}, args, []any{shellWord(u.name)})...)
+			slices.Concat([]any{u.name}, args, []any{termtext.ShellWord(u.name)})...)
 	}
 	var checkpointed, mirrored bool
 	for _, s := range u.stages {
@@ -70,7 +71,7 @@ func (u upgrade) check() error {
 		case !found:
 		case line.Tasks != s.Tasks && !u.replaces:
 			return refuse("operator %q had %d tasks and now has %d. To change their number, first run: gust state rescale %s --program NEW-BUILD",
-				s.Name, line.Tasks, s.Tasks, shellWord(u.name))
+				s.Name, line.Tasks, s.Tasks, termtext.ShellWord(u.name))
 		case problem != "":
 			return refuse("the state of operator %q %s", s.Name, problem)
 		case s.Replica > 0:

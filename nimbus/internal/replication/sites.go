@@ -14,6 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -162,7 +163,7 @@ func (rc *Controller) checkStale(t *model.Topology) error {
 			return apierr.Invalid("The keyed state of %s, task %d, has gone to site %s with an earlier topology %s, and site %s has an older one. Run the task there with %s; "+
 				"or set %s to continue from the older one; to start with empty state, also run in site %[5]s: gust state rm %[8]s --owner %[9]s --all-machines",
 				w.Def.Component, w.Def.Task, w.Left, t.Name(), rc.cfg.SiteName, config.GustTopologySites, config.GustStateTakeStale,
-				shellWord(t.Name()), shellWord(w.Def.Owner))
+				termtext.ShellWord(t.Name()), termtext.ShellWord(w.Def.Owner))
 		}
 	}
 	return nil

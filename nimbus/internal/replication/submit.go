@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"go.uber.org/zap"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
@@ -190,22 +190,11 @@ func (rc *Controller) noteUnused(c *model.Code, tasks map[string]int32, known []
 
 // tasksChanged refuses a submit that gives the component of a state another number of tasks, and names the commands that help.
 func tasksChanged(state statestore.StateComponent, component string, tasks int32) error {
-	name := shellWord(state.Topology)
+	name := termtext.ShellWord(state.Topology)
 	return apierr.Invalid("Component %s has keyed state of %d tasks and is submitted with %d; "+
 		"to keep the state, submit it with the former number, or first run: gust state rescale %s %s=%d; "+
 		"to start with empty state, set %s to %s, or remove it with gust state rm %s --component %s --all-machines",
-		state.Component, state.Tasks, tasks, name, shellWord(component), tasks, config.GustStateOnChange, dropChanged, name, shellWord(state.Component))
-}
-
-// shellWord quotes a name, if necessary, so that a shell reads it as one word and expands nothing in it.
-func shellWord(name string) string {
-	special := func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_./", r)
-	}
-	if name != "" && !strings.ContainsFunc(name, special) {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
+		state.Component, state.Tasks, tasks, name, termtext.ShellWord(component), tasks, config.GustStateOnChange, dropChanged, name, termtext.ShellWord(state.Component))
 }
 
 // dropEntries returns the value of gust.state.drop for the changed components, given the number of tasks of every component. A component
@@ -231,7 +220,7 @@ func (rc *Controller) CheckFormerOwners(ctx context.Context, name, home, user st
 			if line.Topology == name && strings.HasPrefix(line.Owner, home+"/") && stateapi.UserOf(line.Owner) != user && rc.Retained(line) {
 				return apierr.Invalid("Topology %s of site %s has keyed state of the owner %s here, but its user is now %s; "+
 					"restore the former user in %s, or remove that state with gust state rm %s --owner %s --all-machines",
-					name, home, line.Owner, user, config.GustFederationPeers, shellWord(name), shellWord(line.Owner))
+					name, home, line.Owner, user, config.GustFederationPeers, termtext.ShellWord(name), termtext.ShellWord(line.Owner))
 			}
 		}
 	}

@@ -69,7 +69,7 @@ func continuedStates(conf config.Conf, topo *storm.StormTopology, tasks map[stri
 	}
 	continued = slices.Compact(slices.Sorted(slices.Values(continued)))
 	return []any{fmt.Sprintf("it continues the state %.200q of an earlier submit. To start empty, kill it, run gust state rm %s --all-machines, "+
-		"and submit it again", continued[:min(len(continued), maxUnused)], shellWord(name))}
+		"and submit it again", continued[:min(len(continued), maxUnused)], termtext.ShellWord(name))}
 }
 
 // hasTask reports whether t, which may be nil, has a task for a state, even one without a slot. It also does if that cannot be told, because

@@ -124,7 +124,7 @@ func (d *driver) idleErrors(ctx context.Context, t *model.Topology, now *stats.T
 			return found, err
 		}
 		if len(reported) > 0 && d.Now().Sub(time.Unix(int64(reported[0].ErrorTimeSecs), 0)) < errorMemory {
-			why := fmt.Sprintf("%s has done no work, and reports: %.*s", id, monitor.LongestWhy, rootcause.Of(reported[0].Error))
+			why := fmt.Sprintf("%s has done no work, and reports: %s", id, rootcause.Abridged(rootcause.Of(reported[0].Error), monitor.LongestWhy))
 			found = worse(found, trouble{why, len(reported) >= monitor.CrashLoop})
 		}
 	}
@@ -139,7 +139,7 @@ func (d *driver) reportedCause(ctx context.Context, t *model.Topology) string {
 	faulty, _ := d.Store.Faulty(ctx, t.ID) // The rollback must not wait for an explanation.
 	for _, id := range slices.Sorted(maps.Keys(faulty)) {
 		if reported, _ := d.Store.Errors(ctx, t.ID, id); len(reported) > 0 {
-			return fmt.Sprintf("; %s reports: %.*s", id, monitor.LongestWhy, rootcause.Of(reported[0].Error))
+			return fmt.Sprintf("; %s reports: %s", id, rootcause.Abridged(rootcause.Of(reported[0].Error), monitor.LongestWhy))
 		}
 	}
 	return ""

@@ -60,7 +60,11 @@ func (b *Builder) Supervisor(id string, info *storm.SupervisorInfo, used int, re
 	s := storm.NewSupervisorSummary()
 	s.Host, s.SupervisorID = info.Hostname, id
 	s.UptimeSecs = int32(info.GetUptimeSecs() + int64(b.Now().Sub(read)/time.Second))
-	s.NumWorkers, s.NumUsedWorkers = int32(len(info.Meta)), int32(used)
+	s.NumUsedWorkers = int32(used)
+	s.NumWorkers = int32(len(info.Meta))
+	if b.Model.IsDrained(id) { // None of its slots is free.
+		s.NumWorkers = s.NumUsedWorkers
+	}
 	s.TotalResources = info.ResourcesMap
 	if s.TotalResources == nil {
 		s.TotalResources = map[string]float64{}

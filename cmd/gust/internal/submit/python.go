@@ -46,6 +46,10 @@ func (s *Source) readPython(d *Topology) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", config.GustPythonDependencies, err)
 	}
+	if isLock(file) {
+		d.Warnings = append(d.Warnings, fmt.Sprintf("the versions in %s are installed, but its hashes are not checked; "+
+			"to have them checked, export it to a requirements file and name that", filepath.Base(file)))
+	}
 	delete(d.Conf, config.GustPythonDependencies)
 	if !bundle.Empty() {
 		d.Python, d.Conf[config.GustPythonDependencies] = bundle, path.Join(pythonDir, pyenv.Main)
@@ -76,13 +80,16 @@ func (d *Topology) hintAtPython(dir string) {
 	}
 }
 
+func isLock(file string) bool {
+	return slices.Contains([]string{"uv.lock", "poetry.lock", "pdm.lock"}, filepath.Base(file))
+}
+
 func readDependencies(file string) (*pyenv.Bundle, error) {
-	isLock := slices.Contains([]string{"uv.lock", "poetry.lock", "pdm.lock"}, filepath.Base(file))
-	if !isLock && !pyenv.IsTOML(file) {
+	if !isLock(file) && !pyenv.IsTOML(file) {
 		return pyenv.Read(file)
 	}
 	project := file
-	if isLock {
+	if isLock(file) {
 		project = filepath.Join(filepath.Dir(file), "pyproject.toml")
 	}
 	requirements, err := readProject(project)
@@ -90,7 +97,7 @@ func readDependencies(file string) (*pyenv.Bundle, error) {
 		return nil, err
 	}
 	bundle, err := pyenv.Parse(project, strings.Join(requirements, "\n"))
-	if err != nil || !isLock {
+	if err != nil || !isLock(file) {
 		return bundle, err
 	}
 	pins, err := readLock(file)

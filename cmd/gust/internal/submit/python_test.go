@@ -94,6 +94,11 @@ func TestALockFilePinsTheVersions(t *testing.T) {
 		if string(main) != "-c locked.txt\na\n" || string(locked) != pins {
 			t.Errorf("%s: packs %q and %q", name, main, locked)
 		}
+		d := &Topology{Conf: config.Conf{config.GustPythonDependencies: name}}
+		source := Source{File: filepath.Join(dir, "t.yaml")}
+		if err := source.readPython(d); err != nil || !strings.Contains(fmt.Sprint(d.Warnings), "hashes are not checked") {
+			t.Errorf("%s: got %v and the warnings %q", name, err, d.Warnings)
+		}
 		if err := os.WriteFile(lock, fmt.Appendf(nil, forked, "", ""), 0o600); err != nil {
 			t.Fatal(err)
 		}

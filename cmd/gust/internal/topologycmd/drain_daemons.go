@@ -22,7 +22,7 @@ const lookupTimeout = 3 * time.Second
 
 // daemonHosts has the hosts of the daemons that Nimbus knows of, besides the supervisors.
 type daemonHosts struct {
-	nimbus, zookeeper, drpc []string
+	nimbus, zookeeper, drpc, gateway []string
 }
 
 // daemonsLeft describes the daemons on a host, or on that of a supervisor with this id.
@@ -48,9 +48,25 @@ func daemonsLeft(ctx context.Context, nimbus *leader.Nimbus, host string) []stri
 			all.zookeeper[i] = n.Host // It is the leader's conf.
 		}
 	}
+	all.gateway = gatewayHosts(conf, all.nimbus)
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	return all.on(func(other string) bool { return isSameHost(ctx, host, other) })
+}
+
+// gatewayHosts returns the hosts of a site's gateways, as far as its configuration says. Without a key, the only Nimbus has the gateway.
+func gatewayHosts(conf config.Conf, nimbus []string) []string {
+	host := conf.String(config.GustGatewayHost, "")
+	hosts := conf.Strings(config.GustGatewayHosts)
+	switch {
+	case conf.String(config.GustSiteName, "") == "":
+		return nil
+	case host != "":
+		return []string{host}
+	case len(hosts) == 0 && len(conf.Strings(config.NimbusSeeds)) < 2:
+		return nimbus
+	}
+	return hosts
 }
 
 func isLocalhost(host string) bool {
@@ -90,6 +106,13 @@ func (d daemonHosts) on(here func(host string) bool) (lines []string) {
 		lines = append(lines, "the only DRPC server: without it, no DRPC request is answered")
 	default:
 		lines = append(lines, "a DRPC server: its clients must use another one")
+	}
+	switch left := others(d.gateway); {
+	case left == len(d.gateway):
+	case left == 0:
+		lines = append(lines, "the site's only gateway: without it, no tuple crosses sites, and its disk may hold acked tuples that have not crossed yet")
+	default:
+		lines = append(lines, "a gateway: a standby takes over, if gust top shows no problem about one")
 	}
 	return lines
 }

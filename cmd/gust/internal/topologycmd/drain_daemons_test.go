@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 )
 
@@ -21,6 +22,8 @@ func TestWhatStopsWithoutAHost(t *testing.T) {
 	for want, hosts := range map[string]daemonHosts{
 		"the only running Nimbus": {nimbus: one}, "another one will lead": {nimbus: two}, "that the quorum needs": {zookeeper: two},
 		"while 2 of the other 2 run": {zookeeper: three}, "the only DRPC server": {drpc: one},
+		"only gateway":         {gateway: gatewayHosts(config.Conf{config.GustSiteName: "eu"}, one)},
+		"a standby takes over": {gateway: gatewayHosts(config.Conf{config.GustSiteName: "eu", config.GustGatewayHosts: []any{"a", "b"}}, nil)},
 	} {
 		if got := hosts.on(func(host string) bool { return host == "a" }); len(got) != 1 || !strings.Contains(got[0], want) {
 			t.Errorf("%+v: %q", hosts, got)
@@ -54,5 +57,9 @@ func TestTheOnlyNimbusIsNotSaidToBeSafeToSwitchOff(t *testing.T) {
 		if text := out.String(); !strings.Contains(text, c.want) || strings.Contains(text, "Nimbus") && strings.Contains(text, "can be switched off") {
 			t.Errorf("gust drain %s: %s", c.args, text)
 		}
+	}
+	summary, err := site.Client(t).GetClusterInfo(t.Context())
+	if err != nil || summary.Supervisors[0].NumWorkers+summary.Supervisors[1].NumWorkers != 0 {
+		t.Errorf("drained machines have free slots: %v, %v", summary, err)
 	}
 }

@@ -24,7 +24,12 @@ const keys = 800
 func main() {
 	fault := os.Getenv("FAULT")
 	df := dataflow.New("faulty")
-	df.Conf[config.TopologyEnvironment] = map[string]any{"FAULT": fault, "GOMAXPROCS": "4"} // A slow stage then leaves a thread to the source.
+	environment := map[string]any{"FAULT": fault, "GOMAXPROCS": "4"} // A slow stage then leaves a thread to the source.
+	df.Conf[config.TopologyEnvironment] = environment
+	if fault == "saturating" {
+		environment["GOMAXPROCS"] = "2"
+		fault = "slow"
+	}
 	if fault == "indivisible" && slices.Contains(os.Args, rescaleproto.Flag) {
 		panic("this build divides nothing")
 	}

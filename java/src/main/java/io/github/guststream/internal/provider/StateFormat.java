@@ -113,7 +113,7 @@ public final class StateFormat {
 
     private IllegalStateException unreadable(CodecException e) {
         return new IllegalStateException("The " + store + " has an entry that cannot be read, because " + e.getMessage()
-                + ". Submit the classes that wrote it, or remove the state with gust state rm.", e);
+                + ". Submit the classes that wrote it, or kill the topology and run gust state rm TOPOLOGY --all-machines.", e);
     }
 
     /** Stores the table of classes if it has grown. This must precede each write of entries to the server. */

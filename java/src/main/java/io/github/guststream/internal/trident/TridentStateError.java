@@ -9,7 +9,8 @@ final class TridentStateError extends RuntimeException {
     static final String REVERT = "The stored state is untouched. Submit the previous version, or set gust.state.on.change: drop to start with empty state.";
     static final String UNSTORABLE = "The stored state is untouched. Keep only data in its keys and values, or remove " + TridentBolt.KEY + ".";
     static final String SHRINK = "The stored state is untouched. Use smaller keys and values, or remove " + TridentBolt.KEY + ".";
-    static final String DAMAGED = "Import an export with gust state import, or remove the state with gust state rm.";
+    static final String DAMAGED = "Kill the topology, and import an export with gust state import --force, "
+            + "or remove the state with gust state rm TOPOLOGY --all-machines.";
 
     TridentStateError(String message) {
         super(message, null, false, false);
