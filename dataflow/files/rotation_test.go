@@ -282,11 +282,13 @@ func TestABackFillFromManyFilesFiresWindowsEarly(t *testing.T) {
 	}
 	var read atomic.Int64
 	var fired atomic.Bool
+	ctx, cancel := context.WithTimeout(t.Context(), testbed.Patience)
+	defer cancel()
 	df := jobtest.New("count")
 	df.CheckpointInterval = time.Hour
 	seconds := dataflow.From(df, "in", JSONLines[int64](dir), dataflow.Tasks(1), dataflow.EventTime(func(s int64) time.Time {
 		if read.Add(1) == days*perDay*9/10 { // The source could otherwise end before the windows' task has had a core.
-			if err := testbed.Await(t.Context(), "the first result", time.Millisecond, func() (bool, error) { return fired.Load(), nil }); err != nil {
+			if err := testbed.Await(ctx, "the first result", time.Millisecond, func() (bool, error) { return fired.Load(), nil }); err != nil {
 				t.Error(err)
 			}
 		}
