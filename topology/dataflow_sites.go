@@ -6,6 +6,7 @@ package topology
 
 import (
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/gust-stream/gust/config"
@@ -21,6 +22,20 @@ const (
 	// EdgeTypesKey is set if the stage is an inbox. It is like StateTypesKey, for the records that the inbox reads.
 	EdgeTypesKey = "gust.dataflow.edge.types"
 )
+
+// ResumableKey, in the topology's conf, is true if the program's workers can continue the inboxes of a site that was removed and returns.
+const ResumableKey = "gust.dataflow.resumable"
+
+// IsInboxLabel reports whether a value of StateLabelKey is that of an inbox.
+func IsInboxLabel(label string) bool { return strings.HasPrefix(label, "inbox/") }
+
+// ReadsAbsentSite reports whether a stage has the name of an inbox whose sending site is none of sites, which is the SiteKey of a build's
+// stages. That site keeps its outbox, so the inbox's position is kept too.
+func ReadsAbsentSite(stage string, sites map[string]string) bool {
+	stem, isInbox := strings.CutSuffix(stage, ".inbox")
+	dot := strings.LastIndexByte(stem, '.')
+	return isInbox && dot >= 0 && !slices.Contains(slices.Collect(maps.Values(sites)), stem[dot+1:])
+}
 
 // StageSetting returns the value of one of these keys for each component that has it.
 func StageSetting(t *storm.StormTopology, key string) map[string]string {

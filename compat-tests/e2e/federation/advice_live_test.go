@@ -124,6 +124,8 @@ func TestASiteReturnsToADataflowAsAdvised(t *testing.T) {
 	command(t, eu, update+" --remove numbers-us --remove out.us.outbox --remove out.us.inbox")
 	awaitWorkers(t, us, 0)
 	t.Setenv("WITHOUT_US", "")
+	command(t, eu, update+" --dry-run")
+	succeeds(t, eu, "state rm threesites --component out.us.inbox --all-machines") // It might also have expired.
 	command(t, us, advised(t, eu, update+" --dry-run", "site us still has the state", "state rm"))
 	succeeds(t, eu, update+" --dry-run")
 	if said := command(t, eu, update); !strings.Contains(said, "running and healthy") {

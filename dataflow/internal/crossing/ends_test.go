@@ -129,6 +129,7 @@ func FuzzEnds(f *testing.F) {
 	f.Add(hello(far, position{}), hello(far, far), far.append(nil))
 	f.Add([]byte("Eftext"), []byte("Eb\x09short"), []byte{0xff})
 	f.Add([]byte("E"), []byte("Et\xff\xff"), mark{}.append(nil))
+	f.Add(append([]byte{frameReturn}, hello(far, far)[1:]...), far.append([]byte{frameStart}), []byte{})
 	f.Fuzz(func(t *testing.T, first, second, stored []byte) {
 		o, sender := filled(t)
 		receiver := &task{}

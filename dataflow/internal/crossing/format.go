@@ -13,6 +13,8 @@ package crossing
 // A frame is a kind and a body too. A position is two uvarints and 8 bytes:
 //
 //	'H'  inbox:  its committed position, the position from which it wants entries, and its window as a uvarint
+//	'B'  inbox:  the same, if it is returning after its removal (restart.go)
+//	'S'  outbox: its beginning, at which the inbox is to start again with another 'H' or 'B'
 //	'W'  outbox: the positions are part of its history
 //	'R'  outbox: the text that says why they are not
 //	'E'  outbox: the next entry
@@ -35,6 +37,8 @@ const (
 	entryTag     = 't'
 
 	frameHello   = 'H'
+	frameReturn  = 'B'
+	frameStart   = 'S'
 	frameWelcome = 'W'
 	frameRefusal = 'R'
 	frameEntry   = 'E'
@@ -59,7 +63,7 @@ const (
 
 var errMalformed = errors.New("malformed data")
 
-// position is the place after an entry. The zero value is the beginning.
+// position is the place after an entry. One without bytes is the beginning of an outbox.
 type position struct {
 	entries, bytes int64
 	// hash covers all entries up to here.

@@ -10,7 +10,10 @@ package crossing
 //
 // The task states only what the tags have said. It is never idle and never pauses for being ahead of another site.
 //
-// The state has one key, whose value is the position, the finished times and the format.
+// The state has these keys:
+//
+//	'h'  the position, the finished times and the format
+//	'r'  an empty value, while the inbox is returning after its removal
 
 import (
 	"bytes"
@@ -18,6 +21,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -26,6 +30,8 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 	"github.com/gust-stream/gust/stateapi"
 )
+
+const returningKey = 'r'
 
 // Reader decodes a batch and emits its records. It returns their number.
 type Reader func(batch []byte) (records int, err error)
@@ -48,6 +54,10 @@ type Inbox struct {
 	sealed   position
 	saved    []byte
 	received int64
+	// marked says that the state has returningKey. warning says, since warnedAt, why the edge could not continue exactly.
+	marked   bool
+	warning  string
+	warnedAt time.Time
 
 	mu              sync.Mutex // guards the fields below
 	read, committed position
@@ -59,6 +69,9 @@ type Inbox struct {
 	queued, told int64
 	// refusal is the outbox's last answer, if that was no welcome, and trouble says why the last connection has failed.
 	refusal, trouble string
+	// returning is set from the return after a removal until the first welcome. beginning is where the outbox has told the inbox to start.
+	returning bool
+	beginning *position
 }
 
 // NewInbox returns the inbox of one task. readerFor returns nil for a format that this build cannot read.
@@ -83,6 +96,9 @@ func (in *Inbox) Open(ctx context.Context) error {
 		}
 		in.committed, in.sealed, in.saved, in.reader = in.read, in.read, value, in.readerFor(in.format)
 	}
+	if err := in.arrive(found); err != nil {
+		return err
+	}
 	in.detach = network.Fetch(Lane{in.edge.Outbox, in.context.Task().Index}, in)
 	return nil
 }
@@ -92,6 +108,9 @@ func (*Inbox) Process(int, graph.Batch) error { return nil }
 
 // Step reads entries until it has read enough for one turn.
 func (in *Inbox) Step(progress.Ranges) (graph.Status, error) {
+	if returning := in.restart(); returning {
+		return graph.Status{}, nil
+	}
 	budget := entryBytes
 	for budget > 0 {
 		entry, number := in.next()
@@ -175,7 +194,14 @@ func (in *Inbox) tell() {
 func (in *Inbox) Snapshot(_ int64, changes *stateapi.Batch) error {
 	in.mu.Lock()
 	in.sealed = in.read
+	returning := in.returning
 	in.mu.Unlock()
+	if returning && !in.marked {
+		changes.Put([]byte{returningKey}, nil)
+	} else if in.marked && !returning {
+		changes.Delete([]byte{returningKey})
+	}
+	in.marked = returning
 	if value := append(in.finished.Append(in.sealed.append(nil)), in.format...); !bytes.Equal(value, in.saved) {
 		in.saved = value
 		changes.Put([]byte{headKey}, value)
@@ -211,6 +237,7 @@ func (in *Inbox) Describe(into *graph.Report) {
 	if task := in.context.Task(); task.Tasks > 1 {
 		split.ID = fmt.Sprintf("%s/%d", in.edge.From, task.Index)
 	}
+	into.Warning = in.currentWarning()
 	into.In, into.Cached, into.Border, into.Splits = in.received, in.queued, b, []graph.Split{split}
 }
 
@@ -229,8 +256,22 @@ func (in *Inbox) Connected(c Conn) {
 	if in.conn != nil {
 		in.conn.Close()
 	}
-	in.conn, in.welcome, in.queue, in.queued, in.told = c, false, nil, 0, in.read.bytes
-	c.Send(appendCount(in.read.append(in.committed.append([]byte{frameHello})), in.window))
+	in.conn = c
+	in.greet()
+}
+
+// greet sends the positions, and forgets what an earlier greeting has brought. The caller holds mu.
+func (in *Inbox) greet() {
+	in.welcome = false
+	in.beginning = nil
+	in.queue = nil
+	in.queued = 0
+	in.told = in.read.bytes
+	kind := byte(frameHello)
+	if in.returning {
+		kind = frameReturn
+	}
+	in.conn.Send(appendCount(in.read.append(in.committed.append([]byte{kind})), in.window))
 }
 
 // Disconnected notes why the edge has no connection.
@@ -252,8 +293,19 @@ func (in *Inbox) receive(c Conn, r *reader) (step bool, err error) {
 	case c != in.conn:
 		return false, errors.New("the connection has been replaced")
 	case kind == frameWelcome && !in.welcome:
-		in.welcome, in.refusal = true, ""
-		return false, r.end()
+		step = in.returning // It may now state its progress.
+		in.welcome = true
+		in.refusal = ""
+		in.returning = false
+		in.beginning = nil
+		return step, r.end()
+	case kind == frameStart && !in.welcome:
+		start := r.position()
+		if r.end() != nil || start.bytes != 0 {
+			return false, errMalformed
+		}
+		in.beginning = &start
+		return true, nil
 	case kind == frameRefusal && !in.welcome:
 		refusal := fmt.Sprintf("%.*s", maxReason, r.rest())
 		if in.refusal == "" {

@@ -92,7 +92,7 @@ type Outbox struct {
 
 // NewOutbox returns the outbox of one task. It opens nothing.
 func NewOutbox(c graph.Context, edge Edge) *Outbox {
-	return &Outbox{context: c, edge: edge, marks: []mark{{}}}
+	return &Outbox{context: c, edge: edge, marks: []mark{{position: beginning(c.Task())}}}
 }
 
 // Open restores the entries' marks, and begins to serve.
@@ -285,12 +285,16 @@ func (o *Outbox) Receive(c Conn, frame []byte) error {
 
 func (o *Outbox) receive(c Conn, r *reader) (step bool, err error) {
 	switch kind, committed := r.kind(), r.position(); kind {
-	case frameHello:
+	case frameHello, frameReturn:
 		next, window := r.position(), r.count()
 		if r.end() != nil || next.entries < committed.entries {
 			return false, errMalformed
 		}
 		if refusal := cmp.Or(o.verify(committed), o.verify(next)); refusal != "" {
+			if o.mayRestart(next, kind == frameReturn) {
+				c.Send(o.marks[0].position.append([]byte{frameStart}))
+				return false, nil
+			}
 			if o.conn == nil { // Otherwise the caller is probably a process that has been replaced.
 				o.refusal = refusal
 			}

@@ -111,6 +111,7 @@ type report struct {
 	known   int64
 	tasks   []recovery.Report // in the order of layout.each
 	build   recovery.Build    // stored with the highest committed id among tasks
+	retired recovery.Retired  // likewise
 }
 
 func (p *report) append(dst []byte) []byte {
@@ -118,6 +119,8 @@ func (p *report) append(dst []byte) []byte {
 	for _, t := range p.tasks {
 		dst = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(dst, uint64(t.Committed)), uint64(t.Prepared))
 	}
+	retired := p.retired.Append(nil)
+	dst = append(binary.AppendUvarint(dst, uint64(len(retired))), retired...)
 	return p.build.Append(dst)
 }
 
@@ -127,6 +130,9 @@ func (r *reader) report(attempt uint64) *report {
 		p.tasks = append(p.tasks, recovery.Report{Committed: recovery.TxID(r.count()), Prepared: recovery.TxID(r.count())})
 	}
 	var err error
+	if p.retired, err = recovery.DecodeRetired(r.take(r.below(len(r.data)))); err != nil {
+		r.fail()
+	}
 	if p.build, err = recovery.DecodeBuild(r.rest()); err != nil {
 		r.fail()
 	}

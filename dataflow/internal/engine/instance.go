@@ -33,9 +33,15 @@ type instance struct {
 }
 
 func (e *Engine) newInstance(t *task, cancel context.CancelFunc) *instance {
+	d := t.attempt.decision
+	retiredAt := d.Returning[t.stage.index]
 	return &instance{
 		engine: e, task: t, cancel: cancel,
-		id:  graph.Task{Dataflow: e.config.Name, Stage: t.stage.index, Index: t.index, Tasks: t.stage.Tasks, Replica: e.config.Replica},
+		id: graph.Task{
+			Dataflow: e.config.Name, Stage: t.stage.index, Index: t.index, Tasks: t.stage.Tasks, Replica: e.config.Replica,
+			Checkpoint: d.Commit.Checkpoint(), Returning: retiredAt != 0,
+			Inexact: retiredAt != 0 && t.found.Committed != retiredAt && t.found.Prepared != retiredAt,
+		},
 		log: e.log.WithLazy(zap.String("component_id", t.stage.Name), zap.Int("task_index", t.index)),
 	}
 }

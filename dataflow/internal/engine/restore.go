@@ -23,13 +23,16 @@ import (
 
 	"github.com/gust-stream/gust/dataflow/internal/recovery"
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/topology"
 )
 
-// The keys of the engine's records. Each checkpoint writes its id, and the first of an attempt also writes the build, and the
-// types of the stage's migration functions if it has any. Those are a result of statetype.JoinLines without a description.
+// The keys of the engine's records. Each checkpoint writes its id, and the first of an attempt also writes the build, the retired
+// stages if there are any, and the types of the stage's migration functions if it has any. Those are a result of statetype.JoinLines
+// without a description.
 const (
 	keyTxID       = "\x00txid"
 	keyBuild      = "\x00build"
+	keyRetired    = "\x00retired"
 	keyMigrations = "\x00migrations"
 )
 
@@ -104,8 +107,15 @@ func (t *task) openStore(ctx context.Context, stores Stores) error {
 	if err != nil {
 		return err
 	}
+	retired, hasRetired, err := store.Get(nil, []byte(keyRetired))
+	if err != nil {
+		return err
+	}
 	if t.found.Committed, err = recovery.DecodeTxID(txid); err == nil {
 		t.foundBuild, err = recovery.DecodeBuild(build)
+	}
+	if err == nil && hasRetired {
+		t.foundRetired, err = recovery.DecodeRetired(retired)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrHalted, err)
@@ -155,7 +165,9 @@ func (e *Engine) sendReport(a *attempt) {
 	for _, t := range a.tasks {
 		a.report.tasks = append(a.report.tasks, t.found)
 		if t.found.Committed > latest {
-			latest, a.report.build = t.found.Committed, t.foundBuild
+			latest = t.found.Committed
+			a.report.build = t.foundBuild
+			a.report.retired = t.foundRetired
 		}
 	}
 	body := a.report.append(nil)
@@ -183,8 +195,8 @@ func (e *Engine) decide(a *attempt) {
 		switch t.found.Prepared {
 		case 0:
 			continue
-		case d.Commit:
-			e.callFor(t, "commit the interrupted checkpoint", func() error { return t.store.Commit(int64(d.Commit)) }, func() { a.pending-- })
+		case d.Commit, d.Returning[t.stage.index]:
+			e.callFor(t, "commit the interrupted checkpoint", func() error { return t.store.Commit(int64(t.found.Prepared)) }, func() { a.pending-- })
 		default:
 			e.callFor(t, "drop the interrupted checkpoint", t.store.Rollback, func() { a.pending-- })
 		}
@@ -195,6 +207,7 @@ func (e *Engine) decide(a *attempt) {
 // gather combines the reports of all workers.
 func (e *Engine) gather(a *attempt) (recovery.Input, error) {
 	in := recovery.Input{Build: e.build, Removed: e.graph.Removed}
+	in.Outlives = func(s recovery.Stage) bool { return topology.IsInboxLabel(s.StateType) }
 	in.Convertible = func(stage int, stateType string) error {
 		_, err := conversion(&e.graph.Stages[stage], stateType)
 		return err
@@ -213,8 +226,11 @@ func (e *Engine) gather(a *attempt) (recovery.Input, error) {
 		a.layout.each(name, func(stage, index int) {
 			if n++; n <= len(r.tasks) {
 				found := r.tasks[n-1]
-				if in.Reports[stage][index] = found; found.Committed > latest {
-					latest, in.Previous = found.Committed, r.build
+				in.Reports[stage][index] = found
+				if found.Committed > latest {
+					latest = found.Committed
+					in.Previous = r.build
+					in.Retired = r.retired
 				}
 			}
 		})
@@ -242,7 +258,7 @@ func (e *Engine) openOperator(t *task) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	t.instance = e.newInstance(t, cancel)
-	t.hidden = a.decision.Fresh[t.stage.index] && t.found.Committed != 0
+	t.hidden = a.decision.Fresh[t.stage.index] && !t.instance.id.Returning && t.found.Committed != 0
 	stored := a.decision.Convert[t.stage.index]
 	e.callFor(t, "", func() (err error) {
 		defer catch(&err)

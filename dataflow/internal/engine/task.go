@@ -34,10 +34,11 @@ type task struct {
 	behind      *task // the next in the queue of the runners
 
 	// These belong to the call or the turn that is running, and otherwise to the lock.
-	store      Store
-	found      recovery.Report
-	foundBuild recovery.Build
-	hidden     bool // the store still has a state that the user has abandoned
+	store        Store
+	found        recovery.Report
+	foundBuild   recovery.Build
+	foundRetired recovery.Retired
+	hidden       bool // the store still has a state that the user has abandoned
 	// converted has the entries that the store still has in the types of an earlier build.
 	converted map[string][]byte
 	instance  *instance

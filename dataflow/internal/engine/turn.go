@@ -199,6 +199,11 @@ func (t *task) snapshot() error {
 	t.changes.Put([]byte(keyTxID), txid.At(u.barrier).Append(nil))
 	if u.barrier == txid.Checkpoint()+1 {
 		t.changes.Put([]byte(keyBuild), t.instance.engine.build.Append(nil))
+		if retired := t.attempt.decision.Retired; len(retired) > 0 {
+			t.changes.Put([]byte(keyRetired), retired.Append(nil))
+		} else if len(t.foundRetired) > 0 {
+			t.changes.Delete([]byte(keyRetired))
+		}
 		if len(t.stage.Migrations) > 0 {
 			t.changes.Put([]byte(keyMigrations), []byte(statetype.JoinLines("", t.stage.Migrations)))
 		}

@@ -107,6 +107,11 @@ type Task struct {
 	Stage, Index, Tasks int
 	// Replica counts the dataflow's replicas from 0.
 	Replica int
+	// Checkpoint is the number of the checkpoint from which the job continues when the operator is created, or 0.
+	Checkpoint int64
+	// Returning says that the task is an inbox which an earlier build had removed, and that State shows what it had then. Inexact says that
+	// this state is gone, or is not that of the checkpoint from which the job went on without it.
+	Returning, Inexact bool
 }
 
 // Context is what the engine offers to an operator. Only Wake may be called outside the operator's methods.

@@ -70,7 +70,7 @@ func (j *Job) Topology(name string, workers int) *component.Topology {
 	t.Set(config.GustTopologyWorkerEngine, topology.DataflowEngine)
 	t.Set(config.TopologyComponentResourcesOnheapMemoryMb, taskMB).Set(config.TopologyComponentCpuPcorePercent, taskCPU)
 	t.Set(config.TopologyWorkerMaxHeapSizeMb, j.sharedMB()+float64(tasks*taskMB))
-	t.Set(topology.RemovableKey, true)
+	t.Set(topology.RemovableKey, true).Set(topology.ResumableKey, true)
 	if len(j.Graph.Removed) > 0 {
 		t.Set(topology.RemovedKey, j.Graph.Removed)
 	}

@@ -29,7 +29,7 @@ type warnings struct {
 	reported map[int]time.Time
 }
 
-// due returns at most one report for each keyed stage. An operator's own warning is repeated for as long as the operator has it.
+// due returns at most one report for each keyed stage and inbox. An operator's own warning is repeated for as long as the operator has it.
 func (w *warnings) due(g *graph.Graph, tasks []engine.TaskStats, now time.Time) (due []warning) {
 	if w.late == nil {
 		w.late, w.reported = map[taskID]int64{}, map[int]time.Time{}
@@ -37,7 +37,7 @@ func (w *warnings) due(g *graph.Graph, tasks []engine.TaskStats, now time.Time) 
 	for i := range tasks {
 		t := &tasks[i]
 		id := taskID{t.Stage, t.Index}
-		if g.Stages[t.Stage].Kind != graph.Keyed || t.Late <= w.late[id] && t.Warning == "" {
+		if stage := &g.Stages[t.Stage]; stage.Kind != graph.Keyed && !stage.IsInbox() || t.Late <= w.late[id] && t.Warning == "" {
 			continue
 		}
 		if now.Sub(w.reported[t.Stage]) >= warnEvery {

@@ -29,6 +29,9 @@ type Input struct {
 	Reports [][]Report
 	// Previous is the build that is stored with the highest committed id in Reports.
 	Previous Build
+	// Retired is stored with Previous. Outlives reports whether a stage keeps its state when it is removed, and may be nil.
+	Retired  Retired
+	Outlives func(Stage) bool
 	// Known is the highest checkpoint that any of the processes remembers having committed.
 	Known int64
 	// Convertible returns why a stage of Build cannot convert a state of another type, or nil. If it is nil itself, none can.
@@ -39,8 +42,12 @@ type Input struct {
 type Decision struct {
 	// Commit is the checkpoint to continue from, or 0. A task commits its prepared batch if it has this id, and otherwise drops it.
 	Commit TxID
-	// Fresh says for each stage whether it starts empty, whatever its stores have.
-	Fresh []bool
+	// Fresh says for each stage whether it is no part of that checkpoint. It then starts empty, whatever its stores have, unless Returning
+	// has an earlier checkpoint from which it continues.
+	Fresh     []bool
+	Returning []TxID
+	// Retired is what the first checkpoint stores beside the build.
+	Retired Retired
 	// Convert has the type of each stage's stored state if it must be converted, and otherwise "".
 	Convert []string
 }
@@ -53,6 +60,7 @@ func Decide(in Input) (Decision, error) {
 			d.Commit = max(d.Commit, r.Committed)
 		}
 	}
+	d.Retired = retire(in, d.Commit)
 	// The prepared batches of another build are dropped, because it may have had stages that have not prepared.
 	if next := preparedByAll(in.Reports); next.Checkpoint() == d.Commit.Checkpoint()+1 && next.writtenBy(in.Build) {
 		d.Commit = next
@@ -62,6 +70,7 @@ func Decide(in Input) (Decision, error) {
 	if n := d.Commit.Checkpoint(); n < in.Known {
 		return Decision{}, fmt.Errorf("checkpoint %d was committed, but the stored state is that of checkpoint %d; %s", in.Known, n, stateLost)
 	}
+	d.Returning = returning(in, d.Fresh)
 	return d, nil
 }
 

@@ -52,6 +52,51 @@ func TestDecide(t *testing.T) {
 	}
 }
 
+func TestARetiredStageReturnsAtItsLastCheckpoint(t *testing.T) {
+	t.Parallel()
+	with := Build{{"sum", "int", 1}, {"inbox", "kept", 1}, {"other", "int", 1}}
+	without := with[:1]
+	last := NewTxID(4, with, 1)
+	in := Input{
+		Build: without, Removed: []string{"inbox", "other"}, Previous: with, Reports: [][]Report{{{last, NewTxID(5, without, 2)}}},
+		Outlives: func(s Stage) bool { return s.StateType == "kept" },
+	}
+	want := Retired{{with[1], last}}
+	if d, err := Decide(in); err != nil || d.Commit.Checkpoint() != 5 || !slices.Equal(d.Retired, want) {
+		t.Fatal(d, err)
+	}
+	in = Input{Build: without, Previous: without, Retired: want, Reports: [][]Report{{{NewTxID(9, without, 2), 0}}}}
+	if d, err := Decide(in); err != nil || !slices.Equal(d.Retired, want) {
+		t.Fatal(d, err)
+	}
+	in.Build = with
+	in.Reports = append(in.Reports, []Report{{NewTxID(3, with, 1), last}}, []Report{{last, 0}})
+	if d, err := Decide(in); err != nil || len(d.Retired) > 0 || !slices.Equal(d.Returning, []TxID{0, last, 0}) {
+		t.Fatal(d, err)
+	}
+}
+
+func FuzzRetired(f *testing.F) {
+	const stored = "\x01\x01\x00\x07\x00\x00\x50\x00\x00\x00\x00\x01\x01\x02in\x03int\x20"
+	if r, err := DecodeRetired([]byte(stored)); err != nil || len(r) != 1 || r[0].At.Checkpoint() != 5 || string(r.Append(nil)) != stored {
+		f.Fatal(r, err)
+	}
+	for n := range len(stored) {
+		if _, err := DecodeRetired([]byte(stored[:n])); !errors.Is(err, ErrMalformed) {
+			f.Errorf("%d bytes: %v", n, err)
+		}
+	}
+	f.Add([]byte(stored))
+	f.Add([]byte("\x01\xff\xff"))
+	f.Add([]byte("\x02\x00\x00\x01\x00"))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		r, err := DecodeRetired(data)
+		if again, otherErr := DecodeRetired(r.Append(nil)); err == nil && (otherErr != nil || !slices.Equal(r, again)) {
+			t.Errorf("%v becomes %v: %v", r, again, otherErr)
+		}
+	})
+}
+
 // TestStoredRecords pins the format, which states on disk depend on.
 func TestStoredRecords(t *testing.T) {
 	t.Parallel()

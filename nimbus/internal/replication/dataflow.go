@@ -34,6 +34,9 @@ type upgrade struct {
 	replaces bool
 	// running has the stages of the version that an update replaces.
 	running []topology.Stage
+	// sites has the site of each stage, and resumable is the value of topology.ResumableKey.
+	sites     map[string]string
+	resumable bool
 	// saved holds the most recently opened inventory line of each component that has a state.
 	saved map[string]statestore.StateComponent
 }
@@ -43,7 +46,7 @@ type upgrade struct {
 func newUpgrade(conf config.Conf, stages []topology.Stage, known []statestore.StateComponent, records map[stateapi.Name]bool) upgrade {
 	u := upgrade{
 		name: conf.String(config.TopologyName, ""), stages: stages, removed: conf.Strings(topology.RemovedKey),
-		saved: map[string]statestore.StateComponent{},
+		saved: map[string]statestore.StateComponent{}, resumable: conf.Bool(topology.ResumableKey, false),
 	}
 	owner := conf.String(config.TopologySubmitterUser, "")
 	for _, line := range known {
@@ -83,7 +86,7 @@ func (u upgrade) check() error {
 	for _, component := range slices.Sorted(maps.Keys(u.saved)) {
 		stage, _, _ := strings.Cut(component, "@")
 		kept := slices.ContainsFunc(u.stages, func(s topology.Stage) bool { return s.Name == stage })
-		if u.saved[component].Label != "" && !kept && !slices.Contains(u.removed, stage) {
+		if u.saved[component].Label != "" && !kept && !slices.Contains(u.removed, stage) && !u.readsAbsentSite(stage) {
 			if u.replaces {
 				return apierr.Invalid("the operator %q has state and is missing from this build; keep its name, or add --rename %[1]q=NEW or --remove %[1]q", stage)
 			}
@@ -94,6 +97,13 @@ func (u upgrade) check() error {
 		return refuse("it ran with one replica, so the second would start without state and write other results")
 	}
 	return nil
+}
+
+// readsAbsentSite reports whether a stage that the build lacks may be the inbox for a site that has left the job. Only the workers know
+// whether an earlier build has removed it already.
+func (u upgrade) readsAbsentSite(stage string) bool {
+	label := u.saved[stage].Label
+	return topology.ReadsAbsentSite(stage, u.sites) && (label == "" || topology.IsInboxLabel(label))
 }
 
 // typeProblem prefers the running build's description of a state, once that build has stored the state with its own type.
@@ -109,7 +119,7 @@ func (u upgrade) typeProblem(label string, s topology.Stage) string {
 // drops returns the value of gust.state.drop that discards the states of the removed stages.
 func (u upgrade) drops() (entries []any) {
 	for _, stage := range u.removed {
-		if slices.ContainsFunc(u.stages, func(s topology.Stage) bool { return s.Name == stage }) {
+		if slices.ContainsFunc(u.stages, func(s topology.Stage) bool { return s.Name == stage }) || u.resumable && u.readsAbsentSite(stage) {
 			continue
 		}
 		for replica := range topology.MaxDataflowReplicas {
@@ -120,9 +130,12 @@ func (u upgrade) drops() (entries []any) {
 }
 
 // checkUpgrade refuses a dataflow that cannot continue from the known states. Otherwise it notes in conf which of them are dropped.
-func (rc *Controller) checkUpgrade(ctx context.Context, conf config.Conf, stages []topology.Stage, known []statestore.StateComponent, replaces bool) error {
+func (rc *Controller) checkUpgrade(ctx context.Context, c *model.Code, known []statestore.StateComponent, replaces bool) error {
+	conf := c.Conf
+	stages := topology.StagesOf(c.User)
 	u := newUpgrade(conf, stages, known, rc.currentSnapshot().components)
 	u.replaces = replaces
+	u.sites = topology.StageSetting(c.User, topology.SiteKey)
 	if t := rc.Model.ByName(u.name); replaces && t != nil && t.Readable() {
 		u.running = topology.StagesOf(t.Code.User)
 	}

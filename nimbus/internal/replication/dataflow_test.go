@@ -50,6 +50,25 @@ func TestAMigrationIsUndoneOnlyBeforeItsFirstCheckpoint(t *testing.T) {
 	}
 }
 
+func TestOnlyTheInboxOfASiteThatHasLeftIsKept(t *testing.T) {
+	u := upgrade{
+		stages: []topology.Stage{{Component: "sum", Name: "sum"}}, sites: map[string]string{"sum": "eu", "in": "asia"}, resumable: true,
+		removed: []string{"sum.us.inbox", "old.asia.inbox", "my.own.inbox", "odd.eu.outbox"},
+		saved:   map[string]statestore.StateComponent{"sum.us.inbox": {Label: "inbox/1; records"}, "my.own.inbox": {Label: "windows/1"}},
+	}
+	if got := fmt.Sprint(u.drops()); strings.Contains(got, "sum.us.inbox") || len(u.drops()) != 3*topology.MaxDataflowReplicas {
+		t.Error(got)
+	}
+	u.resumable = false
+	if !strings.Contains(fmt.Sprint(u.drops()), "sum.us.inbox") {
+		t.Error("the inbox is kept for a build that does not record its removal")
+	}
+	u.removed = []string{"my.own.inbox"}
+	if err := u.check(); err != nil {
+		t.Error("a later build must list the inbox again:", err)
+	}
+}
+
 func TestUpgradeOfADataflow(t *testing.T) {
 	t.Parallel()
 	stage := func(name string, replica int, tasks int32, label string) topology.Stage {

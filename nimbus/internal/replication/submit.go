@@ -126,7 +126,7 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code, replac
 		}
 	}
 	if c.Conf.String(config.GustTopologyWorkerEngine, "") == topology.DataflowEngine {
-		return rc.checkUpgrade(ctx, c.Conf, topology.StagesOf(c.User), known, replaces)
+		return rc.checkUpgrade(ctx, c, known, replaces)
 	}
 	rc.noteUnused(c, tasks, known, replaces)
 	noteEndless(c)

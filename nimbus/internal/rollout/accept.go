@@ -390,7 +390,8 @@ func (c *Controller) checkStates(ctx context.Context, t, next *model.Topology, r
 			}
 		}
 	}
-	return append(warnings, describeDiscards(t, next, discards)...), discards, nil
+	ofDiscards, deleted := describeDiscards(t, next, discards)
+	return append(warnings, ofDiscards...), deleted, nil
 }
 
 // alsoMissing continues the refusal for the operator id with the other missing ones that are not declared as removed.

@@ -141,6 +141,7 @@ type MultiSite interface {
 
 // Sites is the part of the sites' znodes that this package uses.
 type Sites interface {
+	Holdings(ctx context.Context) ([]span.Holding, error)
 	Report(ctx context.Context) (sitestore.Report, error)
 }
 

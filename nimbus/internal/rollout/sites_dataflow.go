@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/format/statetype"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -35,7 +36,11 @@ func (c *Controller) checkDataflowSites(ctx context.Context, t, next *model.Topo
 	if err != nil {
 		return err
 	}
-	if err := checkAddedSites(t, next.Code.User, report.Holdings); err != nil {
+	own, err := c.Sites.Holdings(ctx)
+	if err != nil {
+		return err
+	}
+	if err := checkAddedSites(t, next, slices.Concat(own, report.Holdings)); err != nil {
 		return err
 	}
 	crossings, err := c.crossingsOf(ctx, t)
@@ -72,31 +77,53 @@ func checkStages(old, next *storm.StormTopology) error {
 	return nil
 }
 
-// checkAddedSites refuses to add a site that has kept its end of an edge from an earlier version. The other end starts empty, so the edge
-// would halt.
-func checkAddedSites(t *model.Topology, next *storm.StormTopology, holdings []span.Holding) error {
-	sites := topology.StageSetting(next, topology.SiteKey)
-	outboxes, inboxes := topology.StageSetting(next, topology.InboxKey), topology.StageSetting(next, topology.EdgeTypesKey)
-	for _, h := range holdings {
-		own := h.Home == t.MultiSite.Home && h.Topology == t.Name() && !h.Removed && h.Site == sites[h.Component]
-		if own && !t.MultiSite.Plan.Placement.Has(h.Site) && cmp.Or(outboxes[h.Component], inboxes[h.Component]) != "" {
-			return fmt.Errorf("site %s still has the state of %s from an earlier version, so that edge would halt; "+
-				"delete the job's state in that site with gust state rm %s --all-machines, with --owner if another topology there has this name, "+
-				"and try again after a few seconds", h.Site, h.Component, t.Name())
+// checkAddedSites refuses to add a site whose edge from an earlier version could not go on, and would halt. That is so if the site has kept
+// an outbox whose inbox has lost its position. In a build that cannot continue such edges, it is so for any end that the site has kept.
+func checkAddedSites(t, next *model.Topology, holdings []span.Holding) error {
+	sites := topology.StageSetting(next.Code.User, topology.SiteKey)
+	holds := func(stage string) bool {
+		return slices.ContainsFunc(holdings, func(h span.Holding) bool {
+			return h.Home == t.MultiSite.Home && h.Topology == t.Name() && h.Component == stage && h.Site == sites[stage] && !h.Removed
+		})
+	}
+	returns := func(stage string) bool { return !t.MultiSite.Plan.Placement.Has(sites[stage]) && holds(stage) }
+	inboxes := topology.StageSetting(next.Code.User, topology.InboxKey)
+	for _, outbox := range slices.Sorted(maps.Keys(inboxes)) {
+		inbox := inboxes[outbox]
+		var kept, why string
+		switch {
+		case !resumable(next) && returns(outbox):
+			kept = outbox
+		case !resumable(next) && returns(inbox):
+			kept = inbox
+		case returns(outbox) && !holds(inbox):
+			kept = outbox
+			why = fmt.Sprintf("site %s no longer knows how much of it has arrived", sites[inbox])
+		default:
+			continue
 		}
+		return fmt.Errorf("site %s still has the state of %s from an earlier version, but %s, so that edge would halt; "+
+			"delete the job's state in site %[1]s with gust state rm %[4]s --all-machines, with --owner if another topology there has this name, "+
+			"and try again after a few seconds; its sources then start from their beginning",
+			sites[kept], kept, cmp.Or(why, "the program was built with an older gust"), t.Name())
 	}
 	return nil
 }
 
-// describeDiscards returns the warnings about the components of t whose states next abandons. A site that leaves a dataflow never receives
-// that version, and so deletes nothing.
-func describeDiscards(t, next *model.Topology, discards []string) (warnings []string) {
-	var deleted []string
-	sites, kept := topology.StageSetting(t.Code.User, topology.SiteKey), map[string][]string{}
-	for _, id := range discards {
-		if site := sites[id]; site != "" && next.MultiSite != nil && !next.MultiSite.Plan.Placement.Has(site) {
+func resumable(t *model.Topology) bool { return t.Code.Conf.Bool(topology.ResumableKey, false) }
+
+// describeDiscards returns the warnings about the components of t that next abandons, and those of them whose states are deleted. A site that
+// leaves a dataflow never receives that version, and so deletes nothing. The inboxes that read it keep their positions.
+func describeDiscards(t, next *model.Topology, abandoned []string) (warnings, deleted []string) {
+	sites := topology.StageSetting(t.Code.User, topology.SiteKey)
+	remaining := topology.StageSetting(next.Code.User, topology.SiteKey)
+	inboxes := topology.StageSetting(t.Code.User, topology.EdgeTypesKey)
+	kept := map[string][]string{}
+	for _, id := range abandoned {
+		switch site := sites[id]; {
+		case site != "" && next.MultiSite != nil && !next.MultiSite.Plan.Placement.Has(site):
 			kept[site] = append(kept[site], id)
-		} else {
+		case inboxes[id] == "" || !resumable(t) || !resumable(next) || !topology.ReadsAbsentSite(id, remaining):
 			deleted = append(deleted, id)
 		}
 	}
@@ -105,10 +132,10 @@ func describeDiscards(t, next *model.Topology, discards []string) (warnings []st
 			strings.Join(deleted, ", ")))
 	}
 	for _, site := range slices.Sorted(maps.Keys(kept)) {
-		warnings = append(warnings, fmt.Sprintf("site %s leaves the job, and keeps the state of %s until you delete it there with gust state rm --all-machines",
-			site, strings.Join(kept[site], ", ")))
+		warnings = append(warnings, fmt.Sprintf("site %s leaves the job, and keeps the state of %s for %s, unless you delete it there with gust state rm --all-machines",
+			site, strings.Join(kept[site], ", "), config.GustStateRetainSecs))
 	}
-	return warnings
+	return warnings, deleted
 }
 
 // checkEdges refuses a build that could not read what an edge carries now, unless the job is paused and that edge is empty. A halted edge

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -25,11 +26,11 @@ func counting(hub string, senders ...string) *model.Topology {
 	}
 	add("count", hub, topology.StateLabelKey, "windows")
 	for _, site := range senders {
-		add(site+".outbox", site, topology.InboxKey, site+".inbox")
-		add(site+".inbox", hub, topology.EdgeTypesKey, "int64")
+		add("count."+site+".outbox", site, topology.InboxKey, "count."+site+".inbox")
+		add("count."+site+".inbox", hub, topology.EdgeTypesKey, "int64")
 	}
 	return &model.Topology{
-		Base: &storm.StormBase{Name: "job"}, Code: &model.Code{User: &storm.StormTopology{Bolts: bolts}},
+		Base: &storm.StormBase{Name: "job"}, Code: &model.Code{Conf: config.Conf{topology.ResumableKey: true}, User: &storm.StormTopology{Bolts: bolts}},
 		MultiSite: &model.MultiSite{Span: span.Span{Home: "eu", Plan: span.Plan{Placement: span.Placement{Members: append(senders, hub, "eu")}}}},
 	}
 }
@@ -44,32 +45,53 @@ func TestAnOperatorStaysInItsSite(t *testing.T) {
 	}
 }
 
+// older returns the same job as a program of gust 0.3.0 declares it.
+func older(t *model.Topology) *model.Topology {
+	t.Code.Conf = nil
+	return t
+}
+
 func TestASiteThatLeavesIsSaidToKeepItsState(t *testing.T) {
-	got := describeDiscards(counting("asia", "eu", "us"), counting("asia"), []string{"eu.inbox", "eu.outbox", "us.inbox", "us.outbox"})
-	if !slices.Equal(got, []string{
-		"the keyed state of eu.inbox, eu.outbox, us.inbox is deleted at the switch, so this version is not rolled back automatically",
-		"site us leaves the job, and keeps the state of us.outbox until you delete it there with gust state rm --all-machines",
+	abandoned := []string{"count.eu.outbox", "count.us.inbox", "count.us.outbox"}
+	got, deleted := describeDiscards(counting("asia", "eu", "us"), counting("asia"), abandoned)
+	if !slices.Equal(deleted, abandoned[:1]) || !slices.Equal(got, []string{
+		"the keyed state of count.eu.outbox is deleted at the switch, so this version is not rolled back automatically",
+		"site us leaves the job, and keeps the state of count.us.outbox for gust.state.retain.secs, unless you delete it there with gust state rm --all-machines",
 	}) {
-		t.Error(got)
+		t.Error(got, deleted)
+	}
+	if _, deleted := describeDiscards(counting("asia", "eu", "us"), older(counting("asia")), abandoned); !slices.Equal(deleted, abandoned[:2]) {
+		t.Error("an older build deletes", deleted)
 	}
 }
 
-func TestASiteReturnsOnlyWithoutItsOldEdges(t *testing.T) {
+func TestASiteReturnsUnlessItsEdgeWouldHalt(t *testing.T) {
+	outbox := span.Holding{Site: "us", Home: "eu", Topology: "job", Component: "count.us.outbox"}
+	inbox := span.Holding{Site: "asia", Home: "eu", Topology: "job", Component: "count.us.inbox"}
+	changed := func(h span.Holding, change func(*span.Holding)) span.Holding {
+		change(&h)
+		return h
+	}
+	removed := func(h *span.Holding) { h.Removed = true }
 	next := counting("asia", "us")
 	for name, c := range map[string]struct {
-		running *model.Topology
-		held    span.Holding
-		refused bool
+		running, next *model.Topology
+		held          []span.Holding
+		refusal       string
 	}{
-		"an old outbox":  {counting("asia"), span.Holding{Site: "us", Home: "eu", Topology: "job", Component: "us.outbox"}, true},
-		"an old inbox":   {counting("us"), span.Holding{Site: "asia", Home: "eu", Topology: "job", Component: "us.inbox"}, true},
-		"a running edge": {next, span.Holding{Site: "us", Home: "eu", Topology: "job", Component: "us.outbox"}, false},
-		"deleted since":  {counting("asia"), span.Holding{Site: "us", Home: "eu", Topology: "job", Component: "us.outbox", Removed: true}, false},
-		"another job":    {counting("asia"), span.Holding{Site: "us", Home: "eu", Topology: "other", Component: "us.outbox"}, false},
-		"another home":   {counting("asia"), span.Holding{Site: "us", Home: "us", Topology: "job", Component: "us.outbox"}, false},
-		"no edge":        {counting("us"), span.Holding{Site: "asia", Home: "eu", Topology: "job", Component: "count"}, false},
+		"both ends":             {counting("asia"), next, []span.Holding{outbox, inbox}, ""},
+		"only the inbox":        {counting("asia"), next, []span.Holding{inbox}, ""},
+		"its own inbox":         {counting("us"), next, []span.Holding{inbox}, ""},
+		"only the outbox":       {counting("asia"), next, []span.Holding{outbox}, "site asia no longer knows"},
+		"a deleted inbox":       {counting("asia"), next, []span.Holding{outbox, changed(inbox, removed)}, "gust state rm job --all-machines"},
+		"older, with an outbox": {counting("asia"), older(counting("asia", "us")), []span.Holding{outbox, inbox}, "an older gust"},
+		"older, with an inbox":  {counting("us"), older(counting("asia", "us")), []span.Holding{inbox}, "an older gust"},
+		"a running edge":        {next, next, []span.Holding{outbox}, ""},
+		"a deleted outbox":      {counting("asia"), next, []span.Holding{changed(outbox, removed)}, ""},
+		"another job":           {counting("asia"), next, []span.Holding{changed(outbox, func(h *span.Holding) { h.Topology = "other" })}, ""},
+		"another home":          {counting("asia"), next, []span.Holding{changed(outbox, func(h *span.Holding) { h.Home = "us" })}, ""},
 	} {
-		if err := checkAddedSites(c.running, next.Code.User, []span.Holding{c.held}); (err != nil) != c.refused {
+		if err := checkAddedSites(c.running, c.next, c.held); (err != nil) != (c.refusal != "") || !strings.Contains(fmt.Sprint(err), c.refusal) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
