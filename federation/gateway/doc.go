@@ -16,6 +16,7 @@
 //   - failover.go: how a standby site takes over the tasks of a lost site.
 //   - borders.go: how tuples are re-routed when the placement changes.
 //   - conflicts.go: how a conflict between a keyed state and its remote replica is reported.
+//   - state_calls.go: how the home of a dataflow exports and imports the states that it has in this site.
 //   - election.go: how a site with several gateways chooses the active one, and fences the others.
 //   - mirrors.go: how the standbys get what the active gateway has on its disk.
 //   - standby.go and handover.go: how a standby watches the active gateway, and hands over what is on its own disk.

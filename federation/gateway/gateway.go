@@ -128,6 +128,8 @@ type Gateway struct {
 	secrets secretCache
 	// transfers has a semaphore, a chan struct{}, for each peer's name, so that a peer fetches only one site part at a time.
 	transfers sync.Map
+	// stateCalls has one for each peer's streams with requests about keyed state.
+	stateCalls sync.Map
 	// replicaStore is nil until the site first needs a remote replica store.
 	replicaStore atomic.Pointer[depot.Depot]
 	// spans holds the site's multi-site topologies, and is nil until they have been read. The slice is never changed in place.
@@ -196,14 +198,15 @@ func assemble(cfg Config, deps Deps, t *term) *Gateway {
 	g.hub = stream.NewHub(cfg.Streams, deps.Cluster, deps.Log)
 	g.hub.SetAccounts(g.streamAccount)
 	g.mesh = sites.NewMesh(cfg.Site, deps.Identity, map[string]sites.Handler{
-		viewKind:     g.serveView,
-		sitePartKind: g.serveSitePart,
-		tuplesKind:   g.receiveTuples,
-		stream.Kind:  g.hub.Answer,
-		depot.Kind:   g.receiveState,
-		edges.Kind:   g.serveEdge,
-		statsKind:    g.serveStats,
-		membersKind:  g.serveMembers,
+		viewKind:          g.serveView,
+		sitePartKind:      g.serveSitePart,
+		tuplesKind:        g.receiveTuples,
+		stream.Kind:       g.hub.Answer,
+		depot.Kind:        g.receiveState,
+		edges.Kind:        g.serveEdge,
+		statsKind:         g.serveStats,
+		membersKind:       g.serveMembers,
+		stream.TunnelKind: g.serveStateCalls,
 	}, deps.Log)
 	g.mesh.SetHost(invitations{g})
 	if t != nil {

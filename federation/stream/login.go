@@ -23,7 +23,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/binary"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -34,7 +33,6 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/netio/tlsconn"
 )
 
@@ -71,12 +69,7 @@ func newCertificate() (*tls.Config, string, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, public, private)
 	pair := tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private}
-	return &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{pair}}, hashOf(der), err
-}
-
-func hashOf(certificate []byte) string {
-	sum := sha256.Sum256(certificate)
-	return hex.EncodeToString(sum[:])
+	return &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{pair}}, tlsconn.HashOf(der), err
 }
 
 // serveConn authenticates a client and serves it. encryption is nil without TLS.
@@ -111,7 +104,7 @@ func (h *Hub) serveConn(ctx context.Context, conn net.Conn, known func(), encryp
 	}
 	known()
 	l := newLineConn(conn, maxLine)
-	l.end(h.serveClient(ctx, l, account.Site, mesh))
+	l.end(h.serveClient(ctx, l, account, mesh))
 }
 
 func (h *Hub) warnOfRefusal(conn net.Conn, err error) {
@@ -163,7 +156,7 @@ func (c *Client) dial(ctx context.Context) (net.Conn, error) {
 	}
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
 	_ = raw.SetDeadline(time.Now().Add(sites.Patience)) // If the connection is closed, the next call reports it.
-	conn, err := encrypt(raw, c.endpoint)
+	conn, err := tlsconn.Pinned(raw, c.endpoint.Certificate)
 	switch {
 	case err != nil:
 	case c.endpoint.Token != "":
@@ -176,23 +169,6 @@ func (c *Client) dial(ctx context.Context) (net.Conn, error) {
 		return nil, err
 	}
 	return conn, nil
-}
-
-// encrypt runs the client's TLS handshake if the endpoint has a certificate.
-func encrypt(conn net.Conn, endpoint sitestore.StreamEndpoint) (net.Conn, error) {
-	if endpoint.Certificate == "" {
-		return conn, nil
-	}
-	return tlsconn.Client(conn, &tls.Config{
-		MinVersion:         tls.VersionTLS13,
-		InsecureSkipVerify: true,
-		VerifyConnection: func(state tls.ConnectionState) error {
-			if hashOf(state.PeerCertificates[0].Raw) != endpoint.Certificate {
-				return errors.New("the server's certificate is not the one that the gateway has published")
-			}
-			return nil
-		},
-	})
 }
 
 func (c *Client) logInAsTopology(conn io.ReadWriter) error {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/stream/query"
+	"github.com/gust-stream/gust/internal/netio/tlsconn"
 )
 
 func accountOf(_ context.Context, id string) (Account, error) {
@@ -44,7 +45,8 @@ func TestAPeersTopologyHasOnlyThatPeersGrants(t *testing.T) {
 		return fmt.Sprint(len(streams), " streams")
 	}
 	impostor, plain := as("local", "l"), as("local", "l")
-	impostor.endpoint.Certificate, plain.endpoint.Certificate = hashOf(nil), ""
+	impostor.endpoint.Certificate = tlsconn.HashOf(nil)
+	plain.endpoint.Certificate = ""
 	for _, c := range []struct{ got, want string }{
 		{list(as("local", "l"), ""), "2 streams"},
 		{list(as("of-us", "u"), ""), "1 streams"},
@@ -64,6 +66,8 @@ func TestAPeersTopologyHasOnlyThatPeersGrants(t *testing.T) {
 	refused(t, as("of-us", "u").Grant(ctx, "private", query.Grant{Site: "us"}), "only site eu itself")
 	_, _, err := as("of-us", "u").open(ctx, "private", request{Do: doSubscribe})
 	refused(t, err, notGranted("eu/private", "us").Error())
+	_, _, err = as("local", "l").open(ctx, "", request{Do: doTunnel, Peer: "us"})
+	refused(t, err, "a topology cannot open a tunnel")
 }
 
 // FuzzTopologyLogin checks that no recorded input logs in, since the Hub chooses a nonce.

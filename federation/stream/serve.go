@@ -29,12 +29,16 @@ func (h *Hub) Answer(ctx context.Context, c *sites.Call) error {
 }
 
 // serveClient serves a local client. For a stream of another site, it relays messages in both directions and stores
-// nothing. confinedTo is the client's Account.Site.
-func (h *Hub) serveClient(ctx context.Context, l *lineConn, confinedTo string, mesh *sites.Mesh) error {
+// nothing. account is zero for a client that has presented the token.
+func (h *Hub) serveClient(ctx context.Context, l *lineConn, account Account, mesh *sites.Mesh) error {
 	var r request
 	if err := l.receive(&r); err != nil {
 		return err
 	}
+	if r.Do == doTunnel {
+		return serveTunnel(ctx, l, account, r, mesh)
+	}
+	confinedTo := account.Site
 	if r.Site == "" || r.Site == h.cfg.Site {
 		return h.serve(ctx, l, cmp.Or(confinedTo, h.cfg.Site), r)
 	}

@@ -49,6 +49,7 @@ const (
 	doGrant       = "grant"
 	doRevoke      = "revoke"
 	doPublish     = "publish"
+	doTunnel      = "tunnel"
 )
 
 // Cursor is a position in a stream, just before the row with the number Row. ID distinguishes the stream from earlier ones
@@ -78,6 +79,8 @@ type request struct {
 	Grant        query.Grant      `json:"grant,omitzero"`
 	Subscription Subscription     `json:"subscription,omitzero"`
 	From         Cursor           `json:"from,omitzero"`
+	// Peer is the site to which a tunnel leads. It is not Site, with which an older gateway would forward the request.
+	Peer string `json:"peer,omitempty"`
 }
 
 // pull is each message of a subscriber after its request. Those of a publisher are lists of rows instead.

@@ -20,6 +20,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/security/audit"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/blobstore"
@@ -166,6 +167,20 @@ func (s *Site) StartNimbus(tb testing.TB, tune func(*nimbus.Config)) {
 	Until(tb, "nimbus leads", s.nimbus.Ready)
 }
 
+// openAudit returns the audit log if the conf names its directory, and otherwise nil.
+func (s *Site) openAudit(tb testing.TB) *audit.Log {
+	tb.Helper()
+	if s.Conf[config.GustAuditDir] == nil {
+		return nil
+	}
+	trail, err := audit.Open(s.Conf, "nimbus", "", s.Log)
+	if err != nil {
+		tb.Fatalf("audit log: %v", err)
+	}
+	tb.Cleanup(func() { _ = trail.Close() }) // the test has read what it needs
+	return trail
+}
+
 func (s *Site) launch(tb testing.TB, tune func(*nimbus.Config)) {
 	tb.Helper()
 	cfg, err := nimbus.ConfigFrom(s.Conf, "", config.TableVersion, Host)
@@ -180,7 +195,7 @@ func (s *Site) launch(tb testing.TB, tune func(*nimbus.Config)) {
 	}
 	state := s.connect(tb, s.cluster)
 	s.nimbus = nimbus.New(cfg, nimbus.Deps{
-		Cluster: state, Blobs: blobstore.New(filepath.Join(config.BlobRoot(s.Conf, ""), "blobs"), s.Log), Log: s.Log,
+		Cluster: state, Blobs: blobstore.New(filepath.Join(config.BlobRoot(s.Conf, ""), "blobs"), s.Log), Log: s.Log, Audit: s.openAudit(tb),
 	})
 	addr, err := s.nimbus.Listen()
 	if err != nil {

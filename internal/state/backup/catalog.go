@@ -164,7 +164,9 @@ type Summary struct {
 	ID string `json:"id"`
 	Source
 	Time time.Time `json:"time,omitzero"`
-	// Checkpoint is the number of the checkpoint that all tasks have committed, if the topology has checkpoints.
+	// Sites is set for an export of several sites.
+	Sites []string `json:"sites,omitempty"`
+	// Checkpoint is the number of the checkpoint that all tasks have committed, if they have one in common.
 	Checkpoint *int64 `json:"checkpoint,omitempty"`
 	States     int    `json:"states"`
 	Entries    uint64 `json:"entries"`
@@ -177,10 +179,10 @@ type Summary struct {
 
 // Summary describes the export.
 func (m *Manifest) Summary() Summary {
-	s := Summary{ID: m.ID, Source: m.Source, Time: m.Time, States: len(m.States)}
+	s := Summary{ID: m.ID, Source: m.Source, Time: m.Time, Sites: m.Sites(), States: len(m.States)}
 	for _, state := range m.States {
 		s.Entries += state.Entries
-		if state.Committed == nil || !m.Checkpointed {
+		if state.Committed == nil || !m.Checkpointed || s.Sites != nil {
 			continue
 		}
 		n := *state.Committed

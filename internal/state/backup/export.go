@@ -26,6 +26,8 @@ type ExportOptions struct {
 	Full bool
 	// Keep, if positive, is how many exports of the same source remain afterwards.
 	Keep int
+	// Sites, if not empty, replaces the sites in which a dataflow has states. It has no duplicates.
+	Sites []string
 }
 
 // Exported is the result of an export.
@@ -39,19 +41,15 @@ type Exported struct {
 // origin provides the states of an export.
 type origin struct {
 	relay.CutInfo
+	// sites has the site of each state, or is nil if the export covers only the site that was asked.
+	sites []string
 	read  func(ctx context.Context, state int, yield func(relay.Record) error) error
 	close func(context.Context)
 }
 
 // Export copies the states of a topology to a store. If the result has an id, the export is complete, and an error is that of pruning.
 func Export(ctx context.Context, c relay.Caller, scope relay.Scope, store Store, o ExportOptions) (Exported, error) {
-	return export(ctx, store, o, func() (origin, error) {
-		cut, err := relay.OpenCut(ctx, c, scope)
-		if err != nil {
-			return origin{}, err
-		}
-		return origin{cut.CutInfo, cut.Read, cut.Close}, nil
-	})
+	return export(ctx, store, o, func() (origin, error) { return openOrigin(ctx, c, scope, o) })
 }
 
 func export(ctx context.Context, store Store, o ExportOptions, open func() (origin, error)) (result Exported, _ error) {
@@ -74,6 +72,9 @@ func export(ctx context.Context, store Store, o ExportOptions, open func() (orig
 		return result, err
 	}
 	m, out := plan(catalog, from.CutInfo, o)
+	for i, site := range from.sites {
+		m.States[i].Site = site
+	}
 	err = out.writeParts(ctx, m, from, o.Options)
 	from.close(ctx)
 	if err == nil {

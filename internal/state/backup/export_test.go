@@ -290,7 +290,7 @@ func TestDamagedAndNewerFiles(t *testing.T) {
 	faults := map[string]func([]byte) []byte{
 		"flipped":   func(b []byte) []byte { return slices.Concat(b[:len(b)/2], []byte{b[len(b)/2] ^ 1}, b[len(b)/2+1:]) },
 		"truncated": func(b []byte) []byte { return b[:len(b)/2] },
-		"newer":     func(b []byte) []byte { return bytes.Replace(b, []byte(`"version":1`), []byte(`"version":2`), 1) },
+		"newer":     func(b []byte) []byte { return bytes.Replace(b, []byte(`"version":1`), []byte(`"version":3`), 1) },
 	}
 	for _, name := range append(slices.Collect(maps.Keys(m.Parts)), newest.ID+manifestSuffix) {
 		for fault, apply := range faults {

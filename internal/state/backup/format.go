@@ -20,9 +20,10 @@ import (
 )
 
 const (
-	// Version is the version of the format that this release writes, and the highest that it reads.
-	Version    = 1
-	formatName = "gust-state-export"
+	// Version is the highest version of the format. Only an export of several sites has it, which older releases would import into one.
+	Version        = 2
+	oneSiteVersion = 1
+	formatName     = "gust-state-export"
 
 	manifestSuffix = ".json"
 	partSuffix     = ".part"
@@ -66,6 +67,8 @@ type Source struct {
 // State is one task's state in an export.
 type State struct {
 	Definition stateapi.Definition `json:"definition"`
+	// Site is set in an export of several sites, and is then set for all states.
+	Site string `json:"site,omitempty"`
 	relay.Progress
 	// Entries and Bytes describe the table in memory, and may be a commit behind.
 	Entries uint64 `json:"entries"`
@@ -118,7 +121,11 @@ func encodeManifest(m *Manifest) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := json.Marshal(envelope{Format: formatName, Version: Version, Checksum: checksum(export), Export: export})
+	version := oneSiteVersion
+	if m.Sites() != nil {
+		version = Version
+	}
+	text, err := json.Marshal(envelope{Format: formatName, Version: version, Checksum: checksum(export), Export: export})
 	return append(text, '\n'), err
 }
 
@@ -154,6 +161,9 @@ func (m *Manifest) check() error {
 		}
 	}
 	for i := range m.States {
+		if (m.States[i].Site == "") != (m.States[0].Site == "") {
+			return errors.New("only some of its states name their site")
+		}
 		if err := errors.Join(relay.CheckDefinition(m.States[i].Definition), m.checkRef(m.States[i].Index)); err != nil {
 			return err
 		}

@@ -6,6 +6,7 @@ package backup
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -52,6 +53,31 @@ func TestTheSampleKeepsOpening(t *testing.T) {
 		if s := e.Manifest.Summary(); e.Manifest.States[2].Definition != want || s.Source != (Source{Topology: "words", Owner: "ann"}) || *s.Checkpoint != 41 {
 			t.Errorf("export %d is %+v", i, e.Manifest)
 		}
+	}
+}
+
+// Older releases would import the states of all sites into one, so they must refuse such an export, and only such a one.
+func TestOnlyAnExportOfSeveralSitesHasVersion2(t *testing.T) {
+	store := newMemory()
+	text := store.files[randomStates(1, 10).mustExport(t, store, ExportOptions{}).ID+manifestSuffix]
+	m, err := decodeManifest(text)
+	noError(t, err)
+	if !bytes.Contains(text, []byte(`"version":1,`)) {
+		t.Errorf("an export of one site is %.100s", text)
+	}
+	m.States[0].Site = "us"
+	text, err = encodeManifest(m)
+	noError(t, err)
+	if _, err := decodeManifest(text); !errors.Is(err, ErrDamaged) {
+		t.Errorf("a state without a site gives %v", err)
+	}
+	m.States[1].Site = "eu"
+	text, err = encodeManifest(m)
+	noError(t, err)
+	m, err = decodeManifest(text)
+	noError(t, err)
+	if s := m.Summary(); !bytes.Contains(text, []byte(`"version":2,`)) || !slices.Equal(s.Sites, []string{"eu", "us"}) || s.Checkpoint != nil {
+		t.Errorf("an export of two sites is %+v: %.100s", s, text)
 	}
 }
 

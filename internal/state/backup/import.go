@@ -14,16 +14,23 @@ import (
 
 // Import sends the states of an export to a load, and commits it. After an error before the commit, no state has changed.
 func Import(ctx context.Context, load *relay.Load, store Store, m *Manifest, o Options) error {
+	if m.Sites() != nil {
+		return fmt.Errorf("export %s has the states of several sites", m.ID)
+	}
+	return Loads{"": load}.Import(ctx, store, m, o)
+}
+
+// stage sends the states of an export to a load. It calls count for each record.
+func stage(ctx context.Context, load *relay.Load, store Store, m *Manifest, count func(context.Context, relay.Record) error) error {
 	sizes := make([]uint64, len(m.States))
 	for i := range m.States {
 		sizes[i] = m.States[i].Bytes
 	}
 	nodes, err := relay.NewPlacer(load.Nodes, load.Free).PlaceAll(sizes)
 	if err != nil {
-		return fmt.Errorf("nothing was imported from export %s: %w", m.ID, err)
+		return err
 	}
-	count := o.meter(m.States)
-	err = inParallel(ctx, len(m.States), func(ctx context.Context, next func() (int, bool)) error {
+	return inParallel(ctx, len(m.States), func(ctx context.Context, next func() (int, bool)) error {
 		r := &reader{store: store, manifest: m}
 		for i, ok := next(); ok; i, ok = next() {
 			s := &m.States[i]
@@ -43,10 +50,6 @@ func Import(ctx context.Context, load *relay.Load, store Store, m *Manifest, o O
 		}
 		return nil
 	})
-	if err != nil {
-		return fmt.Errorf("nothing was imported from export %s: %w", m.ID, err)
-	}
-	return load.Commit(ctx)
 }
 
 // Verify reads a whole export, and makes the checks that an import would make.

@@ -68,6 +68,9 @@ type Request struct {
 	// Node is the id of the supervisor that is to answer, or "" for Nimbus.
 	Node string          `json:"node,omitempty"`
 	Args json.RawMessage `json:"args"`
+	// Site asks the Nimbus of a dataflow's home to pass the request on to that site, where it arrives with From. sites.go describes the path.
+	Site string  `json:"site,omitempty"`
+	From *Origin `json:"from,omitempty"`
 	// Internal is set if Nimbus makes the request on its own behalf. Proof is Nimbus's signature.
 	Internal bool   `json:"internal,omitempty"`
 	Proof    []byte `json:"proof,omitempty"`

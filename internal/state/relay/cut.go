@@ -23,8 +23,11 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// HoldTime is the longest that a cut delays a change.
-const HoldTime = time.Second
+// HoldTime is the longest that a cut of one site delays a change, and MaxHoldTime the longest that a cut of several does.
+const (
+	HoldTime    = time.Second
+	MaxHoldTime = 8 * time.Second
+)
 
 // CutState is one state in a cut. Entries and Bytes may be a commit behind.
 type CutState struct {
@@ -57,6 +60,8 @@ type HoldRequest struct {
 	ID    string `json:"id"`
 	Tasks []Task `json:"tasks"`
 	Delay bool   `json:"delay"`
+	// Longer is added to HoldTime. Supervisors of gust 0.3.0 refuse it.
+	Longer time.Duration `json:"longer,omitempty"`
 }
 
 // ReadRequest asks for the bytes of a state's stream of records that follow Offset. The stream can be read only once, in order.
@@ -97,6 +102,11 @@ func OpenCut(ctx context.Context, c Caller, scope Scope) (*Cut, error) {
 	if err != nil {
 		return nil, err
 	}
+	return newCut(ctx, c, info), nil
+}
+
+// newCut keeps a cut alive that Nimbus has begun.
+func newCut(ctx context.Context, c Caller, info CutInfo) *Cut {
 	cut := &Cut{CutInfo: info, caller: c, prepared: settle(info.States, info.Checkpointed)}
 	for _, s := range info.States {
 		cut.nodes = append(cut.nodes, s.Node)
@@ -104,7 +114,7 @@ func OpenCut(ctx context.Context, c Caller, scope Scope) (*Cut, error) {
 	slices.Sort(cut.nodes)
 	cut.nodes = slices.Compact(cut.nodes)
 	cut.stop = keepAlive(ctx, c, info.Scope, cut.nodes, info.ID)
-	return cut, nil
+	return cut
 }
 
 // settle brings the Progress of all states to one checkpoint, and returns what becomes of each state's prepared batch.

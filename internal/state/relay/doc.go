@@ -8,5 +8,6 @@
 // state outside the scope that it is given.
 //
 // An operation is declared in this package, and handled in nimbus/internal/states or in supervisor/internal/statehost. cut.go reads
-// all states of a topology as of one moment, and load.go replaces them in one step.
+// all states of a topology as of one moment, and load.go replaces them in one step. sites.go extends the path to the other sites of a
+// dataflow, and cut_sites.go reads the states of all of them as of one moment.
 package relay

@@ -66,6 +66,9 @@ func (c connection) Call(ctx context.Context, r *Request) (*Answer, error) {
 		call = extension.ChangeState
 	}
 	answer, err := call.Exchange(ctx, c.server, extension.Payload{Head: head, Body: r.Body}, r.Dst)
+	if refusesSites(err) {
+		return nil, Errorf(extension.Invalid, "Nimbus runs a release of gust that cannot export or import the states of several sites; upgrade it")
+	}
 	if e, ok := errors.AsType[thrift.TApplicationException](err); ok && e.TypeId() == thrift.UNKNOWN_METHOD {
 		return nil, fmt.Errorf("the daemon is Apache Storm's, or of a release of gust that gives no remote access to keyed state: %w", err)
 	}

@@ -75,8 +75,8 @@ func (w *Writer) write(ctx context.Context, r Record) (err error) {
 
 // send sends a body, which ends the state if last is set.
 //
-// A large request fails if a frame limit was lowered, or if the link is too slow for Nimbus's frame timeout. The load then continues with
-// small ones. Repeating a request is safe, because the supervisor refuses an offset that it has passed.
+// A large request fails if a frame limit was lowered, or if a link on the way is too slow for a frame's timeout. The load then continues
+// with small ones. Repeating a request is safe, because the supervisor refuses an offset that it has passed.
 func (w *Writer) send(ctx context.Context, body []byte, last *Progress) error {
 	for {
 		part := body
@@ -88,14 +88,14 @@ func (w *Writer) send(ctx context.Context, body []byte, last *Progress) error {
 			w.next.Close = last
 		}
 		_, _, err := WriteLoad().Exchange(ctx, w.load.caller, w.load.Scope, w.node, w.next, part, nil)
-		switch {
+		switch code := extension.CodeOf(err); {
 		case err == nil:
 			w.next.Offset += int64(len(part))
 			body = body[len(part):]
 			if len(body) == 0 {
 				return nil
 			}
-		case len(part) > MaxBody && extension.CodeOf(err) == "" && ctx.Err() == nil:
+		case len(part) > MaxBody && (code == "" || code == extension.Unavailable) && ctx.Err() == nil:
 			w.load.smallRequests.Store(true)
 		default:
 			return fmt.Errorf("send the state of %s: %w", TaskOf(w.next.Def.Name), err)

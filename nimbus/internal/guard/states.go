@@ -33,5 +33,10 @@ func (g *Guard) CheckStates(ctx context.Context, operation string, scope relay.S
 	if !g.AllowsStates(ctx, scope, running) {
 		err = apierr.Denied(fmt.Sprintf("%s does not have access to the keyed state of topology %s of the owner %s", authz.CallerOf(ctx), scope.Topology, scope.Owner))
 	}
+	return g.RecordStates(ctx, operation, scope, err)
+}
+
+// RecordStates writes a decision about the states of a scope to the audit log, and returns err.
+func (g *Guard) RecordStates(ctx context.Context, operation string, scope relay.Scope, err error) error {
 	return g.Record(ctx, fmt.Sprintf("%s of %s: %s", scope.Topology, scope.Owner, operation), err)
 }

@@ -33,6 +33,17 @@ func (co *Coordinator) fromGateway(ctx context.Context, proofAndTerm []byte) err
 	return co.checkGatewayTerm(ctx, term)
 }
 
+// FromGateway is fromGateway for the calls that other parts of Nimbus answer.
+func (co *Coordinator) FromGateway(ctx context.Context, proofAndTerm []byte) error {
+	return co.fromGateway(ctx, proofAndTerm)
+}
+
+// Peer returns a peer with its current grants.
+func (co *Coordinator) Peer(name string) (_ sites.Peer, known bool) {
+	peer, known := co.cfg.Directory.Peers()[name]
+	return peer, known
+}
+
 // checkGatewayTerm refuses a term after which another gateway has been elected. A caller that was not elected has the term 0.
 func (co *Coordinator) checkGatewayTerm(ctx context.Context, term uint64) error {
 	if term == 0 {

@@ -19,14 +19,19 @@ const maxUserBytes = 1024
 // CheckHomeUser refuses a multi-site topology that would get the keyed state of another user of its home. user is "" if the home does
 // not distinguish users.
 func (rc *Controller) CheckHomeUser(ctx context.Context, t *model.Topology, user string) error {
+	return rc.CheckUserOf(ctx, t.MultiSite.Home, t.Name(), user)
+}
+
+// CheckUserOf is CheckHomeUser for a name whose topology need not run.
+func (rc *Controller) CheckUserOf(ctx context.Context, home, name, user string) error {
 	if user == "" {
 		return nil
 	}
 	if len(user) > maxUserBytes {
-		return apierr.Invalid("The name of the owner of topology %s has more than %d bytes", t.Name(), maxUserBytes)
+		return apierr.Invalid("The name of the owner of topology %s has more than %d bytes", name, maxUserBytes)
 	}
-	here, home := t.MultiSite.Here, t.MultiSite.Home
-	former, err := rc.Sites.HomeUser(ctx, home, t.Name())
+	here := rc.cfg.SiteName
+	former, err := rc.Sites.HomeUser(ctx, home, name)
 	if err != nil || former == "" || former == user {
 		return err
 	}
@@ -36,9 +41,9 @@ func (rc *Controller) CheckHomeUser(ctx context.Context, t *model.Topology, user
 	}
 	for _, h := range slices.Concat(rc.currentSnapshot().holdings, report.Holdings) {
 		wouldGet := h.For == here || h.Site == here && (h.For != "" || home != here)
-		if wouldGet && h.Home == home && h.Topology == t.Name() && !h.Removed {
+		if wouldGet && h.Home == home && h.Topology == name && !h.Removed {
 			return apierr.Invalid("Site %s has keyed state of a topology %s that belongs to the user %s of site %s; choose another name, or submit it as that user",
-				h.Site, t.Name(), former, home)
+				h.Site, name, former, home)
 		}
 	}
 	return nil
@@ -46,8 +51,13 @@ func (rc *Controller) CheckHomeUser(ctx context.Context, t *model.Topology, user
 
 // ClaimName reserves a multi-site topology's name for a user of its home, if CheckHomeUser permits that.
 func (rc *Controller) ClaimName(ctx context.Context, t *model.Topology, user string) error {
-	if err := rc.CheckHomeUser(ctx, t, user); err != nil || user == "" {
+	return rc.ClaimNameOf(ctx, t.MultiSite.Home, t.Name(), user)
+}
+
+// ClaimNameOf is ClaimName for a name whose topology need not run.
+func (rc *Controller) ClaimNameOf(ctx context.Context, home, name, user string) error {
+	if err := rc.CheckUserOf(ctx, home, name, user); err != nil || user == "" {
 		return err
 	}
-	return rc.Sites.SetHomeUser(ctx, t.MultiSite.Home, t.Name(), user)
+	return rc.Sites.SetHomeUser(ctx, home, name, user)
 }

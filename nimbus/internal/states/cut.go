@@ -80,46 +80,101 @@ func errMissing(state relay.State) error {
 		relay.TaskOf(state.Name), strings.Join(state.Missing, ", "), state.Topology)
 }
 
-func (s *Service) tryCut(ctx context.Context, scope relay.Scope) (info relay.CutInfo, err error) {
-	byNode, checkpointed, err := s.primaries(ctx, scope)
+func (s *Service) tryCut(ctx context.Context, scope relay.Scope) (relay.CutInfo, error) {
+	info, err := s.hold(ctx, scope, 0)
 	if err != nil {
 		return info, err
 	}
-	info = relay.CutInfo{ID: rand.Text(), Scope: scope, Site: s.cfg.Site, Checkpointed: checkpointed}
+	held := info.Held()
+	if _, err := s.release(ctx, scope, held); err != nil {
+		return info, err
+	}
+	if err := s.addBolts(ctx, scope, info.States); err != nil {
+		s.endCut(ctx, scope, slices.Collect(maps.Keys(held.Tasks)), info.ID)
+		return info, err
+	}
+	return info, nil
+}
+
+// hold begins a cut on all primaries, which delay changes for longer than usual if that is positive.
+func (s *Service) hold(ctx context.Context, scope relay.Scope, longer time.Duration) (relay.CutInfo, error) {
+	byNode, checkpointed, err := s.primaries(ctx, scope)
+	if err != nil {
+		return relay.CutInfo{}, err
+	}
+	info := relay.CutInfo{ID: rand.Text(), Scope: scope, Site: s.cfg.Site, Checkpointed: checkpointed}
 	nodes := slices.Sorted(maps.Keys(byNode))
 	if err := s.callEach(ctx, relay.Keep(), scope, nodes, info.ID); err != nil { // This connects before any change is delayed.
 		return info, err
 	}
-	defer func() {
-		if err != nil {
-			_ = s.callEach(context.WithoutCancel(ctx), relay.End(), scope, nodes, info.ID) // otherwise the cut expires
-		}
-	}()
 	held := make([][]relay.CutState, len(nodes))
 	err = onEach(ctx, nodes, func(ctx context.Context, i int, node string) (err error) {
-		held[i], err = relay.Hold().Ask(ctx, s, scope, node, relay.HoldRequest{ID: info.ID, Tasks: byNode[node], Delay: checkpointed})
+		held[i], err = relay.Hold().Ask(ctx, s, scope, node, relay.HoldRequest{ID: info.ID, Tasks: byNode[node], Delay: checkpointed, Longer: longer})
 		for j := range held[i] {
 			held[i][j].Node = node
 		}
 		return err
 	})
 	if err != nil {
+		s.endCut(ctx, scope, nodes, info.ID)
 		return info, err
-	}
-	if err := s.callEach(ctx, relay.Release(), scope, nodes, info.ID); err != nil {
-		return info, err
-	}
-	after, _, err := s.primaries(ctx, scope)
-	if err != nil {
-		return info, err
-	}
-	if !maps.EqualFunc(byNode, after, slices.Equal) {
-		return info, extension.WithCode(extension.Unavailable, errors.New("states of the topology are being created or moved"))
 	}
 	info.States = slices.SortedFunc(slices.Values(slices.Concat(held...)), func(a, b relay.CutState) int {
 		return cmp.Or(strings.Compare(a.Component, b.Component), cmp.Compare(a.Task, b.Task))
 	})
-	return info, s.addBolts(ctx, scope, info.States)
+	return info, nil
+}
+
+// release lets changes continue. It ends the cut if a hold has expired, or if the cut does not have exactly the states of the scope.
+func (s *Service) release(ctx context.Context, scope relay.Scope, held relay.Held) (none struct{}, err error) {
+	if len(held.Tasks) > len(s.Model.Supervisors()) {
+		return none, extension.WithCode(extension.Unavailable, errMoved)
+	}
+	nodes := slices.Sorted(maps.Keys(held.Tasks))
+	defer func() {
+		if err != nil {
+			s.endCut(ctx, scope, nodes, held.ID)
+		}
+	}()
+	if err := s.callEach(ctx, relay.Release(), scope, nodes, held.ID); err != nil {
+		return none, err
+	}
+	after, _, err := s.primaries(ctx, scope)
+	if err == nil && !maps.EqualFunc(held.Tasks, after, slices.Equal) {
+		err = extension.WithCode(extension.Unavailable, errMoved)
+	}
+	return none, err
+}
+
+var errMoved = errors.New("states of the topology are being created or moved")
+
+func (s *Service) endCut(ctx context.Context, scope relay.Scope, nodes []string, id string) {
+	_ = s.callEach(context.WithoutCancel(ctx), relay.End(), scope, nodes, id) // otherwise the cut expires
+}
+
+// prepareCut returns an error unless a cut could begin now.
+func (s *Service) prepareCut(ctx context.Context, scope relay.Scope, _ struct{}) (none struct{}, _ error) {
+	if err := s.Replication.AwaitSurvey(ctx); err != nil {
+		return none, extension.WithCode(extension.Unavailable, err)
+	}
+	byNode, _, err := s.primaries(ctx, scope)
+	if err != nil {
+		return none, err
+	}
+	return none, s.callEach(ctx, relay.Keep(), scope, slices.Collect(maps.Keys(byNode)), rand.Text())
+}
+
+// holdCut begins this site's part of a cut of several. The client releases it.
+func (s *Service) holdCut(ctx context.Context, scope relay.Scope, longer time.Duration) (relay.CutInfo, error) {
+	if err := s.Replication.AwaitSurvey(ctx); err != nil {
+		return relay.CutInfo{}, extension.WithCode(extension.Unavailable, err)
+	}
+	unlock, err := s.lock(ctx, scope)
+	if err != nil {
+		return relay.CutInfo{}, err
+	}
+	defer unlock()
+	return s.hold(ctx, scope, longer)
 }
 
 // addBolts fills in the bolts that the records name.

@@ -34,6 +34,8 @@ const (
 // Config holds the settings of a Service.
 type Config struct {
 	Site string
+	// User owns the site parts of peers that have no user of their own.
+	User string
 	// Supervisors says how Nimbus connects to supervisors.
 	Supervisors *thriftauth.Client
 	// Connect, if not nil, replaces those connections, for a simulation.
@@ -47,10 +49,15 @@ type Deps struct {
 	Cluster     *cluster.State
 	Leader      Leader
 	Replication Replication
+	// Sites and Gateway may be nil in a cluster that is not a site.
+	Sites   Sites
+	Gateway Gateway
 	// Submitter returns the owner that a topology of the caller would have.
 	Submitter func(ctx context.Context) (owner, principal string, err error)
 	// Authorize returns an error unless the caller may use the states of a scope. running is their topology, or nil.
 	Authorize func(ctx context.Context, operation string, scope relay.Scope, running *model.Topology) error
+	// Refuse returns why, and writes it to the audit log if it denies the request.
+	Refuse func(ctx context.Context, operation string, scope relay.Scope, why error) error
 	// Allows is like Authorize, but writes nothing to the audit log. Only administrators may use the empty scope.
 	Allows func(ctx context.Context, scope relay.Scope, running *model.Topology) bool
 	// CheckName returns an error unless a topology can have this name.
@@ -75,6 +82,8 @@ type Leader interface {
 // Replication is what this package needs from package replication.
 type Replication interface {
 	AwaitSurvey(ctx context.Context) error
+	CheckUserOf(ctx context.Context, home, name, user string) error
+	ClaimNameOf(ctx context.Context, home, name, user string) error
 	CommitLoad(ctx context.Context, load statestore.Load) error
 	Need(topology, owner string)
 }
@@ -90,6 +99,7 @@ type Service struct {
 	mu      sync.Mutex // guards the fields below
 	calls   int
 	clients map[string]*relay.Client // by the supervisor's address
+	tunnels map[string]*relay.Client // by site
 	key     []byte
 	keyRead time.Time
 	busy    map[relay.Scope]chan struct{} // closed when the scope is unlocked
@@ -99,7 +109,8 @@ type Service struct {
 // New returns a Service. It starts nothing.
 func New(cfg Config) *Service {
 	return &Service{
-		cfg: cfg, clients: map[string]*relay.Client{}, busy: map[relay.Scope]chan struct{}{}, loads: map[relay.Scope]load{},
+		cfg: cfg, clients: map[string]*relay.Client{}, tunnels: map[string]*relay.Client{},
+		busy: map[relay.Scope]chan struct{}{}, loads: map[relay.Scope]load{},
 	}
 }
 
@@ -108,6 +119,10 @@ func (s *Service) operations(m *relay.Mux) {
 	s.siteOperations(m)
 	relay.List().Handle(m, s.list)
 	relay.BeginCut().Handle(m, s.beginCut)
+	relay.FindSites().Handle(m, s.findSites)
+	relay.PrepareCut().Handle(m, s.prepareCut)
+	relay.HoldCut().Handle(m, s.holdCut)
+	relay.ReleaseCut().Handle(m, s.release)
 	relay.StartLoad().Handle(m, s.beginLoad)
 	relay.CommitLoad().Handle(m, s.commitLoad)
 	relay.AbortLoad().Handle(m, s.abortLoad)
@@ -124,10 +139,21 @@ func (c clients) Call(ctx context.Context, r *relay.Request) (answer *relay.Answ
 	if err := s.Leader.AssertLeader(); err != nil {
 		return nil, extension.WithCode(extension.Unavailable, err)
 	}
-	if !inspect.Selects(r) { // Those operations authorize each scope that they find; see selection.go.
-		if r.Scope, err = s.admit(ctx, r.Op, r.Scope); err != nil {
-			return nil, err
-		}
+	site := r.Site
+	r.Site = ""
+	switch {
+	case r.From != nil && site != "":
+		err = relay.Errorf(extension.Denied, "a request of another site is not passed on")
+	case r.From != nil:
+		r.Scope, err = s.admitPeer(ctx, r)
+		r.From = nil
+	case site != "":
+		r.Scope, err = s.admit(ctx, r.Op+" in site "+site, r.Scope)
+	case !inspect.Selects(r): // Those operations authorize each scope that they find; see selection.go.
+		r.Scope, err = s.admit(ctx, r.Op, r.Scope)
+	}
+	if err != nil {
+		return nil, err
 	}
 	defer s.count(-1)
 	if s.count(1) > maxCalls {
@@ -136,9 +162,12 @@ func (c clients) Call(ctx context.Context, r *relay.Request) (answer *relay.Answ
 	r.Internal = false
 	s.register.Do(func() { s.operations(&s.mux) })
 	rpc.Aside(ctx, func() {
-		if r.Node == "" {
+		switch {
+		case site != "" && site != s.cfg.Site:
+			answer, err = s.passOn(ctx, site, r)
+		case r.Node == "":
 			answer, err = s.mux.Call(ctx, r)
-		} else {
+		default:
 			answer, err = s.relay(ctx, r)
 		}
 	})

@@ -46,7 +46,7 @@ func (h *Host) hold(ctx context.Context, scope relay.Scope, q relay.HoldRequest)
 	}
 	var delay time.Duration
 	if q.Delay {
-		delay = relay.HoldTime
+		delay = relay.HoldTime + min(max(q.Longer, 0), relay.MaxHoldTime-relay.HoldTime)
 	}
 	cuts, release, err := store.Cut(ctx, names, cutMemory, delay)
 	if err != nil {
@@ -75,7 +75,7 @@ func (h *Host) hold(ctx context.Context, scope relay.Scope, q relay.HoldRequest)
 func (h *Host) release(_ context.Context, scope relay.Scope, id string) (none struct{}, _ error) {
 	t, err := h.calls.find(transferID{scope, id})
 	if err == nil && (t.release == nil || !t.release()) {
-		err = relay.Errorf(extension.Unavailable, "the topology's supervisors did not all answer within %v, so they were not at one checkpoint", relay.HoldTime)
+		err = relay.Errorf(extension.Unavailable, "the topology's supervisors did not all answer in time, so they were not at one checkpoint")
 	}
 	return none, err
 }

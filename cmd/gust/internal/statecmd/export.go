@@ -10,6 +10,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -63,6 +65,7 @@ type stateExport struct {
 	full     bool
 	keep     int
 	every    time.Duration
+	sites    []string
 }
 
 func newStateExport() *cobra.Command {
@@ -73,6 +76,8 @@ func newStateExport() *cobra.Command {
 		Long: `Writes a consistent copy of all keyed states of a topology, which may be running or killed. If the
 topology has checkpoints, all tasks are exported at the same one. If LOCATION has an earlier export
 of the topology, only the changes are written.
+
+In the home of a dataflow that runs in several sites, it exports all of them as of one moment.
 
 ` + locationHelp + `
 
@@ -89,6 +94,10 @@ and continues.`,
 				return command.Usagef("--every must be at least 1s")
 			}
 			e.scope.Topology, e.location = args[0], args[1]
+			var err error
+			if e.sites, err = chosenSites(cmd, e.sites); err != nil {
+				return err
+			}
 			if _, err := e.open(cmd.Context(), e.location); err != nil {
 				return err
 			}
@@ -110,7 +119,16 @@ and continues.`,
 	cmd.Flags().BoolVar(&e.full, "full", false, "write all data, and use none of earlier exports")
 	cmd.Flags().IntVar(&e.keep, "keep", 0, "number of this topology's exports to keep in LOCATION (default all)")
 	cmd.Flags().DurationVar(&e.every, "every", 0, "export repeatedly at this interval, such as 15m")
+	cmd.Flags().StringSliceVar(&e.sites, "sites", nil, "sites of a dataflow to export, separated by commas (default all)")
 	return cmd
+}
+
+// chosenSites checks the value of --sites, and returns it sorted and without duplicates.
+func chosenSites(cmd *cobra.Command, names []string) ([]string, error) {
+	if cmd.Flags().Changed("sites") && (len(names) == 0 || slices.Contains(names, "")) {
+		return nil, command.Usagef("--sites needs the names of sites, such as eu,us")
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names))), nil
 }
 
 // repeat exports until the command is stopped. It gives up only if Nimbus refuses the first request for good.
@@ -147,7 +165,7 @@ func (e *stateExport) once(ctx context.Context, cmd *cobra.Command, conf config.
 func (e *stateExport) write(ctx context.Context, cmd *cobra.Command, nimbus relay.Caller, store backup.Store) error {
 	began := time.Now()
 	report, stop := reportTransfer(ctx, cmd.ErrOrStderr(), "exporting")
-	result, err := backup.Export(ctx, nimbus, e.scope, store, backup.ExportOptions{Options: e.transfer(report), Full: e.full, Keep: e.keep})
+	result, err := backup.Export(ctx, nimbus, e.scope, store, backup.ExportOptions{Options: e.transfer(report), Full: e.full, Keep: e.keep, Sites: e.sites})
 	stop()
 	if result.ID == "" {
 		return fmt.Errorf("nothing was exported: %w", err)
@@ -177,6 +195,9 @@ func (e *stateExport) print(out io.Writer, result backup.Exported, took time.Dur
 // describeExport says what an export holds.
 func describeExport(s backup.Summary) string {
 	text := fmt.Sprintf("%s of %s (%s)", termtext.Plural(s.States, "state"), s.Topology, termtext.Bytes(uint64(s.Bytes)))
+	if s.Sites != nil {
+		text += " in " + strings.Join(s.Sites, ", ")
+	}
 	if s.Checkpoint != nil {
 		text += fmt.Sprintf(" at checkpoint %d", *s.Checkpoint)
 	}

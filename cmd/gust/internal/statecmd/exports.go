@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -95,8 +96,8 @@ func exportLines(summaries []backup.Summary, verified bool) []string {
 			checkpoint = strconv.FormatInt(*s.Checkpoint, 10)
 		}
 		return []string{
-			s.ID, cmp.Or(s.Topology, "-"), cmp.Or(s.Owner, "-"), cmp.Or(s.Site, "-"), checkpoint, strconv.Itoa(s.States), strconv.FormatUint(s.Entries, 10),
-			termtext.Bytes(uint64(s.Bytes)), termtext.Bytes(uint64(s.Added)), cmp.Or(s.Problem, good),
+			s.ID, cmp.Or(s.Topology, "-"), cmp.Or(s.Owner, "-"), cmp.Or(strings.Join(s.Sites, ","), s.Site, "-"), checkpoint, strconv.Itoa(s.States),
+			strconv.FormatUint(s.Entries, 10), termtext.Bytes(uint64(s.Bytes)), termtext.Bytes(uint64(s.Added)), cmp.Or(s.Problem, good),
 		}
 	})
 }

@@ -51,8 +51,8 @@ Its password comes from ` + redisimport.PasswordVariable + ` or from --redis-pas
 		switch redis := flags.Changed("redis"); {
 		case redis == (len(args) == 2):
 			return command.Usagef("name either a LOCATION with exports, or a Redis server with --redis")
-		case redis && slices.ContainsFunc([]string{"export", "endpoint", "mb-per-sec"}, flags.Changed):
-			return command.Usagef("--export, --endpoint and --mb-per-sec do not apply to --redis")
+		case redis && slices.ContainsFunc([]string{"export", "endpoint", "mb-per-sec", "sites"}, flags.Changed):
+			return command.Usagef("--export, --endpoint, --mb-per-sec and --sites do not apply to --redis")
 		case redis:
 			i.scope.Topology = args[0]
 			return r.run(cmd)
