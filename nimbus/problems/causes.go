@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
@@ -40,6 +41,9 @@ func (l check) dropConsequences() {
 		}
 	}
 }
+
+// word returns the topology's name for a command in an advice.
+func (t *Topology) word() string { return termtext.ShellWord(t.Flow.Name) }
 
 // bounded returns a problem with abridged texts, so that one topology cannot make the list of all too large to send.
 func bounded(p monitor.Problem) monitor.Problem {

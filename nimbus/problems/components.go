@@ -37,7 +37,7 @@ func (l check) components(t *Topology) {
 		l.add(t, monitor.Problem{
 			Kind: "child-restarting", Severity: monitor.Critical, Where: monitor.Where{Component: c.Component, Host: c.Host, Port: c.Port},
 			What: "the process of " + c.Component + " keeps restarting", Why: fmt.Sprintf("%s in a row: %s", count(c.Restarts, "restart"), c.Why),
-			Advice: fmt.Sprintf("read all of it with storm get-errors %s, or in the worker.log on %s:%d", t.Flow.Name, c.Host, c.Port),
+			Advice: fmt.Sprintf("read all of it with storm get-errors %s, or in the worker.log on %s:%d", t.word(), c.Host, c.Port),
 		})
 	}
 	var failers []string
@@ -140,7 +140,7 @@ func (l check) recentError(t *Topology, c *monitor.Component, noun string) {
 		l.add(t, monitor.Problem{
 			Kind: "errors", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID, Host: e.Host, Port: e.Port}, Since: e.Time,
 			What: noun + " " + c.ID + " reported an error", Why: rootcause.Of(e.Text),
-			Advice: fmt.Sprintf("read all of it with storm get-errors %s, or in the worker.log on %s:%d", t.Flow.Name, e.Host, e.Port),
+			Advice: fmt.Sprintf("read all of it with storm get-errors %s, or in the worker.log on %s:%d", t.word(), e.Host, e.Port),
 		})
 	}
 }
@@ -196,7 +196,7 @@ func (l check) overloaded(t *Topology, c *monitor.Component) {
 			return ""
 		}
 		return fmt.Sprintf("; or let Nimbus %s: gust autoscale %s %s --max %d",
-			verb, termtext.ShellWord(t.Flow.Name), termtext.ShellWord(c.ID), AdvisedGrowth*c.Executors)
+			verb, t.word(), termtext.ShellWord(c.ID), AdvisedGrowth*c.Executors)
 	}
 	advice := "make it faster, or submit it with more tasks, because each has an executor of its own already" + orAutoscale("add them")
 	switch grouping := mainGrouping(t.Flow, c.ID); {
@@ -206,7 +206,7 @@ func (l check) overloaded(t *Topology, c *monitor.Component) {
 		advice = "make it faster, or send it fewer tuples: its all grouping sends every tuple to each task"
 	case c.Tasks > c.Executors:
 		advice = fmt.Sprintf("give it more executors: storm rebalance %s -e %s=%d",
-			termtext.ShellWord(t.Flow.Name), termtext.ShellWord(c.ID), min(c.Tasks, 2*c.Executors)) + orAutoscale("choose")
+			t.word(), termtext.ShellWord(c.ID), min(c.Tasks, 2*c.Executors)) + orAutoscale("choose")
 	}
 	why := fmt.Sprintf("its busiest executor works %.0f%% of the time", 100*min(c.Capacity, 1))
 	if c.Latency > 0 {
@@ -232,7 +232,7 @@ func (l check) straggler(t *Topology, s Straggler) {
 		p.Kind, p.What = "skew", fmt.Sprintf("task %d of %s gets more than its share", s.Task, s.Component)
 		p.Advice = "group by fields whose values are more even, or aggregate before the grouping"
 	case s.Machine:
-		p.Advice = fmt.Sprintf("check %s, or move the task: gust move %s --task %d", s.Host, t.Flow.Name, s.Task)
+		p.Advice = fmt.Sprintf("check %s, or move the task: gust move %s --task %d", s.Host, t.word(), s.Task)
 	}
 	l.add(t, p)
 }

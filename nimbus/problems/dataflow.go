@@ -99,7 +99,7 @@ func (l check) unreachableSource(t *Topology, s *monitor.Stage) {
 }
 
 func (l check) bottleneck(t *Topology, s *monitor.Stage) {
-	advice := fmt.Sprintf("make its functions faster, or give the dataflow more workers: storm rebalance %s -n %d", t.Flow.Name, 2*t.Flow.Workers)
+	advice := fmt.Sprintf("make its functions faster, or give the dataflow more workers: storm rebalance %s -n %d", t.word(), 2*t.Flow.Workers)
 	switch {
 	case s.Saturating:
 	case s.Kind == monitor.Outbox:

@@ -40,7 +40,7 @@ func (l check) fieldNotices(t *Topology) {
 			p.What = "each new worker restores the state " + n.Component + "/fields, with which the bolt keeps failing"
 			p.Why = rootcause.Abridged(n.Text, monitor.LongestWhy)
 			p.Advice = "read its error, since the cause may be elsewhere, such as a database. If it is a stored entry, kill the topology, and remove " +
-				"one key or field with gust state forget, or reset a task with gust state rm " + termtext.ShellWord(t.Flow.Name) +
+				"one key or field with gust state forget, or reset a task with gust state rm " + t.word() +
 				" --component " + termtext.ShellWord(n.Component+"/fields") + " --all-machines --task INDEX"
 		default:
 			continue

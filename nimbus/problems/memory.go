@@ -44,9 +44,9 @@ func (t *Topology) moreMemory(w *Worker) string {
 
 // doubleHeap returns the command for a worker whose components request no memory.
 func (t *Topology) doubleHeap(mb int64) string {
-	return fmt.Sprintf(`: storm rebalance %s -w 0 -t '{"worker.heap.memory.mb": %d}'`, t.Flow.Name, 2*mb)
+	return fmt.Sprintf(`: storm rebalance %s -w 0 -t '{"worker.heap.memory.mb": %d}'`, t.word(), 2*mb)
 }
 
 func (t *Topology) request(component, kind string, mb int64) string {
-	return fmt.Sprintf(`: storm rebalance %s -w 0 -r '{%q: {"topology.component.resources.%s.memory.mb": %d}}'`, t.Flow.Name, component, kind, mb)
+	return fmt.Sprintf(`: storm rebalance %s -w 0 -r '{%q: {"topology.component.resources.%s.memory.mb": %d}}'`, t.word(), component, kind, mb)
 }

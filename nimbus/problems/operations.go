@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/internal/control/update"
-	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -30,7 +29,7 @@ func (l check) versions(t *Topology) {
 	}
 	last := &all[len(all)-1]
 	before := &all[len(all)-2]
-	p := monitor.Problem{Severity: monitor.Notice, Since: last.Time, Advice: "gust history " + t.Flow.Name + " lists the versions and their changes"}
+	p := monitor.Problem{Severity: monitor.Notice, Since: last.Time, Advice: "gust history " + t.word() + " lists the versions and their changes"}
 	switch {
 	case last.Status == update.Failed:
 		p.Kind = "version-failed"
@@ -39,7 +38,7 @@ func (l check) versions(t *Topology) {
 		p.Why = last.Why
 		p.Advice = "submit a corrected build as an update"
 		if good := lastGood(all); good > 0 {
-			p.Advice += fmt.Sprintf(", or return to an earlier one: gust rollback %s --to %d", termtext.ShellWord(t.Flow.Name), good)
+			p.Advice += fmt.Sprintf(", or return to an earlier one: gust rollback %s --to %d", t.word(), good)
 		}
 		if t.isHeldByFailure() {
 			p.Severity = monitor.Critical

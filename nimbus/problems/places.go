@@ -159,7 +159,7 @@ func (l check) topology(t *Topology) {
 	for _, s := range t.States {
 		l.recovery(t, s)
 		if s.Conflicting > 0 {
-			l.add(t, s.conflict(t.Flow.Name, s.where(t)))
+			l.add(t, s.conflict(t.word(), s.where(t)))
 		}
 	}
 	if t.Flow.Dataflow != nil {
@@ -186,7 +186,7 @@ func (l check) worker(t *Topology, w *Worker) {
 		p.Since = w.Placed.UnixMilli()
 		p.What = name + " waits for an update"
 		p.Why = t.Held
-		p.Advice = "gust history " + t.Flow.Name + " shows the step"
+		p.Advice = "gust history " + t.word() + " shows the step"
 	case w.Obstacle != "":
 		p.Kind, p.Since, p.What, p.Why = "cannot-start", w.Placed.UnixMilli(), name+" cannot start", w.Obstacle
 		p.Advice = "the supervisor keeps trying to fetch the topology's files and to install its dependencies; remove the cause, or kill the topology"
@@ -253,7 +253,7 @@ func (l check) border(t *Topology, b Border) {
 		Kind: "border-blocked", Severity: monitor.Warning, Where: monitor.Where{Site: b.Site}, What: "no tuples pass to site " + b.Site,
 		Why: fmt.Sprintf("%s; %.1f MB wait", cmp.Or(b.Why, "it accepts tuples more slowly than they arrive"), float64(b.Waiting)/1e6),
 		Advice: fmt.Sprintf("see gust site ls; bring that site back or give it more workers, or take its tasks elsewhere with gust slide %s --from %s --to SITE",
-			t.Flow.Name, b.Site),
+			t.word(), b.Site),
 	}
 	if b.Blocked {
 		p.Severity, p.What = monitor.Critical, "the buffer for site "+b.Site+" is full, and senders wait"
@@ -310,7 +310,7 @@ func (l check) recovery(t *Topology, s State) {
 	case s.Waiting > 0:
 		p.Severity, p.What = monitor.Critical, fmt.Sprintf("the keyed state of %s of %s is unreachable", count(s.Waiting, "task"), s.Component)
 		p.Why = "all of it is only on " + strings.Join(s.Missing, ", ")
-		p.Advice = "bring one of these supervisors back; if none will return, give the state up with: gust state rm " + t.Flow.Name + " --lost"
+		p.Advice = "bring one of these supervisors back; if none will return, give the state up with: gust state rm " + t.word() + " --lost"
 	case s.Unconfirmed > 0:
 		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %s is being looked for", count(s.Unconfirmed, "task"), s.Component)
 		p.Why = "Nimbus has no record of it, and waits for all supervisors to report what they hold"

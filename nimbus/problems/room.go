@@ -74,7 +74,7 @@ func (v Volume) trend() string {
 func (l check) moveAway(supervisor string) string {
 	const sizes = "gust state ls shows the sizes of the states"
 	if task, known := l.Largest[supervisor]; known {
-		return fmt.Sprintf("take the largest state to another supervisor with gust move %s --task %d; ", task.Topology, task.ID) + sizes
+		return fmt.Sprintf("take the largest state to another supervisor with gust move %s --task %d; ", termtext.ShellWord(task.Topology), task.ID) + sizes
 	}
 	return "take tasks to another supervisor with gust move; " + sizes
 }

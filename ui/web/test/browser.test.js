@@ -578,7 +578,7 @@ test("a topology without a slot is among the events; it is killed, and its page 
   await cluster.submitIdle("second");
   await load("");
   await click("Events");
-  await see("no room", card("Recoveries, migrations and stragglers").getByRole("row", { name: "second" }));
+  await see("no room", card("Latest events").getByRole("row", { name: "second" }));
   await audit("events");
   for (const name of ["second", "first"]) {
     await click("Topologies");
@@ -680,7 +680,7 @@ test("2,000 executors and 300 topologies leave the document small", long, async 
   await sortBy("Name", "Topology summary");
   await shoot("many");
   await click("Events");
-  await see("no room", card("Recoveries, migrations and stragglers"));
+  await see("no room", card("Latest events"));
   await audit("many-events");
   await click("Topologies");
   await page.getByLabel("Filter Topology summary").fill("idle-295");

@@ -68,6 +68,13 @@ export function Cluster() {
 
 function Resources({ c }: { c: ClusterSummary }) {
   const of = (free: number, total: number, unit: string) => `${f.count(free)} of ${f.count(total)}${unit} (${f.percent(1 - free / total)} assigned)`;
+  // Only the resource-aware scheduler assigns any, and "0% assigned" would be wrong beside running workers.
+  if (c.availMem === c.totalMem)
+    return (
+      <Card title="Cluster resources">
+        <Facts of={{ Memory: `${f.count(c.totalMem)} MB`, CPU: `${f.count(c.totalCpu)}%`, "Generic resources": c.totalGenerics }} />
+      </Card>
+    );
   return (
     <Card title="Cluster resources">
       <Facts

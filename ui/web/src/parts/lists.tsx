@@ -269,7 +269,7 @@ export function Events({ path }: { path: string }) {
     <Loaded answer={useApi<{ events: SiteEvent[] }>(path)}>
       {({ events }) => (
         <Table<SiteEvent>
-          title="Recoveries, migrations and stragglers"
+          title="Latest events"
           empty="No events have been recorded."
           rows={events.toReversed()}
           columns={[

@@ -50,11 +50,23 @@ export function VersionTable({ id }: { id: string }) {
             text("Time", (v) => v.time, { show: (v) => moment(v.time) }),
             text("By", (v) => v.by, { optional: true }),
             text("Kind", (v) => (v.restores ? `${v.kind} to ${v.restores}` : v.kind)),
-            text("Changes", (v) => v.changes?.join("; "), { kind: "prose", optional: true, show: (v) => v.changes?.map((change) => <div>{change}</div>) }),
+            text("Changes", (v) => v.changes?.join("; "), { kind: "prose", optional: true, show: (v) => <Changes all={v.changes ?? []} /> }),
             text("Reason", (v) => v.why, { kind: "prose", optional: true }),
           ]}
         />
       )}
     </Loaded>
+  );
+}
+
+/** Changes folds a long list, which would fill a phone's screen. */
+function Changes({ all }: { all: string[] }) {
+  const lines = all.map((change) => <div>{change}</div>);
+  if (all.length <= 3) return <>{lines}</>;
+  return (
+    <details>
+      <summary>{all.length} changes</summary>
+      {lines}
+    </details>
   );
 }
