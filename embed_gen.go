@@ -17,7 +17,7 @@ import "embed"
 //go:embed dataflow/files/parquet/*[^t].go dataflow/files/parquet/format.go dataflow/files/parquet/layout.go dataflow/files/parquet/variant.go
 //go:embed dataflow/internal/ambient/*[^t].go dataflow/internal/ambient/ambient.go
 //go:embed dataflow/internal/codec/*[^t].go dataflow/internal/codec/convert.go dataflow/internal/codec/list.go
-//go:embed dataflow/internal/crossing/*[^t].go dataflow/internal/crossing/format.go
+//go:embed dataflow/internal/crossing/*[^t].go dataflow/internal/crossing/format.go dataflow/internal/crossing/restart.go
 //go:embed dataflow/internal/each/*[^t].go dataflow/internal/each/select.go
 //go:embed dataflow/internal/engine/*[^t].go dataflow/internal/engine/attempt.go dataflow/internal/engine/checkpoint.go dataflow/internal/engine/convert.go dataflow/internal/engine/host.go dataflow/internal/engine/inherit.go dataflow/internal/engine/layout.go
 //go:embed dataflow/internal/eventtime/*[^t].go

@@ -97,7 +97,7 @@ func TestTheCutsOfAllSitesHaveAMomentInCommon(t *testing.T) {
 			for _, a := range cuts {
 				for _, b := range cuts {
 					first, second := home[a.Site].holds[a.ID], home[b.Site].holds[b.ID]
-					if first.until.Before(second.from) || first.ended {
+					if first.until.Before(home[b.Site].holds[b.ID].from) || first.ended {
 						t.Errorf("seed %d: %s has gone on before %s was held", seed, a.Site, b.Site)
 					}
 				}
