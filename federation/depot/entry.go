@@ -54,10 +54,11 @@ type entry struct {
 	Elsewhere sitestore.GatewayID `json:",omitzero"`
 	// Mirrors names the standbys that are in sync with the newest replica. It is used only together with Elsewhere.
 	Mirrors *mirror.Holders `json:",omitempty"`
-	// MirrorOf is set on a standby, and is the disk of the gateway whose replica Whole mirrors. Continues is the Owner of that
-	// replica's namespace, and stays if the mirror takes its place.
-	MirrorOf  string `json:",omitempty"`
-	Continues string `json:",omitempty"`
+	// MirrorOf is set on a standby, and is the disk of the gateway whose replica Whole mirrors. MirrorHost is that gateway's host.
+	// Continues is the Owner of that replica's namespace, and stays if the mirror takes its place.
+	MirrorOf   string `json:",omitempty"`
+	MirrorHost string `json:",omitempty"`
+	Continues  string `json:",omitempty"`
 
 	// conflict is the stamp of the data that the last stream would have replaced, if it was refused for that reason.
 	conflict replica.Stamp

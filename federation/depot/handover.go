@@ -225,6 +225,9 @@ func (d *Depot) installOffered(offered *entry, def stateapi.Definition, from sit
 	if verdict := answerTo(e, offered, from); verdict != kindSend {
 		return verdict, def.Name, nil
 	}
+	if e == nil && offered.MirrorOf != "" {
+		return d.keepUnconfirmed(offered, def)
+	}
 	continues := ""
 	if e != nil && e.Mirrors.Has(offered.Continues, from.Disk) {
 		continues = offered.Continues
@@ -243,4 +246,19 @@ func (d *Depot) installOffered(offered *entry, def stateapi.Definition, from sit
 	e.Continues = continues // The next write of the index stores it. Without it, an outdated replica is only kept longer.
 	d.unseal(k)
 	return kindDrop, old, nil
+}
+
+// keepUnconfirmed stores a mirror of which the ledger says nothing, without using it. The standby keeps its own too, because only
+// complete replicas are mirrored. The caller holds mu.
+func (d *Depot) keepUnconfirmed(offered *entry, def stateapi.Definition) (verdict string, unused stateapi.Name, _ error) {
+	k := offered.Hello.key()
+	offered.Whole = def
+	offered.distrustMirror()
+	d.entries[k] = offered
+	if err := d.writeIndex(); err != nil {
+		delete(d.entries, k)
+		return kindKeep, def.Name, err
+	}
+	d.reportUnconfirmed(offered.Elsewhere.Host, 1)
+	return kindKeep, stateapi.Name{}, nil
 }

@@ -7,7 +7,8 @@
 // entry is marked as Elsewhere, and behaves like a replica that cannot be read for the time being. It is reported in the
 // holdings and protects its history, and a task that must start from it waits. It ends when the primary has sent the state again,
 // or when the other gateway has handed the replica over (handover.go). A replica is not marked if the ledger names this
-// gateway's mirror of it as in sync (mirror.go).
+// gateway's mirror of it as in sync (mirror.go). A mirror of which the ledger says nothing, as after the loss of the cluster state,
+// is kept but marked too, because it may have fallen behind.
 //
 // The invariant is that the ledger names the disk with the newest answered round. A store therefore writes its index first, then
 // the ledger, and only then answers the first in-sync round of a stream or reports the replica as complete. A crash before the
@@ -57,11 +58,14 @@ func (d *Depot) readLedger(ctx context.Context) error {
 		k := recorded.Hello.key()
 		d.entries[k] = merge(d.entries[k], recorded, l.Writer, d.cfg.Ledger.Self())
 	}
+	unconfirmed := map[string]int{}
 	for _, e := range d.entries {
-		if e.MirrorOf != "" { // The ledger does not vouch for it.
-			e.MirrorOf = ""
-			e.Continues = ""
+		if e.MirrorOf != "" && e.distrustMirror() {
+			unconfirmed[e.Elsewhere.Host]++
 		}
+	}
+	for host, count := range unconfirmed {
+		d.reportUnconfirmed(host, count)
 	}
 	d.loaded = true
 	d.version++
@@ -69,6 +73,25 @@ func (d *Depot) readLedger(ctx context.Context) error {
 		return d.writeIndex()
 	}
 	return nil
+}
+
+// distrustMirror turns a mirror for which the ledger does not vouch into an older replica of the one on its source. It returns
+// false if the entry is not used anyway.
+func (e *entry) distrustMirror() bool {
+	usable := e.complete()
+	if usable {
+		e.Elsewhere = sitestore.GatewayID{Host: e.MirrorHost, Disk: e.MirrorOf}
+		e.Mirrors = nil
+	}
+	e.MirrorOf = ""
+	e.Continues = ""
+	return usable
+}
+
+func (d *Depot) reportUnconfirmed(host string, count int) {
+	if d.cfg.Unconfirmed != nil {
+		d.cfg.Unconfirmed(host, count)
+	}
 }
 
 // merge returns the entry that is in force, given that of the index, which may be nil, and that of the ledger.

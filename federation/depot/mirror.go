@@ -123,6 +123,7 @@ func (m *mirrored) sendKeys(ctx context.Context, f *mirrorFeed, disk string) err
 	if e.Whole.Name != m.namespace {
 		return mirror.ErrClosed
 	}
+	e.MirrorHost = d.cfg.Ledger.Self().Host
 	text, err := json.Marshal(e)
 	if err != nil {
 		return err

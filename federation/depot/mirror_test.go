@@ -118,3 +118,51 @@ func TestAMirrorIsDeletedWithItsReplica(t *testing.T) {
 	us.open(t, "count")
 	often.Until(t, "the mirror to be deleted", func() bool { return len(standby.store.Namespaces()) == 0 })
 }
+
+// outdatedMirror returns two sites whose gateway b has a mirror that has fallen behind. The cluster state of us is lost, and the
+// primary cannot send.
+func outdatedMirror(t *testing.T) (eu, us *site) {
+	t.Helper()
+	eu, us, session, _, leave := mirroredOnB(t)
+	leave()
+	must(t, eu.write(t.Context(), session, put("after", "3")))
+	eu.stopDepot()
+	us.stopDepot()
+	us.ledger = nil
+	return eu, us
+}
+
+func TestAMirrorWithoutALedgerWaitsForItsConfirmation(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ elected, source, want string }{
+		{"b", "primary", "3"}, {"b", "gateway", "3"}, {"b", "operator", "2"},
+		{"c", "primary", "3"}, {"c", "gateway", "3"}, {"c", "operator", "2"},
+	} {
+		t.Run(c.elected+"/"+c.source, func(t *testing.T) {
+			t.Parallel()
+			eu, us := outdatedMirror(t)
+			us.elect(t, c.elected)
+			if c.elected != "b" {
+				us.handOver(t, "b")
+			}
+			us.elect(t, c.elected) // The doubt outlasts a restart.
+			if counts, _ := us.depot.Load().Elsewhere(); counts["a"] != 1 || us.replicaStatus().Whole {
+				t.Fatalf("the replicas elsewhere are %v, and the gateway reports %+v", counts, us.replicaStatus())
+			}
+			switch c.source {
+			case "primary":
+				eu.startDepot(t, 1<<28)
+			case "gateway":
+				us.handOver(t, "a")
+			default:
+				_, err := us.depot.Load().Forget(t.Context(), "a")
+				must(t, err)
+			}
+			often.Until(t, "a complete replica", func() bool { return us.replicaStatus().Whole })
+			takeOver(t, us)
+			if got := us.get(t, us.open(t, "count"), "after"); got != c.want {
+				t.Errorf("the value is %q", got)
+			}
+		})
+	}
+}

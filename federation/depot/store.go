@@ -56,6 +56,8 @@ type Config struct {
 	Ledger sitestore.Ledger
 	// Mirrors has those gateways. It may be nil, and needs a Ledger.
 	Mirrors *mirror.Set
+	// Unconfirmed is told how many mirrors of the gateway on a host may be outdated, and are therefore not used. It may be nil.
+	Unconfirmed func(host string, count int)
 }
 
 // GatewaysCluster is what a Depot needs of its site's cluster state; see cluster.State.

@@ -90,6 +90,13 @@ func (g *Gateway) announceFailover(ctx context.Context, previous string, mirrore
 	g.notify(cluster.GatewayFailover, why)
 }
 
+// announceUnconfirmed raises the event that mirrors of remote replicas are not used.
+func (g *Gateway) announceUnconfirmed(host string, count int) {
+	g.notify(cluster.GatewayFailover, fmt.Sprintf("the cluster state does not say whether the mirror of %s from the gateway on %s is current; "+
+		"it is not used until that gateway or the state's site sends it again. If both are lost, accept it with gust site forget %[2]s",
+		describeData(count, nil), host))
+}
+
 // notify logs an event and queues it for Nimbus. The event is only logged if the queue is full.
 func (g *Gateway) notify(kind cluster.EventKind, why string) {
 	g.Log.Info("the site's gateways have changed", zap.String("kind", string(kind)), zap.String("why", why))

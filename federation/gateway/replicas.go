@@ -35,15 +35,16 @@ const (
 // always starts it, because another gateway may have used it. It starts a new one whenever the store's port or disk has failed.
 func (g *Gateway) runReplicaStore(ctx context.Context) {
 	cfg := depot.Config{
-		Site:     g.cfg.Site.Name,
-		Dir:      g.cfg.replicaStoreDir(),
-		Most:     g.cfg.StateBytes,
-		Listen:   net.JoinHostPort(g.cfg.Bind, strconv.Itoa(g.cfg.StatePort)),
-		TLS:      g.cfg.StateTLS,
-		Spans:    g.topologies,
-		Holdings: g.allHoldings,
-		Retain:   g.cfg.Retain,
-		Mirrors:  g.mirrors,
+		Site:        g.cfg.Site.Name,
+		Dir:         g.cfg.replicaStoreDir(),
+		Most:        g.cfg.StateBytes,
+		Listen:      net.JoinHostPort(g.cfg.Bind, strconv.Itoa(g.cfg.StatePort)),
+		TLS:         g.cfg.StateTLS,
+		Spans:       g.topologies,
+		Holdings:    g.allHoldings,
+		Retain:      g.cfg.Retain,
+		Mirrors:     g.mirrors,
+		Unconfirmed: g.announceUnconfirmed,
 		Open: func(ctx context.Context, site string, hello depot.Hello) (net.Conn, error) {
 			return g.mesh.Open(ctx, site, depot.Kind, hello, new(struct{}))
 		},
