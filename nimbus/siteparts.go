@@ -64,6 +64,7 @@ func (s siteIntake) Topology(ctx context.Context, d span.Delivery, part span.Sha
 	shipped = span.Shipped(shipped, nil)
 	sub := submission{id: d.ID, name: shipped.String(config.TopologyName, ""), owner: n.cfg.User}
 	sub.placement = part.Plan.Placement
+	sub.replaces = part.Conversion != nil
 	if user := n.peers.Peers()[d.Peer].User; user != "" {
 		sub.owner, sub.principal = user, user
 		if err := n.replication.CheckFormerOwners(ctx, sub.name, d.Peer, user); err != nil {
@@ -73,9 +74,8 @@ func (s siteIntake) Topology(ctx context.Context, d span.Delivery, part span.Sha
 	if key := config.StormMessagingNettyAuthentication; n.cfg.Conf.Bool(key, false) {
 		shipped[key] = true // Another site cannot turn it off, just as a local submitter cannot.
 	}
-	numbers, ok := strings.CutPrefix(sub.id, sub.name+"-"+d.Peer+"-")
-	if !ok || strings.Trim(numbers, "0123456789-") != "" || !model.SitePartID.MatchString(sub.id) || n.model.Has(sub.id) {
-		return nil, apierr.Invalid("'%s' cannot be the id of topology %s of site %s", sub.id, sub.name, d.Peer)
+	if err := s.checkIDs(d, sub.name, part.Succession); err != nil {
+		return nil, err
 	}
 	rekey(sub.id, shipped, user)
 	workerauth.AcceptNamelessCertificate(n.cfg.Conf, shipped)
@@ -110,6 +110,25 @@ func (s siteIntake) Topology(ctx context.Context, d span.Delivery, part span.Sha
 		return nil, apierr.Invalid("Tasks and streams of topology %s come out differently in site %s; compare the sites' versions of gust", sub.name, n.cfg.Site.Name)
 	}
 	return t, n.replication.CheckHomeUser(ctx, t, part.User)
+}
+
+// checkIDs refuses a site part whose own id or those of its earlier versions could belong to another topology.
+func (s siteIntake) checkIDs(d span.Delivery, name string, succession *span.Succession) error {
+	isOwn := func(id string) bool {
+		numbers, ok := strings.CutPrefix(id, name+"-"+d.Peer+"-")
+		return ok && strings.Trim(numbers, "0123456789-") == "" && model.SitePartID.MatchString(id)
+	}
+	if !isOwn(d.ID) || s.n.model.Has(d.ID) {
+		return apierr.Invalid("'%s' cannot be the id of topology %s of site %s", d.ID, name, d.Peer)
+	}
+	isVersion := func(id string) bool {
+		other := s.n.model.ByID(id) // The previous version may still be ending.
+		return isOwn(id) && id != d.ID && (other == nil || other.Name() == name)
+	}
+	if err := succession.Check(isVersion); err != nil {
+		return apierr.Invalid("The site part of topology %s is refused: %v", d.ID, err)
+	}
+	return nil
 }
 
 // rekey rewrites a site part's blob keys to keys of its own, and keeps their local names. The part can thus neither read nor replace

@@ -50,7 +50,7 @@ type Config struct {
 	// Bind is the address on which the ports listen. The empty string means all addresses.
 	Bind string
 	// Dir holds a directory for each channel's buffer. The caller must keep other processes out of it. When a buffer holds
-	// more than Buffer bytes, the workers get back-pressure.
+	// more than Buffer bytes, the workers get back-pressure. The directories of earlier versions lie beside it, named by their ids.
 	Dir    string
 	Buffer int64
 	// Adopts enables Adopt.
@@ -82,7 +82,8 @@ type Border struct {
 	parts     sync.WaitGroup          // the goroutines that Run waits for
 	stop      context.CancelCauseFunc // ends Run
 	adoptions chan adoption
-	resumed   atomic.Bool   // set once the buffers on the disk are open
+	resumed   atomic.Bool // set once the buffers on the disk are open
+	earlier   []*earlierVersion
 	inherited []*workerConn // connections of the previous Border, until Run serves them
 	// These are the results of Config.Guard. Run sets them before it starts any goroutine.
 	secureClient, secureServer func(net.Conn) (net.Conn, error)
@@ -128,6 +129,7 @@ func New(cfg Config, log *zap.Logger) *Border {
 		workers:    map[string]*worker{},
 		senders:    map[*workerConn]bool{},
 	}
+	b.earlier = earlierVersionsOf(b)
 	b.routes = make([]route, len(b.tasks.all))
 	b.trees = newTrees(len(b.tasks.all), time.Duration(plan.TimeoutSecs)*time.Second, plan.Pending)
 	b.trees.failures = uint16(min(plan.Failures, math.MaxUint16))
@@ -167,7 +169,7 @@ func (b *Border) Run(ctx context.Context) error {
 	for _, c := range b.inherited { // Run ended before it could serve them.
 		_ = c.Close()
 	}
-	err := context.Cause(ctx)
+	err := errors.Join(context.Cause(ctx), b.closeLeftovers(context.WithoutCancel(ctx)))
 	for _, q := range b.allQueues() {
 		err = errors.Join(err, q.buffer.close(context.WithoutCancel(ctx)))
 	}
@@ -184,6 +186,9 @@ func (b *Border) loadGuard(ctx context.Context) (err error) {
 // open resumes the buffers on disk and only then accepts workers, so that new tuples queue up behind the old ones.
 func (b *Border) open(ctx context.Context) error {
 	if err := b.resume(ctx); err != nil {
+		return err
+	}
+	if err := b.takeOverEarlier(ctx); err != nil {
 		return err
 	}
 	b.resumed.Store(true)
@@ -234,6 +239,7 @@ func (b *Border) Flow(site string) span.Flow {
 		q.mu.Unlock()
 	}
 	b.addFullDisk(&f)
+	b.addEarlier(&f)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, in := range b.receivers {

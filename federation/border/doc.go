@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package border carries one topology's tuples between sites. To the local workers, a Border looks like one more worker
-// that runs all tasks of the other sites. It reads the headers of tuples, but never their values. It knows neither the
+// that runs all tasks of the other sites. It reads the headers of tuples, and their values only after an update. It knows neither the
 // cluster state nor the peers: federation/gateway gives it assignments and streams. Storm has no equivalent.
 //
 // # Delivery
@@ -38,7 +38,8 @@
 //
 // A full buffer causes back-pressure (pressure.go), or shedding if the topology allows it (shed.go). full.go handles a full
 // disk. A slide replaces the Border: the new one takes over the workers' connections (retire.go) and re-routes the buffered
-// tuples (reroute.go). wire.go defines the encodings, and ../DESIGN.md explains the design choices.
+// tuples (reroute.go). The Border of a new version takes over the buffers of earlier ones (earlier.go). wire.go defines the
+// encodings, and ../DESIGN.md explains the design choices.
 //
 // This package is a part of gust's implementation, and is not meant to be imported.
 package border

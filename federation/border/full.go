@@ -69,10 +69,11 @@ func (b *Border) retryBuffers() {
 	}
 }
 
-// stranded is a buffer of an earlier placement that could not be re-routed because the disk was full.
+// stranded is a buffer of an earlier placement or version that could not be re-routed because the disk was full.
 type stranded struct {
-	dir   string
-	bytes int64
+	dir     string
+	bytes   int64
+	version *earlierVersion // nil for the current one
 }
 
 // addFullDisk adds the figures that belong to no outbound queue. Stranded tuples have not been assigned to channels yet, so
@@ -92,7 +93,7 @@ func (b *Border) addFullDisk(f *span.Flow) {
 	for _, s := range b.stranded {
 		if f.Site == b.cfg.Site {
 			f.Waiting += max(s.bytes, 1)
-			f.Why = "the disk was too full to re-route the tuples that were buffered before a slide"
+			f.Why = "the disk was too full to re-route the tuples that were buffered before a slide or an update"
 		}
 	}
 }
@@ -106,7 +107,11 @@ func (b *Border) drainStranded(ctx context.Context) error {
 		if len(left) == 0 {
 			return nil
 		}
-		if _, err := b.drain(ctx, left[0].dir, maxDirect, b.sendBatchesDirect); err != nil {
+		_, err := b.drain(ctx, left[0].dir, maxDirect, left[0].version.translating(b.sendBatchesDirect))
+		if noRoom(err) && clock.Wait(ctx, diskBackoff) == nil { // Leftovers need space, which the other buffers may free.
+			continue
+		}
+		if err != nil {
 			return err
 		}
 		b.opening.Lock()

@@ -62,13 +62,22 @@ func HandOver(ctx context.Context, dir string, log *zap.Logger, give func(batche
 // adoption is a call of Adopt.
 type adoption struct {
 	batches []journal.Record
+	version *earlierVersion // nil for the current one
 	done    chan error
 }
 
 // Adopt adds the batches of another gateway's HandOver to this Border's buffers, and returns when they are durable. It needs
 // Config.Adopts.
 func (b *Border) Adopt(ctx context.Context, batches [][]byte) error {
-	a := adoption{done: make(chan error, 1)}
+	return b.AdoptFrom(ctx, b.cfg.Span.ID, batches)
+}
+
+// AdoptFrom is Adopt for the batches of the version with an id, which is the current one or an earlier one of its succession.
+func (b *Border) AdoptFrom(ctx context.Context, id string, batches [][]byte) error {
+	a := adoption{version: b.earlierWithID(id), done: make(chan error, 1)}
+	if a.version == nil && id != b.cfg.Span.ID {
+		return fmt.Errorf("topology %.200s is no version of %s", id, b.cfg.Span.ID)
+	}
 	for _, batch := range batches {
 		if len(batch) > maxBatch {
 			return fmt.Errorf("a batch of %d bytes exceeds the limit of %d", len(batch), maxBatch)
@@ -90,7 +99,7 @@ func (b *Border) serveAdoptions(ctx context.Context) {
 	for {
 		select {
 		case a := <-b.adoptions:
-			_, err := b.rerouteBatches(ctx, a.batches)
+			_, err := a.version.translating(b.rerouteBatches)(ctx, a.batches)
 			a.done <- err
 		case <-ctx.Done():
 			return

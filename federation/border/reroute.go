@@ -44,7 +44,7 @@ func (b *Border) resume(ctx context.Context) error {
 		}
 		var ch channel
 		if version != b.version {
-			err = b.rerouteBuffer(ctx, dir)
+			err = b.rerouteBuffer(ctx, dir, nil)
 		} else if _, err = fmt.Sscanf(entry.Name(), channelDirFormat, &ch.Bolt, &ch.Shed, &ch.site); err == nil && b.knows(ch) {
 			_, err = b.queueFor(ctx, ch)
 			if noRoom(err) { // The buffer holds no tuples.
@@ -59,9 +59,9 @@ func (b *Border) resume(ctx context.Context) error {
 }
 
 // rerouteBuffer moves the tuples of an old buffer into the current channels. If the disk fills up, the rest of the buffer
-// is marked as stranded, and drainStranded sends it later.
-func (b *Border) rerouteBuffer(ctx context.Context, dir string) error {
-	left, err := b.drain(ctx, dir, bufferFile, b.rerouteBatches)
+// is marked as stranded, and drainStranded sends it later. version is nil unless the buffer is that of an earlier version.
+func (b *Border) rerouteBuffer(ctx context.Context, dir string, version *earlierVersion) error {
+	left, err := b.drain(ctx, dir, bufferFile, version.translating(b.rerouteBatches))
 	if !noRoom(err) {
 		return err
 	}
@@ -72,16 +72,16 @@ func (b *Border) rerouteBuffer(ctx context.Context, dir string) error {
 		zap.String("dir", dir), zap.Error(err))
 	b.opening.Lock()
 	defer b.opening.Unlock()
-	b.stranded = append(b.stranded, stranded{dir, left})
+	b.stranded = append(b.stranded, stranded{dir, left, version})
 	return nil
 }
 
+// takeFunc returns how many of some batches no longer need their buffer.
+type takeFunc func(context.Context, []journal.Record) (int, error)
+
 // drain passes the batches of the buffer in dir to take, about the given number of bytes at a time, and then deletes the
-// buffer. take returns how many of the batches no longer need the buffer, and drain frees their disk space as it goes.
-// After an error, drain returns the number of bytes that are left.
-func (b *Border) drain(
-	ctx context.Context, dir string, bytes uint64, take func(context.Context, []journal.Record) (int, error),
-) (left int64, _ error) {
+// buffer. It frees their disk space as it goes. After an error, it returns the number of bytes that are left.
+func (b *Border) drain(ctx context.Context, dir string, bytes uint64, take takeFunc) (left int64, _ error) {
 	old, err := openBuffer(ctx, dir, b.log)
 	if err != nil {
 		return 0, err
@@ -102,7 +102,7 @@ func (b *Border) drain(
 		return int64(end - start), err
 	}
 	// Rename the buffer first, because a partly deleted journal would look like a damaged one.
-	gone := filepath.Join(b.cfg.Dir, trashDir)
+	gone := filepath.Join(filepath.Dir(filepath.Dir(dir)), trashDir)
 	err = errors.Join(os.Rename(dir, gone), os.RemoveAll(gone))
 	_ = os.Remove(filepath.Dir(dir)) // This succeeds only after the placement's last buffer.
 	return 0, err
@@ -121,6 +121,9 @@ func (b *Border) rerouteBatches(ctx context.Context, batches []journal.Record) (
 		if err := h.to.buffer.sync(ctx); err != nil {
 			return 0, err
 		}
+		h.to.mu.Lock()
+		h.to.updatePressure() // An update must not take the buffer for empty.
+		h.to.mu.Unlock()
 		h.to.toSend.raise()
 		if err := h.to.buffer.mirror.Await(ctx); err != nil {
 			return 0, err

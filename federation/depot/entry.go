@@ -68,6 +68,8 @@ type entry struct {
 	unstored bool
 	// superseded is set on an orphan once a replica of the same task in a newer topology has replaced it.
 	superseded bool
+	// rescaledTo is set on an orphan whose task's state now has another number of tasks, and is that number.
+	rescaledTo int32
 	// promised is the version of the slide's placement that the last in-sync round named. It is not stored, so the primary
 	// has to promise again after a restart.
 	promised string

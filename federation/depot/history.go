@@ -88,4 +88,28 @@ func (d *Depot) supersedeOrphans(e *entry, record *replica.Word) {
 	for _, orphan := range d.orphansOf(e) {
 		orphan.superseded = !orphan.conflictsWith(record) && (record != nil || orphan.Stamp.History == 0)
 	}
+	for k, other := range d.entries {
+		rescaled := other.Of
+		rescaled.Tasks = e.Of.Tasks
+		if k.State == e.Hello.State && other.Of != e.Of && rescaled == e.Of && record != nil && !other.conflictsWith(record) {
+			other.rescaledTo = e.Of.Tasks
+		}
+	}
+}
+
+// hasRescaled reports whether all tasks among which an orphan's keys were divided have complete replicas. The caller holds mu.
+func (d *Depot) hasRescaled(orphan *entry) bool {
+	if orphan.rescaledTo == 0 {
+		return false
+	}
+	tasks := map[int32]bool{}
+	for k, e := range d.entries {
+		wanted := orphan.Of
+		wanted.Task = e.Of.Task
+		wanted.Tasks = orphan.rescaledTo
+		if k.State == orphan.Hello.State && e.Of == wanted && e.complete() && e.Orphaned.IsZero() {
+			tasks[e.Of.Task] = true
+		}
+	}
+	return len(tasks) == int(orphan.rescaledTo)
 }

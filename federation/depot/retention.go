@@ -149,7 +149,7 @@ const reportLag = time.Minute
 // One of these reasons is required:
 //
 //   - A later placement of the same topology no longer needs the replica.
-//   - The replica was never complete, or a newer replica supersedes it.
+//   - The replica was never complete, or a newer replica supersedes it. After a rescale, that takes those of all new tasks.
 //   - It has been an orphan for longer than Config.Retain.
 //   - The task's site reports that this history was removed, or that it still has the state more than reportLag after the
 //     replica became an orphan.
@@ -157,7 +157,7 @@ func (d *Depot) deletable(e *entry, s replicaRole, source Reported, now time.Tim
 	// Only a placement after the last one that called for the replica counts. An older one may have been restored from a backup.
 	placed := s.ID != "" && !s.Plan.Placement.ReachedBy(e.Seen)
 	switch {
-	case placed, !e.exists() && !e.Taken, e.superseded:
+	case placed, !e.exists() && !e.Taken, e.superseded, d.hasRescaled(e):
 		return true
 	case d.cfg.Retain > 0 && !e.Orphaned.IsZero() && now.Sub(e.Orphaned) > d.cfg.Retain:
 		return true

@@ -5,7 +5,8 @@
 // The invariant is that only one border at a time uses a topology's ports and buffers. The old border is first retired, which
 // hands its workers' connections to the new one, and the new one starts only after the old one has ended. Buffers hold tuples
 // that have already been acked to their spouts, so they are deleted only when the topology is known to have ended. A crash at
-// any point leaves them on the disk, where the next border finds them.
+// any point leaves them on the disk, where the next border finds them. That is also true of the border of the topology's next
+// version, which starts only after those of the earlier ones have ended.
 
 package gateway
 
@@ -81,7 +82,12 @@ func (g *Gateway) syncBorders(ctx context.Context, parts *sync.WaitGroup) {
 		running, stop := context.WithCancel(ctx)
 		p := &borderRunner{version: version, stop: stop, ended: make(chan struct{}), border: g.newBorder(s)}
 		g.borders[s.ID] = p
+		earlier := g.runnersOf(s.Succession.IDs())
 		parts.Go(func() {
+			for _, r := range earlier {
+				r.stop()
+				<-r.ended
+			}
 			if old != nil { // the old border still holds the ports and the buffers
 				g.mu.Lock()
 				retiring := old.border
@@ -97,8 +103,7 @@ func (g *Gateway) syncBorders(ctx context.Context, parts *sync.WaitGroup) {
 	g.mu.Unlock()
 	for _, s := range before {
 		if p := obsolete[s.ID]; p != nil {
-			markedEnded := slices.ContainsFunc(spans, func(o span.Span) bool { return o.ID == s.ID })
-			g.stopBorder(ctx, s, p, s.Home == g.cfg.Site.Name || s.Order.Kill != nil || markedEnded)
+			g.stopBorder(ctx, s, p, hasEnded(g.cfg.Site.Name, s, spans))
 		}
 	}
 	if before == nil {
@@ -106,9 +111,41 @@ func (g *Gateway) syncBorders(ctx context.Context, parts *sync.WaitGroup) {
 	}
 }
 
-// stopBorder stops the border of a topology that no longer runs here, and deletes its buffers if ended is set. If a member's
-// record has merely disappeared, it was lost with the cluster state. The home then sends the topology again, and the buffered
-// tuples, which were acked, must still be delivered.
+// runnersOf returns the runners of those topologies that have one. The caller holds mu.
+func (g *Gateway) runnersOf(ids []string) (runners []*borderRunner) {
+	for _, id := range ids {
+		if p := g.borders[id]; p != nil {
+			runners = append(runners, p)
+		}
+	}
+	return runners
+}
+
+// hasEnded reports whether nothing will deliver the buffered tuples of a topology that no longer runs here, given its previous
+// record and all current ones. If a member's record has merely disappeared, it was lost with the cluster state. The home then sends
+// the topology again.
+func hasEnded(here string, s span.Span, spans []span.Span) bool {
+	if i := slices.IndexFunc(spans, func(o span.Span) bool { return o.ID == s.ID }); i >= 0 {
+		return !spans[i].Order.Replaced
+	}
+	if s.Order.Replaced || successorOf(s.ID, spans) != "" {
+		return false
+	}
+	return s.Home == here || s.Order.Kill != nil
+}
+
+// successorOf returns the id of the running topology that takes over the buffers of another, or "".
+func successorOf(id string, spans []span.Span) string {
+	for _, s := range spans {
+		if !s.Ended && slices.Contains(s.Succession.IDs(), id) {
+			return s.ID
+		}
+	}
+	return ""
+}
+
+// stopBorder stops the border of a topology that no longer runs here. If ended is set, it deletes its buffers, and what is left of
+// those of its earlier versions.
 func (g *Gateway) stopBorder(ctx context.Context, s span.Span, p *borderRunner, ended bool) {
 	p.stop()
 	<-p.ended
@@ -121,9 +158,11 @@ func (g *Gateway) stopBorder(ctx context.Context, s span.Span, p *borderRunner, 
 				zap.String("topology_id", s.ID), zap.String("site", site), zap.Int64("bytes", waiting))
 		}
 	}
-	g.recordEnd(ctx, s.ID)
-	if err := os.RemoveAll(filepath.Join(g.cfg.Dir, s.ID)); err != nil {
-		g.Log.Warn("cannot delete the buffers of an ended topology", zap.Error(err))
+	for _, id := range append(s.Succession.IDs(), s.ID) {
+		g.recordEnd(ctx, id)
+		if err := os.RemoveAll(filepath.Join(g.cfg.Dir, id)); err != nil {
+			g.Log.Warn("cannot delete the buffers of an ended topology", zap.Error(err))
+		}
 	}
 }
 
@@ -132,7 +171,7 @@ func (g *Gateway) stopBorder(ctx context.Context, s span.Span, p *borderRunner, 
 func (g *Gateway) warnOfOrphanedBuffers(ctx context.Context) {
 	entries, _ := os.ReadDir(g.cfg.Dir) // the borders report an unreadable directory
 	for _, e := range entries {
-		if !holdsBuffers(e) || g.borderOf(e.Name()) != nil {
+		if !holdsBuffers(e) || g.borderOf(e.Name()) != nil || successorOf(e.Name(), g.topologies()) != "" {
 			continue
 		}
 		if discarded, err := g.cfg.discardIfEnded(ctx, g.siteStore, e.Name(), g.Log); !discarded || err != nil {

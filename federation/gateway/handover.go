@@ -7,6 +7,7 @@ package gateway
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -218,13 +219,13 @@ func (g *Gateway) adoptTuples(ctx context.Context, conn net.Conn, id string) (to
 }
 
 func (g *Gateway) adopt(ctx context.Context, id string, batches [][]byte) error {
-	b := g.borderOf(id)
+	b := g.borderOf(cmp.Or(successorOf(id, g.topologies()), id))
 	if b == nil {
 		return fmt.Errorf("site %s does not run topology %.200s; its buffers are kept in case it returns, and can be moved away if it has ended", g.cfg.Site.Name, id)
 	}
 	ctx, cancel := context.WithTimeout(ctx, chunkTimeout)
 	defer cancel()
-	return b.Adopt(ctx, batches)
+	return b.AdoptFrom(ctx, id, batches)
 }
 
 // forget gives up the data that lies on the gateway of a host.

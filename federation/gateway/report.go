@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"time"
@@ -92,6 +93,7 @@ func (g *Gateway) report() sitestore.Report {
 			} else if theirs, held := view.Placements[s.ID]; held {
 				part.Placement = theirs.Version()
 			}
+			part.Inherits = site == r.Site && s.Inherits || slices.Contains(view.Inheriting, s.ID)
 			part.Drained = s.Order.Draining && view.Drained[s.ID] == s.Order.Number
 			part.Stats = g.stats.freshnessOf(site, s.ID)
 			g.addReplicaStatus(s, &part)
@@ -103,7 +105,8 @@ func (g *Gateway) report() sitestore.Report {
 
 // flows describes the tuple traffic of a running topology to each other member. It includes members to which no tuples are
 // sent, because the flow also says why a member has refused its site part. It includes this site only while buffered tuples
-// wait for a task that has slid here. A dataflow has only the flows that give a reason. The caller holds mu.
+// wait for a task that has slid here, or are left of an earlier version. A dataflow has only the flows that give a reason. The
+// caller holds mu.
 func (g *Gateway) flows(s span.Span) (all []span.Flow) {
 	for _, site := range s.Plan.Placement.Members {
 		f, fault := g.traffic(s, site)
@@ -116,7 +119,7 @@ func (g *Gateway) flows(s span.Span) (all []span.Flow) {
 			f.Why = "keyed state conflicts with its replica there; see gust state conflicts"
 		}
 		f.Why = cmp.Or(fault, f.Why)
-		if site != g.cfg.Site.Name && (!s.Plan.Dataflow || f.Why != "") || f.Waiting > 0 {
+		if site != g.cfg.Site.Name && (!s.Plan.Dataflow || f.Why != "") || f.Waiting > 0 || len(f.Earlier) > 0 {
 			all = append(all, f)
 		}
 	}
@@ -131,7 +134,9 @@ func truncateView(v span.View, spans []span.Span) span.View {
 	original := v
 	v.Refused, v.Flows, v.Troubles = map[string]string{}, map[string][]span.Flow{}, map[string]span.Trouble{}
 	for _, s := range spans {
-		v.Troubles[s.ID] = span.Trouble{Why: short(original.Troubles[s.ID].Why), Fatal: original.Troubles[s.ID].Fatal}
+		trouble := original.Troubles[s.ID]
+		trouble.Why = short(trouble.Why)
+		v.Troubles[s.ID] = trouble
 		flows := original.Flows[s.ID]
 		flows = slices.Clone(flows[:min(len(flows), len(s.Plan.Placement.Members))]) // The caller keeps the view.
 		v.Refused[s.ID], v.Flows[s.ID] = short(original.Refused[s.ID]), flows
@@ -141,6 +146,8 @@ func truncateView(v span.View, spans []span.Span) span.View {
 				shed[rule.Name()] = f.Shed[rule.Name()]
 			}
 			f.Topology, f.Site, f.Why, f.Shed = s.ID, short(f.Site), short(f.Why), shed
+			f.Earlier = maps.Clone(f.Earlier)
+			maps.DeleteFunc(f.Earlier, func(id string, _ int64) bool { return !slices.Contains(s.Succession.IDs(), id) })
 		}
 	}
 	return v

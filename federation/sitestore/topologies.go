@@ -5,8 +5,12 @@
 package sitestore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
 
 	"go.uber.org/zap"
 
@@ -37,7 +41,8 @@ func (s *Store) Span(ctx context.Context, topologyID string) (*span.Span, error)
 	if one == nil || err != nil {
 		return nil, err
 	}
-	if err := one.Plan.Check(sites.CheckName); err != nil {
+	isVersion := func(id string) bool { return id != topologyID && fs.ValidPath(id) && !strings.ContainsAny(id, "./") }
+	if err := cmp.Or(one.Plan.Check(sites.CheckName), one.Succession.Check(isVersion)); err != nil {
 		return nil, fmt.Errorf("read %s: %w", node, err)
 	}
 	one.ID = topologyID
@@ -51,6 +56,24 @@ func (s *Store) Spans(ctx context.Context) ([]span.Span, error) {
 	if err != nil {
 		return nil, err
 	}
+	for {
+		all, err := s.spansWithIDs(ctx, ids)
+		if err != nil || len(all) == len(ids) {
+			return all, err
+		}
+		// An update has perhaps replaced a record since the listing. Without its successor, it would seem to have been killed.
+		listed := ids
+		ids, err = s.nodes.SortedChildren(ctx, spansDir)
+		if err != nil {
+			return nil, err
+		}
+		if slices.Equal(ids, listed) {
+			return all, nil
+		}
+	}
+}
+
+func (s *Store) spansWithIDs(ctx context.Context, ids []string) ([]span.Span, error) {
 	all := make([]span.Span, 0, len(ids))
 	for _, id := range ids {
 		one, err := s.Span(ctx, id)

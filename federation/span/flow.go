@@ -22,8 +22,19 @@ type Flow struct {
 	Repeated int64 `json:"repeated"`
 	// Abandoned counts the tuples that failed gust.topology.border.failures times.
 	Abandoned int64 `json:"abandoned"`
+	// Earlier is set only in a site's flow to itself, and lists the earlier versions of the topology whose tuples it may still have. The
+	// values are the bytes of those that fit no input of this version.
+	Earlier map[string]int64 `json:"earlier,omitempty"`
 	// Why is the reason why no tuples flow. It is empty if they do.
 	Why string `json:"why,omitempty"`
+}
+
+// Leftovers returns the sum of Earlier.
+func (f Flow) Leftovers() (bytes int64) {
+	for _, n := range f.Earlier {
+		bytes += n
+	}
+	return bytes
 }
 
 // Part is the status of one member's site part, as far as this site knows it.
@@ -44,6 +55,8 @@ type Part struct {
 	Refused string `json:"refused,omitempty"`
 	// Drained means that the member's workers have finished their tuples for an update.
 	Drained bool `json:"drained,omitempty"`
+	// Inherits means that the member passes its buffers on to the next version, and can convert its keyed states for it.
+	Inherits bool `json:"inherits,omitempty"`
 	// Trouble is what the member reports of its workers during an update.
 	Trouble Trouble `json:"trouble,omitzero"`
 	// Copies are the member's replicas of other sites' keyed states, by task.

@@ -118,7 +118,7 @@ func (s Submission) Check(all []Holding) error {
 		for i, site := range sites {
 			d := stateapi.Definition{Name: stateapi.Name{Topology: h.Topology, Component: h.Component, Task: int32(i)}, Tasks: h.Tasks}
 			same := int(h.Tasks) == len(sites)
-			if !h.Has(s.Home, d) || !same && s.DropsChanged || s.finds(all, d, site, same) {
+			if !h.Has(s.Home, d) || !same && s.DropsChanged || h.rescaledIn(all) || s.finds(all, d, site, same) {
 				continue
 			}
 			where, run := "site "+h.Site, h.Site
@@ -140,4 +140,11 @@ func (s Submission) finds(all []Holding, d stateapi.Definition, site string, sam
 		return slices.ContainsFunc(all, func(h Holding) bool { return h.For == "" && h.Site == site })
 	}
 	return s.Spans && sameTasks && slices.ContainsFunc(all, func(h Holding) bool { return h.For == site })
+}
+
+// rescaledIn reports whether h has replicas from before a rescale, according to the other holdings of its topology.
+func (h Holding) rescaledIn(all []Holding) bool {
+	return slices.ContainsFunc(all, func(p Holding) bool {
+		return p.For == "" && p.Site == h.For && p.Component == h.Component && p.Tasks != h.Tasks
+	})
 }

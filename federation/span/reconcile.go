@@ -17,11 +17,15 @@ type View struct {
 	Offered map[string]Order `json:"offered,omitempty"`
 	// Revisions has the revisions of the offered topologies, unless they are 0.
 	Revisions map[string]int64 `json:"revisions,omitempty"`
+	// Replaced lists the earlier versions whose buffers the offered topologies take over.
+	Replaced []string `json:"replaced,omitempty"`
 	// Held has the peer's topologies that this site has admitted, and Refused the reasons for those that it has refused.
 	Held    map[string]Order  `json:"held,omitempty"`
 	Refused map[string]string `json:"refused,omitempty"`
 	// Drained has the Span.Drained of the held topologies, unless it is 0.
 	Drained map[string]int64 `json:"drained,omitempty"`
+	// Inheriting lists the held topologies that have Span.Inherits.
+	Inheriting []string `json:"inheriting,omitempty"`
 	// Troubles has the Span.Trouble of the held topologies, unless it is zero.
 	Troubles map[string]Trouble `json:"troubles,omitempty"`
 	// Placements, Flows, Keyed and Keeping cover all topologies of which both sites are members. Keyed is the reporting site's entry of
@@ -68,6 +72,9 @@ func ViewFor(here, peer string, spans []Span) View {
 		switch {
 		case s.Home == peer:
 			v.Held[s.ID] = s.Order
+			if s.Inherits {
+				v.Inheriting = append(v.Inheriting, s.ID)
+			}
 			if s.Drained != 0 && v.Drained == nil {
 				v.Drained = map[string]int64{}
 			}
@@ -82,6 +89,7 @@ func ViewFor(here, peer string, spans []Span) View {
 			}
 		case s.Home == here && s.Plan.Placement.Has(peer):
 			v.Offered[s.ID] = s.Order
+			v.Replaced = append(v.Replaced, s.Succession.IDs()...)
 			if s.Revision != 0 {
 				v.Revisions[s.ID] = s.Revision
 			}
@@ -155,7 +163,9 @@ func Reconcile(here, peer string, spans []Span, theirs View, steers bool) []Step
 		case s.Ended:
 		case !offered && s.Order.Kill == nil:
 			// Its home has removed it, so the wait of the kill is over.
-			step(Obey, s.ID, endedFor(peer))
+			end := endedFor(peer)
+			end.Replaced = slices.Contains(theirs.Replaced, s.ID)
+			step(Obey, s.ID, end)
 		case offered && order.Overrides(s.Order):
 			step(Obey, s.ID, order)
 		case s.Order.Kill == nil && theirs.Revisions[s.ID] > s.Revision:

@@ -39,6 +39,9 @@ type Share struct {
 	Judged bool `json:"judged,omitempty"`
 	// Versions is the topology's history, and is empty if the topology has never been updated.
 	Versions []Version `json:"versions,omitempty"`
+	// Succession and Conversion become those of the member's Span.
+	Succession *Succession `json:"succession,omitempty"`
+	Conversion *Conversion `json:"conversion,omitempty"`
 	// Revision is the home's Span.Revision. Files and Credentials are at least as new as it.
 	Revision int64  `json:"revision"`
 	Files    []File `json:"files"`

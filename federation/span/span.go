@@ -54,6 +54,11 @@ type Span struct {
 	Trouble Trouble `json:"trouble,omitzero"`
 	// Versions is set in a member, and is the Share.Versions with which it has admitted the topology.
 	Versions []Version `json:"versions,omitempty"`
+	// Succession is set if the topology has replaced an earlier version. Conversion is set in a member until it has fitted its keyed states
+	// to this one. Inherits says that this site's Nimbus knows both, which those up to gust 0.3.0 do not.
+	Succession *Succession `json:"succession,omitempty"`
+	Conversion *Conversion `json:"conversion,omitempty"`
+	Inherits   bool        `json:"inherits,omitempty"`
 	// Ended means that the topology was removed from this site. The record stays while the home still offers the topology, which would
 	// otherwise be admitted again.
 	Ended bool `json:"ended,omitempty"`
@@ -63,6 +68,8 @@ type Span struct {
 type Trouble struct {
 	Why   string `json:"why"`
 	Fatal bool   `json:"fatal,omitempty"`
+	// Converting means that the member's workers have not started, because its keyed states do not fit them yet.
+	Converting bool `json:"converting,omitempty"`
 }
 
 // NodeOf returns the node on which an assignment places the tasks of another site. The node changes with the gateway's host, because
@@ -83,6 +90,8 @@ type Order struct {
 
 	Active bool               `json:"active"`
 	Kill   *storm.KillOptions `json:"kill,omitempty"`
+	// Replaced accompanies a member's Kill if another version takes over the topology's buffers.
+	Replaced bool `json:"replaced,omitempty"`
 	// Draining means that the spouts are deactivated for an update, and that the members report when their tuples are done.
 	Draining bool `json:"draining,omitempty"`
 	// Rebalance merges all rebalances so far. Rebalanced is the Number of the order that contained the last one.

@@ -192,6 +192,8 @@ type Border struct {
 	Blocked   bool
 	// Waiting is in bytes. GivenUp counts the tuples that were shed or abandoned, and may restart from zero.
 	Waiting, GivenUp int64
+	// Leftovers is the size in bytes of the tuples of earlier versions that fit no input of the running one.
+	Leftovers int64
 }
 
 // State counts the tasks of a component whose keyed states are not as they should be.

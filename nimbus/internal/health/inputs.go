@@ -115,7 +115,7 @@ func (s *clusterInputs) takeReport(report *sitestore.Report, hasPeers bool) {
 		}
 	}
 	for _, f := range report.Flows {
-		b := problems.Border{Site: f.Site, Why: f.Why, Blocked: f.Blocked, Waiting: f.Waiting, GivenUp: f.Abandoned}
+		b := problems.Border{Site: f.Site, Why: f.Why, Blocked: f.Blocked, Waiting: f.Waiting, GivenUp: f.Abandoned, Leftovers: f.Leftovers()}
 		for _, shed := range f.Shed {
 			b.GivenUp += shed
 		}
@@ -171,6 +171,8 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 	noteVersion(&snapshot.Flow.Topology, history)
 	if v := hm.Model.VersionsOf(t); t.Held && v != nil {
 		snapshot.Held = cmp.Or(v.Current().Unconverted, "the old workers are still ending, or the keyed state is not converted yet")
+	} else if t.Held && t.MultiSite != nil {
+		snapshot.Held = t.MultiSite.Trouble.Why
 	}
 	if !t.Readable() {
 		snapshot.Broken = t.Broken.Error()

@@ -98,6 +98,11 @@ func (co *Coordinator) applyOrder(ctx context.Context, id string, o span.Order) 
 	if o.Kill == nil && (o.Number > co.Now().AddDate(0, 0, 1).UnixMilli() || o.Rebalanced > o.Number) {
 		return apierr.Invalid("The order of site %s lies in the future; compare the clocks", o.Site)
 	}
+	if o.Replaced { // This comes first, because the gateway deletes the buffers of a topology that has ended without it.
+		if err := co.changeRecord(ctx, id, func(s *span.Span) { s.Order.Replaced = true }); err != nil {
+			return err
+		}
+	}
 	if err := co.catchUp(ctx, t, o); err != nil {
 		return err
 	}

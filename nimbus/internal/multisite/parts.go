@@ -63,6 +63,8 @@ func (co *Coordinator) PackPart(ctx context.Context, asked span.Proved[span.Addr
 	part := span.Share{Plan: t.MultiSite.Plan, Active: t.MultiSite.Order.Active, Revision: t.MultiSite.Revision, User: t.AuthenticatedOwner()}
 	if _, v := co.Model.WithVersions(t.Name()); v != nil {
 		part.Judged = !v.Current().Status.Settled()
+		part.Succession = t.MultiSite.Succession
+		part.Conversion = conversionOf(v.Current())
 		for i := range v.List {
 			x := &v.List[i]
 			part.Versions = append(part.Versions, span.Version{
@@ -223,10 +225,7 @@ func (co *Coordinator) admit(ctx context.Context, d *delivery) (wanted map[int]i
 		return wanted, co.Allocate(t)
 	}
 	t.MultiSite.Revision, t.MultiSite.Bytes = d.part.Revision, d.bytes
-	t.MultiSite.Versions = span.LimitVersions(d.part.Versions)
-	if d.part.Judged { // The home takes the absence of trouble for health, because an older member reports none.
-		t.MultiSite.Judged, t.MultiSite.Trouble = true, span.Trouble{Why: "its workers are starting"}
-	}
+	takeVersion(t, &d.part)
 	s := &model.Submission{ID: t.ID, Jar: d.Files[span.JarFile], State: t, Blobs: map[string]string{}, HomeUser: d.part.User}
 	for i, key := range partKeys(t)[span.FirstBlob:] {
 		s.Blobs[key] = d.Files[span.FirstBlob+i]

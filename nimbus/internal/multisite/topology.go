@@ -49,6 +49,7 @@ func (co *Coordinator) Plan(id, name, home string, placement span.Placement, c *
 	host := cmp.Or(co.gateway.host(), co.cfg.Conf.String(config.GustGatewayHost, co.cfg.Host))
 	s := &model.MultiSite{Span: span.Span{ID: id, Home: home, Plan: plan, Host: host, Order: span.Order{Active: active}}, Here: site.Name}
 	nameStates(&s.Span, c.Conf)
+	s.Inherits = true
 	s.Authenticated, s.Encrypted = c.Conf.Bool(config.StormMessagingNettyAuthentication, false), c.Conf.Bool(config.StormMessagingNettyTlsEnable, false)
 	if s.Encrypted && !co.cfg.Conf.Bool(config.StormMessagingNettyTlsEnable, false) {
 		return nil, apierr.Invalid("Topology %s cannot span sites with TLS settings of its own: set %s and the stores in each site's storm.yaml, "+

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A member's part in an update, which is to finish its tuples and to report on the new workers. nimbus/internal/rollout/sites.go describes
-// the protocol.
+// A member's part in an update, which is to finish its tuples, to convert its keyed states and to report on the new workers.
+// nimbus/internal/rollout/sites.go describes the protocol.
 
 package multisite
 
@@ -13,6 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -50,5 +51,57 @@ func (co *Coordinator) reportDrain(ctx context.Context, t *model.Topology) {
 func (co *Coordinator) ReportTrouble(ctx context.Context, id string, trouble span.Trouble, judged bool) error {
 	return co.Exclusive(func() error {
 		return co.changeRecord(ctx, id, func(s *span.Span) { s.Trouble, s.Judged = trouble, judged })
+	})
+}
+
+// announceInheritance updates a record that a Nimbus of an earlier release has written.
+func (co *Coordinator) announceInheritance(ctx context.Context, t *model.Topology) {
+	if t.MultiSite.Inherits {
+		return
+	}
+	err := co.Exclusive(func() error { return co.changeRecord(ctx, t.ID, func(s *span.Span) { s.Inherits = true }) })
+	if err != nil && ctx.Err() == nil {
+		co.Log.Warn("cannot update the record of a multi-site topology; retrying", zap.String("topology_id", t.ID), zap.Error(err))
+	}
+}
+
+// conversionOf returns what the members must do to their keyed states before a version starts, or nil.
+func conversionOf(x *model.Version) *span.Conversion {
+	if !x.Converts {
+		return nil
+	}
+	return &span.Conversion{Renamed: x.Renamed, Restores: x.Restores, Automatic: x.Kind == update.Reverted}
+}
+
+// takeVersion completes a new site part with what its home says of the update that has brought it.
+func takeVersion(t *model.Topology, part *span.Share) {
+	s := t.MultiSite
+	s.Versions = span.LimitVersions(part.Versions)
+	s.Succession = part.Succession
+	s.Conversion = part.Conversion
+	s.Judged = part.Judged
+	s.Trouble = firstTrouble(&s.Span)
+	t.Held = s.Conversion != nil
+}
+
+// firstTrouble returns the trouble of a site part whose workers have not started. The home takes the absence of trouble for health,
+// because an older member reports none.
+func firstTrouble(s *span.Span) span.Trouble {
+	switch {
+	case s.Conversion != nil:
+		return span.Trouble{Why: "its keyed state is being converted", Converting: true}
+	case s.Judged:
+		return span.Trouble{Why: "its workers are starting"}
+	}
+	return span.Trouble{}
+}
+
+// EndConversion stores that the keyed states fit a site part, so that its workers may start.
+func (co *Coordinator) EndConversion(ctx context.Context, id string) error {
+	return co.Exclusive(func() error {
+		return co.changeRecord(ctx, id, func(s *span.Span) {
+			s.Conversion = nil
+			s.Trouble = firstTrouble(s)
+		})
 	})
 }

@@ -385,7 +385,7 @@ func (c *Controller) checkStates(ctx context.Context, t, next *model.Topology, r
 	}
 	if !t.IsDataflow() && next.Code.Conf.String(config.GustStateOnChange, "") == "drop" {
 		for _, id := range userComponents(next.Code) {
-			if stateful(t, id) && next.TaskCount(id) != t.TaskCount(id) {
+			if (stateful(t, id) || keyedInAnySite(t, id)) && next.TaskCount(id) != t.TaskCount(id) {
 				discards = append(discards, id)
 			}
 		}

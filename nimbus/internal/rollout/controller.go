@@ -133,6 +133,7 @@ type Leader interface {
 // MultiSite is what this package needs from package multisite.
 type MultiSite interface {
 	Allocate(t *model.Topology) error
+	EndConversion(ctx context.Context, id string) error
 	Exclusive(do func() error) error
 	Order(ctx context.Context, t *model.Topology, do func() error, note func(*span.Order)) error
 	Plan(id, name, home string, placement span.Placement, c *model.Code, active bool) (*model.MultiSite, error)

@@ -83,7 +83,8 @@ func (c *Controller) conversion(t *model.Topology, x *model.Version) rescale.Opt
 		Restores: x.Restores > 0,
 	}
 	for component := range t.FirstTask {
-		if target.Tasks[component] = t.TaskCount(component); conf.String(config.GustStateOnChange, "") == "drop" {
+		target.Tasks[component] = t.TaskCount(component)
+		if conf.String(config.GustStateOnChange, "") == "drop" || !convertsHere(t, component) {
 			target.Tasks[component] = 0
 		}
 	}
@@ -91,7 +92,9 @@ func (c *Controller) conversion(t *model.Topology, x *model.Version) rescale.Opt
 		Scope: relay.Scope{Topology: t.Name(), Owner: t.StateOwner()}, Target: target, Keys: conf.String(config.GustUpdateKeys, ""),
 		IntegerBits: int32(conf.Int(config.GustUpdateKeysIntegerBits, 0)), TrustKeys: conf.Bool(config.GustUpdateKeysTrusted, false) || x.Restores > 0,
 	}
-	if maps.Copy(target.Renamed, x.Renamed); !t.IsDataflow() {
+	maps.Copy(target.Renamed, x.Renamed)
+	maps.DeleteFunc(target.Renamed, func(_, to string) bool { return !convertsHere(t, to) })
+	if !t.IsDataflow() {
 		return o
 	}
 	for from, to := range x.Renamed {
@@ -186,12 +189,12 @@ func describeChange(c rescale.Component) string {
 }
 
 // convert fits the states to the held topology t. failure is why that cannot be done, and err why it should be tried again.
-func (d *driver) convert(ctx context.Context, t *model.Topology, x *model.Version) (failure string, err error) {
+func (d *driver) convert(ctx context.Context, t *model.Topology, x *model.Version, report func(progress string)) (failure string, err error) {
 	o := d.conversion(t, x)
 	o.Progress = func(done, total uint64) {
-		d.report(t.Name(), x.ID, fmt.Sprintf("converting its keyed state: %d of %d entries", done, total))
+		report(fmt.Sprintf("converting its keyed state: %d of %d entries", done, total))
 	}
-	o.Waiting = func(why error) { d.report(t.Name(), x.ID, fmt.Sprintf("converting its keyed state: %.500s", why)) }
+	o.Waiting = func(why error) { report(fmt.Sprintf("converting its keyed state: %.500s", why)) }
 	states := heldStates{d.Controller, t.ID, d.Model.Term()}
 	changes, err := d.dueChanges(ctx, o)
 	patient := false

@@ -162,7 +162,7 @@ func (d *driver) approach(ctx context.Context, t *model.Topology, v *model.Versi
 	if t.MultiSite == nil {
 		return "", 0, d.switchOver(ctx, t, v)
 	}
-	if waiting, err = d.awaitBuffers(ctx, t); err != nil {
+	if waiting, err = d.awaitBuffers(ctx, t, v); err != nil {
 		return "", 0, d.giveUp(ctx, t, v, err)
 	} else if waiting != "" {
 		return waiting, slowPoll, nil
@@ -316,7 +316,7 @@ func (d *driver) switchOver(ctx context.Context, t *model.Topology, v *model.Ver
 		if v.Next.Inactive || t.Base.Status == storm.TopologyStatus_INACTIVE && !cluster.IsDraining(t.Base) {
 			base.Status = storm.TopologyStatus_INACTIVE
 		}
-		if reason = cmp.Or(checkStatus(t), d.allocate(&next)); reason == nil {
+		if reason = cmp.Or(checkStatus(t), d.allocate(t, &next, v.Next)); reason == nil {
 			next.Assignment, reason = d.place(ctx, t, &next)
 		}
 		if _, unreachable := errors.AsType[unreachableError](reason); unreachable && v.Next.Kind == update.Reverted {
@@ -416,13 +416,13 @@ func (d *driver) awaitStop(ctx context.Context, t *model.Topology, v *model.Vers
 	}
 	var failure string
 	if t.MultiSite != nil && !t.IsDataflow() {
-		if waiting = d.absentMembers(ctx, t); waiting != "" && d.lasted("members", true) < admitWithin {
+		if waiting, failure = d.awaitMembers(ctx, t); waiting != "" {
 			return waiting, clock.Wait(ctx, slowPoll)
 		}
-		failure = waiting
 	}
-	if v.Current().Converts && t.Readable() {
-		if failure, err = d.convert(ctx, t, v.Current()); err != nil {
+	if v.Current().Converts && t.Readable() && failure == "" {
+		report := func(progress string) { d.report(t.Name(), t.ID, progress) }
+		if failure, err = d.convert(ctx, t, v.Current(), report); err != nil {
 			return "", err
 		}
 	}

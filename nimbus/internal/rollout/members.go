@@ -43,10 +43,15 @@ func (c *Controller) membersTrouble(ctx context.Context, t *model.Topology) trou
 	return found
 }
 
+// needsWatch reports whether t, which may be nil, is a site part that is being converted or judged.
+func needsWatch(t *model.Topology) bool {
+	return t != nil && t.MultiSite != nil && (t.MultiSite.Judged || t.MultiSite.Conversion != nil)
+}
+
 // watchParts starts a watch for each site part that needs one and has none.
 func (c *Controller) watchParts(ctx context.Context, watches *sync.WaitGroup) {
 	for _, t := range c.Model.All() {
-		if t.MultiSite == nil || !t.MultiSite.Judged {
+		if !needsWatch(t) {
 			continue
 		}
 		if _, taken := c.watched.LoadOrStore(t.ID, true); !taken {
@@ -64,12 +69,16 @@ func (c *Controller) watchPart(ctx context.Context, id string) {
 	d := &driver{Controller: c, stage: stage{id: id, began: c.Now(), since: map[string]time.Time{}}}
 	for pause := healthPoll; clock.Wait(ctx, pause) == nil && c.Leader.Ready(); {
 		t := c.Model.ByID(id)
-		if t == nil || t.MultiSite == nil || !t.MultiSite.Judged {
+		if !needsWatch(t) {
 			return
 		}
 		pause = healthPoll
-		if err := d.reportPart(ctx, t); err != nil && ctx.Err() == nil {
-			c.Log.Warn("cannot report the health of a new version to its home site; retrying", zap.String("topology_id", id), zap.Error(err))
+		step := d.reportPart
+		if t.MultiSite.Conversion != nil {
+			step = d.convertPart
+		}
+		if err := step(ctx, t); err != nil && ctx.Err() == nil {
+			c.Log.Warn("a step of another site's update has failed; retrying", zap.String("topology_id", id), zap.Error(err))
 			pause = retryPause
 		}
 	}

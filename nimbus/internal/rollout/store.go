@@ -46,7 +46,7 @@ func (c *Controller) Load(ctx context.Context, topologies []*model.Topology) err
 	}
 	for _, t := range topologies {
 		if t != nil {
-			t.Held = held[t.ID]
+			t.Held = held[t.ID] || t.MultiSite != nil && t.MultiSite.Conversion != nil
 		}
 	}
 	c.Model.LoadVersions(all)

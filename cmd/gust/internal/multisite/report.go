@@ -56,6 +56,9 @@ func PrintReport(out io.Writer, r sitestore.Report) error {
 		if len(f.Shed) > 0 {
 			status += "; shed " + countsText(f.Shed)
 		}
+		if f.Leftovers() > 0 {
+			status += "; bytes that fit no input of this version: " + countsText(f.Earlier)
+		}
 		if f.Abandoned > 0 {
 			status += fmt.Sprintf("; dropped %d tuples that kept failing", f.Abandoned)
 		}

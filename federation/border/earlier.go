@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file takes over the tuples that were buffered for earlier versions of the topology.
+//
+// Their buffers lie beside Config.Dir, under the ids of those versions. They are drained with the steps of reroute.go, and each tuple is
+// translated on the way: it gets the numbers that its tasks and its stream have now. A tuple that fits no input of this version is a
+// leftover. It moves unchanged to a buffer of its own version that stays open, so that it is mirrored, and the next version tries again.
+
+package border
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/messaging/kryo"
+	"github.com/gust-stream/gust/stateapi/journal"
+	"github.com/gust-stream/gust/worker/grouping"
+)
+
+// earlierVersion translates the tuples of one earlier version. Only the goroutine of Border.open calls its methods.
+type earlierVersion struct {
+	*Border
+	wiring  span.Wiring
+	hops    map[[3]uint64]*hop // by the task, the source and the stream of an old tuple; nil if it fits no input
+	decoder kryo.Decoder
+	// leftovers is nil until there is one.
+	leftovers *buffer
+
+	// Border.opening guards these. drained is set once the buffers have been read, and kept is the size of leftovers.
+	drained bool
+	kept    int64
+}
+
+// hop has the numbers that a tuple gets in the current version.
+type hop struct {
+	edge         span.Edge
+	task, source uint64
+	regroup      bool
+}
+
+func earlierVersionsOf(b *Border) (all []*earlierVersion) {
+	if s := b.cfg.Span.Succession; s != nil {
+		for _, w := range s.Earlier {
+			all = append(all, &earlierVersion{Border: b, wiring: w, hops: map[[3]uint64]*hop{}})
+		}
+	}
+	return all
+}
+
+// earlierWithID returns an earlier version, or nil.
+func (b *Border) earlierWithID(id string) *earlierVersion {
+	if i := slices.IndexFunc(b.earlier, func(v *earlierVersion) bool { return v.wiring.ID == id }); i >= 0 {
+		return b.earlier[i]
+	}
+	return nil
+}
+
+// leftoversName returns the path of the leftovers below the gateway's directory. It differs for each version that has looked at them.
+func (v *earlierVersion) leftoversName() string {
+	return filepath.Join(v.wiring.ID, fmt.Sprintf("leftovers-%08x", crc32.ChecksumIEEE([]byte(v.cfg.Span.ID))), "all")
+}
+
+// takeOverEarlier drains the buffers of all earlier versions. One that cannot be read stays, and does not stop this version.
+func (b *Border) takeOverEarlier(ctx context.Context) error {
+	for _, v := range b.earlier {
+		err := v.drainAll(ctx)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err != nil {
+			b.log.Error("cannot take over the buffers of an earlier version; they stay, and are read again when the gateway restarts",
+				zap.String("earlier_id", v.wiring.ID), zap.Error(err))
+		}
+		b.opening.Lock()
+		v.drained = err == nil
+		if err != nil {
+			v.kept++ // It is reported like a leftover.
+		}
+		b.opening.Unlock()
+	}
+	return nil
+}
+
+func (v *earlierVersion) drainAll(ctx context.Context) error {
+	root := filepath.Dir(v.cfg.Dir)
+	dir := filepath.Join(root, v.wiring.ID)
+	if _, err := os.Lstat(dir); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err := os.RemoveAll(filepath.Join(dir, trashDir)); err != nil {
+		return err
+	}
+	err := fs.WalkDir(os.DirFS(dir), ".", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || filepath.Dir(path) == "." || !entry.IsDir() {
+			return err
+		}
+		if filepath.Join(v.wiring.ID, path) == v.leftoversName() {
+			err = v.openLeftovers(ctx)
+		} else {
+			err = v.rerouteBuffer(ctx, filepath.Join(dir, path), v)
+		}
+		if err != nil {
+			return fmt.Errorf("take over buffer %s: %w", filepath.Join(dir, path), err)
+		}
+		return fs.SkipDir
+	})
+	_ = os.Remove(dir) // This succeeds only after the last buffer.
+	return err
+}
+
+func (v *earlierVersion) openLeftovers(ctx context.Context) error {
+	if v.leftovers != nil {
+		return nil
+	}
+	dir := filepath.Join(filepath.Dir(v.cfg.Dir), v.leftoversName())
+	opened, err := openBuffer(ctx, dir, v.log)
+	if err != nil {
+		return err
+	}
+	if err := opened.startMirror(v.cfg.Mirrors, v.leftoversName(), dir); err != nil {
+		return errors.Join(err, opened.close(ctx))
+	}
+	v.leftovers = opened
+	v.countLeftovers()
+	return nil
+}
+
+func (v *earlierVersion) countLeftovers() {
+	start, end := v.leftovers.extent()
+	v.opening.Lock()
+	defer v.opening.Unlock()
+	v.kept = int64(end - start)
+}
+
+// keep returns when batches of leftovers are durable.
+func (v *earlierVersion) keep(ctx context.Context, batches [][]byte) error {
+	if len(batches) == 0 {
+		return nil
+	}
+	if err := v.openLeftovers(ctx); err != nil {
+		return err
+	}
+	defer v.countLeftovers()
+	for _, batch := range batches {
+		if err := v.leftovers.add(batch); err != nil {
+			return err
+		}
+	}
+	if err := v.leftovers.sync(ctx); err != nil {
+		return err
+	}
+	return v.leftovers.mirror.Await(ctx)
+}
+
+// translating returns a function that keeps the leftovers of old batches, and passes the other tuples to take. If v is nil, the batches
+// are those of the current version.
+func (v *earlierVersion) translating(take takeFunc) takeFunc {
+	if v == nil {
+		return take
+	}
+	return func(ctx context.Context, batches []journal.Record) (int, error) {
+		translated := slices.Clone(batches)
+		var leftovers [][]byte
+		for i := range batches {
+			fitting, rest, err := v.translateBatch(batches[i].Body)
+			if err != nil {
+				return 0, err
+			}
+			translated[i].Body = fitting
+			if rest != nil {
+				leftovers = append(leftovers, rest)
+			}
+		}
+		if err := v.keep(ctx, leftovers); err != nil {
+			return 0, err
+		}
+		return take(ctx, translated)
+	}
+}
+
+func (v *earlierVersion) translateBatch(rest []byte) (fitting, leftovers []byte, err error) {
+	for len(rest) > 0 {
+		var old wireTuple
+		if rest, err = old.fromBatch(rest); err != nil {
+			return nil, nil, err
+		}
+		if next, fits := v.translate(old); fits {
+			fitting = next.appendToBatch(fitting)
+		} else {
+			leftovers = old.appendToBatch(leftovers)
+		}
+	}
+	return fitting, leftovers, nil
+}
+
+// translate returns an old tuple as one of the current version. It decodes the values only if it must, and a value of the user's own
+// class then makes the tuple a leftover.
+func (v *earlierVersion) translate(old wireTuple) (next wireTuple, fits bool) {
+	key := [3]uint64{old.task, old.source, old.stream}
+	h, known := v.hops[key]
+	if !known {
+		h = v.findHop(old)
+		v.hops[key] = h
+	}
+	if h == nil {
+		return next, false
+	}
+	next = wireTuple{h.task, h.source, h.edge.StreamID, old.values}
+	var keys []any
+	if h.regroup && len(h.edge.Keys) > 0 || v.wiring.Kryo != v.cfg.Span.Succession.Current.Kryo {
+		v.decoder.Reset(old.values)
+		values, err := v.decoder.Values()
+		if err != nil || slices.ContainsFunc(h.edge.Keys, func(i int) bool { return i >= len(values) }) {
+			return next, false
+		}
+		for _, i := range h.edge.Keys {
+			keys = append(keys, values[i])
+		}
+	}
+	if h.regroup {
+		next.task = uint64(h.edge.To.First) // A grouping without keys is the global one.
+		if len(keys) > 0 {
+			next.task += uint64(grouping.Index(keys, h.edge.To.Tasks()))
+		}
+	}
+	_, err := v.tasks.channelOf(&next, v.cfg.Site)
+	return next, err == nil
+}
+
+// findHop returns nil if a tuple's edge has no continuation, or if this site may not send the tuples of its source.
+func (v *earlierVersion) findHop(old wireTuple) *hop {
+	i := slices.IndexFunc(v.wiring.Edges, func(e span.Edge) bool {
+		return e.To.Has(old.task) && e.From.Has(old.source) && e.StreamID == old.stream
+	})
+	if i < 0 {
+		return nil
+	}
+	was := v.wiring.Edges[i]
+	edge, regroup, err := v.cfg.Span.Succession.Current.Continuation(was)
+	if err != nil || int(edge.From.Last) >= len(v.tasks.all) {
+		return nil
+	}
+	task := edge.To.First + (int32(old.task)-was.To.First)%edge.To.Tasks()
+	for step := range edge.From.Tasks() {
+		source := uint64(edge.From.First + (int32(old.source)-was.From.First+step)%edge.From.Tasks())
+		if v.tasks.runsOrRanIn(v.cfg.Site, source) {
+			return &hop{edge: edge, task: uint64(task), source: source, regroup: regroup}
+		}
+	}
+	return nil
+}
+
+// addEarlier lists the earlier versions of which tuples may be left, in the flow of the site itself.
+func (b *Border) addEarlier(f *span.Flow) {
+	if f.Site != b.cfg.Site {
+		return
+	}
+	b.opening.Lock()
+	defer b.opening.Unlock()
+	for _, v := range b.earlier {
+		if v.drained && v.kept == 0 && !slices.ContainsFunc(b.stranded, func(s stranded) bool { return s.version == v }) {
+			continue
+		}
+		if f.Earlier == nil {
+			f.Earlier = map[string]int64{}
+		}
+		f.Earlier[v.wiring.ID] = v.kept
+	}
+}
+
+// closeLeftovers is called when nothing else runs.
+func (b *Border) closeLeftovers(ctx context.Context) (err error) {
+	for _, v := range b.earlier {
+		if v.leftovers != nil {
+			err = errors.Join(err, v.leftovers.close(ctx))
+		}
+	}
+	return err
+}

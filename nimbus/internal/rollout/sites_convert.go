@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Rescaling and renaming keyed states in several sites.
+//
+// Each site converts the states of the components that run wholly in it. A member admits the new version as held, converts, and then
+// starts its workers. The home converts last, so it is still held if any site fails. The rollback then makes every site fit whatever
+// states it has by then to the previous version.
+
+package rollout
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/rescale"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+// checkSiteConversions refuses the version x if a site could not convert its states, and adds the members' conversions to x.Changes.
+func checkSiteConversions(t, next *model.Topology, x *model.Version, parts []span.Part) error {
+	for _, id := range userComponents(t.Code) {
+		change := rescale.Component{Component: id, Renamed: x.Renamed[id], From: t.TaskCount(id)}
+		name := cmp.Or(change.Renamed, id)
+		change.To = next.TaskCount(name)
+		if !keyedInAnySite(t, id) || change.Renamed == "" && (change.To == 0 || change.To == change.From) {
+			continue
+		}
+		site := t.MultiSite.Plan.Placement.OnlySite(id)
+		older := func(p span.Part) bool { return p.Site == site && p.Placement != "" && !p.Inherits }
+		switch {
+		case t.IsDataflow():
+			return fmt.Errorf("%s has keyed state, which an update can neither rescale nor rename in a dataflow that spans sites", id)
+		case site == "" || site != next.MultiSite.Plan.Placement.OnlySite(name):
+			return fmt.Errorf("%s has keyed state, which an update can rescale or rename only if all its tasks run in one site, "+
+				"and in the same one afterwards", id)
+		case site == t.MultiSite.Here:
+		case slices.ContainsFunc(parts, older):
+			return fmt.Errorf("%s has keyed state in site %s, which an update can neither rescale nor rename while that site or "+
+				"this site's gateway runs gust 0.3.0 or older", id, site)
+		case len(x.Changes) < 2*maxChanges:
+			x.Changes = slices.Insert(x.Changes, 0, fmt.Sprintf("%.*s", maxChangeBytes, describeChange(change)+", in site "+site))
+		}
+	}
+	return nil
+}
+
+// convertsHere reports whether this site has all states of a component.
+func convertsHere(t *model.Topology, component string) bool {
+	return t.MultiSite == nil || t.MultiSite.Plan.Placement.OnlySite(component) == t.MultiSite.Here
+}
+
+// conversionAmong says which member is still converting its states, or why one has failed to. Both are "" when all are done.
+func conversionAmong(parts []span.Part) (waiting, failure string) {
+	for _, p := range parts {
+		why := fmt.Sprintf("in site %s, %s", p.Site, p.Trouble.Why)
+		switch {
+		case p.Trouble.Converting && p.Trouble.Fatal:
+			return "", why
+		case p.Trouble.Converting:
+			waiting = why
+		}
+	}
+	return waiting, ""
+}
+
+// convertPart fits a member's states to its held site part, and releases that. After a failure it stays held until the home replaces it.
+func (d *driver) convertPart(ctx context.Context, t *model.Topology) error {
+	// The new states are placed with their tasks, so it is worth waiting briefly for the scheduler.
+	unassigned := t.Assignment == nil && d.Now().Sub(d.began) < replanEvery
+	if t.MultiSite.Trouble.Fatal || !t.Readable() || unassigned {
+		return nil
+	}
+	order := t.MultiSite.Conversion
+	x := &model.Version{Version: update.Version{ID: t.ID, Restores: order.Restores}, Renamed: order.Renamed}
+	if order.Automatic {
+		x.Kind = update.Reverted
+	}
+	failure, err := d.convert(ctx, t, x, func(string) {})
+	if err != nil {
+		return err
+	}
+	if failure != "" {
+		why := fmt.Sprintf("%.*s", monitor.LongestReason, failure)
+		return d.MultiSite.ReportTrouble(ctx, t.ID, span.Trouble{Why: why, Fatal: true, Converting: true}, t.MultiSite.Judged)
+	}
+	if err := d.MultiSite.EndConversion(ctx, t.ID); err != nil {
+		return err
+	}
+	d.began = d.Now()
+	return d.change(t.ID, nil, func(*model.Topology) error {
+		d.Scheduling.Release(t.ID)
+		return nil
+	})
+}
