@@ -60,6 +60,8 @@ type Config struct {
 	// Open opens a stream to the Receive method of another site's Border. The stream ends with ctx. Open also returns the
 	// position from which the receiver wants batches.
 	Open func(ctx context.Context, site string, hello Hello) (conn net.Conn, from uint64, err error)
+	// Congested reports whether a reachable member has a span.Flow that is congested. It may be nil.
+	Congested func() bool
 	// Guard returns the functions that authenticate or encrypt the connections to and from workers. Run calls it before it
 	// opens a port. Guard and both functions may be nil.
 	Guard func(ctx context.Context) (client, server func(net.Conn) (net.Conn, error), err error)
@@ -68,23 +70,25 @@ type Config struct {
 // Border carries the tuples of one topology for as long as its tasks stay in the same sites. Its methods may be called from
 // any goroutine.
 type Border struct {
-	cfg       Config
-	version   string // version of the placement's routes; both ends of a channel must agree on it
-	log       *zap.Logger
-	warnings  rate.Sometimes
-	tasks     *tasks
-	budget    *frame.Budget            // memory for partly received frames from workers
-	budgets   map[string]*frame.Budget // memory for partly received batches, by site
-	began     time.Time
-	pressure  pressure
-	assigned  signal
-	ended     chan struct{}
-	parts     sync.WaitGroup          // the goroutines that Run waits for
-	stop      context.CancelCauseFunc // ends Run
-	adoptions chan adoption
-	resumed   atomic.Bool // set once the buffers on the disk are open
-	earlier   []*earlierVersion
-	inherited []*workerConn // connections of the previous Border, until Run serves them
+	cfg        Config
+	version    string // version of the placement's routes; both ends of a channel must agree on it
+	log        *zap.Logger
+	warnings   rate.Sometimes
+	tasks      *tasks
+	budget     *frame.Budget            // memory for partly received frames from workers
+	budgets    map[string]*frame.Budget // memory for partly received batches, by site
+	began      time.Time
+	pressure   pressure
+	cycleRoles map[int32]cycleRole
+	congested  atomic.Bool // the last result of checkCongestion
+	assigned   signal
+	ended      chan struct{}
+	parts      sync.WaitGroup          // the goroutines that Run waits for
+	stop       context.CancelCauseFunc // ends Run
+	adoptions  chan adoption
+	resumed    atomic.Bool // set once the buffers on the disk are open
+	earlier    []*earlierVersion
+	inherited  []*workerConn // connections of the previous Border, until Run serves them
 	// These are the results of Config.Guard. Run sets them before it starts any goroutine.
 	secureClient, secureServer func(net.Conn) (net.Conn, error)
 
@@ -117,6 +121,7 @@ func New(cfg Config, log *zap.Logger) *Border {
 		warnings:   rate.Sometimes{First: 10, Interval: 10 * time.Second},
 		tasks:      tasksOf(plan),
 		began:      time.Now(),
+		cycleRoles: cycleRolesOf(cfg.Span),
 		budget:     frame.NewBudget(8 * maxTuple),
 		budgets:    map[string]*frame.Budget{},
 		assigned:   newSignal(),
@@ -163,6 +168,7 @@ func (b *Border) Run(ctx context.Context) error {
 	for ticks := 1; clock.Wait(ctx, tick) == nil; ticks++ {
 		b.poll()
 		b.retryBuffers()
+		b.checkCongestion()
 		b.pressure.pause(stateful && ticks%pauseEvery == 0)
 	}
 	b.parts.Wait()
@@ -229,7 +235,8 @@ func (b *Border) Flow(site string) span.Flow {
 		f.SentBytes += q.flow.SentBytes
 		f.Dropped += q.flow.Dropped
 		f.Waiting += q.flow.Waiting
-		f.Blocked = f.Blocked || q.flow.Blocked
+		f.Blocked = f.Blocked || q.flow.Blocked || q.flow.Congested
+		f.Congested = f.Congested || q.flow.Congested
 		if q.flow.Waiting > 0 {
 			f.Why = max(f.Why, q.flow.Why)
 		}

@@ -16,8 +16,8 @@ import (
 )
 
 // channel leads to one bolt in one site, and has its own buffer and credit. A slow bolt therefore delays no other bolt, and
-// full buffers can wait for each other only if the topology itself has a cycle. Each stream that may be shed gets a
-// separate channel.
+// full buffers can wait for each other only if the topology itself has a cycle (cycles.go). Each stream that may be shed
+// gets a separate channel.
 type channel struct {
 	site string // the site at the other end
 	// Bolt is the bolt's first task. Shed is 0 if tuples may not be shed, and otherwise 1 plus the index of the stream's

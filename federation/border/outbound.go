@@ -75,7 +75,7 @@ func (q *outboundQueue) take(h *batchBuilder) {
 	if q.channel.Shed > 0 {
 		err = q.applyShedding(h, time.Now())
 	}
-	if h.tuples > 0 && q.flow.Waiting > q.cfg.Buffer+slack || len(q.anchors) > maxAnchors {
+	if h.tuples > 0 && q.flow.Waiting > q.cfg.Buffer+q.headroom()+slack || len(q.anchors) > maxAnchors {
 		err = errors.New("buffer limit exceeded despite back-pressure")
 	} else if err == nil && h.tuples > 0 {
 		err = q.buffer.add(h.batch)
@@ -103,12 +103,17 @@ func (q *outboundQueue) take(h *batchBuilder) {
 }
 
 // updatePressure turns back-pressure on when the buffer exceeds its configured size, and off when it has fallen to three
-// quarters of that. A backlog of acks or a recently dropped batch also turns it on. The caller holds mu.
+// quarters of that. A backlog of acks or a recently dropped batch also turns it on. cycles.go explains the headroom.
+// The caller holds mu.
 func (q *outboundQueue) updatePressure() {
 	start, end := q.buffer.extent()
 	q.flow.Waiting = int64(end - start)
 	mark := q.cfg.Buffer
-	if q.flow.Blocked {
+	circulates := q.headroom() > 0 && q.sender.Load() != nil
+	q.flow.Congested = circulates && q.flow.Waiting > mark
+	if circulates {
+		mark += q.headroom()
+	} else if q.flow.Blocked {
 		mark -= mark / 4
 	}
 	blocked := q.flow.Waiting > mark && q.channel.Shed == 0 ||
@@ -158,7 +163,7 @@ func (q *outboundQueue) syncAndAck(ctx context.Context) error {
 			mirrored = synced
 		}
 		before := len(durable)
-		durable = q.ack(durable)
+		durable = q.ackUnlessEntering(durable)
 		q.unacked.Add(int64(len(durable) - before))
 	}
 }

@@ -204,6 +204,11 @@ func (t *trees) deliver(now time.Duration, give func(r ref) stage) {
 	})
 }
 
+// began reports whether a root is that of an incoming tuple, and not of a spout's.
+func (t *trees) began(root int64) bool {
+	return t.batches[uint64(root)*gather>>(indexBits+attemptBits)] != nil
+}
+
 // handleAnswer applies an acker's answer, and reports whether it concerned a tuple that was not done. An ack counts for any
 // attempt, but a failure or a timeout reset counts only for the latest one.
 func (t *trees) handleAnswer(a answer, now time.Duration) bool {

@@ -193,8 +193,30 @@ func (g *Gateway) newBorder(s span.Span) *border.Border {
 			conn, err = g.mesh.Open(ctx, site, tuplesKind, hello, &from)
 			return conn, from, err
 		},
-		Guard: func(ctx context.Context) (client, server workerauth.Secure, _ error) { return g.workerGuard(ctx, s) },
+		Congested: func() bool { return g.congestedElsewhere(s) },
+		Guard:     func(ctx context.Context) (client, server workerauth.Secure, _ error) { return g.workerGuard(ctx, s) },
 	}, g.Log)
+}
+
+// congestedElsewhere reports whether a reachable member has a full buffer on a cycle of a topology.
+func (g *Gateway) congestedElsewhere(s span.Span) bool {
+	var congested []string
+	g.mu.Lock()
+	for _, site := range s.Plan.Placement.Members {
+		if slices.ContainsFunc(g.peerViews[site].Flows[s.ID], func(f span.Flow) bool { return f.Congested }) {
+			congested = append(congested, site)
+		}
+	}
+	g.mu.Unlock()
+	if len(congested) == 0 {
+		return false
+	}
+	for _, peer := range g.mesh.Status() {
+		if peer.Heard() && slices.Contains(congested, peer.Name) {
+			return true
+		}
+	}
+	return false
 }
 
 func (g *Gateway) borderOf(id string) *border.Border {

@@ -14,9 +14,11 @@ type Flow struct {
 	// SentBytes is the size of the sent tuples. Shed counts, by component/stream, the tuples that were acked and dropped on purpose.
 	SentBytes int64            `json:"sent_bytes"`
 	Shed      map[string]int64 `json:"shed,omitempty"`
-	// Waiting is the number of buffered bytes that the other site has not processed. Blocked means that workers get back-pressure.
+	// Waiting is the number of buffered bytes that the other site has not processed. Blocked means that senders have to wait.
 	Waiting int64 `json:"waiting_bytes"`
 	Blocked bool  `json:"blocked"`
+	// Congested means that a buffer on a cycle is full, so that all sites must stop the spouts that feed cycles.
+	Congested bool `json:"congested,omitempty"`
 	// Received counts the tuples from the other site, and Repeated how often one of them failed or timed out.
 	Received int64 `json:"received"`
 	Repeated int64 `json:"repeated"`

@@ -54,6 +54,8 @@ type Span struct {
 	Trouble Trouble `json:"trouble,omitzero"`
 	// Versions is set in a member, and is the Share.Versions with which it has admitted the topology.
 	Versions []Version `json:"versions,omitempty"`
+	// Cycles has the topology's cycles. A Nimbus up to gust 0.3.0 leaves it empty.
+	Cycles []Cycle `json:"cycles,omitempty"`
 	// Succession is set if the topology has replaced an earlier version. Conversion is set in a member until it has fitted its keyed states
 	// to this one. Inherits says that this site's Nimbus knows both, which those up to gust 0.3.0 do not.
 	Succession *Succession `json:"succession,omitempty"`

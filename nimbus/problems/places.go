@@ -152,6 +152,7 @@ func (l check) topology(t *Topology) {
 	}
 	for _, b := range t.Borders {
 		l.border(t, b)
+		l.leftovers(t, b)
 	}
 	for _, s := range t.statesForReplicas() {
 		l.replicas(t, s)
@@ -262,11 +263,24 @@ func (l check) border(t *Topology, b Border) {
 		p.Kind, p.What = "border-deadlock", "a cycle through site "+b.Site+" has stopped with a full buffer"
 		p.Why = strings.Join(cycle, ", ") + " feed each other, so each can wait for the next forever"
 		p.Advice = "deactivate the topology, and restart the gateways with a higher gust.gateway.buffer.mb until the cycle has drained; " +
-			"to prevent it, keep these bolts in one site, or name one of their streams in gust.shed"
+			"to prevent it, set topology.max.spout.pending and anchor the tuples, or name one of their streams in gust.shed if they multiply"
 	}
 	if b.Blocked || b.Why != "" {
 		l.add(t, p)
 	}
+}
+
+func (l check) leftovers(t *Topology, b Border) {
+	if b.Leftovers == 0 {
+		return
+	}
+	l.add(t, monitor.Problem{
+		Kind: "border-leftovers", Severity: monitor.Warning, Where: monitor.Where{Site: b.Site},
+		What: "acked tuples of an earlier version wait on the gateway's disk",
+		Why:  fmt.Sprintf("%d bytes fit no input of this version, because a bolt, a stream, its fields or a grouping has changed", b.Leftovers),
+		Advice: "update to a version that has that input again; to give them up, stop the gateway and delete the directory in gateway/ " +
+			"that gust site ls names",
+	})
 }
 
 // stuckCycle returns the bolts of a cycle in which no tuples cross a border that is connected but full, or nil.

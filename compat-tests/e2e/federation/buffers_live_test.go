@@ -253,7 +253,7 @@ func TestAReleasedGatewayKeepsAVersionWithBufferedTuples(t *testing.T) {
 	eu := all[0]
 	us := all[1]
 	us.Daemon(gustcluster.Gateway).Stop()
-	us.Binary = releasedapi.Binary(t, releasedapi.Last())
+	us.Binary = releasedapi.Binary(t, "0.3.0")
 	must(t, us.StartDaemon(t.Context(), gustcluster.Gateway))
 	y := newTally(t, eu)
 	command(t, eu, y.submit(tallyVersion{spoutSite: "us", boltSite: "eu"}))

@@ -152,3 +152,36 @@ func TestAStateThatIsLostInItsSiteComesFromTheStandby(t *testing.T) {
 		t.Errorf("the 40 rows that were counted were not found again:%s", notes)
 	}
 }
+
+func TestAnOutdatedMirrorIsUsedOnlyOnRequest(t *testing.T) {
+	all := startWithoutJava(t, "gust.site.failover.secs: 3600", "us", "asia")
+	us := all[0]
+	asia := all[1]
+	configure(t, us, "gust.site.standby: asia")
+	gateways := withTwoGateways(t, asia)
+	r := submitKeeper(t, us, "testdata/once.py")
+	awaitText(t, us, "site ls", replicatedOnce)
+	r.countsTo(20)
+	awaitText(t, asia, "site ls", "in sync\n")
+	r.countsTo(30)
+	gateways.processes[1].Kill()
+	r.countsTo(40)
+
+	t.Log("asia loses its active gateway and its cluster state, and us loses everything")
+	gateways.processes[0].Kill()
+	must(t, asia.Crash(), os.RemoveAll(asia.LocalDir(gustcluster.ZooKeeper)), os.RemoveAll(asia.LocalDir(gustcluster.Nimbus)))
+	comeBackEmpty(t, us, everything...)
+	must(t, asia.Start(t.Context()))
+	editConf(t, gateways.dir(1), gateways.dir(1), "gust.gateway.hosts: ["+hostOf(1)+"]")
+	gateways.start(t, 1)
+	awaitText(t, us, "site ls --json", `"for": "us"`)
+	r = submitKeeper(t, us, "testdata/once.py")
+	poll().Check(t, "the task to wait for the newer replica", func() (bool, error) {
+		if notes := strings.Fields(r.notes()); len(notes) > 0 {
+			return false, fmt.Errorf("the state begins with a count of %s", notes[0])
+		}
+		return strings.Contains(us.Daemon("one").Output(), "lies on another gateway"), nil
+	})
+	command(t, asia, advised(t, asia, "events", "it is not used until", "site forget"))
+	r.beginsWith("30")
+}

@@ -79,11 +79,13 @@ func TestATopologyOverTwoSitesIsUpdatedFromItsHome(t *testing.T) {
 	replace("rollback counted")
 	t.Log(command(t, eu, "events"))
 
-	// Only the member's worker dies. The acked tuples that wait for it may prevent the rollback.
-	text, err := try(t, eu, submit+" compat.broken=true gust.update.healthy.secs=10")
+	// Only the member's worker dies, so acked tuples wait for it.
+	text, err := try(t, eu, submit+" compat.broken=true compat.tasks=3 gust.update.healthy.secs=10")
 	if t.Log(text); err == nil || !strings.Contains(text, "has failed") || !strings.Contains(text, "in site us, its worker on") {
 		t.Fatalf("a version that cannot start in the member: %v", err)
 	}
+	awaitText(t, eu, "events", "a rollback to version 3, by nimbus, is healthy")
+	replace(submit)
 }
 
 func TestAVersionThatFailsTheTuplesOfAnotherSiteHasFailed(t *testing.T) {

@@ -42,7 +42,7 @@ func (co *Coordinator) Run(ctx context.Context) error {
 				continue
 			}
 			co.reportDrain(ctx, t)
-			co.announceInheritance(ctx, t)
+			co.upgradeRecord(ctx, t)
 			keyed := t.MultiSite.Plan.Those(func(id string) bool { return stateful(t, id) })
 			if slices.Equal(keyed, t.MultiSite.Keyed[t.MultiSite.Here]) {
 				continue

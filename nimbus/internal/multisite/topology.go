@@ -49,13 +49,19 @@ func (co *Coordinator) Plan(id, name, home string, placement span.Placement, c *
 	host := cmp.Or(co.gateway.host(), co.cfg.Conf.String(config.GustGatewayHost, co.cfg.Host))
 	s := &model.MultiSite{Span: span.Span{ID: id, Home: home, Plan: plan, Host: host, Order: span.Order{Active: active}}, Here: site.Name}
 	nameStates(&s.Span, c.Conf)
-	s.Inherits = true
+	describeCode(&s.Span, c)
 	s.Authenticated, s.Encrypted = c.Conf.Bool(config.StormMessagingNettyAuthentication, false), c.Conf.Bool(config.StormMessagingNettyTlsEnable, false)
 	if s.Encrypted && !co.cfg.Conf.Bool(config.StormMessagingNettyTlsEnable, false) {
 		return nil, apierr.Invalid("Topology %s cannot span sites with TLS settings of its own: set %s and the stores in each site's storm.yaml, "+
 			"from which the gateways take them", name, config.StormMessagingNettyTlsEnable)
 	}
 	return s, nil
+}
+
+// describeCode sets the fields of a record that Nimbuses up to gust 0.3.0 lack. They are not in the plan, which all sites must agree on.
+func describeCode(s *span.Span, c *model.Code) {
+	s.Inherits = true
+	s.Cycles = span.CyclesOf(c.Conf, c.User)
 }
 
 // CheckOwner refuses a topology that would belong to the user of a peer other than its home, because the two could open each other's

@@ -54,12 +54,12 @@ func (co *Coordinator) ReportTrouble(ctx context.Context, id string, trouble spa
 	})
 }
 
-// announceInheritance updates a record that a Nimbus of an earlier release has written.
-func (co *Coordinator) announceInheritance(ctx context.Context, t *model.Topology) {
+// upgradeRecord completes a record that a Nimbus of an earlier release has written.
+func (co *Coordinator) upgradeRecord(ctx context.Context, t *model.Topology) {
 	if t.MultiSite.Inherits {
 		return
 	}
-	err := co.Exclusive(func() error { return co.changeRecord(ctx, t.ID, func(s *span.Span) { s.Inherits = true }) })
+	err := co.Exclusive(func() error { return co.changeRecord(ctx, t.ID, func(s *span.Span) { describeCode(s, t.Code) }) })
 	if err != nil && ctx.Err() == nil {
 		co.Log.Warn("cannot update the record of a multi-site topology; retrying", zap.String("topology_id", t.ID), zap.Error(err))
 	}

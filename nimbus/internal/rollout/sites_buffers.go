@@ -49,7 +49,7 @@ func (d *driver) awaitBuffers(ctx context.Context, t *model.Topology, v *model.V
 	if err == nil && w.backlog {
 		misfit := wiringOf(d.next).Misfit(wiringOf(t), t.MultiSite.Plan.Placement, v.Next.Renamed)
 		escapes := v.Next.Kind != update.Updated || v.Current().Status != update.Running
-		if err = checkBacklog(parts, backlog, misfit, escapes && late); err == nil {
+		if err = checkBacklog(parts, backlog, misfit, escapes && late); err == nil && waited >= w.limit {
 			return "", nil
 		}
 	}
@@ -59,6 +59,8 @@ func (d *driver) awaitBuffers(ctx context.Context, t *model.Topology, v *model.V
 	case err != nil:
 		w.trafficAt = 0
 		return err.Error(), nil //nolint:nilerr // it may pass before the limit
+	case w.backlog:
+		w.trafficAt = 0
 	case w.trafficAt != 0 && at > w.trafficAt && traffic == w.traffic:
 		return "", nil
 	case len(parts) > 0 && at > w.began.UnixMilli():
@@ -95,7 +97,7 @@ func backlogOf(parts []span.Part) (backlog string, traffic int64) {
 func checkBacklog(parts []span.Part, backlog string, misfit error, mayStay bool) error {
 	for _, p := range parts {
 		if p.Placement != "" && !p.Inherits {
-			return fmt.Errorf("%s, and that an update would lose, because site %s runs gust 0.3.0 or older", backlog, p.Site)
+			return fmt.Errorf("%s, and that an update would lose, because site %s or this site's gateway runs gust 0.3.0 or older", backlog, p.Site)
 		}
 	}
 	if misfit != nil && !mayStay {

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file keeps a cycle through several sites from deadlocking.
+//
+// A Java bolt takes no input while its output is under back-pressure, so a cycle stops once all of its queues are full. Within one
+// cluster, topology.max.spout.pending prevents that, because it counts the tuples that go round. Between sites it does not, because a
+// tree ends at the border. The borders therefore use bubble flow control, in which a tuple needs more free space to enter a cycle than
+// to go on in it:
+//
+//   - A channel to a bolt of a cycle is congested when its buffer is above Config.Buffer. While any site has such a channel, all borders
+//     withhold the acks of the spouts that feed a cycle, which then stop at their limit of pending tuples.
+//   - The tuples that are already under way are acked as usual, and cause back-pressure only above a further headroom.
+//
+// A channel without a stream to its receiver gets ordinary back-pressure, so the headroom is still free after an outage. Tuples that
+// multiply, or spouts without a limit, can use it up. Nimbus then reports the problem border-deadlock.
+
+package border
+
+import (
+	"slices"
+
+	"github.com/gust-stream/gust/federation/span"
+)
+
+// minHeadroom is the least headroom in bytes. Otherwise it is Config.Buffer, because an entire buffer may be waiting to enter.
+const minHeadroom = 64 << 20
+
+// cycleRole says what a bolt has to do with the cycles that cross sites.
+type cycleRole struct {
+	// on is true if it is a part of one. feeds is true if its tuples can reach one whose spouts can be stopped.
+	on, feeds bool
+}
+
+// cycleRolesOf returns the roles by the first task of each bolt that has one.
+func cycleRolesOf(s span.Span) map[int32]cycleRole {
+	roles := map[int32]cycleRole{}
+	for _, cycle := range s.CrossingCycles() {
+		for _, c := range s.Plan.Components {
+			role := roles[c.First]
+			role.on = role.on || slices.Contains(cycle.Bolts, c.ID)
+			role.feeds = role.feeds || slices.Contains(cycle.Fed, c.ID)
+			roles[c.First] = role
+		}
+	}
+	return roles
+}
+
+// checkCongestion runs once a tick, and notes whether a channel of this site or another is congested.
+func (b *Border) checkCongestion() {
+	if len(b.cycleRoles) == 0 {
+		return
+	}
+	here := slices.ContainsFunc(b.allQueues(), func(q *outboundQueue) bool {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		return q.flow.Congested
+	})
+	b.congested.Store(here || b.cfg.Congested != nil && b.cfg.Congested())
+}
+
+// headroom returns how far the buffer may grow beyond Config.Buffer before it causes back-pressure.
+func (q *outboundQueue) headroom() int64 {
+	if !q.cycleRoles[q.channel.Bolt].on || q.channel.Shed > 0 {
+		return 0
+	}
+	return max(q.cfg.Buffer, minHeadroom)
+}
+
+// ackUnlessEntering is like ack, but also returns the anchors that must wait because a cycle is congested.
+func (q *outboundQueue) ackUnlessEntering(anchors []anchor) []anchor {
+	if !q.congested.Load() || !q.cycleRoles[q.channel.Bolt].feeds {
+		return q.ack(anchors)
+	}
+	q.Border.mu.Lock()
+	defer q.Border.mu.Unlock()
+	var underWay []anchor
+	withheld := anchors[:0]
+	for _, a := range anchors {
+		if q.trees.began(a.root) {
+			underWay = append(underWay, a)
+		} else {
+			withheld = append(withheld, a)
+		}
+	}
+	return append(withheld, q.ackLocked(underWay)...)
+}
