@@ -59,6 +59,7 @@ import "embed"
 //go:embed internal/format/edgeproto/*[^t].go internal/format/edgeproto/request.go
 //go:embed internal/format/fieldstate/*[^t].go
 //go:embed internal/format/javacompat/*[^t].go
+//go:embed internal/format/javahash/*[^t].go
 //go:embed internal/format/javaserial/*[^t].go internal/format/javaserial/text.go
 //go:embed internal/format/rescaleproto/*[^t].go
 //go:embed internal/format/spelling/*[^t].go

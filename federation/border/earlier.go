@@ -21,9 +21,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/format/javahash"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/stateapi/journal"
-	"github.com/gust-stream/gust/worker/grouping"
 )
 
 // earlierVersion translates the tuples of one earlier version. Only the goroutine of Border.open calls its methods.
@@ -229,7 +229,7 @@ func (v *earlierVersion) translate(old wireTuple) (next wireTuple, fits bool) {
 	if h.regroup {
 		next.task = uint64(h.edge.To.First) // A grouping without keys is the global one.
 		if len(keys) > 0 {
-			next.task += uint64(grouping.Index(keys, h.edge.To.Tasks()))
+			next.task += uint64(javahash.Index(keys, h.edge.To.Tasks()))
 		}
 	}
 	_, err := v.tasks.channelOf(&next, v.cfg.Site)

@@ -14,9 +14,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/format/javahash"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/tuple"
-	"github.com/gust-stream/gust/worker/grouping"
 )
 
 // wiringOf describes a version of words in which some bolts read the spout, grouped by the first field.
@@ -89,7 +89,7 @@ func expectTuples(t *testing.T, us *Border, count int64, taskOf func(n int64) ui
 	})
 }
 
-func byKey(n int64) uint64 { return 3 + uint64(grouping.Index([]any{n}, 3)) }
+func byKey(n int64) uint64 { return 3 + uint64(javahash.Index([]any{n}, 3)) }
 
 func runSuccessor(t *testing.T, root string, s span.Span) (eu *near, us *Border) {
 	t.Helper()

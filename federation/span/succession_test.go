@@ -83,7 +83,9 @@ func TestReplicasFromBeforeARescaleRefuseNoSubmit(t *testing.T) {
 	old := Holding{Site: "asia", For: "us", Home: "eu", Topology: "t", Component: "b", Tasks: 1, Histories: map[int32]uint64{0: 1}}
 	rescaled := Holding{Site: "us", Home: "eu", Topology: "t", Component: "b", Tasks: 2, Histories: map[int32]uint64{0: 2, 1: 3}}
 	s := Submission{Home: "eu", Topology: "t", Spans: true, Sites: func(string) []string { return []string{"us", "us"} }}
-	if with, alone := s.Check([]Holding{old, rescaled}), s.Check([]Holding{old}); with != nil || alone == nil {
+	with := s.Check([]Holding{old, rescaled})
+	alone := s.Check([]Holding{old})
+	if with != nil || alone == nil {
 		t.Errorf("with the rescaled states: %v; without them: %v", with, alone)
 	}
 }

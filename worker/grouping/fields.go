@@ -4,6 +4,8 @@ package grouping
 
 // This file holds the fields grouping.
 
+import "github.com/gust-stream/gust/internal/format/javahash"
+
 // newFields makes the grouping by the values at some places.
 func newFields(index []int, tasks []int32) Grouping {
 	if len(index) == 1 {
@@ -20,7 +22,7 @@ type oneField struct {
 
 // Choose appends one task.
 func (f *oneField) Choose(values []any, into []int32) []int32 {
-	return append(into, f.tasks[floorMod(31+hash(values[f.index]), int32(len(f.tasks)))])
+	return append(into, f.tasks[floorMod(31+javahash.Of(values[f.index]), int32(len(f.tasks)))])
 }
 
 type fields struct {
@@ -32,19 +34,13 @@ type fields struct {
 func (f *fields) Choose(values []any, into []int32) []int32 {
 	h := int32(1)
 	for _, i := range f.index {
-		h = 31*h + hash(values[i])
+		h = 31*h + javahash.Of(values[i])
 	}
 	return append(into, f.tasks[floorMod(h, int32(len(f.tasks)))])
 }
 
 // Index is the place among n tasks, sorted, of a tuple that is grouped by these values, as Storm's TupleUtils.chooseTaskIndex.
-func Index(values []any, n int32) int32 {
-	h := int32(1)
-	for _, v := range values {
-		h = 31*h + hash(v)
-	}
-	return floorMod(h, n)
-}
+func Index(values []any, n int32) int32 { return javahash.Index(values, n) }
 
 func floorMod(h, n int32) int32 {
 	m := h % n

@@ -4,6 +4,8 @@ package grouping
 
 // This file holds the partial key grouping: a key goes to two tasks, to the one of them that got less so far.
 
+import "github.com/gust-stream/gust/internal/format/javahash"
+
 // partial stands for PartialKeyGrouping with its usual parts, RandomTwoTaskAssignmentCreator and BalancedTargetSelector.
 type partial struct {
 	index []int // of the key's fields; nil means the text of the first value
@@ -45,7 +47,7 @@ func (p *partial) key(values []any) int32 {
 		return h
 	}
 	for _, i := range p.index {
-		code := hash(values[i])
+		code := javahash.Of(values[i])
 		for shift := 24; shift >= 0; shift -= 8 {
 			h = 31*h + int32(int8(code>>shift))
 		}

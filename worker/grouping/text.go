@@ -12,6 +12,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/gust-stream/gust/internal/format/javahash"
 	"github.com/gust-stream/gust/tuple"
 )
 
@@ -90,11 +91,11 @@ func appendUTF8(b []byte, s string) []byte {
 			b, s = append(b, s[:size]...), s[size:]
 			continue
 		}
-		if !isSurrogate(s) {
+		if !javahash.IsSurrogate(s) {
 			b, s = utf8.AppendRune(b, r), s[1:]
 			continue
 		}
-		if rest := s[3:]; s[1] < 0xB0 && isSurrogate(rest) && rest[1] >= 0xB0 {
+		if rest := s[3:]; s[1] < 0xB0 && javahash.IsSurrogate(rest) && rest[1] >= 0xB0 {
 			b = utf8.AppendRune(b, 0x10000+(rune(s[1]&0xF)<<6|rune(s[2]&0x3F))<<10+(rune(rest[1]&0xF)<<6|rune(rest[2]&0x3F)))
 			s = s[6:]
 			continue

@@ -17,6 +17,8 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/releasedapi"
 )
@@ -173,7 +175,7 @@ func TestTheBuffersOfASiteThatLeavesAreDelivered(t *testing.T) {
 	y.awaitAll(2)
 	y.jam()
 
-	t.Log("the new version would not take the tuples, and has no claim to leave them behind")
+	t.Log("an update of a healthy version is given up if it would leave the tuples behind")
 	y.fails(y.submit(tallyVersion{bolt: "other"})+" --remove tally", "tally no longer reads the stream default of events")
 
 	t.Log("the spout leaves asia, whose gateway has the tuples, and the bolt gets another name")
@@ -211,7 +213,7 @@ func TestTuplesForARemovedBoltWaitForItsReturn(t *testing.T) {
 }
 
 func TestAnUpdateRescalesTheStatesOfSites(t *testing.T) {
-	for _, site := range []string{"eu", "us"} {
+	for site, other := range map[string]string{"eu": "us", "us": "eu"} {
 		t.Run(site, func(t *testing.T) {
 			all := startWithoutJava(t, "gust.state.standby: wait", "eu", "us")
 			eu := all[0]
@@ -225,25 +227,22 @@ func TestAnUpdateRescalesTheStatesOfSites(t *testing.T) {
 			command(t, eu, version(2))
 			y.awaitAll(2)
 			replicated(2)
-			y.fails(y.submit(tallyVersion{spoutSite: "us", boltSite: "[" + site + ", " + map[string]string{"eu": "us", "us": "eu"}[site] + "]", tasks: 3}),
-				"tally")
+			spread := tallyVersion{spoutSite: "us", boltSite: "[" + site + ", " + other + "]", tasks: 3}
+			y.fails(y.submit(spread), "tally has keyed state, which an update can rescale or rename only if")
 
-			t.Log("the conversion fails, because the keys are not in that format")
-			y.fails(version(3)+" -c gust.update.keys=kryo", "tally")
+			y.fails(version(3)+" -c gust.update.keys=kryo", "does not write keys in the format kryo")
 			y.awaitAll(2)
-
-			for _, line := range []string{version(3), version(3) + " -c test.other=1", "rollback tally --to 1"} {
-				t.Log(command(t, eu, line))
-				tasks := 3
-				if strings.HasPrefix(line, "rollback") {
-					tasks = 2
-				}
-				y.awaitAll(tasks)
-				replicated(tasks)
-			}
+			t.Log(command(t, eu, version(3)))
+			y.awaitAll(3)
+			replicated(3)
 			poll().Check(t, "the replicas from before the rescale to be deleted", func() (bool, error) {
-				return !strings.Contains(command(t, eu, "site ls --json"), `"tasks": 3`), nil
+				var report sitestore.Report
+				err := json.Unmarshal([]byte(command(t, eu, "site ls --json")), &report)
+				return !slices.ContainsFunc(report.Holdings, func(h span.Holding) bool { return h.For != "" && h.Tasks == 2 }), err
 			})
+			t.Log(command(t, eu, "rollback tally"))
+			y.awaitAll(2)
+			replicated(2)
 		})
 	}
 }

@@ -155,6 +155,9 @@ func (d *driver) approach(ctx context.Context, t *model.Topology, v *model.Versi
 			d.drain = nil
 			return "", 0, err
 		}
+		if t.MultiSite != nil { // t does not have the order yet.
+			return "", 0, nil
+		}
 	}
 	if waiting, err = d.awaitDrain(ctx, t); waiting != "" || err != nil {
 		return waiting, 4 * quickPoll, err
@@ -316,7 +319,8 @@ func (d *driver) switchOver(ctx context.Context, t *model.Topology, v *model.Ver
 		if v.Next.Inactive || t.Base.Status == storm.TopologyStatus_INACTIVE && !cluster.IsDraining(t.Base) {
 			base.Status = storm.TopologyStatus_INACTIVE
 		}
-		if reason = cmp.Or(checkStatus(t), d.allocate(t, &next, v.Next)); reason == nil {
+		reason = cmp.Or(checkStatus(t), d.allocate(t, &next, v.Next))
+		if reason == nil {
 			next.Assignment, reason = d.place(ctx, t, &next)
 		}
 		if _, unreachable := errors.AsType[unreachableError](reason); unreachable && v.Next.Kind == update.Reverted {
@@ -416,7 +420,8 @@ func (d *driver) awaitStop(ctx context.Context, t *model.Topology, v *model.Vers
 	}
 	var failure string
 	if t.MultiSite != nil && !t.IsDataflow() {
-		if waiting, failure = d.awaitMembers(ctx, t); waiting != "" {
+		waiting, failure = d.awaitMembers(ctx, t)
+		if waiting != "" {
 			return waiting, clock.Wait(ctx, slowPoll)
 		}
 	}

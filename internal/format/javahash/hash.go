@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package grouping
-
 // This file holds the hash codes that Java gives to the values of a tuple.
+
+package javahash
 
 import (
 	"fmt"
@@ -15,9 +15,22 @@ import (
 	"github.com/gust-stream/gust/tuple"
 )
 
-// hash is the hashCode of what Java makes of a value, for byte slices that of Arrays. Values of types that tuples between Java and Go
+// Index returns the place among n sorted tasks of a tuple that is grouped by these values, as Storm's TupleUtils.chooseTaskIndex does.
+func Index(values []any, n int32) int32 {
+	h := int32(1)
+	for _, v := range values {
+		h = 31*h + Of(v)
+	}
+	m := h % n
+	if m < 0 {
+		m += n
+	}
+	return m
+}
+
+// Of is the hashCode of what Java makes of a value, for byte slices that of Arrays. Values of types that tuples between Java and Go
 // do not carry have the hash of their text.
-func hash(v any) int32 {
+func Of(v any) int32 {
 	switch v := v.(type) {
 	case string:
 		return hashString(v)
@@ -45,7 +58,7 @@ func hash(v any) int32 {
 	case []any:
 		h := int32(1)
 		for _, element := range v {
-			h = 31*h + hash(element)
+			h = 31*h + Of(element)
 		}
 		return h
 	}
@@ -57,15 +70,15 @@ func hashRare(v any) int32 {
 	switch v := v.(type) {
 	case map[string]any:
 		for key, value := range v {
-			h += hashString(key) ^ hash(value)
+			h += hashString(key) ^ Of(value)
 		}
 	case map[any]any:
 		for key, value := range v {
-			h += hash(key) ^ hash(value)
+			h += Of(key) ^ Of(value)
 		}
 	case tuple.Set:
 		for _, element := range v {
-			h += hash(element)
+			h += Of(element)
 		}
 	case float32:
 		if math.IsNaN(float64(v)) {
@@ -102,13 +115,13 @@ func hashOther(v reflect.Value) int32 {
 	switch v.Kind() {
 	case reflect.Slice, reflect.Array:
 		for i := range v.Len() {
-			h = 31*h + hash(v.Index(i).Interface())
+			h = 31*h + Of(v.Index(i).Interface())
 		}
 		return h
 	case reflect.Map:
 		h = 0
 		for entries := v.MapRange(); entries.Next(); {
-			h += hash(entries.Key().Interface()) ^ hash(entries.Value().Interface())
+			h += Of(entries.Key().Interface()) ^ Of(entries.Value().Interface())
 		}
 		return h
 	default:
@@ -193,7 +206,7 @@ func word(s string) uint64 {
 func hashUnits(h uint32, s string) int32 {
 	for len(s) > 0 {
 		r, size := utf8.DecodeRuneInString(s)
-		if r == utf8.RuneError && size == 1 && isSurrogate(s) {
+		if r == utf8.RuneError && size == 1 && IsSurrogate(s) {
 			r, size = 0xD000|rune(s[1]&0x3F)<<6|rune(s[2]&0x3F), 3
 		}
 		s = s[size:]
@@ -207,6 +220,7 @@ func hashUnits(h uint32, s string) int32 {
 	return int32(h)
 }
 
-func isSurrogate(s string) bool {
+// IsSurrogate reports whether a string begins with the three bytes of a surrogate that has no partner.
+func IsSurrogate(s string) bool {
 	return len(s) >= 3 && s[0] == 0xED && s[1]&0xE0 == 0xA0 && s[2]&0xC0 == 0x80
 }
