@@ -70,6 +70,8 @@ func restoreNames(v *model.Versions, target *model.Version, running, code *model
 	for _, key := range []string{config.GustUpdateKeys, config.GustUpdateKeysIntegerBits} {
 		if running.Conf[key] != nil {
 			code.Conf[key] = running.Conf[key]
+		} else if target.Restores > 0 { // It got them in this way, perhaps from a version whose conversion they made fail.
+			delete(code.Conf, key)
 		}
 	}
 	return renamed
