@@ -96,7 +96,7 @@ func TestTheCutsOfAllSitesHaveAMomentInCommon(t *testing.T) {
 			defer cuts.Close(t.Context())
 			for _, a := range cuts {
 				for _, b := range cuts {
-					first, second := home[a.Site].holds[a.ID], home[b.Site].holds[b.ID]
+					first := home[a.Site].holds[a.ID]
 					if first.until.Before(home[b.Site].holds[b.ID].from) || first.ended {
 						t.Errorf("seed %d: %s has gone on before %s was held", seed, a.Site, b.Site)
 					}
