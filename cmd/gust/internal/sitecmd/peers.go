@@ -21,8 +21,6 @@ import (
 	"github.com/gust-stream/gust/thrift/extension"
 )
 
-const addressHelp = "host:port at which other sites reach this site's gateway (default: the one given last, or else the gateway's host name)"
-
 // askNimbus makes one call to the leading Nimbus.
 func askNimbus[Q, A any](cmd *cobra.Command, s *command.Settings, call extension.Method[Q, A], question Q) (answer A, err error) {
 	conf, _, err := s.Load()
@@ -48,10 +46,32 @@ func grantsOf(names []string) (grants []sites.Grant) {
 	return grants
 }
 
+// meeting has the settings that "invite" and "join" share.
+type meeting struct {
+	command.Settings
+	addresses, may []string
+}
+
+// register adds the flags. other names the site at the other end of the invitation.
+func (m *meeting) register(cmd *cobra.Command, other string) {
+	cmd.Flags().StringSliceVar(&m.addresses, "address", nil,
+		"host:port at which other sites reach this site's gateway (default: the one given last, or else the gateway's host name)")
+	cmd.Flags().StringSliceVar(&m.may, "may", nil, "what the "+other+" may do in this one: run, steer or relay")
+	m.RegisterWithJSON(cmd)
+}
+
+// remark writes a line to the standard error, unless the output is JSON.
+func (m *meeting) remark(cmd *cobra.Command, text string) {
+	if !m.JSON {
+		fmt.Fprintln(cmd.ErrOrStderr(), text)
+	}
+}
+
+func anyOf(addresses []string) string { return strings.Join(addresses, " or ") }
+
 func newSiteInvite() *cobra.Command {
-	var s command.Settings
-	var order roster.InviteOrder
-	var may []string
+	var m meeting
+	var valid time.Duration
 	cmd := &cobra.Command{
 		Use:   "invite",
 		Short: "Print a token with which one new site can join",
@@ -60,29 +80,23 @@ This site then introduces the new one to its peers. No site grants it anything b
 		Example: "  gust site invite\n  gust site invite --address gateway.eu.example:6629 --may relay --for 24h",
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			order.May = grantsOf(may)
-			invited, err := askNimbus(cmd, &s, roster.InviteCall(), order)
+			order := roster.InviteOrder{Valid: valid, Addresses: m.addresses, May: grantsOf(m.may)}
+			invited, err := askNimbus(cmd, &m.Settings, roster.InviteCall(), order)
 			if err != nil {
 				return err
 			}
-			if !s.JSON {
-				fmt.Fprintf(cmd.ErrOrStderr(), "The new site must reach %s. Run \"gust site join TOKEN\" there before %s.\n",
-					strings.Join(invited.Addresses, " or "), termtext.Time(invited.Expires))
-			}
-			return s.Tell(cmd, invited.Token, invited)
+			m.remark(cmd, fmt.Sprintf("The new site must reach %s. Run \"gust site join TOKEN\" there before %s.",
+				anyOf(invited.Addresses), termtext.Time(invited.Expires)))
+			return m.Tell(cmd, invited.Token, invited)
 		},
 	}
-	cmd.Flags().DurationVar(&order.Valid, "for", time.Hour, "how long the token is valid, at most 168h")
-	cmd.Flags().StringSliceVar(&order.Addresses, "address", nil, addressHelp)
-	cmd.Flags().StringSliceVar(&may, "may", nil, "what the new site may do in this one: run, steer or relay")
-	s.RegisterWithJSON(cmd)
+	cmd.Flags().DurationVar(&valid, "for", time.Hour, "how long the token is valid, at most 168h")
+	m.register(cmd, "new site")
 	return cmd
 }
 
 func newSiteJoin() *cobra.Command {
-	var s command.Settings
-	var order roster.JoinOrder
-	var may []string
+	var m meeting
 	cmd := &cobra.Command{
 		Use:   "join TOKEN",
 		Short: "Join other sites, with a token of \"gust site invite\"",
@@ -92,8 +106,7 @@ standard input, which keeps it out of the list of processes.`,
 		Example: "  gust site join gust1-eyJzaXRlIjoi...\n  gust site join - --address gateway.asia.example:6629 < token",
 		Args:    command.Usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			order.Token = args[0]
-			order.May = grantsOf(may)
+			order := roster.JoinOrder{Token: args[0], Addresses: m.addresses, May: grantsOf(m.may)}
 			if order.Token == "-" {
 				text, err := io.ReadAll(io.LimitReader(cmd.InOrStdin(), 1<<16))
 				if err != nil {
@@ -105,20 +118,16 @@ standard input, which keeps it out of the list of processes.`,
 			if err != nil {
 				return err
 			}
-			if !s.JSON {
-				fmt.Fprintf(cmd.ErrOrStderr(), "Asking site %s at %s ...\n", token.Site, strings.Join(token.Addresses, " or "))
-			}
-			joined, err := askNimbus(cmd, &s, roster.JoinCall(), order)
+			m.remark(cmd, fmt.Sprintf("Asking site %s at %s ...", token.Site, anyOf(token.Addresses)))
+			joined, err := askNimbus(cmd, &m.Settings, roster.JoinCall(), order)
 			if err != nil {
 				return err
 			}
-			return s.Tell(cmd, fmt.Sprintf("Joined through site %s. The other sites dial %s, and \"gust site ls\" lists them.",
-				joined.Inviter, strings.Join(joined.Addresses, " or ")), joined)
+			return m.Tell(cmd, fmt.Sprintf("Joined through site %s. The other sites dial %s, and \"gust site ls\" lists them.",
+				joined.Inviter, anyOf(joined.Addresses)), joined)
 		},
 	}
-	cmd.Flags().StringSliceVar(&order.Addresses, "address", nil, addressHelp)
-	cmd.Flags().StringSliceVar(&may, "may", nil, "what the inviting site may do in this one: run, steer or relay")
-	s.RegisterWithJSON(cmd)
+	m.register(cmd, "inviting site")
 	return cmd
 }
 
