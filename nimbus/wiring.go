@@ -50,7 +50,7 @@ func (n *Nimbus) createParts() {
 		TaskTimeout: cfg.TaskTimeout, Supervisors: cfg.clients.supervisors,
 	}, n.started)
 	n.scheduling = scheduling.New(scheduling.Config{
-		Blacklist: cfg.Blacklist, Conf: cfg.Conf, Detection: cfg.Detection, LocalDir: cfg.LocalDir, MonitorEvery: cfg.MonitorEvery,
+		Blacklist: cfg.Blacklist, Conf: cfg.Conf, LocalDir: cfg.LocalDir, MonitorEvery: cfg.MonitorEvery,
 		Scheduler: cfg.Scheduler, ConfDir: cfg.ConfDir, Site: cfg.Site, Directory: n.peers, Supervisors: cfg.clients.supervisors,
 	}, n.started, n.log)
 	n.replication = replication.New(replication.Config{

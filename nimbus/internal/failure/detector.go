@@ -66,6 +66,8 @@ type Detector struct {
 	cfg Config
 
 	*heartbeats
+	// late decides between the detection timeout and the longer one of an overloaded cluster.
+	late lateBeats
 	// suspects passes supervisors from Poll to Run, which probes them.
 	suspects chan map[string]bool
 	// lastPoll reveals a pause of this process. Only the scheduling loop's goroutine uses it.

@@ -33,6 +33,9 @@ func (fd *Detector) SupervisorHeartbeat(beats *storm.SupervisorWorkerHeartbeats)
 	case first:
 		fd.Scheduling.Schedule()
 	case silence >= fd.cfg.Detection:
+		if silence < fd.cfg.TaskTimeout {
+			fd.late.add(lateBeat{node: node, began: now.Add(-silence), ended: now})
+		}
 		fd.supervisorReturned(node, silence)
 	}
 }

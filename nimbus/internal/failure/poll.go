@@ -33,6 +33,7 @@ func (fd *Detector) Poll() (j model.Verdict, ok bool) {
 	if !fd.Leader.Ready() {
 		return model.Verdict{}, false
 	}
+	fd.checkOverload(now)
 	j = fd.Verdict(now)
 	fd.suspect(j.Suspects)
 	fd.checkIsolation(now)
@@ -44,7 +45,7 @@ func (fd *Detector) Verdict(now time.Time) model.Verdict {
 	fd.compensatePause(now) // After a pause, a pass may run before the next poll.
 	supervisors := fd.Model.Supervisors()
 	present := func(node string) bool { return supervisors[node] != nil }
-	l := timeouts{detection: fd.cfg.Detection, task: fd.cfg.TaskTimeout, launch: fd.cfg.LaunchTimeout, recovery: fd.cfg.RecoveryTimeout}
+	l := timeouts{detection: fd.Timeout(), task: fd.cfg.TaskTimeout, launch: fd.cfg.LaunchTimeout, recovery: fd.cfg.RecoveryTimeout}
 	topologies := fd.Model.All()
 	j := detect(topologies, present, fd.heartbeats, l, now)
 	fd.withholdDoubtful(j, topologies, now)
@@ -65,13 +66,13 @@ func (fd *Detector) compensatePause(now time.Time) {
 // separately.
 func (fd *Detector) AcceptsWork(node string, now time.Time) bool {
 	silence, reported := fd.SupervisorSilence(node, now)
-	return !reported || silence < fd.cfg.Detection
+	return !reported || silence < fd.Timeout()
 }
 
 // Overdue reports whether a supervisor is silent although it has no claim to the grace after a takeover: it has reported since, or
 // has had the time to register and has not done so.
 func (fd *Detector) Overdue(node string, registered bool, now time.Time) bool {
 	silence, reported := fd.SupervisorSilence(node, now)
-	return silence >= fd.cfg.Detection && fd.PeerSilence(node, now) >= fd.cfg.Detection &&
+	return silence >= fd.Timeout() && fd.PeerSilence(node, now) >= fd.Timeout() &&
 		(reported || !registered && fd.connected(now) >= fd.cfg.TaskTimeout)
 }

@@ -51,6 +51,7 @@ type Detector interface {
 	PeerSilence(node string, now time.Time) time.Duration
 	PollInterval() time.Duration
 	SupervisorSilence(node string, now time.Time) (silence time.Duration, reported bool)
+	Timeout() time.Duration
 }
 
 // Events is the event log.

@@ -164,7 +164,7 @@ func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (er
 		}
 	}
 	supervisors := rc.Model.Supervisors()
-	live := s.alive(supervisors, rc.Detector, rc.cfg.Detection, rc.Now())
+	live := s.alive(supervisors, rc.Detector, rc.Detector.Timeout(), rc.Now())
 	if !due && slices.Equal(live, s.live) {
 		return nil
 	}

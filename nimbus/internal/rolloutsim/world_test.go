@@ -266,6 +266,7 @@ func (w *world) AcceptsWork(node string, now time.Time) bool {
 
 func (w *world) Overdue(node string, _ bool, now time.Time) bool { return !w.AcceptsWork(node, now) }
 func (*world) InDoubt(string, time.Time) bool                    { return false }
+func (*world) Timeout() time.Duration                            { return detection }
 func (*world) PollInterval() time.Duration                       { return 500 * time.Millisecond }
 
 func (w *world) HeardSince(id string, e storm.ExecutorID, _ time.Time) bool {

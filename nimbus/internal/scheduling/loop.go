@@ -29,7 +29,6 @@ type Config struct {
 	Blacklist    scheduler.BlacklistLimits
 	Conf         config.Conf
 	ConfDir      string
-	Detection    time.Duration
 	LocalDir     string
 	MonitorEvery time.Duration
 	Scheduler    scheduler.Kind
@@ -84,6 +83,7 @@ type Detector interface {
 	Poll() (j model.Verdict, ok bool)
 	PollInterval() time.Duration
 	StartPolling()
+	Timeout() time.Duration
 	Verdict(now time.Time) model.Verdict
 }
 
