@@ -170,7 +170,7 @@ func (g *Gateway) sourceOf(peer string) roster.Source {
 // learningKey changes whenever a peer's introductions with the given digest may have another effect than before.
 func (g *Gateway) learningKey(peer, digest string) string {
 	r := g.directory.Current().Roster
-	return digestOf([]any{digest, g.sourceOf(peer), r.Self.Joined, r.Removed, slices.Sorted(maps.Keys(r.Grants))})
+	return digestOf([]any{digest, g.sourceOf(peer), r.Self.Joined, r.Removed, r.InvitedBy(peer), slices.Sorted(maps.Keys(r.Grants))})
 }
 
 // learnMembers fetches a peer's introductions, and stores what the site accepts of them.

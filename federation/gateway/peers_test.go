@@ -183,3 +183,45 @@ func TestAMemberReplacesItsCertificate(t *testing.T) {
 	us.start(t, nil)
 	us.awaitPeers(t, "eu")
 }
+
+func TestARemovedSiteIsToldAndCanReturnOrPart(t *testing.T) {
+	testbed.Long(t)
+	t.Parallel()
+	eu := startAlone(t, "eu")
+	us := startAlone(t, "us")
+	for range 2 {
+		must(t, us.join(t, eu.invite(t, time.Hour)))
+		us.awaitPeers(t, "eu")
+		if status := us.gateway.mesh.Status()[0]; status.Rejects {
+			t.Errorf("a peer that is up: %+v", status)
+		}
+		eu.remove(t, "us")
+		nimbustest.Until(t, "the rejection", func() bool { return us.gateway.mesh.Status()[0].Rejects })
+	}
+	us.remove(t, "eu")
+	us.awaitPeers(t)
+}
+
+func TestANewSiteDropsOneThatWasTakenOutBefore(t *testing.T) {
+	testbed.Long(t)
+	t.Parallel()
+	eu := startAlone(t, "eu")
+	us := startAlone(t, "us")
+	gone := startAlone(t, "gone")
+	asia := startAlone(t, "asia")
+	must(t, us.join(t, eu.invite(t, time.Hour)), gone.join(t, eu.invite(t, time.Hour)))
+	us.awaitPeers(t, "eu", "gone")
+	_, err := roster.GrantCall().Ask(t.Context(), us.Client(t), roster.GrantChange{Site: "gone", Add: []sites.Grant{sites.Run}})
+	must(t, err)
+	eu.remove(t, "gone")
+	// Site us keeps the removed site for its grant, and introduces it after asia has heard of the removal.
+	must(t, asia.join(t, eu.invite(t, time.Hour)))
+	nimbustest.Until(t, "the removal", func() bool { return len(asia.gateway.directory.Current().Roster.Removed) == 1 })
+	asia.awaitPeers(t, "eu", "us")
+}
+
+func (s *site) remove(t *testing.T, name string) {
+	t.Helper()
+	_, err := roster.RemoveCall().Ask(t.Context(), s.Client(t), roster.RemoveOrder{Site: name})
+	must(t, err)
+}

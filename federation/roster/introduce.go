@@ -71,11 +71,22 @@ func (r *Roster) Learn(listed sites.Config, from Source, in Introductions) {
 	}
 	for _, m := range in.Members[:min(len(in.Members), 2*maxMembers)] {
 		_, inFile := listed.Peers[m.Name]
-		if !inFile && m.Name != listed.Name && m.Name != from.Name && m.check() == nil && r.accepts(from, m) {
+		if !inFile && m.Name != listed.Name && m.Name != from.Name && r.accepts(from, m) && m.check() == nil {
 			m.Introducer = from.Name
 			_ = r.add(m) // accepts has checked that there is room.
 		}
 	}
+}
+
+// InvitedBy returns the sorted names of the members that a peer can take out. Another peer may introduce one of them after its removal.
+func (r *Roster) InvitedBy(peer string) (names []string) {
+	for name, m := range r.Members {
+		if m.Inviter == peer {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 func (r *Roster) hasGrants(name string) bool {

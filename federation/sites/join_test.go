@@ -113,3 +113,28 @@ func TestAChangeOfPeersEndsOnlyTheConnectionsThatItConcerns(t *testing.T) {
 		}
 	})
 }
+
+func TestASiteLearnsThatAPeerRejectsIt(t *testing.T) {
+	for _, lines := range []string{"ac", "ab bc"} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, lines, nil)
+			c := w.sites["c"]
+			cfg := Config{Name: "c", Peers: map[string]Peer{}}
+			if relay := c.link("b"); relay != nil {
+				cfg.Peers["b"] = relay.peer()
+			}
+			without := *c.identity()
+			without.trusted = map[string]*x509.CertPool{"b": without.trusted["b"]}
+			c.SetPeers(cfg, &without)
+			<-time.After(time.Minute)
+			if s := w.status("a", "c"); !s.Rejects || s.Up || !strings.Contains(s.Why, "taken this site out") {
+				t.Errorf("over %s, after the removal: %+v", lines, s)
+			}
+			w.lines[lines[:2]].cut.Store(true)
+			<-time.After(time.Minute)
+			if s := w.status("a", "c"); s.Rejects {
+				t.Errorf("over %s, after a cut: %+v", lines, s)
+			}
+		})
+	}
+}

@@ -58,8 +58,10 @@ type link struct {
 	session *session
 	removed bool
 	status  Status
-	term    uint64               // the latest term of any session so far
-	paths   map[string]relayPath // relay paths that the peer advertises, by destination; replaced, never modified
+	// rejected is when the peer last refused this site's certificate, or zero if it has been up since.
+	rejected time.Time
+	term     uint64               // the latest term of any session so far
+	paths    map[string]relayPath // relay paths that the peer advertises, by destination; replaced, never modified
 }
 
 // heartbeatReply lists the sites that the replying peer hears from, and the relay paths that it offers.
@@ -132,9 +134,19 @@ func (l *link) markDown(s *session, why error) (lost bool) {
 	l.session, l.paths = nil, nil
 	l.status.Up = false
 	l.status.Why = why.Error()
+	if isRejection(why) {
+		l.rejected = time.Now()
+	}
 	l.status.Sees = nil
 	l.status.Via = nil
 	return lost
+}
+
+// isRejection reports whether a peer's gateway has answered, and does not accept this site. Both causes arrive as text. One is an alert of
+// TLS, and the other comes from takeRelayed.
+func isRejection(why error) bool {
+	text := why.Error()
+	return strings.Contains(text, "remote error: tls: bad certificate") || strings.Contains(text, notAPeer)
 }
 
 // markUp records a heartbeat reply. It reports whether the peer was unreachable until now, or was reached over another
@@ -154,6 +166,7 @@ func (l *link) markUp(s *session, took time.Duration, sees []string, paths map[s
 	})
 	l.status.Up = true
 	l.status.Why = ""
+	l.rejected = time.Time{}
 	l.status.RoundTrip = took
 	l.status.Sees = sees
 	l.status.Via = s.via

@@ -32,6 +32,8 @@ const (
 	silenceStep = Silence / 20
 	// redialPause is the wait between two attempts to connect to a peer.
 	redialPause = 500 * time.Millisecond
+	// rejectionLasts is how long a peer counts as rejecting this site after it has last done so.
+	rejectionLasts = 2 * Patience
 	// maxUnauthenticated limits the incoming connections that have not finished their handshake.
 	maxUnauthenticated = 128
 )
@@ -143,6 +145,8 @@ type Status struct {
 	Up    bool   `json:"up"`
 	Since int64  `json:"since"`
 	Why   string `json:"why,omitempty"`
+	// Rejects is set if the peer can be reached, but does not accept this site.
+	Rejects bool `json:"rejects,omitempty"`
 	// Silent is set if the peer is suspect: it is still up, but has sent nothing for Silence. Its connection stays open
 	// until a heartbeat has been unanswered for Patience.
 	Silent bool `json:"silent,omitempty"`
@@ -164,7 +168,11 @@ func (m *Mesh) Status() []Status {
 	for _, l := range links {
 		l.mu.Lock()
 		s := l.status
+		s.Rejects = time.Since(l.rejected) < rejectionLasts
 		l.mu.Unlock()
+		if s.Rejects { // The failures of the other routes are beside the point.
+			s.Why = "it has taken this site out, or does not know its certificate"
+		}
 		s.Sent, s.Received = l.sent.Load(), l.received.Load()
 		s.Silent = s.Up && time.Duration(l.quiet.Load()) > Silence
 		all = append(all, s)

@@ -91,6 +91,8 @@ type Unlimited struct{ Supervisor, Host, Why string }
 type Away struct {
 	Site, Why string
 	Since     time.Time
+	// Rejects is true if the site answers, and does not accept this one.
+	Rejects bool
 }
 
 // Standby is a standby gateway that is not in sync.

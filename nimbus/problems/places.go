@@ -68,13 +68,22 @@ func (l check) site() {
 		})
 	}
 	for _, s := range l.Away {
-		l.add(nil, monitor.Problem{
-			Kind: "site-away", Severity: monitor.Warning, Where: monitor.Where{Site: s.Site}, Since: s.Since.UnixMilli(),
-			What: "site " + s.Site + " is unreachable", Why: cmp.Or(s.Why, "it does not answer"),
-			Advice: "check its gateway and the network path to it (gust site ls); tuples for it wait at the border",
-		})
+		l.add(nil, s.problem())
 	}
 	l.gateways()
+}
+
+func (s Away) problem() monitor.Problem {
+	p := monitor.Problem{
+		Kind: "site-away", Severity: monitor.Warning, Where: monitor.Where{Site: s.Site}, Since: s.Since.UnixMilli(),
+		What: "site " + s.Site + " is unreachable", Why: cmp.Or(s.Why, "it does not answer"),
+		Advice: "check its gateway and the network path to it (gust site ls); tuples for it wait at the border",
+	}
+	if s.Rejects {
+		p.What = "site " + s.Site + " rejects this site"
+		p.Advice = "ask it for an invitation and run gust site join, or have it list this site in its storm.yaml; to part from it, run gust site rm " + s.Site
+	}
+	return p
 }
 
 func (l check) gateways() {

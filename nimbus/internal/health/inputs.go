@@ -103,7 +103,7 @@ func (s *clusterInputs) takeReport(report *sitestore.Report, hasPeers bool) {
 	}
 	for i := range report.Peers {
 		if p := &report.Peers[i]; !p.Up {
-			s.Away = append(s.Away, problems.Away{Site: p.Name, Why: p.Why, Since: time.UnixMilli(p.Since)})
+			s.Away = append(s.Away, problems.Away{Site: p.Name, Why: p.Why, Since: time.UnixMilli(p.Since), Rejects: p.Rejects})
 		}
 	}
 	if report.ConfFault != "" {

@@ -36,6 +36,9 @@ func PrintReport(out io.Writer, r sitestore.Report) error {
 		if p.Up {
 			status, trip = "up", p.RoundTrip.Round(10*time.Microsecond).String()
 		}
+		if p.Rejects {
+			status = "rejects this site"
+		}
 		if p.Silent {
 			status = "suspect"
 		}
@@ -72,7 +75,7 @@ func PrintReport(out io.Writer, r sitestore.Report) error {
 		if p.Stale {
 			p.Placement += " (stale)"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", p.Topology, p.Site, p.Placement, countsText(p.Tasks)+replicasText(p))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", p.Topology, p.Site, p.Placement, tasksText(p.Tasks)+replicasText(p))
 	}
 	return table.Flush()
 }
@@ -132,6 +135,20 @@ func countsText[N int | int64](counts map[string]N) string {
 		all = append(all, fmt.Sprintf("%s (%d)", name, counts[name]))
 	}
 	return cmp.Or(strings.Join(all, ", "), "-")
+}
+
+// tasksWidth is the width beyond which the last cell of a site part continues on another line.
+const tasksWidth = 72
+
+func tasksText(tasks map[string]int) string {
+	var lines []string
+	for entry := range strings.SplitAfterSeq(countsText(tasks), "), ") {
+		if len(lines) == 0 || len(lines[len(lines)-1])+len(entry) > tasksWidth {
+			lines = append(lines, "")
+		}
+		lines[len(lines)-1] += entry
+	}
+	return strings.ReplaceAll(strings.Join(lines, "\n\t\t\t"), " \n", "\n")
 }
 
 // replicasText describes the replicas of keyed state that a site stores for others, and a slide that is waiting for them.
