@@ -316,6 +316,7 @@ export interface Peer extends Numbers<"since" | "round_trip_ns" | "sent_bytes" |
   address?: string;
   up: boolean;
   why?: string;
+  rejects?: boolean;
   via?: string[];
   sees: string[] | null;
 }

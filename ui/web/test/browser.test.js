@@ -166,6 +166,20 @@ test("every other page shows its facts", async () => {
   }
 });
 
+test("16 sites fit a phone", async () => {
+  const sites = await cluster.get("sites");
+  sites.peers = Array.from({ length: 15 }, (_, i) => ({ ...sites.peers[0], name: `site${i}`, up: i > 0, rejects: i === 0, via: ["site1"] }));
+  await page.route("**/api/v1/sites", (route) => route.fulfill({ json: sites }));
+  await page.setViewportSize({ width: 375, height: 740 });
+  await load("sites");
+  await see("rejects us", card("Map"));
+  const last = await card("Map").getByText("site14").boundingBox();
+  assert.ok(last.x + last.width <= 375, "the last site is beside the screen");
+  await audit("sites-phone");
+  await page.unroute("**/api/v1/sites");
+  await page.setViewportSize({ width: 1360, height: 900 });
+});
+
 test("a key of a state is looked up, and its entries are paged, as text", async () => {
   const lookUp = async (key) => {
     await card("Keys and values").getByLabel("Key", { exact: true }).fill(key);

@@ -6,7 +6,7 @@ import type { PageProps } from ".";
 import { useApi } from "../api";
 import * as f from "../format";
 import { useNameOf } from "../names";
-import { Card, Facts, Head, Loaded, Note, Pill } from "../parts/basics";
+import { Card, Facts, Head, Loaded, Note, Pill, Tile } from "../parts/basics";
 import { Counted } from "../parts/lists";
 import { Problems } from "../parts/problems";
 import { linked, number, Table, text } from "../parts/table";
@@ -14,6 +14,9 @@ import { to } from "../route";
 import type { BorderFlow, NamedStream, Overview, Part, Peer, Sites } from "../types";
 
 const alone = "No gateway has run in this cluster, so it has no peers. Use “gust site init” and “gust gateway” to connect it to other sites.";
+
+/** mostDrawn is the number of peers up to which the lines of a map can be told apart. */
+const mostDrawn = 8;
 
 export function SiteList() {
   return (
@@ -25,7 +28,7 @@ export function SiteList() {
           <>
             <Silent s={s} />
             <Card title="Map" tools={s.advice && <small>{s.advice.why}</small>}>
-              <SiteMap s={s} />
+              {(s.peers?.length ?? 0) > mostDrawn ? <SiteTiles s={s} /> : <SiteMap s={s} />}
             </Card>
             <Peers s={s} rows={s.peers ?? []} />
             <Borders rows={s.flows ?? []} />
@@ -88,8 +91,22 @@ const Silent = ({ s }: { s: Sites }) =>
 
 function linkOf(s: Sites, p: Peer): [f.Tone, string] {
   if (s.stale) return ["plain", "unknown"];
-  if (!p.up) return ["bad", "unreachable"];
+  if (!p.up) return ["bad", p.rejects ? "rejects us" : "unreachable"];
   return s.flows?.some((flow) => flow.site === p.name && flow.blocked) ? ["warn", "blocked"] : ["good", "up"];
+}
+
+/** SiteTiles stands in for the map of a large federation. */
+function SiteTiles({ s }: { s: Sites }) {
+  return (
+    <dl class="tiles">
+      <Tile name={s.site} value={<Pill tone="plain">this site</Pill>} />
+      {s.peers?.map((p) => (
+        <Tile key={p.name} name={p.name} value={<Pill tone={linkOf(s, p)[0]}>{linkOf(s, p)[1]}</Pill>}>
+          {p.up && f.latency(p.round_trip_ns / 1e6) + (p.via ? ` via ${p.via.join(", ")}` : "")}
+        </Tile>
+      ))}
+    </dl>
+  );
 }
 
 /** SiteMap has this site in the middle and its peers around it. Thin lines are links that peers have among themselves. */
