@@ -100,7 +100,12 @@ func (n *Network) Link(a, b string, seed uint64) (l *netem.Link, ofA, ofB string
 	n.links++
 	ofA, ofB = fmt.Sprintf("10.214.%d.1", n.links), fmt.Sprintf("10.214.%d.2", n.links)
 	ends := [2]netem.End{{Space: n.space(a), Address: ofA}, {Space: n.space(b), Address: ofB}}
-	l, err := netem.Open(n.t.Context(), netem.Config{Ends: ends, Seed: seed})
+	return n.open(netem.Config{Ends: ends, Seed: seed}), ofA, ofB
+}
+
+// open lays a line that goes with the test.
+func (n *Network) open(cfg netem.Config) *netem.Link {
+	l, err := netem.Open(n.t.Context(), cfg)
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -109,7 +114,7 @@ func (n *Network) Link(a, b string, seed uint64) (l *netem.Link, ofA, ofB string
 			n.t.Error(err)
 		}
 	})
-	return l, ofA, ofB
+	return l
 }
 
 // Cut has all that a machine sends to this one go astray. heal ends that.
