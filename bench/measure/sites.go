@@ -40,6 +40,7 @@ func betweenSites() Group {
 			row("sites-line", "tuples of 100 bytes over 200 Mbit/s", rate, 0.9, "at least 0.9", "the line's rate"),
 			row("sites-standby", "the same with a standby gateway that has each tuple", rate, 0.8, "at least 0.8", "no standby"),
 			row("sites-blocked", "tuples to 99 bolts while the hundredth is blocked", rate, 0.95, "at least 0.95", "none blocked"),
+			resumeRow(),
 			lostSiteRow(),
 			manySitesRow(),
 		},
@@ -85,7 +86,7 @@ func measureSites(ctx context.Context, r *Run) (err error) {
 			return c.run(ctx, part.bolts, part.do)
 		}))
 	}
-	return errors.Join(err, measureLostSite(ctx, r), measureManySites(ctx, r))
+	return errors.Join(err, measureResume(ctx, r), measureLostSite(ctx, r), measureManySites(ctx, r))
 }
 
 func (c crossing) run(ctx context.Context, bolts int, do func(crossing, context.Context) error) (err error) {

@@ -27,9 +27,10 @@ import (
 )
 
 const (
-	fewSites   = 4
-	manySites  = 16
-	idleSample = 30 * time.Second
+	fewSites    = 4
+	manySites   = 16
+	idleSample  = 30 * time.Second
+	growthLimit = 10 * time.Minute
 )
 
 func growingFederation() Group {
@@ -41,7 +42,7 @@ func growingFederation() Group {
 	}
 	return Group{ID: "federation", Name: "a growing federation", Measure: measureFederation, Rows: []report.Row{
 		idle("federation-cpu", "processor time of an idle site", report.Cores, 1.5),
-		idle("federation-link", "bytes a second on an idle link", report.PerSecond, 1.1),
+		idle("federation-link", "bytes a minute on an idle link", report.Bytes, 1.1),
 		{ID: "federation-join", Title: "from gust site join until 16 sites list a new one as up", Gust: "federation-join", Unit: report.Seconds, Factor: 5, Target: "at most 5 s"},
 	}}
 }
@@ -58,7 +59,7 @@ func measureFederation(ctx context.Context, r *Run) error {
 		return nil
 	}
 	return r.Lock.Hold(ctx, func() error {
-		ctx, cancel := context.WithTimeout(ctx, stepLimit)
+		ctx, cancel := context.WithTimeout(ctx, growthLimit)
 		defer cancel()
 		var all []*joiningSite
 		for len(all) <= manySites {
@@ -154,7 +155,7 @@ func (r *Run) measureIdle(ctx context.Context, all []*joiningSite) error {
 	var rate float64
 	for i, first := range before.reports {
 		for j, p := range after.reports[i].Peers {
-			rate += float64(p.Sent+p.Received-first.Peers[j].Sent-first.Peers[j].Received) * 1000 / float64(after.reports[i].Time-first.Time)
+			rate += float64(p.Sent+p.Received-first.Peers[j].Sent-first.Peers[j].Received) * 60_000 / float64(after.reports[i].Time-first.Time)
 		}
 	}
 	r.Samples.Add(among(len(all), "federation-link"), rate/float64(len(all)*(len(all)-1)))

@@ -144,6 +144,9 @@ func (h *Half) start(ctx context.Context, s *Site, name string, conf, under []st
 	return err
 }
 
+// LocalDir returns the storm.local.dir of the gateway and the first supervisor.
+func (c *Cluster) LocalDir() string { return filepath.Join(c.folder(0), "local") }
+
 // Connect opens a session with the cluster state.
 func (c *Cluster) Connect(ctx context.Context) (*cluster.State, error) {
 	server := fmt.Sprint(cmp.Or(c.shape.Center, "127.0.0.1"), ":", c.launcher.ZooKeeperPort)
@@ -157,7 +160,7 @@ func (p *Pair) Stop() (err error) {
 			h.State.Close()
 		}
 		if h.Cluster != nil {
-			err = errors.Join(err, h.Stop(), os.RemoveAll(filepath.Join(h.folder(0), "local", "gateway")), os.RemoveAll(h.folder(1)))
+			err = errors.Join(err, h.Stop(), os.RemoveAll(filepath.Join(h.LocalDir(), "gateway")), os.RemoveAll(h.folder(1)))
 		}
 	}
 	return err
