@@ -84,11 +84,17 @@ func TestTheAdviceAfterALossWorks(t *testing.T) {
 			expectRefusal(t, failure, "restore an export with gust state import --force or remove all of its state")
 
 			j.Kill(j.name)
+			args := []string{"rm", j.name, "--all-machines"}
 			if remedy == "import" {
-				j.StateCommand("import", j.name, export, "--force")
-			} else {
-				j.StateCommand("rm", j.name, "--all-machines")
+				args = []string{"import", j.name, export, "--force"}
 			}
+			j.AwaitEvery(time.Second, "the lost supervisor's session to end", func() bool {
+				err := j.TryStateCommand(args...)
+				if err != nil && !strings.Contains(err.Error(), "try again later") {
+					t.Fatal(err)
+				}
+				return err == nil
+			})
 			j.Must(j.submit("with-extra"))
 			j.progress()
 		})
