@@ -135,8 +135,12 @@ func outdatedMirror(t *testing.T) (eu, us *site) {
 func TestAMirrorWithoutALedgerWaitsForItsConfirmation(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ elected, source, want string }{
-		{"b", "primary", "3"}, {"b", "gateway", "3"}, {"b", "operator", "2"},
-		{"c", "primary", "3"}, {"c", "gateway", "3"}, {"c", "operator", "2"},
+		{"b", "primary", "3"},
+		{"b", "gateway", "3"},
+		{"b", "operator", "2"},
+		{"c", "primary", "3"},
+		{"c", "gateway", "3"},
+		{"c", "operator", "2"},
 	} {
 		t.Run(c.elected+"/"+c.source, func(t *testing.T) {
 			t.Parallel()

@@ -99,6 +99,10 @@ func TestAPeersUserDoesNotExportAnothersState(t *testing.T) {
 		return relay.InSite(relay.Over(digesttest.Dial(t, eu.Addr(), user, "")), relay.Scope{Topology: "words", Owner: owner}, "us")
 	}
 	expectAnswer(t, as("bob", "ann"), relay.PrepareCut(), extension.Denied, "does not have access")
-	expectAnswer(t, as("bob", "bob"), relay.PrepareCut(), extension.Denied, "belongs to the user ann of site eu")
+	expectAnswer(t, as("bob", "bob"), relay.PrepareCut(), extension.Denied, "runs for another user")
 	expectAnswer(t, as("ann", ""), relay.PrepareCut(), extension.Unavailable, "supervisor") // That of the state is only a record.
+	if err := ann.KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}); err != nil {
+		t.Fatal(err)
+	}
+	expectAnswer(t, as("bob", "bob"), relay.PrepareCut(), extension.Denied, "belongs to the user ann of site eu")
 }

@@ -128,8 +128,9 @@ type (
 )
 
 func (a appended) AppendText(dst []byte) ([]byte, error) { return append(dst, 'a'+a.n), nil }
-func (o object) MarshalJSON() ([]byte, error)            { return fmt.Appendf(nil, `{"n":%d}`, o.N), nil }
-func (l labelled) MarshalJSON() ([]byte, error)          { return fmt.Appendf(nil, "%q", l.Label), nil }
+func (o object) MarshalJSON() ([]byte, error) { return fmt.Appendf(nil, `{"n":%d}`, o.N), nil }
+
+func (l labelled) MarshalJSON() ([]byte, error) { return fmt.Appendf(nil, "%q", l.Label), nil }
 
 func (e extended) MarshalJSON() ([]byte, error) {
 	if e.Label == "" {

@@ -25,7 +25,11 @@ func prune(ctx context.Context, store Store, last *Manifest, keep int, exclusive
 	if err != nil {
 		return nil, err
 	}
-	all, released := slices.DeleteFunc(catalog.of(last.Source), func(m *Manifest) bool { return m.ID > last.ID }), map[string]bool{}
+	// An export of some sites does not replace one that has others.
+	all := slices.DeleteFunc(catalog.of(last.Source), func(m *Manifest) bool {
+		return m.ID > last.ID || slices.ContainsFunc(m.Sites(), func(site string) bool { return !slices.Contains(last.Sites(), site) })
+	})
+	released := map[string]bool{}
 	for _, m := range all[:max(len(all)-keep, 0)] {
 		if err := store.Delete(ctx, m.ID+manifestSuffix); err != nil {
 			return pruned, err

@@ -36,6 +36,9 @@ func openOrigin(ctx context.Context, c relay.Caller, scope relay.Scope, o Export
 	if len(spread.Sites) > 0 {
 		from, err = openAllSites(ctx, c, spread)
 	}
+	if spread.Running && errors.Is(err, relay.ErrNoDataflow) {
+		return from, fmt.Errorf("%w; wait for its first checkpoint, and remove any state that an earlier topology of this name has left there", err)
+	}
 	if len(spread.Sites) == 0 || errors.Is(err, relay.ErrNoDataflow) {
 		from, err = openHere(ctx, c, scope)
 	}

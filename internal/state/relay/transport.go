@@ -93,8 +93,13 @@ type Client struct {
 	dial func(context.Context) (Conn, error)
 
 	mu    sync.Mutex // guards the fields below
-	idle  []Conn
+	idle  []idleConn
 	timer *time.Timer // closes the idle connections
+}
+
+type idleConn struct {
+	Conn
+	since time.Time
 }
 
 // NewClient returns a Client that opens connections with dial when it needs them.
@@ -117,7 +122,7 @@ func (c *Client) Call(ctx context.Context, r *Request) (*Answer, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.idle = append(c.idle, conn)
+	c.idle = append(c.idle, idleConn{conn, time.Now()})
 	if c.timer == nil {
 		c.timer = time.AfterFunc(idleTime, c.Close)
 	} else {
@@ -126,13 +131,18 @@ func (c *Client) Call(ctx context.Context, r *Request) (*Answer, error) {
 	return answer, err
 }
 
+// take first closes the connections that have lain below a busy one for so long that the server may have closed them.
 func (c *Client) take() Conn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	for len(c.idle) > 0 && time.Since(c.idle[0].since) > idleTime {
+		_ = c.idle[0].Close() // no call is in progress
+		c.idle = c.idle[1:]
+	}
 	if len(c.idle) == 0 {
 		return nil
 	}
-	conn := c.idle[len(c.idle)-1]
+	conn := c.idle[len(c.idle)-1].Conn
 	c.idle = c.idle[:len(c.idle)-1]
 	return conn
 }

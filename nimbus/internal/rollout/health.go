@@ -226,7 +226,7 @@ func (c *Controller) whyKept(t *model.Topology, v *model.Versions) string {
 		return "it is a rollback itself"
 	case !t.Held && !t.Code.Conf.Bool(config.GustUpdateRollback, c.cfg.Conf.Bool(config.GustUpdateRollback, true)):
 		return config.GustUpdateRollback + " is false"
-	case !t.Held && len(x.Discards) > 0:
+	case len(x.Discards) > 0 && (!t.Held || t.MultiSite != nil): // Members start while the home is held.
 		return "it has deleted the keyed state of " + strings.Join(x.Discards, ", ")
 	case previousOf(v).Status == update.Failed:
 		return "the previous version had failed too"

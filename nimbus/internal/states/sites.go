@@ -96,6 +96,9 @@ func (s *Service) passOn(ctx context.Context, site string, r *relay.Request) (*r
 	case isSitePart(r.Scope):
 		return nil, relay.Errorf(extension.Invalid, "only the home of topology %s reaches its states in other sites", r.Topology)
 	}
+	if t := s.Model.ByName(r.Topology); t != nil && t.Readable() && t.MultiSite != nil && t.StateOwner() != r.Owner {
+		return nil, apierr.Denied(fmt.Sprintf("topology %s runs for another user, whose states the other sites have", r.Topology))
+	}
 	_, principal, err := s.Submitter(ctx)
 	if err != nil {
 		return nil, err
@@ -170,7 +173,9 @@ func (s *Service) admitPeer(ctx context.Context, r *relay.Request) (relay.Scope,
 	}
 	peer, _ := s.Gateway.Peer(from.Site)
 	scope := relay.Scope{Topology: r.Topology, Owner: stateapi.SiteOwner(from.Site, cmp.Or(peer.User, s.cfg.User))}
-	if t := s.Model.ByName(r.Topology); t != nil && t.Readable() && t.MultiSite != nil && t.MultiSite.Home == from.Site && !t.AtHome() {
+	t := s.Model.ByName(r.Topology)
+	runs := t != nil && t.Readable() && t.MultiSite != nil && t.MultiSite.Home == from.Site && !t.AtHome()
+	if runs {
 		scope.Owner = t.StateOwner()
 	}
 	operation := fmt.Sprintf("%s for site %s", r.Op, from.Site)
@@ -183,7 +188,7 @@ func (s *Service) admitPeer(ctx context.Context, r *relay.Request) (relay.Scope,
 	if _, err := s.admit(ctx, operation, scope); err != nil {
 		return scope, err
 	}
-	if r.Op == relay.CommitLoad().Name {
+	if r.Op == relay.CommitLoad().Name && !runs { // Otherwise the commit is refused, and the name stays with its user.
 		return scope, s.Replication.ClaimNameOf(ctx, from.Site, r.Topology, from.User)
 	}
 	return scope, nil
