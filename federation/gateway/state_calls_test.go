@@ -104,5 +104,9 @@ func TestAPeersUserDoesNotExportAnothersState(t *testing.T) {
 	if err := ann.KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}); err != nil {
 		t.Fatal(err)
 	}
+	nimbustest.Until(t, "the topology has ended", func() bool {
+		_, err := ann.GetTopologySummaryByName(t.Context(), "words")
+		return err != nil
+	})
 	expectAnswer(t, as("bob", "bob"), relay.PrepareCut(), extension.Denied, "belongs to the user ann of site eu")
 }
