@@ -128,7 +128,7 @@ type (
 )
 
 func (a appended) AppendText(dst []byte) ([]byte, error) { return append(dst, 'a'+a.n), nil }
-func (o object) MarshalJSON() ([]byte, error) { return fmt.Appendf(nil, `{"n":%d}`, o.N), nil }
+func (o object) MarshalJSON() ([]byte, error)            { return fmt.Appendf(nil, `{"n":%d}`, o.N), nil }
 
 func (l labelled) MarshalJSON() ([]byte, error) { return fmt.Appendf(nil, "%q", l.Label), nil }
 
