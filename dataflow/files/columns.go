@@ -74,6 +74,8 @@ func parserOf(t *gotype.Type, o csvOptions) parser {
 			}
 			return nil
 		}
+	case t.Kind == gotype.Decimal: // Its own method knows no decimal comma, and takes a leading zero in a fraction for an octal number.
+		return o.parseDecimal
 	case t.Reads.Text && t.Lender() == "":
 		return func(cell []byte, field reflect.Value) error {
 			target, _ := reflect.TypeAssert[encoding.TextUnmarshaler](field.Addr())
@@ -117,17 +119,47 @@ func parseBool(cell []byte, field reflect.Value) error {
 	return nil
 }
 
-func (o csvOptions) parseNumber(cell []byte, field reflect.Value) (err error) {
+// numberIn returns the text of a number with a decimal point.
+func (o csvOptions) numberIn(cell []byte) (string, error) {
 	number := strings.TrimSpace(string(cell))
 	switch {
 	case number == "":
-		return errors.New(`it is empty; make the field a pointer, or give it the tag csv:",optional"`)
+		return "", errors.New(`it is empty; make the field a pointer, or give it the tag csv:",optional"`)
+	case strings.Contains(number, "_"):
+		return "", fmt.Errorf("%.50q has an underscore, and thousands separators are not accepted", cell)
 	case o.decimalComma && strings.Contains(number, "."):
-		return fmt.Errorf("%.50q has a point, but the source has the option DecimalComma, and thousands separators are not accepted", cell)
+		return "", fmt.Errorf("%.50q has a point, but the source has the option DecimalComma, and thousands separators are not accepted", cell)
 	case o.decimalComma:
 		number = strings.Replace(number, ",", ".", 1)
 	case strings.Contains(number, ","):
-		return fmt.Errorf("%.50q has a comma; remove thousands separators, or add the option files.DecimalComma", cell)
+		return "", fmt.Errorf("%.50q has a comma; remove thousands separators, or add the option files.DecimalComma", cell)
+	}
+	return number, nil
+}
+
+func (o csvOptions) parseDecimal(cell []byte, field reflect.Value) error {
+	number, err := o.numberIn(cell)
+	if err != nil {
+		return err
+	}
+	above, below, isFraction := strings.Cut(number, "/")
+	if isFraction {
+		numerator, first := new(big.Int).SetString(above, 10)
+		denominator, second := new(big.Int).SetString(below, 10)
+		if first && second && denominator.Sign() != 0 {
+			gotype.Pointer[big.Rat](field).SetFrac(numerator, denominator)
+			return nil
+		}
+	} else if _, ok := gotype.Pointer[big.Rat](field).SetString(number); ok {
+		return nil
+	}
+	return fmt.Errorf("%.50q is not a number", cell)
+}
+
+func (o csvOptions) parseNumber(cell []byte, field reflect.Value) error {
+	number, err := o.numberIn(cell)
+	if err != nil {
+		return err
 	}
 	// Programs write "3.0" and "3.00" for whole numbers, but "3.000" may mean three thousand.
 	whole := number

@@ -188,6 +188,15 @@ func stemOf(path string) string {
 	return strings.TrimSuffix(path, extension)
 }
 
+// seriesOf returns the stem of a path without the number that changes with each rotation. That of "app.log.1" is "app.log".
+func seriesOf(path string) string {
+	stem := stemOf(path)
+	if series, isNumbered := strings.CutSuffix(strings.TrimRight(stem, "0123456789"), "."); isNumbered {
+		return series
+	}
+	return stem
+}
+
 // stemsOf returns the stems of all paths of which a path may be a rotation. One of them is its own.
 func stemsOf(path string) []string {
 	stems := []string{path}

@@ -5,7 +5,7 @@ package files
 // This file finds out how much of a file the tasks of this process have read already, whatever has become of its path.
 //
 // A file continues a known one if it begins with all the text that was read of that, and one of these holds:
-//   - It has the same path.
+//   - It has the same path, or that path with ".gz" and no further text.
 //   - The text has left its path, and the file has the same time of modification and no further text. A rename and gzip keep that time.
 //   - The text has left its path, the file's name is a rotation of that path, and the file has grown or been compressed, or another has
 //     taken the path.
@@ -49,7 +49,8 @@ type clue struct {
 
 // remember adds a file, or indexes it again after its position has changed. It needs s.mu.
 func (s *source[T]) remember(f *knownFile[T]) {
-	for _, c := range []clue{{path: f.path}, {stem: stemOf(f.path), head: f.head}, {modified: f.at.Modified, head: f.head}} {
+	clues := []clue{{path: f.path}, {stem: stemOf(f.path), head: f.head}, {stem: seriesOf(f.path), head: f.head}, {modified: f.at.Modified, head: f.head}}
+	for _, c := range clues {
 		if s.known[c] == nil {
 			s.known[c] = map[*knownFile[T]]bool{}
 		}
@@ -150,7 +151,7 @@ func (s *source[T]) predecessor(v version, listedAs string, self *knownFile[T]) 
 	}
 	isOwn := func(f *knownFile[T]) bool { return f.path == v.path || f.path == listedAs }
 	candidates = slices.DeleteFunc(candidates, func(f *knownFile[T]) bool {
-		if isOwn(f) {
+		if isOwn(f) || v.path == f.path+".gz" {
 			return false
 		}
 		there, err := os.Stat(f.path)
@@ -195,16 +196,19 @@ func isUndecoded(path string, read place) bool {
 func (s *source[T]) hasMoved(f *knownFile[T], v version, info fs.FileInfo, grown bool) (bool, error) {
 	renamed := f.at.Modified == v.stamp.modified && !grown
 	rotated := slices.Contains(stemsOf(v.path), stemOf(f.path))
+	renumbered := slices.Contains(stemsOf(v.path), seriesOf(f.path))
+	compressed := strings.HasSuffix(v.path, ".gz") && !strings.HasSuffix(f.path, ".gz")
 	there, err := os.Stat(f.path)
 	switch {
+	case v.path == f.path+".gz" && !grown: // The original is removed only afterwards.
+		return true, nil
 	case errors.Is(err, fs.ErrNotExist):
-		compressed := strings.HasSuffix(v.path, ".gz") && !strings.HasSuffix(f.path, ".gz")
-		return renamed || rotated && (grown || compressed), nil
+		return renamed || rotated && grown || (rotated || renumbered) && compressed, nil
 	case err != nil:
 		return false, err
 	case os.SameFile(there, info):
 		return true, nil
-	case !renamed && !rotated:
+	case !renamed && !rotated && !renumbered:
 		return false, nil
 	}
 	stays, err := s.begins(f.path, f.at.Place)

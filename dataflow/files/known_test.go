@@ -149,3 +149,30 @@ func TestARepeatedHourCausesAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestALogThatIsCompressedOneRotationLater(t *testing.T) {
+	dir := t.TempDir()
+	state := new(engine.Memory)
+	var second int64
+	write := func(name, text string) {
+		second++
+		must(t, os.Chtimes(save(t, dir+"/"+name, text), time.Time{}, time.Unix(second, 0)))
+	}
+	expect := func(want string) {
+		t.Helper()
+		if got := count(t, state, func() dataflow.Source[string] { return Lines(dir, dataflow.Text()) }); got != want+" <nil>" {
+			t.Fatalf("got %s, want %s", got, want)
+		}
+	}
+	write("app.log", "a\n")
+	expect("[1]")
+	write("app.log.1", "a\nb\n")
+	write("app.log", "c\n")
+	expect("[2]")
+	write("app.log.2.gz", zipped("a\nb\n"))
+	write("app.log.1", "c\n")
+	write("app.log", "d\n")
+	expect("[1]")
+	write("app.log.1.gz", zipped("c\n"))
+	expect("[0]")
+}

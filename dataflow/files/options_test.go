@@ -6,7 +6,9 @@ package files
 
 import (
 	"fmt"
+	"math/big"
 	"os"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +17,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/jobtest"
 )
 
@@ -79,6 +82,16 @@ func TestALogWithABannerIsReplaced(t *testing.T) {
 		must(t, os.Chtimes(path, time.Time{}, time.Unix(1000+i, 0)))
 		if got := count(t, state, func() dataflow.Source[string] { return Lines(dir, dataflow.Text()) }); got != "[3] <nil>" {
 			t.Fatalf("got %s from log %d", got, i)
+		}
+	}
+}
+
+func TestDecimalsFollowTheRulesOfNumbers(t *testing.T) {
+	for cell, want := range map[string]string{"1,5": "3/2", "010/2": "5/1", "1.000": "has a point", "1_0": "underscore", "1/0": "not a number"} {
+		value := new(big.Rat)
+		err := parserOf(gotype.For[big.Rat](), csvOptions{decimalComma: true})([]byte(cell), reflect.ValueOf(value).Elem())
+		if got := fmt.Sprint(value, err); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", cell, got, want)
 		}
 	}
 }
