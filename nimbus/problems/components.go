@@ -55,7 +55,10 @@ func (l check) components(t *Topology) {
 			l.failing(t, c, failers)
 		}
 		crashes := slices.ContainsFunc(t.Crashes, func(crash Crash) bool { return crash.Component == c.ID })
-		if c.BackPressure && c.Capacity >= working && !crashes && !slices.ContainsFunc(t.Stragglers, func(s Straggler) bool { return s.Component == c.ID }) {
+		straggles := slices.ContainsFunc(t.Stragglers, func(s Straggler) bool { return s.Component == c.ID })
+		// More executors would help neither a bolt that fails most tuples, nor one that waits for a lost supervisor's state server.
+		hasOtherCause := crashes || straggles || failedPart(c) >= criticalFail || slices.ContainsFunc(t.Workers, func(w Worker) bool { return w.Lost })
+		if c.BackPressure && c.Capacity >= working && !hasOtherCause {
 			l.overloaded(t, c)
 		}
 		if !crashes {
@@ -74,7 +77,7 @@ func (l check) stalled(t *Topology, s Stall) {
 	p := monitor.Problem{
 		Kind: "stalled", Severity: monitor.Warning, Where: monitor.Where{Component: s.Component}, Since: l.Now.Add(-s.Wait).UnixMilli(),
 		What: "bolt " + s.Component + " does not get to its tuples", Why: fmt.Sprintf("some have waited for it for %v or longer", s.Wait.Round(time.Second)),
-		Advice: "take a stack dump on its worker's page in the web UI to see what it waits for, and read the worker.log",
+		Advice: "take a stack dump on its worker's page in the web UI to see what a Java or Go bolt waits for, and read the worker.log",
 	}
 	for i := range t.Flow.Components {
 		c := &t.Flow.Components[i]

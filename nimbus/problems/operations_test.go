@@ -111,3 +111,10 @@ func TestAdviceThatWouldFailIsLeftOut(t *testing.T) {
 		}
 	}
 }
+
+func TestEachStuckDrainIsListed(t *testing.T) {
+	t.Parallel()
+	if list := new(problems.Watch).Look(&problems.Site{Drains: []problems.Drain{{Host: "a"}, {Host: "b"}}}); len(list) != 2 {
+		t.Errorf("%+v", list)
+	}
+}

@@ -111,6 +111,14 @@ func (l check) gateways() {
 	}
 }
 
+// drainAdvice continues the remedy for executors without a slot.
+func (l check) drainAdvice() string {
+	if len(l.Drained) == 0 {
+		return ""
+	}
+	return "; the slots on " + l.Drained[0].Host + " count again if you undo its drain"
+}
+
 // placementAdvice returns the remedy for executors without a slot. The resource-aware scheduler, in gust and in Storm, begins its
 // status with these words, and more ports seldom help it.
 func placementAdvice(status string) string {
@@ -136,7 +144,7 @@ func (l check) topology(t *Topology) {
 	case t.Unplaced > 0:
 		l.add(t, monitor.Problem{
 			Kind: "no-slots", Severity: monitor.Critical, What: "no slot for " + count(t.Unplaced, "executor"), Why: t.Verdict,
-			Advice: placementAdvice(t.Verdict),
+			Advice: placementAdvice(t.Verdict) + l.drainAdvice(),
 		})
 	case t.Cramped:
 		l.add(t, monitor.Problem{

@@ -156,7 +156,7 @@ func (l check) distinctVolumes() []Volume {
 func (l check) stuckDrains() {
 	for _, d := range l.Drains {
 		l.add(nil, monitor.Problem{
-			Kind: "drain-stuck", Severity: monitor.Warning, Where: monitor.Where{Host: d.Host},
+			Kind: "drain-stuck", Severity: monitor.Warning, Where: monitor.Where{Supervisor: d.Host, Host: d.Host},
 			What: "the drain of " + d.Host + " cannot go on", Why: rootcause.Abridged(strings.Join(d.Obstacles, "; "), monitor.LongestWhy),
 			Advice: "add a supervisor or make room on the others, and it continues by itself; or end it with gust drain " + d.Host + " --undo",
 		})

@@ -120,11 +120,21 @@ func boltsOf(t *model.Topology, f *monitor.Flow) (bolts []autoscale.Bolt) {
 		if c.Kind == monitor.Bolt && c.Executors > 0 && c.Silent == 0 && !c.Unknown.Capacity && !math.IsNaN(c.Work) {
 			bolts = append(bolts, autoscale.Bolt{
 				ID: c.ID, Executors: c.Executors, Tasks: c.Tasks, Inputs: inputs[c.ID], Unmeasured: isWindowed(t, c.ID),
-				Load: autoscale.Load{Rate: c.Executed, Work: c.Work, Busiest: c.Capacity, Full: c.BackPressure},
+				Load: autoscale.Load{Rate: finishedBy(t, &c), Work: c.Work, Busiest: c.Capacity, Full: c.BackPressure},
 			})
 		}
 	}
 	return bolts
+}
+
+// finishedBy returns the rate at which a bolt gets through its tuples. Those of a child process count as executed when they enter its
+// pipe, which for a slow one happens in bursts that are minutes apart.
+func finishedBy(t *model.Topology, c *monitor.Component) float64 {
+	answered := c.Acked + c.Failed
+	if answered > 0 && t.Readable() && t.Code.User.Bolts[c.ID] != nil && t.Code.User.Bolts[c.ID].BoltObject.IsSetShell() {
+		return answered
+	}
+	return c.Executed
 }
 
 // isWindowed reports whether a bolt has one of Storm's windows. Time and watermarks trigger them on other threads. The conf does not say

@@ -110,10 +110,10 @@ func (e *evidence) obstacle() string {
 	switch {
 	case e.workers.why != "":
 		return e.workers.why
+	case !e.isUp() && (e.work.why == "" || e.work.fatal): // Tuples time out because of it, but a reported error may be its cause.
+		return notStarted + e.starting
 	case e.work.why != "":
 		return e.work.why
-	case !e.isUp():
-		return notStarted + e.starting
 	case e.death != "" && !e.completedWhileUp && !e.inactive:
 		return "no tuple has completed since " + e.death
 	}

@@ -34,6 +34,7 @@ func TestVerdict(t *testing.T) {
 		"BlocksInOpen":         {evidence{age: 119 * s, starting: "words"}, update.Starting, "has not returned in words"},
 		"BlocksUntilDeadline":  {evidence{age: 121 * s, starting: "words"}, update.Failed, "after 2m0s (gust.update.deadline.secs), open or"},
 		"OneOfTwoSpoutsBlocks": {evidence{age: 60 * s, starting: "b", emitted: true, completed: true}, update.Starting, "has not returned in b"},
+		"BoltBlocks":           {evidence{age: 121 * s, starting: "split", work: failing, emitted: true}, update.Failed, "has not returned in split"},
 		"Inactive":             {evidence{age: 12 * s, up: 10 * s, starting: "words", inactive: true}, update.Running, "it is inactive"},
 		"DiesAtOnce":           {evidence{age: s, workers: dead, death: death}, update.Failed, death},
 		"DiesBeforeAnAck":      {evidence{age: 6 * s, workers: dead, death: death, emitted: true}, update.Failed, death},
