@@ -23,7 +23,7 @@ const (
 	EdgeTypesKey = "gust.dataflow.edge.types"
 )
 
-// ResumableKey, in the topology's conf, is true if the program's workers can continue the inboxes of a site that was removed and returns.
+// ResumableKey is true in the topology's conf if the program's workers can continue the inboxes of a site that was removed and returns.
 const ResumableKey = "gust.dataflow.resumable"
 
 // IsInboxLabel reports whether a value of StateLabelKey is that of an inbox.

@@ -10,6 +10,7 @@ package span
 import (
 	"cmp"
 	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"slices"
 
@@ -73,7 +74,7 @@ type Conversion struct {
 
 func digest(values ...any) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", values))
-	return fmt.Sprintf("%x", sum[:8])
+	return hex.EncodeToString(sum[:8])
 }
 
 // WiringOf returns the wiring of the version with this record, conf and system topology.

@@ -137,7 +137,7 @@ func (i *stateImport) restore(cmd *cobra.Command, nimbus relay.Caller, store bac
 	stop()
 	replicas := math.MaxInt
 	for _, site := range slices.Sorted(maps.Keys(loads)) {
-		status, err := awaitLoadIn(ctx, site, loads[site], report, !i.noWait)
+		status, err := awaitLoad(ctx, site, loads[site], report, !i.noWait)
 		if err != nil {
 			return err
 		}
@@ -157,13 +157,9 @@ func (i *stateImport) restore(cmd *cobra.Command, nimbus relay.Caller, store bac
 	})
 }
 
-// awaitLoad waits until the states of a committed load can be used, and if replicas is set, until they have their replicas.
-func awaitLoad(ctx context.Context, load *relay.Load, report *transferReport, replicas bool) (relay.LoadStatus, error) {
-	return awaitLoadIn(ctx, "", load, report, replicas)
-}
-
-// awaitLoadIn is awaitLoad for one of several sites, or for the only one if site is "".
-func awaitLoadIn(ctx context.Context, site string, load *relay.Load, report *transferReport, replicas bool) (relay.LoadStatus, error) {
+// awaitLoad waits until the states of a committed load can be used, and if replicas is set, until they have their replicas. site is "" if
+// there is only one.
+func awaitLoad(ctx context.Context, site string, load *relay.Load, report *transferReport, replicas bool) (relay.LoadStatus, error) {
 	states := "the states"
 	if site != "" {
 		states += " in site " + site
