@@ -87,5 +87,5 @@ func slowToCompile(dir string) bool {
 // simulates reports whether a package has tests named TestMany..., which run thousands of schedules on one goroutine each. The race
 // detector would make them fifteen times slower and find nothing, so their files are tagged "live && !race", and they are a job of their own.
 func simulates(dir string) bool {
-	return dir == "dataflow/internal/engine" || dir == "dataflow/internal/sim"
+	return dir == "dataflow/internal/engine" || dir == "dataflow/internal/sim" || dir == "nimbus/internal/rolloutsim"
 }

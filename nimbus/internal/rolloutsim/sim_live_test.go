@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build live
+//go:build live && !race
 
 // This file runs many schedules.
 
