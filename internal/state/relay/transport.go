@@ -131,7 +131,7 @@ func (c *Client) Call(ctx context.Context, r *Request) (*Answer, error) {
 	return answer, err
 }
 
-// take first closes the connections that have lain below a busy one for so long that the server may have closed them.
+// take returns the connection that was used last, or nil. It closes those that have been idle for idleTime, as the server may have done.
 func (c *Client) take() Conn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
