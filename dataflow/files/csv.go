@@ -145,6 +145,10 @@ func (f *csvFormat[T]) decode(data []byte, into reflect.Value) (err error) {
 	if f.fields, err = splitFields(f.fields[:0], data, f.separator); err != nil {
 		return err
 	}
+	if len(data) == len(f.header) && f.doubt == nil && !bytes.Equal(data, f.header) && f.isReorderedHeader() {
+		f.doubt = errors.New("it has the header's names in another order, but the lines below it are still read by the first header; " +
+			"keep files with different headers apart")
+	}
 	fields := f.fields
 	for len(fields) > len(f.columns) && len(fields[len(fields)-1]) == 0 {
 		fields = fields[:len(fields)-1]
@@ -165,6 +169,18 @@ func (f *csvFormat[T]) decode(data []byte, into reflect.Value) (err error) {
 		}
 	}
 	return nil
+}
+
+// isReorderedHeader reports whether the current values are the names of the header.
+func (f *csvFormat[T]) isReorderedHeader() bool {
+	if len(f.fields) < 2 || !bytes.Contains(f.header, f.fields[0]) {
+		return false
+	}
+	names, _ := splitFields(nil, f.header, f.separator) // It has been split before.
+	values := slices.Clone(f.fields)
+	slices.SortFunc(names, bytes.Compare)
+	slices.SortFunc(values, bytes.Compare)
+	return slices.EqualFunc(names, values, bytes.Equal)
 }
 
 func (*csvFormat[T]) Append([]byte, *T) ([]byte, error) { return nil, errors.ErrUnsupported }

@@ -44,6 +44,8 @@ type version struct {
 	// first is the checksum of the first record below the titles of a CSV file, or of the first line that does not begin with "#". It is 0 if
 	// that is the head. It depends on the type of the records, so it chooses no task, and only tells apart two files with one head.
 	first uint32
+	// displaces is the head of the file that had the path before, if the split is only a notice to that file's task (reuse.go).
+	displaces uint32
 }
 
 // differs reports whether two files begin with different records.
@@ -58,14 +60,23 @@ func (v version) id() string {
 	if !v.exact {
 		return v.path
 	}
-	return v.path + "\x00" + fmt.Sprintf(versionFormat, v.head, v.first, v.above, v.stamp.size, v.stamp.modified)
+	id := v.path + "\x00" + fmt.Sprintf(versionFormat, v.head, v.first, v.above, v.stamp.size, v.stamp.modified)
+	if v.displaces != 0 {
+		id += fmt.Sprintf("\x00%x", v.displaces)
+	}
+	return id
 }
 
 func (s *source[T]) parseVersion(id string) (v version, err error) {
 	var rest string
 	v.path, rest, v.exact = strings.Cut(id, "\x00")
 	if v.exact {
-		if _, err := fmt.Sscanf(rest, versionFormat, &v.head, &v.first, &v.above, &v.stamp.size, &v.stamp.modified); err != nil {
+		own, displaced, isNotice := strings.Cut(rest, "\x00")
+		_, err = fmt.Sscanf(own, versionFormat, &v.head, &v.first, &v.above, &v.stamp.size, &v.stamp.modified)
+		if isNotice && err == nil {
+			_, err = fmt.Sscanf(displaced, "%x", &v.displaces)
+		}
+		if err != nil {
 			return v, dataflow.Halt(errors.New("its ID in the checkpoint is damaged, or was written by a newer version of gust"))
 		}
 	}

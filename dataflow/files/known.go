@@ -5,7 +5,7 @@ package files
 // This file finds out how much of a file the tasks of this process have read already, whatever has become of its path.
 //
 // A file continues a known one if it begins with all the text that was read of that, and one of these holds:
-//   - It has the same path, or that path with ".gz" and no further text.
+//   - It has the same path, which no other file has had in between, or that path with ".gz" and no further text.
 //   - The text has left its path, and the file has the same time of modification and no further text. A rename and gzip keep that time.
 //   - The text has left its path, the file's name is a rotation of that path, and the file has grown or been compressed, or another has
 //     taken the path.
@@ -34,8 +34,10 @@ type knownFile[T any] struct {
 	reader *reader[T]
 	path   string
 	// head and first are those of its version. Each is 0 if it is unknown.
-	head     uint32
-	first    uint32
+	head  uint32
+	first uint32
+	// listed is its time of modification when it was found at the path. It may have been read later, and under another name.
+	listed   int64
 	at       position
 	finished bool
 }
@@ -63,7 +65,7 @@ func (r *reader[T]) note(f *knownFile[T], v version, at position, finished bool)
 	r.source.mu.Lock()
 	defer r.source.mu.Unlock()
 	if f == nil {
-		f = &knownFile[T]{reader: r, path: v.path, head: v.head, first: v.first}
+		f = &knownFile[T]{reader: r, path: v.path, head: v.head, first: v.first, listed: v.stamp.modified}
 	}
 	f.at = at
 	f.finished = finished
@@ -151,7 +153,10 @@ func (s *source[T]) predecessor(v version, listedAs string, self *knownFile[T]) 
 	}
 	isOwn := func(f *knownFile[T]) bool { return f.path == v.path || f.path == listedAs }
 	candidates = slices.DeleteFunc(candidates, func(f *knownFile[T]) bool {
-		if isOwn(f) || v.path == f.path+".gz" {
+		if isOwn(f) {
+			return f.path == v.path && s.wasDisplaced(f, v)
+		}
+		if v.path == f.path+".gz" {
 			return false
 		}
 		there, err := os.Stat(f.path)

@@ -34,7 +34,7 @@ func (s *source[T]) Splits(ctx context.Context) ([]dataflow.Split, error) {
 			continue
 		}
 		listed[path] = info
-		switch split, err := s.splitOf(path, info); {
+		switch own, err := s.splitsOf(path, info); {
 		case s.watch > 0 && (errors.Is(err, errUnstable) || errors.Is(err, fs.ErrNotExist)): // The next listing has it, under some name.
 		case errors.Is(err, fs.ErrPermission): // Without its head, no task can be chosen.
 			denied[path] = false
@@ -42,8 +42,8 @@ func (s *source[T]) Splits(ctx context.Context) ([]dataflow.Split, error) {
 			return nil, fmt.Errorf("the file %s is being rewritten; files.Watch waits for such a file", path)
 		case err != nil:
 			return nil, err
-		case split.ID != "":
-			splits = append(splits, split)
+		default:
+			splits = append(splits, own...)
 		}
 	}
 	s.mu.Lock()
@@ -87,32 +87,37 @@ func (s *source[T]) isAtRest(at stamp) bool {
 	return time.Since(time.Unix(0, at.modified)).Abs() >= s.watch
 }
 
-// splitOf returns no split for a version that has been begun already.
-func (s *source[T]) splitOf(path string, info fs.FileInfo) (split dataflow.Split, err error) {
+// splitsOf returns the split of the version at a path, unless that has been begun already, and any notice to the task of an earlier file.
+func (s *source[T]) splitsOf(path string, info fs.FileInfo) ([]dataflow.Split, error) {
 	s.mu.Lock()
 	earlier, unchanged := s.latestAt(path, stampOf(info))
 	byContents := s.byContents
 	s.mu.Unlock()
 	switch {
 	case unchanged:
-		return split, nil
+		return nil, nil
 	case earlier == nil && !byContents:
-		return dataflow.Split{ID: path, Number: numberOf(path)}, nil
+		return []dataflow.Split{{ID: path, Number: numberOf(path)}}, nil
 	}
 	v, err := s.versionAt(path, info)
 	if err != nil || !s.isAtRest(v.stamp) {
-		return split, err
+		return nil, err
 	}
-	split = dataflow.Split{ID: v.id(), Number: numberOf(path)}
+	splits := []dataflow.Split{{ID: v.id(), Number: numberOf(path)}}
 	if byContents {
-		split.Number = uint64(v.head)
+		splits[0].Number = uint64(v.head)
 	}
 	if earlier == nil {
-		return split, nil
+		return splits, nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return split, s.checkEdit(earlier, v)
+	if byContents && earlier.isDisplacedBy(v) {
+		notice := v
+		notice.displaces = earlier.head
+		splits = append(splits, dataflow.Split{ID: notice.id(), Number: uint64(earlier.head)})
+	}
+	return splits, s.checkEdit(earlier, v)
 }
 
 // ExcludeOutput receives the directories of the dataflow's file sinks when it is built.

@@ -50,6 +50,9 @@ func (r *reader[T]) hasRoom(begun bool) (bool, error) {
 
 // start opens the file, unless it has to wait or has nothing to read. In the last case it ends the split.
 func (f *fileReader[T]) start(out output[T]) error {
+	if f.displaces != 0 {
+		return f.takeNotice(out)
+	}
 	s := f.reader.source
 	begun := f.saved.Place.Offset > 0
 	out.SetBacklog(1) // This keeps a file that waits for its turn from counting as idle.
@@ -147,7 +150,7 @@ func (f *fileReader[T]) claim(out output[T], path string) (proceed bool, err err
 	isReplaced := s.watch > 0 && f.exact && v.differs(f.version)
 	waits := found != nil && !earlier.finished || statErr != nil || !os.SameFile(now, f.text.info) || isReplaced
 	if err == nil && !waits && f.known == nil {
-		f.known = &knownFile[T]{reader: f.reader, path: f.path, head: v.head, first: v.first, at: at}
+		f.known = &knownFile[T]{reader: f.reader, path: f.path, head: v.head, first: v.first, listed: f.stamp.modified, at: at}
 		s.remember(f.known)
 	}
 	s.mu.Unlock()
@@ -158,6 +161,7 @@ func (f *fileReader[T]) claim(out output[T], path string) (proceed bool, err err
 		out.RetryAfter(retryAfter)
 		return false, f.close()
 	case found == nil:
+		f.warnOfCopy(v)
 		return true, nil
 	}
 	at.Place = earlier.at.Place
@@ -166,6 +170,7 @@ func (f *fileReader[T]) claim(out output[T], path string) (proceed bool, err err
 	if grown {
 		return true, f.checkSeam()
 	}
+	f.warnOfRewrite(earlier)
 	f.reader.task.Log.Debug("skipping a file that has been read", zap.String("file", f.path), zap.String("earlier", earlier.path))
 	return false, f.end(out)
 }
@@ -180,8 +185,7 @@ func (f *fileReader[T]) checkSeam() error {
 		return fmt.Errorf("%w: %w", errUnstable, err)
 	}
 	if isBreak := func(c byte) bool { return c == '\n' || c == '\r' }; !isBreak(seam[0]) && !isBreak(seam[1]) {
-		f.reader.warn(fmt.Errorf("line %d of %s was read before it was complete, and so is two records; write whole lines, or give files.Watch "+
-			"a longer interval", f.saved.Place.Lines+1, f.path))
+		f.warnOfSeam(f.saved.Place)
 	}
 	return nil
 }

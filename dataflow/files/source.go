@@ -65,7 +65,7 @@ type layout[T any] struct {
 	skip func(record []byte) bool
 	// titles is the number of lines above the header.
 	titles int
-	// doubt, if not nil, points to the first cell that the format has had to guess, or to nil.
+	// doubt, if not nil, points to the first thing that the format has had to guess, or to nil.
 	doubt *error
 }
 
