@@ -63,6 +63,9 @@ func (f *Form) Marshal(v reflect.Value) ([]byte, error) {
 	if err == nil && f.opened != nil && (bytes.Contains(data, []byte(`"operator":`)) || bytes.Contains(data, []byte("{}"))) {
 		data, err = marshal(f.opened, v)
 	}
+	if err == nil && hasOldTime(data) {
+		data = mendOffsets(data, f.of, v)
+	}
 	// The library writes this escape for an invalid byte, but not for the character itself.
 	if err == nil && bytes.Contains(data, []byte(`\ufffd`)) {
 		err = checkTexts(f.of, v)
@@ -110,37 +113,5 @@ func (f *Form) Unmarshal(data []byte, v reflect.Value, unmarshal func(data []byt
 	shown := reflect.New(f.read.of)
 	err := unmarshal(data, shown.Interface())
 	f.read.copy(v, shown.Elem(), false)
-	return err
-}
-
-// checkTexts finds a string that is not UTF-8. The library has written the value, so it has no cycle.
-func checkTexts(t *gotype.Type, v reflect.Value) (err error) {
-	switch {
-	case t.Writes.JSON || t.Writes.Text:
-	case t.Kind == gotype.String:
-		return gotype.CheckText(v.String())
-	case t.Kind == gotype.Any && !v.IsNil():
-		return checkTexts(gotype.Of(v.Elem().Type()), v.Elem())
-	case t.Go.Kind() == reflect.Pointer && !v.IsNil():
-		return checkTexts(t.Elem, v.Elem())
-	case t.Kind == gotype.List:
-		for i := 0; i < v.Len() && err == nil; i++ {
-			err = checkTexts(t.Elem, v.Index(i))
-		}
-	case t.Kind == gotype.Map:
-		for entry := v.MapRange(); err == nil && entry.Next(); {
-			err = errors.Join(checkTexts(t.Key, entry.Key()), checkTexts(t.Elem, entry.Value()))
-		}
-	case t.Go.Kind() == reflect.Struct:
-		fields, _ := fieldsOf(t)
-		for _, f := range fields {
-			if value, found := f.Get(v); found {
-				err = checkTexts(f.Type, value)
-			}
-			if err != nil {
-				return f.Refuse(err)
-			}
-		}
-	}
 	return err
 }

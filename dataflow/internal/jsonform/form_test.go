@@ -127,3 +127,18 @@ func TestUnexportedFieldsOutsideAKeyAreLeftOut(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOffsetWithSecondsKeepsItsInstant(t *testing.T) {
+	type life struct {
+		Born, Baptized time.Time
+		Died, Buried   *time.Time
+		More           map[string]any
+	}
+	local := time.Date(1900, 1, 1, 0, 0, 0, 5, time.FixedZone("AMT", 1172))
+	record := life{local, local.In(time.FixedZone("", 3600)), new(local.Add(time.Hour)), nil, map[string]any{"at": local.Add(time.Second)}}
+	const want = `{"Born":"1899-12-31T23:40:28.000000005Z","Baptized":"1900-01-01T00:40:28.000000005+01:00",` +
+		`"Died":"1900-01-01T00:40:28.000000005Z","Buried":null,"More":{"at":"1899-12-31T23:40:29.000000005Z"}}`
+	if text, err := dataflow.JSON[life]().Append(nil, &record); err != nil || string(text) != want {
+		t.Errorf("got %s and %v", text, err)
+	}
+}
