@@ -72,6 +72,8 @@ type term struct {
 	began  time.Time
 	// confirmedFor is the time after began until which no other gateway can be elected, in nanoseconds.
 	confirmedFor atomic.Int64
+	// synced says that the last report has shown all other gateways of the site to be in sync.
+	synced atomic.Bool
 	// ending is closed when the gateway begins to stop.
 	ending <-chan struct{}
 	// notices holds the events that Nimbus has yet to record. It outlasts the term.

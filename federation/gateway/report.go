@@ -62,6 +62,10 @@ func (g *Gateway) report() sitestore.Report {
 		Flows: []span.Flow{}, Parts: []span.Part{}, Terms: map[string]span.Terms{},
 	}
 	g.describeSite(&r)
+	unsynced := slices.ContainsFunc(r.Gateways, func(s sitestore.GatewayStatus) bool { return s.Role != roleActive && !s.InSync })
+	if g.term != nil {
+		g.term.synced.Store(!unsynced)
+	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, peer := range r.Peers {
@@ -94,6 +98,7 @@ func (g *Gateway) report() sitestore.Report {
 				part.Placement = theirs.Version()
 			}
 			part.Inherits = site == r.Site && s.Inherits || slices.Contains(view.Inheriting, s.ID)
+			part.Unsynced = site == r.Site && unsynced || view.Terms.Unsynced
 			part.Drained = s.Order.Draining && view.Drained[s.ID] == s.Order.Number
 			part.Stats = g.stats.freshnessOf(site, s.ID)
 			g.addReplicaStatus(s, &part)

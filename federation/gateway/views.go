@@ -66,6 +66,7 @@ func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
 	if g.term != nil {
 		view.Terms.TakeoverSecs = int((g.cfg.Election.Timeout + takeoverMargin) / time.Second)
 		view.Terms.Mirrors = len(g.cfg.Election.Hosts) > 1
+		view.Terms.Unsynced = !g.term.synced.Load()
 	}
 	if view.Terms.Run {
 		view.Terms.Slots, view.Terms.Room = g.slots, g.room

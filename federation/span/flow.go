@@ -59,6 +59,8 @@ type Part struct {
 	Drained bool `json:"drained,omitempty"`
 	// Inherits means that the member passes its buffers on to the next version, and can convert its keyed states for it.
 	Inherits bool `json:"inherits,omitempty"`
+	// Unsynced is the member's Terms.Unsynced.
+	Unsynced bool `json:"unsynced,omitempty"`
 	// Trouble is what the member reports of its workers during an update.
 	Trouble Trouble `json:"trouble,omitzero"`
 	// Copies are the member's replicas of other sites' keyed states, by task.

@@ -59,6 +59,8 @@ type Terms struct {
 	TakeoverSecs int `json:"takeover_secs,omitempty"`
 	// Mirrors means that the site has a standby gateway configured, and runs a release that mirrors the active one's disk.
 	Mirrors bool `json:"mirrors,omitempty"`
+	// Unsynced means that one of the site's gateways is away or behind, and so may have tuples that the active one lacks.
+	Unsynced bool `json:"unsynced,omitempty"`
 }
 
 // ViewFor returns the view that the site here, which stores these records, reports to a peer.

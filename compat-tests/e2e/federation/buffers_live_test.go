@@ -188,6 +188,29 @@ func TestTheBuffersOfASiteThatLeavesAreDelivered(t *testing.T) {
 	})
 }
 
+func TestAGatewayHandsOverAfterSeveralUpdates(t *testing.T) {
+	all := startWithoutJava(t, "", "eu", "us")
+	eu := all[0]
+	us := all[1]
+	gateways := withTwoGateways(t, us)
+	y := newTally(t, eu)
+	command(t, eu, y.submit(tallyVersion{fault: "fail", spoutSite: "us", boltSite: "eu"}))
+	y.awaitAll(2)
+
+	t.Log("one gateway alone has acked tuples, and stays away while the other takes over")
+	gateways.processes[1].Kill()
+	y.jam()
+	gateways.processes[0].Kill()
+	gateways.start(t, 1)
+	awaitRoles(t, us, 1, "unreachable")
+	y.awaitAcks()
+	for ackers := 2; ackers <= 4; ackers++ {
+		command(t, eu, y.submit(tallyVersion{spoutSite: "us", boltSite: "eu", ackers: ackers}))
+	}
+	gateways.start(t, 0)
+	y.awaitAll(2)
+}
+
 func TestTuplesForARemovedBoltWaitForItsReturn(t *testing.T) {
 	eu := startWithoutJava(t, "", "eu", "us")[0]
 	y := newTally(t, eu)

@@ -115,10 +115,12 @@ func wiringOf(t *model.Topology) span.Wiring {
 func (w *drain) inherit(t, next *model.Topology, renamed map[string]string) {
 	remaining := map[string]bool{}
 	unknown := false
+	stays := w.backlog
 	var members []string
 	for _, p := range w.parts {
-		// A member without this version has not said what it has of earlier ones.
-		unknown = unknown || p.Placement == ""
+		// A member without this version has not said what it has of earlier ones, and neither has a gateway that is away.
+		unknown = unknown || p.Placement == "" || p.Unsynced
+		stays = stays || mayHaveMore(p, t.MultiSite.Span) && losesComponent(p, next.MultiSite.Plan, renamed)
 		if p.Placement != "" || p.Refused == "" {
 			members = append(members, p.Site)
 		}
@@ -132,7 +134,7 @@ func (w *drain) inherit(t, next *model.Topology, renamed map[string]string) {
 	if s := t.MultiSite.Succession; s != nil {
 		earlier = slices.DeleteFunc(slices.Clone(s.Earlier), func(old span.Wiring) bool { return !unknown && !remaining[old.ID] })
 	}
-	if w.backlog || len(earlier) > 0 {
+	if stays || len(earlier) > 0 {
 		next.MultiSite.Plan.Placement = next.MultiSite.Plan.Inheriting(t.MultiSite.Plan, members, renamed)
 	}
 	earlier = append(earlier, wiringOf(t))
@@ -140,4 +142,21 @@ func (w *drain) inherit(t, next *model.Topology, renamed map[string]string) {
 		earlier[i] = earlier[i].Renamed(renamed)
 	}
 	next.MultiSite.Succession = &span.Succession{Current: wiringOf(next), Earlier: earlier[max(len(earlier)-span.MaxEarlier, 0):]}
+}
+
+// mayHaveMore reports whether the gateways of a member may have acked more tuples than its part shows. The home is always a member of the
+// next version, which reports the tuples that it cannot deliver.
+func mayHaveMore(p span.Part, s span.Span) bool {
+	working := s.Order.Draining && !p.Drained && p.Site != s.Home
+	return p.Placement != "" && (p.Unsynced || working)
+}
+
+// losesComponent reports whether one of a member's components does not run there in the plan next.
+func losesComponent(p span.Part, next span.Plan, renamed map[string]string) bool {
+	for id := range p.Tasks {
+		if !slices.Contains(next.Placement.Sites[cmp.Or(renamed[id], id)], p.Site) {
+			return true
+		}
+	}
+	return false
 }
