@@ -545,7 +545,7 @@ docs:
   nimbus.topology.action.notifier.plugin.class: Java class that is told of submits, kills and other actions. See docs/operate/plugins.md.
   storm.cluster.metrics.consumer.register: Java classes that receive the metrics of the cluster, each a map of class and argument. See docs/operate/plugins.md.
   storm.cluster.metrics.consumer.publish.interval.secs: Seconds between two reports to the cluster metrics consumers.
-  nimbus.users: Users whom the authorizer of the UI lets see the cluster; unset means everybody. Nimbus does not restrict submits by it.
+  nimbus.users: Users whom the authorizer lets submit topologies and see the cluster, beside nimbus.groups. If both are unset, everybody may.
   storm.cluster.mode: Must be distributed for the daemons; local belongs to in-process clusters of Storm's tests.
   storm.local.dir: Directory where a daemon keeps its state on disk; relative to the Storm home.
   storm.local.hostname: Name under which this machine is known to the cluster; unset means what the system says.

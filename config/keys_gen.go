@@ -454,7 +454,7 @@ const (
 	NimbusTopologyBlobstoreDeletionDelayMs = "nimbus.topology.blobstore.deletion.delay.ms"
 	// NimbusTopologyValidator: Java class that checks each submitted topology. See docs/operate/plugins.md.
 	NimbusTopologyValidator = "nimbus.topology.validator"
-	// NimbusUsers: Users whom the authorizer of the UI lets see the cluster; unset means everybody. Nimbus does not restrict submits by it.
+	// NimbusUsers: Users whom the authorizer lets submit topologies and see the cluster, beside nimbus.groups. If both are unset, everybody may.
 	NimbusUsers                                         = "nimbus.users"
 	NimbusWorkerHeartbeatsRecoveryStrategyClass         = "nimbus.worker.heartbeats.recovery.strategy.class"
 	NumStatBuckets                                      = "num.stat.buckets"

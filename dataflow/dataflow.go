@@ -18,8 +18,8 @@ type Dataflow struct {
 	// CheckpointTimeout is how long a checkpoint may make no progress before the job rolls back. One that waits behind records which are
 	// being processed is making progress. The default is one minute.
 	CheckpointTimeout time.Duration
-	// KeyGroups is the number of tasks of each keyed operator, and so the most cores that it can use. To change it after the first
-	// submit, run "gust state rescale" with the new build. The default is 32.
+	// KeyGroups is the number of tasks of each keyed operator, and so the most cores that it can use. An update changes it, and so does
+	// "gust state rescale" with the new build after a kill. The default is 32.
 	KeyGroups int
 	// Workers is the number of worker processes of each replica on a cluster. The default is 1.
 	Workers int

@@ -32,7 +32,7 @@ func newRebalance() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rebalance TOPOLOGY",
 		Short: "Redistribute a topology, optionally with other numbers of workers or executors",
-		Long: "Only the workers whose executors change are restarted, or all of them if the conf or the resources change. With -w 0 the\n" +
+		Long: "Only the workers that the change concerns are restarted, which for most conf keys means all of them. With -w 0 the\n" +
 			"spouts keep running. With a wait they pause until the new workers are up, so that no tuple is lost.\n\n" +
 			"As in Storm, the values of -c also change the topology's conf. Keys that begin with nimbus., supervisor. or storm. only\n" +
 			"configure this command; use -t to change those.",
