@@ -33,9 +33,9 @@ func withTwoGateways(t *testing.T, s *gustcluster.Site) *pair {
 func awaitRoles(t *testing.T, s *gustcluster.Site, active int, other string) {
 	t.Helper()
 	poll().Check(t, hostOf(active)+" to be active, and the other gateway "+other, func() (bool, error) {
-		said, err := try(t, s, "site ls") // It fails until the first gateway has reported.
+		said, _ := try(t, s, "site ls") // It fails until the first gateway has reported.
 		text := strings.Join(strings.Fields(said), " ")
-		return strings.Contains(text, hostOf(active)+" active") && strings.Contains(text, hostOf(1-active)+" "+other), err
+		return strings.Contains(text, hostOf(active)+" active") && strings.Contains(text, hostOf(1-active)+" "+other), nil
 	})
 }
 
