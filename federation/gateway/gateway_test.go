@@ -274,7 +274,7 @@ func TestWhatCannotSpanSitesIsRefused(t *testing.T) {
 		{`{"count": "../us"}`, "", "not a valid site name"},
 		{`{"count": "us"}, "gust.shed": {"split/other": "oldest"}`, "", "has no stream other"},
 		{`{"count": "us"}, "gust.shed": {"split": "some"}`, "", "not some"},
-		{`{"count": []}`, "", "list of different sites"},
+		{`{"count": []}`, "", "a list of sites"},
 		{`{"spout": ["eu", "us", "asia"]}`, "", "2 tasks for 3 sites"},
 		{`{"count": "us"}, "storm.messaging.netty.tls.enable": true`, "", "TLS settings of its own"},
 		{`{"count": "us"}`, "$mastercoord-bg0", "Trident"},

@@ -7,6 +7,7 @@ package span
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -169,6 +170,31 @@ func (p Plan) FirstPlacement(conf, site config.Conf) (Placement, error) {
 	return first, nil
 }
 
+// Pinned returns a copy of conf whose first placement has components in the given sites, as far as the plan has them and enough of their
+// tasks. site is the conf of the home site.
+func (p Plan) Pinned(conf, site config.Conf, sites map[string][]string) (config.Conf, error) {
+	wishes := maps.Clone(conf.Map(config.GustTopologySites))
+	for _, c := range p.Components {
+		if n := len(sites[c.ID]); n > 0 && n <= c.Tasks() {
+			list := make([]any, n)
+			for i, name := range sites[c.ID] {
+				list[i] = name
+			}
+			wishes[c.ID] = list
+		}
+	}
+	pinned := maps.Clone(conf)
+	pinned[config.GustTopologySites] = wishes
+	delete(pinned, config.GustTopologySiteWorkers)
+	first, err := p.FirstPlacement(pinned, site)
+	workers := maps.Clone(conf.Map(config.GustTopologySiteWorkers))
+	maps.DeleteFunc(workers, func(name string, _ any) bool { return !first.Has(name) })
+	if len(workers) > 0 {
+		pinned[config.GustTopologySiteWorkers] = workers
+	}
+	return pinned, err
+}
+
 // sitesOf reads a site, a list of sites, or a label.
 func sitesOf(wish any, labels config.Conf) (sites []string, err error) {
 	text, _ := wish.(string)
@@ -184,8 +210,8 @@ func sitesOf(wish any, labels config.Conf) (sites []string, err error) {
 	}
 	for _, entry := range list {
 		site, _ := entry.(string)
-		if site == "" || slices.Contains(sites, site) {
-			return nil, fmt.Errorf("%v is not a site, a list of different sites, or %slabel", wish, labelMark)
+		if site == "" {
+			return nil, fmt.Errorf("%v is not a site, a list of sites, or %slabel", wish, labelMark)
 		}
 		sites = append(sites, site)
 	}

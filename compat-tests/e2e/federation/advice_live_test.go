@@ -133,3 +133,26 @@ func TestASiteReturnsToADataflowAsAdvised(t *testing.T) {
 	}
 	awaitWorkers(t, us, 1)
 }
+
+func TestATaskReachesAnotherSiteAsAdvised(t *testing.T) {
+	all := startWithoutJava(t, "", "eu", "us", "asia")
+	eu := all[0]
+	asia := all[2]
+	for _, daemon := range []string{gustcluster.Nimbus, gustcluster.Gateway} {
+		path := filepath.Join(confOf(asia, daemon), "storm.yaml")
+		text, err := os.ReadFile(path)
+		must(t, err, os.WriteFile(path, []byte(strings.ReplaceAll(string(text), "may: [run]", "may: []")), 0o600))
+	}
+	configure(t, asia, "")
+	y := newTally(t, eu)
+	command(t, eu, y.submit(tallyVersion{}))
+	y.awaitAll(2)
+
+	slide := advised(t, eu, "move tally us/tally", "site us moves its own tasks", "slide")
+	slide = strings.Fields(slide)[0] + " tally tally --to asia"
+	grant := advised(t, eu, slide, "does not let site eu run topologies", "site grant")
+	command(t, asia, grant+" eu run")
+	command(t, eu, slide)
+	awaitWorkers(t, all[1], 0)
+	y.awaitAcks()
+}

@@ -270,6 +270,26 @@ func TestAnUpdateRescalesTheStatesOfSites(t *testing.T) {
 	}
 }
 
+func TestARollbackFollowsAStateThatHasSlid(t *testing.T) {
+	eu := startWithoutJava(t, "", "eu", "us", "asia")[0]
+	y := newTally(t, eu)
+	command(t, eu, y.submit(tallyVersion{tasks: 3})+` -c gust.topology.site.workers={"us":1}`)
+	y.awaitAll(3)
+	awaitText(t, eu, "slide tally tally --to asia", "are now in site asia")
+
+	t.Log("a bad version is rolled back to one whose conf has the bolt in us")
+	y.jam()
+	y.fails(y.submit(tallyVersion{fault: "fail", boltSite: "asia", tasks: 3}), "fails more tuples than it acks")
+	y.awaitHealthy(3)
+	y.awaitAll(3)
+
+	t.Log("an update and a rollback follow the slide of one task")
+	command(t, eu, "slide tally tally --tasks 1 --to us")
+	command(t, eu, y.submit(tallyVersion{boltSite: "[asia, asia, us]", tasks: 3, ackers: 2}))
+	command(t, eu, "rollback tally")
+	y.awaitAll(3)
+}
+
 func TestAReleasedGatewayKeepsAVersionWithBufferedTuples(t *testing.T) {
 	all := startWithoutJava(t, "", "eu", "us")
 	eu := all[0]

@@ -63,6 +63,7 @@ func TestFaultyJarsAreRolledBack(t *testing.T) {
 		args := []string{"storm", "jar", "-c", "gust.topology.update=true", jar, "org.gust.compat.Faulty", name, r.out}
 		return append(args, trialConf(fault, "20")...)
 	}
+	r.expect(false, `"storm jar" submits a JAR`, "submit", jar)
 	r.expectRollbacks(submit,
 		faultyBuild{"open", "open or prepare has not returned in numbers"}, faultyBuild{"prepare", "this build is broken"},
 		faultyBuild{"execute", "this build is broken"}, faultyBuild{"fail", "more of its tuples fail than complete"})

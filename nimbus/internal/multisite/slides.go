@@ -10,7 +10,9 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
@@ -25,6 +27,7 @@ func (co *Coordinator) slide(ctx context.Context, r span.Slide) (none span.Slid,
 	if err := co.checkGatewayTerm(ctx, r.GatewayTerm); err != nil {
 		return none, err
 	}
+	co.awaitGrant(ctx, r.To)
 	co.mu.Lock()
 	defer co.mu.Unlock()
 	t := cmp.Or(co.Model.ByID(r.Topology), co.Model.BySiteName(r.Topology))
@@ -62,6 +65,19 @@ func (co *Coordinator) slide(ctx context.Context, r span.Slide) (none span.Slid,
 	return span.Slid{ID: t.ID, Placement: next}, err
 }
 
+// awaitGrant gives a grant that a reachable site has just made the time to appear in the gateway's report. checkTarget reports its absence.
+func (co *Coordinator) awaitGrant(ctx context.Context, site string) {
+	ctx, cancel := context.WithTimeout(ctx, 2*sitestore.ReportInterval)
+	defer cancel()
+	for {
+		report, err := co.Sites.Report(ctx)
+		terms, heard := report.Terms[site]
+		if err != nil || !heard || terms.Run || clock.Wait(ctx, sitestore.ReportInterval/10) != nil {
+			return
+		}
+	}
+}
+
 // checkTarget refuses a placement that the target site would refuse, according to its last report. Only this home site's topologies
 // count against its quota there, so the sum of CheckQuota can be computed here.
 func (co *Coordinator) checkTarget(ctx context.Context, t *model.Topology, site string, p span.Placement) error {
@@ -69,8 +85,11 @@ func (co *Coordinator) checkTarget(ctx context.Context, t *model.Topology, site 
 	if err != nil {
 		return err
 	}
-	if report.Stale || !report.Terms[site].Run {
-		return apierr.Invalid("Site %s is not a peer, is unreachable, or does not let site %s run topologies; see gust site ls", site, t.MultiSite.Here)
+	switch terms, heard := report.Terms[site]; {
+	case report.Stale || !heard:
+		return apierr.Invalid("Site %s is not a peer, or is unreachable; see gust site ls", site)
+	case !terms.Run:
+		return apierr.Invalid("Site %s does not let site %s run topologies; its operator can allow that with gust site grant", site, t.MultiSite.Here)
 	}
 	parts := map[string]span.Part{}
 	for _, part := range report.Parts {

@@ -70,6 +70,26 @@ func (c *Controller) checkSites(ctx context.Context, t, next *model.Topology, x 
 	return c.checkConversion(ctx, t, next, x)
 }
 
+// readmitInPlace returns a copy of an earlier version whose components stay in the sites where they run now. The placement in its own conf
+// is refused after keyed state has slid to another site, or after one of its sites has been removed.
+func (c *Controller) readmitInPlace(ctx context.Context, t *model.Topology, code *model.Code, renamed map[string]string) (*model.Submission, error) {
+	sites := map[string][]string{}
+	for id, now := range t.MultiSite.Plan.Placement.Sites {
+		sites[cmp.Or(renamed[id], id)] = now
+		if site := t.MultiSite.Plan.Placement.OnlySite(id); site != "" {
+			sites[cmp.Or(renamed[id], id)] = []string{site}
+		}
+	}
+	plan, err := span.NewPlan(code.Conf, code.System, code.Tasks)
+	if err == nil {
+		code.Conf, err = plan.Pinned(code.Conf, c.cfg.Conf, sites)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return c.Intake.Readmit(ctx, t, code)
+}
+
 // orderDrain tells the members of a topology, if it has any, to drain or to resume.
 func (c *Controller) orderDrain(ctx context.Context, id string, drain bool) error {
 	t := c.Model.ByID(id)

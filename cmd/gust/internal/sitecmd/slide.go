@@ -127,5 +127,9 @@ func slide(cmd *cobra.Command, conf config.Conf, r span.Slide, asJSON bool) erro
 	if err != nil || r.DryRun {
 		return err
 	}
-	return multisite.AwaitSlide(cmd.Context(), slid, func(ctx context.Context) (sitestore.Report, error) { return siteReport(ctx, conf) })
+	err = multisite.AwaitSlide(cmd.Context(), slid, func(ctx context.Context) (sitestore.Report, error) { return siteReport(ctx, conf) })
+	if err == nil && !asJSON && slid.Placement.Bringing != nil {
+		fmt.Fprintln(cmd.OutOrStdout(), "the tasks and their keyed state are now in site", r.To)
+	}
+	return err
 }
