@@ -33,9 +33,10 @@ import (
 type knownFile[T any] struct {
 	reader *reader[T]
 	path   string
-	// head and first are those of its version. Each is 0 if it is unknown.
-	head  uint32
-	first uint32
+	// head, first and displaces are those of its version. Each is 0 if it is unknown.
+	displaces uint32
+	head      uint32
+	first     uint32
 	// listed is its time of modification when it was found at the path. It may have been read later, and under another name.
 	listed   int64
 	at       position
@@ -65,7 +66,7 @@ func (r *reader[T]) note(f *knownFile[T], v version, at position, finished bool)
 	r.source.mu.Lock()
 	defer r.source.mu.Unlock()
 	if f == nil {
-		f = &knownFile[T]{reader: r, path: v.path, head: v.head, first: v.first, listed: v.stamp.modified}
+		f = &knownFile[T]{reader: r, path: v.path, head: v.head, first: v.first, displaces: v.displaces, listed: v.stamp.modified}
 	}
 	f.at = at
 	f.finished = finished

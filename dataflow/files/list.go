@@ -103,21 +103,26 @@ func (s *source[T]) splitsOf(path string, info fs.FileInfo) ([]dataflow.Split, e
 	if err != nil || !s.isAtRest(v.stamp) {
 		return nil, err
 	}
-	splits := []dataflow.Split{{ID: v.id(), Number: numberOf(path)}}
-	if byContents {
-		splits[0].Number = uint64(v.head)
-	}
+	splits := []dataflow.Split{splitFor(v, v.head, byContents)}
 	if earlier == nil {
 		return splits, nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if byContents && earlier.isDisplacedBy(v) {
+	if earlier.isDisplacedBy(v) {
 		notice := v
 		notice.displaces = earlier.head
-		splits = append(splits, dataflow.Split{ID: notice.id(), Number: uint64(earlier.head)})
+		splits = append(splits, splitFor(notice, earlier.head, byContents))
 	}
 	return splits, s.checkEdit(earlier, v)
+}
+
+// splitFor returns the split of a version for the task that reads the file with a head at its path.
+func splitFor(v version, head uint32, byContents bool) dataflow.Split {
+	if byContents {
+		return dataflow.Split{ID: v.id(), Number: uint64(head)}
+	}
+	return dataflow.Split{ID: v.id(), Number: numberOf(v.path)}
 }
 
 // ExcludeOutput receives the directories of the dataflow's file sinks when it is built.

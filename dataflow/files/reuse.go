@@ -4,29 +4,25 @@ package files
 
 // This file handles a name that several files have in turn, and reports the files of which it is uncertain whether they are new.
 //
-// A file that has the name and the text of an earlier one is new if another file had the name in between. That other file has another head,
-// and so another task. The listing that finds it therefore adds a second split, a notice, for the task of the file that it displaces. A
+// A file that has the name and the text of an earlier one is new if another file had the name in between. That other file usually has another
+// head, and so another task. The listing that finds it therefore adds a second split, a notice, for the task of the file that it displaces. A
 // notice has no records, and only stays in that task's checkpoints.
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 )
 
-// isDisplacedBy reports whether the version v at the path of f belongs to another file.
+// isDisplacedBy reports whether the version v at the path of f belongs to another file. One without records may be f while it is rewritten.
 func (f *knownFile[T]) isDisplacedBy(v version) bool {
-	return f.head != 0 && f.at.Place.Offset > 0 && v.head != f.head && v.stamp.modified > f.listed
+	read := version{head: f.head, first: f.first}
+	return f.displaces == 0 && f.head != 0 && v.head != 0 && read.differs(v) && v.stamp.modified > f.listed
 }
 
 // wasDisplaced reports whether another file has had the path of f before the version v. It needs s.mu.
 func (s *source[T]) wasDisplaced(f *knownFile[T], v version) bool {
-	if f.head == 0 {
-		return false
-	}
-	for other := range s.known[clue{path: f.path}] {
-		between := f.listed < other.listed && other.listed < v.stamp.modified
-		if between && (version{head: f.head, first: f.first}).differs(version{head: other.head, first: other.first}) {
+	for notice := range s.known[clue{path: f.path}] {
+		if f.head != 0 && notice.displaces == f.head && f.listed < notice.listed && notice.listed < v.stamp.modified {
 			return true
 		}
 	}
@@ -36,20 +32,17 @@ func (s *source[T]) wasDisplaced(f *knownFile[T], v version) bool {
 // takeNotice ends the split of a notice. No file has the size of its position, so it never counts as a version that has been read.
 func (f *fileReader[T]) takeNotice(out output[T]) error {
 	s := f.reader.source
-	var read []place
+	var last position
 	s.mu.Lock()
 	for earlier := range s.known[clue{path: f.path}] {
-		if earlier.head == f.displaces && earlier.at.Place.Offset > 0 {
-			read = append(read, earlier.at.Place)
+		if earlier.head == f.displaces && earlier.listed < f.stamp.modified && earlier.at.Modified > last.Modified {
+			last = earlier.at
 		}
 	}
 	s.mu.Unlock()
-	if len(read) > 0 {
-		shortest := slices.MinFunc(read, func(a, b place) int { return cmp.Compare(a.Offset, b.Offset) })
-		// The head has changed although the text is still there. The task of the new head reports any error.
-		if same, _ := s.begins(f.path, shortest); same {
-			f.warnOfSeam(shortest)
-		}
+	// The first record may have changed although its text is still there. The task of the new version reports any error.
+	if same, _ := s.begins(f.path, last.Place); same && last.Place.Offset > 0 {
+		f.warnOfSeam(last.Place)
 	}
 	f.saved = position{Size: -1, Modified: f.stamp.modified}
 	return f.end(out)
@@ -75,7 +68,7 @@ func (f *fileReader[T]) warnOfCopy(v version) {
 	s.mu.Lock()
 	for _, known := range s.candidates(v, v.path) {
 		rotated := known.path != v.path && slices.Contains(stemsOf(v.path), stemOf(known.path))
-		if rotated && known.finished && known.at.Modified <= v.stamp.modified {
+		if rotated && known.finished && known.head == v.head && v.head != 0 && known.at.Modified <= v.stamp.modified {
 			original = *known
 		}
 	}

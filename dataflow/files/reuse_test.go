@@ -73,7 +73,28 @@ func TestAFileThatReturnsAfterAnotherIsNew(t *testing.T) {
 		r.expect("status", "down\nfor good\n", "[down for good]", "")
 		r.expect("status", "down\nfor good\nand all\n", "[and all]", "")
 		r.expect("status", "", "[]", "")
-		r.expect("status", "down\n", "[down]", "")
+		r.expect("status", "down\nfor good\nand all\nagain\n", "[again]", "")
+	})
+}
+
+func TestAnOlderFileThatReplacesANewerOneMayGrow(t *testing.T) {
+	inEachLayout(t, textLines, func(r *rewriting[string]) {
+		r.second = 10
+		r.expect("current", "a\n", "[a]", "")
+		r.second = 5
+		r.expect("current", "b\n", "[b]", "")
+		r.second = 20
+		r.expect("current", "b\nc\n", "[c]", "")
+		r.expect("current", "b\nc\nd\n", "[d]", "")
+	})
+}
+
+func TestLogsWithOneCommentAreToldApart(t *testing.T) {
+	inEachLayout(t, textLines, func(r *rewriting[string]) {
+		r.expect("log", "#v1\na\n", "[#v1 a]", "")
+		r.expect("log", "#v1\nb\n", "[#v1 b]", "")
+		r.expect("log", "#v1\nb\nc\n", "[c]", "")
+		r.expect("log", "#v1\na\n", "[#v1 a]", "")
 	})
 }
 
@@ -97,6 +118,8 @@ func TestDoubtsAboutTheRowsOfACSVFile(t *testing.T) {
 	inEachLayout(t, func(dir string) dataflow.Source[pair] { return CSV[pair](dir) }, func(r *rewriting[pair]) {
 		r.expect("growing", "a,b\n1,2", "[{1 2}]", "")
 		r.expect("growing", "a,b\n1,23\n", "[{1 23}]", "line 2 of "+r.dir+"/growing was read before it was complete")
+		r.expect("day.csv", "a,b\n", "[]", "")
+		r.expect("day-1.csv", "a,b\n8,9\n", "[{8 9}]", "")
 		r.expect("joined", "a,b\na,a\na,b\n4,5\n", "[{a a} {4 5}]", "")
 		r.expect("mixed", "a,b\nb,a\n7,6\n", "[{b a} {7 6}]", "line 2: it has the header's names in another order")
 	})
