@@ -215,12 +215,8 @@ func (p Plan) Inheriting(old Plan, members []string, renamed map[string]string) 
 	next.Had = map[string][]byte{}
 	for _, site := range members {
 		ran := map[string]bool{}
-		for _, c := range old.Components {
-			for task := c.First; task <= c.Last; task++ {
-				if old.Placement.SiteOf(c, task) == site || old.Placement.Ran(site, uint64(task)) {
-					ran[cmp.Or(renamed[c.ID], c.ID)] = true
-				}
-			}
+		for _, id := range old.ComponentsOf(site) {
+			ran[cmp.Or(renamed[id], id)] = true
 		}
 		bits := make([]byte, maxTasks/8+1)
 		for _, c := range p.Components {
@@ -232,6 +228,19 @@ func (p Plan) Inheriting(old Plan, members []string, renamed map[string]string) 
 	}
 	next.Had = p.hadWith(next)
 	return next
+}
+
+// ComponentsOf returns the components of which a task runs or ran in a site.
+func (p Plan) ComponentsOf(site string) (ids []string) {
+	for _, c := range p.Components {
+		for task := c.First; task <= c.Last; task++ {
+			if p.Placement.SiteOf(c, task) == site || p.Placement.Ran(site, uint64(task)) {
+				ids = append(ids, c.ID)
+				break
+			}
+		}
+	}
+	return ids
 }
 
 // OnlySite returns the site that runs all tasks of a component, or "" if there is none.

@@ -41,6 +41,14 @@ func (t *Target) of(state, bolt string) (name, part string, tasks int32) {
 	return next + rest, strings.TrimPrefix(rest, "/"), t.Tasks[next]
 }
 
+// OmitUndone leaves out the renames whose new name has states. It serves the rollback of a failed version, whose own rename has then not
+// happened, because a leftover state was in its way.
+func (t *Target) OmitUndone(states []relay.State) {
+	maps.DeleteFunc(t.Renamed, func(_, to string) bool {
+		return slices.ContainsFunc(states, func(s relay.State) bool { return s.Component == to || s.Bolt == to })
+	})
+}
+
 // Changes describes what must be done to states so that they fit. The error names a state that is in the way of a renamed one.
 func (t *Target) Changes(states []relay.State) (changes []Component, _ error) {
 	for _, s := range states {

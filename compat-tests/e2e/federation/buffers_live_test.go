@@ -288,6 +288,26 @@ func TestARollbackFollowsAStateThatHasSlid(t *testing.T) {
 	command(t, eu, y.submit(tallyVersion{boltSite: "[asia, asia, us]", tasks: 3, ackers: 2}))
 	command(t, eu, "rollback tally")
 	y.awaitAll(3)
+
+	t.Log("a rollback undoes a rename, but not the slide after it")
+	command(t, eu, "slide tally tally --from us --to asia")
+	command(t, eu, y.submit(tallyVersion{bolt: "sum", boltSite: "asia", tasks: 3})+" --rename tally=sum")
+	y.awaitAll(3)
+	command(t, eu, "slide tally sum --to eu")
+	command(t, eu, "rollback tally")
+	y.awaitAll(3)
+}
+
+func TestARenameThatAMemberCannotMakeIsRolledBack(t *testing.T) {
+	eu := startWithoutJava(t, "", "eu", "us")[0]
+	y := newTally(t, eu)
+	command(t, eu, y.submit(tallyVersion{bolt: "first"}))
+	y.awaitAll(2)
+	command(t, eu, y.submit(tallyVersion{})+" --remove first")
+	must(t, os.Truncate(filepath.Join(y.dir, "acked"), 0))
+	y.awaitAll(2)
+	y.fails(y.submit(tallyVersion{bolt: "first"})+" --rename tally=first", "was rolled back to version 2", "cannot rename tally to first")
+	y.awaitAll(2)
 }
 
 func TestAReleasedGatewayKeepsAVersionWithBufferedTuples(t *testing.T) {

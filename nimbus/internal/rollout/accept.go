@@ -147,11 +147,11 @@ func (c *Controller) readmit(ctx context.Context, t *model.Topology, v *model.Ve
 		}
 	}
 	delete(code.Conf, config.GustUpdateClient)
-	original := maps.Clone(code.Conf)
-	s, err := c.Intake.Readmit(ctx, t, code)
-	if err != nil && t.MultiSite != nil && !t.IsDataflow() {
-		code.Conf = original
-		s, err = c.readmitInPlace(ctx, t, code, renamed)
+	var s *model.Submission
+	if t.MultiSite != nil && !t.IsDataflow() {
+		s, err = c.readmitInSites(ctx, t, code, renamed)
+	} else {
+		s, err = c.Intake.Readmit(ctx, t, code)
 	}
 	if err != nil {
 		return nil, err

@@ -115,11 +115,14 @@ func (c *Controller) conversion(t *model.Topology, x *model.Version) rescale.Opt
 	return o
 }
 
-// dueChanges returns what has to be done to the states as they are now.
-func (c *Controller) dueChanges(ctx context.Context, o rescale.Options) ([]rescale.Component, error) {
+// dueChanges returns what has to be done to the states as they are now, for the version x.
+func (c *Controller) dueChanges(ctx context.Context, o rescale.Options, x *model.Version) ([]rescale.Component, error) {
 	listing, err := relay.List().Ask(ctx, c.States, o.Scope, "", struct{}{})
 	if err != nil {
 		return nil, err
+	}
+	if x.Kind == update.Reverted {
+		o.Target.OmitUndone(listing.States)
 	}
 	return o.Target.Changes(listing.States)
 }
@@ -141,7 +144,7 @@ func (c *Controller) checkConversion(ctx context.Context, t, next *model.Topolog
 	if !x.Converts || x.Kind == update.Reverted {
 		return nil
 	}
-	changes, err := c.dueChanges(ctx, o)
+	changes, err := c.dueChanges(ctx, o, x)
 	if err != nil || len(changes) == 0 {
 		return err
 	}
@@ -198,7 +201,7 @@ func (d *driver) convert(ctx context.Context, t *model.Topology, x *model.Versio
 	}
 	o.Waiting = func(why error) { report(fmt.Sprintf("converting its keyed state: %.500s", why)) }
 	states := heldStates{d.Controller, t.ID, d.Model.Term()}
-	changes, err := d.dueChanges(ctx, o)
+	changes, err := d.dueChanges(ctx, o, x)
 	patient := false
 	if err == nil && len(changes) > 0 {
 		o.Progress(0, 0)

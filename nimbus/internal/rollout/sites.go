@@ -17,10 +17,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -70,9 +72,15 @@ func (c *Controller) checkSites(ctx context.Context, t, next *model.Topology, x 
 	return c.checkConversion(ctx, t, next, x)
 }
 
-// readmitInPlace returns a copy of an earlier version whose components stay in the sites where they run now. The placement in its own conf
-// is refused after keyed state has slid to another site, or after one of its sites has been removed.
-func (c *Controller) readmitInPlace(ctx context.Context, t *model.Topology, code *model.Code, renamed map[string]string) (*model.Submission, error) {
+// readmitInSites returns a copy of an earlier version with the placement in its conf. That is impossible after keyed state has slid to
+// another site, or after one of its sites has been removed. The components then stay where they run now.
+func (c *Controller) readmitInSites(ctx context.Context, t *model.Topology, code *model.Code, renamed map[string]string) (*model.Submission, error) {
+	code.Conf[config.GustStateTakeStale] = false // That was a decision about the states of its own time.
+	original := maps.Clone(code.Conf)
+	if s, err := c.Intake.Readmit(ctx, t, code); err == nil && renamesInPlace(t, s.State, renamed) {
+		return s, nil
+	}
+	code.Conf = original
 	sites := map[string][]string{}
 	for id, now := range t.MultiSite.Plan.Placement.Sites {
 		sites[cmp.Or(renamed[id], id)] = now
@@ -88,6 +96,16 @@ func (c *Controller) readmitInPlace(ctx context.Context, t *model.Topology, code
 		return nil, err
 	}
 	return c.Intake.Readmit(ctx, t, code)
+}
+
+// renamesInPlace reports whether each component that gets another name in next stays in its site.
+func renamesInPlace(t, next *model.Topology, renamed map[string]string) bool {
+	for from, to := range renamed {
+		if t.MultiSite.Plan.Placement.OnlySite(from) != next.MultiSite.Plan.Placement.OnlySite(to) {
+			return false
+		}
+	}
+	return true
 }
 
 // orderDrain tells the members of a topology, if it has any, to drain or to resume.

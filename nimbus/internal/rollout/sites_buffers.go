@@ -120,7 +120,7 @@ func (w *drain) inherit(t, next *model.Topology, renamed map[string]string) {
 	for _, p := range w.parts {
 		// A member without this version has not said what it has of earlier ones, and neither has a gateway that is away.
 		unknown = unknown || p.Placement == "" || p.Unsynced
-		stays = stays || mayHaveMore(p, t.MultiSite.Span) && losesComponent(p, next.MultiSite.Plan, renamed)
+		stays = stays || mayHaveMore(p, t.MultiSite.Span) && losesComponent(p.Site, t.MultiSite.Plan, next.MultiSite.Plan, renamed)
 		if p.Placement != "" || p.Refused == "" {
 			members = append(members, p.Site)
 		}
@@ -151,12 +151,9 @@ func mayHaveMore(p span.Part, s span.Span) bool {
 	return p.Placement != "" && (p.Unsynced || working)
 }
 
-// losesComponent reports whether one of a member's components does not run there in the plan next.
-func losesComponent(p span.Part, next span.Plan, renamed map[string]string) bool {
-	for id := range p.Tasks {
-		if !slices.Contains(next.Placement.Sites[cmp.Or(renamed[id], id)], p.Site) {
-			return true
-		}
-	}
-	return false
+// losesComponent reports whether a component that runs or ran in a site under the plan old does not run there under next.
+func losesComponent(site string, old, next span.Plan, renamed map[string]string) bool {
+	return slices.ContainsFunc(old.ComponentsOf(site), func(id string) bool {
+		return !slices.Contains(next.Placement.Sites[cmp.Or(renamed[id], id)], site)
+	})
 }

@@ -26,7 +26,6 @@ func spoutIn(id, site string) *model.Topology {
 func partsWith(us span.Part) []span.Part {
 	us.Site = "us"
 	us.Placement = "0.0"
-	us.Tasks = map[string]int{"events": 1}
 	return []span.Part{{Site: "eu", Placement: "0.0"}, us}
 }
 
@@ -44,6 +43,17 @@ func TestASiteThatMayHaveAckedTuplesStaysAMember(t *testing.T) {
 		if at := next.MultiSite.Plan.Placement; at.Has("us") != c.stays || at.Ran("us", 1) != c.stays {
 			t.Errorf("%s: got the placement %+v", name, at)
 		}
+	}
+}
+
+func TestASiteStaysWhoseAbsentGatewayMayHaveTuplesFromBeforeASlide(t *testing.T) {
+	slid := spoutIn("a", "us")
+	slid.MultiSite.Plan.Placement.Sites["events"] = []string{"eu"}
+	slid.MultiSite.Plan.Placement.Had = map[string][]byte{"us": {1 << 1}}
+	next := spoutIn("b", "eu")
+	(&drain{parts: partsWith(span.Part{Drained: true, Unsynced: true})}).inherit(slid, next, nil)
+	if at := next.MultiSite.Plan.Placement; !at.Ran("us", 1) {
+		t.Errorf("got the placement %+v", at)
 	}
 }
 
