@@ -24,7 +24,7 @@ import "embed"
 //go:embed dataflow/internal/gotype/*[^t].go dataflow/internal/gotype/format.go
 //go:embed dataflow/internal/graph/*[^t].go
 //go:embed dataflow/internal/host/*[^t].go dataflow/internal/host/layout.go dataflow/internal/host/report.go dataflow/internal/host/slot.go
-//go:embed dataflow/internal/jsonform/*[^t].go
+//go:embed dataflow/internal/jsonform/*[^t].go dataflow/internal/jsonform/inexact.go
 //go:embed dataflow/internal/jsontext/*[^t].go dataflow/internal/jsontext/special_amd64.s
 //go:embed dataflow/internal/keyed/*[^t].go dataflow/internal/keyed/convert.go dataflow/internal/keyed/keytext.go dataflow/internal/keyed/layout.go
 //go:embed dataflow/internal/mesh/*[^t].go dataflow/internal/mesh/connect.go
