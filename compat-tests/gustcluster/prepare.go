@@ -49,6 +49,9 @@ func Prepare(tb testing.TB, o Options) *Site {
 		if err := s.CheckCopies(); err != nil {
 			tb.Error(err)
 		}
+		if tb.Failed() {
+			s.logWorkerErrors(tb)
+		}
 	})
 	return s
 }

@@ -108,7 +108,7 @@ func TestFaults(t *testing.T) {
 		c.refused("wrong checksum", "import", "counts", dir, "--export", first.ID, "--force")
 		c.refused("wrong checksum", "exports", dir, first.ID, "--verify")
 	})
-	newer := func(b []byte) []byte { return bytes.Replace(b, []byte(`"version":1`), []byte(`"version":2`), 1) }
+	newer := func(b []byte) []byte { return bytes.Replace(b, []byte(`"version":1`), []byte(`"version":99`), 1) }
 	c.withFile(filepath.Join(dir, same.ID+".json"), newer, func() { c.refused("newer release", "import", "counts", dir, "--force") })
 	c.expect("counts", final)
 
