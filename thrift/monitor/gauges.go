@@ -11,6 +11,10 @@ const GaugesField = 1000
 // CrashLoop is the number of restarts from which a worker or a child process counts as unable to run.
 const CrashLoop = 3
 
+// PlannedExit is the exit code of a Java worker that restarts to read a persistent window again, after Storm has rolled back the checkpoint
+// in which its predecessor was stopped.
+const PlannedExit = 75
+
 // Gauges are the measurements of one worker.
 type Gauges struct {
 	// EverySecs is the time between two reports of statistics.

@@ -8,6 +8,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gust-stream/gust/config"
@@ -112,11 +113,17 @@ func countCompletions(t *model.Topology, now *stats.Topology, acksExpected bool)
 // latestDeath describes a death of a worker, a child process or a linked component that is still being reported, or returns "".
 func (d *driver) latestDeath(t *model.Topology, now *stats.Topology) string {
 	for _, w := range now.Workers {
-		if deaths := d.Detector.DeathsOf(t.ID, model.Slot{Node: w.Supervisor, Port: int64(w.Port)}, d.Now()); len(deaths.Times) > 0 {
+		if deaths := d.Detector.DeathsOf(t.ID, model.Slot{Node: w.Supervisor, Port: int64(w.Port)}, d.Now()); isCrash(deaths) {
 			return workerDeath(w.Host, int64(w.Port), deaths.Why)
 		}
 	}
 	return componentTrouble(now).why
+}
+
+// isCrash reports whether the latest death of a worker counts against its version. A planned restart does so only as part of a crash loop.
+func isCrash(deaths model.WorkerDeaths) bool {
+	planned := strings.HasSuffix(deaths.Why, fmt.Sprintf("exited with code %d", monitor.PlannedExit))
+	return len(deaths.Times) > 0 && (!planned || len(deaths.Times) >= monitor.CrashLoop)
 }
 
 func workerDeath(host string, port int64, why string) string {

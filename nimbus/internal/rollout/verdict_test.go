@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
 func TestVerdict(t *testing.T) {
@@ -56,5 +57,17 @@ func TestVerdict(t *testing.T) {
 				t.Errorf("got %+v, want %s with %q", got, c.status, c.why)
 			}
 		})
+	}
+}
+
+func TestAPlannedRestartIsNoCrash(t *testing.T) {
+	for _, c := range []struct {
+		why    string
+		deaths int
+		want   bool
+	}{{"", 0, false}, {"exited with code 1", 1, true}, {"exited with code 75", 2, false}, {"exited with code 75", 3, true}, {"exited with code 175", 1, true}} {
+		if got := isCrash(model.WorkerDeaths{Why: c.why, Times: make([]time.Time, c.deaths)}); got != c.want {
+			t.Errorf("%d deaths, the last of which has %s: got %t", c.deaths, c.why, got)
+		}
 	}
 }

@@ -5,7 +5,7 @@ package io.github.guststream.state;
 import java.util.List;
 import java.util.function.Consumer;
 import org.apache.storm.task.TopologyContext;
-import org.apache.storm.utils.Utils;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a persistent window consistent with its three states when a task starts.
@@ -26,10 +26,19 @@ final class WindowStates {
     private static final String POLICIES = "-window-systemstate";
     private static final String TASK_DATA = WindowStates.class.getName();
 
+    /** Tells Nimbus that the end of the worker is no fault of its version. It is monitor.PlannedExit in Go. */
+    private static final int PLANNED_EXIT = 75;
+
     /** Ends the worker with a reason. Tests replace it. */
-    static Consumer<String> exit = reason -> Utils.exitProcess(1, reason);
+    static Consumer<String> exit = WindowStates::halt;
 
     private WindowStates() {}
+
+    /** Skips Storm's shutdown hooks, which would replace the exit code after a second. */
+    private static void halt(String reason) {
+        LoggerFactory.getLogger(WindowStates.class).warn(reason);
+        Runtime.getRuntime().halt(PLANNED_EXIT);
+    }
 
     /** Takes each state that a task has opened. */
     static void opened(String namespace, TaskState state, TopologyContext context) {
