@@ -67,6 +67,10 @@ func TestFaultyJarsAreRolledBack(t *testing.T) {
 	r.expectRollbacks(submit,
 		faultyBuild{"open", "open or prepare has not returned in numbers"}, faultyBuild{"prepare", "this build is broken"},
 		faultyBuild{"execute", "this build is broken"}, faultyBuild{"fail", "more of its tuples fail than complete"})
+	r.expect(true, "running and healthy", submit("restart")...)
+	if _, err := os.Stat(filepath.Join(r.out, "restarted")); err != nil {
+		t.Errorf("the worker has not restarted: %v", err)
+	}
 	r.expect(true, "but no tuple was seen.", append(submit("idle"), "topology.message.timeout.secs=3", "gust.worker.java.fast=true")...)
 }
 

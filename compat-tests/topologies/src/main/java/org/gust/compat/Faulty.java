@@ -2,6 +2,7 @@
 
 package org.gust.compat;
 
+import java.io.File;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.storm.spout.SpoutOutputCollector;
@@ -15,11 +16,13 @@ import org.apache.storm.tuple.Fields;
 import org.apache.storm.tuple.Tuple;
 import org.apache.storm.tuple.Values;
 import org.apache.storm.utils.Utils;
+import org.gust.compat.part.Ledger;
 
 /**
  * A spout and a bolt with the fault {@code compat.fault}. The spout blocks in {@code open} or is {@code idle}. The bolt crashes in
  * {@code prepare} or in {@code execute}, or it has to {@code hang} in prepare or to {@code fail} every tuple. With
- * {@code heap}, it needs 80 MB, and with {@code restored} it crashes on restored fields.
+ * {@code heap}, it needs 80 MB, and with {@code restored} it crashes on restored fields. With {@code restart}, its first worker ends as one
+ * does that must read a window again.
  * {@code compat.bolt} chooses a build of the bolt with other fields.
  */
 public final class Faulty {
@@ -108,6 +111,8 @@ public final class Faulty {
                 ballast = new byte[80 << 20];
             } else if ("hang".equals(fault)) {
                 Utils.sleep(3_600_000);
+            } else if ("restart".equals(fault) && new File((String) conf.get(Ledger.OUT), "restarted").mkdirs()) {
+                Runtime.getRuntime().halt(75);
             }
         }
 
