@@ -10,6 +10,9 @@ package engine
 // Each task then commits its store and tells its operator, and only after that may it pass the next barrier, so a store never has two
 // prepared batches. A crash leaves every task with n either committed or prepared, or else leaves none with n committed.
 //
+// An inbox commits n only after all other tasks have. If it alone had committed n, an upgrade that removes it would drop n, and the entries
+// that it has acknowledged would be missing when it returns.
+//
 // Starting n+1 as soon as all tasks have prepared n would be safe too. But a task whose commit waits for a lost replica host would then
 // stop at the next barrier, and the job would have no output until that host was replaced. Waiting until all operators have been told
 // would be too late: a task that a slow sink holds up within a turn is told only after it, and the sink's work counts as progress only
@@ -26,6 +29,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/dataflow/internal/recovery"
+	"github.com/gust-stream/gust/topology"
 )
 
 const (
@@ -57,6 +61,10 @@ type checkpoints struct {
 	last                                   int64     // the checkpoint with which the attempt ends, or 0
 	changed                                bool      // a task has worked since the latest start
 	urgent                                 bool      // a task has asked for a checkpoint since then
+
+	// inboxes counts the worker's inboxes that have yet to commit the latest checkpoint, and inboxesWait says that they have not been asked.
+	inboxes     int
+	inboxesWait bool
 
 	endedTasks, finalTasks int   // tasks that have ended, and those that have passed a barrier after that
 	final                  int64 // the checkpoint that has the final state of this worker's tasks, or 0
@@ -100,6 +108,11 @@ func (a *attempt) lagging() *peer {
 	return nil
 }
 
+func (s *stage) isInbox() bool { return topology.IsInboxLabel(s.StateType) }
+
+// isAhead reports whether the worker's tasks have committed the latest checkpoint, apart from its inboxes.
+func (a *attempt) isAhead() bool { return a.committed == a.started && a.uncommitted == a.inboxes }
+
 func (a *attempt) flags() flags {
 	var f flags
 	// In the order of the flags' bits.
@@ -107,6 +120,9 @@ func (a *attempt) flags() flags {
 		if set {
 			f |= 1 << i
 		}
+	}
+	if a.isAhead() && slices.ContainsFunc(a.stages, (*stage).isInbox) {
+		f |= flagAhead
 	}
 	return f
 }
@@ -130,6 +146,9 @@ func (e *Engine) checkpoint(a *attempt) {
 	if a.prepared > a.committed &&
 		(started > a.started || a.all(func(s *status) bool { return s.prepared >= a.prepared }) || e.tuning.Broken == RuleAllPrepared) {
 		e.commit(a)
+	}
+	if a.inboxesWait && a.isAhead() && a.all(func(s *status) bool { return s.started == a.started && s.flags&flagAhead != 0 }) {
+		e.commitInboxes(a)
 	}
 	if a.last == 0 && a.steady && (e.stopping || e.canMove(a)) {
 		a.propose(a.prepared + 2)
@@ -260,14 +279,38 @@ func (e *Engine) commit(a *attempt) {
 	n := a.prepared
 	a.committed, a.unnotified = n, len(a.tasks)
 	e.latest().Committed, e.latest().Duration = true, e.now.Sub(a.startedAt)
-	txid := int64(a.txid.At(n))
 	for _, t := range a.tasks {
-		e.callFor(t, "commit a checkpoint", func() error { return t.store.Commit(txid) }, func() {
-			t.committed, e.known = n, n
-			a.uncommitted--
-			e.consider(t)
-		})
+		if t.stage.isInbox() {
+			a.inboxes++
+			a.inboxesWait = true
+		} else {
+			e.commitStore(t)
+		}
 	}
+}
+
+func (e *Engine) commitInboxes(a *attempt) {
+	a.inboxesWait = false
+	for _, t := range a.tasks {
+		if t.stage.isInbox() {
+			e.commitStore(t)
+		}
+	}
+}
+
+func (e *Engine) commitStore(t *task) {
+	a := t.attempt
+	n := a.committed
+	txid := int64(a.txid.At(n))
+	e.callFor(t, "commit a checkpoint", func() error { return t.store.Commit(txid) }, func() {
+		t.committed = n
+		e.known = n
+		a.uncommitted--
+		if t.stage.isInbox() {
+			a.inboxes--
+		}
+		e.consider(t)
+	})
 }
 
 // notified records that a task's operator has been told of a commit.

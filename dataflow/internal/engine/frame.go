@@ -57,7 +57,7 @@ const (
 	phaseOpen     // its operators are open
 )
 
-type flags uint8
+type flags uint16
 
 const (
 	flagFull      flags = 1 << iota // the worker has too many changes that are not committed, so all sources must pause
@@ -68,6 +68,7 @@ const (
 	flagComplete                    // it has seen all workers settle, and is exiting
 	flagPulse                       // changes now and then while its tasks work off what precedes a barrier
 	flagCommitted                   // its tasks have committed the latest checkpoint that has started
+	flagAhead                       // the job has inboxes, and the worker's other tasks have committed that checkpoint
 )
 
 // status is all that a worker tells the others about itself. It is sent whenever it changes, and replaces the previous one.
@@ -90,7 +91,7 @@ func (s *status) append(dst []byte) []byte {
 	} {
 		dst = binary.LittleEndian.AppendUint64(dst, v)
 	}
-	return append(append(dst, byte(s.phase), byte(s.flags)), s.reason...)
+	return append(append(dst, byte(s.phase), byte(s.flags), byte(s.flags>>8)), s.reason...)
 }
 
 func (r *reader) status() status {
@@ -98,6 +99,7 @@ func (r *reader) status() status {
 		incarnation: r.fixed(), fingerprint: r.fixed(), placement: r.fixed(), target: r.fixed(), attempt: r.fixed(),
 		counter: r.count(), started: r.count(), prepared: r.count(), last: r.count(), phase: phase(r.octet()), flags: flags(r.octet()),
 	}
+	s.flags |= flags(r.octet()) << 8
 	if s.phase > phaseOpen || len(r.data) > maxReason {
 		r.fail()
 	}

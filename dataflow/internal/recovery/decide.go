@@ -6,7 +6,8 @@ package recovery
 //
 // A task commits checkpoint n only after all tasks have prepared it, and prepares n+1 only after it has committed n. If any task has
 // committed n, all others can therefore do so too, and they must. If none has, no sink has made its output visible, so n may be dropped.
-// It is still committed if every task has prepared it, which saves a replay.
+// It is still committed if every task has prepared it, which saves a replay. A job with stages that outlive their removal drops it,
+// because those must not be the first to commit.
 //
 // A crash while the decision is being applied does not change it. The first commit is found by the next attempt, and so is the first
 // task that lacks the prepared batch, because no task prepares again until all have applied the decision.
@@ -62,7 +63,9 @@ func Decide(in Input) (Decision, error) {
 	}
 	d.Retired = retire(in, d.Commit)
 	// The prepared batches of another build are dropped, because it may have had stages that have not prepared.
-	if next := preparedByAll(in.Reports); next.Checkpoint() == d.Commit.Checkpoint()+1 && next.writtenBy(in.Build) {
+	next := preparedByAll(in.Reports)
+	ordered := in.Outlives != nil && slices.ContainsFunc(in.Build, in.Outlives)
+	if next.Checkpoint() == d.Commit.Checkpoint()+1 && next.writtenBy(in.Build) && !ordered {
 		d.Commit = next
 	} else if err := errors.Join(match(in, d), reconcile(in, d)); err != nil {
 		return Decision{}, err

@@ -69,12 +69,11 @@ func (r *returning) warning(inbox string) string {
 	return ""
 }
 
-// The workers are killed at any moment of a checkpoint. If only the inbox has committed it, the job goes on from the one before, and says so.
+// The workers are killed at any moment of a checkpoint.
 func TestASiteThatReturnsContinuesExactly(t *testing.T) {
 	testbed.Long(t)
 	t.Parallel()
 	const seeds = 60
-	inexact := 0
 	for seed := range uint64(seeds) {
 		r := newReturning(t, seed)
 		rng := rand.New(rand.NewPCG(seed, 5))
@@ -89,19 +88,11 @@ func TestASiteThatReturnsContinuesExactly(t *testing.T) {
 		r.add()
 		r.flow(r.us, 50*ms)
 		r.settle()
-		if strings.Contains(r.warning(returningInbox), "interrupted a checkpoint") {
-			inexact++
-			continue
-		}
 		r.expect(r.out, keys(int(r.keys))...)
 		if text := r.warning(returningInbox); text != "" {
 			t.Errorf("seed %d: %s", seed, text)
 		}
 		r.Close()
-	}
-	t.Logf("%d schedules were reported as inexact", inexact)
-	if inexact > seeds/4 {
-		t.Error("those are too many")
 	}
 }
 
