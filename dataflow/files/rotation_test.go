@@ -68,10 +68,11 @@ func (l *rotating) name(generation int) string {
 	return strings.TrimSuffix(fmt.Sprint(l.dir, "/app.log.", generation), ".0")
 }
 
+// write appends lines of eight bytes. A reader can see a part of a write that ends with a page, and such a part then has whole lines.
 func (l *rotating) write(count int) {
 	var text []byte
 	for range count {
-		l.lines = append(l.lines, fmt.Sprintf("%06d", len(l.lines)))
+		l.lines = append(l.lines, fmt.Sprintf("%07d", len(l.lines)))
 		text = append(text, l.lines[len(l.lines)-1]+"\n"...)
 	}
 	file, err := os.OpenFile(l.name(0), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
