@@ -65,6 +65,7 @@ type checkpoints struct {
 	// inboxes counts the worker's inboxes that have yet to commit the latest checkpoint, and inboxesWait says that they have not been asked.
 	inboxes     int
 	inboxesWait bool
+	hasInboxes  bool // in any worker
 
 	endedTasks, finalTasks int   // tasks that have ended, and those that have passed a barrier after that
 	final                  int64 // the checkpoint that has the final state of this worker's tasks, or 0
@@ -83,6 +84,7 @@ func (a *attempt) resumeAt(txid recovery.TxID) {
 	n := txid.Checkpoint()
 	a.txid, a.drained = txid, -1
 	a.started, a.prepared, a.committed, a.notified = n, n, n, n
+	a.hasInboxes = slices.ContainsFunc(a.stages, (*stage).isInbox)
 	for _, s := range a.stages {
 		s.aligned, s.passed = n, n
 		for _, in := range s.inlets {
@@ -121,7 +123,7 @@ func (a *attempt) flags() flags {
 			f |= 1 << i
 		}
 	}
-	if a.isAhead() && slices.ContainsFunc(a.stages, (*stage).isInbox) {
+	if a.hasInboxes && a.isAhead() {
 		f |= flagAhead
 	}
 	return f
