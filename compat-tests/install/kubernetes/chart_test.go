@@ -53,7 +53,14 @@ type object struct {
 	Spec     struct {
 		Template struct {
 			Metadata struct{ Annotations map[string]string }
-			Spec     struct{ Containers []struct{ Command []string } }
+			Spec     struct {
+				Containers []struct{ Command []string }
+				Volumes    []struct {
+					Secret struct {
+						Name string `yaml:"secretName"`
+					}
+				}
+			}
 		}
 	}
 }
@@ -133,6 +140,22 @@ func TestValuesChooseTheObjects(t *testing.T) {
 	}
 	if !slices.Equal(commands, want) {
 		t.Errorf("the Jobs run %q", commands)
+	}
+}
+
+func TestOnlyTheGatewayHasTheSitesKey(t *testing.T) {
+	t.Parallel()
+	objects := render(t, "gateway: {enabled: true}\nsecrets: [site, site2]\nconfig: {gust.site.name: eu, gust.site.key: /secrets/site/eu.key}")
+	for daemon, want := range map[string][]string{"gateway": {"site", "site2"}, "nimbus": {"site2"}, "supervisor": {"site2"}} {
+		var secrets []string
+		for _, volume := range objects["StatefulSet/gust-"+daemon].Spec.Template.Spec.Volumes {
+			if volume.Secret.Name != "" {
+				secrets = append(secrets, volume.Secret.Name)
+			}
+		}
+		if !slices.Equal(secrets, want) {
+			t.Errorf("the %s has the Secrets %q, want %q", daemon, secrets, want)
+		}
 	}
 }
 

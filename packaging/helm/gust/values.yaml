@@ -15,7 +15,7 @@ config: {}
 
 # The Secret that secures the cluster. Its key secure.tgz has a host's and a user's directory from "gust secure init".
 secureSecret: ""
-# Further Secrets, such as the certificates of sites. Each daemon has them in /secrets/NAME, and so workers can read them.
+# Further Secrets. Each daemon has them in /secrets/NAME, and so workers can read them. Only the gateway gets the one that holds gust.site.key.
 secrets: []
 
 # Whether the pods have the annotations prometheus.io/*, by which Prometheus finds their metrics.

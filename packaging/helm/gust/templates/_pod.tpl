@@ -63,3 +63,17 @@ securityContext:
 - {name: secure, secret: {secretName: {{ quote . }}, defaultMode: 288}}
 {{- end }}
 {{- end }}
+
+{{/* The names of the further Secrets that a daemon gets, as JSON. Only the gateway needs the site's key, which workers must not read. */}}
+{{- define "gust.secretsOf" -}}
+{{- $values := (index . 0).Values }}
+{{- $daemon := index . 1 }}
+{{- $key := get $values.config "gust.site.key" | toString | clean }}
+{{- $names := list }}
+{{- range $values.secrets }}
+{{- if or (eq $daemon "gateway") (not (hasPrefix (printf "/secrets/%s/" .) $key)) }}
+{{- $names = append $names . }}
+{{- end }}
+{{- end }}
+{{- toJson $names }}
+{{- end }}

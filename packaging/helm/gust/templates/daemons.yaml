@@ -12,6 +12,7 @@
 {{- if .enabled }}
 {{- $values := index $.Values .name }}
 {{- $daemon := list $ .name }}
+{{- $secrets := include "gust.secretsOf" $daemon | fromJsonArray }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -72,7 +73,7 @@ spec:
             {{- if $values.stateMemory }}
             - {name: state, mountPath: /dev/shm}
             {{- end }}
-            {{- range $i, $name := $.Values.secrets }}
+            {{- range $i, $name := $secrets }}
             - {name: secret-{{ $i }}, mountPath: {{ printf "/secrets/%s" $name | quote }}, readOnly: true}
             {{- end }}
       volumes:
@@ -80,7 +81,7 @@ spec:
         {{- with $values.stateMemory }}
         - {name: state, emptyDir: {medium: Memory, sizeLimit: {{ . }}}}
         {{- end }}
-        {{- range $i, $name := $.Values.secrets }}
+        {{- range $i, $name := $secrets }}
         - {name: secret-{{ $i }}, secret: {secretName: {{ quote $name }}, defaultMode: 288}}
         {{- end }}
         {{- if not $values.storage }}
