@@ -59,11 +59,23 @@ func (g *Mapping) Of(ctx context.Context, user string) []string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	out, _ := exec.CommandContext(ctx, "id", "-Gn", "--", user).Output()
-	if list = strings.Fields(string(out)); ctx.Err() == nil {
+	list = askSystem(ctx, user)
+	if ctx.Err() == nil {
 		g.mu.Lock()
 		g.known[user] = list
 		g.mu.Unlock()
 	}
 	return list
+}
+
+// askSystem keeps names with spaces whole. Storm splits them, which makes a member of "domain admins" a member of "admins".
+func askSystem(ctx context.Context, user string) []string {
+	// The program also fails if only one of the groups has no name, so its output counts and not its status.
+	out, _ := exec.CommandContext(ctx, "id", "-Gnz", "--", user).Output()
+	if len(out) > 0 {
+		return strings.FieldsFunc(string(out), func(c rune) bool { return c == 0 })
+	}
+	// BusyBox and macOS lack the option -z.
+	out, _ = exec.CommandContext(ctx, "id", "-Gn", "--", user).Output()
+	return strings.Fields(string(out))
 }

@@ -8,6 +8,8 @@ import (
 	"os/user"
 	"slices"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestOnlyAUsersNameHasItsGroups(t *testing.T) {
@@ -23,6 +25,22 @@ func TestOnlyAUsersNameHasItsGroups(t *testing.T) {
 	for _, name := range []string{me.Username, me.Uid, "+" + me.Uid, "--help", "nobody at all", me.Username} {
 		if got := g.Of(t.Context(), name); slices.Contains(got, mine.Name) != (name == me.Username) || name != me.Username && len(got) > 0 {
 			t.Errorf("%q is in %q", name, got)
+		}
+	}
+}
+
+func TestTheNamesOfGroupsStayWhole(t *testing.T) {
+	for script, want := range map[string][]string{
+		`[ $1 = -Gnz ] && printf 'ann\000domain admins\000' || echo ann domain admins`: {"ann", "domain admins"},
+		`[ $1 = -Gn ] && echo ann staff`:                                               {"ann", "staff"},
+	} {
+		dir := t.TempDir()
+		if err := testbed.WriteProgram(dir+"/id", []byte("#!/bin/sh\n"+script+"\n")); err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv("PATH", dir)
+		if got := New(nil).Of(t.Context(), "ann"); !slices.Equal(got, want) {
+			t.Errorf("%s gives %q, want %q", script, got, want)
 		}
 	}
 }
