@@ -76,7 +76,8 @@ func (spec *sourceSpec[T]) setEventTime(n *node, o *options) {
 }
 
 // Late returns the side output with the late records of a source. s must be the result of [From]. The records have no event time. Without
-// this side output, late records are counted and reported. With it, every record beyond the bound is late, unless the source has [LateByWindow].
+// this side output, late records are counted and reported. With it, every record beyond the bound is late, unless the source has
+// [LateByWindow], or feeds [AggregateUpdates] or the table of [JoinTable].
 func Late[T any](s Stream[T]) Stream[T] {
 	n := s.node()
 	if s.out.late == nil {

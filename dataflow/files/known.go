@@ -59,6 +59,7 @@ func (s *source[T]) remember(f *knownFile[T]) {
 		}
 		s.known[c][f] = true
 	}
+	s.noteNewest(f)
 }
 
 // note records how far a split has been read. f is nil unless the split is known already.
@@ -81,6 +82,7 @@ func (r *reader[T]) forget() {
 	defer s.mu.Unlock()
 	delete(s.tasks, r.task.Index)
 	clear(s.checked)
+	maps.DeleteFunc(s.newest, func(_ beginning, f *knownFile[T]) bool { return f.reader == r })
 	maps.DeleteFunc(s.known, func(_ clue, files map[*knownFile[T]]bool) bool {
 		maps.DeleteFunc(files, func(f *knownFile[T], _ bool) bool { return f.reader == r })
 		return len(files) == 0

@@ -162,6 +162,7 @@ func (f *fileReader[T]) claim(out output[T], path string) (proceed bool, err err
 		return false, f.close()
 	case found == nil:
 		f.warnOfCopy(v)
+		f.warnOfLostName(v)
 		return true, nil
 	}
 	at.Place = earlier.at.Place

@@ -10,6 +10,8 @@ package files
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 )
 
@@ -84,5 +86,45 @@ func (f *fileReader[T]) warnOfCopy(v version) {
 	if stays, _ := s.begins(original.path, original.at.Place); stays {
 		f.reader.warn(fmt.Errorf("the file %s begins with the text of %s, which is still there, so those records are read twice; if it is a "+
 			"rotated log, use files.Watch with an interval that is longer than a rotation takes", v.path, original.path))
+	}
+}
+
+// beginning has the checksums of the first records of a file, as in version.
+type beginning struct{ head, first uint32 }
+
+// noteNewest needs s.mu. Only one file is kept for a beginning, because very many files may share it.
+func (s *source[T]) noteNewest(f *knownFile[T]) {
+	if !f.finished || f.head == 0 || f.displaces != 0 || f.at.Place.Offset == 0 {
+		return
+	}
+	key := beginning{f.head, f.first}
+	if last := s.newest[key]; last == nil || last.at.Modified <= f.at.Modified {
+		s.newest[key] = f
+	}
+}
+
+// warnOfLostName concerns a file v that is read from its start. It may be a known file that has grown and then got an unrelated name.
+func (f *fileReader[T]) warnOfLostName(v version) {
+	s := f.reader.source
+	var original knownFile[T]
+	s.mu.Lock()
+	if known := s.newest[beginning{v.head, v.first}]; known != nil {
+		original = *known
+	}
+	s.mu.Unlock()
+	if original.path == "" || original.path == v.path {
+		return
+	}
+	// The original is checked first, because it is usually unchanged, and then no file needs to be read. The reading reports any error.
+	if there, err := os.Stat(original.path); err == nil && stampOf(there) == original.at.stamp() {
+		return
+	}
+	results, err := compare(v.path, s.encoding, original.at.Place)
+	if err != nil || !results[0].matches || !results[0].grown {
+		return
+	}
+	if stays, _ := s.begins(original.path, original.at.Place); !stays {
+		f.reader.warn(fmt.Errorf("the file %s begins with the text that was read from %s, but has an unrelated name, so those records are "+
+			"read twice; if it is a rotated log, let its name begin with %s", v.path, original.path, filepath.Base(stemOf(original.path))))
 	}
 }

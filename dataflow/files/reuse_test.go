@@ -113,6 +113,17 @@ func TestACopyOfALogIsReadWithAWarning(t *testing.T) {
 	})
 }
 
+func TestALogThatGrowsAndGetsAnUnrelatedNameIsReadWithAWarning(t *testing.T) {
+	inEachLayout(t, textLines, func(r *rewriting[string]) {
+		r.expect("current", "a\n", "[a]", "")
+		r.expect("current", "a\nb\n", "[b]", "")
+		r.expect("beside", "x\n", "[x]", "")
+		r.expect("longer", "x\ny\n", "[x y]", "")
+		must(r.t, os.Remove(r.dir+"/current"))
+		r.expect("@4000.s", "a\nb\nc\n", "[a b c]", "let its name begin with current")
+	})
+}
+
 func TestDoubtsAboutTheRowsOfACSVFile(t *testing.T) {
 	type pair struct{ A, B string }
 	inEachLayout(t, func(dir string) dataflow.Source[pair] { return CSV[pair](dir) }, func(r *rewriting[pair]) {

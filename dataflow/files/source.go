@@ -86,6 +86,8 @@ type source[T any] struct {
 	mu      sync.Mutex
 	known   map[clue]map[*knownFile[T]]bool
 	outputs []string
+	// newest has the last file that was read to its end, for each beginning.
+	newest map[beginning]*knownFile[T]
 	// mu also guards the indexes of the open readers, and the files of the last listing.
 	tasks  map[int]bool
 	listed map[string]fs.FileInfo
@@ -99,6 +101,7 @@ type source[T any] struct {
 func newSource[T any](path string, options []SourceOption) *source[T] {
 	s := &source[T]{path: filepath.Clean(path), known: map[clue]map[*knownFile[T]]bool{}, checked: map[string]stamp{}, tasks: map[int]bool{}}
 	s.heads.seen = map[string]version{}
+	s.newest = map[beginning]*knownFile[T]{}
 	s.maxRecord = 1 << 20
 	if path == "" {
 		s.err = errors.New("the path is empty")
