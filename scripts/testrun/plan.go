@@ -97,11 +97,18 @@ func plan(all packages, t tier, binaries string) []job {
 	jobs = append(jobs, fuzzing...)
 	building := new(sync.Mutex)
 	for _, j := range jobs {
-		if j.binary != nil {
+		if j.binary != nil && j.compilesLibraries() {
 			j.binary.building = building
 		}
 	}
 	return jobs
+}
+
+// compilesLibraries reports whether the build of a job needs large packages that the build of gust has not put into the cache. Most jobs
+// only compile their tests and link, which takes one processor, so they do not wait for each other.
+func (j job) compilesLibraries() bool {
+	instrumented := slices.Contains(j.flags, "-race") || j.area == "fuzz"
+	return instrumented || j.clusters || strings.HasPrefix(j.area, "dataflow")
 }
 
 func (p goPackage) testJobs(t tier, binaries string) []job {
@@ -169,7 +176,7 @@ func (j job) part(name string, flags ...string) job {
 // testBinary is built once for all parts of a job.
 type testBinary struct {
 	path string
-	// building is shared by the binaries of a tier. Go commands that run side by side would each compile the packages that are not cached yet.
+	// building is shared by the binaries that compile libraries. Go commands that run side by side would each compile those that are not cached.
 	building *sync.Mutex
 	once     sync.Once
 	out      bytes.Buffer
