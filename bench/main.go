@@ -57,7 +57,7 @@ func execute(args []string) int {
 	flags.StringVar(&o.dir, "dir", "", "folder for all that is written (default a temporary one)")
 	flags.StringVar(&o.lock, "lock", "", "hold flock(2) on this file while something is measured, for machines that others use too")
 	flags.StringVar(&o.side, "side", "", "measure only this side, stock or gust; for a look at what is slow, since nothing is compared then")
-	flags.BoolVar(&o.keep, "keep", false, "keep the folder")
+	flags.BoolVar(&o.keep, "keep", false, "keep the directory")
 	flags.BoolVar(&o.list, "list", false, "list the rows and end")
 	if err := flags.Parse(args); err != nil {
 		if errors.Is(err, flag.ErrHelp) {
@@ -100,7 +100,7 @@ func run(ctx context.Context, o options, out, progress io.Writer) error {
 	}
 	if o.dir == "" {
 		if o.dir, err = os.MkdirTemp("", "gust-bench-"); err != nil {
-			return fmt.Errorf("make a folder: %w", err)
+			return fmt.Errorf("make a directory: %w", err)
 		}
 		if !o.keep {
 			defer func() { _ = os.RemoveAll(o.dir) }() // a rest in the temporary directory harms nobody

@@ -27,7 +27,7 @@ const (
 )
 
 // ClientJar finds the storm-client JAR of a Storm home, be it an Apache Storm installation or a directory with only lib-worker. If a
-// folder has several, the highest version is taken, since that is what a mixed folder is left with after an upgrade. The error is
+// directory has several, the highest version is taken, since that is what a mixed directory is left with after an upgrade. The error is
 // an [fs.ErrNotExist] if there is none.
 func ClientJar(stormHome string) (string, error) {
 	for _, lib := range append(WorkerLibs(stormHome), filepath.Join(stormHome, "lib")) {

@@ -16,8 +16,8 @@ import (
 
 // Options says where the conf comes from. The zero value reads nothing and gives the built-in defaults.
 type Options struct {
-	StormHome string   // folder of a Storm installation; "" = $STORM_HOME, else none
-	ConfDir   string   // folder of storm.yaml; "" = $STORM_CONF_DIR, else conf inside the Storm home
+	StormHome string   // directory of a Storm installation; "" = $STORM_HOME, else none
+	ConfDir   string   // directory of storm.yaml; "" = $STORM_CONF_DIR, else conf inside the Storm home
 	ConfFile  string   // file to read in place of storm.yaml, which must exist; relative to ConfDir or the working directory; "" = $STORM_CONF_FILE
 	Files     []string // further YAML files, each over the one before and over storm.yaml; each must exist
 	Overrides Conf     // from the command line: over all else

@@ -20,7 +20,7 @@ import (
 	"github.com/gust-stream/gust/internal/httpd"
 )
 
-const mostNoteBytes = 64 << 10
+const maxNoteBytes = 64 << 10
 
 // notes are what a supervisor writes into worker.yaml. The worker can change them, and so give away its own logs, no more.
 type notes struct {
@@ -35,8 +35,8 @@ func (f directory) notes() (n notes, err error) {
 		return notes{}, err
 	}
 	defer file.Close() //nolint:errcheck // only read from
-	text, err := io.ReadAll(io.LimitReader(file, mostNoteBytes+1))
-	if err != nil || len(text) > mostNoteBytes || yaml.Unmarshal(text, &n) != nil { // cut off, annabel would be ann
+	text, err := io.ReadAll(io.LimitReader(file, maxNoteBytes+1))
+	if err != nil || len(text) > maxNoteBytes || yaml.Unmarshal(text, &n) != nil { // cut off, annabel would be ann
 		return notes{}, errors.New("worker.yaml cannot be read")
 	}
 	return n, nil

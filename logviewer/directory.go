@@ -18,8 +18,8 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// mostFiles is how many of a directory are listed, as in Storm. mostEntries is how many are looked at.
-const mostFiles, mostEntries = 1024, 1 << 16
+// maxFiles is how many of a directory are listed, as in Storm. maxEntries is how many are looked at.
+const maxFiles, maxEntries = 1024, 1 << 16
 
 // directory follows no link at all. os.Root alone keeps a link from leading out, but not from leading to the logs of another topology.
 type directory struct{ root *os.Root }
@@ -106,7 +106,7 @@ func (f directory) list(kind fs.FileMode) ([]fs.FileInfo, error) {
 		return nil, err
 	}
 	defer dir.Close() //nolint:errcheck // only read from
-	names, err := dir.Readdirnames(mostEntries)
+	names, err := dir.Readdirnames(maxEntries)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("list a log directory: %w", err)
 	}

@@ -23,8 +23,8 @@ import (
 
 const (
 	pageBytes = 51200
-	// mostPage is Storm's bound. A page in JSON, which is made whole before it is sent, has mostJSONPage.
-	mostPage, mostJSONPage = 10 << 20, 1 << 20
+	// maxPage is Storm's bound. A page in JSON, which is made whole before it is sent, has maxJSONPage.
+	maxPage, maxJSONPage = 10 << 20, 1 << 20
 	// chunk is how much is read or sent at once. It fits into a processor's cache.
 	chunk = 128 << 10
 )
@@ -187,7 +187,7 @@ func (s *Server) page(w http.ResponseWriter, r *http.Request) error {
 	if !isText(f.file) {
 		return refuse(http.StatusBadRequest, "%s is not a text file; download it", f.file)
 	}
-	p, err := f.spanOf(query, mostJSONPage)
+	p, err := f.spanOf(query, maxJSONPage)
 	if err != nil {
 		return err
 	}

@@ -80,7 +80,7 @@ func (s *Server) logPage(daemon bool) handler {
 			return err
 		}
 		defer f.close()
-		p, err := f.spanOf(query, mostPage)
+		p, err := f.spanOf(query, maxPage)
 		if err != nil {
 			return err
 		}

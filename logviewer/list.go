@@ -31,7 +31,7 @@ func (f directory) entries(prefix string) ([]entry, error) {
 	files, err := f.list(0)
 	slices.SortFunc(files, newestFirst)
 	list := []entry{}
-	for _, info := range files[:min(len(files), mostFiles)] {
+	for _, info := range files[:min(len(files), maxFiles)] {
 		list = append(list, entry{prefix + info.Name(), info.Size(), info.ModTime().UnixMilli(), isText(info.Name())})
 	}
 	slices.SortFunc(list, func(a, b entry) int { return strings.Compare(a.File, b.File) })

@@ -147,10 +147,10 @@ func TestRoutes(t *testing.T) {
 func TestLimits(t *testing.T) {
 	t.Parallel()
 	b := start(t, config.Conf{config.GustUiJsonp: true}, nil)
-	b.write("a/1/worker.log", strings.Repeat("q", mostPage+5))
+	b.write("a/1/worker.log", strings.Repeat("q", maxPage+5))
 	const file = "?file=a/1/worker.log"
 	for path, want := range map[string]int{
-		"log" + file: pageBytes, "log" + file + "&length=99999999": mostPage, "page" + file + "&length=99999999": mostJSONPage,
+		"log" + file: pageBytes, "log" + file + "&length=99999999": maxPage, "page" + file + "&length=99999999": maxJSONPage,
 	} {
 		if got := strings.Count(b.get("/api/v1/"+path), "q"); got != want {
 			t.Errorf("%s has %d bytes of the log, want %d", path, got, want)

@@ -9,8 +9,8 @@ import (
 	"io"
 )
 
-// mostNeedle and contextBytes are Storm's.
-const mostNeedle, contextBytes = 1024, 128
+// maxNeedle and contextBytes are Storm's.
+const maxNeedle, contextBytes = 1024, 128
 
 // hit is a place where the string is. before and after are valid until the next one.
 type hit struct {

@@ -19,8 +19,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// mostMatches bounds those of one file or port in one answer; nextByteOffset leads on. mostOfAll bounds a search of all ports.
-const fewMatches, mostMatches, mostOfAll = 100, 1000, 10_000
+// maxMatches bounds those of one file or port in one answer; nextByteOffset leads on. maxOfAll bounds a search of all ports.
+const fewMatches, maxMatches, maxOfAll = 100, 1000, 10_000
 
 // found is what a search of one file gives. The keys here and below are Storm's.
 type found struct {
@@ -63,12 +63,12 @@ func wantedOf(query url.Values, most int64) (w wanted, err error) {
 		return w, err
 	}
 	switch {
-	case w.text == "" || len(w.text) > mostNeedle:
-		err = stormFails("search-string has to have between 1 and %d bytes", mostNeedle)
+	case w.text == "" || len(w.text) > maxNeedle:
+		err = stormFails("search-string has to have between 1 and %d bytes", maxNeedle)
 	case w.most < 1 || w.start < 0:
 		err = stormFails("num-matches must be positive, and start-byte-offset must not be negative")
 	}
-	w.most = min(w.most, mostMatches)
+	w.most = min(w.most, maxMatches)
 	return w, err
 }
 
@@ -157,7 +157,7 @@ func (s *Server) deepSearch(r *http.Request) (any, error) {
 	if port == "" || !archived {
 		first = 0
 	}
-	left := int64(mostOfAll)
+	left := int64(maxOfAll)
 	err = s.eachAllowed(ctx, r.PathValue("id"), port, func(one slot) error {
 		if err := s.reading.take(ctx); err != nil {
 			return err
@@ -192,7 +192,7 @@ func (f directory) logs(archived bool) (names []string, err error) {
 	}
 	switch {
 	case archived:
-		return names[:min(len(names), mostFiles)], err
+		return names[:min(len(names), maxFiles)], err
 	case slices.Contains(names, current): // Storm takes the newest, which is often worker.log.metrics
 		return []string{current}, err
 	}

@@ -92,7 +92,7 @@ func TestASearchEndsWithItsClientAndHoldsNobodyUp(t *testing.T) {
 	t.Parallel()
 	b := start(t, nil, inMemory(t))
 	b.sparse("a/1/worker.log", 1<<50, "last") // it would take days
-	const searches = mostReading + 1
+	const searches = maxReading + 1
 	began, ended, handler := make(chan bool, searches), make(chan bool, searches), b.handler()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		began <- true

@@ -19,9 +19,9 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// mostReading is how many requests read or unpack at one moment, and mostLarge how many hold a large page, and how many more
+// maxReading is how many requests read or unpack at one moment, and maxLarge how many hold a large page, and how many more
 // hold many matches. Workers need the machine too.
-const mostReading, mostLarge = 2, 2
+const maxReading, maxLarge = 2, 2
 
 // Config is what a conf says about the logviewer.
 type Config struct {
@@ -69,7 +69,7 @@ type Server struct {
 
 // New makes a Server; it starts nothing.
 func New(cfg Config, deps Deps) *Server {
-	return &Server{cfg: cfg, deps: deps, reading: make(turns, mostReading), large: make(turns, mostLarge), many: make(turns, mostLarge)}
+	return &Server{cfg: cfg, deps: deps, reading: make(turns, maxReading), large: make(turns, maxLarge), many: make(turns, maxLarge)}
 }
 
 // Run answers until ctx ends, and cleans where logviewer.cleanup.interval.secs is set. Requests that are under way then are cut off.

@@ -102,7 +102,7 @@ func (c componentNames) of(topology, component string) string {
 	if c[topology] == nil {
 		c[topology] = map[string]bool{}
 	}
-	if !c[topology][component] && len(c[topology]) >= mostComponents-1 {
+	if !c[topology][component] && len(c[topology]) >= maxComponents-1 {
 		return otherComponents
 	}
 	c[topology][component] = true

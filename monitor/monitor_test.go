@@ -124,7 +124,7 @@ func TestSeriesBeyondTheBoundAreCounted(t *testing.T) {
 		}
 	}
 	_, text := ask(t, nil, "/metrics", "", func(_ context.Context, out *scrape) { addStates(out, states) })
-	if n := strings.Count(text, "\ngust_state_tasks{"); n != mostSeries {
+	if n := strings.Count(text, "\ngust_state_tasks{"); n != maxSeries {
 		t.Errorf("%d series", n)
 	}
 	for _, want := range []string{"gust_metrics_dropped_series 6600\n", `gust_state_tasks{component="__other",topology="wide"} 5901`} {
@@ -175,7 +175,7 @@ func TestCountersOnlyRise(t *testing.T) {
 		if step.n >= 0 {
 			e.Counts = counts(t, step.n, step.millis)
 		}
-		sum := counted.take(&stats.Topology{Executors: []stats.Executor{steady, e}}, mostComponents)["c"].ofBolts
+		sum := counted.take(&stats.Topology{Executors: []stats.Executor{steady, e}}, maxComponents)["c"].ofBolts
 		if float64(sum.Executed) != step.executed || sum.ExecuteMillis != step.inside {
 			t.Errorf("%s: %+v", step.what, sum)
 		}
@@ -272,7 +272,7 @@ func TestASilentBoltHasNoCapacity(t *testing.T) {
 	var counted tally
 	for _, reported := range []*stats.Counts{counts(t, 100, 1), nil} {
 		now := &stats.Topology{Executors: []stats.Executor{{Component: "c", Worker: &stats.Worker{Uptime: 10}, Counts: reported}}}
-		if c := counted.take(now, mostComponents)["c"]; !c.bolt || c.measured != (reported != nil) {
+		if c := counted.take(now, maxComponents)["c"]; !c.bolt || c.measured != (reported != nil) {
 			t.Errorf("with statistics: %t: %+v", reported != nil, c)
 		}
 	}

@@ -54,8 +54,8 @@ func (s *Server) Nimbus(n *nimbus.Nimbus, state *cluster.State, local string) {
 			out.add("gust_cluster_under_replicated_blobs", float64(blobs.UnderReplicated))
 			f := n.Facts()
 			addCluster(out, f)
-			out.dropped += max(len(f.Topologies)-mostTopologies, 0)
-			topologies := f.Topologies[:min(len(f.Topologies), mostTopologies)]
+			out.dropped += max(len(f.Topologies)-maxTopologies, 0)
+			topologies := f.Topologies[:min(len(f.Topologies), maxTopologies)]
 			counted = addTopologies(ctx, out, topologies, counted)
 			for _, err := range []error{addStragglers(ctx, out, state, topologies), addRoutes(ctx, out, state, topologies), addCopies(ctx, out, state)} {
 				if err != nil {
@@ -127,18 +127,18 @@ func roomOfEach(read []*stats.Topology) int {
 	var needs []int
 	for _, t := range read {
 		if t != nil {
-			needs = append(needs, min(len(componentsOf(t)), mostComponents))
+			needs = append(needs, min(len(componentsOf(t)), maxComponents))
 		}
 	}
 	slices.Sort(needs)
-	left := mostSeries
+	left := maxSeries
 	for i, need := range needs {
 		if share := left / (len(needs) - i); need > share {
 			return share
 		}
 		left -= need
 	}
-	return mostComponents
+	return maxComponents
 }
 
 func addComponent(out *scrape, c *component, labels ...string) {

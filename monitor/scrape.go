@@ -17,10 +17,10 @@ import (
 
 // The bounds on cardinality; docs/reference/metrics.md tells them to users.
 const (
-	mostSeries     = 5000 // of one metric
-	mostTopologies = 1000
-	mostComponents = 100 // of one topology; fewer where mostSeries would not do for all
-	mostLabelBytes = 128
+	maxSeries     = 5000 // of one metric
+	maxTopologies = 1000
+	maxComponents = 100 // of one topology; fewer where maxSeries would not do for all
+	maxLabelBytes = 128
 	// otherComponents stands for those beyond the bound. No user's component begins with two underscores.
 	otherComponents = "__other"
 )
@@ -52,7 +52,7 @@ func (s *scrape) add(name string, value float64, labels ...string) {
 		key[i] = clip(label)
 	}
 	of := s.series[name]
-	if _, known := of[key]; !known && len(of) >= mostSeries {
+	if _, known := of[key]; !known && len(of) >= maxSeries {
 		s.dropped++
 		return
 	}
@@ -61,11 +61,11 @@ func (s *scrape) add(name string, value float64, labels ...string) {
 
 // clip makes a label's value of any text. What is too long or no UTF-8 ends in a hash of the whole, which keeps such names apart.
 func clip(text string) string {
-	if len(text) <= mostLabelBytes && utf8.ValidString(text) {
+	if len(text) <= maxLabelBytes && utf8.ValidString(text) {
 		return text
 	}
 	hash := fmt.Sprintf("~%016x", xxhash.Sum64String(text))
-	return strings.ToValidUTF8(text[:min(len(text), mostLabelBytes-len(hash))], "") + hash
+	return strings.ToValidUTF8(text[:min(len(text), maxLabelBytes-len(hash))], "") + hash
 }
 
 func one(is bool) float64 {

@@ -32,8 +32,8 @@ import (
 const (
 	// readTime bounds the readings of the cluster state for one answer. Prometheus waits 10 s unless it is told otherwise.
 	readTime = 5 * time.Second
-	// mostAnswers is how many answers are in memory at once, for those who read slowly.
-	mostAnswers = 4
+	// maxAnswers is how many answers are in memory at once, for those who read slowly.
+	maxAnswers = 4
 )
 
 // Config is what a conf says about a process's metrics.
@@ -97,7 +97,7 @@ type Server struct {
 
 // New makes a Server that is live and not ready; it starts nothing.
 func New(cfg Config, log *zap.Logger) *Server {
-	return &Server{cfg: cfg, log: log.Named("metrics"), answering: make(chan struct{}, mostAnswers), collecting: make(chan struct{}, 1)}
+	return &Server{cfg: cfg, log: log.Named("metrics"), answering: make(chan struct{}, maxAnswers), collecting: make(chan struct{}, 1)}
 }
 
 // Started says that all daemons were added. Until then the process is not ready.

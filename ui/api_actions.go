@@ -20,7 +20,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-const mostBodyBytes = 1 << 20
+const maxBodyBytes = 1 << 20
 
 // nameOf finds the topology of the path. It also goes before the calls that have no exception for an unknown one.
 func (s *Server) nameOf(ctx context.Context, r *http.Request) (string, error) {
@@ -56,7 +56,7 @@ func whole(what, text string) (int32, error) {
 
 // readBody leaves value alone where there is no body.
 func readBody(r *http.Request, value any) error {
-	err := json.NewDecoder(http.MaxBytesReader(nil, r.Body, mostBodyBytes)).Decode(value)
+	err := json.NewDecoder(http.MaxBytesReader(nil, r.Body, maxBodyBytes)).Decode(value)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return refuse(http.StatusBadRequest, "read the request's JSON: %w", err)
 	}

@@ -22,8 +22,8 @@ import (
 )
 
 const (
-	// mostStreams is a quarter of the connections that the server takes.
-	mostStreams = 64
+	// maxStreams is a quarter of the connections that the server takes.
+	maxStreams = 64
 	// streamAge is how long a stream lasts; the next one has its login and its rights checked again.
 	streamAge = 10 * time.Minute
 	pollEvery = time.Second
@@ -39,7 +39,7 @@ type poller struct {
 }
 
 func newPoller() poller {
-	return poller{streams: make(chan struct{}, mostStreams), turn: make(chan struct{}, 1), last: map[string]poll{}}
+	return poller{streams: make(chan struct{}, maxStreams), turn: make(chan struct{}, 1), last: map[string]poll{}}
 }
 
 // poll is what Nimbus answered at a time. It is never changed.
@@ -86,7 +86,7 @@ func (s *Server) live(w http.ResponseWriter, r *http.Request) {
 		defer func() { <-s.poller.streams }()
 	default:
 		w.Header().Set("Retry-After", "10")
-		fail(w, r, refuse(http.StatusServiceUnavailable, "%d event streams are already open; poll the other routes instead", mostStreams))
+		fail(w, r, refuse(http.StatusServiceUnavailable, "%d event streams are already open; poll the other routes instead", maxStreams))
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), streamAge)

@@ -30,10 +30,10 @@ import (
 )
 
 const (
-	// mostSearching is how many hosts one search asks at once; mostFound bounds the bytes of all their answers.
-	mostSearching, mostFound = 16, 32 << 20
-	// mostSearches is how many searches of topologies run at once, each until its answer is read.
-	mostSearches = 4
+	// maxSearching is how many hosts one search asks at once; maxFound bounds the bytes of all their answers.
+	maxSearching, maxFound = 16, 32 << 20
+	// maxSearches is how many searches of topologies run at once, each until its answer is read.
+	maxSearches = 4
 	// searchPatience is how long one host may keep the answers of all others back.
 	searchPatience = 2 * time.Minute
 	// hostsAge is how long a host counts as the cluster's without Nimbus being asked again.
@@ -224,7 +224,7 @@ func (s *Server) searchTopology(w http.ResponseWriter, r *http.Request) {
 		defer func() { <-s.searches }()
 	default:
 		w.Header().Set("Retry-After", "10")
-		fail(w, r, refuse(http.StatusServiceUnavailable, "%d topology searches are already running; try again, or search one host", mostSearches))
+		fail(w, r, refuse(http.StatusServiceUnavailable, "%d topology searches are already running; try again, or search one host", maxSearches))
 		return
 	}
 	hosts, err := s.hostsToSearch(r)
@@ -234,11 +234,11 @@ func (s *Server) searchTopology(w http.ResponseWriter, r *http.Request) {
 	}
 	found := make([]hostFound, len(hosts))
 	var group errgroup.Group
-	group.SetLimit(mostSearching)
+	group.SetLimit(maxSearching)
 	for i, host := range hosts {
 		group.Go(func() error {
 			found[i] = hostFound{Host: host, Ports: []json.RawMessage{}}
-			if ports, err := s.searchHost(r, host, mostFound/int64(len(hosts))); err != nil {
+			if ports, err := s.searchHost(r, host, maxFound/int64(len(hosts))); err != nil {
 				found[i].Error = err.Error()
 			} else {
 				found[i].Ports = append(found[i].Ports, ports...)
@@ -276,7 +276,7 @@ func (s *Server) hostsToSearch(r *http.Request) (hosts []string, err error) {
 	return slices.Compact(hosts), nil
 }
 
-func (s *Server) searchHost(r *http.Request, host string, mostBytes int64) (ports []json.RawMessage, err error) {
+func (s *Server) searchHost(r *http.Request, host string, maxBytes int64) (ports []json.RawMessage, err error) {
 	ctx, cancel := context.WithTimeout(r.Context(), searchPatience)
 	defer cancel()
 	query := r.URL.Query()
@@ -289,8 +289,8 @@ func (s *Server) searchHost(r *http.Request, host string, mostBytes int64) (port
 		return nil, err
 	}
 	defer answer.Body.Close() //nolint:errcheck // only read from
-	if err := json.NewDecoder(io.LimitReader(answer.Body, mostBytes)).Decode(&ports); err != nil {
-		return nil, fmt.Errorf("read at most %d bytes of matches; ask for fewer: %w", mostBytes, err)
+	if err := json.NewDecoder(io.LimitReader(answer.Body, maxBytes)).Decode(&ports); err != nil {
+		return nil, fmt.Errorf("read at most %d bytes of matches; ask for fewer: %w", maxBytes, err)
 	}
 	return ports, nil
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/gust-stream/gust/config"
 )
 
-// mostConfBytes bounds the texts that are remembered.
-const mostConfBytes = 1 << 20
+// maxConfBytes bounds the texts that are remembered.
+const maxConfBytes = 1 << 20
 
 // shownConf has no secrets. It is shared, so nobody may change it.
 type shownConf struct {
@@ -45,7 +45,7 @@ func (c *confs) read(text string) (shownConf, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.bytes += len(text); c.known == nil || c.bytes > mostConfBytes {
+	if c.bytes += len(text); c.known == nil || c.bytes > maxConfBytes {
 		c.known, c.bytes = map[string]shownConf{}, len(text)
 	}
 	c.known[text] = shown

@@ -31,7 +31,7 @@ func TestSlowReadersHoldNoTurn(t *testing.T) {
 		must(t, syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_SNDBUF, 4096))
 	}))
 	must(t, b.cluster.AddEvents(t.Context(), []cluster.Event{{Why: strings.Repeat("x", 512<<10)}}))
-	for range mostReading + 1 {
+	for range maxReading + 1 {
 		conn, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", b.listener.Addr().String())
 		must(t, err)
 		t.Cleanup(func() { _ = conn.Close() })

@@ -169,10 +169,10 @@ func TestSearchesOfTopologiesAreBoundedTogether(t *testing.T) {
 	const search = "topology/t/logs/search?all-hosts=true&search-string="
 	nimbustest.Until(t, "a host is searched", func() bool { return strings.Contains(b.as("", search+"x"), `"host"`) && len(b.searches) == 0 })
 	var searches sync.WaitGroup
-	for range mostSearches {
+	for range maxSearches {
 		searches.Go(func() { b.as("", search+"slow") })
 	}
-	nimbustest.Until(t, "all are under way", func() bool { return asked.Load() == mostSearches })
+	nimbustest.Until(t, "all are under way", func() bool { return asked.Load() == maxSearches })
 	if got := b.as("", search+"x"); !strings.HasPrefix(got, "503") {
 		t.Errorf("one more gets %s", got)
 	}

@@ -99,13 +99,13 @@ func TestStreamsAreBounded(t *testing.T) {
 	site, _ := withWords(t, nil)
 	b := serveSite(t, site, nil, nil)
 	var last io.Closer
-	for range mostStreams {
+	for range maxStreams {
 		_, last = b.listen("live", "")
 	}
 	b.expect(http.StatusServiceUnavailable, "64 event streams", "GET live")
 	b.expect(http.StatusOK, `"name":"words"`, "GET overview")
 	must(t, last.Close())
-	nimbustest.Until(t, "there is room again", func() bool { return len(b.poller.streams) < mostStreams })
+	nimbustest.Until(t, "there is room again", func() bool { return len(b.poller.streams) < maxStreams })
 
 	polls, began := map[time.Time]bool{}, time.Now()
 	for range 1000 {

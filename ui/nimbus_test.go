@@ -127,7 +127,7 @@ func TestNimbusHangs(t *testing.T) {
 	nimbustest.Until(t, "it answers", works)
 	o.hangs.Store(true)
 	var callers sync.WaitGroup
-	for range mostCalls + 2 {
+	for range maxCalls + 2 {
 		callers.Go(func() { b.expect(http.StatusInternalServerError, "no answer from Nimbus", "GET cluster/configuration") })
 		callers.Go(func() { b.expect(http.StatusInternalServerError, "no answer from Nimbus", "GET cluster/summary") })
 	}

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	mostCalls = 8
+	maxCalls = 8
 	// connectionAge is how long a connection is used.
 	connectionAge = time.Minute
 	// leadershipAge is how long a connection is used before its Nimbus is asked again whether it leads. A Nimbus goes on answering
@@ -49,7 +49,7 @@ func newPool(cfg leader.Config, principal func(context.Context) string) *pool {
 	if cfg.RPC.Login == nil && cfg.RPC.TLS == nil {
 		principal = nil
 	}
-	return &pool{cfg: cfg, principal: principal, calls: make(chan struct{}, mostCalls), idle: make(chan connection, mostCalls)}
+	return &pool{cfg: cfg, principal: principal, calls: make(chan struct{}, maxCalls), idle: make(chan connection, maxCalls)}
 }
 
 // user returns the name for which Nimbus is called in a request, or "" if all requests get the same answers.
@@ -67,7 +67,7 @@ func (p *pool) Call(ctx context.Context, method string, args, result thrift.TStr
 	case p.calls <- struct{}{}:
 		defer func() { <-p.calls }()
 	case <-ctx.Done():
-		return meta, fmt.Errorf("no answer from Nimbus to %d earlier calls: %w", mostCalls, ctx.Err())
+		return meta, fmt.Errorf("no answer from Nimbus to %d earlier calls: %w", maxCalls, ctx.Err())
 	}
 	done, user := false, p.user(ctx)
 	if _, atLogin := thriftauth.As(p.cfg.RPC, user); user != "" && !atLogin {

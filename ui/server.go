@@ -23,8 +23,8 @@ import (
 	"github.com/gust-stream/gust/ui/kafka"
 )
 
-// mostReading is how many requests read the cluster state at once. In "gust dev" they share their session with Nimbus.
-const mostReading = 4
+// maxReading is how many requests read the cluster state at once. In "gust dev" they share their session with Nimbus.
+const maxReading = 4
 
 // Config is what a conf says about the UI.
 type Config struct {
@@ -101,8 +101,8 @@ type Server struct {
 func New(cfg Config, deps Deps) *Server {
 	s := &Server{
 		cfg: cfg, deps: deps, log: deps.Log, pool: newPool(deps.Nimbus, cfg.principal), secret: []byte(rand.Text()), poller: newPoller(),
-		cluster: deps.Cluster, connected: make(chan struct{}), reading: make(chan struct{}, mostReading), kafka: kafka.New(cfg.conf),
-		searches: make(chan struct{}, mostSearches),
+		cluster: deps.Cluster, connected: make(chan struct{}), reading: make(chan struct{}, maxReading), kafka: kafka.New(cfg.conf),
+		searches: make(chan struct{}, maxSearches),
 	}
 	if s.cluster != nil {
 		close(s.connected)

@@ -25,8 +25,6 @@ const fastMain = "org.gust.compat.BenchFast"
 type fastJob struct {
 	id, main, ledger string
 	conf             []string
-	// fastOnly is the conf that only the fast side gets.
-	fastOnly []string
 }
 
 func fastJobs() []fastJob {
@@ -35,7 +33,6 @@ func fastJobs() []fastJob {
 		{id: "fast-count", main: fieldsMain, ledger: "spout"},
 		{id: "fast-json", main: fastMain, ledger: "spout"},
 		{id: "fast-workers", main: fieldsMain, ledger: "spout", conf: []string{"topology.workers=2"}},
-		{id: "fast-fields", main: fieldsMain, ledger: "spout", fastOnly: []string{keepFields, "gust.state.copies=0"}},
 		{id: "fast-unacked", main: fieldsMain, ledger: "sum", conf: []string{"topology.acker.executors=0", atTheEnd}},
 		{id: "fast-trident", main: "org.gust.compat.BenchTrident", ledger: countID, conf: []string{"bench.words=10000", "topology.max.spout.pending=4"}},
 		{id: "fast-kafka", main: fastMain, ledger: "sum", conf: []string{atTheEnd}},
@@ -63,7 +60,6 @@ func fastPath() Group {
 		rate("fast-count", "acked word count in one Java worker, sentences", 6), tuned("fast-count"),
 		rate("fast-json", "acked JSON parse and count in one Java worker", 6),
 		rate("fast-workers", "acked word count in two Java workers", 3),
-		rate("fast-fields", "word count with field state, against a plain HashMap", 3),
 		rate("fast-unacked", "word count without acks, words", 1.5),
 		rate("fast-trident", "Trident word count, words", 1.5),
 		rate("fast-kafka", "word count from Storm's Kafka spout, words", 1.5),

@@ -54,7 +54,7 @@ func (r *Run) sidesOf(job fastJob) (sides []*workerSide) {
 		}})
 	}
 	if !r.skips(rig.Gust) {
-		sides = append(sides, &workerSide{name: "fast", conf: append([]string{fastPathOn}, job.fastOnly...)})
+		sides = append(sides, &workerSide{name: "fast", conf: []string{fastPathOn}})
 	}
 	return sides
 }

@@ -41,7 +41,7 @@ func measureMoves(ctx context.Context, r *Run) (err error) {
 	site, inMemory := *r.Site, *r
 	inMemory.Site = &site
 	if site.Dir, err = os.MkdirTemp("/dev/shm", "gust-bench-"); err != nil { // else both machines would share one disk
-		return fmt.Errorf("make a folder: %w", err)
+		return fmt.Errorf("make a directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(site.Dir)) }()
 	shape := rig.Shape{Slots: 1, Hosts: []string{"localhost", "127.0.0.2"}, Conf: []string{"gust.worker.cds.enabled: false"}}

@@ -93,7 +93,7 @@ func (r *Run) recover(ctx context.Context, peers int, egress string) (took time.
 	defer cancel()
 	dir, err := os.MkdirTemp("/dev/shm", "gust-bench-") // else all machines would share one disk
 	if err != nil {
-		return 0, fmt.Errorf("make a folder: %w", err)
+		return 0, fmt.Errorf("make a directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	m, err := r.Site.NewMachines(ctx, dir)

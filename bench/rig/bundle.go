@@ -22,8 +22,8 @@ import (
 type Bundle struct {
 	Java, Go  string // JARs
 	Python    string // an interpreter with storm.py's and pystorm's needs
-	Resources string // folder with the Python files
-	Children  string // folder with storm.py
+	Resources string // directory with the Python files
+	Children  string // directory with storm.py
 }
 
 // NewBundle builds the Go program of the bench and both JARs.

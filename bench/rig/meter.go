@@ -41,10 +41,10 @@ func (c *Cluster) NewMeter(ctx context.Context) (*Meter, error) {
 
 // Run passes calls on until ctx ends. What goes wrong ends a connection, and its caller tells.
 func (m *Meter) Run(ctx context.Context) {
-	const mostCallers = 1024
+	const maxCallers = 1024
 	// The port in a NimbusSummary: an i32 as field 2.
 	field := func(port int) []byte { return binary.BigEndian.AppendUint32([]byte{8, 0, 2}, uint32(port)) }
-	accept.Serve(ctx, m.ln, mostCallers, func(caller net.Conn, _ func()) {
+	accept.Serve(ctx, m.ln, maxCallers, func(caller net.Conn, _ func()) {
 		nimbus, err := new(net.Dialer).DialContext(ctx, "tcp", fmt.Sprint("127.0.0.1:", m.nimbus))
 		if err != nil {
 			return

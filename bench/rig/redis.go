@@ -35,7 +35,7 @@ func (s *Site) NewRedis(ctx context.Context) (*Redis, error) {
 	}
 	port, dir := strconv.Itoa(ports[0]), filepath.Join(s.Dir, "redis")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make a folder for redis-server: %w", err)
+		return nil, fmt.Errorf("make a directory for redis-server: %w", err)
 	}
 	process, err := testbed.Start(testbed.Command{
 		Name: "redis-server", Log: filepath.Join(dir, "redis.out"), Dir: dir,

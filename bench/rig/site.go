@@ -33,7 +33,7 @@ type Site struct {
 	Storm     string // the same as "storm"
 	Java      string // the java command
 	Dir       string // holds everything that is written
-	conf      string // folder with a storm.yaml that says nothing
+	conf      string // directory with a storm.yaml that says nothing
 	childopts map[string]string
 }
 

@@ -36,14 +36,14 @@ func mirroredOnB(t *testing.T) (eu, us *site, session uint64, standby *Depot, le
 	must(t, eu.write(t.Context(), session, put("before", "1")))
 
 	standby = New(Config{Site: us.name, Dir: filepath.Join(us.dir, "b"), Most: 1 << 28}, us, zap.NewNop())
-	keepers := map[string]mirror.Keeper{MirrorKind: standby.Mirrors()}
+	keepers := map[string]mirror.Store{MirrorKind: standby.Mirrors()}
 	near, far := net.Pipe()
 	ctx, cancel := context.WithCancel(t.Context())
 	var parts sync.WaitGroup
 	parts.Go(func() { _ = standby.StandBy(ctx) })
 	parts.Go(func() { _ = set.Serve(ctx, near, gatewayID("b")) })
 	parts.Go(func() {
-		_ = mirror.Standby{Source: "a", Timeout: time.Minute, Keepers: keepers, Log: zap.NewNop()}.Follow(ctx, far)
+		_ = mirror.Standby{Source: "a", Timeout: time.Minute, Stores: keepers, Log: zap.NewNop()}.Follow(ctx, far)
 	})
 	leave = func() {
 		cancel()

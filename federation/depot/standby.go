@@ -47,17 +47,17 @@ func (d *Depot) Offer(ctx context.Context, active string, dial func() (net.Conn,
 	return d.offerAll(ctx, func(e *entry) bool { return e.MirrorOf != active }, dial)
 }
 
-// Mirrors returns the mirror.Keeper of a store that stands by.
-func (d *Depot) Mirrors() mirror.Keeper { return keeper{d} }
+// Mirrors returns the mirror.Store of a store that stands by.
+func (d *Depot) Mirrors() mirror.Store { return mirrorStore{d} }
 
-type keeper struct{ *Depot }
+type mirrorStore struct{ *Depot }
 
 func (e *entry) ref() mirror.Ref {
 	return mirror.Ref{Kind: MirrorKind, Name: e.Hello.key().mirrorName(), ID: e.Continues}
 }
 
-// List implements mirror.Keeper.
-func (d keeper) List(source string) (refs []mirror.Ref) {
+// List implements mirror.Store.
+func (d mirrorStore) List(source string) (refs []mirror.Ref) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, e := range d.entries {
@@ -68,8 +68,8 @@ func (d keeper) List(source string) (refs []mirror.Ref) {
 	return refs
 }
 
-// Drop implements mirror.Keeper.
-func (d keeper) Drop(ctx context.Context, ref mirror.Ref) error {
+// Drop implements mirror.Store.
+func (d mirrorStore) Drop(ctx context.Context, ref mirror.Ref) error {
 	if !d.enter() {
 		return errNotRunning
 	}
@@ -88,8 +88,8 @@ func (d keeper) Drop(ctx context.Context, ref mirror.Ref) error {
 	return d.remove(ctx, found)
 }
 
-// Receive implements mirror.Keeper.
-func (d keeper) Receive(ctx context.Context, source string, ref mirror.Ref, conn net.Conn) error {
+// Receive implements mirror.Store.
+func (d mirrorStore) Receive(ctx context.Context, source string, ref mirror.Ref, conn net.Conn) error {
 	if !d.enter() {
 		return errNotRunning
 	}
@@ -117,7 +117,7 @@ func (d keeper) Receive(ctx context.Context, source string, ref mirror.Ref, conn
 }
 
 // storeMirror fills the namespace of a new entry, installs the entry after the first round, and applies all further rounds.
-func (d keeper) storeMirror(ctx context.Context, l frameConn, e *entry) (err error) {
+func (d mirrorStore) storeMirror(ctx context.Context, l frameConn, e *entry) (err error) {
 	adopting, err := d.store.BeginAdoption(e.Whole)
 	if err != nil {
 		return err
@@ -166,7 +166,7 @@ func (d keeper) storeMirror(ctx context.Context, l frameConn, e *entry) (err err
 }
 
 // installMirror puts an entry into the index, or changes nothing if that fails. It returns the namespace of the previous one.
-func (d keeper) installMirror(e *entry) (old stateapi.Name, _ error) {
+func (d mirrorStore) installMirror(e *entry) (old stateapi.Name, _ error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	k := e.Hello.key()

@@ -152,7 +152,7 @@ func (c *candidate) keepFollowing(ctx context.Context, active sitestore.ActiveGa
 // keepMirroring holds a session with the active gateway until ctx ends.
 func (c *candidate) keepMirroring(ctx context.Context, active sitestore.ActiveGateway, replicas *depot.Depot) {
 	faults := failurelog.New(c.Log, "cannot mirror the active gateway's data; retrying", "mirroring the active gateway's data")
-	standby := mirror.Standby{Source: active.Disk, Timeout: c.cfg.Election.Timeout, Log: c.Log, Keepers: map[string]mirror.Keeper{
+	standby := mirror.Standby{Source: active.Disk, Timeout: c.cfg.Election.Timeout, Log: c.Log, Stores: map[string]mirror.Store{
 		border.MirrorKind: border.Mirrors(c.cfg.Dir, c.Log),
 		stream.MirrorKind: stream.Mirrors(c.cfg.Streams.Dir, c.Log),
 		depot.MirrorKind:  replicas.Mirrors(),

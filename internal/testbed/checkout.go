@@ -27,7 +27,7 @@ func Root() (string, error) {
 			return dir, nil
 		}
 		if dir == filepath.Dir(dir) {
-			return "", errors.New("find the checkout: no parent folder has gust's go.mod")
+			return "", errors.New("find the checkout: no parent directory has gust's go.mod")
 		}
 	}
 }

@@ -27,14 +27,14 @@ import (
 )
 
 const (
-	mostSeeds  = 16
-	mostTopics = 1000
-	// mostName is the length of a host's, a topic's or a group's name.
-	mostName = 255
-	// mostLogin is the length of a JAAS line or of a private key; a key of any size would take any time to sign with.
-	mostLogin = 8 << 10
-	// mostKeyBits is what crypto/tls allows a broker's own RSA keys.
-	mostKeyBits = 8192
+	maxSeeds  = 16
+	maxTopics = 1000
+	// maxName is the length of a host's, a topic's or a group's name.
+	maxName = 255
+	// maxLogin is the length of a JAAS line or of a private key; a key of any size would take any time to sign with.
+	maxLogin = 8 << 10
+	// maxKeyBits is what crypto/tls allows a broker's own RSA keys.
+	maxKeyBits = 8192
 )
 
 // properties are the keys "config.*" of a component's conf, without that beginning.
@@ -75,7 +75,7 @@ func (p properties) list(key string) []string {
 
 // isName is true for a short text of letters, digits, ".", "-", "_" and those in more.
 func isName(name, more string) bool {
-	return name != "" && len(name) <= mostName && !strings.ContainsFunc(name, func(r rune) bool {
+	return name != "" && len(name) <= maxName && !strings.ContainsFunc(name, func(r rune) bool {
 		return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune(".-_"+more, r)
 	})
 }
@@ -90,12 +90,12 @@ func isAddress(address string) bool {
 func (p properties) spout(stores []string) (s spout, err error) {
 	s.group, s.topics = p["groupid"], slices.Compact(slices.Sorted(slices.Values(p.list("topics"))))
 	switch {
-	case s.group == "" || len(s.group) > mostName:
-		return s, fmt.Errorf("config.groupid needs 1 to %d bytes; set the consumer's group.id", mostName)
+	case s.group == "" || len(s.group) > maxName:
+		return s, fmt.Errorf("config.groupid needs 1 to %d bytes; set the consumer's group.id", maxName)
 	case len(s.topics) == 0:
 		return s, errors.New("config.topics is empty; a spout that finds its topics by a pattern does not report them")
-	case len(s.topics) > mostTopics || slices.ContainsFunc(s.topics, func(topic string) bool { return !isName(topic, "") }):
-		return s, fmt.Errorf("config.topics is not a list of at most %d topic names", mostTopics)
+	case len(s.topics) > maxTopics || slices.ContainsFunc(s.topics, func(topic string) bool { return !isName(topic, "") }):
+		return s, fmt.Errorf("config.topics is not a list of at most %d topic names", maxTopics)
 	}
 	for _, seed := range p.list("bootstrap.servers") {
 		if _, rest, ok := strings.Cut(seed, "://"); ok { // Java's client skips a listener's name too
@@ -106,7 +106,7 @@ func (p properties) spout(stores []string) (s spout, err error) {
 		}
 		s.seeds = append(s.seeds, seed)
 	}
-	if s.seeds = s.seeds[:min(len(s.seeds), mostSeeds)]; len(s.seeds) == 0 {
+	if s.seeds = s.seeds[:min(len(s.seeds), maxSeeds)]; len(s.seeds) == 0 {
 		return s, errors.New("config.bootstrap.servers is empty")
 	}
 	if strings.EqualFold(p["isolation.level"], "read_committed") {
@@ -151,7 +151,7 @@ func (p properties) login() (sasl.Mechanism, error) {
 
 // jaasOptions reads those of a line like `some.LoginModule required username="ann" password='a \' b';`. It gives nil for one that is too long.
 func jaasOptions(line string) map[string]string {
-	if len(line) > mostLogin {
+	if len(line) > maxLogin {
 		return nil
 	}
 	options := map[string]string{}
@@ -194,8 +194,8 @@ func trusted(text []byte) (*x509.CertPool, error) {
 		if err != nil {
 			continue
 		}
-		if key, ok := cert.PublicKey.(*rsa.PublicKey); ok && key.N.BitLen() > mostKeyBits {
-			return nil, fmt.Errorf("config.ssl.truststore.certificates has a key of more than %d bits", mostKeyBits)
+		if key, ok := cert.PublicKey.(*rsa.PublicKey); ok && key.N.BitLen() > maxKeyBits {
+			return nil, fmt.Errorf("config.ssl.truststore.certificates has a key of more than %d bits", maxKeyBits)
 		}
 		pool.AddCert(cert)
 		found = true
@@ -229,7 +229,7 @@ func (p properties) tls(stores []string) (*tls.Config, error) {
 		return nil, err
 	}
 	if text := p["ssl.keystore.key"]; text != "" {
-		pair, err := tls.X509KeyPair([]byte(p["ssl.keystore.certificate.chain"]), []byte(text[:min(len(text), mostLogin)]))
+		pair, err := tls.X509KeyPair([]byte(p["ssl.keystore.certificate.chain"]), []byte(text[:min(len(text), maxLogin)]))
 		if err != nil {
 			return nil, errors.New("config.ssl.keystore.key and config.ssl.keystore.certificate.chain are not a matching, unencrypted PEM key pair")
 		}

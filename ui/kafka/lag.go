@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// mostSpouts of one topology are asked for.
-	mostSpouts = 64
-	// spoutsAtOnce are those of one topology, mostAsking those of all: a topology whose brokers hang leaves turns to the others.
+	// maxSpouts of one topology are asked for.
+	maxSpouts = 64
+	// spoutsAtOnce are those of one topology, maxAsking those of all: a topology whose brokers hang leaves turns to the others.
 	spoutsAtOnce = 4
-	mostAsking   = 16
+	maxAsking    = 16
 )
 
 // Lag is what Storm's route says of one spout. It has a Result or an Error.
@@ -51,7 +51,7 @@ type Monitor struct {
 
 // New makes a Monitor of a daemon's or a command's conf, which says what files a spout may name.
 func New(conf config.Conf) *Monitor {
-	return &Monitor{stores: conf.Strings(config.GustUiLagStores), turns: make(chan struct{}, mostAsking)}
+	return &Monitor{stores: conf.Strings(config.GustUiLagStores), turns: make(chan struct{}, maxAsking)}
 }
 
 // Lags has an entry for each Kafka spout, by its id. ctx needs a deadline; a spout whose brokers have not answered by then has an Error.
@@ -65,8 +65,8 @@ func (m *Monitor) Lags(ctx context.Context, t *storm.StormTopology) map[string]*
 			continue
 		}
 		lag := &Lag{Spout: id, Type: "KAFKA"}
-		if lags[id] = lag; len(lags) > mostSpouts {
-			lag.Error = fmt.Sprintf("%sonly %d spouts of a topology are queried", unable, mostSpouts)
+		if lags[id] = lag; len(lags) > maxSpouts {
+			lag.Error = fmt.Sprintf("%sonly %d spouts of a topology are queried", unable, maxSpouts)
 			continue
 		}
 		group.Go(func() (err error) {

@@ -165,7 +165,7 @@ func TestAnswerIsStormsWhenOneSeedOfThreeWorks(t *testing.T) {
 func TestConfsThatCannotBeUsed(t *testing.T) {
 	t.Parallel()
 	seed := listen(t, func(net.Conn) { t.Error("a broker was asked") })
-	huge := &rsa.PublicKey{N: new(big.Int).SetBit(big.NewInt(1), mostKeyBits, 1), E: 3}
+	huge := &rsa.PublicKey{N: new(big.Int).SetBit(big.NewInt(1), maxKeyBits, 1), E: 3}
 	root, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, huge, ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
 	if err != nil {
 		t.Fatal(err)
@@ -244,14 +244,14 @@ func TestBrokersThatHangTakeOnlyTheirTurns(t *testing.T) {
 	})
 	m, done := New(nil), make(chan map[string]*Lag)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	go func() { done <- m.Lags(ctx, topologyOf(mostSpouts+1, hangs, nil)) }()
+	go func() { done <- m.Lags(ctx, topologyOf(maxSpouts+1, hangs, nil)) }()
 	<-full
 	if lag := m.Lags(ctx, topologyOf(1, listen(t, honest), nil))["0"]; lag.Error != "" {
 		t.Errorf("another topology: %s", lag.Error)
 	}
 	cancel()
 	text, _ := json.Marshal(<-done)
-	for want, n := range map[string]int{"no answer in time": spoutsAtOnce, "timed out while querying the brokers of other spouts": mostSpouts - spoutsAtOnce, "only 64 spouts": 1} {
+	for want, n := range map[string]int{"no answer in time": spoutsAtOnce, "timed out while querying the brokers of other spouts": maxSpouts - spoutsAtOnce, "only 64 spouts": 1} {
 		if got := strings.Count(string(text), want); got != n {
 			t.Errorf("%d spouts say %q, want %d", got, want, n)
 		}

@@ -23,7 +23,7 @@ var ErrClosed = errors.New("the data was closed before the standby gateway had i
 
 // Source reads an item for its mirrors.
 type Source interface {
-	// Open begins a stream to the Keeper of the standby with the given disk. conn is closed when ctx ends.
+	// Open begins a stream to the Store of the standby with the given disk. conn is closed when ctx ends.
 	Open(ctx context.Context, conn net.Conn, disk string) (Feed, error)
 }
 

@@ -58,7 +58,7 @@ type LogsConfig struct {
 	Log     *zap.Logger
 }
 
-// Logs is the Keeper of one kind of Log. It is safe for concurrent use.
+// Logs is the Store of one kind of Log. It is safe for concurrent use.
 type Logs struct {
 	cfg LogsConfig
 	dir string
@@ -107,7 +107,7 @@ func (l *Logs) forget(dir string) {
 	delete(l.labels, dir)
 }
 
-// List implements Keeper.
+// List implements Store.
 func (l *Logs) List(source string) (refs []Ref) {
 	labels, _ := l.all() // Receive reports an unreadable directory.
 	for _, found := range labels {
@@ -118,7 +118,7 @@ func (l *Logs) List(source string) (refs []Ref) {
 	return refs
 }
 
-// Drop implements Keeper.
+// Drop implements Store.
 func (l *Logs) Drop(_ context.Context, ref Ref) error {
 	return l.remove(func(_ string, found label) bool { return found.Ref == ref })
 }
@@ -140,7 +140,7 @@ func (l *Logs) remove(unneeded func(dir string, found label) bool) error {
 	return err
 }
 
-// Receive implements Keeper.
+// Receive implements Store.
 func (l *Logs) Receive(ctx context.Context, source string, ref Ref, conn net.Conn) (err error) {
 	if err := l.cfg.CheckName(ref.Name); err != nil {
 		return err

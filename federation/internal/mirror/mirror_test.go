@@ -116,7 +116,7 @@ func logsIn(root string) *Logs {
 	})
 }
 
-// watched is a Keeper that counts what it reads, and waits for stall afterwards.
+// watched is a Store that counts what it reads, and waits for stall afterwards.
 type watched struct {
 	*Logs
 	bed *bed
@@ -143,7 +143,7 @@ func (c watchedConn) Read(p []byte) (int, error) {
 func (b *bed) connect(t *testing.T) (leave func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	standby := Standby{Source: "a", Timeout: time.Minute, Log: zap.NewNop(), Keepers: map[string]Keeper{"log": watched{logsIn(b.root), b}}}
+	standby := Standby{Source: "a", Timeout: time.Minute, Log: zap.NewNop(), Stores: map[string]Store{"log": watched{logsIn(b.root), b}}}
 	var parts sync.WaitGroup
 	parts.Go(func() {
 		for ctx.Err() == nil {

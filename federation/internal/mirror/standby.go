@@ -22,8 +22,8 @@ import (
 // maxIdle limits the mirrors that one answer to a ping names.
 const maxIdle = 512
 
-// Keeper stores the mirrors of one kind on a standby. Calls for the same name never overlap.
-type Keeper interface {
+// Store stores the mirrors of one kind on a standby. Calls for the same name never overlap.
+type Store interface {
 	// Receive stores what an item's Source sends, until conn ends. source is the disk of the active gateway.
 	Receive(ctx context.Context, source string, ref Ref, conn net.Conn) error
 	// List returns the mirrors that came from a disk, and Drop deletes one of them.
@@ -36,8 +36,8 @@ type Standby struct {
 	// Source is the disk of the active gateway. Timeout is how long that may be silent.
 	Source  string
 	Timeout time.Duration
-	// Keepers has the Keeper of each kind.
-	Keepers map[string]Keeper
+	// Stores has the Store of each kind.
+	Stores map[string]Store
 	Log     *zap.Logger
 }
 
@@ -50,7 +50,7 @@ type following struct {
 }
 
 // Follow stores what the Set.Serve at the other end of conn sends, until ctx ends or the connection fails. It returns when
-// nothing uses the Keepers any more.
+// nothing uses the Stores any more.
 func (s Standby) Follow(ctx context.Context, conn net.Conn) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -85,8 +85,8 @@ func (f *following) serve(ctx context.Context, conn net.Conn, silence *time.Time
 }
 
 func (f *following) receiveItem(ctx context.Context, conn net.Conn, ref Ref) error {
-	keeper := f.Keepers[ref.Kind]
-	if keeper == nil {
+	store := f.Stores[ref.Kind]
+	if store == nil {
 		return fmt.Errorf("the standby cannot store the kind %.40q; upgrade it", ref.Kind)
 	}
 	for earlier := f.take(ref); earlier != nil; earlier = f.take(ref) {
@@ -100,7 +100,7 @@ func (f *following) receiveItem(ctx context.Context, conn net.Conn, ref Ref) err
 	if err := framing.Write(conn, header{}); err != nil {
 		return err
 	}
-	return keeper.Receive(ctx, f.Source, ref, conn)
+	return store.Receive(ctx, f.Source, ref, conn)
 }
 
 // take marks a name as busy and returns nil, or returns the channel that is closed when the name is free.
@@ -146,8 +146,8 @@ func (f *following) answerPings(ctx context.Context, conn net.Conn, silence *tim
 // idle returns the mirrors that have no stream.
 func (f *following) idle() []Ref {
 	var all []Ref
-	for _, keeper := range f.Keepers {
-		all = append(all, keeper.List(f.Source)...)
+	for _, store := range f.Stores {
+		all = append(all, store.List(f.Source)...)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -161,7 +161,7 @@ func (f *following) drop(ctx context.Context, ref Ref) {
 		return
 	}
 	defer f.release(ref)
-	if err := f.Keepers[ref.Kind].Drop(ctx, ref); err != nil {
+	if err := f.Stores[ref.Kind].Drop(ctx, ref); err != nil {
 		f.Log.Warn("cannot delete a mirror that is no longer needed; retrying", zap.String("name", ref.Name), zap.Error(err))
 	}
 }

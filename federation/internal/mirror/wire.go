@@ -19,7 +19,7 @@ const frameTimeout = 2 * time.Minute
 
 // Ref identifies an item.
 type Ref struct {
-	// Kind selects the standby's Keeper. Name is unique within the kind.
+	// Kind selects the standby's Store. Name is unique within the kind.
 	Kind string `json:"kind"`
 	Name string `json:"name"`
 	// ID changes whenever the item's content may no longer continue what was mirrored under this name.

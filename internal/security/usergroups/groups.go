@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// mostMembers bounds the users whose groups are remembered.
-	mostMembers = 4096
+	// maxMembers bounds the users whose groups are remembered.
+	maxMembers = 4096
 	// lookupTimeout bounds one question to the system.
 	lookupTimeout = 10 * time.Second
 )
@@ -49,7 +49,7 @@ func (g *Mapping) Of(ctx context.Context, user string) []string {
 		return nil // id would take it for the number of another user
 	}
 	g.mu.Lock()
-	if time.Since(g.since) > g.keep || len(g.known) >= mostMembers {
+	if time.Since(g.since) > g.keep || len(g.known) >= maxMembers {
 		g.known, g.since = map[string][]string{}, time.Now()
 	}
 	list, ok := g.known[user]

@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// ownPart is the part of all files that a Share has for its own, and mostOwn the most that it needs to be.
-	ownPart, mostOwn = 16, 1024
-	// restPart is the part that is never shared out, and mostRest the most that it needs to be.
-	restPart, mostRest = 4, 2048
+	// ownPart is the part of all files that a Share has for its own, and maxOwn the most that it needs to be.
+	ownPart, maxOwn = 16, 1024
+	// restPart is the part that is never shared out, and maxRest the most that it needs to be.
+	restPart, maxRest = 4, 2048
 )
 
 // Pool holds the files that a process may have open. It is safe for concurrent use.
@@ -37,17 +37,17 @@ func OfProcess() (*Pool, error) {
 
 // New gives limit files.
 func New(limit int) *Pool {
-	return &Pool{limit: limit, free: limit - min(limit/restPart, mostRest)}
+	return &Pool{limit: limit, free: limit - min(limit/restPart, maxRest)}
 }
 
 // Share gives a part of the process its share.
-func (p *Pool) Share() *Share { return p.ShareUpTo(mostOwn) }
+func (p *Pool) Share() *Share { return p.ShareUpTo(maxOwn) }
 
 // ShareUpTo is Share for a part that needs no more than so many files, and leaves the rest of a share to the pool.
 func (p *Pool) ShareUpTo(most int) *Share {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	own := min(p.limit/ownPart, mostOwn, most, p.free)
+	own := min(p.limit/ownPart, maxOwn, most, p.free)
 	p.free -= own
 	return &Share{pool: p, own: own}
 }

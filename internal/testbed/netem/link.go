@@ -21,8 +21,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// mostUnderWay bounds the packets of one direction.
-const mostUnderWay = 16 << 10
+// maxUnderWay bounds the packets of one direction.
+const maxUnderWay = 16 << 10
 
 // End is a namespace as "ip netns" names it, "" for that of this process, and the IPv4 address that it has on the link.
 type End struct{ Space, Address string }
@@ -54,7 +54,7 @@ func Open(ctx context.Context, cfg Config) (*Link, error) {
 	}
 	for i := range l.lines {
 		l.lines[i].dice = rand.New(rand.NewPCG(cfg.Seed, uint64(i)))
-		underWay := make(chan packet, mostUnderWay)
+		underWay := make(chan packet, maxUnderWay)
 		l.running.Go(func() error { return l.lines[i].take(l.devices[i], underWay) })
 		l.running.Go(func() error { deliver(ctx, underWay, l.devices[1-i]); return nil })
 	}
@@ -100,7 +100,7 @@ func (l *Link) plug(ctx context.Context, end End, other string, mtu int) error {
 		}
 	}
 	return errors.Join(ip(ctx, end.Space, "address", "add", end.Address, "peer", other, "dev", name),
-		ip(ctx, end.Space, "link", "set", name, "mtu", strconv.Itoa(mtu), "txqueuelen", strconv.Itoa(mostUnderWay), "up"))
+		ip(ctx, end.Space, "link", "set", name, "mtu", strconv.Itoa(mtu), "txqueuelen", strconv.Itoa(maxUnderWay), "up"))
 }
 
 func ip(ctx context.Context, space string, args ...string) error {

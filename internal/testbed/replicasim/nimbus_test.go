@@ -12,10 +12,10 @@ import (
 
 type nimbus struct {
 	replica.Word
-	view, decided replica.View               // its current view, and the view of its last decision
-	reports       [mostNodes]*replica.Report // each machine's last
-	wrong         *node                      // taken for dead if it is up, and for alive if it is down
-	suspect       *node                      // unheard, but taken for alive
+	view, decided replica.View              // its current view, and the view of its last decision
+	reports       [maxNodes]*replica.Report // each machine's last
+	wrong         *node                     // taken for dead if it is up, and for alive if it is down
+	suspect       *node                     // unheard, but taken for alive
 	down          bool
 	backup        replica.Word
 	replaced      *replaced // nil: the cluster state is the one that this Nimbus has written

@@ -72,7 +72,7 @@ func (w *world) spread(n *node, s *server) {
 	} else if n.config.Need > n.config.Data && s.Coded() {
 		w.nimbus.report(n, replica.Report{Recoded: true})
 	}
-	var free [mostNodes]bool
+	var free [maxNodes]bool
 	for i, to := range w.nodes {
 		free[i] = to.up && w.quiet(n, to)
 	}

@@ -13,7 +13,7 @@ import (
 // replaced is a cluster state that was wiped or restored, until every machine has answered the survey.
 type replaced struct {
 	record   replica.Word // what machines read meanwhile
-	answered [mostNodes]bool
+	answered [maxNodes]bool
 }
 
 // visible is the record in the cluster state. During a survey the embedded Word is still the one that was lost, and no machine may read it.
@@ -48,7 +48,7 @@ func (w *world) replace(wipe bool) {
 	if b.replaced != nil || !known && slices.ContainsFunc(w.nodes, func(n *node) bool { return n.gone }) || w.nodes[0].record == nil {
 		return
 	}
-	b.replaced, b.reports, b.view.Heir = &replaced{}, [mostNodes]*replica.Report{}, ""
+	b.replaced, b.reports, b.view.Heir = &replaced{}, [maxNodes]*replica.Report{}, ""
 	b.view.Term++
 	if wipe {
 		w.tell("the cluster state is wiped")

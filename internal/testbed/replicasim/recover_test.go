@@ -11,7 +11,7 @@ import (
 )
 
 // offered are replicas of a shard by machine, nil where none was read.
-type offered [mostNodes]*diskCopy
+type offered [maxNodes]*diskCopy
 
 // recovery is a new primary's recovery in progress.
 type recovery struct {
@@ -75,7 +75,7 @@ func (w *world) recover(n *node, r *recovery) {
 
 // gather rebuilds a shard in a random one of the possible ways. The result is not Complete if there is none.
 func (w *world) gather(copies offered) diskCopy {
-	offers := make([]replica.Offer, 0, mostNodes)
+	offers := make([]replica.Offer, 0, maxNodes)
 	for i, c := range copies {
 		if c != nil {
 			offers = append(offers, replica.Offer{From: w.nodes[i].name, Copy: c.Copy, Shelf: c.Shelf})

@@ -14,16 +14,16 @@ import (
 )
 
 const (
-	shards    = 4 // of the one task that a world has
-	mostNodes = 7
+	shards   = 4 // of the one task that a world has
+	maxNodes = 7
 )
 
 // world is a site.
 type world struct {
 	rng       *rand.Rand
 	nodes     []*node
-	links     [mostNodes][mostNodes][]message // by sender, then receiver
-	busy      []link                          // those with messages
+	links     [maxNodes][maxNodes][]message // by sender, then receiver
+	busy      []link                        // those with messages
 	nimbus    nimbus
 	decide    decision
 	client    client
