@@ -30,9 +30,13 @@ func TestOnlyAUsersNameHasItsGroups(t *testing.T) {
 }
 
 func TestTheNamesOfGroupsStayWhole(t *testing.T) {
+	first, err := user.LookupGroupId("0")
+	if err != nil {
+		t.Fatal(err)
+	}
 	for script, want := range map[string][]string{
 		`[ $1 = -Gnz ] && printf 'ann\000domain admins\000' || echo ann domain admins`: {"ann", "domain admins"},
-		`[ $1 = -Gn ] && echo ann staff`:                                               {"ann", "staff"},
+		`[ $1 = -G ] && echo 0 71234`: {first.Name, "71234"},
 	} {
 		dir := t.TempDir()
 		if err := testbed.WriteProgram(dir+"/id", []byte("#!/bin/sh\n"+script+"\n")); err != nil {
