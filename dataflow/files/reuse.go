@@ -9,9 +9,10 @@ package files
 // notice has no records, and only stays in that task's checkpoints.
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 )
 
@@ -115,16 +116,17 @@ func (f *fileReader[T]) warnOfLostName(v version) {
 	if original.path == "" || original.path == v.path {
 		return
 	}
-	// The original is checked first, because it is usually unchanged, and then no file needs to be read. The reading reports any error.
+	// The cheap checks come first, because the original is usually unchanged. The reading reports any error.
 	if there, err := os.Stat(original.path); err == nil && stampOf(there) == original.at.stamp() {
 		return
 	}
-	results, err := compare(v.path, s.encoding, original.at.Place)
-	if err != nil || !results[0].matches || !results[0].grown {
+	stays, err := s.begins(original.path, original.at.Place)
+	if stays || err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return
 	}
-	if stays, _ := s.begins(original.path, original.at.Place); !stays {
-		f.reader.warn(fmt.Errorf("the file %s begins with the text that was read from %s, but has an unrelated name, so those records are "+
-			"read twice; if it is a rotated log, let its name begin with %s", v.path, original.path, filepath.Base(stemOf(original.path))))
+	results, err := compare(v.path, s.encoding, original.at.Place)
+	if err == nil && results[0].matches && results[0].grown {
+		f.reader.warn(fmt.Errorf("the file %s begins with the text that was read from %s, but has an unrelated path, so those records are "+
+			"read twice; if it is a rotated log, rotate it to a path such as %[2]s.1", v.path, original.path))
 	}
 }

@@ -120,7 +120,7 @@ func TestALogThatGrowsAndGetsAnUnrelatedNameIsReadWithAWarning(t *testing.T) {
 		r.expect("beside", "x\n", "[x]", "")
 		r.expect("longer", "x\ny\n", "[x y]", "")
 		must(r.t, os.Remove(r.dir+"/current"))
-		r.expect("@4000.s", "a\nb\nc\n", "[a b c]", "let its name begin with current")
+		r.expect("@4000.s", "a\nb\nc\n", "[a b c]", "a path such as "+r.dir+"/current.1")
 	})
 }
 
