@@ -104,7 +104,7 @@ func (s *Site) NewCluster(kind Kind, name string, shape Shape) (*Cluster, error)
 	return c, nil
 }
 
-// directory is what supervisor i, and with i = 0 also all other parts, writes to.
+// folder is the directory that supervisor i, and with i = 0 also all other parts, writes to.
 func (c *Cluster) folder(i int) string { return filepath.Join(c.dir, fmt.Sprintf("node%d", i)) }
 
 // Supervisors is how many the cluster has.

@@ -22,7 +22,7 @@ import (
 // maxIdle limits the mirrors that one answer to a ping names.
 const maxIdle = 512
 
-// Store stores the mirrors of one kind on a standby. Calls for the same name never overlap.
+// Store holds the mirrors of one kind on a standby. Calls for the same name never overlap.
 type Store interface {
 	// Receive stores what an item's Source sends, until conn ends. source is the disk of the active gateway.
 	Receive(ctx context.Context, source string, ref Ref, conn net.Conn) error
@@ -38,7 +38,7 @@ type Standby struct {
 	Timeout time.Duration
 	// Stores has the Store of each kind.
 	Stores map[string]Store
-	Log     *zap.Logger
+	Log    *zap.Logger
 }
 
 // following is the state of one call of Follow.
