@@ -183,7 +183,7 @@ type work struct {
 	pids []int // of its workers
 }
 
-// awaitStart waits until all that will run runs.
+// awaitStart waits until all that will run runs. It fails unless the spouts and sinks are in as many processes as the load has workers.
 func (w *work) awaitStart(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, stepLimit)
 	defer cancel()

@@ -25,7 +25,7 @@ import (
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
-// limits of one step on a busy machine.
+// startLimit bounds one step on a busy machine. poll is the pause between two checks, and so the resolution of the time of a start.
 const (
 	startLimit = 2 * time.Minute
 	poll       = 2 * time.Millisecond

@@ -89,6 +89,7 @@ func (m *Machines) Add(ctx context.Context, egress string, names ...string) erro
 			inside + "link set lo up", inside + "link set eth0 up",
 		}
 		if egress != "" {
+			// tbf limits what the machine sends, with a burst of 32 kB.
 			// Packets that the bucket has no room for would be cut into small ones, which costs more processor time than all else.
 			lines = append(lines, inside+"link set eth0 gso_max_size 30000",
 				"tc -n "+space+" qdisc add dev eth0 root tbf rate "+egress+" burst 32kb latency 50ms")
