@@ -23,6 +23,9 @@ import (
 // sourcedVariable tells the process that bash starts that storm-env.sh has been run for it.
 const sourcedVariable = "GUST_STORM_ENV_SOURCED"
 
+// namedVariable tells that process that the user has set STORM_CONF_DIR, which bash sets in any case.
+const namedVariable = "GUST_STORM_CONF_NAMED"
+
 // ApplyStormEnv prepares the environment of the commands that stand in for Storm's. If there is a storm-env.sh, it does not
 // return: bash runs the script and then this command line again in the same process, so that ulimit and umask count too.
 func ApplyStormEnv(args []string) error {
@@ -96,6 +99,9 @@ func runScript(script, home string, args []string) error {
 . "$1" >&2
 ` + sourcedVariable + `=1 exec -a "$gust_name" "$gust_self" "${gust_args[@]}"`
 	if script, err = filepath.Abs(script); err != nil {
+		return err
+	}
+	if err := os.Setenv(namedVariable, os.Getenv("STORM_CONF_DIR")); err != nil {
 		return err
 	}
 	return syscall.Exec(bash, append([]string{"bash", "-c", program, args[0], script, home, self}, args[1:]...), os.Environ())

@@ -117,7 +117,8 @@ func PreferUserConf() error {
 	// Storm prefers ~/.storm even to the variable, but whoever sets it means that cluster. Running storm-env.sh sets it too, to conf in
 	// STORM_BASE_DIR by default.
 	named, base := os.Getenv("STORM_CONF_DIR"), os.Getenv("STORM_BASE_DIR")
-	if named != "" && (base == "" || filepath.Clean(named) != filepath.Join(base, "conf")) {
+	isDefault := base != "" && filepath.Clean(named) == filepath.Join(base, "conf") && os.Getenv(namedVariable) == ""
+	if named != "" && !isDefault {
 		return nil
 	}
 	return os.Setenv("STORM_CONF_DIR", dir)
