@@ -24,7 +24,7 @@ func dataflowFamilies() []family {
 		{"gust_dataflow_checkpoint_bytes", replica, "Size of the changes in that checkpoint."},
 		{"gust_dataflow_received_records_total", stage, "Records that the stage has read or received."},
 		{"gust_dataflow_sent_records_total", stage, "Records that the stage has sent on or written."},
-		{"gust_dataflow_late_records_total", stage, "Records that were behind their split's event time."},
+		{"gust_dataflow_late_records_total", stage, "Records that came too late for their split or their keyed stage."},
 		{"gust_dataflow_rejected_records_total", stage, "Records that could not be decoded."},
 		{"gust_dataflow_future_records_total", stage, "Records whose time was too far ahead to advance event time."},
 		{"gust_dataflow_busy_ratio", stage, "Fraction of time for which the stage's busiest task currently works."},

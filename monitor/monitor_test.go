@@ -277,3 +277,14 @@ func TestASilentBoltHasNoCapacity(t *testing.T) {
 		}
 	}
 }
+
+func TestTheBuildInfoHasTheVersionOfARelease(t *testing.T) {
+	t.Parallel()
+	s := New(Config{Version: "9.8.7"}, zap.NewNop())
+	s.add(daemon{name: "test", collect: func(context.Context, *scrape) {}})
+	w := httptest.NewRecorder()
+	s.route(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/metrics", nil))
+	if !strings.Contains(w.Body.String(), `version="9.8.7"`) {
+		t.Errorf("got %.400s", w.Body)
+	}
+}

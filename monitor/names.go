@@ -53,7 +53,7 @@ func families() []family {
 		{"gust_topology_bolt_copies", "topology", "Helper instances that currently receive tuples from overloaded tasks."},
 		{"gust_component_executors", component, "Executors with a slot."},
 		{"gust_component_emitted_tuples_total", component, "Tuples emitted, excluding those on system streams."},
-		{"gust_component_transferred_tuples_total", component, "Tuples transferred to tasks."},
+		{"gust_component_transferred_tuples_total", component, "Tuples transferred to tasks, excluding those on system streams."},
 		{"gust_spout_acked_tuples_total", component, "Tuple trees that were completed."},
 		{"gust_spout_failed_tuples_total", component, "Tuple trees that failed or timed out."},
 		{"gust_spout_complete_seconds_total", component, "Total time from emit to ack. Divide by the acked tuples for the complete latency."},
@@ -87,7 +87,8 @@ func gatewayFamilies() []family {
 	return []family{
 		{"gust_gateway_active", "", "1 while this gateway acts for its site, and 0 while it is a standby or waits to be elected."},
 		{"gust_peer_up", "peer", "1 while another site answers heartbeats, else 0."},
-		{"gust_peer_round_trip_seconds", "peer", "Round-trip time of the last heartbeat, including time queued behind other traffic on the link."},
+		{"gust_peer_round_trip_seconds", "peer", "Round-trip time of the last heartbeat, including time queued behind other traffic. " +
+			"It is absent while the peer is down."},
 		{"gust_peer_sent_bytes_total", "peer", "Bytes sent to the peer site, after compression."},
 		{"gust_peer_received_bytes_total", "peer", "Bytes received from the peer site."},
 		{"gust_border_sent_tuples_total", border, "Tuples written to the buffer for the peer site."},

@@ -6,6 +6,7 @@ package monitor
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
@@ -39,6 +40,8 @@ const (
 // Config is what a conf says about a process's metrics.
 type Config struct {
 	HTTP httpd.Config
+	// Version is that of gust_build_info. The default is the one that the go command has recorded, which a release lacks.
+	Version string
 
 	site       string
 	bearerFile string
@@ -206,9 +209,10 @@ func take(ctx context.Context, marks chan<- struct{}, w http.ResponseWriter) boo
 // collect asks the daemons, and takes the caller's mark from collecting.
 func (s *Server) collect(ctx context.Context) *scrape {
 	defer func() { <-s.collecting }()
-	out, version := newScrape(s.cfg.site), "(devel)"
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
-		version = info.Main.Version
+	out := newScrape(s.cfg.site)
+	version := s.cfg.Version
+	if info, ok := debug.ReadBuildInfo(); ok && version == "" {
+		version = cmp.Or(info.Main.Version, "(devel)")
 	}
 	for _, c := range s.checks(ctx) {
 		out.add("gust_check_ok", one(c.OK), c.Daemon, c.Name)

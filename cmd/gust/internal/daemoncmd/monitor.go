@@ -37,13 +37,18 @@ type monitored struct {
 // openMonitor opens the port that a key names. Where nobody chose it any other will do, or none: metrics are no reason not to run.
 func openMonitor(ctx context.Context, conf config.Conf, sources config.Sources, key, bind string, log *zap.Logger) (monitored, error) {
 	cfg, host := monitor.ConfigFrom(conf, key), cmp.Or(bind, conf.String(config.GustMetricsHost, "127.0.0.1"))
+	cfg.Version = command.ThisBuild().Version
 	encryption, err := metricsTLS(conf)
 	if err != nil {
 		return monitored{}, err
 	}
 	listeners, err := cfg.HTTP.Listen(ctx, host)
 	if errors.Is(err, syscall.EADDRINUSE) && ofHome(sources, key) {
-		log.Info("the metrics port is in use; using a free port instead", zap.String("key", key), zap.Int("port", cfg.HTTP.Port))
+		level := zap.InfoLevel
+		if from := sources.Of[key]; from != "" && from != "defaults" {
+			level = zap.WarnLevel
+		}
+		log.Log(level, "the metrics port is in use; using a free port instead", zap.String("key", key), zap.Int("port", cfg.HTTP.Port))
 		cfg.HTTP.Port = 0
 		listeners, err = cfg.HTTP.Listen(ctx, host)
 	}
