@@ -118,6 +118,22 @@ func TestADataflowUnderResourceLimits(t *testing.T) {
 	}
 }
 
+func TestRulesThatSeparateExecutorsDoNotApplyToADataflow(t *testing.T) {
+	t.Parallel()
+	for _, key := range []string{config.TopologyRasOneExecutorPerWorker, config.TopologyRasOneComponentPerWorker} {
+		c := newRacked(t, 100, 100, 100, 100)
+		c.addDataflow(1, 1, 10).Demand.Conf[key] = true
+		out, err := scheduler.Schedule(c.in)
+		slots := map[scheduler.Slot]bool{}
+		for _, p := range out.Topologies[0].Placements {
+			slots[p.Slot] = true
+		}
+		if err != nil || len(out.Topologies[0].Unplaced) > 0 || len(slots) != 1 {
+			t.Errorf("%s: got %+v and %v", key, out.Topologies[0], err)
+		}
+	}
+}
+
 func TestADataflowKeepsToItsIsolatedMachines(t *testing.T) {
 	t.Parallel()
 	c := newRacked(t, 100, 100, 100, 100)

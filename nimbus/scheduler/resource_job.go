@@ -93,6 +93,10 @@ func (l *ledger) readJob(i int, t *Topology) {
 		j.demand = &Demand{}
 	}
 	j.rules, j.fixed = rulesFrom(j.demand.Conf), j.demand.User == nil
+	if j.flow != nil { // Each of its workers gets a share of every operator.
+		j.oneExecutor = false
+		j.oneComponent = false
+	}
 	j.standbyJVMs = j.demand.Conf.Bool(config.GustWorkerTwinEnabled, false)
 	if j.fixed && j.unplaced > 0 {
 		j.status = "Not scheduled: the topology's resource requests are unknown"
@@ -113,7 +117,7 @@ func (l *ledger) readJob(i int, t *Topology) {
 		j.items[k] = item{component: c, engine: t.Engines[e], state: t.States[e]}
 		j.wanted.add(c.need, 1)
 	}
-	if j.strategy == constraintStrategy {
+	if j.strategy == constraintStrategy && j.flow == nil {
 		constraintsFrom(j.demand.Conf).apply(byName)
 	}
 	if len(regions) > 0 || j.strategy == constraintStrategy {
