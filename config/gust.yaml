@@ -417,6 +417,9 @@ keys:
     checks: [{is: IsString}]
     default: none
     doc: "Whether multi-site topologies replicate keyed state to gust.site.standby: none; wait, in which every commit waits for that replica; or lag, in which commits continue when it falls behind. A topology may set it."
+  - key: gust.state.standby.submitted
+    checks: [{is: IsBoolean}]
+    doc: Nimbus sets this in a topology's conf if its submitter has set gust.state.standby, which then applies in all sites. Do not set it.
   - key: gust.state.erasure
     type: string
     checks: [{is: NotNull}]
@@ -517,7 +520,7 @@ docs:
   java.library.path: Where workers look for native libraries.
   logviewer.childopts: JVM options of Storm's daemon. gust applies only the -D options for logins and for ZooKeeper's TLS.
   logviewer.port: Port of the log viewer.
-  nimbus.admins: Users who may do everything.
+  nimbus.admins: Users who may do everything, except update another owner's topology.
   nimbus.authorizer: Who may call what on Nimbus, by Storm's class name.
   nimbus.blobstore.class: Blob store of Nimbus, by Storm's class name.
   nimbus.childopts: JVM options of Storm's daemon. gust applies only the -D options for logins and for ZooKeeper's TLS.

@@ -122,6 +122,7 @@ func (n *Nimbus) prepare(ctx context.Context, r rollout.Submit) (*model.Submissi
 	if err != nil {
 		return nil, apierr.AsInvalid(err)
 	}
+	span.NoteSubmitted(saved, submitted)
 	if err := replication.CompleteConf(n.cfg.Conf, saved, topo); err != nil {
 		return nil, err
 	}

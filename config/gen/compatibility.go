@@ -45,6 +45,8 @@ func (s *support) compatibility(file string) ([]byte, error) {
 	for _, group := range s.WithoutEffect {
 		fmt.Fprintf(b, "| `%s` | no | No effect: %s. |\n", strings.Join(group.Keys, "`, `"), group.Reason)
 	}
-	b.WriteString("| All others | same | [Configuration keys](../reference/config.md) lists them, and says which part reads each. |\n")
+	b.WriteString("| The `childopts` of daemons | differs | The daemons are not JVMs, and apply only the options for logins and for ZooKeeper's TLS. |\n")
+	b.WriteString("| `task.refresh.poll.secs`, `executor.metrics.frequency.secs` | differs | Supervisors give their workers shorter defaults. |\n")
+	b.WriteString("| All others, unless a table above names them | same | [Configuration keys](../reference/config.md) lists them, and says which part reads each. |\n")
 	return b.Bytes(), nil
 }

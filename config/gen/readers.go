@@ -56,9 +56,10 @@ func findReaders(root string, keys []key) error {
 				if key, ok := byConst[name]; ok {
 					name = key
 				}
-				// internal/httpd reads the HTTP keys of the DRPC server too.
-				if parts, ok := byName[name]; ok && directory == "internal/httpd" && strings.HasPrefix(name, "drpc.") {
-					parts["drpc"] = true
+				// internal/httpd reads the HTTP keys of the DRPC server and the logviewer too.
+				daemon, _, _ := strings.Cut(name, ".")
+				if parts, ok := byName[name]; ok && directory == "internal/httpd" && (daemon == "drpc" || daemon == "logviewer") {
+					parts[daemon] = true
 				} else if ok {
 					parts[part] = true
 				}

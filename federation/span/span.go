@@ -110,6 +110,15 @@ func (o Order) Overrides(old Order) bool {
 	return cmp.Or(cmp.Compare(o.Number, old.Number), cmp.Compare(o.Site, old.Site)) > 0
 }
 
+// NoteSubmitted records in a conf that is about to be stored what Shipped could not tell otherwise: that the submitter has chosen the
+// replication to a standby site, although the home's own conf may have the same value.
+func NoteSubmitted(stored, submitted config.Conf) {
+	delete(stored, config.GustStateStandbySubmitted)
+	if submitted[config.GustStateStandby] != nil {
+		stored[config.GustStateStandbySubmitted] = true
+	}
+}
+
 // Shipped returns the part of a stored conf that belongs to the topology. A stored conf includes the whole conf of its Nimbus, with
 // addresses, directories and secrets that must neither leave a site nor be set from outside. site is the conf of that Nimbus, or nil if
 // stored came from another site.
@@ -124,6 +133,9 @@ func Shipped(stored, site config.Conf) config.Conf {
 		switch {
 		case under(key, "storm.zookeeper.", "storm.local.", "storm.log", "storm.home", "storm.workers.", "storm.cgroup.", "storm.thrift.",
 			"nimbus.", "supervisor.", "topology.submitter.", "gust.site.", "gust.federation.", "gust.gateway.", "gust.balance.", "storm.messaging.netty.tls."):
+		case key == config.GustStateStandbySubmitted:
+		case key == config.GustStateStandby && stored.Bool(config.GustStateStandbySubmitted, false):
+			shipped[key] = value
 		case isOwn && config.IsSecret(key): // even if the site has changed the secret since the submit
 		case isOwn && reflect.DeepEqual(own, value) &&
 			(!under(key, "topology.", "gust.topology.", config.GustShed) ||
