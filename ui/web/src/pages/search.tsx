@@ -30,7 +30,7 @@ export const submitted = (then: (field: (name: string) => string) => void) => (e
   then((name) => String(values.get(name) ?? ""));
 };
 
-const archived = (query: PageProps["query"]) => ["on", "true"].includes(query["search-archived"] ?? query.searchArchived ?? "");
+const archived = (query: PageProps["query"]) => ["on", "true", "checked"].includes(query["search-archived"] ?? query.searchArchived ?? "");
 
 export function SearchForm({ query }: PageProps) {
   const { id, host, file } = query;
