@@ -2,7 +2,7 @@
 #
 # The tasks of this project; "make help" lists them. Each is one line or one script.
 
-STORM_VERSION := 2.8.3
+export STORM_VERSION := 2.8.3
 STORM_HOME_DIR := build/storm-home/$(STORM_VERSION)
 OLDER_VERSIONS := 2.6.4 2.4.0 2.2.1
 ZOOKEEPER_VERSION := 3.9.4
@@ -26,6 +26,8 @@ export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 # Only two areas install packages on a Debian root, and three need none of the parts for live tests.
 MANUAL_PARTS := $(if $(filter-out manual kubernetes,$(AREA)),,debian-root test-dist) $(if $(filter-out kubernetes,$(AREA)),,kubernetes)
 LIVE_PARTS := $(if $(filter checks fuzz kubernetes,$(AREA)),,storm-older storm-redis storm-hdfs zookeeper kafka-older kdc s3 jres flink-table connector-parts spark)
+# The benchmarks on Kubernetes need root, and so do their parts.
+KUBERNETES_BENCH_PARTS := $(if $(filter 0,$(shell id -u)),debian-root test-dist kubernetes)
 
 # The option of scripts/setup. "make test" needs fewer packages than the other targets.
 SETUP :=
@@ -204,7 +206,7 @@ compat: build released storm-home storm-older storm-stock storm-redis storm-hdfs
 compat-record: storm-home storm-stock topologies ## record stock Storm's answers
 	@scripts/compat record
 
-bench: build storm-home storm-stock storm-redis kafka kdc flink connector-parts topologies multilang-children ui-modules ## stock Storm and gust side by side, ratios printed
+bench: build storm-home storm-stock storm-redis kafka kdc flink connector-parts topologies multilang-children ui-modules $(KUBERNETES_BENCH_PARTS) ## stock Storm and gust side by side, ratios printed
 	@scripts/bench
 
 soak: build storm-home topologies ## long runs under faults
