@@ -103,7 +103,7 @@ func (l check) bottleneck(t *Topology, s *monitor.Stage) {
 	switch {
 	case s.Saturating:
 	case s.Kind == monitor.Outbox:
-		advice = "raise the dataflow's OutboxTasks, or send less to the other site"
+		advice = "send less to the other site, or submit the dataflow under a new name with more OutboxTasks"
 	case s.Kind == monitor.Sink:
 		advice = "check the system that it writes to"
 	case s.Busy >= working && s.Busy > s.Load/2 && s.Tasks > 2:
