@@ -2,7 +2,7 @@
 
 // This file keeps the members of a multi-site topology in agreement by exchanging views.
 //
-// Sites send each other no commands. Each gateway asks every peer for its view (view_polls.go), which lists the topologies that the two sites
+// For this, sites send each other no commands. Each gateway asks every peer for its view (view_polls.go), which lists the topologies that both
 // share, with their orders (activate, kill and so on), placements and replica status. span.Reconcile compares that view with
 // the local topologies and returns steps, such as fetching a site part or adopting a newer placement. The local Nimbus carries
 // out each step and stores the result in the cluster state.

@@ -33,7 +33,7 @@ func newSpout() *spout { return &spout{wake: make(chan struct{}, 1)} }
 
 // patience returns how long an empty fetch may wait for a request.
 //
-// DRPCSpout sleeps for a millisecond after each empty poll, which is most of the latency of a fast function. A fetch that waits gets
+// Storm's spout sleeps for a millisecond after each empty poll, which is most of the latency of a fast function. A fetch that waits gets
 // the next request at once. But the spout's thread also processes acks, failures and flushes, and cannot while it waits. So a fetch
 // waits in only two cases. In a burst it waits for at most burstGap, which takes the place of the sleep, and a miss ends the burst.
 // And it waits for the full time once the spout has nothing in flight and has had time to read its acks.
