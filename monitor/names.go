@@ -44,7 +44,7 @@ func families() []family {
 		{"gust_cluster_used_slots", "", "Slots that have an assignment."},
 		{"gust_cluster_topologies", "", "Topologies, including those omitted because of the series limit."},
 		{"gust_topology_info", "topology id status", "1 for each topology; status is ACTIVE, INACTIVE, REBALANCING or KILLED."},
-		{"gust_topology_start_time_seconds", "topology", "Time at which the topology was submitted, in seconds since the Unix epoch."},
+		{"gust_topology_start_time_seconds", "topology", "Time of the topology's submit, or of its last update or rollback, in seconds since the Unix epoch."},
 		{"gust_topology_workers", "topology", "Slots assigned to the topology in this site."},
 		{"gust_topology_executors", "topology", "Executors that should run in this site."},
 		{"gust_topology_unplaced_executors", "topology", "Executors without a slot."},
