@@ -19,7 +19,10 @@ import (
 )
 
 // maxFiles is how many of a directory are listed, as in Storm. maxEntries is how many are looked at.
-const maxFiles, maxEntries = 1024, 1 << 16
+const (
+	maxFiles   = 1024
+	maxEntries = 1 << 16
+)
 
 // directory follows no link at all. os.Root alone keeps a link from leading out, but not from leading to the logs of another topology.
 type directory struct{ root *os.Root }

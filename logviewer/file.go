@@ -24,7 +24,8 @@ import (
 const (
 	pageBytes = 51200
 	// maxPage is Storm's bound. A page in JSON, which is made whole before it is sent, has maxJSONPage.
-	maxPage, maxJSONPage = 10 << 20, 1 << 20
+	maxPage     = 10 << 20
+	maxJSONPage = 1 << 20
 	// chunk is how much is read or sent at once. It fits into a processor's cache.
 	chunk = 128 << 10
 )

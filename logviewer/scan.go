@@ -10,7 +10,10 @@ import (
 )
 
 // maxNeedle and contextBytes are Storm's.
-const maxNeedle, contextBytes = 1024, 128
+const (
+	maxNeedle    = 1024
+	contextBytes = 128
+)
 
 // hit is a place where the string is. before and after are valid until the next one.
 type hit struct {

@@ -20,7 +20,11 @@ import (
 )
 
 // maxMatches bounds those of one file or port in one answer; nextByteOffset leads on. maxOfAll bounds a search of all ports.
-const fewMatches, maxMatches, maxOfAll = 100, 1000, 10_000
+const (
+	fewMatches = 100
+	maxMatches = 1000
+	maxOfAll   = 10_000
+)
 
 // found is what a search of one file gives. The keys here and below are Storm's.
 type found struct {

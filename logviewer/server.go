@@ -21,7 +21,10 @@ import (
 
 // maxReading is how many requests read or unpack at one moment, and maxLarge how many hold a large page, and how many more
 // hold many matches. Workers need the machine too.
-const maxReading, maxLarge = 2, 2
+const (
+	maxReading = 2
+	maxLarge   = 2
+)
 
 // Config is what a conf says about the logviewer.
 type Config struct {

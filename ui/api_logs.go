@@ -31,7 +31,8 @@ import (
 
 const (
 	// maxSearching is how many hosts one search asks at once; maxFound bounds the bytes of all their answers.
-	maxSearching, maxFound = 16, 32 << 20
+	maxSearching = 16
+	maxFound     = 32 << 20
 	// maxSearches is how many searches of topologies run at once, each until its answer is read.
 	maxSearches = 4
 	// searchPatience is how long one host may keep the answers of all others back.

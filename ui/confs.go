@@ -45,7 +45,8 @@ func (c *confs) read(text string) (shownConf, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.bytes += len(text); c.known == nil || c.bytes > maxConfBytes {
+	c.bytes += len(text)
+	if c.known == nil || c.bytes > maxConfBytes {
 		c.known, c.bytes = map[string]shownConf{}, len(text)
 	}
 	c.known[text] = shown

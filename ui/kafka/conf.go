@@ -106,7 +106,8 @@ func (p properties) spout(stores []string) (s spout, err error) {
 		}
 		s.seeds = append(s.seeds, seed)
 	}
-	if s.seeds = s.seeds[:min(len(s.seeds), maxSeeds)]; len(s.seeds) == 0 {
+	s.seeds = s.seeds[:min(len(s.seeds), maxSeeds)]
+	if len(s.seeds) == 0 {
 		return s, errors.New("config.bootstrap.servers is empty")
 	}
 	if strings.EqualFold(p["isolation.level"], "read_committed") {

@@ -65,7 +65,8 @@ func (m *Monitor) Lags(ctx context.Context, t *storm.StormTopology) map[string]*
 			continue
 		}
 		lag := &Lag{Spout: id, Type: "KAFKA"}
-		if lags[id] = lag; len(lags) > maxSpouts {
+		lags[id] = lag
+		if len(lags) > maxSpouts {
 			lag.Error = fmt.Sprintf("%sonly %d spouts of a topology are queried", unable, maxSpouts)
 			continue
 		}

@@ -13,9 +13,11 @@ import (
 
 const (
 	// ownPart is the part of all files that a Share has for its own, and maxOwn the most that it needs to be.
-	ownPart, maxOwn = 16, 1024
+	ownPart = 16
+	maxOwn  = 1024
 	// restPart is the part that is never shared out, and maxRest the most that it needs to be.
-	restPart, maxRest = 4, 2048
+	restPart = 4
+	maxRest  = 2048
 )
 
 // Pool holds the files that a process may have open. It is safe for concurrent use.

@@ -48,7 +48,9 @@ func (w *world) replace(wipe bool) {
 	if b.replaced != nil || !known && slices.ContainsFunc(w.nodes, func(n *node) bool { return n.gone }) || w.nodes[0].record == nil {
 		return
 	}
-	b.replaced, b.reports, b.view.Heir = &replaced{}, [maxNodes]*replica.Report{}, ""
+	b.replaced = &replaced{}
+	b.reports = [maxNodes]*replica.Report{}
+	b.view.Heir = ""
 	b.view.Term++
 	if wipe {
 		w.tell("the cluster state is wiped")
