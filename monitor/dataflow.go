@@ -30,15 +30,17 @@ func dataflowFamilies() []family {
 		{"gust_dataflow_busy_ratio", stage, "Fraction of time for which the stage's busiest task currently works."},
 		{"gust_dataflow_busy_tasks", stage, "Mean number of the stage's tasks that are working."},
 		{"gust_dataflow_blocked_ratio", stage, "Back-pressure: the highest fraction of time for which a task currently waits for later stages."},
-		{"gust_dataflow_cached_bytes", stage, "Estimated size of the stage's state in the workers' caches."},
-		{"gust_dataflow_event_time_lag_seconds", stage, "How far the stage's event time is behind the clock. It is absent before any time is complete, and after the end of the input."},
+		{"gust_dataflow_cached_bytes", stage, "Estimated size of the stage's cached state and buffered records."},
+		{"gust_dataflow_event_time_lag_seconds", stage, "How far the stage's event time is behind the clock. " +
+			"It is absent without event time, before any time is complete, and after the input ends."},
 		{"gust_dataflow_backlog_records", stage, "Unread records of a source that knows their number, such as the lag of all its Kafka partitions."},
 		{"gust_dataflow_holding_split", stage + " split", "1 for the split that holds a keyed stage's event time back; split is source/split."},
 		{"gust_dataflow_edge_state", edge + " state", "1 for the state of an edge between sites, as this site's end sees it: connected, unreachable, halted or unknown."},
 		{"gust_dataflow_edge_bytes_total", edge, "Bytes that the edge has delivered since the job first started, before any compression."},
 		{"gust_dataflow_edge_backlog_bytes", edge, "Bytes that the receiving site has not acknowledged. Only the sending site has it."},
 		{"gust_dataflow_edge_backlog_records", edge, "Records or partial results in that backlog."},
-		{"gust_dataflow_edge_full", edge, "1 if the backlog has reached its limit, so that the edge's sources are paused. Only the sending site has it."},
+		{"gust_dataflow_edge_full", edge, "1 if a task's backlog has reached its share of the limit, which pauses the edge's sources. " +
+			"Only the sending site has it."},
 		{"gust_dataflow_holding_site", stage + " from", "1 for each other site that holds a keyed stage's event time back."},
 	}
 }

@@ -14,7 +14,8 @@ import (
 func drpcFamilies() []family {
 	return []family{
 		{"gust_drpc_requests_total", "outcome", "DRPC requests that have ended: succeeded, failed, timed_out, refused, or abandoned by their caller."},
-		{"gust_drpc_request_seconds_total", "", "Total time from arrival to result. Divide by the requests that succeeded for the mean latency."},
+		{"gust_drpc_request_seconds_total", "", "Total time from arrival to result of successful requests. " +
+			"Divide by their number for the mean latency."},
 		{"gust_drpc_fetches_total", "", "Polls by spouts, including empty ones."},
 		{"gust_drpc_buffered_bytes", "", "Memory counted for requests in progress, HTTP bodies being received and unread results."},
 		{"gust_drpc_functions", "", "Functions that have requests or spouts. Only these have series of their own."},
