@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/multisite"
+	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/nimbus/lifecycle"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -179,6 +180,9 @@ func (n *Nimbus) checkOverrides(ctx context.Context, t *model.Topology, text str
 		return "", apierr.Invalid("A rebalance cannot change %s, because Go workers and gateways keep their connections; submit the topology again", key)
 	}
 	if err := n.admission.CheckWhole(merged, t.Code.User, n.blobs.Has); err != nil {
+		return "", err
+	}
+	if err := replication.CheckConf(merged); err != nil {
 		return "", err
 	}
 	if err := n.checkNamedBlobs(ctx, overrides, storm.NewStormTopology()); err != nil {

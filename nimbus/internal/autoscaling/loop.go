@@ -217,6 +217,11 @@ func (c *Controller) step(ctx context.Context, t *model.Topology, r *record, w *
 }
 
 func (c *Controller) apply(ctx context.Context, t *model.Topology, executors, tasks map[string]int32, f *monitor.Flow) (means string, _ error) {
+	for id := range executors { // An update by a user may have given the bolt helper instances.
+		if err := t.CheckAutoscaling(c.Conf, id, 0); err != nil {
+			return "", fmt.Errorf("%s cannot be scaled, because %w", id, err)
+		}
+	}
 	if len(tasks) == 0 {
 		// The spouts pause for about as long as their tuples take, and not for the whole message timeout.
 		wait := min(int64(2*f.Latency/1000)+1, t.Code.Conf.Int(config.TopologyMessageTimeoutSecs, 30))

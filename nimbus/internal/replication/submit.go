@@ -36,14 +36,8 @@ func checkpoints(topo *storm.StormTopology) bool { return topo.Spouts[topology.C
 // the checkpoint class with Kryo, without which workers could not exchange checkpoints, and applies the cluster's state provider if
 // that overrides the topology's.
 func CompleteConf(nimbus, saved config.Conf, topo *storm.StormTopology) error {
-	if shards := saved.Int(config.GustStateShards, 1); shards < 1 || shards > replica.MaxShards || shards&(shards-1) != 0 {
-		return apierr.Invalid("%s is %d; it must be a power of two up to %d", config.GustStateShards, shards, replica.MaxShards)
-	}
-	if change := saved.String(config.GustStateOnChange, refuseChange); change != refuseChange && change != dropChanged {
-		return apierr.Invalid("%s is '%s'; it must be %s or %s", config.GustStateOnChange, change, refuseChange, dropChanged)
-	}
-	if _, err := redundancyOf(saved); err != nil {
-		return apierr.Invalid("%s: %v", config.GustStateErasure, err)
+	if err := CheckConf(saved); err != nil {
+		return err
 	}
 	if !checkpoints(topo) {
 		return nil
@@ -57,6 +51,20 @@ func CompleteConf(nimbus, saved config.Conf, topo *storm.StormTopology) error {
 	}
 	if provider := nimbus.String(config.TopologyStateProvider, ""); provider != "" && nimbus.Bool(config.GustStateProviderOverride, false) {
 		saved[config.TopologyStateProvider] = provider
+	}
+	return nil
+}
+
+// CheckConf refuses invalid settings of keyed state.
+func CheckConf(conf config.Conf) error {
+	if shards := conf.Int(config.GustStateShards, 1); shards < 1 || shards > replica.MaxShards || shards&(shards-1) != 0 {
+		return apierr.Invalid("%s is %d; it must be a power of two up to %d", config.GustStateShards, shards, replica.MaxShards)
+	}
+	if change := conf.String(config.GustStateOnChange, refuseChange); change != refuseChange && change != dropChanged {
+		return apierr.Invalid("%s is '%s'; it must be %s or %s", config.GustStateOnChange, change, refuseChange, dropChanged)
+	}
+	if _, err := redundancyOf(conf); err != nil {
+		return apierr.Invalid("%s: %v", config.GustStateErasure, err)
 	}
 	return nil
 }
