@@ -32,6 +32,8 @@ type blob struct {
 	trusted bool
 	// lost reports that it was damaged while in use, and has not been fetched again yet. Guarded by lock.
 	lost bool
+	// renumbered has two versions that were found to have the same content. Guarded by lock.
+	renumbered versions
 
 	// Guarded by Localizer.mu.
 	holds  map[hold]int // the number of claims of each slot; a running update counts under updating()

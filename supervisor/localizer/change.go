@@ -111,12 +111,18 @@ func (l *Localizer) checkBlob(ctx context.Context, b *blob) error {
 	offered := b.update != nil // by a check that ran at the same time
 	l.mu.Unlock()
 	local, ok := b.place.version()
-	if !ok || local == remote || offered {
+	if !ok || local == remote || offered || b.renumbered == (versions{local, remote}) {
 		return nil // If the blob is missing, a Localize is about to download it.
 	}
 	s, err := l.fetch(ctx, b)
 	if err != nil {
 		return err
+	}
+	if b.isRenumbered(local, s) {
+		l.log.Info("blob has another version with the same content, workers keep running", zap.String("key", b.key))
+		b.renumbered = versions{local, s.version}
+		s.discard()
+		return nil
 	}
 	u, notices := l.offer(b, s, l.unconcerned(ctx, b, s))
 	if len(notices) == 0 {

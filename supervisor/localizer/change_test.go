@@ -55,6 +55,35 @@ func TestChangeSwapsInPlace(t *testing.T) {
 	}
 }
 
+func TestAnotherKindOfVersionRestartsNoWorker(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.nimbus.submitAll(t)
+	changed, told := changes()
+	s.localize(t, 1, changed)
+	for key := range s.nimbus.versions {
+		if filepath.Ext(key) != ".zip" {
+			s.nimbus.versions[key] = time.Now().UnixMilli()
+		}
+	}
+	s.Check(t.Context())
+	s.Check(t.Context())
+	if len(told) != 0 {
+		t.Fatalf("the slot was told of %+v", <-told)
+	}
+	if n := s.nimbus.count(topologyID + "-stormjar.jar"); n != 2 {
+		t.Errorf("the JAR was downloaded %d times", n)
+	}
+	s.nimbus.putConf(t, config.Conf{"n": int64(8)})
+	s.Check(t.Context())
+	if len(told) != 1 {
+		t.Fatalf("the slot was told of %d changes of the content", len(told))
+	}
+	change := <-told
+	change.Agree()
+	<-change.Done()
+}
+
 func TestChangeWaitsForAllSlots(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -110,6 +110,10 @@ func TestLeavingPacemakerAndHDFS(t *testing.T) {
 		out, _ := s.command(t, "storm", "blobstore", "cat", "table")
 		return out == "a user's blob", nil
 	})
+	w.await(t, "the supervisor to compare the topology's three blobs with their new versions", func() (bool, error) {
+		out, err := os.ReadFile(filepath.Join(cluster.Dir, gustcluster.Supervisor+".out"))
+		return bytes.Count(out, []byte("with the same content")) >= 3, err
+	})
 	w.goingOn(t, first)
 
 	s.mustRun(t, "storm", "kill_workers")
