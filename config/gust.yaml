@@ -484,7 +484,7 @@ keys:
   - key: gust.state.provider.override
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: false
-    doc: Whether Nimbus's topology.state.provider overrides the provider that a topology with stateful bolts names itself.
+    doc: Whether Nimbus's topology.state.provider overrides the provider that a topology with stateful bolts names itself. A provider in a component's own conf still applies.
   - key: gust.state.drop
     checks: [{is: IsStringList}]
     doc: Components that start with empty keyed state, each with its number of tasks, as in component=4. Nimbus sets it when a topology is submitted, and ignores the submitter's value.

@@ -219,7 +219,7 @@ const (
 	GustStateOnChange = "gust.state.on.change"
 	// GustStatePeersPort: Port on which a supervisor receives replicas of other supervisors' keyed state; 0 picks a free port.
 	GustStatePeersPort = "gust.state.peers.port"
-	// GustStateProviderOverride: Whether Nimbus's topology.state.provider overrides the provider that a topology with stateful bolts names itself.
+	// GustStateProviderOverride: Whether Nimbus's topology.state.provider overrides the provider that a topology with stateful bolts names itself. A provider in a component's own conf still applies.
 	GustStateProviderOverride = "gust.state.provider.override"
 	// GustStateReplayEarly: Whether a Java worker with keyed state that replaces another immediately times out the checkpoint and the tuples that were lost with the old worker, so that they are replayed sooner. A topology may set it.
 	GustStateReplayEarly = "gust.state.replay.early"

@@ -178,6 +178,7 @@ func TestRefusedRebalances(t *testing.T) {
 		"The conf overrides for topology wc are not valid":                          {TopologyConfOverrides: text(`{`)},
 		"cannot change storm.messaging.netty.authentication":                        {TopologyConfOverrides: text(`{"storm.messaging.netty.authentication":true}`)},
 		"Key not found: nokey":                                                      {TopologyConfOverrides: text(`{"topology.blobstore.map":{"nokey":{}}}`)},
+		"gust.state.erasure:":                                                       {TopologyConfOverrides: text(`{"gust.state.erasure":"4of6"}`)},
 		"com.evil.Strategy":                                                         {TopologyConfOverrides: text(`{"topology.scheduler.strategy":"com.evil.Strategy"}`)},
 		"must not be negative":                                                      {TopologyResourcesOverrides: map[string]map[string]float64{"split": {"cpu.pcore.percent": -1}}},
 		"TOPOLOGY_WORKER_MAX_HEAP_SIZE_MB":                                          {TopologyResourcesOverrides: map[string]map[string]float64{"split": {"onheap.memory.mb": 99999}}},

@@ -231,7 +231,7 @@ func noteVersion(f *Finding, version, own string) {
 	switch theirs, ours := release(version), release(own); {
 	case theirs == nil || ours == nil:
 	case theirs[0] < 2:
-		f.note(Blocks, fmt.Sprintf("it runs Storm %s, and gust works with the daemons of Storm 2 and 3", version), "Upgrade to Storm 2 first.")
+		f.note(Blocks, fmt.Sprintf("it runs Storm %s, and gust works with the daemons of Storm 2 and 3", version), "Do not take it over in place; submit its topologies to a new cluster, as docs/start/migrate-from-storm.md describes.")
 	case theirs[0] != ours[0]:
 		f.note(Blocks, fmt.Sprintf("it runs Storm %s, and gust would use Storm %s here", version, own), sameRelease(version))
 	case theirs[1] != ours[1]:
