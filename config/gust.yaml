@@ -419,7 +419,7 @@ keys:
     doc: "Whether multi-site topologies replicate keyed state to gust.site.standby: none; wait, in which every commit waits for that replica; or lag, in which commits continue when it falls behind. A topology may set it."
   - key: gust.state.standby.submitted
     checks: [{is: IsBoolean}]
-    doc: Nimbus sets this in a topology's conf if its submitter has set gust.state.standby, which then applies in all sites. Do not set it.
+    doc: Nimbus sets this in a topology's conf if its submitter has set gust.state.standby to lag or wait, which then applies in all sites. Do not set it.
   - key: gust.state.erasure
     type: string
     checks: [{is: NotNull}]

@@ -231,7 +231,7 @@ const (
 	GustStateSpreadMb = "gust.state.spread.mb"
 	// GustStateStandby: Whether multi-site topologies replicate keyed state to gust.site.standby: none; wait, in which every commit waits for that replica; or lag, in which commits continue when it falls behind. A topology may set it.
 	GustStateStandby = "gust.state.standby"
-	// GustStateStandbySubmitted: Nimbus sets this in a topology's conf if its submitter has set gust.state.standby, which then applies in all sites. Do not set it.
+	// GustStateStandbySubmitted: Nimbus sets this in a topology's conf if its submitter has set gust.state.standby to lag or wait, which then applies in all sites. Do not set it.
 	GustStateStandbySubmitted = "gust.state.standby.submitted"
 	// GustStateTakeStale: Whether a topology may start from stale or empty keyed state even though an earlier topology of the same name left newer state in another site.
 	GustStateTakeStale = "gust.state.take.stale"

@@ -26,3 +26,13 @@ func TestASubmittedStandbyModeReachesTheMembers(t *testing.T) {
 		}
 	}
 }
+
+func TestTheHomesOwnNoneStaysAtHome(t *testing.T) {
+	t.Parallel()
+	home := config.Conf{config.GustStateStandby: "none"}
+	stored := config.Merge(home, nil)
+	NoteSubmitted(stored, home)
+	if shipped := Shipped(stored, home); shipped.Has(config.GustStateStandby) {
+		t.Errorf("the members get %v", shipped)
+	}
+}

@@ -111,10 +111,11 @@ func (o Order) Overrides(old Order) bool {
 }
 
 // NoteSubmitted records in a conf that is about to be stored what Shipped could not tell otherwise: that the submitter has chosen the
-// replication to a standby site, although the home's own conf may have the same value.
+// replication to a standby site, although the home's own conf may have the same value. Some clients submit their whole storm.yaml, so
+// a "none" that the home has too must not turn off the replication of other sites.
 func NoteSubmitted(stored, submitted config.Conf) {
 	delete(stored, config.GustStateStandbySubmitted)
-	if submitted[config.GustStateStandby] != nil {
+	if CopyModeOf(submitted) != "" {
 		stored[config.GustStateStandbySubmitted] = true
 	}
 }

@@ -89,8 +89,13 @@ func (c *Controller) poll(ctx context.Context, name string, r *record, w *watch)
 	}
 	if w.missing = (time.Time{}); t.ID != r.ID {
 		for id := range r.Bolts { // The bounds are kept for a rollback.
-			if t.Readable() && t.Code.User.Bolts[id] == nil {
+			if !t.Readable() {
+				break
+			}
+			if t.Code.User.Bolts[id] == nil {
 				c.event(t, cluster.AutoscaleHeld, "the new version has no bolt %s, so its bounds have no effect", id)
+			} else if err := t.CheckAutoscaling(c.Conf, id, 0); err != nil {
+				c.event(t, cluster.AutoscaleHeld, "the bounds of %s have no effect in the new version, because %v", id, err)
 			}
 		}
 		return c.replace(ctx, name, r, &record{ID: t.ID, Bolts: r.Bolts})
@@ -116,7 +121,14 @@ func (c *Controller) poll(ctx context.Context, name string, r *record, w *watch)
 	if bolts == nil || now.Before(w.pausedUntil) {
 		return nil
 	}
-	return c.step(ctx, t, r, w, autoscale.Decide(now, bolts, r.Bolts), &f)
+	return c.step(ctx, t, r, w, autoscale.Decide(now, bolts, scalable(t, r.Bolts)), &f)
+}
+
+// scalable leaves out the bolts that an update has made unfit for autoscaling, such as by giving them helper instances.
+func scalable(t *model.Topology, states map[string]autoscale.State) map[string]autoscale.State {
+	states = maps.Clone(states)
+	maps.DeleteFunc(states, func(id string, _ autoscale.State) bool { return t.CheckAutoscaling(nil, id, 0) != nil })
+	return states
 }
 
 // measure adds a flow to the window, and returns the bolts with their typical loads if that completes it. Half a window after each
@@ -217,11 +229,6 @@ func (c *Controller) step(ctx context.Context, t *model.Topology, r *record, w *
 }
 
 func (c *Controller) apply(ctx context.Context, t *model.Topology, executors, tasks map[string]int32, f *monitor.Flow) (means string, _ error) {
-	for id := range executors { // An update by a user may have given the bolt helper instances.
-		if err := t.CheckAutoscaling(c.Conf, id, 0); err != nil {
-			return "", fmt.Errorf("%s cannot be scaled, because %w", id, err)
-		}
-	}
 	if len(tasks) == 0 {
 		// The spouts pause for about as long as their tuples take, and not for the whole message timeout.
 		wait := min(int64(2*f.Latency/1000)+1, t.Code.Conf.Int(config.TopologyMessageTimeoutSecs, 30))
