@@ -5,6 +5,7 @@
 package doctor
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"os"
@@ -34,6 +35,9 @@ func (s snapshot) noteTrident(f *Finding, t running, in Input) {
 	}
 }
 
+// sampleHeader begins the storm.yaml of gust's archives, which stays unused if STORM_CONF_DIR names another directory.
+const sampleHeader = "# The configuration of gust's daemons"
+
 // checkTridentRoot compares the examined conf with that of the Storm installation. It covers a new cluster whose conf does not lead to the old Nimbus.
 func checkTridentRoot(in Input) []Finding {
 	file := filepath.Join(in.Sources.StormHome, "conf", "storm.yaml")
@@ -44,6 +48,9 @@ func checkTridentRoot(in Input) []Finding {
 	old, err := config.ParseYAML(text)
 	if err != nil || !old.Has(config.StormZookeeperServers) {
 		return nil // it is not the conf of a cluster
+	}
+	if bytes.HasPrefix(text, []byte(sampleHeader)) && slices.Equal(old.Strings(config.StormZookeeperServers), []string{"localhost"}) {
+		return nil
 	}
 	was, is := tridentcopy.LocationOf(old), tridentcopy.LocationOf(in.Conf)
 	if was.Same(is) {
