@@ -312,7 +312,7 @@ keys:
     doc: Seconds for which the home site may be unreachable before a site stops its part of a topology, until the home site returns. If unset, the part keeps running.
   - key: gust.topology.split.headroom
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
-    doc: Factor by which each bolt's number of tasks is multiplied at submission, so that gust slide --tasks has tasks to split. The number of executors does not change.
+    doc: Factor by which each bolt's number of tasks is multiplied at submission, so that gust slide --tasks has tasks to split. Each bolt keeps its number of executors.
   - key: gust.topology.copies
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.util.Map}]
     doc: "Bolts on Go workers that may scale out to helper instances, as in {count: {merge: sum, key: [word], value: total, most: 3, auto: true}}. See docs/develop/hot-keys.md."

@@ -283,7 +283,7 @@ const (
 	GustTopologySiteWorkers = "gust.topology.site.workers"
 	// GustTopologySites: Where components run, as a map from a component id, or "*" for all others, to a site or a list of sites. Components that are not listed run in the home site.
 	GustTopologySites = "gust.topology.sites"
-	// GustTopologySplitHeadroom: Factor by which each bolt's number of tasks is multiplied at submission, so that gust slide --tasks has tasks to split. The number of executors does not change.
+	// GustTopologySplitHeadroom: Factor by which each bolt's number of tasks is multiplied at submission, so that gust slide --tasks has tasks to split. Each bolt keeps its number of executors.
 	GustTopologySplitHeadroom = "gust.topology.split.headroom"
 	// GustTopologyTrustedSites: The other sites that receive a topology's credentials. A multi-site topology with credentials is refused if this is unset.
 	GustTopologyTrustedSites = "gust.topology.trusted.sites"

@@ -50,7 +50,7 @@ func families() []family {
 		{"gust_topology_unplaced_executors", "topology", "Executors without a slot."},
 		{"gust_topology_silent_executors", "topology", "Executors with a slot whose statistics are missing, or dated more than two minutes ago."},
 		{"gust_topology_stragglers", "topology", "Busy executors that are persistently slower, or get more tuples, than the others of their component."},
-		{"gust_topology_bolt_copies", "topology", "Helper instances that currently receive tuples from overloaded tasks."},
+		{"gust_topology_bolt_copies", "topology", "Helper instances to which tasks currently route tuples."},
 		{"gust_component_executors", component, "Executors with a slot."},
 		{"gust_component_emitted_tuples_total", component, "Tuples emitted, excluding those on system streams."},
 		{"gust_component_transferred_tuples_total", component, "Tuples transferred to tasks, excluding those on system streams."},
