@@ -139,7 +139,8 @@ func (a *ailing) kill() {
 	a.expect(true, "", "storm", "kill", name, "-w", "0")
 	a.await("the topology to end", func() bool {
 		info, err := a.site.Info(a.t.Context())
-		return err == nil && len(info.Topologies) == 0 && len(a.workers()) == 0
+		jvms, err2 := testbed.Workers(a.dir)
+		return err == nil && err2 == nil && len(info.Topologies) == 0 && len(a.workers()) == 0 && len(jvms) == 0
 	})
 }
 

@@ -21,3 +21,10 @@ func ParseNotice(reported string) (Notice, bool) {
 	text, found := strings.CutPrefix(reported, "gust notice: ")
 	return Notice{Text: strings.TrimSpace(text)}, found
 }
+
+// NoticeWithin returns the notice of restored state that the stack trace of a crash has as a suppressed exception.
+func NoticeWithin(trace string) (Notice, bool) {
+	_, rest, found := strings.Cut(trace, "\tSuppressed: gust restored: ")
+	text, _, _ := strings.Cut(rest, "\n")
+	return Notice{Restored: true, Text: strings.TrimSpace(text)}, found
+}

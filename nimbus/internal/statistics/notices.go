@@ -59,9 +59,20 @@ func (st *Cache) FieldNotices(ctx context.Context, t *model.Topology) (notices [
 		if err != nil && !apierr.Damaged(ctx, err) {
 			return nil, err
 		}
+		// The other errors end with their worker's session, so after a crash only the last one is left.
+		last, err := st.Store.LastError(ctx, t.ID, component)
+		if err != nil && !apierr.Damaged(ctx, err) {
+			return nil, err
+		}
+		if last != nil {
+			reported = append(reported, last)
+		}
 		hasKind := map[bool]bool{}
 		for _, e := range reported {
 			notice, is := fieldstate.ParseNotice(e.Error)
+			if !is {
+				notice, is = fieldstate.NoticeWithin(e.Error)
+			}
 			if is && !hasKind[notice.Restored] {
 				hasKind[notice.Restored] = true
 				notices = append(notices, problems.FieldNotice{

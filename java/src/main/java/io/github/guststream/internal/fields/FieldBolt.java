@@ -147,7 +147,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
             throw fatal(e);
         } catch (RuntimeException | Error e) {
             if (state.wasRestored()) {
-                warnings.crashedWithRestoredState(state.paths(), taskIndex);
+                warnings.crashedWithRestoredState(e, state.paths(), taskIndex);
             }
             throw e;
         }

@@ -51,8 +51,11 @@ final class Warnings {
                 + " Let the spout store its position, unless its input never repeats."));
     }
 
-    void crashedWithRestoredState(Collection<String> paths, int task) {
-        reporter.reportError(Notice.ofRestoredState("task " + task + " has failed after it restored " + String.join(", ", paths)));
+    /** Storm deletes a worker's errors when its session ends, except the last. The notice therefore also travels in that of the crash. */
+    void crashedWithRestoredState(Throwable crash, Collection<String> paths, int task) {
+        Notice notice = Notice.ofRestoredState("task " + task + " has failed after it restored " + String.join(", ", paths));
+        reporter.reportError(notice);
+        crash.addSuppressed(notice);
     }
 
     void otherThread(String path, String thread) {
