@@ -42,10 +42,11 @@ import "embed"
 //go:embed dataflow/redis/*[^t].go
 //go:embed federation/balance/*[^t].go
 //go:embed federation/internal/mirror/*[^t].go federation/internal/mirror/set.go
+//go:embed federation/multisite/*[^t].go federation/multisite/placement.go federation/multisite/sitepart.go
 //go:embed federation/sites/*[^t].go
 //go:embed federation/sites/mux/*[^t].go federation/sites/mux/direct.go
 //go:embed federation/sitestore/*[^t].go
-//go:embed federation/span/*[^t].go federation/span/placement.go federation/span/sitepart.go
+//go:embed federation/span/*[^t].go
 //go:embed federation/stream/*[^t].go federation/stream/bolt.go federation/stream/client.go federation/stream/spout.go
 //go:embed federation/stream/query/*[^t].go
 //go:embed internal/control/tap/*[^t].go internal/control/tap/set.go
@@ -135,9 +136,9 @@ import "embed"
 //go:embed tuple/*[^t].go
 //go:embed worker/*[^t].go worker/assignment.go worker/beat.go
 //go:embed worker/acker/*[^t].go
-//go:embed worker/copies/*[^t].go
 //go:embed worker/executor/*[^t].go worker/executor/bolt.go worker/executor/input.go worker/executor/shellbolt.go worker/executor/shellspout.go worker/executor/spout.go
 //go:embed worker/grouping/*[^t].go worker/grouping/text.go
+//go:embed worker/internal/helpers/*[^t].go
 //go:embed worker/local/*[^t].go
 //go:embed worker/metrics/*[^t].go worker/metrics/collect.go
 //go:embed worker/transfer/*[^t].go

@@ -9,8 +9,8 @@ import (
 	"context"
 
 	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -165,7 +165,7 @@ func (s *State) WithdrawCopyReports(ctx context.Context, supervisorID string) er
 // WatchStateLetters forwards to the store.
 //
 // Deprecated: Use [statestore.Store.WatchNotifications].
-func (s *State) WatchStateLetters(ctx context.Context, supervisorID string, take func(replica.Word)) error {
+func (s *State) WatchStateLetters(ctx context.Context, supervisorID string, take func(replica.SetRecord)) error {
 	return statestore.New(s).WatchNotifications(ctx, supervisorID, take)
 }
 
@@ -277,22 +277,22 @@ func (s *State) DropStateRemoval(ctx context.Context, name stateapi.Name) error 
 // Span forwards to the store.
 //
 // Deprecated: Use [sitestore.Store.Span].
-func (s *State) Span(ctx context.Context, topologyID string) (*span.Span, error) {
-	return sitestore.New(s).Span(ctx, topologyID)
+func (s *State) Span(ctx context.Context, topologyID string) (*multisite.Record, error) {
+	return sitestore.New(s).Topology(ctx, topologyID)
 }
 
 // Spans forwards to the store.
 //
 // Deprecated: Use [sitestore.Store.Spans].
-func (s *State) Spans(ctx context.Context) ([]span.Span, error) {
-	return sitestore.New(s).Spans(ctx)
+func (s *State) Spans(ctx context.Context) ([]multisite.Record, error) {
+	return sitestore.New(s).Topologies(ctx)
 }
 
 // WatchSpans forwards to the store.
 //
 // Deprecated: Use [sitestore.Store.WatchSpans].
 func (s *State) WatchSpans(ctx context.Context, changed func()) error {
-	return sitestore.New(s).WatchSpans(ctx, changed)
+	return sitestore.New(s).WatchTopologies(ctx, changed)
 }
 
 // GatewayProof forwards to the store.
@@ -319,14 +319,14 @@ func (s *State) SiteReport(ctx context.Context) (SiteReport, error) {
 // SetSiteHoldings forwards to the store.
 //
 // Deprecated: Use [sitestore.Store.SetHoldings].
-func (s *State) SetSiteHoldings(ctx context.Context, holdings []span.Holding) error {
+func (s *State) SetSiteHoldings(ctx context.Context, holdings []multisite.Holding) error {
 	return sitestore.New(s).SetHoldings(ctx, holdings)
 }
 
 // SiteHoldings forwards to the store.
 //
 // Deprecated: Use [sitestore.Store.Holdings].
-func (s *State) SiteHoldings(ctx context.Context) ([]span.Holding, error) {
+func (s *State) SiteHoldings(ctx context.Context) ([]multisite.Holding, error) {
 	return sitestore.New(s).Holdings(ctx)
 }
 
@@ -347,14 +347,14 @@ func (s *State) DepotPort(ctx context.Context) (int, error) {
 // SetSiteStats forwards to the store.
 //
 // Deprecated: Use [sitestore.Store.SetStats].
-func (s *State) SetSiteStats(ctx context.Context, topologyID, site string, stats span.Stats) error {
+func (s *State) SetSiteStats(ctx context.Context, topologyID, site string, stats multisite.Stats) error {
 	return sitestore.New(s).SetStats(ctx, topologyID, site, stats)
 }
 
 // SiteStatsSince forwards to the store.
 //
 // Deprecated: Use [sitestore.Store.StatsSince].
-func (s *State) SiteStatsSince(ctx context.Context, topologyID, site string, known int64) (stats span.Stats, version int64, err error) {
+func (s *State) SiteStatsSince(ctx context.Context, topologyID, site string, known int64) (stats multisite.Stats, version int64, err error) {
 	return sitestore.New(s).StatsSince(ctx, topologyID, site, known)
 }
 
@@ -388,10 +388,53 @@ func (s *State) Streams(ctx context.Context) ([]query.Status, error) {
 
 // SetSpan forwards to the store.
 //
-// Deprecated: Use [sitestore.SetSpan].
-func (b *Batch) SetSpan(s *span.Span) { sitestore.SetSpan(b, s) }
+// Deprecated: Use [sitestore.SetTopology].
+func (b *Batch) SetSpan(s *multisite.Record) { sitestore.SetTopology(b, s) }
 
 // RemoveSpan forwards to the store.
 //
-// Deprecated: Use [sitestore.RemoveSpan].
-func (b *Batch) RemoveSpan(topologyID string) { sitestore.RemoveSpan(b, topologyID) }
+// Deprecated: Use [sitestore.RemoveTopology].
+func (b *Batch) RemoveSpan(topologyID string) { sitestore.RemoveTopology(b, topologyID) }
+
+// Announce is a former name.
+//
+// Deprecated: Use [State.PublishMigration].
+func (s *State) Announce(ctx context.Context, a Announcement) error {
+	return s.PublishMigration(ctx, a)
+}
+
+// Announcement is a former name.
+//
+// Deprecated: Use [PendingMigration].
+type Announcement = PendingMigration
+
+// Announcement is a former name.
+//
+// Deprecated: Use [State.PendingMigration].
+func (s *State) Announcement(ctx context.Context) (Announcement, error) {
+	return s.PendingMigration(ctx)
+}
+
+// FewCopies is a former name.
+//
+// Deprecated: Use [FewReplicas].
+const FewCopies = FewReplicas
+
+// MostEvents is a former name.
+//
+// Deprecated: Use [MaxEvents].
+const MostEvents = MaxEvents
+
+// WatchAnnouncement is a former name.
+//
+// Deprecated: Use [State.WatchPendingMigration].
+func (s *State) WatchAnnouncement(ctx context.Context, changed func(Announcement)) error {
+	return s.WatchPendingMigration(ctx, changed)
+}
+
+// WithdrawAnnouncement is a former name.
+//
+// Deprecated: Use [State.WithdrawMigration].
+func (s *State) WithdrawAnnouncement(ctx context.Context) error {
+	return s.WithdrawMigration(ctx)
+}

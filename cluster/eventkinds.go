@@ -28,8 +28,8 @@ const (
 	ExecutorsWaiting EventKind = "no room"
 	// StateUncopied reports that a topology was submitted with gust.state.copies 0, and so has no replicas.
 	StateUncopied EventKind = "no copies"
-	// FewCopies reports that there are too few supervisors for the replicas of a submit, or that a rescaled state has none yet.
-	FewCopies EventKind = "few copies"
+	// FewReplicas reports that there are too few supervisors for the replicas of a submit, or that a rescaled state has none yet.
+	FewReplicas EventKind = "few copies"
 	// StragglerFound reports a new straggler, and StragglerCured that it has recovered.
 	StragglerFound EventKind = "straggler"
 	StragglerCured EventKind = "straggler cured"

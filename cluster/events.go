@@ -22,8 +22,8 @@ const stragglersNode = "/gust-stragglers"
 // they do not know.
 const eventsVersion = 1
 
-// MostEvents is how many events are kept.
-const MostEvents = 1000
+// MaxEvents is how many events are kept.
+const MaxEvents = 1000
 
 // maxEventBytes limits the size of the znode. The oldest events are dropped to meet it.
 const maxEventBytes = 256 << 10
@@ -106,7 +106,7 @@ func (s *State) AddEvents(ctx context.Context, added []Event) error {
 
 // encodeEvents encodes events, without the oldest ones if there are too many.
 func encodeEvents(events []Event) ([]byte, error) {
-	for events = events[max(0, len(events)-MostEvents):]; ; events = events[len(events)/2:] {
+	for events = events[max(0, len(events)-MaxEvents):]; ; events = events[len(events)/2:] {
 		text, err := json.Marshal(eventLog{eventsVersion, events})
 		if err != nil {
 			return nil, err

@@ -35,11 +35,11 @@ func TestEvents(t *testing.T) {
 	if diff := cmp.Diff([]cluster.Event{lost, moved}, got); err != nil || diff != "" {
 		t.Fatalf("%v %s", err, diff)
 	}
-	if err := s.AddEvents(t.Context(), make([]cluster.Event, cluster.MostEvents)); err != nil {
+	if err := s.AddEvents(t.Context(), make([]cluster.Event, cluster.MaxEvents)); err != nil {
 		t.Fatal(err)
 	}
 	got, err = s.Events(t.Context())
-	if err != nil || len(got) != cluster.MostEvents || got[0].Number != 3 || got[len(got)-1].Number != cluster.MostEvents+2 {
+	if err != nil || len(got) != cluster.MaxEvents || got[0].Number != 3 || got[len(got)-1].Number != cluster.MaxEvents+2 {
 		t.Fatalf("%d events are kept, %v", len(got), err)
 	}
 }

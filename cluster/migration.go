@@ -16,12 +16,12 @@ import (
 
 // At most one migration is in progress in a site.
 const (
-	announcementNode = "/gust-move"        // written by Nimbus
-	moveAnswerNode   = "/gust-move-answer" // written by the target
+	pendingMigrationNode = "/gust-move"        // written by Nimbus
+	moveAnswerNode       = "/gust-move-answer" // written by the target
 )
 
-// Announcement describes a migration whose assignment has not been written yet. The zero value means that there is none.
-type Announcement struct {
+// PendingMigration describes a migration whose assignment has not been written yet. The zero value means that there is none.
+type PendingMigration struct {
 	ID       string           `json:"id"`       // unique among all announcements
 	Topology string           `json:"topology"` // its id
 	Executor storm.ExecutorID `json:"executor"` // one of the executors that migrate
@@ -39,25 +39,25 @@ type MoveAnswer struct {
 // AnswersMoves reports whether a supervisor is gust's. Storm's supervisors do not read announcements.
 func AnswersMoves(info *storm.SupervisorInfo) bool { return MaxFrame(info, 0) > 0 }
 
-// Announce publishes a migration, and replaces any earlier announcement.
-func (s *State) Announce(ctx context.Context, a Announcement) error {
-	return znode.SetJSON(ctx, s.Nodes(), announcementNode, a)
+// PublishMigration publishes a migration, and replaces any earlier announcement.
+func (s *State) PublishMigration(ctx context.Context, a PendingMigration) error {
+	return znode.SetJSON(ctx, s.Nodes(), pendingMigrationNode, a)
 }
 
-// WithdrawAnnouncement removes the announcement and its answer.
-func (s *State) WithdrawAnnouncement(ctx context.Context) error {
-	return errors.Join(s.remove(ctx, announcementNode), s.remove(ctx, moveAnswerNode))
+// WithdrawMigration removes the announcement and its answer.
+func (s *State) WithdrawMigration(ctx context.Context) error {
+	return errors.Join(s.remove(ctx, pendingMigrationNode), s.remove(ctx, moveAnswerNode))
 }
 
-// Announcement returns the announced migration. One that cannot be decoded is logged and counts as none.
-func (s *State) Announcement(ctx context.Context) (Announcement, error) {
-	data, err := s.get(ctx, announcementNode)
-	return decodeMigration[Announcement](s, data), err
+// PendingMigration returns the announced migration. One that cannot be decoded is logged and counts as none.
+func (s *State) PendingMigration(ctx context.Context) (PendingMigration, error) {
+	data, err := s.get(ctx, pendingMigrationNode)
+	return decodeMigration[PendingMigration](s, data), err
 }
 
-// WatchAnnouncement calls changed with what Announcement returns, at once and after each change, until ctx ends.
-func (s *State) WatchAnnouncement(ctx context.Context, changed func(Announcement)) error {
-	return s.watchData(ctx, announcementNode, func(data []byte) { changed(decodeMigration[Announcement](s, data)) })
+// WatchPendingMigration calls changed with what PendingMigration returns, at once and after each change, until ctx ends.
+func (s *State) WatchPendingMigration(ctx context.Context, changed func(PendingMigration)) error {
+	return s.watchData(ctx, pendingMigrationNode, func(data []byte) { changed(decodeMigration[PendingMigration](s, data)) })
 }
 
 // AnswerMove answers an announcement.

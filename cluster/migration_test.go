@@ -18,13 +18,13 @@ func TestUnreadableAnnouncementIsNone(t *testing.T) {
 	t.Parallel()
 	z := startZK(t)
 	s := z.connect()
-	want := cluster.Announcement{ID: "1", Topology: "words-1-1", Executor: storm.ExecutorID{2, 3}, Worker: &storm.LocalAssignment{
+	want := cluster.PendingMigration{ID: "1", Topology: "words-1-1", Executor: storm.ExecutorID{2, 3}, Worker: &storm.LocalAssignment{
 		TopologyID: "words-1-1", Executors: []*storm.ExecutorInfo{{TaskStart: 2, TaskEnd: 3}}, Resources: &storm.WorkerResources{MemOnHeap: new(128.0)},
 	}}
-	if err := s.Announce(t.Context(), want); err != nil {
+	if err := s.PublishMigration(t.Context(), want); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := s.Announcement(t.Context()); err != nil || !cmp.Equal(want, got) {
+	if got, err := s.PendingMigration(t.Context()); err != nil || !cmp.Equal(want, got) {
 		t.Fatalf("got %+v, %v", got, err)
 	}
 	raw, _, err := gozk.Connect([]string{z.addr}, 10*time.Second, gozk.WithLogInfo(false))
@@ -46,7 +46,7 @@ func TestUnreadableAnnouncementIsNone(t *testing.T) {
 		if _, err := raw.Set("/storm/gust-move", data, -1); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := s.Announcement(t.Context()); err != nil || got.ID != "" {
+		if got, err := s.PendingMigration(t.Context()); err != nil || got.ID != "" {
 			t.Errorf("%s: got %+v, %v", name, got, err)
 		}
 	}

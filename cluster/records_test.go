@@ -27,17 +27,17 @@ func stateOf(task int32) stateapi.Definition {
 	return stateapi.Definition{Name: stateapi.Name{Topology: "a/b & c", Owner: "", Component: "count/x", Task: task}, Tasks: 4, Shards: 32, Encoder: "e"}
 }
 
-func recordOn(task int32, epoch uint64, owner replica.Peer) replica.Word {
-	return replica.Word{Def: stateOf(task), Copies: 1, Config: replica.Config{Epoch: epoch, Owner: owner}}
+func recordOn(task int32, epoch uint64, owner replica.Peer) replica.SetRecord {
+	return replica.SetRecord{Def: stateOf(task), Copies: 1, Config: replica.Config{Epoch: epoch, Owner: owner}}
 }
 
 // post collects the records that were delivered to a supervisor.
 type post struct {
 	mu  sync.Mutex
-	got []replica.Word
+	got []replica.SetRecord
 }
 
-func (p *post) take(w replica.Word) {
+func (p *post) take(w replica.SetRecord) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.got = append(p.got, w)
@@ -144,7 +144,7 @@ func TestManyLargeRecords(t *testing.T) {
 	}
 }
 
-func TestDamagedNodesAboutCopies(t *testing.T) {
+func TestDamagedNodesAboutReplicas(t *testing.T) {
 	t.Parallel()
 	z := startZK(t)
 	s := z.connect()

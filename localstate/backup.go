@@ -20,18 +20,18 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// SpareSuffix is appended to the path of a store's directory to name its backup copy.
-const SpareSuffix = ".spare"
+// BackupSuffix is appended to the path of a store's directory to name its backup copy.
+const BackupSuffix = ".spare"
 
 // backupMagic begins a backup copy and names its format. It is followed by the version's number, a CRC-32 of its data, and the data.
 const backupMagic = "GUSTLS01"
 
-// NewWithSpare is like New, but keeps a backup copy of the newest version and repairs that version when a read finds it damaged. Only the
+// NewWithBackup is like New, but keeps a backup copy of the newest version and repairs that version when a read finds it damaged. Only the
 // process that writes dir may use it. A backup copy applies only to the version with its number, so it never undoes a later write by Storm or
 // restores a removed directory.
-func NewWithSpare(dir string, now func() time.Time, logger *zap.Logger) *Store {
+func NewWithBackup(dir string, now func() time.Time, logger *zap.Logger) *Store {
 	s := New(dir, now, logger)
-	s.backup = dir + SpareSuffix
+	s.backup = dir + BackupSuffix
 	return s
 }
 

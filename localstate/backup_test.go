@@ -19,7 +19,7 @@ import (
 // backedUp is a store with a backup copy, whose version 1001 has the id "new".
 func backedUp(t *testing.T) *localstate.Store {
 	t.Helper()
-	s := localstate.NewWithSpare(filepath.Join(t.TempDir(), "state"), at(1000).Now, zap.NewNop())
+	s := localstate.NewWithBackup(filepath.Join(t.TempDir(), "state"), at(1000).Now, zap.NewNop())
 	must(t, s.SetSupervisorID("old"))
 	must(t, s.SetSupervisorID("new"))
 	return s
@@ -32,11 +32,11 @@ func hasID(t *testing.T, s *localstate.Store, want string) {
 	}
 }
 
-func TestDamageAtEveryByteIsMended(t *testing.T) {
+func TestDamageAtEveryByteIsRepaired(t *testing.T) {
 	t.Parallel()
 	testbed.Long(t)
 	s := backedUp(t)
-	for _, path := range []string{filepath.Join(s.Dir(), "1001"), s.Dir() + localstate.SpareSuffix} {
+	for _, path := range []string{filepath.Join(s.Dir(), "1001"), s.Dir() + localstate.BackupSuffix} {
 		whole, err := os.ReadFile(path)
 		must(t, err)
 		for i := range whole {

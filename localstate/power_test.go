@@ -18,7 +18,7 @@ func TestPowerLoss(t *testing.T) {
 	t.Parallel()
 	disk := testbed.NewPowerDisk(t)
 	open := func() *localstate.Store {
-		return localstate.NewWithSpare(filepath.Join(disk.Dir, "supervisor", "localstate"), time.Now, zap.NewNop())
+		return localstate.NewWithBackup(filepath.Join(disk.Dir, "supervisor", "localstate"), time.Now, zap.NewNop())
 	}
 	before := open()
 	if err := errors.Join(before.SetSupervisorID("s1"), before.ApproveWorker("w1", 6700)); err != nil {

@@ -29,14 +29,14 @@ func (s *Server) Zookeeper(zk *server.Server, dir string) {
 	s.add(daemon{
 		name: "zookeeper", directories: map[string]string{"zookeeper": dir},
 		checks: func(context.Context) []check {
-			f := zk.Facts()
+			f := zk.MetricsSnapshot()
 			return []check{
 				holds("store", f.Serving, "the store is still loading, or the disk is failing"),
 				holds("writable", !f.Full, "disk full: the last change was refused"),
 			}
 		},
 		collect: func(_ context.Context, out *scrape) {
-			f := zk.Facts()
+			f := zk.MetricsSnapshot()
 			out.add("gust_zookeeper_znodes", float64(f.Nodes))
 			out.add("gust_zookeeper_sessions", float64(f.Sessions))
 			out.add("gust_zookeeper_connections", float64(f.Connections))
@@ -48,14 +48,14 @@ func (s *Server) Zookeeper(zk *server.Server, dir string) {
 // Supervisor adds a supervisor with its state server; local is storm.local.dir.
 func (s *Server) Supervisor(super *supervisor.Supervisor, state *cluster.State, local string) {
 	directories := map[string]string{"local": local}
-	if memory := super.Facts().StateMemory; memory != "" {
+	if memory := super.MetricsSnapshot().StateMemory; memory != "" {
 		directories["state_memory"] = memory
 	}
 	s.add(daemon{
 		name: "supervisor", directories: directories,
-		report: func() []reporters.Metric { return reportSupervisor(super.Facts()) },
+		report: func() []reporters.Metric { return reportSupervisor(super.MetricsSnapshot()) },
 		checks: func(ctx context.Context) []check {
-			f := super.Facts()
+			f := super.MetricsSnapshot()
 			checks := []check{
 				connected(state),
 				holds("started", f.Started, "starting, or waiting for another supervisor to release storm.local.dir"),
@@ -68,7 +68,7 @@ func (s *Server) Supervisor(super *supervisor.Supervisor, state *cluster.State, 
 			return append(checks, holds("replicas", super.Settled(ctx), "replicas of keyed state are still being built; stop no other supervisor yet"))
 		},
 		collect: func(_ context.Context, out *scrape) {
-			f := super.Facts()
+			f := super.MetricsSnapshot()
 			for state := slot.Empty; state <= slot.WaitingForBlobUpdate; state++ {
 				out.add("gust_supervisor_slots", float64(f.Slots[state]), state.String())
 			}
@@ -116,11 +116,11 @@ func (s *Server) Gateway(g *gateway.Gateway, local string) {
 		checks: func(context.Context) []check {
 			return []check{connected(g.Cluster), holds("started", g.Started(), "the gateway has not loaded the multi-site topologies yet")}
 		},
-		collect: func(_ context.Context, out *scrape) { addGateway(out, g.Facts()) },
+		collect: func(_ context.Context, out *scrape) { addGateway(out, g.MetricsSnapshot()) },
 	})
 }
 
-func addGateway(out *scrape, f gateway.Facts) {
+func addGateway(out *scrape, f gateway.MetricsSnapshot) {
 	out.add("gust_gateway_active", one(!f.Standby))
 	for _, p := range f.Peers {
 		out.add("gust_peer_up", one(p.Up), p.Name)

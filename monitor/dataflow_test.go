@@ -83,7 +83,7 @@ func TestOnlyASiteWithStagesHasAPhase(t *testing.T) {
 	elsewhere, unplaced := running("elsewhere", nil), running("unplaced", nil)
 	elsewhere.Dataflow, unplaced.Dataflow, unplaced.Executors = true, true, 1
 	out := newScrape("eu")
-	addTopologies(t.Context(), out, []nimbus.TopologyFacts{elsewhere, unplaced}, nil)
+	addTopologies(t.Context(), out, []nimbus.TopologyMetrics{elsewhere, unplaced}, nil)
 	if got := out.series["gust_dataflow_phase"]; !maps.Equal(got, map[labelValues]float64{{"unplaced", "1", "unknown"}: 1}) {
 		t.Error(got)
 	}

@@ -28,17 +28,17 @@ func drpcFamilies() []family {
 
 // DRPC adds a DRPC server. It depends on no other daemon and on no disk, so it is ready as soon as it has started.
 func (s *Server) DRPC(server *drpc.Server) {
-	report := func() []reporters.Metric { return reportDRPC(server.Facts()) }
+	report := func() []reporters.Metric { return reportDRPC(server.MetricsSnapshot()) }
 	s.add(daemon{name: "drpc", report: report, collect: func(_ context.Context, out *scrape) {
-		facts := server.Facts()
-		for outcome, n := range facts.Outcomes {
+		snapshot := server.MetricsSnapshot()
+		for outcome, n := range snapshot.Outcomes {
 			out.add("gust_drpc_requests_total", float64(n), string(outcome))
 		}
-		out.add("gust_drpc_request_seconds_total", facts.Spent.Seconds())
-		out.add("gust_drpc_fetches_total", float64(facts.Fetches))
-		out.add("gust_drpc_buffered_bytes", float64(facts.Bytes))
-		out.add("gust_drpc_functions", float64(len(facts.Functions)))
-		for name, f := range facts.Functions {
+		out.add("gust_drpc_request_seconds_total", snapshot.Spent.Seconds())
+		out.add("gust_drpc_fetches_total", float64(snapshot.Fetches))
+		out.add("gust_drpc_buffered_bytes", float64(snapshot.Bytes))
+		out.add("gust_drpc_functions", float64(len(snapshot.Functions)))
+		for name, f := range snapshot.Functions {
 			out.add("gust_drpc_queued_requests", float64(f.Queued), name)
 			out.add("gust_drpc_running_requests", float64(f.Running), name)
 			out.add("gust_drpc_spouts", float64(f.Spouts), name)

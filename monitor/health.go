@@ -89,9 +89,9 @@ func (s *Server) checks(ctx context.Context) []check {
 	return h.last
 }
 
-// tellHealth answers either route. Being live depends on nothing else: a restart brings back no cluster state and makes no room, and a daemon that
+// reportHealth answers either route. Being live depends on nothing else: a restart brings back no cluster state and makes no room, and a daemon that
 // cannot go on ends by itself.
-func (s *Server) tellHealth(w http.ResponseWriter, r *http.Request, ready bool) {
+func (s *Server) reportHealth(w http.ResponseWriter, r *http.Request, ready bool) {
 	answer := struct {
 		Status string  `json:"status"`
 		Checks []check `json:"checks,omitempty"`

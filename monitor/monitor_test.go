@@ -63,12 +63,12 @@ func counts(t *testing.T, n int64, millis float64) *stats.Counts {
 }
 
 // running is a topology with an executor for each component.
-func running(name string, c *stats.Counts, components ...string) nimbus.TopologyFacts {
+func running(name string, c *stats.Counts, components ...string) nimbus.TopologyMetrics {
 	now, w := &stats.Topology{}, &stats.Worker{Uptime: 10}
 	for _, component := range components {
 		now.Executors = append(now.Executors, stats.Executor{First: int32(len(now.Executors)), Component: component, Worker: w, Counts: c})
 	}
-	return nimbus.TopologyFacts{ID: name + "-1", Name: name, Stats: func(context.Context) (*stats.Topology, error) { return now, nil }}
+	return nimbus.TopologyMetrics{ID: name + "-1", Name: name, Stats: func(context.Context) (*stats.Topology, error) { return now, nil }}
 }
 
 func numbered(n int) (names []string) {
@@ -96,7 +96,7 @@ func TestThousandsOfComponentsAreAddedUp(t *testing.T) {
 	t.Parallel()
 	c := counts(t, 7, 1)
 	for _, size := range []struct{ topologies, components, series int }{{1, 5000, 100}, {200, 150, 4800 + 3}, {999, 20, 999*5 + 3}} {
-		all := []nimbus.TopologyFacts{running("small", c, "a", "b", "c")}
+		all := []nimbus.TopologyMetrics{running("small", c, "a", "b", "c")}
 		for _, name := range numbered(size.topologies) {
 			all = append(all, running(name, c, numbered(size.components)...))
 		}
@@ -139,7 +139,7 @@ func TestHostileNamesStayApartAndShort(t *testing.T) {
 	long := strings.Repeat("é", 1<<19)
 	names := []string{"a\"} 1\ngust_forged{x=\"", `back\slash`, "<script>", "\xff", "\xfe", "\x00", "", "🦎 %2F/", long + "a", long + "b"}
 	status, text := ask(t, config.Conf{config.GustSiteName: "\xff"}, "/metrics", "", func(ctx context.Context, out *scrape) {
-		addTopologies(ctx, out, []nimbus.TopologyFacts{running(long, counts(t, 1, 1), names...)}, nil)
+		addTopologies(ctx, out, []nimbus.TopologyMetrics{running(long, counts(t, 1, 1), names...)}, nil)
 	})
 	if n := strings.Count(text, "\ngust_bolt_executed_tuples_total{"); status != http.StatusOK || n != len(names) || strings.Contains(text, "\ngust_forged") {
 		t.Fatalf("%d, %d series: %.2000s", status, n, text)
@@ -187,9 +187,9 @@ func TestUnreadStatisticsAreSaidAndNotForgotten(t *testing.T) {
 	first, down := running("t", counts(t, 100, 1), "c"), running("t", nil)
 	down.Stats = func(context.Context) (*stats.Topology, error) { return nil, context.DeadlineExceeded }
 	during, after := newScrape(""), newScrape("")
-	counted := addTopologies(t.Context(), newScrape(""), []nimbus.TopologyFacts{first}, nil)
-	counted = addTopologies(t.Context(), during, []nimbus.TopologyFacts{down}, counted)
-	addTopologies(t.Context(), after, []nimbus.TopologyFacts{running("t", counts(t, 1, 1), "c")}, counted)
+	counted := addTopologies(t.Context(), newScrape(""), []nimbus.TopologyMetrics{first}, nil)
+	counted = addTopologies(t.Context(), during, []nimbus.TopologyMetrics{down}, counted)
+	addTopologies(t.Context(), after, []nimbus.TopologyMetrics{running("t", counts(t, 1, 1), "c")}, counted)
 	const executed = "gust_bolt_executed_tuples_total"
 	if during.errors != 1 || len(during.series[executed]) > 0 || after.series[executed][labelValues{"t", "c"}] != 101 {
 		t.Error(during.errors, during.series[executed], after.series[executed])

@@ -39,12 +39,12 @@ func (s *Server) Nimbus(n *nimbus.Nimbus, state *cluster.State, local string) {
 				return []check{connected(state), leading}
 			}
 			leading.Optional = true
-			return []check{connected(state), leading, holds("blobs", n.BlobFacts().Complete, "this standby Nimbus has not fetched all blobs yet")}
+			return []check{connected(state), leading, holds("blobs", n.BlobMetrics().Complete, "this standby Nimbus has not fetched all blobs yet")}
 		},
 		report: func() []reporters.Metric { return reportNimbus(n) },
 		collect: func(ctx context.Context, out *scrape) {
 			addTimings(out, n.Timings())
-			leads, blobs := n.Ready(), n.BlobFacts()
+			leads, blobs := n.Ready(), n.BlobMetrics()
 			out.add("gust_nimbus_lacking_blobs", float64(blobs.Lacking))
 			if out.add("gust_nimbus_leader", one(leads)); !leads {
 				return
@@ -52,12 +52,12 @@ func (s *Server) Nimbus(n *nimbus.Nimbus, state *cluster.State, local string) {
 			out.add("gust_cluster_nimbuses", float64(blobs.Nimbuses))
 			out.add("gust_cluster_missing_blobs", float64(blobs.Missing))
 			out.add("gust_cluster_under_replicated_blobs", float64(blobs.UnderReplicated))
-			f := n.Facts()
+			f := n.MetricsSnapshot()
 			addCluster(out, f)
 			out.dropped += max(len(f.Topologies)-maxTopologies, 0)
 			topologies := f.Topologies[:min(len(f.Topologies), maxTopologies)]
 			counted = addTopologies(ctx, out, topologies, counted)
-			for _, err := range []error{addStragglers(ctx, out, state, topologies), addRoutes(ctx, out, state, topologies), addCopies(ctx, out, state)} {
+			for _, err := range []error{addStragglers(ctx, out, state, topologies), addRoutes(ctx, out, state, topologies), addReplicas(ctx, out, state)} {
 				if err != nil {
 					out.errors++
 				}
@@ -66,7 +66,7 @@ func (s *Server) Nimbus(n *nimbus.Nimbus, state *cluster.State, local string) {
 	})
 }
 
-func addCluster(out *scrape, f nimbus.Facts) {
+func addCluster(out *scrape, f nimbus.MetricsSnapshot) {
 	var blacklisted, slots, used float64
 	for _, s := range f.Supervisors {
 		blacklisted, slots, used = blacklisted+one(s.GetBlacklisted()), slots+float64(s.NumWorkers), used+float64(s.NumUsedWorkers)
@@ -82,7 +82,7 @@ func addCluster(out *scrape, f nimbus.Facts) {
 type tallies map[string]*tally
 
 // addTopologies goes on from the tallies of the scrape before, and returns those for the next.
-func addTopologies(ctx context.Context, out *scrape, topologies []nimbus.TopologyFacts, before tallies) tallies {
+func addTopologies(ctx context.Context, out *scrape, topologies []nimbus.TopologyMetrics, before tallies) tallies {
 	read := make([]*stats.Topology, len(topologies))
 	var reading errgroup.Group
 	reading.SetLimit(readingAtOnce)
@@ -169,7 +169,7 @@ func addComponent(out *scrape, c *component, labels ...string) {
 	}
 }
 
-func addStragglers(ctx context.Context, out *scrape, state *cluster.State, topologies []nimbus.TopologyFacts) error {
+func addStragglers(ctx context.Context, out *scrape, state *cluster.State, topologies []nimbus.TopologyMetrics) error {
 	events, err := state.Stragglers(ctx)
 	if err != nil {
 		return err
@@ -184,45 +184,45 @@ func addStragglers(ctx context.Context, out *scrape, state *cluster.State, topol
 	return nil
 }
 
-func addRoutes(ctx context.Context, out *scrape, state *cluster.State, topologies []nimbus.TopologyFacts) error {
+func addRoutes(ctx context.Context, out *scrape, state *cluster.State, topologies []nimbus.TopologyMetrics) error {
 	routed, err := state.Routed(ctx)
 	if err != nil {
 		return err
 	}
 	for _, t := range topologies {
-		copies := 0
+		replicas := 0
 		if slices.Contains(routed, t.ID) {
 			routes, err := state.Routes(ctx, t.ID)
 			if err != nil {
 				return err
 			}
 			for route := range maps.Values(routes) {
-				copies += route.Copies
+				replicas += route.Copies
 			}
 		}
-		out.add("gust_topology_bolt_copies", float64(copies), t.Name)
+		out.add("gust_topology_bolt_copies", float64(replicas), t.Name)
 	}
 	return nil
 }
 
-// addCopies tells of the copies of keyed states, also of those whose topology has ended.
-func addCopies(ctx context.Context, out *scrape, state *cluster.State) error {
-	words, _, err := statestore.New(state).Records(ctx)
+// addReplicas tells of the copies of keyed states, also of those whose topology has ended.
+func addReplicas(ctx context.Context, out *scrape, state *cluster.State) error {
+	records, _, err := statestore.New(state).Records(ctx)
 	if err != nil {
 		return err
 	}
-	slices.SortFunc(words, func(a, b statestore.Record) int { return cmp.Compare(a.Def.Component, b.Def.Component) })
+	slices.SortFunc(records, func(a, b statestore.Record) int { return cmp.Compare(a.Def.Component, b.Def.Component) })
 	names, wanted := componentNames{}, map[[2]string]int{}
-	for i := range words {
-		w := &words[i].Word
+	for i := range records {
+		w := &records[i].Word
 		if w.Config.Epoch == 0 || w.Config.Owner == "" {
 			continue
 		}
-		labels, copies := [2]string{w.Def.Topology, names.of(w.Def.Topology, w.Def.Component)}, stateview.CopiesOf(w)
-		out.add("gust_state_wanted_copies", float64(max(copies.Wanted-wanted[labels], 0)), labels[:]...) // the most of any task
-		wanted[labels] = max(wanted[labels], copies.Wanted)
-		out.add("gust_state_incomplete_tasks", one(!copies.Complete), labels[:]...)
-		out.add("gust_state_waiting_tasks", one(len(copies.Missing) > 0), labels[:]...)
+		labels, replicas := [2]string{w.Def.Topology, names.of(w.Def.Topology, w.Def.Component)}, stateview.ReplicasOf(w)
+		out.add("gust_state_wanted_copies", float64(max(replicas.Wanted-wanted[labels], 0)), labels[:]...) // the most of any task
+		wanted[labels] = max(wanted[labels], replicas.Wanted)
+		out.add("gust_state_incomplete_tasks", one(!replicas.Complete), labels[:]...)
+		out.add("gust_state_waiting_tasks", one(len(replicas.Missing) > 0), labels[:]...)
 	}
 	return nil
 }

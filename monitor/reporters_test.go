@@ -69,7 +69,7 @@ func TestDaemonReporters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := New(Config{}, zap.New(core))
 		s.add(daemon{name: "nimbus", report: func() []reporters.Metric { return reportTimings(timings()) }})
-		s.add(daemon{name: "supervisor", report: func() []reporters.Metric { return reportSupervisor(supervisor.Facts{Launches: 4}) }})
+		s.add(daemon{name: "supervisor", report: func() []reporters.Metric { return reportSupervisor(supervisor.MetricsSnapshot{Launches: 4}) }})
 		s.add(daemon{name: "gateway"})
 		if s.Reporters(config.Conf{key: []any{plugins + "JmxPreparableReporter"}}, config.Sources{Of: map[string]string{key: "defaults"}}, &out) != nil {
 			t.Error("the default conf has reporters")

@@ -139,7 +139,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	case path == "/metrics":
 		s.metrics(w, r)
 	case path == "/health/live" || path == "/health/ready":
-		s.tellHealth(w, r, path == "/health/ready")
+		s.reportHealth(w, r, path == "/health/ready")
 	default:
 		httpd.Fail(w, http.StatusNotFound, "this port has /metrics, /health/live and /health/ready")
 	}

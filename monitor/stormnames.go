@@ -34,8 +34,8 @@ func gauge(name string, value any) reporters.Metric {
 func reportNimbus(n *nimbus.Nimbus) []reporters.Metric {
 	all := reportTimings(n.Timings())
 	if n.Ready() {
-		all = append(all, reportCluster(n.Facts())...)
-		all = append(all, gauge("summary.cluster:num-nimbuses", n.BlobFacts().Nimbuses))
+		all = append(all, reportCluster(n.MetricsSnapshot())...)
+		all = append(all, gauge("summary.cluster:num-nimbuses", n.BlobMetrics().Nimbuses))
 	}
 	return all
 }
@@ -58,7 +58,7 @@ func reportTimings(t nimbus.Timings) []reporters.Metric {
 	return all
 }
 
-func reportCluster(f nimbus.Facts) []reporters.Metric {
+func reportCluster(f nimbus.MetricsSnapshot) []reporters.Metric {
 	var slots, used, blacklisted int64
 	var memory, cpu, freeMemory, freeCPU float64
 	for _, s := range f.Supervisors {
@@ -77,7 +77,7 @@ func reportCluster(f nimbus.Facts) []reporters.Metric {
 	}
 }
 
-func reportSupervisor(f supervisor.Facts) []reporters.Metric {
+func reportSupervisor(f supervisor.MetricsSnapshot) []reporters.Metric {
 	used := 0
 	for state, n := range f.Slots {
 		if state != slot.Empty {
@@ -89,7 +89,7 @@ func reportSupervisor(f supervisor.Facts) []reporters.Metric {
 	}
 }
 
-func reportDRPC(f drpc.Facts) []reporters.Metric {
+func reportDRPC(f drpc.MetricsSnapshot) []reporters.Metric {
 	var requests int64
 	for _, ended := range f.Outcomes {
 		requests += ended

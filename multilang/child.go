@@ -313,7 +313,7 @@ func (c *child) watch(ctx context.Context, p *process) error {
 				limit = s.StartTimeout
 			}
 			if silent := c.life.silent(now); silent > limit {
-				return fmt.Errorf("%w: nothing for %s", ErrSilent, silent.Round(time.Second/10))
+				return fmt.Errorf("%w: nothing for %s", ErrUnresponsive, silent.Round(time.Second/10))
 			}
 			if used := c.memory(p); used > s.MemoryMB<<20 {
 				return fmt.Errorf("%w: %d MB with its own children, %s is %d", ErrMemory, used>>20, keyMemory, s.MemoryMB)

@@ -93,10 +93,10 @@ func usersOf(t *storm.StormTopology) map[string]*storm.ComponentCommon {
 		}
 		own := &storm.ComponentCommon{Inputs: map[*storm.GlobalStreamId]*storm.Grouping{}, Streams: maps.Clone(common.Streams)}
 		maps.DeleteFunc(own.Streams, func(stream string, _ *storm.StreamInfo) bool {
-			return strings.HasPrefix(stream, systems) || topology.OfCopies(stream)
+			return strings.HasPrefix(stream, systems) || topology.IsHelperStream(stream)
 		})
 		for source, grouping := range common.Inputs {
-			if !strings.HasPrefix(source.ComponentId, systems) && !strings.HasPrefix(source.StreamId, systems) && !topology.OfCopies(source.StreamId) {
+			if !strings.HasPrefix(source.ComponentId, systems) && !strings.HasPrefix(source.StreamId, systems) && !topology.IsHelperStream(source.StreamId) {
 				own.Inputs[source] = grouping
 			}
 		}

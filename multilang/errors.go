@@ -14,8 +14,8 @@ import (
 var (
 	// ErrExited is about a child that ended by itself.
 	ErrExited = errors.New("the child ended")
-	// ErrSilent is about a child that said nothing for too long.
-	ErrSilent = errors.New("the child does not answer")
+	// ErrUnresponsive is about a child that said nothing for too long.
+	ErrUnresponsive = errors.New("the child does not answer")
 	// ErrMemory is about a child that used more memory than it may.
 	ErrMemory = errors.New("the child uses too much memory")
 	// ErrProtocol is about a child that said what the protocol does not have.

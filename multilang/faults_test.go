@@ -147,7 +147,7 @@ func TestSlowStart(t *testing.T) {
 		t.Run(mode+" without end", func(t *testing.T) {
 			t.Parallel()
 			b := misbehave(t, Settings{Timeout: time.Second / 10, StartTimeout: time.Second}, mode, "1000")
-			if end := b.end(); !errors.Is(end, ErrSilent) {
+			if end := b.end(); !errors.Is(end, ErrUnresponsive) {
 				t.Error(end)
 			}
 		})
@@ -239,7 +239,7 @@ func TestHungChild(t *testing.T) {
 		if err := syscall.Kill(b.pid(), syscall.SIGSTOP); err != nil {
 			t.Fatal(err)
 		}
-		if end := b.end(); !errors.Is(end, ErrSilent) || end.Exit != "killed by signal 15, terminated" {
+		if end := b.end(); !errors.Is(end, ErrUnresponsive) || end.Exit != "killed by signal 15, terminated" {
 			t.Error(end)
 		}
 	})
@@ -247,7 +247,7 @@ func TestHungChild(t *testing.T) {
 		t.Parallel()
 		b := misbehave(t, Settings{Timeout: 5 * time.Second, StartTimeout: long}, "deaf")
 		b.deliver("one", "stop", "two")
-		if end := b.end(); !errors.Is(end, ErrSilent) || len(b.acked) != 1 || len(b.bolt.Outstanding()) != 2 {
+		if end := b.end(); !errors.Is(end, ErrUnresponsive) || len(b.acked) != 1 || len(b.bolt.Outstanding()) != 2 {
 			t.Errorf("%v; acked %d", end, len(b.acked))
 		}
 	})
@@ -257,7 +257,7 @@ func TestHungChild(t *testing.T) {
 		b.spout.Activate()
 		b.until("the answer", b.spout.Ready)
 		b.spout.Next()
-		if end := b.end(); !errors.Is(end, ErrSilent) {
+		if end := b.end(); !errors.Is(end, ErrUnresponsive) {
 			t.Error(end)
 		}
 	})

@@ -59,7 +59,7 @@ func TestSecuredNimbusesReplicateAndFailOver(t *testing.T) {
 				t.Cleanup(func() { _ = c.Close() })
 				return c
 			}
-			nimbustest.Until(t, "the leader knows the standby", func() bool { return first.BlobFacts().Nimbuses == 2 })
+			nimbustest.Until(t, "the leader knows the standby", func() bool { return first.BlobMetrics().Nimbuses == 2 })
 			twice := config.Conf{config.TopologyMinReplicationCount: int64(2)}
 			id := nimbustest.Submit(t, dial().NimbusClient, "words", twice, nimbustest.WordCount(1, 1, 1))
 			first.StopNimbus()

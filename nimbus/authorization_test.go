@@ -11,7 +11,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/control/clusterview"
 	"github.com/gust-stream/gust/internal/control/tap"
 	"github.com/gust-stream/gust/internal/security/authz"
@@ -111,7 +111,7 @@ func TestWhoMayCall(t *testing.T) {
 				return errorOf(scaleout.Call().Ask(ctx, c, scaleout.Request{Topology: "words"}))
 			},
 			"slide": func(c *storm.NimbusClient) error {
-				return errorOf(span.SlideCall().Ask(ctx, c, span.Slide{Topology: id}))
+				return errorOf(multisite.SlideCall().Ask(ctx, c, multisite.Slide{Topology: id}))
 			},
 			"update blob": func(c *storm.NimbusClient) error { return errorOf(c.BeginUpdateBlob(ctx, id+"-stormjar.jar")) },
 			"heartbeat": func(c *storm.NimbusClient) error {
@@ -121,12 +121,12 @@ func TestWhoMayCall(t *testing.T) {
 		"admin supervisor ann": {"conf blob": func(c *storm.NimbusClient) error { return errorOf(c.BeginBlobDownload(ctx, id+"-stormconf.ser")) }},
 		"admin supervisor": {
 			"assignments": func(c *storm.NimbusClient) error { return errorOf(c.GetSupervisorAssignments(ctx, "s")) },
-			"room":        func(c *storm.NimbusClient) error { return monitor.Room{}.Tell(ctx, c) },
+			"room":        func(c *storm.NimbusClient) error { return monitor.Room{}.Report(ctx, c) },
 			"own room":    func(c *storm.NimbusClient) error { return errorOf(monitor.AskRoom(ctx, c)) },
-			"usage":       func(c *storm.NimbusClient) error { return monitor.UsageReport{}.Tell(ctx, c) },
+			"usage":       func(c *storm.NimbusClient) error { return monitor.UsageReport{}.Report(ctx, c) },
 		},
 		"admin": {
-			"work": func(c *storm.NimbusClient) error { return errorOf(span.WorkCall().Ask(ctx, c, struct{}{})) },
+			"work": func(c *storm.NimbusClient) error { return errorOf(multisite.WorkCall().Ask(ctx, c, struct{}{})) },
 			"reserved blob": func(c *storm.NimbusClient) error {
 				return errorOf(c.BeginCreateBlob(ctx, "next-2-2-stormjar.jar", &storm.SettableBlobMeta{}))
 			},

@@ -85,7 +85,7 @@ func BenchmarkTopologyPage(b *testing.B) {
 	sup := site.Supervisor(b, "sup-1", ports...)
 	id := nimbustest.Submit(b, c, "wc", config.Conf{config.TopologyWorkers: int64(40)}, nimbustest.WordCount(160, 900, 900))
 	nimbustest.Until(b, "it is assigned", func() bool { return sup.Executors(id) == 2000 })
-	site.Tell(b, id, 10)
+	site.ReportStats(b, id, 10)
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := c.GetTopologyPageInfo(b.Context(), id, "600", false); err != nil {

@@ -35,7 +35,7 @@ func TestADrainSumsTheMemoryOfItsStates(t *testing.T) {
 	parttest.Must(t, statestore.New(s.State).SetInventory(t.Context(), "a", inventory))
 	withRoomForOne := func(id string) {
 		s.Supervisor(t, id, 1, 2)
-		parttest.Must(t, monitor.Room{Supervisor: id, StateFree: new(uint64(1000 << 20))}.Tell(t.Context(), c))
+		parttest.Must(t, monitor.Room{Supervisor: id, StateFree: new(uint64(1000 << 20))}.Report(t.Context(), c))
 	}
 	withRoomForOne("b")
 	_, err := s.drain(machines.Request{Host: "a", DryRun: true})

@@ -149,7 +149,7 @@ func TestAnUndoAbandonsTheMigrationOfADrain(t *testing.T) {
 	nimbustest.Until(t, "the drain is accepted", func() bool { return errorOf(s.drain(machines.Request{Host: "source"})) == nil })
 	var seen []string
 	announced := func() bool {
-		a, err := s.State.Announcement(t.Context())
+		a, err := s.State.PendingMigration(t.Context())
 		fresh := err == nil && a.ID != "" && !slices.Contains(seen, a.ID)
 		seen = append(seen, a.ID)
 		return fresh

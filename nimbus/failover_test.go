@@ -188,7 +188,7 @@ func moveOperation() operation {
 				if !accepted {
 					_, _ = move.Ask(t.Context(), c, request) // a refusal is tried again
 				}
-				announced, err := p.standby.State.Announcement(t.Context())
+				announced, err := p.standby.State.PendingMigration(t.Context())
 				return err == nil && announced.ID == "" && target.Executors(id) == 4 && p.sup.Executors(id) == 0
 			})
 		},
@@ -260,7 +260,7 @@ func failAt(t *testing.T, p pair, op operation, f fault, step int) bool {
 	}
 	err := <-answer
 	t.Log("the client is told:", err)
-	nimbustest.Until(t, "the former leader stands by", func() bool { return p.BlobFacts().Complete && (p.leader(t) == p.standby || op.mayHandBack) })
+	nimbustest.Until(t, "the former leader stands by", func() bool { return p.BlobMetrics().Complete && (p.leader(t) == p.standby || op.mayHandBack) })
 	op.check(t, p, err == nil)
 	p.unharmedOn(t, p.leader(t))
 	return true

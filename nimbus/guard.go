@@ -13,7 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/security/audit"
 	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/internal/security/authz/javaplugin"
@@ -69,8 +69,8 @@ func pinned[A any](n *Nimbus, do func(context.Context, monitor.Query) (A, error)
 }
 
 // pinnedSlide does the same for a slide, which looks its topology up again and again while it waits for the other site.
-func pinnedSlide(n *Nimbus) func(context.Context, span.Slide) (span.Slid, error) {
-	return func(ctx context.Context, r span.Slide) (none span.Slid, _ error) {
+func pinnedSlide(n *Nimbus) func(context.Context, multisite.Slide) (multisite.Slid, error) {
+	return func(ctx context.Context, r multisite.Slide) (none multisite.Slid, _ error) {
 		if id, ok := authz.Checked(ctx); ok {
 			if id == "" {
 				return none, cmp.Or(n.election.AssertLeader(), apierr.UnknownName(r.Topology))
@@ -82,7 +82,7 @@ func pinnedSlide(n *Nimbus) func(context.Context, span.Slide) (span.Slid, error)
 }
 
 // packPart prepares a site part, and gives its download to the caller.
-func (n *Nimbus) packPart(ctx context.Context, asked span.Proved[span.Addressee]) (span.Parcel, error) {
+func (n *Nimbus) packPart(ctx context.Context, asked multisite.Proved[multisite.Addressee]) (multisite.Parcel, error) {
 	parcel, err := n.multisite.PackPart(ctx, asked)
 	if err != nil || !n.guard.Secured() {
 		return parcel, err

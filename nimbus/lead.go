@@ -12,7 +12,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/blobsync"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -129,7 +129,7 @@ func (n *Nimbus) readTopology(ctx context.Context, id string) (*model.Topology, 
 	}
 	c, err := n.catalog.ReadCode(ctx, id)
 	err = cmp.Or(err, outdated)
-	if err != nil || span.Wanted(c.Conf) {
+	if err != nil || multisite.Wanted(c.Conf) {
 		fault := n.multisite.Load(ctx, t)
 		if fault != nil && !apierr.Damaged(ctx, fault) {
 			return nil, fault

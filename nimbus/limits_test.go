@@ -21,7 +21,7 @@ func TestAnOutOfMemoryKillIsOneEventAndAnError(t *testing.T) {
 	s := startFourWorkers(t)
 	c := s.Client(t)
 	tell := func(why string) {
-		s.ok(monitor.Deaths{Topology: s.id, Supervisor: "a", Port: 1, Ago: []time.Duration{0}, Why: why}.Tell(t.Context(), c))
+		s.ok(monitor.Deaths{Topology: s.id, Supervisor: "a", Port: 1, Ago: []time.Duration{0}, Why: why}.Report(t.Context(), c))
 	}
 	for _, why := range []string{"exited with code 1", monitor.OutOfMemory + "first", monitor.OutOfMemory + "first", monitor.OutOfMemory + "second"} {
 		tell(why)

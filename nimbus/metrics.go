@@ -14,15 +14,15 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// Facts is a metrics snapshot of the cluster, taken from memory.
-type Facts struct {
+// MetricsSnapshot is a metrics snapshot of the cluster, taken from memory.
+type MetricsSnapshot struct {
 	Supervisors []*storm.SupervisorSummary
 	// Topologies are all, the oldest first.
-	Topologies []TopologyFacts
+	Topologies []TopologyMetrics
 }
 
-// TopologyFacts is this site's part of a topology.
-type TopologyFacts struct {
+// TopologyMetrics is this site's part of a topology.
+type TopologyMetrics struct {
 	ID, Name string
 	Status   storm.TopologyStatus
 	Launched time.Time
@@ -34,16 +34,16 @@ type TopologyFacts struct {
 	Stats func(context.Context) (*stats.Topology, error)
 }
 
-// Facts returns a metrics snapshot without blocking. It is meaningful only while Nimbus is Ready.
-func (n *Nimbus) Facts() Facts {
+// MetricsSnapshot returns a metrics snapshot without blocking. It is meaningful only while Nimbus is Ready.
+func (n *Nimbus) MetricsSnapshot() MetricsSnapshot {
 	all := n.model.All()
-	f := Facts{Supervisors: n.summaries.Supervisors(all), Topologies: make([]TopologyFacts, len(all))}
+	f := MetricsSnapshot{Supervisors: n.summaries.Supervisors(all), Topologies: make([]TopologyMetrics, len(all))}
 	for i, t := range all {
 		slots := map[model.Slot]bool{}
 		for _, info := range t.LocalSlots() {
 			slots[model.SlotOf(info)] = true
 		}
-		f.Topologies[i] = TopologyFacts{
+		f.Topologies[i] = TopologyMetrics{
 			ID: t.ID, Name: t.Name(), Status: t.Base.Status, Launched: time.Unix(int64(t.Base.GetLaunchTimeSecs()), 0), Dataflow: t.IsDataflow(),
 			Workers: len(slots), Executors: len(t.Executors), Unplaced: max(len(t.Executors)-len(t.LocalSlots()), 0),
 			Stats: func(ctx context.Context) (*stats.Topology, error) { return n.statistics.Local(ctx, t) },
@@ -52,8 +52,8 @@ func (n *Nimbus) Facts() Facts {
 	return f
 }
 
-// BlobFacts is a metrics snapshot of the replication of blobs.
-type BlobFacts struct {
+// BlobMetrics is a metrics snapshot of the replication of blobs.
+type BlobMetrics struct {
 	// Nimbuses counts those that are running, and Lacking the blobs that this one has yet to fetch from the others.
 	Nimbuses, Lacking int
 	// Complete is true if this Nimbus has compared its blobs with those of the others, and lacks none.
@@ -63,11 +63,11 @@ type BlobFacts struct {
 	Missing, UnderReplicated int
 }
 
-// BlobFacts returns a metrics snapshot without blocking, also on a standby.
-func (n *Nimbus) BlobFacts() BlobFacts {
+// BlobMetrics returns a metrics snapshot without blocking, also on a standby.
+func (n *Nimbus) BlobMetrics() BlobMetrics {
 	surveyed := n.blobsync.Surveyed()
 	s := n.blobsync.Status()
-	return BlobFacts{Nimbuses: s.Nimbuses, Lacking: s.Lacking, Complete: surveyed && s.Lacking == 0, Missing: len(s.Missing), UnderReplicated: s.Short}
+	return BlobMetrics{Nimbuses: s.Nimbuses, Lacking: s.Lacking, Complete: surveyed && s.Lacking == 0, Missing: len(s.Missing), UnderReplicated: s.Short}
 }
 
 // Timings holds the durations of Nimbus's work since it started.

@@ -24,19 +24,19 @@ func TestMoveWaitsForItsTarget(t *testing.T) {
 	target.Stop()
 	target.MaxFrame = 1 << 20 // this marks it as a gust supervisor
 	target.Restart(t)
-	answer := func(refusal string) func(cluster.Announcement) {
-		return func(a cluster.Announcement) {
+	answer := func(refusal string) func(cluster.PendingMigration) {
+		return func(a cluster.PendingMigration) {
 			if err := site.State.AnswerMove(t.Context(), cluster.MoveAnswer{ID: a.ID, Refusal: refusal}); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	restart := func(cluster.Announcement) {
+	restart := func(cluster.PendingMigration) {
 		site.CrashNimbus()
 		site.StartNimbus(t, nil)
 	}
 	var rival string
-	submitMeanwhile := func(a cluster.Announcement) {
+	submitMeanwhile := func(a cluster.PendingMigration) {
 		c := site.Client(t)
 		rival = nimbustest.Submit(t, c, "rival", config.Conf{config.TopologyWorkers: int64(1)}, nimbustest.WordCount(1, 1, 1))
 		nimbustest.Until(t, "the rival waits for a slot", func() bool {
@@ -45,9 +45,9 @@ func TestMoveWaitsForItsTarget(t *testing.T) {
 		})
 		answer("")(a)
 	}
-	restart(cluster.Announcement{}) // so that it has read the target's newest entry
+	restart(cluster.PendingMigration{}) // so that it has read the target's newest entry
 	for _, c := range []struct {
-		then func(cluster.Announcement)
+		then func(cluster.PendingMigration)
 		kind cluster.EventKind
 		why  string
 	}{
@@ -60,10 +60,10 @@ func TestMoveWaitsForItsTarget(t *testing.T) {
 			_, err := move.Ask(t.Context(), client, move.Request{Topology: "wc", Component: "count", To: "target"})
 			ended <- err
 		}()
-		var a cluster.Announcement
+		var a cluster.PendingMigration
 		announced := func() bool {
 			var err error
-			if a, err = site.State.Announcement(t.Context()); err != nil {
+			if a, err = site.State.PendingMigration(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			return a.ID != ""
@@ -112,9 +112,9 @@ func TestAMoveKeepsItsTargetThroughARecovery(t *testing.T) {
 	}
 	client, ended := site.Client(t), make(chan error, 1)
 	go func() { ended <- errorOf(move.Ask(t.Context(), client, r)) }()
-	var announced cluster.Announcement
+	var announced cluster.PendingMigration
 	nimbustest.Until(t, "the move is announced", func() bool {
-		announced, _ = site.State.Announcement(t.Context()) // it is read again
+		announced, _ = site.State.PendingMigration(t.Context()) // it is read again
 		return announced.ID != ""
 	})
 	spare := site.Supervisor(t, "zspare", 6700)

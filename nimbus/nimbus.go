@@ -40,12 +40,12 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/health"
 	"github.com/gust-stream/gust/nimbus/internal/migration"
 	"github.com/gust-stream/gust/nimbus/internal/model"
-	"github.com/gust-stream/gust/nimbus/internal/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/nimbus/internal/rollout"
 	"github.com/gust-stream/gust/nimbus/internal/scaleout"
 	"github.com/gust-stream/gust/nimbus/internal/scheduling"
+	"github.com/gust-stream/gust/nimbus/internal/sitecoord"
 	"github.com/gust-stream/gust/nimbus/internal/states"
 	"github.com/gust-stream/gust/nimbus/internal/statistics"
 	"github.com/gust-stream/gust/nimbus/internal/summary"
@@ -94,7 +94,7 @@ type Nimbus struct {
 	drain       *drain.Drainer
 	taps        *taps.Service
 	autoscaling *autoscaling.Controller
-	multisite   *multisite.Coordinator
+	multisite   *sitecoord.Coordinator
 	scaleout    *scaleout.Controller
 	statistics  *statistics.Cache
 	health      *health.Monitor

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -20,7 +20,7 @@ type submission struct {
 	// replaces is true for the next version of a running topology.
 	replaces bool
 	// placement is set for a site part, whose home site has computed it.
-	placement span.Placement
+	placement multisite.Placement
 	id        string
 	name      string
 	owner     string

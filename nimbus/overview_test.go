@@ -30,7 +30,7 @@ func TestTheOverviewShowsDrainsAndClocks(t *testing.T) {
 	})
 	nimbustest.Until(t, "both are problems, and the drained slots do not count", func() bool {
 		late := monitor.Room{Supervisor: "a", Time: time.Now().Add(-10 * time.Minute).UnixMilli()}
-		if late.Tell(t.Context(), c) != nil {
+		if late.Report(t.Context(), c) != nil {
 			return false
 		}
 		o, _ := monitor.GetOverview.Ask(t.Context(), c, monitor.Query{}) // It is asked again.

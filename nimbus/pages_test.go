@@ -22,7 +22,7 @@ func TestPages(t *testing.T) {
 	if err != nil || early.IDToBoltAggStats["count"].GetCommonStats().GetNumExecutors() != 3 || early.IDToBoltAggStats["count"].CommonStats.Emitted == nil {
 		t.Errorf("topology page before any heartbeat is %v, %v", early, err)
 	}
-	site.Tell(t, id, 10)
+	site.ReportStats(t, id, 10)
 	page, err := c.GetTopologyPageInfo(t.Context(), id, ":all-time", false)
 	if err != nil || page.GetNumExecutors() != 8 || page.GetNumTasks() != 8 || page.GetNumWorkers() != 2 || len(page.Workers) != 2 ||
 		len(page.IDToSpoutAggStats) != 1 || len(page.IDToBoltAggStats) != 2 {
@@ -87,7 +87,7 @@ func TestPagesFollowHeartbeats(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, n := range []int64{10, 1000} { // a call sees what was written before it
-		site.Tell(t, id, n)
+		site.ReportStats(t, id, n)
 		page, err := c.GetTopologyPageInfo(t.Context(), id, "600", false)
 		if err != nil {
 			t.Fatal(err)

@@ -21,8 +21,8 @@ import (
 	"github.com/gust-stream/gust/thrift/move"
 )
 
-// keepsCopies registers a supervisor as a replica host.
-func keepsCopies(t *testing.T, site *nimbustest.Site, id string, peer statestore.Host) {
+// keepsReplicas registers a supervisor as a replica host.
+func keepsReplicas(t *testing.T, site *nimbustest.Site, id string, peer statestore.Host) {
 	t.Helper()
 	if err := statestore.New(site.State).SetHost(t.Context(), id, peer); err != nil {
 		t.Fatal(err)
@@ -42,19 +42,19 @@ func stateIsOn(t *testing.T, site *nimbustest.Site, topology string, want ...rep
 	})
 }
 
-func TestCopiesGoToOtherDomainsOfTheSameVersion(t *testing.T) {
+func TestReplicasGoToOtherDomainsOfTheSameVersion(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{})
 	for id, peer := range map[string]statestore.Host{
 		"a": {Domain: "left", Version: 2}, "b": {Domain: "left", Version: 2}, "c": {Domain: "right", Version: 2}, "d": {Domain: "right"},
 	} {
 		site.Supervisor(t, id, 6700)
-		keepsCopies(t, site, id, peer)
+		keepsReplicas(t, site, id, peer)
 	}
 	stateIsOn(t, site, "words", "a", "c")
-	keepsCopies(t, site, "d", statestore.Host{Domain: "right", Version: 2})
+	keepsReplicas(t, site, "d", statestore.Host{Domain: "right", Version: 2})
 	stateIsOn(t, site, "words", "a", "c", "d")
-	keepsCopies(t, site, "c", statestore.Host{Domain: "right", Version: 3})
+	keepsReplicas(t, site, "c", statestore.Host{Domain: "right", Version: 3})
 	stateIsOn(t, site, "words", "a", "d")
 }
 
@@ -76,7 +76,7 @@ func TestStatefulWorkersOfALostSupervisorAreSpread(t *testing.T) {
 	}
 }
 
-func TestASubmitWithoutCopiesIsWarnedOf(t *testing.T) {
+func TestASubmitWithoutReplicasIsWarnedOf(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{})
 	nimbustest.Submit(t, site.Client(t), "safe", nil, stateful(1))
@@ -116,7 +116,7 @@ func TestTasksKeepToTheLayoutOfTheirStates(t *testing.T) {
 	site.Supervisor(t, "newer", 6700, 6701, 6702)
 	same := site.Supervisor(t, "same", 6700)
 	for node, version := range map[string]int{"a": 2, "same": 2, "newer": 3} {
-		keepsCopies(t, site, node, statestore.Host{Version: version})
+		keepsReplicas(t, site, node, statestore.Host{Version: version})
 	}
 	owner, _ := savedConf(t, site.Client(t), id)[config.TopologySubmitterUser].(string)
 	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Owner: owner, Component: "count"}, Tasks: 1, Shards: 1}

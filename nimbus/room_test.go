@@ -81,7 +81,7 @@ func TestAllNearlyFullMachinesAreOneProblem(t *testing.T) {
 			room := monitor.Room{Supervisor: id, Volumes: []monitor.Volume{
 				{Dir: "/dev/shm/gust", Tables: true, Size: 100 * gib, Free: free}, {Dir: "/var/lib/storm", Size: 200 * gib, Free: 42 * gib},
 			}}
-			if err := room.Tell(t.Context(), c); err != nil {
+			if err := room.Report(t.Context(), c); err != nil {
 				t.Fatal(err)
 			}
 		}

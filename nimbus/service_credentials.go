@@ -9,7 +9,7 @@ import (
 
 	"github.com/gust-stream/gust/nimbus/internal/credentials"
 	"github.com/gust-stream/gust/nimbus/internal/model"
-	"github.com/gust-stream/gust/nimbus/internal/multisite"
+	"github.com/gust-stream/gust/nimbus/internal/sitecoord"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -25,7 +25,7 @@ func (n *Nimbus) UploadNewCredentials(ctx context.Context, name string, creds *s
 	if err := credentials.CheckOwner(t, creds, n.guard.User(ctx)); err != nil {
 		return n.guard.Record(ctx, name, err)
 	}
-	if err := multisite.CheckShipping(t, creds); err != nil {
+	if err := sitecoord.CheckShipping(t, creds); err != nil {
 		return err
 	}
 	if err := n.credentials.Add(ctx, t.ID, creds.GetCreds()); err != nil {

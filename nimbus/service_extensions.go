@@ -7,16 +7,16 @@ package nimbus
 import (
 	"github.com/apache/thrift/lib/go/thrift"
 
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/control/clusterview"
 	"github.com/gust-stream/gust/internal/control/machines"
 	"github.com/gust-stream/gust/internal/control/tap"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/nimbus/internal/guard"
-	"github.com/gust-stream/gust/nimbus/internal/multisite"
+	"github.com/gust-stream/gust/nimbus/internal/sitecoord"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/move"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -37,11 +37,11 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 	scaleout.Call().Serve(p, n.scaleout.Request)
 	monitor.AutoscaleCall().Serve(p, n.autoscaling.Set)
 	tap.Call().Serve(p, n.taps.Tap)
-	span.ShareCall().Serve(p, n.packPart)
-	span.DeliveryCall().Serve(p, n.multisite.DeliverPart)
-	span.StepCall().Serve(p, n.multisite.Step)
-	span.SlideCall().Serve(p, pinnedSlide(n))
-	span.WorkCall().Serve(p, n.multisite.Work)
+	multisite.SitePartCall().Serve(p, n.packPart)
+	multisite.DeliveryCall().Serve(p, n.multisite.DeliverPart)
+	multisite.StepCall().Serve(p, n.multisite.Step)
+	multisite.SlideCall().Serve(p, pinnedSlide(n))
+	multisite.WorkCall().Serve(p, n.multisite.Work)
 	n.servePeers(p)
 	n.blobsync.Serve(p)
 	relay.Serve(p, n.stateCalls.Clients())
@@ -53,7 +53,7 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 }
 
 func (n *Nimbus) servePeers(p thrift.TProcessor) {
-	s := &multisite.PeerService{Directory: n.peers, Model: n.model, Report: sitestore.New(n.cluster).Report, Leading: n.election.AssertLeader}
+	s := &sitecoord.PeerService{Directory: n.peers, Model: n.model, Report: sitestore.New(n.cluster).Report, Leading: n.election.AssertLeader}
 	roster.InviteCall().Serve(p, s.Invite)
 	roster.JoinCall().Serve(p, s.Join)
 	roster.GrantCall().Serve(p, s.Grant)

@@ -15,13 +15,13 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
-	"github.com/gust-stream/gust/nimbus/internal/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/replication"
+	"github.com/gust-stream/gust/nimbus/internal/sitecoord"
 	"github.com/gust-stream/gust/nimbus/lifecycle"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -88,7 +88,7 @@ func (n *Nimbus) Rebalance(ctx context.Context, name string, options *storm.Reba
 	if err != nil {
 		return err
 	}
-	if options, err = multisite.WithSiteCounts(t, options); err != nil {
+	if options, err = sitecoord.WithSiteCounts(t, options); err != nil {
 		return err
 	}
 	checked, err := n.checkRebalance(ctx, t, options)
@@ -296,7 +296,7 @@ func (n *Nimbus) transitName(ctx context.Context, t *model.Topology, r lifecycle
 	if err := n.rollout.CheckIdle(t); err != nil && r.Event != lifecycle.Kill {
 		return err
 	}
-	err := n.multisite.Order(ctx, t, func() error { return n.scheduling.Transition(ctx, t.ID, r) }, func(o *span.Order) { multisite.AddToOrder(o, r) })
+	err := n.multisite.Order(ctx, t, func() error { return n.scheduling.Transition(ctx, t.ID, r) }, func(o *multisite.Order) { sitecoord.AddToOrder(o, r) })
 	if _, gone := errors.AsType[*storm.NotAliveException](err); gone {
 		return apierr.UnknownName(t.Name())
 	}

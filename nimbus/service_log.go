@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -35,7 +35,7 @@ func (n *Nimbus) SetLogConfig(ctx context.Context, id string, change *storm.LogC
 		}
 		return n.cluster.SetLogConfig(ctx, t.ID, next)
 	}
-	return n.multisite.Order(ctx, t, func() error { return n.model.Change(t.ID, write) }, func(o *span.Order) { o.Levels = next })
+	return n.multisite.Order(ctx, t, func() error { return n.model.Change(t.ID, write) }, func(o *multisite.Order) { o.Levels = next })
 }
 
 // mergeLogConfig returns the log levels after a change. It does not modify its arguments.

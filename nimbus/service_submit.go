@@ -15,15 +15,15 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
-	"github.com/gust-stream/gust/nimbus/internal/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/nimbus/internal/rollout"
+	"github.com/gust-stream/gust/nimbus/internal/sitecoord"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -103,7 +103,7 @@ func (n *Nimbus) prepare(ctx context.Context, r rollout.Submit) (*model.Submissi
 		return nil, err
 	}
 	stem := name
-	if _, own := submitted[config.GustTopologySites]; span.Wanted(submitted) || !own && span.Wanted(n.cfg.Conf) {
+	if _, own := submitted[config.GustTopologySites]; multisite.Wanted(submitted) || !own && multisite.Wanted(n.cfg.Conf) {
 		if topo, err = topology.WithBorder(topo); err != nil {
 			return nil, err
 		}
@@ -122,7 +122,7 @@ func (n *Nimbus) prepare(ctx context.Context, r rollout.Submit) (*model.Submissi
 	if err != nil {
 		return nil, apierr.AsInvalid(err)
 	}
-	span.NoteSubmitted(saved, submitted)
+	multisite.NoteSubmitted(saved, submitted)
 	if err := replication.CompleteConf(n.cfg.Conf, saved, topo); err != nil {
 		return nil, err
 	}
@@ -141,7 +141,7 @@ func (n *Nimbus) prepare(ctx context.Context, r rollout.Submit) (*model.Submissi
 	if err != nil {
 		return nil, err
 	}
-	if err := multisite.CheckShipping(t, options.Creds); err != nil {
+	if err := sitecoord.CheckShipping(t, options.Creds); err != nil {
 		return nil, err
 	}
 	n.addSecurityWarnings(ctx, c)
@@ -177,11 +177,11 @@ func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c
 	if err := model.CheckBase(ctx, t.Base); err != nil {
 		return nil, err
 	}
-	if span.Wanted(c.Conf) {
+	if multisite.Wanted(c.Conf) {
 		if t.MultiSite, err = n.multisite.Plan(sub.id, sub.name, home, sub.placement, c, status == storm.TopologyStatus_ACTIVE); err != nil {
 			return nil, err
 		}
-		t.Base.NumWorkers = span.Workers(c.Conf, t.MultiSite.Here)
+		t.Base.NumWorkers = multisite.Workers(c.Conf, t.MultiSite.Here)
 	}
 	t.SetCode(c)
 	return t, n.replication.CheckOtherSites(ctx, t)
@@ -275,7 +275,7 @@ func (n *Nimbus) storeState(ctx context.Context, s *model.Submission, blobsRegis
 		return err
 	}
 	if s.State.MultiSite != nil {
-		sitestore.SetSpan(batch, &s.State.MultiSite.Span)
+		sitestore.SetTopology(batch, &s.State.MultiSite.Record)
 	}
 	batch.MakeTopology(s.ID)
 	batch.SetStorm(ctx, s.ID, s.State.Base)

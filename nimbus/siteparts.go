@@ -18,7 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
@@ -53,15 +53,15 @@ func (s siteIntake) CheckRebalance(ctx context.Context, t *model.Topology, optio
 
 // Topology builds a topology from a site part, with this site's checks and with this site's conf as the defaults. It does
 // not normalize the topology again.
-func (s siteIntake) Topology(ctx context.Context, d span.Delivery, part span.Share) (*model.Topology, error) {
+func (s siteIntake) Topology(ctx context.Context, d multisite.Delivery, part multisite.SitePart) (*model.Topology, error) {
 	n := s.n
 	user := storm.NewStormTopology()
-	encoded, err := os.ReadFile(d.Files[span.CodeFile])
+	encoded, err := os.ReadFile(d.Files[multisite.CodeFile])
 	shipped, err2 := config.ParseJSON(part.Conf)
 	if err := errors.Join(err, err2, cluster.Decode(ctx, encoded, user)); err != nil {
 		return nil, apierr.AsInvalid(err)
 	}
-	shipped = span.Shipped(shipped, nil)
+	shipped = multisite.Shipped(shipped, nil)
 	sub := submission{id: d.ID, name: shipped.String(config.TopologyName, ""), owner: n.cfg.User}
 	sub.placement = part.Plan.Placement
 	sub.replaces = part.Conversion != nil
@@ -85,8 +85,8 @@ func (s siteIntake) Topology(ctx context.Context, d span.Delivery, part span.Sha
 	if err != nil {
 		return nil, apierr.AsInvalid(err)
 	}
-	if named := len(model.NamedBlobs(shipped, user)); named != len(part.Files)-span.FirstBlob {
-		return nil, apierr.Invalid("Topology %s names %d blobs, but its site part has %d", sub.name, named, len(part.Files)-span.FirstBlob)
+	if named := len(model.NamedBlobs(shipped, user)); named != len(part.Files)-multisite.FirstBlob {
+		return nil, apierr.Invalid("Topology %s names %d blobs, but its site part has %d", sub.name, named, len(part.Files)-multisite.FirstBlob)
 	}
 	comes := func(key string) bool { return blobstore.CheckKey(key) == nil }
 	err = cmp.Or(
@@ -113,7 +113,7 @@ func (s siteIntake) Topology(ctx context.Context, d span.Delivery, part span.Sha
 }
 
 // checkIDs refuses a site part whose own id or those of its earlier versions could belong to another topology.
-func (s siteIntake) checkIDs(d span.Delivery, name string, succession *span.Succession) error {
+func (s siteIntake) checkIDs(d multisite.Delivery, name string, succession *multisite.Succession) error {
 	isOwn := func(id string) bool {
 		numbers, ok := strings.CutPrefix(id, name+"-"+d.Peer+"-")
 		return ok && strings.Trim(numbers, "0123456789-") == "" && model.SitePartID.MatchString(id)
@@ -151,7 +151,7 @@ func rekey(id string, conf config.Conf, user *storm.StormTopology) {
 }
 
 // Offer opens a download session for the JSON of a site part, from an unlinked file.
-func (s siteIntake) Offer(part span.Share) (session string, size int64, err error) {
+func (s siteIntake) Offer(part multisite.SitePart) (session string, size int64, err error) {
 	n := s.n
 	text, err := json.Marshal(part)
 	if err != nil {

@@ -38,7 +38,7 @@ func startWithWords(t *testing.T) (leader, standby *nimbustest.Site) {
 func stopStandby(t *testing.T, leader, standby *nimbustest.Site) {
 	t.Helper()
 	standby.StopNimbus()
-	nimbustest.Until(t, "the leader is alone", func() bool { return leader.BlobFacts().Nimbuses == 1 })
+	nimbustest.Until(t, "the leader is alone", func() bool { return leader.BlobMetrics().Nimbuses == 1 })
 }
 
 func TestARestoredDiskDoesNotUndoAnUpdate(t *testing.T) {
@@ -57,7 +57,7 @@ func TestARestoredDiskDoesNotUndoAnUpdate(t *testing.T) {
 	loseDisk(t, a)
 	parttest.Must(t, os.CopyFS(root, os.DirFS(backup)))
 	a.StartNimbus(t, patient)
-	nimbustest.Until(t, "it has compared its blobs", func() bool { return a.BlobFacts().Complete })
+	nimbustest.Until(t, "it has compared its blobs", func() bool { return a.BlobMetrics().Complete })
 	b.RejoinNimbus(t, patient)
 	awaitWords(t, a, "new")
 	awaitWords(t, b, "new")
@@ -163,7 +163,7 @@ func TestAnUploadDoesNotWaitForAStandbyThatHasLeft(t *testing.T) {
 	parttest.Must(t, err)
 	finished := make(chan error, 1)
 	go func() { finished <- c.FinishBlobUpload(ctx, session) }()
-	nimbustest.Until(t, "the standby misses the blob", func() bool { return b.BlobFacts().Lacking == 1 })
+	nimbustest.Until(t, "the standby misses the blob", func() bool { return b.BlobMetrics().Lacking == 1 })
 	b.StopNimbus()
 	parttest.Must(t, <-finished)
 }
@@ -176,7 +176,7 @@ func TestTheLeaderEvictsAKilledStandby(t *testing.T) {
 	b := addStandby(t, a)
 	nimbustest.Until(t, "the leader watches the standby", func() bool { return logs.FilterMessageSnippet("watching the port").Len() > 0 })
 	b.CrashNimbus()
-	nimbustest.Until(t, "the leader is alone", func() bool { return a.BlobFacts().Nimbuses == 1 })
+	nimbustest.Until(t, "the leader is alone", func() bool { return a.BlobMetrics().Nimbuses == 1 })
 }
 
 func TestANimbusThatMissedManyDeletionsBringsNoBlobBack(t *testing.T) {

@@ -33,7 +33,7 @@ func addStandby(t *testing.T, leader *nimbustest.Site) *nimbustest.Site {
 		}
 	})
 	nimbustest.Until(t, "the standby is complete and watches the leader", func() bool {
-		return standby.BlobFacts().Complete && logs.FilterMessageSnippet("watching the port").Len() > 0 && leader.BlobFacts().Nimbuses > 1
+		return standby.BlobMetrics().Complete && logs.FilterMessageSnippet("watching the port").Len() > 0 && leader.BlobMetrics().Nimbuses > 1
 	})
 	return standby
 }
@@ -192,7 +192,7 @@ func TestUpdatesAndDeletionsReachAStandbyEvenIfItWasDown(t *testing.T) {
 	awaitWords(t, b, "two")
 	nimbustest.Until(t, "the standby has deleted it", func() bool { return !onDisk(b, "first") })
 	b.StopNimbus()
-	nimbustest.Until(t, "the leader is alone", func() bool { return a.BlobFacts().Nimbuses == 1 })
+	nimbustest.Until(t, "the leader is alone", func() bool { return a.BlobMetrics().Nimbuses == 1 })
 	if err := errors.Join(updateWords(t, c, "three"), c.DeleteBlob(ctx, "second")); err != nil {
 		t.Fatal(err)
 	}

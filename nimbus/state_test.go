@@ -201,7 +201,7 @@ func TestStatesThatAreKeptForEverCount(t *testing.T) {
 	}
 }
 
-func TestASubmitIsToldOfItsCopies(t *testing.T) {
+func TestASubmitIsToldOfItsReplicas(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{})
 	c := site.Client(t)

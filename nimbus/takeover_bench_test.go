@@ -17,7 +17,7 @@ func BenchmarkTakeOver(b *testing.B) {
 		nimbustest.Submit(b, c, fmt.Sprint("wc", i), nil, nimbustest.WordCount(1, 1, 1))
 	}
 	standby := leader.AddNimbus(b, nimbustest.Options{Quiet: true, Tune: patient})
-	nimbustest.Until(b, "the standby has all blobs", func() bool { return leader.BlobFacts().Complete && standby.BlobFacts().Complete })
+	nimbustest.Until(b, "the standby has all blobs", func() bool { return leader.BlobMetrics().Complete && standby.BlobMetrics().Complete })
 	for b.Loop() {
 		candidates, err := leader.State.Candidates(b.Context())
 		if err == nil {
@@ -26,7 +26,7 @@ func BenchmarkTakeOver(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		nimbustest.Until(b, "the two have changed places", func() bool { return standby.Ready() && leader.BlobFacts().Complete && !leader.Ready() })
+		nimbustest.Until(b, "the two have changed places", func() bool { return standby.Ready() && leader.BlobMetrics().Complete && !leader.Ready() })
 		leader, standby = standby, leader
 	}
 }

@@ -58,7 +58,7 @@ func TestADrainSurvivesTheLossOfEitherMachine(t *testing.T) {
 			s.StartNimbus(t, nil)
 			nimbustest.Until(t, "the drain is accepted", func() bool { return errorOf(s.drain(machines.Request{Host: "source"})) == nil })
 			nimbustest.Until(t, "a migration is announced", func() bool {
-				a, err := s.State.Announcement(t.Context())
+				a, err := s.State.PendingMigration(t.Context())
 				return err == nil && a.ID != ""
 			})
 			all[lost].Stop()

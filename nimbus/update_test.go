@@ -335,7 +335,7 @@ func TestAVersionThatKeepsDyingIsRolledBack(t *testing.T) {
 		nimbustest.Until(t, "the version has failed", func() bool {
 			deaths := monitor.Deaths{Supervisor: "one", Topology: id, Port: 6700, Ago: []time.Duration{0, 1, 2}, Why: "exit status 1"}
 			h := u.history()
-			return deaths.Tell(t.Context(), c) == nil && slices.ContainsFunc(h.Versions, func(x update.Version) bool { return x.ID == id && x.Status == update.Failed })
+			return deaths.Report(t.Context(), c) == nil && slices.ContainsFunc(h.Versions, func(x update.Version) bool { return x.ID == id && x.Status == update.Failed })
 		})
 	}
 	die(u.begin(config.Conf{"mode": "broken", config.GustUpdateHealthySecs: int64(3600)}))
@@ -372,7 +372,7 @@ func TestThePreviousVersionIsKeptReadyDuringATrial(t *testing.T) {
 	ready := awaitFallback(broken)
 	nimbustest.Until(t, "the version has failed", func() bool {
 		deaths := monitor.Deaths{Supervisor: "one", Topology: broken, Port: 6700, Ago: []time.Duration{0}, Why: "exit status 1"}
-		return deaths.Tell(t.Context(), c) == nil && len(u.history().Versions) == 3
+		return deaths.Report(t.Context(), c) == nil && len(u.history().Versions) == 3
 	})
 	if back := u.await(update.Running); back.ID != ready {
 		t.Errorf("the rollback is %s, but %s was prepared", back.ID, ready)

@@ -14,9 +14,9 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -79,7 +79,7 @@ func TestProblemsComeAndGo(t *testing.T) {
 	}
 	if err := sitestore.New(site.State).SetReport(t.Context(), sitestore.Report{
 		Site: "eu", Time: time.Now().Add(time.Hour).UnixMilli(), Peers: []sites.Status{{Name: "us"}, {Name: "asia", Up: true}},
-		Flows: []span.Flow{{Topology: id, Site: "us", Blocked: true}, {Topology: id, Site: "asia"}},
+		Flows: []multisite.Flow{{Topology: id, Site: "us", Blocked: true}, {Topology: id, Site: "asia"}},
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +144,7 @@ func TestDeathsAreToldOfOwnSlotsOnly(t *testing.T) {
 			{Topology: id, Supervisor: "s1", Port: 6701, Ago: ago},
 			{Topology: "none", Supervisor: "s1", Port: 6700, Ago: ago},
 		} {
-			if err := d.Tell(t.Context(), c); err != nil {
+			if err := d.Report(t.Context(), c); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -157,7 +157,7 @@ func TestDeathsAreToldOfOwnSlotsOnly(t *testing.T) {
 	if p := f.Problems[0]; len(f.Problems) > 1 || p.Severity != monitor.Critical || !strings.HasPrefix(p.Why, "3 restarts") || !strings.Contains(p.Why, "signal 9") || len(p.Why) > 400 {
 		t.Errorf("%+v", f.Problems)
 	}
-	if err := (monitor.Deaths{Topology: id, Ago: make([]time.Duration, 10_000)}).Tell(t.Context(), c); err == nil {
+	if err := (monitor.Deaths{Topology: id, Ago: make([]time.Duration, 10_000)}).Report(t.Context(), c); err == nil {
 		t.Error("a report of any length is taken")
 	}
 }

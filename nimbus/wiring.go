@@ -27,12 +27,12 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/health"
 	"github.com/gust-stream/gust/nimbus/internal/migration"
 	"github.com/gust-stream/gust/nimbus/internal/model"
-	"github.com/gust-stream/gust/nimbus/internal/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/nimbus/internal/rollout"
 	"github.com/gust-stream/gust/nimbus/internal/scaleout"
 	"github.com/gust-stream/gust/nimbus/internal/scheduling"
+	"github.com/gust-stream/gust/nimbus/internal/sitecoord"
 	"github.com/gust-stream/gust/nimbus/internal/states"
 	"github.com/gust-stream/gust/nimbus/internal/statistics"
 	"github.com/gust-stream/gust/nimbus/internal/summary"
@@ -60,7 +60,7 @@ func (n *Nimbus) createParts() {
 	n.migration = migration.New(migration.Config{Conf: cfg.Conf, StragglersEvery: cfg.StragglersEvery})
 	n.rollout = rollout.New(rollout.Config{Conf: cfg.Conf, Supervisors: cfg.clients.supervisors})
 	n.drain = drain.New(drain.Config{Conf: cfg.Conf, GustVersion: cfg.GustVersion})
-	n.multisite = multisite.New(multisite.Config{
+	n.multisite = sitecoord.New(sitecoord.Config{
 		Conf: cfg.Conf, GatewayPorts: cfg.GatewayPorts, Host: cfg.Host, Site: cfg.Site, Directory: n.peers,
 	})
 	n.scaleout = scaleout.New()
@@ -145,7 +145,7 @@ func (n *Nimbus) connectParts() {
 		Model: n.model, Store: versioned, Detector: n.detector, Events: n.events, Leader: n.election, Migration: n.migration,
 		Replication: n.replication, Scheduling: n.scheduling, Log: n.log, Now: n.now, Caller: intake{n}.Caller,
 	}
-	n.multisite.Deps = multisite.Deps{
+	n.multisite.Deps = sitecoord.Deps{
 		Model: n.model, Store: n.cluster, Blobs: n.blobs, Catalog: n.catalog, Events: n.events, Leader: n.election,
 		Replication: n.replication, Scheduling: n.scheduling, Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now,
 		Intake: siteIntake{n},

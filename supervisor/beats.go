@@ -75,7 +75,7 @@ func (s *Supervisor) reportBeatsOnce(ctx context.Context) error {
 		}
 	}
 	for _, deaths := range s.board.deaths(s.id, time.Since(s.origin)) {
-		if s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error { return deaths.Tell(ctx, c.NimbusClient) }) != nil {
+		if s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error { return deaths.Report(ctx, c.NimbusClient) }) != nil {
 			break // Storm's Nimbus does not know the call. Any other error shows in the next report.
 		}
 	}
@@ -90,7 +90,7 @@ func (s *Supervisor) reportShortage(ctx context.Context) {
 	if why := s.states.Shortage(); why != "" {
 		shortage := monitor.Shortage{Supervisor: s.id, Why: rootcause.Abridged(why, monitor.LongestWhy)}
 		// Storm's Nimbus does not know the call, and any other fault shows in the next report.
-		_ = s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error { return shortage.Tell(ctx, c.NimbusClient) })
+		_ = s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error { return shortage.Report(ctx, c.NimbusClient) })
 	}
 }
 

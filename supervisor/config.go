@@ -97,7 +97,7 @@ type Config struct {
 	// State says where keyed state is kept; the zero value keeps none.
 	State server.MachineConfig
 	// Copies configures the replication of keyed state.
-	Copies CopiesConfig
+	Copies ReplicationConfig
 
 	// Enabled is false when no worker may be launched here (supervisor.enable).
 	Enabled bool
@@ -171,8 +171,8 @@ func FromConf(conf config.Conf, src config.Sources) (Config, error) {
 		WorkerStores: workerStores(src),
 		Intervals:    map[string]int{},
 	}
-	copies, copiesErr := copiesConfig(conf)
-	cfg.State, cfg.Copies, faults = stateConfig(conf, cfg.Layout), copies, append(faults, copiesErr)
+	copies, replicationErr := replicationConfig(conf)
+	cfg.State, cfg.Copies, faults = stateConfig(conf, cfg.Layout), copies, append(faults, replicationErr)
 	for key, secs := range intervals() {
 		if from := src.Of[key]; from == "" || from == "defaults" {
 			cfg.Intervals[key] = secs

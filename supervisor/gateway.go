@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
@@ -26,7 +26,7 @@ func (s *Supervisor) gatewayOf(topologyID string) string {
 	defer s.mu.Unlock()
 	if a := s.assignments[topologyID]; a != nil {
 		for _, at := range a.ExecutorNodePort {
-			if at != nil && len(at.Port) > 0 && span.IsSiteNode(at.Node) {
+			if at != nil && len(at.Port) > 0 && multisite.IsSiteNode(at.Node) {
 				return net.JoinHostPort(a.NodeHost[at.Node], strconv.FormatInt(at.Port[0], 10))
 			}
 		}

@@ -25,7 +25,7 @@ const stateIDDir = "supervisor-id"
 // Replica-set records name the holders of a state by their ids, and a supervisor deletes the data that a record places elsewhere. Under
 // another id it would therefore delete all of its keyed state, so that directory has a copy of the id.
 func loadID(layout localstate.Layout, stateDir string, log *zap.Logger) (string, error) {
-	own := localstate.NewWithSpare(layout.ID(), time.Now, log)
+	own := localstate.NewWithBackup(layout.ID(), time.Now, log)
 	id, err := readID(own)
 	if err != nil {
 		return "", err
@@ -33,7 +33,7 @@ func loadID(layout localstate.Layout, stateDir string, log *zap.Logger) (string,
 	if stateDir == "" {
 		return ensureID(own, id)
 	}
-	beside := localstate.NewWithSpare(filepath.Join(stateDir, stateIDDir), time.Now, log)
+	beside := localstate.NewWithBackup(filepath.Join(stateDir, stateIDDir), time.Now, log)
 	holder, unreadable := readID(beside)
 	switch {
 	case id == "" && unreadable != nil:

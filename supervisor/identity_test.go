@@ -67,7 +67,7 @@ func TestUnreadableCopyOfTheID(t *testing.T) {
 		t.Fatal(err)
 	}
 	versions, _ := filepath.Glob(filepath.Join(state, stateIDDir, "*[0-9]")) // the pattern is good
-	for _, path := range append(versions, filepath.Join(state, stateIDDir+localstate.SpareSuffix)) {
+	for _, path := range append(versions, filepath.Join(state, stateIDDir+localstate.BackupSuffix)) {
 		if err := os.WriteFile(path, []byte("damaged"), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/gust-stream/gust/supervisor/slot"
 )
 
-// Facts is a snapshot of a supervisor's metrics.
-type Facts struct {
+// MetricsSnapshot is a snapshot of a supervisor's metrics.
+type MetricsSnapshot struct {
 	// Started is set once the supervisor serves. Nimbus is set if Nimbus accepted the last report of heartbeats.
 	Started, Nimbus bool
 	// Slots counts the slots in each state.
@@ -24,9 +24,9 @@ type Facts struct {
 	StateServed bool
 }
 
-// Facts returns a metrics snapshot. It may be called at any time, and does no I/O.
-func (s *Supervisor) Facts() Facts {
-	f := Facts{
+// MetricsSnapshot returns a metrics snapshot. It may be called at any time, and does no I/O.
+func (s *Supervisor) MetricsSnapshot() MetricsSnapshot {
+	f := MetricsSnapshot{
 		Started: closed(s.ready), Nimbus: s.heard.Load(), Slots: map[slot.State]int{},
 		StateMemory: s.cfg.State.Memory, StateServed: s.states.Store() != nil,
 	}

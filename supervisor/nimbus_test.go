@@ -52,7 +52,7 @@ func callOnce(t *testing.T, n *nimbus) error {
 }
 
 // It runs alone: a child that another test forks would keep the closed port for a moment.
-func TestNimbusConnectionLastsAndIsMadeAnew(t *testing.T) {
+func TestNimbusConnectionLastsAndIsMadeAgain(t *testing.T) {
 	first, stop := serveNimbus(t, testbed.Addr(t))
 	n := newNimbus(Config{NimbusSeeds: []string{"127.0.0.1"}, NimbusPort: first.addr.Port})
 	defer n.close()

@@ -199,7 +199,7 @@ func (p *port) withCause(ev slot.Exited) slot.Exited {
 	if w := p.alive[ev.Seq]; w != nil {
 		if why := w.process.OutOfMemory(); why != "" {
 			ev.Reason = monitor.OutOfMemory + why
-		} else if words := w.process.LastWords(); words != "" {
+		} else if words := w.process.ExitReason(); words != "" {
 			ev.Reason += ": " + rootcause.Abridged(words, monitor.LongestWhy)
 		}
 	}

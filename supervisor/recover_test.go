@@ -83,7 +83,7 @@ func TestAWorkerIsRestartedWhenTheTablesHaveMoved(t *testing.T) {
 			cfg.State = server.MachineConfig{Dir: dir, Memory: memory}
 		}
 	}
-	first, stop := site.start(tablesIn(server.MemoryFolder(dir)))
+	first, stop := site.start(tablesIn(server.MemoryDir(dir)))
 	site.Nimbus.submit(topology, nil)
 	site.assign(first.ID(), topology, site.plan.Ports[0])
 	site.push(first)
@@ -92,7 +92,7 @@ func TestAWorkerIsRestartedWhenTheTablesHaveMoved(t *testing.T) {
 	site.start(tablesIn(filepath.Join(site.layout().Local, "m")))
 	site.oneWorker(true, pid)
 	site.until("the old tables are freed", func() bool {
-		_, err := os.Stat(server.MemoryFolder(dir))
+		_, err := os.Stat(server.MemoryDir(dir))
 		return os.IsNotExist(err)
 	})
 }
@@ -124,7 +124,7 @@ func TestWorkersThatAreNobodysAreEnded(t *testing.T) {
 			s.ok(os.Remove(filepath.Join(s.layout().Topology(topology), localstate.TopologyCode)))
 		},
 		"StateAndSpareUnreadable": func(s *site, store *localstate.Store) {
-			s.ok(os.WriteFile(store.Dir()+localstate.SpareSuffix, []byte("no spare"), 0o600))
+			s.ok(os.WriteFile(store.Dir()+localstate.BackupSuffix, []byte("no spare"), 0o600))
 			entries, err := os.ReadDir(store.Dir())
 			s.ok(err)
 			for _, entry := range entries {

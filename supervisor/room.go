@@ -31,7 +31,7 @@ func (s *Supervisor) reportRoom(ctx context.Context) {
 	}
 	err := s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error {
 		report.Time = time.Now().UnixMilli()
-		return report.Tell(ctx, c.NimbusClient)
+		return report.Report(ctx, c.NimbusClient)
 	})
 	// Any other fault shows in the next report of heartbeats.
 	if refusal, ok := errors.AsType[thrift.TApplicationException](err); ok && refusal.TypeId() == thrift.UNKNOWN_METHOD {

@@ -18,9 +18,9 @@ import (
 
 // standby is a warm standby JVM that is running or starting.
 type standby struct {
-	process *container.Twin // nil until it was started
-	dropped bool            // it must be stopped as soon as it has started
-	warm    atomic.Bool     // it has loaded what a worker needs
+	process *container.StandbyJVM // nil until it was started
+	dropped bool                  // it must be stopped as soon as it has started
+	warm    atomic.Bool           // it has loaded what a worker needs
 }
 
 // prepareStandby starts a standby JVM and watches it until it exits or becomes the worker. Its id is approved only in
@@ -39,7 +39,7 @@ func (p *port) prepareStandby(order slot.Prepare) {
 		if err != nil {
 			p.post(func() slot.Event {
 				delete(p.standbys, seq)
-				return slot.TwinEnded{Seq: seq, Reason: err.Error()}
+				return slot.StandbyJVMEnded{Seq: seq, Reason: err.Error()}
 			})
 			return
 		}
@@ -66,7 +66,7 @@ func (p *port) prepareStandby(order slot.Prepare) {
 	})
 }
 
-func (p *port) prepare(topology *localizer.Topology, order slot.Prepare) (*container.Twin, error) {
+func (p *port) prepare(topology *localizer.Topology, order slot.Prepare) (*container.StandbyJVM, error) {
 	cmd, err := p.freshCommand(topology, order.Assignment)
 	if err != nil {
 		return nil, err
@@ -76,7 +76,7 @@ func (p *port) prepare(topology *localizer.Topology, order slot.Prepare) (*conta
 }
 
 func standbyEnded(seq int, why string) report {
-	return func() slot.Event { return slot.TwinEnded{Seq: seq, Reason: why} }
+	return func() slot.Event { return slot.StandbyJVMEnded{Seq: seq, Reason: why} }
 }
 
 // discardStandby ends a standby JVM that is not to be used.
@@ -103,7 +103,7 @@ func (p *port) endStandby(t *standby) {
 	p.jobs.run(func(ctx context.Context) { p.discardProcess(context.WithoutCancel(ctx), t.process) })
 }
 
-func (p *port) discardProcess(ctx context.Context, t *container.Twin) {
+func (p *port) discardProcess(ctx context.Context, t *container.StandbyJVM) {
 	ctx, cancel := context.WithTimeout(ctx, p.cfg.Slot.KillGrace+p.cfg.Slot.KillRetry)
 	defer cancel()
 	if err := t.Discard(ctx); err != nil {

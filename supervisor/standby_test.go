@@ -89,7 +89,7 @@ func (s *site) approved() map[string]int32 {
 	return approved
 }
 
-func TestTwinTakesTheWorkersPlace(t *testing.T) {
+func TestStandbyJVMTakesTheWorkersPlace(t *testing.T) {
 	t.Parallel()
 	testbed.Long(t)
 	site := newSite(t, 1, standbyConf)
@@ -138,12 +138,12 @@ func (s *site) awaitUp(sup *Supervisor, port int) {
 		p := sup.ports[port]
 		sup.mu.Unlock()
 		up := make(chan bool, 1)
-		p.post(func() slot.Event { up <- p.machine.Twin() != 0; return nil })
+		p.post(func() slot.Event { up <- p.machine.StandbyJVM() != 0; return nil })
 		return <-up
 	})
 }
 
-func TestTwinGoesWithTheAssignment(t *testing.T) {
+func TestStandbyJVMGoesWithTheAssignment(t *testing.T) {
 	t.Parallel()
 	site := newSite(t, 2, nil)
 	sup, _ := site.start(standbyned)
@@ -177,7 +177,7 @@ func TestTwinGoesWithTheAssignment(t *testing.T) {
 	}
 }
 
-func TestTwinEndsWithTheSupervisor(t *testing.T) {
+func TestStandbyJVMEndsWithTheSupervisor(t *testing.T) {
 	t.Parallel()
 	testbed.Long(t)
 	site := newSite(t, 1, standbyConf)
@@ -208,7 +208,7 @@ func TestTwinEndsWithTheSupervisor(t *testing.T) {
 	site.until("the old twin's folder is gone", func() bool { return len(site.folders()) == 2 })
 }
 
-func TestTwinThatDoesNotAnswerIsReplaced(t *testing.T) {
+func TestStandbyJVMThatDoesNotAnswerIsReplaced(t *testing.T) {
 	t.Parallel()
 	site := newSite(t, 1, standbyConf)
 	sup, _ := site.start(standbyned)
@@ -227,7 +227,7 @@ func TestTwinThatDoesNotAnswerIsReplaced(t *testing.T) {
 	}
 }
 
-func TestTwinThatCannotStartLeavesTheWorkerAlone(t *testing.T) {
+func TestStandbyJVMThatCannotStartLeavesTheWorkerAlone(t *testing.T) {
 	t.Parallel()
 	site := newSite(t, 1, standbyConf)
 	site.tell("barren", true)
@@ -249,7 +249,7 @@ func TestTwinThatCannotStartLeavesTheWorkerAlone(t *testing.T) {
 		t.Errorf("worker %d was replaced by %d", pid, same)
 	}
 	site.until("only the worker's and the twin's folder are left", func() bool {
-		folders := site.folders()
-		return len(folders) == 2 && slices.Contains(folders, id) && slices.Contains(folders, standbyID)
+		dirs := site.folders()
+		return len(dirs) == 2 && slices.Contains(dirs, id) && slices.Contains(dirs, standbyID)
 	})
 }

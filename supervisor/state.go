@@ -28,7 +28,7 @@ func stateConfig(conf config.Conf, layout localstate.Layout) server.MachineConfi
 	}
 	dir := filepath.Join(layout.Local, "state")
 	return server.MachineConfig{
-		Dir: dir, Memory: cmp.Or(conf.String(config.GustStateDir, ""), server.MemoryFolder(dir)),
+		Dir: dir, Memory: cmp.Or(conf.String(config.GustStateDir, ""), server.MemoryDir(dir)),
 		MemoryMax: uint64(max(conf.Int(config.GustStateMemoryMaxMb, 0), 0)) << 20,
 		Retain:    time.Duration(conf.Int(config.GustStateRetainSecs, 0)) * time.Second,
 		Table:     table.Options{Compress: int(conf.Int(config.GustStateCompressMinBytes, 0))},
@@ -46,8 +46,8 @@ func withSocket(environ []string, cfg server.MachineConfig) []string {
 	return append(environ, variable+cfg.SocketPath())
 }
 
-// CopiesConfig configures the replication of keyed state between this supervisor and others.
-type CopiesConfig struct {
+// ReplicationConfig configures the replication of keyed state between this supervisor and others.
+type ReplicationConfig struct {
 	Port      int       // 0 chooses any free port
 	CopyBytes int       // limits the bytes per second that are sent to build new replicas; 0 is no limit
 	Site      string    // gust.site.name
@@ -55,9 +55,9 @@ type CopiesConfig struct {
 	TLS       *peer.TLS // encrypts the connections to other supervisors and to the gateway; nil for none
 }
 
-func copiesConfig(conf config.Conf) (CopiesConfig, error) {
+func replicationConfig(conf config.Conf) (ReplicationConfig, error) {
 	tls, err := peer.TLSFrom(conf)
-	return CopiesConfig{
+	return ReplicationConfig{
 		TLS:       tls,
 		Port:      int(conf.Int(config.GustStatePeersPort, 0)),
 		CopyBytes: int(max(conf.Int(config.GustStateCopyMbPerSec, 0), 0)) << 20,
@@ -70,7 +70,7 @@ func copiesConfig(conf config.Conf) (CopiesConfig, error) {
 func newStateHost(cfg Config, state ClusterState, log *zap.Logger) *statehost.Host {
 	return statehost.New(statehost.Config{
 		Server: cfg.State, Hostname: cfg.Hostname, BindHost: cfg.BindHost,
-		Port: cfg.Copies.Port, CopyBytes: cfg.Copies.CopyBytes, Site: cfg.Copies.Site, Domain: cfg.Copies.Domain, TLS: cfg.Copies.TLS,
+		Port: cfg.Copies.Port, ReplicaBytes: cfg.Copies.CopyBytes, Site: cfg.Copies.Site, Domain: cfg.Copies.Domain, TLS: cfg.Copies.TLS,
 		Program: cfg.programOf,
 	}, state, log)
 }

@@ -22,7 +22,7 @@ func TestStateIsKeptAsTheConfSays(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := server.MachineConfig{
-		Dir: "/var/storm/state", Memory: server.MemoryFolder("/var/storm/state"), Retain: 7 * 24 * time.Hour,
+		Dir: "/var/storm/state", Memory: server.MemoryDir("/var/storm/state"), Retain: 7 * 24 * time.Hour,
 	}
 	if diff := cmp.Diff(want, stateConfig(conf, layout)); diff != "" {
 		t.Fatal(diff)

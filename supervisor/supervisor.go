@@ -19,7 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/depot"
+	"github.com/gust-stream/gust/federation/remotereplica"
 	"github.com/gust-stream/gust/internal/control/assignfence"
 	"github.com/gust-stream/gust/internal/control/tap"
 	"github.com/gust-stream/gust/internal/control/update"
@@ -60,7 +60,7 @@ type ClusterState interface {
 	StateReports(ctx context.Context) (map[string]statestore.Inventory, error)
 	StateControl
 	MoveControl
-	depot.Cluster
+	remotereplica.Cluster
 }
 
 // StateControl is what supervisors and Nimbus exchange about the replicas of keyed state; see package cluster.
@@ -72,7 +72,7 @@ type StateControl interface {
 	StateWord(ctx context.Context, name stateapi.Name) (statestore.Record, error)
 	ReportCopies(ctx context.Context, report replica.Report) error
 	WithdrawCopyReports(ctx context.Context, supervisorID string) error
-	WatchStateLetters(ctx context.Context, supervisorID string, take func(replica.Word)) error
+	WatchStateLetters(ctx context.Context, supervisorID string, take func(replica.SetRecord)) error
 }
 
 // Supervisor runs the workers of one machine.
@@ -153,7 +153,7 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 			Tries:      int(cfg.Conf.Int(config.SupervisorBlobstoreDownloadMaxRetries, 0)),
 			CacheBytes: cfg.Conf.Int(config.SupervisorLocalizerCacheTargetSizeMb, 0) << 20,
 		}, n, logger),
-		store: localstate.NewWithSpare(cfg.Layout.State(), time.Now, logger),
+		store: localstate.NewWithBackup(cfg.Layout.State(), time.Now, logger),
 		workers: container.New(container.Config{
 			Layout: cfg.Layout, Users: cfg.Users, Environ: withSocket(cfg.Environ, cfg.State),
 			ClassData: cfg.Conf.Bool(config.GustWorkerCdsEnabled, true), CacheDir: cfg.CacheDir, Groups: groups,
@@ -251,7 +251,7 @@ func (s *Supervisor) serve(ctx context.Context) error {
 	group.Go(func() error { return s.reportBeats(ctx) })
 	group.Go(func() error { return s.pollAssignments(ctx) })
 	group.Go(func() error { return s.followProfiles(ctx) })
-	group.Go(func() error { return s.expectMoves(ctx) })
+	group.Go(func() error { return s.prepareMigrations(ctx) })
 	group.Go(func() error {
 		s.killOrphans(ctx, orphans)
 		s.mu.Lock()

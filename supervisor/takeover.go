@@ -68,7 +68,7 @@ func (c Config) reclaim() error {
 	}
 	own := []string{l.Artifacts, l.Workers(), l.WorkerUsers(), l.State(), l.ID(), l.Topologies(), l.Users(), l.Supervisor()}
 	for _, dir := range own {
-		if err := trust.RootFolder(dir); err != nil {
+		if err := trust.RootDir(dir); err != nil {
 			return err
 		}
 	}

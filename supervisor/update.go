@@ -97,7 +97,7 @@ func (p *port) prepareUpdate(r update.Preparation) (answer update.Readiness) {
 		p.log.Info("preparing for the next version of a topology", zap.String("topology_id", r.Topology))
 	}
 	p.successorUntil = time.Now().Add(update.Lease)
-	standby, readiness := p.standbys[p.machine.Twin()], p.machine.Readiness()
+	standby, readiness := p.standbys[p.machine.StandbyJVM()], p.machine.Readiness()
 	answer.Fetching, answer.Warming = readiness == slot.Unready, readiness == slot.Twinning && (standby == nil || !standby.warm.Load())
 	why, failures := p.machine.SuccessorObstacle()
 	answer.Obstacle = rootcause.Abridged(why, monitor.LongestObstacle)

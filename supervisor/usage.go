@@ -115,7 +115,7 @@ func (s *Supervisor) reportUsage(ctx context.Context) {
 		return
 	}
 	report := monitor.UsageReport{Supervisor: s.id, Workers: workers}
-	err := s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error { return report.Tell(ctx, c.NimbusClient) })
+	err := s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error { return report.Report(ctx, c.NimbusClient) })
 	// Any other fault shows in the next report of heartbeats.
 	if refusal, ok := errors.AsType[thrift.TApplicationException](err); ok && refusal.TypeId() == thrift.UNKNOWN_METHOD {
 		s.board.usage.pauseUntil(time.Now().Add(usagePause))

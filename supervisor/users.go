@@ -60,7 +60,7 @@ func (c Config) CheckDirectories() error {
 	trust, err := c.trust()
 	for _, dir := range c.topDirs() {
 		if err == nil {
-			err = trust.CheckRootFolder(dir)
+			err = trust.CheckRootDir(dir)
 		}
 	}
 	if err != nil {
@@ -82,7 +82,7 @@ func (c Config) shareDirs() error {
 	}
 	l := c.Layout
 	for _, dir := range c.topDirs() {
-		if err := trust.RootFolder(dir); err != nil {
+		if err := trust.RootDir(dir); err != nil {
 			return err
 		}
 	}
@@ -94,7 +94,7 @@ func (c Config) shareDirs() error {
 		{0o711, []string{l.Supervisor(), l.Topologies(), l.Users(), l.ClassData(), l.Workers()}},
 	} {
 		for _, dir := range kind.dirs {
-			if err := trust.RootFolder(dir); err != nil {
+			if err := trust.RootDir(dir); err != nil {
 				return err
 			}
 			if err := os.Chmod(dir, kind.mode); err != nil {

@@ -30,7 +30,7 @@ func TestUsersThatCannotWork(t *testing.T) {
 	}
 }
 
-func TestFoldersOfOthersAreRefused(t *testing.T) {
+func TestDirectoriesOfOthersAreRefused(t *testing.T) {
 	t.Parallel()
 	testbed.NeedRoot(t, "to give files to another user")
 	for want, trap := range map[string]func(dir string) error{

@@ -40,7 +40,7 @@ func Normalize(conf config.Conf, user *storm.StormTopology) (*storm.StormTopolog
 			return nil, err
 		}
 	}
-	if err := addCopies(conf, t); err != nil {
+	if err := addHelpers(conf, t); err != nil {
 		return nil, err
 	}
 	return t, nil

@@ -14,8 +14,8 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/balance"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -108,7 +108,7 @@ func TestRights(t *testing.T) {
 		}
 	}
 	must(t, sitestore.New(site.State).SetReport(t.Context(), sitestore.Report{
-		Site: "eu", Flows: []span.Flow{{Topology: id}}, Parts: []span.Part{{Topology: id}}, Advice: &balance.Advice{Slide: &span.Slide{}, Why: id},
+		Site: "eu", Flows: []multisite.Flow{{Topology: id}}, Parts: []multisite.Part{{Topology: id}}, Advice: &balance.Advice{Slide: &multisite.Slide{}, Why: id},
 	}))
 	for user, want := range map[string]int{"colleague": 0, "reader": 2, "admin": 3} {
 		if status, body, _ := b.do("GET sites", as, user); status != http.StatusOK || strings.Count(body, id) != want {

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/control/clusterview"
 )
 
@@ -42,7 +42,7 @@ func (s *Server) memberSites(ctx context.Context, id string) ([]object, error) {
 		return nil, err
 	}
 	defer done()
-	shared, err := sitestore.New(s.cluster).Span(ctx, id)
+	shared, err := sitestore.New(s.cluster).Topology(ctx, id)
 	if shared == nil || err != nil {
 		return nil, err
 	}
@@ -57,8 +57,8 @@ func (s *Server) memberSites(ctx context.Context, id string) ([]object, error) {
 		if !other {
 			return o
 		}
-		var part span.Part
-		if i := slices.IndexFunc(report.Parts, func(p span.Part) bool { return p.Topology == id && p.Site == site }); i >= 0 {
+		var part multisite.Part
+		if i := slices.IndexFunc(report.Parts, func(p multisite.Part) bool { return p.Topology == id && p.Site == site }); i >= 0 {
 			part = report.Parts[i]
 		}
 		age := max(0, time.Since(time.UnixMilli(part.Stats.Time)))

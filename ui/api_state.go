@@ -25,7 +25,7 @@ func (s *Server) topologyStates(ctx context.Context, r *http.Request) (any, erro
 	if err != nil {
 		return nil, err
 	}
-	shared, err := sitestore.New(s.cluster).Span(ctx, id)
+	shared, err := sitestore.New(s.cluster).Topology(ctx, id)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -86,7 +86,7 @@ func (s *Server) topologyPage(ctx context.Context, r *http.Request) (any, error)
 		sampling = double(p.DebugOptions.GetSamplingpct())
 	}
 	page := topologyObject(p, p.Owner, p.SchedStatus, p.StormVersion, p.TopologyVersion)
-	if span.Wanted(conf.values) {
+	if multisite.Wanted(conf.values) {
 		if page["sites"], err = s.memberSites(ctx, p.ID); err != nil {
 			page["sitesError"] = err.Error()
 		}

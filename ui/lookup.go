@@ -50,8 +50,8 @@ func (s *Server) bySiteName(ctx context.Context, ids []string, site, name string
 		if base == nil || base.Name != name {
 			continue
 		}
-		span, err := sitestore.New(s.cluster).Span(ctx, id)
-		if err != nil || span != nil && span.Home == site || span == nil && site != "" && site == s.cfg.conf.String(config.GustSiteName, "") {
+		record, err := sitestore.New(s.cluster).Topology(ctx, id)
+		if err != nil || record != nil && record.Home == site || record == nil && site != "" && site == s.cfg.conf.String(config.GustSiteName, "") {
 			return id, err
 		}
 	}

@@ -81,7 +81,7 @@ func TestWhatGoesOnNow(t *testing.T) {
 	b.expect(http.StatusServiceUnavailable, "Nimbus", "GET overview", as, "admin")
 	site.StartNimbus(t, func(c *nimbus.Config) { c.HistoryEvery, c.Site.Name = 100*time.Millisecond, "eu" })
 	all(`nimbus {"up":true}`)
-	site.Tell(t, id, 2000)
+	site.ReportStats(t, id, 2000)
 	one(`stats {"topologies":["` + id)
 	nimbustest.Until(t, "the history has the rate", func() bool {
 		_, body, _ := b.do("GET topology/eu%2Fwords/history?component=split", as, "reader")

@@ -22,8 +22,8 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -98,7 +98,7 @@ func TestRoutes(t *testing.T) {
 	}
 	shared := b.cluster.Batch()
 	shared.SetStorm(ctx, "far-us-1-2", &storm.StormBase{Name: "far", Status: storm.TopologyStatus_ACTIVE})
-	sitestore.SetSpan(shared, &span.Span{ID: "far-us-1-2", Home: "us"})
+	sitestore.SetTopology(shared, &multisite.Record{ID: "far-us-1-2", Home: "us"})
 	must(t, shared.Commit(ctx))
 	slow := cluster.Event{
 		Time: 2000, Kind: cluster.StragglerFound, Topology: "words-1-2", Supervisor: "s1", Host: "h1", Why: "a move helps",

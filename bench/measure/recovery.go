@@ -194,15 +194,15 @@ func (r *Run) fill(ctx context.Context, m *rig.Machines, name string) error {
 	}
 	defer state.Close()
 	err = testbed.Await(ctx, "all copies", 100*time.Millisecond, func() (bool, error) {
-		words, _, err := statestore.New(state).Records(ctx)
-		for _, w := range words {
+		records, _, err := statestore.New(state).Records(ctx)
+		for _, w := range records {
 			for _, peers := range w.Config.Copies {
 				if len(peers) == 0 {
 					return false, err
 				}
 			}
 		}
-		return len(words) == lostTasks, err
+		return len(records) == lostTasks, err
 	})
 	r.Say("copied after %.1f s", time.Since(began).Seconds())
 	return err

@@ -101,7 +101,7 @@ func measureWorkers(ctx context.Context, r *Run) error {
 	if !r.Wanted["worker-kill-twin"] || r.skips(rig.Gust) {
 		return nil
 	}
-	return measureTwin(ctx, r)
+	return measureStandbyJVM(ctx, r)
 }
 
 // turn starts the cluster, does its work and stops it, under the lock.

@@ -190,7 +190,7 @@ func (c *Cluster) StateMemory() (int64, error) { return c.StateMemoryOf(0) }
 
 // StateMemoryOf is StateMemory for supervisor i.
 func (c *Cluster) StateMemoryOf(i int) (sum int64, err error) {
-	files, err := filepath.Glob(filepath.Join(server.MemoryFolder(c.stateDir(i)), "arena-*"))
+	files, err := filepath.Glob(filepath.Join(server.MemoryDir(c.stateDir(i)), "arena-*"))
 	if err != nil || len(files) == 0 {
 		return 0, fmt.Errorf("look for the memory of states: %d files: %w", len(files), err)
 	}
@@ -207,7 +207,7 @@ func (c *Cluster) StateMemoryOf(i int) (sum int64, err error) {
 // DropStateMemory gives back the shared memory of keyed states, which supervisors keep for their next start. The cluster has stopped.
 func (c *Cluster) DropStateMemory() (err error) {
 	for i := range c.shape.Hosts {
-		err = errors.Join(err, os.RemoveAll(server.MemoryFolder(c.stateDir(i))))
+		err = errors.Join(err, os.RemoveAll(server.MemoryDir(c.stateDir(i))))
 	}
 	return err
 }

@@ -33,7 +33,7 @@ func (c *Cluster) LoseMachine(i int) error {
 	for _, pid := range workers {
 		err = errors.Join(err, testbed.Kill(pid))
 	}
-	return errors.Join(err, os.RemoveAll(server.MemoryFolder(c.stateDir(i))), os.RemoveAll(c.stateDir(i)))
+	return errors.Join(err, os.RemoveAll(server.MemoryDir(c.stateDir(i))), os.RemoveAll(c.stateDir(i)))
 }
 
 // eachReplicaFile opens the base files of supervisor i's replicas in turn.

@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/bench/rig"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -47,10 +47,10 @@ type Ends struct {
 
 // Run waits for a topology whose spout is near and whose bolts, at most 120, are far, and calls do with its workers.
 func Run(ctx context.Context, p *rig.Pair, do func(context.Context, *Ends) error) error {
-	var near, far []span.Span
+	var near, far []multisite.Record
 	err := testbed.Await(ctx, "the topology in both sites", poll, func() (_ bool, err error) {
-		if near, err = sitestore.New(p.Near.State).Spans(ctx); err == nil {
-			far, err = sitestore.New(p.Far.State).Spans(ctx)
+		if near, err = sitestore.New(p.Near.State).Topologies(ctx); err == nil {
+			far, err = sitestore.New(p.Far.State).Topologies(ctx)
 		}
 		return len(near) > 0 && len(far) > 0, err
 	})

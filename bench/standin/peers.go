@@ -17,8 +17,8 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/internal/testbed"
 )
@@ -94,7 +94,7 @@ func (p *Peers) play(ctx context.Context, i int) error {
 		}
 		met()
 		p.Views.Add(1)
-		return c.Answer(span.View{Terms: span.Terms{Run: true}})
+		return c.Answer(multisite.View{Terms: multisite.Terms{Run: true}})
 	}}
 	for err == nil && clock.Wait(ctx, upTo(2*time.Second)) == nil {
 		stay := time.Hour
@@ -116,7 +116,7 @@ func (p *Peers) visit(ctx context.Context, mesh *sites.Mesh, stay time.Duration)
 	var running sync.WaitGroup
 	running.Go(func() { mesh.Run(ctx, ln) })
 	for clock.Wait(ctx, viewEvery) == nil {
-		if stream, err := mesh.Open(ctx, Hub, viewKind, nil, &span.View{}); err == nil {
+		if stream, err := mesh.Open(ctx, Hub, viewKind, nil, &multisite.View{}); err == nil {
 			stream.End()
 			p.Views.Add(1)
 		}

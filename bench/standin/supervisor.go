@@ -161,7 +161,7 @@ func (s *Supervisor) reportUsage(ctx context.Context, second int) error {
 		used := monitor.Usage{CPU: 100 / float64(3+second), Memory: 500 << 20, Processes: 1}
 		report.Workers = append(report.Workers, monitor.WorkerUsage{Topology: w.topology, Port: int32(w.port), Usage: used})
 	}
-	return report.Tell(ctx, s.Nimbus.NimbusClient)
+	return report.Report(ctx, s.Nimbus.NimbusClient)
 }
 
 func (s *Supervisor) writeState(ctx context.Context, info *storm.SupervisorInfo, second, phase int) error {

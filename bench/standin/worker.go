@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/bench/rig"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
@@ -34,7 +34,7 @@ type layout struct {
 	bolts        []int32
 }
 
-func layoutOf(plan span.Plan) (l layout) {
+func layoutOf(plan multisite.Plan) (l layout) {
 	for _, c := range plan.Components {
 		on := func(stream string) source { return source{byte(c.First), byte(slices.Index(c.Streams, stream) + 1)} }
 		switch {
@@ -65,7 +65,7 @@ type worker struct {
 }
 
 // join takes the place of Nimbus and the workers in a site, and closes its connections when ctx ends.
-func (w *worker) join(ctx context.Context, site *rig.Half, s span.Span, tasks ...int32) error {
+func (w *worker) join(ctx context.Context, site *rig.Half, s multisite.Record, tasks ...int32) error {
 	site.StopNimbus()
 	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", site.Host+":0")
 	if err != nil {

@@ -31,7 +31,7 @@ func RemoveLost(ctx context.Context, state *cluster.State, picks func(stateapi.N
 	if err != nil {
 		return 0, err
 	}
-	var lost []*replica.Word
+	var lost []*replica.SetRecord
 	for i := range records {
 		if w := &records[i].Word; picks(w.Def.Name) && (len(w.Missing) > 0 || force && !w.Config.Opened) {
 			lost = append(lost, w)
@@ -49,7 +49,7 @@ func RemoveLost(ctx context.Context, state *cluster.State, picks func(stateapi.N
 }
 
 // Abandon asks Nimbus to discard the histories of some records, and waits until it has.
-func Abandon(ctx context.Context, state *cluster.State, records []*replica.Word) error {
+func Abandon(ctx context.Context, state *cluster.State, records []*replica.SetRecord) error {
 	store, from := statestore.New(state), replica.Peer("gust-state-rm-"+rand.Text())
 	for _, w := range records {
 		if err := store.SendReport(ctx, replica.Report{Def: w.Def, From: from, Epoch: w.Config.Epoch, Gone: true}); err != nil {

@@ -76,8 +76,10 @@ type Removal struct {
 	Time int64 `json:"time"`
 }
 
-// Word is what is left of the task's replica-set record.
-func (r Removal) Word() replica.Word { return replica.Word{Def: r.Def, Discarded: r.Discarded} }
+// SetRecord is what is left of the task's replica-set record.
+func (r Removal) SetRecord() replica.SetRecord {
+	return replica.SetRecord{Def: r.Def, Discarded: r.Discarded}
+}
 
 // Removals returns all removals by task.
 func (s *Store) Removals(ctx context.Context) (map[stateapi.Name]Removal, error) {

@@ -76,7 +76,7 @@ func (s *Store) RemoveLoad(ctx context.Context, id string) error {
 }
 
 // RecordsOf returns the replica-set records of one topology. Unlike Records, it fails if one of them cannot be decoded.
-func (s *Store) RecordsOf(ctx context.Context, topology, owner string) (records []replica.Word, err error) {
+func (s *Store) RecordsOf(ctx context.Context, topology, owner string) (records []replica.SetRecord, err error) {
 	names, err := s.nodes.Children(ctx, recordsDir)
 	if err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func (s *Store) RecordsOf(ctx context.Context, topology, owner string) (records 
 			continue
 		}
 		group.Go(func() error {
-			record, _, err := znode.ReadJSON[replica.Word](ctx, s.nodes, recordsDir+"/"+name)
+			record, _, err := znode.ReadJSON[replica.SetRecord](ctx, s.nodes, recordsDir+"/"+name)
 			if err == nil && record.Exists() {
 				mu.Lock()
 				defer mu.Unlock()

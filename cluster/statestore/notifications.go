@@ -19,7 +19,7 @@ import (
 
 // WatchNotifications passes the records that Nimbus sends to a supervisor to deliver, in order, until ctx ends. A notification is deleted
 // after its delivery, so a crash in between delivers it again.
-func (s *Store) WatchNotifications(ctx context.Context, supervisorID string, deliver func(replica.Word)) error {
+func (s *Store) WatchNotifications(ctx context.Context, supervisorID string, deliver func(replica.SetRecord)) error {
 	dir, err := znode.Child(notificationsDir, supervisorID)
 	if err != nil {
 		return err
@@ -40,13 +40,13 @@ func (s *Store) WatchNotifications(ctx context.Context, supervisorID string, del
 	return err
 }
 
-func (s *Store) deliverNotifications(ctx context.Context, dir string, deliver func(replica.Word)) error {
+func (s *Store) deliverNotifications(ctx context.Context, dir string, deliver func(replica.SetRecord)) error {
 	names, err := s.nodes.SortedChildren(ctx, dir)
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
-		records, changes, err := znode.ReadJSON[[]replica.Word](ctx, s.nodes, dir+"/"+name)
+		records, changes, err := znode.ReadJSON[[]replica.SetRecord](ctx, s.nodes, dir+"/"+name)
 		if err != nil && changes > 0 {
 			s.nodes.Log().Warn("a keyed-state notification cannot be decoded; reading all replica-set records instead", zap.Error(err))
 			records, err = s.allRecords(ctx)
@@ -64,11 +64,11 @@ func (s *Store) deliverNotifications(ctx context.Context, dir string, deliver fu
 	return nil
 }
 
-func (s *Store) allRecords(ctx context.Context) ([]replica.Word, error) {
+func (s *Store) allRecords(ctx context.Context) ([]replica.SetRecord, error) {
 	all, _, err := s.Records(ctx)
-	records := make([]replica.Word, len(all))
+	records := make([]replica.SetRecord, len(all))
 	for i := range all {
-		records[i] = all[i].Word
+		records[i] = all[i].SetRecord()
 	}
 	return records, err
 }

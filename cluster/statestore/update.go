@@ -26,9 +26,9 @@ const maxUpdates = 100
 // Update is a decision of Nimbus about one task's state. Old is the record on which the decision was based.
 type Update struct {
 	Old     Record
-	New     replica.Word   // a record without a primary (Config.Owner) removes the state
-	Answers []Report       // the reports that this update answers and deletes
-	Tell    []replica.Peer // the supervisors to notify
+	New     replica.SetRecord // a record without a primary (Config.Owner) removes the state
+	Answers []Report          // the reports that this update answers and deletes
+	Tell    []replica.Peer    // the supervisors to notify
 }
 
 // Written returns the record as it is stored once the update has been applied.
@@ -43,11 +43,11 @@ func (u Update) Written() Record {
 }
 
 // keepsRecord reports whether the record stays unchanged, so that the update only deletes reports and notifies.
-func (u Update) keepsRecord() bool { return u.Old.changes > 0 && u.New.Same(u.Old.Word) }
+func (u Update) keepsRecord() bool { return u.Old.changes > 0 && u.New.Same(u.Old.SetRecord()) }
 
 // Removes reports whether the update discards a history and leaves the task without a state.
 func (u Update) Removes() bool {
-	return !u.New.Exists() && len(u.New.Discarded) > 0 && !u.New.Same(u.Old.Word)
+	return !u.New.Exists() && len(u.New.Discarded) > 0 && !u.New.Same(u.Old.SetRecord())
 }
 
 // Apply writes the new records, deletes the reports that they answer, and creates the notifications. Each update is atomic, but a long list
@@ -69,7 +69,7 @@ func (s *Store) Apply(ctx context.Context, updates []Update) error {
 
 // applyAtomically writes updates in one transaction, or halves the list until each part fits into one.
 func (s *Store) applyAtomically(ctx context.Context, updates []Update) error {
-	b := transaction{nodes: s.nodes, notifications: map[replica.Peer][]replica.Word{}}
+	b := transaction{nodes: s.nodes, notifications: map[replica.Peer][]replica.SetRecord{}}
 	for _, update := range updates {
 		if err := b.add(update); err != nil {
 			return err
@@ -103,7 +103,7 @@ type transaction struct {
 	ops           []any
 	size          int
 	after         uint64 // the highest epoch among the removed states
-	notifications map[replica.Peer][]replica.Word
+	notifications map[replica.Peer][]replica.SetRecord
 }
 
 func (b *transaction) write(ctx context.Context) error {

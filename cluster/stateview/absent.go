@@ -25,9 +25,9 @@ func withoutObsolete(ctx context.Context, state *cluster.State, lines []Line, re
 	if err != nil {
 		return nil, err
 	}
-	known := map[stateapi.Name]*replica.Word{}
+	known := map[stateapi.Name]*replica.SetRecord{}
 	for name, removal := range removals {
-		known[name] = new(removal.Word())
+		known[name] = new(removal.SetRecord())
 	}
 	for i := range records {
 		known[records[i].Def.Name] = &records[i].Word
@@ -45,7 +45,7 @@ func withoutObsolete(ctx context.Context, state *cluster.State, lines []Line, re
 }
 
 // obsolete reports whether a task's state need not be listed for a supervisor that is down. w is nil if nothing is known of the task.
-func obsolete(w *replica.Word, node replica.Peer) bool {
+func obsolete(w *replica.SetRecord, node replica.Peer) bool {
 	switch {
 	case w == nil:
 		return false

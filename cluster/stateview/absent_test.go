@@ -14,15 +14,15 @@ func TestOnlyStatesThatAreSafeOrRemovedAreObsolete(t *testing.T) {
 	t.Parallel()
 	here, elsewhere := replica.Config{Epoch: 1, Owner: "down"}, replica.Config{Epoch: 2, Owner: "up"}
 	for name, c := range map[string]struct {
-		record *replica.Word
+		record *replica.SetRecord
 		want   bool
 	}{
 		"without a record":          {nil, false},
-		"not recovered":             {&replica.Word{Config: here, Copies: 1}, false},
-		"started empty elsewhere":   {&replica.Word{Config: elsewhere}, false},
-		"recovered elsewhere":       {&replica.Word{Config: elsewhere, Copies: 1}, true},
-		"listed as lost":            {&replica.Word{Config: here, Missing: []replica.Peer{"down"}}, true},
-		"removed, without replicas": {&replica.Word{Discarded: []replica.History{{}}}, true},
+		"not recovered":             {&replica.SetRecord{Config: here, Copies: 1}, false},
+		"started empty elsewhere":   {&replica.SetRecord{Config: elsewhere}, false},
+		"recovered elsewhere":       {&replica.SetRecord{Config: elsewhere, Copies: 1}, true},
+		"listed as lost":            {&replica.SetRecord{Config: here, Missing: []replica.Peer{"down"}}, true},
+		"removed, without replicas": {&replica.SetRecord{Discarded: []replica.History{{}}}, true},
 	} {
 		if got := obsolete(c.record, "down"); got != c.want {
 			t.Errorf("%s: obsolete is %t", name, got)

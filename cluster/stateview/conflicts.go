@@ -29,7 +29,7 @@ type Conflict struct {
 	Holders []Holder `json:"holders"`
 
 	def    stateapi.Definition
-	record replica.Word
+	record replica.SetRecord
 	rivals []replica.Claim
 }
 
@@ -69,7 +69,7 @@ func Conflicts(ctx context.Context, state *cluster.State, picks func(stateapi.Na
 			return nil, err
 		}
 		if rivals := w.Rivals(list); len(rivals) > 0 {
-			all = append(all, conflictOf(w.Word, rivals, inventories))
+			all = append(all, conflictOf(w.SetRecord(), rivals, inventories))
 		}
 	}
 	slices.SortFunc(all, func(a, b Conflict) int {
@@ -78,7 +78,7 @@ func Conflicts(ctx context.Context, state *cluster.State, picks func(stateapi.Na
 	return all, nil
 }
 
-func conflictOf(w replica.Word, rivals []replica.Claim, inventories map[string]statestore.Inventory) Conflict {
+func conflictOf(w replica.SetRecord, rivals []replica.Claim, inventories map[string]statestore.Inventory) Conflict {
 	def := rivals[0].Def
 	c := Conflict{Topology: def.Topology, Owner: def.Owner, Component: def.Component, Task: def.Task, def: def, record: w, rivals: rivals}
 	if w.Exists() {

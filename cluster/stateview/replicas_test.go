@@ -21,7 +21,7 @@ func TestDescriptionOfCodedReplicas(t *testing.T) {
 		"no replica, on 0: 4 more supervisors needed for 3-of-4": {},
 	} {
 		c.Opened = true
-		if got := stateview.CopiesOf(&replica.Word{Def: stateapi.Definition{Shards: 1}, Copies: 4, Data: 3, Config: c}).String(); got != want {
+		if got := stateview.ReplicasOf(&replica.SetRecord{Def: stateapi.Definition{Shards: 1}, Copies: 4, Data: 3, Config: c}).String(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

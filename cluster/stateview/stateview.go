@@ -24,7 +24,7 @@ type Line struct {
 	Node string `json:"node"`
 	Host string `json:"host"`
 	statestore.StateComponent
-	Copies *Copies `json:"copies,omitempty"`
+	Copies *Replicas `json:"copies,omitempty"`
 	// Conflict reports that a task of the component has data that its record does not account for.
 	Conflict bool `json:"conflict,omitempty"`
 	// Down reports that the supervisor is not registered. Such a line has only the states that have not been recovered elsewhere.
@@ -68,8 +68,8 @@ func Read(ctx context.Context, state *cluster.State) ([]Line, error) {
 	return lines, nil
 }
 
-// Copies describes the replicas of one or several tasks' states.
-type Copies struct {
+// Replicas describes the replicas of one or several tasks' states.
+type Replicas struct {
 	Wanted   int            `json:"wanted"`            // the number of replicas wanted, not counting the primary
 	Complete bool           `json:"complete"`          // every shard has that many
 	Nodes    map[string]int `json:"nodes"`             // the number of shards on each replica host
@@ -79,9 +79,9 @@ type Copies struct {
 	Lacking  int            `json:"lacking,omitempty"` // the number of additional supervisors that Wanted requires
 }
 
-// CopiesOf describes the replicas in one task's record.
-func CopiesOf(w *replica.Word) *Copies {
-	c := &Copies{Wanted: w.Copies, Data: w.Data, Nodes: map[string]int{}, Missing: w.Missing}
+// ReplicasOf describes the replicas in one task's record.
+func ReplicasOf(w *replica.SetRecord) *Replicas {
+	c := &Replicas{Wanted: w.Copies, Data: w.Data, Nodes: map[string]int{}, Missing: w.Missing}
 	c.Making = !w.Config.Opened || w.Config.Need != w.Config.Data
 	for shard := range int(w.Def.Shards) {
 		of := func(lists [][]replica.Peer) []replica.Peer {
@@ -102,7 +102,7 @@ func CopiesOf(w *replica.Word) *Copies {
 }
 
 // with merges another task's replicas into c, which may be nil.
-func (c *Copies) with(o *Copies) *Copies {
+func (c *Replicas) with(o *Replicas) *Replicas {
 	if c == nil {
 		return o
 	}
@@ -118,7 +118,7 @@ func (c *Copies) with(o *Copies) *Copies {
 }
 
 // String returns a short description for a table.
-func (c *Copies) String() string {
+func (c *Replicas) String() string {
 	switch {
 	case c == nil:
 		return "-"
@@ -148,13 +148,13 @@ func (c *Copies) String() string {
 // addReplicas adds the replicas to the lines of the primaries. Tasks that wait for unreachable supervisors get lines of their own.
 func addReplicas(lines []Line, records []statestore.Record) []Line {
 	type key struct{ node, topology, owner, component string }
-	by := map[key]*Copies{}
+	by := map[key]*Replicas{}
 	lost := map[key]*Line{}
 	for i := range records {
 		w := &records[i].Word
 		k := key{string(w.Config.Owner), w.Def.Topology, w.Def.Owner, w.Def.Component}
 		if len(w.Missing) == 0 {
-			by[k] = by[k].with(CopiesOf(w))
+			by[k] = by[k].with(ReplicasOf(w))
 			continue
 		}
 		k.node = ""
@@ -163,7 +163,7 @@ func addReplicas(lines []Line, records []statestore.Record) []Line {
 			l = &Line{StateComponent: statestore.StateComponent{Topology: k.topology, Owner: k.owner, Component: k.component, Tasks: w.Def.Tasks}}
 			lost[k] = l
 		}
-		l.Here, l.Copies = append(l.Here, w.Def.Task), l.Copies.with(CopiesOf(w))
+		l.Here, l.Copies = append(l.Here, w.Def.Task), l.Copies.with(ReplicasOf(w))
 	}
 	for i := range lines {
 		l := &lines[i]

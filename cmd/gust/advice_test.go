@@ -29,7 +29,7 @@ const sourceRoot = "../.."
 // advisers are the directories whose messages reach an operator as problems or refusals.
 var advisers = []string{
 	"cluster", "dataflow", "federation", "internal/rescale", "internal/state", "nimbus", "stateapi", "supervisor", "ui",
-	"cmd/gust/internal/multisite", "cmd/gust/internal/submit", "cmd/gust/internal/versions",
+	"cmd/gust/internal/siteclient", "cmd/gust/internal/submit", "cmd/gust/internal/versions",
 }
 
 // onlyShows are the commands that change nothing, and so work in any situation.

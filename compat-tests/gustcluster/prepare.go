@@ -46,7 +46,7 @@ func Prepare(tb testing.TB, o Options) *Site {
 		if err := s.Stop(); err != nil {
 			tb.Errorf("stop the site: %v", err)
 		}
-		if err := s.CheckCopies(); err != nil {
+		if err := s.CheckReplicaSafety(); err != nil {
 			tb.Error(err)
 		}
 		if tb.Failed() {

@@ -88,21 +88,21 @@ func (l *ledger) leftovers() ([]string, error) {
 			left = append(left, "zombie "+filepath.Dir(file))
 		}
 	}
-	folders, err := filepath.Glob(filepath.Join(l.dir, "local", "workers", "*"))
+	dirs, err := filepath.Glob(filepath.Join(l.dir, "local", "workers", "*"))
 	if err != nil {
 		return nil, fmt.Errorf("list workers' folders: %w", err)
 	}
-	if len(folders) != workers {
-		left = append(left, fmt.Sprintf("%d folders of workers", len(folders)))
+	if len(dirs) != workers {
+		left = append(left, fmt.Sprintf("%d folders of workers", len(dirs)))
 	}
-	for _, folder := range folders {
-		files, err := os.ReadDir(filepath.Join(folder, "pids"))
+	for _, dir := range dirs {
+		files, err := os.ReadDir(filepath.Join(dir, "pids"))
 		if err != nil {
 			left = append(left, err.Error())
 		}
 		for _, file := range files {
 			if pid, err := strconv.Atoi(file.Name()); err != nil || !slices.Contains(running, pid) {
-				left = append(left, filepath.Join(folder, "pids", file.Name()))
+				left = append(left, filepath.Join(dir, "pids", file.Name()))
 			}
 		}
 	}

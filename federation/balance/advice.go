@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 )
 
 const (
@@ -30,9 +30,9 @@ const (
 type Site struct {
 	Config
 	Name  string
-	Spans []span.Span
-	Work  []span.Work
-	Peers map[string]span.Seen
+	Spans []multisite.Record
+	Work  []multisite.Work
+	Peers map[string]multisite.Seen
 	// TupleBytes is the mean size by topology id, where it is known.
 	TupleBytes map[string]float64
 }
@@ -42,15 +42,15 @@ type Advice struct {
 	// Cores is the site's load.
 	Cores float64 `json:"cores"`
 	// Slide is nil if nothing should move.
-	Slide *span.Slide `json:"slide,omitempty"`
-	Why   string      `json:"why"`
+	Slide *multisite.Slide `json:"slide,omitempty"`
+	Why   string           `json:"why"`
 }
 
-func (s Site) spanOf(id string) span.Span {
-	if i := slices.IndexFunc(s.Spans, func(one span.Span) bool { return one.ID == id }); i >= 0 {
+func (s Site) recordOf(id string) multisite.Record {
+	if i := slices.IndexFunc(s.Spans, func(one multisite.Record) bool { return one.ID == id }); i >= 0 {
 		return s.Spans[i]
 	}
-	return span.Span{}
+	return multisite.Record{}
 }
 
 // Spare returns how many more cores of a peer's load the site accepts. It divides its free capacity among the contracts, because all peers
@@ -63,7 +63,7 @@ func (s Site) Spare(peer string) float64 {
 	free, left, all := calm*s.Cores, agreed, 0.0
 	for _, w := range s.Work {
 		free -= w.Cores
-		if s.spanOf(w.Topology).Home == peer {
+		if s.recordOf(w.Topology).Home == peer {
 			left -= w.Cores
 		}
 	}
@@ -75,7 +75,7 @@ func (s Site) Spare(peer string) float64 {
 
 // offer is a possible slide of some tasks of one bolt to one peer.
 type offer struct {
-	span.Slide
+	multisite.Slide
 	cores, price, mbits float64
 }
 
@@ -109,8 +109,8 @@ func (s Site) Advise() (a Advice) {
 	return a
 }
 
-func (s Site) offer(peer string, w span.Work, excess float64) (offer, bool) {
-	seen, contract, one := s.Peers[peer], s.Contracts[peer], s.spanOf(w.Topology)
+func (s Site) offer(peer string, w multisite.Work, excess float64) (offer, bool) {
+	seen, contract, one := s.Peers[peer], s.Contracts[peer], s.recordOf(w.Topology)
 	here := float64(one.Plan.TasksIn(s.Name)[w.Component])
 	if seen.Away > 0 || !seen.Terms.Run || seen.Terms.Price > contract.Pay || here == 0 || w.Cores <= 0 || one.Order.Kill != nil || one.Plan.Dataflow {
 		return offer{}, false
@@ -130,7 +130,7 @@ func (s Site) offer(peer string, w span.Work, excess float64) (offer, bool) {
 	if tasks < 1 || tasks*cores < (1-calm)*s.Cores/10 { // not worth new workers
 		return offer{}, false
 	}
-	slide := span.Slide{Topology: w.Topology, Component: w.Component, From: s.Name, To: peer, Tasks: int(tasks)}
+	slide := multisite.Slide{Topology: w.Topology, Component: w.Component, From: s.Name, To: peer, Tasks: int(tasks)}
 	_, err := one.Slide(s.Name, slide)
 	return offer{slide, tasks * cores, seen.Terms.Price, tasks * mbits}, err == nil
 }

@@ -11,20 +11,20 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 )
 
 // ownOf is a site's topology of the same name: two bolts of ten tasks.
-func ownOf(home string) span.Span {
-	return span.Span{ID: home, Home: home, Plan: span.Plan{
-		Components: []span.Component{{ID: "chatty", First: 1, Last: 10}, {ID: "filter", First: 11, Last: 20}},
-		Placement:  span.Placement{Members: []string{home}, Sites: map[string][]string{"chatty": {home}, "filter": {home}}},
+func ownOf(home string) multisite.Record {
+	return multisite.Record{ID: home, Home: home, Plan: multisite.Plan{
+		Components: []multisite.Component{{ID: "chatty", First: 1, Last: 10}, {ID: "filter", First: 11, Last: 20}},
+		Placement:  multisite.Placement{Members: []string{home}, Sites: map[string][]string{"chatty": {home}, "filter": {home}}},
 	}}
 }
 
 func TestAdvise(t *testing.T) {
-	takes := func(spare, price float64) span.Seen {
-		return span.Seen{Terms: span.Terms{Run: true, Spare: spare, Price: price}}
+	takes := func(spare, price float64) multisite.Seen {
+		return multisite.Seen{Terms: multisite.Terms{Run: true, Spare: spare, Price: price}}
 	}
 	for name, c := range map[string]struct {
 		change func(*Site)
@@ -39,13 +39,13 @@ func TestAdvise(t *testing.T) {
 		"another site's":               {func(s *Site) { s.Spans[0].Home = "us" }, ""},
 		"too little memory": {func(s *Site) {
 			s.Work[0].MemoryMB, s.Work[1].MemoryMB = 128, 128
-			s.Peers["us"] = span.Seen{Terms: span.Terms{Run: true, Spare: 9, Price: 1, Room: &span.Room{MemoryMB: 300}}}
+			s.Peers["us"] = multisite.Seen{Terms: multisite.Terms{Run: true, Spare: 9, Price: 1, Room: &multisite.Room{MemoryMB: 300}}}
 		}, "8 filter asia"},
 	} {
 		s := Site{
-			Config: Config{Cores: 8, Contracts: map[string]Contract{"us": {Pay: 3}, "asia": {Pay: 3}}}, Name: "eu", Spans: []span.Span{ownOf("eu")},
-			Work:  []span.Work{{Topology: "eu", Component: "chatty", Cores: 5, In: 1e4, Out: 1e5}, {Topology: "eu", Component: "filter", Cores: 5, In: 1e4}},
-			Peers: map[string]span.Seen{"us": takes(9, 1), "asia": takes(9, 2)},
+			Config: Config{Cores: 8, Contracts: map[string]Contract{"us": {Pay: 3}, "asia": {Pay: 3}}}, Name: "eu", Spans: []multisite.Record{ownOf("eu")},
+			Work:  []multisite.Work{{Topology: "eu", Component: "chatty", Cores: 5, In: 1e4, Out: 1e5}, {Topology: "eu", Component: "filter", Cores: 5, In: 1e4}},
+			Peers: map[string]multisite.Seen{"us": takes(9, 1), "asia": takes(9, 2)},
 		}
 		c.change(&s)
 		a, got := s.Advise(), ""
@@ -64,7 +64,7 @@ func TestAPeakMovesNothing(t *testing.T) {
 	for second := int64(0); second < 500; second += 10 {
 		var a Advice
 		if second < 30 || second > 100 {
-			a.Slide = &span.Slide{}
+			a.Slide = &multisite.Slide{}
 		}
 		if d.Due(a, time.Unix(second, 0)) {
 			due = append(due, second)
@@ -80,21 +80,21 @@ func TestAPeakMovesNothing(t *testing.T) {
 func TestAHundredSitesSettle(t *testing.T) {
 	const n, threshold = 100, 10
 	random := rand.New(rand.NewPCG(1, 0))
-	spans, cost := make([]span.Span, n), make([]float64, n) // cores of a task
+	records, cost := make([]multisite.Record, n), make([]float64, n) // cores of a task
 	for i := range n {
-		if spans[i], cost[i] = ownOf(strconv.Itoa(i)), 0.1+random.Float64()/10; i%5 == 0 {
+		if records[i], cost[i] = ownOf(strconv.Itoa(i)), 0.1+random.Float64()/10; i%5 == 0 {
 			cost[i] += 0.45
 		}
 	}
 	measure := func() map[string]Site {
 		all := map[string]Site{}
 		for i := range n {
-			s := Site{Config: Config{Cores: threshold, Contracts: map[string]Contract{}}, Name: spans[i].Home, Peers: map[string]span.Seen{}}
+			s := Site{Config: Config{Cores: threshold, Contracts: map[string]Contract{}}, Name: records[i].Home, Peers: map[string]multisite.Seen{}}
 			for j := i + n - 2; j <= i+n+2; j++ {
-				one := spans[j%n]
+				one := records[j%n]
 				s.Spans, s.Contracts[one.Home] = append(s.Spans, one), Contract{Cores: 3}
 				for id, tasks := range one.Plan.TasksIn(s.Name) {
-					s.Work = append(s.Work, span.Work{Topology: one.ID, Component: id, Cores: float64(tasks) * cost[j%n]})
+					s.Work = append(s.Work, multisite.Work{Topology: one.ID, Component: id, Cores: float64(tasks) * cost[j%n]})
 				}
 			}
 			delete(s.Contracts, s.Name)
@@ -105,17 +105,17 @@ func TestAHundredSitesSettle(t *testing.T) {
 	for round := range 30 {
 		all := measure()
 		for i := range n {
-			s := all[spans[i].Home]
+			s := all[records[i].Home]
 			for peer := range s.Contracts {
 				j, _ := strconv.Atoi(peer)
-				s.Peers[peer] = span.Seen{Away: time.Duration((i + j + round) % 3 / 2), Terms: span.Terms{Run: true, Spare: all[peer].Spare(s.Name)}}
+				s.Peers[peer] = multisite.Seen{Away: time.Duration((i + j + round) % 3 / 2), Terms: multisite.Terms{Run: true, Spare: all[peer].Spare(s.Name)}}
 			}
 			a := s.Advise()
 			if over := a.Cores > threshold; over && (i%5 != 0 || round > 20) || !over && i%5 == 0 && round == 0 {
 				t.Fatalf("round %d: %s", round, a.Why)
 			}
 			if a.Slide != nil {
-				spans[i].Plan.Placement, _ = spans[i].Slide(s.Name, *a.Slide)
+				records[i].Plan.Placement, _ = records[i].Slide(s.Name, *a.Slide)
 			}
 		}
 	}

@@ -20,7 +20,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/gust-stream/gust/federation/internal/mirror"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/netio/accept"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/messaging/frame"
@@ -46,7 +46,7 @@ type Config struct {
 	// Site is the name of the local site.
 	Site string
 	// Span is the multi-site topology, with the placement that this Border serves.
-	Span span.Span
+	Span multisite.Record
 	// Bind is the address on which the ports listen. The empty string means all addresses.
 	Bind string
 	// Dir holds a directory for each channel's buffer. The caller must keep other processes out of it. When a buffer holds
@@ -60,7 +60,7 @@ type Config struct {
 	// Open opens a stream to the Receive method of another site's Border. The stream ends with ctx. Open also returns the
 	// position from which the receiver wants batches.
 	Open func(ctx context.Context, site string, hello Hello) (conn net.Conn, from uint64, err error)
-	// Congested reports whether a reachable member has a span.Flow that is congested. It may be nil.
+	// Congested reports whether a reachable member has a multisite.Flow that is congested. It may be nil.
 	Congested func() bool
 	// Guard returns the functions that authenticate or encrypt the connections to and from workers. Run calls it before it
 	// opens a port. Guard and both functions may be nil.
@@ -162,7 +162,7 @@ func (b *Border) Run(ctx context.Context) error {
 		})
 	}
 	here := b.cfg.Span.Plan.TasksIn(b.cfg.Site)
-	stateful := slices.ContainsFunc(b.cfg.Span.Plan.Components, func(c span.Component) bool {
+	stateful := slices.ContainsFunc(b.cfg.Span.Plan.Components, func(c multisite.Component) bool {
 		return c.Stateful && here[c.ID] > 0
 	})
 	for ticks := 1; clock.Wait(ctx, tick) == nil; ticks++ {
@@ -224,8 +224,8 @@ func (b *Border) open(ctx context.Context) error {
 func (b *Border) Resumed() bool { return b.resumed.Load() }
 
 // Flow returns the traffic between this site and another, summed over all channels.
-func (b *Border) Flow(site string) span.Flow {
-	f := span.Flow{Topology: b.cfg.Span.ID, Site: site, Shed: map[string]int64{}}
+func (b *Border) Flow(site string) multisite.Flow {
+	f := multisite.Flow{Topology: b.cfg.Span.ID, Site: site, Shed: map[string]int64{}}
 	for _, q := range b.allQueues() {
 		if q.channel.site != site {
 			continue

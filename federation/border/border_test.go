@@ -20,7 +20,7 @@ import (
 	"go.uber.org/goleak"
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/tuple"
@@ -36,16 +36,16 @@ func must(t *testing.T, errs ...error) {
 }
 
 // words returns a topology with a spout in eu (task 4) and two bolts in us (tasks 3 and 5).
-func words() span.Span {
-	return span.Span{ID: "words", Home: "eu", Plan: span.Plan{
-		TimeoutSecs: 30, Components: []span.Component{
+func words() multisite.Record {
+	return multisite.Record{ID: "words", Home: "eu", Plan: multisite.Plan{
+		TimeoutSecs: 30, Components: []multisite.Component{
 			{ID: topology.BorderID, First: 1, Last: 1, Streams: []string{tuple.InitStream}},
 			{ID: topology.AckerID, First: 2, Last: 2, Streams: []string{tuple.AckStream}},
 			{ID: "bolt", First: 3, Last: 3, Streams: []string{tuple.AckStream, "default"}},
 			{ID: "spout", First: 4, Last: 4, Streams: []string{tuple.InitStream, "default"}},
 			{ID: "tally", First: 5, Last: 5, Streams: []string{tuple.AckStream}},
 		},
-		Placement: span.Placement{Members: []string{"eu", "us"}, Sites: map[string][]string{"bolt": {"us"}, "spout": {"eu"}, "tally": {"us"}}},
+		Placement: multisite.Placement{Members: []string{"eu", "us"}, Sites: map[string][]string{"bolt": {"us"}, "spout": {"eu"}, "tally": {"us"}}},
 	}}
 }
 

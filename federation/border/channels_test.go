@@ -21,7 +21,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
@@ -40,7 +40,7 @@ type near struct {
 	end  func()
 }
 
-func runEU(t *testing.T, dir string, s span.Span) *near {
+func runEU(t *testing.T, dir string, s multisite.Record) *near {
 	t.Helper()
 	ports, err := testbed.Ports(1)
 	must(t, err)
@@ -163,13 +163,13 @@ func TestCheckpointsGetPastAFullBuffer(t *testing.T) {
 
 func TestShedding(t *testing.T) {
 	const all = 1000
-	for policy, right := range map[span.Policy]func(first, last, count int) bool{
-		span.Newest: func(first, last, count int) bool { return first == 0 && last == count-1 },
-		span.Oldest: func(first, last, count int) bool { return first == all-count && last == all-1 },
-		span.Random: func(first, last, count int) bool { return first == 0 && last >= count },
+	for policy, right := range map[multisite.Policy]func(first, last, count int) bool{
+		multisite.Newest: func(first, last, count int) bool { return first == 0 && last == count-1 },
+		multisite.Oldest: func(first, last, count int) bool { return first == all-count && last == all-1 },
+		multisite.Random: func(first, last, count int) bool { return first == 0 && last >= count },
 	} {
 		s := words()
-		s.Plan.Shed = []span.Shed{{Component: "spout", Stream: "default", Policy: policy}}
+		s.Plan.Shed = []multisite.Shed{{Component: "spout", Stream: "default", Policy: policy}}
 		eu, us := runEU(t, t.TempDir(), s), New(Config{Site: "us", Span: s}, zap.NewNop())
 		acker := &worker{}
 		eu.mu.Lock()
@@ -198,7 +198,7 @@ func TestShedding(t *testing.T) {
 
 func TestTheOldestAreShedBeyondTheCredit(t *testing.T) {
 	s := words()
-	s.Plan.Shed = []span.Shed{{Component: "spout", Stream: "default", Policy: span.Oldest}}
+	s.Plan.Shed = []multisite.Shed{{Component: "spout", Stream: "default", Policy: multisite.Oldest}}
 	eu, us := runEU(t, t.TempDir(), s), New(Config{Site: "us", Span: s}, zap.NewNop())
 	eu.far.Store(us)
 	const all = window/1000 + 2000
@@ -209,7 +209,7 @@ func TestTheOldestAreShedBeyondTheCredit(t *testing.T) {
 
 func TestWindowsAreShedWhole(t *testing.T) {
 	s := words()
-	s.Plan.Shed = []span.Shed{{Policy: span.Window}}
+	s.Plan.Shed = []multisite.Shed{{Policy: multisite.Window}}
 	buffer, err := openBuffer(t.Context(), t.TempDir(), zap.NewNop())
 	must(t, err)
 	q := outboundQueue{Border: New(Config{Span: s, Buffer: 1}, zap.NewNop()), channel: channel{Shed: 1}, buffer: buffer}
@@ -240,7 +240,7 @@ func TestAWorkerKeepsItsConnectionOverASlide(t *testing.T) {
 	must(t, write(eu.conn, append(c.appendFrame(nil, 0, 0), second[:500]...)))
 	often.Until(t, "the first tuple", func() bool { return eu.Flow("us").Sent == 1 })
 
-	slid, err := s.Slide("eu", span.Slide{Component: "bolt", To: "eu"})
+	slid, err := s.Slide("eu", multisite.Slide{Component: "bolt", To: "eu"})
 	must(t, err)
 	cfg := eu.cfg
 	cfg.Span.Plan.Placement = slid
@@ -264,7 +264,7 @@ func TestWaitingTuplesFollowTheirTask(t *testing.T) {
 	often.Until(t, "all to be taken", func() bool { return eu.Flow("us").Sent == 207 })
 	eu.end()
 
-	next, err := s.Slide("eu", span.Slide{Component: "bolt", To: "eu"})
+	next, err := s.Slide("eu", multisite.Slide{Component: "bolt", To: "eu"})
 	must(t, err)
 	s.Plan.Placement = next
 	eu = runEU(t, dir, s)
@@ -283,7 +283,7 @@ func TestWaitingTuplesFollowTheirTask(t *testing.T) {
 
 func TestASiteSendsOnlyForTasksThatItHasOrHad(t *testing.T) {
 	s := words()
-	for _, r := range []span.Slide{{Component: "spout", To: "asia"}, {Component: "spout", To: "mars"}, {Component: "tally", To: "moon"}} {
+	for _, r := range []multisite.Slide{{Component: "spout", To: "asia"}, {Component: "spout", To: "mars"}, {Component: "tally", To: "moon"}} {
 		next, err := s.Slide("eu", r)
 		must(t, err)
 		s.Plan.Placement = next

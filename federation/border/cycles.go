@@ -19,7 +19,7 @@ package border
 import (
 	"slices"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 )
 
 // minHeadroom is the least headroom in bytes. Otherwise it is Config.Buffer, because an entire buffer may be waiting to enter.
@@ -32,7 +32,7 @@ type cycleRole struct {
 }
 
 // cycleRolesOf returns the roles by the first task of each bolt that has one.
-func cycleRolesOf(s span.Span) map[int32]cycleRole {
+func cycleRolesOf(s multisite.Record) map[int32]cycleRole {
 	roles := map[int32]cycleRole{}
 	for _, cycle := range s.CrossingCycles() {
 		for _, c := range s.Plan.Components {

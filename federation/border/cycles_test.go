@@ -10,14 +10,14 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 )
 
 // cyclic returns words with a cycle of "bolt" in us and "tally" in eu.
-func cyclic() span.Span {
+func cyclic() multisite.Record {
 	s := words()
 	s.Plan.Placement.Sites["tally"] = []string{"eu"}
-	s.Cycles = []span.Cycle{{Bolts: []string{"bolt", "tally"}, Fed: []string{"bolt", "spout", "tally"}}}
+	s.Cycles = []multisite.Cycle{{Bolts: []string{"bolt", "tally"}, Fed: []string{"bolt", "spout", "tally"}}}
 	return s
 }
 

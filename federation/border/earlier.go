@@ -20,7 +20,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/format/javahash"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/stateapi/journal"
@@ -29,7 +29,7 @@ import (
 // earlierVersion translates the tuples of one earlier version. Only the goroutine of Border.open calls its methods.
 type earlierVersion struct {
 	*Border
-	wiring  span.Wiring
+	wiring  multisite.Wiring
 	hops    map[[3]uint64]*hop // by the task, the source and the stream of an old tuple; nil if it fits no input
 	decoder kryo.Decoder
 	// leftovers is nil until there is one.
@@ -42,7 +42,7 @@ type earlierVersion struct {
 
 // hop has the numbers that a tuple gets in the current version.
 type hop struct {
-	edge         span.Edge
+	edge         multisite.Edge
 	task, source uint64
 	regroup      bool
 }
@@ -238,7 +238,7 @@ func (v *earlierVersion) translate(old wireTuple) (next wireTuple, fits bool) {
 
 // findHop returns nil if a tuple's edge has no continuation, or if this site may not send the tuples of its source.
 func (v *earlierVersion) findHop(old wireTuple) *hop {
-	i := slices.IndexFunc(v.wiring.Edges, func(e span.Edge) bool {
+	i := slices.IndexFunc(v.wiring.Edges, func(e multisite.Edge) bool {
 		return e.To.Has(old.task) && e.From.Has(old.source) && e.StreamID == old.stream
 	})
 	if i < 0 {
@@ -260,7 +260,7 @@ func (v *earlierVersion) findHop(old wireTuple) *hop {
 }
 
 // addEarlier lists the earlier versions of which tuples may be left, in the flow of the site itself.
-func (b *Border) addEarlier(f *span.Flow) {
+func (b *Border) addEarlier(f *multisite.Flow) {
 	if f.Site != b.cfg.Site {
 		return
 	}

@@ -13,20 +13,20 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/format/javahash"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/tuple"
 )
 
 // wiringOf describes a version of words in which some bolts read the spout, grouped by the first field.
-func wiringOf(s span.Span, bolts ...string) span.Wiring {
-	w := span.Wiring{ID: s.ID}
+func wiringOf(s multisite.Record, bolts ...string) multisite.Wiring {
+	w := multisite.Wiring{ID: s.ID}
 	from, _ := s.Plan.Component("spout")
 	for _, id := range bolts {
 		to, _ := s.Plan.Component(id)
-		w.Edges = append(w.Edges, span.Edge{
-			From: span.TaskRange{ID: from.ID, First: from.First, Last: from.Last}, To: span.TaskRange{ID: id, First: to.First, Last: to.Last},
+		w.Edges = append(w.Edges, multisite.Edge{
+			From: multisite.TaskRange{ID: from.ID, First: from.First, Last: from.Last}, To: multisite.TaskRange{ID: id, First: to.First, Last: to.Last},
 			Stream: "default", StreamID: uint64(slices.Index(from.Streams, "default") + 1), Grouping: "fields", Keys: []int{0},
 		})
 	}
@@ -34,15 +34,15 @@ func wiringOf(s span.Span, bolts ...string) span.Wiring {
 }
 
 // widened returns a successor of words in which "bolt" has the tasks 3 to 5, and the spout another stream. Only some bolts read the spout.
-func widened(id string, bolts ...string) span.Span {
+func widened(id string, bolts ...string) multisite.Record {
 	s := words()
 	s.ID = id
 	s.Plan.Components = append(s.Plan.Components[:2],
-		span.Component{ID: "bolt", First: 3, Last: 5, Streams: []string{tuple.AckStream}},
-		span.Component{ID: "spout", First: 6, Last: 6, Streams: []string{tuple.InitStream, "another", "default"}},
-		span.Component{ID: "tally", First: 7, Last: 7, Streams: []string{tuple.AckStream}},
+		multisite.Component{ID: "bolt", First: 3, Last: 5, Streams: []string{tuple.AckStream}},
+		multisite.Component{ID: "spout", First: 6, Last: 6, Streams: []string{tuple.InitStream, "another", "default"}},
+		multisite.Component{ID: "tally", First: 7, Last: 7, Streams: []string{tuple.AckStream}},
 	)
-	s.Succession = &span.Succession{Current: wiringOf(s, bolts...), Earlier: []span.Wiring{wiringOf(words(), "bolt", "tally")}}
+	s.Succession = &multisite.Succession{Current: wiringOf(s, bolts...), Earlier: []multisite.Wiring{wiringOf(words(), "bolt", "tally")}}
 	return s
 }
 
@@ -91,7 +91,7 @@ func expectTuples(t *testing.T, us *Border, count int64, taskOf func(n int64) ui
 
 func byKey(n int64) uint64 { return 3 + uint64(javahash.Index([]any{n}, 3)) }
 
-func runSuccessor(t *testing.T, root string, s span.Span) (eu *near, us *Border) {
+func runSuccessor(t *testing.T, root string, s multisite.Record) (eu *near, us *Border) {
 	t.Helper()
 	eu = runEU(t, filepath.Join(root, s.ID), s)
 	us = New(Config{Site: "us", Span: s}, zap.NewNop())

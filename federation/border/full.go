@@ -18,7 +18,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/stateapi/journal"
 )
@@ -78,7 +78,7 @@ type stranded struct {
 
 // addFullDisk adds the figures that belong to no outbound queue. Stranded tuples have not been assigned to channels yet, so
 // they count as waiting for this site.
-func (b *Border) addFullDisk(f *span.Flow) {
+func (b *Border) addFullDisk(f *multisite.Flow) {
 	b.opening.Lock()
 	defer b.opening.Unlock()
 	for ch, h := range b.unbuffered {

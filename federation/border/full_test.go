@@ -14,7 +14,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/topology"
 )
@@ -109,7 +109,7 @@ func TestASlideNeedsNoRoomOnTheDisk(t *testing.T) {
 		filler := testbed.Fill(t, disk)
 		info, err := os.Stat(filler)
 		must(t, err)
-		s.Plan.Placement, err = s.Slide("eu", span.Slide{Component: "bolt", To: "eu"})
+		s.Plan.Placement, err = s.Slide("eu", multisite.Slide{Component: "bolt", To: "eu"})
 		must(t, err, os.Truncate(filler, info.Size()-room))
 
 		eu = runEU(t, dir, s) // runEU waits for the port, which opens after re-routing.

@@ -19,7 +19,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/netio/lowlatency"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/stateapi"
@@ -60,7 +60,7 @@ type outboundQueue struct {
 
 	mu      sync.Mutex // guards the fields below
 	anchors []anchor   // anchors of buffered batches, until syncAndAck collects them
-	flow    span.Flow
+	flow    multisite.Flow
 	shed    shedding
 	refused time.Time // when a batch was last dropped
 }

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 )
@@ -99,7 +99,7 @@ func (b *Border) reportPressure(ctx context.Context, conn net.Conn, site string)
 }
 
 func writeStatus(conn net.Conn, site string, status kryo.Status) error {
-	status.Worker = span.NodePrefix + site
+	status.Worker = multisite.NodePrefix + site
 	payload, err := kryo.AppendObject(nil, status)
 	if err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 )
 
 // shedding is an outbound queue's shedding state. The queue's mu guards it.
@@ -20,7 +20,7 @@ type shedding struct {
 	closed bool
 }
 
-func (q *outboundQueue) rule() span.Shed { return q.cfg.Span.Plan.Shed[q.channel.Shed-1] }
+func (q *outboundQueue) rule() multisite.Shed { return q.cfg.Span.Plan.Shed[q.channel.Shed-1] }
 
 // applyShedding removes tuples from the new batch or from the buffer, according to the stream's policy. Their anchors are
 // still acked, so that spouts do not replay them. The caller holds mu.
@@ -29,13 +29,13 @@ func (q *outboundQueue) applyShedding(h *batchBuilder, now time.Time) error {
 	fill := float64(end-start) / float64(q.cfg.Buffer)
 	before := h.tuples
 	switch q.rule().Policy {
-	case span.Oldest:
+	case multisite.Oldest:
 		return q.shedOldest(start, end-min(end, uint64(q.cfg.Buffer)))
-	case span.Newest:
+	case multisite.Newest:
 		h.keep(func() bool { return fill < 1 })
-	case span.Random:
+	case multisite.Random:
 		h.keep(func() bool { return rand.Float64() >= 2*fill-1 })
-	case span.Window:
+	case multisite.Window:
 		if now.Unix() != q.shed.second {
 			q.shed.second, q.shed.closed = now.Unix(), fill >= 1
 		}

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/topology"
@@ -55,15 +55,15 @@ type tasks struct {
 	checkpoints uint64
 	// slid is set if tasks may have changed sites. A buffered tuple may then come from a task that now runs elsewhere.
 	slid bool
-	at   span.Placement
+	at   multisite.Placement
 }
 
-func tasksOf(p span.Plan) *tasks {
-	t := &tasks{all: make([]task, 1), at: p.Placement, slid: p.Placement.After(span.Placement{})}
+func tasksOf(p multisite.Plan) *tasks {
+	t := &tasks{all: make([]task, 1), at: p.Placement, slid: p.Placement.After(multisite.Placement{})}
 	for _, c := range p.Components {
 		one := task{first: c.First, streams: c.Streams, ack: uint64(slices.Index(c.Streams, tuple.AckStream) + 1)}
 		for _, stream := range c.Streams {
-			rule := slices.IndexFunc(p.Shed, func(s span.Shed) bool { return s.Component == c.ID && s.Stream == stream })
+			rule := slices.IndexFunc(p.Shed, func(s multisite.Shed) bool { return s.Component == c.ID && s.Stream == stream })
 			one.shed = append(one.shed, 1+rule)
 		}
 		for id := c.First; id <= c.Last; id++ {

@@ -19,8 +19,8 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/time/rate"
 
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/format/edgeproto"
 	"github.com/gust-stream/gust/internal/netio/accept"
 	"github.com/gust-stream/gust/internal/security/workerauth"
@@ -41,7 +41,7 @@ const (
 // Config describes a dataflow and this site.
 type Config struct {
 	Site string
-	Span span.Span
+	Span multisite.Record
 	// Bind is the address on which the ports for workers listen.
 	Bind string
 	// Open opens a stream to the Carrier of another site.

@@ -17,7 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/edges"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/format/edgeproto"
 	"github.com/gust-stream/gust/internal/netio/accept"
 	"github.com/gust-stream/gust/internal/security/workerauth"
@@ -38,13 +38,13 @@ func start(t *testing.T) *sites {
 	t.Helper()
 	s := &sites{t: t, ports: map[string]int{"eu": testbed.Port(t), "us": testbed.Port(t)}}
 	t.Cleanup(s.running.Wait)
-	plan := span.Plan{
-		Dataflow: true, Components: []span.Component{{ID: "in", First: 1, Last: 2}, {ID: "out", First: 3, Last: 4, Inbox: "in"}},
-		Placement: span.Placement{Sites: map[string][]string{"in": {"us"}, "out": {"eu"}}},
+	plan := multisite.Plan{
+		Dataflow: true, Components: []multisite.Component{{ID: "in", First: 1, Last: 2}, {ID: "out", First: 3, Last: 4, Inbox: "in"}},
+		Placement: multisite.Placement{Sites: map[string][]string{"in": {"us"}, "out": {"eu"}}},
 	}
 	for _, site := range []string{"eu", "us"} {
 		c := edges.New(edges.Config{
-			Site: site, Bind: "127.0.0.1", Span: span.Span{ID: "job", Plan: plan, Ports: map[string]int{"other": s.ports[site]}},
+			Site: site, Bind: "127.0.0.1", Span: multisite.Record{ID: "job", Plan: plan, Ports: map[string]int{"other": s.ports[site]}},
 			Open:  func(_ context.Context, _ string, r edgeproto.Request) (net.Conn, error) { return s.open(site, r) },
 			Guard: func(context.Context) (client, server workerauth.Secure, _ error) { return nil, nil, nil },
 		}, zap.NewNop())

@@ -26,8 +26,8 @@ import (
 
 	"github.com/gust-stream/gust/federation/border"
 	"github.com/gust-stream/gust/federation/internal/mirror"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/messaging/frame"
@@ -49,17 +49,17 @@ type borderRunner struct {
 }
 
 // topologies returns the site's multi-site topologies, or nil until they have been read.
-func (g *Gateway) topologies() []span.Span {
-	if spans := g.spans.Load(); spans != nil {
-		return *spans
+func (g *Gateway) topologies() []multisite.Record {
+	if records := g.records.Load(); records != nil {
+		return *records
 	}
 	return nil
 }
 
 // syncBorders reads the multi-site topologies from the cluster state, and starts, replaces and stops borders to match them.
 func (g *Gateway) syncBorders(ctx context.Context, parts *sync.WaitGroup) {
-	spans, err := g.siteStore.Spans(ctx)
-	for ; err != nil; spans, err = g.siteStore.Spans(ctx) {
+	records, err := g.siteStore.Topologies(ctx)
+	for ; err != nil; records, err = g.siteStore.Topologies(ctx) {
 		if clock.Wait(ctx, retryPause) != nil {
 			return
 		}
@@ -67,10 +67,10 @@ func (g *Gateway) syncBorders(ctx context.Context, parts *sync.WaitGroup) {
 	}
 	g.mu.Lock()
 	before := g.topologies()
-	g.spans.Store(&spans)
-	g.syncCarriers(ctx, spans, parts)
+	g.records.Store(&records)
+	g.syncCarriers(ctx, records, parts)
 	obsolete := maps.Clone(g.borders)
-	for _, s := range spans {
+	for _, s := range records {
 		if s.Ended || s.Plan.Dataflow {
 			continue
 		}
@@ -103,7 +103,7 @@ func (g *Gateway) syncBorders(ctx context.Context, parts *sync.WaitGroup) {
 	g.mu.Unlock()
 	for _, s := range before {
 		if p := obsolete[s.ID]; p != nil {
-			g.stopBorder(ctx, s, p, hasEnded(g.cfg.Site.Name, s, spans))
+			g.stopBorder(ctx, s, p, hasEnded(g.cfg.Site.Name, s, records))
 		}
 	}
 	if before == nil {
@@ -124,19 +124,19 @@ func (g *Gateway) runnersOf(ids []string) (runners []*borderRunner) {
 // hasEnded reports whether nothing will deliver the buffered tuples of a topology that no longer runs here, given its previous
 // record and all current ones. If a member's record has merely disappeared, it was lost with the cluster state. The home then sends
 // the topology again.
-func hasEnded(here string, s span.Span, spans []span.Span) bool {
-	if i := slices.IndexFunc(spans, func(o span.Span) bool { return o.ID == s.ID }); i >= 0 {
-		return !spans[i].Order.Replaced
+func hasEnded(here string, s multisite.Record, records []multisite.Record) bool {
+	if i := slices.IndexFunc(records, func(o multisite.Record) bool { return o.ID == s.ID }); i >= 0 {
+		return !records[i].Order.Replaced
 	}
-	if s.Order.Replaced || successorOf(s.ID, spans) != "" {
+	if s.Order.Replaced || successorOf(s.ID, records) != "" {
 		return false
 	}
 	return s.Home == here || s.Order.Kill != nil
 }
 
 // successorOf returns the id of the running topology that takes over the buffers of another, or "".
-func successorOf(id string, spans []span.Span) string {
-	for _, s := range spans {
+func successorOf(id string, records []multisite.Record) string {
+	for _, s := range records {
 		if !s.Ended && slices.Contains(s.Succession.IDs(), id) {
 			return s.ID
 		}
@@ -146,7 +146,7 @@ func successorOf(id string, spans []span.Span) string {
 
 // stopBorder stops the border of a topology that no longer runs here. If ended is set, it deletes its buffers, and what is left of
 // those of its earlier versions.
-func (g *Gateway) stopBorder(ctx context.Context, s span.Span, p *borderRunner, ended bool) {
+func (g *Gateway) stopBorder(ctx context.Context, s multisite.Record, p *borderRunner, ended bool) {
 	p.stop()
 	<-p.ended
 	if !ended {
@@ -185,7 +185,7 @@ func (g *Gateway) warnOfOrphanedBuffers(ctx context.Context) {
 // holdsBuffers reports whether an entry of the gateway's directory is that of a topology.
 func holdsBuffers(e os.DirEntry) bool { return e.IsDir() && e.Name() != mirror.LogsDir }
 
-func (g *Gateway) newBorder(s span.Span) *border.Border {
+func (g *Gateway) newBorder(s multisite.Record) *border.Border {
 	return border.New(border.Config{
 		Site: g.cfg.Site.Name, Span: s, Bind: g.cfg.Bind, Dir: filepath.Join(g.cfg.Dir, s.ID), Buffer: g.cfg.Buffer,
 		Adopts: g.term != nil, Mirrors: g.mirrors,
@@ -199,11 +199,11 @@ func (g *Gateway) newBorder(s span.Span) *border.Border {
 }
 
 // congestedElsewhere reports whether a reachable member has a full buffer on a cycle of a topology.
-func (g *Gateway) congestedElsewhere(s span.Span) bool {
+func (g *Gateway) congestedElsewhere(s multisite.Record) bool {
 	var congested []string
 	g.mu.Lock()
 	for _, site := range s.Plan.Placement.Members {
-		if slices.ContainsFunc(g.peerViews[site].Flows[s.ID], func(f span.Flow) bool { return f.Congested }) {
+		if slices.ContainsFunc(g.peerViews[site].Flows[s.ID], func(f multisite.Flow) bool { return f.Congested }) {
 			congested = append(congested, site)
 		}
 	}
@@ -230,7 +230,7 @@ func (g *Gateway) borderOf(id string) *border.Border {
 
 // superviseBorder runs a border, and restarts it if its port or disk fails. Such a failure does not affect the other
 // topologies.
-func (g *Gateway) superviseBorder(ctx context.Context, s span.Span, p *borderRunner) {
+func (g *Gateway) superviseBorder(ctx context.Context, s multisite.Record, p *borderRunner) {
 	defer close(p.ended)
 	for {
 		err := g.runBorder(ctx, s.ID, p.border)
@@ -270,7 +270,7 @@ func addressesOf(a *storm.Assignment) map[int32]string {
 	}
 	addresses := map[int32]string{}
 	for e, at := range a.ExecutorNodePort {
-		if at == nil || len(at.Port) == 0 || span.IsSiteNode(at.Node) {
+		if at == nil || len(at.Port) == 0 || multisite.IsSiteNode(at.Node) {
 			continue
 		}
 		address := net.JoinHostPort(a.NodeHost[at.Node], strconv.FormatInt(at.Port[0], 10))

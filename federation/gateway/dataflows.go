@@ -14,8 +14,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/edges"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/format/edgeproto"
 	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/internal/sys/clock"
@@ -32,9 +32,9 @@ type carrierRunner struct {
 }
 
 // syncCarriers starts and stops carriers to match the topologies. The caller holds mu.
-func (g *Gateway) syncCarriers(ctx context.Context, spans []span.Span, parts *sync.WaitGroup) {
+func (g *Gateway) syncCarriers(ctx context.Context, records []multisite.Record, parts *sync.WaitGroup) {
 	obsolete := maps.Clone(g.carriers)
-	for _, s := range spans {
+	for _, s := range records {
 		if s.Ended || !s.Plan.Dataflow {
 			continue
 		}
@@ -55,7 +55,7 @@ func (g *Gateway) syncCarriers(ctx context.Context, spans []span.Span, parts *sy
 	}
 }
 
-func (g *Gateway) newCarrier(s span.Span) *edges.Carrier {
+func (g *Gateway) newCarrier(s multisite.Record) *edges.Carrier {
 	return edges.New(edges.Config{
 		Site: g.cfg.Site.Name, Span: s, Bind: g.cfg.Bind,
 		Open: func(ctx context.Context, site string, r edgeproto.Request) (net.Conn, error) {
@@ -116,9 +116,9 @@ func (g *Gateway) serveEdge(ctx context.Context, call *sites.Call) error {
 
 // traffic returns a topology's flow to another site, and the fault of its border or carrier. A dataflow's workers count its traffic.
 // The caller holds mu.
-func (g *Gateway) traffic(s span.Span, site string) (_ span.Flow, fault string) {
+func (g *Gateway) traffic(s multisite.Record, site string) (_ multisite.Flow, fault string) {
 	if c := g.carriers[s.ID]; c != nil {
-		return span.Flow{Topology: s.ID, Site: site}, c.fault
+		return multisite.Flow{Topology: s.ID, Site: site}, c.fault
 	}
 	p := g.borders[s.ID]
 	return p.border.Flow(site), p.fault

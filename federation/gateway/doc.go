@@ -4,7 +4,7 @@
 // counterpart.
 //
 // The gateway holds the connections to the peers (federation/sites), and runs a federation/border for each multi-site topology,
-// the remote replica store (federation/depot) and the named streams (federation/stream). Packages span and balance make its
+// the remote replica store (federation/remotereplica) and the named streams (federation/stream). Packages multisite and balance make its
 // decisions, and the site's Nimbus stores them. The gateway reads what it needs from the cluster state, so tuples keep crossing
 // between sites while Nimbus is down. Its own disk holds only outbound tuple buffers, remote replicas and named streams.
 //
@@ -20,9 +20,6 @@
 //   - election.go: how a site with several gateways chooses the active one, and fences the others.
 //   - mirrors.go: how the standbys get what the active gateway has on its disk.
 //   - standby.go and handover.go: how a standby watches the active gateway, and hands over what is on its own disk.
-//
-// Names from other packages use these spellings: a Span is a multi-site topology, a Share is a site part, the Depot is the
-// remote replica store, a span.Copy is a remote replica, and the Deputy is the standby of the home site.
 //
 // This package is a part of gust's implementation, and is not meant to be imported.
 package gateway

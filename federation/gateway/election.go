@@ -39,8 +39,8 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/internal/mirror"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/netio/accept"
 	"github.com/gust-stream/gust/internal/sys/backoff"
 	"github.com/gust-stream/gust/internal/sys/clock"
@@ -77,7 +77,7 @@ type term struct {
 	// ending is closed when the gateway begins to stop.
 	ending <-chan struct{}
 	// notices holds the events that Nimbus has yet to record. It outlasts the term.
-	notices chan span.Notice
+	notices chan multisite.Notice
 
 	mu       sync.Mutex
 	standbys map[string]int // the number of watching connections, by host; guarded by mu
@@ -120,7 +120,7 @@ type candidate struct {
 	Deps
 	cfg     Config
 	store   *sitestore.Store
-	notices chan span.Notice
+	notices chan multisite.Notice
 	// acting is nil unless this gateway is active. standing is set while it is the standby of another.
 	acting   atomic.Pointer[acting]
 	standing atomic.Bool
@@ -132,7 +132,7 @@ type candidate struct {
 }
 
 func newCandidate(cfg Config, deps Deps) *candidate {
-	return &candidate{Deps: deps, cfg: cfg, store: sitestore.New(deps.Cluster), notices: make(chan span.Notice, maxNotices)}
+	return &candidate{Deps: deps, cfg: cfg, store: sitestore.New(deps.Cluster), notices: make(chan multisite.Notice, maxNotices)}
 }
 
 // active returns the Gateway of the current term, or nil.

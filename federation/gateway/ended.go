@@ -44,7 +44,7 @@ func (cfg Config) discardIfEnded(ctx context.Context, store *sitestore.Store, id
 	if err := store.EndedLedger(sitestore.GatewayID{}).Read(ctx, &ended); err != nil || !slices.Contains(ended, id) {
 		return false, err
 	}
-	if s, err := store.Span(ctx, id); err != nil || s != nil && !s.Ended { // It is admitted again after an expired lease.
+	if s, err := store.Topology(ctx, id); err != nil || s != nil && !s.Ended { // It is admitted again after an expired lease.
 		return false, err
 	}
 	log.Info("discarding the buffers of a topology that has ended", zap.String("topology_id", id))

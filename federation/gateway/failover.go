@@ -5,7 +5,7 @@
 // A failover is a slide of all tasks of a lost site to that site's standby. The home's gateway starts it, or the gateway of the
 // home's standby if the home is the lost site:
 //
-//  1. span.Watch waits until no peer has seen the site for Config.Failover. It also requires a witness, which is another member
+//  1. multisite.Watch waits until no peer has seen the site for Config.Failover. It also requires a witness, which is another member
 //     or the standby that is reachable, so that a site that is itself cut off takes over nothing.
 //  2. The gateway asks its Nimbus for the slide. The source cannot take part, so there is no announcement, and Nimbus stores
 //     the placement that moves the tasks at once. It refuses if a task has keyed state without a complete replica in the
@@ -30,18 +30,18 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/time/rate"
 
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
 // topologiesAndPeers returns the multi-site topologies and the reachability of each peer.
-func (g *Gateway) topologiesAndPeers() ([]span.Span, map[string]span.Seen) {
+func (g *Gateway) topologiesAndPeers() ([]multisite.Record, map[string]multisite.Seen) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	peers := map[string]span.Seen{}
+	peers := map[string]multisite.Seen{}
 	for _, s := range g.mesh.Status() {
-		seen := span.Seen{Sees: s.Sees, Terms: g.peerViews[s.Name].Terms}
+		seen := multisite.Seen{Sees: s.Sees, Terms: g.peerViews[s.Name].Terms}
 		if !s.Up {
 			seen.Away = max(time.Since(time.UnixMilli(s.Since)), 1)
 		} else if s.Silent {
@@ -56,10 +56,10 @@ func (g *Gateway) topologiesAndPeers() ([]span.Span, map[string]span.Seen) {
 // are due.
 func (g *Gateway) failoverLoop(ctx context.Context) {
 	logLimit := rate.Sometimes{Interval: time.Minute}
-	var watch span.Watch
+	var watch multisite.Watch
 	for clock.WaitTick(ctx, viewInterval) == nil {
-		spans, peers := g.topologiesAndPeers()
-		for _, s := range spans {
+		records, peers := g.topologiesAndPeers()
+		for _, s := range records {
 			step, expired := s.Expired(peers)
 			if !expired {
 				continue
@@ -74,7 +74,7 @@ func (g *Gateway) failoverLoop(ctx context.Context) {
 				})
 			}
 		}
-		for _, r := range watch.Failovers(g.cfg.Site.Name, spans, peers, time.Now(), g.cfg.Failover) {
+		for _, r := range watch.Failovers(g.cfg.Site.Name, records, peers, time.Now(), g.cfg.Failover) {
 			if err := g.requestSlide(ctx, r); err != nil {
 				logLimit.Do(func() {
 					g.Log.Error("cannot fail over the tasks of a lost site; retrying", zap.String("topology_id", r.Topology), zap.Error(err))

@@ -21,13 +21,13 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/balance"
-	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/federation/edges"
 	"github.com/gust-stream/gust/federation/internal/mirror"
+	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/federation/remotereplica"
 	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/federation/stream"
 	"github.com/gust-stream/gust/internal/disk/dirlock"
 	"github.com/gust-stream/gust/stateapi/peer"
@@ -131,11 +131,11 @@ type Gateway struct {
 	// stateCalls has one for each peer's streams with requests about keyed state.
 	stateCalls sync.Map
 	// replicaStore is nil until the site first needs a remote replica store.
-	replicaStore atomic.Pointer[depot.Depot]
+	replicaStore atomic.Pointer[remotereplica.Store]
 	// spans holds the site's multi-site topologies, and is nil until they have been read. The slice is never changed in place.
 	// It is replaced under mu, so a holder of mu finds an entry in borders or carriers for each running topology. The remote replica
 	// store reads it without mu.
-	spans atomic.Pointer[[]span.Span]
+	records atomic.Pointer[[]multisite.Record]
 
 	// In a site with several gateways, the Gateway that New returns only takes part in the election, and has candidate. It creates
 	// another Gateway for each term that it wins, which has term and does the work. Otherwise both are nil.
@@ -156,15 +156,15 @@ type Gateway struct {
 	// slots is the number of free slots, or nil while it is not needed or not known.
 	slots *int
 	// room is the same for the free resources.
-	room *span.Room
+	room *multisite.Room
 	// peerViews has the last view of each peer. It is kept when the peer becomes unreachable.
-	peerViews map[string]span.View
+	peerViews map[string]multisite.View
 	// refused says, by peer and topology id, why a step that the peer's view called for was not taken.
 	refused map[string]map[string]string
 	// holdings lists the keyed states of each site, as the peer or this site's Nimbus last reported them.
-	holdings map[string]depot.Reported
+	holdings map[string]remotereplica.Reported
 	// inherited has the replicas that the previous gateway reported for this site's remote replica store.
-	inherited []span.Holding
+	inherited []multisite.Holding
 }
 
 // New returns a Gateway. It opens and starts nothing.
@@ -189,24 +189,24 @@ func assemble(cfg Config, deps Deps, t *term) *Gateway {
 		siteStore: sitestore.New(deps.Cluster),
 		borders:   map[string]*borderRunner{},
 		carriers:  map[string]*carrierRunner{},
-		peerViews: map[string]span.View{},
+		peerViews: map[string]multisite.View{},
 		refused:   map[string]map[string]string{},
-		holdings:  map[string]depot.Reported{},
+		holdings:  map[string]remotereplica.Reported{},
 	}
 	g.directory = roster.NewDirectory(roster.Listed{Config: cfg.Site, Introducers: cfg.Introducers}, deps.Cluster.Nodes(), deps.ConfFiles, deps.Log)
 	g.known.Store(newAcquaintance(g.directory.Current(), deps.Identity, cfg))
 	g.hub = stream.NewHub(cfg.Streams, deps.Cluster, deps.Log)
 	g.hub.SetAccounts(g.streamAccount)
 	g.mesh = sites.NewMesh(cfg.Site, deps.Identity, map[string]sites.Handler{
-		viewKind:          g.serveView,
-		sitePartKind:      g.serveSitePart,
-		tuplesKind:        g.receiveTuples,
-		stream.Kind:       g.hub.Answer,
-		depot.Kind:        g.receiveState,
-		edges.Kind:        g.serveEdge,
-		statsKind:         g.serveStats,
-		membersKind:       g.serveMembers,
-		stream.TunnelKind: g.serveStateCalls,
+		viewKind:           g.serveView,
+		sitePartKind:       g.serveSitePart,
+		tuplesKind:         g.receiveTuples,
+		stream.Kind:        g.hub.Answer,
+		remotereplica.Kind: g.receiveState,
+		edges.Kind:         g.serveEdge,
+		statsKind:          g.serveStats,
+		membersKind:        g.serveMembers,
+		stream.TunnelKind:  g.serveStateCalls,
 	}, deps.Log)
 	g.mesh.SetHost(invitations{g})
 	if t != nil {
@@ -273,5 +273,5 @@ func (g *Gateway) serve(ctx context.Context) error {
 	}
 	parts.Go(func() { g.followPeers(ctx) })
 	parts.Go(func() { g.presentInvitations(ctx) })
-	return g.siteStore.WatchSpans(ctx, func() { g.syncBorders(ctx, &parts) })
+	return g.siteStore.WatchTopologies(ctx, func() { g.syncBorders(ctx, &parts) })
 }

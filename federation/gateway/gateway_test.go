@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -143,8 +143,8 @@ func TestASiteThatWasAwayCatchesUp(t *testing.T) {
 	must(t, us.Client(t).KillTopologyWithOpts(ctx, "eu/words", &storm.KillOptions{WaitSecs: new(int32)}))
 	eu.awaitStatus(t, id, 0)
 	nimbustest.Until(t, "no record is left", func() bool {
-		spans, err := sitestore.New(us.State).Spans(ctx)
-		return err == nil && len(spans) == 0
+		records, err := sitestore.New(us.State).Topologies(ctx)
+		return err == nil && len(records) == 0
 	})
 }
 
@@ -188,7 +188,7 @@ func TestASiteDoesOnlyWhatItGrants(t *testing.T) {
 	}
 	id := eu.submit(t, 3)
 	eu.awaitFlowReason(t, "which grants it 2")
-	if _, err := span.ShareCall().Ask(ctx, eu.Client(t), span.Proved[span.Addressee]{Request: span.Addressee{ID: id, Site: "us"}}); !strings.Contains(fmt.Sprint(err), "Only the site's gateway") {
+	if _, err := multisite.SitePartCall().Ask(ctx, eu.Client(t), multisite.Proved[multisite.Addressee]{Request: multisite.Addressee{ID: id, Site: "us"}}); !strings.Contains(fmt.Sprint(err), "Only the site's gateway") {
 		t.Errorf("a client asks for a site part: %v", err)
 	}
 
@@ -219,9 +219,9 @@ func TestTasksSlideToANewSiteAndBack(t *testing.T) {
 	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{
 		config.GustTopologySites: map[string]any{"*": "eu"}, config.GustTopologySplitHeadroom: int64(2),
 	}, nimbustest.WordCount(1, 1, 1))
-	slide := func(r span.Slide) error {
+	slide := func(r multisite.Slide) error {
 		r.Topology = "eu/words"
-		_, err := span.SlideCall().Ask(t.Context(), eu.Client(t), r)
+		_, err := multisite.SlideCall().Ask(t.Context(), eu.Client(t), r)
 		return err
 	}
 	have := func(ofEU, ofUS int) {
@@ -231,17 +231,17 @@ func TestTasksSlideToANewSiteAndBack(t *testing.T) {
 		report, err := sitestore.New(eu.State).Report(t.Context())
 		return err == nil && report.Terms["us"].Run
 	})
-	if err := slide(span.Slide{From: "eu", To: "mars"}); !strings.Contains(fmt.Sprint(err), "not a peer") {
+	if err := slide(multisite.Slide{From: "eu", To: "mars"}); !strings.Contains(fmt.Sprint(err), "not a peer") {
 		t.Errorf("to mars: %v", err)
 	}
-	must(t, slide(span.Slide{From: "eu", To: "us", DryRun: true}), slide(span.Slide{Component: "count", Tasks: 1, To: "us"}))
+	must(t, slide(multisite.Slide{From: "eu", To: "us", DryRun: true}), slide(multisite.Slide{Component: "count", Tasks: 1, To: "us"}))
 	have(4, 2)
-	must(t, slide(span.Slide{From: "eu", To: "us"}))
+	must(t, slide(multisite.Slide{From: "eu", To: "us"}))
 	have(0, 4)
 	eu.StopNimbus()
 	eu.StartNimbus(t, nil)
 	us.stop()
-	must(t, slide(span.Slide{From: "us", To: "eu"}))
+	must(t, slide(multisite.Slide{From: "us", To: "eu"}))
 	have(4, 4)
 	us.start(t, nil)
 	have(4, 0)

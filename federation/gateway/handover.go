@@ -31,7 +31,7 @@ import (
 const (
 	doWatch    = "watch"    // the standby sends a byte at intervals
 	doTuples   = "tuples"   // it sends runs of batches, each of which is answered
-	doReplicas = "replicas" // depot.Depot.HandOver follows
+	doReplicas = "replicas" // remotereplica.Store.HandOver follows
 	doStream   = "stream"   // stream.HandOver follows
 	doForget   = "forget"   // a second answer follows, with the result
 	doMirror   = "mirror"   // mirror.Standby.Follow follows

@@ -16,7 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/internal/mirror"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/stream"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/peer"
@@ -52,7 +52,7 @@ func FuzzSiteRequests(f *testing.F) {
 	}
 	f.Add([]byte("\xff\xff\xff\x7f\xff\xff\xff\x7f"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		current := &term{standbys: map[string]int{}, notices: make(chan span.Notice, 1)}
+		current := &term{standbys: map[string]int{}, notices: make(chan multisite.Notice, 1)}
 		g := &Gateway{Deps: Deps{Log: zap.NewNop()}, term: current, hub: stream.NewHub(stream.Config{Dir: t.TempDir()}, nil, zap.NewNop())}
 		g.mirrors = mirror.NewSet(mirror.Config{Timeout: time.Second, Gone: g.gone, Log: zap.NewNop()})
 		conn, _ := net.Pipe()

@@ -19,9 +19,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/federation/depot"
+	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/federation/remotereplica"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 )
 
 // maxHoldingBytes limits the holdings of all peers in the site report, so that no peer can make the report too large to store.
@@ -36,14 +36,14 @@ func (g *Gateway) restoreHoldings(ctx context.Context) error {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.inherited = slices.DeleteFunc(slices.Clone(report.Holdings), func(h span.Holding) bool { return h.Site != g.cfg.Site.Name })
+	g.inherited = slices.DeleteFunc(slices.Clone(report.Holdings), func(h multisite.Holding) bool { return h.Site != g.cfg.Site.Name })
 	for name := range g.directory.Peers() {
 		if _, known := g.peerViews[name]; !known { // the peer may be changing its gateway at this moment
-			g.peerViews[name] = span.View{Terms: span.Terms{TakeoverSecs: report.Terms[name].TakeoverSecs}}
+			g.peerViews[name] = multisite.View{Terms: multisite.Terms{TakeoverSecs: report.Terms[name].TakeoverSecs}}
 		}
 		if _, known := g.holdings[name]; !known {
-			others := func(h span.Holding) bool { return h.Site != name }
-			g.holdings[name] = depot.Reported{Holdings: slices.DeleteFunc(slices.Clone(report.Holdings), others)}
+			others := func(h multisite.Holding) bool { return h.Site != name }
+			g.holdings[name] = remotereplica.Reported{Holdings: slices.DeleteFunc(slices.Clone(report.Holdings), others)}
 		}
 	}
 	return nil
@@ -65,7 +65,7 @@ func (g *Gateway) readHoldings(ctx context.Context) {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.holdings[g.cfg.Site.Name] = depot.Reported{Holdings: own, Time: began}
+	g.holdings[g.cfg.Site.Name] = remotereplica.Reported{Holdings: own, Time: began}
 }
 
 // nimbusAnswers reports whether this site has a leading Nimbus that answers calls.
@@ -80,18 +80,18 @@ func (g *Gateway) nimbusAnswers(ctx context.Context) bool {
 
 // addHoldings adds the holdings that concern a peer to its view, provided that this site's holdings were read recently. The
 // caller holds mu.
-func (g *Gateway) addHoldings(view *span.View, peer string) {
+func (g *Gateway) addHoldings(view *multisite.View, peer string) {
 	own := g.holdings[g.cfg.Site.Name]
 	view.HoldingsKnown = time.Since(own.Time) < 2*sitestore.ReportInterval
 	if view.HoldingsKnown {
 		local := slices.Concat(own.Holdings, g.storedReplicas())
-		view.Holdings = span.HoldingsFor(peer, local, g.holdings[peer].Holdings)
+		view.Holdings = multisite.HoldingsFor(peer, local, g.holdings[peer].Holdings)
 	}
 }
 
 // storedReplicas returns the holdings of the remote replica store. A gateway that has just been elected repeats those of its
 // predecessor until its store has read the ledger. The caller holds mu.
-func (g *Gateway) storedReplicas() []span.Holding {
+func (g *Gateway) storedReplicas() []multisite.Holding {
 	store := g.replicaStore.Load()
 	if g.term != nil {
 		if _, known := store.Elsewhere(); !known {
@@ -102,11 +102,11 @@ func (g *Gateway) storedReplicas() []span.Holding {
 }
 
 // recordHoldings keeps the holdings that a peer reports about itself, up to the peer's part of maxHoldingBytes.
-func (g *Gateway) recordHoldings(peer string, theirs span.View) {
+func (g *Gateway) recordHoldings(peer string, theirs multisite.View) {
 	if !theirs.HoldingsKnown {
 		return
 	}
-	var kept []span.Holding
+	var kept []multisite.Holding
 	room := maxHoldingBytes / max(len(g.directory.Peers()), 1)
 	for _, h := range theirs.Holdings {
 		text, _ := json.Marshal(h) // it was decoded from JSON
@@ -120,11 +120,11 @@ func (g *Gateway) recordHoldings(peer string, theirs span.View) {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.holdings[peer] = depot.Reported{Holdings: kept, Time: time.Now()}
+	g.holdings[peer] = remotereplica.Reported{Holdings: kept, Time: time.Now()}
 }
 
 // allHoldings returns, by site, the states on each site's supervisors and the replicas in the peers' gateways.
-func (g *Gateway) allHoldings() map[string]depot.Reported {
+func (g *Gateway) allHoldings() map[string]remotereplica.Reported {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return maps.Clone(g.holdings)
@@ -132,7 +132,7 @@ func (g *Gateway) allHoldings() map[string]depot.Reported {
 
 // reportedHoldings returns the holdings that Nimbus can learn only from the gateway: those of the remote replica store and
 // those of the peers. The caller holds mu.
-func (g *Gateway) reportedHoldings() []span.Holding {
+func (g *Gateway) reportedHoldings() []multisite.Holding {
 	all := g.storedReplicas()
 	for _, name := range slices.Sorted(maps.Keys(g.directory.Peers())) {
 		all = append(all, g.holdings[name].Holdings...)

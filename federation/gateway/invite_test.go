@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/move"
@@ -27,13 +27,13 @@ func TestNoTaskStopsBeforeItsTargetCanRunIt(t *testing.T) {
 	ctx, inEU := t.Context(), eu.Supervisor(t, "e", 6700)
 	nimbustest.Submit(t, us.Client(t), "words", nil, nimbustest.WordCount(1, 1, 1))
 	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{config.GustTopologySites: map[string]any{"*": "eu"}}, nimbustest.WordCount(1, 1, 1))
-	r := span.Slide{Topology: "eu/words", Component: "eu/count", To: "us", DryRun: true}
+	r := multisite.Slide{Topology: "eu/words", Component: "eu/count", To: "us", DryRun: true}
 	nimbustest.Until(t, "the terms of us", func() bool { return eu.gateway.requestSlide(ctx, r) == nil })
 	r.DryRun = false
 	stays := func(why string) {
 		t.Helper()
 		err := eu.gateway.requestSlide(ctx, r)
-		record, err2 := sitestore.New(eu.State).Span(ctx, id)
+		record, err2 := sitestore.New(eu.State).Topology(ctx, id)
 		if must(t, err2); !strings.Contains(fmt.Sprint(err), why) || record.Plan.Placement.Runs("us") || inEU.Executors(id) != 4 {
 			t.Fatalf("%s: %v, with %+v", why, err, record.Plan.Placement)
 		}
@@ -42,7 +42,7 @@ func TestNoTaskStopsBeforeItsTargetCanRunIt(t *testing.T) {
 
 	must(t, us.Client(t).KillTopologyWithOpts(ctx, "us/words", &storm.KillOptions{WaitSecs: new(int32)}))
 	nimbustest.Until(t, "us to take it back", func() bool {
-		return eu.gateway.requestSlide(ctx, span.Slide{Topology: id, From: "eu", To: "us", DryRun: true}) == nil
+		return eu.gateway.requestSlide(ctx, multisite.Slide{Topology: id, From: "eu", To: "us", DryRun: true}) == nil
 	})
 	stays("no free slot")
 
@@ -106,7 +106,7 @@ func TestNoTaskSlidesToASiteThatLacksItsMemory(t *testing.T) {
 	conf := config.Conf{config.GustTopologySites: map[string]any{"*": "eu"}, config.TopologyComponentResourcesOffheapMemoryMb: int64(5000)}
 	conf[config.TopologyWorkerMaxHeapSizeMb] = int64(6000)
 	nimbustest.Submit(t, eu.Client(t), "words", conf, nimbustest.WordCount(1, 1, 1))
-	r := span.Slide{Topology: "words", Component: "count", To: "us", DryRun: true}
+	r := multisite.Slide{Topology: "words", Component: "count", To: "us", DryRun: true}
 	nimbustest.Until(t, "the terms of us", func() bool { return eu.gateway.requestSlide(t.Context(), r) == nil })
 	r.DryRun = false
 	if err := eu.gateway.requestSlide(t.Context(), r); !strings.Contains(fmt.Sprint(err), "has 4096 MB of memory left, and the tasks request 5128 MB") {

@@ -12,7 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/balance"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
@@ -43,7 +43,7 @@ func (g *Gateway) balanceLoop(ctx context.Context) {
 func (g *Gateway) measure(ctx context.Context) (*balance.Site, error) {
 	site := &balance.Site{Config: g.cfg.Balance, Name: g.cfg.Site.Name, TupleBytes: map[string]float64{}}
 	if err := g.withNimbus(ctx, func(nimbus localNimbus) (err error) {
-		site.Work, err = span.WorkCall().Ask(ctx, nimbus.NimbusClient, struct{}{})
+		site.Work, err = multisite.WorkCall().Ask(ctx, nimbus.NimbusClient, struct{}{})
 		return err
 	}); err != nil {
 		return nil, err

@@ -7,38 +7,38 @@ package gateway
 import (
 	"cmp"
 
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/span"
 )
 
-// Facts is a snapshot of the gateway's metrics.
-type Facts struct {
+// MetricsSnapshot is a snapshot of the gateway's metrics.
+type MetricsSnapshot struct {
 	// Standby is true while this gateway leaves the site to another one, or waits to be elected.
 	Standby bool
 	Peers   []sites.Status
 	// Flows describe the tuple traffic to each site. Their Topology is the topology's name in this site, not its id.
-	Flows []span.Flow
+	Flows []multisite.Flow
 }
 
 // Started reports whether the gateway is listening and has read the site's multi-site topologies, or is a standby that is ready
 // to take over.
 func (g *Gateway) Started() bool {
 	if g.candidate == nil {
-		return g.spans.Load() != nil
+		return g.records.Load() != nil
 	}
 	active := g.candidate.active()
 	return g.candidate.standing.Load() || active != nil && active.Started()
 }
 
-// Facts returns a metrics snapshot. It may be called at any time, also before Run. A standby has no peers or flows.
-func (g *Gateway) Facts() Facts {
+// MetricsSnapshot returns a metrics snapshot. It may be called at any time, also before Run. A standby has no peers or flows.
+func (g *Gateway) MetricsSnapshot() MetricsSnapshot {
 	if g.candidate != nil {
 		if active := g.candidate.active(); active != nil {
-			return active.Facts()
+			return active.MetricsSnapshot()
 		}
-		return Facts{Standby: true}
+		return MetricsSnapshot{Standby: true}
 	}
-	f := Facts{Peers: g.mesh.Status()}
+	f := MetricsSnapshot{Peers: g.mesh.Status()}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, s := range g.topologies() {

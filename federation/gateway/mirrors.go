@@ -20,8 +20,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/border"
-	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/federation/internal/mirror"
+	"github.com/gust-stream/gust/federation/remotereplica"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream"
@@ -36,7 +36,7 @@ func (g *Gateway) gone(r mirror.Ref) bool {
 	switch r.Kind {
 	case stream.MirrorKind:
 		return g.hub.Gone(r.Name)
-	case depot.MirrorKind:
+	case remotereplica.MirrorKind:
 		return g.replicaStore.Load().Gone(r.Name)
 	case border.MirrorKind:
 		if !filepath.IsLocal(r.Name) {
@@ -139,7 +139,7 @@ func (c *candidate) keepFollowing(ctx context.Context, active sitestore.ActiveGa
 		}
 	}
 	faults.Report(nil)
-	replicas := depot.New(depot.Config{Site: c.cfg.Site.Name, Dir: c.cfg.replicaStoreDir(), Most: c.cfg.StateBytes}, c.Cluster, c.Log)
+	replicas := remotereplica.New(remotereplica.Config{Site: c.cfg.Site.Name, Dir: c.cfg.replicaStoreDir(), Most: c.cfg.StateBytes}, c.Cluster, c.Log)
 	var parts sync.WaitGroup
 	defer parts.Wait()
 	parts.Go(func() { c.keepHandingOver(ctx, active, replicas) })
@@ -150,12 +150,12 @@ func (c *candidate) keepFollowing(ctx context.Context, active sitestore.ActiveGa
 }
 
 // keepMirroring holds a session with the active gateway until ctx ends.
-func (c *candidate) keepMirroring(ctx context.Context, active sitestore.ActiveGateway, replicas *depot.Depot) {
+func (c *candidate) keepMirroring(ctx context.Context, active sitestore.ActiveGateway, replicas *remotereplica.Store) {
 	faults := failurelog.New(c.Log, "cannot mirror the active gateway's data; retrying", "mirroring the active gateway's data")
 	standby := mirror.Standby{Source: active.Disk, Timeout: c.cfg.Election.Timeout, Log: c.Log, Stores: map[string]mirror.Store{
-		border.MirrorKind: border.Mirrors(c.cfg.Dir, c.Log),
-		stream.MirrorKind: stream.Mirrors(c.cfg.Streams.Dir, c.Log),
-		depot.MirrorKind:  replicas.Mirrors(),
+		border.MirrorKind:        border.Mirrors(c.cfg.Dir, c.Log),
+		stream.MirrorKind:        stream.Mirrors(c.cfg.Streams.Dir, c.Log),
+		remotereplica.MirrorKind: replicas.Mirrors(),
 	}}
 	for try := 0; ; try++ {
 		conn, err := dialSite(ctx, c.store, c.cfg.StateTLS, active, siteRequest{Do: doMirror, From: c.self, Term: active.Term})

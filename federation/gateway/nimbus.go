@@ -12,8 +12,8 @@ import (
 	"os"
 	"strings"
 
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/leader"
 )
@@ -57,16 +57,16 @@ func (g *Gateway) withNimbus(ctx context.Context, do func(localNimbus) error) er
 }
 
 // applyStep has Nimbus carry out a step and store its result.
-func (n localNimbus) applyStep(ctx context.Context, step span.Step) error {
-	_, err := span.StepCall().Ask(ctx, n.NimbusClient, span.Proved[span.Step]{Proof: n.proof, Request: step})
+func (n localNimbus) applyStep(ctx context.Context, step multisite.Step) error {
+	_, err := multisite.StepCall().Ask(ctx, n.NimbusClient, multisite.Proved[multisite.Step]{Proof: n.proof, Request: step})
 	return err
 }
 
 // requestSlide asks Nimbus for a slide, with the same call that "gust slide" makes.
-func (g *Gateway) requestSlide(ctx context.Context, r span.Slide) error {
+func (g *Gateway) requestSlide(ctx context.Context, r multisite.Slide) error {
 	r.GatewayTerm = g.termNumber()
 	return g.withNimbus(ctx, func(nimbus localNimbus) error {
-		_, err := span.SlideCall().Ask(ctx, nimbus.NimbusClient, r)
+		_, err := multisite.SlideCall().Ask(ctx, nimbus.NimbusClient, r)
 		return err
 	})
 }

@@ -15,9 +15,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
@@ -101,7 +101,7 @@ func (g *Gateway) announceUnconfirmed(host string, count int) {
 func (g *Gateway) notify(kind cluster.EventKind, why string) {
 	g.Log.Info("the site's gateways have changed", zap.String("kind", string(kind)), zap.String("why", why))
 	select {
-	case g.term.notices <- span.Notice{Kind: string(kind), Host: g.term.self.Host, Why: why}:
+	case g.term.notices <- multisite.Notice{Kind: string(kind), Host: g.term.self.Host, Why: why}:
 	default:
 	}
 }
@@ -114,7 +114,7 @@ func (g *Gateway) sendNotices(ctx context.Context) {
 			return
 		case notice := <-g.term.notices:
 			record := func(nimbus localNimbus) error {
-				return nimbus.applyStep(ctx, span.Step{Do: span.Record, Notice: notice})
+				return nimbus.applyStep(ctx, multisite.Step{Do: multisite.RecordNotice, Notice: notice})
 			}
 			for g.withNimbus(ctx, record) != nil {
 				if clock.Wait(ctx, retryPause) != nil {

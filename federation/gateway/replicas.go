@@ -17,10 +17,10 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/federation/depot"
+	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/federation/remotereplica"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
@@ -34,7 +34,7 @@ const (
 // runReplicaStore starts the remote replica store once it is needed or if its directory already exists. An elected gateway
 // always starts it, because another gateway may have used it. It starts a new one whenever the store's port or disk has failed.
 func (g *Gateway) runReplicaStore(ctx context.Context) {
-	cfg := depot.Config{
+	cfg := remotereplica.Config{
 		Site:        g.cfg.Site.Name,
 		Dir:         g.cfg.replicaStoreDir(),
 		Most:        g.cfg.StateBytes,
@@ -45,13 +45,13 @@ func (g *Gateway) runReplicaStore(ctx context.Context) {
 		Retain:      g.cfg.Retain,
 		Mirrors:     g.mirrors,
 		Unconfirmed: g.announceUnconfirmed,
-		Open: func(ctx context.Context, site string, hello depot.Hello) (net.Conn, error) {
-			return g.mesh.Open(ctx, site, depot.Kind, hello, new(struct{}))
+		Open: func(ctx context.Context, site string, hello remotereplica.Hello) (net.Conn, error) {
+			return g.mesh.Open(ctx, site, remotereplica.Kind, hello, new(struct{}))
 		},
 	}
 	_, statErr := os.Stat(cfg.Dir)
 	usedBefore := statErr == nil || g.term != nil
-	var state depot.GatewaysCluster = g.Cluster
+	var state remotereplica.GatewaysCluster = g.Cluster
 	if g.term != nil {
 		cfg.Ledger, state = g.siteStore.ReplicaLedger(g.term.self), fencedCluster{g.Cluster, g.siteStore}
 	}
@@ -62,7 +62,7 @@ func (g *Gateway) runReplicaStore(ctx context.Context) {
 		if !usedBefore && !slices.ContainsFunc(g.topologies(), needsReplicaStore) && !g.peerHoldsOurReplicas() {
 			continue
 		}
-		d := depot.New(cfg, state, g.Log)
+		d := remotereplica.New(cfg, state, g.Log)
 		g.replicaStore.Store(d)
 		if err := d.Run(ctx); ctx.Err() == nil {
 			g.Log.Error("keyed states do not pass between sites because the remote replica store has failed; restarting it", zap.Error(err))
@@ -77,18 +77,18 @@ type fencedCluster struct {
 	store *sitestore.Store
 }
 
-// SetDepotPort implements depot.GatewaysCluster.
+// SetDepotPort implements remotereplica.GatewaysCluster.
 func (c fencedCluster) SetDepotPort(ctx context.Context, port int) error {
 	return c.store.SetReplicaStorePort(ctx, port)
 }
 
-func needsReplicaStore(s span.Span) bool { return s.Plan.Placement.MovesStates() }
+func needsReplicaStore(s multisite.Record) bool { return s.Plan.Placement.MovesStates() }
 
 // peerHoldsOurReplicas reports whether a peer stores replicas of this site's states. Supervisors can fetch those only through
 // the port of the local remote replica store.
 func (g *Gateway) peerHoldsOurReplicas() bool {
 	for _, reported := range g.allHoldings() {
-		if slices.ContainsFunc(reported.Holdings, func(h span.Holding) bool { return h.For == g.cfg.Site.Name }) {
+		if slices.ContainsFunc(reported.Holdings, func(h multisite.Holding) bool { return h.For == g.cfg.Site.Name }) {
 			return true
 		}
 	}
@@ -99,14 +99,14 @@ func (cfg Config) replicaStoreDir() string { return cfg.Dir + "-states" }
 
 // receiveState hands a peer's replication stream, or its request to restore a state, to the remote replica store.
 func (g *Gateway) receiveState(ctx context.Context, c *sites.Call) error {
-	var hello depot.Hello
+	var hello remotereplica.Hello
 	if err := c.Question(&hello); err != nil {
 		return err
 	}
-	if hello.Restore != (depot.Origin{}) && g.term == nil {
+	if hello.Restore != (remotereplica.Origin{}) && g.term == nil {
 		// Without the directory, no store has ever run here and none may ever start. The peer must not wait for one.
 		if _, err := os.Stat(g.cfg.replicaStoreDir()); errors.Is(err, fs.ErrNotExist) {
-			return depot.ErrNoReplica
+			return remotereplica.ErrNoReplica
 		}
 	}
 	return g.replicaStore.Load().Receive(ctx, c.From.Name, hello, c, func() error { return c.Answer(struct{}{}) })
@@ -114,7 +114,7 @@ func (g *Gateway) receiveState(ctx context.Context, c *sites.Call) error {
 
 // replicaStatus returns what this site reports about a topology's keyed states: the replicas that it stores, the states that
 // are leaving in a slide, and whether it wants replicas in its standby site.
-func (g *Gateway) replicaStatus(s span.Span) span.Keeping {
+func (g *Gateway) replicaStatus(s multisite.Record) multisite.Keeping {
 	k := g.replicaStore.Load().Keeping(s)
 	k.Wish = s.Copy != "" && len(s.Keyed[g.cfg.Site.Name]) > 0
 	return k
@@ -122,7 +122,7 @@ func (g *Gateway) replicaStatus(s span.Span) span.Keeping {
 
 // addReplicaStatus adds the status of a member's replicas to its entry in the site report. A peer's status is limited in size,
 // and to states that the topology can have. The caller holds mu.
-func (g *Gateway) addReplicaStatus(s span.Span, part *span.Part) {
+func (g *Gateway) addReplicaStatus(s multisite.Record, part *multisite.Part) {
 	if at := s.Plan.Placement; part.Site == g.cfg.Site.Name {
 		part.Copies = g.replicaStatus(s).Copies
 		part.Bringing, part.Brought, part.Why = at.Bringing != nil, at.Brought, at.Why
@@ -131,7 +131,7 @@ func (g *Gateway) addReplicaStatus(s span.Span, part *span.Part) {
 		}
 		return
 	}
-	replicas, size := map[int32]span.Copy{}, 0
+	replicas, size := map[int32]multisite.Replica{}, 0
 	for task, c := range g.peerViews[part.Site].Keeping[s.ID].Copies {
 		size += len(fmt.Sprintf("%+q", []any{c.Tenure, c.States, c.Promised, c.Why})) + 80
 		if size > maxReplicaStatusBytes/len(g.topologies()) {

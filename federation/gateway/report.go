@@ -16,8 +16,8 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/internal/sys/room"
 )
@@ -59,7 +59,7 @@ func (g *Gateway) report() sitestore.Report {
 	r := sitestore.Report{
 		Site: g.cfg.Site.Name, Time: time.Now().UnixMilli(), Peers: g.mesh.Status(),
 		Gateways: g.gatewayStatus(), Disk: g.disk(),
-		Flows: []span.Flow{}, Parts: []span.Part{}, Terms: map[string]span.Terms{},
+		Flows: []multisite.Flow{}, Parts: []multisite.Part{}, Terms: map[string]multisite.Terms{},
 	}
 	g.describeSite(&r)
 	unsynced := slices.ContainsFunc(r.Gateways, func(s sitestore.GatewayStatus) bool { return s.Role != roleActive && !s.InSync })
@@ -86,7 +86,7 @@ func (g *Gateway) report() sitestore.Report {
 		for _, site := range s.Plan.Placement.Members {
 			view := g.peerViews[site]
 			_, up := r.Terms[site]
-			part := span.Part{
+			part := multisite.Part{
 				Topology: s.ID, Home: s.Home, Site: site, Tasks: s.Plan.TasksIn(site),
 				Flows: view.Flows[s.ID], Stale: !up, Refused: view.Refused[s.ID], Trouble: view.Troubles[s.ID],
 			}
@@ -112,7 +112,7 @@ func (g *Gateway) report() sitestore.Report {
 // sent, because the flow also says why a member has refused its site part. It includes this site only while buffered tuples
 // wait for a task that has slid here, or are left of an earlier version. A dataflow has only the flows that give a reason. The
 // caller holds mu.
-func (g *Gateway) flows(s span.Span) (all []span.Flow) {
+func (g *Gateway) flows(s multisite.Record) (all []multisite.Flow) {
 	for _, site := range s.Plan.Placement.Members {
 		f, fault := g.traffic(s, site)
 		view := g.peerViews[site]
@@ -133,12 +133,12 @@ func (g *Gateway) flows(s span.Span) (all []span.Flow) {
 
 // truncateView limits the parts of a peer's view that the site report quotes to the size that a correct peer would send, so
 // that no peer can make the report too large to store.
-func truncateView(v span.View, spans []span.Span) span.View {
+func truncateView(v multisite.View, records []multisite.Record) multisite.View {
 	short := func(text string) string { return fmt.Sprintf("%.500s", text) }
 	v.Terms.Standby = short(v.Terms.Standby)
 	original := v
-	v.Refused, v.Flows, v.Troubles = map[string]string{}, map[string][]span.Flow{}, map[string]span.Trouble{}
-	for _, s := range spans {
+	v.Refused, v.Flows, v.Troubles = map[string]string{}, map[string][]multisite.Flow{}, map[string]multisite.Trouble{}
+	for _, s := range records {
 		trouble := original.Troubles[s.ID]
 		trouble.Why = short(trouble.Why)
 		v.Troubles[s.ID] = trouble

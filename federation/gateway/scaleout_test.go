@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology/scaleout"
@@ -25,7 +25,7 @@ func TestScaleOutEndsWhereItWouldDoHarm(t *testing.T) {
 		},
 		"behind the tuples of split": func(t *testing.T, eu *site, id string) {
 			t.Helper()
-			r := span.Slide{Topology: id, Component: "split", To: "us", DryRun: true}
+			r := multisite.Slide{Topology: id, Component: "split", To: "us", DryRun: true}
 			nimbustest.Until(t, "the terms of us", func() bool { return eu.gateway.requestSlide(t.Context(), r) == nil })
 			r.DryRun = false
 			must(t, eu.gateway.requestSlide(t.Context(), r))

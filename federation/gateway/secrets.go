@@ -14,7 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/stream"
 	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/localstate"
@@ -86,7 +86,7 @@ func (g *Gateway) storedConf(ctx context.Context, id string) (config.Conf, error
 
 // workerGuard returns the protection of the connections between a border and its workers. The key stores are those of the gateway's own
 // conf, so that a submitter cannot make the gateway use a file.
-func (g *Gateway) workerGuard(ctx context.Context, s span.Span) (client, server workerauth.Secure, _ error) {
+func (g *Gateway) workerGuard(ctx context.Context, s multisite.Record) (client, server workerauth.Secure, _ error) {
 	conf := config.Merge(g.cfg.WorkerTLS, config.Conf{
 		config.StormMessagingNettyAuthentication: s.Authenticated, config.StormMessagingNettyTlsEnable: s.Encrypted,
 	})

@@ -56,7 +56,7 @@ func TestASitePartHasThisSitesUserAndSecrets(t *testing.T) {
 	if account.Secret == "" || account.Secret == atHome.Secret || atHome.Secret != "of:eu" || atHome.Site != "" {
 		t.Errorf("the account in us is %+v, and in eu %+v", account, atHome)
 	}
-	if own, err := sitestore.New(eu.State).Span(ctx, summary.ID); err != nil || own.Encrypted || !record.Encrypted {
+	if own, err := sitestore.New(eu.State).Topology(ctx, summary.ID); err != nil || own.Encrypted || !record.Encrypted {
 		t.Errorf("each site must follow its own setting for TLS: %v", err)
 	}
 

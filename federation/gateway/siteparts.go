@@ -6,7 +6,7 @@
 // The member starts the transfer when the home's view offers a topology that it lacks, or a newer revision of its files:
 //
 //  1. The member opens a stream and sends the topology id. The home checks that it offers the topology to that site.
-//  2. The home sends the site part's description (span.Share) as JSON. The member's gateway uploads it to its Nimbus's inbox.
+//  2. The home sends the site part's description (multisite.SitePart) as JSON. The member's gateway uploads it to its Nimbus's inbox.
 //  3. The member's Nimbus checks the description, and answers with the indexes and sizes of the files that it needs.
 //  4. The member sends each index as a big-endian uint16, and uploads the file that it gets in reply. It repeats steps 3 and 4
 //     until Nimbus needs nothing more and has stored the topology.
@@ -27,8 +27,8 @@ import (
 	"io"
 	"time"
 
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/span"
 )
 
 // A file is uploaded to Nimbus's inbox in chunks of fileChunk bytes. Each chunk has chunkTimeout to cross between the sites.
@@ -42,7 +42,7 @@ const alreadyFetching = "is already fetching another topology"
 
 // serveSitePart is the home's end of a transfer.
 func (g *Gateway) serveSitePart(ctx context.Context, c *sites.Call) error {
-	to := span.Addressee{Site: c.From.Name}
+	to := multisite.Addressee{Site: c.From.Name}
 	if err := c.Question(&to.ID); err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (g *Gateway) serveSitePart(ctx context.Context, c *sites.Call) error {
 		return fmt.Errorf("site %s %s", to.Site, alreadyFetching)
 	}
 	return g.withNimbus(ctx, func(nimbus localNimbus) error {
-		parcel, err := span.ShareCall().Ask(ctx, nimbus.NimbusClient, span.Proved[span.Addressee]{Proof: nimbus.proof, Request: to})
+		parcel, err := multisite.SitePartCall().Ask(ctx, nimbus.NimbusClient, multisite.Proved[multisite.Addressee]{Proof: nimbus.proof, Request: to})
 		if err != nil {
 			return err
 		}
@@ -102,21 +102,21 @@ func (n localNimbus) sendFile(ctx context.Context, c *sites.Call, session string
 
 // fetchSitePart is the member's end of a transfer. It has Nimbus delete the uploads at the end, also after a failure, because a
 // peer could otherwise fill the inbox by repeating a failing transfer.
-func (g *Gateway) fetchSitePart(ctx context.Context, nimbus localNimbus, step span.Step) (err error) {
+func (g *Gateway) fetchSitePart(ctx context.Context, nimbus localNimbus, step multisite.Step) (err error) {
 	stream, err := g.mesh.Open(ctx, step.Peer, sitePartKind, step.ID, new(struct{}))
 	if err != nil {
 		return fmt.Errorf("fetch the topology from its home site: %w", err)
 	}
 	defer stream.End()
-	d := span.Delivery{Peer: step.Peer, ID: step.ID, Files: map[int]string{}}
+	d := multisite.Delivery{Peer: step.Peer, ID: step.ID, Files: map[int]string{}}
 	deliver := func() (map[int]int64, error) {
-		return span.DeliveryCall().Ask(ctx, nimbus.NimbusClient, span.Proved[span.Delivery]{Proof: nimbus.proof, Request: d})
+		return multisite.DeliveryCall().Ask(ctx, nimbus.NimbusClient, multisite.Proved[multisite.Delivery]{Proof: nimbus.proof, Request: d})
 	}
 	defer func() {
 		d.Over = true
 		_, _ = deliver() // if this fails, the inbox cleaner deletes the uploads later
 	}()
-	if d.Share, err = nimbus.fetchFile(ctx, stream, span.MaxText); err != nil {
+	if d.Share, err = nimbus.fetchFile(ctx, stream, multisite.MaxText); err != nil {
 		return fmt.Errorf("fetch the topology from its home site: %w", err)
 	}
 	for {

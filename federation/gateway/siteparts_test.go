@@ -18,8 +18,8 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -135,7 +135,7 @@ func TestCredentialsGoOnlyToTrustedSites(t *testing.T) {
 	}
 }
 
-func TestAHomeThatLiesAboutItsShare(t *testing.T) {
+func TestAHomeThatLiesAboutItsSitePart(t *testing.T) {
 	t.Parallel()
 	eu, us := startPair(t, "run")
 	us.stop()
@@ -143,7 +143,7 @@ func TestAHomeThatLiesAboutItsShare(t *testing.T) {
 	id := eu.submit(t, 1)
 	ofEU, err := sitestore.New(eu.State).GatewayProof(ctx)
 	ofUS, err2 := sitestore.New(us.State).GatewayProof(ctx)
-	parcel, err3 := span.ShareCall().Ask(ctx, eu.Client(t), span.Proved[span.Addressee]{Proof: ofEU, Request: span.Addressee{ID: id, Site: "us"}})
+	parcel, err3 := multisite.SitePartCall().Ask(ctx, eu.Client(t), multisite.Proved[multisite.Addressee]{Proof: ofEU, Request: multisite.Addressee{ID: id, Site: "us"}})
 	must(t, err, err2, err3)
 	honest := download(ctx, t, eu.Client(t), parcel.Session)
 	upload := func(content []byte) string {
@@ -154,34 +154,34 @@ func TestAHomeThatLiesAboutItsShare(t *testing.T) {
 		must(t, member.FinishFileUpload(ctx, location))
 		return location
 	}
-	code := upload([]byte(getBlob(t, eu.Client(t), parcel.Keys[span.CodeFile])))
-	names := func(blobs string, files int) func(*span.Share) {
-		return func(s *span.Share) {
+	code := upload([]byte(getBlob(t, eu.Client(t), parcel.Keys[multisite.CodeFile])))
+	names := func(blobs string, files int) func(*multisite.SitePart) {
+		return func(s *multisite.SitePart) {
 			var conf map[string]json.RawMessage
 			must(t, json.Unmarshal(s.Conf, &conf))
 			maps.Copy(conf, map[string]json.RawMessage{config.TopologyBlobstoreMap: []byte(blobs)})
 			s.Conf, _ = json.Marshal(conf)
-			s.Files = append(s.Files, make([]span.File, files)...)
+			s.Files = append(s.Files, make([]multisite.File, files)...)
 		}
 	}
 	putBlob(t, member, "secret", "of us")
-	for want, lie := range map[string]func(*span.Share){
+	for want, lie := range map[string]func(*multisite.SitePart){
 		"names 1 blobs, but its site part has 0": names(`{"secret": {}}`, 0),
 		"is not a plain file name":               names(`{"a": {"localname": "../../x"}}`, 1),
 		"Key not found":                          names(`{"../a": {"localname": "x"}}`, 1),
 		"5 MB of JARs":                           names(`{"a": {"ballast": "`+strings.Repeat("x", 4<<20)+`"}}`, 1),
-		"at most 500":                            names(`{}`, span.MostBlobs+1),
-		"file of -1 bytes":                       func(s *span.Share) { s.Files[span.JarFile].Size = -1 },
-		"which grants it 3":                      func(s *span.Share) { s.Files[span.JarFile].Size = 1 << 30 },
-		"not as announced":                       func(s *span.Share) { s.Files[span.CodeFile].Size++ },
+		"at most 500":                            names(`{}`, multisite.MaxBlobs+1),
+		"file of -1 bytes":                       func(s *multisite.SitePart) { s.Files[multisite.JarFile].Size = -1 },
+		"which grants it 3":                      func(s *multisite.SitePart) { s.Files[multisite.JarFile].Size = 1 << 30 },
+		"not as announced":                       func(s *multisite.SitePart) { s.Files[multisite.CodeFile].Size++ },
 	} {
-		var share span.Share
-		must(t, json.Unmarshal(honest, &share))
-		lie(&share)
-		text, err := json.Marshal(share)
+		var part multisite.SitePart
+		must(t, json.Unmarshal(honest, &part))
+		lie(&part)
+		text, err := json.Marshal(part)
 		must(t, err)
-		d := span.Delivery{Peer: "eu", ID: id, Share: upload(text), Files: map[int]string{span.CodeFile: code}}
-		if _, err := span.DeliveryCall().Ask(ctx, member, span.Proved[span.Delivery]{Proof: ofUS, Request: d}); !strings.Contains(fmt.Sprint(err), want) {
+		d := multisite.Delivery{Peer: "eu", ID: id, Share: upload(text), Files: map[int]string{multisite.CodeFile: code}}
+		if _, err := multisite.DeliveryCall().Ask(ctx, member, multisite.Proved[multisite.Delivery]{Proof: ofUS, Request: d}); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: %v", want, err)
 		}
 	}

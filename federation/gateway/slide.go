@@ -9,7 +9,7 @@
 //  2. Invitation. A target that is not yet a member becomes one, fetches its site part (siteparts.go) and reports its free
 //     slots (slots.go).
 //  3. Announcement. Nimbus stores a placement with Bringing. The tasks keep running, and the primary of each of their states
-//     replicates it to the target's remote replica store (send.go in federation/depot). A replica that is in sync under the
+//     replicates it to the target's remote replica store (send.go in federation/remotereplica). A replica that is in sync under the
 //     current placement is reported as promised, but may still fall behind.
 //  4. Synchronous phase. When the target reports a promise for every state that the source lists, driveSlides has a placement
 //     with Bringing.Copied stored. Commits now wait for the replicas without a time limit.
@@ -20,7 +20,7 @@
 //     reschedules, and the target's replica store refuses further changes, which fences the old primaries.
 //  7. Re-routing. Each gateway replaces the topology's border, which moves the buffered tuples to their new channels
 //     (borders.go).
-//  8. Arrival. Each new primary fills its state from the replica before the task may open it (arrive.go in federation/depot).
+//  8. Arrival. Each new primary fills its state from the replica before the task may open it (arrive.go in federation/remotereplica).
 //
 // The invariant is that a state never has two primaries that can answer commits, and that the new primary has every commit that
 // the old one answered. The order matters for three reasons. The long transfer happens in step 3, where a slow or lost target
@@ -50,7 +50,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/time/rate"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/thrift/extension"
 )
@@ -59,7 +59,7 @@ import (
 // a running slide because the target seems unreachable.
 const startupGrace = 3 * time.Second
 
-// driveSlides advances the slides of the topologies whose home is this site. It asks Span.Next whether the members' views allow
+// driveSlides advances the slides of the topologies whose home is this site. It asks Record.Next whether the members' views allow
 // the next placement, and has Nimbus store it. Span.Next also names the standby sites that are to store replicas.
 func (g *Gateway) driveSlides(ctx context.Context) {
 	logLimit := rate.Sometimes{Interval: time.Minute}
@@ -68,7 +68,7 @@ func (g *Gateway) driveSlides(ctx context.Context) {
 	began := time.Now()
 	for clock.Wait(ctx, statesPollInterval) == nil {
 		seen := map[[2]string]time.Time{}
-		var views map[string]span.View
+		var views map[string]multisite.View
 		for _, s := range g.topologies() {
 			if s.Home != g.cfg.Site.Name || s.Plan.Placement.Bringing == nil && len(s.Keyed) == 0 {
 				continue
@@ -96,25 +96,25 @@ func (g *Gateway) driveSlides(ctx context.Context) {
 
 // storePlacement has Nimbus store the next placement of s. If the leader refuses it, it abandons a slide that is not yet
 // decided. A failure of Nimbus itself abandons nothing, and the next leader is asked for the same placement.
-func (g *Gateway) storePlacement(ctx context.Context, s span.Span, next span.Placement) error {
+func (g *Gateway) storePlacement(ctx context.Context, s multisite.Record, next multisite.Placement) error {
 	return g.withNimbus(ctx, func(nimbus localNimbus) error {
-		err := nimbus.applyStep(ctx, span.Step{Do: span.Place, ID: s.ID, Placement: next})
+		err := nimbus.applyStep(ctx, multisite.Step{Do: multisite.Place, ID: s.ID, Placement: next})
 		refusal, answered := errors.AsType[*extension.Error](err)
 		refused := answered && refusal.Code != extension.Unavailable && refusal.Code != extension.Failed
 		if at := s.Plan.Placement; refused && at.Bringing != nil && !at.Decided() {
-			return nimbus.applyStep(ctx, span.Step{Do: span.Place, ID: s.ID, Placement: s.GiveUp(err.Error())})
+			return nimbus.applyStep(ctx, multisite.Step{Do: multisite.Place, ID: s.ID, Placement: s.GiveUp(err.Error())})
 		}
 		return err
 	})
 }
 
-// reachableViews returns the last view of each reachable peer, and as much of this site's own view as Span.Next needs.
-func (g *Gateway) reachableViews() map[string]span.View {
-	own := span.View{Placements: map[string]span.Placement{}, Keeping: map[string]span.Keeping{}, Terms: span.Terms{Standby: g.cfg.Standby}}
+// reachableViews returns the last view of each reachable peer, and as much of this site's own view as Record.Next needs.
+func (g *Gateway) reachableViews() map[string]multisite.View {
+	own := multisite.View{Placements: map[string]multisite.Placement{}, Keeping: map[string]multisite.Keeping{}, Terms: multisite.Terms{Standby: g.cfg.Standby}}
 	for _, s := range g.topologies() {
 		own.Placements[s.ID], own.Keeping[s.ID] = s.Plan.Placement, g.replicaStatus(s)
 	}
-	views := map[string]span.View{g.cfg.Site.Name: own}
+	views := map[string]multisite.View{g.cfg.Site.Name: own}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, peer := range g.mesh.Status() {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -26,7 +26,7 @@ import (
 
 // requireRefusal waits until the dry run of a slide is refused for the given reason, and then checks that the real slide fails
 // too.
-func (s *site) requireRefusal(t *testing.T, r span.Slide, why string) {
+func (s *site) requireRefusal(t *testing.T, r multisite.Slide, why string) {
 	t.Helper()
 	r.Topology, r.DryRun = "words", true
 	nimbustest.Until(t, why, func() bool { return strings.Contains(fmt.Sprint(s.gateway.requestSlide(t.Context(), r)), why) })
@@ -61,7 +61,7 @@ func TestAComponentStaysWhileItsStateIsNotReplicated(t *testing.T) {
 		return len(keyed["eu"]) > 0 && len(keyed["us"]) > 0
 	})
 	before := eu.awaitSitePart(t, id).Plan.Placement.Sites
-	must(t, eu.gateway.requestSlide(t.Context(), span.Slide{Topology: id, Component: "count", To: "eu"}))
+	must(t, eu.gateway.requestSlide(t.Context(), multisite.Slide{Topology: id, Component: "count", To: "eu"}))
 	nimbustest.Until(t, "us to list a state that no supervisor sends", func() bool { return len(eu.gateway.reachableViews()["us"].Keeping[id].Leaving) == 1 })
 	us.stop()
 	nimbustest.Until(t, "the slide to be given up", func() bool { return eu.awaitSitePart(t, id).Plan.Placement.Bringing == nil })
@@ -72,8 +72,8 @@ func TestAComponentStaysWhileItsStateIsNotReplicated(t *testing.T) {
 	eu.StopNimbus()
 	eu.StartNimbus(t, nil)
 	eu.start(t, nil)
-	eu.requireRefusal(t, span.Slide{From: "us", To: "eu"}, "site eu has no complete replica")
-	must(t, eu.gateway.requestSlide(t.Context(), span.Slide{Topology: id, Component: "split", To: "eu"})) // split has no state in us
+	eu.requireRefusal(t, multisite.Slide{From: "us", To: "eu"}, "site eu has no complete replica")
+	must(t, eu.gateway.requestSlide(t.Context(), multisite.Slide{Topology: id, Component: "split", To: "eu"})) // split has no state in us
 }
 
 func TestASlideWaitsForTheNewsOfAState(t *testing.T) {
@@ -83,7 +83,7 @@ func TestASlideWaitsForTheNewsOfAState(t *testing.T) {
 	words.Bolts["count"].BoltObject = &storm.ComponentObject{SerializedJava: []byte("org.apache.storm.topology.StatefulBoltExecutor")}
 	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{config.GustTopologySites: map[string]any{"count": "us"}}, words)
 	us.openState(t, id, "count")
-	must(t, eu.gateway.requestSlide(t.Context(), span.Slide{Topology: id, Component: "count", To: "eu"}))
+	must(t, eu.gateway.requestSlide(t.Context(), multisite.Slide{Topology: id, Component: "count", To: "eu"}))
 	if at := eu.awaitSitePart(t, id).Plan.Placement; at.Bringing == nil {
 		t.Errorf("its state is not copied: %+v", at)
 	}
@@ -103,12 +103,12 @@ func TestAStateThatWasLeftBehindIsNotFoundInSilence(t *testing.T) {
 	nimbustest.Until(t, "Nimbus to be ready again", us.Ready)
 	slid := us.awaitSitePart(t, id).Plan.Placement
 	c, _ := us.awaitSitePart(t, id).Plan.Component("count")
-	slid.Number, slid.Sites["count"], slid.Came = 1, []string{"eu"}, map[int32]span.Arrival{c.First: {Version: "0.1"}}
+	slid.Number, slid.Sites["count"], slid.Came = 1, []string{"eu"}, map[int32]multisite.Arrival{c.First: {Version: "0.1"}}
 	must(t, us.adoptPlacement(t, id, slid))
 	left := func(site string) {
 		nimbustest.Until(t, "a state that has left for "+site, func() bool {
-			words, _, err := statestore.New(us.State).Records(ctx)
-			return err == nil && len(words) == 1 && words[0].Left == site
+			records, _, err := statestore.New(us.State).Records(ctx)
+			return err == nil && len(records) == 1 && records[0].Left == site
 		})
 	}
 	left("eu")
@@ -159,23 +159,23 @@ func TestASitePartFindsOnlyTheStatesOfItsHome(t *testing.T) {
 }
 
 // awaitSitePart waits until Nimbus has stored its site part of the topology "words", and returns the record.
-func (s *site) awaitSitePart(t *testing.T, id string) *span.Span {
+func (s *site) awaitSitePart(t *testing.T, id string) *multisite.Record {
 	t.Helper()
 	client := s.Client(t)
 	nimbustest.Until(t, "the site part", func() bool {
 		_, err := client.GetTopologySummaryByName(t.Context(), "words")
 		return err == nil
 	})
-	record, err := sitestore.New(s.State).Span(t.Context(), id)
+	record, err := sitestore.New(s.State).Topology(t.Context(), id)
 	must(t, err)
 	return record
 }
 
 // adoptPlacement gives Nimbus a placement as if it had come in the view of eu.
-func (s *site) adoptPlacement(t *testing.T, id string, p span.Placement) error {
+func (s *site) adoptPlacement(t *testing.T, id string, p multisite.Placement) error {
 	t.Helper()
 	return s.gateway.withNimbus(t.Context(), func(own localNimbus) error {
-		return own.applyStep(t.Context(), span.Step{Do: span.Follow, Peer: "eu", ID: id, Placement: p})
+		return own.applyStep(t.Context(), multisite.Step{Do: multisite.Follow, Peer: "eu", ID: id, Placement: p})
 	})
 }
 
@@ -185,7 +185,7 @@ func TestNothingSlidesToASiteWhoseQuotaIsUsed(t *testing.T) {
 		conf := config.Conf{config.GustTopologySites: map[string]any{"*": site}, config.TopologyWorkers: int64(2)}
 		nimbustest.Submit(t, eu.Client(t), name, conf, nimbustest.WordCount(1, 1, 1))
 	}
-	eu.requireRefusal(t, span.Slide{Component: "count", To: "us"}, "4 workers in site us, which grants it 2")
+	eu.requireRefusal(t, multisite.Slide{Component: "count", To: "us"}, "4 workers in site us, which grants it 2")
 }
 
 func TestASecondEngineCountsAgainstTheQuota(t *testing.T) {
@@ -196,7 +196,7 @@ func TestASecondEngineCountsAgainstTheQuota(t *testing.T) {
 	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{
 		config.GustTopologySites: map[string]any{"split": "us"}, config.TopologyAckerExecutors: int64(0),
 	}, words)
-	r := span.Slide{Component: "count", To: "us"}
+	r := multisite.Slide{Component: "count", To: "us"}
 	forced, err := us.awaitSitePart(t, id).Slide("eu", r)
 	must(t, err)
 	eu.requireRefusal(t, r, "which grants it 1")
@@ -204,7 +204,7 @@ func TestASecondEngineCountsAgainstTheQuota(t *testing.T) {
 		t.Errorf("a home that does not care: %v", err)
 	}
 	must(t, us.Client(t).KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
-	eu.requireRefusal(t, span.Slide{Component: "spout", To: "us"}, killedThere)
+	eu.requireRefusal(t, multisite.Slide{Component: "spout", To: "us"}, killedThere)
 }
 
 func TestInventedMembersTakeOnePort(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
@@ -36,7 +36,7 @@ func (g *Gateway) pollFreeSlots(ctx context.Context) {
 			}
 		}
 		var slots *int
-		var room *span.Room
+		var room *multisite.Room
 		pause = viewInterval
 		if idle || target && byResources {
 			pause = sitestore.ReportInterval
@@ -69,13 +69,13 @@ func (g *Gateway) schedulesByResources(ctx context.Context) (bool, error) {
 }
 
 // freeSlots asks Nimbus for the number of free slots and for the free resources. Both are nil if Nimbus does not answer.
-func (g *Gateway) freeSlots(ctx context.Context) (free *int, room *span.Room) {
+func (g *Gateway) freeSlots(ctx context.Context) (free *int, room *multisite.Room) {
 	_ = g.withNimbus(ctx, func(nimbus localNimbus) error {
 		info, err := nimbus.GetClusterInfo(ctx)
 		if err != nil {
 			return err
 		}
-		free, room = new(int), &span.Room{}
+		free, room = new(int), &multisite.Room{}
 		for _, s := range info.Supervisors {
 			*free += max(int(s.NumWorkers-s.NumUsedWorkers), 0)
 			room.MemoryMB += max(cmp.Or(s.TotalResources["memory.mb"], s.TotalResources["supervisor.memory.capacity.mb"])-s.GetUsedMem(), 0)

@@ -28,7 +28,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/border"
-	"github.com/gust-stream/gust/federation/depot"
+	"github.com/gust-stream/gust/federation/remotereplica"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream"
@@ -151,7 +151,7 @@ func readAnswer(conn net.Conn) (siteAnswer, error) {
 }
 
 // keepHandingOver hands over the data on this disk, until none is left or ctx ends.
-func (c *candidate) keepHandingOver(ctx context.Context, active sitestore.ActiveGateway, store *depot.Depot) {
+func (c *candidate) keepHandingOver(ctx context.Context, active sitestore.ActiveGateway, store *remotereplica.Store) {
 	faults := failurelog.New(c.Log, "cannot hand this gateway's data over to the active gateway; keeping it and retrying", "handed over this gateway's data")
 	dial := func(do, topology string) func() (net.Conn, error) {
 		return func() (net.Conn, error) {

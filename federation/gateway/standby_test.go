@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/federation/stream"
 	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -46,7 +46,7 @@ func (s *site) awaitRole(t *testing.T, role string) (active *Gateway) {
 		active = s.gateway.candidate.active()
 		return s.gateway.Started() && (active != nil) == (role == roleActive)
 	})
-	if standby := s.gateway.Facts().Standby; standby != (role == roleStandby) {
+	if standby := s.gateway.MetricsSnapshot().Standby; standby != (role == roleStandby) {
 		t.Errorf("in the role %s, the metrics say that it is a standby: %t", role, standby)
 	}
 	return active
@@ -130,8 +130,8 @@ func TestAStandbyGatewayTakesOver(t *testing.T) {
 		t.Errorf("its report: %v", err)
 	}
 	for _, err := range []error{
-		replaced.withNimbus(ctx, func(n localNimbus) error { return n.applyStep(ctx, span.Step{Do: span.Record}) }),
-		replaced.requestSlide(ctx, span.Slide{Topology: id, From: "us", To: "eu"}),
+		replaced.withNimbus(ctx, func(n localNimbus) error { return n.applyStep(ctx, multisite.Step{Do: multisite.RecordNotice}) }),
+		replaced.requestSlide(ctx, multisite.Slide{Topology: id, From: "us", To: "eu"}),
 	} {
 		if extension.CodeOf(err) != extension.Denied {
 			t.Errorf("its call of Nimbus: %v", err)
@@ -282,8 +282,8 @@ func TestASlideOutlastsTheNimbusOfAMember(t *testing.T) {
 	us.openState(t, id, "count")
 	nimbustest.Until(t, "the state to be known", func() bool { return len(eu.awaitSitePart(t, id).Keyed["us"]) > 0 })
 	us.StopNimbus()
-	r := span.Slide{Topology: id, Component: "count", Tasks: 1, To: "eu", Request: "once"}
-	slid, err := span.SlideCall().Ask(t.Context(), eu.Client(t), r)
+	r := multisite.Slide{Topology: id, Component: "count", Tasks: 1, To: "eu", Request: "once"}
+	slid, err := multisite.SlideCall().Ask(t.Context(), eu.Client(t), r)
 	must(t, err)
 
 	// The member has seen the announcement and failed to store it, and must not report that as a refusal.
@@ -299,7 +299,7 @@ func TestASlideOutlastsTheNimbusOfAMember(t *testing.T) {
 	}
 	eu.StopNimbus()
 	eu.StartNimbus(t, nil)
-	again, err := span.SlideCall().Ask(t.Context(), eu.Client(t), r)
+	again, err := multisite.SlideCall().Ask(t.Context(), eu.Client(t), r)
 	if must(t, err); again.Placement.Version() != slid.Placement.Version() {
 		t.Errorf("a repeated request leads to placement %s after %s", again.Placement.Version(), slid.Placement.Version())
 	}

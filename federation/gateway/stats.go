@@ -21,8 +21,8 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/time/rate"
 
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -39,26 +39,26 @@ type statsExchange struct {
 	// ownMu guards own, which caches this site's statistics by topology id. It is held while they are read from the cluster state,
 	// so that concurrent requests share one read.
 	ownMu sync.Mutex
-	own   map[string]span.Stats
-	// freshness maps a peer's name to a map[string]span.Heard by topology id. The inner maps are never changed in place.
+	own   map[string]multisite.Stats
+	// freshness maps a peer's name to a map[string]multisite.Heard by topology id. The inner maps are never changed in place.
 	freshness sync.Map
 }
 
 // freshnessOf reports when a peer's statistics of a topology were last confirmed, and whether they are partial.
-func (x *statsExchange) freshnessOf(peer, id string) span.Heard {
+func (x *statsExchange) freshnessOf(peer, id string) multisite.Heard {
 	all, _ := x.freshness.Load(peer)
-	byID, _ := all.(map[string]span.Heard)
+	byID, _ := all.(map[string]multisite.Heard)
 	return byID[id]
 }
 
 // sharedWith returns the running topologies of which peer is a member.
-func (g *Gateway) sharedWith(peer string) []span.Span {
-	return slices.DeleteFunc(slices.Clone(g.topologies()), func(s span.Span) bool { return s.Ended || !s.Plan.Placement.Has(peer) })
+func (g *Gateway) sharedWith(peer string) []multisite.Record {
+	return slices.DeleteFunc(slices.Clone(g.topologies()), func(s multisite.Record) bool { return s.Ended || !s.Plan.Placement.Has(peer) })
 }
 
 // serveStats answers a member's request with the statistics that it does not have yet.
 func (g *Gateway) serveStats(ctx context.Context, c *sites.Call) error {
-	var q span.StatsQuestion
+	var q multisite.StatsQuestion
 	if err := c.Question(&q); err != nil {
 		return err
 	}
@@ -78,11 +78,11 @@ func (g *Gateway) serveStats(ctx context.Context, c *sites.Call) error {
 
 // ownStats returns this site's statistics of a topology. Their version is a hash of the content, so a peer can tell that
 // nothing has changed.
-func (g *Gateway) ownStats(ctx context.Context, s span.Span) (span.Stats, error) {
+func (g *Gateway) ownStats(ctx context.Context, s multisite.Record) (multisite.Stats, error) {
 	x := &g.stats
 	x.ownMu.Lock()
 	defer x.ownMu.Unlock()
-	maps.DeleteFunc(x.own, func(_ string, old span.Stats) bool {
+	maps.DeleteFunc(x.own, func(_ string, old multisite.Stats) bool {
 		return time.Since(time.UnixMilli(old.Taken)).Abs() > statsInterval/2
 	})
 	if own, ok := x.own[s.ID]; ok {
@@ -90,20 +90,20 @@ func (g *Gateway) ownStats(ctx context.Context, s span.Span) (span.Stats, error)
 	}
 	workers, err := g.ownWorkers(ctx, s.ID)
 	if err != nil {
-		return span.Stats{}, err
+		return multisite.Stats{}, err
 	}
 	componentErrors, err := g.ownErrors(ctx, s)
 	if err != nil {
-		return span.Stats{}, err
+		return multisite.Stats{}, err
 	}
-	own := s.Plan.Believe(g.cfg.Site.Name, span.Stats{Workers: workers, Errors: componentErrors, Taken: time.Now().UnixMilli()})
+	own := s.Plan.Believe(g.cfg.Site.Name, multisite.Stats{Workers: workers, Errors: componentErrors, Taken: time.Now().UnixMilli()})
 	digest := sha256.New()
 	if err := json.NewEncoder(digest).Encode([]any{own.Workers, own.Errors, own.Partial}); err != nil {
-		return span.Stats{}, err
+		return multisite.Stats{}, err
 	}
 	own.Version = hex.EncodeToString(digest.Sum(nil)[:16])
 	if x.own == nil {
-		x.own = map[string]span.Stats{}
+		x.own = map[string]multisite.Stats{}
 	}
 	x.own[s.ID] = own
 	return own, nil
@@ -111,7 +111,7 @@ func (g *Gateway) ownStats(ctx context.Context, s span.Span) (span.Stats, error)
 
 // ownWorkers lists the topology's workers in this site with their heartbeats. The order is stable, because it affects the
 // version.
-func (g *Gateway) ownWorkers(ctx context.Context, id string) ([]span.SiteWorker, error) {
+func (g *Gateway) ownWorkers(ctx context.Context, id string) ([]multisite.SiteWorker, error) {
 	a, err := g.Cluster.Assignment(ctx, id)
 	if a == nil || err != nil {
 		return nil, err
@@ -123,18 +123,18 @@ func (g *Gateway) ownWorkers(ctx context.Context, id string) ([]span.SiteWorker,
 	slotOf := func(at *storm.NodeInfo) slot { return slot{at.Node, append(slices.Clip(at.Port), 0)[0]} }
 	executors, given := map[slot][][2]int32{}, map[slot]storm.WorkerResources{}
 	for e, at := range a.ExecutorNodePort {
-		if !span.IsSiteNode(at.Node) {
+		if !multisite.IsSiteNode(at.Node) {
 			executors[slotOf(at)] = append(executors[slotOf(at)], [2]int32{int32(e[0]), int32(e[1])})
 		}
 	}
 	for at, r := range a.WorkerResources {
 		given[slotOf(at)] = *r
 	}
-	var workers []span.SiteWorker
+	var workers []multisite.SiteWorker
 	for at, list := range executors {
 		slices.SortFunc(list, func(a, b [2]int32) int { return cmp.Compare(a[0], b[0]) })
 		r := given[at]
-		w := span.SiteWorker{
+		w := multisite.SiteWorker{
 			Supervisor: at.node,
 			Host:       a.NodeHost[at.node],
 			Port:       uint16(at.port),
@@ -152,13 +152,13 @@ func (g *Gateway) ownWorkers(ctx context.Context, id string) ([]span.SiteWorker,
 		}
 		workers = append(workers, w)
 	}
-	slices.SortFunc(workers, func(a, b span.SiteWorker) int { return cmp.Compare(a.Executors[0][0], b.Executors[0][0]) })
+	slices.SortFunc(workers, func(a, b multisite.SiteWorker) int { return cmp.Compare(a.Executors[0][0], b.Executors[0][0]) })
 	return workers, nil
 }
 
 // ownErrors returns the errors that this site's workers have reported, by component. Users' code writes them, so it skips those
 // that it cannot read.
-func (g *Gateway) ownErrors(ctx context.Context, s span.Span) (map[string][]*storm.ErrorInfo, error) {
+func (g *Gateway) ownErrors(ctx context.Context, s multisite.Record) (map[string][]*storm.ErrorInfo, error) {
 	faulty, err := g.Cluster.Faulty(ctx, s.ID)
 	if err != nil {
 		return nil, err
@@ -182,9 +182,9 @@ func (g *Gateway) ownErrors(ctx context.Context, s span.Span) (map[string][]*sto
 // pollStats periodically fetches and stores a peer's statistics of every topology that both sites are members of.
 func (g *Gateway) pollStats(ctx context.Context, peer string) {
 	logLimit := rate.Sometimes{Interval: time.Minute}
-	var stored map[string]span.Stats
+	var stored map[string]multisite.Stats
 	for clock.WaitTick(ctx, statsInterval) == nil {
-		next, freshness := map[string]span.Stats{}, map[string]span.Heard{}
+		next, freshness := map[string]multisite.Stats{}, map[string]multisite.Heard{}
 		for _, s := range g.sharedWith(peer) {
 			have, known := stored[s.ID]
 			if !known {
@@ -194,13 +194,13 @@ func (g *Gateway) pollStats(ctx context.Context, peer string) {
 			at := max(have.Taken, g.stats.freshnessOf(peer, s.ID).Time)
 			if fresh, err := g.fetchStats(ctx, peer, s, have); err == nil {
 				have, at = fresh, time.Now().UnixMilli()
-			} else if at != 0 && !errors.Is(err, sites.ErrAway) && ctx.Err() == nil {
+			} else if at != 0 && !errors.Is(err, sites.ErrUnreachable) && ctx.Err() == nil {
 				logLimit.Do(func() {
 					g.Log.Warn("cannot update the statistics of another site; retrying",
 						zap.String("site", peer), zap.String("topology_id", s.ID), zap.Error(err))
 				})
 			}
-			next[s.ID], freshness[s.ID] = have, span.Heard{Time: at, Partial: have.Partial}
+			next[s.ID], freshness[s.ID] = have, multisite.Heard{Time: at, Partial: have.Partial}
 		}
 		stored = next
 		g.stats.freshness.Store(peer, freshness)
@@ -208,12 +208,12 @@ func (g *Gateway) pollStats(ctx context.Context, peer string) {
 }
 
 // fetchStats asks a peer for what has changed since have, validates the result against the placement, and stores it.
-func (g *Gateway) fetchStats(ctx context.Context, peer string, s span.Span, have span.Stats) (span.Stats, error) {
+func (g *Gateway) fetchStats(ctx context.Context, peer string, s multisite.Record, have multisite.Stats) (multisite.Stats, error) {
 	placement := s.Plan.Placement.Version()
 	if have.Placement != placement { // entries that the old placement ruled out may be valid now
 		have.Version = ""
 	}
-	var answer span.Stats
+	var answer multisite.Stats
 	stream, err := g.mesh.Open(ctx, peer, statsKind, have.Question(s.ID), &answer)
 	if err != nil {
 		return have, err
@@ -225,7 +225,7 @@ func (g *Gateway) fetchStats(ctx context.Context, peer string, s span.Span, have
 	merged, ok := have.Complete(answer)
 	switch {
 	case !ok && len(have.Workers) > 0:
-		return g.fetchStats(ctx, peer, s, span.Stats{})
+		return g.fetchStats(ctx, peer, s, multisite.Stats{})
 	case !ok:
 		return have, errors.New("the site's statistics refer to a heartbeat that it did not send")
 	}

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/nimbus/stats/statstest"
@@ -54,8 +54,8 @@ func TestEachMemberShowsTheWholeTopology(t *testing.T) {
 	t.Parallel()
 	eu, us, id := wordsInBoth(t)
 	ctx := t.Context()
-	eu.Tell(t, id, 1)
-	us.Tell(t, id, 100)
+	eu.ReportStats(t, id, 1)
+	us.ReportStats(t, id, 100)
 	must(t, us.State.AddError(ctx, id, "count", &storm.ErrorInfo{Error: "far away", ErrorTimeSecs: 7, Host: new("h"), Port: new(int32(6710))}, 10))
 	for _, s := range []*site{eu, us} {
 		s.awaitEmitted(t, id, 2*1+5*100)
@@ -83,28 +83,28 @@ func TestEachMemberShowsTheWholeTopology(t *testing.T) {
 		t.Errorf("stored again: %v", err)
 	}
 	must(t, us.State.RemoveWorkerBeat(ctx, id, "u", 6711))
-	var answer span.Stats
+	var answer multisite.Stats
 	nimbustest.Until(t, "another version", func() bool {
 		stream, err := eu.gateway.mesh.Open(ctx, "us", statsKind, stored.Question(id), &answer)
 		must(t, err)
 		stream.End()
 		return answer.Version != stored.Version
 	})
-	if len(answer.Workers) != 2 || slices.ContainsFunc(answer.Workers, func(w span.SiteWorker) bool { return w.Beat != nil }) {
+	if len(answer.Workers) != 2 || slices.ContainsFunc(answer.Workers, func(w multisite.SiteWorker) bool { return w.Beat != nil }) {
 		t.Errorf("a heartbeat is sent twice: %v", answer)
 	}
-	if _, err := eu.gateway.mesh.Open(ctx, "us", statsKind, span.StatsQuestion{ID: "other"}, &answer); !strings.Contains(fmt.Sprint(err), "shares no topology") {
+	if _, err := eu.gateway.mesh.Open(ctx, "us", statsKind, multisite.StatsQuestion{ID: "other"}, &answer); !strings.Contains(fmt.Sprint(err), "shares no topology") {
 		t.Errorf("asked for another topology: %v", err)
 	}
 
 	// The statistics of an unreachable site are kept, even across a restart of Nimbus, and catch up when the site returns.
-	us.Tell(t, id, 200)
+	us.ReportStats(t, id, 200)
 	eu.awaitEmitted(t, id, 2*1+5*200)
 	us.stop()
-	us.Tell(t, id, 300)
+	us.ReportStats(t, id, 300)
 	eu.StopNimbus()
 	eu.StartNimbus(t, nil)
-	eu.Tell(t, id, 2)
+	eu.ReportStats(t, id, 2)
 	eu.awaitEmitted(t, id, 2*2+5*200)
 	us.start(t, nil)
 	eu.awaitEmitted(t, id, 2*2+5*300)
@@ -114,7 +114,7 @@ func TestAPeerIsBelievedOnlyOfItsOwnTasks(t *testing.T) {
 	t.Parallel()
 	eu, us, id := wordsInBoth(t)
 	ctx := t.Context()
-	eu.Tell(t, id, 1)
+	eu.ReportStats(t, id, 1)
 	us.stop()
 	s := eu.gateway.sharedWith("us")[0]
 	counters, err := s.Plan.Component("count")
@@ -130,8 +130,8 @@ func TestAPeerIsBelievedOnlyOfItsOwnTasks(t *testing.T) {
 	must(t, err, err2)
 	one := func(task int32) [2]int32 { return [2]int32{task, task} }
 	eu.stop() // so that only the following is stored, without any gateway having validated it
-	must(t, sitestore.New(eu.State).SetStats(ctx, id, "us", span.Stats{
-		Workers: []span.SiteWorker{
+	must(t, sitestore.New(eu.State).SetStats(ctx, id, "us", multisite.Stats{
+		Workers: []multisite.SiteWorker{
 			{Host: "evil/<script>", Beat: beat, CPU: -5, Executors: [][2]int32{
 				one(counters.First), one(counters.First), one(counters.Last), one(spout.First), one(0), one(9999), {math.MinInt32, math.MaxInt32},
 			}},
@@ -205,8 +205,8 @@ func (s *site) startUI(t *testing.T, id string) func(what string, wanted func(re
 func TestRESTSaysWhoseNumbersAreStale(t *testing.T) {
 	t.Parallel()
 	eu, us, id := wordsInBoth(t)
-	eu.Tell(t, id, 1)
-	us.Tell(t, id, 100)
+	eu.ReportStats(t, id, 1)
+	us.ReportStats(t, id, 100)
 	await := us.startUI(t, id)
 	whole := func(p restPage) bool { return len(p.TopologyStats) > 0 && p.TopologyStats[0].Emitted == 2*1+5*100 }
 	page := await("fresh numbers of eu", func(p restPage) bool { return whole(p) && !p.Sites[0].Stale })

@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
@@ -29,7 +29,7 @@ type viewQuestion struct {
 
 // viewAnswer has no view if its digest is that of the question.
 type viewAnswer struct {
-	*span.View
+	*multisite.View
 	// Members is the digest of the introductions for the asking site. Digest covers the view and Members.
 	Members string `json:"members,omitempty"`
 	Digest  string `json:"digest,omitempty"`
@@ -61,11 +61,11 @@ func (g *Gateway) serveView(ctx context.Context, c *sites.Call) error {
 
 // ownSide identifies all in this site that decides about the steps for a view.
 type ownSide struct {
-	spans *[]span.Span
-	known *acquaintance
+	records *[]multisite.Record
+	known   *acquaintance
 }
 
-func (g *Gateway) ownSide() ownSide { return ownSide{g.spans.Load(), g.known.Load()} }
+func (g *Gateway) ownSide() ownSide { return ownSide{g.records.Load(), g.known.Load()} }
 
 // pollViews fetches and reconciles a peer's view until ctx ends. It polls more slowly while a step is being refused.
 func (g *Gateway) pollViews(ctx context.Context, name string) {

@@ -3,7 +3,7 @@
 // This file keeps the members of a multi-site topology in agreement by exchanging views.
 //
 // For this, sites send each other no commands. Each gateway asks every peer for its view (view_polls.go), which lists the topologies that both
-// share, with their orders (activate, kill and so on), placements and replica status. span.Reconcile compares that view with
+// share, with their orders (activate, kill and so on), placements and replica status. multisite.Reconcile compares that view with
 // the local topologies and returns steps, such as fetching a site part or adopting a newer placement. The local Nimbus carries
 // out each step and stores the result in the cluster state.
 //
@@ -25,8 +25,8 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/span"
 )
 
 // viewInterval is how often each peer is polled while its view changes. Both gateways build their views from memory, so a poll involves no Nimbus
@@ -40,24 +40,24 @@ const leaderGrace = 45 * time.Second
 
 // viewFor returns this site's view for a peer, and the topologies from which it was built. It fails until the topologies have
 // been read, because an empty view would end all of this site's topologies in the peer.
-func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
+func (g *Gateway) viewFor(peer string) (multisite.View, []multisite.Record, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	spans := g.topologies()
-	if spans == nil {
-		return span.View{}, nil, errors.New("the gateway has not read its cluster state yet")
+	records := g.topologies()
+	if records == nil {
+		return multisite.View{}, nil, errors.New("the gateway has not read its cluster state yet")
 	}
-	view := span.ViewFor(g.cfg.Site.Name, peer, spans)
-	view.Refused, view.Flows = g.refused[peer], map[string][]span.Flow{}
-	view.Keeping = map[string]span.Keeping{}
-	for _, s := range spans {
+	view := multisite.ViewFor(g.cfg.Site.Name, peer, records)
+	view.Refused, view.Flows = g.refused[peer], map[string][]multisite.Flow{}
+	view.Keeping = map[string]multisite.Keeping{}
+	for _, s := range records {
 		if _, shared := view.Placements[s.ID]; shared {
 			view.Flows[s.ID], view.Keeping[s.ID] = g.flows(s), g.replicaStatus(s)
 		}
 	}
 	g.addHoldings(&view, peer)
 	granted := g.directory.Peers()[peer]
-	view.Terms = span.Terms{
+	view.Terms = multisite.Terms{
 		Run:     granted.May(sites.Run),
 		Workers: granted.Workers,
 		Standby: g.cfg.Standby,
@@ -74,13 +74,13 @@ func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
 	if g.load != nil {
 		view.Terms.Spare = g.load.Spare(peer)
 	}
-	return view, spans, nil
+	return view, records, nil
 }
 
 // reconcile takes the steps that a peer's view calls for, records the view, and returns their number and whether none was refused.
 // *leaderless is the time since which steps have failed for lack of a leading Nimbus, or zero.
-func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs span.View, leaderless *time.Time) (int, bool) {
-	ours, spans, err := g.viewFor(peer.Name)
+func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs multisite.View, leaderless *time.Time) (int, bool) {
+	ours, records, err := g.viewFor(peer.Name)
 	if err != nil || peer.Name == "" { // The peer has just been removed.
 		return 0, false
 	}
@@ -94,10 +94,10 @@ func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs span.Vi
 		}
 		theirs.Offered = nil
 	}
-	steps := span.Reconcile(g.cfg.Site.Name, peer.Name, spans, theirs, peer.May(sites.Steer))
+	steps := multisite.Reconcile(g.cfg.Site.Name, peer.Name, records, theirs, peer.May(sites.Steer))
 	for _, step := range steps {
 		err := g.withNimbus(ctx, func(nimbus localNimbus) error {
-			if step.Do == span.Admit || step.Do == span.Renew {
+			if step.Do == multisite.Admit || step.Do == multisite.Renew {
 				return g.fetchSitePart(ctx, nimbus, step)
 			}
 			return nimbus.applyStep(ctx, step)
@@ -119,6 +119,6 @@ func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs span.Vi
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.peerViews[peer.Name], g.refused[peer.Name] = truncateView(theirs, spans), refused
+	g.peerViews[peer.Name], g.refused[peer.Name] = truncateView(theirs, records), refused
 	return len(steps), len(refused) == 0
 }

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -27,8 +27,8 @@ import (
 
 // standIn runs the acker and all bolts. The root of each tuple's tree is its number.
 type standIn struct {
-	span  span.Span
-	parts sync.WaitGroup
+	record multisite.Record
+	parts  sync.WaitGroup
 
 	mu      sync.Mutex
 	out     net.Conn // to whichever gateway of the site is active, or nil
@@ -40,7 +40,7 @@ type standIn struct {
 // standIn replaces the site's Nimbus and workers for a word count whose spout is in eu and whose bolts are in us.
 func (s *site) standIn(t *testing.T, id string) *standIn {
 	t.Helper()
-	w := &standIn{span: *s.awaitSitePart(t, id), acked: map[int64]bool{}}
+	w := &standIn{record: *s.awaitSitePart(t, id), acked: map[int64]bool{}}
 	s.StopNimbus()
 	ln, err := net.Listen("tcp", hostA+":0")
 	must(t, err)
@@ -69,9 +69,9 @@ func (s *site) standIn(t *testing.T, id string) *standIn {
 	return w
 }
 
-func (w *standIn) component(id string) span.Component {
-	all := w.span.Plan.Components
-	return all[slices.IndexFunc(all, func(c span.Component) bool { return c.ID == id })]
+func (w *standIn) component(id string) multisite.Component {
+	all := w.record.Plan.Components
+	return all[slices.IndexFunc(all, func(c multisite.Component) bool { return c.ID == id })]
 }
 
 // send writes a frame to the active gateway, or drops it like a worker without a connection.
@@ -81,7 +81,7 @@ func (w *standIn) send(to, from, stream string, anchorsAndValues []byte) {
 	head := binary.BigEndian.AppendUint32([]byte{0, byte(w.component(to).First)}, uint32(len(payload)))
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, port := range w.span.Ports {
+	for _, port := range w.record.Ports {
 		for _, host := range []string{hostA, hostB} {
 			if w.out == nil {
 				w.dial(fmt.Sprint(host, ":", port))

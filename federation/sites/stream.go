@@ -27,8 +27,8 @@ const (
 	maxAnswer   = 4 << 20
 )
 
-// ErrAway means that a site is unreachable: there is currently no connection to it.
-var ErrAway = errors.New("the site is unreachable")
+// ErrUnreachable means that a site is unreachable: there is currently no connection to it.
+var ErrUnreachable = errors.New("the site is unreachable")
 
 // Stream is a stream that this site opened.
 type Stream struct {
@@ -76,7 +76,7 @@ type message struct {
 }
 
 // Open opens a stream of the given kind to a site, sends question, and decodes the reply into answer. The stream ends with
-// ctx or End. The error matches ErrAway if there is no connection, and contains the peer's reason if it refused.
+// ctx or End. The error matches ErrUnreachable if there is no connection, and contains the peer's reason if it refused.
 func (m *Mesh) Open(ctx context.Context, site, kind string, question, answer any) (*Stream, error) {
 	l := m.link(site)
 	if l == nil {
@@ -87,7 +87,7 @@ func (m *Mesh) Open(ctx context.Context, site, kind string, question, answer any
 	}
 	session := l.current()
 	if session == nil {
-		return nil, ErrAway
+		return nil, ErrUnreachable
 	}
 	return open(ctx, session, kind, question, answer)
 }
@@ -95,7 +95,7 @@ func (m *Mesh) Open(ctx context.Context, site, kind string, question, answer any
 func open(ctx context.Context, session *session, kind string, question, answer any) (*Stream, error) {
 	conn, err := session.Open()
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrAway, err)
+		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
 	s := &Stream{Stream: conn, stop: context.AfterFunc(ctx, func() { _ = conn.Close() })}
 	if err := ask(s, kind, question, answer); err != nil {

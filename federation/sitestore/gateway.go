@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/federation/balance"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/internal/znode"
 )
@@ -40,15 +40,15 @@ const ReportInterval = 2 * time.Second
 type Report struct {
 	Site string `json:"site"`
 	// Time is when it was written, in milliseconds since 1970. Stale means that five reports are overdue, so the gateway is down.
-	Time  int64          `json:"time"`
-	Stale bool           `json:"stale"`
-	Peers []sites.Status `json:"peers"`
-	Flows []span.Flow    `json:"flows"`
+	Time  int64            `json:"time"`
+	Stale bool             `json:"stale"`
+	Peers []sites.Status   `json:"peers"`
+	Flows []multisite.Flow `json:"flows"`
 	// Parts lists the site parts of each topology. Terms has the terms of each reachable peer.
-	Parts []span.Part           `json:"parts"`
-	Terms map[string]span.Terms `json:"terms"`
+	Parts []multisite.Part           `json:"parts"`
+	Terms map[string]multisite.Terms `json:"terms"`
 	// Holdings are the keyed states in other sites that concern this one, as last heard, and the replicas in this site's gateway.
-	Holdings []span.Holding `json:"holdings,omitempty"`
+	Holdings []multisite.Holding `json:"holdings,omitempty"`
 	// Advice is nil without gust.balance.cores.
 	Advice *balance.Advice `json:"advice,omitempty"`
 	// Gateways lists the site's own gateways. It is empty without gust.gateway.hosts.
@@ -98,13 +98,13 @@ func (s *Store) Report(ctx context.Context) (Report, error) {
 }
 
 // SetHoldings writes which keyed states the site's supervisors hold.
-func (s *Store) SetHoldings(ctx context.Context, holdings []span.Holding) error {
+func (s *Store) SetHoldings(ctx context.Context, holdings []multisite.Holding) error {
 	return znode.SetJSON(ctx, s.nodes, holdingsNode, holdings)
 }
 
 // Holdings returns what SetHoldings wrote last.
-func (s *Store) Holdings(ctx context.Context) ([]span.Holding, error) {
-	holdings, _, err := znode.ReadJSON[[]span.Holding](ctx, s.nodes, holdingsNode)
+func (s *Store) Holdings(ctx context.Context) ([]multisite.Holding, error) {
+	holdings, _, err := znode.ReadJSON[[]multisite.Holding](ctx, s.nodes, holdingsNode)
 	return holdings, err
 }
 

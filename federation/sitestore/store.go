@@ -7,8 +7,8 @@ package sitestore
 import "github.com/gust-stream/gust/internal/znode"
 
 const (
-	// spansDir has a child for each multi-site topology. Each change of a child also writes spansDir, so that one watch sees all changes.
-	spansDir = "/gust-spans"
+	// topologiesDir has a child for each multi-site topology. Each change of a child also writes topologiesDir, so that one watch sees all changes.
+	topologiesDir = "/gust-spans"
 
 	reportNode         = "/gust-site"        // the gateway's last Report
 	holdingsNode       = "/gust-holdings"    // the keyed states on this site's supervisors, which Nimbus lists for the gateway

@@ -14,30 +14,30 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/znode"
 )
 
-// SetSpan adds the write of a multi-site topology's record to a *cluster.Batch.
-func SetSpan(batch znode.Batch, s *span.Span) {
-	batch.Nodes().Touch(spansDir)
-	batch.Nodes().SetJSON(spansDir, s.ID, s)
+// SetTopology adds the write of a multi-site topology's record to a *cluster.Batch.
+func SetTopology(batch znode.Batch, s *multisite.Record) {
+	batch.Nodes().Touch(topologiesDir)
+	batch.Nodes().SetJSON(topologiesDir, s.ID, s)
 }
 
-// RemoveSpan adds the removal of a multi-site topology's record to a *cluster.Batch.
-func RemoveSpan(batch znode.Batch, topologyID string) {
-	batch.Nodes().Touch(spansDir)
-	batch.Nodes().Remove(spansDir, topologyID)
+// RemoveTopology adds the removal of a multi-site topology's record to a *cluster.Batch.
+func RemoveTopology(batch znode.Batch, topologyID string) {
+	batch.Nodes().Touch(topologiesDir)
+	batch.Nodes().Remove(topologiesDir, topologyID)
 }
 
-// Span returns the record of a multi-site topology, or nil if the topology has none.
-func (s *Store) Span(ctx context.Context, topologyID string) (*span.Span, error) {
-	node, err := znode.Child(spansDir, topologyID)
+// Topology returns the record of a multi-site topology, or nil if the topology has none.
+func (s *Store) Topology(ctx context.Context, topologyID string) (*multisite.Record, error) {
+	node, err := znode.Child(topologiesDir, topologyID)
 	if err != nil {
 		return nil, err
 	}
-	one, _, err := znode.ReadJSON[*span.Span](ctx, s.nodes, node)
+	one, _, err := znode.ReadJSON[*multisite.Record](ctx, s.nodes, node)
 	if one == nil || err != nil {
 		return nil, err
 	}
@@ -49,21 +49,21 @@ func (s *Store) Span(ctx context.Context, topologyID string) (*span.Span, error)
 	return one, nil
 }
 
-// Spans returns the records of all multi-site topologies, ordered by id. A record that cannot be decoded is an error, because callers would
+// Topologies returns the records of all multi-site topologies, ordered by id. A record that cannot be decoded is an error, because callers would
 // conclude from its absence that the topology has ended.
-func (s *Store) Spans(ctx context.Context) ([]span.Span, error) {
-	ids, err := s.nodes.SortedChildren(ctx, spansDir)
+func (s *Store) Topologies(ctx context.Context) ([]multisite.Record, error) {
+	ids, err := s.nodes.SortedChildren(ctx, topologiesDir)
 	if err != nil {
 		return nil, err
 	}
 	for {
-		all, err := s.spansWithIDs(ctx, ids)
+		all, err := s.topologiesWithIDs(ctx, ids)
 		if err != nil || len(all) == len(ids) {
 			return all, err
 		}
 		// An update has perhaps replaced a record since the listing. Without its successor, it would seem to have been killed.
 		listed := ids
-		ids, err = s.nodes.SortedChildren(ctx, spansDir)
+		ids, err = s.nodes.SortedChildren(ctx, topologiesDir)
 		if err != nil {
 			return nil, err
 		}
@@ -73,10 +73,10 @@ func (s *Store) Spans(ctx context.Context) ([]span.Span, error) {
 	}
 }
 
-func (s *Store) spansWithIDs(ctx context.Context, ids []string) ([]span.Span, error) {
-	all := make([]span.Span, 0, len(ids))
+func (s *Store) topologiesWithIDs(ctx context.Context, ids []string) ([]multisite.Record, error) {
+	all := make([]multisite.Record, 0, len(ids))
 	for _, id := range ids {
-		one, err := s.Span(ctx, id)
+		one, err := s.Topology(ctx, id)
 		if err != nil {
 			return nil, err
 		}
@@ -87,9 +87,9 @@ func (s *Store) spansWithIDs(ctx context.Context, ids []string) ([]span.Span, er
 	return all, nil
 }
 
-// WatchSpans calls changed at once and after each change of any such record, until ctx ends.
-func (s *Store) WatchSpans(ctx context.Context, changed func()) error {
-	return s.nodes.WatchData(ctx, spansDir, func([]byte) { changed() })
+// WatchTopologies calls changed at once and after each change of any such record, until ctx ends.
+func (s *Store) WatchTopologies(ctx context.Context, changed func()) error {
+	return s.nodes.WatchData(ctx, topologiesDir, func([]byte) { changed() })
 }
 
 // statsNode lies among the topology's worker heartbeats, so that it is removed with them.
@@ -98,11 +98,11 @@ func statsNode(topologyID, site string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return znode.Child(dir, span.NodePrefix+site)
+	return znode.Child(dir, multisite.NodePrefix+site)
 }
 
 // SetStats writes the statistics of a topology's part in another site.
-func (s *Store) SetStats(ctx context.Context, topologyID, site string, stats span.Stats) error {
+func (s *Store) SetStats(ctx context.Context, topologyID, site string, stats multisite.Stats) error {
 	node, err := statsNode(topologyID, site)
 	if err != nil {
 		return err
@@ -112,7 +112,7 @@ func (s *Store) SetStats(ctx context.Context, topologyID, site string, stats spa
 
 // StatsSince returns the version of those statistics, which is 0 if there are none. It also returns the statistics unless the version is
 // the known one. A znode that cannot be decoded yields empty statistics.
-func (s *Store) StatsSince(ctx context.Context, topologyID, site string, known int64) (stats span.Stats, version int64, err error) {
+func (s *Store) StatsSince(ctx context.Context, topologyID, site string, known int64) (stats multisite.Stats, version int64, err error) {
 	node, err := statsNode(topologyID, site)
 	if err != nil {
 		return stats, 0, err
@@ -121,10 +121,10 @@ func (s *Store) StatsSince(ctx context.Context, topologyID, site string, known i
 	if err != nil || version == known || version == 0 {
 		return stats, version, err
 	}
-	stats, err = znode.UnpackJSON[span.Stats](data)
+	stats, err = znode.UnpackJSON[multisite.Stats](data)
 	if err != nil {
 		s.nodes.Log().Warn("ignoring another site's statistics, which cannot be decoded", zap.String("znode", node), zap.Error(err))
-		return span.Stats{}, version, nil
+		return multisite.Stats{}, version, nil
 	}
 	return stats, version, nil
 }

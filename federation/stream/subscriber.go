@@ -67,7 +67,7 @@ func (s *Subscriber) next(ctx context.Context, limit int) (Delivery, error) {
 			return Delivery{}, err
 		}
 		s.conn = l
-		if len(answer.Schema) == 0 || len(answer.Schema) > query.MostColumns {
+		if len(answer.Schema) == 0 || len(answer.Schema) > query.MaxColumns {
 			return Delivery{}, fmt.Errorf("%s announced rows of %d fields", s.name, len(answer.Schema))
 		}
 		s.schema, s.cursor = answer.Schema, answer.Cursor

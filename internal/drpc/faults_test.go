@@ -114,7 +114,7 @@ func TestIdleConnectionsDoNotEvictWaitingCallers(t *testing.T) {
 	t.Parallel()
 	b := start(t, nil, func(s *Server) { s.cfg.HTTP.MaxConns = 8 })
 	waiting := b.send(b.deps.Listeners.HTTP.Plain, "GET /drpc/f/first"+httpHead+"Connection: close\r\n\r\n")
-	b.until("the request", func(f Facts) bool { return f.Functions["f"].Queued == 1 })
+	b.until("the request", func(f MetricsSnapshot) bool { return f.Functions["f"].Queued == 1 })
 	var idle []net.Conn
 	for range 40 {
 		idle = append(idle, b.send(b.deps.Listeners.HTTP.Plain, ""))
@@ -131,9 +131,11 @@ func TestCallersThatDisconnect(t *testing.T) {
 	b := start(t, nil)
 	thrift := b.send(b.deps.Listeners.Calls, executeFrame(t, ""))
 	web := b.send(b.deps.Listeners.HTTP.Plain, "POST /drpc/f"+httpHead+"Content-Length: 1\r\n\r\nx")
-	b.until("two requests", func(f Facts) bool { return f.Functions["f"].Queued == 2 })
+	b.until("two requests", func(f MetricsSnapshot) bool { return f.Functions["f"].Queued == 2 })
 	must(t, thrift.Close(), web.Close())
-	b.until("their removal", func(f Facts) bool { return f.Outcomes[Abandoned] == 2 && len(f.Functions) == 0 && f.Bytes == 0 })
+	b.until("their removal", func(f MetricsSnapshot) bool {
+		return f.Outcomes[Abandoned] == 2 && len(f.Functions) == 0 && f.Bytes == 0
+	})
 }
 
 func TestCallersThatNeverRead(t *testing.T) {
@@ -152,15 +154,15 @@ func TestCallersThatNeverRead(t *testing.T) {
 			b := start(t, nil)
 			b.serve()
 			conn := deaf(b)
-			b.until("an unsent result", func(f Facts) bool { return f.Bytes > 1<<19 })
+			b.until("an unsent result", func(f MetricsSnapshot) bool { return f.Bytes > 1<<19 })
 			b.works()
 			must(t, conn.Close())
-			b.until("its release", func(f Facts) bool { return f.Bytes == 0 })
+			b.until("its release", func(f MetricsSnapshot) bool { return f.Bytes == 0 })
 
 			hasty := start(t, nil, func(s *Server) { s.writeTimeout = 20 * time.Millisecond })
 			hasty.serve()
 			conn = deaf(hasty)
-			hasty.until("the server to hang up", func(f Facts) bool {
+			hasty.until("the server to hang up", func(f MetricsSnapshot) bool {
 				_, err := conn.Write([]byte{0})
 				return err != nil && !errors.Is(err, os.ErrDeadlineExceeded) && f.Bytes == 0
 			})
@@ -175,7 +177,7 @@ func TestWaitingRequestsHoldNoFrames(t *testing.T) {
 	for range 6 {
 		b.send(b.deps.Listeners.Calls, executeFrame(t, strings.Repeat("x", 300<<10)))
 	}
-	b.until("six requests", func(f Facts) bool { return f.Functions["f"].Queued == 6 })
+	b.until("six requests", func(f MetricsSnapshot) bool { return f.Functions["f"].Queued == 6 })
 }
 
 func TestUnfinishedBodiesAreBounded(t *testing.T) {
@@ -183,13 +185,13 @@ func TestUnfinishedBodiesAreBounded(t *testing.T) {
 	b := start(t, nil, func(s *Server) { s.bodies.limit = 10_000 })
 	b.serve()
 	slow := b.send(b.deps.Listeners.HTTP.Plain, "POST /drpc/f"+httpHead+"Content-Length: 20000\r\n\r\n"+strings.Repeat("x", freeBytes+10_000))
-	b.until("the half body", func(f Facts) bool { return f.Bytes == 10_000 })
+	b.until("the half body", func(f MetricsSnapshot) bool { return f.Bytes == 10_000 })
 	if got := b.request("POST", "/drpc/f", "", strings.Repeat("x", 2*freeBytes)); !strings.HasPrefix(got, "503") {
 		t.Errorf("another large body gets %.100s", got)
 	}
 	b.works()
 	must(t, slow.Close())
-	b.until("its release", func(f Facts) bool { return f.Bytes == 0 })
+	b.until("its release", func(f MetricsSnapshot) bool { return f.Bytes == 0 })
 }
 
 func FuzzHTTP(f *testing.F) {
@@ -204,7 +206,7 @@ func FuzzHTTP(f *testing.F) {
 		}
 		s, w := New(cfg, Deps{Log: zap.NewNop()}), httptest.NewRecorder()
 		s.serveHTTP(w, r)
-		if facts := s.Facts(); w.Code < 400 || facts.Bytes != 0 || len(facts.Functions) != 0 {
+		if facts := s.MetricsSnapshot(); w.Code < 400 || facts.Bytes != 0 || len(facts.Functions) != 0 {
 			t.Errorf("status %d, and %+v is left", w.Code, facts)
 		}
 	})

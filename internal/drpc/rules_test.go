@@ -67,7 +67,7 @@ func TestFunctionsBelongToTheirUsers(t *testing.T) {
 	}()
 	for range 2 {
 		var r *storm.DRPCRequest
-		b.until("bob fetches a request", func(Facts) bool {
+		b.until("bob fetches a request", func(MetricsSnapshot) bool {
 			r, err = bob.FetchRequest(ctx, "f")
 			return err != nil || r.RequestID != ""
 		})

@@ -144,9 +144,9 @@ func (b *bed) request(method, path, kind, body string) string {
 	return fmt.Sprint(response.StatusCode, " ", media, " ", string(text))
 }
 
-func (b *bed) until(what string, holds func(Facts) bool) {
+func (b *bed) until(what string, holds func(MetricsSnapshot) bool) {
 	b.tb.Helper()
-	testbed.Poll{Limit: 2 * time.Minute, Every: time.Millisecond}.Until(b.tb, what, func() bool { return holds(b.Facts()) })
+	testbed.Poll{Limit: 2 * time.Minute, Every: time.Millisecond}.Until(b.tb, what, func() bool { return holds(b.MetricsSnapshot()) })
 }
 
 // works checks both ways to call the function f, which the test serves.
@@ -198,7 +198,7 @@ func TestTimeoutAndShutdown(t *testing.T) {
 		_, err := caller.Execute(t.Context(), "f", "")
 		thrift <- err
 	}()
-	b.until("two requests", func(f Facts) bool { return f.Functions["f"].Queued == 2 })
+	b.until("two requests", func(f MetricsSnapshot) bool { return f.Functions["f"].Queued == 2 })
 	b.stop()
 	if got := <-web; got != `503 application/json {"error":"SERVER_SHUTDOWN","errorMessage":"Server Shutting Down"}` {
 		t.Errorf("a shutdown gives %s", got)
@@ -227,7 +227,7 @@ func TestEachCallerGetsItsOwnResult(t *testing.T) {
 		})
 	}
 	running.Wait()
-	b.until("all bytes to be released", func(f Facts) bool { return f.Bytes == 0 && f.Outcomes[Succeeded] == callers*calls })
+	b.until("all bytes to be released", func(f MetricsSnapshot) bool { return f.Bytes == 0 && f.Outcomes[Succeeded] == callers*calls })
 }
 
 func TestTheLargestArgumentsReachTheTopology(t *testing.T) {

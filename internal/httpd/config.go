@@ -30,7 +30,7 @@ type Config struct {
 	HeaderBytes int
 	// Timeout bounds the arrival of a request; twice that its answer, but for those that go through [Flowing].
 	Timeout time.Duration
-	// MaxConns limits the open connections; 0 means [MostConns].
+	// MaxConns limits the open connections; 0 means [DefaultMaxConns].
 	MaxConns int
 	// Login is nil where nobody is asked who he is.
 	Login *Login

@@ -15,8 +15,8 @@ import (
 	"github.com/gust-stream/gust/internal/sys/fdlimit"
 )
 
-// MostConns is how many connections a server has open at once, unless Config.MaxConns is set.
-const MostConns = 256
+// DefaultMaxConns is how many connections a server has open at once, unless Config.MaxConns is set.
+const DefaultMaxConns = 256
 
 // conns are the open connections. At the bound a new one takes the place of the one on which nothing has happened for longest, so those who
 // send or read nothing keep nobody out.

@@ -82,7 +82,7 @@ func (l Listeners) Close() {
 func (c *Config) Serve(ctx context.Context, l Listeners, handler http.Handler, files *fdlimit.Share, log *zap.Logger) error {
 	group, serving := errgroup.WithContext(ctx)
 	open := &conns{
-		limit: cmp.Or(c.MaxConns, MostConns), files: files, load: cmp.Or(c.Load, &Load{}),
+		limit: cmp.Or(c.MaxConns, DefaultMaxConns), files: files, load: cmp.Or(c.Load, &Load{}),
 		ends: map[net.Conn]context.CancelFunc{}, waiting: map[net.Conn]bool{},
 	}
 	server := &http.Server{

@@ -126,8 +126,8 @@ func TestHalfRequestsAreGivenUp(t *testing.T) {
 func TestIdlePeersKeepNobodyOut(t *testing.T) {
 	t.Parallel()
 	testbed.Long(t)
-	for peers, files := range map[int]*fdlimit.Share{10_000: nil, 2 * MostConns: fdlimit.New(16).Share()} {
-		b, most := start(t, time.Hour, files), MostConns
+	for peers, files := range map[int]*fdlimit.Share{10_000: nil, 2 * DefaultMaxConns: fdlimit.New(16).Share()} {
+		b, most := start(t, time.Hour, files), DefaultMaxConns
 		if files != nil {
 			most = 12 // a quarter is never shared out
 		}

@@ -54,7 +54,7 @@ func start(t *testing.T, dir string, argv ...string) *testbed.Process {
 	return p
 }
 
-func TestSweepTakesWhatBelongsToAFolder(t *testing.T) {
+func TestSweepTakesWhatBelongsToADirectory(t *testing.T) {
 	t.Parallel()
 	dir, other := t.TempDir(), t.TempDir()
 	inside := filepath.Join(dir, "inside")

@@ -128,9 +128,9 @@ func overwrite(path string, content io.Reader) error {
 	return errors.Join(err, file.Close())
 }
 
-// MakeSpares creates a backup copy of each blob that may lack one: small submitted blobs, which the journal protects until then, blobs from
+// MakeBackupCopies creates a backup copy of each blob that may lack one: small submitted blobs, which the journal protects until then, blobs from
 // an earlier run, and blobs for which the disk had no room. It returns the last error.
-func (s *Store) MakeSpares(ctx context.Context) (err error) {
+func (s *Store) MakeBackupCopies(ctx context.Context) (err error) {
 	for _, key := range s.Keys() {
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -145,7 +145,7 @@ func (s *Store) MakeSpares(ctx context.Context) (err error) {
 // backUpUploads backs up blobs that bypassed the journal. It is slow, so the caller must not hold a lock.
 func (s *Store) backUpUploads(uploads ...*Upload) {
 	for _, u := range uploads {
-		_ = s.backUpBlob(u.key) // MakeSpares tries again, and reports the error
+		_ = s.backUpBlob(u.key) // MakeBackupCopies tries again, and reports the error
 	}
 }
 

@@ -34,14 +34,14 @@ func backedUp(t *testing.T) (*Store, *storm.SettableBlobMeta) {
 	t.Helper()
 	s := open(t, filepath.Join(t.TempDir(), "blobs"))
 	put(t, s, "a", "content")
-	must(t, s.MakeSpares(t.Context()))
+	must(t, s.MakeBackupCopies(t.Context()))
 	meta := &storm.SettableBlobMeta{Acl: []*storm.AccessControl{{Type: storm.AccessControlType_OTHER, Access: 1}}}
 	must(t, s.SetMeta(t.Context(), "a", meta))
-	must(t, s.MakeSpares(t.Context()))
+	must(t, s.MakeBackupCopies(t.Context()))
 	return s, meta
 }
 
-func TestEveryByteOfABlobIsMended(t *testing.T) {
+func TestEveryByteOfABlobIsRepaired(t *testing.T) {
 	t.Parallel()
 	s, meta := backedUp(t)
 	for _, prefix := range []string{dataPrefix, metaPrefix} {
@@ -81,7 +81,7 @@ func TestDamagedSpareHarmsNothingAndIsMadeAgain(t *testing.T) {
 		t.Fatalf("both damaged: %v", err)
 	}
 	scribble(t, path, 0, 'c')
-	must(t, open(t, s.dir).MakeSpares(t.Context()))
+	must(t, open(t, s.dir).MakeBackupCopies(t.Context()))
 	scribble(t, path, 0, 'X')
 	if version, err := open(t, s.dir).Version("a"); err != nil || version != crc("content") {
 		t.Fatalf("Version = %x, %v", version, err)
@@ -104,7 +104,7 @@ func TestSparesGoWithTheirBlob(t *testing.T) {
 	s, _ := backedUp(t)
 	put(t, s, "b", "removed by somebody else")
 	s = open(t, s.dir)
-	must(t, s.MakeSpares(t.Context()))
+	must(t, s.MakeBackupCopies(t.Context()))
 	must(t, os.RemoveAll(s.blobDir(dataPrefix, "b")))
 	must(t, open(t, s.dir).Delete("a"))
 	if left, err := os.ReadDir(s.dir + backupSuffix); err != nil || len(left) > 0 {

@@ -182,7 +182,7 @@ func TestNewerJournalIsRefused(t *testing.T) {
 	}
 }
 
-func TestJournalBeginsAnew(t *testing.T) {
+func TestJournalBeginsAgain(t *testing.T) {
 	t.Parallel()
 	s := open(t, filepath.Join(t.TempDir(), "blobs"))
 	content := strings.Repeat("x", maxRecord-1000)

@@ -65,7 +65,7 @@ func (s *Store) Load() error {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return fmt.Errorf("open blob store: %w", err)
 	}
-	if err := s.look(); err != nil {
+	if err := s.scan(); err != nil {
 		return fmt.Errorf("open blob store: %w", err)
 	}
 	if err := s.openJournal(); err != nil {
@@ -77,8 +77,8 @@ func (s *Store) Load() error {
 	return nil
 }
 
-// look rebuilds the index from the directory and removes temporary files.
-func (s *Store) look() error {
+// scan rebuilds the index from the directory and removes temporary files.
+func (s *Store) scan() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	clear(s.index)

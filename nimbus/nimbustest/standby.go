@@ -29,5 +29,5 @@ func (s *Site) RejoinNimbus(tb testing.TB, tune func(*nimbus.Config)) {
 	Until(tb, "nimbus leads or stands by", func() bool { return s.nimbus.Ready() || s.nimbus.Standby() })
 }
 
-// BlobFacts returns what Nimbus knows of the replication of blobs.
-func (s *Site) BlobFacts() nimbus.BlobFacts { return s.nimbus.BlobFacts() }
+// BlobMetrics returns what Nimbus knows of the replication of blobs.
+func (s *Site) BlobMetrics() nimbus.BlobMetrics { return s.nimbus.BlobMetrics() }

@@ -11,9 +11,9 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// Tell writes heartbeats for all workers of a WordCount in this site. They report 20 s of uptime, n tuples emitted by each executor, and
+// ReportStats writes heartbeats for all workers of a WordCount in this site. They report 20 s of uptime, n tuples emitted by each executor, and
 // n tuples executed by each bolt in 2 ms each.
-func (s *Site) Tell(tb testing.TB, id string, n int64) {
+func (s *Site) ReportStats(tb testing.TB, id string, n int64) {
 	tb.Helper()
 	a, err := s.State.Assignment(tb.Context(), id)
 	if err != nil || a == nil {

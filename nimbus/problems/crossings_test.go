@@ -34,7 +34,7 @@ func TestProblemsOfEdgesBetweenSites(t *testing.T) {
 		c.edge.From, c.edge.To, c.edge.Operator = "eu", "us", "count"
 		flow := &monitor.Flow{Dataflow: &monitor.Dataflow{Replicas: []monitor.Replica{{Phase: monitor.Running}}, Crossings: []monitor.Crossing{c.edge}}}
 		var got []string
-		for _, p := range new(problems.Watch).Look(&problems.Site{Now: time.Unix(1000, 0), Topologies: []problems.Topology{{Flow: flow}}}) {
+		for _, p := range new(problems.Watch).Poll(&problems.Site{Now: time.Unix(1000, 0), Topologies: []problems.Topology{{Flow: flow}}}) {
 			got = append(got, fmt.Sprintf("%s %s: %s", p.Severity, p.Kind, p.Why))
 		}
 		if strings.Join(got, "") != c.want {

@@ -52,7 +52,7 @@ func TestProblemsOfDataflows(t *testing.T) {
 			Dataflow: &monitor.Dataflow{Replicas: c.replicas, Stages: []monitor.Stage{{ID: "count", Busy: 1, Bottleneck: c.bottlenecks}}},
 		}
 		var got []string
-		for _, p := range new(problems.Watch).Look(&problems.Site{Now: now, Topologies: []problems.Topology{{Flow: flow}}}) {
+		for _, p := range new(problems.Watch).Poll(&problems.Site{Now: now, Topologies: []problems.Topology{{Flow: flow}}}) {
 			got = append(got, fmt.Sprintf("%s: %s", p.Severity, p.What))
 		}
 		if text := strings.Join(got, "; "); text != c.want {
@@ -63,7 +63,7 @@ func TestProblemsOfDataflows(t *testing.T) {
 
 func TestADataflowIsNotAdvisedToRunOnJava(t *testing.T) {
 	t.Parallel()
-	found := new(problems.Watch).Look(&problems.Site{Now: time.Unix(1000, 0), Supervisors: 1, Topologies: []problems.Topology{{
+	found := new(problems.Watch).Poll(&problems.Site{Now: time.Unix(1000, 0), Supervisors: 1, Topologies: []problems.Topology{{
 		Flow: &monitor.Flow{Topology: monitor.Topology{ID: "t-1"}, Dataflow: &monitor.Dataflow{}}, Unsupported: []string{"a.key"},
 	}}})
 	if len(found) != 1 || found[0].Why != "dataflows do not support a.key" || found[0].Severity != monitor.Notice {
@@ -73,7 +73,7 @@ func TestADataflowIsNotAdvisedToRunOnJava(t *testing.T) {
 
 func TestADataflowWithoutReplicasIsOneProblem(t *testing.T) {
 	t.Parallel()
-	found := new(problems.Watch).Look(&problems.Site{Now: time.Unix(1000, 0), Supervisors: 1, Topologies: []problems.Topology{{
+	found := new(problems.Watch).Poll(&problems.Site{Now: time.Unix(1000, 0), Supervisors: 1, Topologies: []problems.Topology{{
 		Flow:   &monitor.Flow{Topology: monitor.Topology{ID: "t-1"}, Dataflow: &monitor.Dataflow{}},
 		States: []problems.State{{Component: "in", Bare: 4, Wanted: 1}, {Component: "count", Bare: 32, Wanted: 1}},
 	}}})

@@ -34,7 +34,7 @@ func TestRestoredStateIsSuspectOnlyWhileItsWorkerKeepsRestarting(t *testing.T) {
 			},
 		}
 		var kinds []string
-		for _, p := range new(problems.Watch).Look(&problems.Site{Now: now, Topologies: []problems.Topology{topology}}) {
+		for _, p := range new(problems.Watch).Poll(&problems.Site{Now: now, Topologies: []problems.Topology{topology}}) {
 			kinds = append(kinds, p.Kind)
 		}
 		slices.Sort(kinds)

@@ -30,7 +30,7 @@ type Site struct {
 	Drains []Drain
 	// Away lists the unreachable sites. GatewaySilent is the time of the local gateway's last report if it has stopped reporting, and
 	// zero otherwise.
-	Away          []Away
+	Away          []UnreachableSite
 	GatewaySilent time.Time
 	// Standbys lists the standby gateways that lack data of the active one.
 	Standbys []Standby
@@ -87,8 +87,8 @@ type Drain struct {
 // Unlimited is a supervisor that cannot enforce the resource limits of its workers.
 type Unlimited struct{ Supervisor, Host, Why string }
 
-// Away is an unreachable site.
-type Away struct {
+// UnreachableSite is an unreachable site.
+type UnreachableSite struct {
 	Site, Why string
 	Since     time.Time
 	// Rejects is true if the site answers, and does not accept this one.

@@ -76,7 +76,7 @@ func TestEachCauseIsOneProblem(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c.site.Now = now
-			list := new(problems.Watch).Look(&c.site)
+			list := new(problems.Watch).Poll(&c.site)
 			if c.kind == "" && len(list) == 0 {
 				return
 			}
@@ -104,7 +104,7 @@ func TestAdviceThatWouldFailIsLeftOut(t *testing.T) {
 		var watch problems.Watch
 		var list []monitor.Problem
 		for second := range int64(60) {
-			list = watch.Look(&problems.Site{Now: time.Unix(1000+second, 0), Topologies: []problems.Topology{c.topology}})
+			list = watch.Poll(&problems.Site{Now: time.Unix(1000+second, 0), Topologies: []problems.Topology{c.topology}})
 		}
 		if !slices.ContainsFunc(list, func(p monitor.Problem) bool { return strings.HasSuffix(p.Advice, c.suffix) }) {
 			t.Errorf("no advice ends with %q: %+v", c.suffix, list)
@@ -114,7 +114,7 @@ func TestAdviceThatWouldFailIsLeftOut(t *testing.T) {
 
 func TestEachStuckDrainIsListed(t *testing.T) {
 	t.Parallel()
-	if list := new(problems.Watch).Look(&problems.Site{Drains: []problems.Drain{{Host: "a"}, {Host: "b"}}}); len(list) != 2 {
+	if list := new(problems.Watch).Poll(&problems.Site{Drains: []problems.Drain{{Host: "a"}, {Host: "b"}}}); len(list) != 2 {
 		t.Errorf("%+v", list)
 	}
 }

@@ -73,7 +73,7 @@ func (l check) site() {
 	l.gateways()
 }
 
-func (s Away) problem() monitor.Problem {
+func (s UnreachableSite) problem() monitor.Problem {
 	p := monitor.Problem{
 		Kind: "site-away", Severity: monitor.Warning, Where: monitor.Where{Site: s.Site}, Since: s.Since.UnixMilli(),
 		What: "site " + s.Site + " is unreachable", Why: cmp.Or(s.Why, "it does not answer"),

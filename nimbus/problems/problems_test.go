@@ -21,7 +21,7 @@ func TestAWorkerThatWaitsForItsDependenciesIsNotCalledDead(t *testing.T) {
 	t.Parallel()
 	worker := problems.Worker{Supervisor: "s", Host: "h", Port: 1, Placed: time.Unix(10, 0), Silence: 90 * time.Second, Dead: true, Preparing: true}
 	topology := problems.Topology{Flow: &monitor.Flow{Topology: monitor.Topology{ID: "t"}}, Workers: []problems.Worker{worker}}
-	list := new(problems.Watch).Look(&problems.Site{Now: time.Unix(100, 0), Topologies: []problems.Topology{topology}})
+	list := new(problems.Watch).Poll(&problems.Site{Now: time.Unix(100, 0), Topologies: []problems.Topology{topology}})
 	if len(list) != 1 || list[0].Kind != "installing" || list[0].Severity != monitor.Notice {
 		t.Errorf("%+v", list)
 	}
@@ -44,7 +44,7 @@ func TestLooks(t *testing.T) {
 		}
 		site.Now = time.Unix(at, 0)
 		var out strings.Builder
-		for _, p := range w.Look(&site) {
+		for _, p := range w.Poll(&site) {
 			fmt.Fprintf(&out, "%s %s since %d: %s\n  why: %s\n  do: %s\n", p.Severity, p.Key, p.Since/1000, p.What, p.Why, p.Advice)
 		}
 		return out.String()
@@ -58,7 +58,7 @@ func TestOneTopologyDoesNotFillTheList(t *testing.T) {
 		many.Workers = append(many.Workers, problems.Worker{Supervisor: "s", Port: port + 1, Lost: true})
 	}
 	other := problems.Topology{Flow: &monitor.Flow{Topology: monitor.Topology{ID: "other"}}, Cramped: true}
-	list := new(problems.Watch).Look(&problems.Site{Now: time.Unix(1, 0), Topologies: []problems.Topology{many, other}})
+	list := new(problems.Watch).Poll(&problems.Site{Now: time.Unix(1, 0), Topologies: []problems.Topology{many, other}})
 	if len(list) != 51 || list[50].Topology != "other" {
 		t.Errorf("%d problems, the last is %+v", len(list), list[len(list)-1])
 	}
@@ -82,7 +82,7 @@ func TestAnOverloadedBoltIsOfferedMoreTasksOnlyIfTheyHelp(t *testing.T) {
 		bolt := monitor.Component{ID: "b", Kind: monitor.Bolt, Executors: 1, Tasks: c.tasks}
 		bolt.Capacity, bolt.BackPressure = 1, true
 		flow := &monitor.Flow{Topology: monitor.Topology{ID: "t"}, Edges: c.edges, Components: []monitor.Component{bolt}}
-		list := new(problems.Watch).Look(&problems.Site{Topologies: []problems.Topology{{Flow: flow}}})
+		list := new(problems.Watch).Poll(&problems.Site{Topologies: []problems.Topology{{Flow: flow}}})
 		if len(list) != 1 || !strings.Contains(list[0].Advice, c.want) {
 			t.Errorf("want %q for %+v: %+v", c.want, c.edges, list)
 		}
@@ -108,7 +108,7 @@ func TestStallsAndDeadlocksNameTheirCause(t *testing.T) {
 		flow := &monitor.Flow{Topology: monitor.Topology{ID: "t"}, Edges: c.edges, Components: []monitor.Component{
 			{ID: "spout", Kind: monitor.Spout}, {ID: "a", Sites: []string{"eu"}}, {ID: "b", Sites: []string{"us"}},
 		}}
-		list := new(problems.Watch).Look(&problems.Site{Topologies: []problems.Topology{{Flow: flow, Borders: c.borders, Stalls: c.stalls}}})
+		list := new(problems.Watch).Poll(&problems.Site{Topologies: []problems.Topology{{Flow: flow, Borders: c.borders, Stalls: c.stalls}}})
 		if len(list) != 1 || list[0].Key != c.want {
 			t.Errorf("want only %s: %+v", c.want, list)
 		}

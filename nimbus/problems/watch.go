@@ -36,8 +36,8 @@ type check struct {
 	found map[string]finding
 }
 
-// Look returns the current problems, ordered by severity and then by age.
-func (w *Watch) Look(site *Site) []monitor.Problem {
+// Poll returns the current problems, ordered by severity and then by age.
+func (w *Watch) Poll(site *Site) []monitor.Problem {
 	l, running, givenUp := check{site, map[string]finding{}}, map[string]bool{"": true}, map[[2]string]int64{}
 	l.site()
 	l.blobs()

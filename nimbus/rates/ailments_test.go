@@ -103,7 +103,7 @@ func (s *simulation) looksSick(t *testing.T, m *rates.Meter) bool {
 		all.Executors = append(all.Executors, stats.Executor{First: i + 1, Last: i + 1, Component: c.ID, Worker: w, Counts: beat.Executors[storm.ExecutorID{task, task}]})
 	}
 	m.Read(all, now)
-	m.Fill(&f, rates.Facts{Now: now, Limits: func(string) rates.Limits { return rates.Limits{Pending: int64(max(s.limit, 0)), Queue: 32768} }})
+	m.Fill(&f, rates.Inputs{Now: now, Limits: func(string) rates.Limits { return rates.Limits{Pending: int64(max(s.limit, 0)), Queue: 32768} }})
 	return f.Components[1].BackPressure && f.Components[1].Capacity >= 0.5 || len(m.Stalls()) > 0
 }
 
@@ -157,7 +157,7 @@ func TestAilmentsShowWithinThirtySeconds(t *testing.T) {
 
 func TestWhatIsUnknownIsNull(t *testing.T) {
 	t.Parallel()
-	f := read(&rates.Meter{}, rates.Facts{Now: time.Unix(100, 0)}, told(t, "spout", stats.Worker{Time: 100, Uptime: 10}, 0, 0))
+	f := read(&rates.Meter{}, rates.Inputs{Now: time.Unix(100, 0)}, told(t, "spout", stats.Worker{Time: 100, Uptime: 10}, 0, 0))
 	h := rates.History{Step: time.Second}
 	h.Add(&f, time.Unix(100, 0))
 	for want, value := range map[string]any{

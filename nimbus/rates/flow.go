@@ -64,8 +64,8 @@ func grouping(g *storm.Grouping) string {
 	return strings.TrimSuffix(strings.TrimSuffix(topology.GroupingName(g), "_object"), "_serialized")
 }
 
-// Facts holds the inputs of Fill other than the statistics.
-type Facts struct {
+// Inputs holds the inputs of Fill other than the statistics.
+type Inputs struct {
 	Now time.Time
 	// Site is the name of this site if the topology spans sites.
 	Site string
@@ -79,7 +79,7 @@ type Facts struct {
 }
 
 // Fill puts the slots and the rates of the last reading into a Graph whose components have their sizes.
-func (m *Meter) Fill(f *monitor.Flow, facts Facts) {
+func (m *Meter) Fill(f *monitor.Flow, snapshot Inputs) {
 	components, edges := map[string]*monitor.Component{}, map[[3]string]*monitor.Edge{}
 	strains, tracked := map[string]*strain{}, map[string]bool{}
 	for i := range f.Components {
@@ -90,17 +90,17 @@ func (m *Meter) Fill(f *monitor.Flow, facts Facts) {
 		e := &f.Edges[i]
 		edges[[3]string{e.From, e.Stream, e.To}] = e
 	}
-	m.fillSlots(f, facts.Site)
+	m.fillSlots(f, snapshot.Site)
 	for i, rate := range m.executors {
 		e := &m.last.Executors[i]
 		c := components[e.Component]
 		if c == nil {
 			continue
 		}
-		if site := cmp.Or(e.Worker.Site, facts.Site); site != "" && !slices.Contains(c.Sites, site) {
+		if site := cmp.Or(e.Worker.Site, snapshot.Site); site != "" && !slices.Contains(c.Sites, site) {
 			c.Sites = append(c.Sites, site)
 		}
-		if rate.secs == 0 || !m.believed(e.Worker, facts) {
+		if rate.secs == 0 || !m.believed(e.Worker, snapshot) {
 			continue
 		}
 		rate.addTo(c)
@@ -108,7 +108,7 @@ func (m *Meter) Fill(f *monitor.Flow, facts Facts) {
 			tracked[c.ID] = true
 		}
 		if c.Kind == monitor.Bolt {
-			rate.addLoad(e, c, strains[c.ID], facts.Shell)
+			rate.addLoad(e, c, strains[c.ID], snapshot.Shell)
 		}
 		for _, in := range rate.inputs {
 			if edge := edges[[3]string{in.Source, in.Stream, c.ID}]; edge != nil {
@@ -117,24 +117,24 @@ func (m *Meter) Fill(f *monitor.Flow, facts Facts) {
 		}
 	}
 	if !m.Dataflow {
-		m.findStalls(f, components, facts)
+		m.findStalls(f, components, snapshot)
 	}
 	total(f, tracked)
 	if m.Dataflow {
-		m.fillDataflow(f, components, facts)
+		m.fillDataflow(f, components, snapshot)
 	} else {
-		findBackPressure(f, strains, facts.Limits)
+		findBackPressure(f, strains, snapshot.Limits)
 	}
 	for i := range f.Edges {
 		if e := &f.Edges[i]; components[e.From] != nil {
-			finishEdge(e, components[e.From], components[e.To], facts)
+			finishEdge(e, components[e.From], components[e.To], snapshot)
 		}
 	}
 }
 
 // fillDataflow adds the statistics of a dataflow. Its workers measure back-pressure, so none is inferred.
-func (m *Meter) fillDataflow(f *monitor.Flow, components map[string]*monitor.Component, facts Facts) {
-	f.Dataflow = m.last.Dataflow(func(w *stats.Worker) bool { return m.believed(w, facts) })
+func (m *Meter) fillDataflow(f *monitor.Flow, components map[string]*monitor.Component, snapshot Inputs) {
+	f.Dataflow = m.last.Dataflow(func(w *stats.Worker) bool { return m.believed(w, snapshot) })
 	for i := range f.Dataflow.Stages {
 		s := &f.Dataflow.Stages[i]
 		s.InRate, s.OutRate, s.Busy, s.Load, s.Blocked = round(s.InRate), round(s.OutRate), round(s.Busy), round(s.Load), round(s.Blocked)
@@ -219,10 +219,10 @@ func round(x float64) float64 {
 	return math.Round(min(x, 1e15)*1e4) / 1e4
 }
 
-func finishEdge(e *monitor.Edge, from, to *monitor.Component, facts Facts) {
+func finishEdge(e *monitor.Edge, from, to *monitor.Component, snapshot Inputs) {
 	e.Rate, e.Failed, e.Silent = round(e.Rate), round(e.Failed), to.Unknown.Emitted
 	e.CrossesSites = len(from.Sites) > 0 && len(to.Sites) > 0 && (len(from.Sites) > 1 || !slices.Equal(from.Sites, to.Sites))
-	blocked := slices.Contains(from.Sites, facts.Site) && slices.ContainsFunc(to.Sites, func(site string) bool { return facts.Blocked[site] })
+	blocked := slices.Contains(from.Sites, snapshot.Site) && slices.ContainsFunc(to.Sites, func(site string) bool { return snapshot.Blocked[site] })
 	e.BackPressure = to.BackPressure || blocked
 }
 

@@ -15,8 +15,8 @@ import (
 const (
 	// Points is the number of points in a history.
 	Points = 360
-	// MostComponents limits the history to the first components of a topology. Each takes 4 KiB.
-	MostComponents = 200
+	// MaxComponents limits the history to the first components of a topology. Each takes 4 KiB.
+	MaxComponents = 200
 	// gap is the shortest time without a point that is shown as such.
 	gap = 5 * time.Second
 )
@@ -56,7 +56,7 @@ func (h *History) Add(f *monitor.Flow, now time.Time) {
 	}
 	for n := range f.Components {
 		c := &f.Components[n]
-		if h.components[c.ID] == nil && len(h.components) < MostComponents {
+		if h.components[c.ID] == nil && len(h.components) < MaxComponents {
 			h.components[c.ID] = &series{}
 		}
 		if c.Silent == c.Executors {

@@ -81,10 +81,10 @@ type Crash struct {
 }
 
 // Crashes lists the crash loops in the current statistics of the last reading.
-func (m *Meter) Crashes(facts Facts) (list []Crash) {
+func (m *Meter) Crashes(snapshot Inputs) (list []Crash) {
 	for i := range m.last.Executors {
 		e := &m.last.Executors[i]
-		if g := e.Counts.Gauge(); g != nil && g.Restarts >= monitor.CrashLoop && m.believed(e.Worker, facts) {
+		if g := e.Counts.Gauge(); g != nil && g.Restarts >= monitor.CrashLoop && m.believed(e.Worker, snapshot) {
 			list = append(list, Crash{Component: e.Component, Worker: e.Worker, Restarts: g.Restarts, Why: g.Why})
 		}
 	}
@@ -92,6 +92,6 @@ func (m *Meter) Crashes(facts Facts) (list []Crash) {
 }
 
 // believed reports whether a worker is alive and its last heartbeat is recent.
-func (m *Meter) believed(w *stats.Worker, facts Facts) bool {
-	return !facts.Down[w] && m.workers[keyOf(w)].current(facts.Now)
+func (m *Meter) believed(w *stats.Worker, snapshot Inputs) bool {
+	return !snapshot.Down[w] && m.workers[keyOf(w)].current(snapshot.Now)
 }

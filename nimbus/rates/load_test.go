@@ -40,7 +40,7 @@ func TestTheFastPathMeasuresThreadsButNotChildren(t *testing.T) {
 	t.Parallel()
 	gauges := []byte(`{"executors": [{"task": 1, "thread_busy": 0.25, "queued": 7, "full": true}]}`)
 	for shell, want := range map[bool][2]float64{false: {0.25, 7}, true: {1, 27}} {
-		f := read(&rates.Meter{}, rates.Facts{Now: time.Unix(100, 0), Shell: func(string) bool { return shell }, Limits: func(string) rates.Limits { return rates.Limits{} }},
+		f := read(&rates.Meter{}, rates.Inputs{Now: time.Unix(100, 0), Shell: func(string) bool { return shell }, Limits: func(string) rates.Limits { return rates.Limits{} }},
 			onJava(t, stats.Worker{Port: 2, Time: 100, Uptime: 100}, 2000, 1000, gauges...))
 		if bolt := f.Components[1]; [2]float64{bolt.Capacity, float64(bolt.Queued)} != want || !bolt.BackPressure {
 			t.Errorf("shell %t: %+v", shell, bolt)
@@ -63,7 +63,7 @@ func TestShellBoltsOnJavaWorkers(t *testing.T) {
 		"it makes batches":           {shell: true, millis: 5000, maxPending: 10_000, capacity: 1, queued: 100},
 		"a Java bolt that acks late": {millis: 1000, maxPending: 20},
 	} {
-		f := read(&rates.Meter{}, rates.Facts{
+		f := read(&rates.Meter{}, rates.Inputs{
 			Now: time.Unix(100, 0), Shell: func(string) bool { return c.shell }, Limits: func(string) rates.Limits { return rates.Limits{Pending: c.maxPending} },
 		}, told(t, "spout", stats.Worker{Port: 1, Time: 100, Uptime: 100}, 2000, c.millis+1), onJava(t, stats.Worker{Port: 2, Time: 100, Uptime: 100}, 2000, c.millis))
 		if bolt := f.Components[1]; bolt.Capacity != c.capacity || bolt.Queued != c.queued || bolt.BackPressure != c.backPressure {
@@ -78,7 +78,7 @@ func TestASlowShellBoltIsBusyBetweenItsSamples(t *testing.T) {
 	var m rates.Meter
 	for at, want := range []float64{1, 1, 1, 1, 1, 1, 1, 0} {
 		secs := int32(600 + 5*at)
-		f := read(&m, rates.Facts{Now: time.Unix(int64(secs), 0), Shell: func(string) bool { return true }}, onJava(t, stats.Worker{Time: secs, Uptime: secs}, 1200, 5000))
+		f := read(&m, rates.Inputs{Now: time.Unix(int64(secs), 0), Shell: func(string) bool { return true }}, onJava(t, stats.Worker{Time: secs, Uptime: secs}, 1200, 5000))
 		if got := f.Components[1].Capacity; got != want {
 			t.Errorf("%d s after the last sample the capacity is %v, want %v", 5*at, got, want)
 		}
@@ -103,7 +103,7 @@ func TestForHowLongTheLastNumbersCount(t *testing.T) {
 		m, last := rates.Meter{Every: c.conf}, int32(0)
 		silentAt := func(now int32) bool {
 			e := told(t, "split", stats.Worker{Site: c.site, Time: last, Uptime: last, EverySecs: c.says}, 1000, 1)
-			return read(&m, rates.Facts{Now: time.Unix(int64(now), 0)}, e).Components[1].Silent > 0
+			return read(&m, rates.Inputs{Now: time.Unix(int64(now), 0)}, e).Components[1].Silent > 0
 		}
 		for _, last = range c.uptimes {
 			silentAt(last)

@@ -234,8 +234,8 @@ func (m *Meter) Restarts(w *stats.Worker, placed, now time.Time) (times []time.T
 	return times
 }
 
-// Told returns when a worker of the last reading last reported new statistics (zero if never), and whether they are still current.
-func (m *Meter) Told(w *stats.Worker, now time.Time) (seen time.Time, current bool) {
+// LastReport returns when a worker of the last reading last reported new statistics (zero if never), and whether they are still current.
+func (m *Meter) LastReport(w *stats.Worker, now time.Time) (seen time.Time, current bool) {
 	k := m.workers[keyOf(w)]
 	return k.seen, k.current(now)
 }

@@ -38,7 +38,7 @@ func told(t *testing.T, component string, w stats.Worker, n int64, millis float6
 	return stats.Executor{First: w.Port, Last: w.Port, Component: component, Worker: &w, Counts: beat.Executors[storm.ExecutorID{1, 1}]}
 }
 
-func read(m *rates.Meter, facts rates.Facts, executors ...stats.Executor) monitor.Flow {
+func read(m *rates.Meter, snapshot rates.Inputs, executors ...stats.Executor) monitor.Flow {
 	now := &stats.Topology{Executors: executors}
 	f := rates.Graph(nimbustest.WordCount(1, 1, 1))
 	for _, e := range executors {
@@ -48,11 +48,11 @@ func read(m *rates.Meter, facts rates.Facts, executors ...stats.Executor) monito
 	for i := range f.Components {
 		f.Components[i].Tasks = f.Components[i].Executors
 	}
-	if facts.Limits == nil {
-		facts.Limits = func(string) rates.Limits { return rates.Limits{} }
+	if snapshot.Limits == nil {
+		snapshot.Limits = func(string) rates.Limits { return rates.Limits{} }
 	}
-	m.Read(now, facts.Now)
-	m.Fill(&f, facts)
+	m.Read(now, snapshot.Now)
+	m.Fill(&f, snapshot)
 	return f
 }
 
@@ -82,7 +82,7 @@ func TestRatesOfOneBolt(t *testing.T) {
 		const epoch = 1_800_000_000
 		now := time.Unix(epoch+int64(step.at), 0)
 		e := told(t, "split", stats.Worker{Time: epoch + step.time, Uptime: step.uptime}, step.n, step.millis)
-		f := read(&m, rates.Facts{Now: now}, e)
+		f := read(&m, rates.Inputs{Now: now}, e)
 		c := f.Components[1]
 		got := fmt.Sprintf("%v/s %vms %v silent %d restarts %d", c.Executed, c.Latency, c.Capacity, c.Silent, len(m.Restarts(e.Worker, time.Time{}, now)))
 		if got != step.want || f.Edges[1].Rate != c.Executed || f.Edges[1].BackPressure != (c.Capacity > 0.9) {
@@ -100,7 +100,7 @@ func TestFlowOverSites(t *testing.T) {
 		return stats.Worker{Site: site, Port: port, Time: 100, Uptime: 10}
 	}
 	dead := told(t, "spout", worker("", 3), 5000, 1)
-	f := read(&rates.Meter{}, rates.Facts{Now: time.Unix(100, 0), Site: "eu", Down: map[*stats.Worker]bool{dead.Worker: true}, Blocked: map[string]bool{"us": true}},
+	f := read(&rates.Meter{}, rates.Inputs{Now: time.Unix(100, 0), Site: "eu", Down: map[*stats.Worker]bool{dead.Worker: true}, Blocked: map[string]bool{"us": true}},
 		told(t, "spout", worker("", 1), 1000, 10), told(t, "spout", worker("", 2), 3000, 30), dead,
 		told(t, "split", worker("us", 4), 4000, 1), told(t, "count", worker("us", 5), 0, 0))
 	if diff := cmp.Diff(monitor.Rates{Emitted: 800, Acked: 400, Latency: 25, Capacity: 0.4}, f.Rates); diff != "" || f.Components[0].Silent != 1 {
@@ -130,7 +130,7 @@ func TestABusyBoltThatKeepsUpHasNoBackPressure(t *testing.T) {
 		{"there are no ackers", 0, rates.Limits{Queue: 1024}, true},
 	} {
 		worker := func(port int32) stats.Worker { return stats.Worker{Port: port, Time: 100, Uptime: 10} }
-		f := read(&rates.Meter{}, rates.Facts{Now: time.Unix(100, 0), Limits: func(string) rates.Limits { return c.limits }},
+		f := read(&rates.Meter{}, rates.Inputs{Now: time.Unix(100, 0), Limits: func(string) rates.Limits { return c.limits }},
 			told(t, "spout", worker(1), 1000, c.complete), told(t, "split", worker(2), 1000, 1), told(t, "count", worker(3), 1000, 9.5))
 		if f.Components[1].BackPressure || f.Components[2].BackPressure != c.want || f.Edges[0].BackPressure != c.want {
 			t.Errorf("%s: %+v", c.what, f.Components)
@@ -155,7 +155,7 @@ func TestWhatAWorkerClaimsStaysJSON(t *testing.T) {
 	var m rates.Meter
 	for i, millis := range []float64{math.MaxFloat64, math.Inf(1), math.NaN(), -1} {
 		e := told(t, "split", stats.Worker{Time: 1, Uptime: []int32{1, math.MinInt32, math.MaxInt32, -1}[i]}, math.MaxInt64, millis)
-		if _, err := json.Marshal(read(&m, rates.Facts{Now: time.Unix(1, 0)}, e)); err != nil {
+		if _, err := json.Marshal(read(&m, rates.Inputs{Now: time.Unix(1, 0)}, e)); err != nil {
 			t.Error(err)
 		}
 	}
@@ -197,7 +197,7 @@ func TestHistory(t *testing.T) {
 func TestHistoryIsBounded(t *testing.T) {
 	t.Parallel()
 	h, f := rates.History{Step: time.Second}, monitor.Flow{}
-	for i := range rates.MostComponents + 1 {
+	for i := range rates.MaxComponents + 1 {
 		f.Components = append(f.Components, monitor.Component{ID: strconv.Itoa(i), Executors: 1})
 	}
 	h.Add(&f, time.Unix(1, 0))

@@ -132,15 +132,15 @@ func (m *Meter) inferStall(q *inferredQueue, bolt string, inputs []*monitor.Edge
 }
 
 // findStalls sets m.stalls.
-func (m *Meter) findStalls(f *monitor.Flow, components map[string]*monitor.Component, facts Facts) {
+func (m *Meter) findStalls(f *monitor.Flow, components map[string]*monitor.Component, snapshot Inputs) {
 	found, members, inputs := map[string]Stall{}, map[string][]int{}, map[string][]*monitor.Edge{}
 	for i := range m.executors {
 		e := &m.last.Executors[i]
-		if components[e.Component] == nil || m.executors[i].secs == 0 || !m.believed(e.Worker, facts) {
+		if components[e.Component] == nil || m.executors[i].secs == 0 || !m.believed(e.Worker, snapshot) {
 			continue
 		}
 		members[e.Component] = append(members[e.Component], i)
-		if s, stalled := m.executors[i].stall(e, facts.Limits); stalled && s.Wait > found[e.Component].Wait {
+		if s, stalled := m.executors[i].stall(e, snapshot.Limits); stalled && s.Wait > found[e.Component].Wait {
 			found[e.Component] = s
 		}
 	}
@@ -159,7 +159,7 @@ func (m *Meter) findStalls(f *monitor.Flow, components map[string]*monitor.Compo
 		if queues[bolt] = m.queues[bolt]; queues[bolt] == nil {
 			queues[bolt] = &inferredQueue{}
 		}
-		if s, stalled := m.inferStall(queues[bolt], bolt, edges, members, facts.Now); stalled {
+		if s, stalled := m.inferStall(queues[bolt], bolt, edges, members, snapshot.Now); stalled {
 			found[bolt] = s
 		}
 	}

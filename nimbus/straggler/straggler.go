@@ -102,9 +102,9 @@ type Watch struct {
 	known map[Executor]*history
 }
 
-// Look takes the latest readings of all assigned executors, and returns the stragglers sorted by topology and task. An executor that has
+// Poll takes the latest readings of all assigned executors, and returns the stragglers sorted by topology and task. An executor that has
 // not reported yet has an uptime of 0. Executors without a reading are forgotten.
-func (w *Watch) Look(readings []Reading) []Straggler {
+func (w *Watch) Poll(readings []Reading) []Straggler {
 	if w.known == nil {
 		w.known = make(map[Executor]*history, len(readings))
 	}

@@ -55,7 +55,7 @@ func (p *play) run(seconds int32) []string {
 			})
 		}
 		said = said[:0]
-		for _, s := range p.watch.Look(readings) {
+		for _, s := range p.watch.Poll(readings) {
 			said = append(said, fmt.Sprintf("%d %s", s.First, s.Cause))
 		}
 	}

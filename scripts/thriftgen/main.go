@@ -69,11 +69,11 @@ func run(ctx context.Context, idl, out string) error {
 	if err != nil {
 		return err
 	}
-	mended, err := mend(code)
+	repaired, err := repair(code)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(out, "storm.go"), mended, 0o644)
+	return os.WriteFile(filepath.Join(out, "storm.go"), repaired, 0o644)
 }
 
 // prepare makes an IDL that the compiler accepts: list keys become i64 (that code is dropped later) and empty defaults go.
@@ -82,8 +82,8 @@ func prepare(source []byte) []byte {
 	return regexp.MustCompile(` = (\{\}|\[\]);`).ReplaceAll(source, []byte(";"))
 }
 
-// mend drops the replaced struct from the compiler's output and widens the readers and writers of heartbeat times.
-func mend(code []byte) ([]byte, error) {
+// repair drops the replaced struct from the compiler's output and widens the readers and writers of heartbeat times.
+func repair(code []byte) ([]byte, error) {
 	code, err := dropStruct(code, handWritten)
 	if err != nil {
 		return nil, err

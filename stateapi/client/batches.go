@@ -127,7 +127,7 @@ func (s *BatchState) Commit(txid int64) error {
 			return err
 		}
 		if late {
-			return fmt.Errorf("%s: commit %d is not in the table after %v: %w", s.writer, number, wait, ErrAway)
+			return fmt.Errorf("%s: commit %d is not in the table after %v: %w", s.writer, number, wait, ErrUnreachable)
 		}
 		if err := clock.Wait(s.writer.life, backoff.Delay(firstPoll, maxPoll, try)); err != nil {
 			return fmt.Errorf("%s: %w", s.writer, err)

@@ -25,7 +25,7 @@ import (
 
 // slowReplica stands for the replication of a state, and can hold back the answer to one change.
 type slowReplica struct {
-	shard.Copies
+	shard.Replicator
 
 	entered chan struct{}
 	armed   chan struct{} // holds a signal if the next change shall wait until its client is gone
@@ -70,7 +70,7 @@ func newBatchServer(t *testing.T) *batchServer {
 	s.start()
 	t.Cleanup(func() {
 		s.stop()
-		s.must(os.RemoveAll(server.MemoryFolder(s.dir)))
+		s.must(os.RemoveAll(server.MemoryDir(s.dir)))
 	})
 	return s
 }
@@ -86,7 +86,7 @@ func (s *batchServer) start() {
 	s.t.Helper()
 	m, err := server.NewMachine(server.MachineConfig{Dir: s.dir, NewArena: true}, zap.NewNop())
 	s.must(err)
-	m.SetCopies(s.replica)
+	m.SetReplicator(s.replica)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- m.Run(ctx) }()

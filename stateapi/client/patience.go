@@ -53,7 +53,7 @@ func (s *session) noticed(steps uint64, progress string) time.Time {
 func (s *session) expired(last error) error {
 	p := &s.patience
 	if time.Since(p.heard) > aliveFor {
-		return fmt.Errorf("%s: no answer at %s within %v: %w: %w", s, s.cfg.Socket, s.cfg.Wait, ErrAway, last)
+		return fmt.Errorf("%s: no answer at %s within %v: %w: %w", s, s.cfg.Socket, s.cfg.Wait, ErrUnreachable, last)
 	}
 	text := fmt.Sprintf("%s: the state server is running, but the call has made no progress for %v", s, s.cfg.Wait)
 	if p.progress != "" {
@@ -65,11 +65,11 @@ func (s *session) expired(last error) error {
 	return &stalledError{text + ": " + p.refusal.Error(), p.refusal}
 }
 
-// stalledError is an ErrAway whose text does not blame the server.
+// stalledError is an ErrUnreachable whose text does not blame the server.
 type stalledError struct {
 	text  string
 	cause error
 }
 
 func (e *stalledError) Error() string   { return e.text }
-func (e *stalledError) Unwrap() []error { return []error{ErrAway, e.cause} }
+func (e *stalledError) Unwrap() []error { return []error{ErrUnreachable, e.cause} }

@@ -83,7 +83,7 @@ func (s *session) waitApplied(ctx context.Context) error {
 			return nil
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("%s: commit %d is not in the table after %v: %w", s, commit, s.cfg.Wait, ErrAway)
+			return fmt.Errorf("%s: commit %d is not in the table after %v: %w", s, commit, s.cfg.Wait, ErrUnreachable)
 		}
 		if err := clock.Wait(ctx, time.Millisecond); err != nil {
 			return err

@@ -55,8 +55,8 @@ const SocketVariable = "GUST_STATE_SOCKET"
 // DefaultWait is shorter than Storm's default timeouts for messages and for child processes.
 const DefaultWait = 20 * time.Second
 
-// ErrAway reports that the server was unreachable, or made no progress with a call, for all of Config.Wait.
-var ErrAway = errors.New("the state server is away")
+// ErrUnreachable reports that the server was unreachable, or made no progress with a call, for all of Config.Wait.
+var ErrUnreachable = errors.New("the state server is away")
 
 // State is an open state.
 type State struct {

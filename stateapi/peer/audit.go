@@ -128,7 +128,7 @@ func (p *Peers) runAudits(ctx context.Context) {
 	}
 }
 
-func (k *Keeper) disputes() map[stateapi.Name]bool {
+func (k *ReplicaHost) disputes() map[stateapi.Name]bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	names := map[stateapi.Name]bool{}
@@ -167,7 +167,7 @@ var errAuditRace = errors.New("the state changed while it was compared with its 
 func (p *Peers) audit(ctx context.Context, name stateapi.Name) error {
 	k := p.host
 	stored := k.stored(name)
-	w, err := p.Control.Word(ctx, name)
+	w, err := p.readRecord(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -175,7 +175,7 @@ func (p *Peers) audit(ctx context.Context, name stateapi.Name) error {
 	if held.Record != stored {
 		return errAuditRace
 	}
-	standing := w.Judge(held.Stamp)
+	standing := w.Classify(held.Stamp)
 	behind := !w.Exists() || stored != nil && stored.Supersedes(w)
 	switch {
 	case stored == nil && !held.HasData() && !w.Exists():
@@ -198,7 +198,7 @@ func (p *Peers) audit(ctx context.Context, name stateapi.Name) error {
 }
 
 // newer returns the record to store. That is stored itself if w has the same stamp, so that nothing is written.
-func newer(stored *replica.Word, w replica.Word) *replica.Word {
+func newer(stored *replica.SetRecord, w replica.SetRecord) *replica.SetRecord {
 	if stored != nil && stored.Config.Stamp() == w.Config.Stamp() {
 		return stored
 	}
@@ -207,7 +207,7 @@ func newer(stored *replica.Word, w replica.Word) *replica.Word {
 
 // discard deletes this machine's data of a history that the record w has discarded, whose retention time has passed, or in which nothing
 // was ever written. It replaces the stored record last, so a crash in between leaves data that the next audit discards again.
-func (p *Peers) discard(ctx context.Context, held replica.Claim, w replica.Word) error {
+func (p *Peers) discard(ctx context.Context, held replica.Claim, w replica.SetRecord) error {
 	k, name := p.host, held.Def.Name
 	p.retire(name)
 	if now, _ := k.holding(name); now.HasData() && !held.HasData() {
@@ -240,7 +240,7 @@ func (p *Peers) retire(name stateapi.Name) {
 
 // dispute keeps and claims the data that the record w does not account for, until the retention time has passed. A primary whose record has
 // merely been rolled back keeps working, because its replicas still fence it. Any other primary stops.
-func (p *Peers) dispute(ctx context.Context, held replica.Claim, w replica.Word) error {
+func (p *Peers) dispute(ctx context.Context, held replica.Claim, w replica.SetRecord) error {
 	k, name, now := p.host, held.Def.Name, time.Now()
 	k.mu.Lock()
 	since, known := k.records.disputed[name]

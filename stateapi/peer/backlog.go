@@ -19,7 +19,7 @@ const maxBacklogChanges, maxBacklogBytes = 2048, 4 << 20
 
 // backlogEntry is one change of a request of kindBacklog. The body has their parts in order.
 type backlogEntry struct {
-	Record   replica.Record `json:"record"`
+	Record   replica.Change `json:"record"`
 	Previous uint64         `json:"previous,omitempty"`
 	Size     int            `json:"size,omitempty"`
 }
@@ -38,7 +38,7 @@ func backlogRequest(def stateapi.Definition, shard int, queue []queued, singly b
 }
 
 // sendBacklog sends the changes of one pass of catchUp.
-func (t *task) sendBacklog(ctx context.Context, primary *replica.Owner, bulk *link, at replicaID, in *install, queue []queued) error {
+func (t *task) sendBacklog(ctx context.Context, primary *replica.Primary, bulk *link, at replicaID, in *install, queue []queued) error {
 	for len(queue) > 0 {
 		if err := in.file.load(queue); err != nil {
 			return err
@@ -65,7 +65,7 @@ func (t *task) sendBacklog(ctx context.Context, primary *replica.Owner, bulk *li
 
 // applyBacklog appends changes up to the first that the replica does not take, and gives the answer to the last. A request may be
 // repeated, because a replica ignores the changes that it has.
-func (k *Keeper) applyBacklog(ctx context.Context, h head, body []byte) (answers []item, err error) {
+func (k *ReplicaHost) applyBacklog(ctx context.Context, h head, body []byte) (answers []item, err error) {
 	items := make([]item, len(h.Backlog))
 	if len(h.Items) != 1 || len(items) == 0 || len(items) > maxBacklogChanges {
 		return nil, fmt.Errorf("a backlog of %d changes for %d shards: %w", len(items), len(h.Items), stateapi.ErrCorrupt)

@@ -14,7 +14,7 @@ import (
 
 func TestAHostTakesABacklogUpToItsFirstGap(t *testing.T) {
 	t.Parallel()
-	k, ctx, def := NewKeeper(t.TempDir(), zap.NewNop()), t.Context(), stateapi.Definition{Tasks: 1, Shards: 1}
+	k, ctx, def := NewReplicaHost(t.TempDir(), zap.NewNop()), t.Context(), stateapi.Definition{Tasks: 1, Shards: 1}
 	if err := k.Open(); err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +23,7 @@ func TestAHostTakesABacklogUpToItsFirstGap(t *testing.T) {
 	}
 	var queue []queued
 	for n := range uint64(2 * maxBacklogChanges) {
-		queue = append(queue, queued{record: replica.Record{Kind: replica.Write, Number: n + 1, Shards: 1}, previous: n, part: make([]byte, emptyPart)})
+		queue = append(queue, queued{record: replica.Change{Kind: replica.Write, Number: n + 1, Shards: 1}, previous: n, part: make([]byte, emptyPart)})
 	}
 	queue[100].previous++
 	h, parts := backlogRequest(def, 0, queue, false)

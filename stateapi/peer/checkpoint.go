@@ -31,7 +31,7 @@ import (
 const (
 	checkpointFile = "checkpoint.json"
 	basePrefix     = "base-"
-	// layout is the version of a Keeper's directory. Version 2 added pieces, and version 3 a checksum after the checkpoint. Older versions
+	// layout is the version of a ReplicaHost's directory. Version 2 added pieces, and version 3 a checksum after the checkpoint. Older versions
 	// are read as they are.
 	layout = 3
 )
@@ -42,7 +42,7 @@ type checkpoint struct {
 	From     uint64 // the journal is replayed from here
 	BaseFile uint64
 	Tasks    []savedTask
-	Records  []*replica.Word `json:",omitempty"`
+	Records  []*replica.SetRecord `json:",omitempty"`
 }
 
 type savedTask struct {
@@ -58,7 +58,7 @@ type savedShard struct {
 
 // loadCheckpoint reads the checkpoint, and returns the position from which to replay the journal. It treats a damaged checkpoint as a
 // missing one.
-func (k *Keeper) loadCheckpoint() (from uint64, err error) {
+func (k *ReplicaHost) loadCheckpoint() (from uint64, err error) {
 	path := filepath.Join(k.dir, checkpointFile)
 	data, err := regularfile.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -99,7 +99,7 @@ func (k *Keeper) loadCheckpoint() (from uint64, err error) {
 func withSum(text []byte) []byte { return fmt.Appendf(nil, "%s\n%08x", text, sum(text)) }
 
 // saveCheckpoint writes the checkpoint, and truncates the journal to the parts that are still needed.
-func (k *Keeper) saveCheckpoint(ctx context.Context) error {
+func (k *ReplicaHost) saveCheckpoint(ctx context.Context) error {
 	k.mu.Lock()
 	c := checkpoint{Version: layout, From: k.journal.End(), BaseFile: k.baseFile}
 	c.Records = slices.Collect(maps.Values(k.records.byName))
@@ -148,7 +148,7 @@ func (s *hostedShard) oldest(none uint64) uint64 {
 }
 
 // sweep runs at startup. It removes the files that no replica uses, and tells each replica which of its files are missing.
-func (k *Keeper) sweep() error {
+func (k *ReplicaHost) sweep() error {
 	entries, err := os.ReadDir(k.dir)
 	if err != nil {
 		return fmt.Errorf("open the replica store: %w", err)
@@ -180,7 +180,7 @@ func (k *Keeper) sweep() error {
 }
 
 // scheduleRemoval asks Run to remove a file that no replica uses any more. The caller must not hold mu.
-func (k *Keeper) scheduleRemoval(name string) {
+func (k *ReplicaHost) scheduleRemoval(name string) {
 	if name == "" {
 		return
 	}
@@ -191,7 +191,7 @@ func (k *Keeper) scheduleRemoval(name string) {
 }
 
 // removeIfUnused schedules the removal of a request's new file, unless a replica now uses it.
-func (k *Keeper) removeIfUnused(h head) {
+func (k *ReplicaHost) removeIfUnused(h head) {
 	k.mu.Lock()
 	t := k.tasks[h.Task.Name]
 	taken := t != nil && slices.ContainsFunc(h.Items, func(it item) bool {
@@ -205,7 +205,7 @@ func (k *Keeper) removeIfUnused(h head) {
 
 // removeObsolete deletes the files that are scheduled for removal. It does nothing while files are being read, because waiting for the lock
 // would block all new readers too. A file that is left behind is found at the next start.
-func (k *Keeper) removeObsolete() {
+func (k *ReplicaHost) removeObsolete() {
 	if !k.filesMu.TryLock() {
 		return
 	}
@@ -229,7 +229,7 @@ func (k *Keeper) removeObsolete() {
 
 // newBase creates a new base file. After a restart it may reuse the number of a file that no journal entry names, but sweep has removed
 // that file by then.
-func (k *Keeper) newBase() (*os.File, error) {
+func (k *ReplicaHost) newBase() (*os.File, error) {
 	k.mu.Lock()
 	k.baseFile++
 	name := fmt.Sprintf("%s%016x", basePrefix, k.baseFile)

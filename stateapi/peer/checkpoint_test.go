@@ -16,9 +16,9 @@ import (
 	"github.com/gust-stream/gust/stateapi/journal"
 )
 
-func newKeeper(t *testing.T) *Keeper {
+func newReplicaHost(t *testing.T) *ReplicaHost {
 	t.Helper()
-	k := NewKeeper(t.TempDir(), zap.NewNop())
+	k := NewReplicaHost(t.TempDir(), zap.NewNop())
 	if err := k.Open(); err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func newKeeper(t *testing.T) *Keeper {
 // not refer to a part that the journal lacks.
 func TestCheckpointNamesOnlyWhatIsDurable(t *testing.T) {
 	t.Parallel()
-	k := newKeeper(t)
+	k := newReplicaHost(t)
 	if _, _, err := k.journal.Append(1, []byte("record")); err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +46,7 @@ func TestCheckpointNamesOnlyWhatIsDurable(t *testing.T) {
 	}
 }
 
-func (k *Keeper) bases(t *testing.T) []string {
+func (k *ReplicaHost) bases(t *testing.T) []string {
 	t.Helper()
 	all, err := filepath.Glob(filepath.Join(k.dir, basePrefix+"*"))
 	if err != nil {
@@ -58,7 +58,7 @@ func (k *Keeper) bases(t *testing.T) []string {
 // TestImagesThatAreNotTakenGo sends images whose journal entry finds no space, and others that belong to no shard.
 func TestImagesThatAreNotTakenGo(t *testing.T) {
 	t.Parallel()
-	k := newKeeper(t)
+	k := newReplicaHost(t)
 	whole := k.journal
 	defer func() { k.journal = whole }()
 	broken, err := journal.Open(t.TempDir(), journal.Options{}, zap.NewNop())
@@ -91,7 +91,7 @@ func TestImagesThatAreNotTakenGo(t *testing.T) {
 // TestTidyingHoldsUpNoReaders removes obsolete files while one recovery reads replicas, and lets another recovery begin.
 func TestTidyingHoldsUpNoReaders(t *testing.T) {
 	t.Parallel()
-	k := newKeeper(t)
+	k := newReplicaHost(t)
 	f, err := k.newBase()
 	if err == nil {
 		err = f.Close()
@@ -126,7 +126,7 @@ func TestTidyingHoldsUpNoReaders(t *testing.T) {
 
 func TestNoFlippedBitOfACheckpointIsBelieved(t *testing.T) {
 	t.Parallel()
-	k := newKeeper(t)
+	k := newReplicaHost(t)
 	k.replaceBase(t)
 	noError(t, k.saveCheckpoint(t.Context()))
 	path := filepath.Join(k.dir, checkpointFile)
@@ -135,7 +135,7 @@ func TestNoFlippedBitOfACheckpointIsBelieved(t *testing.T) {
 	for i := range text {
 		text[i] ^= 1
 		noError(t, errors.Join(os.Remove(path), os.WriteFile(path, text, 0o600)))
-		next := NewKeeper(k.dir, zap.NewNop())
+		next := NewReplicaHost(k.dir, zap.NewNop())
 		if from, err := next.loadCheckpoint(); from != 0 || err != nil || len(next.tasks) > 0 {
 			t.Fatalf("%s: goes on at %d, %v", text, from, err)
 		}
@@ -154,7 +154,7 @@ func TestAHostGoesOnWithoutItsCheckpoint(t *testing.T) {
 		if damaged {
 			noError(t, os.WriteFile(filepath.Join(dir, checkpointFile), []byte(`{"Vers`), 0o600))
 		}
-		k := NewKeeper(dir, zap.NewNop())
+		k := NewReplicaHost(dir, zap.NewNop())
 		noError(t, k.Open())
 		if held := k.allShards(); start > 0 && held[0].held.Complete == damaged {
 			t.Errorf("start %d has %+v", start, held)

@@ -6,9 +6,9 @@
 //  1. Begin waits until the previous change is on all replicas, splits the batch by shard, and numbers the change.
 //  2. The store writes the change to its journal, together with that number, and syncs it. If that fails, it calls Abandon.
 //  3. Spread sends each shard's part to that shard's replica hosts (send.go). Each host journals its part before it answers
-//     (Keeper.applyDurably in host.go).
+//     (ReplicaHost.applyDurably in host.go).
 //  4. Spread returns when all replicas have confirmed the change and the replica-set record is on this disk. Only then does the store
-//     acknowledge the change to the client. The exception is a full disk, where the record stays in memory (Keeper.saveRecords).
+//     acknowledge the change to the client. The exception is a full disk, where the record stays in memory (ReplicaHost.saveRecords).
 //
 // The invariant is that an acknowledged change is on the disk of the primary and of every replica. The primary's journal comes first, so
 // that a replica never knows more than its primary. Until a recovered state is on the primary's disk, the journal alone cannot restore
@@ -36,7 +36,7 @@ import (
 )
 
 // Begin numbers a change, once the replicas have all earlier ones. It returns the note that the store journals with the change; see
-// shard.Copies.
+// shard.Replicator.
 func (p *Peers) Begin(ctx context.Context, def stateapi.Definition, kind shard.Kind, txid int64, batch []byte) ([]byte, error) {
 	t := p.task(def)
 	parts, touched, err := t.split(kind, batch)
@@ -76,7 +76,7 @@ func (p *Peers) Begin(ctx context.Context, def stateapi.Definition, kind shard.K
 	return json.Marshal(n)
 }
 
-// Appended begins to send a change that the store is about to sync, if that is safe; see shard.Copies.
+// Appended begins to send a change that the store is about to sync, if that is safe; see shard.Replicator.
 func (p *Peers) Appended(name stateapi.Name) {
 	t := p.find(name)
 	if t == nil {
@@ -90,7 +90,7 @@ func (p *Peers) Appended(name stateapi.Name) {
 	}
 }
 
-// Abandon forgets the change that Begin numbered; see shard.Copies.
+// Abandon forgets the change that Begin numbered; see shard.Replicator.
 func (p *Peers) Abandon(name stateapi.Name) {
 	t := p.find(name)
 	if t == nil {
@@ -105,7 +105,7 @@ func (p *Peers) Abandon(name stateapi.Name) {
 	}
 }
 
-// Spread returns when the change that the store has journaled is on all replicas; see shard.Copies.
+// Spread returns when the change that the store has journaled is on all replicas; see shard.Replicator.
 func (p *Peers) Spread(ctx context.Context, def stateapi.Definition) error {
 	if err := p.replicate(ctx, def); err != nil {
 		return err

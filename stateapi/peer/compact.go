@@ -55,11 +55,11 @@ const (
 	scratchFactor = 2
 )
 
-// Removed reports whether somebody has removed the journal of an open Keeper.
-func (k *Keeper) Removed() bool { return k.journal.Removed() }
+// Removed reports whether somebody has removed the journal of an open ReplicaHost.
+func (k *ReplicaHost) Removed() bool { return k.journal.Removed() }
 
 // Run merges tails, writes checkpoints and removes obsolete files, until ctx ends.
-func (k *Keeper) Run(ctx context.Context, arenaDir string) error {
+func (k *ReplicaHost) Run(ctx context.Context, arenaDir string) error {
 	idle := time.NewTimer(idlePause)
 	defer idle.Stop()
 	var failed time.Time // when a merge last failed
@@ -115,7 +115,7 @@ type shardView struct {
 
 // nextMerge finds a replica whose tail is too long, or that keeps the journal from being truncated. The first kind waits while a
 // recovery needs the disk.
-func (k *Keeper) nextMerge() (shardView, bool) {
+func (k *ReplicaHost) nextMerge() (shardView, bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	recovering := k.fetches.Load() > 0
@@ -138,7 +138,7 @@ func (k *Keeper) nextMerge() (shardView, bool) {
 }
 
 // carry appends old undecided parts to the journal again, so that they do not keep it from being truncated.
-func (k *Keeper) carry(ctx context.Context) {
+func (k *ReplicaHost) carry(ctx context.Context) {
 	type old struct {
 		task  stateapi.Definition
 		shard int
@@ -174,7 +174,7 @@ func (k *Keeper) carry(ctx context.Context) {
 
 // merge combines a replica's base and tail into a new base file. A piece cannot be merged, so the tail of a coded replica is spilled to a
 // file instead.
-func (k *Keeper) merge(ctx context.Context, w shardView, arenaDir string) error {
+func (k *ReplicaHost) merge(ctx context.Context, w shardView, arenaDir string) error {
 	if w.held.Stripe.Coded() {
 		return k.spill(ctx, w)
 	}
@@ -191,7 +191,7 @@ func (k *Keeper) merge(ctx context.Context, w shardView, arenaDir string) error 
 
 // mergeWhereItFits merges in arenaDir if the states there can spare the memory, and otherwise on the replicas' own disk. A lack of room
 // that it returns is therefore always the disk's.
-func (k *Keeper) mergeWhereItFits(ctx context.Context, w shardView, arenaDir string) (name string, size int64, err error) {
+func (k *ReplicaHost) mergeWhereItFits(ctx context.Context, w shardView, arenaDir string) (name string, size int64, err error) {
 	needed := uint64(scratchFactor * (w.held.BaseBytes + w.held.tailBytes()))
 	if space, err := room.Of(arenaDir); err == nil && space.Fits(needed) {
 		name, size, err = k.mergeFiles(ctx, w, arenaDir)
@@ -203,7 +203,7 @@ func (k *Keeper) mergeWhereItFits(ctx context.Context, w shardView, arenaDir str
 }
 
 // removeScratch removes the scratch tables that a crash has left on the disk.
-func (k *Keeper) removeScratch() error {
+func (k *ReplicaHost) removeScratch() error {
 	entries, err := os.ReadDir(k.dir)
 	for _, entry := range entries {
 		if strings.HasPrefix(entry.Name(), "arena-") {
@@ -214,7 +214,7 @@ func (k *Keeper) removeScratch() error {
 }
 
 // mergeFiles applies the tail to the base in a scratch table, and writes the result to a new file.
-func (k *Keeper) mergeFiles(ctx context.Context, w shardView, arenaDir string) (name string, size int64, err error) {
+func (k *ReplicaHost) mergeFiles(ctx context.Context, w shardView, arenaDir string) (name string, size int64, err error) {
 	k.filesMu.RLock()
 	defer k.filesMu.RUnlock()
 	a, err := arena.Create(arenaDir, scratchCapacity)
@@ -234,7 +234,7 @@ func (k *Keeper) mergeFiles(ctx context.Context, w shardView, arenaDir string) (
 }
 
 // writeBase writes all images of a table into a new base file.
-func (k *Keeper) writeBase(t *table.Table) (name string, size int64, err error) {
+func (k *ReplicaHost) writeBase(t *table.Table) (name string, size int64, err error) {
 	f, err := k.newBase()
 	if err != nil {
 		return "", 0, err

@@ -3,10 +3,10 @@
 // This file deletes replicas, and the data of a former primary.
 //
 // Only the supervisor that holds data deletes it. There is no delete request in the protocol: Nimbus only writes replica-set records, and
-// each holder compares a freshly read record with the last one that it acted on (replica.Word.Judge). A record that is missing, older or of
+// each holder compares a freshly read record with the last one that it acted on (replica.SetRecord.Judge). A record that is missing, older or of
 // another history permits nothing. A holder deletes data when:
 //
-//   - a record that covers the data no longer names this host for the shard (Keeper.Forget);
+//   - a record that covers the data no longer names this host for the shard (ReplicaHost.Forget);
 //   - a record that covers the data says that another primary has opened the state (task.relinquish);
 //   - a record lists the data's history as discarded (Peers.discard in audit.go); or
 //   - no record has accounted for the data during the retention time (Peers.dispute in audit.go).
@@ -15,10 +15,10 @@
 // holder therefore does not count on the deleted data. A crash in between leaves data that the next check deletes. A host also remembers
 // the highest epoch of the replicas that it has deleted, so that an old primary cannot write to them again.
 //
-// On a full disk the record may stay in memory (Keeper.saveRecords), so that a deletion can still free space.
+// On a full disk the record may stay in memory (ReplicaHost.saveRecords), so that a deletion can still free space.
 //
 // Apart from these cases, data is removed only to make way for newer data of the same task: by a snapshot from the primary (resync.go), at
-// the start of a migration to this machine (task.mayFollow), and when the state has begun again (task.resume and Keeper.define).
+// the start of a migration to this machine (task.mayFollow), and when the state has begun again (task.resume and ReplicaHost.define).
 // Staged states and their replicas have no record; internal/state/relay/load.go says when they are deleted.
 
 package peer
@@ -46,8 +46,8 @@ func (t *hostedTask) newest() uint64 {
 // Forget deletes the replicas that their record no longer places on this machine. readRecord must read the current record from the cluster
 // state. Forget skips the tasks for which a peer has made a request within quietFor, because their primary may know a newer record than
 // this machine.
-func (k *Keeper) Forget(
-	ctx context.Context, self replica.Peer, quietFor time.Duration, readRecord func(context.Context, stateapi.Name) (replica.Word, error),
+func (k *ReplicaHost) Forget(
+	ctx context.Context, self replica.Peer, quietFor time.Duration, readRecord func(context.Context, stateapi.Name) (replica.SetRecord, error),
 ) error {
 	k.reserve()
 	began := time.Now()
@@ -81,7 +81,7 @@ func (k *Keeper) Forget(
 }
 
 // dropShards deletes a task's replicas of the shards for which unneeded returns true. It calls unneeded with mu held.
-func (k *Keeper) dropShards(ctx context.Context, name stateapi.Name, unneeded func(shard int, s *hostedShard) bool) error {
+func (k *ReplicaHost) dropShards(ctx context.Context, name stateapi.Name, unneeded func(shard int, s *hostedShard) bool) error {
 	h := head{Kind: kindForget}
 	k.mu.Lock()
 	if t := k.tasks[name]; t != nil {
@@ -118,7 +118,7 @@ func (t *task) relinquish(ctx context.Context, c replica.Config) <-chan time.Tim
 	t.mu.Lock()
 	t.stepDown()
 	t.mu.Unlock()
-	w, err := t.peers.Control.Word(ctx, t.def.Name)
+	w, err := t.peers.readRecord(ctx, t.def.Name)
 	if err != nil || w.Config.Epoch >= c.Epoch && w.Config.Owner != "" && !w.Config.Opened {
 		return time.After(relinquishPause)
 	}

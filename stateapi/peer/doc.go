@@ -22,8 +22,8 @@
 //
 // # Terms
 //
-// A record is the replica-set record of a state (replica.Word), and a change is a numbered prepare, commit, rollback, write or clear
-// (replica.Record). A part is the slice of a change's batch that belongs to one shard. A part is undecided while it belongs to a pending
+// A record is the replica-set record of a state (replica.SetRecord), and a change is a numbered prepare, commit, rollback, write or clear
+// (replica.Change). A part is the slice of a change's batch that belongs to one shard. A part is undecided while it belongs to a pending
 // prepare, or to a write that may not be on all replicas yet. An image is the serialized form of one segment of a table. A replica consists
 // of a base, which is a file of images, and a tail, which is the list of parts that were committed after the base.
 //

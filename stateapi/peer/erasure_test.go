@@ -36,7 +36,7 @@ func (s *site) want(k, n int) {
 	s.data, s.replicas = k, n
 }
 
-func (s *site) recordOf(def stateapi.Definition) replica.Word {
+func (s *site) recordOf(def stateapi.Definition) replica.SetRecord {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.records[def.Name]

@@ -97,7 +97,7 @@ func TestTheClusterStateIsLost(t *testing.T) {
 	for _, id := range []replica.Peer{"m0", "m1", "m2"} {
 		s.machines[id].stop()
 	}
-	s.replaceClusterState(replica.Word{})
+	s.replaceClusterState(replica.SetRecord{})
 	for _, id := range []replica.Peer{"m0", "m1", "m2"} {
 		s.start(id)
 	}
@@ -196,7 +196,7 @@ func TestAnOldNotificationBringsNoOldState(t *testing.T) {
 	letter := m.recordOf(m.bolt.def)
 	letter.Config.Opened = false
 	m.worksOn("m1")
-	m.notifications = []replica.Word{letter}
+	m.notifications = []replica.SetRecord{letter}
 	m.reboot("m1")
 	m.bolt.open(m.machines["m1"])
 	m.bolt.check()

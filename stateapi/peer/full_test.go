@@ -116,7 +116,7 @@ func TestAFullDiskKeepsItsReplicasUntilTheyHaveSuccessors(t *testing.T) {
 			b.commit(1, values(1, 100))
 			s.awaitReplicated(b.def)
 			s.mu.Lock()
-			s.decided = func(w replica.Word) {
+			s.decided = func(w replica.SetRecord) {
 				if w.Config.Opened && slices.ContainsFunc(w.Config.Copies, func(hosts []replica.Peer) bool { return len(hosts) == 0 }) {
 					t.Errorf("a shard has no replica: %+v", w.Config)
 				}
@@ -181,7 +181,7 @@ func TestADataflowWhoseDirectoryIsLostDoesNotBeginEmpty(t *testing.T) {
 			original := s.machines["m0"]
 			b.open(original)
 			b.commit(1, values(1, 100))
-			record := func() replica.Word {
+			record := func() replica.SetRecord {
 				s.mu.Lock()
 				defer s.mu.Unlock()
 				return s.records[b.def.Name]
@@ -224,7 +224,7 @@ func TestAFullDiskKeepsItsPiecesUntilTheyHaveSuccessors(t *testing.T) {
 			s.want(2, 3)
 			s.coded(b.def, 2, 3)
 			s.mu.Lock()
-			s.decided = func(w replica.Word) {
+			s.decided = func(w replica.SetRecord) {
 				if slices.ContainsFunc(w.Config.Copies, func(hosts []replica.Peer) bool { return len(hosts) < 3 }) {
 					t.Errorf("a shard has too few pieces: %+v", w.Config)
 				}

@@ -17,12 +17,12 @@ import (
 )
 
 // replaceClusterState starts a Nimbus on a cluster state with one record, or with none. It decides nothing until survey is called.
-func (s *site) replaceClusterState(w replica.Word) {
+func (s *site) replaceClusterState(w replica.SetRecord) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	clear(s.homes)
 	clear(s.claims)
-	s.records = map[stateapi.Name]replica.Word{definition().Name: w}
+	s.records = map[stateapi.Name]replica.SetRecord{definition().Name: w}
 	s.term, s.surveying = s.term+1, true
 }
 
@@ -43,7 +43,7 @@ func (s *site) survey() {
 	s.decide(definition().Name)
 }
 
-func (s *site) record() replica.Word {
+func (s *site) record() replica.SetRecord {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.records[definition().Name]
@@ -103,7 +103,7 @@ func TestAWipedRecordIsRebuilt(t *testing.T) {
 			s, b := written(t, 3)
 			s.leave(lost...)
 			back := s.leave(slices.Collect(maps.Keys(s.machines))...)
-			s.replaceClusterState(replica.Word{})
+			s.replaceClusterState(replica.SetRecord{})
 			s.start("new")
 			back()
 			s.mu.Lock()
@@ -124,7 +124,7 @@ func TestReplicasOutlastAMissingRecord(t *testing.T) {
 	t.Parallel()
 	s, b := written(t, 3)
 	s.lose("m0")
-	s.replaceClusterState(replica.Word{})
+	s.replaceClusterState(replica.SetRecord{})
 	s.forget()
 	s.survey()
 	s.move(b.def, "m1")
@@ -162,7 +162,7 @@ func twoHistories(t *testing.T) (s *site, first, second *bolt) {
 	t.Helper()
 	s, first = written(t, 2)
 	back := s.leave("m0", "m1")
-	s.replaceClusterState(replica.Word{})
+	s.replaceClusterState(replica.SetRecord{})
 	s.start("m2")
 	s.start("m3")
 	s.survey()

@@ -37,9 +37,9 @@ import (
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
-// Keeper is a replica host: it stores replicas of other machines' shards. Their keys are only on disk, and their metadata is also in
+// ReplicaHost is a replica host: it stores replicas of other machines' shards. Their keys are only on disk, and their metadata is also in
 // memory.
-type Keeper struct {
+type ReplicaHost struct {
 	// Table configures the table in which tails are merged. A new primary uses the resulting images as they are. It must be set before Run.
 	Table table.Options
 	// TLS encrypts the connections of peers. It may be nil, and must be set before Serve.
@@ -80,9 +80,9 @@ type hostedTask struct {
 // hostedShard is one replica: a base file or an erasure-coded piece, followed by a tail of parts. The exported fields are stored in the
 // checkpoint.
 type hostedShard struct {
-	replica.Copy
+	replica.Replica
 	replica.Shelf
-	Base      string `json:",omitempty"` // the file's name in the Keeper's directory; empty if there is no full snapshot
+	Base      string `json:",omitempty"` // the file's name in the ReplicaHost's directory; empty if there is no full snapshot
 	BaseBytes int64  `json:",omitempty"`
 	Tail      []part `json:",omitempty"` // the committed parts that follow the base
 	Prepared  part   `json:",omitzero"`  // the part of the change Pending
@@ -104,16 +104,16 @@ type part struct {
 // emptyPart is the size of a batch without operations. Shard 0 gets one when a change has no keys for it.
 const emptyPart = 4
 
-// NewKeeper returns a Keeper that stores its replicas in dir.
-func NewKeeper(dir string, log *zap.Logger) *Keeper {
-	return &Keeper{
+// NewReplicaHost returns a ReplicaHost that stores its replicas in dir.
+func NewReplicaHost(dir string, log *zap.Logger) *ReplicaHost {
+	return &ReplicaHost{
 		dir: dir, log: log.Named("copies"), dirty: make(chan struct{}, 1), crowded: make(chan struct{}, 1),
 		tasks: map[stateapi.Name]*hostedTask{}, records: newRecords(), sessions: map[replica.Peer][]*session{},
 	}
 }
 
 // Open loads the replicas that an earlier process has left. The caller must keep other processes out of the directory.
-func (k *Keeper) Open() error {
+func (k *ReplicaHost) Open() error {
 	if err := os.MkdirAll(k.dir, 0o700); err != nil {
 		return fmt.Errorf("open the replica store: %w", err)
 	}
@@ -159,19 +159,19 @@ func (k *Keeper) Open() error {
 }
 
 // Close makes the replicas and the stored records durable, and closes the journal.
-func (k *Keeper) Close(ctx context.Context) error {
+func (k *ReplicaHost) Close(ctx context.Context) error {
 	return errors.Join(k.saveRecords(ctx), k.journal.Close(ctx))
 }
 
 // damaged marks as incomplete the replicas that a damaged stretch of the journal may have concerned. Their primaries send them again.
-func (k *Keeper) damaged(d *journal.DamageError) {
+func (k *ReplicaHost) damaged(d *journal.DamageError) {
 	k.log.Error("replicas are damaged; their primaries have to send them again", zap.Error(d))
 	for name, t := range k.tasks {
 		if d.Known && d.Tag != tagOf(name) {
 			continue
 		}
 		for _, s := range t.shards {
-			*s = hostedShard{Copy: replica.Copy{Epoch: s.Epoch}, Shelf: replica.Shelf{Pieces: s.Pieces}}
+			*s = hostedShard{Replica: replica.Replica{Epoch: s.Epoch}, Shelf: replica.Shelf{Pieces: s.Pieces}}
 		}
 	}
 }
@@ -183,12 +183,12 @@ func tagOf(n stateapi.Name) uint64 {
 
 // apply applies a journaled request to the replicas, both while serving and during the replay at startup. at is the position of the body in
 // the journal. The caller holds mu, or is Open.
-func (k *Keeper) apply(h head, body []byte, at part) ([]item, error) {
+func (k *ReplicaHost) apply(h head, body []byte, at part) ([]item, error) {
 	if err := h.check(); err != nil {
 		return nil, err
 	}
 	if h.Kind == kindRecord {
-		k.records.put(h.Task.Name, h.Word)
+		k.records.put(h.Task.Name, h.SetRecord)
 		return nil, nil
 	}
 	own := make([]part, len(h.Items))
@@ -219,7 +219,7 @@ func (k *Keeper) apply(h head, body []byte, at part) ([]item, error) {
 			continue
 		}
 		if s == nil {
-			s = &hostedShard{Copy: replica.Copy{Epoch: t.fence}}
+			s = &hostedShard{Replica: replica.Replica{Epoch: t.fence}}
 			t.shards[it.Shard] = s
 		}
 		old := *s
@@ -242,7 +242,7 @@ func (k *Keeper) apply(h head, body []byte, at part) ([]item, error) {
 
 // define finds or creates the task of a request, and gives it the request's definition. It leaves the task unchanged if the request comes
 // from an earlier state with a different number of shards.
-func (k *Keeper) define(h head) *hostedTask {
+func (k *ReplicaHost) define(h head) *hostedTask {
 	t := k.tasks[h.Task.Name]
 	switch {
 	case t == nil:
@@ -264,7 +264,7 @@ func sum(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Casta
 
 // applyDurably journals and applies a request, and returns when it is on disk. If also is not nil, it runs under mu directly after the
 // request is applied, before any other request.
-func (k *Keeper) applyDurably(ctx context.Context, h head, body []byte, also func()) ([]item, error) {
+func (k *ReplicaHost) applyDurably(ctx context.Context, h head, body []byte, also func()) ([]item, error) {
 	answers, end, err := k.applyUnsynced(h, body, also)
 	if err != nil {
 		return nil, err
@@ -273,7 +273,7 @@ func (k *Keeper) applyDurably(ctx context.Context, h head, body []byte, also fun
 }
 
 // applyUnsynced journals and applies a request. It also returns the end of its entry in the journal.
-func (k *Keeper) applyUnsynced(h head, body []byte, also func()) ([]item, uint64, error) {
+func (k *ReplicaHost) applyUnsynced(h head, body []byte, also func()) ([]item, uint64, error) {
 	h.ID = 0
 	encoded, err := json.Marshal(h)
 	if err != nil {
@@ -306,7 +306,7 @@ func (k *Keeper) applyUnsynced(h head, body []byte, also func()) ([]item, uint64
 }
 
 // answerAfterSync returns answers once the journal is on disk up to end.
-func (k *Keeper) answerAfterSync(ctx context.Context, answers []item, end uint64) ([]item, error) {
+func (k *ReplicaHost) answerAfterSync(ctx context.Context, answers []item, end uint64) ([]item, error) {
 	if err := k.journal.Sync(ctx, end); err != nil {
 		return nil, fmt.Errorf("sync the journal of the replica store: %w", err)
 	}
@@ -331,4 +331,4 @@ func readEntry(entry []byte) (head, []byte, error) {
 }
 
 // wakeCompactor asks Run to check for something to compact or remove.
-func (k *Keeper) wakeCompactor() { signal(k.dirty) }
+func (k *ReplicaHost) wakeCompactor() { signal(k.dirty) }

@@ -12,13 +12,13 @@ import (
 )
 
 // readPart reads a part and verifies its checksum. The caller holds filesMu.
-func (k *Keeper) readPart(p part) ([]byte, error) {
+func (k *ReplicaHost) readPart(p part) ([]byte, error) {
 	parts := k.journal.Parts()
 	defer parts.Close()
 	return k.readPartFrom(parts, p)
 }
 
-func (k *Keeper) readPartFrom(parts *journal.PartReader, p part) (body []byte, err error) {
+func (k *ReplicaHost) readPartFrom(parts *journal.PartReader, p part) (body []byte, err error) {
 	if p.File != "" {
 		body, err = k.readAt(p.File, int64(p.Offset), p.Size)
 	} else {
@@ -35,7 +35,7 @@ func (k *Keeper) readPartFrom(parts *journal.PartReader, p part) (body []byte, e
 
 // readTail passes on the parts of a tail in their order. It joins small ones, of which a tail can have very many, into batches of about a
 // chunk. do must not keep a body. The caller holds filesMu.
-func (k *Keeper) readTail(tail []part, do func(body []byte) error) error {
+func (k *ReplicaHost) readTail(tail []part, do func(body []byte) error) error {
 	parts := k.journal.Parts()
 	defer parts.Close()
 	var joined stateapi.Batch

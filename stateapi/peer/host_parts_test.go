@@ -27,7 +27,7 @@ func TestSmallPartsOfATailAreJoinedInTheirOrder(t *testing.T) {
 		tail = append(tail, part{File: "tail", Offset: len(file), Size: len(body), Sum: sum(body)})
 		file = append(file, body...)
 	}
-	k := NewKeeper(t.TempDir(), zap.NewNop())
+	k := NewReplicaHost(t.TempDir(), zap.NewNop())
 	if err := os.WriteFile(filepath.Join(k.dir, "tail"), file, 0o600); err != nil {
 		t.Fatal(err)
 	}

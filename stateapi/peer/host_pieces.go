@@ -58,7 +58,7 @@ func (s *hostedShard) replace(it item, pending part) replica.Verdict {
 	if !s.Install(it.Epoch, it.Position) {
 		return replica.Refused
 	}
-	*s = hostedShard{Copy: s.Copy, Shelf: replica.Shelf{Pieces: s.Pieces}}
+	*s = hostedShard{Replica: s.Replica, Shelf: replica.Shelf{Pieces: s.Pieces}}
 	if it.Position.Pending.Number != 0 {
 		s.Prepared = pending
 	}
@@ -119,7 +119,7 @@ func (s *hostedShard) spill(file string, it item) replica.Verdict {
 
 // spill moves the tail of a coded replica from the journal to a file. It need not hold filesMu, because it runs in Run, which is also what
 // removes files.
-func (k *Keeper) spill(ctx context.Context, w shardView) error {
+func (k *ReplicaHost) spill(ctx context.Context, w shardView) error {
 	f, err := k.newBase()
 	if err != nil {
 		return err
@@ -142,8 +142,8 @@ func (k *Keeper) spill(ctx context.Context, w shardView) error {
 	return err
 }
 
-// readAt reads a range of one of the Keeper's files. A missing, truncated or unreadable file gives stateapi.ErrCorrupt.
-func (k *Keeper) readAt(file string, offset int64, size int) ([]byte, error) {
+// readAt reads a range of one of the ReplicaHost's files. A missing, truncated or unreadable file gives stateapi.ErrCorrupt.
+func (k *ReplicaHost) readAt(file string, offset int64, size int) ([]byte, error) {
 	b := make([]byte, size)
 	f, err := os.Open(filepath.Join(k.dir, file))
 	if err == nil {
@@ -154,7 +154,7 @@ func (k *Keeper) readAt(file string, offset int64, size int) ([]byte, error) {
 }
 
 // shard returns the replica of a shard, or nil. The caller holds mu.
-func (k *Keeper) shard(name stateapi.Name, shard int) *hostedShard {
+func (k *ReplicaHost) shard(name stateapi.Name, shard int) *hostedShard {
 	if t := k.tasks[name]; t != nil {
 		return t.shards[shard]
 	}
@@ -162,7 +162,7 @@ func (k *Keeper) shard(name stateapi.Name, shard int) *hostedShard {
 }
 
 // block answers kindBlock. A piece with a bad block is kept, since the recovery may need its other rows.
-func (k *Keeper) block(h head) ([]byte, error) {
+func (k *ReplicaHost) block(h head) ([]byte, error) {
 	if len(h.Items) != 1 {
 		return nil, fmt.Errorf("a block of %d shards: %w", len(h.Items), stateapi.ErrCorrupt)
 	}
@@ -180,7 +180,7 @@ func (k *Keeper) block(h head) ([]byte, error) {
 }
 
 // readBlock reads a block with its checksum. It logs and remembers damage, so that the primary is asked for a new piece.
-func (k *Keeper) readBlock(name stateapi.Name, shard int, p replica.Piece, row int64) ([]byte, error) {
+func (k *ReplicaHost) readBlock(name stateapi.Name, shard int, p replica.Piece, row int64) ([]byte, error) {
 	offset, size := blockAt(p.Stripe, row)
 	stored, err := k.readAt(p.File, offset, size)
 	if err == nil {
@@ -199,10 +199,10 @@ func (k *Keeper) readBlock(name stateapi.Name, shard int, p replica.Piece, row i
 }
 
 // survey answers kindSurvey.
-func (k *Keeper) survey(ctx context.Context, h head) ([]item, error) {
+func (k *ReplicaHost) survey(ctx context.Context, h head) ([]item, error) {
 	items, held, err := k.seal(ctx, h)
 	for i := range items {
-		items[i].Copy, items[i].Pieces = held[i].Copy, held[i].Pieces
+		items[i].Replica, items[i].Pieces = held[i].Replica, held[i].Pieces
 	}
 	return items, err
 }

@@ -26,12 +26,12 @@ func (p *Peers) AtRest(def stateapi.Definition) bool {
 	t := p.task(def)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	w, _ := p.Control.Word(context.Background(), def.Name)
+	w, _ := p.readRecord(context.Background(), def.Name)
 	return t.primary != nil && t.config.Epoch == w.Config.Epoch && t.primary.Coded() && t.coding == 0
 }
 
 // TailBytes returns the total size of all tails.
-func (k *Keeper) TailBytes() (n int64) {
+func (k *ReplicaHost) TailBytes() (n int64) {
 	for _, w := range k.allShards() {
 		n += w.held.tailBytes()
 	}
@@ -39,7 +39,7 @@ func (k *Keeper) TailBytes() (n int64) {
 }
 
 // LeaveJournal spills the tails of coded replicas, as Run does once the journal is long.
-func (k *Keeper) LeaveJournal(ctx context.Context) error {
+func (k *ReplicaHost) LeaveJournal(ctx context.Context) error {
 	for _, w := range k.allShards() {
 		if err := k.merge(ctx, w, ""); err != nil {
 			return err
@@ -136,14 +136,14 @@ func TestPiecesWithNonsense(t *testing.T) {
 		t.Errorf("a replica of a piece that is not there: %v", err)
 	}
 	noError(t, expect(t.Context(), l, head{Kind: kindReplace, Task: task1(), Items: []item{{Stripe: good}}}))
-	if answer, err := l.call(t.Context(), head{Kind: kindFetch, Task: task1(), Items: []item{{}}}); err != nil || answer.Items[0].Copy.Complete {
+	if answer, err := l.call(t.Context(), head{Kind: kindFetch, Task: task1(), Items: []item{{}}}); err != nil || answer.Items[0].Replica.Complete {
 		t.Errorf("a new primary that knows of no pieces is answered %+v, %v", answer, err)
 	}
 }
 
 func TestCheckpointsOfEachLayout(t *testing.T) {
 	t.Parallel()
-	k, at := newKeeper(t), replica.Position{Last: 7, Committed: 5, Written: 7}
+	k, at := newReplicaHost(t), replica.Position{Last: 7, Committed: 5, Written: 7}
 	_, err := k.install(t.Context(), head{Kind: kindInstall, Task: task1(), Items: []item{{Position: at}}}, nil, nil)
 	noError(t, errors.Join(err, k.saveCheckpoint(t.Context())))
 	path := filepath.Join(k.dir, checkpointFile)
@@ -156,7 +156,7 @@ func TestCheckpointsOfEachLayout(t *testing.T) {
 			file = withSum(file)
 		}
 		noError(t, os.WriteFile(path, file, 0o600))
-		next := NewKeeper(k.dir, zap.NewNop())
+		next := NewReplicaHost(k.dir, zap.NewNop())
 		if _, err := next.loadCheckpoint(); (err == nil) != known || known && next.allShards()[0].held.Position != at {
 			t.Errorf("layout %s: %+v, %v", number, next.allShards(), err)
 		}
@@ -168,7 +168,7 @@ func TestAFullDiskSealsAndForgets(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	testbed.SmallDisk(t, dir, "8m")
-	k := NewKeeper(dir, zap.NewNop())
+	k := NewReplicaHost(dir, zap.NewNop())
 	noError(t, k.Open())
 	defer func() { noError(t, k.Close(t.Context())) }()
 	f, err := k.newBase()
@@ -187,8 +187,8 @@ func TestAFullDiskSealsAndForgets(t *testing.T) {
 	_, _, err = k.seal(t.Context(), h)
 	noError(t, err)
 	fill()
-	requestState := replica.Word{Def: task1(), Config: replica.Config{Epoch: 2, Owner: "other", Opened: true}}
-	noError(t, k.Forget(t.Context(), "me", 0, func(context.Context, stateapi.Name) (replica.Word, error) { return requestState, nil }))
+	requestState := replica.SetRecord{Def: task1(), Config: replica.Config{Epoch: 2, Owner: "other", Opened: true}}
+	noError(t, k.Forget(t.Context(), "me", 0, func(context.Context, stateapi.Name) (replica.SetRecord, error) { return requestState, nil }))
 	k.removeObsolete()
 	if left := k.bases(t); len(left) > 0 {
 		t.Errorf("%v are left", left)

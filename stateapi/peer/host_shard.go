@@ -32,7 +32,7 @@ func (s *hostedShard) apply(h head, it item, own part) (v replica.Verdict, err e
 	case kindInstall:
 		if s.Install(it.Epoch, it.Position) {
 			v = replica.Taken
-			*s = hostedShard{Copy: s.Copy, Shelf: replica.Shelf{Floor: it.Position.Level()}, Base: h.Base, BaseBytes: it.Bytes}
+			*s = hostedShard{Replica: s.Replica, Shelf: replica.Shelf{Floor: it.Position.Level()}, Base: h.Base, BaseBytes: it.Bytes}
 			if it.Position.Pending.Number != 0 {
 				s.Prepared = own
 			}
@@ -63,7 +63,7 @@ func (s *hostedShard) apply(h head, it item, own part) (v replica.Verdict, err e
 		}
 	case kindCarry:
 		for _, x := range []struct {
-			record replica.Record
+			record replica.Change
 			part   *part
 		}{{s.Pending, &s.Prepared}, {s.Writing, &s.Written}} {
 			if x.record.Number != 0 && x.record.Number == h.Record.Number {
@@ -109,7 +109,7 @@ func (s *hostedShard) undecided() []undecidedPart {
 
 // undecidedPart is an undecided change, with this shard's part of it.
 type undecidedPart struct {
-	record replica.Record
+	record replica.Change
 	part   part
 }
 

@@ -21,7 +21,7 @@ import (
 )
 
 // Staged lists the staged states of which this host has replicas.
-func (k *Keeper) Staged() (all []shard.Staged) {
+func (k *ReplicaHost) Staged() (all []shard.Staged) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, t := range k.tasks {
@@ -39,7 +39,7 @@ func (k *Keeper) Staged() (all []shard.Staged) {
 }
 
 // KeepStaged records a sign of life of a staged state's client.
-func (k *Keeper) KeepStaged(one shard.Staged) {
+func (k *ReplicaHost) KeepStaged(one shard.Staged) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if t := k.tasks[shard.StagedAs(one.Load, one.Definition).Name]; t != nil {
@@ -48,7 +48,7 @@ func (k *Keeper) KeepStaged(one shard.Staged) {
 }
 
 // DropStaged deletes the replicas of staged states.
-func (k *Keeper) DropStaged(ctx context.Context, all []shard.Staged) (err error) {
+func (k *ReplicaHost) DropStaged(ctx context.Context, all []shard.Staged) (err error) {
 	k.activating.Lock()
 	defer k.activating.Unlock()
 	for _, one := range all {
@@ -65,7 +65,7 @@ func isStaged(def stateapi.Definition) bool {
 }
 
 // stagedShards returns the metadata of the replicas that the load of a record has staged here.
-func (k *Keeper) stagedShards(w *replica.Word) map[int]hostedShard {
+func (k *ReplicaHost) stagedShards(w *replica.SetRecord) map[int]hostedShard {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	t := k.tasks[shard.StagedAs(w.Config.Load, w.Def).Name]
@@ -81,7 +81,7 @@ func (k *Keeper) stagedShards(w *replica.Word) map[int]hostedShard {
 
 // activate gives the staged replicas of a task their real name, if its stored record names their load. Each is renamed by one journal entry,
 // so the call can be repeated after a crash.
-func (k *Keeper) activate(ctx context.Context, name stateapi.Name) error {
+func (k *ReplicaHost) activate(ctx context.Context, name stateapi.Name) error {
 	w := k.stored(name)
 	if w == nil || w.Config.Load == "" || len(k.stagedShards(w)) == 0 {
 		return nil
@@ -102,7 +102,7 @@ func (k *Keeper) activate(ctx context.Context, name stateapi.Name) error {
 
 // activateShard installs a staged replica at the position with which the primary opens the state. It uses the first epoch of the history, so
 // a replica that has had any request since then refuses it.
-func (k *Keeper) activateShard(w *replica.Word, i int) error {
+func (k *ReplicaHost) activateShard(w *replica.SetRecord, i int) error {
 	k.filesMu.RLock()
 	defer k.filesMu.RUnlock()
 	s := k.stagedShards(w)[i]
@@ -128,7 +128,7 @@ func (k *Keeper) activateShard(w *replica.Word, i int) error {
 }
 
 // unstage forgets a staged replica whose file now belongs to the replica that a request has installed. The caller holds mu.
-func (k *Keeper) unstage(h head, i int) {
+func (k *ReplicaHost) unstage(h head, i int) {
 	name := shard.StagedAs(h.Load, h.Task).Name
 	t := k.tasks[name]
 	if t == nil {

@@ -17,14 +17,14 @@ import (
 )
 
 // FilesBegun counts the base files that were ever created.
-func (k *Keeper) FilesBegun() int {
+func (k *ReplicaHost) FilesBegun() int {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return int(k.baseFile)
 }
 
 // replaceBase installs shard 0 with a new file.
-func (k *Keeper) replaceBase(t *testing.T) {
+func (k *ReplicaHost) replaceBase(t *testing.T) {
 	t.Helper()
 	f, err := k.newBase()
 	noError(t, err)
@@ -36,7 +36,7 @@ func TestFilesOutliveStartsWithoutACheckpoint(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for start, installs := range []int{2, 1, 3, 0} {
-		k := NewKeeper(dir, zap.NewNop())
+		k := NewReplicaHost(dir, zap.NewNop())
 		noError(t, k.Open())
 		if files := k.bases(t); start > 0 && len(files) != 1 {
 			t.Errorf("start %d leaves the files %v for %+v", start, files, k.allShards())
@@ -50,7 +50,7 @@ func TestFilesOutliveStartsWithoutACheckpoint(t *testing.T) {
 
 func TestThePrimaryOfARemovedStateRemovesNoReplicas(t *testing.T) {
 	t.Parallel()
-	k := newKeeper(t)
+	k := newReplicaHost(t)
 	k.replaceBase(t)
 	other := task1()
 	other.Shards = 16
@@ -70,9 +70,9 @@ func TestHostsWithInvalidInput(t *testing.T) {
 	noError(t, err)
 	var group errgroup.Group
 	for _, shard := range []int{1, -1, 8} {
-		answer := head{Last: true, Items: []item{{Shard: shard, Verdict: replica.Taken, Copy: replica.Copy{Complete: true}}}}
+		answer := head{Last: true, Items: []item{{Shard: shard, Verdict: replica.Taken, Replica: replica.Replica{Complete: true}}}}
 		group.Go(func() error { return scripted(listener, []head{answer}) })
-		l, r := linkTo(listener.Addr().String()), &recovery{task: &task{def: task1()}, found: make([]replica.Copy, 8)}
+		l, r := linkTo(listener.Addr().String()), &recovery{task: &task{def: task1()}, found: make([]replica.Replica, 8)}
 		if err := r.stream(t.Context(), l, replica.Stripe{}, []int{0}); !errors.Is(err, stateapi.ErrCorrupt) {
 			t.Errorf("shard %d for shard 0: %v", shard, err)
 		}

@@ -29,9 +29,9 @@ import (
 var siteKey = []byte("the key of this site")
 
 // listening starts a replica host, and returns it with its address.
-func listening(t *testing.T) (*Keeper, string) {
+func listening(t *testing.T) (*ReplicaHost, string) {
 	t.Helper()
-	k := NewKeeper(t.TempDir(), zap.NewNop())
+	k := NewReplicaHost(t.TempDir(), zap.NewNop())
 	if err := k.Open(); err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +99,7 @@ func task1() stateapi.Definition {
 	return stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count", Task: 1}, Tasks: 1, Shards: 8, Encoder: "bytes"}
 }
 
-func TestStrangersAreToldNothing(t *testing.T) {
+func TestUnauthenticatedConnectionsLearnNothing(t *testing.T) {
 	t.Parallel()
 	_, addr := listening(t)
 	c := dialed(t, addr)
@@ -193,9 +193,9 @@ func TestPeersWithNonsense(t *testing.T) {
 		"OddShards":    {Kind: kindSync, Task: odd, Items: []item{{Shard: 1}}},
 		"Outside":      {Kind: kindFetch, Task: outside, Items: []item{{Shard: -1}}},
 		"Twice":        {Kind: kindFetch, Task: outside, Items: []item{{Shard: 1}, {Shard: 1}}},
-		"StoredRecord": {Kind: kindRecord, Task: task1(), Word: &replica.Word{Def: task1()}},
-		"OthersRecord": {Kind: kindSync, Task: task1(), Word: &replica.Word{Def: odd, Config: replica.Config{Epoch: 1, Owner: "bad"}}},
-		"Removal":      {Kind: kindSync, Task: task1(), Word: &replica.Word{Def: task1(), Discarded: []replica.History{{Unlabelled: 1000}}}},
+		"StoredRecord": {Kind: kindRecord, Task: task1(), SetRecord: &replica.SetRecord{Def: task1()}},
+		"OthersRecord": {Kind: kindSync, Task: task1(), SetRecord: &replica.SetRecord{Def: odd, Config: replica.Config{Epoch: 1, Owner: "bad"}}},
+		"Removal":      {Kind: kindSync, Task: task1(), SetRecord: &replica.SetRecord{Def: task1(), Discarded: []replica.History{{Unlabelled: 1000}}}},
 		"Sizes":        {Kind: kindAppend, Task: task1(), Items: []item{{Shard: 1, Size: 1 << 30}}},
 	} {
 		if answer, err := l.call(t.Context(), h); !errors.Is(err, errRefused) {

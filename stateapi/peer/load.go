@@ -121,7 +121,7 @@ func loadedMark(epoch uint64, shards int, f shard.Finish) progressMark {
 		at.Committed, at.CommittedTx = first, f.CommittedTx
 	}
 	if f.Prepared {
-		at.Advance(replica.Record{Number: first + 1, Kind: replica.Prepare, TxID: f.TxID, Shards: ^uint64(0) >> (64 - shards)})
+		at.Advance(replica.Change{Number: first + 1, Kind: replica.Prepare, TxID: f.TxID, Shards: ^uint64(0) >> (64 - shards)})
 	}
 	return progressMark{Number: at.Last, Epoch: epoch, At: slices.Repeat([]replica.Position{at}, shards)}
 }

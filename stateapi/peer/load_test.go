@@ -108,7 +108,7 @@ func TestTheReplicasOfAnAbortedLoadAreDeleted(t *testing.T) {
 	s.until("the files are gone", func() bool { return host.images(t) == 0 })
 }
 
-func TestAPlannedMoveKeepsTwoCopies(t *testing.T) {
+func TestAPlannedMoveKeepsTwoReplicas(t *testing.T) {
 	t.Parallel()
 	s, b := written(t, 2)
 	s.move(b.def, "m1")

@@ -39,15 +39,15 @@ const patience = time.Minute
 type site struct {
 	t             testing.TB
 	replicas      int
-	data          int            // the k of an erasure code
-	pace          int            // Config.CopyBytes of machines that start
-	notifications []replica.Word // the records that a machine finds when it starts
-	retain        time.Duration  // Config.Retain of machines that start
-	tls           *peer.TLS      // of machines that start
-	answerDelay   time.Duration  // of machines that start
+	data          int                 // the k of an erasure code
+	pace          int                 // Config.CopyBytes of machines that start
+	notifications []replica.SetRecord // the records that a machine finds when it starts
+	retain        time.Duration       // Config.Retain of machines that start
+	tls           *peer.TLS           // of machines that start
+	answerDelay   time.Duration       // of machines that start
 
 	mu        sync.Mutex
-	records   map[stateapi.Name]replica.Word
+	records   map[stateapi.Name]replica.SetRecord
 	homes     map[stateapi.Name]replica.Peer // each task's assignment; without one, it runs where it is asked for
 	machines  map[replica.Peer]*machine
 	target    replica.Peer        // the announced migration target of all tasks
@@ -56,7 +56,7 @@ type site struct {
 	claims    map[replica.Peer]replica.Claim // on the only task
 	surveying bool                           // Nimbus is waiting for a survey, and decides nothing
 	full      replica.Peer                   // the machine that has reported a full disk
-	decided   func(replica.Word)             // if not nil, it sees each record
+	decided   func(replica.SetRecord)        // if not nil, it sees each record
 	slow      bool                           // reports go to delayed instead of Nimbus
 	delayed   []replica.Report
 	reads     int // how often a machine has read a record
@@ -65,7 +65,7 @@ type site struct {
 func newSite(tb testing.TB, replicas, machines int) *site {
 	tb.Helper()
 	s := &site{
-		t: tb, replicas: replicas, records: map[stateapi.Name]replica.Word{}, homes: map[stateapi.Name]replica.Peer{},
+		t: tb, replicas: replicas, records: map[stateapi.Name]replica.SetRecord{}, homes: map[stateapi.Name]replica.Peer{},
 		machines: map[replica.Peer]*machine{}, term: 1, claims: map[replica.Peer]replica.Claim{},
 	}
 	for i := range machines {
@@ -81,7 +81,7 @@ type machine struct {
 	memory string
 	addr   string
 	store  *shard.Store
-	host   *peer.Keeper
+	host   *peer.ReplicaHost
 	peers  *peer.Peers
 	stop   func()
 }
@@ -105,7 +105,7 @@ func (s *site) start(id replica.Peer) {
 	}
 	log := zaptest.NewLogger(s.t, zaptest.Level(zap.ErrorLevel)).Named(string(id))
 	m.store = shard.New(shard.Config{Dir: filepath.Join(m.dir, "own"), ArenaDir: m.memory, Capacity: 1 << 33}, log)
-	m.host = peer.NewKeeper(filepath.Join(m.dir, "copies"), log)
+	m.host = peer.NewReplicaHost(filepath.Join(m.dir, "copies"), log)
 	if err := m.host.Open(); err != nil {
 		s.t.Fatal(err)
 	}
@@ -123,7 +123,7 @@ func (s *site) start(id replica.Peer) {
 	m.peers = peer.New(peer.Config{
 		Self: id, Key: key, Store: m.store, Control: control{s}, CopyBytes: s.pace, Claims: claimant{s, id}, Retain: s.retain, TLS: s.tls,
 	}, log)
-	m.store.SetCopies(m.peers)
+	m.store.SetReplicator(m.peers)
 	m.host.FeedFrom(m.peers)
 	for _, w := range s.notifications {
 		m.peers.Configure(w)
@@ -229,7 +229,7 @@ func (s *site) until(what string, done func() bool) {
 // control implements peer.Control on the site's Nimbus.
 type control struct{ *site }
 
-func (c control) Word(_ context.Context, name stateapi.Name) (replica.Word, error) {
+func (c control) Word(_ context.Context, name stateapi.Name) (replica.SetRecord, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.reads++

@@ -58,12 +58,12 @@ type head struct {
 	Last  bool   `json:"last,omitempty"` // marks the last of several frames
 
 	Task   stateapi.Definition `json:"task,omitzero"`
-	Record replica.Record      `json:"record,omitzero"` // append, carry
+	Record replica.Change      `json:"record,omitzero"` // append, carry
 	Items  []item              `json:"items,omitempty"`
 
 	Backlog []backlogEntry `json:"backlog,omitempty"` // backlog
 
-	Word *replica.Word `json:"word,omitempty"` // record, and requests that begin an epoch: the sender's replica-set record
+	SetRecord *replica.SetRecord `json:"word,omitempty"` // record, and requests that begin an epoch: the sender's replica-set record
 
 	From       replica.Peer `json:"from,omitempty"`       // hello
 	Generation int64        `json:"generation,omitempty"` // hello
@@ -85,7 +85,7 @@ type item struct {
 	Size     int              `json:"size,omitempty"`     // the size of the shard's part in the body
 	What     string           `json:"what,omitempty"`     // fetch: what the body is
 	Verdict  replica.Verdict  `json:"verdict,omitempty"`  // in answers
-	Copy     replica.Copy     `json:"copy,omitzero"`      // fetch, survey: the replica's metadata
+	Replica  replica.Replica  `json:"copy,omitzero"`      // fetch, survey: the replica's metadata
 	Bytes    int64            `json:"bytes,omitempty"`    // the size of the base file or piece
 	Parts    int              `json:"parts,omitempty"`    // compact, spill: how many parts of the tail it covers
 

@@ -43,7 +43,7 @@ func TestMoveOfABusyState(t *testing.T) {
 				commit()
 			}
 			m.announce("m1")
-			for range 5 * shard.MostFed / 4 / (perCommit * valueBytes) {
+			for range 5 * shard.MaxFeedBytes / 4 / (perCommit * valueBytes) {
 				commit()
 			}
 			if h := m.config().Heir; h.Stage != replica.Copying {
@@ -60,7 +60,7 @@ func TestMoveOfABusyState(t *testing.T) {
 			}
 			b.truth = last.truth
 			b.open(m.machines["m1"])
-			if now := m.config(); now.Heir != (replica.Heir{}) || len(now.Sources[0]) > 0 {
+			if now := m.config(); now.Heir != (replica.MigrationTarget{}) || len(now.Sources[0]) > 0 {
 				t.Fatalf("the state came from its replicas: %+v", now)
 			}
 			m.announce("")

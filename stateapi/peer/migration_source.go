@@ -46,9 +46,9 @@ type migrationHead struct {
 	Yielded  bool   `json:"yielded,omitempty"` // the source has stopped, so no change follows
 }
 
-// FeedFrom connects the Keeper with the Peers of the same machine. The Keeper then serves migrations of the states for which p is the
+// FeedFrom connects the ReplicaHost with the Peers of the same machine. The ReplicaHost then serves migrations of the states for which p is the
 // primary, and stores p's replica-set records. It must be called before Serve.
-func (k *Keeper) FeedFrom(p *Peers) { k.local, p.host = p, k }
+func (k *ReplicaHost) FeedFrom(p *Peers) { k.local, p.host = p, k }
 
 // migrationSource is the state of the migration that one connection serves.
 type migrationSource struct {

@@ -22,7 +22,7 @@ func linkTo(addr string) *link {
 	return &link{key: siteKey, addr: func(context.Context) (string, error) { return addr, nil }, hello: head{Kind: kindHello, From: "heir"}}
 }
 
-func TestHeirsWithNonsense(t *testing.T) {
+func TestMigrationTargetsWithNonsense(t *testing.T) {
 	t.Parallel()
 	_, addr := listening(t)
 	l := linkTo(addr)
@@ -35,8 +35,8 @@ func TestHeirsWithNonsense(t *testing.T) {
 	works(t, addr)
 	p := New(Config{Self: "owner"}, zap.NewNop())
 	local := p.task(task1())
-	local.primary = replica.NewOwner(nil, 0, replica.Record{})
-	local.config = replica.Config{Epoch: 5, Owner: "owner", Heir: replica.Heir{Peer: "heir", Since: 5, Stage: replica.Copying}}
+	local.primary = replica.NewPrimary(nil, 0, replica.Change{})
+	local.config = replica.Config{Epoch: 5, Owner: "owner", Heir: replica.MigrationTarget{Peer: "heir", Since: 5, Stage: replica.Copying}}
 	for _, h := range []head{{Migration: migrationHead{Since: 5}}, {Task: task1(), Migration: migrationHead{Since: 4}}} {
 		if err := new(migrationSource).begin(t.Context(), p, h, nil); !errors.Is(err, errNoMigration) {
 			t.Errorf("%+v: %v", h, err)
@@ -78,7 +78,7 @@ func TestOwnersWithNonsense(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	heir := New(Config{Store: store}, zap.NewNop()).task(task1())
+	target := New(Config{Store: store}, zap.NewNop()).task(task1())
 	base, end := head{Migration: migrationHead{Base: &shard.Finish{}}, Last: true}, head{Last: true}
 	change := func(kind shard.Kind) head { return head{Migration: migrationHead{Change: &shard.Change{Kind: kind}}} }
 	for name, frames := range map[string][]head{
@@ -96,7 +96,7 @@ func TestOwnersWithNonsense(t *testing.T) {
 	} {
 		group.Go(func() error { return scripted(listener, frames) })
 		l := linkTo(listener.Addr().String())
-		mirror, err := heir.mirror(ctx, l, 1)
+		mirror, err := target.mirror(ctx, l, 1)
 		if err == nil {
 			_, err = takeTail(ctx, l, mirror)
 		}
@@ -120,8 +120,8 @@ func TestOnlyTargetsThatAskGetInterleavedCommits(t *testing.T) {
 	<-store.Ready()
 	p := New(Config{Self: "owner", Store: store}, zap.NewNop())
 	local := p.task(task1())
-	local.primary = replica.NewOwner(nil, 0, replica.Record{})
-	local.config = replica.Config{Epoch: 5, Owner: "owner", Heir: replica.Heir{Peer: "heir", Since: 5, Stage: replica.Copying}}
+	local.primary = replica.NewPrimary(nil, 0, replica.Change{})
+	local.config = replica.Config{Epoch: 5, Owner: "owner", Heir: replica.MigrationTarget{Peer: "heir", Since: 5, Stage: replica.Copying}}
 	var batch stateapi.Batch
 	batch.Put([]byte("key"), []byte("value"))
 	o, err := store.Open(ctx, task1(), 0)

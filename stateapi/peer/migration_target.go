@@ -120,7 +120,7 @@ func (t *task) followTails(ctx context.Context, l *link, mirror *shard.Mirror, s
 		case a.Yielded:
 			return nil
 		case durable && !reported && short:
-			h := replica.Heir{Since: since, Stage: replica.Following}
+			h := replica.MigrationTarget{Since: since, Stage: replica.Following}
 			reported = p.Control.Report(ctx, replica.Report{Def: t.def, From: p.Self, Heir: h}) == nil
 		}
 	}
@@ -128,11 +128,11 @@ func (t *task) followTails(ctx context.Context, l *link, mirror *shard.Mirror, s
 
 // mayFollow checks that the store's data under the state's name may be replaced, and deletes it. It reads the record again because the
 // notification may be older than this process, and this machine may be the primary by now.
-func (t *task) mayFollow(ctx context.Context, h replica.Heir) error {
+func (t *task) mayFollow(ctx context.Context, h replica.MigrationTarget) error {
 	if err := t.peers.storeReady(ctx); err != nil {
 		return err
 	}
-	w, err := t.peers.Control.Word(ctx, t.def.Name)
+	w, err := t.peers.readRecord(ctx, t.def.Name)
 	if err != nil {
 		return err
 	}
@@ -225,7 +225,7 @@ func askSource(ctx context.Context, l *link, request head, piece func(migrationH
 		case h.Last:
 			a.migrationHead, a.body = h.Migration, body
 			return a, nil
-		case h.Migration.Change != nil && a.bytes <= shard.MostFed:
+		case h.Migration.Change != nil && a.bytes <= shard.MaxFeedBytes:
 			h.Migration.Change.Batch = body
 			a.changes = append(a.changes, *h.Migration.Change)
 			a.bytes += h.Migration.Change.Cost()

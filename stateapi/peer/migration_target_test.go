@@ -136,7 +136,7 @@ func TestMoveWhileWriting(t *testing.T) {
 				if prepared, got := b.open(m.machines[to]); !prepared || got != txid {
 					t.Fatalf("prepared %v under %d", prepared, got)
 				}
-				if now := m.config(); now.Heir != (replica.Heir{}) || len(now.Sources[0]) > 0 {
+				if now := m.config(); now.Heir != (replica.MigrationTarget{}) || len(now.Sources[0]) > 0 {
 					t.Fatalf("the state came from its replicas: %+v", now)
 				}
 				b.check()

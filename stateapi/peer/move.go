@@ -21,7 +21,7 @@ func (t *task) awaitMove(ctx context.Context, c replica.Config) {
 	work := t.peers.Store.BeginWork(t.def.Name, stateapi.PhaseFetching)
 	defer work.End()
 	for changed := false; !changed && ctx.Err() == nil && !t.isRetired(); {
-		w, err := t.peers.Control.Word(ctx, t.def.Name)
+		w, err := t.peers.readRecord(ctx, t.def.Name)
 		switch {
 		case err != nil:
 		case !w.Exists():

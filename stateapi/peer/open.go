@@ -26,7 +26,7 @@ import (
 func (t *task) resume(ctx context.Context) error {
 	// The record is read again, because Nimbus may have acted on a report of an earlier process. The primary must know the result, such as
 	// a learner that it now has to wait for, before it acknowledges anything.
-	w, err := t.peers.Control.Word(ctx, t.def.Name)
+	w, err := t.peers.readRecord(ctx, t.def.Name)
 	if err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func (t *task) open(c replica.Config, r shard.Resumed) error {
 	if t.prepared, _, err = t.split(shard.KindPrepare, r.Pending); err != nil {
 		return err
 	}
-	t.primary = replica.NewOwner(m.At, m.Number, last.Record)
+	t.primary = replica.NewPrimary(m.At, m.Number, last.Record)
 	t.config, t.hasData = c, len(r.Mark) > 0 || len(r.Changes) > 0
 	t.apply()
 	t.sendDue()
@@ -131,7 +131,7 @@ func (t *task) open(c replica.Config, r shard.Resumed) error {
 }
 
 // advance moves the shards' positions past a change that is known to be on all replicas.
-func advance(at []replica.Position, r replica.Record) {
+func advance(at []replica.Position, r replica.Change) {
 	for i := range at {
 		if r.Touches(i) {
 			at[i].Advance(r)

@@ -37,7 +37,7 @@ const (
 // Control gives access to Nimbus and to its decisions.
 type Control interface {
 	// Word reads a task's current replica-set record from the cluster state, never from a cache. Its Epoch is 0 if there is none.
-	Word(ctx context.Context, name stateapi.Name) (replica.Word, error)
+	Word(ctx context.Context, name stateapi.Name) (replica.SetRecord, error)
 	// Report sends a report to Nimbus. If Nimbus acts on it, the result is a new record.
 	Report(ctx context.Context, r replica.Report) error
 	// Addr returns the address on which a peer listens.
@@ -61,13 +61,13 @@ type Config struct {
 	TLS *TLS
 }
 
-// Peers is this machine in its role as a primary. It implements the store's shard.Copies.
+// Peers is this machine in its role as a primary. It implements the store's shard.Replicator.
 type Peers struct {
 	Config
 	log    *zap.Logger
 	limit  *rate.Limiter // enforces CopyBytes; nil if there is no limit
 	rounds chan struct{} // a semaphore with one entry for each round in progress
-	host   *Keeper       // stores the records that this machine acts on; see Keeper.FeedFrom
+	host   *ReplicaHost  // stores the records that this machine acts on; see ReplicaHost.FeedFrom
 
 	queueMemory int // how many bytes of changes one transfer queues in memory
 
@@ -134,10 +134,10 @@ func (p *Peers) loadLocalStates(ctx context.Context) {
 }
 
 // Configure applies a task's replica-set record, usually from a notification.
-func (p *Peers) Configure(w replica.Word) { p.configure(w) }
+func (p *Peers) Configure(w replica.SetRecord) { p.configure(w) }
 
 // configure returns false if it ignores the record because that does not cover the data here.
-func (p *Peers) configure(w replica.Word) bool {
+func (p *Peers) configure(w replica.SetRecord) bool {
 	for {
 		t := p.find(w.Def.Name)
 		switch {
@@ -154,7 +154,7 @@ func (p *Peers) configure(w replica.Word) bool {
 }
 
 // admits reports whether a record covers the data here, and stores it if so. If not, an audit follows.
-func (p *Peers) admits(w replica.Word) bool {
+func (p *Peers) admits(w replica.SetRecord) bool {
 	if p.host == nil {
 		return true
 	}
@@ -182,7 +182,7 @@ func (p *Peers) Reread(ctx context.Context) error {
 		if !hasRecord { // such a task reads its record itself
 			continue
 		}
-		switch w, err := p.Control.Word(ctx, t.def.Name); {
+		switch w, err := p.readRecord(ctx, t.def.Name); {
 		case err != nil:
 			return err
 		case w.Config.Epoch == 0: // the state was removed or the cluster state lost; an audit decides about the data
@@ -271,7 +271,7 @@ func (p *Peers) Forget(ctx context.Context, def stateapi.Definition) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	for {
-		w, err := p.Control.Word(ctx, def.Name)
+		w, err := p.readRecord(ctx, def.Name)
 		if err == nil && (w.Config.Owner != p.Self || p.holdsOther(w)) {
 			p.requestAudit(def.Name)
 			return nil
@@ -292,7 +292,7 @@ func (p *Peers) Forget(ctx context.Context, def stateapi.Definition) error {
 }
 
 // holdsOther reports whether the data here belongs to a different history than the record.
-func (p *Peers) holdsOther(w replica.Word) bool {
+func (p *Peers) holdsOther(w replica.SetRecord) bool {
 	return p.host != nil && p.host.admit(w) == unsettled
 }
 
@@ -303,7 +303,7 @@ func (p *Peers) find(name stateapi.Name) *task {
 	return p.tasks[name]
 }
 
-// Damaged closes a state that the store has found damaged, so that it is recovered from its replicas; see shard.Copies.
+// Damaged closes a state that the store has found damaged, so that it is recovered from its replicas; see shard.Replicator.
 func (p *Peers) Damaged(name stateapi.Name) {
 	t := p.find(name)
 	if t == nil {
@@ -322,4 +322,9 @@ func signal(c chan<- struct{}) {
 	case c <- struct{}{}:
 	default:
 	}
+}
+
+// readRecord reads a task's current replica-set record from the cluster state.
+func (p *Peers) readRecord(ctx context.Context, name stateapi.Name) (replica.SetRecord, error) {
+	return p.Control.Word(ctx, name)
 }

@@ -45,7 +45,7 @@ func TestReplicasSurvivePowerLoss(t *testing.T) {
 
 			s.start("m1")
 			if laterCommits > 0 { // a commit is not acknowledged before the host has the record too
-				s.replaceClusterState(replica.Word{})
+				s.replaceClusterState(replica.SetRecord{})
 				s.survey()
 			}
 			s.move(b.def, "m1")

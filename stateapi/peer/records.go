@@ -18,25 +18,25 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// records are the stored records of a Keeper. They are part of its journal and its checkpoint.
+// records are the stored records of a ReplicaHost. They are part of its journal and its checkpoint.
 type records struct {
-	// These are guarded by Keeper.mu. A stored record is replaced, never changed.
-	byName   map[stateapi.Name]*replica.Word
+	// These are guarded by ReplicaHost.mu. A stored record is replaced, never changed.
+	byName   map[stateapi.Name]*replica.SetRecord
 	unsaved  map[stateapi.Name]stateapi.Definition // changed since they were last journaled
 	disputed map[stateapi.Name]int64               // since when (Unix milliseconds) no record accounts for the data
 
-	saving         sync.Mutex    // held by saveRecords; taken before Keeper.mu
+	saving         sync.Mutex    // held by saveRecords; taken before ReplicaHost.mu
 	changes, saved atomic.Uint64 // counts of the changes, and of those that are durable
 }
 
 func newRecords() *records {
 	return &records{
-		byName: map[stateapi.Name]*replica.Word{}, unsaved: map[stateapi.Name]stateapi.Definition{}, disputed: map[stateapi.Name]int64{},
+		byName: map[stateapi.Name]*replica.SetRecord{}, unsaved: map[stateapi.Name]stateapi.Definition{}, disputed: map[stateapi.Name]int64{},
 	}
 }
 
 // put replaces a record; nil removes it.
-func (r *records) put(name stateapi.Name, w *replica.Word) {
+func (r *records) put(name stateapi.Name, w *replica.SetRecord) {
 	r.byName[name] = w
 	if w == nil {
 		delete(r.byName, name)
@@ -56,7 +56,7 @@ const (
 var errOtherHistory = errors.New("this supervisor may hold another history of the state")
 
 // stored returns the last record that this machine acted on for a task, or nil.
-func (k *Keeper) stored(name stateapi.Name) *replica.Word {
+func (k *ReplicaHost) stored(name stateapi.Name) *replica.SetRecord {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.records.byName[name]
@@ -64,7 +64,7 @@ func (k *Keeper) stored(name stateapi.Name) *replica.Word {
 
 // admit stores a record if it covers the data here. It neither waits nor deletes, and leaves whatever needs either to an audit. The record
 // becomes durable with the next saveRecords.
-func (k *Keeper) admit(w replica.Word) admission {
+func (k *ReplicaHost) admit(w replica.SetRecord) admission {
 	for {
 		stored := k.stored(w.Def.Name)
 		switch {
@@ -72,7 +72,7 @@ func (k *Keeper) admit(w replica.Word) admission {
 			return admitted
 		case stored != nil && stored.Supersedes(w):
 			return outdated
-		case stored != nil && w.Judge(stored.Config.Stamp()) != replica.Covered, stored == nil && !k.coversUnlabelled(w):
+		case stored != nil && w.Classify(stored.Config.Stamp()) != replica.Covered, stored == nil && !k.coversUnlabelled(w):
 			k.requestAudit(w.Def.Name)
 			return unsettled
 		}
@@ -84,7 +84,7 @@ func (k *Keeper) admit(w replica.Word) admission {
 }
 
 // coversUnlabelled reports whether a record covers the local data of a task that has no stored record.
-func (k *Keeper) coversUnlabelled(w replica.Word) bool {
+func (k *ReplicaHost) coversUnlabelled(w replica.SetRecord) bool {
 	held, known := k.holding(w.Def.Name)
 	switch {
 	case !known || !w.Exists():
@@ -94,11 +94,11 @@ func (k *Keeper) coversUnlabelled(w replica.Word) bool {
 	case held.Primary && k.local.Self == w.Config.Owner && w.Config.Opened:
 		return true // only the stored record was lost, since Nimbus makes no holder of unaccounted data the primary
 	}
-	return w.Judge(held.Stamp) == replica.Covered
+	return w.Classify(held.Stamp) == replica.Covered
 }
 
 // replaceRecord stores next, or removes the record if next is nil, unless the stored record is no longer old.
-func (k *Keeper) replaceRecord(def stateapi.Definition, old, next *replica.Word) bool {
+func (k *ReplicaHost) replaceRecord(def stateapi.Definition, old, next *replica.SetRecord) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.records.byName[def.Name] != old {
@@ -112,28 +112,28 @@ func (k *Keeper) replaceRecord(def stateapi.Definition, old, next *replica.Word)
 	return true
 }
 
-func (k *Keeper) isDisputed(name stateapi.Name) bool {
+func (k *ReplicaHost) isDisputed(name stateapi.Name) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	_, disputed := k.records.disputed[name]
 	return disputed
 }
 
-func (k *Keeper) undispute(name stateapi.Name) {
+func (k *ReplicaHost) undispute(name stateapi.Name) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	delete(k.records.disputed, name)
 }
 
 // requestAudit asks for an audit of a task.
-func (k *Keeper) requestAudit(name stateapi.Name) {
+func (k *ReplicaHost) requestAudit(name stateapi.Name) {
 	if k.local != nil {
 		k.local.requestAudit(name)
 	}
 }
 
 // saveRecords returns when all stored records are durable. On a full disk they stay in memory, and the next call tries again.
-func (k *Keeper) saveRecords(ctx context.Context) error {
+func (k *ReplicaHost) saveRecords(ctx context.Context) error {
 	r := k.records
 	wanted := r.changes.Load()
 	if r.saved.Load() >= wanted {
@@ -159,11 +159,11 @@ func (k *Keeper) saveRecords(ctx context.Context) error {
 }
 
 // journalRecords appends the unsaved records to the journal. It returns the count of changes that this covers, and the position to sync.
-func (k *Keeper) journalRecords() (changes, end uint64, _ error) {
+func (k *ReplicaHost) journalRecords() (changes, end uint64, _ error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for name, def := range k.records.unsaved {
-		encoded, err := json.Marshal(head{Kind: kindRecord, Task: def, Word: k.records.byName[name]})
+		encoded, err := json.Marshal(head{Kind: kindRecord, Task: def, SetRecord: k.records.byName[name]})
 		if err != nil {
 			return 0, 0, err
 		}
@@ -177,9 +177,9 @@ func (k *Keeper) journalRecords() (changes, end uint64, _ error) {
 
 // admitRequest checks and stores the record that a peer sends with the first request of an epoch, and removes it from the request. A peer
 // of a release without identities sends none, and is judged by its epoch alone unless the data here is disputed.
-func (k *Keeper) admitRequest(ctx context.Context, h *head) error {
-	w := h.Word
-	h.Word = nil
+func (k *ReplicaHost) admitRequest(ctx context.Context, h *head) error {
+	w := h.SetRecord
+	h.SetRecord = nil
 	if !h.beginsEpoch() {
 		return nil
 	}
@@ -199,7 +199,7 @@ func (k *Keeper) admitRequest(ctx context.Context, h *head) error {
 	case unsettled:
 		return errOtherHistory
 	case outdated: // the epochs of the shards fence a former primary, but only within one history
-		if stored := k.stored(w.Def.Name); stored == nil || stored.Judge(w.Config.Stamp()) != replica.Covered {
+		if stored := k.stored(w.Def.Name); stored == nil || stored.Classify(w.Config.Stamp()) != replica.Covered {
 			return errOtherHistory
 		}
 	case admitted:
@@ -211,7 +211,7 @@ func (k *Keeper) admitRequest(ctx context.Context, h *head) error {
 }
 
 // holding describes what this machine has of a task, as primary and as replica host. It returns false while the store is still loading.
-func (k *Keeper) holding(name stateapi.Name) (c replica.Claim, known bool) {
+func (k *ReplicaHost) holding(name stateapi.Name) (c replica.Claim, known bool) {
 	if p := k.local; p != nil {
 		select {
 		case <-p.Store.Ready():

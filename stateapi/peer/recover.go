@@ -41,7 +41,7 @@ type recovery struct {
 
 	mu        sync.Mutex          // guards all below
 	sources   [][]replica.Peer    // the replica hosts to ask, by shard
-	found     []replica.Copy      // the metadata of each shard; Complete once the shard has arrived
+	found     []replica.Replica   // the metadata of each shard; Complete once the shard has arrived
 	undecided map[string][][]byte // the undecided parts, by item.What and then by shard
 	bytes     int64
 }
@@ -61,7 +61,7 @@ func (t *task) recover(ctx context.Context, c replica.Config) error {
 		return err
 	}
 	// The notification may be older than this process, and the state here newer than its sources.
-	w, err := t.peers.Control.Word(ctx, t.def.Name)
+	w, err := t.peers.readRecord(ctx, t.def.Name)
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func (t *task) adopt(ctx context.Context, c replica.Config) error {
 		store.Work().Doubt()
 	}
 	shards := int(t.def.Shards)
-	r := &recovery{task: t, epoch: c.Epoch, store: store, sources: make([][]replica.Peer, shards), found: make([]replica.Copy, shards)}
+	r := &recovery{task: t, epoch: c.Epoch, store: store, sources: make([][]replica.Peer, shards), found: make([]replica.Replica, shards)}
 	r.undecided = map[string][][]byte{whatWriting: make([][]byte, shards), whatPrepared: make([][]byte, shards)}
 	for i := range r.sources {
 		r.sources[i] = slices.Clone(forShard(c.Sources, i))
@@ -117,7 +117,7 @@ func (t *task) adopt(ctx context.Context, c replica.Config) error {
 			t.failures.count++
 		}
 		if c.Former != "" && !errors.Is(err, stateapi.ErrNoRoom) && !errors.Is(err, errNewer) { // neither error is the fault of a source
-			r.lookForDamage()
+			r.checkForDamage()
 		}
 		return err
 	}
@@ -149,7 +149,7 @@ func (r *recovery) fetch(ctx context.Context) error {
 		})
 	}
 	err := group.Wait()
-	if i := slices.IndexFunc(r.found, func(c replica.Copy) bool { return !c.Complete }); i >= 0 {
+	if i := slices.IndexFunc(r.found, func(c replica.Replica) bool { return !c.Complete }); i >= 0 {
 		return errors.Join(fmt.Errorf("no replica host has a complete replica of shard %d: %w", i, stateapi.ErrNotReady), err)
 	}
 	return err
@@ -172,7 +172,7 @@ func (r *recovery) from(ctx context.Context, p replica.Peer, have replica.Stripe
 
 // stream sends kindFetch and installs the answer. It counts a shard as found only after the last frame.
 func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, shards []int) error {
-	h := head{Kind: kindFetch, Task: r.task.def, Word: r.task.currentRecord()}
+	h := head{Kind: kindFetch, Task: r.task.def, SetRecord: r.task.currentRecord()}
 	for _, i := range shards {
 		h.Items = append(h.Items, item{Shard: i, Epoch: r.epoch, Stripe: have})
 	}
@@ -181,7 +181,7 @@ func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, 
 		return err
 	}
 	defer x.end()
-	copies := map[int]replica.Copy{}
+	replicas := map[int]replica.Replica{}
 	in := &incomingShard{recovery: r, shard: -1}
 	for {
 		answer, body, err := x.nextChunk(ctx)
@@ -201,7 +201,7 @@ func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, 
 			if it.Verdict != replica.Taken {
 				return errNewer
 			}
-			copies[it.Shard] = it.Copy
+			replicas[it.Shard] = it.Replica
 			r.store.Work().Expect(it.Bytes)
 		}
 		if len(answer.Items) == 1 && answer.isChunk() {
@@ -214,7 +214,7 @@ func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, 
 	if err := in.end(); err != nil {
 		return err
 	}
-	for i, c := range copies {
+	for i, c := range replicas {
 		if c.Complete {
 			r.have(i, c)
 		}
@@ -222,7 +222,7 @@ func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, 
 	return nil
 }
 
-func (r *recovery) have(shard int, c replica.Copy) {
+func (r *recovery) have(shard int, c replica.Replica) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.found[shard] = c

@@ -52,9 +52,9 @@ func (r *recovery) gatherFrom(ctx context.Context, ask func(p replica.Peer, shar
 	return nil
 }
 
-// lookForDamage runs reportDamage in the background, unless it is running. Reading large replicas takes long, and the next attempt may
+// checkForDamage runs reportDamage in the background, unless it is running. Reading large replicas takes long, and the next attempt may
 // succeed meanwhile.
-func (r *recovery) lookForDamage() {
+func (r *recovery) checkForDamage() {
 	t := r.task
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -123,7 +123,7 @@ func (r *recovery) sealSources(
 	var all sync.WaitGroup
 	for p, items := range plan {
 		all.Go(func() {
-			answer, err := r.ask(ctx, p, head{Kind: kind, Task: r.task.def, Word: r.task.currentRecord(), Items: items})
+			answer, err := r.ask(ctx, p, head{Kind: kind, Task: r.task.def, SetRecord: r.task.currentRecord(), Items: items})
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			for i, asked := range items {
@@ -132,7 +132,7 @@ func (r *recovery) sealSources(
 				} else if v == replica.Taken {
 					it := answer.Items[i]
 					shelf := replica.Shelf{Stripe: it.Stripe, Pieces: it.Pieces}
-					offers[it.Shard] = append(offers[it.Shard], replica.Offer{From: p, Copy: it.Copy, Shelf: shelf})
+					offers[it.Shard] = append(offers[it.Shard], replica.Offer{From: p, Copy: it.Replica, Shelf: shelf})
 				}
 			}
 			if err != nil {
@@ -148,7 +148,7 @@ func (r *recovery) sealSources(
 func (r *recovery) gatherShard(ctx context.Context, shard int, offers []replica.Offer) error {
 	turn := shard % max(len(offers), 1) // otherwise the fastest host would send the batches of all shards
 	var err error
-	for _, w := range replica.Ways(slices.Concat(offers[turn:], offers[:turn])) {
+	for _, w := range replica.RecoveryPaths(slices.Concat(offers[turn:], offers[:turn])) {
 		err = r.decode(ctx, shard, w)
 		if err == nil {
 			err = r.from(ctx, w.From, w.Stripe, []int{shard})
@@ -156,7 +156,7 @@ func (r *recovery) gatherShard(ctx context.Context, shard int, offers []replica.
 		if err == nil && r.found[shard].Complete || errors.Is(err, errNewer) {
 			return err
 		}
-		r.have(shard, replica.Copy{})
+		r.have(shard, replica.Replica{})
 		if err := r.store.Clear(shard); err != nil {
 			return err
 		}
@@ -167,7 +167,7 @@ func (r *recovery) gatherShard(ctx context.Context, shard int, offers []replica.
 }
 
 // decode restores and installs the snapshot of a way, if it is erasure-coded.
-func (r *recovery) decode(ctx context.Context, shard int, w replica.Way) error {
+func (r *recovery) decode(ctx context.Context, shard int, w replica.RecoveryPath) error {
 	if !w.Stripe.Coded() {
 		return nil
 	}
@@ -197,7 +197,7 @@ func (r *recovery) decode(ctx context.Context, shard int, w replica.Way) error {
 }
 
 // blocks fetches k intact blocks of a row in parallel, and returns them by index. It removes unreachable hosts from the way's holders.
-func (r *recovery) blocks(ctx context.Context, shard int, w replica.Way, row int64) ([][]byte, error) {
+func (r *recovery) blocks(ctx context.Context, shard int, w replica.RecoveryPath, row int64) ([][]byte, error) {
 	blocks, errs := make([][]byte, len(w.Holders)), make([]error, len(w.Holders))
 	untried := make(chan int, len(w.Holders))
 	for i := range w.Holders {

@@ -24,7 +24,7 @@ const (
 )
 
 // remote is a peer and the connections to it. Both connections belong to one generation, and a request that gets no answer ends both. The
-// peer serves the next generation only after all requests of earlier ones have ended (Keeper.enter), so an abandoned request cannot take
+// peer serves the next generation only after all requests of earlier ones have ended (ReplicaHost.enter), so an abandoned request cannot take
 // effect after a later one.
 type remote struct {
 	peer replica.Peer

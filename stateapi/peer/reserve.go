@@ -24,7 +24,7 @@ const (
 )
 
 // reserve refills the reserve. If there is no space for that, the next call tries again.
-func (k *Keeper) reserve() {
+func (k *ReplicaHost) reserve() {
 	if f, err := os.OpenFile(filepath.Join(k.dir, reserveFile), os.O_CREATE|os.O_WRONLY, 0o600); err == nil {
 		_ = platform.Allocate(f, reserveBytes)
 		_ = f.Close()
@@ -32,7 +32,7 @@ func (k *Keeper) reserve() {
 }
 
 // withReserve runs a write. As long as that fails for lack of space, it releases more of the reserve and tries again.
-func (k *Keeper) withReserve(write func() error) error {
+func (k *ReplicaHost) withReserve(write func() error) error {
 	path := filepath.Join(k.dir, reserveFile)
 	for {
 		err := write()
@@ -47,7 +47,7 @@ func (k *Keeper) withReserve(write func() error) error {
 }
 
 // applyWithReserve is applyDurably for a request without a body that may use the reserve.
-func (k *Keeper) applyWithReserve(ctx context.Context, h head, also func()) (items []item, err error) {
+func (k *ReplicaHost) applyWithReserve(ctx context.Context, h head, also func()) (items []item, err error) {
 	err = k.withReserve(func() (err error) {
 		items, err = k.applyDurably(ctx, h, nil, also)
 		return err
@@ -60,7 +60,7 @@ func noRoom(err error) bool {
 }
 
 // signalIfFull signals Crowded if err means that the disk is full. It returns err.
-func (k *Keeper) signalIfFull(err error) error {
+func (k *ReplicaHost) signalIfFull(err error) error {
 	if noRoom(err) {
 		select {
 		case k.crowded <- struct{}{}:
@@ -71,4 +71,4 @@ func (k *Keeper) signalIfFull(err error) error {
 }
 
 // Crowded receives a value when a replica could not be written because the disk is full.
-func (k *Keeper) Crowded() <-chan struct{} { return k.crowded }
+func (k *ReplicaHost) Crowded() <-chan struct{} { return k.crowded }

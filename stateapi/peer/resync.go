@@ -43,7 +43,7 @@ type install struct {
 }
 
 type queued struct {
-	record   replica.Record
+	record   replica.Change
 	previous uint64
 	part     []byte
 	// offset and stored locate a part that is in the backlogFile.
@@ -55,7 +55,7 @@ type queued struct {
 const crowdedBytes = 64 << 20
 
 // add queues a change behind the snapshot, if it touches the shard.
-func (in *install) add(r replica.Record, previous uint64, part []byte, shard int) {
+func (in *install) add(r replica.Change, previous uint64, part []byte, shard int) {
 	if in.waits || !r.Touches(shard) {
 		return
 	}
@@ -153,7 +153,7 @@ func (t *task) install(at replicaID) {
 }
 
 // transfer sends a snapshot that includes at least position, and then all later changes, until the replica is in sync.
-func (t *task) transfer(ctx context.Context, primary *replica.Owner, at replicaID, position replica.Position, in *install) error {
+func (t *task) transfer(ctx context.Context, primary *replica.Primary, at replicaID, position replica.Position, in *install) error {
 	r := t.peers.remote(at.peer)
 	_, bulk := r.links()
 	err := t.sendImages(ctx, primary, bulk, at, position, in)
@@ -174,9 +174,9 @@ func needsReset(err error) bool {
 
 var errWithheld = errors.New("the snapshot is out of date, or may contain a change that is not on all replicas")
 
-// release waits until replicas may use a snapshot that has been exported; see replica.Owner.Certain. early ends the wait before that,
+// release waits until replicas may use a snapshot that has been exported; see replica.Primary.Certain. early ends the wait before that,
 // and allow makes the final decision. Both run with mu held.
-func (t *task) release(ctx context.Context, primary *replica.Owner, shard int, early, allow func() bool) error {
+func (t *task) release(ctx context.Context, primary *replica.Primary, shard int, early, allow func() bool) error {
 	t.mu.Lock()
 	under := primary.Current()
 	t.mu.Unlock()
@@ -193,7 +193,7 @@ func (t *task) release(ctx context.Context, primary *replica.Owner, shard int, e
 
 // catchUp sends the changes that were made since a replica's snapshot began, until the replica is in sync. It works in passes, each of
 // which sends the changes that were made during the one before. throttle.go ensures that the passes get shorter.
-func (t *task) catchUp(ctx context.Context, primary *replica.Owner, bulk *link, at replicaID, in *install) error {
+func (t *task) catchUp(ctx context.Context, primary *replica.Primary, bulk *link, at replicaID, in *install) error {
 	defer t.noteProgress(func() { in.progress = catchUpProgress{} })
 	for {
 		t.mu.Lock()
@@ -233,7 +233,7 @@ func (t *task) catchUp(ctx context.Context, primary *replica.Owner, bulk *link, 
 // callInEpoch sends a request about one shard under the newest epoch, and returns that epoch. If the replica does not accept the request
 // and a newer epoch has begun meanwhile, it tries again.
 func (t *task) callInEpoch(
-	ctx context.Context, primary *replica.Owner, at replicaID, l *link, h head, body ...[]byte,
+	ctx context.Context, primary *replica.Primary, at replicaID, l *link, h head, body ...[]byte,
 ) (epoch uint64, err error) {
 	for {
 		newest, ok := t.epochOf(primary, at)
@@ -245,7 +245,7 @@ func (t *task) callInEpoch(
 		}
 		epoch, h.Items[0].Epoch = newest, newest
 		if h.beginsEpoch() {
-			h.Word = t.currentRecord()
+			h.SetRecord = t.currentRecord()
 		}
 		if err = expect(ctx, l, h, body...); !errors.Is(err, errNotTaken) {
 			return epoch, err
@@ -255,7 +255,7 @@ func (t *task) callInEpoch(
 
 // epochOf returns the current epoch, and whether this machine is still to send the shard to the host. Nimbus may change the record while a
 // snapshot is in transit.
-func (t *task) epochOf(primary *replica.Owner, at replicaID) (epoch uint64, ok bool) {
+func (t *task) epochOf(primary *replica.Primary, at replicaID) (epoch uint64, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	c := &t.config
@@ -294,7 +294,7 @@ func (t *task) sendingWork(awaited bool) (advance func(bytes int), end func()) {
 // sendImages replaces a host's replica with a full snapshot. The host switches to it only on the last frame, which is withheld until the
 // snapshot is released.
 func (t *task) sendImages(
-	ctx context.Context, primary *replica.Owner, bulk *link, at replicaID, position replica.Position, in *install,
+	ctx context.Context, primary *replica.Primary, bulk *link, at replicaID, position replica.Position, in *install,
 ) error {
 	pending := in.pending
 	last := head{Kind: kindInstall, Task: t.def, Last: true, Items: []item{{Shard: at.shard, Position: position, Size: len(pending)}}}

@@ -27,7 +27,7 @@ const roundsAtOnce = 4
 type round struct {
 	replica.Round
 	task     *task
-	primary  *replica.Owner
+	primary  *replica.Primary
 	links    []*link                   // by the index of the piece
 	installs map[replica.Peer]*install // for the hosts in Gaps
 }

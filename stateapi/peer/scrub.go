@@ -22,14 +22,14 @@ import (
 )
 
 // Scrub reads and verifies all replicas. A primary learns of damage from the next answer about that shard.
-func (k *Keeper) Scrub(ctx context.Context) {
+func (k *ReplicaHost) Scrub(ctx context.Context) {
 	for _, w := range k.allShards() {
 		k.scrub(ctx, w.task, w.shard)
 	}
 }
 
 // check answers kindCheck.
-func (k *Keeper) check(ctx context.Context, h head) ([]item, error) {
+func (k *ReplicaHost) check(ctx context.Context, h head) ([]item, error) {
 	if err := h.check(); err != nil {
 		return nil, err
 	}
@@ -38,13 +38,13 @@ func (k *Keeper) check(ctx context.Context, h head) ([]item, error) {
 	}
 	items, held, err := k.seal(ctx, h)
 	for i := range items {
-		items[i].Copy.Complete = held[i].Complete && !held[i].lacksPiece()
+		items[i].Replica.Complete = held[i].Complete && !held[i].lacksPiece()
 	}
 	return items, err
 }
 
 // allShards returns the current metadata of all replicas.
-func (k *Keeper) allShards() (all []shardView) {
+func (k *ReplicaHost) allShards() (all []shardView) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, t := range k.tasks {
@@ -56,7 +56,7 @@ func (k *Keeper) allShards() (all []shardView) {
 }
 
 // scrub verifies everything that a recovery would read of one replica.
-func (k *Keeper) scrub(ctx context.Context, task stateapi.Definition, shard int) {
+func (k *ReplicaHost) scrub(ctx context.Context, task stateapi.Definition, shard int) {
 	k.filesMu.RLock()
 	defer func() {
 		k.filesMu.RUnlock()
@@ -92,7 +92,7 @@ func (k *Keeper) scrub(ctx context.Context, task stateapi.Definition, shard int)
 }
 
 // readShard passes on the images of a replica's base, and then the parts of its tail. The caller holds filesMu.
-func (k *Keeper) readShard(ctx context.Context, s hostedShard, image, part func([]byte) error) error {
+func (k *ReplicaHost) readShard(ctx context.Context, s hostedShard, image, part func([]byte) error) error {
 	if s.Base != "" {
 		f, err := os.Open(filepath.Join(k.dir, s.Base))
 		if err == nil {
@@ -115,7 +115,7 @@ func asDamage(err error) error {
 
 // markIncomplete marks an unreadable replica, unless its snapshot has been replaced meanwhile. It then answers the next change with Gap,
 // and its primary sends it again.
-func (k *Keeper) markIncomplete(w shardView) {
+func (k *ReplicaHost) markIncomplete(w shardView) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if s := k.shard(w.task.Name, w.shard); s != nil && s.Base == w.held.Base && s.Stripe == w.held.Stripe {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // This file sends a primary's changes and syncs to the replica hosts. Each host has at most one such request of a task in flight. Whenever
-// something changes, sendDue asks replica.Owner what is due.
+// something changes, sendDue asks replica.Primary what is due.
 
 package peer
 
@@ -62,8 +62,8 @@ func (t *task) sendDue() {
 }
 
 // sync brings a host's replicas in sync, and starts a snapshot for each one that answers Gap.
-func (t *task) sync(ctx context.Context, primary *replica.Owner, p replica.Peer, syncs []replica.Sync) {
-	h := head{Kind: kindSync, Task: t.def, Word: t.currentRecord()}
+func (t *task) sync(ctx context.Context, primary *replica.Primary, p replica.Peer, syncs []replica.Sync) {
+	h := head{Kind: kindSync, Task: t.def, SetRecord: t.currentRecord()}
 	for _, y := range syncs {
 		h.Items = append(h.Items, item{Shard: y.Shard, Epoch: y.Epoch, Position: y.Position, Current: y.Current})
 	}
@@ -94,7 +94,7 @@ func (t *task) sync(ctx context.Context, primary *replica.Owner, p replica.Peer,
 }
 
 // send sends a host its parts of the change in progress.
-func (t *task) send(ctx context.Context, primary *replica.Owner, p replica.Peer, sends []replica.Send, parts [][]byte) {
+func (t *task) send(ctx context.Context, primary *replica.Primary, p replica.Peer, sends []replica.Send, parts [][]byte) {
 	h := head{Kind: kindAppend, Task: t.def, Record: sends[0].Record}
 	var body [][]byte
 	for _, s := range sends {
@@ -121,14 +121,14 @@ func (t *task) send(ctx context.Context, primary *replica.Owner, p replica.Peer,
 }
 
 // renew passes on a host's request to code a shard again.
-func renew(primary *replica.Owner, p replica.Peer, answer item) {
+func renew(primary *replica.Primary, p replica.Peer, answer item) {
 	if answer.Stale {
 		primary.Renew(p, answer.Shard, answer.Stripe)
 	}
 }
 
 // hasBatch reports whether a change carries a batch.
-func hasBatch(r replica.Record) bool {
+func hasBatch(r replica.Change) bool {
 	return r.Kind == replica.Prepare || r.Kind == replica.Write || r.Kind == replica.Clear
 }
 
@@ -142,7 +142,7 @@ func verdictOf(answer head, i, shard int) replica.Verdict {
 
 // answered ends a request to a host. If the request succeeded, it calls take with mu held, unless the state has been closed or reopened
 // meanwhile.
-func (t *task) answered(ctx context.Context, primary *replica.Owner, p replica.Peer, err error, take func()) {
+func (t *task) answered(ctx context.Context, primary *replica.Primary, p replica.Peer, err error, take func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {

@@ -37,7 +37,7 @@ const (
 )
 
 // Serve answers the peers that connect to l and know key, until ctx ends. It closes l.
-func (k *Keeper) Serve(ctx context.Context, l net.Listener, key []byte) error {
+func (k *ReplicaHost) Serve(ctx context.Context, l net.Listener, key []byte) error {
 	places := make(chan struct{}, maxConns)
 	mismatches := rate.Sometimes{Interval: time.Minute}
 	accept.Serve(ctx, l, maxConns, func(raw net.Conn, known func()) {
@@ -71,7 +71,7 @@ func (k *Keeper) Serve(ctx context.Context, l net.Listener, key []byte) error {
 
 // serverConn is one incoming connection.
 type serverConn struct {
-	host     *Keeper
+	host     *ReplicaHost
 	writing  sync.Mutex
 	conn     net.Conn
 	out      *bufio.Writer
@@ -87,7 +87,7 @@ type incoming struct {
 }
 
 // serveConn serves an authenticated peer. The handshake's deadline applies until the peer's hello has arrived.
-func (k *Keeper) serveConn(ctx context.Context, c net.Conn) error {
+func (k *ReplicaHost) serveConn(ctx context.Context, c net.Conn) error {
 	in := bufio.NewReaderSize(c, 64<<10)
 	hello, _, err := ReadFrame[head](in, nil)
 	if err == nil && hello.Kind != kindHello {
@@ -143,7 +143,7 @@ type session struct {
 
 // enter registers a connection. It closes the peer's connections of older generations and waits for their requests to end, so that no
 // request is served after a later one.
-func (k *Keeper) enter(ctx context.Context, hello head, c net.Conn) (leave func(), err error) {
+func (k *ReplicaHost) enter(ctx context.Context, hello head, c net.Conn) (leave func(), err error) {
 	s := &session{generation: hello.Generation, conn: c, done: make(chan struct{})}
 	leave = func() {
 		k.mu.Lock()
@@ -268,7 +268,7 @@ func (v *serverConn) discard() {
 
 // install makes a fully received snapshot the replica's base, or stages a piece. The file is synced before the journal entry that names it,
 // so a crash leaves either the old replica or the new one.
-func (k *Keeper) install(ctx context.Context, h head, body []byte, in *incoming) ([]item, error) {
+func (k *ReplicaHost) install(ctx context.Context, h head, body []byte, in *incoming) ([]item, error) {
 	if in != nil {
 		h.Base = filepath.Base(in.file.Name())
 		defer func() { k.removeIfUnused(h) }()

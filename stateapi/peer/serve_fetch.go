@@ -38,17 +38,17 @@ func (v *serverConn) fetch(ctx context.Context, h head) error {
 		return v.write(head{ID: h.ID, Error: err.Error(), Last: true}, nil)
 	}
 	for i := range items {
-		items[i].Copy = held[i].Copy
+		items[i].Replica = held[i].Replica
 		items[i].Bytes = held[i].BaseBytes + held[i].tailBytes()
 		if held[i].Stripe != h.Items[i].Stripe { // batches are useless without the snapshot that precedes them
-			items[i].Copy.Complete = false
+			items[i].Replica.Complete = false
 		}
 	}
 	if err := v.write(head{ID: h.ID, Items: items}, nil); err != nil {
 		return err
 	}
 	for i, it := range items {
-		if it.Verdict != replica.Taken || !it.Copy.Complete {
+		if it.Verdict != replica.Taken || !it.Replica.Complete {
 			continue
 		}
 		if err := v.send(ctx, h.ID, it.Shard, held[i]); err != nil {
@@ -61,14 +61,14 @@ func (v *serverConn) fetch(ctx context.Context, h head) error {
 
 // seal durably fences the replicas in a request against older epochs, and returns their metadata as of that moment. It works even on a full
 // disk.
-func (k *Keeper) seal(ctx context.Context, h head) (items []item, held []hostedShard, err error) {
+func (k *ReplicaHost) seal(ctx context.Context, h head) (items []item, held []hostedShard, err error) {
 	h.Kind = kindFetch
 	items, err = k.applyWithReserve(ctx, h, func() { held = k.seen(h) })
 	return items, held, err
 }
 
 // seen copies the metadata of the replicas in a request. The caller holds mu.
-func (k *Keeper) seen(h head) []hostedShard {
+func (k *ReplicaHost) seen(h head) []hostedShard {
 	held := make([]hostedShard, len(h.Items))
 	for i, it := range h.Items {
 		if s := k.shard(h.Task.Name, it.Shard); s != nil {

@@ -25,25 +25,25 @@ type task struct {
 	def   stateapi.Definition
 	wake  chan struct{} // signals run that something has changed
 
-	failures  failures     // of the recovery; used only by run
-	reported  uint64       // the last epoch for which a recovered state was reported to be on disk; used only by run
-	migration replica.Heir // the outcome of the last migration to this machine; used only by run
-	announced time.Time    // when Nimbus was last told that the state is on disk; used only by run
-	ignored   uint64       // the epoch of that report, unless another kind has followed it; used only by run
+	failures  failures                // of the recovery; used only by run
+	reported  uint64                  // the last epoch for which a recovered state was reported to be on disk; used only by run
+	migration replica.MigrationTarget // the outcome of the last migration to this machine; used only by run
+	announced time.Time               // when Nimbus was last told that the state is on disk; used only by run
+	ignored   uint64                  // the epoch of that report, unless another kind has followed it; used only by run
 
-	mu       sync.Mutex     // guards all below; taken before peers.mu, never after
-	asked    bool           // a client wants the state here
-	retired  bool           // another task has replaced this one, or nobody needs it
-	config   replica.Config // the newest configuration seen; Epoch is 0 if there is none
-	record   *replica.Word  // the record that contains config; it is sent to the replica hosts
-	changed  chan struct{}  // closed and replaced whenever a waiter may be able to continue
-	fault    error          // why the last step failed, or nil
-	primary  *replica.Owner // nil unless the state is open here
-	adopted  uint64         // the epoch for which a recovery has brought the state into memory
-	saving   *saving        // the writing of that state to disk
-	checking bool           // the sources of a recovery are looking for damage
-	newer    uint64         // the highest epoch that a replica has named when refusing this machine
-	hasData  bool           // a change of the open state is on this machine's disk
+	mu       sync.Mutex         // guards all below; taken before peers.mu, never after
+	asked    bool               // a client wants the state here
+	retired  bool               // another task has replaced this one, or nobody needs it
+	config   replica.Config     // the newest configuration seen; Epoch is 0 if there is none
+	record   *replica.SetRecord // the record that contains config; it is sent to the replica hosts
+	changed  chan struct{}      // closed and replaced whenever a waiter may be able to continue
+	fault    error              // why the last step failed, or nil
+	primary  *replica.Primary   // nil unless the state is open here
+	adopted  uint64             // the epoch for which a recovery has brought the state into memory
+	saving   *saving            // the writing of that state to disk
+	checking bool               // the sources of a recovery are looking for damage
+	newer    uint64             // the highest epoch that a replica has named when refusing this machine
+	hasData  bool               // a change of the open state is on this machine's disk
 
 	writing  bool                  // the change in progress is not on this machine's disk yet, so it must not be sent
 	early    bool                  // the change that is being written may be sent already
@@ -64,7 +64,7 @@ type replicaID struct {
 
 // changeNote is what the store journals with each change. It is stored as JSON.
 type changeNote struct {
-	Record replica.Record
+	Record replica.Change
 }
 
 // progressMark records how far the replicas of a state have come. The store keeps it, as JSON, with the state.
@@ -75,7 +75,7 @@ type progressMark struct {
 }
 
 // configure applies a record, unless the task already has that or a newer one. It returns false if the task is retired.
-func (t *task) configure(w replica.Word) bool {
+func (t *task) configure(w replica.SetRecord) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	c := w.Config
@@ -113,7 +113,7 @@ func (t *task) hasRecord() bool {
 }
 
 // currentRecord returns the record to send with a request that begins an epoch.
-func (t *task) currentRecord() *replica.Word {
+func (t *task) currentRecord() *replica.SetRecord {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.record
@@ -288,7 +288,7 @@ func (t *task) learnersReport() *replica.Report {
 
 // loadRecord reads the task's record. If there is none and a client wants the state, it asks Nimbus to create one.
 func (t *task) loadRecord(ctx context.Context, asked bool) error {
-	w, err := t.peers.Control.Word(ctx, t.def.Name)
+	w, err := t.peers.readRecord(ctx, t.def.Name)
 	if err != nil {
 		return err
 	}
@@ -320,7 +320,7 @@ var (
 // handleNewerEpoch looks for the record in whose epoch a replica has refused this machine. If there is none, the cluster state was lost and
 // has begun again while the replicas stayed on their disks. Nimbus is then asked for an epoch above theirs.
 func (t *task) handleNewerEpoch(ctx context.Context, c replica.Config, newer uint64) <-chan time.Time {
-	w, err := t.peers.Control.Word(ctx, t.def.Name)
+	w, err := t.peers.readRecord(ctx, t.def.Name)
 	switch {
 	case err != nil:
 		return time.After(reportPause)

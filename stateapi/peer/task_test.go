@@ -16,9 +16,9 @@ import (
 // emptyControl is a Nimbus that knows of no state. asked receives a value for each read of a record.
 type emptyControl struct{ asked chan struct{} }
 
-func (s emptyControl) Word(context.Context, stateapi.Name) (replica.Word, error) {
+func (s emptyControl) Word(context.Context, stateapi.Name) (replica.SetRecord, error) {
 	s.asked <- struct{}{}
-	return replica.Word{}, nil
+	return replica.SetRecord{}, nil
 }
 
 func (emptyControl) Report(context.Context, replica.Report) error { return nil }

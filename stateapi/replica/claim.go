@@ -31,7 +31,7 @@ type Claim struct {
 	Site  string `json:"site,omitempty"`
 	Stamp Stamp  `json:"stamp"`
 	// Record is the last one that the holder acted on. It is nil for data without an identity and for other sites.
-	Record *Word `json:"record,omitempty"`
+	Record *SetRecord `json:"record,omitempty"`
 
 	// Primary reports that the holder has the whole state. The state then has Entries keys, and was last opened at Used (milliseconds since
 	// 1970).
@@ -59,24 +59,24 @@ func (c Claim) history() History {
 
 // Accounts reports whether the record has settled a claim. A replica in another site does not block a state that has yet to begin, because
 // that state will fetch it.
-func (w Word) Accounts(c Claim) bool {
-	return w.Judge(c.Stamp) != Unaccounted || c.Site != "" && (!w.Exists() || w.Fetch != "" || w.Fetched == c.Stamp)
+func (w SetRecord) Accounts(c Claim) bool {
+	return w.Classify(c.Stamp) != Unaccounted || c.Site != "" && (!w.Exists() || w.Fetch != "" || w.Fetched == c.Stamp)
 }
 
 // Rivals returns the claims on data that the record does not account for.
-func (w Word) Rivals(claims []Claim) []Claim {
+func (w SetRecord) Rivals(claims []Claim) []Claim {
 	return slices.DeleteFunc(slices.Clone(claims), func(c Claim) bool { return !c.HasData() || w.Accounts(c) })
 }
 
 // rebuilt replaces a missing or outdated record with the newest one that accounts for all claimed data. Without such a record it changes
 // nothing, and the claims stay a conflict.
-func (w Word) rebuilt(v View) Word {
+func (w SetRecord) rebuilt(v View) SetRecord {
 	rivals := slices.DeleteFunc(w.Rivals(v.Claims), func(c Claim) bool { return c.Site != "" })
 	if !w.Exists() && len(rivals) == 0 {
 		return w
 	}
-	base, ok := newestRecord(v.Claims, func(r Word) bool {
-		return w.Judge(r.Config.Stamp()) == Unaccounted && (!w.Exists() || r.Supersedes(w)) && len(r.Rivals(rivals)) == 0
+	base, ok := newestRecord(v.Claims, func(r SetRecord) bool {
+		return w.Classify(r.Config.Stamp()) == Unaccounted && (!w.Exists() || r.Supersedes(w)) && len(r.Rivals(rivals)) == 0
 	})
 	primaries := slices.DeleteFunc(slices.Clone(rivals), func(c Claim) bool { return !c.Primary })
 	if !ok && !w.Exists() && len(primaries) == 1 {
@@ -91,7 +91,7 @@ func (w Word) rebuilt(v View) Word {
 }
 
 // newestRecord finds the newest of the claimed records that fit.
-func newestRecord(claims []Claim, fits func(Word) bool) (newest Word, ok bool) {
+func newestRecord(claims []Claim, fits func(SetRecord) bool) (newest SetRecord, ok bool) {
 	for _, c := range claims {
 		r := c.Record
 		if r == nil || !r.usable() {
@@ -105,38 +105,38 @@ func newestRecord(claims []Claim, fits func(Word) bool) (newest Word, ok bool) {
 }
 
 // usable reports whether a record that comes from a claim can be that of a state.
-func (w Word) usable() bool { return w.Exists() && w.Def.Shards > 0 && w.Def.Shards <= MaxShards }
+func (w SetRecord) usable() bool { return w.Exists() && w.Def.Shards > 0 && w.Def.Shards <= MaxShards }
 
 // current reports whether the record's lists can be trusted. A primary of a release without identities sends no records, so its replicas
 // may be ahead of the record that their hosts have stored.
-func (w Word) current(claims []Claim) bool {
+func (w SetRecord) current(claims []Claim) bool {
 	ahead := slices.ContainsFunc(claims, func(c Claim) bool {
-		return c.Replica && c.Epoch > w.Config.Epoch && w.Judge(c.Stamp) == Covered
+		return c.Replica && c.Epoch > w.Config.Epoch && w.Classify(c.Stamp) == Covered
 	})
 	return !ahead || slices.ContainsFunc(claims, func(c Claim) bool { return c.Primary && c.From == w.Config.Owner })
 }
 
 // recordOf makes a record for a primary that has stored none.
-func recordOf(primary Claim, claims []Claim) Word {
+func recordOf(primary Claim, claims []Claim) SetRecord {
 	c := Config{Epoch: 1, Begun: 1, Owner: primary.From, Opened: true}
 	for _, claim := range claims {
 		c.Epoch = max(c.Epoch, claim.Epoch, claim.Stamp.Step/2)
 	}
-	return Word{Def: primary.Def, Config: c}
+	return SetRecord{Def: primary.Def, Config: c}
 }
 
 // replacedBy continues from a claimed record, in an epoch that no holder has seen. A migration that was in progress is abandoned.
-func (w Word) replacedBy(base Word, v View) Word {
+func (w SetRecord) replacedBy(base SetRecord, v View) SetRecord {
 	next := base.discarding(w.Discarded...)
 	next.Copies, next.Data = w.Copies, w.Data
 	next.Config = base.Config.sized(int(base.Def.Shards))
 	next.Config.Epoch = max(w.newestEpoch(v), base.Config.Epoch) + 1
-	next.Config.Heir = Heir{}
+	next.Config.Heir = MigrationTarget{}
 	next.Config.Unwritten = false // A holder's record may be older than its data.
 	return next.labelled(base, v)
 }
 
-func (w Word) newestEpoch(v View) uint64 {
+func (w SetRecord) newestEpoch(v View) uint64 {
 	epoch := max(w.Config.Epoch, v.After)
 	for _, c := range v.Claims {
 		epoch = max(epoch, c.Epoch, c.Stamp.Step/2)
@@ -145,18 +145,18 @@ func (w Word) newestEpoch(v View) uint64 {
 }
 
 // continues reports whether the record is still of the history that an operator saw. The zero stamp stands for no record.
-func (w Word) continues(seen Stamp) bool {
+func (w SetRecord) continues(seen Stamp) bool {
 	if seen == (Stamp{}) || !w.Exists() {
 		return seen == Stamp{} && !w.Exists()
 	}
-	return w.Judge(seen) == Covered
+	return w.Classify(seen) == Covered
 }
 
 // resolved keeps the history that an operator chose, and discards the others. It changes nothing if that history cannot be used.
-func (w Word) resolved(v View, keep Peer) Word {
+func (w SetRecord) resolved(v View, keep Peer) SetRecord {
 	rivals := w.Rivals(v.Claims)
 	i := slices.IndexFunc(rivals, func(c Claim) bool { return c.From == keep })
-	var next Word
+	var next SetRecord
 	switch {
 	case keep == KeepNone && !w.Exists():
 		next = w
@@ -169,9 +169,9 @@ func (w Word) resolved(v View, keep Peer) Word {
 		next = next.labelled(w, v)
 	// The operator keeps the replica in another site, from which a new history is filled.
 	case rivals[i].Site != "":
-		next = Word{Def: w.Def, Copies: w.Copies, Data: w.Data, Discarded: w.Discarded, Fetch: rivals[i].Site, Fetched: rivals[i].Stamp}
+		next = SetRecord{Def: w.Def, Copies: w.Copies, Data: w.Data, Discarded: w.Discarded, Fetch: rivals[i].Site, Fetched: rivals[i].Stamp}
 		next.Config = First(next.site(View{Live: v.Live}), w.newestEpoch(v), w.Config.Owner)
-		next = next.labelled(Word{}, v)
+		next = next.labelled(SetRecord{}, v)
 	default:
 		base, ok := RecordFor(rivals[i], rivals)
 		if !ok {
@@ -187,18 +187,18 @@ func (w Word) resolved(v View, keep Peer) Word {
 
 // RecordFor finds the record under which the history of a supervisor's claim can continue. There is none for replicas without an identity
 // whose primary is absent, because nothing shows whether their shards belong together.
-func RecordFor(chosen Claim, claims []Claim) (Word, bool) {
+func RecordFor(chosen Claim, claims []Claim) (SetRecord, bool) {
 	if chosen.Record == nil {
 		w := recordOf(chosen, claims)
 		return w, chosen.Primary && w.usable()
 	}
-	return newestRecord(claims, func(r Word) bool {
-		return r.Config.History.ID == chosen.Stamp.History && r.Judge(chosen.Stamp) == Covered
+	return newestRecord(claims, func(r SetRecord) bool {
+		return r.Config.History.ID == chosen.Stamp.History && r.Classify(chosen.Stamp) == Covered
 	})
 }
 
 // discardingClaims discards the claimed data that the record does not account for.
-func (w Word) discardingClaims(claims []Claim) Word {
+func (w SetRecord) discardingClaims(claims []Claim) SetRecord {
 	rivals := w.Rivals(claims)
 	slices.SortFunc(rivals, func(a, b Claim) int { return b.Stamp.Compare(a.Stamp) }) // the newest of a history covers the others
 	for _, c := range rivals {

@@ -21,7 +21,7 @@ func wantedBy(home replica.Peer, term uint64, claims ...replica.Claim) (replica.
 
 // primaryOfNewHistory is the claim of a supervisor on which a state began in a term.
 func primaryOfNewHistory(p replica.Peer, term uint64) replica.Claim {
-	w := replica.Word{}.Decide(wantedBy(p, term))
+	w := replica.SetRecord{}.Decide(wantedBy(p, term))
 	return replica.Claim{Def: claimed, From: p, Stamp: w.Config.Stamp(), Record: &w, Primary: true}
 }
 
@@ -44,7 +44,7 @@ func TestNoStateBeginsEmptyBesideAClaim(t *testing.T) {
 		"unlabelled replicas alone":    {[]replica.Claim{unlabelled("b", false, 9)}, ""},
 		"unlabelled beside labelled":   {[]replica.Claim{unlabelled("a", true, 9), primaryOfNewHistory("b", 2)}, ""},
 	} {
-		w := replica.Word{}.Decide(wantedBy("c", 3, c.claims...))
+		w := replica.SetRecord{}.Decide(wantedBy("c", 3, c.claims...))
 		if w.Config.Owner != c.primary || len(w.Discarded) > 0 || (len(w.Rivals(c.claims)) == 0) != w.Exists() {
 			t.Errorf("%s: %+v", name, w)
 		}
@@ -57,7 +57,7 @@ func TestAChoiceMadeOnAnotherHistoryDiscardsNothing(t *testing.T) {
 	v, _ := wantedBy("a", 3, other)
 	for _, seen := range []replica.Stamp{{}, other.Stamp, current.Stamp} {
 		w := current.Record.Decide(v, []replica.Report{{Keep: replica.KeepCurrent, Seen: seen}})
-		if discarded := w.Judge(other.Stamp) == replica.Discarded; discarded != (seen == current.Stamp) {
+		if discarded := w.Classify(other.Stamp) == replica.Discarded; discarded != (seen == current.Stamp) {
 			t.Errorf("after a choice on %+v: %+v", seen, w)
 		}
 	}
@@ -84,9 +84,9 @@ func FuzzClaims(f *testing.F) {
 				brought += len(c.Record.Discarded)
 			}
 		}
-		if w := (replica.Word{}).Decide(v, reports); len(w.Discarded) > brought {
+		if w := (replica.SetRecord{}).Decide(v, reports); len(w.Discarded) > brought {
 			t.Errorf("%+v", w)
 		}
-		replica.Word{}.Decide(v, []replica.Report{{Keep: "a"}})
+		replica.SetRecord{}.Decide(v, []replica.Report{{Keep: "a"}})
 	})
 }

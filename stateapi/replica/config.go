@@ -52,8 +52,8 @@ type Config struct {
 	Full []Peer `json:"full,omitempty"`
 
 	// Heir is the target of a migration, if there is one.
-	Heir    Heir    `json:"heir,omitzero"`
-	History History `json:"history,omitzero"`
+	Heir    MigrationTarget `json:"heir,omitzero"`
+	History History         `json:"history,omitzero"`
 	// Next is the supervisor that becomes the primary as soon as its replicas have been rebuilt elsewhere; see move.go.
 	Next Peer `json:"next,omitempty"`
 	// Load names the load that has staged the state with which this history began, if it did not begin empty.

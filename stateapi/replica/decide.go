@@ -15,7 +15,7 @@ import (
 //
 // It first rebuilds a lost or outdated record from the holders' claims, and applies an operator's choice between histories. It then applies
 // the other reports, follows the assignment and the live supervisors, and enters the result in the record's history.
-func (w Word) Decide(v View, reports []Report) Word {
+func (w SetRecord) Decide(v View, reports []Report) SetRecord {
 	w.Copies, w.Data = v.Copies, v.Data
 	w = w.rebuilt(v)
 	for _, r := range reports {
@@ -27,7 +27,7 @@ func (w Word) Decide(v View, reports []Report) Word {
 }
 
 // advanced applies the reports, and lets the primary and the replicas follow the task and the supervisors.
-func (w Word) advanced(v View, reports []Report) Word {
+func (w SetRecord) advanced(v View, reports []Report) SetRecord {
 	for _, r := range reports {
 		if r.Wanted && v.Home == "" {
 			v.Home = r.From // the task has no known assignment, so only the sender can be meant
@@ -68,7 +68,7 @@ func (w Word) advanced(v View, reports []Report) Word {
 }
 
 // site returns the input for placing this task's replicas.
-func (w Word) site(v View) Site {
+func (w SetRecord) site(v View) Site {
 	s := Site{Task: w.Def.Key(), Shards: int(w.Def.Shards), Copies: w.Copies, Data: w.Data, Live: v.Live}
 	if w.Config.needsRecoveryAt(v.Home) {
 		s.Copies = max(s.Copies, 1) // the state needs a replica to reach the task's supervisor
@@ -78,7 +78,7 @@ func (w Word) site(v View) Site {
 
 // applyReport applies one report. Apart from removals and a migration target's reports, it ignores those that do not come from the primary
 // in the current epoch.
-func (w Word) applyReport(v View, r Report) Word {
+func (w SetRecord) applyReport(v View, r Report) SetRecord {
 	c := w.Config
 	if c.Epoch == 0 || c.Owner == "" {
 		if r.Wanted && !v.disputed && r.From == v.Home && r.Def.Shards > 0 && r.Def.Shards <= MaxShards {
@@ -140,7 +140,7 @@ func (w Word) applyReport(v View, r Report) Word {
 }
 
 // withNewHistory starts an empty state. That does not discard an earlier history: if its data turns up again, it is a conflict.
-func (w Word) withNewHistory(s Site, v View, primary Peer) Word {
+func (w SetRecord) withNewHistory(s Site, v View, primary Peer) SetRecord {
 	w.Config = First(s, w.newestEpoch(v), primary)
 	w.Config.Unwritten = w.Def.Encoder == stateapi.DataflowEncoder && !s.isLegacy(primary)
 	w.Fetch, w.Fetched = v.Fetch, Stamp{}
@@ -151,7 +151,7 @@ func (w Word) withNewHistory(s Site, v View, primary Peer) Word {
 func (r Report) bringsKeys() bool { return r.Came != "" || r.Fetched != nil && *r.Fetched != Stamp{} }
 
 // filled notes that the state has all keys that came from another site. The epoch rises, so that the holders store the note.
-func (w Word) filled(r Report) Word {
+func (w SetRecord) filled(r Report) SetRecord {
 	if r.Came != "" {
 		w.Came = r.Came
 	}
@@ -164,7 +164,7 @@ func (w Word) filled(r Report) Word {
 }
 
 // WithLeft notes the site to which the task has gone. The epoch rises where that costs no recovery, so that the holders store the note.
-func (w Word) WithLeft(site string, v View) Word {
+func (w SetRecord) WithLeft(site string, v View) SetRecord {
 	next := w
 	next.Left = site
 	if site != w.Left && w.Config.Opened {
@@ -181,7 +181,7 @@ func (c Config) hasReplicas() bool {
 // move makes the task's supervisor the primary, if the state can be recovered there. A state that was configured without replicas and has
 // lost its primary begins empty, as Redundancy.Warning told its submitter. That of a dataflow waits, because the job would take the
 // loss of all its states for a first start and repeat its output.
-func (w Word) move(s Site, v View) Word {
+func (w SetRecord) move(s Site, v View) SetRecord {
 	next, ok := w.Config.Succeed(s, v.Home)
 	if !ok && w.Copies == 0 && !w.Config.hasReplicas() && !s.alive(w.Config.Owner) && !v.disputed && !v.StandIn && w.Def.Encoder != stateapi.DataflowEncoder {
 		return w.withNewHistory(s, v, v.Home)
@@ -193,7 +193,7 @@ func (w Word) move(s Site, v View) Word {
 }
 
 // missing lists the unreachable supervisors that have data which the task needs.
-func (w Word) missing(s Site, home Peer) []Peer {
+func (w SetRecord) missing(s Site, home Peer) []Peer {
 	c := w.Config
 	var unreachable []Peer
 	switch {

@@ -6,14 +6,10 @@
 //
 // # Names
 //
-// Some exported names differ from the terms that the comments use:
+// A [SetRecord] is a state's replica-set record, and its [Config] names the primary and the replica hosts, each of which is a [Peer]. The
+// [Primary] numbers each [Change] and sends it to every [Replica] of the shards that it touches.
 //
-//	Owner         the primary: the supervisor that accepts a state's changes
-//	Copy          a replica of one shard
-//	Word, Config  the replica-set record, and the configuration in it
-//	Record        a change: a numbered prepare, commit, rollback, write or clear
-//	Heir          the target of a migration
-//	Peer          a supervisor
+// Three released fields are spelled differently: Owner is the primary, Copies are the replicas, and Heir is the migration target.
 //
 // # Replication
 //

@@ -27,7 +27,7 @@ type Succession struct {
 
 // stalled returns, by shard, the awaited hosts that lack the change in progress. It returns nil unless the last request to each of them
 // has failed.
-func (o *Owner) stalled() map[int][]Peer {
+func (o *Primary) stalled() map[int][]Peer {
 	var behind map[int][]Peer
 	moving := false
 	o.each("", func(shard int, _ *primaryShard, m *member) {
@@ -50,13 +50,13 @@ func (o *Owner) stalled() map[int][]Peer {
 }
 
 // MayOvertake reports whether a snapshot that began at a position may go to a learner although the change in progress is not Certain.
-func (o *Owner) MayOvertake(shard int, at Position, to Peer) bool {
+func (o *Primary) MayOvertake(shard int, at Position, to Peer) bool {
 	m := o.shards[shard].member(to)
 	return m != nil && !m.awaited && at.Last == o.current.Number && o.stalled() != nil
 }
 
 // Succession returns the exchange of replicas that would complete a stalled change, or nil if there is none.
-func (o *Owner) Succession() *Succession {
+func (o *Primary) Succession() *Succession {
 	behind := o.stalled()
 	if behind == nil {
 		return nil
@@ -122,7 +122,7 @@ func (s Site) isLegacy(p Peer) bool {
 // keepsReplicas reports whether the complete replicas on a host stay in the record until they have successors.
 //
 // A full host under a legacy primary is the exception, if other hosts can take its replicas. That primary withholds snapshots while a
-// change is stalled, so the host would block its own successor. A copy is then given up, and CheckCopies says so.
+// change is stalled, so the host would block its own successor. A copy is then given up, and CheckSafety says so.
 func (c Config) keepsReplicas(s Site, p Peer) bool {
 	i := slices.IndexFunc(s.Live, func(host Candidate) bool { return host.Peer == p })
 	if i < 0 || s.Live[i].Rival {

@@ -28,24 +28,24 @@ func TestAFullHostWaitsForItsSuccessorOnlyIfThePrimaryCanBuildOne(t *testing.T) 
 		if slices.Contains(next.Config.Copies[0], "b") != c.kept || !c.kept && !next.Config.Names("c", 0) {
 			t.Errorf("%s: %+v", name, next.Config)
 		}
-		if err := w.CheckCopies(next, v, nil); (err == nil) != c.kept {
+		if err := w.CheckSafety(next, v, nil); (err == nil) != c.kept {
 			t.Errorf("%s: the check for lost copies gives %v", name, err)
 		}
 	}
 }
 
-func TestAStateLeavesAFullDiskOnlyIfItKeepsItsCopies(t *testing.T) {
+func TestAStateLeavesAFullDiskOnlyIfItKeepsItsReplicas(t *testing.T) {
 	full := []replica.Candidate{{Peer: "a", Full: true}, {Peer: "b"}}
 	migrating := stateOn(1, "a", "b")
-	migrating.Config.Heir = replica.Heir{Peer: "b", Since: 4, Stage: replica.Yielding}
-	complete := []replica.Report{{From: "b", Heir: replica.Heir{Since: 4, Stage: replica.Complete}}}
+	migrating.Config.Heir = replica.MigrationTarget{Peer: "b", Since: 4, Stage: replica.Yielding}
+	complete := []replica.Report{{From: "b", Heir: replica.MigrationTarget{Since: 4, Stage: replica.Complete}}}
 	for name, c := range map[string]struct {
-		w       replica.Word
+		w       replica.SetRecord
 		reports []replica.Report
 	}{"a recovery": {w: stateOn(1, "a", "b")}, "a migration": {migrating, complete}} {
 		v := replica.View{Live: full, Home: "b", Heir: c.w.Config.Heir.Peer, Copies: 1}
 		waiting := c.w.Decide(v, c.reports)
-		if err := c.w.CheckCopies(waiting, v, c.reports); err != nil || !waiting.AwaitsRoom(full) {
+		if err := c.w.CheckSafety(waiting, v, c.reports); err != nil || !waiting.AwaitsRoom(full) {
 			t.Errorf("%s: %v, %+v", name, err, waiting.Config)
 		}
 		for remedy, live := range map[string][]replica.Candidate{"room": liveHosts("a", "b"), "another supervisor": append(liveHosts("c"), full...)} {

@@ -121,10 +121,10 @@ const (
 )
 
 // Exists reports whether the record is that of a state, as opposed to no record or the record of a removal.
-func (w Word) Exists() bool { return w.Config.Epoch != 0 && w.Config.Owner != "" }
+func (w SetRecord) Exists() bool { return w.Config.Epoch != 0 && w.Config.Owner != "" }
 
-// Judge classifies data with the given stamp against this record. A holder consults it before it uses or deletes the data.
-func (w Word) Judge(s Stamp) Standing {
+// Classify classifies data with the given stamp against this record. A holder consults it before it uses or deletes the data.
+func (w SetRecord) Classify(s Stamp) Standing {
 	c := w.Config
 	switch {
 	case w.Exists() && c.History.ID == 0 && s.Step <= c.Stamp().Step: // a Nimbus without identities knows only epochs
@@ -138,16 +138,16 @@ func (w Word) Judge(s Stamp) Standing {
 }
 
 // Supersedes reports whether this record was written after another one, by a Nimbus that knew the other one.
-func (w Word) Supersedes(o Word) bool {
+func (w SetRecord) Supersedes(o SetRecord) bool {
 	mine, theirs := w.Config.Stamp(), o.Config.Stamp()
 	if mine == theirs || mine.History == 0 && theirs.History != 0 {
 		return false
 	}
-	return w.Judge(theirs) != Unaccounted
+	return w.Classify(theirs) != Unaccounted
 }
 
 // discarding adds histories to those that the record lists as removed.
-func (w Word) discarding(histories ...History) Word {
+func (w SetRecord) discarding(histories ...History) SetRecord {
 	all := slices.Clone(w.Discarded)
 	for _, h := range histories {
 		if !slices.ContainsFunc(all, h.equal) {
@@ -164,7 +164,7 @@ func (h History) equal(o History) bool {
 
 // labelled enters a changed record in its history under Nimbus's term, and gives it an identity if it has none. old is the record that it
 // was made from.
-func (w Word) labelled(old Word, v View) Word {
+func (w SetRecord) labelled(old SetRecord, v View) SetRecord {
 	c := &w.Config
 	if v.Term == 0 || !w.Exists() {
 		return w

@@ -12,12 +12,12 @@ import (
 
 // Loaded returns the record with which a staged state begins a new history. With discard, it discards the current history and all claimed
 // ones. Otherwise their data, if there is any, becomes a conflict.
-func (w Word) Loaded(v View, load string, def stateapi.Definition, primary Peer, discard bool) Word {
-	next := Word{Def: def, Copies: w.Copies, Data: w.Data, Discarded: w.Discarded}
+func (w SetRecord) Loaded(v View, load string, def stateapi.Definition, primary Peer, discard bool) SetRecord {
+	next := SetRecord{Def: def, Copies: w.Copies, Data: w.Data, Discarded: w.Discarded}
 	next.Config = First(next.site(View{Live: v.Live}), w.newestEpoch(v), primary)
 	next.Config.Load = load
 	next.Config.Epoch++ // Above Begun, a primary that lacks the state reports its loss instead of beginning empty.
-	next = next.labelled(Word{}, v)
+	next = next.labelled(SetRecord{}, v)
 	if !discard {
 		return next
 	}
@@ -32,7 +32,7 @@ func (w Word) Loaded(v View, load string, def stateapi.Definition, primary Peer,
 
 // WithStagedReplicas completes a record from Loaded with the hosts, by shard, on which the load has staged replicas. Those are full
 // replicas, which the primary converts if an erasure code is wanted.
-func (w Word) WithStagedReplicas(hosts [][]Peer) Word {
+func (w SetRecord) WithStagedReplicas(hosts [][]Peer) SetRecord {
 	w.Config.Copies = hosts
 	w.Config.Learners = nil
 	w.Config = w.Config.sized(int(w.Def.Shards))

@@ -19,8 +19,8 @@ package replica
 
 import "slices"
 
-// Heir describes the target of a migration and the progress of the attempt. The zero value means that there is no migration.
-type Heir struct {
+// MigrationTarget describes the target of a migration and the progress of the attempt. The zero value means that there is no migration.
+type MigrationTarget struct {
 	Peer  Peer   `json:"peer"`
 	Since uint64 `json:"since"` // the epoch that named the target, which identifies the attempt
 	Stage Stage  `json:"stage"`
@@ -40,13 +40,13 @@ const (
 )
 
 // Active reports whether there is a target that may still become the primary.
-func (h Heir) Active() bool { return h.Peer != "" && h.Stage != Failed }
+func (h MigrationTarget) Active() bool { return h.Peer != "" && h.Stage != Failed }
 
 // Is reports whether p is the target of an active migration.
-func (h Heir) Is(p Peer) bool { return h.Active() && h.Peer == p }
+func (h MigrationTarget) Is(p Peer) bool { return h.Active() && h.Peer == p }
 
 // failed ends an active attempt with a reason.
-func (h Heir) failed(why string) Heir {
+func (h MigrationTarget) failed(why string) MigrationTarget {
 	if h.Active() {
 		h.Stage, h.Why = Failed, why
 	}
@@ -82,7 +82,7 @@ func (c Config) excludedHost() Peer {
 
 // applyMigrationReport applies a report of the migration target. Unlike other reports it remains valid in later epochs, because a source
 // that yields accepts no changes for as long as the attempt lasts. It returns false if nothing changes.
-func (c Config) applyMigrationReport(from Peer, reported Heir) (Config, bool) {
+func (c Config) applyMigrationReport(from Peer, reported MigrationTarget) (Config, bool) {
 	switch {
 	case !c.Heir.Is(from) || reported.Since != c.Heir.Since:
 		return c, false
@@ -102,7 +102,7 @@ func (c Config) applyMigrationReport(from Peer, reported Heir) (Config, bool) {
 // promoteTarget makes the migration target the primary. To the replica hosts, this is like a restart of the same primary.
 func (c Config) promoteTarget() Config {
 	next := c.sized(len(c.Copies))
-	next.Owner, next.Heir = c.Heir.Peer, Heir{}
+	next.Owner, next.Heir = c.Heir.Peer, MigrationTarget{}
 	next.Unwritten = false
 	for _, lists := range [][][]Peer{next.Copies, next.Joining, next.Learners} {
 		for i := range lists {
@@ -120,10 +120,10 @@ func (c Config) advanceMigration(v View) Config {
 	}
 	h, s := c.Heir, Site{Live: v.Live}
 	if h.Peer != v.Heir && !h.Is(v.Home) {
-		h = Heir{}
+		h = MigrationTarget{}
 	}
 	if h.Peer == "" && v.Heir != "" && v.Heir != c.Owner {
-		h = Heir{Peer: v.Heir, Since: c.Epoch + 1, Stage: Copying}
+		h = MigrationTarget{Peer: v.Heir, Since: c.Epoch + 1, Stage: Copying}
 	}
 	switch {
 	case !s.canHost(h.Peer):

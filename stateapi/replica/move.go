@@ -37,7 +37,7 @@ func (c Config) lacksRoomToMove(s Site, p Peer) bool {
 }
 
 // AwaitsRoom reports whether the state stays on a full disk, although its task is to leave, because moving it would cost a copy.
-func (w Word) AwaitsRoom(live []Candidate) bool {
+func (w SetRecord) AwaitsRoom(live []Candidate) bool {
 	c := w.Config
 	target := c.excludedHost()
 	return target != c.Owner && !c.replacing(target) && c.lacksRoomToMove(Site{Copies: w.Copies, Live: live}, target)

@@ -6,7 +6,7 @@
 //
 //  1. It waits until the primary is Idle, and numbers the change with Propose.
 //  2. It writes the change to its own disk. This comes first so that no replica knows more than its primary, which can therefore resend the
-//     change after a restart (see NewOwner). If MaySendEarly, step 3 need not wait for this one, but step 4 does.
+//     change after a restart (see NewPrimary). If MaySendEarly, step 3 need not wait for this one, but step 4 does.
 //  3. It sends what Sends lists, and passes each verdict to Answered. Shard 0 receives every change, so that a change without keys is
 //     replicated too.
 //  4. It acknowledges the change when Done returns true.
@@ -36,11 +36,11 @@ type Send struct {
 	To       Peer
 	Shard    int
 	Epoch    uint64
-	Record   Record
+	Record   Change
 	Previous uint64 // the number of the shard's preceding change
 }
 
-// Sync is a request to bring one replica in sync: first with Copy.Sync, and with a snapshot if that answers Gap.
+// Sync is a request to bring one replica in sync: first with Replica.Sync, and with a snapshot if that answers Gap.
 type Sync struct {
 	To       Peer
 	Shard    int
@@ -49,13 +49,13 @@ type Sync struct {
 	Current  uint64 // the number of the change in progress if it touches the shard, or 0
 }
 
-// Owner is the primary's view of a state's shards and their replicas. It has at most one change in progress, which the caller writes to its
-// own disk before sending it. An Owner is not safe for concurrent use.
-type Owner struct {
+// Primary is the primary's view of a state's shards and their replicas. It has at most one change in progress, which the caller writes to its
+// own disk before sending it. An Primary is not safe for concurrent use.
+type Primary struct {
 	shards     []primaryShard
 	number     uint64 // the number of the newest change
-	current    Record // the change in progress; its Number is 0 if there is none
-	lastDone   Record // the change that Done has ended last
+	current    Change // the change in progress; its Number is 0 if there is none
+	lastDone   Change // the change that Done has ended last
 	overtaken  uint64 // the number of a change that a learner may have as final before it is Certain; see full.go
 	syncedOnce bool   // every awaited replica has been in sync once; see Idle
 	fenced     bool   // a replica has seen a newer epoch, so nothing is acknowledged any more
@@ -82,11 +82,11 @@ type member struct {
 	holding
 }
 
-// NewOwner returns the primary of a task whose shards are at the given positions. current is a change that may not be on all
+// NewPrimary returns the primary of a task whose shards are at the given positions. current is a change that may not be on all
 // replicas yet: the last one that an earlier process of this primary wrote to its disk, or Decision.Current. The number after that of the
 // newest known change is left out, because that process may have sent a change with it early, and then lost it.
-func NewOwner(at []Position, number uint64, current Record) *Owner {
-	o := &Owner{shards: make([]primaryShard, len(at)), number: max(number, current.Number) + 1, current: current, overtaken: current.Number}
+func NewPrimary(at []Position, number uint64, current Change) *Primary {
+	o := &Primary{shards: make([]primaryShard, len(at)), number: max(number, current.Number) + 1, current: current, overtaken: current.Number}
 	for i := range at {
 		o.shards[i].at = at[i]
 	}
@@ -95,7 +95,7 @@ func NewOwner(at []Position, number uint64, current Record) *Owner {
 
 // Configure sets a shard's epoch and replica hosts from the replica-set record. It ignores an epoch that is not newer. Afterwards every
 // host needs a Sync; see Syncs.
-func (o *Owner) Configure(shard int, epoch uint64, replicas, joining, learners []Peer) {
+func (o *Primary) Configure(shard int, epoch uint64, replicas, joining, learners []Peer) {
 	s := &o.shards[shard]
 	if epoch <= s.epoch {
 		return
@@ -124,7 +124,7 @@ func (o *Owner) Configure(shard int, epoch uint64, replicas, joining, learners [
 }
 
 // Syncs lists the replicas on a host that must be brought in sync. An empty name stands for all hosts.
-func (o *Owner) Syncs(to Peer) []Sync {
+func (o *Primary) Syncs(to Peer) []Sync {
 	var out []Sync
 	o.each(to, func(shard int, s *primaryShard, m *member) {
 		if !m.synced && !m.gap {
@@ -139,7 +139,7 @@ func (o *Owner) Syncs(to Peer) []Sync {
 }
 
 // Synced records that a replica has reached position at through a Sync or a snapshot. From now on, commits wait for it.
-func (o *Owner) Synced(from Peer, shard int, epoch uint64, at Position) {
+func (o *Primary) Synced(from Peer, shard int, epoch uint64, at Position) {
 	s := &o.shards[shard]
 	if epoch != s.epoch || at.Last != s.at.Last {
 		return // the shard has advanced in the meantime, so another Sync is needed
@@ -151,14 +151,14 @@ func (o *Owner) Synced(from Peer, shard int, epoch uint64, at Position) {
 }
 
 // Lost records that the connection to a host is gone, so that its replicas need a Sync. An empty name stands for all hosts.
-func (o *Owner) Lost(peer Peer) {
+func (o *Primary) Lost(peer Peer) {
 	o.each(peer, func(_ int, _ *primaryShard, m *member) { m.synced, m.heard, m.gap = false, false, false })
 }
 
 // Idle reports whether a change may begin: none is in progress, and every awaited replica has been in sync once. Until then, replicas may
 // differ in a change that an earlier primary left unacknowledged. A new change would settle that difference wrongly, because a recovery
 // takes it as proof that every earlier Write is final.
-func (o *Owner) Idle() bool {
+func (o *Primary) Idle() bool {
 	if o.current.Number != 0 {
 		return false
 	}
@@ -168,9 +168,9 @@ func (o *Owner) Idle() bool {
 
 // Propose numbers a new change for the shards that its keys touch, and for shard 0. The primary must be Idle. The caller writes the change
 // to its own disk before it sends what Sends lists.
-func (o *Owner) Propose(kind Kind, txid int64, shards, prepares uint64) Record {
+func (o *Primary) Propose(kind Kind, txid int64, shards, prepares uint64) Change {
 	o.number++
-	o.current = Record{Number: o.number, Kind: kind, TxID: txid, Shards: shards | 1, Prepares: prepares}
+	o.current = Change{Number: o.number, Kind: kind, TxID: txid, Shards: shards | 1, Prepares: prepares}
 	return o.current
 }
 
@@ -179,17 +179,17 @@ func (o *Owner) Propose(kind Kind, txid int64, shards, prepares uint64) Record {
 //
 //   - A Sync can take it back. That holds for a Write, which is not final until the next change. The change before it must be a Write too,
 //     because the restarted primary may send that one again, and a replica that is past it recognizes only a Write.
-//   - Its number is never used again. It must therefore follow directly on one that is on the disk; see NewOwner.
-func (o *Owner) MaySendEarly() bool {
+//   - Its number is never used again. It must therefore follow directly on one that is on the disk; see NewPrimary.
+func (o *Primary) MaySendEarly() bool {
 	return o.current.Kind == Write && o.lastDone.Kind == Write && o.current.Number == o.lastDone.Number+1
 }
 
 // Abandon forgets the change in progress, which is not on the primary's disk. If a part of it was sent, the primary must begin no other.
-func (o *Owner) Abandon() { o.current = Record{} }
+func (o *Primary) Abandon() { o.current = Change{} }
 
 // Sends lists the parts of the change in progress that a host has not confirmed, for its replicas that are in sync. An empty name stands
 // for all hosts.
-func (o *Owner) Sends(to Peer) []Send {
+func (o *Primary) Sends(to Peer) []Send {
 	var out []Send
 	o.each(to, func(shard int, s *primaryShard, m *member) {
 		if m.synced && o.current.Touches(shard) && m.taken < o.current.Number {
@@ -199,9 +199,9 @@ func (o *Owner) Sends(to Peer) []Send {
 	return out
 }
 
-// Answered records a replica's verdict on a change. A refusal in the current epoch fences this Owner permanently, because a newer epoch has
+// Answered records a replica's verdict on a change. A refusal in the current epoch fences this Primary permanently, because a newer epoch has
 // begun.
-func (o *Owner) Answered(from Peer, shard int, epoch, number uint64, v Verdict) {
+func (o *Primary) Answered(from Peer, shard int, epoch, number uint64, v Verdict) {
 	if v == Refused {
 		o.fenced = o.fenced || epoch == o.shards[shard].epoch
 		return
@@ -219,7 +219,7 @@ func (o *Owner) Answered(from Peer, shard int, epoch, number uint64, v Verdict) 
 
 // Done reports whether the change in progress is on every awaited replica, and so may be acknowledged. If it is, Done advances the shards'
 // positions and ends the change. It returns false for a fenced primary, and until Configure has been called for every shard.
-func (o *Owner) Done() bool {
+func (o *Primary) Done() bool {
 	unnamed := slices.ContainsFunc(o.shards, func(s primaryShard) bool { return s.epoch == 0 })
 	if o.fenced || unnamed || o.current.Number == 0 || len(o.Waiting()) > 0 {
 		return false
@@ -229,13 +229,13 @@ func (o *Owner) Done() bool {
 		o.shards[i].at = o.Ahead(i)
 	}
 	o.lastDone = o.current
-	o.current = Record{}
+	o.current = Change{}
 	return true
 }
 
 // Waiting returns the sorted hosts for which the change in progress is waiting. Before the first change, it also returns the awaited hosts
 // that are not in sync.
-func (o *Owner) Waiting() []Peer {
+func (o *Primary) Waiting() []Peer {
 	var names []Peer
 	o.each("", func(shard int, _ *primaryShard, m *member) {
 		lacks := o.current.Touches(shard) && m.taken < o.current.Number
@@ -248,7 +248,7 @@ func (o *Owner) Waiting() []Peer {
 }
 
 // Ready lists, by shard, the learners that have everything that a recovery needs. The caller reports them to Nimbus under the newest epoch.
-func (o *Owner) Ready() map[int][]Peer {
+func (o *Primary) Ready() map[int][]Peer {
 	ready := map[int][]Peer{}
 	o.each("", func(shard int, s *primaryShard, m *member) {
 		ahead := o.current.Number == o.overtaken && !o.Certain(shard, o.current)
@@ -261,19 +261,19 @@ func (o *Owner) Ready() map[int][]Peer {
 }
 
 // Fenced reports whether a replica has refused this primary.
-func (o *Owner) Fenced() bool { return o.fenced }
+func (o *Primary) Fenced() bool { return o.fenced }
 
 // Current returns the change in progress. Its Number is 0 if there is none.
-func (o *Owner) Current() Record { return o.current }
+func (o *Primary) Current() Change { return o.current }
 
 // Number returns the number after which the next change is numbered.
-func (o *Owner) Number() uint64 { return o.number }
+func (o *Primary) Number() uint64 { return o.number }
 
 // Position returns a shard's position before the change in progress.
-func (o *Owner) Position(shard int) Position { return o.shards[shard].at }
+func (o *Primary) Position(shard int) Position { return o.shards[shard].at }
 
 // each calls do for every replica on a host. An empty name stands for all hosts.
-func (o *Owner) each(peer Peer, do func(shard int, s *primaryShard, m *member)) {
+func (o *Primary) each(peer Peer, do func(shard int, s *primaryShard, m *member)) {
 	for i := range o.shards {
 		s := &o.shards[i]
 		for _, m := range s.members {

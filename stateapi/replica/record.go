@@ -10,12 +10,12 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// Word is the replica-set record of one task's state. Only Nimbus writes it.
-type Word struct {
+// SetRecord is the replica-set record of one task's state. Only Nimbus writes it.
+type SetRecord struct {
 	Def    stateapi.Definition `json:"def"`
 	Copies int                 `json:"copies"`         // the wanted number of replicas of each shard
 	Data   int                 `json:"data,omitempty"` // the wanted k of the erasure code; 0 means full replicas
-	Config Config              `json:"config"`         // Epoch is 0 if there is no state, and Owner is empty if it was removed
+	Config Config              `json:"config"`         // Epoch is 0 if there is no state, and Primary is empty if it was removed
 	// Missing lists the unreachable supervisors for which the task is waiting, because some shard cannot be recovered without them.
 	Missing []Peer `json:"missing,omitempty"`
 	// Bolt is the component to which the state belongs. It is set only if the state's name has a slash, once its topology has run.
@@ -35,7 +35,7 @@ type Word struct {
 
 // Same reports whether two records of one task are equivalent. It need not compare the lists, because an epoch has only one Config, apart
 // from what HasState changes.
-func (w Word) Same(o Word) bool {
+func (w SetRecord) Same(o SetRecord) bool {
 	return w.Def == o.Def && w.Bolt == o.Bolt && w.Copies == o.Copies && w.Data == o.Data &&
 		w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened &&
 		w.Came == o.Came && w.Left == o.Left && w.Fetch == o.Fetch && slices.Equal(w.Missing, o.Missing) &&
@@ -59,11 +59,11 @@ type Report struct {
 	Gone     bool                `json:"gone,omitempty"`     // the state is to be removed from all supervisors
 	Expired  bool                `json:"expired,omitempty"`  // with Gone: only because it is unused, which Nimbus checks
 	Came     string              `json:"came,omitempty"`     // the primary has imported the keys of this arrival from another site
-	Fetched  *Stamp              `json:"fetched,omitempty"`  // the primary has asked the site in Word.Fetch, and imported this replica
+	Fetched  *Stamp              `json:"fetched,omitempty"`  // the primary has asked the site in SetRecord.Fetch, and imported this replica
 	Keep     Peer                `json:"keep,omitempty"`     // an operator keeps the history that this holder claims, or KeepCurrent
 	Seen     Stamp               `json:"seen,omitzero"`      // the record that the operator looked at
 
-	Heir Heir `json:"heir,omitzero"` // the sender's progress as a migration target
+	Heir MigrationTarget `json:"heir,omitzero"` // the sender's progress as a migration target
 
 	Succession *Succession `json:"succession,omitempty"` // learners can replace the hosts that refuse the change in progress
 }
@@ -80,7 +80,7 @@ type View struct {
 	Term   uint64  // Nimbus's current term; with 0, records get no identity
 	Mixed  bool    // a live peer runs a release that writes data without an identity
 	Claims []Claim // the claims on this task
-	Fetch  string  // the Word.Fetch of a state that begins now
+	Fetch  string  // the SetRecord.Fetch of a state that begins now
 
 	// StandIn is set if no task has the state, and Nimbus has chosen Home. The state then never begins empty.
 	StandIn bool
@@ -98,7 +98,7 @@ func (v View) Equal(o View) bool {
 }
 
 // Concerns returns the supervisors to notify when this record replaces old: the primary and the migration target of both records.
-func (w Word) Concerns(old Word) []Peer {
+func (w SetRecord) Concerns(old SetRecord) []Peer {
 	var all []Peer
 	for _, p := range []Peer{w.Config.Owner, old.Config.Owner, w.Config.Heir.Peer, old.Config.Heir.Peer} {
 		if p != "" && !slices.Contains(all, p) {

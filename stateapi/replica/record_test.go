@@ -17,7 +17,7 @@ import (
 // story is a task whose record changes step by step.
 type story struct {
 	t      *testing.T
-	record replica.Word
+	record replica.SetRecord
 	view   replica.View
 }
 
@@ -188,7 +188,7 @@ func TestReportsWithInvalidInput(t *testing.T) {
 	}
 	for _, shards := range []int32{-1, 0, replica.MaxShards + 1} {
 		r := replica.Report{Def: stateapi.Definition{Shards: shards}, From: "a", Wanted: true}
-		if w := (replica.Word{}).Decide(s.view, []replica.Report{r}); w.Config.Epoch != 0 {
+		if w := (replica.SetRecord{}).Decide(s.view, []replica.Report{r}); w.Config.Epoch != 0 {
 			t.Errorf("a state of %d shards begins", shards)
 		}
 	}
@@ -208,7 +208,7 @@ func TestTheEndOfAMoveLeavesARecoveryAlone(t *testing.T) {
 	s.view.Heir = ""
 	s.decide()
 	s.decide(replica.Report{From: "b", Epoch: named, HasState: true})
-	if c := s.record.Config; c.Owner != "b" || !c.Opened || c.Heir != (replica.Heir{}) {
+	if c := s.record.Config; c.Owner != "b" || !c.Opened || c.Heir != (replica.MigrationTarget{}) {
 		t.Errorf("%+v", c)
 	}
 }

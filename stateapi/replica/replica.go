@@ -3,7 +3,7 @@
 // This file has the rules for one replica of one shard: which changes it accepts, and how it fences an old primary.
 //
 // A replica remembers the highest epoch that it has seen, and refuses changes and snapshots from a lower one. A primary needs an answer
-// from every replica, so a single refusal stops it from acknowledging the change. The replica host must make the updated Copy durable
+// from every replica, so a single refusal stops it from acknowledging the change. The replica host must make the updated Replica durable
 // before it answers, or a restart would lift the fence.
 
 package replica
@@ -26,9 +26,9 @@ const (
 	Clear                    // is a Write that removes all keys and the prepared batch
 )
 
-// Record describes one change of a task's state, without its batch. Comments call it a change, because "record" means the replica-set
-// record (Word).
-type Record struct {
+// Change describes one change of a task's state, without its batch. Comments call it a change, because "record" means the replica-set
+// record (SetRecord).
+type Change struct {
 	Number   uint64 // rises with each change of the task, and is never used twice
 	Kind     Kind
 	TxID     int64  // Storm's transaction id; a Write has none
@@ -37,7 +37,7 @@ type Record struct {
 }
 
 // Touches reports whether a shard has a part of the change.
-func (r Record) Touches(shard int) bool { return r.Shards>>shard&1 == 1 }
+func (r Change) Touches(shard int) bool { return r.Shards>>shard&1 == 1 }
 
 // Position is the progress of one shard. The zero value is a shard without changes. Committed and Written together determine which keys it
 // has.
@@ -46,12 +46,12 @@ type Position struct {
 	Committed   uint64 // the number of the Prepare that was committed last
 	CommittedTx int64  // that Prepare's txid, which Storm commits again after a failure
 	Written     uint64 // the number of the last Write that is final
-	Pending     Record // a Prepare that is neither committed nor rolled back; its Number is 0 if there is none
-	Writing     Record // a Write that some replicas may lack, so it is not final; its Number is 0 if there is none
+	Pending     Change // a Prepare that is neither committed nor rolled back; its Number is 0 if there is none
+	Writing     Change // a Write that some replicas may lack, so it is not final; its Number is 0 if there is none
 }
 
-// Copy is the metadata of one replica of one shard. All of it is on disk before the replica host answers a request.
-type Copy struct {
+// Replica is the metadata of one replica of one shard. All of it is on disk before the replica host answers a request.
+type Replica struct {
 	Epoch    uint64 // the highest epoch seen; lower ones are refused
 	Complete bool   // false while the replica has no usable data and needs a snapshot
 	Position
@@ -68,7 +68,7 @@ const (
 )
 
 // Effect tells the caller what to do with a shard's stored batches. The caller applies the fields in this order, atomically with the
-// updated Copy.
+// updated Replica.
 type Effect struct {
 	Writing Step // what happens to the Write that is not final
 	Pending Step // what happens to the Prepare that is neither committed nor rolled back
@@ -87,7 +87,7 @@ const (
 
 // Append applies a change from the primary of an epoch, if the replica can accept it. previous is the number of the shard's preceding
 // change, by which a gap is detected. A duplicate is answered with Taken and has no effect.
-func (c *Copy) Append(epoch uint64, r Record, previous uint64) (Verdict, Effect) {
+func (c *Replica) Append(epoch uint64, r Change, previous uint64) (Verdict, Effect) {
 	if epoch < c.Epoch {
 		return Refused, Effect{}
 	}
@@ -102,7 +102,7 @@ func (c *Copy) Append(epoch uint64, r Record, previous uint64) (Verdict, Effect)
 }
 
 // Advance moves a position past a change. Both replicas and primaries use it.
-func (p *Position) Advance(r Record) Effect {
+func (p *Position) Advance(r Change) Effect {
 	// A primary begins a change only after the previous one is on all replicas, so any new change makes the last Write final.
 	e := Effect{Writing: p.Settle()}
 	switch r.Kind {
@@ -131,7 +131,7 @@ func (p *Position) Settle() Step {
 	if p.Writing.Number == 0 {
 		return Leave
 	}
-	p.Written, p.Writing = p.Writing.Number, Record{}
+	p.Written, p.Writing = p.Writing.Number, Change{}
 	return Apply
 }
 
@@ -143,12 +143,12 @@ func (p *Position) end(s Step) Step {
 	if s == Apply {
 		p.Committed, p.CommittedTx = p.Pending.Number, p.Pending.TxID
 	}
-	p.Pending = Record{}
+	p.Pending = Change{}
 	return s
 }
 
 // Seal fences all epochs below the given one. It returns false if the replica has already seen a newer one.
-func (c *Copy) Seal(epoch uint64) bool {
+func (c *Replica) Seal(epoch uint64) bool {
 	if epoch < c.Epoch {
 		return false
 	}
@@ -158,7 +158,7 @@ func (c *Copy) Seal(epoch uint64) bool {
 
 // Sync brings a replica in sync with its primary, if that is possible without sending it keys. p is the primary's position before the
 // change in progress, and current is that change's number, or 0. The verdict Gap asks for a snapshot.
-func (c *Copy) Sync(epoch uint64, p Position, current uint64) (Verdict, Effect) {
+func (c *Replica) Sync(epoch uint64, p Position, current uint64) (Verdict, Effect) {
 	if epoch < c.Epoch {
 		return Refused, Effect{}
 	}
@@ -190,7 +190,7 @@ func (p Position) toward(to Position) (Effect, bool) {
 			case Apply:
 				e.Writing = next.Settle()
 			case Forget:
-				e.Writing, next.Writing = Forget, Record{}
+				e.Writing, next.Writing = Forget, Change{}
 			case Leave:
 			}
 			if pending != Leave {
@@ -206,10 +206,10 @@ func (p Position) toward(to Position) (Effect, bool) {
 }
 
 // Install replaces the replica with a snapshot at position p. It returns false if the replica has seen a newer epoch.
-func (c *Copy) Install(epoch uint64, p Position) bool {
+func (c *Replica) Install(epoch uint64, p Position) bool {
 	if epoch < c.Epoch {
 		return false
 	}
-	*c = Copy{Epoch: epoch, Complete: true, Position: p}
+	*c = Replica{Epoch: epoch, Complete: true, Position: p}
 	return true
 }

@@ -11,10 +11,10 @@ type Decision struct {
 	At       []Position // each shard's position after the steps
 	Writing  []Step     // each shard's step for the Write that was not final; it is applied first
 	Pending  []Step     // each shard's step for the pending Prepare
-	Prepared Record     // the Prepare that the bolt receives when it opens the state; its Number is 0 if there is none
+	Prepared Change     // the Prepare that the bolt receives when it opens the state; its Number is 0 if there is none
 	// Current is a Write that the steps apply but At does not include. It becomes the new primary's change in progress. Its Number is 0 if
 	// there is none.
-	Current Record
+	Current Change
 }
 
 // Resolve takes one sealed, complete replica of every shard, and settles their undecided changes in the same way for all shards:
@@ -24,7 +24,7 @@ type Decision struct {
 //   - Any other Write that all its shards have is applied and sent again, because replicas that were not read may lack it.
 //   - A Prepare that all its shards have stays prepared.
 //   - A change that only some of its shards have was never acknowledged, or has been superseded, and is dropped.
-func Resolve(found []Copy) (Decision, error) {
+func Resolve(found []Replica) (Decision, error) {
 	d := Decision{At: make([]Position, len(found)), Writing: make([]Step, len(found)), Pending: make([]Step, len(found))}
 	var newest uint64
 	done := map[uint64]bool{}
@@ -42,17 +42,17 @@ func Resolve(found []Copy) (Decision, error) {
 		case w.Number == 0:
 		case done[w.Number] || newest > w.Number:
 			d.Writing[i] = p.Settle()
-		case everywhere(found, w, func(c Copy) Record { return c.Writing }):
-			d.Writing[i], p.Writing, p.Last = Apply, Record{}, w.Number-1
+		case everywhere(found, w, func(c Replica) Change { return c.Writing }):
+			d.Writing[i], p.Writing, p.Last = Apply, Change{}, w.Number-1
 			d.Current = w
 		default: // Last goes back here too, because a later primary may send this Write again
-			d.Writing[i], p.Writing, p.Last = Forget, Record{}, w.Number-1
+			d.Writing[i], p.Writing, p.Last = Forget, Change{}, w.Number-1
 		}
 		switch r := p.Pending; {
 		case r.Number == 0:
 		case done[r.Number]:
 			d.Pending[i] = p.end(Apply)
-		case everywhere(found, r, func(c Copy) Record { return c.Pending }):
+		case everywhere(found, r, func(c Replica) Change { return c.Pending }):
 			d.Prepared = r
 		default:
 			d.Pending[i] = p.end(Forget)
@@ -62,7 +62,7 @@ func Resolve(found []Copy) (Decision, error) {
 }
 
 // everywhere reports whether every shard that a change touches has it as an undecided part.
-func everywhere(found []Copy, r Record, kept func(Copy) Record) bool {
+func everywhere(found []Replica, r Change, kept func(Replica) Change) bool {
 	for i, c := range found {
 		if r.Touches(i) && kept(c).Number != r.Number {
 			return false

@@ -43,7 +43,7 @@ type Round struct {
 func (r Round) Piece(i int) Piece { return Piece{Stripe: r.Stripe, Index: i, Series: r.Series} }
 
 // Code sets the k with which snapshots are coded, which is Config.Data.
-func (o *Owner) Code(data int) {
+func (o *Primary) Code(data int) {
 	o.data = data
 	o.each("", func(_ int, _ *primaryShard, m *member) {
 		if m.gap && data == 0 {
@@ -53,7 +53,7 @@ func (o *Owner) Code(data int) {
 }
 
 // Holds records the stripe in which a replica of this primary is anchored.
-func (o *Owner) Holds(from Peer, shard int, s Stripe) {
+func (o *Primary) Holds(from Peer, shard int, s Stripe) {
 	if m := o.shards[shard].member(from); m != nil {
 		m.holding = holding{heard: true, stripe: s}
 	}
@@ -61,7 +61,7 @@ func (o *Owner) Holds(from Peer, shard int, s Stripe) {
 
 // Lacks records that a replica has answered a Sync with Gap. It returns true if a round will bring it the shard, and false if the caller
 // must send a full snapshot.
-func (o *Owner) Lacks(from Peer, shard int) bool {
+func (o *Primary) Lacks(from Peer, shard int) bool {
 	coded := o.data > 0 && !o.blocked(shard)
 	if m := o.shards[shard].member(from); m != nil {
 		m.lacks, m.holding = true, holding{heard: coded, gap: coded}
@@ -70,7 +70,7 @@ func (o *Owner) Lacks(from Peer, shard int) bool {
 }
 
 // Renew asks for a round on behalf of a replica whose piece of a stripe is damaged, or is followed by too many batches.
-func (o *Owner) Renew(from Peer, shard int, of Stripe) {
+func (o *Primary) Renew(from Peer, shard int, of Stripe) {
 	s := &o.shards[shard]
 	if m := s.member(from); m != nil && m.stripe == of && !s.running {
 		s.renew = true
@@ -78,19 +78,19 @@ func (o *Owner) Renew(from Peer, shard int, of Stripe) {
 }
 
 // Due reports whether a shard needs a round and can have one now.
-func (o *Owner) Due(shard int) bool {
+func (o *Primary) Due(shard int) bool {
 	s := &o.shards[shard]
 	return s.known() && len(s.members) >= max(o.data, 1) && (s.renew || !s.uniform(o.data)) && !o.awaitsSuccessor(shard)
 }
 
 // Coded reports whether all replicas are known to use the code that was last passed to Code.
-func (o *Owner) Coded() bool {
+func (o *Primary) Coded() bool {
 	return !slices.ContainsFunc(o.shards, func(s primaryShard) bool { return !s.known() || !s.uniform(o.data) })
 }
 
 // BeginRound begins a round that is Due, with a snapshot at a position (see Ahead). id must be random and not 0. The caller must call
 // EndRound afterwards.
-func (o *Owner) BeginRound(shard int, id uint64, at Position) Round {
+func (o *Primary) BeginRound(shard int, id uint64, at Position) Round {
 	s := &o.shards[shard]
 	s.running, s.series = true, cmp.Or(s.series, id)
 	stripe := Stripe{ID: id, Data: max(o.data, 1), Pieces: len(s.members)}
@@ -105,14 +105,14 @@ func (o *Owner) BeginRound(shard int, id uint64, at Position) Round {
 }
 
 // Outdated reports whether Nimbus has changed the code, or added a host that gets no piece, since the round began.
-func (o *Owner) Outdated(r Round) bool {
+func (o *Primary) Outdated(r Round) bool {
 	return r.Stripe.Data != max(o.data, 1) ||
 		slices.ContainsFunc(o.shards[r.Shard].members, func(m *member) bool { return !slices.Contains(r.Peers, m.peer) })
 }
 
 // Staged records that all hosts of a round have their pieces on disk, and reports whether the replicas may be anchored in them. The caller
 // has waited for Certain.
-func (o *Owner) Staged(r Round) bool {
+func (o *Primary) Staged(r Round) bool {
 	if o.Outdated(r) || !o.Release(r.Shard, r.At, r.Gaps...) {
 		return false
 	}
@@ -121,7 +121,7 @@ func (o *Owner) Staged(r Round) bool {
 }
 
 // EndRound ends a round, whether or not it succeeded. The caller has called Holds or Lost for each host that it tried to anchor.
-func (o *Owner) EndRound(r Round) { o.shards[r.Shard].running = false }
+func (o *Primary) EndRound(r Round) { o.shards[r.Shard].running = false }
 
 // known reports whether the primary knows which stripe each member has.
 func (s *primaryShard) known() bool {

@@ -12,33 +12,33 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-func complete(epoch uint64, p replica.Position) replica.Copy {
-	return replica.Copy{Epoch: epoch, Complete: true, Position: p}
+func complete(epoch uint64, p replica.Position) replica.Replica {
+	return replica.Replica{Epoch: epoch, Complete: true, Position: p}
 }
 
 func TestReplicaRefusesAnOldEpochAndAGap(t *testing.T) {
 	t.Parallel()
 	c := complete(3, replica.Position{Last: 7})
-	if v, _ := c.Append(2, replica.Record{Number: 8, Kind: replica.Prepare, Shards: 1}, 7); v != replica.Refused {
+	if v, _ := c.Append(2, replica.Change{Number: 8, Kind: replica.Prepare, Shards: 1}, 7); v != replica.Refused {
 		t.Errorf("an older epoch's record: %v", v)
 	}
-	if v, _ := c.Append(3, replica.Record{Number: 9, Kind: replica.Prepare, Shards: 1}, 8); v != replica.Gap {
+	if v, _ := c.Append(3, replica.Change{Number: 9, Kind: replica.Prepare, Shards: 1}, 8); v != replica.Gap {
 		t.Errorf("a record after one that never came: %v", v)
 	}
-	if v, e := c.Append(3, replica.Record{Number: 7, Kind: replica.Prepare, Shards: 1}, 6); v != replica.Taken || e != (replica.Effect{}) {
+	if v, e := c.Append(3, replica.Change{Number: 7, Kind: replica.Prepare, Shards: 1}, 6); v != replica.Taken || e != (replica.Effect{}) {
 		t.Errorf("a record again: %v %v", v, e)
 	}
 	if c.Seal(2) || !c.Seal(4) || c.Epoch != 4 {
 		t.Errorf("seals: epoch is %d", c.Epoch)
 	}
-	if v, _ := c.Append(3, replica.Record{Number: 8, Kind: replica.Prepare, Shards: 1}, 7); v != replica.Refused {
+	if v, _ := c.Append(3, replica.Change{Number: 8, Kind: replica.Prepare, Shards: 1}, 7); v != replica.Refused {
 		t.Errorf("a record after the seal: %v", v)
 	}
 }
 
 func TestPrimaryWaitsForEveryReplicaAndNotForLearners(t *testing.T) {
 	t.Parallel()
-	o := replica.NewOwner(make([]replica.Position, 2), replica.FirstNumber(1), replica.Record{})
+	o := replica.NewPrimary(make([]replica.Position, 2), replica.FirstNumber(1), replica.Change{})
 	o.Configure(0, 1, []replica.Peer{"a"}, nil, []replica.Peer{"l"})
 	if r := o.Propose(replica.Write, 0, 0b10, 0); r.Shards != 0b11 {
 		t.Errorf("the record touches %b, want shard 0 too", r.Shards)
@@ -64,9 +64,9 @@ func TestPrimaryWaitsForEveryReplicaAndNotForLearners(t *testing.T) {
 
 func TestResolve(t *testing.T) {
 	t.Parallel()
-	prepare := replica.Record{Number: 5, Kind: replica.Prepare, TxID: 9, Shards: 0b11}
-	write := replica.Record{Number: 6, Kind: replica.Write, Shards: 0b11}
-	at := func(last uint64, change func(*replica.Position)) replica.Copy {
+	prepare := replica.Change{Number: 5, Kind: replica.Prepare, TxID: 9, Shards: 0b11}
+	write := replica.Change{Number: 6, Kind: replica.Write, Shards: 0b11}
+	at := func(last uint64, change func(*replica.Position)) replica.Replica {
 		p := replica.Position{Last: last, Committed: 2, CommittedTx: 8, Written: 3}
 		change(&p)
 		return complete(1, p)
@@ -79,19 +79,19 @@ func TestResolve(t *testing.T) {
 	written := at(7, func(p *replica.Position) { p.Written = 6 })
 	const leave, apply, forget = replica.Leave, replica.Apply, replica.Forget
 	cases := map[string]struct {
-		found            []replica.Copy
+		found            []replica.Replica
 		writing, pending []replica.Step
 		prepared         uint64
 		tx               int64
 	}{
-		"PrepareEverywhereStays":       {[]replica.Copy{pending, pending}, []replica.Step{leave, leave}, []replica.Step{leave, leave}, 5, 8},
-		"PrepareInPartGoes":            {[]replica.Copy{pending, before}, []replica.Step{leave, leave}, []replica.Step{forget, leave}, 0, 8},
-		"CommitInPartGoesOn":           {[]replica.Copy{pending, committed}, []replica.Step{leave, leave}, []replica.Step{apply, leave}, 0, 9},
-		"WriteEverywhereStays":         {[]replica.Copy{writing, writing}, []replica.Step{apply, apply}, []replica.Step{leave, leave}, 0, 8},
-		"WriteInPartGoes":              {[]replica.Copy{before, writing}, []replica.Step{leave, forget}, []replica.Step{leave, leave}, 0, 8},
-		"WriteBeforeANewerCounts":      {[]replica.Copy{written, writing}, []replica.Step{leave, apply}, []replica.Step{leave, leave}, 0, 8},
-		"WriteLeavesWhatIsPrepared":    {[]replica.Copy{both, both}, []replica.Step{apply, apply}, []replica.Step{leave, leave}, 5, 8},
-		"WriteInPartLeavesThePrepared": {[]replica.Copy{both, pending}, []replica.Step{forget, leave}, []replica.Step{leave, leave}, 5, 8},
+		"PrepareEverywhereStays":       {[]replica.Replica{pending, pending}, []replica.Step{leave, leave}, []replica.Step{leave, leave}, 5, 8},
+		"PrepareInPartGoes":            {[]replica.Replica{pending, before}, []replica.Step{leave, leave}, []replica.Step{forget, leave}, 0, 8},
+		"CommitInPartGoesOn":           {[]replica.Replica{pending, committed}, []replica.Step{leave, leave}, []replica.Step{apply, leave}, 0, 9},
+		"WriteEverywhereStays":         {[]replica.Replica{writing, writing}, []replica.Step{apply, apply}, []replica.Step{leave, leave}, 0, 8},
+		"WriteInPartGoes":              {[]replica.Replica{before, writing}, []replica.Step{leave, forget}, []replica.Step{leave, leave}, 0, 8},
+		"WriteBeforeANewerCounts":      {[]replica.Replica{written, writing}, []replica.Step{leave, apply}, []replica.Step{leave, leave}, 0, 8},
+		"WriteLeavesWhatIsPrepared":    {[]replica.Replica{both, both}, []replica.Step{apply, apply}, []replica.Step{leave, leave}, 5, 8},
+		"WriteInPartLeavesThePrepared": {[]replica.Replica{both, pending}, []replica.Step{forget, leave}, []replica.Step{leave, leave}, 5, 8},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -106,7 +106,7 @@ func TestResolve(t *testing.T) {
 			}
 		})
 	}
-	if _, err := replica.Resolve([]replica.Copy{{}}); err == nil {
+	if _, err := replica.Resolve([]replica.Replica{{}}); err == nil {
 		t.Error("an incomplete replica made a state")
 	}
 }
@@ -114,7 +114,7 @@ func TestResolve(t *testing.T) {
 // The primary has missed the record that dropped the replica, which its host may have deleted by now.
 func TestAReplicaThatIsALearnerAgainIsAskedAndReportedAgain(t *testing.T) {
 	t.Parallel()
-	o := replica.NewOwner(make([]replica.Position, 1), 0, replica.Record{})
+	o := replica.NewPrimary(make([]replica.Position, 1), 0, replica.Change{})
 	for _, epoch := range []uint64{1, 4} {
 		o.Configure(0, epoch, nil, nil, []replica.Peer{"a"})
 		if len(o.Ready()) != 0 {

@@ -12,12 +12,12 @@ import (
 	"slices"
 )
 
-// CopyGivenUp is the message with which Nimbus logs a breach of the rule.
-const CopyGivenUp = "a keyed state has lost a complete copy without a failure, and is less safe until its replicas are rebuilt"
+// SafetyBreach is the message with which Nimbus logs a breach of the rule.
+const SafetyBreach = "a keyed state has lost a complete copy without a failure, and is less safe until its replicas are rebuilt"
 
-// CheckCopies returns an error if a decision has given up a copy that the rule protects. v and reports are the inputs from which it has
+// CheckSafety returns an error if a decision has given up a copy that the rule protects. v and reports are the inputs from which it has
 // made next out of w.
-func (w Word) CheckCopies(next Word, v View, reports []Report) error {
+func (w SetRecord) CheckSafety(next SetRecord, v View, reports []Report) error {
 	if !w.Exists() || len(v.Claims) > 0 || slices.ContainsFunc(reports, func(r Report) bool { return r.Gone || r.Keep != "" }) {
 		return nil // An operator removes the state, or its holders contradict the record.
 	}
@@ -34,8 +34,8 @@ func (w Word) CheckCopies(next Word, v View, reports []Report) error {
 	return nil
 }
 
-// FewestCopies returns the number of complete copies that every shard has on live supervisors, but no more than are configured.
-func (w Word) FewestCopies(live []Candidate) int {
+// FewestReplicas returns the number of complete copies that every shard has on live supervisors, but no more than are configured.
+func (w SetRecord) FewestReplicas(live []Candidate) int {
 	fewest := 1 + w.Copies
 	for shard := range int(w.Def.Shards) {
 		fewest = min(fewest, countWorking(w.Config.complete(shard), shard, live, nil))

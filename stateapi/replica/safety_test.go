@@ -12,9 +12,9 @@ import (
 )
 
 // stateOn returns the record of one shard with a wanted number of replicas.
-func stateOn(wanted int, primary replica.Peer, hosts ...replica.Peer) replica.Word {
+func stateOn(wanted int, primary replica.Peer, hosts ...replica.Peer) replica.SetRecord {
 	none := [][]replica.Peer{nil}
-	return replica.Word{Def: stateapi.Definition{Shards: 1}, Copies: wanted, Config: replica.Config{
+	return replica.SetRecord{Def: stateapi.Definition{Shards: 1}, Copies: wanted, Config: replica.Config{
 		Epoch: 5, Begun: 1, Owner: primary, Opened: true, Copies: [][]replica.Peer{hosts}, Joining: none, Learners: none,
 	}}
 }
@@ -29,24 +29,24 @@ func liveHosts(peers ...replica.Peer) (live []replica.Candidate) {
 func TestOnlyAFailureOrARemovalTakesACopyAway(t *testing.T) {
 	all := liveHosts("a", "b", "c")
 	for name, c := range map[string]struct {
-		next    replica.Word
+		next    replica.SetRecord
 		live    []replica.Candidate
 		reports []replica.Report
 		breach  bool
 	}{
 		"a replica is dropped":               {next: stateOn(1, "a"), live: all, breach: true},
 		"the replica host takes over":        {next: stateOn(1, "b"), live: all, breach: true},
-		"the state disappears":               {next: replica.Word{Copies: 1}, live: all, breach: true},
+		"the state disappears":               {next: replica.SetRecord{Copies: 1}, live: all, breach: true},
 		"a replica is replaced":              {next: stateOn(1, "a", "c"), live: all},
 		"fewer replicas are configured":      {next: stateOn(0, "a"), live: all},
 		"the replica host is lost":           {next: stateOn(1, "a"), live: liveHosts("a", "c")},
 		"the primary has lost its data":      {next: stateOn(1, "b"), live: all, reports: []replica.Report{{From: "a", Lost: true}}},
-		"an operator has removed the state":  {next: replica.Word{Copies: 1}, live: all, reports: []replica.Report{{Gone: true}}},
+		"an operator has removed the state":  {next: replica.SetRecord{Copies: 1}, live: all, reports: []replica.Report{{Gone: true}}},
 		"another supervisor has been lost":   {next: stateOn(1, "a"), live: liveHosts("a", "b"), breach: true},
 		"the replica host has become full":   {next: stateOn(1, "a"), live: []replica.Candidate{{Peer: "a"}, {Peer: "b", Full: true}}, breach: true},
 		"Nimbus no longer hears the primary": {next: stateOn(1, "b"), live: []replica.Candidate{{Peer: "a", Suspect: true}, {Peer: "b"}}},
 	} {
-		if err := stateOn(1, "a", "b").CheckCopies(c.next, replica.View{Live: c.live}, c.reports); (err != nil) != c.breach {
+		if err := stateOn(1, "a", "b").CheckSafety(c.next, replica.View{Live: c.live}, c.reports); (err != nil) != c.breach {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

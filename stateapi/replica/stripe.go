@@ -108,25 +108,25 @@ type Offer struct {
 	Shelf
 }
 
-// Way is one way to recover a shard: the batches of one replica, applied on top of its snapshot.
-type Way struct {
+// RecoveryPath is one way to recover a shard: the batches of one replica, applied on top of its snapshot.
+type RecoveryPath struct {
 	Offer
 	Holders []Peer // the host of each piece of the offer's Stripe, or ""; nil for a full snapshot
 }
 
-// Ways lists the ways in which the offers can restore a shard. Each includes every acknowledged change. If some lack the last Write or
+// RecoveryPaths lists the ways in which the offers can restore a shard. Each includes every acknowledged change. If some lack the last Write or
 // Prepare, one of those comes first. The change is then dropped, which the other replicas can follow without being sent any keys.
-func Ways(offers []Offer) []Way {
-	var ways []Way
+func RecoveryPaths(offers []Offer) []RecoveryPath {
+	var paths []RecoveryPath
 	for _, o := range offers {
-		if w := (Way{o, holders(offers, o.Stripe)}); o.Complete && (!o.Stripe.Coded() || w.Holders != nil) {
-			ways = append(ways, w)
+		if w := (RecoveryPath{o, holders(offers, o.Stripe)}); o.Complete && (!o.Stripe.Coded() || w.Holders != nil) {
+			paths = append(paths, w)
 		}
 	}
-	slices.SortStableFunc(ways, func(a, b Way) int {
+	slices.SortStableFunc(paths, func(a, b RecoveryPath) int {
 		return cmp.Or(cmp.Compare(b.Committed, a.Committed), cmp.Compare(a.Last, b.Last))
 	})
-	return ways
+	return paths
 }
 
 // holders returns the host of each piece of a coded stripe, or nil if there are too few pieces.

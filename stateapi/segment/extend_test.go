@@ -14,7 +14,7 @@ func TestExtensionsEndAtTheLimitsOfASegment(t *testing.T) {
 		length int
 	}{"the index fills": {900, 50}, "the slot fills": {2000, 80}} {
 		t.Run(name, func(t *testing.T) {
-			seg, copies := emptySegment(Shape{Kind: Records, Blocks: c.words, Length: roundLength(int(4*c.words) + 540*(c.length+10))}), 0
+			seg, replicas := emptySegment(Shape{Kind: Records, Blocks: c.words, Length: roundLength(int(4*c.words) + 540*(c.length+10))}), 0
 			key := func(i int) []byte { return fmt.Append(nil, "key", i) }
 			count := 0
 			for ; ; count++ {
@@ -33,12 +33,12 @@ func TestExtensionsEndAtTheLimitsOfASegment(t *testing.T) {
 				}
 				longer := emptySegment(shape)
 				Extend(longer, seg)
-				if seg, copies = longer, copies+1; recordsPut(seg, Hash(key(count)), key(count), value) == Full {
-					t.Fatalf("extension %d has no room for the entry that caused it", copies)
+				if seg, replicas = longer, replicas+1; recordsPut(seg, Hash(key(count)), key(count), value) == Full {
+					t.Fatalf("extension %d has no room for the entry that caused it", replicas)
 				}
 			}
-			if err := Verify(seg); err != nil || copies == 0 || len(seg) > SlotSize || Entries(seg) != count {
-				t.Fatalf("after %d extensions, %d bytes hold %d of %d entries: %v", copies, len(seg), Entries(seg), count, err)
+			if err := Verify(seg); err != nil || replicas == 0 || len(seg) > SlotSize || Entries(seg) != count {
+				t.Fatalf("after %d extensions, %d bytes hold %d of %d entries: %v", replicas, len(seg), Entries(seg), count, err)
 			}
 			for i := range count {
 				if value, ok := Find(seg, Hash(key(i)), key(i)); !ok || len(value.Bytes) != c.length+i%2 {

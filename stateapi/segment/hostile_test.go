@@ -198,8 +198,8 @@ func lowerSpill(seg []byte, at int) {
 	}
 }
 
-// TestVerifyNamesTwins has the same key twice, once with two records, once with two words for one.
-func TestVerifyNamesTwins(t *testing.T) {
+// TestVerifyNamesStandbyJVMs has the same key twice, once with two records, once with two words for one.
+func TestVerifyNamesStandbyJVMs(t *testing.T) {
 	t.Parallel()
 	seg := fresh(Shape{Kind: Records, Blocks: 16, Length: 1024}, 0, 0)
 	key := []byte("twin")

@@ -46,7 +46,7 @@ const (
 // MachineConfig configures a Machine.
 type MachineConfig struct {
 	Dir       string        // disk directory for the journal and the snapshots
-	Memory    string        // tmpfs directory for the arena; "" means MemoryFolder(Dir)
+	Memory    string        // tmpfs directory for the arena; "" means MemoryDir(Dir)
 	Socket    string        // "" means SocketName in Memory
 	MemoryMax uint64        // bytes that all states together may use in Memory; 0 means no limit
 	Retain    time.Duration // a state that is unused for this long is removed; 0 means never
@@ -65,13 +65,13 @@ func (c MachineConfig) SocketPath() string {
 	if c.Socket != "" {
 		return c.Socket
 	}
-	return filepath.Join(cmp.Or(c.Memory, MemoryFolder(c.Dir)), SocketName)
+	return filepath.Join(cmp.Or(c.Memory, MemoryDir(c.Dir)), SocketName)
 }
 
-// Copies replicates a machine's changes to other machines; a "copy" is a replica. Run works until its context
+// Replicator replicates a machine's changes to other machines. Run works until its context
 // ends.
-type Copies interface {
-	shard.Copies
+type Replicator interface {
+	shard.Replicator
 	Run(ctx context.Context) error
 }
 
@@ -80,7 +80,7 @@ type Machine struct {
 	cfg        MachineConfig
 	log        *zap.Logger
 	store      *shard.Store
-	replicator Copies // nil without replication
+	replicator Replicator // nil without replication
 	server     *Server
 	ready      chan struct{}
 }
@@ -98,7 +98,7 @@ func NewMachine(cfg MachineConfig, log *zap.Logger) (*Machine, error) {
 		*path = absolute
 	}
 	cfg.Socket = cfg.SocketPath()
-	cfg.Memory = cmp.Or(cfg.Memory, MemoryFolder(cfg.Dir))
+	cfg.Memory = cmp.Or(cfg.Memory, MemoryDir(cfg.Dir))
 	if cfg.Dir == "" {
 		return nil, errors.New("no directory is configured for keyed state")
 	}
@@ -112,8 +112,8 @@ func NewMachine(cfg MachineConfig, log *zap.Logger) (*Machine, error) {
 	return m, nil
 }
 
-// MemoryFolder returns the default tmpfs directory for the states whose disk directory is dir.
-func MemoryFolder(dir string) string {
+// MemoryDir returns the default tmpfs directory for the states whose disk directory is dir.
+func MemoryDir(dir string) string {
 	sum := sha256.Sum256([]byte(dir))
 	return filepath.Join(platform.SharedMemory(), memoryPrefix()+hex.EncodeToString(sum[:8]))
 }
@@ -129,10 +129,10 @@ func (m *Machine) Memory() string { return m.cfg.Memory }
 // Store returns the store, on which replication is built.
 func (m *Machine) Store() *shard.Store { return m.store }
 
-// SetCopies turns replication on, and makes Run run c. It must be called before Run.
-func (m *Machine) SetCopies(c Copies) {
+// SetReplicator turns replication on, and makes Run run c. It must be called before Run.
+func (m *Machine) SetReplicator(c Replicator) {
 	m.replicator = c
-	m.store.SetCopies(c)
+	m.store.SetReplicator(c)
 }
 
 // Ready is closed when states can be opened.
@@ -274,7 +274,7 @@ func (m *Machine) prepareMemoryDir() error {
 // freeDefaultDir removes the tables that an earlier process has left in the default directory, if they now lie elsewhere. The disk has all
 // that they hold, and this process has its lock.
 func (m *Machine) freeDefaultDir() {
-	dir := MemoryFolder(m.cfg.Dir)
+	dir := MemoryDir(m.cfg.Dir)
 	var s unix.Stat_t
 	if unix.Lstat(dir, &s) != nil || int(s.Uid) != os.Geteuid() {
 		return

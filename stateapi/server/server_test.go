@@ -419,12 +419,12 @@ func TestTheSocketIsTheOwnersAlone(t *testing.T) {
 	}
 }
 
-// strangerVariable has the socket, for the process that plays another user.
-const strangerVariable = "GUST_TEST_STRANGER"
+// otherUserVariable has the socket, for the process that plays another user.
+const otherUserVariable = "GUST_TEST_STRANGER"
 
 func TestAStrangerOpensItsOwnStatesOnly(t *testing.T) {
-	if socket := os.Getenv(strangerVariable); socket != "" {
-		beStranger(t, socket)
+	if socket := os.Getenv(otherUserVariable); socket != "" {
+		beOtherUser(t, socket)
 		return
 	}
 	t.Parallel()
@@ -442,15 +442,15 @@ func TestAStrangerOpensItsOwnStatesOnly(t *testing.T) {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), program, "-test.run=^TestAStrangerOpensItsOwnStatesOnly$")
-	cmd.Dir, cmd.Env = dir, []string{strangerVariable + "=" + socket}
+	cmd.Dir, cmd.Env = dir, []string{otherUserVariable + "=" + socket}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "PASS") {
 		t.Fatalf("%v\n%s", err, out)
 	}
 }
 
-// beStranger is what the process of another user does.
-func beStranger(t *testing.T, socket string) {
+// beOtherUser is what the process of another user does.
+func beOtherUser(t *testing.T, socket string) {
 	t.Helper()
 	k := connect(t, socket).hello()
 	for _, c := range []struct {

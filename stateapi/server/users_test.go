@@ -46,8 +46,8 @@ func keepSecret(ctx context.Context, socket, owner string) error {
 }
 
 func TestUsersOfOneMachine(t *testing.T) {
-	if paths := filepath.SplitList(os.Getenv(strangerVariable)); len(paths) > 0 {
-		beOtherUser(t, paths[0], paths[1:])
+	if paths := filepath.SplitList(os.Getenv(otherUserVariable)); len(paths) > 0 {
+		openAsOtherUser(t, paths[0], paths[1:])
 		return
 	}
 	must := func(errs ...error) {
@@ -80,14 +80,14 @@ func TestUsersOfOneMachine(t *testing.T) {
 	program := filepath.Join(dir, "other")
 	must(err, testbed.WriteProgram(program, self))
 	cmd := exec.CommandContext(t.Context(), program, "-test.run=^TestUsersOfOneMachine$")
-	cmd.Dir, cmd.Env = dir, []string{strangerVariable + "=" + strings.Join(paths, ":")}
+	cmd.Dir, cmd.Env = dir, []string{otherUserVariable + "=" + strings.Join(paths, ":")}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "PASS") {
 		t.Fatalf("%v\n%s", err, out)
 	}
 }
 
-func beOtherUser(t *testing.T, socket string, files []string) {
+func openAsOtherUser(t *testing.T, socket string, files []string) {
 	t.Helper()
 	if err := keepSecret(t.Context(), socket, "nobody"); err != nil {
 		t.Errorf("its own state: %v", err)

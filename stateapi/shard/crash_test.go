@@ -18,8 +18,8 @@ import (
 )
 
 // child checks what an earlier process left, goes on from there, and prints every round that is committed.
-func child(dir string, anew bool) error {
-	r, err := run(Config{Dir: dir + "/disk", ArenaDir: dir + "/memory", NewArena: anew, SnapshotBytes: 64 << 10})
+func child(dir string, again bool) error {
+	r, err := run(Config{Dir: dir + "/disk", ArenaDir: dir + "/memory", NewArena: again, SnapshotBytes: 64 << 10})
 	if err != nil {
 		return err
 	}

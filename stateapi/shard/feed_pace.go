@@ -54,7 +54,7 @@ func (f *Feed) Crowded() bool {
 	if f.pacing != nil {
 		return f.bytes > f.pacing.window/2
 	}
-	return f.bytes > MostFed/4
+	return f.bytes > MaxFeedBytes/4
 }
 
 // notePace records a take of all queued changes. The caller holds the namespace's mu.

@@ -15,14 +15,14 @@ import (
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
-// MostFed is the maximum size of the changes queued in a Feed, as measured by Change.Cost.
-const MostFed = 256 << 20
+// MaxFeedBytes is the maximum size of the changes queued in a Feed, as measured by Change.Cost.
+const MaxFeedBytes = 256 << 20
 
 // Cost estimates the memory, in bytes, that a queued change uses.
 func (c Change) Cost() int { return 128 + len(c.Note) + len(c.Batch) }
 
 // Feed collects the changes of a namespace as they become durable. Unless Pace is called it never delays
-// a change. If its reader falls more than MostFed behind, the Feed is dropped and Take fails.
+// a change. If its reader falls more than MaxFeedBytes behind, the Feed is dropped and Take fails.
 type Feed struct {
 	n    *namespace
 	who  string
@@ -77,7 +77,7 @@ func (f *Feed) add(r record, batch []byte) {
 	c := Change{Kind: r.Kind, TxID: r.TxID, Note: r.Note, Batch: batch}
 	f.queue = append(f.queue, c)
 	f.bytes += c.Cost()
-	if f.bytes > MostFed {
+	if f.bytes > MaxFeedBytes {
 		f.queue = nil
 		delete(f.n.feeds, f.who)
 	}
@@ -91,7 +91,7 @@ func (f *Feed) add(r record, batch []byte) {
 func (f *Feed) More() <-chan struct{} { return f.more }
 
 // Take returns the changes collected since the previous call. If last is set, it first waits for the change in
-// progress; Copies must not let another one begin.
+// progress; Replicator must not let another one begin.
 func (f *Feed) Take(ctx context.Context, last bool) (Tail, error) {
 	n := f.n
 	if last {
@@ -115,8 +115,8 @@ func (f *Feed) Take(ctx context.Context, last bool) (Tail, error) {
 // empty removes the queued changes and returns them. The caller holds the namespace's mu.
 func (f *Feed) empty() ([]Change, error) {
 	switch {
-	case f.bytes > MostFed:
-		return nil, fmt.Errorf("the state changes faster than it is copied: more than %d MB of changes are queued", MostFed>>20)
+	case f.bytes > MaxFeedBytes:
+		return nil, fmt.Errorf("the state changes faster than it is copied: more than %d MB of changes are queued", MaxFeedBytes>>20)
 	case f.n.gone || f.n.feeds[f.who] != f:
 		return nil, errors.New("the state was removed, or this transfer was cancelled or replaced")
 	}

@@ -290,7 +290,7 @@ func (n *namespace) drain(ctx context.Context, s *Store) {
 		if needsRebuild {
 			err = s.rebuild(ctx, n)
 			if errors.Is(err, stateapi.ErrCorrupt) && s.replicator != nil {
-				s.replicator.Damaged(name) // without mu, because Copies calls the store while holding its own locks
+				s.replicator.Damaged(name) // without mu, because Replicator calls the store while holding its own locks
 			}
 		}
 		if errors.Is(err, stateapi.ErrNoRoom) {

@@ -14,7 +14,7 @@ import (
 
 // overtaken lets something happen while the first open waits.
 type overtaken struct {
-	Copies
+	Replicator
 	meanwhile func()
 }
 
@@ -31,7 +31,7 @@ func TestAnOpenThatWaitedFencesNoLaterOne(t *testing.T) {
 	r := start(t, folders(t))
 	defer r.end(t)
 	var later Opened
-	r.SetCopies(&overtaken{meanwhile: func() { later = r.session(t, "count") }})
+	r.SetReplicator(&overtaken{meanwhile: func() { later = r.session(t, "count") }})
 	if _, err := r.Open(t.Context(), definition("count"), 0); !errors.Is(err, stateapi.ErrNotReady) {
 		t.Errorf("the earlier open: %v", err)
 	}

@@ -37,7 +37,7 @@ type record struct {
 	Session uint64               `json:",omitempty"` // kindOpen
 	TxID    int64                `json:",omitempty"`
 	Time    time.Time            `json:",omitzero"`  // kindOpen
-	Note    []byte               `json:",omitempty"` // returned by Copies.Begin
+	Note    []byte               `json:",omitempty"` // returned by Replicator.Begin
 	Mark    []byte               `json:",omitempty"` // kindOpen, if it renames a staged state
 	// Adopted is set on a kindOpen that must not create the namespace, because the journal lacks its earlier keys.
 	Adopted bool `json:",omitempty"`

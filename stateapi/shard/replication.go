@@ -15,9 +15,9 @@ import (
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
-// Copies replicates the changes of namespaces to other machines; a "copy" is a replica. stateapi/peer
+// Replicator replicates the changes of namespaces to other machines. stateapi/peer
 // implements it. Store.change describes the order of the calls.
-type Copies interface {
+type Replicator interface {
 	// Ready blocks until the namespace can be read on this machine, which may take a recovery from replicas,
 	// and returns the definition with which it was created. The store calls it before it opens a session.
 	Ready(ctx context.Context, def stateapi.Definition) (stateapi.Definition, error)
@@ -36,7 +36,7 @@ type Copies interface {
 	Damaged(name stateapi.Name)
 }
 
-// earlySender is a Copies that can replicate a change while the store syncs it.
+// earlySender is a Replicator that can replicate a change while the store syncs it.
 type earlySender interface {
 	// Appended is called between Begin and Spread, when only the sync remains. If that fails, the store journals nothing more.
 	Appended(name stateapi.Name)
@@ -61,8 +61,8 @@ type Resumed struct {
 	PendingTx int64
 }
 
-// SetCopies turns replication on. It must be called before Run.
-func (s *Store) SetCopies(c Copies) { s.replicator = c }
+// SetReplicator turns replication on. It must be called before Run.
+func (s *Store) SetReplicator(c Replicator) { s.replicator = c }
 
 // SetMark stores the replication mark of a namespace. The mark is opaque to the store and must account for
 // every change up to the newest, so the store drops its list of unmarked changes. The next snapshot makes it

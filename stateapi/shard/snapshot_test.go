@@ -116,11 +116,11 @@ func (h *history) commit(b *stateapi.Batch) {
 	}
 }
 
-func (h *history) restart(anew bool) {
+func (h *history) restart(again bool) {
 	h.t.Helper()
 	h.s.end(h.t)
 	c := h.c
-	c.NewArena = anew
+	c.NewArena = again
 	h.s = start(h.t, c)
 	h.o = h.s.session(h.t, "bolt")
 	h.check()

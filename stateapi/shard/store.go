@@ -30,7 +30,7 @@ import (
 // Store keeps the namespaces of one machine.
 type Store struct {
 	config      Config
-	replicator  Copies // nil without replication
+	replicator  Replicator // nil without replication
 	log         *zap.Logger
 	ready       chan struct{}
 	snapshotDue chan struct{} // signals that a snapshot is due

@@ -22,7 +22,7 @@ import (
 func TestDamageOnDisk(t *testing.T) {
 	t.Parallel()
 	for _, what := range []string{manifestFile, manifestBackup, imagesPrefix + "*", "journal-*"} {
-		for _, mended := range []bool{true, false} {
+		for _, repaired := range []bool{true, false} {
 			c := folders(t)
 			r := start(t, c)
 			o := r.session(t, "bolt")
@@ -37,7 +37,7 @@ func TestDamageOnDisk(t *testing.T) {
 				}
 			}
 			path := flip(t, filepath.Join(c.Dir, what))
-			if mended {
+			if repaired {
 				err := r.Verify(t.Context())
 				if what != manifestBackup && what != manifestFile && (!errors.Is(err, stateapi.ErrCorrupt) || !strings.Contains(err.Error(), path+", offset ") && !strings.Contains(err.Error(), path+": damaged at offset ")) {
 					t.Errorf("%s: verify says %v", what, err)
@@ -50,9 +50,9 @@ func TestDamageOnDisk(t *testing.T) {
 			c.NewArena = true
 			r = start(t, c)
 			o, err := r.Open(t.Context(), definition("bolt"), 0)
-			if whole := mended || strings.HasSuffix(what, ".json"); whole {
+			if whole := repaired || strings.HasSuffix(what, ".json"); whole {
 				if n, wrong := check(r.Store, o.Session); n != 400 || errors.Join(err, wrong) != nil {
-					t.Errorf("%s, mended %t: %d rounds, %v", what, mended, n, errors.Join(err, wrong))
+					t.Errorf("%s, mended %t: %d rounds, %v", what, repaired, n, errors.Join(err, wrong))
 				}
 			} else if !errors.Is(err, stateapi.ErrCorrupt) || !strings.Contains(err.Error(), path) {
 				t.Errorf("%s: open says %v", what, err)

@@ -68,8 +68,8 @@ func TestLongValuesAreCompressed(t *testing.T) {
 	t.Parallel()
 	c, value := folders(t), bytes.Repeat([]byte("gust "), 1<<18)
 	c.Table.Compress = 1000
-	for key, anew := range []bool{false, false, true} { // a new table, an adopted one, one from the disk
-		c.NewArena = anew
+	for key, again := range []bool{false, false, true} { // a new table, an adopted one, one from the disk
+		c.NewArena = again
 		r := start(t, c)
 		session := r.session(t, "count").Session
 		var b stateapi.Batch

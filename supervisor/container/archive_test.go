@@ -116,8 +116,8 @@ func TestArchiveIsUsedAgain(t *testing.T) {
 	}
 }
 
-// TestArchiveFolder says which cache directories are used. Everything else ends in the supervisor's own directory.
-func TestArchiveFolder(t *testing.T) {
+// TestArchiveDirectory says which cache directories are used. Everything else ends in the supervisor's own directory.
+func TestArchiveDirectory(t *testing.T) {
 	t.Parallel()
 	type folder struct {
 		path string
@@ -125,28 +125,28 @@ func TestArchiveFolder(t *testing.T) {
 	}
 	sticky := 0o777 | os.ModeSticky
 	for name, test := range map[string]struct {
-		folders []folder
-		link    string // to the last of them
-		cache   string
-		owner   int
-		used    bool
+		dirs  []folder
+		link  string // to the last of them
+		cache string
+		owner int
+		used  bool
 	}{
 		"New":          {cache: "not/yet", used: true},
-		"Private":      {folders: []folder{{"c", 0o700}}, cache: "c", used: true},
-		"Link":         {folders: []folder{{"c", 0o755}}, link: "l", cache: "l", used: true},
-		"BelowSticky":  {folders: []folder{{"t", sticky}, {"t/c", 0o755}}, cache: "t/c", used: true},
-		"Sticky":       {folders: []folder{{"t", sticky}}, cache: "t"},
-		"Open":         {folders: []folder{{"c", 0o775}}, cache: "c"},
-		"BelowOpen":    {folders: []folder{{"o", 0o777}, {"o/c", 0o755}}, cache: "o/c"},
-		"LinkInOpen":   {folders: []folder{{"o", 0o777}, {"c", 0o755}}, link: "o/l", cache: "o/l", used: true}, // others can change the link
-		"LinkToOpen":   {folders: []folder{{"o", 0o777}}, link: "l", cache: "l"},
-		"AnotherUsers": {folders: []folder{{"c", 0o755}}, cache: "c", owner: 12345}, // giving it away takes root
+		"Private":      {dirs: []folder{{"c", 0o700}}, cache: "c", used: true},
+		"Link":         {dirs: []folder{{"c", 0o755}}, link: "l", cache: "l", used: true},
+		"BelowSticky":  {dirs: []folder{{"t", sticky}, {"t/c", 0o755}}, cache: "t/c", used: true},
+		"Sticky":       {dirs: []folder{{"t", sticky}}, cache: "t"},
+		"Open":         {dirs: []folder{{"c", 0o775}}, cache: "c"},
+		"BelowOpen":    {dirs: []folder{{"o", 0o777}, {"o/c", 0o755}}, cache: "o/c"},
+		"LinkInOpen":   {dirs: []folder{{"o", 0o777}, {"c", 0o755}}, link: "o/l", cache: "o/l", used: true}, // others can change the link
+		"LinkToOpen":   {dirs: []folder{{"o", 0o777}}, link: "l", cache: "l"},
+		"AnotherUsers": {dirs: []folder{{"c", 0o755}}, cache: "c", owner: 12345}, // giving it away takes root
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
 			last := ""
-			for _, f := range test.folders {
+			for _, f := range test.dirs {
 				last = filepath.Join(dir, f.path)
 				must(t, os.Mkdir(last, 0o750))
 				must(t, os.Chmod(last, f.mode)) // whatever the umask

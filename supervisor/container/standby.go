@@ -46,9 +46,9 @@ const (
 	Warm
 )
 
-// Twin is a warm standby JVM. It has a worker's id and directory, but writes no pids or heartbeats and does not occupy the
+// StandbyJVM is a warm standby JVM. It has a worker's id and directory, but writes no pids or heartbeats and does not occupy the
 // slot. It ends when its supervisor does, however that happens, because its standard input is a socket to it.
-type Twin struct {
+type StandbyJVM struct {
 	l     *Launcher
 	w     *Worker
 	cmd   Command
@@ -64,7 +64,7 @@ type Twin struct {
 // Prepare starts a standby JVM for a worker of that command line. The topology's blobs must be on disk. The worker's id
 // must not be among the approved ones yet, so that the next supervisor kills it as an orphan. The caller runs Listen, and
 // calls Release or Discard in the end.
-func (l *Launcher) Prepare(cmd Command) (*Twin, error) {
+func (l *Launcher) Prepare(cmd Command) (*StandbyJVM, error) {
 	t, err := l.prepare(cmd)
 	if err != nil {
 		return nil, fmt.Errorf("prepare warm standby JVM %s: %w", cmd.WorkerID, err)
@@ -74,7 +74,7 @@ func (l *Launcher) Prepare(cmd Command) (*Twin, error) {
 	return t, nil
 }
 
-func (l *Launcher) prepare(cmd Command) (*Twin, error) {
+func (l *Launcher) prepare(cmd Command) (*StandbyJVM, error) {
 	if err := checkNames(cmd); err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func (l *Launcher) prepare(cmd Command) (*Twin, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Twin{l: l, w: l.newWorker(cmd.WorkerID, user), cmd: cmd, host: host, state: state, quiet: make(chan struct{})}
+	t := &StandbyJVM{l: l, w: l.newWorker(cmd.WorkerID, user), cmd: cmd, host: host, state: state, quiet: make(chan struct{})}
 	if err := t.start(path, invocation); err != nil {
 		t.w.finish(Exit{})
 		return nil, errors.Join(err, t.w.CleanUp())
@@ -103,7 +103,7 @@ func (l *Launcher) prepare(cmd Command) (*Twin, error) {
 	return t, nil
 }
 
-func (t *Twin) start(path string, invocation *Invocation) error {
+func (t *StandbyJVM) start(path string, invocation *Invocation) error {
 	if err := t.w.giveDirs(t.cmd); err != nil {
 		return err
 	}
@@ -142,14 +142,14 @@ func socketPair() (net.Conn, *os.File, error) {
 }
 
 // ID is the id of the worker that the standby JVM may become.
-func (t *Twin) ID() string { return t.w.id }
+func (t *StandbyJVM) ID() string { return t.w.id }
 
 // Pid returns the process id.
-func (t *Twin) Pid() int { return t.w.main.pid }
+func (t *StandbyJVM) Pid() int { return t.w.main.pid }
 
 // Listen calls reached for each stage that the JVM reaches. It returns true if the JVM has exited, and false if it was
 // released or ctx ended. It must be called exactly once.
-func (t *Twin) Listen(ctx context.Context, reached func(Stage)) (ended bool) {
+func (t *StandbyJVM) Listen(ctx context.Context, reached func(Stage)) (ended bool) {
 	defer t.quietOnce.Do(func() { close(t.quiet) })
 	stop := context.AfterFunc(ctx, t.interrupt)
 	defer stop()
@@ -184,17 +184,17 @@ func (t *Twin) Listen(ctx context.Context, reached func(Stage)) (ended bool) {
 	}
 }
 
-func (t *Twin) read() (byte, error) {
+func (t *StandbyJVM) read() (byte, error) {
 	var message [1]byte
 	_, err := io.ReadFull(t.conn, message[:])
 	return message[0], err
 }
 
 // interrupt makes a Listen return.
-func (t *Twin) interrupt() { _ = t.conn.SetReadDeadline(time.Unix(1, 0)) }
+func (t *StandbyJVM) interrupt() { _ = t.conn.SetReadDeadline(time.Unix(1, 0)) }
 
 // Exit waits until the process of a standby JVM that has ended is gone, or ctx ends, and says how it ended.
-func (t *Twin) Exit(ctx context.Context) string {
+func (t *StandbyJVM) Exit(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, standbyGrace)
 	defer cancel()
 	select {
@@ -208,7 +208,7 @@ func (t *Twin) Exit(ctx context.Context) string {
 // Release turns the standby JVM into the slot's worker, and returns when the JVM has confirmed that. The slot must
 // have no worker, and the id must be approved already. After an error the JVM may or may not be running as the
 // worker, so the caller must Discard it before starting another.
-func (t *Twin) Release() (*Worker, error) {
+func (t *StandbyJVM) Release() (*Worker, error) {
 	if err := t.release(); err != nil {
 		return nil, fmt.Errorf("activate warm standby JVM %s: %w", t.w.id, err)
 	}
@@ -217,7 +217,7 @@ func (t *Twin) Release() (*Worker, error) {
 	return t.w, nil
 }
 
-func (t *Twin) release() error {
+func (t *StandbyJVM) release() error {
 	if err := sameStamps(t.state, stamps(t.host)); err != nil {
 		return err
 	}
@@ -253,7 +253,7 @@ func (t *Twin) release() error {
 }
 
 // Discard ends the standby JVM and removes its directory. It may be called again after an error.
-func (t *Twin) Discard(ctx context.Context) error {
+func (t *StandbyJVM) Discard(ctx context.Context) error {
 	_ = t.conn.Close() // this makes the JVM exit; closing twice is harmless
 	if err := t.w.Kill(ctx, standbyGrace); err != nil {
 		return err

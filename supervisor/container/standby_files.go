@@ -26,7 +26,7 @@ func standbyArtifacts(layout localstate.Layout, cmd Command) string {
 	return filepath.Join(layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port), standbyPrefix+cmd.WorkerID)
 }
 
-func (t *Twin) fillWorkerDir() error {
+func (t *StandbyJVM) fillWorkerDir() error {
 	artifacts := standbyArtifacts(t.l.cfg.Layout, t.cmd)
 	if err := os.MkdirAll(artifacts, 0o755); err != nil {
 		return err
@@ -36,7 +36,7 @@ func (t *Twin) fillWorkerDir() error {
 
 // takeArtifacts moves the standby JVM's files into the slot's artifacts directory, and points its link there. An existing
 // file of the same name is kept as <name>.old.
-func (t *Twin) takeArtifacts() error {
+func (t *StandbyJVM) takeArtifacts() error {
 	layout := t.l.cfg.Layout
 	from, to := standbyArtifacts(layout, t.cmd), layout.WorkerArtifacts(t.cmd.Topology.ID, t.cmd.Port)
 	link := filepath.Join(layout.Worker(t.w.id), "artifacts")

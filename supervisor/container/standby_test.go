@@ -34,7 +34,7 @@ exec sleep 1000`
 
 // prepare starts a standby JVM that is gone at the end of the test, and listens until it is warm. The channel tells what
 // Listen answers.
-func (s *site) prepare(t *testing.T, cmd Command) (*Twin, <-chan bool) {
+func (s *site) prepare(t *testing.T, cmd Command) (*StandbyJVM, <-chan bool) {
 	t.Helper()
 	standby, err := s.Prepare(cmd)
 	must(t, err)
@@ -61,7 +61,7 @@ func (s *site) prepare(t *testing.T, cmd Command) (*Twin, <-chan bool) {
 	return standby, ended
 }
 
-func TestTwinBecomesWorker(t *testing.T) {
+func TestStandbyJVMBecomesWorker(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, standsBy)
 	s.run(t)
@@ -132,21 +132,21 @@ func TestTwinBecomesWorker(t *testing.T) {
 	must(t, w.CleanUp())
 }
 
-func TestTwinEndsByItself(t *testing.T) {
+func TestStandbyJVMEndsByItself(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		script string
-		end    func(*testing.T, *Twin)
+		end    func(*testing.T, *StandbyJVM)
 		exit   string
 	}{
-		"Supervisor gone": {standsBy, func(t *testing.T, standby *Twin) { t.Helper(); must(t, standby.conn.Close()) }, "exited with code 0"},
-		"Killed": {standsBy, func(t *testing.T, standby *Twin) {
+		"Supervisor gone": {standsBy, func(t *testing.T, standby *StandbyJVM) { t.Helper(); must(t, standby.conn.Close()) }, "exited with code 0"},
+		"Killed": {standsBy, func(t *testing.T, standby *StandbyJVM) {
 			t.Helper()
 			p, err := os.FindProcess(standby.Pid())
 			must(t, err)
 			must(t, p.Kill())
 		}, "ended by signal killed"},
-		"Killed, with a child": {"sleep 1000 & printf uw >&0; wait", func(t *testing.T, standby *Twin) {
+		"Killed, with a child": {"sleep 1000 & printf uw >&0; wait", func(t *testing.T, standby *StandbyJVM) {
 			t.Helper()
 			often.Until(t, "a child", func() bool {
 				members, err := standby.w.members()
@@ -157,7 +157,7 @@ func TestTwinEndsByItself(t *testing.T) {
 			must(t, err)
 			must(t, p.Kill())
 		}, "ended by signal killed"},
-		"Gives up": {"printf uw >&0; sleep 0.2; exit 3", func(*testing.T, *Twin) {}, "exited with code 3"},
+		"Gives up": {"printf uw >&0; sleep 0.2; exit 3", func(*testing.T, *StandbyJVM) {}, "exited with code 3"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -177,11 +177,11 @@ func TestTwinEndsByItself(t *testing.T) {
 	}
 }
 
-func TestTwinLeavesNothing(t *testing.T) {
+func TestStandbyJVMLeavesNothing(t *testing.T) {
 	t.Parallel()
-	for name, end := range map[string]func(*testing.T, *site, *Twin){
-		"Discarded": func(t *testing.T, _ *site, standby *Twin) { t.Helper(); must(t, standby.Discard(t.Context())) },
-		"Ended as nobody's by the next supervisor": func(t *testing.T, s *site, standby *Twin) {
+	for name, end := range map[string]func(*testing.T, *site, *StandbyJVM){
+		"Discarded": func(t *testing.T, _ *site, standby *StandbyJVM) { t.Helper(); must(t, standby.Discard(t.Context())) },
+		"Ended as nobody's by the next supervisor": func(t *testing.T, s *site, standby *StandbyJVM) {
 			t.Helper()
 			next := s.again(t)
 			next.run(t)
@@ -210,7 +210,7 @@ func TestTwinLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestTwinIsNotReleased(t *testing.T) {
+func TestStandbyJVMIsNotReleased(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		script string
@@ -246,7 +246,7 @@ func TestTwinIsNotReleased(t *testing.T) {
 	}
 }
 
-func TestTwinObstacles(t *testing.T) {
+func TestStandbyJVMObstacles(t *testing.T) {
 	t.Parallel()
 	for options, ok := range map[string]bool{
 		"":                                                          true,
@@ -292,7 +292,7 @@ func TestTwinObstacles(t *testing.T) {
 	}
 }
 
-func TestTwinThatCannotBeStarted(t *testing.T) {
+func TestStandbyJVMThatCannotBeStarted(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, standsBy)
 	s.run(t)
@@ -310,7 +310,7 @@ func TestTwinThatCannotBeStarted(t *testing.T) {
 	}
 }
 
-func TestTwinJarIsWrittenOnce(t *testing.T) {
+func TestStandbyJVMJarIsWrittenOnce(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, standsBy)
 	path, err := stateJar(s.layout)
@@ -332,8 +332,8 @@ func TestTwinJarIsWrittenOnce(t *testing.T) {
 	}
 }
 
-// TestTwinOfStorm has a real JVM load Storm's classes and become a worker, which finds no topology and ends.
-func TestTwinOfStorm(t *testing.T) {
+// TestStandbyJVMOfStorm has a real JVM load Storm's classes and become a worker, which finds no topology and ends.
+func TestStandbyJVMOfStorm(t *testing.T) {
 	testbed.Long(t)
 	t.Parallel()
 	home := stormHome(t)

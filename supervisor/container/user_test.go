@@ -49,7 +49,7 @@ func (s *site) commandOf(owner string) Command {
 	return cmd
 }
 
-func TestTwinOfAUser(t *testing.T) {
+func TestStandbyJVMOfAUser(t *testing.T) {
 	s := usersSite(t, "(id -un; id -G; env; cat ../../supervisor/worker-conf/storm.yaml) > tmp/seen\n"+standsBy)
 	standby, _ := s.prepare(t, s.commandOf("daemon"))
 	w, err := standby.Release()

@@ -48,7 +48,7 @@ type Launch struct {
 	Plain bool
 }
 
-// Prepare starts a warm standby JVM for that assignment. It is answered by Prepared, and by TwinEnded if the JVM fails
+// Prepare starts a warm standby JVM for that assignment. It is answered by Prepared, and by StandbyJVMEnded if the JVM fails
 // to start or exits.
 type Prepare struct {
 	Seq        int

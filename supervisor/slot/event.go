@@ -51,8 +51,8 @@ type LaunchFailed struct {
 // Prepared reports that a standby JVM is up and may become a worker.
 type Prepared struct{ Seq int }
 
-// TwinEnded reports that a standby JVM could not be started, or has ended before it was used.
-type TwinEnded struct {
+// StandbyJVMEnded reports that a standby JVM could not be started, or has ended before it was used.
+type StandbyJVMEnded struct {
 	Seq    int
 	Reason string
 }
@@ -94,7 +94,7 @@ func (LocalizationFailed) event() {}
 func (Started) event()            {}
 func (LaunchFailed) event()       {}
 func (Prepared) event()           {}
-func (TwinEnded) event()          {}
+func (StandbyJVMEnded) event()    {}
 func (Heartbeat) event()          {}
 func (Exited) event()             {}
 func (Gone) event()               {}

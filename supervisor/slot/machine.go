@@ -25,7 +25,7 @@ type Machine struct {
 	// want is what Nimbus assigned last, cur is what the worker was launched for and what is saved.
 	want, cur *storm.LocalAssignment
 	since     int64 // the start time of want; see Assigned.Since
-	// expected is what Nimbus has announced for this port, and succeeds is true if that came as a Succession; see expect.go.
+	// expected is what Nimbus has announced for this port, and succeeds is true if that came as a Succession; see migration.go.
 	expected *storm.LocalAssignment
 	succeeds bool
 	// held are the topologies whose files this slot has a reference on: those of want, cur and expected.
@@ -105,8 +105,8 @@ func (m *Machine) Worker() int {
 	return m.worker.seq
 }
 
-// Twin returns the Seq of the standby JVM that is up, or 0 when there is none.
-func (m *Machine) Twin() int {
+// StandbyJVM returns the Seq of the standby JVM that is up, or 0 when there is none.
+func (m *Machine) StandbyJVM() int {
 	if m.standby == nil || !m.standby.up {
 		return 0
 	}
@@ -227,7 +227,7 @@ func (m *Machine) learn(ev Event) {
 		if m.standby != nil && m.standby.seq == ev.Seq {
 			m.standby.up = true
 		}
-	case TwinEnded:
+	case StandbyJVMEnded:
 		if m.standby != nil && m.standby.seq == ev.Seq {
 			m.standbyFailed(cmp.Or(ev.Reason, "ended"))
 		}

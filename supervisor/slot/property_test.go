@@ -291,7 +291,7 @@ func TestMachineProperties(t *testing.T) {
 				if len(w.ended) > 0 {
 					seq := w.ended[0]
 					w.ended = w.ended[1:]
-					w.step(TwinEnded{Seq: seq, Reason: "drawn"})
+					w.step(StandbyJVMEnded{Seq: seq, Reason: "drawn"})
 				}
 			},
 			"exit": func(*rapid.T) { w.step(Exited{Seq: seqs()}) },

@@ -96,7 +96,7 @@ func eventOf(t *testing.T, d *datadriven.TestData) Event {
 	case "prepared":
 		return Prepared{Seq: intArg(t, d, "seq")}
 	case "twin-ended":
-		return TwinEnded{Seq: intArg(t, d, "seq"), Reason: why}
+		return StandbyJVMEnded{Seq: intArg(t, d, "seq"), Reason: why}
 	case "heartbeat":
 		return Heartbeat{Seq: intArg(t, d, "seq")}
 	case "exited":

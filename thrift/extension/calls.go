@@ -16,7 +16,7 @@ const (
 	ScaleOut Call = "gustCopy1"
 	// Autoscale sets the bounds within which Nimbus chooses a bolt's parallelism (monitor.AutoscaleCall).
 	Autoscale Call = "gustAutoscale1"
-	// Slide transfers tasks to another site (span.SlideCall). The gateway's policies make this call too.
+	// Slide transfers tasks to another site (multisite.SlideCall). The gateway's policies make this call too.
 	Slide Call = "gustSlide1"
 )
 
@@ -110,13 +110,13 @@ const (
 
 // The gateway makes these calls to the Nimbus of its own site.
 const (
-	// Step applies one step in the reconciliation of a multi-site topology (span.StepCall).
+	// Step applies one step in the reconciliation of a multi-site topology (multisite.StepCall).
 	Step Call = "gustStep1"
-	// PackSitePart has the home site prepare a site part for a member (span.ShareCall).
+	// PackSitePart has the home site prepare a site part for a member (multisite.SitePartCall).
 	PackSitePart Call = "gustShare2"
-	// DeliverSitePart has a member admit or update its site part (span.DeliveryCall).
+	// DeliverSitePart has a member admit or update its site part (multisite.DeliveryCall).
 	DeliverSitePart Call = "gustDelivery1"
-	// Work returns the load of the site's bolts (span.WorkCall).
+	// Work returns the load of the site's bolts (multisite.WorkCall).
 	Work Call = "gustWork1"
 )
 

@@ -45,8 +45,8 @@ func deathsCall() extension.Method[Deaths, struct{}] {
 	return extension.Bind[Deaths, struct{}](extension.ReportDeaths)
 }
 
-// Tell sends the report to Nimbus.
-func (d Deaths) Tell(ctx context.Context, nimbus *storm.NimbusClient) error {
+// Report sends the report to Nimbus.
+func (d Deaths) Report(ctx context.Context, nimbus *storm.NimbusClient) error {
 	_, err := deathsCall().Ask(ctx, nimbus, d)
 	return err
 }

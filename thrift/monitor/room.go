@@ -64,8 +64,8 @@ func roomQuery() extension.Method[struct{}, Room] {
 	return extension.Bind[struct{}, Room](extension.GetRoom)
 }
 
-// Tell sends a supervisor's report to Nimbus.
-func (r Room) Tell(ctx context.Context, nimbus *storm.NimbusClient) error {
+// Report sends a supervisor's report to Nimbus.
+func (r Room) Report(ctx context.Context, nimbus *storm.NimbusClient) error {
 	_, err := roomReport().Ask(ctx, nimbus, r)
 	return err
 }

@@ -23,8 +23,8 @@ func shortageCall() extension.Method[Shortage, struct{}] {
 	return extension.Bind[Shortage, struct{}](extension.ReportShortage)
 }
 
-// Tell sends the report to Nimbus.
-func (s Shortage) Tell(ctx context.Context, nimbus *storm.NimbusClient) error {
+// Report sends the report to Nimbus.
+func (s Shortage) Report(ctx context.Context, nimbus *storm.NimbusClient) error {
 	_, err := shortageCall().Ask(ctx, nimbus, s)
 	return err
 }

@@ -54,8 +54,8 @@ func usageCall() extension.Method[[]byte, struct{}] {
 	return extension.Bind[[]byte, struct{}](extension.ReportUsage)
 }
 
-// Tell sends the report to Nimbus.
-func (r UsageReport) Tell(ctx context.Context, nimbus *storm.NimbusClient) error {
+// Report sends the report to Nimbus.
+func (r UsageReport) Report(ctx context.Context, nimbus *storm.NimbusClient) error {
 	_, err := usageCall().Ask(ctx, nimbus, r.encode())
 	return err
 }

@@ -59,7 +59,7 @@ func lackingReporters(conf config.Conf) (keys []string, why error) {
 
 // pinned says why a component that can run on Go stays there whatever the topology loses by it, "" if nothing holds it.
 func (d *decision) pinned(c *component, kind Kind) string {
-	_, scaled := topology.CopiesOf(d.in.Topology, topology.Original(d.in.Topology, c.id))
+	_, scaled := topology.HelpersOf(d.in.Topology, topology.Original(d.in.Topology, c.id))
 	switch {
 	case c.setting == setting(Go):
 		return config.GustTopologyWorkerEngine + " is go"

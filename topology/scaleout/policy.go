@@ -16,8 +16,8 @@ type Trend struct {
 	busy, calm int
 }
 
-// Look takes a task's latest measure, and reports whether its route should change. It ignores a measure that it has already seen.
-func (t *Trend) Look(m Measure, now Route, maxHelpers int) (Change, bool) {
+// Observe takes a task's latest measure, and reports whether its route should change. It ignores a measure that it has already seen.
+func (t *Trend) Observe(m Measure, now Route, maxHelpers int) (Change, bool) {
 	if m.Time == t.time || m.Time == 0 || now.Copies > 0 && now.Limit == 0 {
 		return Change{}, false
 	}

@@ -64,7 +64,7 @@ func TestPolicyOfCopies(t *testing.T) {
 			now++
 			step.m.Time = now
 			for range 2 { // a measure that is read twice counts once
-				if change, ok := trend.Look(step.m, route, 2); ok {
+				if change, ok := trend.Observe(step.m, route, 2); ok {
 					route, changes = change.Route, changes+1
 				}
 			}
@@ -75,7 +75,7 @@ func TestPolicyOfCopies(t *testing.T) {
 	}
 	for range 10 {
 		now++
-		if change, ok := trend.Look(Measure{Time: now, Rate: 9, Busy: 1}, Route{Copies: 1, By: ByRange}, 2); ok {
+		if change, ok := trend.Observe(Measure{Time: now, Rate: 9, Busy: 1}, Route{Copies: 1, By: ByRange}, 2); ok {
 			t.Fatalf("an operator's route is changed: %s", change.Why)
 		}
 	}

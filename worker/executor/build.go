@@ -374,7 +374,7 @@ func (b *builder) equip(t *task, routes map[string]*transfer.Route) {
 	}
 	streams := b.commons[t.component].Streams
 	for _, name := range slices.Sorted(maps.Keys(streams)) {
-		if strings.HasPrefix(name, "__") || topology.OfCopies(name) {
+		if strings.HasPrefix(name, "__") || topology.IsHelperStream(name) {
 			continue // a component cannot emit on what is the system's
 		}
 		s := &component.Stream{Name: name, Fields: streams[name].OutputFields, Direct: streams[name].Direct, Index: len(t.streams)}

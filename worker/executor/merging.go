@@ -16,7 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/tuple"
-	"github.com/gust-stream/gust/worker/copies"
+	"github.com/gust-stream/gust/worker/internal/helpers"
 )
 
 // What has become of a tuple in a line; an emit that belongs to none travels as open.
@@ -41,7 +41,7 @@ var errAnchors = errors.New("a bolt with merge ordered must anchor each emit on 
 // beginLife is called before a task's bolt is made or its child started.
 func (t *task) beginLife() {
 	if c := t.copying; c != nil && c.original != 0 {
-		c.mark = copies.Mark{Life: 1 + rand.Int64N(1<<62)}
+		c.mark = helpers.Mark{Life: 1 + rand.Int64N(1<<62)}
 	}
 }
 
@@ -72,7 +72,7 @@ func (t *task) emitMerged(s *component.Stream, anchor *tuple.Tuple, more []*tupl
 }
 
 // pass sends a tuple to the task's receivers.
-func (t *task) pass(stream int, from copies.Mark, anchor *tuple.Tuple, more []*tuple.Tuple, values []any) (err error) {
+func (t *task) pass(stream int, from helpers.Mark, anchor *tuple.Tuple, more []*tuple.Tuple, values []any) (err error) {
 	if totals := t.copying.totals[stream]; totals != nil {
 		if err := totals.Check(values); err != nil {
 			return err
@@ -91,7 +91,7 @@ func (t *task) pass(stream int, from copies.Mark, anchor *tuple.Tuple, more []*t
 }
 
 // passAll passes emits that were kept or sent, and settles the tuple that they are anchored on.
-func (t *task) passAll(from copies.Mark, anchor *tuple.Tuple, emits []any, ok bool) {
+func (t *task) passAll(from helpers.Mark, anchor *tuple.Tuple, emits []any, ok bool) {
 	for ; len(emits) >= 2; emits = emits[2:] {
 		stream := slices.IndexFunc(t.streams, func(s *component.Stream) bool { return emits[0] == any(s.Name) })
 		values, _ := emits[1].([]any)
@@ -122,11 +122,11 @@ func (t *task) mergeIn(in *tuple.Tuple) {
 		t.malformed(in)
 	case outcome == open:
 		if c := t.copying; c.declared.Merge.Folds() {
-			if err := c.watch.Hears(copies.Mark{Life: life, Number: number}); err != nil {
+			if err := c.watch.Hears(helpers.Mark{Life: life, Number: number}); err != nil {
 				t.Report(err)
 			}
 		}
-		t.passAll(copies.Mark{Life: life, Number: number}, in, emits, true)
+		t.passAll(helpers.Mark{Life: life, Number: number}, in, emits, true)
 	default:
 		if len(line) > 0 && number >= line[0].number && number <= t.copying.lastTurn {
 			if held := line[number-line[0].number]; held.outcome == open {
@@ -178,7 +178,7 @@ func (t *task) release(now int64) {
 		held := c.line[0]
 		c.line[0], c.line = nil, c.line[1:]
 		delete(t.turns, held.in)
-		t.passAll(copies.Mark{}, held.in, held.emits, held.outcome == acked)
+		t.passAll(helpers.Mark{}, held.in, held.emits, held.outcome == acked)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/topology/scaleout"
 	"github.com/gust-stream/gust/tuple"
-	"github.com/gust-stream/gust/worker/copies"
+	"github.com/gust-stream/gust/worker/internal/helpers"
 	"github.com/gust-stream/gust/worker/transfer"
 )
 
@@ -26,16 +26,16 @@ const (
 
 // copying is what a task has whose bolt may be copied, and what each of its copies has.
 type copying struct {
-	declared topology.Copies
-	way      out              // to its copies, or to its original
-	totals   []*copies.Totals // by Stream.Index; a copy only checks by them
-	mark     copies.Mark      // of the last emit
+	declared topology.Helpers
+	way      out               // to its copies, or to its original
+	totals   []*helpers.Totals // by Stream.Index; a copy only checks by them
+	mark     helpers.Mark      // of the last emit
 
 	// Of an original.
 	copies   []int32
 	route    atomic.Pointer[scaleout.Route]
 	measure  atomic.Pointer[scaleout.Measure]
-	picker   copies.Router
+	picker   helpers.Router
 	keys     map[[2]string][]int // the places of the grouping's fields, by component and stream
 	source   *tuple.Source       // of the last tuple
 	key      []int               // of that source
@@ -44,7 +44,7 @@ type copying struct {
 	busy     int
 	line     []*turn // of merge ordered, oldest first, numbered without gaps
 	lastTurn int64
-	watch    copies.Watch
+	watch    helpers.Watch
 
 	// Of a copy.
 	original int32 // 0 in an original
@@ -61,19 +61,19 @@ type origin struct {
 // takes some of each task's.
 func (b *builder) equipCopying(t *task, to func(stream string) out) {
 	id := topology.Original(b.config.Topology, t.component)
-	declared, ok := topology.CopiesOf(b.config.Topology, id)
+	declared, ok := topology.HelpersOf(b.config.Topology, id)
 	if !ok {
 		return
 	}
 	c := &copying{declared: declared, lastTurn: rand.Int64N(1 << 62)} // so that no answer to a worker before this one fits
 	t.copying = c
 	for _, s := range t.streams {
-		c.totals = append(c.totals, copies.NewTotals(declared, s.Fields))
+		c.totals = append(c.totals, helpers.NewTotals(declared, s.Fields))
 	}
 	if declared.Merge == topology.Ordered && t.turns == nil {
 		t.turns = map[*tuple.Tuple]*turn{}
 	}
-	originals, all := b.tasks[id], b.tasks[id+topology.CopiesSuffix]
+	originals, all := b.tasks[id], b.tasks[id+topology.HelpersSuffix]
 	if id != t.component {
 		c.way, c.original, c.sources = to(topology.MergeStream), originals[int(t.id-all[0])%len(originals)], map[origin]*tuple.Source{}
 		for from := range b.commons[id].Inputs {
@@ -83,7 +83,7 @@ func (b *builder) equipCopying(t *task, to func(stream string) out) {
 		}
 		return
 	}
-	c.way, c.keys, c.since = to(topology.CopyStream), map[[2]string][]int{}, t.now()
+	c.way, c.keys, c.since = to(topology.HelperStream), map[[2]string][]int{}, t.now()
 	for i := int(t.id - originals[0]); i < len(all); i += len(originals) {
 		c.copies = append(c.copies, all[i])
 	}
@@ -183,7 +183,7 @@ func (t *task) unwrap(in *tuple.Tuple) bool {
 		c.used = true
 		transfer.Wake(t.wake) // for its child to be started
 	}
-	if in.Stream != topology.CopyStream {
+	if in.Stream != topology.HelperStream {
 		return true // it was unwrapped in the worker that this task has left
 	}
 	task, err1 := tuple.Get[int64](in, "task")
@@ -207,8 +207,8 @@ func (t *task) malformed(in *tuple.Tuple) {
 	t.fail(in)
 }
 
-// watchCopies is an executor's look at its tasks that may be copied.
-func (c *core) watchCopies(now int64) {
+// watchScaleOut is an executor's look at its tasks that may be copied.
+func (c *core) watchScaleOut(now int64) {
 	waits := c.inbox.Size()+c.self.waiting() > 0
 	for _, t := range c.tasks {
 		t.release(now)

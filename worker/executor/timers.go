@@ -21,7 +21,7 @@ func (c *core) setTimers() {
 		c.timers.add(now, second, c.refresh)
 	}
 	if own := c.tasks[0].copying; own != nil && own.original == 0 {
-		c.timers.add(now, int64(MeasureEvery/looks), c.watchCopies)
+		c.timers.add(now, int64(MeasureEvery/looks), c.watchScaleOut)
 	}
 	if c.tasks[0].metrics.route.Empty() {
 		return

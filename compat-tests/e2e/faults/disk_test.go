@@ -201,9 +201,9 @@ func (r *rig) blobDamaged(t *testing.T) {
 		brief := r.NewSteady("brief", 1)
 		check(t, brief.SubmitLike(t.Context(), r.steady, map[string]any{"topology.blobstore.map": map[string]any{key: map[string]any{}}}))
 		check(t, brief.Flow(t.Context(), 10, jvmLimit))
-		mended, err := os.ReadFile(paths[0])
+		repaired, err := os.ReadFile(paths[0])
 		check(t, err)
-		same(t, "the blob", content, mended)
+		same(t, "the blob", content, repaired)
 		contains(t, "nimbus", r.Daemon(gustcluster.Nimbus).Output(), paths[0], "repaired a damaged blob")
 		check(t, r.KillTopology(t.Context(), brief.Name))
 	})
@@ -233,7 +233,7 @@ func (r *rig) blobDamagedMeanwhile(t *testing.T) {
 			_, err := nimbus.GetBlobMeta(ctx, key)
 			return err
 		}))
-		if mended, err := os.ReadFile(paths[0]); err != nil || !slices.Equal(whole, mended) {
+		if repaired, err := os.ReadFile(paths[0]); err != nil || !slices.Equal(whole, repaired) {
 			t.Errorf("the JAR is not mended: %v", err)
 		}
 		check(t, r.steady.Flow(t.Context(), 100, jvmLimit))

@@ -17,8 +17,8 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/releasedapi"
 )
@@ -261,7 +261,7 @@ func TestAnUpdateRescalesTheStatesOfSites(t *testing.T) {
 			poll().Check(t, "the replicas from before the rescale to be deleted", func() (bool, error) {
 				var report sitestore.Report
 				err := json.Unmarshal([]byte(command(t, eu, "site ls --json")), &report)
-				return !slices.ContainsFunc(report.Holdings, func(h span.Holding) bool { return h.For != "" && h.Tasks == 2 }), err
+				return !slices.ContainsFunc(report.Holdings, func(h multisite.Holding) bool { return h.For != "" && h.Tasks == 2 }), err
 			})
 			t.Log(command(t, eu, "rollback tally"))
 			y.awaitAll(2)

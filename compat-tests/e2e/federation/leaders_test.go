@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -69,7 +69,7 @@ func awaitLeader(t *testing.T, s *gustcluster.Site, other string) (leader int) {
 }
 
 // stepOf returns the index in slideSteps of the last step that a slide of "linked" to a site has reached, or -1.
-func stepOf(p span.Placement, to string) int {
+func stepOf(p multisite.Placement, to string) int {
 	switch {
 	case slices.Equal(p.Sites["linked"], []string{to}):
 		return 4
@@ -98,8 +98,8 @@ func awaitStep(t *testing.T, s *gustcluster.Site, to string, step int) {
 	must(t, err)
 	defer state.Close()
 	must(t, testbed.Await(ctx, slideSteps()[step], 2*time.Millisecond, func() (bool, error) {
-		spans, err := sitestore.New(state).Spans(ctx)
-		return len(spans) == 1 && stepOf(spans[0].Plan.Placement, to) >= step, err
+		records, err := sitestore.New(state).Topologies(ctx)
+		return len(records) == 1 && stepOf(records[0].Plan.Placement, to) >= step, err
 	}))
 }
 

@@ -19,8 +19,8 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/compat-tests/internal/ledger"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -163,7 +163,7 @@ func TestStateOfAWindowSlidesAndFailsOver(t *testing.T) {
 		now := time.Now().UnixMilli()
 		poll().Check(t, "no tuple to wait", func() (bool, error) {
 			r, err := sitestore.New(state).Report(ctx)
-			return r.Time > now && !slices.ContainsFunc(r.Flows, func(f span.Flow) bool { return f.Waiting > 0 }), err
+			return r.Time > now && !slices.ContainsFunc(r.Flows, func(f multisite.Flow) bool { return f.Waiting > 0 }), err
 		})
 		return book
 	}

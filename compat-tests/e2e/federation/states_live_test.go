@@ -98,8 +98,8 @@ func TestTheStandbyEndsTheSlideOfALostHome(t *testing.T) {
 	defer asking.Wait()
 	asking.Go(func() { _, _ = try(t, eu, "slide sums sum --to asia") }) // it fails with its site
 	poll().Check(t, "the standby to hear of the decision", func() (bool, error) {
-		spans, err := sitestore.New(state).Spans(ctx)
-		return len(spans) == 1 && spans[0].Plan.Placement.Decided(), err
+		records, err := sitestore.New(state).Topologies(ctx)
+		return len(records) == 1 && records[0].Plan.Placement.Decided(), err
 	})
 	must(t, eu.Crash())
 	mars.Daemon(gustcluster.Nimbus).Signal(syscall.SIGCONT)
@@ -180,8 +180,8 @@ func TestStateOfAGoBoltSlidesAndFailsOver(t *testing.T) {
 	must(t, err)
 	defer state.Close()
 	poll().Check(t, "a copy inside the site", func() (bool, error) {
-		words, _, err := statestore.New(state).Records(t.Context())
-		return len(words) == 1 && len(slices.Concat(words[0].Config.Copies...)) == int(words[0].Def.Shards), err
+		records, _, err := statestore.New(state).Records(t.Context())
+		return len(records) == 1 && len(slices.Concat(records[0].Config.Copies...)) == int(records[0].Def.Shards), err
 	})
 	workers, err := us.Workers()
 	must(t, err)

@@ -268,10 +268,10 @@ func TestTwoSupervisors(t *testing.T) {
 }
 
 // buildProgram builds the topology in a folder below this one.
-func buildProgram(t *testing.T, folder string) string {
+func buildProgram(t *testing.T, dir string) string {
 	t.Helper()
-	program := filepath.Join(t.TempDir(), folder)
-	harness.Build(t, program, "./"+folder)
+	program := filepath.Join(t.TempDir(), dir)
+	harness.Build(t, program, "./"+dir)
 	return program
 }
 

@@ -65,7 +65,7 @@ func (r *rig) rebalanceDuringMove(s *gustcluster.Site, options storm.RebalanceOp
 		text, err := exec.CommandContext(r.t.Context(), binary, "move", name, "linked", "-c", fmt.Sprint("nimbus.thrift.port=", r.port)).CombinedOutput()
 		outcome <- fmt.Sprint(string(text), err)
 	}()
-	_ = state.WatchAnnouncement(watching, func(a cluster.Announcement) { // it ends with the context
+	_ = state.WatchPendingMigration(watching, func(a cluster.PendingMigration) { // it ends with the context
 		if a.ID != "" {
 			stop()
 		}

@@ -68,7 +68,7 @@ func libs(tb testing.TB) string {
 }
 
 // compile compiles the Java files of this directory and another one against the embedded library, and returns the class path.
-func compile(tb testing.TB, folder string, more ...string) string {
+func compile(tb testing.TB, dir string, more ...string) string {
 	tb.Helper()
 	testbed.NeedJava(tb)
 	testbed.JVMs(tb, 1)
@@ -81,7 +81,7 @@ func compile(tb testing.TB, folder string, more ...string) string {
 	path := strings.Join(append([]string{library, libs(tb)}, more...), ":")
 	classes := tb.TempDir()
 	args := []string{"-J-XX:TieredStopAtLevel=1", "-nowarn", "-d", classes, "-cp", path}
-	for _, sources := range []string{"java", folder} {
+	for _, sources := range []string{"java", dir} {
 		testbed.Input(sources)
 		err := filepath.WalkDir(sources, func(path string, d fs.DirEntry, err error) error {
 			if err == nil && !d.IsDir() && strings.HasSuffix(path, ".java") && !slices.Contains(args, path) {

@@ -83,7 +83,7 @@ func (m *machines) signal(daemon string, signal syscall.Signal) {
 }
 
 // Both workers are moved and then killed in turn: the one with the checkpoint spout and the one without.
-func TestPlannedMovesWithoutCopies(t *testing.T) {
+func TestPlannedMovesWithoutReplicas(t *testing.T) {
 	m := newMovable(t, "gust.state.copies=0")
 	for _, component := range []string{"amounts", "numbers"} {
 		to := m.idle()

@@ -54,13 +54,13 @@ func (m *machines) copied(copies int) {
 		return len(peers) < copies || slices.ContainsFunc(peers, func(p replica.Peer) bool { return !runs[p] })
 	}
 	m.await("all copies", func() bool {
-		words, _, err := statestore.New(state).Records(m.ctx)
-		for _, w := range words {
+		records, _, err := statestore.New(state).Records(m.ctx)
+		for _, w := range records {
 			if !w.Config.Opened || slices.ContainsFunc(w.Config.Copies, lacks) {
 				return false
 			}
 		}
-		return err == nil && len(words) > 0
+		return err == nil && len(records) > 0
 	})
 }
 

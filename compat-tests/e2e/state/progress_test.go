@@ -35,7 +35,7 @@ const (
 // slowRecovery stands for the replication of a large state. An open blocks while the state is fetched, and changes are refused while it
 // is written to disk. The recovery of a state of the component "stalled" stops after its first bytes.
 type slowRecovery struct {
-	shard.Copies
+	shard.Replicator
 
 	store    *shard.Store
 	ready    atomic.Bool
@@ -91,7 +91,7 @@ func serveSlowly(t *testing.T, r *slowRecovery) string {
 		t.Fatal(err)
 	}
 	r.store = m.Store()
-	m.SetCopies(r)
+	m.SetReplicator(r)
 	ended := make(chan error, 1)
 	go func() { ended <- m.Run(t.Context()) }()
 	t.Cleanup(func() {
@@ -116,7 +116,7 @@ func commitFromGo(t *testing.T, socket, component string) error {
 	def := stateapi.Definition{Name: stateapi.Name{Topology: "slow", Component: component}, Tasks: 1, Shards: 32, Encoder: "bytes"}
 	s, err := client.Open(t.Context(), client.Config{Socket: socket, Wait: clientWait}, def)
 	if err != nil {
-		if !errors.Is(err, client.ErrAway) {
+		if !errors.Is(err, client.ErrUnreachable) {
 			t.Errorf("%v is no ErrAway", err)
 		}
 		return err

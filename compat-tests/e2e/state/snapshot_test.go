@@ -23,9 +23,9 @@ func (w *writer) learning() bool {
 	state, err := w.site.State(w.ctx)
 	w.must(err)
 	defer state.Close()
-	words, _, err := statestore.New(state).Records(w.ctx)
+	records, _, err := statestore.New(state).Records(w.ctx)
 	w.must(err)
-	return len(slices.Concat(words[0].Config.Learners...)) > 0
+	return len(slices.Concat(records[0].Config.Learners...)) > 0
 }
 
 // Machines that join get their share over a slow link. The first victim comes back with its half-written files, the second never.

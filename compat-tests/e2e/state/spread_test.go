@@ -64,10 +64,10 @@ func TestLargeStatesOfOneWorkerGoToTwoMachines(t *testing.T) {
 	state, err := w.site.State(w.ctx)
 	w.must(err)
 	defer state.Close()
-	words, _, err := statestore.New(state).Records(w.ctx)
+	records, _, err := statestore.New(state).Records(w.ctx)
 	w.must(err)
 	// A further state for each of the two tasks of "ids", as a window would have.
-	large := stateapi.Definition{Name: words[0].Def.Name, Tasks: 2, Shards: 8, Encoder: "bytes"}
+	large := stateapi.Definition{Name: records[0].Def.Name, Tasks: 2, Shards: 8, Encoder: "bytes"}
 	large.Component = "ids/large"
 	for large.Task = range large.Tasks {
 		w.state, err = client.Open(w.ctx, client.Config{Socket: filepath.Join(w.memory(owner), "state.sock"), Wait: time.Minute}, large)

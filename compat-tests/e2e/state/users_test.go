@@ -222,8 +222,8 @@ func TestGoWorkersOfTwoUsers(t *testing.T) {
 	s.commits(workers)
 	s.apart(workers[0], "daemon", "nobody")
 	s.apart(workers[1], "nobody", "daemon")
-	folder := localstate.Layout{Local: workers[0].Local}.Worker(workers[0].ID)
-	noFault(t, s.open("daemon", folder+"/words", os.O_RDONLY))
+	dir := localstate.Layout{Local: workers[0].Local}.Worker(workers[0].ID)
+	noFault(t, s.open("daemon", dir+"/words", os.O_RDONLY))
 
 	s.site.Daemon("one").Kill()
 	noFault(t, s.site.StartDaemon(s.ctx, "one"))
@@ -234,7 +234,7 @@ func TestGoWorkersOfTwoUsers(t *testing.T) {
 	}
 	noFault(t, s.site.KillTopology(s.ctx, "user-daemon"))
 	s.await("the worker's folder to go", func() bool {
-		_, err := os.Stat(folder)
+		_, err := os.Stat(dir)
 		return errors.Is(err, fs.ErrNotExist)
 	})
 	if out, err := s.submitAs("user-unknown", program); err != nil {

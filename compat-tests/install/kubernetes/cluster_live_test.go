@@ -71,7 +71,7 @@ func (c *cluster) run(script string) string {
 
 // watchCopies fails the test if one of these Nimbuses gives up a copy of a state.
 func (c *cluster) watchCopies(pods ...string) {
-	breaches := c.WatchCopies(c.t.Context(), pods...)
+	breaches := c.WatchReplicaSafety(c.t.Context(), pods...)
 	c.t.Cleanup(func() { check(c.t, breaches()) })
 }
 

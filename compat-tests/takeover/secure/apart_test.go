@@ -81,7 +81,7 @@ func (c *cluster) filesApart(w worker, owner string) {
 	}
 	for _, dir := range []string{
 		layout.Worker(w.id), layout.Topology(w.topologyID), layout.UserFiles(owner), c.logs(w),
-		c.path("local", "blobs"), c.path("local", "nimbus"), c.path("local", "state"), server.MemoryFolder(c.path("local", "state")),
+		c.path("local", "blobs"), c.path("local", "nimbus"), c.path("local", "state"), server.MemoryDir(c.path("local", "state")),
 	} {
 		must(c.t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 			if err == nil && entry.Type().IsRegular() && open(otherThan(owner), path, os.O_RDONLY) == nil {

@@ -201,7 +201,7 @@ func (c *cluster) stop() {
 			}
 		}
 	}
-	must(c.t, testbed.Sweep(c.dir), os.RemoveAll(server.MemoryFolder(c.path("local", "state"))))
+	must(c.t, testbed.Sweep(c.dir), os.RemoveAll(server.MemoryDir(c.path("local", "state"))))
 }
 
 // as returns a command line that runs as a user of the machine.

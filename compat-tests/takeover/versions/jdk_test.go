@@ -26,7 +26,7 @@ func jdks(t *testing.T) map[string]string {
 	for _, feature := range []string{"21", "25"} {
 		testbed.NeedPart(t, "build/jre-"+feature, "make jres")
 	}
-	folders, err := filepath.Glob("/usr/lib/jvm/*")
+	dirs, err := filepath.Glob("/usr/lib/jvm/*")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,20 +35,20 @@ func jdks(t *testing.T) map[string]string {
 		t.Fatal(err)
 	}
 	for _, feature := range supported {
-		folders = append(folders, filepath.Join(root, "build", "jre-"+feature))
+		dirs = append(dirs, filepath.Join(root, "build", "jre-"+feature))
 	}
 	if named := os.Getenv("JAVA_HOME"); named != "" {
-		folders = append(folders, named)
+		dirs = append(dirs, named)
 	}
 	version := regexp.MustCompile(`(?m)^JAVA_VERSION="(\d+)`)
 	found := map[string]string{}
-	for _, folder := range folders {
-		text, err := os.ReadFile(filepath.Join(folder, "release"))
+	for _, dir := range dirs {
+		text, err := os.ReadFile(filepath.Join(dir, "release"))
 		if err != nil {
 			continue // no JDK, or one that does not say what it is
 		}
 		if m := version.FindSubmatch(text); m != nil {
-			found[string(m[1])] = folder
+			found[string(m[1])] = dir
 		}
 	}
 	return found

@@ -64,7 +64,7 @@ func (f *Form) Marshal(v reflect.Value) ([]byte, error) {
 		data, err = marshal(f.opened, v)
 	}
 	if err == nil && hasOldTime(data) {
-		data = mendOffsets(data, f.of, v)
+		data = repairOffsets(data, f.of, v)
 	}
 	// The library writes this escape for an invalid byte, but not for the character itself.
 	if err == nil && bytes.Contains(data, []byte(`\ufffd`)) {

@@ -40,8 +40,8 @@ func hasOldTime(data []byte) bool {
 	return false
 }
 
-// mendOffsets writes the times whose offsets have seconds in UTC. RFC 3339 has no such offset, and the library drops the seconds.
-func mendOffsets(data []byte, t *gotype.Type, v reflect.Value) []byte {
+// repairOffsets writes the times whose offsets have seconds in UTC. RFC 3339 has no such offset, and the library drops the seconds.
+func repairOffsets(data []byte, t *gotype.Type, v reflect.Value) []byte {
 	textOf := func(at time.Time) []byte { return strconv.AppendQuote(nil, at.Format(time.RFC3339Nano)) }
 	_ = walk(t, v, func(_ *gotype.Type, v reflect.Value) error { // The function never fails.
 		if !v.CanInterface() {

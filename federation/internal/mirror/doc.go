@@ -3,7 +3,7 @@
 // Package mirror keeps the data of a site's active gateway on the disks of its standbys. Storm has no equivalent.
 //
 // The data consists of items: tuple buffers, named streams and remote replicas. This package decides when an acknowledgement
-// waits for a standby (item.go), and ships the journals of the first two kinds (log_source.go, logs.go). Package depot sends its
+// waits for a standby (item.go), and ships the journals of the first two kinds (log_source.go, logs.go). Package remotereplica sends its
 // replicas with the stream that it uses between sites.
 //
 // A standby dials the active gateway, which then opens one multiplexed stream for each item (set.go, standby.go). Each pair of an

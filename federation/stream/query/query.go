@@ -53,8 +53,8 @@ func noField(name string, s Schema) error {
 // fields.
 func (q Query) Start(d Definition, granted []string, from int64) (*Run, error) {
 	switch {
-	case len(q.Fields) > MostColumns || len(q.Where) > maxFields:
-		return nil, fmt.Errorf("a query has at most %d fields and %d conditions", MostColumns, maxFields)
+	case len(q.Fields) > MaxColumns || len(q.Where) > maxFields:
+		return nil, fmt.Errorf("a query has at most %d fields and %d conditions", MaxColumns, maxFields)
 	case q.Sample < 0 || q.Sample > 1:
 		return nil, errors.New("a sample must be a fraction between 0 and 1")
 	case q.Window < 0 || q.Window%time.Millisecond != 0:

@@ -33,8 +33,8 @@ const (
 
 const (
 	maxFields = 64
-	// MostColumns bounds the fields of a result.
-	MostColumns = maxFields + 2
+	// MaxColumns bounds the fields of a result.
+	MaxColumns = maxFields + 2
 )
 
 // Field is a column of a stream.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/stateview"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/thrift/extension"
 )
 
@@ -31,8 +31,8 @@ func Sites() extension.Method[struct{}, sitestore.Report] {
 
 // Narrow removes the topologies from a report for which seen returns false.
 func Narrow(report *sitestore.Report, seen func(id string) bool) {
-	report.Flows = slices.DeleteFunc(report.Flows, func(f span.Flow) bool { return !seen(f.Topology) })
-	report.Parts = slices.DeleteFunc(report.Parts, func(p span.Part) bool { return !seen(p.Topology) })
+	report.Flows = slices.DeleteFunc(report.Flows, func(f multisite.Flow) bool { return !seen(f.Topology) })
+	report.Parts = slices.DeleteFunc(report.Parts, func(p multisite.Part) bool { return !seen(p.Topology) })
 	if a := report.Advice; a != nil && a.Slide != nil && !seen(a.Slide.Topology) {
 		a.Slide, a.Why = nil, ""
 	}

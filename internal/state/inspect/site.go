@@ -110,7 +110,7 @@ func Scan() relay.Op[ScanRequest, Found] {
 type Detail struct {
 	wire.Info
 	Node, Host string
-	Copies     *stateview.Copies
+	Copies     *stateview.Replicas
 }
 
 // Outcome is the answer of the operations that ask several supervisors.

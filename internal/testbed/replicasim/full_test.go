@@ -81,7 +81,7 @@ func (w *world) leavesFullPrimary(old replica.Config) bool {
 // within the epoch, so commits wait for room or for the next epoch.
 func (w *world) awaitsDamagedLearner() bool {
 	for i, learners := range w.nimbus.Config.Learners {
-		if slices.ContainsFunc(learners, func(p replica.Peer) bool { return w.node(p).copies[i].damaged }) {
+		if slices.ContainsFunc(learners, func(p replica.Peer) bool { return w.node(p).replicas[i].damaged }) {
 			return true
 		}
 	}

@@ -8,7 +8,7 @@ import "github.com/gust-stream/gust/stateapi/replica"
 
 // attempt is a migration as the target's process knows it. Stage is its progress.
 type attempt struct {
-	replica.Heir
+	replica.MigrationTarget
 	source *server // the primary that feeds it; nil before the first answer
 	asking bool
 }
@@ -17,13 +17,13 @@ type attempt struct {
 func (w *world) inherit(n *node) {
 	a := &n.attempt
 	if h := n.config.Heir; a.Since != h.Since {
-		*a = attempt{Heir: replica.Heir{Since: h.Since, Stage: replica.Failed}}
+		*a = attempt{MigrationTarget: replica.MigrationTarget{Since: h.Since, Stage: replica.Failed}}
 		if now := w.nimbus.visible().Config.Heir; now.Since == h.Since && now.Stage == replica.Copying {
 			a.Stage, n.own = replica.Copying, nil
 		}
 	}
 	if a.Stage != replica.Copying {
-		w.nimbus.report(n, replica.Report{Heir: a.Heir})
+		w.nimbus.report(n, replica.Report{Heir: a.MigrationTarget})
 	}
 	// A real migration has its own connection, so leave gaps for other requests on this link.
 	if a.Stage < replica.Complete && !a.asking && w.oneIn(2) {

@@ -11,13 +11,13 @@ import (
 )
 
 type nimbus struct {
-	replica.Word
+	replica.SetRecord
 	view, decided replica.View              // its current view, and the view of its last decision
 	reports       [maxNodes]*replica.Report // each machine's last
 	wrong         *node                     // taken for dead if it is up, and for alive if it is down
 	suspect       *node                     // unheard, but taken for alive
 	down          bool
-	backup        replica.Word
+	backup        replica.SetRecord
 	replaced      *replaced // nil: the cluster state is the one that this Nimbus has written
 }
 
@@ -26,7 +26,7 @@ func (b *nimbus) begin(w *world, coded bool) {
 	b.view.Home, b.view.Term = w.nodes[0].name, 1
 	b.report(w.nodes[0], replica.Report{Def: stateapi.Definition{Shards: shards}, Wanted: true})
 	b.look(w)
-	b.backup = b.Word
+	b.backup = b.SetRecord
 }
 
 // want simulates a submit that asks for full replicas or for an erasure code.
@@ -65,10 +65,10 @@ func (b *nimbus) look(w *world) {
 	if len(reports) == 0 && b.view.Equal(b.decided) {
 		return
 	}
-	old := b.Word
-	b.Word = w.decide(old, b.view, reports)
+	old := b.SetRecord
+	b.SetRecord = w.decide(old, b.view, reports)
 	b.decided = b.view
-	if err := old.CheckCopies(b.Word, b.view, reports); err != nil && !w.leavesFullPrimary(old.Config) {
+	if err := old.CheckSafety(b.SetRecord, b.view, reports); err != nil && !w.leavesFullPrimary(old.Config) {
 		w.fail("%v: from %+v to %+v", err, old.Config, b.Config)
 	}
 	if old.Config.Next != "" && old.Config.Next == b.Config.Owner {

@@ -12,13 +12,13 @@ type ownDisk struct {
 	state                           // with the last record
 	at     [shards]replica.Position // without it
 	number uint64
-	last   replica.Record
+	last   replica.Change
 	batch  keys
 }
 
 // server is the in-memory state of a primary.
 type server struct {
-	*replica.Owner
+	*replica.Primary
 	transfers []*transfer
 }
 
@@ -26,7 +26,7 @@ type server struct {
 func (n *node) serve() {
 	if n.server == nil || n.server.Fenced() {
 		n.synced = nil
-		n.server = &server{Owner: replica.NewOwner(n.own.at[:], n.own.number, n.own.last)}
+		n.server = &server{Primary: replica.NewPrimary(n.own.at[:], n.own.number, n.own.last)}
 	}
 	c := &n.config
 	n.server.Code(c.Data)
@@ -103,7 +103,7 @@ func (w *world) sync(n *node, s *server, y replica.Sync) {
 			return func() { s.Lost(y.To) }
 		}
 		w.hears(to, record)
-		c := &to.copies[y.Shard]
+		c := &to.replicas[y.Shard]
 		verdict, effect := c.Sync(y.Epoch, y.Position, y.Current)
 		c.take(effect, 0, keys{})
 		w.tell("%d syncs shard %d at %d: verdict %d", n.id, y.Shard, to.id, verdict)
@@ -130,7 +130,7 @@ func (w *world) append(n *node, s *server, x replica.Send) {
 		if to.full {
 			return func() { s.Lost(x.To) }
 		}
-		c := &to.copies[x.Shard]
+		c := &to.replicas[x.Shard]
 		verdict, effect := c.Append(x.Epoch, x.Record, x.Previous)
 		c.take(effect, x.Record.Kind, part)
 		w.tell("%d appends to shard %d at %d: verdict %d", n.id, x.Shard, to.id, verdict)

@@ -12,21 +12,21 @@ import (
 
 // replaced is a cluster state that was wiped or restored, until every machine has answered the survey.
 type replaced struct {
-	record   replica.Word // what machines read meanwhile
+	record   replica.SetRecord // what machines read meanwhile
 	answered [maxNodes]bool
 }
 
-// visible is the record in the cluster state. During a survey the embedded Word is still the one that was lost, and no machine may read it.
-func (b *nimbus) visible() replica.Word {
+// visible is the record in the cluster state. During a survey the embedded SetRecord is still the one that was lost, and no machine may read it.
+func (b *nimbus) visible() replica.SetRecord {
 	if b.replaced != nil {
 		return b.replaced.record
 	}
-	return b.Word
+	return b.SetRecord
 }
 
 // admit stores a record that covers the machine's data, and reports whether the machine may act on it.
-func (n *node) admit(w replica.Word) bool {
-	if !w.Exists() || n.record != nil && w.Judge(n.record.Config.Stamp()) != replica.Covered {
+func (n *node) admit(w replica.SetRecord) bool {
+	if !w.Exists() || n.record != nil && w.Classify(n.record.Config.Stamp()) != replica.Covered {
 		return false
 	}
 	n.record = &w
@@ -34,7 +34,7 @@ func (n *node) admit(w replica.Word) bool {
 }
 
 // hears checks a peer's record on a replica host. An older record is left for the shards' epochs to reject.
-func (w *world) hears(n *node, record *replica.Word) {
+func (w *world) hears(n *node, record *replica.SetRecord) {
 	if !n.admit(*record) && !n.record.Supersedes(*record) {
 		w.fail("%d has %+v and is shown another history: %+v", n.id, n.record.Config, record.Config)
 	}
@@ -71,11 +71,11 @@ func (w *world) survey() (claims []replica.Claim, done bool) {
 	for _, n := range w.nodes {
 		r.answered[n.id] = r.answered[n.id] || n.up
 		done = done && (n.gone || r.answered[n.id])
-		if n.gone || n.record == nil || r.record.Judge(n.record.Config.Stamp()) != replica.Unaccounted {
+		if n.gone || n.record == nil || r.record.Classify(n.record.Config.Stamp()) != replica.Unaccounted {
 			continue
 		}
 		c := replica.Claim{Def: n.record.Def, From: n.name, Stamp: n.record.Config.Stamp(), Record: n.record, Primary: n.own != nil}
-		for _, held := range n.copies {
+		for _, held := range n.replicas {
 			if held.Complete {
 				c.Replica, c.Epoch = true, max(c.Epoch, held.Epoch)
 			}
@@ -98,5 +98,5 @@ func (b *nimbus) rebuild(w *world) {
 		return
 	}
 	w.tell("nimbus rebuilds %+v", next.Config)
-	b.Word, b.backup, b.decided, b.replaced = next, next, replica.View{}, nil
+	b.SetRecord, b.backup, b.decided, b.replaced = next, next, replica.View{}, nil
 }

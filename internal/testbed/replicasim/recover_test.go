@@ -11,7 +11,7 @@ import (
 )
 
 // offered are replicas of a shard by machine, nil where none was read.
-type offered [maxNodes]*diskCopy
+type offered [maxNodes]*diskReplica
 
 // recovery is a new primary's recovery in progress.
 type recovery struct {
@@ -33,7 +33,7 @@ func (w *world) recover(n *node, r *recovery) {
 		w.nimbus.report(n, replica.Report{HasState: true})
 		return
 	}
-	var found [shards]diskCopy
+	var found [shards]diskReplica
 	epoch, enough, unsound := n.config.Epoch, true, map[int][]replica.Peer{}
 	for shard, sources := range n.config.Sources {
 		if found[shard] = w.gather(r.offers[shard]); found[shard].Complete {
@@ -48,8 +48,8 @@ func (w *world) recover(n *node, r *recovery) {
 		from, record := w.node(sources[w.rng.IntN(len(sources))]), n.sent
 		w.call(n, from, func() func() {
 			w.hears(from, record)
-			sealed := from.copies[shard].Seal(epoch)
-			c := from.copies[shard]
+			sealed := from.replicas[shard].Seal(epoch)
+			c := from.replicas[shard]
 			w.tell("%d reads shard %d at %d: %v", n.id, shard, from.id, sealed)
 			return func() {
 				if sealed {
@@ -74,18 +74,18 @@ func (w *world) recover(n *node, r *recovery) {
 }
 
 // gather rebuilds a shard in a random one of the possible ways. The result is not Complete if there is none.
-func (w *world) gather(copies offered) diskCopy {
+func (w *world) gather(replicas offered) diskReplica {
 	offers := make([]replica.Offer, 0, maxNodes)
-	for i, c := range copies {
+	for i, c := range replicas {
 		if c != nil {
-			offers = append(offers, replica.Offer{From: w.nodes[i].name, Copy: c.Copy, Shelf: c.Shelf})
+			offers = append(offers, replica.Offer{From: w.nodes[i].name, Copy: c.Replica, Shelf: c.Shelf})
 		}
 	}
-	ways := replica.Ways(offers)
-	if len(ways) == 0 {
-		return diskCopy{}
+	paths := replica.RecoveryPaths(offers)
+	if len(paths) == 0 {
+		return diskReplica{}
 	}
-	c := *copies[w.node(ways[w.rng.IntN(len(ways))].From).id]
+	c := *replicas[w.node(paths[w.rng.IntN(len(paths))].From).id]
 	if c.Stripe.Coded() {
 		pieces := map[int]bool{}
 		for _, o := range offers {
@@ -103,12 +103,12 @@ func (w *world) gather(copies offered) diskCopy {
 }
 
 // resolve returns the disk that a new primary builds from one replica of each shard.
-func (w *world) resolve(found *[shards]diskCopy) *ownDisk {
-	var copies [shards]replica.Copy
+func (w *world) resolve(found *[shards]diskReplica) *ownDisk {
+	var replicas [shards]replica.Replica
 	for i := range found {
-		copies[i] = found[i].Copy
+		replicas[i] = found[i].Replica
 	}
-	d, err := replica.Resolve(copies[:])
+	d, err := replica.Resolve(replicas[:])
 	if err != nil {
 		w.fail("resolve: %v", err)
 		return &ownDisk{}
@@ -132,7 +132,7 @@ func (w *world) audit() {
 	if w.nimbus.replaced != nil {
 		return
 	}
-	var found [shards]diskCopy
+	var found [shards]diskReplica
 	need := max(w.nimbus.Config.Need, 1)
 	for shard := range shards {
 		counted, chosen := w.counted(shard), offered{}
@@ -141,7 +141,7 @@ func (w *world) audit() {
 		}
 		w.rng.Shuffle(len(counted), func(i, j int) { counted[i], counted[j] = counted[j], counted[i] })
 		for _, p := range counted[:need] {
-			chosen[w.node(p).id] = &w.node(p).copies[shard]
+			chosen[w.node(p).id] = &w.node(p).replicas[shard]
 		}
 		if found[shard] = w.gather(chosen); !found[shard].Complete {
 			w.fail("shard %d cannot be made of the copies on %v", shard, counted[:need])
@@ -158,7 +158,7 @@ func (w *world) counted(shard int) []replica.Peer {
 	if !c.Opened {
 		peers = c.Sources[shard]
 	}
-	return slices.DeleteFunc(slices.Clone(peers), func(p replica.Peer) bool { return w.node(p).gone || w.node(p).copies[shard].damaged })
+	return slices.DeleteFunc(slices.Clone(peers), func(p replica.Peer) bool { return w.node(p).gone || w.node(p).replicas[shard].damaged })
 }
 
 // sourcesAlone reports whether only the sources of a recovery have the state on disk, or are about to.
@@ -171,7 +171,7 @@ func (w *world) sourcesAlone() bool {
 // anyDamage reports whether the record names a damaged replica.
 func (w *world) anyDamage() bool {
 	for i := range shards {
-		if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.copies[i].damaged && w.nimbus.Config.Names(n.name, i) }) {
+		if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.replicas[i].damaged && w.nimbus.Config.Names(n.name, i) }) {
 			return true
 		}
 	}

@@ -31,9 +31,9 @@ func (k keys) of(shard int) (part keys) {
 	return part
 }
 
-// diskCopy is a replica of a shard on a disk.
-type diskCopy struct {
-	replica.Copy
+// diskReplica is a replica of a shard on a disk.
+type diskReplica struct {
+	replica.Replica
 	replica.Shelf
 	keys             keys // the snapshot, unless it is erasure-coded
 	tail             []batch
@@ -48,7 +48,7 @@ type batch struct {
 }
 
 // take applies an Effect to a replica. part is this shard's part of the record, which is of that kind.
-func (c *diskCopy) take(e replica.Effect, kind replica.Kind, part keys) {
+func (c *diskReplica) take(e replica.Effect, kind replica.Kind, part keys) {
 	if e.Writing == replica.Apply {
 		c.tail = append(c.tail, batch{replica.Level{Written: c.Written}, c.writing})
 	}
@@ -70,7 +70,7 @@ func (c *diskCopy) take(e replica.Effect, kind replica.Kind, part keys) {
 }
 
 // merge compacts the tail into the keys, as a replica host does with a full snapshot.
-func (c *diskCopy) merge() {
+func (c *diskReplica) merge() {
 	for _, b := range c.tail {
 		c.keys, c.Floor = c.keys.with(b.keys), c.Floor.With(b.level)
 	}
@@ -80,7 +80,7 @@ func (c *diskCopy) merge() {
 // tidy simulates a replica host that finds a tail too long.
 func (w *world) tidy(n *node) {
 	shard := w.rng.IntN(shards)
-	c, s := &n.copies[shard], w.node(w.nimbus.Config.Owner).server
+	c, s := &n.replicas[shard], w.node(w.nimbus.Config.Owner).server
 	if !c.Stripe.Coded() {
 		c.merge()
 	} else if s != nil {
@@ -94,10 +94,10 @@ func (w *world) forget(n *node) {
 	if !n.up || !n.admit(record) {
 		return
 	}
-	for i := range n.copies {
-		if c := &n.copies[i]; c.Complete && !record.Config.Names(n.name, i) {
+	for i := range n.replicas {
+		if c := &n.replicas[i]; c.Complete && !record.Config.Names(n.name, i) {
 			w.tell("%d forgets its copy of shard %d", n.id, i)
-			*c = diskCopy{Copy: replica.Copy{Epoch: c.Epoch}}
+			*c = diskReplica{Replica: replica.Replica{Epoch: c.Epoch}}
 		}
 	}
 }
@@ -107,8 +107,8 @@ func (w *world) damage(n *node) {
 	w.tell("the copies of %d are damaged", n.id)
 	w.seen["damaged keepers"]++
 	w.crash(n, false)
-	for i, c := range n.copies {
-		n.copies[i] = diskCopy{Copy: replica.Copy{Epoch: c.Epoch}, Shelf: replica.Shelf{Pieces: c.Pieces}, damaged: true}
+	for i, c := range n.replicas {
+		n.replicas[i] = diskReplica{Replica: replica.Replica{Epoch: c.Epoch}, Shelf: replica.Shelf{Pieces: c.Pieces}, damaged: true}
 	}
 	w.restart(n)
 }

@@ -71,7 +71,7 @@ func TestSchedulesWithEarlyWrites(t *testing.T) {
 
 // run plays one schedule. Fault-free periods let rounds and migrations progress before the next faults. Half of the
 // schedules end by losing as many machines as the replicas tolerate, the primary first.
-func run(seed uint64, telling bool) *world { return play(seed, telling, replica.Word.Decide) }
+func run(seed uint64, telling bool) *world { return play(seed, telling, replica.SetRecord.Decide) }
 
 func play(seed uint64, telling bool, decide decision) *world {
 	coded, moves := seed%2 == 0, seed%3 != 0
@@ -170,7 +170,7 @@ func (w *world) chaos() {
 	case p < 65:
 		w.tidy(n)
 	case p < 66 && b.replaced == nil:
-		b.backup = b.Word
+		b.backup = b.SetRecord
 	case p < 68 && w.replacing:
 		w.replace(p == 66)
 	case p >= 390:

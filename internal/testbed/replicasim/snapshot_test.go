@@ -16,7 +16,7 @@ type transfer struct {
 	replica.Round
 	keys, pending keys
 	exported      bool
-	under         replica.Record // at the end of the export
+	under         replica.Change // at the end of the export
 	open          int            // requests without an answer
 	over          bool           // no more are sent
 }
@@ -65,7 +65,7 @@ func (w *world) transfer(n *node, s *server) {
 }
 
 // ask sends a request of a transfer, which ends if it fails.
-func (w *world) ask(n *node, t *transfer, p replica.Peer, what string, do func(*diskCopy) bool) {
+func (w *world) ask(n *node, t *transfer, p replica.Peer, what string, do func(*diskReplica) bool) {
 	s, to, last := n.server, w.node(p), t.over
 	t.open++
 	failed := func() {
@@ -73,7 +73,7 @@ func (w *world) ask(n *node, t *transfer, p replica.Peer, what string, do func(*
 		s.Lost(p)
 	}
 	w.call(n, to, func() func() {
-		if to.full || !do(&to.copies[t.Shard]) {
+		if to.full || !do(&to.replicas[t.Shard]) {
 			return failed
 		}
 		w.tell("%d %s shard %d at %d", n.id, what, t.Shard, to.id)
@@ -95,7 +95,7 @@ func (w *world) stage(n *node, t *transfer) {
 	t.exported, t.under = true, n.server.Current()
 	for i, p := range t.Peers {
 		w.snapshots[t.Stripe.ID-1] = t.keys
-		w.ask(n, t, p, "stages", func(c *diskCopy) bool {
+		w.ask(n, t, p, "stages", func(c *diskReplica) bool {
 			c.Seal(t.Epoch)
 			c.Stage(t.Piece(i))
 			return true
@@ -105,10 +105,10 @@ func (w *world) stage(n *node, t *transfer) {
 
 func (w *world) install(n *node, t *transfer) {
 	epoch := n.config.Epoch
-	w.ask(n, t, t.Gaps[0], "installs", func(c *diskCopy) bool {
+	w.ask(n, t, t.Gaps[0], "installs", func(c *diskReplica) bool {
 		ok := c.Install(epoch, t.At)
 		if ok {
-			*c = diskCopy{Copy: c.Copy, Shelf: replica.Shelf{Floor: t.At.Level()}, keys: t.keys, pending: t.pending}
+			*c = diskReplica{Replica: c.Replica, Shelf: replica.Shelf{Floor: t.At.Level()}, keys: t.keys, pending: t.pending}
 		}
 		return ok
 	})
@@ -117,12 +117,12 @@ func (w *world) install(n *node, t *transfer) {
 func (w *world) anchor(n *node, t *transfer) {
 	epoch := n.config.Epoch
 	for _, p := range t.Peers {
-		w.ask(n, t, p, "anchors", func(c *diskCopy) bool {
+		w.ask(n, t, p, "anchors", func(c *diskReplica) bool {
 			if _, ok := c.Piece(t.Stripe.ID); !ok || !c.Seal(epoch) {
 				return false
 			}
 			if slices.Contains(t.Gaps, p) {
-				*c = diskCopy{Shelf: replica.Shelf{Pieces: c.Pieces}, pending: t.pending}
+				*c = diskReplica{Shelf: replica.Shelf{Pieces: c.Pieces}, pending: t.pending}
 				c.Install(epoch, t.At)
 			}
 			if !c.Complete {

@@ -49,20 +49,20 @@ type message struct {
 
 // node is a machine: a disk that survives its processes, and a state server's memory that does not.
 type node struct {
-	id     int
-	name   replica.Peer
-	up     bool // the process runs
-	gone   bool // the machine will not come back
-	full   bool // its disk takes no more changes or snapshots of replicas
-	copies [shards]diskCopy
-	own    *ownDisk
-	record *replica.Word // the last one that it acted on
+	id       int
+	name     replica.Peer
+	up       bool // the process runs
+	gone     bool // the machine will not come back
+	full     bool // its disk takes no more changes or snapshots of replicas
+	replicas [shards]diskReplica
+	own      *ownDisk
+	record   *replica.SetRecord // the last one that it acted on
 	memory
 }
 
 type memory struct {
-	config   replica.Config // the newest that it has read
-	sent     *replica.Word  // that config is part of
+	config   replica.Config     // the newest that it has read
+	sent     *replica.SetRecord // that config is part of
 	server   *server
 	recovery *recovery
 	attempt  attempt

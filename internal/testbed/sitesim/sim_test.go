@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -112,15 +112,15 @@ func TestLoadGoesToTheCheaperNeighbourWithoutOverloadingIt(t *testing.T) {
 }
 
 // shake causes a random event at each tick, and returns the order that should prevail for each topology that got one.
-func (w *world) shake(d time.Duration) map[string]span.Order {
-	last := map[string]span.Order{}
+func (w *world) shake(d time.Duration) map[string]multisite.Order {
+	last := map[string]multisite.Order{}
 	for end := w.now + d; w.now < end; w.run(tick) {
 		i := w.random.IntN(len(w.sites))
 		s := w.at(i)
-		if len(s.spans) == 0 {
+		if len(s.records) == 0 {
 			continue
 		}
-		switch own, roll := &s.spans[w.random.IntN(len(s.spans))], w.random.IntN(100); {
+		switch own, roll := &s.records[w.random.IntN(len(s.records))], w.random.IntN(100); {
 		case roll < 4:
 			w.partition(i, 1+w.random.IntN(reach))
 		case roll < 10:
@@ -134,7 +134,7 @@ func (w *world) shake(d time.Duration) map[string]span.Order {
 				s.lose(placed[w.random.IntN(len(placed))].Slot.Node)
 			}
 		case !own.Ended:
-			o := span.Order{Site: s.name, Active: roll%2 == 0}
+			o := multisite.Order{Site: s.name, Active: roll%2 == 0}
 			if roll == 99 {
 				o.Kill = &storm.KillOptions{}
 			}

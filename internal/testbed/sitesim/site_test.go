@@ -12,8 +12,8 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/balance"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/topology"
 )
@@ -34,13 +34,13 @@ type site struct {
 	side  int
 	lines []*line
 
-	peers  map[string]span.Seen
+	peers  map[string]multisite.Seen
 	sees   []string // never changed in place
-	watch  span.Watch
+	watch  multisite.Watch
 	load   balance.Site
 	damper balance.Damper
 
-	spans       []span.Span
+	records     []multisite.Record
 	supervisors []scheduler.Supervisor
 	assigned    map[string][]scheduler.Placement // by topology id
 	// changes counts the changes that its Nimbus has seen, and scheduled is that count at the last scheduler pass.
@@ -48,7 +48,7 @@ type site struct {
 }
 
 func newSite(w *world, name string, supervisors int) *site {
-	s := &site{world: w, name: name, peers: map[string]span.Seen{}, assigned: map[string][]scheduler.Placement{}}
+	s := &site{world: w, name: name, peers: map[string]multisite.Seen{}, assigned: map[string][]scheduler.Placement{}}
 	s.load = balance.Site{Name: name, Peers: s.peers, Config: balance.Config{Cores: threshold, Contracts: map[string]balance.Contract{}}}
 	for i := range supervisors {
 		id := fmt.Sprintf("%s-%d", name, i)
@@ -59,7 +59,7 @@ func newSite(w *world, name string, supervisors int) *site {
 
 // submit starts a word count that counts in another site. Its id is its home's name.
 func (s *site) submit(counting string) {
-	plan := span.Plan{Components: []span.Component{
+	plan := multisite.Plan{Components: []multisite.Component{
 		{ID: topology.BorderID, First: 1, Last: 1},
 		{ID: "__acker", First: 2, Last: 2},
 		{ID: "count", First: firstTask, Last: 10},
@@ -71,47 +71,47 @@ func (s *site) submit(counting string) {
 	if err != nil {
 		s.world.fault("submit in site %s: %v", s.name, err)
 	}
-	s.spans = append(s.spans, span.Span{ID: s.name, Home: s.name, Plan: plan, Order: span.Order{Active: true}})
+	s.records = append(s.records, multisite.Record{ID: s.name, Home: s.name, Plan: plan, Order: multisite.Order{Active: true}})
 	s.place(s.find(s.name), first)
 }
 
 // find returns a topology's record, or nil. The pointer is valid until a record is added or removed.
-func (s *site) find(id string) *span.Span {
-	for i := range s.spans {
-		if s.spans[i].ID == id {
-			return &s.spans[i]
+func (s *site) find(id string) *multisite.Record {
+	for i := range s.records {
+		if s.records[i].ID == id {
+			return &s.records[i]
 		}
 	}
 	return nil
 }
 
 func (s *site) forget(id string) {
-	s.spans = slices.DeleteFunc(s.spans, func(own span.Span) bool { return own.ID == id })
+	s.records = slices.DeleteFunc(s.records, func(own multisite.Record) bool { return own.ID == id })
 }
 
 // tell brings the last answer to a peer up to date.
 func (s *site) tell(peer string, a *answer) {
 	if a.changes != s.changes {
-		a.View, a.changes = span.ViewFor(s.name, peer, s.spans), s.changes
+		a.View, a.changes = multisite.ViewFor(s.name, peer, s.records), s.changes
 	}
-	a.sees, a.Terms = s.sees, span.Terms{Run: true, Standby: s.standby, Spare: s.load.Spare(peer), Price: s.load.Contracts[peer].Price}
+	a.sees, a.Terms = s.sees, multisite.Terms{Run: true, Standby: s.standby, Spare: s.load.Spare(peer), Price: s.load.Contracts[peer].Price}
 }
 
-func (s *site) reconcile(peer *site, theirs span.View) {
-	for _, step := range span.Reconcile(s.name, peer.name, s.spans, theirs, true) {
+func (s *site) reconcile(peer *site, theirs multisite.View) {
+	for _, step := range multisite.Reconcile(s.name, peer.name, s.records, theirs, true) {
 		s.changes++
 		switch own := s.find(step.ID); step.Do {
-		case span.Admit:
+		case multisite.Admit:
 			if share := peer.find(step.ID); share != nil {
-				s.spans = append(s.spans, span.Span{ID: step.ID, Home: peer.name, Plan: share.Plan, Order: span.Order{Active: share.Order.Active}})
+				s.records = append(s.records, multisite.Record{ID: step.ID, Home: peer.name, Plan: share.Plan, Order: multisite.Order{Active: share.Order.Active}})
 			}
-		case span.Follow:
+		case multisite.Follow:
 			if next, ok := own.Follow(s.name, peer.name, step.Placement); ok {
 				s.place(own, next)
 			}
-		case span.Obey:
+		case multisite.Obey:
 			s.obey(own, step.Order)
-		case span.Forget:
+		case multisite.Forget:
 			s.forget(step.ID)
 		default:
 			s.world.fault("site %s cannot %s", s.name, step.Do)
@@ -120,20 +120,20 @@ func (s *site) reconcile(peer *site, theirs span.View) {
 }
 
 // order simulates an operator's command in this site.
-func (s *site) order(own *span.Span, o span.Order) {
+func (s *site) order(own *multisite.Record, o multisite.Order) {
 	o.Number, o.Site = max(own.Order.Number+1, s.world.now.Milliseconds()), s.name
 	s.changes++
 	s.obey(own, o)
 }
 
 // obey applies an order. A kill takes effect without the usual wait.
-func (s *site) obey(own *span.Span, o span.Order) {
+func (s *site) obey(own *multisite.Record, o multisite.Order) {
 	if own.Order, own.Ended = o, o.Kill != nil; own.Ended && own.Home == s.name {
 		s.forget(own.ID)
 	}
 }
 
-func (s *site) place(own *span.Span, p span.Placement) {
+func (s *site) place(own *multisite.Record, p multisite.Placement) {
 	s.changes++
 	own.Plan.Placement = p
 	if err := own.Plan.Check(sites.CheckName); err != nil {
@@ -146,7 +146,7 @@ func (s *site) place(own *span.Span, p span.Placement) {
 	s.world.versions[key] = p
 }
 
-func (s *site) slide(r span.Slide) {
+func (s *site) slide(r multisite.Slide) {
 	own := s.find(r.Topology)
 	next, err := own.Slide(s.name, r)
 	if err != nil {
@@ -160,24 +160,24 @@ func (s *site) slide(r span.Slide) {
 func (s *site) mindAbsence() {
 	s.sees = make([]string, 0, len(s.lines))
 	for _, l := range s.lines {
-		seen := span.Seen{Away: max(0, s.world.now-l.heard-sites.Patience), Terms: l.last.Terms}
+		seen := multisite.Seen{Away: max(0, s.world.now-l.heard-sites.Patience), Terms: l.last.Terms}
 		if seen.Away == 0 {
 			seen.Sees, s.sees = l.last.sees, append(s.sees, l.peer.name)
 		}
 		s.peers[l.peer.name] = seen
 	}
-	for _, r := range s.watch.Failovers(s.name, s.spans, s.peers, s.world.clock(), failover) {
+	for _, r := range s.watch.Failovers(s.name, s.records, s.peers, s.world.clock(), failover) {
 		s.slide(r)
 	}
 }
 
 func (s *site) mindLoad() {
-	s.load.Spans, s.load.Work = slices.Clone(s.spans), nil
-	for _, own := range s.spans {
+	s.load.Spans, s.load.Work = slices.Clone(s.records), nil
+	for _, own := range s.records {
 		if tasks := own.Plan.TasksIn(s.name); !own.Ended {
 			s.load.Work = append(s.load.Work,
-				span.Work{Topology: own.ID, Component: "count", Cores: float64(tasks["count"]) * usualCores},
-				span.Work{Topology: own.ID, Component: "split", Cores: float64(tasks["split"]) * (usualCores + s.world.heat[own.ID])})
+				multisite.Work{Topology: own.ID, Component: "count", Cores: float64(tasks["count"]) * usualCores},
+				multisite.Work{Topology: own.ID, Component: "split", Cores: float64(tasks["split"]) * (usualCores + s.world.heat[own.ID])})
 		}
 	}
 	if advice := s.load.Advise(); s.damper.Due(advice, s.world.clock()) {
@@ -196,7 +196,7 @@ func (s *site) lose(node string) {
 
 func (s *site) pass() {
 	in := scheduler.Input{Now: s.world.clock().Unix(), Supervisors: s.supervisors}
-	for _, own := range s.spans {
+	for _, own := range s.records {
 		if !own.Ended {
 			in.Topologies = append(in.Topologies, s.wish(own))
 		}
@@ -214,7 +214,7 @@ func (s *site) pass() {
 	}
 }
 
-func (s *site) wish(own span.Span) scheduler.Topology {
+func (s *site) wish(own multisite.Record) scheduler.Topology {
 	var all []topology.Executor
 	for _, c := range own.Plan.Components {
 		for task := c.First; task <= c.Last; task++ {

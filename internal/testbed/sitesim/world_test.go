@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/federation/balance"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 )
 
 const (
@@ -36,7 +36,7 @@ type world struct {
 	// heat is the cores that a task of split takes beyond usualCores, by topology id.
 	heat map[string]float64
 	// versions are all placements that a site ever had, by topology id and version.
-	versions map[[2]string]span.Placement
+	versions map[[2]string]multisite.Placement
 	// story logs each slide.
 	story  []string
 	faults []error
@@ -59,7 +59,7 @@ type line struct {
 
 // answer is a view and a heartbeat in one.
 type answer struct {
-	span.View
+	multisite.View
 	changes int
 	sees    []string
 }
@@ -67,7 +67,7 @@ type answer struct {
 // newWorld needs more than 2*reach sites.
 func newWorld(seed uint64, sites, supervisors int) *world {
 	w := &world{
-		random: rand.New(rand.NewPCG(seed, 0)), heat: map[string]float64{}, versions: map[[2]string]span.Placement{},
+		random: rand.New(rand.NewPCG(seed, 0)), heat: map[string]float64{}, versions: map[[2]string]multisite.Placement{},
 	}
 	for i := range sites {
 		w.sites = append(w.sites, newSite(w, fmt.Sprintf("s%d", i), supervisors))
@@ -168,12 +168,12 @@ func (w *world) changes() (sum int) {
 // checkAgreement checks that all sites outside partitions have the same placement and order, and that each task runs in one slot
 // of a live supervisor.
 func (w *world) checkAgreement() {
-	first, running := map[string]span.Span{}, map[string][]int32{}
+	first, running := map[string]multisite.Record{}, map[string][]int32{}
 	for _, s := range w.sites {
 		if s.side != 0 {
 			continue
 		}
-		for _, own := range s.spans {
+		for _, own := range s.records {
 			if other, known := first[own.ID]; !known {
 				first[own.ID] = own
 			} else if !reflect.DeepEqual(own, other) {

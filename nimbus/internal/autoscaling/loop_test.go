@@ -18,9 +18,9 @@ func TestABoltThatHasGotHelperInstancesIsLeftOut(t *testing.T) {
 	merged := map[string]*storm.StreamInfo{topology.MergeStream: {}}
 	user := storm.NewStormTopology()
 	user.Bolts = map[string]*storm.Bolt{
-		"plain":                       {Common: &storm.ComponentCommon{}},
-		"hot":                         {Common: &storm.ComponentCommon{}},
-		"hot" + topology.CopiesSuffix: {Common: &storm.ComponentCommon{JSONConf: new(helper), Streams: merged}},
+		"plain":                        {Common: &storm.ComponentCommon{}},
+		"hot":                          {Common: &storm.ComponentCommon{}},
+		"hot" + topology.HelpersSuffix: {Common: &storm.ComponentCommon{JSONConf: new(helper), Streams: merged}},
 	}
 	updated := &model.Topology{Code: &model.Code{User: user}}
 	states := map[string]autoscale.State{"plain": {}, "hot": {}}

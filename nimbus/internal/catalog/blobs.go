@@ -25,7 +25,7 @@ import (
 // Run creates the blobs' backup copies and trims the store's journal until ctx ends, so that submits do not wait for either.
 func (bc *Catalog) Run(ctx context.Context) error {
 	for {
-		if err := bc.Blobs.MakeSpares(ctx); err != nil && ctx.Err() == nil {
+		if err := bc.Blobs.MakeBackupCopies(ctx); err != nil && ctx.Err() == nil {
 			bc.Log.Warn("cannot create the backup copy of a blob", zap.Error(err))
 		}
 		if err := bc.Blobs.Trim(); err != nil {

@@ -109,7 +109,7 @@ func (e *Log) Run(ctx context.Context) error {
 				return err
 			}
 			waiting = append(waiting, e.take()...)
-			waiting = waiting[max(0, len(waiting)-cluster.MostEvents):]
+			waiting = waiting[max(0, len(waiting)-cluster.MaxEvents):]
 		}
 		_ = clock.Wait(ctx, writePause) // the end of ctx is seen above
 	}

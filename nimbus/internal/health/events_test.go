@@ -25,7 +25,7 @@ func TestACriticalProblemMakesOneEvent(t *testing.T) {
 		site := &problems.Site{Now: time.Unix(0, 0).Add(at), Topologies: []problems.Topology{
 			{Flow: &monitor.Flow{Topology: monitor.Topology{ID: "words-1-1"}}, States: []problems.State{state}},
 		}}
-		hm.recordProblems(hm.problems.Look(site), site.Now)
+		hm.recordProblems(hm.problems.Poll(site), site.Now)
 		for _, e := range log.events {
 			kinds = append(kinds, e.Kind)
 		}

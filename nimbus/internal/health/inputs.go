@@ -103,7 +103,7 @@ func (s *clusterInputs) takeReport(report *sitestore.Report, hasPeers bool) {
 	}
 	for i := range report.Peers {
 		if p := &report.Peers[i]; !p.Up {
-			s.Away = append(s.Away, problems.Away{Site: p.Name, Why: p.Why, Since: time.UnixMilli(p.Since), Rejects: p.Rejects})
+			s.Away = append(s.Away, problems.UnreachableSite{Site: p.Name, Why: p.Why, Since: time.UnixMilli(p.Since), Rejects: p.Rejects})
 		}
 	}
 	if report.ConfFault != "" {
@@ -200,7 +200,7 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 	for i := range snapshot.Flow.Components {
 		snapshot.Flow.Components[i].Error = k.faults[snapshot.Flow.Components[i].ID]
 	}
-	known := rates.Facts{
+	known := rates.Inputs{
 		Now: around.Now, Blocked: map[string]bool{},
 		Limits: func(id string) rates.Limits { return componentLimits(t.Code, id) },
 		Shell:  func(id string) bool { return k.isShell(t.Code, id) },
@@ -237,7 +237,7 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 
 // unreachable reports whether no current statistics arrive from another site.
 func (s *clusterInputs) unreachable(site string) bool {
-	return !s.GatewaySilent.IsZero() || slices.ContainsFunc(s.Away, func(a problems.Away) bool { return a.Site == site })
+	return !s.GatewaySilent.IsZero() || slices.ContainsFunc(s.Away, func(a problems.UnreachableSite) bool { return a.Site == site })
 }
 
 // isShell reports whether a bolt runs in a child process. Finding out means reading a Java object, so the answer is kept.
@@ -352,7 +352,7 @@ func (hm *Monitor) workersOf(t *model.Topology, own *stats.Topology, k *tracked,
 		if len(deaths.Times) >= len(p.Restarts) {
 			p.Restarts, p.LastDeath = deaths.Times, deaths.Why
 		}
-		seen, current := k.meter.Told(w, around.Now)
+		seen, current := k.meter.LastReport(w, around.Now)
 		if !current {
 			p.Mute = model.Later(seen, placed)
 		}

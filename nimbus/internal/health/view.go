@@ -163,7 +163,7 @@ func (hm *Monitor) makeView(ctx context.Context, point bool) (*view, error) {
 	maps.DeleteFunc(hm.topologies, func(id string, _ *tracked) bool { return v.flows[id] == nil })
 	slices.SortFunc(v.overview.Topologies, func(a, b monitor.Topology) int { return cmp.Compare(a.Name, b.Name) })
 	v.marks[""] = monitor.Mark{Status: crc32.ChecksumIEEE(fmt.Append(nil, v.overview.Slots, slices.Sorted(maps.Keys(hm.Model.Supervisors()))))}
-	found := hm.problems.Look(&around.Site)
+	found := hm.problems.Poll(&around.Site)
 	hm.recordProblems(found, around.Now)
 	v.takeProblems(found)
 	v.until = began.Add(viewLife(time.Since(began)))

@@ -45,7 +45,7 @@ const (
 // migration is a migration that has been announced.
 type migration struct {
 	plan
-	announcement cluster.Announcement
+	announcement cluster.PendingMigration
 	// shared is the part that the replication controller reads and updates.
 	shared *model.Migration
 }
@@ -107,7 +107,7 @@ func (mg *Migrator) reserve(m plan) (h *migration, _ error) {
 func (mg *Migrator) newMigration(t *model.Topology, m plan) *migration {
 	free := !t.HasSlot(m.to)
 	after := mg.after(t, m)
-	h := &migration{plan: m, shared: &model.Migration{Before: t, After: after}, announcement: cluster.Announcement{
+	h := &migration{plan: m, shared: &model.Migration{Before: t, After: after}, announcement: cluster.PendingMigration{
 		ID: uuid.NewString(), Topology: t.ID, Executor: m.executors[0],
 		Move: cluster.Move{From: model.PlaceOf(t.Assignment, m.from), To: model.PlaceOf(after.Assignment, m.to), Executors: len(m.executors)},
 	}}
@@ -137,7 +137,7 @@ func (mg *Migrator) after(t *model.Topology, m plan) *model.Topology {
 func (mg *Migrator) announce(ctx context.Context, h *migration) error {
 	mg.mu.Lock()
 	defer mg.mu.Unlock()
-	if err := mg.Store.Announce(ctx, h.announcement); err != nil {
+	if err := mg.Store.PublishMigration(ctx, h.announcement); err != nil {
 		return err
 	}
 	mg.Replication.Wake()
@@ -157,7 +157,7 @@ func (mg *Migrator) withdraw(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, withdrawWithin)
 	defer cancel()
-	if err := mg.Store.WithdrawAnnouncement(ctx); err != nil {
+	if err := mg.Store.WithdrawMigration(ctx); err != nil {
 		mg.Log.Warn("cannot remove the announcement of a migration; the next migration replaces it", zap.Error(err))
 	}
 }
@@ -170,7 +170,7 @@ func (mg *Migrator) WithdrawOrphan(ctx context.Context) error {
 	if mg.current.Load() != nil {
 		return nil
 	}
-	a, err := mg.Store.Announcement(ctx)
+	a, err := mg.Store.PendingMigration(ctx)
 	if err != nil || a.ID == "" {
 		return err
 	}
@@ -178,7 +178,7 @@ func (mg *Migrator) WithdrawOrphan(ctx context.Context) error {
 	if t := mg.Model.ByID(a.Topology); t == nil || model.SlotsByExecutor(t.Assignment)[a.Executor] != target {
 		mg.addEvent(cluster.MoveGivenUp, a, "the nimbus that announced it has stopped")
 	}
-	return mg.Store.WithdrawAnnouncement(ctx)
+	return mg.Store.WithdrawMigration(ctx)
 }
 
 // awaitTarget waits until the states are mirrored and the slot is prepared, or returns the reason why that cannot happen.
@@ -253,7 +253,7 @@ func (mg *Migrator) awaitPrimaries(ctx context.Context, m *model.Migration) (fau
 	}
 }
 
-func (mg *Migrator) addEvent(kind cluster.EventKind, a cluster.Announcement, why string) {
+func (mg *Migrator) addEvent(kind cluster.EventKind, a cluster.PendingMigration, why string) {
 	mg.Events.Add(cluster.Event{Kind: kind, Topology: a.Topology, Executors: a.Move.Executors, Moves: []cluster.Move{a.Move}, Why: why})
 }
 

@@ -93,7 +93,7 @@ func TestTheAssignmentChangesOnlyOnceTheStatesAreMirrored(t *testing.T) {
 			if diff := cmp.Diff(c.events, events.Kinds()); diff != "" {
 				t.Errorf("events (-want +got):\n%s", diff)
 			}
-			if a, err := state.Announcement(t.Context()); err != nil || a.ID != "" || migrator.Current() != nil {
+			if a, err := state.PendingMigration(t.Context()); err != nil || a.ID != "" || migrator.Current() != nil {
 				t.Errorf("the announcement remains: %+v, %v", a, err)
 			}
 		})

@@ -44,12 +44,12 @@ type Deps struct {
 
 // Store is the part of the cluster state that this package uses.
 type Store interface {
-	Announce(ctx context.Context, a cluster.Announcement) error
-	Announcement(ctx context.Context) (cluster.Announcement, error)
+	PublishMigration(ctx context.Context, a cluster.PendingMigration) error
+	PendingMigration(ctx context.Context) (cluster.PendingMigration, error)
 	MoveAnswer(ctx context.Context) (cluster.MoveAnswer, error)
 	SetStragglers(ctx context.Context, events []cluster.Event) error
 	WatchWorkerBeat(ctx context.Context, topologyID, node string, port int64, changed func(*storm.ClusterWorkerHeartbeat)) error
-	WithdrawAnnouncement(ctx context.Context) error
+	WithdrawMigration(ctx context.Context) error
 }
 
 // Detector is what this package needs from package failure.

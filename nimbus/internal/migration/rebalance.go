@@ -32,7 +32,7 @@ func (mg *Migrator) MoveStates(ctx context.Context, before, after *model.Topolog
 		return
 	}
 	defer mg.busy.Unlock()
-	h := &migration{shared: &model.Migration{Before: before, After: after}, announcement: cluster.Announcement{Topology: before.ID}}
+	h := &migration{shared: &model.Migration{Before: before, After: after}, announcement: cluster.PendingMigration{Topology: before.ID}}
 	event := cluster.Event{Kind: cluster.MoveAnnounced, Topology: before.ID, Why: "the topology is being rebalanced"}
 	for _, executors := range leaving {
 		event.Executors += len(executors)

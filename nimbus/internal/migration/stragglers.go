@@ -48,7 +48,7 @@ func (mg *Migrator) watchStragglers(ctx context.Context) error {
 			}
 			continue
 		}
-		found := watch.Look(readings)
+		found := watch.Poll(readings)
 		mg.noteSlow(found, mg.Now())
 		mg.reportStragglers(known, found)
 		if listed || len(found) > 0 {

@@ -19,7 +19,7 @@ const inMemoryProvider = "org.apache.storm.state.InMemoryKeyValueStateProvider"
 
 // CheckAutoscaling returns why a component cannot have up to so many executors.
 func (t *Topology) CheckAutoscaling(defaults config.Conf, id string, most int) error {
-	_, hasHelpers := topology.CopiesOf(t.Code.User, id)
+	_, hasHelpers := topology.HelpersOf(t.Code.User, id)
 	switch {
 	case t.IsDataflow():
 		return errors.New("the tasks of a dataflow already share all cores of their workers; change the number of workers with gust storm rebalance")

@@ -7,7 +7,7 @@ package model
 import (
 	"maps"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -15,7 +15,7 @@ import (
 
 // MultiSite is the stored record of a multi-site topology, as seen from one site.
 type MultiSite struct {
-	span.Span
+	multisite.Record
 	// Here is the name of this site.
 	Here string
 }
@@ -63,7 +63,7 @@ func (t *Topology) allExecutors() []topology.Executor {
 	return t.MultiSite.Plan.Executors(t.Code.Tasks, t.Base.ComponentExecutors)
 }
 
-// SiteAndComponent is span.Plan.SiteAndComponent for any topology.
+// SiteAndComponent is multisite.Plan.SiteAndComponent for any topology.
 func (t *Topology) SiteAndComponent(text string) (site, id string) {
 	if t.MultiSite == nil {
 		return "", text
@@ -80,7 +80,7 @@ func (t *Topology) CompareWithPlacement() {
 }
 
 // SiteOfState returns where the task of a keyed state runs. abroad names the site, or is "" for this one, and stamp identifies the
-// task's placement epoch (see span.Span.Stamp). ok is false if t is nil or the state belongs to none of its tasks.
+// task's placement epoch (see multisite.Record.Stamp). ok is false if t is nil or the state belongs to none of its tasks.
 func (t *Topology) SiteOfState(d stateapi.Definition) (abroad, stamp string, ok bool) {
 	if t == nil || !t.Readable() || t.Name() != d.Topology || t.Code.Submitter() != d.Owner {
 		return "", "", false

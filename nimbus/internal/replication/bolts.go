@@ -19,8 +19,8 @@ func componentWithBolt(state, bolt string, exists func(component string) bool) s
 	return stateapi.ComponentOf(state, func(component string) bool { return component == bolt || exists(component) })
 }
 
-// boltOf returns the Word.Bolt of a state. It replaces a known one only by a longer name, which a new bolt has taken.
-func (s *recordSet) boltOf(w replica.Word) string {
+// boltOf returns the SetRecord.Bolt of a state. It replaces a known one only by a longer name, which a new bolt has taken.
+func (s *recordSet) boltOf(w replica.SetRecord) string {
 	if s.sides == nil || !strings.Contains(w.Def.Component, "/") || w.Def.Encoder == stateapi.DataflowEncoder { // An operator has only one state.
 		return w.Bolt
 	}
@@ -35,7 +35,7 @@ func (s *recordSet) boltOf(w replica.Word) string {
 }
 
 // isLeftBehind reports whether a state belongs to a bolt that its topology no longer has, although another bolt's name is a prefix of it.
-func (s *recordSet) isLeftBehind(w replica.Word) bool {
+func (s *recordSet) isLeftBehind(w replica.SetRecord) bool {
 	if s.sides == nil || w.Bolt == "" {
 		return false
 	}

@@ -30,7 +30,7 @@ func TestTheStateOfARemovedBoltIsNoPartOfAnother(t *testing.T) {
 	var records []statestore.Record
 	for _, component := range []string{"a/b", "a/window"} {
 		c := replica.Config{Epoch: 3, Begun: 1, Owner: "n", Opened: true}
-		records = append(records, statestore.Record{Word: replica.Word{Def: definition(component, 4), Config: c}})
+		records = append(records, statestore.Record{Word: replica.SetRecord{Def: definition(component, 4), Config: c}})
 	}
 	s.load(records, 0, time.Time{})
 	s.applied(s.decide(nil, homeAt("n")))

@@ -21,11 +21,11 @@ import (
 )
 
 // recordOf returns the record of a task, or else what remains of it after its removal.
-func (s *recordSet) recordOf(name stateapi.Name) replica.Word {
+func (s *recordSet) recordOf(name stateapi.Name) replica.SetRecord {
 	if k := s.records[name]; k != nil {
-		return k.Word
+		return k.SetRecord()
 	}
-	return s.removals[name].Word()
+	return s.removals[name].SetRecord()
 }
 
 // conflicts counts, by component, the tasks with claimed data that the confirmed records do not account for.
@@ -116,7 +116,7 @@ func (rc *Controller) reportConflicts(s *recordSet) {
 
 // wasRebuilt reports whether a step has made a record of claimed data.
 func wasRebuilt(step statestore.Update, claims []replica.Claim) bool {
-	return slices.ContainsFunc(step.Old.Rivals(claims), func(c replica.Claim) bool { return step.New.Judge(c.Stamp) == replica.Covered })
+	return slices.ContainsFunc(step.Old.Rivals(claims), func(c replica.Claim) bool { return step.New.Classify(c.Stamp) == replica.Covered })
 }
 
 // dropSettled removes the claims that the records account for, and the claims and removals that are older than the retention time.

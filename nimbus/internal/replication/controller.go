@@ -14,8 +14,8 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -81,7 +81,7 @@ type Sites interface {
 	Report(ctx context.Context) (sitestore.Report, error)
 	HomeUser(ctx context.Context, home, name string) (string, error)
 	SetHomeUser(ctx context.Context, home, name, user string) error
-	SetHoldings(ctx context.Context, holdings []span.Holding) error
+	SetHoldings(ctx context.Context, holdings []multisite.Holding) error
 }
 
 // States is the part of the keyed states' znodes that this package uses.

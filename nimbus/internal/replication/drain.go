@@ -61,7 +61,7 @@ func (e *exodus) markFor(c replica.Config, v replica.View) []replica.Candidate {
 }
 
 // evicts reports whether a state is to leave its drained primary although no migration takes it along. The receiver may be nil.
-func (e *exodus) evicts(w replica.Word) bool {
+func (e *exodus) evicts(w replica.SetRecord) bool {
 	return e != nil && e.drained(string(cmp.Or(w.Config.Former, w.Config.Owner))) && !e.used(&w.Def)
 }
 
@@ -127,7 +127,7 @@ func (s *recordSet) countHoldings(used func(*stateapi.Definition) bool) *model.H
 // canMove reports whether Nimbus decides about a state, its primary is there to send it, and a host has room for it.
 func (s *recordSet) canMove(k *knownRecord) bool {
 	primary := slices.ContainsFunc(s.live, func(c replica.Candidate) bool { return c.Peer == k.Config.Owner })
-	room := !s.exodus.evicts(k.Word) || s.roomyHost(k, s.exodus.mark(s.live, k.Copies)) != "" || !k.Config.Opened && !s.isShort(k.Config.Owner)
+	room := !s.exodus.evicts(k.SetRecord()) || s.roomyHost(k, s.exodus.mark(s.live, k.Copies)) != "" || !k.Config.Opened && !s.isShort(k.Config.Owner)
 	return primary && room && len(k.Missing) == 0 && len(s.claims[k.Def.Name]) == 0 && !s.parked[k.Def.Name]
 }
 

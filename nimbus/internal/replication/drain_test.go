@@ -46,7 +46,7 @@ func TestTheOnlyHostThatStaysGetsTheReplicaOfAPrimaryThatStops(t *testing.T) {
 	t.Parallel()
 	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
 	s := newRecordSet()
-	s.load([]statestore.Record{{Word: replica.Word{Def: def, Copies: 1, Config: replica.Config{
+	s.load([]statestore.Record{{Word: replica.SetRecord{Def: def, Copies: 1, Config: replica.Config{
 		Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Joining: [][]replica.Peer{nil}, Learners: [][]replica.Peer{nil},
 	}}}}, 0, time.Time{})
 	s.live = []replica.Candidate{{Peer: "a"}, {Peer: "b"}, {Peer: "c"}}
@@ -66,7 +66,7 @@ func TestAReplicaLeavesADrainedHostOnlyWhenItsSuccessorIsComplete(t *testing.T) 
 	t.Parallel()
 	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
 	s := newRecordSet()
-	s.load([]statestore.Record{{Word: replica.Word{Def: def, Copies: 1, Config: replica.Config{
+	s.load([]statestore.Record{{Word: replica.SetRecord{Def: def, Copies: 1, Config: replica.Config{
 		Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Joining: [][]replica.Peer{nil}, Learners: [][]replica.Peer{nil},
 	}}}}, 0, time.Time{})
 	round := func(live ...replica.Peer) (onB int, c replica.Config) {
@@ -110,7 +110,7 @@ func TestAStateInOneFailureDomainImprovesWhileItsReplicaMovesOut(t *testing.T) {
 	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
 	for domain, want := range map[string]bool{"n1": true, "n3": false} {
 		s := newRecordSet()
-		s.load([]statestore.Record{{Word: replica.Word{Def: def, Copies: 1, Config: replica.Config{
+		s.load([]statestore.Record{{Word: replica.SetRecord{Def: def, Copies: 1, Config: replica.Config{
 			Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Joining: [][]replica.Peer{nil}, Learners: [][]replica.Peer{{"c"}},
 		}}}}, 0, time.Time{})
 		s.live = []replica.Candidate{{Peer: "a", Domain: "n1"}, {Peer: "b", Domain: domain}, {Peer: "c", Domain: "n2"}}

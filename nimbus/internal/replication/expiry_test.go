@@ -28,7 +28,7 @@ func TestTheStateOfATaskWithoutASlotDoesNotExpire(t *testing.T) {
 	} {
 		s := newRecordSet()
 		s.wanted = func(d *stateapi.Definition) bool { return hasTask(c.t, d) }
-		w := replica.Word{Def: stateapi.Definition{Name: stateapi.Name{Component: c.component}, Shards: 1}, Config: replica.Config{Epoch: 2, Owner: "a", Opened: true}}
+		w := replica.SetRecord{Def: stateapi.Definition{Name: stateapi.Name{Component: c.component}, Shards: 1}, Config: replica.Config{Epoch: 2, Owner: "a", Opened: true}}
 		report := statestore.Report{Report: replica.Report{From: "a", Epoch: 2, Gone: true, Expired: c.expired}}
 		if next := s.nextRecord(w, replica.View{}, []statestore.Report{report}, false); next.Exists() != c.stays {
 			t.Errorf("%s: %+v", name, next.Config)

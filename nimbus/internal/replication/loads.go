@@ -71,7 +71,7 @@ func (rc *Controller) applyLoads(ctx context.Context, s *recordSet) error {
 			"the keyed state of %s of topology %s was imported or rescaled", countTasks(len(load.States)), load.Topology,
 		)})
 		if why := unreplicated(load, len(s.live)); why != "" {
-			rc.Events.Add(cluster.Event{Kind: cluster.FewCopies, Why: why})
+			rc.Events.Add(cluster.Event{Kind: cluster.FewReplicas, Why: why})
 		}
 	}
 	rc.loads.cleared.Store(doubts + 1)
@@ -89,19 +89,19 @@ func unreplicated(load statestore.Load, supervisors int) string {
 
 // loadSteps returns the updates of a load that have not been stored yet.
 func (s *recordSet) loadSteps(load statestore.Load) (steps []statestore.Update) {
-	add := func(def stateapi.Definition, next func(replica.Word, replica.View) replica.Word) {
+	add := func(def stateapi.Definition, next func(replica.SetRecord, replica.View) replica.SetRecord) {
 		s.ensureRecord(def)
 		k := s.records[def.Name]
-		w := next(k.Word, replica.View{
+		w := next(k.SetRecord(), replica.View{
 			Live: s.live, After: s.after, Term: s.survey.term, Mixed: s.survey.mixed, Claims: s.claims[def.Name], Copies: k.Copies, Data: k.Data,
 		})
-		if !w.Same(k.Word) {
+		if !w.Same(k.SetRecord()) {
 			k.next = replica.View{} // so that the next round decides on the new record
-			steps = append(steps, statestore.Update{Old: k.Record, New: w, Tell: w.Concerns(k.Word)})
+			steps = append(steps, statestore.Update{Old: k.Record, New: w, Tell: w.Concerns(k.SetRecord())})
 		}
 	}
 	for i, state := range load.States {
-		add(state.Def, func(w replica.Word, v replica.View) replica.Word {
+		add(state.Def, func(w replica.SetRecord, v replica.View) replica.SetRecord {
 			if w.Config.Load == load.ID {
 				return w
 			}
@@ -113,7 +113,7 @@ func (s *recordSet) loadSteps(load statestore.Load) (steps []statestore.Update) 
 		})
 	}
 	for _, name := range load.Remove {
-		add(stateapi.Definition{Name: name}, func(w replica.Word, v replica.View) replica.Word { return s.nextRecord(w, v, nil, true) })
+		add(stateapi.Definition{Name: name}, func(w replica.SetRecord, v replica.View) replica.SetRecord { return s.nextRecord(w, v, nil, true) })
 	}
 	return steps
 }

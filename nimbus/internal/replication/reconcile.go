@@ -242,7 +242,7 @@ func (rc *Controller) reportSteps(steps []statestore.Update, claims map[stateapi
 		switch {
 		case wasRebuilt(step, claims[step.New.Def.Name]):
 			topology.rebuilt++
-		case next.Owner == "" || old.Owner == "" || step.New.Judge(old.Stamp()) == replica.Discarded:
+		case next.Owner == "" || old.Owner == "" || step.New.Classify(old.Stamp()) == replica.Discarded:
 		case next.Begun != old.Begun:
 			topology.begun++
 		case next.Owner != old.Owner:

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster/statestore"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -56,15 +56,15 @@ type recordSet struct {
 	breaches []breach
 
 	// left returns the value that a record's Left should have, and fetch the Fetch for a state that is created now.
-	left  func(replica.Word) string
+	left  func(replica.SetRecord) string
 	fetch func(stateapi.Definition) string
 
 	// here is the name of this site, or "".
 	here string
 	// elsewhere lists the states of other sites. It is read only when a supervisor's report may create a state.
-	elsewhere []span.Holding
+	elsewhere []multisite.Holding
 	// published is the list of this site's states as it was last stored, or nil.
-	published *[]span.Holding
+	published *[]multisite.Holding
 
 	survey   survey
 	claims   map[stateapi.Name][]replica.Claim
@@ -91,7 +91,7 @@ func newRecordSet() *recordSet {
 	return &recordSet{
 		records: map[stateapi.Name]*knownRecord{}, until: map[string]time.Time{}, last: map[string]statestore.Host{},
 		site: replica.Redundancy{Copies: defaultReplicas},
-		left: func(w replica.Word) string { return w.Left }, fetch: func(stateapi.Definition) string { return "" },
+		left: func(w replica.SetRecord) string { return w.Left }, fetch: func(stateapi.Definition) string { return "" },
 		removals: map[stateapi.Name]statestore.Removal{},
 		wanted:   func(*stateapi.Definition) bool { return false },
 		roomOf:   func(string) model.StateRoom { return model.StateRoom{} },
@@ -106,7 +106,7 @@ func (s *recordSet) load(records []statestore.Record, after uint64, patience tim
 	s.records, s.after, s.loaded = make(map[stateapi.Name]*knownRecord, len(records)), after, true
 	for _, w := range records {
 		k := &knownRecord{Record: w}
-		if o := old[w.Def.Name]; o != nil && o.Same(w.Word) {
+		if o := old[w.Def.Name]; o != nil && o.Same(w.SetRecord()) {
 			k.view = o.view
 		}
 		s.records[w.Def.Name] = k
@@ -156,17 +156,17 @@ func (s *recordSet) alive(infos map[string]*storm.SupervisorInfo, h hostSilences
 // liveFor returns the live hosts that speak the protocol version of a state's primary, because its commits would wait forever for
 // any other. It excludes none while the state is being recovered. byVersion caches the results.
 func (s *recordSet) liveFor(c replica.Config, byVersion map[int][]replica.Candidate) []replica.Candidate {
-	owner, lives := s.last[string(c.Owner)]
+	primary, lives := s.last[string(c.Owner)]
 	if !lives || !c.Opened {
 		return s.live
 	}
-	if byVersion[owner.Version] == nil {
-		byVersion[owner.Version] = slices.DeleteFunc(slices.Clone(s.live), func(c replica.Candidate) bool {
+	if byVersion[primary.Version] == nil {
+		byVersion[primary.Version] = slices.DeleteFunc(slices.Clone(s.live), func(c replica.Candidate) bool {
 			other, known := s.last[string(c.Peer)]
-			return known && other.Version != owner.Version
+			return known && other.Version != primary.Version
 		})
 	}
-	return byVersion[owner.Version]
+	return byVersion[primary.Version]
 }
 
 // decide returns the updates that follow from the reports and the current view of the cluster. home is Controller.wantedFor.
@@ -189,7 +189,7 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 		var drop bool
 		var wanted replica.Redundancy
 		v.Home, wanted, drop = home(&k.Def)
-		drop = drop && !s.isLeftBehind(k.Word)
+		drop = drop && !s.isLeftBehind(k.SetRecord())
 		v.Copies, v.Data = wanted.Copies, wanted.Data
 		if v.Copies < 0 {
 			v.Copies, v.Data = k.Copies, k.Data
@@ -201,7 +201,7 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 			v.Home = s.standIn(k, v.Live)
 			v.StandIn = v.Home != ""
 		}
-		switch c := s.confirm(k.Word, own, assigned); {
+		switch c := s.confirm(k.SetRecord(), own, assigned); {
 		case c == awaited:
 			s.heldBack[name] = true
 			continue
@@ -215,12 +215,12 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 				own[i].Wanted = false
 			}
 		}
-		if len(own) == 0 && !drop && v.Equal(k.view) && s.left(k.Word) == k.Left {
+		if len(own) == 0 && !drop && v.Equal(k.view) && s.left(k.SetRecord()) == k.Left {
 			continue
 		}
-		step := statestore.Update{Old: k.Record, Answers: own, New: s.nextRecord(k.Word, v, own, drop)}
-		if !step.New.Same(k.Word) {
-			step.Tell = step.New.Concerns(k.Word)
+		step := statestore.Update{Old: k.Record, Answers: own, New: s.nextRecord(k.SetRecord(), v, own, drop)}
+		if !step.New.Same(k.SetRecord()) {
+			step.Tell = step.New.Concerns(k.SetRecord())
 		} else if len(own) == 0 {
 			k.view = v
 			continue
@@ -234,14 +234,14 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 // ensureRecord adds an empty record for a task that has none.
 func (s *recordSet) ensureRecord(def stateapi.Definition) {
 	if s.records[def.Name] == nil {
-		w := replica.Word{Def: def, Copies: s.site.Copies, Data: s.site.Data, Discarded: s.removals[def.Name].Discarded}
+		w := replica.SetRecord{Def: def, Copies: s.site.Copies, Data: s.site.Data, Discarded: s.removals[def.Name].Discarded}
 		s.records[def.Name] = &knownRecord{Record: statestore.Record{Word: w}}
 	}
 }
 
 // nextRecord applies reports to a record. If drop is true, it removes the state instead, and a supervisor that still wants it has to
 // ask again.
-func (s *recordSet) nextRecord(w replica.Word, v replica.View, reports []statestore.Report, drop bool) replica.Word {
+func (s *recordSet) nextRecord(w replica.SetRecord, v replica.View, reports []statestore.Report, drop bool) replica.SetRecord {
 	heeded := make([]replica.Report, 0, len(reports))
 	for _, r := range reports {
 		if !r.Expired || !s.wanted(&w.Def) {
@@ -295,7 +295,7 @@ type hostSilences interface {
 // componentOf returns the name that stands for all states of the same component. Only the topology knows where a component's name ends
 // if the name of a state has a slash.
 func (s *recordSet) componentOf(name stateapi.Name) stateapi.Name {
-	if k := s.records[name]; k != nil && s.isLeftBehind(k.Word) {
+	if k := s.records[name]; k != nil && s.isLeftBehind(k.SetRecord()) {
 		return stateapi.Name{Topology: name.Topology, Owner: name.Owner, Component: k.Bolt}
 	}
 	var t *model.Topology

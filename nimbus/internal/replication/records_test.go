@@ -20,7 +20,7 @@ import (
 func TestARecordThatWasNotWrittenIsProposedAgain(t *testing.T) {
 	t.Parallel()
 	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
-	record := statestore.Record{Word: replica.Word{Def: def, Copies: 1, Config: replica.Config{
+	record := statestore.Record{Word: replica.SetRecord{Def: def, Copies: 1, Config: replica.Config{
 		Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Joining: [][]replica.Peer{nil}, Learners: [][]replica.Peer{nil},
 	}}}
 	s := newRecordSet()
@@ -52,7 +52,7 @@ func TestStatesOfOtherTasksAreForgotten(t *testing.T) {
 	}
 	s.live = []replica.Candidate{{Peer: "a"}, {Peer: "b"}}
 	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 4, Shards: 1}
-	s.load([]statestore.Record{{Word: replica.Word{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "b", Opened: true}}}}, 0, time.Time{})
+	s.load([]statestore.Record{{Word: replica.SetRecord{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "b", Opened: true}}}}, 0, time.Time{})
 	def.Tasks = 6
 	wanted := []statestore.Report{{Report: replica.Report{Def: def, From: "a", Wanted: true}}}
 	steps := s.decide(wanted, home)
@@ -80,7 +80,7 @@ func TestANewStateWaitsOnlyForThoseOfItsOwnComponent(t *testing.T) {
 			return &model.Topology{FirstTask: map[string]int64{"count": 1, "count/daily": 5}}
 		}}
 		def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 4, Shards: 1}
-		s.load([]statestore.Record{{Word: replica.Word{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "a", Opened: true}}}}, 0, time.Time{})
+		s.load([]statestore.Record{{Word: replica.SetRecord{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "a", Opened: true}}}}, 0, time.Time{})
 		def.Component, def.Tasks = component, 3
 		steps := s.decide([]statestore.Report{{Report: replica.Report{Def: def, From: "a", Wanted: true}}}, homeAt("a"))
 		if got := slices.ContainsFunc(steps, func(u statestore.Update) bool { return u.New.Def == def && u.New.Config.Owner == "a" }); got != opens {
@@ -112,7 +112,7 @@ func homeAt(node replica.Peer) func(*stateapi.Definition) (replica.Peer, replica
 func TestARecordWithAbsentHoldersIsRebuiltOnlyOnDemand(t *testing.T) {
 	t.Parallel()
 	def, now := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}, time.Now()
-	record := replica.Word{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}}}
+	record := replica.SetRecord{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}}}
 	s := surveying(now, "b")
 	s.claims = map[stateapi.Name][]replica.Claim{def.Name: {{Def: def, From: "b", Stamp: record.Config.Stamp(), Record: &record, Replica: true}}}
 	for _, c := range []struct {
@@ -147,7 +147,7 @@ func TestNoComponentGetsStatesOfTwoTaskCounts(t *testing.T) {
 	next := old
 	next.Task, next.Tasks = 1, 4
 	s := surveying(time.Now(), "b")
-	s.load([]statestore.Record{{Word: replica.Word{Def: old, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "b", Opened: true}}}}, 0, time.Time{})
+	s.load([]statestore.Record{{Word: replica.SetRecord{Def: old, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "b", Opened: true}}}}, 0, time.Time{})
 	for _, step := range s.decide([]statestore.Report{{Report: replica.Report{Def: next, From: "b", Wanted: true}}}, homeAt("b")) {
 		if step.New.Def == next && step.New.Exists() {
 			t.Errorf("a state of 4 tasks begins beside one of 6: %+v", step.New)
@@ -159,7 +159,7 @@ func TestStatesThatAreUnwell(t *testing.T) {
 	t.Parallel()
 	type shards = [][]replica.Peer
 	var records []statestore.Record
-	for task, w := range []replica.Word{
+	for task, w := range []replica.SetRecord{
 		{Config: replica.Config{Epoch: 1, Owner: "a", Opened: true, Copies: shards{{"b", "c"}, {"b", "c"}}}},
 		{Config: replica.Config{Epoch: 1, Owner: "a"}}, // it begins with nothing
 		{Config: replica.Config{Epoch: 1}},             // it was removed

@@ -21,8 +21,8 @@ type breach struct {
 }
 
 // checkStep notes a breach if a decision on the record w has given up a copy.
-func (s *recordSet) checkStep(w, next replica.Word, v replica.View, reports []replica.Report) {
-	if err := w.CheckCopies(next, v, reports); err != nil {
+func (s *recordSet) checkStep(w, next replica.SetRecord, v replica.View, reports []replica.Report) {
+	if err := w.CheckSafety(next, v, reports); err != nil {
 		s.breaches = append(s.breaches, breach{w.Def.Name, err})
 	}
 }
@@ -35,7 +35,7 @@ func (s *recordSet) checkLoad(load statestore.Load, steps []statestore.Update) {
 	had := 0
 	for _, step := range steps {
 		if step.Old.Exists() {
-			had = max(had, step.Old.FewestCopies(s.live))
+			had = max(had, step.Old.FewestReplicas(s.live))
 		}
 	}
 	for i, state := range load.States {
@@ -52,7 +52,7 @@ func (s *recordSet) checkLoad(load statestore.Load, steps []statestore.Update) {
 // reportBreaches logs the breaches of the decisions that have just been stored.
 func (rc *Controller) reportBreaches(s *recordSet) {
 	for _, b := range s.breaches {
-		rc.Log.Error(replica.CopyGivenUp, zap.Any("state", b.state), zap.Error(b.err))
+		rc.Log.Error(replica.SafetyBreach, zap.Any("state", b.state), zap.Error(b.err))
 	}
 	s.breaches = nil
 }

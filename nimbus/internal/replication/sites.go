@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
@@ -24,27 +24,27 @@ import (
 )
 
 // holdings lists the states that are in use in this site, or were when their topology ended, and those that were removed.
-func (s *recordSet) holdings(here string) []span.Holding {
-	all := span.Holdings{}
-	add := func(d stateapi.Definition, history uint64, h span.Holding) {
-		h.Site, h.Home, h.Topology, h.Component, h.Tasks = here, span.HomeOf(here, d.Name), d.Topology, d.Component, d.Tasks
+func (s *recordSet) holdings(here string) []multisite.Holding {
+	all := multisite.Holdings{}
+	add := func(d stateapi.Definition, history uint64, h multisite.Holding) {
+		h.Site, h.Home, h.Topology, h.Component, h.Tasks = here, multisite.HomeOf(here, d.Name), d.Topology, d.Component, d.Tasks
 		all.Add(h, d.Task, history)
 	}
 	for name, k := range s.records {
 		if k.Exists() && k.Left == "" && k.Fetch == "" {
 			_, registered := s.peers[string(k.Config.Owner)]
 			_, live := s.until[string(k.Config.Owner)]
-			add(k.Def, k.Config.History.ID, span.Holding{Unreachable: !registered || !live || !k.Config.Opened || s.heldBack[name] || s.parked[name]})
+			add(k.Def, k.Config.History.ID, multisite.Holding{Unreachable: !registered || !live || !k.Config.Opened || s.heldBack[name] || s.parked[name]})
 		}
 	}
 	for name, claims := range s.claims {
 		if w := s.recordOf(name); !w.Exists() && len(w.Rivals(claims)) > 0 {
-			add(claims[0].Def, 0, span.Holding{Unreachable: true})
+			add(claims[0].Def, 0, multisite.Holding{Unreachable: true})
 		}
 	}
 	for _, r := range s.removals {
 		if len(r.Discarded) > 0 {
-			add(r.Def, r.Discarded[len(r.Discarded)-1].ID, span.Holding{Removed: true})
+			add(r.Def, r.Discarded[len(r.Discarded)-1].ID, multisite.Holding{Removed: true})
 		}
 	}
 	return all.List()
@@ -64,7 +64,7 @@ func (rc *Controller) publishHoldings(ctx context.Context, s *recordSet) error {
 }
 
 // replicaSite names the site whose gateway may hold a replica of a state that is about to begin here, or "".
-func (rc *Controller) replicaSite(d stateapi.Definition, elsewhere []span.Holding) string {
+func (rc *Controller) replicaSite(d stateapi.Definition, elsewhere []multisite.Holding) string {
 	t := rc.Model.ByName(d.Topology)
 	if abroad, _, ok := t.SiteOfState(d); !ok || abroad != "" || t.MultiSite == nil {
 		return ""
@@ -105,7 +105,7 @@ func (rc *Controller) CheckOtherSites(ctx context.Context, t *model.Topology) er
 	if err != nil {
 		return err
 	}
-	s := span.Submission{
+	s := multisite.Submission{
 		Home: here, Topology: t.Name(), Spans: t.MultiSite != nil, Sites: func(id string) []string { return sitesOf(t, id, here) },
 		DropsChanged: t.Code.Conf.String(config.GustStateOnChange, refuseChange) == dropChanged,
 	}
@@ -115,7 +115,7 @@ func (rc *Controller) CheckOtherSites(ctx context.Context, t *model.Topology) er
 	return nil
 }
 
-// refuseMove explains an error of span.Submission.Check. Its advice does not apply to a dataflow whose program names the sites.
+// refuseMove explains an error of multisite.Submission.Check. Its advice does not apply to a dataflow whose program names the sites.
 func refuseMove(name string, namesSites bool, err error) error {
 	if namesSites {
 		return apierr.Invalid("Dataflow %s is not submitted: %v. An operator cannot move to another site; give it a new name, "+
@@ -143,7 +143,7 @@ func sitesOf(t *model.Topology, id, here string) (sites []string) {
 
 // newerSite returns the site that has a newer version of a record's state, or "". The mark outlives the topology, so that a later
 // submit can be refused.
-func (rc *Controller) newerSite(w replica.Word) string {
+func (rc *Controller) newerSite(w replica.SetRecord) string {
 	switch abroad, stamp, ok := rc.Model.ByName(w.Def.Topology).SiteOfState(w.Def); {
 	case ok && abroad != "" && stamp != "":
 		return abroad

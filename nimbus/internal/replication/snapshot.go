@@ -15,7 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/nimbus/scheduler"
@@ -45,9 +45,9 @@ type snapshot struct {
 	// degraded is indexed by topologyOf.
 	degraded map[stateapi.Name][]problems.State
 	// stale lists the records of states that have a newer version in another site.
-	stale []replica.Word
+	stale []replica.SetRecord
 	// holdings lists this site's states for other sites. It is nil if the cluster is not a site.
-	holdings []span.Holding
+	holdings []multisite.Holding
 	// hosts holds the registered replica hosts.
 	hosts map[string]statestore.Host
 	// tasks is the result of recordSet.taskCounts, indexed by withoutTask.
@@ -67,7 +67,7 @@ func (s *recordSet) snapshot() *snapshot {
 		p.topologies[name.Topology] = true
 		p.components[withoutTask(name)], p.components[s.componentOf(name)] = true, true
 		if k.Left != "" {
-			p.stale = append(p.stale, k.Word)
+			p.stale = append(p.stale, k.SetRecord())
 		}
 	}
 	for name, c := range s.conflicts() {

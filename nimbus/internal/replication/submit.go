@@ -73,7 +73,7 @@ func CheckConf(conf config.Conf) error {
 // return warnings.
 func (rc *Controller) WarnOfFewReplicas(t *model.Topology) {
 	wanted, _ := redundancyOf(t.Code.Conf) // the submit has checked it
-	event := cluster.Event{Kind: cluster.FewCopies, Topology: t.ID, Why: wanted.Warning(len(rc.Model.Supervisors()))}
+	event := cluster.Event{Kind: cluster.FewReplicas, Topology: t.ID, Why: wanted.Warning(len(rc.Model.Supervisors()))}
 	if wanted.Copies == 0 {
 		event.Kind = cluster.StateUncopied
 	}

@@ -132,7 +132,7 @@ const (
 
 // confirm checks whether every supervisor that could contradict a task's record has answered or timed out. wanted is true if the
 // task is assigned.
-func (s *recordSet) confirm(w replica.Word, reports []statestore.Report, wanted bool) confirmation {
+func (s *recordSet) confirm(w replica.SetRecord, reports []statestore.Report, wanted bool) confirmation {
 	u, claims := &s.survey, s.claims[w.Def.Name]
 	if u.term == 0 {
 		return confirmed

@@ -62,9 +62,9 @@ func (s *recordSet) standIn(k *knownRecord, live []replica.Candidate) replica.Pe
 	_, asked := s.needed[topologyOf(k.Def.Name)]
 	primary := find(c.Owner)
 	switch {
-	case primary >= 0 && !c.Opened && slices.Contains(s.roomOf(string(c.Owner)).Stalled, k.Def.Topology) && (asked || s.exodus.evicts(k.Word)):
+	case primary >= 0 && !c.Opened && slices.Contains(s.roomOf(string(c.Owner)).Stalled, k.Def.Topology) && (asked || s.exodus.evicts(k.SetRecord())):
 		return s.roomyHost(k, live)
-	case primary >= 0 && !asked && live[primary].Avoided && s.exodus.evicts(k.Word):
+	case primary >= 0 && !asked && live[primary].Avoided && s.exodus.evicts(k.SetRecord()):
 		return s.roomyHost(k, live)
 	case primary >= 0, !asked && (!k.view.StandIn || len(k.Missing) == 0 && c.Opened):
 		return ""

@@ -13,8 +13,8 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/internal/znode"
@@ -135,14 +135,14 @@ type MultiSite interface {
 	Allocate(t *model.Topology) error
 	EndConversion(ctx context.Context, id string) error
 	Exclusive(do func() error) error
-	Order(ctx context.Context, t *model.Topology, do func() error, note func(*span.Order)) error
-	Plan(id, name, home string, placement span.Placement, c *model.Code, active bool) (*model.MultiSite, error)
-	ReportTrouble(ctx context.Context, id string, trouble span.Trouble, judged bool) error
+	Order(ctx context.Context, t *model.Topology, do func() error, note func(*multisite.Order)) error
+	Plan(id, name, home string, placement multisite.Placement, c *model.Code, active bool) (*model.MultiSite, error)
+	ReportTrouble(ctx context.Context, id string, trouble multisite.Trouble, judged bool) error
 }
 
 // Sites is the part of the sites' znodes that this package uses.
 type Sites interface {
-	Holdings(ctx context.Context) ([]span.Holding, error)
+	Holdings(ctx context.Context) ([]multisite.Holding, error)
 	Report(ctx context.Context) (sitestore.Report, error)
 }
 

@@ -19,7 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
@@ -58,7 +58,7 @@ type drain struct {
 	// traffic is the number of tuples that had crossed between sites at the time of the report in which no buffer had any, or else 0.
 	traffic, trafficAt int64
 	// parts is the last report on the members, and backlog is true if it has shown buffered tuples.
-	parts   []span.Part
+	parts   []multisite.Part
 	backlog bool
 	// counted holds the last statistics of the workers that do not report.
 	counted map[model.Slot]count

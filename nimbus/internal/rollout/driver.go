@@ -18,7 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/control/workertoken"
 	"github.com/gust-stream/gust/internal/sys/clock"
@@ -264,7 +264,7 @@ func (d *driver) plan(ctx context.Context, t *model.Topology, v *model.Versions)
 		}
 		var record *model.MultiSite
 		if t.MultiSite != nil {
-			if record, err = d.MultiSite.Plan(v.Next.ID, t.Name(), t.MultiSite.Home, span.Placement{}, code, true); err != nil {
+			if record, err = d.MultiSite.Plan(v.Next.ID, t.Name(), t.MultiSite.Home, multisite.Placement{}, code, true); err != nil {
 				return err
 			}
 		}

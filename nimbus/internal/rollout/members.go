@@ -14,8 +14,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -97,7 +97,7 @@ func (d *driver) reportPart(ctx context.Context, t *model.Topology) error {
 	if well := d.lasted("well", found.why == ""); found.why == "" && d.rollbacks > 0 && well < reportFor {
 		return nil
 	}
-	next := span.Trouble{Why: fmt.Sprintf("%.*s", monitor.LongestReason, found.why), Fatal: found.fatal}
+	next := multisite.Trouble{Why: fmt.Sprintf("%.*s", monitor.LongestReason, found.why), Fatal: found.fatal}
 	if judged := found.why != "" || d.Now().Sub(d.began) < longest; next != t.MultiSite.Trouble || !judged {
 		return d.MultiSite.ReportTrouble(ctx, t.ID, next, judged)
 	}

@@ -23,7 +23,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -47,7 +47,7 @@ func keyedInAnySite(t *model.Topology, id string) bool {
 }
 
 // partsOf returns what the gateway reported of the members of a topology, and when. It fails if one of them, or of more, is unreachable.
-func (c *Controller) partsOf(ctx context.Context, t *model.Topology, more ...string) (parts []span.Part, at int64, _ error) {
+func (c *Controller) partsOf(ctx context.Context, t *model.Topology, more ...string) (parts []multisite.Part, at int64, _ error) {
 	report, err := c.Sites.Report(ctx)
 	if err != nil {
 		return nil, 0, err
@@ -60,7 +60,7 @@ func (c *Controller) partsOf(ctx context.Context, t *model.Topology, more ...str
 			return nil, 0, unreachableError("site " + site)
 		}
 	}
-	return slices.DeleteFunc(report.Parts, func(p span.Part) bool { return p.Topology != t.ID }), report.Time, nil
+	return slices.DeleteFunc(report.Parts, func(p multisite.Part) bool { return p.Topology != t.ID }), report.Time, nil
 }
 
 // checkSites refuses the version x while a member is unreachable, and if its keyed states cannot be converted.
@@ -88,7 +88,7 @@ func (c *Controller) readmitInSites(ctx context.Context, t *model.Topology, code
 			sites[cmp.Or(renamed[id], id)] = []string{site}
 		}
 	}
-	plan, err := span.NewPlan(code.Conf, code.System, code.Tasks)
+	plan, err := multisite.NewPlan(code.Conf, code.System, code.Tasks)
 	if err == nil {
 		code.Conf, err = plan.Pinned(code.Conf, c.cfg.Conf, sites)
 	}
@@ -117,7 +117,7 @@ func (c *Controller) orderDrain(ctx context.Context, id string, drain bool) erro
 	if drain && !t.MultiSite.Order.Active {
 		return nil
 	}
-	return c.MultiSite.Order(ctx, t, c.Leader.AssertLeader, func(o *span.Order) { o.Active, o.Draining = !drain, drain })
+	return c.MultiSite.Order(ctx, t, c.Leader.AssertLeader, func(o *multisite.Order) { o.Active, o.Draining = !drain, drain })
 }
 
 // changeWithSites is change, but for a multi-site topology it also keeps orders, placements and the gateway's ports as they are.
@@ -157,7 +157,7 @@ func (d *driver) awaitMembers(ctx context.Context, t *model.Topology) (waiting, 
 	return conversionAmong(parts)
 }
 
-func absentAmong(parts []span.Part) string {
+func absentAmong(parts []multisite.Part) string {
 	for _, p := range parts {
 		if p.Placement == "" {
 			return fmt.Sprintf("site %s has not admitted it: %s", p.Site, cmp.Or(p.Refused, "it is being sent"))

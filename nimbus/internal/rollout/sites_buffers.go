@@ -18,7 +18,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
@@ -71,7 +71,7 @@ func (d *driver) awaitBuffers(ctx context.Context, t *model.Topology, v *model.V
 }
 
 // undrained names a member whose workers have not finished their tuples, or returns nil.
-func undrained(parts []span.Part, home string) error {
+func undrained(parts []multisite.Part, home string) error {
 	for _, p := range parts {
 		if p.Site != home && p.Placement != "" && !p.Drained {
 			return fmt.Errorf("site %s has not finished its tuples", p.Site)
@@ -81,7 +81,7 @@ func undrained(parts []span.Part, home string) error {
 }
 
 // backlogOf describes a buffer that is not empty, or returns "". traffic is the number of tuples that have crossed between the sites.
-func backlogOf(parts []span.Part) (backlog string, traffic int64) {
+func backlogOf(parts []multisite.Part) (backlog string, traffic int64) {
 	for _, p := range parts {
 		for _, f := range p.Flows {
 			traffic += f.Sent + f.Received
@@ -94,7 +94,7 @@ func backlogOf(parts []span.Part) (backlog string, traffic int64) {
 }
 
 // checkBacklog returns why a backlog cannot pass to the next version. misfit is why some of its tuples may have to stay behind, or nil.
-func checkBacklog(parts []span.Part, backlog string, misfit error, mayStay bool) error {
+func checkBacklog(parts []multisite.Part, backlog string, misfit error, mayStay bool) error {
 	for _, p := range parts {
 		if p.Placement != "" && !p.Inherits {
 			return fmt.Errorf("%s, and that an update would lose, because site %s or this site's gateway runs gust 0.3.0 or older", backlog, p.Site)
@@ -106,8 +106,8 @@ func checkBacklog(parts []span.Part, backlog string, misfit error, mayStay bool)
 	return nil
 }
 
-func wiringOf(t *model.Topology) span.Wiring {
-	return span.WiringOf(t.MultiSite.Span, t.Code.Conf, t.Code.System)
+func wiringOf(t *model.Topology) multisite.Wiring {
+	return multisite.WiringOf(t.MultiSite.Record, t.Code.Conf, t.Code.System)
 }
 
 // inherit completes the record of the version next, so that it takes over the buffers of t. It does so even if they were last seen empty,
@@ -120,7 +120,7 @@ func (w *drain) inherit(t, next *model.Topology, renamed map[string]string) {
 	for _, p := range w.parts {
 		// A member without this version has not said what it has of earlier ones, and neither has a gateway that is away.
 		unknown = unknown || p.Placement == "" || p.Unsynced
-		stays = stays || mayHaveMore(p, t.MultiSite.Span) && losesComponent(p.Site, t.MultiSite.Plan, next.MultiSite.Plan, renamed)
+		stays = stays || mayHaveMore(p, t.MultiSite.Record) && losesComponent(p.Site, t.MultiSite.Plan, next.MultiSite.Plan, renamed)
 		if p.Placement != "" || p.Refused == "" {
 			members = append(members, p.Site)
 		}
@@ -130,9 +130,9 @@ func (w *drain) inherit(t, next *model.Topology, renamed map[string]string) {
 			}
 		}
 	}
-	var earlier []span.Wiring
+	var earlier []multisite.Wiring
 	if s := t.MultiSite.Succession; s != nil {
-		earlier = slices.DeleteFunc(slices.Clone(s.Earlier), func(old span.Wiring) bool { return !unknown && !remaining[old.ID] })
+		earlier = slices.DeleteFunc(slices.Clone(s.Earlier), func(old multisite.Wiring) bool { return !unknown && !remaining[old.ID] })
 	}
 	if stays || len(earlier) > 0 {
 		next.MultiSite.Plan.Placement = next.MultiSite.Plan.Inheriting(t.MultiSite.Plan, members, renamed)
@@ -141,18 +141,18 @@ func (w *drain) inherit(t, next *model.Topology, renamed map[string]string) {
 	for i := range earlier {
 		earlier[i] = earlier[i].Renamed(renamed)
 	}
-	next.MultiSite.Succession = &span.Succession{Current: wiringOf(next), Earlier: earlier[max(len(earlier)-span.MaxEarlier, 0):]}
+	next.MultiSite.Succession = &multisite.Succession{Current: wiringOf(next), Earlier: earlier[max(len(earlier)-multisite.MaxEarlier, 0):]}
 }
 
 // mayHaveMore reports whether the gateways of a member may have acked more tuples than its part shows. The home is always a member of the
 // next version, which reports the tuples that it cannot deliver.
-func mayHaveMore(p span.Part, s span.Span) bool {
+func mayHaveMore(p multisite.Part, s multisite.Record) bool {
 	working := s.Order.Draining && !p.Drained && p.Site != s.Home
 	return p.Placement != "" && (p.Unsynced || working)
 }
 
 // losesComponent reports whether a component that runs or ran in a site under the plan old does not run there under next.
-func losesComponent(site string, old, next span.Plan, renamed map[string]string) bool {
+func losesComponent(site string, old, next multisite.Plan, renamed map[string]string) bool {
 	return slices.ContainsFunc(old.ComponentsOf(site), func(id string) bool {
 		return !slices.Contains(next.Placement.Sites[cmp.Or(renamed[id], id)], site)
 	})

@@ -8,35 +8,35 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // spoutIn returns a version from the home eu whose only component runs in a site.
 func spoutIn(id, site string) *model.Topology {
-	at := span.Placement{Sites: map[string][]string{"events": {site}}, Members: slices.Compact([]string{"eu", site})}
-	plan := span.Plan{Components: []span.Component{{ID: "events", First: 1, Last: 1}}, Placement: at}
+	at := multisite.Placement{Sites: map[string][]string{"events": {site}}, Members: slices.Compact([]string{"eu", site})}
+	plan := multisite.Plan{Components: []multisite.Component{{ID: "events", First: 1, Last: 1}}, Placement: at}
 	return &model.Topology{
 		Code:      &model.Code{System: &storm.StormTopology{}},
-		MultiSite: &model.MultiSite{Span: span.Span{ID: id, Home: "eu", Plan: plan, Order: span.Order{Draining: true}}},
+		MultiSite: &model.MultiSite{Record: multisite.Record{ID: id, Home: "eu", Plan: plan, Order: multisite.Order{Draining: true}}},
 	}
 }
 
-func partsWith(us span.Part) []span.Part {
+func partsWith(us multisite.Part) []multisite.Part {
 	us.Site = "us"
 	us.Placement = "0.0"
-	return []span.Part{{Site: "eu", Placement: "0.0"}, us}
+	return []multisite.Part{{Site: "eu", Placement: "0.0"}, us}
 }
 
 func TestASiteThatMayHaveAckedTuplesStaysAMember(t *testing.T) {
 	for name, c := range map[string]struct {
-		us    span.Part
+		us    multisite.Part
 		stays bool
 	}{
-		"it has drained":         {span.Part{Drained: true}, false},
-		"its workers are busy":   {span.Part{}, true},
-		"it has a gateway apart": {span.Part{Drained: true, Unsynced: true}, true},
+		"it has drained":         {multisite.Part{Drained: true}, false},
+		"its workers are busy":   {multisite.Part{}, true},
+		"it has a gateway apart": {multisite.Part{Drained: true, Unsynced: true}, true},
 	} {
 		next := spoutIn("b", "eu")
 		(&drain{parts: partsWith(c.us)}).inherit(spoutIn("a", "us"), next, nil)
@@ -51,7 +51,7 @@ func TestASiteStaysWhoseAbsentGatewayMayHaveTuplesFromBeforeASlide(t *testing.T)
 	slid.MultiSite.Plan.Placement.Sites["events"] = []string{"eu"}
 	slid.MultiSite.Plan.Placement.Had = map[string][]byte{"us": {1 << 1}}
 	next := spoutIn("b", "eu")
-	(&drain{parts: partsWith(span.Part{Drained: true, Unsynced: true})}).inherit(slid, next, nil)
+	(&drain{parts: partsWith(multisite.Part{Drained: true, Unsynced: true})}).inherit(slid, next, nil)
 	if at := next.MultiSite.Plan.Placement; !at.Ran("us", 1) {
 		t.Errorf("got the placement %+v", at)
 	}
@@ -65,7 +65,7 @@ func TestEarlierVersionsAreKeptWhileAGatewayIsAway(t *testing.T) {
 		want []string
 	}{{"b", true, []string{"a"}}, {"c", true, []string{"a", "b"}}, {"d", true, []string{"a", "b", "c"}}, {"e", false, []string{"d"}}} {
 		next := spoutIn(step.id, "us")
-		(&drain{parts: partsWith(span.Part{Drained: true, Unsynced: step.away})}).inherit(current, next, nil)
+		(&drain{parts: partsWith(multisite.Part{Drained: true, Unsynced: step.away})}).inherit(current, next, nil)
 		if got := next.MultiSite.Succession.IDs(); !slices.Equal(got, step.want) {
 			t.Errorf("version %s takes over the buffers of %v, want %v", step.id, got, step.want)
 		}

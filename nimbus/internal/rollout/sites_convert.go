@@ -14,7 +14,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/rescale"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -22,7 +22,7 @@ import (
 )
 
 // checkSiteConversions refuses the version x if a site could not convert its states, and adds the members' conversions to x.Changes.
-func checkSiteConversions(t, next *model.Topology, x *model.Version, parts []span.Part) error {
+func checkSiteConversions(t, next *model.Topology, x *model.Version, parts []multisite.Part) error {
 	for _, id := range userComponents(t.Code) {
 		change := rescale.Component{Component: id, Renamed: x.Renamed[id], From: t.TaskCount(id)}
 		name := cmp.Or(change.Renamed, id)
@@ -31,7 +31,7 @@ func checkSiteConversions(t, next *model.Topology, x *model.Version, parts []spa
 			continue
 		}
 		site := t.MultiSite.Plan.Placement.OnlySite(id)
-		older := func(p span.Part) bool { return p.Site == site && p.Placement != "" && !p.Inherits }
+		older := func(p multisite.Part) bool { return p.Site == site && p.Placement != "" && !p.Inherits }
 		switch {
 		case t.IsDataflow():
 			return fmt.Errorf("%s has keyed state, which an update can neither rescale nor rename in a dataflow that spans sites", id)
@@ -55,7 +55,7 @@ func convertsHere(t *model.Topology, component string) bool {
 }
 
 // conversionAmong says which member is still converting its states, or why one has failed to. Both are "" when all are done.
-func conversionAmong(parts []span.Part) (waiting, failure string) {
+func conversionAmong(parts []multisite.Part) (waiting, failure string) {
 	for _, p := range parts {
 		why := fmt.Sprintf("in site %s, %s", p.Site, p.Trouble.Why)
 		switch {
@@ -86,7 +86,7 @@ func (d *driver) convertPart(ctx context.Context, t *model.Topology) error {
 	}
 	if failure != "" {
 		why := fmt.Sprintf("%.*s", monitor.LongestReason, failure)
-		return d.MultiSite.ReportTrouble(ctx, t.ID, span.Trouble{Why: why, Fatal: true, Converting: true}, t.MultiSite.Judged)
+		return d.MultiSite.ReportTrouble(ctx, t.ID, multisite.Trouble{Why: why, Fatal: true, Converting: true}, t.MultiSite.Judged)
 	}
 	if err := d.MultiSite.EndConversion(ctx, t.ID); err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/format/statetype"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
@@ -79,10 +79,10 @@ func checkStages(old, next *storm.StormTopology) error {
 
 // checkAddedSites refuses to add a site whose edge from an earlier version could not go on, and would halt. That is so if the site has kept
 // an outbox whose inbox has lost its position. In a build that cannot continue such edges, it is so for any end that the site has kept.
-func checkAddedSites(t, next *model.Topology, holdings []span.Holding) error {
+func checkAddedSites(t, next *model.Topology, holdings []multisite.Holding) error {
 	sites := topology.StageSetting(next.Code.User, topology.SiteKey)
 	holds := func(stage string) bool {
-		return slices.ContainsFunc(holdings, func(h span.Holding) bool {
+		return slices.ContainsFunc(holdings, func(h multisite.Holding) bool {
 			return h.Home == t.MultiSite.Home && h.Topology == t.Name() && h.Component == stage && h.Site == sites[stage] && !h.Removed
 		})
 	}

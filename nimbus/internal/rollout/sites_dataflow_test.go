@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -31,7 +31,7 @@ func counting(hub string, senders ...string) *model.Topology {
 	}
 	return &model.Topology{
 		Base: &storm.StormBase{Name: "job"}, Code: &model.Code{Conf: config.Conf{topology.ResumableKey: true}, User: &storm.StormTopology{Bolts: bolts}},
-		MultiSite: &model.MultiSite{Span: span.Span{Home: "eu", Plan: span.Plan{Placement: span.Placement{Members: append(senders, hub, "eu")}}}},
+		MultiSite: &model.MultiSite{Record: multisite.Record{Home: "eu", Plan: multisite.Plan{Placement: multisite.Placement{Members: append(senders, hub, "eu")}}}},
 	}
 }
 
@@ -66,30 +66,30 @@ func TestASiteThatLeavesIsSaidToKeepItsState(t *testing.T) {
 }
 
 func TestASiteReturnsUnlessItsEdgeWouldHalt(t *testing.T) {
-	outbox := span.Holding{Site: "us", Home: "eu", Topology: "job", Component: "count.us.outbox"}
-	inbox := span.Holding{Site: "asia", Home: "eu", Topology: "job", Component: "count.us.inbox"}
-	changed := func(h span.Holding, change func(*span.Holding)) span.Holding {
+	outbox := multisite.Holding{Site: "us", Home: "eu", Topology: "job", Component: "count.us.outbox"}
+	inbox := multisite.Holding{Site: "asia", Home: "eu", Topology: "job", Component: "count.us.inbox"}
+	changed := func(h multisite.Holding, change func(*multisite.Holding)) multisite.Holding {
 		change(&h)
 		return h
 	}
-	removed := func(h *span.Holding) { h.Removed = true }
+	removed := func(h *multisite.Holding) { h.Removed = true }
 	next := counting("asia", "us")
 	for name, c := range map[string]struct {
 		running, next *model.Topology
-		held          []span.Holding
+		held          []multisite.Holding
 		refusal       string
 	}{
-		"both ends":             {counting("asia"), next, []span.Holding{outbox, inbox}, ""},
-		"only the inbox":        {counting("asia"), next, []span.Holding{inbox}, ""},
-		"its own inbox":         {counting("us"), next, []span.Holding{inbox}, ""},
-		"only the outbox":       {counting("asia"), next, []span.Holding{outbox}, "site asia no longer knows"},
-		"a deleted inbox":       {counting("asia"), next, []span.Holding{outbox, changed(inbox, removed)}, "gust state rm job --all-machines"},
-		"older, with an outbox": {counting("asia"), older(counting("asia", "us")), []span.Holding{outbox, inbox}, "an older gust"},
-		"older, with an inbox":  {counting("us"), older(counting("asia", "us")), []span.Holding{inbox}, "an older gust"},
-		"a running edge":        {next, next, []span.Holding{outbox}, ""},
-		"a deleted outbox":      {counting("asia"), next, []span.Holding{changed(outbox, removed)}, ""},
-		"another job":           {counting("asia"), next, []span.Holding{changed(outbox, func(h *span.Holding) { h.Topology = "other" })}, ""},
-		"another home":          {counting("asia"), next, []span.Holding{changed(outbox, func(h *span.Holding) { h.Home = "us" })}, ""},
+		"both ends":             {counting("asia"), next, []multisite.Holding{outbox, inbox}, ""},
+		"only the inbox":        {counting("asia"), next, []multisite.Holding{inbox}, ""},
+		"its own inbox":         {counting("us"), next, []multisite.Holding{inbox}, ""},
+		"only the outbox":       {counting("asia"), next, []multisite.Holding{outbox}, "site asia no longer knows"},
+		"a deleted inbox":       {counting("asia"), next, []multisite.Holding{outbox, changed(inbox, removed)}, "gust state rm job --all-machines"},
+		"older, with an outbox": {counting("asia"), older(counting("asia", "us")), []multisite.Holding{outbox, inbox}, "an older gust"},
+		"older, with an inbox":  {counting("us"), older(counting("asia", "us")), []multisite.Holding{inbox}, "an older gust"},
+		"a running edge":        {next, next, []multisite.Holding{outbox}, ""},
+		"a deleted outbox":      {counting("asia"), next, []multisite.Holding{changed(outbox, removed)}, ""},
+		"another job":           {counting("asia"), next, []multisite.Holding{changed(outbox, func(h *multisite.Holding) { h.Topology = "other" })}, ""},
+		"another home":          {counting("asia"), next, []multisite.Holding{changed(outbox, func(h *multisite.Holding) { h.Home = "us" })}, ""},
 	} {
 		if err := checkAddedSites(c.running, c.next, c.held); (err != nil) != (c.refusal != "") || !strings.Contains(fmt.Sprint(err), c.refusal) {
 			t.Errorf("%s: %v", name, err)

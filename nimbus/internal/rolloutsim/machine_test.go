@@ -65,7 +65,7 @@ func (m *machine) silence() time.Duration {
 }
 
 // has returns a piece of the history that a record names, even if it is still staged.
-func (m *machine) has(r replica.Word, shard int) (content, bool) {
+func (m *machine) has(r replica.SetRecord, shard int) (content, bool) {
 	if c, ok := m.data[piece{r.Def.Name, shard, ""}]; ok && c.begun == r.Config.Begun {
 		return c, true
 	}
@@ -74,7 +74,7 @@ func (m *machine) has(r replica.Word, shard int) (content, bool) {
 	return c, ok && r.Config.Load != ""
 }
 
-func (w *world) report(m *machine, r replica.Word, report replica.Report) {
+func (w *world) report(m *machine, r replica.SetRecord, report replica.Report) {
 	report.Def = r.Def
 	report.From = replica.Peer(m.id)
 	report.Epoch = r.Config.Epoch
@@ -110,7 +110,7 @@ func (w *world) stepMachine(m *machine) {
 }
 
 // open gives staged data the name of its state.
-func (m *machine) open(r replica.Word, shard int) (content, bool) {
+func (m *machine) open(r replica.SetRecord, shard int) (content, bool) {
 	c, ok := m.has(r, shard)
 	if ok {
 		delete(m.data, piece{r.Def.Name, shard, r.Config.Load})
@@ -119,7 +119,7 @@ func (m *machine) open(r replica.Word, shard int) (content, bool) {
 	return c, ok
 }
 
-func (w *world) serve(m *machine, r replica.Word) {
+func (w *world) serve(m *machine, r replica.SetRecord) {
 	c := r.Config
 	own, ok := m.open(r, whole)
 	switch {
@@ -156,7 +156,7 @@ func (w *world) serve(m *machine, r replica.Word) {
 	}
 }
 
-func (w *world) recover(m *machine, r replica.Word) {
+func (w *world) recover(m *machine, r replica.SetRecord) {
 	var found []content
 	for shard, sources := range r.Config.Sources {
 		for _, p := range sources {
@@ -175,7 +175,7 @@ func (w *world) recover(m *machine, r replica.Word) {
 	w.reach("a state is recovered", m)
 }
 
-func (w *world) follow(m *machine, r replica.Word) {
+func (w *world) follow(m *machine, r replica.SetRecord) {
 	source := w.machines[string(r.Config.Owner)]
 	c, ok := source.has(r, whole)
 	if !ok || !source.up() {
@@ -200,7 +200,7 @@ func (w *world) work() {
 		return
 	}
 	component := t.Code.Conf.String(componentKey, "")
-	var records []replica.Word
+	var records []replica.SetRecord
 	for task := range t.TaskCount(component) {
 		def := stateapi.Definition{
 			Name: stateapi.Name{Topology: name, Owner: owner, Component: component, Task: task}, Tasks: t.TaskCount(component), Shards: shards, Encoder: "json",
@@ -228,13 +228,13 @@ func (w *world) work() {
 }
 
 // canCommit reports whether a task on a machine, which may be nil, has its state open, and all hosts that a commit waits for are up.
-func (w *world) canCommit(m *machine, def stateapi.Definition, r replica.Word) bool {
+func (w *world) canCommit(m *machine, def stateapi.Definition, r replica.SetRecord) bool {
 	if m == nil || !m.up() {
 		return false
 	}
 	c := r.Config
 	if !r.Exists() {
-		w.report(m, replica.Word{Def: def}, replica.Report{Wanted: true})
+		w.report(m, replica.SetRecord{Def: def}, replica.Report{Wanted: true})
 		return false
 	}
 	if r.Def != def {
@@ -258,8 +258,8 @@ func (w *world) canCommit(m *machine, def stateapi.Definition, r replica.Word) b
 	return true
 }
 
-// copiesOf counts the working machines whose disks have all commits of a shard, and which its record relies on.
-func (w *world) copiesOf(r replica.Word, shard int) (count int) {
+// replicasOf counts the working machines whose disks have all commits of a shard, and which its record relies on.
+func (w *world) replicasOf(r replica.SetRecord, shard int) (count int) {
 	c := r.Config
 	for m := range maps.Values(w.machines) {
 		self := replica.Peer(m.id)
@@ -280,7 +280,7 @@ func (w *world) checkDisks() {
 	fewest := 2
 	for _, r := range w.store.sorted {
 		for shard := range shards {
-			fewest = min(fewest, w.copiesOf(r.Word, shard))
+			fewest = min(fewest, w.replicasOf(r.Word, shard))
 		}
 	}
 	if w.armed && fewest < w.safety && !w.abandoned {

@@ -107,7 +107,7 @@ func (w *world) elect(ctx context.Context) {
 func (w *world) newLog() *zap.Logger {
 	return zap.New(zapcore.NewCore(zapcore.NewConsoleEncoder(zapcore.EncoderConfig{MessageKey: "message"}), zapcore.AddSync(trace{w}), zap.WarnLevel),
 		zap.Hooks(func(e zapcore.Entry) error {
-			if e.Message == replica.CopyGivenUp {
+			if e.Message == replica.SafetyBreach {
 				w.locked(func() { w.fail("%s", e.Message) })
 			}
 			return nil
@@ -185,19 +185,19 @@ func (others) StoreBlobs(context.Context, *model.Submission, *cluster.Batch) err
 func (others) Obtain(context.Context, *model.Submission) error                     { return nil }
 func (others) Stage(context.Context, *cluster.Batch, *model.Submission) error      { return nil }
 func (others) RemoveProfileRequests(context.Context, string) error                 { return nil }
-func (others) Announce(context.Context, cluster.Announcement) error                { return nil }
-func (others) WithdrawAnnouncement(context.Context) error                          { return nil }
+func (others) PublishMigration(context.Context, cluster.PendingMigration) error    { return nil }
+func (others) WithdrawMigration(context.Context) error                             { return nil }
 func (others) SetStragglers(context.Context, []cluster.Event) error                { return nil }
 
 func (others) WatchWorkerBeat(context.Context, string, string, int64, func(*storm.ClusterWorkerHeartbeat)) error {
 	return nil
 }
 
-func (others) Announcement(context.Context) (a cluster.Announcement, _ error)     { return a, nil }
-func (others) MoveAnswer(context.Context) (a cluster.MoveAnswer, _ error)         { return a, nil }
-func (others) NimbusVersions(context.Context) (v map[string]string, _ error)      { return v, nil }
-func (others) Faulty(context.Context, string) (f map[string]bool, _ error)        { return f, nil }
-func (others) Errors(context.Context, string, string) ([]*storm.ErrorInfo, error) { return nil, nil }
+func (others) PendingMigration(context.Context) (a cluster.PendingMigration, _ error) { return a, nil }
+func (others) MoveAnswer(context.Context) (a cluster.MoveAnswer, _ error)             { return a, nil }
+func (others) NimbusVersions(context.Context) (v map[string]string, _ error)          { return v, nil }
+func (others) Faulty(context.Context, string) (f map[string]bool, _ error)            { return f, nil }
+func (others) Errors(context.Context, string, string) ([]*storm.ErrorInfo, error)     { return nil, nil }
 
 func (others) Credentials(context.Context, string) (*storm.Credentials, error) {
 	return &storm.Credentials{}, nil

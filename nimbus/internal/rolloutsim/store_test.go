@@ -73,12 +73,12 @@ func (z znodes) Records(context.Context) (records []statestore.Record, after uin
 	return slices.Clone(z.w.store.sorted), z.w.store.after, nil
 }
 
-func (z znodes) RecordsOf(ctx context.Context, _, _ string) (words []replica.Word, _ error) {
+func (z znodes) RecordsOf(ctx context.Context, _, _ string) (setRecords []replica.SetRecord, _ error) {
 	records, _, err := z.Records(ctx)
 	for _, r := range records {
-		words = append(words, r.Word)
+		setRecords = append(setRecords, r.Word)
 	}
-	return words, err
+	return setRecords, err
 }
 
 func (z znodes) Reports(context.Context) (reports []statestore.Report, _ error) {

@@ -241,7 +241,7 @@ func (w *world) workable() []string {
 func (w *world) Add(event cluster.Event) {
 	w.locked(func() {
 		w.tell("event %s: %s", event.Kind, event.Why)
-		if event.Kind == cluster.FewCopies {
+		if event.Kind == cluster.FewReplicas {
 			w.warnings = append(w.warnings, event.Why)
 		}
 		w.reach(string(event.Kind), nil)

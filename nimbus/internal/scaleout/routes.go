@@ -38,7 +38,7 @@ func (sc *Controller) Request(ctx context.Context, r policy.Request) ([]policy.C
 	if err != nil {
 		return nil, err
 	}
-	declared, ok := topology.CopiesOf(t.Code.User, r.Component)
+	declared, ok := topology.HelpersOf(t.Code.User, r.Component)
 	switch {
 	case t.IsDataflow():
 		return nil, apierr.Invalid("Topology %s is a dataflow, which has no helper instances: its aggregates already combine the records of a hot key "+
@@ -69,7 +69,7 @@ func (sc *Controller) Request(ctx context.Context, r policy.Request) ([]policy.C
 }
 
 // checkHelpers returns the reason why a bolt's declared helper instances cannot be used now, or nil.
-func (sc *Controller) checkHelpers(t *model.Topology, id string, declared topology.Copies) error {
+func (sc *Controller) checkHelpers(t *model.Topology, id string, declared topology.Helpers) error {
 	if stateful := sc.Replication.StatefulComponents(); stateful != nil && stateful(t, id) {
 		return errors.New("it has keyed state, which its helper instances could not access")
 	}
@@ -80,7 +80,7 @@ func (sc *Controller) checkHelpers(t *model.Topology, id string, declared topolo
 		return slices.ContainsFunc(t.MultiSite.Plan.Placement.Sites[id], func(site string) bool { return site != t.MultiSite.Here })
 	}
 	for from := range t.Code.User.Bolts[id].Common.Inputs {
-		if from.StreamId != topology.MergeStream && abroad(from.ComponentId) && abroad(id+topology.CopiesSuffix) {
+		if from.StreamId != topology.MergeStream && abroad(from.ComponentId) && abroad(id+topology.HelpersSuffix) {
 			return fmt.Errorf("with merge ordered, results of helper instances in another site would wait at the border behind the tuples of %s", from.ComponentId)
 		}
 	}
@@ -180,7 +180,7 @@ func (sc *Controller) Run(ctx context.Context) error {
 func (sc *Controller) steerRoutes(ctx context.Context, t *model.Topology, known trends) error {
 	room := map[string]int{}
 	for _, id := range scalableBolts(t) {
-		declared, _ := topology.CopiesOf(t.Code.User, id)
+		declared, _ := topology.HelpersOf(t.Code.User, id)
 		if why := sc.checkHelpers(t, id, declared); why != nil {
 			if err := sc.withdrawRoutes(ctx, t, id, why); err != nil {
 				return err
@@ -203,7 +203,7 @@ func (sc *Controller) steerRoutes(ctx context.Context, t *model.Topology, known 
 		for id, limit := range room {
 			for _, m := range measures[id] {
 				trend := known[t.ID][m.Task]
-				if change, ok := trend.Look(m, routes[m.Task], limit); ok {
+				if change, ok := trend.Observe(m, routes[m.Task], limit); ok {
 					changes = append(changes, change)
 				}
 				known[t.ID][m.Task] = trend

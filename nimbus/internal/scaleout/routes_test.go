@@ -31,7 +31,7 @@ func TestRoutesEndWithTheFirstKeyedStateAndWithTheTopology(t *testing.T) {
 	t.Parallel()
 	state := parttest.ZooKeeper(t)()
 	m, wc := parttest.Model()
-	wc.Code.User.Bolts["count"+topology.CopiesSuffix] = &storm.Bolt{
+	wc.Code.User.Bolts["count"+topology.HelpersSuffix] = &storm.Bolt{
 		Common: &storm.ComponentCommon{Streams: map[string]*storm.StreamInfo{topology.MergeStream: {}}},
 	}
 	for _, id := range []string{wc.ID, "ended-1-1"} {

@@ -114,7 +114,7 @@ func (sl *Loop) StageSuccessor(ctx context.Context, batch *cluster.Batch, old, n
 	removeZnodes(batch, old.ID)
 	if next.MultiSite != nil {
 		endMultiSite(batch, old)
-		sitestore.SetSpan(batch, &next.MultiSite.Span)
+		sitestore.SetTopology(batch, &next.MultiSite.Record)
 	}
 	batch.MakeTopology(next.ID)
 	batch.SetStorm(ctx, next.ID, next.Base)

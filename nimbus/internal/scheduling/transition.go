@@ -165,13 +165,13 @@ func (sl *Loop) CancelDelayed() {
 func endMultiSite(batch *cluster.Batch, t *model.Topology) {
 	switch {
 	case t.MultiSite != nil && t.MultiSite.Home != t.MultiSite.Here:
-		ended := t.MultiSite.Span
+		ended := t.MultiSite.Record
 		ended.Ended = true
 		if ended.Order.Kill == nil {
 			ended.Order.Kill = &storm.KillOptions{}
 		}
-		sitestore.SetSpan(batch, &ended)
+		sitestore.SetTopology(batch, &ended)
 	case t.MultiSite != nil || !t.Readable():
-		sitestore.RemoveSpan(batch, t.ID)
+		sitestore.RemoveTopology(batch, t.ID)
 	}
 }

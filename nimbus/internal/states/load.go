@@ -37,7 +37,7 @@ type load struct {
 type replaced struct {
 	// names also has those that only a supervisor's claim mentions.
 	names   map[stateapi.Name]bool
-	records []replica.Word
+	records []replica.SetRecord
 }
 
 // enter locks a scope for a step of a load, and keeps its topology from being submitted meanwhile. It returns the states that the load
@@ -88,7 +88,7 @@ func (s *Service) existing(ctx context.Context, scope relay.Scope, o relay.LoadO
 			names[name] = true
 		}
 	}
-	records = slices.DeleteFunc(records, func(w replica.Word) bool { return !o.Covers(w.Def.Component) })
+	records = slices.DeleteFunc(records, func(w replica.SetRecord) bool { return !o.Covers(w.Def.Component) })
 	for _, w := range records {
 		names[w.Def.Name] = true
 	}

@@ -21,7 +21,7 @@ import (
 const replicatedAtOnce = 16
 
 // redundancyOf returns the highest redundancy that one of some records asks for.
-func redundancyOf(records []replica.Word) (r replica.Redundancy) {
+func redundancyOf(records []replica.SetRecord) (r replica.Redundancy) {
 	for _, w := range records {
 		if w.Copies > r.Copies {
 			r = replica.Redundancy{Copies: w.Copies, Data: w.Data}
@@ -40,7 +40,7 @@ func (s *Service) withoutDrained(nodes []string, replicas int) []string {
 
 // placeReplicas gives the states of a load the redundancy of those that it replaces, and chooses their replica hosts among nodes. It fails if
 // they would have fewer copies than those have now.
-func (s *Service) placeReplicas(ctx context.Context, decision *statestore.Load, replaced []replica.Word, nodes []string) error {
+func (s *Service) placeReplicas(ctx context.Context, decision *statestore.Load, replaced []replica.SetRecord, nodes []string) error {
 	if len(replaced) == 0 {
 		return nil
 	}
@@ -64,7 +64,7 @@ func (s *Service) placeReplicas(ctx context.Context, decision *statestore.Load, 
 	}
 	had := 0
 	for _, w := range replaced {
-		had = max(had, w.FewestCopies(registered))
+		had = max(had, w.FewestReplicas(registered))
 	}
 	for _, state := range decision.States {
 		placed := replica.Place(state.Def.Key(), int(state.Def.Shards), wanted.Copies, state.Primary, usable, nil)

@@ -26,7 +26,7 @@ import (
 type holder struct {
 	node, host string
 	up         bool
-	primaryOf  map[stateapi.Name]*replica.Word
+	primaryOf  map[stateapi.Name]*replica.SetRecord
 }
 
 func picker(scope relay.Scope, q inspect.Selection) func(stateapi.Name) bool {
@@ -46,7 +46,7 @@ func (s *Service) holders(ctx context.Context, scope relay.Scope, q inspect.Sele
 	byNode := map[string]*holder{}
 	add := func(node string) *holder {
 		if byNode[node] == nil {
-			h := &holder{node: node, host: cmp.Or(inventories[node].Host, node), primaryOf: map[stateapi.Name]*replica.Word{}}
+			h := &holder{node: node, host: cmp.Or(inventories[node].Host, node), primaryOf: map[stateapi.Name]*replica.SetRecord{}}
 			if _, info := s.Model.SupervisorAddr(node); info != nil {
 				h.host, h.up = info.Hostname, true
 			}
@@ -124,7 +124,7 @@ func (s *Service) describe(ctx context.Context, scope relay.Scope, q inspect.Sel
 		for i := range infos {
 			detail := inspect.Detail{Info: infos[i], Node: h.node, Host: h.host}
 			if w := h.primaryOf[detail.Name]; w != nil {
-				detail.Copies = stateview.CopiesOf(w)
+				detail.Copies = stateview.ReplicasOf(w)
 			}
 			one.Details = append(one.Details, detail)
 		}

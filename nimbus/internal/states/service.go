@@ -71,7 +71,7 @@ type Store interface {
 	Inventories(ctx context.Context) (map[string]statestore.Inventory, error)
 	Key(ctx context.Context) ([]byte, error)
 	Records(ctx context.Context) (records []statestore.Record, after uint64, err error)
-	RecordsOf(ctx context.Context, topology, owner string) ([]replica.Word, error)
+	RecordsOf(ctx context.Context, topology, owner string) ([]replica.SetRecord, error)
 }
 
 // Leader is what this package needs from package election.
@@ -229,9 +229,9 @@ func (s *Service) lock(ctx context.Context, scope relay.Scope) (unlock func(), e
 }
 
 // records returns the replica-set records of a scope, sorted by component and task.
-func (s *Service) records(ctx context.Context, scope relay.Scope) ([]replica.Word, error) {
+func (s *Service) records(ctx context.Context, scope relay.Scope) ([]replica.SetRecord, error) {
 	records, err := s.Store.RecordsOf(ctx, scope.Topology, scope.Owner)
-	slices.SortFunc(records, func(a, b replica.Word) int {
+	slices.SortFunc(records, func(a, b replica.SetRecord) int {
 		return cmp.Or(strings.Compare(a.Def.Component, b.Def.Component), cmp.Compare(a.Def.Task, b.Def.Task))
 	})
 	return records, err

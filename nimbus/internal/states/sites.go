@@ -71,7 +71,7 @@ func (s *Service) sitesWithStates(ctx context.Context, scope relay.Scope) (names
 		return nil, err
 	}
 	records, err := s.records(ctx, scope)
-	if err != nil || slices.ContainsFunc(records, func(w replica.Word) bool { return w.Def.Encoder != stateapi.DataflowEncoder }) {
+	if err != nil || slices.ContainsFunc(records, func(w replica.SetRecord) bool { return w.Def.Encoder != stateapi.DataflowEncoder }) {
 		return nil, err
 	}
 	if len(records) > 0 {

@@ -11,7 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -39,7 +39,7 @@ type Store interface {
 
 // Sites is the part of the sites' znodes that this package uses.
 type Sites interface {
-	StatsSince(ctx context.Context, topologyID, site string, known int64) (stats span.Stats, version int64, err error)
+	StatsSince(ctx context.Context, topologyID, site string, known int64) (stats multisite.Stats, version int64, err error)
 }
 
 // Cache reads the statistics of topologies on demand, and keeps what it has decoded. It is safe for concurrent use.

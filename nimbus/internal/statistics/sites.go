@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -62,7 +62,7 @@ func (st *Cache) AllSites(ctx context.Context, t *model.Topology) (*model.Combin
 }
 
 // partOf decodes a site's statistics. It validates them again, because tasks may have changed sites since the gateway stored them.
-func partOf(t *model.Topology, site string, stored span.Stats) *sitePart {
+func partOf(t *model.Topology, site string, stored multisite.Stats) *sitePart {
 	stored = t.MultiSite.Plan.Believe(site, stored)
 	part := &sitePart{errors: stored.Errors}
 	declared := map[string][]string{topology.SystemID: topology.Streams(t.Code.System, topology.SystemID)}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -44,7 +44,7 @@ type resolved struct {
 func (p *Peers) Pin(ctx context.Context, a *storm.Assignment, self string) *storm.Assignment {
 	noted := cluster.Addresses(a)
 	nodes := slices.DeleteFunc(slices.Collect(maps.Keys(a.NodeHost)), func(node string) bool {
-		return node == self || noted[node] == "" && !span.IsSiteNode(node)
+		return node == self || noted[node] == "" && !multisite.IsSiteNode(node)
 	})
 	if len(nodes) == 0 {
 		return a

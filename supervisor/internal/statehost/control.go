@@ -35,11 +35,11 @@ func newControl(state Cluster, node string, sessions <-chan struct{}) *control {
 }
 
 // Word reads the current replica-set record of a state.
-func (c *control) Word(ctx context.Context, name stateapi.Name) (replica.Word, error) {
+func (c *control) Word(ctx context.Context, name stateapi.Name) (replica.SetRecord, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	w, err := c.cluster.StateWord(ctx, name)
-	return w.Word, err
+	return w.SetRecord(), err
 }
 
 // Report asks Nimbus to change the replica-set record of a state.
@@ -74,7 +74,7 @@ func (c *control) withdraw(ctx context.Context) {
 }
 
 // follow passes on each replica-set record of which Nimbus notifies this supervisor, until ctx ends.
-func (c *control) follow(ctx context.Context, take func(replica.Word)) {
+func (c *control) follow(ctx context.Context, take func(replica.SetRecord)) {
 	retry(ctx, func(ctx context.Context) error { return c.cluster.WatchStateLetters(ctx, c.node, take) })
 }
 

@@ -21,7 +21,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
-	"github.com/gust-stream/gust/federation/depot"
+	"github.com/gust-stream/gust/federation/remotereplica"
 	"github.com/gust-stream/gust/internal/sys/backoff"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/stateapi"
@@ -51,8 +51,8 @@ type Config struct {
 	// their zero values mean every address and any free port.
 	Hostname, BindHost string
 	Port               int
-	// CopyBytes limits the bytes per second that are sent to build new replicas. 0 is no limit.
-	CopyBytes int
+	// ReplicaBytes limits the bytes per second that are sent to build new replicas. 0 is no limit.
+	ReplicaBytes int
 	// Site is gust.site.name. If it is set, states can also be replicated to other sites.
 	Site string
 	// Domain is the failure domain of this machine.
@@ -75,8 +75,8 @@ type Cluster interface {
 	StateWord(ctx context.Context, name stateapi.Name) (statestore.Record, error)
 	ReportCopies(ctx context.Context, report replica.Report) error
 	WithdrawCopyReports(ctx context.Context, supervisorID string) error
-	WatchStateLetters(ctx context.Context, supervisorID string, take func(replica.Word)) error
-	depot.Cluster
+	WatchStateLetters(ctx context.Context, supervisorID string, take func(replica.SetRecord)) error
+	remotereplica.Cluster
 }
 
 // Host hosts the keyed state of one machine. It is safe for concurrent use.
@@ -203,7 +203,7 @@ func (h *Host) serve(ctx context.Context, node string, key []byte) error {
 			zap.String("to_run_without_a_gust_nimbus_remove", filepath.Join(h.cfg.Server.Dir, replicasDir)))
 	}
 	if key != nil {
-		m.SetCopies(h.newReplication(node, key, m))
+		m.SetReplicator(h.newReplication(node, key, m))
 	}
 	h.setMachine(m)
 	defer h.setMachine(nil)

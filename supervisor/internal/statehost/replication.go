@@ -21,7 +21,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/depot"
+	"github.com/gust-stream/gust/federation/remotereplica"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/internal/sys/room"
 	"github.com/gust-stream/gust/stateapi/peer"
@@ -49,7 +49,7 @@ const (
 // stores the replicas of other primaries.
 type replication struct {
 	*peer.Peers
-	replicas *peer.Keeper
+	replicas *peer.ReplicaHost
 	control  *control
 	key      []byte
 	listen   string // host:port
@@ -62,11 +62,11 @@ type replication struct {
 	current *atomic.Pointer[replication]
 }
 
-var _ server.Copies = (*replication)(nil)
+var _ server.Replicator = (*replication)(nil)
 
 // siteReplication adds the cross-site replicator, for a machine that belongs to a site.
 type siteReplication struct {
-	*depot.Courier
+	*remotereplica.Replicator
 	inside *replication
 }
 
@@ -76,21 +76,21 @@ func (c siteReplication) Run(ctx context.Context) error {
 	defer replicator.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	replicator.Go(func() { c.Courier.Run(ctx) })
+	replicator.Go(func() { c.Replicator.Run(ctx) })
 	return c.inside.Run(ctx)
 }
 
 // newReplication returns the replication for a state server that is about to run.
-func (h *Host) newReplication(node string, key []byte, m *server.Machine) server.Copies {
+func (h *Host) newReplication(node string, key []byte, m *server.Machine) server.Replicator {
 	dir := filepath.Join(h.cfg.Server.Dir, replicasDir)
 	c := &replication{
-		dir: dir, replicas: peer.NewKeeper(dir, h.log), control: newControl(h.cluster, node, h.sessions()), key: key, domain: h.cfg.Domain,
+		dir: dir, replicas: peer.NewReplicaHost(dir, h.log), control: newControl(h.cluster, node, h.sessions()), key: key, domain: h.cfg.Domain,
 		listen: net.JoinHostPort(h.cfg.BindHost, strconv.Itoa(h.cfg.Port)), host: h.cfg.Hostname, merge: filepath.Join(m.Memory(), mergeDir), log: h.log,
 	}
 	c.current = &h.replication
 	c.replicas.Table, c.replicas.TLS = h.cfg.Server.Table, h.cfg.TLS
 	cfg := peer.Config{
-		Self: replica.Peer(node), Key: key, Store: m.Store(), Control: c.control, CopyBytes: h.cfg.CopyBytes, Retain: h.cfg.Server.Retain, TLS: h.cfg.TLS,
+		Self: replica.Peer(node), Key: key, Store: m.Store(), Control: c.control, CopyBytes: h.cfg.ReplicaBytes, Retain: h.cfg.Server.Retain, TLS: h.cfg.TLS,
 	}
 	if store, ok := h.cluster.(claimStore); ok {
 		cfg.Claims = claims{store, cfg.Self}
@@ -101,7 +101,7 @@ func (h *Host) newReplication(node string, key []byte, m *server.Machine) server
 	if h.cfg.Site == "" {
 		return c
 	}
-	replicator := depot.NewCourier(h.cfg.Site, c.Self, m.Store(), c, h.cluster, h.log)
+	replicator := remotereplica.NewReplicator(h.cfg.Site, c.Self, m.Store(), c, h.cluster, h.log)
 	replicator.TLS = h.cfg.TLS
 	return siteReplication{replicator, c}
 }

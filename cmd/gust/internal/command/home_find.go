@@ -99,9 +99,9 @@ func NeedJava(ctx context.Context, sources config.Sources) error {
 	return err
 }
 
-// LookForJava says what keeps Java workers from starting here, "" if nothing does; Go workers need none of it. A Storm home that was
+// CheckJava says what keeps Java workers from starting here, "" if nothing does; Go workers need none of it. A Storm home that was
 // chosen has to be complete.
-func LookForJava(sources config.Sources) (obstacle string, err error) {
+func CheckJava(sources config.Sources) (obstacle string, err error) {
 	err = NeedHome(sources)
 	switch {
 	case err != nil && sources.StormHome != "":

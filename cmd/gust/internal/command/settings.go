@@ -132,7 +132,7 @@ func DialNimbusFor(ctx context.Context, conf config.Conf, timeout time.Duration)
 // NimbusDialer returns a function that connects to the leading Nimbus. Callers that connect repeatedly keep it, because it caches
 // Kerberos tickets.
 func NimbusDialer(conf config.Conf, timeout time.Duration) (func(context.Context) (*leader.Nimbus, error), error) {
-	cfg, err := WayToNimbus(conf, timeout)
+	cfg, err := NimbusAccess(conf, timeout)
 	if err != nil {
 		return nil, err
 	}
@@ -145,8 +145,8 @@ func NimbusDialer(conf config.Conf, timeout time.Duration) (func(context.Context
 	}, nil
 }
 
-// WayToNimbus reads where Nimbus is and how it is spoken to.
-func WayToNimbus(conf config.Conf, timeout time.Duration) (leader.Config, error) {
+// NimbusAccess reads where Nimbus is and how it is spoken to.
+func NimbusAccess(conf config.Conf, timeout time.Duration) (leader.Config, error) {
 	cfg := leader.Config{
 		Seeds: conf.Strings(config.NimbusSeeds),
 		Port:  int(conf.Int(config.NimbusThriftPort, 6627)),
@@ -166,8 +166,8 @@ func WayToNimbus(conf config.Conf, timeout time.Duration) (leader.Config, error)
 	return credentials.Leader(cfg), nil
 }
 
-// Tell prints a line, or with --json a value.
-func (s *Settings) Tell(cmd *cobra.Command, line string, value any) error {
+// Report prints a line, or with --json a value.
+func (s *Settings) Report(cmd *cobra.Command, line string, value any) error {
 	if s.JSON {
 		return termtext.PrintJSON(cmd.OutOrStdout(), value)
 	}

@@ -234,12 +234,12 @@ func startDev(ctx context.Context, site DevSite, stack *rungroup.Stack) (*nimbus
 	stack.Start("supervisor", s.Run)
 	watched.Supervisor(s, state, local)
 	if site.ui != nil {
-		site.ui.Cluster, site.ui.Files, site.ui.Log = state, files.ShareUpTo(httpd.MostConns), site.logOf("ui").Named("ui")
+		site.ui.Cluster, site.ui.Files, site.ui.Log = state, files.ShareUpTo(httpd.DefaultMaxConns), site.logOf("ui").Named("ui")
 		site.uiConfig.HTTP.Load, site.uiConfig.HTTP.Audit = watched.UI(site.ui.Nimbus), site.audit
 		stack.Start("ui", ui.New(site.uiConfig, *site.ui).Run)
 	}
 	if site.logviewer != nil {
-		site.logviewer.Files, site.logviewer.Log = files.ShareUpTo(httpd.MostConns), site.logOf("logviewer").Named("logviewer")
+		site.logviewer.Files, site.logviewer.Log = files.ShareUpTo(httpd.DefaultMaxConns), site.logOf("logviewer").Named("logviewer")
 		site.logviewerConfig.HTTP.Load, site.logviewerConfig.HTTP.Audit = watched.Logviewer(config.LogDir(site.Conf, site.Sources.StormHome)), site.audit
 		stack.Start("logviewer", logviewer.New(site.logviewerConfig, *site.logviewer).Run)
 	}

@@ -31,7 +31,7 @@ func PrepareDev(d *DaemonSettings, dir string) (config.Conf, config.Sources, err
 	if err != nil {
 		return nil, sources, err
 	}
-	obstacle, err := command.LookForJava(sources)
+	obstacle, err := command.CheckJava(sources)
 	if err != nil {
 		return nil, sources, err
 	}

@@ -92,7 +92,7 @@ func (m monitored) start(stack *rungroup.Stack, files *fdlimit.Pool) {
 		stack.Start("metrics reporters", m.report)
 	}
 	if m.listeners.URL() != "" {
-		share := files.ShareUpTo(httpd.MostConns)
+		share := files.ShareUpTo(httpd.DefaultMaxConns)
 		stack.Start("metrics", func(ctx context.Context) error { return m.Run(ctx, m.listeners, share) })
 	}
 }

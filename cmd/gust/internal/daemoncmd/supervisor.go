@@ -34,7 +34,7 @@ its keyed state to other supervisors.`,
 		Example: "  gust supervisor --config /etc/storm/storm.yaml --logviewer",
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: d.RunE(config.GustMetricsSupervisorPort, func(ctx context.Context, p Process) error {
-			obstacle, err := command.LookForJava(p.sources)
+			obstacle, err := command.CheckJava(p.sources)
 			if err != nil {
 				return err
 			}
@@ -91,6 +91,6 @@ func buildSupervisor(conf config.Conf, sources config.Sources, bind string, deps
 
 // lacksJava reports whether Java workers cannot start on this machine.
 func lacksJava(sources config.Sources) bool {
-	obstacle, err := command.LookForJava(sources)
+	obstacle, err := command.CheckJava(sources)
 	return err != nil || obstacle != ""
 }

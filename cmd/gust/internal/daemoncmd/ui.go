@@ -59,7 +59,7 @@ with ui.filter.`,
 func PrepareUI(conf config.Conf, log *zap.Logger) (ui.Config, ui.Deps, error) {
 	cfg, err := ui.ConfigFrom(conf)
 	cfg.GustVersion = command.ThisBuild().Version
-	way, lost := command.WayToNimbus(conf, time.Minute)
+	way, lost := command.NimbusAccess(conf, time.Minute)
 	return cfg, ui.Deps{Nimbus: way, Log: log.Named("ui")}, errors.Join(err, lost)
 }
 

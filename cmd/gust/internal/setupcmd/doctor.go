@@ -158,7 +158,7 @@ func (d *doctorFlags) examine(ctx context.Context) (doctor.Report, error) {
 	}
 	if !d.offline {
 		in.Dial = func(ctx context.Context) (*leader.Nimbus, error) {
-			way, err := command.WayToNimbus(in.Conf, d.timeout)
+			way, err := command.NimbusAccess(in.Conf, d.timeout)
 			if err != nil {
 				return nil, err
 			}

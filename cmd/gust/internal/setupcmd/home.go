@@ -49,7 +49,7 @@ nothing else.`,
 			}
 			used, err := s.FindHome(nil)
 			done.InUse = err == nil && command.SameFile(used.Dir, done.Dir)
-			return s.Tell(cmd, done.describe(used), done)
+			return s.Report(cmd, done.describe(used), done)
 		},
 	}
 	cmd.Flags().StringVar(&request.Dir, "dir", "", "create the home in this directory instead of your data directory")

@@ -35,7 +35,7 @@ copy of gust's Python package or Go SDK, so neither has to be installed. Nothing
 			}
 			text := fmt.Sprintf("Created %s. To test it and run it:\n\n  cd %[1]s\n  %s\n\nIts README.md says how to submit it to a cluster.",
 				args[1], strings.Join(project.Steps, "\n  "))
-			return s.Tell(cmd, text, map[string]any{"directory": args[1], "steps": project.Steps})
+			return s.Report(cmd, text, map[string]any{"directory": args[1], "steps": project.Steps})
 		},
 	}
 	s.RegisterJSON(cmd)

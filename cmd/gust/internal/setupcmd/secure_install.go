@@ -56,7 +56,7 @@ account "storm" if there is one, as the systemd units need.`,
 			} else if err != nil {
 				return err
 			}
-			return s.Tell(cmd, describeInstalled(done), done)
+			return s.Report(cmd, describeInstalled(done), done)
 		},
 	}
 	cmd.Flags().StringVar(&confDir, "conf-dir", "", "directory of storm.yaml")

@@ -87,7 +87,7 @@ This site then introduces the new one to its peers. No site grants it anything b
 			}
 			m.remark(cmd, fmt.Sprintf("The new site must reach %s. Run \"gust site join TOKEN\" there before %s.",
 				anyOf(invited.Addresses), termtext.Time(invited.Expires)))
-			return m.Tell(cmd, invited.Token, invited)
+			return m.Report(cmd, invited.Token, invited)
 		},
 	}
 	cmd.Flags().DurationVar(&valid, "for", time.Hour, "how long the token is valid, at most 168h")
@@ -123,7 +123,7 @@ standard input, which keeps it out of the list of processes.`,
 			if err != nil {
 				return err
 			}
-			return m.Tell(cmd, fmt.Sprintf("Joined through site %s. The other sites dial %s, and \"gust site ls\" lists them.",
+			return m.Report(cmd, fmt.Sprintf("Joined through site %s. The other sites dial %s, and \"gust site ls\" lists them.",
 				joined.Inviter, anyOf(joined.Addresses)), joined)
 		},
 	}
@@ -161,7 +161,7 @@ ends that site's topologies here. Without a grant or a flag, the command shows w
 			if err != nil {
 				return err
 			}
-			return s.Tell(cmd, grantedText(granted), granted)
+			return s.Report(cmd, grantedText(granted), granted)
 		},
 	}
 	cmd.Flags().BoolVar(&undo, "undo", false, "take the grants back")
@@ -216,7 +216,7 @@ they have granted it something or share a topology with it. It can return with a
 			} else if removed.Inviter != "" {
 				others = "The other sites follow only its inviter, site " + removed.Inviter + "."
 			}
-			return s.Tell(cmd, "Site "+removed.Site+" is no longer a peer of this one. "+others, removed)
+			return s.Report(cmd, "Site "+removed.Site+" is no longer a peer of this one. "+others, removed)
 		},
 	}
 	s.RegisterWithJSON(cmd)

@@ -14,7 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/cmd/gust/internal/multisite"
+	"github.com/gust-stream/gust/cmd/gust/internal/siteclient"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/gateway"
 	"github.com/gust-stream/gust/federation/sites"
@@ -55,7 +55,7 @@ overwrites a file. To connect the site to others, see "gust site join".`,
 				return err
 			}
 			certificate, key := sites.Files(dir, args[0])
-			return s.Tell(cmd, fmt.Sprintf("gust.site.name: %q\ngust.site.certificate: %q\ngust.site.key: %q", args[0], certificate, key),
+			return s.Report(cmd, fmt.Sprintf("gust.site.name: %q\ngust.site.certificate: %q\ngust.site.key: %q", args[0], certificate, key),
 				config.Conf{config.GustSiteName: args[0], config.GustSiteCertificate: certificate, config.GustSiteKey: key})
 		},
 	}
@@ -90,7 +90,7 @@ the site has not received its part of the topology yet.`,
 			case s.JSON:
 				return termtext.PrintJSON(cmd.OutOrStdout(), report)
 			}
-			return multisite.PrintReport(cmd.OutOrStdout(), report)
+			return siteclient.PrintReport(cmd.OutOrStdout(), report)
 		},
 	}
 	s.RegisterWithJSON(cmd)
@@ -121,7 +121,7 @@ one, and otherwise empty.`,
 				if err != nil {
 					return err
 				}
-				return s.Tell(cmd, "gave up "+forgotten.String(), forgotten)
+				return s.Report(cmd, "gave up "+forgotten.String(), forgotten)
 			})
 		},
 	}

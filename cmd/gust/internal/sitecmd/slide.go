@@ -11,17 +11,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/cmd/gust/internal/multisite"
+	"github.com/gust-stream/gust/cmd/gust/internal/siteclient"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/format/termtext"
 )
 
 // NewSlide returns the command "slide".
 func NewSlide() *cobra.Command {
 	var s command.Settings
-	var r span.Slide
+	var r multisite.Slide
 	cmd := &cobra.Command{
 		Use:   "slide TOPOLOGY [COMPONENT] --to SITE",
 		Short: "Transfer a running component, or some of its tasks, to another site",
@@ -97,23 +97,23 @@ gust.balance.cores and gust.balance.contracts. Set gust.balance.auto to balance 
 }
 
 // requestSlide asks Nimbus for a slide. With several Nimbuses, it outlasts a fail-over.
-func requestSlide(cmd *cobra.Command, conf config.Conf, r span.Slide) (span.Slid, error) {
-	dial, err := command.NimbusDialer(conf, 2*multisite.FollowTimeout) // Nimbus also waits for the target site
+func requestSlide(cmd *cobra.Command, conf config.Conf, r multisite.Slide) (multisite.Slid, error) {
+	dial, err := command.NimbusDialer(conf, 2*siteclient.FollowTimeout) // Nimbus also waits for the target site
 	if err != nil {
-		return span.Slid{}, err
+		return multisite.Slid{}, err
 	}
 	if len(conf.Strings(config.NimbusSeeds)) > 1 {
-		return multisite.RequestSlide(cmd.Context(), dial, r, cmd.ErrOrStderr())
+		return siteclient.RequestSlide(cmd.Context(), dial, r, cmd.ErrOrStderr())
 	}
 	nimbus, err := dial(cmd.Context())
 	if err != nil {
-		return span.Slid{}, err
+		return multisite.Slid{}, err
 	}
 	defer command.HangUp(nimbus)
-	return span.SlideCall().Ask(cmd.Context(), nimbus.NimbusClient, r)
+	return multisite.SlideCall().Ask(cmd.Context(), nimbus.NimbusClient, r)
 }
 
-func slide(cmd *cobra.Command, conf config.Conf, r span.Slide, asJSON bool) error {
+func slide(cmd *cobra.Command, conf config.Conf, r multisite.Slide, asJSON bool) error {
 	slid, err := requestSlide(cmd, conf, r)
 	switch {
 	case err != nil:
@@ -127,7 +127,7 @@ func slide(cmd *cobra.Command, conf config.Conf, r span.Slide, asJSON bool) erro
 	if err != nil || r.DryRun {
 		return err
 	}
-	err = multisite.AwaitSlide(cmd.Context(), slid, func(ctx context.Context) (sitestore.Report, error) { return siteReport(ctx, conf) })
+	err = siteclient.AwaitSlide(cmd.Context(), slid, func(ctx context.Context) (sitestore.Report, error) { return siteReport(ctx, conf) })
 	if err == nil && !asJSON && slid.Placement.Bringing != nil {
 		fmt.Fprintln(cmd.OutOrStdout(), "the tasks and their keyed state are now in site", r.To)
 	}

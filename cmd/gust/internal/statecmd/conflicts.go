@@ -100,7 +100,7 @@ with the chosen history.`,
 			case count == 0:
 				return fmt.Errorf("no such keyed state of topology %s has a conflict", filter.Topology)
 			}
-			return s.Tell(cmd, fmt.Sprintf("resolved the conflicts of %s with --keep %s; supervisors now delete the histories that were not kept",
+			return s.Report(cmd, fmt.Sprintf("resolved the conflicts of %s with --keep %s; supervisors now delete the histories that were not kept",
 				termtext.Plural(count, "state"), keep), map[string]int{"resolved": count})
 		},
 	}

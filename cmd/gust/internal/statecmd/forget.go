@@ -66,5 +66,5 @@ func (f *stateForget) run(cmd *cobra.Command, nimbus relay.Caller) error {
 		return fmt.Errorf("no selected task of topology %s has that key, and nothing was changed", result.Topology)
 	}
 	removed := result.Components[0].Removed
-	return f.Tell(cmd, fmt.Sprintf("removed %s; now submit %s again", describeEntries(removed), result.Topology), map[string]uint64{"removed": removed})
+	return f.Report(cmd, fmt.Sprintf("removed %s; now submit %s again", describeEntries(removed), result.Topology), map[string]uint64{"removed": removed})
 }

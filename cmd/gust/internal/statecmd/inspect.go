@@ -115,7 +115,7 @@ func (s *repairSettings) showLocal(cmd *cobra.Command, c *statectl.Client) error
 	if err != nil {
 		return err
 	}
-	records := map[stateapi.Name]*replica.Word{}
+	records := map[stateapi.Name]*replica.SetRecord{}
 	if s.Dir == "" && s.socket == "" {
 		if err := command.WithCluster(cmd.Context(), &s.Settings, func(state *cluster.State) (err error) {
 			records, err = statectl.Records(cmd.Context(), state, s.filter.Filter)

@@ -180,7 +180,7 @@ func (s *repairSettings) removeHere(cmd *cobra.Command, c *statectl.Client, forc
 		}
 	}
 	if err == nil {
-		err = s.Tell(cmd, "removed "+termtext.Plural(len(removed), "state"), result)
+		err = s.Report(cmd, "removed "+termtext.Plural(len(removed), "state"), result)
 	}
 	return errors.Join(err, termtext.PrintLines(cmd.ErrOrStderr(), notes))
 }
@@ -209,5 +209,5 @@ func (s *repairSettings) removeLost(cmd *cobra.Command, topology string, force b
 	}
 	const told = "gave up the states of %d tasks, which now start with empty state; " +
 		"a dataflow that has other states needs a kill, and then gust state import --force or gust state rm --all-machines"
-	return s.Tell(cmd, fmt.Sprintf(told, count), map[string]int{"given_up": count})
+	return s.Report(cmd, fmt.Sprintf(told, count), map[string]int{"given_up": count})
 }

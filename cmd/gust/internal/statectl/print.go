@@ -40,9 +40,9 @@ type Task struct {
 	Connected bool   `json:"connected"`
 	Damage    string `json:"damage,omitempty"`
 
-	Copies *stateview.Copies `json:"copies,omitempty"` // set only if the cluster state was read
-	Node   string            `json:"node,omitempty"`   // Node and Host are set only if Nimbus was asked
-	Host   string            `json:"host,omitempty"`
+	Copies *stateview.Replicas `json:"copies,omitempty"` // set only if the cluster state was read
+	Node   string              `json:"node,omitempty"`   // Node and Host are set only if Nimbus was asked
+	Host   string              `json:"host,omitempty"`
 }
 
 func taskOf(i *inspect.Detail) Task {
@@ -121,12 +121,12 @@ func PrintTasks(out io.Writer, infos []wire.Info, asJSON bool) error {
 }
 
 // Details adds the replicas to the states that have a replica-set record.
-func Details(infos []wire.Info, records map[stateapi.Name]*replica.Word) []inspect.Detail {
+func Details(infos []wire.Info, records map[stateapi.Name]*replica.SetRecord) []inspect.Detail {
 	details := make([]inspect.Detail, len(infos))
 	for i := range infos {
 		details[i].Info = infos[i]
 		if w := records[infos[i].Name]; w != nil {
-			details[i].Copies = stateview.CopiesOf(w)
+			details[i].Copies = stateview.ReplicasOf(w)
 		}
 	}
 	return details

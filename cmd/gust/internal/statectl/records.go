@@ -14,12 +14,12 @@ import (
 )
 
 // Records returns the replica-set records of the states that match a filter.
-func Records(ctx context.Context, state *cluster.State, filter Filter) (map[stateapi.Name]*replica.Word, error) {
+func Records(ctx context.Context, state *cluster.State, filter Filter) (map[stateapi.Name]*replica.SetRecord, error) {
 	all, _, err := statestore.New(state).Records(ctx)
 	if err != nil {
 		return nil, err
 	}
-	records := map[stateapi.Name]*replica.Word{}
+	records := map[stateapi.Name]*replica.SetRecord{}
 	for i := range all {
 		if filter.Matches(all[i].Def.Name) {
 			records[all[i].Def.Name] = &all[i].Word

@@ -14,7 +14,7 @@ import (
 )
 
 // describeReplicas says which replicas exist and on how many supervisors, and what is missing if there are fewer than configured.
-func describeReplicas(c *stateview.Copies) string {
+func describeReplicas(c *stateview.Replicas) string {
 	switch {
 	case c == nil:
 		return "-"

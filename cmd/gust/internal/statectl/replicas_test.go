@@ -14,7 +14,7 @@ import (
 func TestDescribeReplicas(t *testing.T) {
 	t.Parallel()
 	two := map[string]int{"a": 16, "b": 16}
-	for want, c := range map[string]*stateview.Copies{
+	for want, c := range map[string]*stateview.Replicas{
 		"-":                                    nil,
 		"none (replication is off)":            {},
 		"1 replica on 2 supervisors":           {Wanted: 1, Complete: true, Nodes: two},

@@ -91,7 +91,7 @@ func newRemoveCorrupt() *cobra.Command {
 				if len(found) == 0 {
 					lines = append(lines, "No topology is corrupt.")
 				}
-				return errors.Join(err, s.Tell(cmd, strings.Join(lines, "\n"), found))
+				return errors.Join(err, s.Report(cmd, strings.Join(lines, "\n"), found))
 			})
 		},
 	}
@@ -147,7 +147,7 @@ func newAdminCreds() *cobra.Command {
 					}
 					all[id], lines = keys, append(lines, strings.Join(append([]string{id + ":"}, keys...), "\n\t"))
 				}
-				return s.Tell(cmd, strings.Join(lines, "\n"), all)
+				return s.Report(cmd, strings.Join(lines, "\n"), all)
 			})
 		},
 	}

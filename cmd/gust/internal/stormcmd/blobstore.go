@@ -168,7 +168,7 @@ func newBlobCreate() *cobra.Command {
 							fmt.Fprintf(cmd.ErrOrStderr(), "warning: the replication factor is %d, not %d: each Nimbus holds at most one replica\n", have, replicas)
 						}
 					}
-					return s.Tell(cmd, "Successfully created "+args[0], blobOutcome{args[0], cmd.Name()})
+					return s.Report(cmd, "Successfully created "+args[0], blobOutcome{args[0], cmd.Name()})
 				})
 			})
 		},
@@ -194,7 +194,7 @@ func newBlobUpdate() *cobra.Command {
 					if err := c.Update(cmd.Context(), args[0], content); err != nil {
 						return err
 					}
-					return s.Tell(cmd, "Successfully updated "+args[0], blobOutcome{args[0], cmd.Name()})
+					return s.Report(cmd, "Successfully updated "+args[0], blobOutcome{args[0], cmd.Name()})
 				})
 			})
 		},
@@ -217,7 +217,7 @@ func newBlobDelete() *cobra.Command {
 					if err := c.Nimbus.DeleteBlob(cmd.Context(), key); err != nil {
 						return blobs.Explain(key, err)
 					}
-					if err := s.Tell(cmd, "deleted "+key, blobOutcome{key, cmd.Name()}); err != nil {
+					if err := s.Report(cmd, "deleted "+key, blobOutcome{key, cmd.Name()}); err != nil {
 						return err
 					}
 				}
@@ -254,7 +254,7 @@ func newBlobSetACL() *cobra.Command {
 					return err
 				}
 				line := fmt.Sprintf("Setting ACL for %s to [%s]", args[0], strings.Join(blobs.FormatACL(meta.Settable.Acl), ", "))
-				return s.Tell(cmd, line, blobOutcome{args[0], cmd.Name()})
+				return s.Report(cmd, line, blobOutcome{args[0], cmd.Name()})
 			})
 		},
 	}
@@ -290,7 +290,7 @@ func newBlobReplication() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return s.Tell(cmd, fmt.Sprint(line, " ", replicas), map[string]any{"key": args[0], "replicationFactor": replicas})
+				return s.Report(cmd, fmt.Sprint(line, " ", replicas), map[string]any{"key": args[0], "replicationFactor": replicas})
 			})
 		},
 	}

@@ -34,7 +34,7 @@ func confValueCommand(name, short string) *cobra.Command {
 				return err
 			}
 			key := args[0]
-			return s.Tell(cmd, key+": "+stormcli.ConfValue(conf[key]), map[string]any{key: conf[key]})
+			return s.Report(cmd, key+": "+stormcli.ConfValue(conf[key]), map[string]any{key: conf[key]})
 		},
 	}
 	s.RegisterWithJSON(cmd)

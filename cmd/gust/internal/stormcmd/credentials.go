@@ -61,7 +61,7 @@ obtain with your login, such as a Kerberos ticket. The topology keeps its other 
 			if err != nil {
 				return err
 			}
-			return s.Tell(cmd, "Uploaded new credentials to topology "+args[0], outcome{Topology: args[0], Did: cmd.Name()})
+			return s.Report(cmd, "Uploaded new credentials to topology "+args[0], outcome{Topology: args[0], Did: cmd.Name()})
 		},
 	}
 	s.RegisterWithJSON(cmd)

@@ -68,7 +68,7 @@ func classpathCommand(cmd *cobra.Command, classpath func(home string) ([]string,
 		if err != nil {
 			return err
 		}
-		return s.Tell(cmd, strings.Join(path, string(os.PathListSeparator)), path)
+		return s.Report(cmd, strings.Join(path, string(os.PathListSeparator)), path)
 	}
 	return cmd
 }

@@ -80,5 +80,5 @@ func listComponents(s *command.Settings, cmd *cobra.Command, n *leader.Nimbus, t
 		return err
 	}
 	const rule = "\n------------------\n"
-	return s.Tell(cmd, "Available components for "+topology+" :"+rule+strings.Join(names, "\n")+rule+"Please use -m to specify one component", names)
+	return s.Report(cmd, "Available components for "+topology+" :"+rule+strings.Join(names, "\n")+rule+"Please use -m to specify one component", names)
 }

@@ -45,7 +45,7 @@ func newKillWorkers() *cobra.Command {
 				}
 				lines = []string{"No worker is running in " + cfg.Layout.Local + "."}
 			}
-			return errors.Join(err, s.Tell(cmd, strings.Join(lines, "\n"), killed))
+			return errors.Join(err, s.Report(cmd, strings.Join(lines, "\n"), killed))
 		},
 	}
 	s.RegisterWithJSON(cmd)
@@ -82,7 +82,7 @@ func newNodeHealthCheck() *cobra.Command {
 			if len(results) == 0 {
 				lines = append(lines, "There are no health check scripts in "+cfg.Health.Dir+".")
 			}
-			if err := s.Tell(cmd, strings.Join(lines, "\n"), results); err != nil {
+			if err := s.Report(cmd, strings.Join(lines, "\n"), results); err != nil {
 				return err
 			}
 			if slices.ContainsFunc(results, func(r supervisor.HealthResult) bool { return !r.Healthy }) {

@@ -142,7 +142,7 @@ func eachTopology(s *command.Settings, cmd *cobra.Command, names []string, done 
 			}
 			switch {
 			case err == nil:
-				err = s.Tell(cmd, done+": "+name, outcome{Topology: name, Did: cmd.Name()})
+				err = s.Report(cmd, done+": "+name, outcome{Topology: name, Did: cmd.Name()})
 			case ignore && s.JSON:
 				err = termtext.PrintJSON(cmd.OutOrStdout(), outcome{Topology: name, Error: stormcli.Explain(err).Error()})
 			case ignore:

@@ -66,7 +66,7 @@ func newRebalance() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return s.Tell(cmd, "Topology "+args[0]+" is rebalancing", outcome{Topology: args[0], Did: cmd.Name()})
+			return s.Report(cmd, "Topology "+args[0]+" is rebalancing", outcome{Topology: args[0], Did: cmd.Name()})
 		},
 	}
 	s.RegisterWithJSON(cmd)
@@ -174,7 +174,7 @@ func newSetLogLevel() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return s.Tell(cmd, "Log levels sent to topology "+args[0], outcome{Topology: args[0], Did: cmd.Name()})
+			return s.Report(cmd, "Log levels sent to topology "+args[0], outcome{Topology: args[0], Did: cmd.Name()})
 		},
 	}
 	s.RegisterWithJSON(cmd)

@@ -147,7 +147,7 @@ func listHeartbeats(s *command.Settings, cmd *cobra.Command, shell *zkshell.Shel
 func getHeartbeat(s *command.Settings, cmd *cobra.Command, shell *zkshell.Shell, path string) error {
 	data, err := shell.Get(path)
 	if errors.Is(err, zk.ErrNoNode) {
-		return s.Tell(cmd, "No Heartbeats found", nil)
+		return s.Report(cmd, "No Heartbeats found", nil)
 	}
 	if err != nil {
 		return err

@@ -85,7 +85,7 @@ func listDrains(cmd *cobra.Command, s *command.Settings) error {
 			return err
 		}
 		if s.JSON || len(list.Drains) == 0 {
-			return s.Tell(cmd, "No machine is drained.", list.Drains)
+			return s.Report(cmd, "No machine is drained.", list.Drains)
 		}
 		return termtext.PrintLines(cmd.OutOrStdout(), termtext.Table("HOST\tSINCE\tBY\tWORKERS\tSTATES\tSTATUS", list.Drains, func(d *machines.Drain) []string {
 			status := cmp.Or(strings.Join(d.Obstacles, "; "), "draining")
@@ -117,13 +117,13 @@ func drain(cmd *cobra.Command, s *command.Settings, r machines.Request, noWait b
 	case err != nil:
 		return err
 	case r.Undo && r.DryRun:
-		return s.Tell(cmd, termtext.Linef("%s would get work again.", d.Host), d)
+		return s.Report(cmd, termtext.Linef("%s would get work again.", d.Host), d)
 	case r.Undo:
-		return s.Tell(cmd, termtext.Linef("%s gets work again. To spread a running topology over it, use storm rebalance.", d.Host), d)
+		return s.Report(cmd, termtext.Linef("%s gets work again. To spread a running topology over it, use storm rebalance.", d.Host), d)
 	case r.DryRun:
-		return s.Tell(cmd, withDaemons(termtext.Linef("Would drain %s: %s.", d.Host, leftOn(d)), daemons), d)
+		return s.Report(cmd, withDaemons(termtext.Linef("Would drain %s: %s.", d.Host, leftOn(d)), daemons), d)
 	case noWait:
-		return s.Tell(cmd, withDaemons(termtext.Linef("Draining %s: %s.", d.Host, leftOn(d)), daemons), d)
+		return s.Report(cmd, withDaemons(termtext.Linef("Draining %s: %s.", d.Host, leftOn(d)), daemons), d)
 	}
 	dial, err := command.NimbusDialer(conf, time.Minute)
 	if err != nil {
@@ -148,9 +148,9 @@ func drain(cmd *cobra.Command, s *command.Settings, r machines.Request, noWait b
 		termtext.PrintWarnings(progress, []string{fmt.Sprintf("it still holds %s that no running task uses; see gust state ls", termtext.Plural(d.Idle, "keyed state"))})
 	}
 	if len(daemons) > 0 {
-		return s.Tell(cmd, withDaemons(termtext.Linef("%s is drained.", d.Host), daemons), d)
+		return s.Report(cmd, withDaemons(termtext.Linef("%s is drained.", d.Host), daemons), d)
 	}
-	return s.Tell(cmd, termtext.Linef("%s is drained, and can be switched off.", d.Host), d)
+	return s.Report(cmd, termtext.Linef("%s is drained, and can be switched off.", d.Host), d)
 }
 
 func leftOn(d machines.Drain) string {

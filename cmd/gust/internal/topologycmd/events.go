@@ -35,7 +35,7 @@ func NewEvents() *cobra.Command {
 		Use:   "events [TOPOLOGY]",
 		Short: "List what the cluster has detected and decided, and why",
 		Long: `Lists events such as lost machines and migrated tasks, with the newest last. The cluster state keeps
-the last ` + strconv.Itoa(cluster.MostEvents) + ` events, and they survive restarts. With a name, it lists only the events of that
+the last ` + strconv.Itoa(cluster.MaxEvents) + ` events, and they survive restarts. With a name, it lists only the events of that
 topology, in all its versions.
 
 With --json the output is an array. With --follow --json it is one object per line.`,

@@ -224,10 +224,10 @@ func TestTheLauncherNoticesACopyThatIsGivenUp(t *testing.T) {
 	c.Daemon(gustcluster.Nimbus).Stop()
 	c.Must(c.StartDaemon(t.Context(), gustcluster.Nimbus))
 	c.Kill(name)
-	c.Must(c.CheckCopies())
+	c.Must(c.CheckReplicaSafety())
 	c.run("state", "rescale", name, "keep=3")
 	c.expectWhole(3)
-	if err := c.CheckCopies(); !strings.Contains(fmt.Sprint(err), "replaces a state with 2") {
+	if err := c.CheckReplicaSafety(); !strings.Contains(fmt.Sprint(err), "replaces a state with 2") {
 		t.Errorf("the check says: %v", err)
 	}
 	c.Must(os.Truncate(c.Daemon(gustcluster.Nimbus).Log, 0)) // The launcher would otherwise fail this test.

@@ -87,7 +87,7 @@ func (r Repair) Directly(ctx context.Context, localDir, blobDir string) (found [
 		batch.RemoveAssignment(id)
 		batch.RemoveCredentials(id)
 		batch.RemoveLogConfig(id)
-		sitestore.RemoveSpan(batch, id)
+		sitestore.RemoveTopology(batch, id)
 		batch.RemoveStorm(id)
 		return batch.Commit(ctx)
 	})

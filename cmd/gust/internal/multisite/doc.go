@@ -1,4 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-
-// Package multisite is the client side of multi-site topologies. It waits for a slide to complete, and prints a gateway's report.
-package multisite

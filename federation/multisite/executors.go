@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file applies executor counts that hold for one site only. They are stored among the other counts, under the key SITE/COMPONENT.
+
+package multisite
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/topology"
+)
+
+// SiteAndComponent splits MEMBER/COMPONENT. site is empty for any other text, and if a component has exactly this name.
+func (p Plan) SiteAndComponent(text string) (site, id string) {
+	site, id, ok := strings.Cut(text, "/")
+	if !ok || id == "" || !p.Placement.Has(site) || slices.ContainsFunc(p.Components, func(c Component) bool { return c.ID == text }) {
+		return "", text
+	}
+	return site, id
+}
+
+// Executors is topology.Executors with the counts of individual sites, in which 0 means unset. An executor's tasks are consecutive, so a
+// site whose tasks are not may get more executors than its count.
+func (p Plan) Executors(tasks topology.Tasks, counts map[string]int32) []topology.Executor {
+	all := topology.Executors(tasks, counts)
+	var begins []bool // by task
+	for key, count := range counts {
+		site, id := p.SiteAndComponent(key)
+		if site == "" || count <= 0 {
+			continue
+		}
+		if begins == nil {
+			begins = make([]bool, len(tasks)+1)
+			for _, e := range all {
+				begins[e.Start] = true
+			}
+		}
+		c, _ := p.Component(id) // an unknown component has no task in any site
+		var own []int32
+		for task := c.First; task <= c.Last; task++ {
+			if p.Placement.SiteOf(c, task) == site {
+				own, begins[task] = append(own, task), task == c.First || p.Placement.SiteOf(c, task-1) != site
+			}
+		}
+		for _, e := range topology.Executors(make(topology.Tasks, len(own)), map[string]int32{"": count}) {
+			begins[own[e.Start-1]] = true
+		}
+	}
+	if begins == nil {
+		return all
+	}
+	all = nil
+	for i, id := range tasks {
+		task := int32(i + 1)
+		if begins[task] {
+			all = append(all, topology.Executor{Start: task, Component: id})
+		}
+		all[len(all)-1].End = task
+	}
+	return all
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file decides what happens when a site stays unreachable: a failover, or the expiry of a lease.
+
+package multisite
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Seen is a gateway's knowledge of one peer.
+type Seen struct {
+	// Away is the time for which the peer has been unreachable, or 0 while it answers heartbeats.
+	Away time.Duration
+	// Silent means that the connection is still open. Away then includes the time that the detection took, which counts towards a failover.
+	Silent bool
+	// Sees lists the sites whose heartbeats the peer receives.
+	Sees []string
+	// Terms are the terms that the peer last reported.
+	Terms Terms
+}
+
+// Expired returns the step that kills a site part, and whether it is due because the home has been unreachable for longer than the lease.
+// After a takeover, contact with the home's standby keeps the lease too.
+func (s Record) Expired(peers map[string]Seen) (Step, bool) {
+	unreachable := peers[s.Home].Away
+	if at := s.Plan.Placement; at.Term > 0 {
+		unreachable = min(unreachable, peers[at.Deputy].Away)
+	}
+	over := s.Plan.LeaseSecs > 0 && int64(unreachable/time.Second) >= s.Plan.LeaseSecs
+	return Step{Do: Obey, Peer: s.Home, ID: s.ID, Order: endedFor(s.Home)}, over && s.Order.Kill == nil
+}
+
+// maxTakeoverSecs limits the time by which a peer can delay the failover of its own tasks.
+const maxTakeoverSecs = 120
+
+// Watch remembers since when each member has been missing. The zero value is ready for use.
+type Watch struct{ since map[[2]string]time.Time } // by topology id and site
+
+// Failovers returns the slides by which this site gives the tasks of lost members to their standbys. A member is lost when no peer has seen
+// it for the duration of patience, and a witness is reachable. A site that is itself cut off has no witness, and so starts no failover.
+// A member that has a standby gateway gets the additional time that it has asked for in its terms.
+func (w *Watch) Failovers(here string, records []Record, peers map[string]Seen, now time.Time, patience time.Duration) (due []Slide) {
+	since := map[[2]string]time.Time{}
+	for _, s := range records {
+		for _, site := range s.Plan.Placement.Members {
+			r, missed := s.failover(here, site, peers)
+			if !missed {
+				continue
+			}
+			key, first := [2]string{s.ID, site}, now
+			if peers[site].Silent {
+				first = now.Add(-min(peers[site].Away, patience/2))
+			}
+			first = cmp.Or(w.since[key], first)
+			if now.Sub(first) < patience+time.Duration(min(max(peers[site].Terms.TakeoverSecs, 0), maxTakeoverSecs))*time.Second {
+				since[key] = first
+			} else {
+				due = append(due, r)
+			}
+		}
+	}
+	w.since = since
+	return due
+}
+
+// failover returns the slide that would replace a member, and whether the member is missing and this site may replace it.
+func (s Record) failover(here, site string, peers map[string]Seen) (Slide, bool) {
+	at, standby := s.Plan.Placement, peers[site].Terms.Standby
+	if site == s.Home {
+		standby = at.Deputy
+	}
+	decides := here == s.Home || here == at.Deputy && site == s.Home
+	takes := standby == here || peers[standby].Away == 0 && peers[standby].Terms.Run
+	missed := at.Runs(site) || site == s.Home && at.InLastStep()
+	if !decides || !takes || peers[site].Away == 0 || !missed || s.Order.Kill != nil || s.Plan.Dataflow {
+		return Slide{}, false
+	}
+	witness := witnessOf(site, peers, joined(at.Members, standby))
+	return Slide{Topology: s.ID, From: site, To: standby, Why: fmt.Sprintf("sites %s and %s both miss site %s", here, witness, site)}, witness != ""
+}
+
+// witnessOf returns a reachable candidate. It returns "" if there is none, or if any reachable peer still sees the site.
+func witnessOf(site string, peers map[string]Seen, candidates []string) (witness string) {
+	for name, p := range peers {
+		switch {
+		case p.Away > 0:
+		case slices.Contains(p.Sees, site):
+			return ""
+		case slices.Contains(candidates, name):
+			witness = max(witness, name)
+		}
+	}
+	return witness
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file defines the status of a multi-site topology that commands and the UI show.
+
+package multisite
+
+// Flow is the traffic of one topology between this site and another. Counts are of tuples, since the gateway's start or the last slide.
+type Flow struct {
+	Topology string `json:"topology"`
+	Site     string `json:"site"`
+	// Sent counts the tuples that entered the outbound buffer. Dropped counts those that found it full, and were not acked.
+	Sent    int64 `json:"sent"`
+	Dropped int64 `json:"dropped"`
+	// SentBytes is the size of the sent tuples. Shed counts, by component/stream, the tuples that were acked and dropped on purpose.
+	SentBytes int64            `json:"sent_bytes"`
+	Shed      map[string]int64 `json:"shed,omitempty"`
+	// Waiting is the number of buffered bytes that the other site has not processed. Blocked means that senders have to wait.
+	Waiting int64 `json:"waiting_bytes"`
+	Blocked bool  `json:"blocked"`
+	// Congested means that a buffer on a cycle is full, so that all sites must stop the spouts that feed cycles.
+	Congested bool `json:"congested,omitempty"`
+	// Received counts the tuples from the other site, and Repeated how often one of them failed or timed out.
+	Received int64 `json:"received"`
+	Repeated int64 `json:"repeated"`
+	// Abandoned counts the tuples that failed gust.topology.border.failures times.
+	Abandoned int64 `json:"abandoned"`
+	// Earlier is set only in a site's flow to itself, and lists the earlier versions of the topology whose tuples it may still have. The
+	// values are the bytes of those that fit no input of this version.
+	Earlier map[string]int64 `json:"earlier,omitempty"`
+	// Why is the reason why no tuples flow. It is empty if they do.
+	Why string `json:"why,omitempty"`
+}
+
+// Leftovers returns the sum of Earlier.
+func (f Flow) Leftovers() (bytes int64) {
+	for _, n := range f.Earlier {
+		bytes += n
+	}
+	return bytes
+}
+
+// Part is the status of one member's site part, as far as this site knows it.
+type Part struct {
+	Topology string `json:"topology"`
+	Home     string `json:"home"`
+	Site     string `json:"site"`
+	// Tasks is the number of the member's tasks by component.
+	Tasks map[string]int `json:"tasks"`
+	// Placement is the member's placement version, or empty while it has no site part. Flows are as the member reports them. Stale means
+	// that the member is unreachable, so both are out of date.
+	Placement string `json:"placement"`
+	Flows     []Flow `json:"flows"`
+	Stale     bool   `json:"stale"`
+	// Stats says how current this site's statistics of the member are. It is zero in this site's own part.
+	Stats Heard `json:"stats,omitzero"`
+	// Refused is the reason why the member refuses its site part or a change to it.
+	Refused string `json:"refused,omitempty"`
+	// Drained means that the member's workers have finished their tuples for an update.
+	Drained bool `json:"drained,omitempty"`
+	// Inherits means that the member passes its buffers on to the next version, and can convert its keyed states for it.
+	Inherits bool `json:"inherits,omitempty"`
+	// Unsynced is the member's Terms.Unsynced.
+	Unsynced bool `json:"unsynced,omitempty"`
+	// Trouble is what the member reports of its workers during an update.
+	Trouble Trouble `json:"trouble,omitzero"`
+	// Copies are the member's replicas of other sites' keyed states, by task.
+	Copies map[int32]Replica `json:"copies,omitempty"`
+	// Bringing, Copied, Brought and Why repeat the placement's fields. They are set only in this site's own part.
+	Bringing bool   `json:"bringing,omitempty"`
+	Copied   string `json:"copied,omitempty"`
+	Brought  string `json:"brought,omitempty"`
+	Why      string `json:"why,omitempty"`
+}

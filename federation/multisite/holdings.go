@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has what sites report to each other about keyed state that outlives a topology, and what a submit makes
+// of it.
+
+package multisite
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// Holding lists the tasks of one component whose keyed state a site has, whether or not their topology runs.
+type Holding struct {
+	// Site has the data. For is empty if that is on its supervisors. Otherwise it is a replica in its gateway, of tasks that ran in site For.
+	Site string `json:"site"`
+	For  string `json:"for,omitempty"`
+	// Topology is a name, and Component a stateapi.Name.Component.
+	Home      string `json:"home"`
+	Topology  string `json:"topology"`
+	Component string `json:"component"`
+	Tasks     int32  `json:"tasks"`
+	// Histories has the identity of each state, by the task's place in the component.
+	Histories map[int32]uint64 `json:"histories"`
+	// Removed reports that the site does not have these states, because they were explicitly removed.
+	Removed bool `json:"removed,omitempty"`
+	// Unreachable reports that the site has only records of these states, and cannot vouch for their data.
+	Unreachable bool `json:"unreachable,omitempty"`
+}
+
+// Rival is a replica in a gateway that the record of its task's primary does not account for.
+type Rival struct {
+	State string        `json:"state"`
+	Stamp replica.Stamp `json:"stamp"`
+}
+
+// HomeOf is the site to which the topology of a state in site here was submitted.
+func HomeOf(here string, name stateapi.Name) string {
+	if home, _, ok := strings.Cut(name.Owner, "/"); ok {
+		return home
+	}
+	return here
+}
+
+// Holdings collects tasks into one Holding for each component.
+type Holdings map[holdingKey]map[int32]uint64
+
+type holdingKey struct {
+	site, forSite, home, topology, component string
+	tasks                                    int32
+	removed, unreachable                     bool
+}
+
+// Add adds one task to the holding that h names.
+func (all Holdings) Add(h Holding, task int32, history uint64) {
+	k := holdingKey{h.Site, h.For, h.Home, h.Topology, h.Component, h.Tasks, h.Removed, h.Unreachable}
+	if all[k] == nil {
+		all[k] = map[int32]uint64{}
+	}
+	all[k][task] = history
+}
+
+// List returns the holdings in a stable order.
+func (all Holdings) List() []Holding {
+	var list []Holding
+	for k, histories := range all {
+		list = append(list, Holding{
+			Site: k.site, For: k.forSite, Home: k.home, Topology: k.topology, Component: k.component, Tasks: k.tasks, Histories: histories,
+			Removed: k.removed, Unreachable: k.unreachable,
+		})
+	}
+	slices.SortFunc(list, func(a, b Holding) int { return strings.Compare(a.key(), b.key()) })
+	return list
+}
+
+func (h Holding) key() string {
+	return fmt.Sprintf("%q %q %q %q %q %d %t %t", h.Site, h.For, h.Home, h.Topology, h.Component, h.Tasks, h.Removed, h.Unreachable)
+}
+
+// Has reports whether the holding includes a state of a topology from the given home.
+func (h Holding) Has(home string, d stateapi.Definition) bool {
+	_, ok := h.Histories[d.Task]
+	return ok && h.Home == home && h.Topology == d.Topology && h.Component == d.Component && h.Tasks == d.Tasks
+}
+
+// HoldingsFor picks from a site's own holdings those that concern a peer: the states of the peer's topologies, the replicas kept for it,
+// and the states and removals of which it has said, in theirs, that it keeps replicas.
+func HoldingsFor(peer string, own, theirs []Holding) []Holding {
+	return slices.DeleteFunc(slices.Clone(own), func(h Holding) bool {
+		replicated := slices.ContainsFunc(theirs, func(t Holding) bool { return t.For == h.Site && t.Home == h.Home && t.Topology == h.Topology })
+		return (h.Home != peer || h.Removed) && h.For != peer && (h.For != "" || !replicated)
+	})
+}
+
+// Submission is a topology that is about to be stored in its home site.
+type Submission struct {
+	Home, Topology string
+	// Spans reports whether it has gust.topology.sites. Only then can its tasks fetch a replica from a gateway.
+	Spans bool
+	// DropsChanged reports whether states of another number of tasks are to be dropped.
+	DropsChanged bool
+	// Sites returns the site of each task of a component, and nothing for a component that the topology lacks.
+	Sites func(component string) []string
+}
+
+// Check refuses a submission that would start a task empty while its state lies in another site. The error is for the submitter.
+// It wraps another, which has the finding without the advice.
+func (s Submission) Check(all []Holding) error {
+	all = slices.DeleteFunc(slices.Clone(all), func(h Holding) bool { return h.Removed || h.Home != s.Home || h.Topology != s.Topology })
+	for _, h := range all {
+		id := stateapi.ComponentOf(h.Component, func(id string) bool { return len(s.Sites(id)) > 0 })
+		sites := s.Sites(id)
+		for i, site := range sites {
+			d := stateapi.Definition{Name: stateapi.Name{Topology: h.Topology, Component: h.Component, Task: int32(i)}, Tasks: h.Tasks}
+			same := int(h.Tasks) == len(sites)
+			if !h.Has(s.Home, d) || !same && s.DropsChanged || h.rescaledIn(all) || s.finds(all, d, site, same) {
+				continue
+			}
+			where, run := "site "+h.Site, h.Site
+			if h.For != "" {
+				where, run = fmt.Sprintf("the gateway of site %s, as a replica from site %s", h.Site, h.For), h.For
+			}
+			found := fmt.Errorf("the keyed state of %s, task %d, lies in %s, and the task would begin empty in site %s", h.Component, i, where, site)
+			return fmt.Errorf("%w. Run it in site %s with %s and %d tasks, or set %s to begin without that state",
+				found, run, config.GustTopologySites, h.Tasks, config.GustStateTakeStale)
+		}
+	}
+	return nil
+}
+
+// finds reports whether a task finds a state in the site where it is to run. A replica counts only if no site has a primary, which is newer.
+func (s Submission) finds(all []Holding, d stateapi.Definition, site string, sameTasks bool) bool {
+	all = slices.DeleteFunc(slices.Clone(all), func(h Holding) bool { return !h.Has(s.Home, d) })
+	if slices.ContainsFunc(all, func(h Holding) bool { return h.For == "" }) {
+		return slices.ContainsFunc(all, func(h Holding) bool { return h.For == "" && h.Site == site })
+	}
+	return s.Spans && sameTasks && slices.ContainsFunc(all, func(h Holding) bool { return h.For == site })
+}
+
+// rescaledIn reports whether h has replicas from before a rescale, according to the other holdings of its topology.
+func (h Holding) rescaledIn(all []Holding) bool {
+	return slices.ContainsFunc(all, func(p Holding) bool {
+		return p.For == "" && p.Site == h.For && p.Component == h.Component && p.Tasks != h.Tasks
+	})
+}

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file defines which task runs in which site, and computes the first placement.
+
+package multisite
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/topology"
+)
+
+const (
+	// In gust.topology.sites, rest stands for all components that are not named, and labelMark begins a label.
+	rest      = "*"
+	labelMark = "@"
+	// maxMembers limits the number of a topology's sites, and maxWhy the length of a reason in bytes.
+	maxMembers = 256
+	maxWhy     = 2000
+)
+
+// Placement says where tasks run. Only the home changes it, or the home's standby if the home is lost. Two sites exchange tuples only while
+// their placements have the same Routes.
+type Placement struct {
+	// Term counts the takeovers by the home's standby, and Number the home's changes. Term is compared first, so a takeover wins over the
+	// changes of a home that was cut off.
+	Term   uint32 `json:"term"`
+	Number uint32 `json:"number"`
+	// Sites lists, by user component, the sites among which its tasks are divided in consecutive ranges of nearly equal length. A site may
+	// appear more than once.
+	Sites map[string][]string `json:"sites"`
+	// Members is the sorted list of the home, its standby, and all sites that ever had a task. A site stays a member because it may still
+	// have buffered tuples.
+	Members []string `json:"members"`
+	// Had has, by member, a bit for each task that runs or ran there, and whose tuples the member may therefore have buffered. It is empty
+	// in the first placement.
+	Had map[string][]byte `json:"had,omitempty"`
+	// Deputy is the standby of the home site, or empty.
+	Deputy string `json:"deputy,omitempty"`
+	// Came records, by task, its last arrival in a site with keyed state. Standbys names, by member, the site that stores replicas of the
+	// member's states.
+	Came     map[int32]Arrival `json:"came,omitempty"`
+	Standbys map[string]string `json:"standbys,omitempty"`
+	// Bringing is the announced slide, which waits for its states to be replicated. Brought is the version that announced the last
+	// completed slide.
+	Bringing *AnnouncedSlide `json:"bringing,omitempty"`
+	Brought  string          `json:"brought,omitempty"`
+	// If Quiet[0] is this placement's version, the routing of tuples has not changed since version Quiet[1].
+	Quiet [2]string `json:"quiet,omitzero"`
+	// Why explains the last change to operators.
+	Why string `json:"why,omitempty"`
+}
+
+// Version identifies a placement within its topology.
+func (p Placement) Version() string { return fmt.Sprintf("%d.%d", p.Term, p.Number) }
+
+// Routes returns the placement version that last changed the routing of tuples. Borders restart when it changes, which can make a
+// checkpoint time out.
+func (p Placement) Routes() string {
+	if p.Quiet[0] == p.Version() {
+		return p.Quiet[1]
+	}
+	return p.Version()
+}
+
+// After reports whether p is newer than old.
+func (p Placement) After(old Placement) bool {
+	return cmp.Or(cmp.Compare(p.Term, old.Term), cmp.Compare(p.Number, old.Number)) > 0
+}
+
+// ReachedBy reports whether a version is p's or a later one.
+func (p Placement) ReachedBy(version string) bool {
+	var other Placement
+	_, err := fmt.Sscanf(version, "%d.%d", &other.Term, &other.Number)
+	return err == nil && !p.After(other)
+}
+
+// SiteOf returns the site of one of a component's tasks. It returns "" for a system component, which runs in every site.
+func (p Placement) SiteOf(c Component, task int32) string {
+	sites := p.Sites[c.ID]
+	if len(sites) == 0 {
+		return ""
+	}
+	return sites[int(task-c.First)*len(sites)/c.Tasks()]
+}
+
+// Ran reports whether Had records a task for a site.
+func (p Placement) Ran(site string, task uint64) bool {
+	bits := p.Had[site]
+	return task/8 < uint64(len(bits)) && bits[task/8]&(1<<(task%8)) != 0
+}
+
+// hadWith returns Had for the placement that follows the plan's. It is the union of what both placements record and assign.
+func (p Plan) hadWith(next Placement) map[string][]byte {
+	had := map[string][]byte{}
+	for _, c := range p.Components {
+		for task := c.First; task <= c.Last; task++ {
+			before, after := p.Placement.SiteOf(c, task), next.SiteOf(c, task)
+			for _, site := range next.Members {
+				if site == before || site == after || p.Placement.Ran(site, uint64(task)) || next.Ran(site, uint64(task)) {
+					had[site] = append(had[site], make([]byte, int(task/8)+1-len(had[site]))...)
+					had[site][task/8] |= 1 << (task % 8)
+				}
+			}
+		}
+	}
+	return had
+}
+
+// Has reports whether a site is a member.
+func (p Placement) Has(site string) bool { return slices.Contains(p.Members, site) }
+
+// Runs reports whether a site has a task.
+func (p Placement) Runs(site string) bool {
+	for _, sites := range p.Sites {
+		if slices.Contains(sites, site) {
+			return true
+		}
+	}
+	return false
+}
+
+// Neighbours returns the other members.
+func (p Placement) Neighbours(site string) []string {
+	return slices.DeleteFunc(slices.Clone(p.Members), func(other string) bool { return other == site })
+}
+
+// joined returns the sorted union of names as a new slice.
+func joined(some []string, more ...string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(some, more))))
+}
+
+// FirstPlacement computes the placement that gust.topology.sites in conf asks for. site is the conf of the home site, where all components
+// run that are not named. The error is written for the submitter.
+func (p Plan) FirstPlacement(conf, site config.Conf) (Placement, error) {
+	home := site.String(config.GustSiteName, "")
+	first := Placement{Sites: map[string][]string{}, Deputy: site.String(config.GustSiteStandby, "")}
+	first.Members = joined(nil, home, cmp.Or(first.Deputy, home))
+	given, wishes := config.Conf(conf.Map(config.GustTopologySites)), map[string][]string{rest: {home}}
+	for _, id := range given.Keys() {
+		_, err := p.Component(id)
+		if err == nil || id == rest {
+			wishes[id], err = sitesOf(given[id], site.Map(config.GustFederationLabels))
+		}
+		if err != nil {
+			return first, fmt.Errorf("%s, %s: %w", config.GustTopologySites, id, err)
+		}
+	}
+	for _, c := range p.Components {
+		if !c.placeable() {
+			continue
+		}
+		for _, id := range []string{rest, strings.TrimSuffix(c.ID, topology.HelpersSuffix), c.ID} { // helper instances start in the sites of their bolt
+			if wishes[id] != nil {
+				first.Sites[c.ID] = wishes[id]
+			}
+		}
+		first.Members = joined(first.Members, first.Sites[c.ID]...)
+	}
+	for _, name := range config.Conf(conf.Map(config.GustTopologySiteWorkers)).Keys() {
+		if !first.Has(name) || Workers(conf, name) < 1 {
+			return first, fmt.Errorf("%s names site %s: it takes sites that run a component, each with at least 1", config.GustTopologySiteWorkers, name)
+		}
+	}
+	return first, nil
+}
+
+// Pinned returns a copy of conf whose first placement has components in the given sites, as far as the plan has them and enough of their
+// tasks. site is the conf of the home site.
+func (p Plan) Pinned(conf, site config.Conf, sites map[string][]string) (config.Conf, error) {
+	wishes := maps.Clone(conf.Map(config.GustTopologySites))
+	for _, c := range p.Components {
+		if n := len(sites[c.ID]); n > 0 && n <= c.Tasks() {
+			list := make([]any, n)
+			for i, name := range sites[c.ID] {
+				list[i] = name
+			}
+			wishes[c.ID] = list
+		}
+	}
+	pinned := maps.Clone(conf)
+	pinned[config.GustTopologySites] = wishes
+	delete(pinned, config.GustTopologySiteWorkers)
+	first, err := p.FirstPlacement(pinned, site)
+	workers := maps.Clone(conf.Map(config.GustTopologySiteWorkers))
+	maps.DeleteFunc(workers, func(name string, _ any) bool { return !first.Has(name) })
+	if len(workers) > 0 {
+		pinned[config.GustTopologySiteWorkers] = workers
+	}
+	return pinned, err
+}
+
+// sitesOf reads a site, a list of sites, or a label.
+func sitesOf(wish any, labels config.Conf) (sites []string, err error) {
+	text, _ := wish.(string)
+	if label, ok := strings.CutPrefix(text, labelMark); ok {
+		wish = labels[label]
+		if wish == nil {
+			return nil, fmt.Errorf("there is no label %s; %s has %v", label, config.GustFederationLabels, labels.Keys())
+		}
+	}
+	list, _ := wish.([]any)
+	if len(list) == 0 {
+		list = []any{wish}
+	}
+	for _, entry := range list {
+		site, _ := entry.(string)
+		if site == "" {
+			return nil, fmt.Errorf("%v is not a site, a list of sites, or %slabel", wish, labelMark)
+		}
+		sites = append(sites, site)
+	}
+	return sites, nil
+}

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file defines what gateways know of a topology, and divides its executors among sites.
+
+package multisite
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
+)
+
+// Plan is all that a gateway needs to know of a topology. It is the same in every site, and only its Placement ever changes.
+type Plan struct {
+	// Components lists the components that have tasks, in ascending order of task ids.
+	Components []Component `json:"components"`
+	Placement  Placement   `json:"placement"`
+	Shed       []Shed      `json:"shed,omitempty"`
+	// TimeoutSecs is topology.message.timeout.secs, LeaseSecs gust.topology.lease.secs or 0.
+	TimeoutSecs int64 `json:"timeout_secs"`
+	LeaseSecs   int64 `json:"lease_secs,omitempty"`
+	// Pending and Failures are gust.topology.border.pending and .failures, or 0 if unset.
+	Pending  int `json:"pending,omitempty"`
+	Failures int `json:"failures,omitempty"`
+	// MaxExpanded is the size in bytes to which a compressed tuple may expand, or 0 if the topology compresses none.
+	MaxExpanded int `json:"max_expanded,omitempty"`
+	// Dataflow says that the topology is one, so it has edges between sites in place of tuples.
+	Dataflow bool `json:"dataflow,omitempty"`
+}
+
+// Component is a component with its range of task ids, which includes both ends.
+type Component struct {
+	ID    string `json:"id"`
+	First int32  `json:"first"`
+	Last  int32  `json:"last"`
+	// Streams are its output streams in the order that gives them their ids on the wire, from 1.
+	Streams []string `json:"streams"`
+	// Stateful says that it is one of Storm's stateful bolts.
+	Stateful bool `json:"stateful,omitempty"`
+	// KeepsFields says that gust.state.fields names fields of it, so that it has keyed state as soon as it runs.
+	KeepsFields bool `json:"keeps_fields,omitempty"`
+	// Inbox is set if it is the outbox of a dataflow, and names the component that reads it.
+	Inbox string `json:"inbox,omitempty"`
+}
+
+// Tasks returns the number of tasks.
+func (c Component) Tasks() int { return int(c.Last - c.First + 1) }
+
+// placeable is false for system components, all of whose tasks run in every site.
+func (c Component) placeable() bool {
+	return !strings.HasPrefix(c.ID, "__") && c.ID != topology.BorderID && c.ID != topology.CheckpointID
+}
+
+// Wanted reports whether a topology's conf asks for several sites.
+func Wanted(conf config.Conf) bool { return len(conf.Map(config.GustTopologySites)) > 0 }
+
+// NewPlan returns the plan, without a placement, of a system topology that includes the border's spout. The error is written for the
+// submitter.
+func NewPlan(conf config.Conf, system *storm.StormTopology, tasks topology.Tasks) (p Plan, err error) {
+	if err := check(conf, system, len(tasks)); err != nil {
+		return p, err
+	}
+	p = Plan{
+		TimeoutSecs: conf.Int(config.TopologyMessageTimeoutSecs, 30), LeaseSecs: conf.Int(config.GustTopologyLeaseSecs, 0),
+		Pending: int(conf.Int(config.GustTopologyBorderPending, 0)), Failures: int(conf.Int(config.GustTopologyBorderFailures, 0)),
+		MaxExpanded: topology.DecompressionLimit(conf, system), Dataflow: topology.StagesOf(system) != nil,
+	}
+	inboxes := topology.StageSetting(system, topology.InboxKey)
+	fields, _ := fieldstate.Parse(conf[config.GustStateFields]) // Nimbus refuses a malformed value.
+	for i, id := range tasks {
+		if i == 0 || tasks[i-1] != id {
+			p.Components = append(p.Components, Component{
+				ID: id, First: int32(i + 1), Streams: topology.Streams(system, id), Stateful: topology.Stateful(system, id),
+				KeepsFields: len(fields.Components[id]) > 0, Inbox: inboxes[id],
+			})
+		}
+		p.Components[len(p.Components)-1].Last = int32(i + 1)
+	}
+	p.Shed, err = p.shedOf(conf.Map(config.GustShed))
+	return p, err
+}
+
+// Component returns one of the user's components. The error lists those that exist.
+func (p Plan) Component(id string) (Component, error) {
+	var known []string
+	for _, c := range p.Components {
+		switch {
+		case !c.placeable():
+		case c.ID == id:
+			return c, nil
+		default:
+			known = append(known, c.ID)
+		}
+	}
+	return Component{}, fmt.Errorf("there is no %s; the components are %s", id, strings.Join(known, ", "))
+}
+
+// Those returns the ids of the user's components for which holds is true.
+func (p Plan) Those(holds func(id string) bool) (ids []string) {
+	for _, c := range p.Components {
+		if c.placeable() && holds(c.ID) {
+			ids = append(ids, c.ID)
+		}
+	}
+	return ids
+}
+
+// Workers is how many workers a topology asks for in one site.
+func Workers(conf config.Conf, site string) int32 {
+	return int32(config.Conf(conf.Map(config.GustTopologySiteWorkers)).Int(site, conf.Int(config.TopologyWorkers, 1)))
+}
+
+// TasksIn counts the user's tasks of a site by component.
+func (p Plan) TasksIn(site string) map[string]int {
+	count := map[string]int{}
+	for _, c := range p.Components {
+		for task := c.First; task <= c.Last; task++ {
+			if p.Placement.SiteOf(c, task) == site {
+				count[c.ID]++
+			}
+		}
+	}
+	return count
+}
+
+// Divide splits executors where their tasks change sites, and groups them by site, for the assignment of the site here. System executors
+// run here, except that the border's spout is assigned to the first other member. The result is empty if this site runs no user task.
+func (p Plan) Divide(here string, executors []topology.Executor) map[string][]topology.Executor {
+	by, at := map[string][]topology.Executor{}, p.Placement
+	if !at.Runs(here) {
+		return by
+	}
+	for _, e := range executors {
+		i, found := slices.BinarySearchFunc(p.Components, e.Start, func(c Component, task int32) int {
+			return int(min(max(task, c.First), c.Last) - task)
+		})
+		switch {
+		case e.Component == topology.BorderID:
+			if others := at.Neighbours(here); len(others) > 0 {
+				by[others[0]] = append(by[others[0]], e)
+			}
+		case !found || !p.Components[i].placeable():
+			by[here] = append(by[here], e)
+		default:
+			c := p.Components[i]
+			for start, task := e.Start, e.Start; task <= e.End; task++ {
+				if site := at.SiteOf(c, task); task == e.End || at.SiteOf(c, task+1) != site {
+					by[site] = append(by[site], topology.Executor{Start: start, End: task, Component: e.Component})
+					start = task + 1
+				}
+			}
+		}
+	}
+	return by
+}
+
+// Check refuses a plan that this package cannot have produced, so that a plan from another site or from ZooKeeper is safe to use for
+// indexing. Site names become directory names, and checkName refuses those that cannot.
+func (p Plan) Check(checkName func(string) error) error {
+	next, placed, at := int32(1), 0, p.Placement
+	for _, c := range p.Components {
+		if c.First != next || c.Last < c.First || c.Last > maxTasks {
+			return fmt.Errorf("component %s has tasks %d to %d, after task %d", c.ID, c.First, c.Last, next-1)
+		}
+		next = c.Last + 1
+		if !c.placeable() {
+			continue
+		}
+		sites := at.Sites[c.ID]
+		placed++
+		if len(sites) == 0 || len(sites) > c.Tasks() {
+			return fmt.Errorf("component %s has %d tasks for %d sites; give it one for each", c.ID, c.Tasks(), len(sites))
+		}
+		if slices.ContainsFunc(sites, func(site string) bool { return !at.Has(site) }) {
+			return fmt.Errorf("component %s runs in a site that is not a member", c.ID)
+		}
+	}
+	if placed != len(at.Sites) || len(at.Members) > maxMembers || !slices.Equal(at.Members, joined(at.Members)) || len(at.Why) > maxWhy {
+		return fmt.Errorf("placement of %d components on %d sites is malformed", len(at.Sites), len(at.Members))
+	}
+	for site, bits := range at.Had {
+		if !at.Has(site) || len(bits) > int(next/8)+1 {
+			return fmt.Errorf("the former tasks of site %.100q are malformed", site)
+		}
+	}
+	for _, site := range at.Members {
+		if err := checkName(site); err != nil {
+			return err
+		}
+	}
+	return p.checkStates(checkName)
+}

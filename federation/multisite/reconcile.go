@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file compares two sites' views of the topologies that they share.
+
+package multisite
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// View is what one site reports to one peer. The maps are by topology id.
+type View struct {
+	// Offered has all topologies of this home of which the peer is a member. A topology that is missing has ended.
+	Offered map[string]Order `json:"offered,omitempty"`
+	// Revisions has the revisions of the offered topologies, unless they are 0.
+	Revisions map[string]int64 `json:"revisions,omitempty"`
+	// Replaced lists the earlier versions whose buffers the offered topologies take over.
+	Replaced []string `json:"replaced,omitempty"`
+	// Held has the peer's topologies that this site has admitted, and Refused the reasons for those that it has refused.
+	Held    map[string]Order  `json:"held,omitempty"`
+	Refused map[string]string `json:"refused,omitempty"`
+	// Drained has the Record.Drained of the held topologies, unless it is 0.
+	Drained map[string]int64 `json:"drained,omitempty"`
+	// Inheriting lists the held topologies that have Record.Inherits.
+	Inheriting []string `json:"inheriting,omitempty"`
+	// Troubles has the Record.Trouble of the held topologies, unless it is zero.
+	Troubles map[string]Trouble `json:"troubles,omitempty"`
+	// Placements, Flows, Keyed and Keeping cover all topologies of which both sites are members. Keyed is the reporting site's entry of
+	// Span.Keyed.
+	Placements map[string]Placement `json:"placements,omitempty"`
+	Flows      map[string][]Flow    `json:"flows,omitempty"`
+	Keyed      map[string][]string  `json:"keyed,omitempty"`
+	Keeping    map[string]Keeping   `json:"keeping,omitempty"`
+	Terms      Terms                `json:"terms"`
+	// Holdings are the keyed states that concern the other site; see HoldingsFor. Without HoldingsKnown, an empty list says nothing.
+	Holdings      []Holding `json:"holdings,omitempty"`
+	HoldingsKnown bool      `json:"holdings_known,omitempty"`
+}
+
+// Terms are what a site offers to one peer.
+type Terms struct {
+	// Run means that the site runs the peer's topologies. Standby is the site's gust.site.standby.
+	Run     bool   `json:"run"`
+	Standby string `json:"standby,omitempty"`
+	// Workers is the peer's quota of workers, or 0 if it has none.
+	Workers int `json:"workers,omitempty"`
+	// Slots is the number of free slots. It is reported only while the site has a site part without tasks, and knows the number.
+	Slots *int `json:"free_slots,omitempty"`
+	// Room is nil unless the site schedules by resources and knows what it has left.
+	Room *Room `json:"room,omitempty"`
+	// Spare is the additional load in cores that the site accepts under its contract with the peer, at Price for each core.
+	Spare float64 `json:"spare_cores"`
+	Price float64 `json:"price"`
+	// TakeoverSecs is how long the site may be unreachable while a standby gateway replaces the active one. It is 0 in a site with one
+	// gateway.
+	TakeoverSecs int `json:"takeover_secs,omitempty"`
+	// Mirrors means that the site has a standby gateway configured, and runs a release that mirrors the active one's disk.
+	Mirrors bool `json:"mirrors,omitempty"`
+	// Unsynced means that one of the site's gateways is away or behind, and so may have tuples that the active one lacks.
+	Unsynced bool `json:"unsynced,omitempty"`
+}
+
+// ViewFor returns the view that the site here, which stores these records, reports to a peer.
+func ViewFor(here, peer string, records []Record) View {
+	v := View{Offered: map[string]Order{}, Held: map[string]Order{}, Placements: map[string]Placement{}, Keyed: map[string][]string{}}
+	v.Revisions = map[string]int64{}
+	for _, s := range records {
+		if s.Plan.Placement.Has(peer) && !s.Ended {
+			v.Placements[s.ID], v.Keyed[s.ID] = s.Plan.Placement, s.Keyed[here]
+		}
+		switch {
+		case s.Home == peer:
+			v.Held[s.ID] = s.Order
+			if s.Inherits {
+				v.Inheriting = append(v.Inheriting, s.ID)
+			}
+			if s.Drained != 0 && v.Drained == nil {
+				v.Drained = map[string]int64{}
+			}
+			if s.Drained != 0 {
+				v.Drained[s.ID] = s.Drained
+			}
+			if s.Trouble.Why != "" && v.Troubles == nil {
+				v.Troubles = map[string]Trouble{}
+			}
+			if s.Trouble.Why != "" {
+				v.Troubles[s.ID] = s.Trouble
+			}
+		case s.Home == here && s.Plan.Placement.Has(peer):
+			v.Offered[s.ID] = s.Order
+			v.Replaced = append(v.Replaced, s.Succession.IDs()...)
+			if s.Revision != 0 {
+				v.Revisions[s.ID] = s.Revision
+			}
+		}
+	}
+	return v
+}
+
+// Verb is what a Step does.
+type Verb string
+
+// The steps.
+const (
+	Admit  Verb = "admit"  // fetch the site part and run it
+	Renew  Verb = "renew"  // fetch the blobs and credentials that have changed
+	Obey   Verb = "obey"   // adopt the order
+	Follow Verb = "follow" // adopt the placement
+	Note   Verb = "note"   // remember which components have keyed state at the peer
+	Place  Verb = "place"  // store the result of Record.Next; no peer is involved
+	Forget Verb = "forget" // delete the record of a site part that has ended
+
+	RecordNotice Verb = "record" // add the notice to the site's events; no peer or topology is involved
+)
+
+// Notice is an event that a gateway asks its Nimbus to record.
+type Notice struct {
+	// Kind is a cluster.EventKind.
+	Kind string `json:"kind"`
+	Host string `json:"host"`
+	Why  string `json:"why"`
+}
+
+// Step is a change that a site makes because of the view of Peer.
+type Step struct {
+	Do    Verb   `json:"do"`
+	Peer  string `json:"peer"`
+	ID    string `json:"id"`
+	Order Order  `json:"order"`
+	// Placement is the peer's placement in a Follow, and the next placement in a Place.
+	Placement Placement `json:"placement,omitzero"`
+	// Keyed are the components of a Note.
+	Keyed []string `json:"keyed,omitempty"`
+	// Notice is the event of a RecordNotice.
+	Notice Notice `json:"notice,omitzero"`
+}
+
+// Reconcile returns the steps that the site here must take because of a peer's view. steers says whether that peer may give orders for
+// topologies whose home is here.
+func Reconcile(here, peer string, records []Record, theirs View, steers bool) []Step {
+	var steps []Step
+	step := func(do Verb, id string, o Order) { steps = append(steps, Step{Do: do, Peer: peer, ID: id, Order: o}) }
+	fresh, ours := maps.Clone(theirs.Offered), ViewFor(here, peer, records).Offered
+	for _, s := range records {
+		delete(fresh, s.ID)
+		if _, ok := s.Follow(here, peer, theirs.Placements[s.ID]); ok {
+			steps = append(steps, Step{Do: Follow, Peer: peer, ID: s.ID, Placement: theirs.Placements[s.ID]})
+		}
+		if reported, ok := theirs.Keyed[s.ID]; ok && !s.Ended && s.Plan.Placement.Has(peer) {
+			if keyed := s.Plan.Those(func(id string) bool { return slices.Contains(reported, id) }); !slices.Equal(keyed, s.Keyed[peer]) {
+				steps = append(steps, Step{Do: Note, Peer: peer, ID: s.ID, Keyed: keyed})
+			}
+		}
+		order, offered := theirs.Offered[s.ID]
+		_, member := ours[s.ID]
+		switch {
+		case member && steers && theirs.Held[s.ID].Site != here && theirs.Held[s.ID].Overrides(s.Order):
+			step(Obey, s.ID, theirs.Held[s.ID])
+		case s.Home != peer:
+		case s.Ended && (!offered || order.Kill == nil && s.Order.Site == peer && s.Order.Number == 0): // after an expired lease, it is admitted again
+			step(Forget, s.ID, Order{})
+		case s.Ended:
+		case !offered && s.Order.Kill == nil:
+			// Its home has removed it, so the wait of the kill is over.
+			end := endedFor(peer)
+			end.Replaced = slices.Contains(theirs.Replaced, s.ID)
+			step(Obey, s.ID, end)
+		case offered && order.Overrides(s.Order):
+			step(Obey, s.ID, order)
+		case s.Order.Kill == nil && theirs.Revisions[s.ID] > s.Revision:
+			step(Renew, s.ID, Order{})
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(fresh)) {
+		if fresh[id].Kill == nil {
+			step(Admit, id, Order{})
+		}
+	}
+	return steps
+}
+
+// endedFor returns the kill order that a member gives its own site part on behalf of the home. It has no number, and the home does not obey
+// it.
+func endedFor(home string) Order {
+	return Order{Site: home, Kill: &storm.KillOptions{WaitSecs: new(int32)}}
+}

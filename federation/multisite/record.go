@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file defines a site's record of a multi-site topology, and the part of its conf that may leave the site.
+
+package multisite
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// NodePrefix followed by a site's name is the node on which an assignment places that site's tasks.
+const NodePrefix = "site:"
+
+// IsSiteNode reports whether a node of an assignment stands for another site instead of a supervisor.
+func IsSiteNode(node string) bool { return strings.HasPrefix(node, NodePrefix) }
+
+// Record is one site's record of a multi-site topology.
+type Record struct {
+	ID    string `json:"id"`
+	Home  string `json:"home"`
+	Plan  Plan   `json:"plan"`
+	Order Order  `json:"order"`
+	// Host and Ports are where this site's workers reach their gateway. Ports is by member, and members may share a port.
+	Host  string         `json:"host"`
+	Ports map[string]int `json:"ports"`
+	// Relocated is set once Host has changed while the topology runs.
+	Relocated bool `json:"relocated,omitempty"`
+	// Authenticated and Encrypted say whether this site's workers use Netty's authentication and TLS, as the gateway then must.
+	Authenticated bool `json:"authenticated,omitempty"`
+	Encrypted     bool `json:"encrypted,omitempty"`
+	// Keyed lists, by member, the components that have keyed state there, as the member last reported. A Go or Python component appears
+	// only once it has opened a state.
+	Keyed map[string][]string `json:"keyed,omitempty"`
+	// Revision counts the home's changes to the topology's blobs and credentials. In a member, it is the revision of the last delivery, and
+	// Bytes is the size of the delivered files.
+	Revision int64 `json:"revision,omitempty"`
+	Bytes    int64 `json:"bytes,omitempty"`
+	// Name and Owner identify the topology's keyed states in this site. Copy says how they are replicated to this site's standby.
+	Name  string          `json:"name,omitempty"`
+	Owner string          `json:"owner,omitempty"`
+	Copy  ReplicationMode `json:"copy,omitempty"`
+	// Answered is the last slide with a Request that this site has stored.
+	Answered *Answered `json:"answered,omitempty"`
+	// Drained is the Number of the order for which this site's workers have no tuple left; see Order.Draining.
+	Drained int64 `json:"drained,omitempty"`
+	// Judged is set in a member while it watches its workers for the home's verdict on an update. Trouble is what it has found.
+	Judged  bool    `json:"judged,omitempty"`
+	Trouble Trouble `json:"trouble,omitzero"`
+	// Versions is set in a member, and is the SitePart.Versions with which it has admitted the topology.
+	Versions []Version `json:"versions,omitempty"`
+	// Cycles has the topology's cycles. A Nimbus up to gust 0.3.0 leaves it empty.
+	Cycles []Cycle `json:"cycles,omitempty"`
+	// Succession is set if the topology has replaced an earlier version. Conversion is set in a member until it has fitted its keyed states
+	// to this one. Inherits says that this site's Nimbus knows both, which those up to gust 0.3.0 do not.
+	Succession *Succession `json:"succession,omitempty"`
+	Conversion *Conversion `json:"conversion,omitempty"`
+	Inherits   bool        `json:"inherits,omitempty"`
+	// Ended means that the topology was removed from this site. The record stays while the home still offers the topology, which would
+	// otherwise be admitted again.
+	Ended bool `json:"ended,omitempty"`
+}
+
+// Trouble says why a member's part of a new version is not healthy, and is zero if it is. Fatal means that waiting will not help.
+type Trouble struct {
+	Why   string `json:"why"`
+	Fatal bool   `json:"fatal,omitempty"`
+	// Converting means that the member's workers have not started, because its keyed states do not fit them yet.
+	Converting bool `json:"converting,omitempty"`
+}
+
+// NodeOf returns the node on which an assignment places the tasks of another site. The node changes with the gateway's host, because
+// Storm's worker connects again only if the node or the port of a task has changed.
+func (s Record) NodeOf(site string) string {
+	if s.Relocated {
+		return NodePrefix + site + "@" + s.Host
+	}
+	return NodePrefix + site
+}
+
+// Order is the state that operators want a topology to have. It accumulates all their commands, so a site that was unreachable needs only
+// the latest Order to catch up.
+type Order struct {
+	// Number is the time of the order in milliseconds since 1970, but always above that of the previous order. Site is where it was given.
+	Number int64  `json:"number"`
+	Site   string `json:"site"`
+
+	Active bool               `json:"active"`
+	Kill   *storm.KillOptions `json:"kill,omitempty"`
+	// Replaced accompanies a member's Kill if another version takes over the topology's buffers.
+	Replaced bool `json:"replaced,omitempty"`
+	// Draining means that the spouts are deactivated for an update, and that the members report when their tuples are done.
+	Draining bool `json:"draining,omitempty"`
+	// Rebalance merges all rebalances so far. Rebalanced is the Number of the order that contained the last one.
+	Rebalance  *storm.RebalanceOptions `json:"rebalance,omitempty"`
+	Rebalanced int64                   `json:"rebalanced,omitempty"`
+	Levels     *storm.LogConfig        `json:"levels,omitempty"`
+}
+
+// Overrides reports whether o replaces old. A kill wins over any other order, and otherwise the later order wins.
+func (o Order) Overrides(old Order) bool {
+	if (o.Kill == nil) != (old.Kill == nil) {
+		return o.Kill != nil
+	}
+	return cmp.Or(cmp.Compare(o.Number, old.Number), cmp.Compare(o.Site, old.Site)) > 0
+}
+
+// NoteSubmitted records in a conf that is about to be stored what Shipped could not tell otherwise: that the submitter has chosen the
+// replication to a standby site, although the home's own conf may have the same value. Some clients submit their whole storm.yaml, so
+// a "none" that the home has too must not turn off the replication of other sites.
+func NoteSubmitted(stored, submitted config.Conf) {
+	delete(stored, config.GustStateStandbySubmitted)
+	if ReplicationModeOf(submitted) != "" {
+		stored[config.GustStateStandbySubmitted] = true
+	}
+}
+
+// Shipped returns the part of a stored conf that belongs to the topology. A stored conf includes the whole conf of its Nimbus, with
+// addresses, directories and secrets that must neither leave a site nor be set from outside. site is the conf of that Nimbus, or nil if
+// stored came from another site.
+func Shipped(stored, site config.Conf) config.Conf {
+	under := func(key string, prefixes ...string) bool {
+		return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(key, p) })
+	}
+	// This key affects the task ids. If it were missing, a worker would take it from its own storm.yaml.
+	shipped := config.Conf{config.TopologyMetricsConsumerRegister: []any{}}
+	for key, value := range stored {
+		own, isOwn := site[key]
+		switch {
+		case under(key, "storm.zookeeper.", "storm.local.", "storm.log", "storm.home", "storm.workers.", "storm.cgroup.", "storm.thrift.",
+			"nimbus.", "supervisor.", "topology.submitter.", "gust.site.", "gust.federation.", "gust.gateway.", "gust.balance.", "storm.messaging.netty.tls."):
+		case key == config.GustStateStandbySubmitted:
+		case key == config.GustStateStandby && stored.Bool(config.GustStateStandbySubmitted, false):
+			shipped[key] = value
+		case isOwn && config.IsSecret(key): // even if the site has changed the secret since the submit
+		case isOwn && reflect.DeepEqual(own, value) &&
+			(!under(key, "topology.", "gust.topology.", config.GustShed) ||
+				under(key, config.TopologyEnvironment, config.TopologyWorkerChildopts, config.TopologyClasspath)):
+		default:
+			shipped[key] = value
+		}
+	}
+	return shipped
+}

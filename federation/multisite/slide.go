@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file computes the placement for a slide, a split or a failover, and decides which peers' placements a site adopts.
+
+package multisite
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Slide is a request to transfer tasks to another site.
+type Slide struct {
+	// Topology is a name, with or without its home, or an id.
+	Topology string `json:"topology"`
+	// An empty Component selects all components, and an empty From all sites but To. At least one of the two must be set.
+	Component string `json:"component,omitempty"`
+	From      string `json:"from,omitempty"`
+	To        string `json:"to"`
+	// If Tasks is above 0, the slide is a split: only this many tasks move, those with the highest ids.
+	Tasks int `json:"tasks,omitempty"`
+	// Why is the reason that gust events shows, as a clause.
+	Why string `json:"why,omitempty"`
+	// DryRun computes the result without storing it.
+	DryRun bool `json:"dry_run,omitempty"`
+	// Request, if set, identifies the request. Nimbus answers a repetition of the last request that it has stored with the same result, so
+	// a client that has lost the answer may ask the next leader.
+	Request string `json:"request,omitempty"`
+	// GatewayTerm is set by an elected gateway. Nimbus refuses the request if another gateway has been elected since.
+	GatewayTerm uint64 `json:"gateway_term,omitempty"`
+
+	// Away lists the sites that the deciding site cannot reach, and Copies has the replicas in site To. Nimbus fills both in.
+	Away   []string          `json:"-"`
+	Copies map[int32]Replica `json:"-"`
+	// NoRoom is set by Nimbus if its quota does not let the home's standby take over. That still ends a slide of the home.
+	NoRoom bool `json:"-"`
+}
+
+// Slid is the result of a Slide.
+type Slid struct {
+	ID        string    `json:"id"`
+	Placement Placement `json:"placement"`
+}
+
+// Answered is the placement that a Slide with a Request has led to.
+type Answered struct {
+	Request   string    `json:"request"`
+	Placement Placement `json:"placement"`
+}
+
+// Slide returns the placement by which the site here carries out a request. If keyed state must be replicated first, that placement only
+// announces the slide. The error is written for the operator.
+func (s Record) Slide(here string, r Slide) (Placement, error) {
+	next := s.Plan.Placement
+	switch {
+	case s.Plan.Dataflow:
+		return next, errFixedSites
+	case r.Tasks < 0 || r.Component == "" && (r.From == "" || r.Tasks > 0):
+		return next, errors.New("name a component, or a site that gives up all its tasks")
+	case here == s.Home:
+		next.Number++
+	case here == next.Deputy && r.From == s.Home && r.To == here:
+		if next.InLastStep() {
+			return s.settle(r), nil
+		}
+		next.Term++
+	default:
+		return next, fmt.Errorf("site %s, its home, decides where its tasks run", s.Home)
+	}
+	if _, err := s.Plan.Component(r.Component); err != nil && r.Component != "" {
+		return next, err
+	}
+	next.Sites, next.Members = maps.Clone(next.Sites), joined(next.Members, r.To)
+	var what []string
+	for _, c := range s.Plan.Components {
+		if !c.placeable() || r.Component != "" && r.Component != c.ID {
+			continue
+		}
+		sites, moved := r.apply(s.Plan.Placement, c)
+		switch {
+		case moved < r.Tasks:
+			return next, fmt.Errorf("only %d tasks of %s can slide; to have more, resubmit with a larger gust.topology.split.headroom", moved, c.ID)
+		case moved > 0:
+			next.Sites[c.ID], what = sites, append(what, fmt.Sprintf("%d of %d tasks of %s", moved, c.Tasks(), c.ID))
+		}
+	}
+	if what == nil {
+		return next, fmt.Errorf("no such task runs outside of site %s", r.To)
+	}
+	next.Why = fmt.Sprintf("%.200s go to site %s: %.250s", strings.Join(what, ", "), r.To, cmp.Or(r.Why, "an operator asked for it"))
+	next, err := s.withStates(here, next, r)
+	if err == nil && s.Plan.Placement.Decided() {
+		return s.Plan.carryDecision(next)
+	}
+	return next, err
+}
+
+// apply returns a component's sites after the slide, and the number of tasks that move.
+func (r Slide) apply(old Placement, c Component) (sites []string, moved int) {
+	sites = old.byTask(c)
+	for i := range slices.Backward(sites) {
+		if sites[i] != r.To && (r.From == "" || sites[i] == r.From) && (r.Tasks == 0 || moved < r.Tasks) {
+			sites[i] = r.To
+			moved++
+		}
+	}
+	return shortest(sites), moved
+}
+
+// byTask returns the site of each of a component's tasks, as a new slice.
+func (p Placement) byTask(c Component) []string {
+	sites := make([]string, c.Tasks())
+	for i := range sites {
+		sites[i] = p.SiteOf(c, c.First+int32(i))
+	}
+	return sites
+}
+
+// shortest turns the result of byTask into an entry of Placement.Sites.
+func shortest(sites []string) []string {
+	if len(joined(sites)) == 1 {
+		return sites[:1]
+	}
+	return sites
+}
+
+// Follow returns the placement that the site here adopts when a peer reports its own, and whether it adopts one.
+func (s Record) Follow(here, peer string, theirs Placement) (Placement, bool) {
+	if next, ok := s.overheard(here, peer, theirs); ok {
+		return next, true
+	}
+	ours := s.Plan.Placement
+	if s.Ended || s.Plan.Dataflow || !theirs.After(ours) || peer != s.Home && peer != ours.Deputy || !theirs.Has(here) || theirs.Deputy != ours.Deputy {
+		return ours, false
+	}
+	if peer != s.Home && !s.Plan.isPlausibleTakeover(theirs) {
+		return ours, false
+	}
+	if ours.concludes(theirs) {
+		s.Plan.Placement = s.Plan.concluded()
+	}
+	if here != s.Home {
+		if peer != s.Home && s.Plan.wouldLoseState(here, theirs) {
+			return ours, false
+		}
+		return theirs, true
+	}
+	// This site is the home, and adopts a takeover. It may have added a member or assigned a task without the standby's knowledge. That
+	// member may have buffered tuples by now, so the home merges its own Members and Had into a new version.
+	next, changed := s.Plan.keepStates(theirs)
+	next.Members = ours.Members
+	next.Had = s.Plan.hadWith(next)
+	if changed || !slices.Equal(next.Members, theirs.Members) || !maps.EqualFunc(next.Had, theirs.Had, bytes.Equal) {
+		next.Number++
+	}
+	return next, true
+}
+
+// maxAhead limits how far a takeover's version may be ahead of the known one, so that the standby cannot exhaust the counters.
+const maxAhead = 1 << 10
+
+// isPlausibleTakeover reports whether a placement can be the result of a takeover. The check is partial, because the takeover may build on changes of
+// the home that this site has missed.
+func (p Plan) isPlausibleTakeover(theirs Placement) bool {
+	ours := p.Placement
+	return theirs.Term > ours.Term && theirs.Term-ours.Term < maxAhead && theirs.Number < ours.Number+maxAhead &&
+		theirs.Bringing == nil && theirs.Routes() == theirs.Version()
+}

@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file defines the statistics that a site gives the other members of a topology, and validates those that it receives.
+
+package multisite
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
+)
+
+// These limits make Stats fit into one znode.
+const (
+	// maxBeats is the size of all workers' heartbeats together, which is enough for about 4,000 busy executors.
+	maxBeats = 600 << 10
+	// maxWorkers is the number of workers in one site, and maxName the bytes in a worker's host name or supervisor id.
+	maxWorkers = 1000
+	maxName    = 100
+	// The newest maxErrors of each component are kept. Each has at most maxError characters, and all together maxErrorBytes.
+	maxErrors     = 3
+	maxError      = 2000
+	maxErrorBytes = 128 << 10
+	// maxAmount exceeds any real amount of memory in MB, or of CPU in percent of a core.
+	maxAmount = 1e9
+)
+
+// Stats holds the workers of a topology in one site, with their heartbeats and errors.
+type Stats struct {
+	// Version changes whenever a site's statistics change.
+	Version string       `json:"version"`
+	Workers []SiteWorker `json:"workers,omitempty"`
+	// Errors are by component, the newest first.
+	Errors map[string][]*storm.ErrorInfo `json:"errors,omitempty"`
+	// Partial means that workers or heartbeats were left out because of the limits.
+	Partial bool `json:"partial,omitempty"`
+	// Taken is when the storing site received them, by its own clock, in milliseconds since 1970.
+	Taken int64 `json:"taken,omitempty"`
+	// Placement is the version of the placement against which Believe checked them.
+	Placement string `json:"placement,omitempty"`
+}
+
+// Heard says how current this site's Stats of another site are.
+type Heard struct {
+	// Time is when that site last gave or confirmed them, by this site's clock, in milliseconds since 1970; 0 is never.
+	Time    int64 `json:"time"`
+	Partial bool  `json:"partial,omitempty"`
+}
+
+// SiteWorker is a worker as other sites know it.
+type SiteWorker struct {
+	Supervisor string `json:"supervisor"`
+	Host       string `json:"host"`
+	Port       uint16 `json:"port"`
+	// Executors has the first and the last task of each executor.
+	Executors [][2]int32 `json:"executors"`
+	// OnHeap and OffHeap are in MB, CPU in percent of a core.
+	OnHeap  float64 `json:"on_heap"`
+	OffHeap float64 `json:"off_heap"`
+	CPU     float64 `json:"cpu"`
+	// Beat is the heartbeat as it is stored in the cluster state. Written identifies it within its site, and is higher for a later one.
+	// Zero means that there is none.
+	Beat    []byte `json:"beat,omitempty"`
+	Written int64  `json:"written,omitempty"`
+}
+
+// StatsQuestion asks a site for its Stats, and says which ones the caller already has.
+type StatsQuestion struct {
+	ID      string `json:"id"`
+	Version string `json:"version,omitempty"`
+	Written int64  `json:"written,omitempty"`
+}
+
+// Question returns the question of a site that already has s.
+func (s Stats) Question(id string) StatsQuestion {
+	q := StatsQuestion{ID: id, Version: s.Version}
+	for _, w := range s.Workers {
+		q.Written = max(q.Written, w.Written)
+	}
+	return q
+}
+
+// Answer returns s without what the caller already has. It is only the version if nothing has changed, and repeats no heartbeat.
+func (s Stats) Answer(q StatsQuestion) Stats {
+	if q.Version == s.Version {
+		return Stats{Version: s.Version}
+	}
+	s.Workers = slices.Clone(s.Workers)
+	for i := range s.Workers {
+		if s.Workers[i].Written <= q.Written {
+			s.Workers[i].Beat = nil
+		}
+	}
+	return s
+}
+
+// Complete fills in the heartbeats that an Answer has left out, from s. If s lacks one, ok is false and the caller must ask again from
+// scratch.
+func (s Stats) Complete(answer Stats) (whole Stats, ok bool) {
+	beats := map[int64][]byte{}
+	for _, w := range s.Workers {
+		beats[w.Written] = w.Beat
+	}
+	answer.Workers = slices.Clone(answer.Workers)
+	for i := range answer.Workers {
+		if w := &answer.Workers[i]; len(w.Beat) == 0 && w.Written != 0 {
+			w.Beat = beats[w.Written]
+			if w.Beat == nil {
+				return Stats{}, false
+			}
+		}
+	}
+	return answer, true
+}
+
+// Believe returns the plausible part of another site's Stats, within the size limits. Each task appears at most once, and only if the
+// placement has it in that site. Errors must be of that site's components, and are dated no later than Taken. Names are made safe for
+// links. Heartbeats are not inspected.
+func (p Plan) Believe(site string, reported Stats) Stats {
+	out := Stats{Version: fmt.Sprintf("%.64s", reported.Version), Partial: reported.Partial, Taken: reported.Taken, Placement: p.Placement.Version()}
+	if !p.Placement.Runs(site) {
+		return out
+	}
+	free, room := p.tasksOf(site), maxBeats
+	out.Errors = believeErrors(free, reported)
+	for _, w := range reported.Workers {
+		w.Executors = slices.DeleteFunc(slices.Clone(w.Executors), func(e [2]int32) bool { return !claim(free, e) })
+		if len(w.Executors) == 0 {
+			continue
+		}
+		if len(out.Workers) == maxWorkers {
+			out.Partial = true
+			break
+		}
+		if len(w.Beat) > room {
+			w.Beat, w.Written, out.Partial = nil, 0, true
+		}
+		room -= len(w.Beat)
+		w.Supervisor, w.Host = harmless(w.Supervisor), harmless(w.Host)
+		w.OnHeap, w.OffHeap, w.CPU = min(max(w.OnHeap, 0), maxAmount), min(max(w.OffHeap, 0), maxAmount), min(max(w.CPU, 0), maxAmount)
+		out.Workers = append(out.Workers, w)
+	}
+	return out
+}
+
+// tasksOf returns the component of each task that runs in a site, including the system tasks.
+func (p Plan) tasksOf(site string) map[int32]string {
+	tasks := map[int32]string{}
+	for _, c := range p.Components {
+		for task := c.First; task <= c.Last && c.ID != topology.BorderID; task++ {
+			if !c.placeable() || p.Placement.SiteOf(c, task) == site {
+				tasks[task] = c.ID
+			}
+		}
+	}
+	return tasks
+}
+
+// claim removes an executor's tasks from free, and reports whether all were there and belong to one component. It removes the tasks that it
+// has visited even if it fails, which bounds the work for any list of executors.
+func claim(free map[int32]string, e [2]int32) bool {
+	component := free[e[0]]
+	for task := e[0]; task <= e[1] && component != "" && free[task] == component; task++ {
+		delete(free, task)
+		if task == e[1] {
+			return true
+		}
+	}
+	return false
+}
+
+func believeErrors(tasks map[int32]string, reported Stats) map[string][]*storm.ErrorInfo {
+	out, room := map[string][]*storm.ErrorInfo{}, maxErrorBytes
+	components := slices.Compact(slices.Sorted(maps.Values(tasks)))
+	for rank := range maxErrors { // if room runs out, each component has at least its newest error
+		for _, id := range components {
+			if len(reported.Errors[id]) <= rank || reported.Errors[id][rank] == nil {
+				continue
+			}
+			e := reported.Errors[id][rank]
+			kept := &storm.ErrorInfo{
+				Error: fmt.Sprintf("%.*s", maxError, e.Error), ErrorTimeSecs: int32(min(int64(max(e.ErrorTimeSecs, 0)), reported.Taken/1000)),
+				Host: new(harmless(e.GetHost())), Port: new(min(max(e.GetPort(), 0), 1<<16-1)),
+			}
+			room -= len(kept.Error) + maxName
+			if room >= 0 {
+				out[id] = append(out[id], kept)
+			}
+		}
+	}
+	return out
+}
+
+// harmless replaces each character that cannot occur in a host name or address, and truncates the name.
+func harmless(name string) string {
+	return cmp.Or(strings.Map(func(r rune) rune {
+		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune(".-_:", r) {
+			return r
+		}
+		return '_'
+	}, name[:min(len(name), maxName)]), "_")
+}

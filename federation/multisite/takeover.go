@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file protects keyed state from a takeover by a standby that has missed some of the home's changes.
+
+package multisite
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// strandedTasks returns the tasks with known state that a takeover neither leaves in place nor starts from their replicas. The from of each is
+// its site in this plan.
+func (p Plan) strandedTasks(theirs Placement) (all []move) {
+	ours := p.Placement
+	for _, c := range p.Components {
+		for task := c.First; task <= c.Last; task++ {
+			old, next, site := ours.Came[task], theirs.Came[task], ours.SiteOf(c, task)
+			stays := site == theirs.SiteOf(c, task) && old.Version == next.Version
+			taken := theirs.SiteOf(c, task) == ours.Deputy && ours.Standbys[site] == ours.Deputy && next.Version != "" && next.Of == old.Version
+			if (c.Stateful || c.KeepsFields || len(old.States) > 0) && !stays && !taken {
+				all = append(all, move{c, task, site})
+			}
+		}
+	}
+	return all
+}
+
+// wouldLoseState reports whether a member must refuse a takeover that would lose keyed state. If the takeover builds on changes of the home
+// that the member has missed, the member can check only its own tasks. None of those can have left with its state, unless a slide had
+// reached its synchronous phase.
+func (p Plan) wouldLoseState(here string, theirs Placement) bool {
+	ours := p.Placement
+	return slices.ContainsFunc(p.strandedTasks(theirs), func(m move) bool {
+		leaving := ours.InLastStep() && ours.Final().SiteOf(m.Component, m.task) != here
+		return theirs.Number <= ours.Number || m.from == here && !leaving
+	})
+}
+
+// keepStates corrects a takeover by putting back the tasks whose newest states it does not know of. The home may have moved them to a
+// standby while the two sites could not reach each other.
+func (p Plan) keepStates(theirs Placement) (next Placement, changed bool) {
+	stranded := p.strandedTasks(theirs)
+	if stranded == nil {
+		return theirs, false
+	}
+	next = theirs.successor()
+	next.Sites, next.Why = map[string][]string{}, fmt.Sprintf("%d tasks stay with their keyed states; for the others, %.400s", len(stranded), theirs.Why)
+	maps.Copy(next.Sites, theirs.Sites)
+	for i, m := range stranded {
+		if i == 0 || stranded[i-1].ID != m.ID {
+			next.Sites[m.ID] = theirs.byTask(m.Component)
+		}
+		next.Sites[m.ID][m.task-m.First] = m.from
+		next.Came[m.task] = p.Placement.Came[m.task]
+		if next.Came[m.task].Version == "" {
+			delete(next.Came, m.task)
+		}
+	}
+	for id, sites := range next.Sites {
+		next.Sites[id] = shortest(sites)
+	}
+	return next, true
+}
