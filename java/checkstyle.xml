@@ -21,6 +21,12 @@
     <module name="InvalidJavadocPosition"/>
     <module name="LocalVariableName"/>
     <module name="MemberName"/>
+    <!-- scripts/lint-java suppresses this rule in unchanged lines. -->
+    <module name="MatchXpath">
+      <property name="id" value="MixedCondition"/>
+      <property name="query" value="//LOR/LAND | //LOR/LNOT/LAND | //LAND/LOR | //LAND/LNOT/LOR"/>
+      <message key="matchxpath.match" value="&amp;&amp; and || in one condition; give a part of it a name"/>
+    </module>
     <module name="MethodName"/>
     <module name="MethodParamPad"/>
     <module name="MissingJavadocType"/>

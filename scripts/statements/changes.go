@@ -15,8 +15,8 @@ import (
 	"strings"
 )
 
-// changedLines returns, for each Go file of the working tree, the numbers of the lines that are new or changed since base.
-func changedLines(ctx context.Context, root, base string) (map[string]map[int]bool, error) {
+// changedLines returns, for each file of the working tree that matches a pattern, the numbers of the lines that are new or changed since base.
+func changedLines(ctx context.Context, root, base, pattern string) (map[string]map[int]bool, error) {
 	// A private index that lists the untracked files too lets git follow a rename that is not staged yet.
 	dir, err := os.MkdirTemp("", "statements")
 	if err != nil {
@@ -37,10 +37,10 @@ func changedLines(ctx context.Context, root, base string) (map[string]map[int]bo
 	if _, err := git("cat-file", "-e", base); err != nil {
 		return nil, fmt.Errorf("find commit %s, which needs a full clone: %w", base, err)
 	}
-	if _, err := git("add", "--intent-to-add", "--", "*.go"); err != nil {
+	if _, err := git("add", "--intent-to-add", "--", pattern); err != nil {
 		return nil, err
 	}
-	diff, err := git("diff", "--find-renames", "-l0", "--unified=0", "--inter-hunk-context=0", "--no-color", "--no-ext-diff", "--dst-prefix=b/", base, "--", "*.go")
+	diff, err := git("diff", "--find-renames", "-l0", "--unified=0", "--inter-hunk-context=0", "--no-color", "--no-ext-diff", "--dst-prefix=b/", base, "--", pattern)
 	if err != nil {
 		return nil, err
 	}

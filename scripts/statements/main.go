@@ -6,6 +6,7 @@ package main
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -13,15 +14,20 @@ import (
 	"slices"
 )
 
-// baseCommit is release 0.3.0. The lines that it already had are exempt.
-const baseCommit = "f870b8cf"
+// baseCommit is the last commit before the newest rule. The lines that it already had are exempt.
+const baseCommit = "e75ffaf3"
 
 func main() {
-	reports, err := run(context.Background(), ".", baseCommit, os.Args[1:])
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "statements:", err)
-		os.Exit(2)
+	java := flag.Bool("java", false, "print the Checkstyle suppressions for the unchanged lines of Java files")
+	flag.Parse()
+	if *java {
+		changed, err := changedLines(context.Background(), ".", baseCommit, "*.java")
+		exitOn(err)
+		fmt.Print(suppressions(changed))
+		return
 	}
+	reports, err := run(context.Background(), ".", baseCommit, flag.Args())
+	exitOn(err)
 	for _, report := range reports {
 		fmt.Fprintln(os.Stderr, report)
 	}
@@ -30,9 +36,16 @@ func main() {
 	}
 }
 
+func exitOn(err error) {
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "statements:", err)
+		os.Exit(2)
+	}
+}
+
 // run returns a report for each finding on a line that has changed since base. If only is not empty, it skips all other files.
 func run(ctx context.Context, root, base string, only []string) ([]string, error) {
-	changed, err := changedLines(ctx, root, base)
+	changed, err := changedLines(ctx, root, base, "*.go")
 	if err != nil {
 		return nil, err
 	}
@@ -51,10 +64,20 @@ func run(ctx context.Context, root, base string, only []string) ([]string, error
 			return nil, err
 		}
 		for _, f := range findings {
-			if changed[name][f.line] {
-				reports = append(reports, fmt.Sprintf("%s:%d: %s", name, f.line, f.message))
+			if touches(f, changed[name]) {
+				reports = append(reports, fmt.Sprintf("%s:%d: %s", name, f.first, f.message))
 			}
 		}
 	}
 	return reports, nil
+}
+
+// touches reports whether one of a finding's lines is in a set.
+func touches(f finding, lines map[int]bool) bool {
+	for line := f.first; line <= f.last; line++ {
+		if lines[line] {
+			return true
+		}
+	}
+	return false
 }

@@ -16,11 +16,13 @@ import (
 const (
 	parallelAssignment = "several assignments in one statement; give each a statement of its own"
 	sideEffect         = "side effect in a condition; move it to a statement of its own"
+	mixedOperators     = "&& and || in one condition; give a part of it a name"
 )
 
+// finding concerns the lines from first to last.
 type finding struct {
-	line    int
-	message string
+	first, last int
+	message     string
 }
 
 // check returns the findings in a file. A generated file has none.
@@ -33,7 +35,8 @@ func check(name string, source []byte) ([]finding, error) {
 	var findings []finding
 	reportIf := func(broken bool, node ast.Node, message string) {
 		if broken {
-			findings = append(findings, finding{positions.Position(node.Pos()).Line, message})
+			line := positions.Position(node.Pos()).Line
+			findings = append(findings, finding{line, line, message})
 		}
 	}
 	loopClauses := map[ast.Stmt]bool{} // A clause of a loop has room for only one statement.
@@ -55,7 +58,43 @@ func check(name string, source []byte) ([]finding, error) {
 			reportIf(receives(n.Cond), n, sideEffect)
 		}
 	}
+	for _, condition := range mixedConditions(file) {
+		findings = append(findings, finding{positions.Position(condition.Pos()).Line, positions.Position(condition.End()).Line, mixedOperators})
+	}
 	return findings, nil
+}
+
+// mixedConditions returns the Boolean expressions that have both && and ||, wherever they stand.
+func mixedConditions(file *ast.File) (mixed []ast.Expr) {
+	visited := map[ast.Expr]bool{}
+	for node := range ast.Preorder(file) {
+		condition, ok := node.(*ast.BinaryExpr)
+		if !ok || visited[condition] {
+			continue
+		}
+		operators := map[token.Token]bool{}
+		for _, part := range logicalParts(condition) {
+			visited[part] = true
+			operators[part.Op] = true
+		}
+		if len(operators) > 1 {
+			mixed = append(mixed, condition)
+		}
+	}
+	return mixed
+}
+
+// logicalParts returns the operations with && and || that make up a condition. The argument of a call is a condition of its own.
+func logicalParts(condition ast.Expr) []*ast.BinaryExpr {
+	switch e := ast.Unparen(condition).(type) {
+	case *ast.UnaryExpr:
+		return logicalParts(e.X)
+	case *ast.BinaryExpr:
+		if e.Op == token.LAND || e.Op == token.LOR {
+			return slices.Concat([]*ast.BinaryExpr{e}, logicalParts(e.X), logicalParts(e.Y))
+		}
+	}
+	return nil
 }
 
 // isSwap reports whether an assignment only permutes its operands.

@@ -67,7 +67,7 @@ func scriptJobs(t tier) []job {
 		lint,
 		script("Go API of the releases", "scripts/apidiff", allCode, inputMatch+"^scripts/tools/apidiff/"),
 		script("web page: format, types, built files", "npm -s --prefix ui/web run check", inputMatch+"^ui/web/"),
-		script("Checkstyle", "scripts/lint-java", inputMatch+`\.java$|^java/|^scripts/lint-java`),
+		script("Checkstyle", "scripts/lint-java", inputMatch+`\.java$|^java/|^scripts/(lint-java|statements/)`),
 		browser,
 	}
 	if t == tierRest {
