@@ -23,11 +23,7 @@ import (
 const eventsPerFile = 20
 
 func TestStoredCheckpoints(t *testing.T) {
-	root, err := testbed.Root()
-	check(t, err)
-	testbed.Input(filepath.Join(root, "dataflow"))
-	testbed.Input(filepath.Join(root, "program"))
-	job := buildProgram(t, root, "job")
+	job := buildProgram(t, todaysSource(t), "job")
 	for _, v := range variants() {
 		t.Run(v.dir, func(t *testing.T) {
 			t.Setenv("UPGRADE_OPERATORS", v.since)
@@ -37,6 +33,16 @@ func TestStoredCheckpoints(t *testing.T) {
 			})
 		})
 	}
+}
+
+// todaysSource returns the checkout, for a test that builds a dataflow with it.
+func todaysSource(t *testing.T) string {
+	t.Helper()
+	root, err := testbed.Root()
+	check(t, err)
+	testbed.Input(filepath.Join(root, "dataflow"))
+	testbed.Input(filepath.Join(root, "program"))
+	return root
 }
 
 // variant is the job with the operators that a release has added, and its directory in the archives.

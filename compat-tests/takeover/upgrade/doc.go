@@ -5,8 +5,10 @@
 //
 // Each testdata/COMMIT.tar.gz holds the local directories of three sites as the binary of that commit left them. From 0.2.0 on, it also
 // holds the checkpoint of a dataflow, a site with keyed state from Java bolts, some of it with expiry, and exports of that. From 0.3.0 on,
-// it holds field state, Trident state, a history of versions, a drain and bounds for autoscaling. The function record
-// in record_test.go says how they came about, and scripts/record-release runs it. An archive is never written again or removed.
+// it holds field state, Trident state, a history of versions, a drain and bounds for autoscaling. From 0.4.0 on, it holds a snapshot of
+// fields in pieces, joined sites with their throwaway keys, an updated multi-site topology, the mirrors of a standby gateway, and an export of
+// several sites. The function record in record_test.go says how they came about, and scripts/record-release runs it. An archive is never
+// written again or removed.
 //
 // It holds tests only.
 package upgrade

@@ -87,6 +87,8 @@ func record(t *testing.T, archive string) {
 	released, err := testbed.Released()
 	check(t, err)
 	ctx, dir := t.Context(), t.TempDir()
+	t.Run("mirrors", func(t *testing.T) { recordMirrors(t, dir, released) })
+	t.Run("export of sites", func(t *testing.T) { recordExportOfSites(t, dir, released) })
 	recordDataflow(t, dir, filepath.Join(filepath.Dir(released), "src"))
 	t.Run("Java state", func(t *testing.T) { recordJavaState(t, dir, released) })
 	t.Run("fields and Trident state", func(t *testing.T) { recordUnchanged(t, dir, released) })
@@ -132,8 +134,10 @@ func record(t *testing.T, archive string) {
 	text, err := json.MarshalIndent(m, "", "  ")
 	check(t, err, os.WriteFile(filepath.Join(dir, "manifest.json"), text, 0o600))
 	// The process ids of workers mean nothing on another machine, and symbolic links lead to this one's directories. An arena is a
-	// huge sparse file that stands for memory, and is built again from the journal and the snapshot.
-	execute(t, "sh", "-c", `cd "$1" && find manifest.json */local dataflow* exports values.jar ! -type l ! -type s ! -path '*/pids/*' ! -name 'arena-*' | sort |
+	// huge sparse file that stands for memory, and is built again from the journal and the snapshot. The reserve of the mirrors is random
+	// bytes that only hold space.
+	execute(t, "sh", "-c", `cd "$1" && find manifest.json */local dataflow* exports* keys values.jar ! -type l ! -type s ! -path '*/pids/*' ! -name 'arena-*' \
+		! -path '*/.mirrors/reserve' | sort |
 		tar -cz --sparse --no-recursion --owner=0 --group=0 --numeric-owner -T - >"$2"`, "sh", dir, absolute(t, archive))
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package releasedapi keeps lists of what gust's releases have offered: commands and flags, conf keys, REST routes, Thrift methods, metrics,
-// and Java and Python names. A test named TestReleased... in each package concerned passes today's list to [Keeps].
+// values of the Helm chart, and Java and Python names. A test named TestReleased... in each package concerned passes today's list to [Keeps].
 //
 // The lists in testdata are what those same tests wrote when scripts/record-release ran them in the source of each release, except for
 // logviewer-paths.txt, which has one path for each pattern in the release's logviewer/routes.go. Lines are never removed from them.

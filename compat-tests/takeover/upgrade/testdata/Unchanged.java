@@ -6,9 +6,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -38,13 +40,14 @@ import org.apache.storm.tuple.Values;
  */
 public final class Unchanged {
     private static final int NUMBERS = 6;
+    private static final int BLOCK = 24 << 10;
 
     private Unchanged() {}
 
     public static void main(String[] args) throws Exception {
         Map<String, Object> conf = new HashMap<>(Map.of("gust.state.shards", 2));
         if (args[0].equals("fields")) {
-            conf.put("gust.state.fields", Map.of("keep", List.of("sets", "counts", "order", "total")));
+            conf.put("gust.state.fields", Map.of("keep", List.of("sets", "counts", "order", "total", "large")));
             TopologyBuilder builder = new TopologyBuilder();
             builder.setSpout("numbers", new Numbers());
             builder.setBolt("keep", new Keep()).shuffleGrouping("numbers");
@@ -108,7 +111,7 @@ public final class Unchanged {
         }
     }
 
-    /** Has a tracked map, a compact map and two fields that are stored as a snapshot. */
+    /** Has a tracked map, a compact map and three fields that are stored as a snapshot, which is large enough to be divided into pieces. */
     static final class Keep extends BaseBasicBolt {
         private static final long serialVersionUID = 1;
 
@@ -116,6 +119,7 @@ public final class Unchanged {
         private final Map<String, Integer> counts = new HashMap<>();
         private final List<Integer> order = new ArrayList<>();
         private long total;
+        private final byte[] large = new byte[NUMBERS * BLOCK];
 
         @Override
         public void execute(Tuple tuple, BasicOutputCollector collector) {
@@ -126,8 +130,21 @@ public final class Unchanged {
                 counts.merge(key, 1, Integer::sum);
                 order.add(number);
                 total += number;
+                fillBlock(large, number);
+            }
+            byte[] expected = new byte[large.length];
+            order.forEach(number -> fillBlock(expected, number));
+            if (!Arrays.equals(large, expected)) {
+                note("fields", "the large field differs from what the numbers have written");
+                return;
             }
             note("fields", new TreeMap<>(sets) + " " + new TreeMap<>(counts) + " " + order + " " + total);
+        }
+
+        private static void fillBlock(byte[] bytes, int number) {
+            byte[] block = new byte[BLOCK];
+            new Random(number).nextBytes(block);
+            System.arraycopy(block, 0, bytes, number * BLOCK, BLOCK);
         }
 
         @Override
