@@ -53,7 +53,7 @@ func (m *Removal) editFor(fields []fieldstate.Field) (e edit, _ error) {
 			return e, fmt.Errorf("the field %.200s is part of a snapshot, which can be removed only as a whole; give no key, and: --field %.2000s",
 				path, strings.Join(inSnapshot, " --field "))
 		case fields[i].Map == 0:
-			e.prefixes = append(e.prefixes, fieldstate.SnapshotKey, fieldstate.PiecePrefix, fieldstate.ClassesKey(0))
+			e.prefixes = append(e.prefixes, fieldstate.SnapshotKey, fieldstate.PiecePrefix, fieldstate.LinksKey, fieldstate.ClassesKey(0))
 		case m.Keys == nil:
 			e.prefixes = append(e.prefixes, number, fieldstate.ClassesPrefix+number, fieldstate.SizePrefix+number)
 		default: // A task counts the entries of a map whose size is missing.

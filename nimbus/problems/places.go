@@ -123,7 +123,8 @@ func (l check) drainAdvice() string {
 // status with these words, and more ports seldom help it.
 func placementAdvice(status string) string {
 	if strings.Contains(status, scheduler.OwnRelease) {
-		return "install that release on more supervisors, and add it to their supervisor.worker.version.classpath.map; see docs/start/storm-home.md"
+		return "install that release on more supervisors, and add it to their supervisor.worker.version.classpath.map; see docs/start/storm-home.md. " +
+			"A topology with kept fields also avoids supervisors whose gust is too old for those"
 	}
 	if strings.Contains(status, "Java and a Storm home") {
 		return "install Java on more supervisors, run gust storm-home there, and restart them"

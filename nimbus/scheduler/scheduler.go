@@ -68,7 +68,8 @@ type Topology struct {
 	// Engines names the engine of each executor that does not run on Java; executors
 	// of different engines never share a slot.
 	Engines map[Executor]Engine
-	// LackingRelease has the supervisors that get none of its Java workers, because they lack its release of Storm.
+	// LackingRelease has the supervisors that get none of its Java workers, because they lack its release of Storm or its version
+	// of field state.
 	LackingRelease map[string]bool
 	// Moves is true if non-Java executors may have been migrated individually. Their slots are then kept even
 	// if they are unevenly filled or outnumber Workers.

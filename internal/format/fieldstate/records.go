@@ -12,7 +12,10 @@ import (
 )
 
 // Version is the newest version of field state. From version 2 on, a large snapshot is stored in pieces, and auto leaves out statistics.
-const Version = 2
+const Version = ShapesVersion
+
+// ShapesVersion is the first version that keeps sets, concurrent maps and maps with shared values by key.
+const ShapesVersion = 3
 
 // The keys of records. A map's number follows ClassesPrefix and SizePrefix.
 const (
@@ -22,6 +25,8 @@ const (
 	SizePrefix    = "\xff\x03"
 	// PiecePrefix is followed by the id of a piece of a large snapshot.
 	PiecePrefix = "\xff\x07"
+	// LinksKey lists the objects of the snapshot that are also values of maps.
+	LinksKey = "\xff\x08"
 )
 
 // The records of Trident state. Like a table of classes, each is merged by taking the union of its lines.
@@ -66,7 +71,7 @@ type Field struct {
 	// Map is the first byte of the keys of its entries, or 0 if the field is part of the snapshot.
 	Map           byte
 	TypeArguments string
-	// How is "map", or "snapshot" with the reason.
+	// How is "snapshot" with the reason, or the kind of map or set, perhaps with the reason why its values stay on the heap.
 	How string
 	// Cost is zero until the task has run for some seconds. FormatCatalog leaves it out.
 	Cost Cost

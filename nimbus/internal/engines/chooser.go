@@ -56,7 +56,8 @@ func (ch *Chooser) ForReturn(s *model.Submission) error {
 func (ch *Chooser) choose(s *model.Submission, withDefaults func(*model.Code) *model.Code) error {
 	jar := &jarFS{open: func() (*os.File, error) { return os.Open(s.Jar) }}
 	defer jar.close()
-	c, err := ch.withEngines(withFieldStateVersion(s.State.Code, ch.Model.Supervisors()), jar)
+	running := ch.Model.ByName(s.State.Code.Conf.String(config.TopologyName, ""))
+	c, err := ch.withEngines(withFieldStateVersion(s.State.Code, running, ch.Model.Supervisors()), jar)
 	if err != nil {
 		return err
 	}

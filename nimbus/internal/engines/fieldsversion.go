@@ -12,8 +12,9 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// withFieldStateVersion records the newest version that all supervisors know, because a task may move to any of them.
-func withFieldStateVersion(c *model.Code, supervisors map[string]*storm.SupervisorInfo) *model.Code {
+// withFieldStateVersion records the newest version that all supervisors know, because a task may move to any of them. The update
+// of a running topology, which may be nil, keeps a version whose fields older workers could not read. Their supervisors do not get it.
+func withFieldStateVersion(c *model.Code, running *model.Topology, supervisors map[string]*storm.SupervisorInfo) *model.Code {
 	if c.Conf[config.GustStateFields] == nil {
 		return c
 	}
@@ -22,6 +23,9 @@ func withFieldStateVersion(c *model.Code, supervisors map[string]*storm.Supervis
 		if !cluster.NoJava(info) {
 			version = min(version, cluster.FieldStateVersion(info))
 		}
+	}
+	if running != nil && running.KeepsShapes() {
+		version = max(version, fieldstate.ShapesVersion)
 	}
 	next := *c
 	next.Conf = config.Merge(c.Conf, config.Conf{config.GustStateFieldsVersion: int64(version)})

@@ -60,6 +60,11 @@ func (p planner) planWithRoom(t *model.Topology, id storm.ExecutorID, open map[s
 			return plan{}, fmt.Errorf("it runs on a Java worker, and no supervisor among the candidates has the release for Storm %.50s; "+
 				"install that there, and add it to %s", t.StormVersion(), config.SupervisorWorkerVersionClasspathMap)
 		}
+		older := p.Model.WithOlderFieldState(t, nil)
+		maps.DeleteFunc(open, func(node string, _ []int64) bool { return older[node] })
+		if len(open) == 0 && offered > 0 {
+			return plan{}, errors.New("no supervisor among the candidates has a gust that can read its kept fields; upgrade them")
+		}
 	}
 	candidates := len(open)
 	open = p.Replication.CompatibleTargets(t, id, open)

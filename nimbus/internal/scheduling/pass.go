@@ -135,7 +135,7 @@ func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, fromScratch
 		if _, known := lacking[version]; !known {
 			lacking[version] = sl.Model.LackingRelease(version)
 		}
-		in.Topologies[i].LackingRelease = lacking[version]
+		in.Topologies[i].LackingRelease = sl.Model.WithOlderFieldState(t, lacking[version])
 	}
 	if sl.needsRacks(topologies) {
 		sl.nameRacks(in.Supervisors)

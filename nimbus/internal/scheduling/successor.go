@@ -165,7 +165,7 @@ func placedAt(t *model.Topology, now time.Time) map[storm.ExecutorID]time.Time {
 
 // lacksRelease reports whether a Java worker of a topology is on a supervisor that lacks its release of Storm.
 func (sl *Loop) lacksRelease(t *model.Topology) bool {
-	lacking := sl.Model.LackingRelease(t.StormVersion())
+	lacking := sl.Model.WithOlderFieldState(t, sl.Model.LackingRelease(t.StormVersion()))
 	for id, slot := range model.SlotsByExecutor(t.Assignment) {
 		if lacking[slot.Node] && !t.OnGo(id) {
 			return true

@@ -71,6 +71,7 @@ func Discover(ctx context.Context, in Input) Report {
 			}
 		}
 	}
+	judgeEmittedValues(components, in.Topology)
 	return newReport(components, in.Conf, in.OnStorm)
 }
 

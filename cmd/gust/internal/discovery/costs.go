@@ -7,6 +7,7 @@ package discovery
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/gust-stream/gust/internal/format/fieldstate"
@@ -19,6 +20,8 @@ type Cost struct {
 	fieldstate.Cost
 	// InSnapshot says that the worker keeps it in the snapshot, whatever the analysis has expected.
 	InSnapshot bool `json:"in_snapshot"`
+	// How is the worker's own description of the way in which it keeps the field.
+	How string `json:"how,omitempty"`
 }
 
 func (c *Cost) String() string {
@@ -54,7 +57,16 @@ func (c *Component) addCost(stored fieldstate.Field) {
 	for i := range c.Fields {
 		f := &c.Fields[i]
 		if f.Path == stored.Path && stored.Cost != (fieldstate.Cost{}) && (f.Cost == nil || f.Cost.Micros < stored.Cost.Micros) {
-			f.Cost = &Cost{Cost: stored.Cost, InSnapshot: stored.Map == 0}
+			f.Cost = &Cost{Cost: stored.Cost, InSnapshot: stored.Map == 0, How: stored.How}
 		}
 	}
+}
+
+// surprises reports whether the worker gives a reason for a snapshot, or for values on the heap, that the analysis has not given.
+func (f Field) surprises() bool {
+	if f.Cost == nil || f.How == "snapshot" {
+		return false
+	}
+	_, reason, found := strings.Cut(f.Cost.How, ", because ")
+	return found && !strings.HasSuffix(f.Reason, reason)
 }

@@ -30,3 +30,11 @@ func TestAFieldHasTheCostOfItsSlowestTask(t *testing.T) {
 		}
 	}
 }
+
+func TestTheWorkerSaysWhatKeepsValuesOnTheHeap(t *testing.T) {
+	t.Parallel()
+	const how = "map, whose values stay on the heap, because the thread gauge uses them"
+	r := Report{Components: map[string]*Component{"count": {Fields: []Field{{Path: "m", How: "tracked map"}}}}}
+	r.Components["count"].addCost(fieldstate.Field{Path: "m", Map: 1, How: how, Cost: fieldstate.Cost{Size: 1}})
+	wantText(t, r, "that task keeps it as a "+how)
+}

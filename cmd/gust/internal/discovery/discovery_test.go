@@ -64,6 +64,22 @@ func TestABoltWhoseOnlyNamedFieldIsUnknownGetsAnEmptyList(t *testing.T) {
 	wantText(t, newReport(map[string]*Component{"log": {Unknown: map[string][]string{"lines": {}}}}, conf, false), `{"log":[]}`, "!did you mean")
 }
 
+func TestEmittedValuesNeedASnapshotIfAReceiverMayChangeThem(t *testing.T) {
+	after := func(sender string) *storm.Bolt {
+		return &storm.Bolt{BoltObject: &storm.ComponentObject{}, Common: &storm.ComponentCommon{
+			Inputs: map[*storm.GlobalStreamId]*storm.Grouping{{ComponentId: sender}: nil},
+		}}
+	}
+	topology := &storm.StormTopology{Bolts: map[string]*storm.Bolt{"next": after("count"), "last": after("next"), "__acker": after("count")}}
+	for input, want := range map[string]string{"reads": "as a tracked map", "forwards": "the bolt last may change", "": "the bolt next may change"} {
+		components := map[string]*Component{
+			"count": {Fields: []Field{{Path: "m", How: "tracked map", Emitted: true}}}, "next": {Input: input}, "last": {Input: "changes"},
+		}
+		judgeEmittedValues(components, topology)
+		wantText(t, Report{Components: components}, want)
+	}
+}
+
 func TestWrappedClass(t *testing.T) {
 	const in = "org.apache.storm.topology."
 	for want, bolt := range map[string]*storm.Bolt{

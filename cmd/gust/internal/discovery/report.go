@@ -25,6 +25,8 @@ type Field struct {
 	// How is "compact map", "tracked map", "snapshot", "refused" or "not covered".
 	How    string `json:"how"`
 	Reason string `json:"reason"`
+	// Emitted says that the values of a tracked map are emitted. It needs snapshots if a bolt that gets them may change them.
+	Emitted bool `json:"emitted,omitempty"`
 	// Kept says that the running topology's configuration selects it.
 	Kept bool `json:"kept"`
 	// Cost is nil unless a worker has noted it.
@@ -46,6 +48,8 @@ type Component struct {
 	Unknown map[string][]string `json:"unknown,omitempty"`
 	// Position has the fields in which a spout seems to have its only position in its input.
 	Position []string `json:"position,omitempty"`
+	// Input is "reads", "forwards" or "changes", by what a bolt does with the mutable values in its tuples.
+	Input string `json:"input,omitempty"`
 	// Refusal says why none of its fields can be kept.
 	Refusal string `json:"refusal,omitempty"`
 	// Error says why it was not analysed.

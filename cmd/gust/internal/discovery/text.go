@@ -74,6 +74,9 @@ func (c *Component) lines(id string) (lines []string) {
 		if f.Cost != nil {
 			lines = append(lines, "  in its most expensive task: "+f.Cost.String())
 		}
+		if f.surprises() {
+			lines = append(lines, "  that task keeps it as a "+f.Cost.How)
+		}
 	}
 	if line := c.positionLine(id); line != "" {
 		lines = append(lines, "Note: "+line)

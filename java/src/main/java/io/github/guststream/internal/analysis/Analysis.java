@@ -26,6 +26,8 @@ public final class Analysis {
     private static final Pattern SETUP_FLAG = Pattern.compile("(?i).*(init(ed|iali[sz]ed|done)?|connected|prepared|registered|setup)_?");
     private static final Pattern LOCAL_STREAM = Pattern.compile("java/(io/.*|util/zip/.*|nio/channels/FileChannel)|.*(Reader|InputStream)");
     private static final List<String> READERS = List.of("java/io/Reader", "java/io/InputStream", "java/io/RandomAccessFile", "java/util/Scanner");
+    private static final Pattern EXECUTORS = Pattern.compile("org\\.apache\\.storm\\.topology\\."
+            + "(BasicBoltExecutor|CheckpointTupleForwarder|(Base)?StatefulBoltExecutor)");
     private static final String OTHER_THREAD = "another thread changes it";
 
     private final Heap heap;
@@ -89,6 +91,8 @@ public final class Analysis {
             Uses uses = Uses.of(classes, bolt.type, reached);
             found.replaceAll(finding -> mayBeLeftOut(finding) ? uses.judge(finding) : finding);
         }
+        List<Finding> selected = List.copyOf(found);
+        found.replaceAll(finding -> finding.among(selected));
         for (String name : heap.statics.fields.keySet()) {
             if (changes(List.of(bolt, heap.statics), name, Phase.EXECUTE) && !holdsOnlyTools(heap.statics, name) && !name.contains(".$")) {
                 found.add(new Finding(Member.simpleName(name), How.NOT_COVERED, "it is static, so all tasks of a worker share it"));
@@ -100,6 +104,17 @@ public final class Analysis {
     /** A counter that a metric's thread resets is no reason to refuse the other fields. */
     private static boolean mayBeLeftOut(Finding finding) {
         return finding.canBeKept() || finding.how() == How.REFUSED && finding.reason().equals(OTHER_THREAD);
+    }
+
+    /** Returns what the bolt does with the mutable values in its tuples. */
+    public InputUse inputUse() {
+        return InputUse.of(heap, bolt);
+    }
+
+    /** Returns the class of the user's component among those that it was serialized with, or "". */
+    public static String componentClass(List<String> serialized) {
+        // The executors' own fields hold only the JDK's collections.
+        return serialized.stream().filter(name -> !EXECUTORS.matcher(name).matches() && !name.startsWith("java.")).findFirst().orElse("");
     }
 
     boolean isSpout() {
@@ -223,20 +238,38 @@ public final class Analysis {
         if (exclusion != null) {
             return new Finding(path, How.NOT_COVERED, exclusion);
         }
-        String obstacle = escapes.obstacle(owner, name);
+        String obstacle = escapes.obstacle(owner, name, field.member().type());
         if (obstacle == null && chain.size() > 1 && classes.is(owner.type, "java/lang/Record")) {
             obstacle = "it is a component of a record";
         }
         for (int i = 0; obstacle == null && i < chain.size() - 1; i++) {
             obstacle = chain.get(i).isAssigned(path.split("\\.")[i], Phase.EXECUTE) ? "execute replaces the object that holds it" : null;
         }
-        if (obstacle != null) {
-            return new Finding(path, How.SNAPSHOT, obstacle);
+        return obstacle == null ? judgeValues(path, owner, name, field) : new Finding(path, How.SNAPSHOT, obstacle);
+    }
+
+    /** Judges a map or a set that can be replaced. */
+    private Finding judgeValues(String path, Instance owner, String name, ClassInfo.Field field) {
+        Set<Instance> objects = owner.targets(name);
+        Instance first = objects.iterator().next();
+        String kind = first.type.contains("$") ? "concurrent set" : Member.simpleName(first.type);
+        boolean onlyEnums = objects.stream().flatMap(map -> map.targets(Instance.ELEMENTS).stream())
+                .allMatch(value -> classes.is(value.type, "java/lang/Enum"));
+        boolean declaredPlain = field.mentionedTypes().size() == 3 && classes.isValue(field.mentionedTypes().get(2)) && !field.signature().contains("[");
+        if (onlyEnums || declaredPlain || escapes.isSet(first)) {
+            return new Finding(path, How.COMPACT_MAP, "it is a plain " + kind + " of immutable values that nothing else refers to");
         }
-        boolean compact = objects.stream().flatMap(map -> map.targets(Instance.ELEMENTS).stream()).allMatch(value -> classes.is(value.type, "java/lang/Enum"))
-                || field.mentionedTypes().size() == 3 && classes.isValue(field.mentionedTypes().get(2)) && !field.signature().contains("[");
-        return new Finding(path, compact ? How.COMPACT_MAP : How.TRACKED_MAP,
-                "it is a plain HashMap of " + (compact ? "immutable" : "mutable") + " values that nothing else refers to");
+        Escapes.Sharing sharing = escapes.sharing(owner, name);
+        String pin = escapes.pin(owner, name);
+        String what = "it is a plain " + kind + " of mutable values";
+        if (sharing == null) {
+            return pin == null ? new Finding(path, How.TRACKED_MAP, what + " that nothing else refers to")
+                    : new Finding(path, How.PINNED_MAP, what + ", which stay on the heap: " + pin);
+        } else if (sharing.obstacle() != null) {
+            return new Finding(path, How.SNAPSHOT, sharing.obstacle());
+        }
+        return pin == null ? new Finding(path, How.SHARED_MAP, what + ", which it shares only with " + sharing.others(), sharing.holders(), sharing.emitted())
+                : new Finding(path, How.SNAPSHOT, "it shares its values with " + sharing.others() + ", and " + pin);
     }
 
     /** Returns why restoring a field might do harm or have no effect, or null. */
@@ -312,6 +345,10 @@ public final class Analysis {
     }
 
     private static Finding worse(Finding a, Finding b) {
+        boolean conditional = a.isConditional() || b.isConditional();
+        if (conditional && a.isMap() && b.isMap() && !a.equals(b)) {
+            return new Finding(a.path(), How.SNAPSHOT, "it may be one of several maps, whose values are shared");
+        }
         return a.how() == How.REFUSED || b.how() != How.REFUSED && a.how().compareTo(b.how()) >= 0 ? a : b;
     }
 

@@ -5,6 +5,7 @@ package io.github.guststream.internal.analysis;
 import io.github.guststream.internal.analysis.Statement.Kind;
 import java.lang.reflect.Modifier;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -73,6 +74,9 @@ final class Containers {
     /** The receiver is null for a static method. */
     void call(Call call, Instance receiver) {
         Member method = call.method();
+        if (receiver != null) {
+            heap.containerCalls.computeIfAbsent(receiver, unused -> new LinkedHashSet<>(2)).add(method);
+        }
         if (receiver == null) {
             callStatic(call);
         } else if (method.name().equals("clone")) {

@@ -3,77 +3,241 @@
 package io.github.guststream.internal.analysis;
 
 import java.lang.reflect.Modifier;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Decides whether the map in a field may be replaced by another object without the bolt noticing. */
+/** Decides whether the map or the set in a field may be replaced by another object, and its values by copies, without the bolt noticing. */
 final class Escapes {
+    static final String CONCURRENT_MAP = "java/util/concurrent/ConcurrentHashMap";
+
+    private static final String KEY_SET = CONCURRENT_MAP + "$KeySetView";
+    private static final Set<String> REPLACEABLE = Set.of("java/util/HashMap", "java/util/HashSet", CONCURRENT_MAP, KEY_SET);
+    /** The JDK gives a subclass no way to implement these methods of a ConcurrentHashMap, or they run in other threads. */
+    private static final Pattern BULK = Pattern.compile("(search|reduce|forEach[A-Z]).*");
+    private static final Member EQUALS = Member.of(Classes.OBJECT, "equals", "(Ljava/lang/Object;)Z");
+
+    /** The obstacle is null if the values may be kept by key on the conditions of a {@link Finding}. */
+    record Sharing(String obstacle, List<String> holders, boolean emitted) {
+        String others() {
+            List<String> others = Stream.concat(holders.stream().map("the field "::concat), Stream.ofNullable(emitted ? "emitted tuples" : null)).toList();
+            return others.isEmpty() ? "fields that serve as local variables" : String.join(" and ", others);
+        }
+    }
+
     private final Heap heap;
+    private final Classes classes;
     private final Instance bolt;
 
     Escapes(Heap heap, Instance bolt) {
         this.heap = heap;
         this.bolt = bolt;
+        classes = heap.classes;
     }
 
-    /** Returns why a field needs snapshots, or null. */
-    String obstacle(Instance owner, String name) {
+    boolean isSet(Instance object) {
+        return classes.is(object.type, "java/util/Set");
+    }
+
+    /** Returns why a field of a declared type needs snapshots, or null. */
+    String obstacle(Instance owner, String name, String declared) {
         Node field = owner.field(name);
-        if (field.objects.isEmpty() || field.objects.stream().anyMatch(object -> !heap.classes.is(object.type, "java/util/Map"))) {
-            return "it is not a map";
+        if (field.objects.isEmpty() || !field.objects.stream().allMatch(object -> isSet(object) || classes.is(object.type, "java/util/Map"))) {
+            return "it is not a map or a set";
         }
-        for (Instance map : field.objects) {
-            if (map.origin != null) {
-                return "the map comes from code that may keep a reference to it";
-            } else if (!map.type.equals("java/util/HashMap")) {
-                return heap.classes.isConcrete(map.type) ? "it is a " + Member.simpleName(map.type) + " and not a plain HashMap" : "it is not a plain HashMap";
-            } else if (map.usedByThread) {
-                return "another thread uses it";
-            }
+        String noun = field.objects.stream().anyMatch(this::isSet) ? "set" : "map";
+        String obstacle = field.objects.stream().map(object -> obstacleOfObject(object, declared, noun)).filter(Objects::nonNull).findFirst().orElse(null);
+        if (obstacle != null) {
+            return obstacle;
         }
         if (Stream.of(Phase.EXECUTE, Phase.INIT_STATE, Phase.THREAD).anyMatch(phase -> owner.isAssigned(name, phase))) {
-            return "the bolt assigns another map to it after prepare";
+            return "the bolt assigns another " + noun + " to it after prepare";
         }
-        String how = escape(field.objects, field);
+        String how = escape(field.objects, field, false);
         if (how != null) {
-            return "the map or a view of it is " + how;
+            return "the " + noun + " or a view of it is " + how;
         }
-        List<Instance> values = field.objects.stream().flatMap(map -> map.targets(Instance.ELEMENTS).stream()).toList();
-        Set<Instance> mutable = heap.reach(values, null, object -> object != bolt && heap.classes.role(object.type) != Role.LOGGER);
+        return noun.equals("map") && !Collections.disjoint(mutableParts(field), field.objects) ? "its values refer to the map" : null;
+    }
+
+    /** Returns what else refers to the values of a map that has no {@link #obstacle}, or null if nothing does. */
+    Sharing sharing(Instance owner, String name) {
+        Node field = owner.field(name);
+        Set<Instance> mutable = mutableParts(field);
+        if (escape(mutable, field, false) == null) {
+            return null;
+        }
+        List<String> holders = bolt.fields.keySet().stream().filter(other -> holds(bolt, other, mutable, field, true)).toList();
+        boolean emitted = heap.escapes.containsKey(Heap.EMITTED) && reaches(heap.escapes.get(Heap.EMITTED), null, mutable);
+        boolean elsewhere = heap.statics.fields.keySet().stream().anyMatch(other -> holds(heap.statics, other, mutable, field, true))
+                || heap.escapes.keySet().stream().anyMatch(way -> !way.equals(Heap.EMITTED) && reaches(heap.escapes.get(way), field, mutable));
+        // A receiver may know a value only by a superclass, whose methods do not show what the value's own do.
+        boolean disguised = emitted && mutable.stream().anyMatch(this::hasSuperclass);
+        boolean tolerable = !elsewhere && !disguised && holders.stream().allMatch(holder -> holdsWholeValues(bolt.field(holder), field, mutable));
+        return new Sharing(tolerable ? null : "a mutable part of its values is " + escape(mutable, field, true), holders, emitted);
+    }
+
+    private boolean hasSuperclass(Instance object) {
+        return classes.lineage(object.type).stream().filter(type -> !Classes.isJdk(type.name())).count() > 1;
+    }
+
+    /** A snapshot can be joined with a map's entries only at whole values. It does not look into lambdas. */
+    private boolean holdsWholeValues(Node holder, Node field, Set<Instance> mutable) {
+        List<Instance> values = values(field);
+        Set<Instance> around = heap.reach(holder.objects, field, object -> object != bolt && !values.contains(object));
+        return Collections.disjoint(around, mutable) && around.stream().filter(object -> object.lambda != null)
+                .flatMap(lambda -> lambda.fields.values().stream()).noneMatch(captured -> reaches(captured, field, mutable));
+    }
+
+    private String obstacleOfObject(Instance object, String declared, String noun) {
+        String plain = noun.equals("set") ? "a plain HashSet" : "a plain HashMap";
+        if (object.origin != null) {
+            return "the " + noun + " comes from code that may keep a reference to it";
+        } else if (!REPLACEABLE.contains(object.type)) {
+            return classes.isConcrete(object.type) ? "it is a " + Member.simpleName(object.type) + " and not " + plain : "it is not " + plain;
+        } else if (!object.targets(Instance.BASE).isEmpty()) {
+            return "it is a view of a map";
+        } else if (isSet(object) && object.targets(Instance.ELEMENTS).stream().anyMatch(this::isCompound)) {
+            return "its elements are not strings, numbers or enums";
+        } else if (object.type.startsWith(CONCURRENT_MAP)) {
+            return obstacleOfConcurrent(object, declared);
+        }
+        return object.usedByThread ? "another thread uses it" : null;
+    }
+
+    /** The class of a key set cannot be extended, and a subclass of ConcurrentHashMap must return that class from {@code keySet}. */
+    private String obstacleOfConcurrent(Instance object, String declared) {
+        if (declared.equals(KEY_SET)) {
+            return "it is declared as a KeySetView and not as a Set";
+        } else if (!declared.equals(CONCURRENT_MAP)) {
+            return object.castToConcurrentClass ? "the bolt casts it to its class" : null;
+        }
+        for (Member method : callsOn(object)) {
+            boolean parallel = method.name().equals("forEach") && method.parameters().size() > 1;
+            boolean adding = method.name().equals("keySet") && !method.parameters().isEmpty();
+            if (parallel || adding || BULK.matcher(method.name()).matches()) {
+                return "the bolt calls ConcurrentHashMap." + method.name();
+            }
+        }
+        boolean changed = viewsOf(List.of(object)).filter(view -> !view.writes.isEmpty()).anyMatch(this::isKeySet);
+        return changed ? "the bolt changes its key set, and it is declared as a ConcurrentHashMap and not as a Map" : null;
+    }
+
+    private boolean isKeySet(Instance view) {
+        return isSet(view) && view.targets(Instance.ELEMENTS).stream().noneMatch(element -> element.type.equals("java/util/Map$Entry"));
+    }
+
+    /** Returns why the values of a map that has no {@link #obstacle} must stay on the heap, or null. */
+    String pin(Instance owner, String name) {
+        Node field = owner.field(name);
+        Set<Instance> parts = parts(field);
+        parts.removeIf(this::isPlain);
+        String doubt = parts.stream().map(this::doubt).filter(Objects::nonNull).findFirst().orElse(null);
+        if (doubt != null) {
+            return doubt;
+        }
+        // Such an entry does not refer to its map, so the garbage collector would not show that the value is in use.
+        if (viewsOf(parts).flatMap(view -> callsOn(view).stream()).anyMatch(method -> method.name().equals("setValue"))) {
+            return "the bolt changes the maps in them through Map.Entry.setValue";
+        }
+        parts.removeIf(part -> !isImmutable(part) || hasEquals(part));
+        String holder = holder(parts, field, true);
+        return holder == null ? null : "a part of them that has no method equals is " + holder;
+    }
+
+    private String doubt(Instance part) {
+        if (part.unseenMethod != null) {
+            return "the method " + part.unseenMethod + " is not analysed, and may keep a reference to them";
+        } else if (part.origin == null || isImmutable(part) || heap.fresh.contains(part.origin)) {
+            return null;
+        } else if (heap.lenders.containsKey(part.origin)) {
+            return "a part of them comes from " + heap.lenders.get(part.origin) + ", which may keep a reference to it";
+        }
+        return part.writes.isEmpty() ? null : "the bolt changes a part of them that it has not created, such as a value of a tuple";
+    }
+
+    /** Returns the values of the maps in a field, and all that they hold. */
+    private Set<Instance> parts(Node field) {
+        return heap.reach(values(field), null, object -> object != bolt && classes.role(object.type) != Role.LOGGER);
+    }
+
+    private Set<Instance> mutableParts(Node field) {
+        Set<Instance> mutable = parts(field);
         mutable.removeIf(this::isImmutable);
-        if (!Collections.disjoint(mutable, field.objects)) {
-            return "its values refer to the map";
-        }
-        how = escape(mutable, field);
-        return how == null ? null : "a mutable part of its values is " + how;
+        return mutable;
+    }
+
+    private static List<Instance> values(Node field) {
+        return field.objects.stream().flatMap(map -> map.targets(Instance.ELEMENTS).stream()).toList();
+    }
+
+    private Set<Member> callsOn(Instance object) {
+        return heap.containerCalls.getOrDefault(object, Set.of());
+    }
+
+    /** Returns the direct views of some objects, as far as they are used. */
+    private Stream<Instance> viewsOf(Collection<Instance> bases) {
+        return heap.containerCalls.keySet().stream().filter(view -> view.targets(Instance.BASE).stream().anyMatch(bases::contains));
     }
 
     /** Returns how some objects can be reached other than through a field, or null. */
-    private String escape(Set<Instance> objects, Node field) {
-        for (Instance holder : List.of(bolt, heap.statics)) {
-            for (Map.Entry<String, Node> other : holder.fields.entrySet()) {
-                if (other.getValue() != field && reaches(other.getValue(), field, objects)) {
-                    return "also held by the " + (holder == bolt ? "field " : "static field ") + Member.simpleName(other.getKey());
-                }
-            }
+    private String escape(Set<Instance> objects, Node field, boolean skipTemporaries) {
+        String holder = holder(objects, field, skipTemporaries);
+        if (holder != null) {
+            return holder;
         }
         // Kryo follows every field of an emitted object, and so would meet the replacement.
         return heap.escapes.keySet().stream().filter(how -> reaches(heap.escapes.get(how), how.equals(Heap.EMITTED) ? null : field, objects))
                 .findFirst().orElse(null);
     }
 
+    private String holder(Set<Instance> objects, Node field, boolean skipTemporaries) {
+        for (Instance holder : List.of(bolt, heap.statics)) {
+            for (String other : holder.fields.keySet()) {
+                if (holds(holder, other, objects, field, skipTemporaries)) {
+                    return "also held by the " + (holder == bolt ? "field " : "static field ") + Member.simpleName(other);
+                }
+            }
+        }
+        return null;
+    }
+
+    /** A temporary is a field of the bolt that serves as a local variable, so no later call uses what it holds. */
+    private boolean holds(Instance holder, String name, Set<Instance> objects, Node field, boolean skipTemporaries) {
+        Node other = holder.field(name);
+        boolean skipped = skipTemporaries && holder == bolt && heap.temporary.getOrDefault(other, false);
+        return !skipped && other != field && reaches(other, field, objects);
+    }
+
     private boolean reaches(Node from, Node without, Set<Instance> objects) {
         return !objects.isEmpty() && !Collections.disjoint(heap.reach(from.objects, without, object -> object != bolt), objects);
     }
 
+    private boolean isPlain(Instance object) {
+        return classes.is(object.type, "java/lang/Enum") || object.type.equals("java/lang/Number") || object.type.equals(Instance.NANO_TIME);
+    }
+
+    /** Reports whether an object is certainly none of those that can be found by their bytes. */
+    private boolean isCompound(Instance object) {
+        return !isPlain(object) && !object.type.equals(Classes.OBJECT) && classes.isConcrete(object.type);
+    }
+
+    private boolean hasEquals(Instance object) {
+        ClassInfo.Method equals = classes.resolve(object.type, EQUALS);
+        return equals != null && !equals.member.owner().equals(Classes.OBJECT);
+    }
+
     private boolean isImmutable(Instance object) {
-        Classes classes = heap.classes;
-        return classes.is(object.type, "java/lang/Enum") || object.type.equals("java/lang/Number") || object.type.equals(Instance.NANO_TIME)
-                || classes.isConcrete(object.type) && classes.lineage(object.type).stream().flatMap(c -> c.fields().stream())
-                        .allMatch(f -> Modifier.isStatic(f.access()) || Modifier.isFinal(f.access()) && classes.isValue(f.member().type()))
-                && !Classes.isJdk(object.type);
+        if (isPlain(object)) {
+            return true;
+        } else if (Classes.isJdk(object.type) || !classes.isConcrete(object.type)) {
+            return false;
+        }
+        return classes.lineage(object.type).stream().flatMap(c -> c.fields().stream()).filter(f -> !Modifier.isStatic(f.access()))
+                .allMatch(f -> Modifier.isFinal(f.access()) && classes.isValue(f.member().type()));
     }
 }

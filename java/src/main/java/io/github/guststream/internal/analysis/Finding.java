@@ -2,11 +2,23 @@
 
 package io.github.guststream.internal.analysis;
 
-/** How a field would be kept, and why. */
-public record Finding(String path, How how, String reason) {
-    /** The three ways to keep a field, and the reasons not to. */
+import java.util.List;
+
+/**
+ * How a field would be kept, and why. The last two components are conditions, without which a shared map needs snapshots.
+ *
+ * @param holders the other fields that refer to its values, which must be kept in the snapshot
+ * @param emitted whether its values are emitted, so that no bolt which gets them may change them
+ */
+public record Finding(String path, How how, String reason, List<String> holders, boolean emitted) {
+    /** The ways to keep a field, and the reasons not to. A set counts as a compact map. */
     public enum How {
-        COMPACT_MAP, TRACKED_MAP, SNAPSHOT,
+        COMPACT_MAP, TRACKED_MAP,
+        /** It is a tracked map whose values are also in other fields or in tuples. */
+        SHARED_MAP,
+        /** It is a tracked map whose values must stay on the heap. */
+        PINNED_MAP,
+        SNAPSHOT,
         /** It holds what only a running worker has, and the bolt's other fields may depend on it. */
         REFUSED,
         /** It is not selected, which does not affect the bolt's other fields. */
@@ -15,8 +27,23 @@ public record Finding(String path, How how, String reason) {
         LEFT_OUT, MAP_LEFT_OUT
     }
 
+    public Finding(String path, How how, String reason) {
+        this(path, how, reason, List.of(), false);
+    }
+
+    /** Returns the finding that holds if exactly some fields are kept. */
+    public Finding among(List<Finding> kept) {
+        return holders.stream().filter(holder -> kept.stream().noneMatch(other -> other.path.equals(holder) && other.how == How.SNAPSHOT)).findFirst()
+                .map(holder -> new Finding(path, How.SNAPSHOT, "its values are also held by the field " + holder + ", which is not kept as a snapshot"))
+                .orElse(this);
+    }
+
+    public boolean isConditional() {
+        return how == How.SHARED_MAP;
+    }
+
     public boolean isMap() {
-        return how == How.COMPACT_MAP || how == How.TRACKED_MAP;
+        return how == How.COMPACT_MAP || how == How.TRACKED_MAP || how == How.SHARED_MAP || how == How.PINNED_MAP;
     }
 
     public boolean isLeftOut() {

@@ -27,8 +27,12 @@ final class ForeignCode {
     void call(Call call, Instance receiver) {
         Member method = call.method();
         Role role = classes.role(method.owner());
-        Instance result = heap.unknown(call.caller().place(call.site()), "", method.type());
+        Object place = call.caller().place(call.site());
+        Instance result = heap.unknown(place, "", method.type());
         call.result().add(result);
+        if (result != null) {
+            noteOrigin(place, method, role);
+        }
         heap.executeStartsThread |= role == Role.THREAD && call.phase() == Phase.EXECUTE && method.name().matches("start|schedule.*");
         if (role == Role.COLLECTOR) {
             call.arguments().forEach(argument -> argument.flowTo(heap.escape(Heap.EMITTED)));
@@ -37,6 +41,9 @@ final class ForeignCode {
             return;
         }
         escape(call);
+        if (receiver != null) {
+            receiver.unseenMethod = method;
+        }
         if (method.owner().matches("java/lang/(reflect/Field|invoke/VarHandle)")) {
             call.arguments().forEach(argument -> argument.each(object ->
                     classes.fields(object.type).forEach(field -> object.field(field.member().name()).flowTo(heap.escape("open to reflection")))));
@@ -52,6 +59,16 @@ final class ForeignCode {
             String type = method.parameters().get(i);
             boolean concurrent = role == Role.THREAD || role == Role.CONNECTION && type.matches(".*(Callback|Listener|Handler|Watcher)");
             call.arguments().get(i).each(object -> callBack(call, object, type, concurrent ? Phase.THREAD : call.phase()));
+        }
+    }
+
+    private void noteOrigin(Object place, Member method, Role role) {
+        if (role == Role.TOOL || classes.isValue(method.owner())) {
+            heap.fresh.add(place);
+        } else if (role == Role.TUPLE) {
+            heap.input.add(place);
+        } else {
+            heap.lenders.put(place, method);
         }
     }
 

@@ -30,6 +30,14 @@ final class Heap {
     final Set<Node> nullChecked = new HashSet<>();
     /** For each field that is read, whether every method assigns it before that, as it would a local variable. */
     final Map<Node, Boolean> temporary = new HashMap<>();
+    /** The origins of the unknown objects to which other code may keep a reference, with the name of that code. */
+    final Map<Object, Member> lenders = new HashMap<>();
+    /** The origins of the unknown objects that are new, such as the results of a parser. */
+    final Set<Object> fresh = new HashSet<>();
+    /** The origins of the objects that come from tuples. */
+    final Set<Object> input = new HashSet<>();
+    /** The calls that {@link Containers} has stood in for, by their receivers. */
+    final Map<Instance, Set<Member>> containerCalls = new LinkedHashMap<>();
     boolean executeStartsThread;
 
     private final Map<List<Object>, Instance> objects = new HashMap<>();
@@ -60,6 +68,10 @@ final class Heap {
         return escapes.computeIfAbsent(how, unused -> node());
     }
 
+    Collection<Instance> objects() {
+        return objects.values();
+    }
+
     /** Returns the classes of all objects. */
     Set<String> types() {
         Set<String> types = new HashSet<>();
@@ -88,6 +100,7 @@ final class Heap {
         if (classes.isValue(type)) {
             return null;
         } else if (classes.is(object.type, type)) {
+            object.castToConcurrentClass |= type.startsWith(Escapes.CONCURRENT_MAP);
             return object;
         } else if (classes.isConcrete(object.type) && (object.origin == null || !classes.is(type, object.type))) {
             return null;

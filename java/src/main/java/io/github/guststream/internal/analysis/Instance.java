@@ -29,6 +29,10 @@ final class Instance {
     int depth;
     Statement lambda;
     boolean usedByThread;
+    /** Whether the code casts it to ConcurrentHashMap or to the class of its key set. */
+    boolean castToConcurrentClass;
+    /** One of its methods that is called and not analysed, or null. */
+    Member unseenMethod;
 
     private final Heap heap;
 

@@ -129,7 +129,9 @@ final class Interpreter {
                 if (classes.isOwn(member.owner())) {
                     load(heap.statics, initialize(member), statement, out);
                 } else {
-                    out.add(heap.unknown(frame.place(statement.result()), "", member.type()));
+                    Object place = frame.place(statement.result());
+                    heap.lenders.put(place, member);
+                    out.add(heap.unknown(place, "", member.type()));
                 }
             }
             case STORE_STATIC -> {

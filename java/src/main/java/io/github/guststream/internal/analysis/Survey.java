@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.zip.ZipFile;
 
@@ -22,9 +21,6 @@ import java.util.zip.ZipFile;
  * paths that the configuration names. It answers each with one line of JSON.
  */
 public final class Survey {
-    private static final Pattern EXECUTORS = Pattern.compile("org\\.apache\\.storm\\.topology\\."
-            + "(BasicBoltExecutor|CheckpointTupleForwarder|(Base)?StatefulBoltExecutor)");
-
     private Survey() {}
 
     public static void main(String[] args) throws IOException {
@@ -55,8 +51,7 @@ public final class Survey {
     }
 
     static String describe(ClassLoader files, List<String> serialized, List<String> named) {
-        // The executors' own fields hold only the JDK's collections.
-        String type = serialized.stream().filter(name -> !EXECUTORS.matcher(name).matches() && !name.startsWith("java.")).findFirst().orElse("");
+        String type = Analysis.componentClass(serialized);
         String start = "{\"class\":" + quote(type);
         String refusal = Analysis.refusalOfExecutor(type);
         if (refusal != null) {
@@ -66,7 +61,7 @@ public final class Survey {
             Analysis analysis = Analysis.of(files, type, serialized);
             String position = analysis.isSpout() ? ",\"position\":" + analysis.position().stream().map(Survey::quote).toList() : "";
             return start + ",\"fields\":" + analysis.changedFields().stream().map(Survey::toJson).toList() + position
-                    + ",\"unknown\":" + unknown(analysis, named) + "}";
+                    + ",\"input\":" + quote(analysis.inputUse().name().toLowerCase(Locale.ROOT)) + ",\"unknown\":" + unknown(analysis, named) + "}";
         } catch (AnalysisException e) {
             return start + ",\"error\":" + quote(e.getMessage()) + "}";
         }
@@ -84,8 +79,14 @@ public final class Survey {
     }
 
     private static String toJson(Finding finding) {
-        String how = (finding.isLeftOut() ? Finding.How.NOT_COVERED : finding.how()).name().toLowerCase(Locale.ROOT).replace('_', ' ');
-        return "{\"path\":" + quote(finding.path()) + ",\"how\":" + quote(how) + ",\"reason\":" + quote(finding.reason()) + "}";
+        Finding.How shown = switch (finding.how()) {
+            case LEFT_OUT, MAP_LEFT_OUT -> Finding.How.NOT_COVERED;
+            case SHARED_MAP, PINNED_MAP -> Finding.How.TRACKED_MAP;
+            default -> finding.how();
+        };
+        String how = shown.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+        return "{\"path\":" + quote(finding.path()) + ",\"how\":" + quote(how) + ",\"reason\":" + quote(finding.reason())
+                + ",\"emitted\":" + finding.emitted() + "}";
     }
 
     private static String quote(String text) {

@@ -26,7 +26,8 @@ record Uses(Set<String> statistics, Set<String> clockReadings) {
     /** Leaves out a field, or a part of one, if it is no state. */
     Finding judge(Finding finding) {
         String field = finding.path().split("\\.")[0];
-        Finding.How how = finding.isMap() ? Finding.How.MAP_LEFT_OUT : finding.canBeKept() ? Finding.How.LEFT_OUT : Finding.How.NOT_COVERED;
+        boolean byKey = finding.isMap() && !finding.isConditional();
+        Finding.How how = byKey ? Finding.How.MAP_LEFT_OUT : finding.canBeKept() ? Finding.How.LEFT_OUT : Finding.How.NOT_COVERED;
         if (statistics.contains(field)) {
             return new Finding(finding.path(), how, "it reaches only logs and metrics");
         }

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 
@@ -33,6 +34,7 @@ public final class Codec {
     private final Originals originals;
     private final Consumer<Object> visitor;
     private final Output out = new Output();
+    private final Footprint footprint = new Footprint();
     private final Orders orders = new Orders();
     private final Set<Layout> verified = new HashSet<>();
     private final Set<Field> skipped = new HashSet<>();
@@ -90,6 +92,7 @@ public final class Codec {
     /** Encodes a value. The first value of each class is also decoded, so that a fault shows now and not during a recovery. */
     public byte[] encode(Object value) {
         out.clear();
+        footprint.reset();
         if (out.scalar(value)) {
             return out.take();
         }
@@ -139,6 +142,7 @@ public final class Codec {
             Numbering numbers = snapshotObjects;
             snapshotObjects = new Numbering();
             snapshotOut.rewind();
+            footprint.reset();
             GraphWriter writer = attempt(GraphWriter.Mode.SNAPSHOT, snapshotOut, numbers, graph -> graph.fields(fields));
             ByteBuffer lent = snapshotOut.lend();
             if (!writer.unverified().isEmpty()) {
@@ -160,11 +164,21 @@ public final class Codec {
         restore(snapshot, Set.of(), assign);
     }
 
-    /** Is like {@link #restore(byte[], BiConsumer)}, but passes over the dropped fields. */
-    public void restore(byte[] snapshot, Set<String> dropped, BiConsumer<String, Object> assign) {
-        withEnoughStack(() -> new GraphReader(this, new Input(snapshot, 0), true).without(dropped).fields(assign));
+    /** Is like {@link #restore(byte[], BiConsumer)}, but passes over the dropped fields. It returns the restored objects by their numbers. */
+    public IntFunction<Object> restore(byte[] snapshot, Set<String> dropped, BiConsumer<String, Object> assign) {
+        GraphReader finished = withEnoughStack(() -> {
+            GraphReader reader = new GraphReader(this, new Input(snapshot, 0), true).without(dropped);
+            reader.fields(assign);
+            return reader;
+        });
         originals.redirectAliases();
         snapshotObjects = new Numbering(); // The names of objects have changed.
+        return finished::numbered;
+    }
+
+    /** Returns the number that an object has in the last snapshot. */
+    public int numberInSnapshot(Object object) {
+        return snapshotObjects.find(object);
     }
 
     /** Decodes a snapshot into new objects. */
@@ -185,6 +199,11 @@ public final class Codec {
     /** Reports whether the table of classes has grown since the last call. */
     public boolean classesChanged() {
         return classTable.takeChanged();
+    }
+
+    /** Describes the value that {@link #encode(Object)} has encoded last. Of a snapshot, it has only the loss. */
+    public Footprint footprint() {
+        return footprint;
     }
 
     Orders orders() {

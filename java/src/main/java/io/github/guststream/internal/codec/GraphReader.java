@@ -57,6 +57,12 @@ final class GraphReader {
         return value();
     }
 
+    /** Returns the object that has been read under a number, or null if there is none or its field is dropped. */
+    Object numbered(int number) {
+        Object object = number >= 0 && number < objects.size() ? objects.get(number) : null;
+        return object == DROPPED ? null : object;
+    }
+
     /** Leaves some fields of a snapshot out. Their classes need not exist. */
     GraphReader without(Set<String> paths) {
         dropped = paths;

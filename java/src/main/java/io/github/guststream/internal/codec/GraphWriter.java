@@ -120,6 +120,7 @@ final class GraphWriter {
         }
         if (layout.form == Layout.Form.REFUSED && mode != Mode.SURVEY && codec.originals().hasBolt()) {
             stored = Refusals.copyOfView(value);
+            codec.footprint().lose("a view of a collection, which is stored as a copy");
             layout = Layout.of(stored.getClass());
         }
         int number = numbers.count();
@@ -131,6 +132,9 @@ final class GraphWriter {
         }
         if (!layout.immutable) {
             codec.visit(value);
+        }
+        if (mode == Mode.VALUE) {
+            codec.footprint().object(value, layout);
         }
         if (mode != Mode.VALUE && (!layout.immutable || layout.type == Object.class)) {
             original(value, path);
@@ -220,6 +224,9 @@ final class GraphWriter {
 
     long idOf(Layout layout) {
         needsReadBack(layout);
+        if (layout.form == Layout.Form.SERIALIZED) {
+            codec.footprint().lose("a " + layout.type.getName() + ", whose serial form may omit some of its state");
+        }
         return codec.classTable().idOf(layout);
     }
 
@@ -236,6 +243,7 @@ final class GraphWriter {
         boolean optional = Modifier.isTransient(field.getModifiers());
         if (optional && codec.skipped().contains(field)) {
             out.put(Tag.SKIPPED);
+            codec.footprint().lose("the transient field " + field.getName() + ", which cannot be stored");
             return;
         }
         try {
@@ -251,6 +259,7 @@ final class GraphWriter {
 
     private void elements(Object[] elements, long path) {
         out.unsigned(elements.length);
+        codec.footprint().elements(elements.length);
         for (int i = 0; i < elements.length; i++) {
             write(elements[i], below(path, i));
         }
@@ -269,6 +278,7 @@ final class GraphWriter {
         Collection<? extends Map.Entry<?, ?>> entries = type == ContainerType.CONCURRENT_HASH_MAP ? new ArrayList<>(live) : live;
         int left = entries.size();
         out.unsigned(left);
+        codec.footprint().elements(2L * left);
         for (Map.Entry<?, ?> entry : entries) {
             Object key = entry.getKey();
             long entryPath = mode != Mode.SURVEY ? 0 : below(path, Codec.isPlain(key) ? ClassTable.hash(String.valueOf(key)) : left);
@@ -285,6 +295,7 @@ final class GraphWriter {
     private void elements(Collection<?> collection, long path) {
         int size = collection.size();
         out.unsigned(size);
+        codec.footprint().elements(size);
         int written = 0;
         for (Object element : collection) {
             write(element, below(path, written++));

@@ -40,6 +40,8 @@ final class Layout {
     final Field[] fields;
     /** Whether all that an instance holds is fixed at its construction. */
     final boolean immutable;
+    /** Whether a program can tell an instance from a copy of it. */
+    final boolean hasIdentity;
     /** The static final fields that may hold an instance, which programs then compare by identity. */
     final List<Field> constants;
     /** The names of a record's components, in the order of its constructor. */
@@ -58,6 +60,7 @@ final class Layout {
                 || type.getName().startsWith("java.time.") || type.getName().startsWith("java.util.Collections$Empty")
                 || (form == Form.FIELDS || Comparator.class.isAssignableFrom(type))
                 && Arrays.stream(fields).allMatch(f -> Modifier.isFinal(f.getModifiers()) && isScalar(f.getType()));
+        hasIdentity = !immutable || comparesByIdentity();
         constants = form == Form.MARKED || form == Form.FIELDS && immutable ? constantFields() : List.of();
         components = type.isRecord() ? Arrays.stream(type.getRecordComponents()).map(RecordComponent::getName).toList() : List.of();
     }
@@ -96,6 +99,14 @@ final class Layout {
             return serializable ? Form.SERIALIZED : Form.REFUSED;
         }
         return serializable && hasSerialForm() ? Form.SERIALIZED : Form.FIELDS;
+    }
+
+    private boolean comparesByIdentity() {
+        try {
+            return form == Form.FIELDS && type.getMethod("equals", Object.class).getDeclaringClass() == Object.class;
+        } catch (NoSuchMethodException | LinkageError e) {
+            return true; // One of its methods names an optional dependency that the JAR lacks.
+        }
     }
 
     /** Skeletons such as AbstractMap and Number have no state. Their transient fields are only cached views and counters of changes. */

@@ -95,7 +95,7 @@ final class Numbering {
         }
     }
 
-    private int find(Object object) {
+    int find(Object object) {
         if (index != null) {
             return index.getOrDefault(object, NEW);
         }

@@ -36,8 +36,8 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
     private static final int IDLE_COMPARISONS = 1000;
 
     /** What a task needs from its worker. */
-    record Environment(BiFunction<Map<String, Object>, TopologyContext, Store> stores, BiFunction<Object, FindingsCache, List<FieldChoice>> choices,
-            LongSupplier clock) {}
+    record Environment(BiFunction<Map<String, Object>, TopologyContext, Store> stores, BiFunction<Object, Receivers, List<FieldChoice>> choices,
+            LongSupplier clock, CacheBudget budget) {}
 
     /** A commit in flight, and the number of held acks that it covers. */
     private record Flight(CompletableFuture<Void> durable, int acks) {}
@@ -73,7 +73,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
     public static IBolt around(IBolt bolt, String component, FieldSettings settings) {
         return new FieldBolt(bolt, component, settings, new Environment(
                 (conf, context) -> InternalStore.open(FieldState.PART, FieldState.ENCODER, conf, context),
-                (user, cache) -> Selection.choose(user, component, settings, cache), System::nanoTime));
+                (user, receivers) -> Selection.choose(user, component, settings, receivers.cache(), receivers), System::nanoTime, CacheBudget.OF_WORKER));
     }
 
     @Override
@@ -82,7 +82,8 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         taskIndex = context == null ? 0 : context.getThisTaskIndex();
         warnings = new Warnings(component, conf, collector);
         Object user = Selection.userBolt(bolt);
-        List<FieldChoice> choices = choose(user, conf, FindingsCache.of(conf, context));
+        List<FieldChoice> choices = choose(user, conf,
+                context == null ? Receivers.UNKNOWN : new Receivers(context.getRawTopology(), component, FindingsCache.of(conf, context)));
         boolean hasStoredState = conf.get(FieldSettings.STORED) instanceof List<?> stored && stored.contains(component);
         if (choices.isEmpty() || !hasStoredState && choices.stream().allMatch(FieldChoice::leftOut)) {
             if (hasStoredState) {
@@ -96,13 +97,13 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         try {
             // A helper that the configuration has switched off has no fields to keep.
             List<FieldChoice> present = choices.stream().filter(choice -> !settings.auto() || FieldPath.hasOwner(user, choice.path())).toList();
-            state = new FieldState(component, user, present, () -> environment.stores.apply(conf, context));
+            state = new FieldState(component, user, present, () -> environment.stores.apply(conf, context), environment.budget);
         } catch (FieldException | CodecException e) {
             cannotKeep(e);
             return;
         }
         try {
-            state.restore(settings.dropOnChange(), FieldSettings.droppable(conf, component), FieldSettings.hasSecondVersion(conf));
+            state.restore(settings.dropOnChange(), FieldSettings.droppable(conf, component), FieldSettings.version(conf));
         } catch (FieldException | CodecException e) {
             throw fatal(e); // Even with auto, a bolt must not start from zero beside its stored state.
         }
@@ -115,10 +116,10 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         }
     }
 
-    private List<FieldChoice> choose(Object user, Map<String, Object> conf, FindingsCache cache) {
+    private List<FieldChoice> choose(Object user, Map<String, Object> conf, Receivers receivers) {
         try {
-            List<FieldChoice> choices = environment.choices.apply(user, cache);
-            return FieldSettings.hasSecondVersion(conf) ? choices : choices.stream().map(c -> new FieldChoice(c.path(), c.obstacle())).toList();
+            List<FieldChoice> choices = environment.choices.apply(user, receivers);
+            return FieldSettings.version(conf) >= FieldSettings.PIECES_VERSION ? choices : choices.stream().map(FieldChoice::selected).toList();
         } catch (FieldException e) {
             if (!settings.auto()) {
                 throw fatal(e);
@@ -152,12 +153,22 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
             throw e;
         }
         executing = false;
+        if (state.isCrowded()) {
+            commitAtOnce();
+        }
         commits.stalled = false;
         // The executor may never be idle, and its other tasks may get no further tuple.
         long now = environment.clock.getAsLong();
         for (int i = 0; i < commits.tasks.size(); i++) {
             commits.tasks.get(i).betweenTuples(now);
         }
+    }
+
+    private void commitAtOnce() {
+        if (flight != null) {
+            land();
+        }
+        commit(BUSY_COMPARISONS);
     }
 
     private void betweenTuples(long now) {

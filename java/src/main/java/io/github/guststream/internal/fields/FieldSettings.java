@@ -15,6 +15,10 @@ public record FieldSettings(boolean auto, List<String> paths, boolean dropOnChan
     static final String VERSION = "gust.state.fields.version";
     static final String ON_CHANGE = "gust.state.on.change";
     static final String REMOVED = "gust.update.removed";
+    /** From this version on, a large snapshot is stored in pieces, and {@code auto} leaves out statistics. */
+    static final int PIECES_VERSION = 2;
+    /** From this version on, sets, concurrent maps and maps with shared values are kept by key. */
+    static final int SHAPES_VERSION = 3;
 
     /** Returns the paths of a bolt's fields that are to be dropped if they do not fit. */
     static List<String> droppable(Map<String, Object> conf, String component) {
@@ -22,9 +26,9 @@ public record FieldSettings(boolean auto, List<String> paths, boolean dropOnChan
         return entries.map(String::valueOf).filter(entry -> entry.startsWith(component + "/")).map(entry -> entry.substring(component.length() + 1)).toList();
     }
 
-    /** Reports whether every worker that may run the topology stores large snapshots in pieces, and leaves statistics out of {@code auto}. */
-    static boolean hasSecondVersion(Map<String, Object> conf) {
-        return conf.get(VERSION) instanceof Number version && version.intValue() >= 2;
+    /** Returns the newest version of field state that every worker knows which may run the topology. */
+    static int version(Map<String, Object> conf) {
+        return conf.get(VERSION) instanceof Number version ? version.intValue() : 1;
     }
 
     /** Returns null if none of the bolt's fields is to be kept. Nimbus has checked the form of the value. */

@@ -15,13 +15,14 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,39 +35,22 @@ final class FieldState {
 
     private final String component;
     private final Store store;
+    private final CacheBudget budget;
     private final SharedValues shared = new SharedValues();
     private final Map<String, Kept> fields = new TreeMap<>();
     private Originals originals;
     private Codec codec;
     private StoredSnapshot snapshot;
+    private Links links;
+    private MapTable[] tables = {};
     private long encodingNanos;
     private int commits;
     private boolean restored;
 
-    /** One field. It has a map, or else an obstacle that says why it is part of the snapshot. */
-    private static final class Kept {
-        private final FieldPath field;
-        private String obstacle;
-        private StoredMap map;
-        private SharedParts parts;
-
-        Kept(FieldPath field, String obstacle) {
-            this.field = field;
-            this.obstacle = obstacle;
-        }
-
-        String how() {
-            return map != null ? "map" : "snapshot, because " + obstacle;
-        }
-
-        Catalog.Line line(String cost) {
-            return new Catalog.Line(field.path(), map != null ? map.table().number() : Catalog.SNAPSHOT, field.typeArguments(), how(), cost);
-        }
-    }
-
     /** Finds the fields of a bolt that has been prepared, and checks that their content can be stored. Only then is the store opened. */
-    FieldState(String component, Object bolt, List<FieldChoice> choices, Supplier<Store> opener) {
+    FieldState(String component, Object bolt, List<FieldChoice> choices, Supplier<Store> opener, CacheBudget budget) {
         this.component = component;
+        this.budget = budget;
         select(bolt, choices.stream().filter(choice -> !choice.leftOut()).toList());
         store = opener.get();
         Set<String> stored = choices.stream().anyMatch(FieldChoice::leftOut) ? storedPaths() : Set.of();
@@ -86,22 +70,25 @@ final class FieldState {
     private void select(Object bolt, List<FieldChoice> choices) {
         fields.clear();
         originals = new Originals(bolt);
-        choices.forEach(choice -> fields.put(choice.path(), new Kept(new FieldPath(bolt, choice.path()), choice.obstacle())));
+        choices.forEach(choice -> fields.put(choice.path(), new Kept(choice, new FieldPath(bolt, choice.path()))));
         fields.keySet().removeIf(path -> choices.stream().anyMatch(outer -> path.startsWith(outer.path() + ".")));
         Codec surveyor = new Codec(null, originals, mutable -> { });
         fields.forEach((path, kept) -> {
             Object value = kept.field.get();
-            if (kept.obstacle == null && (value == null || value.getClass() != HashMap.class)) {
-                kept.obstacle = value == null ? "it is null after prepare" : "it is a " + value.getClass().getTypeName() + " and not a plain HashMap";
+            if (kept.obstacle == null && Shape.of(value) == null) {
+                kept.obstacle = value == null ? "it is null after prepare"
+                        : "it is a " + value.getClass().getTypeName() + " and not a plain HashMap or HashSet";
             }
-            if (kept.obstacle != null) {
+            // What an earlier version cannot keep by key may be in a stored snapshot, which refers to the originals.
+            if (kept.obstacle != null || !kept.isByKeyInAllVersions()) {
                 surveyor.survey(path, value);
             }
         });
     }
 
     /** Gives the fields their stored content. A field that has none keeps what {@code prepare} has loaded. Nothing is committed. */
-    void restore(boolean dropOnChange, List<String> droppable, boolean inPieces) {
+    void restore(boolean dropOnChange, List<String> droppable, int version) {
+        boolean inPieces = version >= FieldSettings.PIECES_VERSION;
         Map<String, Catalog.Line> stored = Catalog.read(store);
         snapshot = new StoredSnapshot(store, inPieces);
         Set<String> dropped = new HashSet<>();
@@ -117,16 +104,19 @@ final class FieldState {
             snapshot = new StoredSnapshot(store, inPieces);
         }
         byte[] bytes = snapshotUnless(stored, dropped);
-        dropped.stream().map(stored::remove).filter(line -> line != null && line.map() != Catalog.SNAPSHOT).forEach(line -> MapTable.erase(store, line.map()));
+        dropped.stream().map(stored::remove).filter(line -> line != null && line.map() != Catalog.SNAPSHOT)
+                .forEach(line -> StoredEntries.erase(store, line.map()));
         restored = !stored.isEmpty();
+        links = new Links(store);
         codec = new Codec(store.get(Keys.classes(Catalog.SNAPSHOT)), originals, this::visit);
         stored.values().stream().filter(line -> line.map() != Catalog.SNAPSHOT).forEach(this::restoreMap);
         if (bytes != null) {
             // Some bolts compare a field with a string literal by identity.
-            codec.restore(bytes, dropped, (path, value) -> Optional.ofNullable(fields.get(path))
+            IntFunction<Object> objects = codec.restore(bytes, dropped, (path, value) -> Optional.ofNullable(fields.get(path))
                     .ifPresent(kept -> kept.field.set(value instanceof String text ? text.intern() : value)));
+            links.restore(bytes, objects, fields, dropped);
         }
-        fields.values().stream().filter(kept -> kept.map == null && kept.obstacle == null).forEach(this::replaceMap);
+        fields.values().stream().filter(kept -> kept.replacement == null && kept.obstacle == null).forEach(kept -> replaceMap(kept, version));
         writeCatalog();
     }
 
@@ -192,7 +182,8 @@ final class FieldState {
             throw new FieldException(line.path(), "its type has changed from " + line.typeArguments() + " to " + arguments, FieldException.REVERT);
         }
         if (line.map() != Catalog.SNAPSHOT) {
-            checkType(line.path(), field.get() instanceof Map<?, ?> map ? map : new HashMap<>());
+            Shape shape = Shape.of(line);
+            checkType(line.path(), shape.fits(field.get()) ? field.get() : shape.plain(new HashMap<>()));
             try {
                 new Codec(store.get(Keys.classes(line.map()))).checkClasses();
             } catch (CodecException e) {
@@ -208,104 +199,122 @@ final class FieldState {
         }
     }
 
-    @SuppressWarnings("unchecked")
+    /** A field that is stored by key stays so whatever the version, because it may have outgrown a snapshot. */
     private void restoreMap(Catalog.Line line) {
         Kept kept = fields.get(line.path());
         if (kept != null) {
-            MapTable table = new MapTable(line.path(), line.map(), true, store, originals, shared);
-            if (kept.obstacle == null) {
-                kept.map = new StoredMap(table);
-                kept.field.set(kept.map);
+            Shape stored = Shape.of(line);
+            Object existing = kept.field.get();
+            if (kept.obstacle == null && stored.fits(existing)) {
+                kept.replace(open(kept, Shape.of(existing), line.map(), true));
                 return;
-            } else if (kept.field.get() instanceof Map<?, ?> existing) {
-                existing.clear();
-                ((Map<Object, Object>) existing).putAll(table.detach());
-            } else {
-                kept.field.set(table.detach());
             }
+            HashMap<Object, Object> entries = open(kept, stored, line.map(), true).detach();
+            kept.field.set(stored.fits(existing) ? Shape.fill(existing, entries) : stored.plain(entries));
         }
-        MapTable.erase(store, line.map());
+        StoredEntries.erase(store, line.map());
     }
 
-    private void replaceMap(Kept kept) {
+    private void replaceMap(Kept kept, int version) {
         BitSet taken = new BitSet();
-        tables().forEach(table -> taken.set(table.number()));
+        fields.values().stream().map(Kept::table).filter(Objects::nonNull).forEach(table -> taken.set(table.number()));
         int number = taken.nextClearBit(1);
-        if (!(kept.field.get() instanceof HashMap<?, ?> plain) || plain.getClass() != HashMap.class) {
-            kept.obstacle = "its stored value is not a plain HashMap";
+        Object plain = kept.field.get();
+        Shape shape = Shape.of(plain);
+        if (shape == null) {
+            kept.obstacle = "its stored value is not a plain HashMap or HashSet";
+        } else if (!kept.isByKeyInAllVersions() && version < FieldSettings.SHAPES_VERSION) {
+            kept.obstacle = "a supervisor or Nimbus could not keep it by key when the topology was submitted; upgrade them, and update the topology";
         } else if (number > Keys.MAX_MAP) {
             kept.obstacle = "the bolt has more than " + Keys.MAX_MAP + " maps";
         } else {
-            kept.map = new StoredMap(new MapTable(kept.field.path(), number, false, store, originals, shared));
-            kept.map.putAll(plain);
-            kept.field.set(kept.map);
+            MapTable table = open(kept, shape, number, false);
+            shape.move(plain, table);
+            kept.replace(table);
         }
     }
 
-    private Stream<MapTable> tables() {
-        return fields.values().stream().filter(kept -> kept.map != null).map(kept -> kept.map.table());
+    private MapTable open(Kept kept, Shape shape, int number, boolean exists) {
+        return new MapTable(kept.choice, shape, number, exists, new MapTable.Surroundings(store, originals, shared, budget));
     }
 
+    /** Must follow each change of the way in which a field is kept. */
     private void writeCatalog() {
+        tables = fields.values().stream().map(Kept::table).filter(Objects::nonNull).toArray(MapTable[]::new);
         fields.forEach((path, kept) -> LOG.info("Bolt {} keeps its field {} as a {}", component, path, kept.how()));
         Catalog.write(store, fields.values().stream().map(kept -> kept.line("")).toList());
     }
 
     /** Adds to the catalog what the commits since the last time have cost. If they have written nothing, it stays as it is. */
     void noteCosts() {
-        if (commits == 0 || snapshot.cost.bytes() == 0 && tables().allMatch(table -> table.cost.bytes() == 0)) {
+        long written = snapshot.cost.bytes() + Arrays.stream(tables).mapToLong(table -> table.cost().bytes()).sum();
+        if (commits == 0 || written == 0) {
             return;
         }
         String ofSnapshot = snapshot.cost.take(commits);
-        Catalog.write(store, fields.values().stream().map(kept -> kept.line(kept.map == null
+        Catalog.write(store, fields.values().stream().map(kept -> kept.line(kept.replacement == null
                 ? codec.fieldBytes().getOrDefault(kept.field.path(), 0) + " " + ofSnapshot
-                : kept.map.size() + " " + kept.map.table().cost.take(commits))).toList());
+                : kept.table().size() + " " + kept.table().cost().take(commits))).toList());
         commits = 0;
     }
 
     private void visit(Object mutable) {
-        if (!shared.isShared(mutable, null) && mutable instanceof StoredMap map) {
-            map.table().needsSnapshots("another kept field refers to it");
+        boolean isEntry = links.visit(mutable) || shared.isShared(mutable, null);
+        if (!isEntry && mutable instanceof Replacement replacement) {
+            replacement.table().needsSnapshots("another kept field refers to it");
         }
     }
 
     /**
-     * Encodes all fields, and begins to commit them. It also compares up to so many of each map's other mutable values with their stored bytes.
-     * The previous commit must have succeeded.
+     * Encodes all fields, and begins to commit them. It also compares up to so many of each map's other mutable values with their stored bytes, and
+     * evicts what exceeds the caches' bound. The previous commit must have succeeded.
      */
     CompletableFuture<Void> commit(int comparisons) {
         encodingNanos = 0;
         commits++;
         moveMapsToSnapshot();
         do {
-            for (Kept kept : fields.values()) {
-                if (kept.map != null) {
-                    long start = System.nanoTime();
-                    kept.map.table().flush(comparisons);
-                    long took = System.nanoTime() - start;
-                    kept.map.table().cost.spent(took);
-                    encodingNanos += kept.map.table().pinnedSlots() > 0 ? took : 0;
-                }
+            for (MapTable table : tables) {
+                long start = System.nanoTime();
+                table.flush(comparisons);
+                long took = System.nanoTime() - start;
+                table.cost().spent(took);
+                encodingNanos += table.followedSlots() > 0 ? took : 0;
             }
             writeSnapshot();
         } while (moveMapsToSnapshot());
-        return store.commitInBackground();
+        CompletableFuture<Void> durable = store.commitInBackground();
+        Arrays.stream(tables).forEach(MapTable::shrink);
+        return durable;
+    }
+
+    /** Reports whether a cache has grown so much that the commit which shrinks it must not wait. */
+    boolean isCrowded() {
+        for (MapTable table : tables) {
+            if (table.isCrowded()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Makes part of the snapshot the maps whose entries can no longer be stored singly, and reports whether there were any. */
     private boolean moveMapsToSnapshot() {
         boolean moved = false;
         for (Kept kept : fields.values()) {
-            if (kept.map != null && (kept.field.get() != kept.map || kept.map.table().obstacle() != null)) {
-                MapTable table = kept.map.table();
-                HashMap<Object, Object> plain = table.detach();
-                kept.obstacle = "the bolt has assigned another object to it";
-                if (kept.field.get() == kept.map) {
-                    kept.obstacle = table.obstacle();
-                    kept.field.set(plain);
+            MapTable table = kept.table();
+            if (table == null) {
+                continue;
+            }
+            boolean reassigned = kept.field.get() != kept.replacement;
+            if (reassigned || table.obstacle() != null) {
+                HashMap<Object, Object> entries = table.detach();
+                kept.obstacle = reassigned ? "the bolt has assigned another object to it" : table.obstacle();
+                if (!reassigned) {
+                    kept.field.set(table.shape().plain(entries));
                 }
-                MapTable.erase(store, table.number());
-                kept.map = null;
+                StoredEntries.erase(store, table.number());
+                kept.replacement = null;
                 moved = true;
             }
         }
@@ -318,7 +327,9 @@ final class FieldState {
     private void writeSnapshot() {
         long start = System.nanoTime();
         Map<String, Object> values = snapshotFields();
+        links.begin(fields.values());
         ByteBuffer bytes = values.isEmpty() ? ByteBuffer.allocate(0) : codec.lendSnapshot(values);
+        links.write(bytes, codec);
         if (codec.classesChanged()) {
             store.put(Keys.classes(Catalog.SNAPSHOT), codec.classes());
         }
@@ -332,7 +343,7 @@ final class FieldState {
     Map<String, Object> snapshotFields() {
         Map<String, Object> values = new LinkedHashMap<>();
         fields.forEach((path, kept) -> {
-            if (kept.map == null) {
+            if (kept.replacement == null) {
                 values.put(path, kept.field.get());
             }
         });
@@ -357,8 +368,8 @@ final class FieldState {
     /** Calls an action with the path and the thread's name for each map that another thread has changed. */
     void forOtherWriters(BiConsumer<String, String> action) {
         fields.forEach((path, kept) -> {
-            if (kept.map != null && kept.map.table().otherWriter() != null) {
-                action.accept(path, kept.map.table().otherWriter());
+            if (kept.replacement != null && kept.table().otherWriter() != null) {
+                action.accept(path, kept.table().otherWriter());
             }
         });
     }
@@ -366,9 +377,9 @@ final class FieldState {
     /** Calls an action with the path and the object's class for each map whose values are found to share an object that changes. */
     void forSharedParts(BiConsumer<String, Class<?>> action) {
         fields.forEach((path, kept) -> {
-            if (kept.map != null && kept.map.table().pinnedSlots() > 1) {
+            if (kept.replacement != null && kept.table().followedSlots() > 1) {
                 kept.parts = kept.parts == null ? new SharedParts(originals) : kept.parts;
-                Class<?> changed = kept.parts.changedPart(kept.map.table());
+                Class<?> changed = kept.parts.changedPart(kept.table());
                 if (changed != null) {
                     action.accept(path, changed);
                 }
@@ -383,7 +394,7 @@ final class FieldState {
 
     /** Returns the highest number of mutable values that one map has on the heap. */
     int mutableValues() {
-        return tables().mapToInt(MapTable::pinnedSlots).max().orElse(0);
+        return Arrays.stream(tables).mapToInt(MapTable::followedSlots).max().orElse(0);
     }
 
     /** Reports whether the fields have come from an earlier worker. */
@@ -398,14 +409,15 @@ final class FieldState {
     /** Gives the bolt plain maps again, and leaves the store as it was at the last commit. */
     void abandon() {
         for (Kept kept : fields.values()) {
-            if (kept.map != null && kept.field.get() == kept.map) {
-                kept.field.set(kept.map.table().detach());
+            if (kept.replacement != null && kept.field.get() == kept.replacement) {
+                kept.field.set(kept.table().shape().plain(kept.table().detach()));
             }
         }
         close();
     }
 
     void close() {
+        Arrays.stream(tables).forEach(MapTable::close);
         store.close();
     }
 }

@@ -89,6 +89,8 @@ final class FindingsCache {
             out.writeUTF(finding.path());
             out.writeUTF(finding.how().name());
             out.writeUTF(finding.reason());
+            out.writeUTF(String.join(" ", finding.holders()));
+            out.writeBoolean(finding.emitted());
         }
         out.writeInt(checksum(bytes.toByteArray(), bytes.size()));
         return bytes.toByteArray();
@@ -103,7 +105,8 @@ final class FindingsCache {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
         List<Finding> findings = new ArrayList<>();
         for (int left = in.readInt(); left > 0; left--) {
-            findings.add(new Finding(in.readUTF(), Finding.How.valueOf(in.readUTF()), in.readUTF()));
+            findings.add(new Finding(in.readUTF(), Finding.How.valueOf(in.readUTF()), in.readUTF(),
+                    Arrays.stream(in.readUTF().split(" ")).filter(holder -> !holder.isEmpty()).toList(), in.readBoolean()));
         }
         return findings;
     }

@@ -3,110 +3,90 @@
 package io.github.guststream.internal.fields;
 
 import io.github.guststream.internal.codec.Codec;
-import io.github.guststream.internal.codec.CodecException;
 import io.github.guststream.internal.codec.Originals;
 import io.github.guststream.internal.store.Keys;
 import io.github.guststream.internal.store.Store;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Deque;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The entries of one map: all of them in the store, and some on the heap as {@link Slot}s.
- *
- * <p>Immutable values pass through a bounded write-back cache, which makes a compact map. A mutable value stays on the heap once it has been
- * used, because the bolt may keep a reference to it, and a commit writes those that were handed out. That makes a tracked map.
+ * The entries of one map or set: all of them in the store, and some in a {@link Cache}. A commit writes those that were put, and the mutable values
+ * that were handed out.
  *
  * <p>Even a read changes the cache, and metrics are read by other threads, so every access takes the lock.
  */
 final class MapTable {
-    private static final long CACHE_BYTES = 8 << 20;
-    /** The heap that a slot, its node in the HashMap, a string without characters and a boxed number take. */
-    private static final int SLOT_BYTES = 136;
-    private static final int MAX_KEY_CHARS = Store.MAX_KEY_BYTES / 3 - 8;
-    /** A value that has changed after it was handed out will probably do so again, and writing an unchanged one does no harm. */
-    private static final byte BLIND_WRITES = 15;
     private static final Object NO_KEY = new Object();
 
-    final Cost cost = new Cost();
-    private final String path;
+    /** What the tables of one task have in common. */
+    record Surroundings(Store store, Originals originals, SharedValues shared, CacheBudget budget) {}
+
     private final int number;
-    private final Store store;
-    private final Codec codec;
+    private final Shape shape;
+    /** Earlier releases keep such a map in the snapshot, where its values go on sharing a mutable part after a restart. That must hold. */
+    private final boolean keepsSharedParts;
+    private final StoredEntries stored;
     private final SharedValues shared;
+    private final Cache cache;
     private final Thread executor = Thread.currentThread();
-    private final Map<Object, Slot> resident = new HashMap<>();
-    private final List<Slot> dirty = new ArrayList<>();
-    /** The pinned slots, in the order in which they are compared with their stored bytes. It may hold removed ones. */
-    private final Deque<Slot> pinned = new ArrayDeque<>();
     private int size;
-    private int storedSize = -1;
-    private long cachedBytes;
     /** The key of the last miss, which is usually put next. */
     private Object absent = NO_KEY;
     /** The key and the slot of the last hit, which is usually put next too. */
     private Object foundKey = NO_KEY;
     private Slot found;
-    private Slot encoding;
+    /** It is null until {@link #mirroredKeys} is called. */
+    private ConcurrentHashMap.KeySetView<Object, Boolean> mirror;
     private int modifications;
-    private int flushes;
     private boolean detached;
     private volatile String obstacle;
     private volatile String otherWriter;
 
     /** Opens the map with a number. Unless it exists, the store must have no entries under that number. */
-    MapTable(String path, int number, boolean exists, Store store, Originals originals, SharedValues shared) {
-        this.path = path;
+    MapTable(FieldChoice choice, Shape shape, int number, boolean exists, Surroundings around) {
         this.number = number;
-        this.store = store;
-        this.shared = shared;
-        codec = new Codec(store.get(Keys.classes(number)), originals, mutable -> {
-            if (shared.isShared(mutable, encoding)) {
-                needsSnapshots(SharedValues.REASON);
-            }
-        });
-        codec.checkClasses();
-        byte[] count = store.get(Keys.size(number));
-        if (count != null) {
-            size = (Integer) codec.decode(count);
-            storedSize = size;
-        } else if (exists) {
-            store.entries().forEachRemaining(entry -> size += isOf(number, entry.getKey()) ? 1 : 0);
+        this.shape = shape;
+        keepsSharedParts = shape == Shape.CONCURRENT_MAP || choice.sharing() != FieldChoice.Sharing.NONE;
+        shared = around.shared;
+        stored = new StoredEntries(choice.path(), number, around.store, new Codec(around.store.get(Keys.classes(number)), around.originals, this::visit));
+        size = exists ? stored.readSize() : 0;
+        cache = new Cache(this, stored, shared, around.budget, choice.pin());
+    }
+
+    private void visit(Object mutable) {
+        if (shared.isShared(mutable, cache.encoding())) {
+            needsSnapshots(SharedValues.REASON);
         }
     }
 
-    private static boolean isOf(int number, byte[] key) {
-        return key.length > 0 && key[0] == (byte) number;
+    /** Reports whether {@link #foundSharedPart} could still change anything. */
+    boolean watchesParts() {
+        return cache.pin() == null || keepsSharedParts;
     }
 
-    /** Deletes all that a store has of a map. */
-    static void erase(Store store, int number) {
-        deleteEntries(store, number);
-        store.delete(Keys.classes(number));
-        store.delete(Keys.size(number));
-    }
-
-    private static void deleteEntries(Store store, int number) {
-        store.entries().forEachRemaining(entry -> {
-            if (isOf(number, entry.getKey())) {
-                store.delete(entry.getKey());
-            }
-        });
-    }
-
-    private static boolean isStorable(Object key) {
-        return key instanceof String text ? text.length() <= MAX_KEY_CHARS : Codec.isPlain(key);
+    void foundSharedPart(Object part) {
+        cache.pin("several of them hold the same " + part.getClass().getTypeName());
+        if (keepsSharedParts && !Codec.isImmutable(part)) {
+            needsSnapshots(SharedValues.REASON);
+        }
     }
 
     int number() {
         return number;
+    }
+
+    Shape shape() {
+        return shape;
+    }
+
+    Cost cost() {
+        return stored.cost;
     }
 
     /** Returns why the map must become part of the snapshot, or null. */
@@ -116,6 +96,19 @@ final class MapTable {
 
     void needsSnapshots(String reason) {
         obstacle = reason;
+    }
+
+    boolean isKeptByKey() {
+        return obstacle == null && !detached;
+    }
+
+    /** Returns why the mutable values that the bolt has used stay on the heap, or null. */
+    String pin() {
+        return cache.pin();
+    }
+
+    boolean isCrowded() {
+        return cache.isCrowded();
     }
 
     /** Returns the name of a thread other than the executor's that has changed the map, or null. */
@@ -131,13 +124,13 @@ final class MapTable {
         return modifications;
     }
 
-    synchronized int pinnedSlots() {
-        return pinned.size();
+    synchronized int followedSlots() {
+        return cache.followedSlots();
     }
 
     /** Returns some of the mutable values on the heap, without counting them as handed out. */
     synchronized List<Object> mutableValues(int limit) {
-        return pinned.stream().filter(slot -> !slot.removed).limit(limit).map(slot -> slot.value).toList();
+        return cache.followedValues(limit);
     }
 
     synchronized Object get(Object key, Object otherwise) {
@@ -150,66 +143,94 @@ final class MapTable {
         if (key == foundKey && !found.evicted && !found.removed) {
             return found;
         }
-        Slot slot = resident.get(key);
+        Slot slot = cache.resident.get(key);
         if (slot != null) {
             foundKey = key;
             found = slot;
             slot.used = true;
             return slot;
         }
-        if (resident.size() == size || key == absent || !isStorable(key)) {
+        if (cache.resident.size() == size || key == absent || !StoredEntries.isStorable(key)) {
             return null;
         }
-        byte[] stored = store.get(codec.encode(number, key));
-        if (stored == null) {
+        byte[] bytes = stored.read(key);
+        if (bytes == null) {
             absent = key;
             return null;
         }
-        try {
-            return admit(key, codec.decode(stored));
-        } catch (CodecException e) {
-            throw e.in(path);
-        }
+        return cache.admit(key, stored.decode(bytes));
+    }
+
+    /** Returns the slot whose value is an object, or has had it as a part at the last flush, or null. */
+    synchronized Slot slotWith(Object mutable) {
+        Slot slot = shared.slotOf(mutable, this);
+        return slot == null ? cache.slotWithPart(mutable) : slot;
+    }
+
+    void forgetLastHit() {
+        foundKey = NO_KEY;
+        found = null;
     }
 
     /** Returns the present value of a slot that an iteration has yielded. */
     synchronized Object valueOf(Slot slot) {
+        if (slot.removed) {
+            return slot.value;
+        }
         return slot.evicted ? get(slot.key, slot.value) : handOut(slot);
     }
 
     private Object handOut(Slot slot) {
-        if (slot.pinned) {
+        if (slot.mutable) {
             touch(slot);
         }
         return slot.value;
     }
 
     private void touch(Slot slot) {
-        if (!slot.dirty) {
-            slot.dirty = true;
-            dirty.add(slot);
+        if (slot.mutable && Thread.currentThread() != executor) {
+            cache.pin("the thread " + Thread.currentThread().getName() + " uses them");
         }
+        cache.touch(slot);
     }
 
     synchronized Object put(Object key, Object value) {
         noteWriter();
         Slot slot = find(key);
-        Object previous = null;
         if (slot == null) {
-            slot = admit(key, value);
-            absent = NO_KEY;
-            size++;
-            modifications++;
-        } else {
-            previous = slot.value;
-            if (previous != value) {
-                release(slot);
-                slot.value = value;
-                account(slot);
-            }
+            touch(insert(key, value));
+            return null;
+        }
+        Object previous = slot.value;
+        if (previous != value) {
+            cache.assign(slot, value);
         }
         touch(slot);
         return previous;
+    }
+
+    /** Adds a key unless it exists, and reports whether it did. */
+    synchronized boolean add(Object key) {
+        boolean isNew = find(key) == null;
+        if (isNew) {
+            noteWriter();
+            touch(insert(key, Boolean.TRUE));
+        }
+        return isNew;
+    }
+
+    private Slot insert(Object key, Object value) {
+        if (!StoredEntries.isStorable(key)) {
+            needsSnapshots(key instanceof String ? "it has a very long key" : "equal keys of " + key.getClass().getName() + " may have different bytes");
+        }
+        Slot slot = cache.admit(key, value);
+        absent = NO_KEY;
+        size++;
+        modifications++;
+        if (mirror != null) {
+            mirror.add(key);
+        }
+        return slot;
     }
 
     synchronized Object remove(Object key) {
@@ -217,7 +238,7 @@ final class MapTable {
         if (slot == null) {
             return null;
         }
-        resident.remove(key);
+        cache.resident.remove(key);
         delete(slot);
         return slot.value;
     }
@@ -225,21 +246,27 @@ final class MapTable {
     /** Completes the removal of a slot that is no longer resident. */
     private void delete(Slot slot) {
         noteWriter();
-        release(slot);
+        cache.forget(slot);
         slot.removed = true;
         size--;
         modifications++;
-        if (!detached && isStorable(slot.key)) {
-            store.delete(codec.encode(number, slot.key));
+        if (mirror != null) {
+            mirror.remove(slot.key);
+        }
+        if (!detached && StoredEntries.isStorable(slot.key)) {
+            stored.delete(slot.key);
         }
     }
 
     synchronized void clear() {
-        if (resident.size() < size) {
-            deleteEntries(store, number);
+        if (cache.resident.size() < size) {
+            stored.deleteAll();
         }
-        resident.values().forEach(this::delete);
-        resident.clear();
+        cache.resident.values().forEach(this::delete);
+        cache.resident.clear();
+        if (mirror != null) {
+            mirror.clear();
+        }
         size = 0;
         modifications++;
     }
@@ -250,138 +277,35 @@ final class MapTable {
         }
     }
 
-    private Slot admit(Object key, Object value) {
-        if (cachedBytes > CACHE_BYTES && !detached) {
-            evict();
+    /** Returns a set on the heap that has all keys from now on. Its caller must not change it. */
+    synchronized ConcurrentHashMap.KeySetView<Object, Boolean> mirroredKeys() {
+        if (mirror == null) {
+            ConcurrentHashMap.KeySetView<Object, Boolean> keys = ConcurrentHashMap.newKeySet();
+            scan().forEachRemaining(slot -> keys.add(slot.key));
+            mirror = keys;
         }
-        Slot slot = new Slot(key, value);
-        if (!isStorable(key)) {
-            slot.pinned = true;
-            needsSnapshots(key instanceof String ? "it has a very long key" : "equal keys of " + key.getClass().getName() + " may have different bytes");
-        }
-        account(slot);
-        resident.put(key, slot);
-        return slot;
-    }
-
-    private void account(Slot slot) {
-        if (!Codec.isPlain(slot.value)) {
-            shared.claim(this, slot);
-            if (!slot.pinned) {
-                slot.pinned = true;
-                pinned.add(slot);
-            }
-        } else if (!slot.pinned) {
-            cachedBytes += weight(slot);
-        }
-    }
-
-    private void release(Slot slot) {
-        if (slot.pinned) {
-            shared.release(slot);
-            slot.retained = false;
-        } else {
-            cachedBytes -= weight(slot);
-        }
-    }
-
-    private static long weight(Slot slot) {
-        return SLOT_BYTES + (slot.key instanceof String key ? key.length() : 0) + (slot.value instanceof String value ? (long) value.length() : 0);
-    }
-
-    /** Evicts what was not used again since the last time, and then more if the cache is still nearly full. */
-    private void evict() {
-        for (int pass = 0; cachedBytes > CACHE_BYTES * 3 / 4; pass++) {
-            for (Iterator<Slot> slots = resident.values().iterator(); slots.hasNext() && (pass == 0 || cachedBytes > CACHE_BYTES * 3 / 4);) {
-                Slot slot = slots.next();
-                if (!slot.pinned && !slot.used) {
-                    if (slot.dirty) {
-                        write(slot, false);
-                    }
-                    slot.evicted = true;
-                    release(slot);
-                    slots.remove();
-                }
-                slot.used = false;
-            }
-        }
-        dirty.removeIf(slot -> slot.evicted);
-    }
-
-    /** Hands a slot to the store, unless it is to be compared and has not changed. It reports whether it did. */
-    private boolean write(Slot slot, boolean compare) {
-        encoding = slot;
-        try {
-            byte[] key = codec.encode(number, slot.key);
-            if (slot.pinned && !slot.owner && !Codec.isPlain(slot.value)) {
-                shared.claim(this, slot); // The value may have moved here from a slot that is gone now.
-            }
-            byte[] value = codec.encode(slot.value);
-            if (compare && Arrays.equals(value, store.get(key))) {
-                return false;
-            }
-            store.put(key, value);
-            cost.wrote(key.length + value.length);
-            return true;
-        } catch (CodecException e) {
-            throw e.in(path);
-        }
+        return mirror;
     }
 
     /** Hands the changes to the store. It also compares some other mutable values with their stored bytes. */
     synchronized void flush(int comparisons) {
-        if (obstacle != null) {
-            return;
-        }
-        flushes++;
-        for (Slot slot : dirty) {
-            slot.flush = flushes;
-            if (!slot.removed) {
-                writeUsed(slot);
-            }
-        }
-        dirty.forEach(slot -> slot.dirty = slot.retained);
-        dirty.removeIf(slot -> !slot.dirty);
-        if (pinned.size() > 2L * resident.size()) {
-            pinned.removeIf(slot -> slot.removed);
-        }
-        for (int left = Math.min(comparisons, pinned.size()); left > 0; left--) {
-            Slot slot = pinned.remove();
-            if (!slot.removed) {
-                pinned.add(slot);
-                audit(slot);
-            }
-        }
-        if (codec.classesChanged()) {
-            store.put(Keys.classes(number), codec.classes());
-        }
-        if (size != storedSize) {
-            store.put(Keys.size(number), codec.encode(size));
-            storedSize = size;
+        if (obstacle == null) {
+            cache.flush(comparisons);
+            stored.writeRecords(size);
         }
     }
 
-    private void writeUsed(Slot slot) {
-        if (slot.blindWrites > 0 && !slot.retained) {
-            slot.blindWrites--;
-            write(slot, false);
-        } else {
-            boolean written = write(slot, slot.pinned);
-            slot.blindWrites = written && slot.pinned ? BLIND_WRITES : 0;
-        }
-    }
-
-    private void audit(Slot slot) {
-        boolean changed = slot.flush != flushes && write(slot, true);
-        if (changed) {
-            slot.retained = true;
-            touch(slot);
+    /** Evicts what exceeds the cache's bound. It must follow the encoding of all of the task's fields, between two calls of the bolt. */
+    synchronized void shrink() {
+        if (isKeptByKey()) {
+            cache.shrink();
         }
     }
 
     /** Loads all entries, and uses the store no more. It returns them as a plain map. */
     synchronized HashMap<Object, Object> detach() {
         detached = true;
+        close();
         HashMap<Object, Object> plain = new HashMap<>();
         slots().forEachRemaining(slot -> {
             plain.put(slot.key, slot.value);
@@ -390,13 +314,18 @@ final class MapTable {
         return plain;
     }
 
+    /** Gives up the cache's part of the budget. */
+    synchronized void close() {
+        cache.close();
+    }
+
     /** Iterates over all entries. Its caller holds the lock and checks {@link #modifications}. */
     synchronized Iterator<Slot> slots() {
-        if (resident.size() < size) {
-            return new Scan();
+        if (cache.resident.size() < size || Thread.currentThread() != executor) {
+            return scan();
         }
-        // Nothing is evicted meanwhile, because only a new entry could cause that.
-        Iterator<Slot> slots = resident.values().iterator();
+        // Nothing is evicted meanwhile, because only a new entry or the end of the bolt's call could cause that.
+        Iterator<Slot> slots = cache.resident.values().iterator();
         return new Iterator<>() {
             private Slot last;
 
@@ -419,34 +348,44 @@ final class MapTable {
         };
     }
 
+    /** Iterates over all entries, whatever happens to the map meanwhile. Its caller holds the lock for each step. */
+    synchronized Iterator<Slot> scan() {
+        return new Scan();
+    }
+
     /** Yields the keys that were resident at its start, and then the store's other ones. */
     private final class Scan implements Iterator<Slot> {
-        private final Set<Object> wereResident = new HashSet<>(resident.keySet());
+        private final Set<Object> wereResident = new HashSet<>(cache.resident.keySet());
         private final Iterator<Object> first = wereResident.iterator();
-        private final Iterator<Map.Entry<byte[], byte[]>> stored = store.entries();
+        private final Iterator<Object> others = wereResident.size() < size ? stored.keys() : Collections.emptyIterator();
+        private final int modificationsAtStart = modifications;
         private int left = size;
+        private Slot next;
         private Object last = NO_KEY;
 
         @Override
         public boolean hasNext() {
-            return left > 0;
+            boolean complete = left == 0 && modifications == modificationsAtStart;
+            while (next == null && first.hasNext()) {
+                next = find(first.next());
+            }
+            while (next == null && !complete && others.hasNext()) {
+                Object key = others.next();
+                next = wereResident.contains(key) ? null : find(key);
+            }
+            return next != null;
         }
 
         @Override
         public Slot next() {
-            last = first.hasNext() ? first.next() : nextStored();
-            left--;
-            return find(last);
-        }
-
-        private Object nextStored() {
-            while (true) {
-                byte[] bytes = stored.next().getKey();
-                Object key = isOf(number, bytes) ? codec.decode(bytes, 1) : NO_KEY;
-                if (key != NO_KEY && !wereResident.contains(key)) {
-                    return key;
-                }
+            if (!hasNext()) {
+                throw new NoSuchElementException();
             }
+            Slot slot = next;
+            next = null;
+            last = slot.key;
+            left--;
+            return slot;
         }
 
         @Override

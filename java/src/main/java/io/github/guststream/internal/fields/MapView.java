@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /** Presents a {@link MapTable} as a Map. The compound operations are the defaults of that interface. */
-final class MapView extends AbstractMap<Object, Object> {
-    private final MapTable table;
+class MapView extends AbstractMap<Object, Object> {
+    final MapTable table;
 
     MapView(MapTable table) {
         this.table = table;
@@ -56,15 +56,18 @@ final class MapView extends AbstractMap<Object, Object> {
 
     @Override
     public Set<Map.Entry<Object, Object>> entrySet() {
-        return new Members<>(SlotEntry::new, member -> {
-            Slot slot = member instanceof Map.Entry<?, ?> entry ? table.find(entry.getKey()) : null;
-            return slot != null && new SlotEntry(slot).equals(member) ? slot : null;
-        });
+        return new Members<>(SlotEntry::new, this::findEntry);
+    }
+
+    /** Returns the slot that equals an entry, or null. */
+    final Slot findEntry(Object member) {
+        Slot slot = member instanceof Map.Entry<?, ?> entry ? table.find(entry.getKey()) : null;
+        return slot != null && new SlotEntry(slot).equals(member) ? slot : null;
     }
 
     /** The keys or the entries. */
-    private final class Members<T> extends AbstractSet<T> {
-        private final Function<Slot, T> member;
+    class Members<T> extends AbstractSet<T> {
+        final Function<Slot, T> member;
         private final Function<Object, Slot> lookup;
 
         Members(Function<Slot, T> member, Function<Object, Slot> lookup) {
@@ -84,11 +87,13 @@ final class MapView extends AbstractMap<Object, Object> {
 
         @Override
         public boolean remove(Object candidate) {
-            Slot slot = lookup.apply(candidate);
-            if (slot != null) {
-                table.remove(slot.key);
+            synchronized (table) {
+                Slot slot = lookup.apply(candidate);
+                if (slot != null) {
+                    table.remove(slot.key);
+                }
+                return slot != null;
             }
-            return slot != null;
         }
 
         @Override
@@ -113,7 +118,9 @@ final class MapView extends AbstractMap<Object, Object> {
 
         @Override
         public boolean hasNext() {
-            return slots.hasNext();
+            synchronized (table) {
+                return slots.hasNext();
+            }
         }
 
         @Override

@@ -36,7 +36,8 @@ public final class Preloading {
     /** Runs the sample in the caller's thread. */
     public static void run() {
         Sample sample = new Sample();
-        Selection.choose(sample, "", FieldSettings.of(Map.of(FieldSettings.KEY, Map.of("", List.of("counts"))), ""), FindingsCache.NONE);
+        Selection.choose(sample, "", FieldSettings.of(Map.of(FieldSettings.KEY, Map.of("", List.of("counts"))), ""), FindingsCache.NONE,
+                Receivers.UNKNOWN);
         Codec codec = new Codec(null, new Originals(sample), mutable -> { });
         codec.inspect(codec.snapshot(Map.of("counts", sample.counts)));
     }

@@ -5,6 +5,7 @@ package io.github.guststream.internal.fields;
 import io.github.guststream.internal.analysis.Analysis;
 import io.github.guststream.internal.analysis.AnalysisException;
 import io.github.guststream.internal.analysis.Finding;
+import io.github.guststream.internal.analysis.InputUse;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,6 +23,7 @@ final class Selection {
     private static final Logger LOG = LoggerFactory.getLogger(Selection.class);
     /** The tasks of a bolt share one analysis, and only its findings stay on the heap. */
     private static final Map<Question, List<Finding>> FINDINGS = new HashMap<>();
+    private static final Map<List<String>, InputUse> INPUT_USES = new HashMap<>();
 
     /** Its settings are null for a spout. */
     record Question(String component, Class<?> type, Set<String> submittedClasses, FieldSettings settings) {
@@ -48,7 +50,7 @@ final class Selection {
     }
 
     /** Returns the fields to keep of a bolt that has not been prepared. It throws a {@link FieldException} if the bolt or one of the fields is refused. */
-    static List<FieldChoice> choose(Object bolt, String component, FieldSettings settings, FindingsCache cache) {
+    static List<FieldChoice> choose(Object bolt, String component, FieldSettings settings, FindingsCache cache, Receivers receivers) {
         String refusal = refusal(bolt);
         if (refusal != null) {
             throw new FieldException(String.join(", ", settings.paths()), refusal, "Remove the bolt from " + FieldSettings.KEY + ".");
@@ -60,13 +62,31 @@ final class Selection {
                 throw new FieldException(finding.path(), finding.reason(), "Remove the field from " + FieldSettings.KEY + "; gust explain lists the others.");
             } else if (finding.isMap() || finding.how() == Finding.How.MAP_LEFT_OUT) {
                 String obstacle = submitted.isShared(finding.path()) ? "it was submitted with a second reference to it" : null;
-                choices.add(new FieldChoice(finding.path(), obstacle, finding.isLeftOut()));
+                if (obstacle == null && finding.emitted()) {
+                    obstacle = receivers.obstacle();
+                }
+                choices.add(new FieldChoice(finding.path(), obstacle, pin(finding), sharing(finding), finding.isLeftOut()));
             } else if (finding.canBeKept() || finding.isLeftOut()) {
                 String obstacle = finding.isLeftOut() ? "it is not a map that can be replaced" : finding.reason();
-                choices.add(new FieldChoice(finding.path(), obstacle, finding.isLeftOut()));
+                choices.add(new FieldChoice(finding.path(), obstacle, null, FieldChoice.Sharing.NONE, finding.isLeftOut()));
             }
         }
         return choices;
+    }
+
+    private static FieldChoice.Sharing sharing(Finding finding) {
+        if (!finding.holders().isEmpty()) {
+            return FieldChoice.Sharing.HELD;
+        }
+        return finding.isConditional() ? FieldChoice.Sharing.LENT : FieldChoice.Sharing.NONE;
+    }
+
+    private static String pin(Finding finding) {
+        return switch (finding.how()) {
+            case COMPACT_MAP, TRACKED_MAP, SHARED_MAP -> null;
+            case PINNED_MAP -> finding.reason().substring(finding.reason().indexOf(": ") + 2);
+            default -> "it is a statistic that was stored earlier; name it in " + FieldSettings.KEY;
+        };
     }
 
     /** Must be called before the spout is opened. */
@@ -79,6 +99,21 @@ final class Selection {
         return findings(spout, cache).stream().map(Finding::path).toList();
     }
 
+    /** Returns what a bolt does with its input. It is given by the classes that it was serialized with. */
+    static synchronized InputUse inputUse(List<String> serialized, FindingsCache cache) {
+        return INPUT_USES.computeIfAbsent(serialized, unused -> {
+            try {
+                // The cache holds findings, so the answer travels as the reason of one.
+                return InputUse.valueOf(cache.computeIfAbsent("the input of " + serialized, () -> {
+                    Analysis analysis = Analysis.of(Thread.currentThread().getContextClassLoader(), Analysis.componentClass(serialized), serialized);
+                    return List.of(new Finding("", Finding.How.NOT_COVERED, analysis.inputUse().name()));
+                }).get(0).reason());
+            } catch (AnalysisException | LinkageError e) {
+                return InputUse.CHANGES;
+            }
+        });
+    }
+
     /** One analysis runs at a time, which bounds the memory that a starting worker needs. */
     private static synchronized List<Finding> findings(Question question, FindingsCache cache) {
         return FINDINGS.computeIfAbsent(question, unused -> lookUp(question, cache));
@@ -89,7 +124,11 @@ final class Selection {
         if (question.settings == null) {
             return analysis.position().stream().map(path -> new Finding(path, Finding.How.NOT_COVERED, "")).toList();
         }
-        return question.settings.auto() ? analysis.changedFields() : question.settings.paths().stream().map(path -> named(analysis, path)).toList();
+        if (question.settings.auto()) {
+            return analysis.changedFields();
+        }
+        List<Finding> named = question.settings.paths().stream().map(path -> named(analysis, path)).toList();
+        return named.stream().map(finding -> finding.among(named)).toList();
     }
 
     private static List<Finding> lookUp(Question question, FindingsCache cache) {

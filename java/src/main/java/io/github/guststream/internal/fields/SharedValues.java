@@ -38,6 +38,18 @@ final class SharedValues {
         return used && !own && hasOtherOwner(mutable, encoded);
     }
 
+    /** Returns the slot of a table that has an object as its value, or null. */
+    synchronized Slot slotOf(Object object, MapTable table) {
+        Owner owner = owners.get(object);
+        return owner != null && owner.table == table ? owner.slot : null;
+    }
+
+    /** Is like {@link #isShared}, but has no effect. */
+    synchronized boolean isValueOfOther(Object object, Slot encoded) {
+        Owner owner = owners.get(object);
+        return owner != null && owner.slot != encoded;
+    }
+
     private synchronized boolean hasOtherOwner(Object mutable, Slot encoded) {
         Owner owner = owners.get(mutable);
         if (owner == null || owner.slot == encoded) {

@@ -6,12 +6,16 @@ package io.github.guststream.internal.fields;
 final class Slot {
     final Object key;
     Object value;
+    /** The estimated heap of the whole entry, in bytes. */
+    int weight;
     /** Whether the next commit must look at it. */
     boolean dirty;
     /** Whether it was used since the last eviction. */
     boolean used;
-    /** Whether it must stay on the heap, because the bolt may refer to its value or because its key cannot be stored. */
-    boolean pinned;
+    /** Whether its value is mutable. */
+    boolean mutable;
+    /** Whether the bolt has had its mutable value, and so may change that in place. */
+    boolean followed;
     /** Whether its value has changed without being handed out, so that the bolt must have kept a reference. */
     boolean retained;
     /** Whether {@link SharedValues} knows it as the holder of its value. */
@@ -23,8 +27,7 @@ final class Slot {
     boolean evicted;
     boolean removed;
 
-    Slot(Object key, Object value) {
+    Slot(Object key) {
         this.key = key;
-        this.value = value;
     }
 }

@@ -11,7 +11,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** Takes the place of a bolt's HashMap. It extends that class only to fit fields of its type, and overrides all of its methods. */
-final class StoredMap extends HashMap<Object, Object> {
+final class StoredMap extends HashMap<Object, Object> implements Replacement {
     private final transient MapTable table;
     private final transient MapView view;
 
@@ -20,7 +20,8 @@ final class StoredMap extends HashMap<Object, Object> {
         view = new MapView(table);
     }
 
-    MapTable table() {
+    @Override
+    public MapTable table() {
         return table;
     }
 

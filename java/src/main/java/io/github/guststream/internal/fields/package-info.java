@@ -4,6 +4,6 @@
  * Keeps the ordinary fields of an unchanged bolt in keyed state.
  *
  * <p>{@code FieldBolt} wraps the bolt, holds its acks, and commits when {@code CommitPace} says so. {@code FieldState} restores and commits the
- * fields: a plain HashMap is replaced by a {@code StoredMap}, and all other fields form one snapshot.
+ * fields: a hash map or a hash set is replaced by a view of a {@code MapTable}, and all other fields form one snapshot.
  */
 package io.github.guststream.internal.fields;

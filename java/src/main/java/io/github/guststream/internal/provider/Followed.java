@@ -2,6 +2,8 @@
 
 package io.github.guststream.internal.provider;
 
+import io.github.guststream.internal.codec.WeakValue;
+
 /** One of the {@link FollowedValues}. */
 final class Followed {
     byte[] key;

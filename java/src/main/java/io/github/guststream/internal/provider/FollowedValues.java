@@ -3,6 +3,7 @@
 package io.github.guststream.internal.provider;
 
 import io.github.guststream.internal.codec.Codec;
+import io.github.guststream.internal.codec.WeakValue;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.ConcurrentModificationException;

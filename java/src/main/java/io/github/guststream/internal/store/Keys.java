@@ -29,6 +29,11 @@ public final class Keys {
         return ByteBuffer.allocate(2 + Long.BYTES).order(ByteOrder.LITTLE_ENDIAN).put(RECORD).put((byte) 7).putLong(id).array();
     }
 
+    /** Returns the key of the list of the snapshot's objects that are also values of maps. */
+    public static byte[] links() {
+        return new byte[] {RECORD, 8};
+    }
+
     /** Returns the key of a map's table of classes. Number 0 is for all other values. */
     public static byte[] classes(int map) {
         return new byte[] {RECORD, 2, (byte) map};

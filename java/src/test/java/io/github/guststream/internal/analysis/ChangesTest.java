@@ -30,7 +30,7 @@ class ChangesTest {
         bolts.add("Inherited", "extends Total {}", are("Inherited", "total SNAPSHOT"));
         expect("Grid", "grid SNAPSHOT", "double[][] grid = new double[2][2]; int[] limits = {1};", "", "grid[0][limits[0]]++;");
         expect("Accessor", "n SNAPSHOT", "private long n; class Inner { void count() { n++; } }", "", "new Inner().count();");
-        expect("Lambda", "seen SNAPSHOT", "Set<String> seen = new HashSet<>();", "", "Arrays.stream(k.split(\" \")).forEach(seen::add);");
+        expect("Lambda", "seen COMPACT_MAP", "Set<String> seen = new HashSet<>();", "", "Arrays.stream(k.split(\" \")).forEach(seen::add);");
         expect("StoredLambda", "seen SNAPSHOT", "Set<String> seen = new HashSet<>(); Consumer<String> add;", "add = seen::add;", "add.accept(k);");
         expect("ThroughView", "m SNAPSHOT", "Map<String, Long> m = new HashMap<>(); Set<String> keys = m.keySet();", "", "keys.iterator().remove();");
         expect("Element", "all SNAPSHOT", "List<AtomicLong> all = new ArrayList<>();", "all.add(new AtomicLong());", "all.get(0).incrementAndGet();");

@@ -2,6 +2,7 @@
 
 package io.github.guststream.internal.analysis;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.guststream.internal.analysis.Finding.How;
@@ -85,11 +86,69 @@ class EscapeTest {
         snapshot("Native", "passed to", COUNTS + "native void send(Object o);", "", "send(m);");
         snapshot("Reflected", "reflection", alias, "", "alias = getClass().getDeclaredField(\"m\").get(this);");
         snapshot("Watched", "another thread", COUNTS, "new Thread(() -> m.size()).start();", "");
-        snapshot("PreparedValue", "field first", LISTS + "List<String> first;", "first = new ArrayList<>(); m.put(\"\", first);", APPEND);
-        snapshot("KeptValue", "field last", LISTS + "Object last;", "", APPEND + "m.forEach((key, value) -> last = value);");
-        snapshot("EmittedValue", "emitted", LISTS, "", APPEND + "out.emit(new Values(m.get(k)));");
-        snapshot("ShallowCopy", "emitted", LISTS, "", APPEND + "out.emit(new Values(new HashMap<>(m)));");
         snapshot("SharedPart", "field total", "long[] total = {0}; Map<String, Object[]> m = new HashMap<>();", "", "m.put(k, new Object[] {total});");
+        sharedValues();
+        pinnedValues();
+        setsAndConcurrentMaps();
+        inputs();
         return bolts.tests(dir);
+    }
+
+    private void sharedValues() {
+        expect(How.SHARED_MAP, "field first", "PreparedValue", LISTS + "List<String> first;", "first = new ArrayList<>(); m.put(\"\", first);",
+                "first.add(k);");
+        expect(How.SHARED_MAP, "field last", "KeptValue", LISTS + "Object last;", "", APPEND + "m.forEach((key, value) -> last = value);");
+        expect(How.SHARED_MAP, "local variables", "Temporary", LISTS + "List<String> l;", "", APPEND + "l = m.get(k); l.add(k);");
+        expect(How.SHARED_MAP, "emitted", "EmittedValue", LISTS, "", APPEND + "out.emit(new Values(m.get(k)));");
+        expect(How.SHARED_MAP, "emitted", "ShallowCopy", LISTS, "", APPEND + "out.emit(new Values(new HashMap<>(m)));");
+        snapshot("StaticValue", "static field", LISTS + "static Object last;", "", APPEND + "last = m.get(k);");
+        snapshot("CapturedValue", "field later", LISTS + "List<Runnable> later = new ArrayList<>();",
+                "", APPEND + "List<String> l = m.get(k); later.add(l::clear);");
+        snapshot("Subclassed", "emitted", "static class A { } static class B extends A { int n; } Map<String, B> m = new HashMap<>();", "",
+                "m.put(k, new B()); out.emit(new Values(m.get(k)));");
+    }
+
+    private void pinnedValues() {
+        expect(How.TRACKED_MAP, "", "ReadFromTuple", LISTS, "", "m.put(k, (List<String>) t.getValue(1)); LOG.info(m.get(k).get(0));");
+        expect(How.TRACKED_MAP, "", "Split", "Map<String, String[]> m = new HashMap<>();", "", "m.put(k, k.split(\",\")); m.get(k)[0] = k;");
+        expect(How.PINNED_MAP, "has not created", "ChangedFromTuple", LISTS, "", "m.put(k, (List<String>) t.getValue(1)); m.get(k).add(k);");
+        expect(How.PINNED_MAP, "lend", "Lent", LISTS + "static native List<String> lend();", "", "m.put(k, lend());");
+        expect(How.PINNED_MAP, "register", "Unseen", "static class V { int n; native void register(); } Map<String, V> m = new HashMap<>();", "",
+                "m.computeIfAbsent(k, x -> new V()).register();");
+        expect(How.PINNED_MAP, "setValue", "InnerEntry", "Map<String, Map<String, Long>> m = new HashMap<>();", "",
+                "for (Map.Entry<String, Long> e : m.computeIfAbsent(k, x -> new HashMap<>()).entrySet()) e.setValue(0L);");
+        expect(How.PINNED_MAP, "equals", "Identity", "static class V { final int n = 1; } Map<String, V> m = new HashMap<>(); V best;", "",
+                "if (m.computeIfAbsent(k, x -> new V()) != best) best = m.get(k);");
+    }
+
+    private void setsAndConcurrentMaps() {
+        String declared = "ConcurrentHashMap<String, Long> m = new ConcurrentHashMap<>();";
+        String asMap = "Map<String, Long> m = new ConcurrentHashMap<>();";
+        expect(How.COMPACT_MAP, "HashSet", "Seen", "Set<Object> m = new HashSet<>();", "", "m.add(t.getValue(0));");
+        expect(How.COMPACT_MAP, "concurrent set", "KeySet", "Set<String> m = ConcurrentHashMap.newKeySet();", "new Thread(() -> m.size()).start();",
+                "m.add(k);");
+        expect(How.COMPACT_MAP, "ConcurrentHashMap", "KeysRead", declared, "",
+                "for (String key : m.keySet()) m.remove(key); m.entrySet().removeIf(e -> true);");
+        expect(How.COMPACT_MAP, "ConcurrentHashMap", "KeysRemoved", asMap, "", "m.keySet().removeIf(k::equals);");
+        snapshot("KeysOfClass", "key set", declared, "", "Iterator<String> keys = m.keySet().iterator(); keys.next(); keys.remove();");
+        snapshot("Bulk", "reduceValues", declared, "", "m.reduceValues(1, Long::sum);");
+        snapshot("Cast", "casts", asMap, "", "((ConcurrentHashMap<String, Long>) m).mappingCount();");
+        snapshot("OfMap", "view", "Set<String> m = new ConcurrentHashMap<String, Long>().keySet(1L);", "", "m.add(k);");
+        snapshot("Compound", "elements", "Set<List<String>> m = new HashSet<>();", "", "m.add(new ArrayList<>());");
+        snapshot("EmittedSet", "emitted", "Set<String> m = new HashSet<>();", "", "m.add(k); out.emit(new Values(m));");
+        snapshot("Ordered", "LinkedHashSet", "Set<String> m = new LinkedHashSet<>();", "", "m.add(k);");
+    }
+
+    private void input(InputUse use, String name, String members, String execute) {
+        bolts.add(name, members, "", execute, analysis -> assertEquals(use, analysis.inputUse(), name));
+    }
+
+    private void inputs() {
+        input(InputUse.READS, "Reader", "Object last;", "last = t.getValue(1); out.emit(t, new Values(((AtomicLong) last).get())); out.ack(t);");
+        input(InputUse.FORWARDS, "Forwarder", "", "out.emit(t, t.getValues());");
+        input(InputUse.CHANGES, "Resetter", "", "((AtomicLong) t.getValueByField(k)).getAndSet(0);");
+        input(InputUse.CHANGES, "InnerWriter", "static class V { long[] n; }", "((V) t.getValues().get(0)).n[0]++;");
+        input(InputUse.CHANGES, "Delegator", "native void store(Tuple t);", "store(t);");
+        input(InputUse.CHANGES, "Publisher", "static Object last;", "last = t.getValue(0);");
     }
 }

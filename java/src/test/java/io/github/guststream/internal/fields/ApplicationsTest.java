@@ -209,7 +209,7 @@ class ApplicationsTest {
                 account.shared[0] += increment;
             });
         }
-        assertEquals("map", task.how("state"));
+        assertEquals("map, whose values stay on the heap, because several of them hold the same long[]", task.how("state"));
         return task.errors;
     }
 

@@ -45,7 +45,7 @@ class SelectionTest {
     }
 
     private static List<FieldChoice> choose(Object bolt, String path) {
-        return Selection.choose(bolt, "count", path == null ? AUTO : new FieldSettings(false, List.of(path), false), FindingsCache.NONE);
+        return Selection.choose(bolt, "count", path == null ? AUTO : new FieldSettings(false, List.of(path), false), FindingsCache.NONE, Receivers.UNKNOWN);
     }
 
     private static String refusal(Object bolt, String path) {
@@ -54,7 +54,7 @@ class SelectionTest {
 
     @Test
     void autoSelectsWhatExecuteChanges() {
-        assertEquals(List.of(new FieldChoice("counts", null), new FieldChoice("total", "it is not a map")), choose(new Count(), null));
+        assertEquals(List.of(new FieldChoice("counts", null), new FieldChoice("total", "it is not a map or a set")), choose(new Count(), null));
     }
 
     @Test

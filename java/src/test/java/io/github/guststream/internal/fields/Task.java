@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.storm.task.IBolt;
 import org.apache.storm.task.IOutputCollector;
 import org.apache.storm.task.OutputCollector;
@@ -49,6 +51,12 @@ final class Task {
     List<String> paths;
     List<String> leftOut = List.of();
     String obstacle;
+    Function<Object, List<FieldChoice>> choices =
+            user -> paths.stream().map(path -> new FieldChoice(path, obstacle, null, FieldChoice.Sharing.NONE, leftOut.contains(path))).toList();
+    long cacheBytes = 64 << 20;
+    /** It gets the values of each emit. */
+    Consumer<List<?>> emits = values -> { };
+    IBolt bolt;
     FieldBolt wrapper;
     long now;
 
@@ -57,15 +65,24 @@ final class Task {
     }
 
     /** Starts a bolt on what the previous one has committed. */
-    <B extends IBolt> B start(B bolt) {
+    <B extends IBolt> B start(B next) {
+        bolt = next;
         store = store.reopen();
         ExecutorCommits.current().tasks.clear();
+        CacheBudget budget = new CacheBudget(cacheBytes);
         wrapper = new FieldBolt(bolt, "count", settings, new FieldBolt.Environment((c, context) -> store,
-                (user, cache) -> paths.stream().map(path -> new FieldChoice(path, obstacle, leftOut.contains(path))).toList(), () -> now));
-        wrapper.prepare(conf, null, new OutputCollector(fake(IOutputCollector.class, (method, args) ->
-                method.equals("reportError")
-                        ? errors.add(args[0] instanceof Notice ? args[0].toString() : ((Throwable) args[0]).getMessage()) : outcomes.add(method))));
-        return bolt;
+                (user, receivers) -> choices.apply(user), () -> now, budget));
+        wrapper.prepare(conf, null, new OutputCollector(fake(IOutputCollector.class, this::collect)));
+        return next;
+    }
+
+    private Object collect(String method, Object[] args) {
+        switch (method) {
+            case "reportError" -> errors.add(args[0] instanceof Notice ? args[0].toString() : ((Throwable) args[0]).getMessage());
+            case "emit" -> emits.accept((List<?>) args[2]);
+            default -> outcomes.add(method);
+        }
+        return null;
     }
 
     static <T> T fake(Class<T> type, BiFunction<String, Object[], Object> answer) {

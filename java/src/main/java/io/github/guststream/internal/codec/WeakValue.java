@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package io.github.guststream.internal.provider;
+package io.github.guststream.internal.codec;
 
-import io.github.guststream.internal.codec.Codec;
-import io.github.guststream.internal.codec.CodecException;
 import java.lang.ref.WeakReference;
 import java.util.HashMap;
 import java.util.Map;
 
 /** A value that is held only weakly during one garbage collection, which shows whether the bolt refers to it or to an object inside it. */
-final class WeakValue extends WeakReference<Object> {
+public final class WeakValue extends WeakReference<Object> {
     /** The value in the codec's bytes, or null if the codec cannot take it apart. */
     private byte[] bytes;
     private Part parts;
@@ -25,7 +23,7 @@ final class WeakValue extends WeakReference<Object> {
         }
     }
 
-    WeakValue(Object value, Codec codec) {
+    public WeakValue(Object value, Codec codec) {
         super(value);
         try {
             bytes = codec.encodeParts(value, (part, number) -> parts = part == value ? parts : new Part(part, number, parts));
@@ -34,12 +32,12 @@ final class WeakValue extends WeakReference<Object> {
         }
     }
 
-    byte[] bytes() {
+    public byte[] bytes() {
         return bytes;
     }
 
     /** Returns the objects that have survived, by their numbers. The value itself has number 0. */
-    Map<Integer, Object> survivors() {
+    public Map<Integer, Object> survivors() {
         Object whole = get();
         if (whole != null) {
             return Map.of(0, whole);
@@ -55,7 +53,7 @@ final class WeakValue extends WeakReference<Object> {
     }
 
     /** Returns the value, or an equal one that contains the survivors. */
-    Object rebuild(Map<Integer, Object> survivors, Codec codec) {
+    public Object rebuild(Map<Integer, Object> survivors, Codec codec) {
         return survivors.containsKey(0) ? survivors.get(0) : codec.decodeAround(bytes, survivors);
     }
 }

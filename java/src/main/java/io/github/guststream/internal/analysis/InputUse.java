@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** What a bolt does with the mutable values in its tuples. Inside one worker, they are the very objects that the sender has emitted. */
+public enum InputUse {
+    READS,
+    /** It also emits them. */
+    FORWARDS,
+    /** It changes them, or gives them to code that is not analysed. */
+    CHANGES;
+
+    /** These take a tuple, and do not touch its values. */
+    private static final Pattern HARMLESS = Pattern.compile(Heap.EMITTED + "|passed to TupleUtils\\.isTick");
+
+    static InputUse of(Heap heap, Instance bolt) {
+        if (!heap.classes.is(bolt.type, "org/apache/storm/task/IBolt") && !heap.classes.is(bolt.type, "org/apache/storm/topology/IBasicBolt")) {
+            return CHANGES;
+        }
+        Set<Instance> values = heap.objects().stream().filter(object -> heap.input.contains(object.origin)).collect(Collectors.toSet());
+        if (values.stream().anyMatch(value -> !value.writes.isEmpty() || value.unseenMethod != null)) {
+            return CHANGES;
+        }
+        for (String way : heap.escapes.keySet()) {
+            if (!HARMLESS.matcher(way).matches() && reachesInput(heap, heap.reach(heap.escapes.get(way).objects, null, object -> object != bolt), values)) {
+                return CHANGES;
+            }
+        }
+        if (reachesInput(heap, heap.reach(List.of(heap.statics), null, object -> object != bolt), values)) {
+            return CHANGES;
+        }
+        Set<Instance> emitted = heap.reach(heap.escape(Heap.EMITTED).objects, null, object -> object != bolt);
+        return Collections.disjoint(emitted, values) && !emitsTuple(heap, emitted) ? READS : FORWARDS;
+    }
+
+    private static boolean reachesInput(Heap heap, Set<Instance> reached, Set<Instance> values) {
+        return reached.stream().anyMatch(object -> values.contains(object) || heap.classes.role(object.type) == Role.TUPLE);
+    }
+
+    /** A tuple that is given to the collector is an anchor, unless it is among the values. */
+    private static boolean emitsTuple(Heap heap, Set<Instance> emitted) {
+        return emitted.stream().filter(object -> heap.classes.is(object.type, "java/util/List")).flatMap(list -> list.targets(Instance.ELEMENTS).stream())
+                .anyMatch(element -> heap.classes.role(element.type) == Role.TUPLE);
+    }
+}
