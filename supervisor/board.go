@@ -5,11 +5,13 @@ package supervisor
 // This file holds the status that the ports publish and that the supervisor reports to Nimbus.
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -113,7 +115,9 @@ func (b *board) deaths(supervisor string, now time.Duration) (list []monitor.Dea
 		entry.Obstacle = rootcause.Abridged(d.obstacle, monitor.LongestObstacle)
 		for _, death := range d.deaths {
 			if ago := now - death.At; ago < monitor.DeathsKept {
-				entry.Ago, entry.Why = append(entry.Ago, ago), death.Why
+				entry.Ago = append(entry.Ago, ago)
+				entry.Why = death.Why
+				entry.Cause = cmp.Or(death.Cause, errcode.Other)
 			}
 		}
 		if len(entry.Ago) > 0 || entry.Obstacle != "" {

@@ -10,6 +10,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/supervisor/container"
 	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -42,6 +43,6 @@ func (p *port) enforceLimits() {
 	p.resizeGroup()
 	if why := cmp.Or(w.process.OutOfMemory(), w.process.Overuse(a, time.Now())); why != "" {
 		p.log.Warn("worker ran out of memory, launching another", zap.String("worker_id", w.id), zap.String("detail", why))
-		p.step(slot.Restart{Seq: w.seq, Reason: monitor.OutOfMemory + why})
+		p.step(slot.Restart{Seq: w.seq, Reason: monitor.OutOfMemory + why, Cause: errcode.OutOfMemory})
 	}
 }

@@ -9,11 +9,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/apache/thrift/lib/go/thrift"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -127,7 +127,7 @@ func (n *nimbus) close() {
 // isAnswer reports whether an error came from the server's handler, in which case the connection is still usable.
 func isAnswer(err error) bool {
 	if application, ok := errors.AsType[thrift.TApplicationException](err); ok {
-		if strings.Contains(application.Error(), "Nimbus is not the leader") {
+		if errcode.NotTheLeader.InError(application) {
 			return false // The connection works, but leads to a standby.
 		}
 		return !slices.Contains([]int32{

@@ -12,6 +12,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/container"
@@ -194,16 +195,36 @@ func (p *port) step(ev slot.Event) {
 	}
 }
 
-// withCause adds to an exit event the cause that the worker's control group or its logs give.
+// withCause adds to an exit event the cause that the worker's control group, its logs or its exit code give.
 func (p *port) withCause(ev slot.Exited) slot.Exited {
-	if w := p.alive[ev.Seq]; w != nil {
-		if why := w.process.OutOfMemory(); why != "" {
-			ev.Reason = monitor.OutOfMemory + why
-		} else if words := w.process.ExitReason(); words != "" {
-			ev.Reason += ": " + rootcause.Abridged(words, monitor.LongestWhy)
-		}
+	w := p.alive[ev.Seq]
+	if w == nil {
+		return ev
 	}
+	if why := w.process.OutOfMemory(); why != "" {
+		ev.Reason = monitor.OutOfMemory + why
+		ev.Cause = errcode.OutOfMemory
+		return ev
+	}
+	words := w.process.LastWords()
+	if words != "" {
+		ev.Reason += ": " + rootcause.Abridged(words, monitor.LongestWhy)
+	}
+	ev.Cause = causeOfExit(w.process.Exit(), words)
 	return ev
+}
+
+// causeOfExit returns the code of an exit. A planned one stays so, whatever the worker has last written.
+func causeOfExit(exit container.Exit, lastWords string) errcode.Code {
+	switch {
+	case exit.Code == monitor.PlannedExit:
+		return errcode.PlannedExit
+	case lastWords != "":
+		return errcode.ExplainedExit
+	case exit.Known && exit.Signal == 0:
+		return errcode.UnexplainedExit
+	}
+	return errcode.Other
 }
 
 // tick polls the workers' heartbeats and memory, and retries a failed save of the assignment.

@@ -23,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/federation/border"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/stateapi/peer"
 )
@@ -37,9 +38,6 @@ const (
 	doMirror   = "mirror"   // mirror.Standby.Follow follows
 	doTaken    = "taken"    // a second answer follows, whose body lists the buffers that were taken over from mirrors
 )
-
-// unknownRequest begins the refusal of a request. Standbys compare the text, which must not change.
-const unknownRequest = "unknown request"
 
 // siteRequest is the first message of a connection.
 type siteRequest struct {
@@ -120,7 +118,7 @@ func writeAnswer(conn net.Conn, answer siteAnswer, err error) error {
 func (g *Gateway) checkRequest(r siteRequest) error {
 	switch {
 	case !slices.Contains([]string{doWatch, doTuples, doReplicas, doStream, doForget, doMirror, doTaken}, r.Do):
-		return fmt.Errorf("%s %.80q", unknownRequest, r.Do)
+		return fmt.Errorf("%s %.80q", errcode.LacksSiteRequest, r.Do)
 	case r.Do == doMirror && r.Term != g.term.number: // The standby would take the data for that of another disk.
 		return errors.New("the gateway has begun another term")
 	case r.Do == doMirror && (r.From.Disk == "" || r.From.Disk == g.term.self.Disk):

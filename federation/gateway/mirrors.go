@@ -13,7 +13,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
@@ -25,6 +24,7 @@ import (
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/sys/backoff"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/internal/telemetry/failurelog"
@@ -101,7 +101,7 @@ func (g *Gateway) serveTaken(conn net.Conn) error {
 // askTaken is the other end of serveTaken. A gateway of an earlier release has taken over nothing.
 func askTaken(dial func() (net.Conn, error)) (taken []mirror.Taken, _ error) {
 	conn, err := dial()
-	if err != nil && strings.Contains(err.Error(), unknownRequest) {
+	if errcode.LacksSiteRequest.InError(err) {
 		return nil, nil
 	}
 	if err != nil {

@@ -10,10 +10,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/leader"
 )
@@ -26,13 +26,14 @@ type localNimbus struct {
 }
 
 // errNoLeader marks a call that failed because the site's Nimbus is down, frozen or no longer the leader, as opposed to one that
-// the leader refused. Other sites compare its text, which must not change.
-var errNoLeader = errors.New("the site has no leading Nimbus at the moment")
+// the leader refused. Older releases compare its text.
+var errNoLeader = errcode.New(errcode.NoLeader, "the site has no leading Nimbus at the moment")
 
 // lacksLeader reports whether a step may have failed only because a Nimbus was lost, in this site or in the home. The home
-// reports errNoLeader as text, and cannot report it at all in the middle of a transfer, which then just ends or stalls.
+// cannot report that in the middle of a transfer, which then just ends or stalls.
 func lacksLeader(err error) bool {
-	return strings.Contains(err.Error(), errNoLeader.Error()) || strings.Contains(err.Error(), alreadyFetching) ||
+	code := errcode.Of(err)
+	return code == errcode.NoLeader || code == errcode.Busy ||
 		errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, os.ErrDeadlineExceeded)
 }
 

@@ -29,6 +29,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/format/errcode"
 )
 
 // A file is uploaded to Nimbus's inbox in chunks of fileChunk bytes. Each chunk has chunkTimeout to cross between the sites.
@@ -36,9 +37,6 @@ const (
 	fileChunk    = 256 << 10
 	chunkTimeout = time.Minute
 )
-
-// alreadyFetching is part of a refusal that lasts only until the previous transfer has ended. Other sites compare this text.
-const alreadyFetching = "is already fetching another topology"
 
 // serveSitePart is the home's end of a transfer.
 func (g *Gateway) serveSitePart(ctx context.Context, c *sites.Call) error {
@@ -57,7 +55,7 @@ func (g *Gateway) serveSitePart(ctx context.Context, c *sites.Call) error {
 	case turn <- struct{}{}:
 		defer func() { <-turn }()
 	case <-time.After(retryPause):
-		return fmt.Errorf("site %s %s", to.Site, alreadyFetching)
+		return errcode.With(errcode.Busy, fmt.Errorf("site %s is already fetching another topology", to.Site)) // Older releases compare the text.
 	}
 	return g.withNimbus(ctx, func(nimbus localNimbus) error {
 		parcel, err := multisite.SitePartCall().Ask(ctx, nimbus.NimbusClient, multisite.Proved[multisite.Addressee]{Proof: nimbus.proof, Request: to})

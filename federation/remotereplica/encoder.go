@@ -7,8 +7,8 @@ package remotereplica
 import (
 	"context"
 	"fmt"
-	"strings"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -63,7 +63,7 @@ func (c *Replicator) replicaHasOtherEncoder(ctx context.Context, p statePlacemen
 	case err == nil:
 		_ = conn.Close() // only a request was written, so the error does not matter
 		return false, nil
-	case strings.Contains(err.Error(), stateapi.ErrEncoder.Error()):
+	case errcode.Of(err) == errcode.OtherEncoder:
 		return true, nil
 	case isNoReplica(err):
 		return false, nil

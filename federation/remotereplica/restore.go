@@ -14,19 +14,15 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"strings"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
-// ErrNoReplica answers a site that asks for a replica which the gateway does not have. Other sites compare its text, which must
-// not change.
-var ErrNoReplica = errors.New("the gateway has no replica of the state")
-
-// tooOldToRestore is part of the error with which a gateway of a release that cannot restore replicas refuses the request.
-const tooOldToRestore = "a state of 0 shards"
+// ErrNoReplica answers a site that asks for a replica which the gateway does not have. Older releases compare its text.
+var ErrNoReplica = errcode.New(errcode.NoReplica, "the gateway has no replica of the state")
 
 // serveRestore sends the newest replica of a task to the site that runs it. It calls acknowledge once it has found one.
 func (d *Store) serveRestore(ctx context.Context, from string, hello Hello, conn net.Conn, acknowledge func() error) error {
@@ -43,7 +39,7 @@ func (d *Store) serveRestore(ctx context.Context, from string, hello Hello, conn
 	case !e.complete():
 		return errors.New("the replica was just replaced")
 	case e.Whole.Encoder != hello.Encoder:
-		return fmt.Errorf("the encoder is %q and was %q: %w", hello.Encoder, e.Whole.Encoder, stateapi.ErrEncoder)
+		return errcode.With(errcode.OtherEncoder, fmt.Errorf("the encoder is %q and was %q: %w", hello.Encoder, e.Whole.Encoder, stateapi.ErrEncoder))
 	}
 	if err := acknowledge(); err != nil {
 		return err
@@ -120,9 +116,10 @@ func (c *Replicator) restore(
 	return &h.Stamp, bytes, err
 }
 
-// isNoReplica reports whether a gateway has answered that it has nothing to restore. Errors cross between sites as text.
+// isNoReplica reports whether a gateway has answered that it has nothing to restore.
 func isNoReplica(err error) bool {
-	return strings.Contains(err.Error(), ErrNoReplica.Error()) || strings.Contains(err.Error(), tooOldToRestore)
+	code := errcode.Of(err)
+	return code == errcode.NoReplica || code == errcode.TooOld
 }
 
 // recordSummary returns the part of a replica-set record that says which histories it accounts for. It keeps only the newest

@@ -16,9 +16,9 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/shard"
 )
@@ -26,8 +26,8 @@ import (
 // resumeWindow is how long after a break a transfer can be continued.
 const resumeWindow = 10 * time.Minute
 
-// errCannotResume answers a sender whose transfer the store no longer has. Other sites compare its text, which must not change.
-var errCannotResume = errors.New("the transfer cannot be resumed")
+// errCannotResume answers a sender whose transfer the store no longer has. Older releases compare its text.
+var errCannotResume = errcode.New(errcode.CannotResume, "the transfer cannot be resumed")
 
 // reached is how far the receiver of a transfer has come.
 type reached struct {
@@ -108,9 +108,10 @@ func (t *transfer) resume(l frameConn) (reached, error) {
 	return h.Reached, nil
 }
 
-// refusesToResume reports whether a gateway has answered that a transfer must start again. Errors cross between sites as text.
+// refusesToResume reports whether a gateway has answered that a transfer must start again.
 func refusesToResume(err error) bool {
-	return strings.Contains(err.Error(), errCannotResume.Error()) || strings.Contains(err.Error(), tooOldToRestore)
+	code := errcode.Of(err)
+	return code == errcode.CannotResume || code == errcode.TooOld
 }
 
 // keep reports whether a transfer whose stream has ended is worth continuing. The broken transfers of one machine together hold

@@ -13,6 +13,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/peer"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -70,8 +71,9 @@ const (
 
 // frameHeader is the JSON header of a frame.
 type frameHeader struct {
-	Kind  string `json:"kind,omitempty"`
-	Error string `json:"error,omitempty"`
+	Kind  string       `json:"kind,omitempty"`
+	Error string       `json:"error,omitempty"`
+	Code  errcode.Code `json:"code,omitempty"` // of the error
 
 	Hello  Hello        `json:"hello,omitzero"`
 	Base   shard.Finish `json:"base,omitzero"`
@@ -121,7 +123,7 @@ func (l frameConn) receive(limit time.Duration) (frameHeader, []byte, error) {
 	}
 	h, body, err := peer.ReadFrame[frameHeader](l.Conn, nil)
 	if err == nil && h.Error != "" {
-		err = fmt.Errorf("refused: %.500s", h.Error)
+		err = errcode.Received(h.Code, fmt.Errorf("refused: %.500s", h.Error))
 	}
 	return h, body, err
 }
@@ -149,7 +151,7 @@ func (l frameConn) sendRound(changes []shard.Change, last frameHeader) (bytes in
 // sendError reports a non-nil err to the other end, if that is still listening, and returns err.
 func (l frameConn) sendError(err error) error {
 	if err != nil {
-		_ = l.send(frameHeader{Error: err.Error()}, nil)
+		_ = l.send(frameHeader{Error: err.Error(), Code: errcode.Of(err)}, nil)
 	}
 	return err
 }

@@ -22,6 +22,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/sites/mux"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
@@ -142,11 +143,10 @@ func (l *link) markDown(s *session, why error) (lost bool) {
 	return lost
 }
 
-// isRejection reports whether a peer's gateway has answered, and does not accept this site. Both causes arrive as text. One is an alert of
-// TLS, and the other comes from takeRelayed.
+// isRejection reports whether a peer's gateway has answered, and does not accept this site. It says so with an alert of TLS, or in
+// takeRelayed.
 func isRejection(why error) bool {
-	text := why.Error()
-	return strings.Contains(text, "remote error: tls: bad certificate") || strings.Contains(text, notAPeer)
+	return errcode.Of(why) == errcode.NotAPeer || strings.Contains(why.Error(), "remote error: tls: bad certificate")
 }
 
 // markUp records a heartbeat reply. It reports whether the peer was unreachable until now, or was reached over another

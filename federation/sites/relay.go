@@ -25,6 +25,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
@@ -32,8 +33,6 @@ const (
 	relayKind = "relay"
 	// maxRelays limits the number of sites between the two ends of a path.
 	maxRelays = 3
-	// notAPeer is part of the refusal of a caller that the end of a path does not know. Other sites compare it, so it must not change.
-	notAPeer = " is not a peer of site "
 )
 
 // relayPath is a list of sites, each of which has a leg to the next.
@@ -207,7 +206,7 @@ func pipe(to, from io.ReadWriteCloser) {
 func (m *Mesh) takeRelayed(ctx context.Context, c *Call, path relayPath) error {
 	l := m.link(path[0])
 	if l == nil {
-		return errors.New("site " + path[0] + notAPeer + m.name)
+		return errcode.With(errcode.NotAPeer, fmt.Errorf("site %s is not a peer of site %s", path[0], m.name)) // Older releases compare the text.
 	}
 	if err := c.Answer(nil); err != nil {
 		return err

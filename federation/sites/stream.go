@@ -18,6 +18,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/sites/mux"
+	"github.com/gust-stream/gust/internal/format/errcode"
 )
 
 // These limit the size in bytes of a stream's first messages. Questions are kept small, because the peer decides how many
@@ -72,6 +73,7 @@ func (c *Call) Answer(v any) error {
 type message struct {
 	Kind    string          `json:"kind,omitempty"`
 	Refused string          `json:"refused,omitempty"`
+	Code    errcode.Code    `json:"code,omitempty"` // of a refusal
 	Body    json.RawMessage `json:"body"`
 }
 
@@ -114,7 +116,7 @@ func ask(conn net.Conn, kind string, question, answer any) error {
 		return err
 	}
 	if reply.Refused != "" {
-		return fmt.Errorf("refused: %.500q", reply.Refused)
+		return errcode.Received(reply.Code, fmt.Errorf("refused: %.500q", reply.Refused))
 	}
 	return errors.Join(json.Unmarshal(reply.Body, answer), conn.SetDeadline(time.Time{}))
 }
@@ -134,7 +136,7 @@ func (m *Mesh) serve(ctx context.Context, c *Call) {
 	switch {
 	case err == nil || ctx.Err() != nil || errors.Is(err, io.EOF) || errors.Is(err, io.ErrClosedPipe):
 	case !c.answered:
-		_ = writeMessage(c, message{Refused: err.Error()}, nil) // If this fails, the peer sees the stream end.
+		_ = writeMessage(c, message{Refused: err.Error(), Code: errcode.Of(err)}, nil) // If this fails, the peer sees the stream end.
 	default:
 		m.refusals.Do(func() {
 			m.log.Warn("stream from a peer failed", zap.String("site", c.From.Name), zap.Error(err))

@@ -19,6 +19,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/format/rescaleproto"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
@@ -127,7 +128,7 @@ func (r *run) runProgram(ctx context.Context, c *change, stage string, to *newSt
 	if !programEnded(err) {
 		return entries, err
 	}
-	if strings.Contains(output, "not defined: "+rescaleproto.Flag[1:]) {
+	if errcode.LacksRescaling.In(output) {
 		return 0, fmt.Errorf("%s was built with a release of gust that cannot rescale; build it again", r.Program.Name)
 	}
 	return 0, fmt.Errorf("%s: %s", r.Program.Name, output)

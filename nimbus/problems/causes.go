@@ -9,14 +9,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
 const (
-	// noRoom is in the error of each call that a state server refuses for lack of room.
-	noRoom = "no room for state"
 	// These bound the texts of a problem, in characters. Topologies choose the names and the errors in them.
 	longestName  = 300
 	longestCause = 1200
@@ -27,7 +26,7 @@ func (l check) dropConsequences() {
 	for _, full := range l.Full {
 		var hit []string
 		maps.DeleteFunc(l.found, func(_ string, f finding) bool {
-			follows := f.Topology != "" && f.Host == full.Host && strings.Contains(f.Why, noRoom)
+			follows := f.Topology != "" && f.Host == full.Host && errcode.NoRoomForState.In(f.Why)
 			if follows {
 				hit = append(hit, f.Name)
 			}

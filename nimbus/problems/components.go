@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -127,7 +128,7 @@ func (t *Topology) fatalError(w *Worker) *monitor.Component {
 
 // endedWorker reports whether a component's last error is the cause that the problem of its worker's restarts already gives.
 func (t *Topology) endedWorker(c *monitor.Component) bool {
-	cause := rootcause.Of(ownError(c.Error.Text))
+	cause := rootcause.Of(errcode.WithoutWorkerLine(c.Error.Text))
 	message := strings.TrimSpace(cause[strings.LastIndexByte(cause, ':')+1:])
 	for i := range t.Workers {
 		if w := &t.Workers[i]; len(w.Restarts) > 0 && t.fatalError(w) == c && message != "" && strings.HasSuffix(w.LastDeath, message) {

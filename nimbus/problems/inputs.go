@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -112,6 +113,8 @@ type Topology struct {
 	Unplaced int
 	Verdict  string
 	Cramped  bool
+	// Lack is the code of Verdict, or "" if the scheduler gives none.
+	Lack errcode.Code
 	// BlobReplicas counts the running Nimbuses that hold its blobs, and MinBlobReplicas is topology.min.replication.count.
 	BlobReplicas, MinBlobReplicas int
 	// TimeoutSecs is topology.message.timeout.secs.
@@ -159,6 +162,8 @@ type Worker struct {
 	// Restarts lists its restarts in the last ten minutes. LastDeath is the cause of the latest, if its supervisor has reported one.
 	Restarts  []time.Time
 	LastDeath string
+	// LastCause is the code of LastDeath.
+	LastCause errcode.Code
 	// Obstacle says why its supervisor cannot launch it at all, or is "".
 	Obstacle string
 	// Preparing is true while its supervisor installs the topology's dependencies.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/telemetry/rootcause"
-	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -20,8 +20,6 @@ const (
 	// startPatience is how long a worker may take to send its first heartbeat, and statsPatience to write its first statistics.
 	startPatience = 30 * time.Second
 	statsPatience = 2 * time.Minute
-	// notLaunched is how a supervisor's reason begins if no process was started.
-	notLaunched = "it could not be launched"
 )
 
 func (l check) site() {
@@ -119,20 +117,19 @@ func (l check) drainAdvice() string {
 	return "; the slots on " + l.Drained[0].Host + " count again if you undo its drain"
 }
 
-// placementAdvice returns the remedy for executors without a slot. The resource-aware scheduler, in gust and in Storm, begins its
-// status with these words, and more ports seldom help it.
-func placementAdvice(status string) string {
-	if strings.Contains(status, scheduler.OwnRelease) {
+// placementAdvice returns the remedy for executors without a slot.
+func placementAdvice(t *Topology) string {
+	switch errcode.OfStatus(t.Lack, t.Verdict) {
+	case errcode.NoReleaseSlot:
 		return "install that release on more supervisors, and add it to their supervisor.worker.version.classpath.map; see docs/start/storm-home.md. " +
 			"A topology with kept fields also avoids supervisors whose gust is too old for those"
-	}
-	if strings.Contains(status, "Java and a Storm home") {
+	case errcode.NoJavaSlot:
 		return "install Java on more supervisors, run gust storm-home there, and restart them"
-	}
-	if strings.HasPrefix(status, "Not enough resources") || strings.HasPrefix(status, "Failed to make enough resources") {
+	case errcode.NoResources: // More ports seldom help the resource-aware scheduler.
 		return "lower its requests, add supervisors, capacity or ports, or kill another topology; see docs/operate/scheduling.md"
+	default:
+		return "add a supervisor or ports (supervisor.slots.ports), or kill or shrink another topology"
 	}
-	return "add a supervisor or ports (supervisor.slots.ports), or kill or shrink another topology"
 }
 
 func (l check) topology(t *Topology) {
@@ -145,12 +142,12 @@ func (l check) topology(t *Topology) {
 	case t.Unplaced > 0:
 		l.add(t, monitor.Problem{
 			Kind: "no-slots", Severity: monitor.Critical, What: "no slot for " + count(t.Unplaced, "executor"), Why: t.Verdict,
-			Advice: placementAdvice(t.Verdict) + l.drainAdvice(),
+			Advice: placementAdvice(t) + l.drainAdvice(),
 		})
 	case t.Cramped:
 		l.add(t, monitor.Problem{
 			Kind: "no-slots", Severity: monitor.Notice, What: "the topology has fewer workers than it asks for", Why: t.Verdict,
-			Advice: placementAdvice(t.Verdict) + "; it then spreads out by itself",
+			Advice: placementAdvice(t) + "; it then spreads out by itself",
 		})
 	}
 	if len(t.Unsupported) > 0 && t.Flow.Dataflow != nil {
@@ -241,13 +238,15 @@ func (l check) restarts(t *Topology, w *Worker, name string) {
 	if w.LastDeath != "" {
 		p.Why += ": " + w.LastDeath
 	}
-	if c := t.fatalError(w); c != nil && ownError(c.Error.Text) != "" && !strings.Contains(w.LastDeath, ": ") {
-		p.Why += "; " + c.ID + " has reported: " + rootcause.Of(ownError(c.Error.Text))
+	cause := errcode.OfDeath(w.LastCause, w.LastDeath)
+	explained := cause == errcode.ExplainedExit || cause == errcode.OutOfMemory || cause == errcode.NotLaunched
+	if c := t.fatalError(w); c != nil && errcode.WithoutWorkerLine(c.Error.Text) != "" && !explained {
+		p.Why += "; " + c.ID + " has reported: " + rootcause.Of(errcode.WithoutWorkerLine(c.Error.Text))
 	}
 	switch {
-	case strings.HasPrefix(w.LastDeath, notLaunched): // Then it has written no log.
+	case cause == errcode.NotLaunched: // Then it has written no log.
 		p.Advice = "read the log of its supervisor"
-	case strings.HasPrefix(w.LastDeath, monitor.OutOfMemory):
+	case cause == errcode.OutOfMemory:
 		p.Advice = t.moreMemory(w)
 	case w.HeapMB > 0 && strings.Contains(p.Why, "OutOfMemoryError") && !strings.Contains(p.Why, "native thread"):
 		p.Advice = t.moreHeap(w)
@@ -257,14 +256,6 @@ func (l check) restarts(t *Topology, w *Worker, name string) {
 		p.What = name + " keeps restarting"
 	}
 	l.add(t, p)
-}
-
-// ownError returns an error without the line about its worker's restarts, which Nimbus puts before it.
-func ownError(text string) string {
-	if strings.HasPrefix(text, "The worker on ") {
-		_, text, _ = strings.Cut(text, "\n")
-	}
-	return text
 }
 
 func (l check) border(t *Topology, b Border) {

@@ -10,6 +10,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/gust-stream/gust/internal/format/errcode"
 )
 
 // Engine names a worker implementation. The empty string means Java.
@@ -139,7 +141,7 @@ func (p *pass) hideUnfit(w *wish) (restore func()) {
 }
 
 // whyUnfit returns what the supervisors with free slots lack, if none of them can run the topology's Java executors, and otherwise "".
-func (p *pass) whyUnfit(a *asked) string {
+func (p *pass) whyUnfit(a *asked) (string, errcode.Code) {
 	w := &p.topologies[a.first]
 	free := 0
 	for _, i := range p.unfitNodes(w) {
@@ -147,11 +149,11 @@ func (p *pass) whyUnfit(a *asked) string {
 	}
 	switch {
 	case free == 0 || free < p.free:
-		return ""
+		return "", ""
 	case len(w.noRelease) > 0:
-		return "no free slot on a supervisor that has Java and " + OwnRelease
+		return "no free slot on a supervisor that has Java and " + OwnRelease, errcode.NoReleaseSlot
 	}
-	return "no free slot on a supervisor that has Java and a Storm home"
+	return "no free slot on a supervisor that has Java and a Storm home", errcode.NoJavaSlot
 }
 
 // OwnRelease is in the status of a topology that has no slots because of Topology.LackingRelease.

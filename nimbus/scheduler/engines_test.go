@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/nimbus/scheduler/schedulertest"
 )
@@ -288,6 +289,9 @@ func TestJavaWorkersAvoidSupervisorsWithoutJava(t *testing.T) {
 			o := out.Topologies[0]
 			if diff := cmp.Diff(c.layout, layout(c.topology, o)); diff != "" || !strings.Contains(o.Status, c.status) || pass > 0 && o.Changed {
 				t.Errorf("%s, pass %d: %s\n%s", name, pass, o.Status, diff)
+			}
+			if (o.Lack == errcode.NoJavaSlot) != (name == "Cramped") {
+				t.Errorf("%s, pass %d: the code is %q", name, pass, o.Lack)
 			}
 			for _, p := range o.Placements {
 				in.Topologies[0].Current = append(in.Topologies[0].Current, scheduler.Current{Placement: p, Alive: true})

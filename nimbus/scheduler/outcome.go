@@ -7,6 +7,8 @@ package scheduler
 import (
 	"fmt"
 	"slices"
+
+	"github.com/gust-stream/gust/internal/format/errcode"
 )
 
 // fullyScheduled is the status of a completely scheduled topology. Storm's clients match this text.
@@ -56,6 +58,7 @@ func differs(now []Placement, before []Current) bool {
 	return false
 }
 
+// status returns the status of an outcome, and sets its Lack.
 func (p *pass) status(a *asked, o *Outcome) string {
 	if w := &p.topologies[a.first]; w.flow != nil {
 		return p.dataflowStatus(w)
@@ -68,9 +71,10 @@ func (p *pass) status(a *asked, o *Outcome) string {
 	}
 	var why string
 	if len(o.Unplaced) > 0 || o.Workers < min(workers, all) {
-		why = p.why(workers)
-		if unfit := p.whyUnfit(a); workers > 0 && unfit != "" {
+		why, o.Lack = p.why(workers)
+		if unfit, lack := p.whyUnfit(a); workers > 0 && unfit != "" {
 			why = unfit
+			o.Lack = lack
 		}
 	}
 	switch {
@@ -93,12 +97,12 @@ func (p *pass) status(a *asked, o *Outcome) string {
 }
 
 // why explains why a topology cannot get more slots.
-func (p *pass) why(workers int) string {
+func (p *pass) why(workers int) (string, errcode.Code) {
 	if workers <= 0 {
-		return fmt.Sprintf("the topology asks for %d workers", workers)
+		return fmt.Sprintf("the topology asks for %d workers", workers), ""
 	}
 	if p.free > 0 {
-		return fmt.Sprintf("%d slots are free", p.free)
+		return fmt.Sprintf("%d slots are free", p.free), ""
 	}
 	var dead, barred, offered int
 	for i := range p.nodes {
@@ -121,5 +125,5 @@ func (p *pass) why(workers int) string {
 	if barred > 0 {
 		text += fmt.Sprintf(", %d blacklisted", barred)
 	}
-	return text
+	return text, errcode.NoSlot
 }

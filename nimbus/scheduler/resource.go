@@ -157,6 +157,9 @@ func (j *job) report(o *Outcome, d *Demand) {
 	if j.status != "" {
 		o.Status = j.status
 	}
+	if j.unplaced > 0 {
+		o.Lack = j.lack
+	}
 	if j.unplaced > 0 && d != nil && withoutDuration(d.Status) == withoutDuration(o.Status) {
 		o.Status = d.Status // A failure that only took a different time is not news.
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
@@ -65,6 +66,7 @@ func (l *ledger) attempt(j *job, lower []*job, evicted *[]*job) bool {
 	b := l.newBudget(j)
 	runs := func(other *job) bool { return len(other.used) > 0 }
 	attempts := cmp.Or(l.cfg.Attempts, defaultAttempts)
+	j.lack = errcode.NoResources
 	for range attempts {
 		failure, mayEvict := "", slices.ContainsFunc(lower, runs)
 		if !b.covered() {
@@ -72,6 +74,7 @@ func (l *ledger) attempt(j *job, lower []*job, evicted *[]*job) bool {
 		} else if obstacle := l.obstacle(j, mayEvict); obstacle != "" {
 			b.noteProgress()
 			j.status, j.hopeless = notEnough+b.text()+j.cannotSchedule(effort(0, 0, 0), 0, j.unplaced)+": "+obstacle, true
+			j.lack = j.lackAfterSearch()
 			return false
 		} else {
 			s, ok := l.bestSearch(j)
@@ -85,6 +88,9 @@ func (l *ledger) attempt(j *job, lower []*job, evicted *[]*job) bool {
 		}
 		if !mayEvict {
 			j.status = notEnough + b.text() + failure
+			if failure != "" {
+				j.lack = j.lackAfterSearch()
+			}
 			return false
 		}
 		for enough := false; !enough && len(lower) > 0; lower = lower[:len(lower)-1] {
@@ -99,6 +105,14 @@ func (l *ledger) attempt(j *job, lower []*job, evicted *[]*job) bool {
 	}
 	j.status = fmt.Sprintf("Failed to make enough resources for %s by evicting lower priority topologies within %d attempts. %s", j.id, attempts, b.text())
 	return false
+}
+
+// lackAfterSearch returns the code of cannotSchedule's text.
+func (j *job) lackAfterSearch() errcode.Code {
+	if len(j.noRelease) > 0 {
+		return errcode.NoReleaseSlot
+	}
+	return errcode.NoResources
 }
 
 func (l *ledger) markEvicted(slots []slotRef, evicted bool) {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/topology"
 )
 
@@ -68,6 +69,8 @@ type job struct {
 	// hopeless is true if this pass has found that no order of the executors would help.
 	hopeless          bool
 	status, evictedBy string
+	// lack is the code of the status, if that is a failure.
+	lack errcode.Code
 }
 
 // tally identifies the executors of a component, or those that use a region, in one worker or on one supervisor.

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/nimbus/scheduler/schedulertest"
 	"github.com/gust-stream/gust/topology"
@@ -187,6 +188,9 @@ func TestEvictionTakesOnlyWhatIsNeeded(t *testing.T) {
 		"(Available: 900.0 MB). Additional CPU Required: 50.0% CPU (Available: 40.0 % CPU)."
 	if got := out.Topologies[0].Status; got != want {
 		t.Errorf("status is %q", got)
+	}
+	if got := out.Topologies[0].Lack; got != errcode.NoResources {
+		t.Errorf("the code is %q", got)
 	}
 }
 

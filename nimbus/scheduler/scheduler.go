@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/topology"
 )
 
@@ -142,6 +143,8 @@ type Outcome struct {
 	// Status is one sentence for people: "Fully Scheduled", or how much is
 	// placed and what is missing.
 	Status string
+	// Lack is the code of what Status says is missing, or "".
+	Lack errcode.Code
 	// EvictedBy is the id of the topology for which this one has lost its workers in this pass, or "". It may have been placed again.
 	EvictedBy string
 	// Stuck says that the rebalance of a dataflow has found no room for its tasks, which keep their slots.

@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -59,13 +58,20 @@ func (c *stateClock) appendReading(to *conn) {
 // that neither has nor needs one takes a single request.
 func openSession(ctx context.Context, cfg Config, d stateapi.Definition) (*session, error) {
 	s := newSession(cfg, d)
+	var refusal error
 	if cfg.TTL == 0 {
-		if err := s.open(ctx); !errors.Is(err, stateapi.ErrEncoder) || !strings.Contains(err.Error(), statettl.TTLKey) {
-			return s, err
+		// The server refuses a state with a time to live as it does another encoder. In the latter case it also refuses setTTL's session.
+		refusal = s.open(ctx)
+		if !errors.Is(refusal, stateapi.ErrEncoder) {
+			return s, refusal
 		}
 	}
 	var err error
-	if s.clock, err = setTTL(ctx, cfg, d); err != nil {
+	s.clock, err = setTTL(ctx, cfg, d)
+	if refusal != nil && errors.Is(err, errProtocol) { // This server knows no time to live.
+		return s, refusal
+	}
+	if err != nil {
 		return s, err
 	}
 	return s, s.open(ctx)

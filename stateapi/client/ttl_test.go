@@ -34,8 +34,14 @@ func expiring(t *testing.T, b *bed) {
 	if _, err := client.OpenBatches(t.Context(), client.Config{Socket: socket}, d); !errors.Is(err, stateapi.ErrEncoder) || !strings.Contains(err.Error(), "upgrade the client") {
 		t.Errorf("a client that knows no deadlines: %v", err)
 	}
+	// A client without a time to live would turn it off, and so fence s, if its encoder were not refused.
+	other := d
+	other.Encoder = "text"
+	if _, err := client.Open(t.Context(), client.Config{Socket: socket}, other); !errors.Is(err, stateapi.ErrEncoder) {
+		t.Errorf("another encoder: %v", err)
+	}
 	if err := errors.Join(s.Put([]byte("k"), nil), s.CommitNow()); err != nil {
-		t.Errorf("a commit after that client was refused: %v", err)
+		t.Errorf("a commit after those clients were refused: %v", err)
 	}
 	if err := errors.Join(s.Delete([]byte(statettl.Key)), s.CommitNow(), s.Close()); !errors.Is(err, stateapi.ErrDenied) {
 		t.Errorf("a delete of the record: %v", err)

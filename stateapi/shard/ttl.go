@@ -73,7 +73,7 @@ func (n *namespace) checkFormat(ctx context.Context, s *Store, format Format) er
 	switch {
 	case err != nil:
 		return err
-	case format == PlainValues && r.Phase != statettl.Off: // Clients that can turn it off look for the key in this text.
+	case format == PlainValues && r.Phase != statettl.Off: // Clients up to release 0.4.0 look for the key in this text.
 		return fmt.Errorf("%s: its entries have a time to live (%s), which this client cannot read; upgrade the client: %w",
 			describe(n.saved.Def.Name), statettl.TTLKey, stateapi.ErrEncoder)
 	case format == WithDeadlines && r.Phase != statettl.On:

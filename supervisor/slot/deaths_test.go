@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -16,11 +17,11 @@ func TestDeathsLastAsLongAsTheAssignment(t *testing.T) {
 	m.Step(0, Localized{Attempt: 1, Limits: Limits{FirstHeartbeat: 2 * time.Hour}})
 	for i := range time.Duration(maxDeaths + 5) {
 		seq := m.Worker()
-		for _, ev := range []Event{Started{Seq: seq}, Exited{Seq: seq, Reason: "code 1"}, Gone{Seq: seq}, Assigned{Assignment: a}} {
+		for _, ev := range []Event{Started{Seq: seq}, Exited{Seq: seq, Reason: "code 1", Cause: errcode.UnexplainedExit}, Gone{Seq: seq}, Assigned{Assignment: a}} {
 			m.Step((i+1)*time.Hour, ev)
 		}
 	}
-	if got := m.Deaths(); len(got) != maxDeaths || got[0] != (Death{At: 6 * time.Hour, Why: "code 1"}) {
+	if got := m.Deaths(); len(got) != maxDeaths || got[0] != (Death{At: 6 * time.Hour, Why: "code 1", Cause: errcode.UnexplainedExit}) {
 		t.Errorf("%v", got)
 	}
 	seq := m.Worker()

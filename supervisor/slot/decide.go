@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/sys/backoff"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -51,18 +52,18 @@ func (m *Machine) decideAlive() bool {
 		return m.stopWorker(Kill, m.cfg.KillGrace, "assignment changed")
 	case w.exited != "":
 		m.diedEarly()
-		m.died(w.exited)
+		m.died(w.exitCause, w.exited)
 		m.warn("worker died, launching another", w.exited)
 		// The process has exited and at most its children are left, so there is no grace period.
 		return m.stopWorker(KillAndRelaunch, 0, w.exited)
 	case w.restart != "":
-		m.died(w.restart)
+		m.died(w.restartCause, w.restart)
 		return m.stopWorker(KillAndRelaunch, 0, w.restart)
 	case m.held[m.cur.TopologyID].stale:
 		return m.stopWorker(KillBlobUpdate, m.cfg.KillGrace, "blobs changed")
 	case w.started && m.now >= m.hungAt():
 		m.warn("worker hangs, launching another", m.silence())
-		m.died(m.silence())
+		m.died(errcode.Other, m.silence())
 		if !w.beating {
 			m.mute++
 		}

@@ -4,7 +4,10 @@ package slot
 
 // This file lists the events that a Machine accepts.
 
-import "github.com/gust-stream/gust/thrift/storm"
+import (
+	"github.com/gust-stream/gust/internal/format/errcode"
+	"github.com/gust-stream/gust/thrift/storm"
+)
 
 // Event is an observation of the supervisor. An event about a worker carries the Seq of its Launch, or the one given to Adopted. An event about
 // files carries the Attempt of its Localize or UpdateBlobs. An event with an outdated number is ignored.
@@ -64,6 +67,7 @@ type Heartbeat struct{ Seq int }
 type Exited struct {
 	Seq    int
 	Reason string
+	Cause  errcode.Code
 }
 
 // Gone reports that the worker and all its children have ended.
@@ -79,6 +83,7 @@ type KillFailed struct {
 type Restart struct {
 	Seq    int
 	Reason string
+	Cause  errcode.Code
 }
 
 // BlobsChanged reports that there are newer files of a topology, which a running worker must be restarted for.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -71,7 +72,9 @@ type worker struct {
 	beating bool
 	exited  string // why the process ended, or ""
 	restart string // why a new one was asked for, or ""
-	stop    *stop
+	// exitCause and restartCause are the codes of those two reasons.
+	exitCause, restartCause errcode.Code
+	stop                    *stop
 	// doomed is set if an update replaces it while it repeats a start that has failed. It then has nothing to finish.
 	doomed bool
 }
@@ -115,8 +118,9 @@ func (m *Machine) StandbyJVM() int {
 
 // Death is a worker that ended, hung, could not be launched or was restarted on request, although its assignment stayed.
 type Death struct {
-	At  time.Duration // on the clock that Step is given
-	Why string
+	At    time.Duration // on the clock that Step is given
+	Why   string
+	Cause errcode.Code
 }
 
 // maxDeaths limits how many deaths are remembered.
@@ -133,8 +137,8 @@ func (m *Machine) Obstacle() string {
 	return m.held[m.want.TopologyID].fault
 }
 
-func (m *Machine) died(why string) {
-	m.deaths = append(slices.Clone(m.deaths[max(0, len(m.deaths)-maxDeaths+1):]), Death{m.now, why})
+func (m *Machine) died(cause errcode.Code, why string) {
+	m.deaths = append(slices.Clone(m.deaths[max(0, len(m.deaths)-maxDeaths+1):]), Death{m.now, why, cause})
 }
 
 // Step processes one event and returns the resulting actions. now is measured from any fixed moment on a monotonic clock. If it is before that
@@ -239,10 +243,12 @@ func (m *Machine) learn(ev Event) {
 	case Exited:
 		if w := m.workerOf(ev.Seq); w != nil {
 			w.exited = cmp.Or(ev.Reason, "ended")
+			w.exitCause = ev.Cause
 		}
 	case Restart:
 		if w := m.workerOf(ev.Seq); w != nil {
 			w.restart = cmp.Or(ev.Reason, "restart asked for")
+			w.restartCause = ev.Cause
 		}
 	case Gone:
 		if m.workerOf(ev.Seq) != nil {
@@ -337,7 +343,7 @@ func (m *Machine) launchFailed(ev LaunchFailed) {
 		return
 	}
 	m.warn("worker could not be launched", ev.Reason)
-	m.died("it could not be launched: " + ev.Reason)
+	m.died(errcode.NotLaunched, "it could not be launched: "+ev.Reason)
 	m.quickDeath()
 	m.worker = nil
 	m.do(Remove{Seq: ev.Seq})

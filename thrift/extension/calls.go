@@ -98,8 +98,9 @@ const (
 
 // Supervisors make these calls.
 const (
-	// ReportDeaths reports the workers that died in a slot (monitor.Deaths.Tell).
-	ReportDeaths Call = "sendGustDeaths1"
+	// ReportCodedDeaths reports the workers that died in a slot (monitor.Deaths.Report). ReportDeaths is its earlier version, without a code.
+	ReportCodedDeaths Call = "sendGustDeaths2"
+	ReportDeaths      Call = "sendGustDeaths1"
 	// ReportShortage reports a lack of room for keyed state (monitor.Shortage.Tell).
 	ReportShortage Call = "sendGustShortage1"
 	// ReportRoom reports the free disk space and shared memory (monitor.Room.Tell).
@@ -143,7 +144,7 @@ func (c Call) maxRequest() int {
 		return 1 << 10
 	case Move, PackSitePart:
 		return 4 << 10
-	case ReportDeaths, ReportShortage:
+	case ReportCodedDeaths, ReportDeaths, ReportShortage:
 		return 8 << 10
 	case ReportRoom:
 		return 64 << 10

@@ -6,10 +6,12 @@ package monitor
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/apache/thrift/lib/go/thrift"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -35,26 +37,31 @@ type Deaths struct {
 	// of the last death.
 	Ago []time.Duration `json:"ago"`
 	Why string          `json:"why"`
+	// Cause is the code of Why.
+	Cause errcode.Code `json:"cause,omitempty"`
 	// Obstacle says why no worker can be launched at all: the topology's files cannot be fetched, or its dependencies not installed.
 	Obstacle string `json:"obstacle,omitempty"`
 	// Preparing is true while the supervisor installs the dependencies, so that the worker cannot have started yet.
 	Preparing bool `json:"preparing,omitempty"`
 }
 
-func deathsCall() extension.Method[Deaths, struct{}] {
-	return extension.Bind[Deaths, struct{}](extension.ReportDeaths)
-}
-
-// Report sends the report to Nimbus.
+// Report sends the report to Nimbus. One of a release up to 0.4.0 gets it without the code, which it would refuse.
 func (d Deaths) Report(ctx context.Context, nimbus *storm.NimbusClient) error {
-	_, err := deathsCall().Ask(ctx, nimbus, d)
+	_, err := extension.Bind[Deaths, struct{}](extension.ReportCodedDeaths).Ask(ctx, nimbus, d)
+	if refusal, ok := errors.AsType[thrift.TApplicationException](err); ok && refusal.TypeId() == thrift.UNKNOWN_METHOD {
+		d.Cause = ""
+		_, err = extension.Bind[Deaths, struct{}](extension.ReportDeaths).Ask(ctx, nimbus, d)
+	}
 	return err
 }
 
-// ServeDeaths registers take as the handler of these reports.
+// ServeDeaths registers take as the handler of these reports. Each report that it gets has a code.
 func ServeDeaths(p thrift.TProcessor, take func(Deaths)) {
-	deathsCall().Serve(p, func(_ context.Context, d Deaths) (struct{}, error) {
-		take(d)
-		return struct{}{}, nil
-	})
+	for _, call := range []extension.Call{extension.ReportCodedDeaths, extension.ReportDeaths} {
+		extension.Bind[Deaths, struct{}](call).Serve(p, func(_ context.Context, d Deaths) (struct{}, error) {
+			d.Cause = errcode.OfDeath(d.Cause, d.Why)
+			take(d)
+			return struct{}{}, nil
+		})
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/extension"
@@ -20,7 +21,7 @@ import (
 // openOrigin begins the cut of a topology, and makes sure that a part of a dataflow is not taken for the whole.
 func openOrigin(ctx context.Context, c relay.Caller, scope relay.Scope, o ExportOptions) (origin, error) {
 	spread, err := relay.FindSites().Ask(ctx, c, scope, "", struct{}{})
-	if extension.CodeOf(err) == extension.Invalid && strings.Contains(err.Error(), "does not know the operation") {
+	if extension.CodeOf(err) == extension.Invalid && errcode.LacksStateOperation.InError(err) {
 		return openInOlderSite(ctx, c, scope, o)
 	}
 	if err != nil {

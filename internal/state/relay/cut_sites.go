@@ -22,10 +22,10 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/extension"
@@ -96,7 +96,7 @@ func OpenCuts(ctx context.Context, c Caller, scope Scope, sites []string) (Cuts,
 		var cuts Cuts
 		if err == nil {
 			cuts, err = holdAll(ctx, c, scope, sites, longer)
-			if longer > 0 && refusesLonger(err) {
+			if longer > 0 && errcode.LacksFieldLonger.InError(err) {
 				return nil, fmt.Errorf("the sites did not all answer within %v, and supervisors of gust 0.3.0 cannot wait longer: %w", HoldTime, err)
 			}
 			longer = min(2*(HoldTime+longer), MaxHoldTime) - HoldTime
@@ -108,10 +108,6 @@ func OpenCuts(ctx context.Context, c Caller, scope Scope, sites []string) (Cuts,
 			return nil, err
 		}
 	}
-}
-
-func refusesLonger(err error) bool {
-	return err != nil && strings.Contains(err.Error(), `unknown field "longer"`)
 }
 
 // holdAll takes steps 2 and 3.

@@ -18,11 +18,11 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/apache/thrift/lib/go/thrift"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/thrift/extension"
 )
 
@@ -75,7 +75,7 @@ func refusesSites(err error) bool {
 	if extension.CodeOf(err) != extension.Invalid {
 		return false
 	}
-	return strings.HasSuffix(err.Error(), `unknown field "site"`) || strings.HasSuffix(err.Error(), `unknown field "from"`)
+	return errcode.LacksFieldSite.InError(err) || errcode.LacksFieldFrom.InError(err)
 }
 
 func framed(conn net.Conn) thrift.TProtocol {

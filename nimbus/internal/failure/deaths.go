@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
@@ -35,6 +35,7 @@ func (fd *Detector) ReportDeaths(report monitor.Deaths) {
 	d := model.WorkerDeaths{
 		Received:  fd.Now(),
 		Why:       rootcause.Abridged(report.Why, monitor.LongestWhy),
+		Cause:     report.Cause,
 		Obstacle:  rootcause.Abridged(report.Obstacle, monitor.LongestObstacle),
 		Preparing: report.Preparing,
 	}
@@ -56,7 +57,7 @@ func (fd *Detector) ReportDeaths(report monitor.Deaths) {
 const newsFor = time.Minute
 
 func ranOutOfMemory(d model.WorkerDeaths) bool {
-	return len(d.Times) > 0 && strings.HasPrefix(d.Why, monitor.OutOfMemory)
+	return len(d.Times) > 0 && d.Cause == errcode.OutOfMemory
 }
 
 // deathError returns the error that stands for a worker that cannot start, keeps restarting or has run out of memory, and nil for any other.
@@ -72,7 +73,7 @@ func deathError(d model.WorkerDeaths, host string, port int64) *storm.ErrorInfo 
 		return nil
 	}
 	return &storm.ErrorInfo{
-		Error: fmt.Sprintf("The worker on %s:%d %s", host, port, text), ErrorTimeSecs: int32(at.Unix()), Host: &host, Port: new(int32(port)),
+		Error: errcode.WorkerLine + fmt.Sprintf("%s:%d %s", host, port, text), ErrorTimeSecs: int32(at.Unix()), Host: &host, Port: new(int32(port)),
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -161,7 +162,7 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 		k.mark.Status++
 	}
 	snapshot := problems.Topology{
-		Unplaced: len(t.Unplaced), Verdict: t.Status,
+		Unplaced: len(t.Unplaced), Verdict: t.Status, Lack: t.Lack,
 		TimeoutSecs: t.Code.Conf.Int(config.TopologyMessageTimeoutSecs, hm.cfg.Conf.Int(config.TopologyMessageTimeoutSecs, 0)),
 		Stragglers:  around.stragglers[t.ID], Borders: around.borders[t.ID], States: hm.Replication.DegradedStates(t),
 	}
@@ -222,7 +223,7 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 			Component: c.Component, Host: c.Worker.Host, Port: c.Worker.Port, Restarts: c.Restarts, Why: c.Why,
 		})
 	}
-	snapshot.Cramped = strings.Contains(t.SchedulerStatus, "no free slot")
+	snapshot.Cramped = slices.Contains([]errcode.Code{errcode.NoSlot, errcode.NoJavaSlot, errcode.NoReleaseSlot}, t.Lack)
 	k.meter.Fill(snapshot.Flow, known)
 	for _, c := range snapshot.Flow.Components {
 		if c.BackPressure && !t.IsDataflow() && t.CheckAutoscaling(hm.cfg.Conf, c.ID, problems.AdvisedGrowth*c.Executors) != nil {
@@ -350,7 +351,9 @@ func (hm *Monitor) workersOf(t *model.Topology, own *stats.Topology, k *tracked,
 		deaths := hm.Detector.DeathsOf(t.ID, slot, around.Now)
 		p.Obstacle, p.Preparing = deaths.Obstacle, deaths.Preparing
 		if len(deaths.Times) >= len(p.Restarts) {
-			p.Restarts, p.LastDeath = deaths.Times, deaths.Why
+			p.Restarts = deaths.Times
+			p.LastDeath = deaths.Why
+			p.LastCause = deaths.Cause
 		}
 		seen, current := k.meter.LastReport(w, around.Now)
 		if !current {

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -36,6 +37,8 @@ type WorkerDeaths struct {
 	// Times lists when the workers died, in ascending order, and Why is the cause of the last death.
 	Times []time.Time
 	Why   string
+	// Cause is the code of Why.
+	Cause errcode.Code
 	// Obstacle is the reason why no worker can be launched at all, or "".
 	Obstacle string
 	// Preparing is true while the supervisor installs the topology's dependencies.

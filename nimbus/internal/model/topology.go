@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -51,7 +52,9 @@ type Topology struct {
 	FailedLaunches map[storm.ExecutorID]int
 	// Status is the scheduling status that users see. It is built from SchedulerStatus and Unplaced, which are the last pass's results.
 	Status, SchedulerStatus string
-	Unplaced                []scheduler.Executor
+	// Lack is the code of SchedulerStatus, or "".
+	Lack     errcode.Code
+	Unplaced []scheduler.Executor
 	// Held is true while the workers of the previous version are ending. The topology has its slots, but supervisors and keyed states do
 	// not follow its assignment yet.
 	Held bool

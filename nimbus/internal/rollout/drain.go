@@ -91,7 +91,7 @@ func (d *driver) beginDrain(ctx context.Context, t *model.Topology, v *model.Ver
 	if v.Current().Status != update.Running || d.workerTrouble(t, now, time.Minute).fatal || len(t.LocalSlots()) < len(t.Executors) {
 		w.limit = min(w.limit, brokenWait)
 	}
-	if v.Current().Status == update.Failed && !t.IsDataflow() && d.latestDeath(t, now) != "" && countCompletions(t, now, v.Current().AcksExpected) == 0 {
+	if v.Current().Status == update.Failed && !t.IsDataflow() && d.latestDeath(t, now).why != "" && countCompletions(t, now, v.Current().AcksExpected) == 0 {
 		w.limit = 0 // It has died at its start.
 	}
 	if t.IsDataflow() { // A checkpoint that is taken while windows fire cannot be divided, so the sources pause as they do in a kill.

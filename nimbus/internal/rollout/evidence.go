@@ -8,11 +8,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -22,7 +22,7 @@ import (
 
 // trial is what a driver remembers of a version, because a worker's counters restart with the worker.
 type trial struct {
-	death   string
+	death   trouble
 	emitted bool
 	// completions is the last result of countCompletions, and completedAt is when that has last grown.
 	completions int64
@@ -77,7 +77,7 @@ func (d *driver) observe(ctx context.Context, t *model.Topology, x *model.Versio
 
 // remember adds the current reports to the trial.
 func (d *driver) remember(t *model.Topology, now *stats.Topology, acksExpected bool) {
-	if death := d.latestDeath(t, now); death != "" {
+	if death := d.latestDeath(t, now); death.why != "" {
 		d.trial.death = death
 	}
 	completions := countCompletions(t, now, acksExpected)
@@ -110,24 +110,31 @@ func countCompletions(t *model.Topology, now *stats.Topology, acksExpected bool)
 	return count
 }
 
-// latestDeath describes a death of a worker, a child process or a linked component that is still being reported, or returns "".
-func (d *driver) latestDeath(t *model.Topology, now *stats.Topology) string {
+// latestDeath describes a death of a worker, a child process or a linked component that is still being reported, if there is one.
+func (d *driver) latestDeath(t *model.Topology, now *stats.Topology) trouble {
 	for _, w := range now.Workers {
 		if deaths := d.Detector.DeathsOf(t.ID, model.Slot{Node: w.Supervisor, Port: int64(w.Port)}, d.Now()); isCrash(deaths) {
-			return workerDeath(w.Host, int64(w.Port), deaths.Why)
+			return workerDeath(w.Host, int64(w.Port), deaths)
 		}
 	}
-	return componentTrouble(now).why
+	return componentTrouble(now)
 }
 
 // isCrash reports whether the latest death of a worker counts against its version. A planned restart does so only as part of a crash loop.
 func isCrash(deaths model.WorkerDeaths) bool {
-	planned := strings.HasSuffix(deaths.Why, fmt.Sprintf("exited with code %d", monitor.PlannedExit))
-	return len(deaths.Times) > 0 && (!planned || len(deaths.Times) >= monitor.CrashLoop)
+	if deaths.Cause == errcode.PlannedExit {
+		return len(deaths.Times) >= monitor.CrashLoop
+	}
+	return len(deaths.Times) > 0
 }
 
-func workerDeath(host string, port int64, why string) string {
-	return fmt.Sprintf("its worker on %s:%d has died: %s", host, port, why)
+// workerDeath describes the latest death of a worker, which is fatal in a crash loop.
+func workerDeath(host string, port int64, deaths model.WorkerDeaths) trouble {
+	return trouble{
+		why:         fmt.Sprintf("its worker on %s:%d has died: %s", host, port, deaths.Why),
+		fatal:       len(deaths.Times) >= monitor.CrashLoop,
+		unexplained: deaths.Cause == errcode.UnexplainedExit || deaths.Cause == errcode.PlannedExit,
+	}
 }
 
 // componentTrouble finds the components that have died without their worker in the last minute.
@@ -136,9 +143,9 @@ func componentTrouble(now *stats.Topology) (found trouble) {
 		switch g := e.Counts.Gauge(); {
 		case g == nil:
 		case g.Restarts > 0:
-			found = worse(found, trouble{fmt.Sprintf("the process of %s has died: %s", e.Component, g.Why), g.Restarts >= monitor.CrashLoop})
+			found = worse(found, trouble{why: fmt.Sprintf("the process of %s has died: %s", e.Component, g.Why), fatal: g.Restarts >= monitor.CrashLoop})
 		case g.Crashes > 0:
-			found = worse(found, trouble{fmt.Sprintf("%s has crashed: %s", e.Component, g.Why), g.Crashes >= monitor.CrashLoop})
+			found = worse(found, trouble{why: fmt.Sprintf("%s has crashed: %s", e.Component, g.Why), fatal: g.Crashes >= monitor.CrashLoop})
 		}
 	}
 	return found

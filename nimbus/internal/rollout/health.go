@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -61,7 +60,7 @@ func (d *driver) judge(ctx context.Context, t *model.Topology, v *model.Versions
 	case update.Running:
 		return "", d.settle(ctx, t, v, update.Running, result.why)
 	case update.Failed:
-		if bareExit.MatchString(result.why) {
+		if result.unexplained {
 			result.why += d.reportedCause(ctx, t)
 		}
 		return d.fail(ctx, t, v, result.why)
@@ -94,7 +93,7 @@ func (d *driver) workerTrouble(t *model.Topology, now *stats.Topology, window ti
 		host, deaths, first := t.Assignment.NodeHost[slot.Node], d.Detector.DeathsOf(t.ID, slot, d.Now()), workers[slot][0]
 		switch n := len(deaths.Times); {
 		case n > 0 && d.Now().Sub(deaths.Times[n-1]) < window:
-			found = worse(found, trouble{workerDeath(host, slot.Port, deaths.Why), n >= monitor.CrashLoop})
+			found = worse(found, workerDeath(host, slot.Port, deaths))
 		case deaths.Obstacle != "":
 			found = worse(found, trouble{why: fmt.Sprintf("its worker on %s:%d cannot start: %s", host, slot.Port, deaths.Obstacle)})
 		case !d.Detector.HeardSince(t.ID, first, t.PlacedAt[first]) || !d.Detector.AcceptsWork(slot.Node, d.Now()):
@@ -125,16 +124,13 @@ func (d *driver) idleErrors(ctx context.Context, t *model.Topology, now *stats.T
 		}
 		if len(reported) > 0 && d.Now().Sub(time.Unix(int64(reported[0].ErrorTimeSecs), 0)) < errorMemory {
 			why := fmt.Sprintf("%s has done no work, and reports: %s", id, rootcause.Abridged(rootcause.Of(reported[0].Error), monitor.LongestWhy))
-			found = worse(found, trouble{why, len(reported) >= monitor.CrashLoop})
+			found = worse(found, trouble{why: why, fatal: len(reported) >= monitor.CrashLoop})
 		}
 	}
 	return found, nil
 }
 
-// bareExit matches the reason for a death of which the supervisor knows only the exit code.
-var bareExit = regexp.MustCompile(`exited with code \d+$`)
-
-// reportedCause continues such a reason with the last error of a component, because an exception ends a Java worker.
+// reportedCause continues the reason for an unexplained death with the last error of a component, because an exception ends a Java worker.
 func (d *driver) reportedCause(ctx context.Context, t *model.Topology) string {
 	faulty, _ := d.Store.Faulty(ctx, t.ID) // The rollback must not wait for an explanation.
 	for _, id := range slices.Sorted(maps.Keys(faulty)) {
@@ -150,14 +146,14 @@ func tupleTrouble(spouts stats.Sum) trouble {
 	if spouts.Failed <= spouts.Acked {
 		return trouble{}
 	}
-	return trouble{"more of its tuples fail than complete", spouts.Acked == 0 && spouts.Failed >= manyFailures}
+	return trouble{why: "more of its tuples fail than complete", fatal: spouts.Acked == 0 && spouts.Failed >= manyFailures}
 }
 
 // boltTrouble looks at the bolts' totals in one site of several. No spout hears of the failure of a tuple that has come from another site.
 func boltTrouble(components map[string]*stats.Component) (found trouble) {
 	for _, id := range slices.Sorted(maps.Keys(components)) {
 		if own := tupleTrouble(components[id].Sum); own.why != "" && !components[id].Spout {
-			found = worse(found, trouble{fmt.Sprintf("the bolt %s fails more tuples than it acks", id), own.fatal})
+			found = worse(found, trouble{why: fmt.Sprintf("the bolt %s fails more tuples than it acks", id), fatal: own.fatal})
 		}
 	}
 	return found
@@ -173,9 +169,9 @@ func (d *driver) dataflowTrouble(now *stats.Topology) (found trouble) {
 		why := strings.TrimSuffix(fmt.Sprintf("the job is %s: %s", r.Phase, r.Reason), ": ")
 		d.rollbacks = max(d.rollbacks, r.Rollbacks)
 		if r.Phase != monitor.Running && r.Phase != monitor.Ended {
-			found = worse(found, trouble{why, r.Phase == monitor.Halted || r.Rollbacks >= manyRollbacks})
+			found = worse(found, trouble{why: why, fatal: r.Phase == monitor.Halted || r.Rollbacks >= manyRollbacks})
 		} else if r.Rollbacks > rollbacks {
-			found = worse(found, trouble{"the job keeps rolling back to its last checkpoint", r.Rollbacks >= manyRollbacks})
+			found = worse(found, trouble{why: "the job keeps rolling back to its last checkpoint", fatal: r.Rollbacks >= manyRollbacks})
 		}
 	}
 	return found

@@ -34,7 +34,7 @@ func (c *Controller) membersTrouble(ctx context.Context, t *model.Topology) trou
 	found := trouble{why: absentAmong(parts)}
 	for _, p := range parts {
 		if p.Trouble.Why != "" {
-			found = worse(found, trouble{fmt.Sprintf("in site %s, %s", p.Site, p.Trouble.Why), p.Trouble.Fatal})
+			found = worse(found, trouble{why: fmt.Sprintf("in site %s, %s", p.Site, p.Trouble.Why), fatal: p.Trouble.Fatal})
 		}
 	}
 	if t.IsDataflow() {
@@ -115,8 +115,8 @@ func (d *driver) partTrouble(ctx context.Context, t *model.Topology, window time
 	}
 	found := d.workerTrouble(t, now, max(window, errorMemory))
 	d.remember(t, now, false)
-	if d.trial.death != "" && d.trial.completedAt.IsZero() {
-		found = trouble{d.trial.death, true}
+	if d.trial.death.why != "" && d.trial.completedAt.IsZero() {
+		found = trouble{why: d.trial.death.why, fatal: true}
 	}
 	if starting, _ := startingComponents(now); starting != "" && t.Base.Status == storm.TopologyStatus_ACTIVE {
 		found = worse(found, trouble{why: notStarted + starting})

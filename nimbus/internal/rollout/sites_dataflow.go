@@ -186,7 +186,7 @@ func (c *Controller) edgeTrouble(ctx context.Context, t *model.Topology) (found 
 			if e.Reason != "" {
 				why += ": " + e.Reason
 			}
-			found = worse(found, trouble{why, e.State == monitor.CrossingHalted})
+			found = worse(found, trouble{why: why, fatal: e.State == monitor.CrossingHalted})
 		}
 	}
 	return found

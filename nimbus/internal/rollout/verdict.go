@@ -19,6 +19,8 @@ const notStarted = "open or prepare has not returned in "
 type trouble struct {
 	why   string
 	fatal bool
+	// unexplained is true if why ends with the death of a worker of which only the exit code is known.
+	unexplained bool
 }
 
 // worse returns the trouble that matters more, or else the first.
@@ -39,7 +41,7 @@ type evidence struct {
 	starting   string
 	unreported bool
 	// death describes the latest death of a worker or a component since the start, however long ago.
-	death string
+	death trouble
 	// emitted and completed are true once a tuple has been emitted or completed. completedWhileUp is the latter for the time of up.
 	emitted, completed, completedWhileUp bool
 	// emitsExpected and acksExpected say what the previous version did, as far as this one can do it too.
@@ -57,7 +59,12 @@ type limits struct {
 type verdict struct {
 	status update.Status
 	why    string
+	// unexplained is that of the trouble for which the version has failed.
+	unexplained bool
 }
+
+// failedBy returns the verdict for a trouble that ends the trial.
+func failedBy(t trouble) verdict { return verdict{update.Failed, t.why, t.unexplained} }
 
 // isUp reports whether all workers and components run. Storm opens no spout of an inactive topology, and prepares no bolt.
 func (e *evidence) isUp() bool {
@@ -73,49 +80,50 @@ func (e *evidence) awaitsInput(l limits) bool {
 func decide(e *evidence, l limits) verdict {
 	watched := e.up >= l.window
 	switch {
-	case e.death != "" && !e.completed && !e.lastResort:
-		return verdict{update.Failed, e.death}
+	case e.death.why != "" && !e.completed && !e.lastResort:
+		return failedBy(e.death)
 	case e.workers.fatal:
-		return verdict{update.Failed, e.workers.why}
+		return failedBy(e.workers)
 	case e.work.fatal && watched: // The first seconds prove nothing.
-		return verdict{update.Failed, e.work.why}
+		return failedBy(e.work)
 	}
-	if obstacle := e.obstacle(); obstacle != "" && e.age > l.deadline {
-		return verdict{update.Failed, fmt.Sprintf("after %v (%s), %s", l.deadline, config.GustUpdateDeadlineSecs, obstacle)}
-	} else if obstacle != "" {
-		return verdict{update.Starting, obstacle}
+	if obstacle := e.obstacle(); obstacle.why != "" && e.age > l.deadline {
+		obstacle.why = fmt.Sprintf("after %v (%s), %s", l.deadline, config.GustUpdateDeadlineSecs, obstacle.why)
+		return failedBy(obstacle)
+	} else if obstacle.why != "" {
+		return verdict{status: update.Starting, why: obstacle.why}
 	}
 	stuck := e.acksExpected && e.emitted && !e.completed
 	switch {
 	case e.awaitsInput(l):
-		return verdict{update.Starting, "its workers are up, but have not reported a tuple yet"}
+		return verdict{status: update.Starting, why: "its workers are up, but have not reported a tuple yet"}
 	case stuck && e.age < 2*l.messageTimeout+l.window: // Tuples that go nowhere fail only after one to two timeouts.
-		return verdict{update.Starting, "no tuple has completed yet"}
+		return verdict{status: update.Starting, why: "no tuple has completed yet"}
 	case !watched:
-		return verdict{update.Starting, fmt.Sprintf("its workers are up, and must stay healthy for %v", l.window)}
+		return verdict{status: update.Starting, why: fmt.Sprintf("its workers are up, and must stay healthy for %v", l.window)}
 	case e.inactive:
-		return verdict{update.Running, "it is inactive, so a fault in its components may show only when it is activated"}
+		return verdict{status: update.Running, why: "it is inactive, so a fault in its components may show only when it is activated"}
 	case stuck:
-		return verdict{update.Running, "none of its tuples has been acked or has failed, although the previous version had acks"}
+		return verdict{status: update.Running, why: "none of its tuples has been acked or has failed, although the previous version had acks"}
 	case !e.emitted && e.unreported:
-		return verdict{update.Running, "no tuple was seen, and its workers do not report whether their components have started"}
+		return verdict{status: update.Running, why: "no tuple was seen, and its workers do not report whether their components have started"}
 	case !e.emitted:
-		return verdict{update.Running, "no tuple was seen"}
+		return verdict{status: update.Running, why: "no tuple was seen"}
 	}
-	return verdict{update.Running, ""}
+	return verdict{status: update.Running, why: ""}
 }
 
 // obstacle returns what keeps a version from being healthy, and fails it at the deadline.
-func (e *evidence) obstacle() string {
+func (e *evidence) obstacle() trouble {
 	switch {
 	case e.workers.why != "":
-		return e.workers.why
+		return e.workers
 	case !e.isUp() && (e.work.why == "" || e.work.fatal): // Tuples time out because of it, but a reported error may be its cause.
-		return notStarted + e.starting
+		return trouble{why: notStarted + e.starting}
 	case e.work.why != "":
-		return e.work.why
-	case e.death != "" && !e.completedWhileUp && !e.inactive:
-		return "no tuple has completed since " + e.death
+		return e.work
+	case e.death.why != "" && !e.completedWhileUp && !e.inactive:
+		return trouble{why: "no tuple has completed since " + e.death.why, unexplained: e.death.unexplained}
 	}
-	return ""
+	return trouble{}
 }

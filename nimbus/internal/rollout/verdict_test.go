@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
@@ -19,7 +20,7 @@ func TestVerdict(t *testing.T) {
 		death = "its worker has died"
 	)
 	dead := trouble{why: death}
-	failing := trouble{"more of its tuples fail than complete", true}
+	failing := trouble{why: "more of its tuples fail than complete", fatal: true}
 	for name, c := range map[string]struct {
 		evidence
 		status update.Status
@@ -37,14 +38,14 @@ func TestVerdict(t *testing.T) {
 		"OneOfTwoSpoutsBlocks": {evidence{age: 60 * s, starting: "b", emitted: true, completed: true}, update.Starting, "has not returned in b"},
 		"BoltBlocks":           {evidence{age: 121 * s, starting: "split", work: failing, emitted: true}, update.Failed, "has not returned in split"},
 		"Inactive":             {evidence{age: 12 * s, up: 10 * s, starting: "words", inactive: true}, update.Running, "it is inactive"},
-		"DiesAtOnce":           {evidence{age: s, workers: dead, death: death}, update.Failed, death},
-		"DiesBeforeAnAck":      {evidence{age: 6 * s, workers: dead, death: death, emitted: true}, update.Failed, death},
-		"RollbackDiesAtOnce":   {evidence{age: s, workers: dead, death: death, lastResort: true}, update.Starting, death},
-		"DiesAfterAnAck":       {evidence{age: 8 * s, workers: dead, death: death, emitted: true, completed: true}, update.Starting, death},
-		"BetweenTwoCrashes":    {evidence{age: 90 * s, up: 60 * s, death: death, emitted: true, completed: true}, update.Starting, "no tuple has completed since"},
-		"NeverRecovers":        {evidence{age: 121 * s, up: 90 * s, death: death, emitted: true, completed: true}, update.Failed, "no tuple has completed since"},
-		"Recovers":             {evidence{age: 40 * s, up: 10 * s, death: death, emitted: true, completed: true, completedWhileUp: true}, update.Running, ""},
-		"CrashLoop":            {evidence{age: 20 * s, workers: trouble{death, true}, death: death, completed: true}, update.Failed, death},
+		"DiesAtOnce":           {evidence{age: s, workers: dead, death: dead}, update.Failed, death},
+		"DiesBeforeAnAck":      {evidence{age: 6 * s, workers: dead, death: dead, emitted: true}, update.Failed, death},
+		"RollbackDiesAtOnce":   {evidence{age: s, workers: dead, death: dead, lastResort: true}, update.Starting, death},
+		"DiesAfterAnAck":       {evidence{age: 8 * s, workers: dead, death: dead, emitted: true, completed: true}, update.Starting, death},
+		"BetweenTwoCrashes":    {evidence{age: 90 * s, up: 60 * s, death: dead, emitted: true, completed: true}, update.Starting, "no tuple has completed since"},
+		"NeverRecovers":        {evidence{age: 121 * s, up: 90 * s, death: dead, emitted: true, completed: true}, update.Failed, "no tuple has completed since"},
+		"Recovers":             {evidence{age: 40 * s, up: 10 * s, death: dead, emitted: true, completed: true, completedWhileUp: true}, update.Running, ""},
+		"CrashLoop":            {evidence{age: 20 * s, workers: trouble{why: death, fatal: true}, death: dead, completed: true}, update.Failed, death},
 		"HasNoSlot":            {evidence{age: 121 * s, workers: trouble{why: "no slot"}}, update.Failed, "no slot"},
 		"FailsItsFirstTuples":  {evidence{age: 5 * s, up: 3 * s, work: failing, emitted: true}, update.Starting, "fail than complete"},
 		"FailsEveryTuple":      {evidence{age: 12 * s, up: 10 * s, work: failing, emitted: true}, update.Failed, "fail than complete"},
@@ -66,8 +67,20 @@ func TestAPlannedRestartIsNoCrash(t *testing.T) {
 		deaths int
 		want   bool
 	}{{"", 0, false}, {"exited with code 1", 1, true}, {"exited with code 75", 2, false}, {"exited with code 75", 3, true}, {"exited with code 175", 1, true}} {
-		if got := isCrash(model.WorkerDeaths{Why: c.why, Times: make([]time.Time, c.deaths)}); got != c.want {
+		if got := isCrash(model.WorkerDeaths{Cause: errcode.OfDeath("", c.why), Times: make([]time.Time, c.deaths)}); got != c.want {
 			t.Errorf("%d deaths, the last of which has %s: got %t", c.deaths, c.why, got)
+		}
+	}
+}
+
+func TestAFailureSaysWhetherItsDeathIsUnexplained(t *testing.T) {
+	for cause, want := range map[errcode.Code]bool{errcode.UnexplainedExit: true, errcode.ExplainedExit: false} {
+		death := workerDeath("host", 6700, model.WorkerDeaths{Why: "it has ended", Cause: cause, Times: make([]time.Time, 1)})
+		for _, e := range []evidence{{death: death}, {workers: death, lastResort: true}, {death: death, completed: true}} {
+			e.age = time.Hour
+			if got := decide(&e, limits{}); got.status != update.Failed || got.unexplained != want {
+				t.Errorf("%+v: got %+v", e, got)
+			}
 		}
 	}
 }

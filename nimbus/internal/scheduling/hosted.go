@@ -213,6 +213,7 @@ func (sl *Loop) ownStatuses(topologies []*model.Topology, outcomes []scheduler.O
 	for i, t := range topologies {
 		if len(outcomes[i].Unplaced) > 0 && sl.byPlugin(t) || errors.Is(t.Broken, errAwaitsPlugin) {
 			outcomes[i].Status, outcomes[i].Unplaced = t.SchedulerStatus, t.Unplaced
+			outcomes[i].Lack = t.Lack
 		}
 	}
 	return outcomes

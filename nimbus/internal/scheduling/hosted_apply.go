@@ -83,6 +83,7 @@ func (sl *Loop) setNotScheduled(t *model.Topology, why string) {
 	if status := "Not scheduled: " + why; t.Status != status {
 		sl.Model.Update(t.ID, func(s model.Topology) model.Topology {
 			s.Status, s.SchedulerStatus, s.Unplaced = status, status, nil
+			s.Lack = ""
 			return s
 		})
 	}

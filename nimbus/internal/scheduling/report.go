@@ -39,6 +39,7 @@ func (sl *Loop) updateStatus(topologies []*model.Topology, outcomes []scheduler.
 		}
 		sl.Model.Update(t.ID, func(s model.Topology) model.Topology {
 			s.Status, s.SchedulerStatus, s.Unplaced = status, outcomes[i].Status, outcomes[i].Unplaced
+			s.Lack = outcomes[i].Lack
 			return s
 		})
 		// The resource-aware scheduler's text has the cluster's free resources in it, so it changes with every other topology.

@@ -12,11 +12,11 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"strings"
 	"time"
 
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/netio/tlsconn"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/thrift/extension"
@@ -69,7 +69,7 @@ func askForTunnel(conn net.Conn, token, site string) error {
 		switch {
 		case first && reply.Refused:
 			return relay.Errorf(extension.Conflict, "the gateway of the home site %s", olderGateway)
-		case strings.Contains(reply.Error, "does not support streams of kind"):
+		case errcode.LacksStreamKind.In(reply.Error):
 			return relay.Errorf(extension.Conflict, "its gateway %s", olderGateway)
 		case reply.Error != "":
 			return errors.New(reply.Error)

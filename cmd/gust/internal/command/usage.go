@@ -8,11 +8,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
+	"github.com/gust-stream/gust/internal/format/errcode"
 )
 
 // ExitError is the exit status of a command that has said why itself.
@@ -70,16 +70,13 @@ func AddUndo(cmd *cobra.Command, undo *bool, usage string) {
 	cmd.Flags().Lookup("off").Hidden = true
 }
 
-// notAlive is how Storm's calls say that a topology is missing.
-var notAlive = regexp.MustCompile(`^(\S+) is not alive$`)
-
 // NameMissingTopology gives an error, which may be nil, the words in which gust's own calls report a missing topology.
 func NameMissingTopology(err error) error {
 	if err == nil {
 		return nil
 	}
-	if found := notAlive.FindStringSubmatch(stormcli.Explain(err).Error()); found != nil {
-		return fmt.Errorf("no topology %q is running", found[1])
+	if name, ok := errcode.MissingTopology(stormcli.Explain(err).Error()); ok {
+		return fmt.Errorf("no topology %q is running", name)
 	}
 	return err
 }

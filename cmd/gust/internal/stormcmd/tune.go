@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -60,7 +61,7 @@ func newRebalance() *cobra.Command {
 				return n.Rebalance(cmd.Context(), args[0], options)
 			})
 			// Nimbus's refusal has Storm's text and no type of its own.
-			if err != nil && strings.Contains(err.Error(), "No transition for event: REBALANCE, status: REBALANCING") {
+			if errcode.StillRebalancing.InError(err) {
 				return fmt.Errorf("topology %q is still rebalancing; try again when storm list shows that it has finished (%w)", args[0], err)
 			}
 			if err != nil {

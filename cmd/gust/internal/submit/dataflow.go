@@ -8,10 +8,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -51,8 +51,7 @@ func nimbusConf(ctx context.Context, nimbus storm.Nimbus) (config.Conf, error) {
 
 // explainRefusal is stormcli.Explain for a submit. It also recognizes how a release of gust without dataflows refuses one.
 func explainRefusal(d *Topology, err error) error {
-	unknown := fmt.Sprintf("%s is %q, but it must be", config.GustTopologyWorkerEngine, topology.DataflowEngine)
-	if invalid, ok := errors.AsType[*storm.InvalidTopologyException](err); ok && strings.Contains(invalid.Msg, unknown) && topology.StagesOf(d.Storm) != nil {
+	if invalid, ok := errors.AsType[*storm.InvalidTopologyException](err); ok && errcode.LacksDataflows.In(invalid.Msg) && topology.StagesOf(d.Storm) != nil {
 		return fmt.Errorf("%s is a dataflow, but this cluster runs a release of gust that has no dataflows; upgrade it first", d.Name)
 	}
 	return stormcli.Explain(err)

@@ -64,16 +64,25 @@ final class Expiry {
 
     /** Opens a state, after giving it the configured time to live or removing one that is no longer configured. */
     static Session open(String socket, Definition definition, long wait, boolean remote, Settings settings) {
+        StateException refusal = null;
         if (settings.ttl() == 0) {
             try {
                 return new Session(socket, definition, wait, remote, null);
             } catch (StateException e) {
-                if (e.reason() != StateException.Reason.OTHER_ENCODER || !e.getMessage().contains(TTL)) {
+                // The server refuses a state with a time to live as it does another encoder. In the latter case it also refuses setTtl's session.
+                if (e.reason() != StateException.Reason.OTHER_ENCODER) {
                     throw e;
                 }
+                refusal = e;
             }
         }
-        long time = setTtl(socket, definition, wait, settings);
+        long time;
+        try {
+            time = setTtl(socket, definition, wait, settings);
+        } catch (StateException e) {
+            boolean knowsNoTtl = e.reason() == StateException.Reason.VERSION;
+            throw refusal != null && knowsNoTtl ? refusal : e;
+        }
         return new Session(socket, definition, wait, remote, settings.ttl() == 0 ? null : new Expiry(settings, WITH_DEADLINES, time));
     }
 
