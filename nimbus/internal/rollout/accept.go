@@ -11,13 +11,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/update"
-	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/extension"
@@ -69,18 +66,8 @@ func (c *Controller) update(ctx context.Context, t *model.Topology, v *model.Ver
 		return update.Plan{}, fmt.Errorf("the new conf is not valid: %w", err)
 	}
 	o := order{kind: update.Updated, by: c.Intake.Caller(ctx), removed: conf.Strings(config.GustUpdateRemoved), dryRun: dryRun}
-	if t.IsDataflow() && len(o.removed) > 0 {
-		if err := declareRemoved(conf, o.removed); err != nil {
-			return update.Plan{}, err
-		}
-		text, err := conf.JSON()
-		if err != nil {
-			return update.Plan{}, err
-		}
-		s.Conf = string(text)
-	}
 	s.Replaces = true
-	admitted, err := c.Intake.Admit(ctx, s)
+	admitted, err := stepsOf(t).admit(ctx, c, s, conf, o.removed)
 	if err == nil && !dryRun {
 		err = c.Credentials.Obtain(ctx, admitted)
 	}
@@ -88,28 +75,6 @@ func (c *Controller) update(ctx context.Context, t *model.Topology, v *model.Ver
 		return update.Plan{}, err
 	}
 	return c.accept(ctx, t, v, admitted, o)
-}
-
-// declareRemoved adds operators to those whose state a dataflow abandons.
-func declareRemoved(conf config.Conf, operators []string) error {
-	declared := conf.Strings(topology.RemovedKey)
-	all := make([]any, 0, len(declared)+len(operators))
-	for _, name := range declared {
-		all = append(all, name)
-	}
-	for _, name := range operators {
-		if slices.Contains(declared, name) {
-			continue
-		}
-		if !conf.Bool(topology.RemovableKey, false) {
-			return fmt.Errorf("the program was built with an older gust, and would not start without the operator %q; list that in its Dataflow.Removed", name)
-		}
-		all = append(all, name)
-	}
-	if len(all) > 0 {
-		conf[topology.RemovedKey] = all
-	}
-	return nil
 }
 
 // rollBack checks and accepts a copy of an earlier version of t.
@@ -131,34 +96,14 @@ func (c *Controller) readmit(ctx context.Context, t *model.Topology, v *model.Ve
 		return nil, err
 	}
 	renamed := restoreNames(v, target, t.Code, code)
-	if t.IsDataflow() {
-		missing := slices.DeleteFunc(missingComponents(t.Code, code), func(id string) bool { return renamed[id] != "" })
-		if o.kind == update.Reverted {
-			o.removed = missing // Only the failed version has written their states.
-		}
-		for _, operator := range missing {
-			if !slices.Contains(o.removed, operator) {
-				return nil, fmt.Errorf("version %d lacks the operator %q; to delete its state, add --remove %[2]q%s",
-					target.Number, operator, alsoMissing(operator, missing, o.removed))
-			}
-		}
-		if err := declareRemoved(code.Conf, o.removed); err != nil {
-			return nil, err
-		}
-	}
 	delete(code.Conf, config.GustUpdateClient)
-	var s *model.Submission
-	if t.MultiSite != nil && !t.IsDataflow() {
-		s, err = c.readmitInSites(ctx, t, code, renamed)
-	} else {
-		s, err = c.Intake.Readmit(ctx, t, code)
-	}
+	o.target = target
+	s, err := stepsOf(t).readmit(ctx, c, restoration{order: o, running: t, code: code, renamed: renamed})
 	if err != nil {
 		return nil, err
 	}
 	s.State.Base.NumWorkers, s.State.Base.ComponentExecutors = target.Workers, target.Executors
 	s.State.SetCode(s.State.Code)
-	o.target = target
 	return s, nil
 }
 
@@ -223,27 +168,9 @@ func (c *Controller) accept(ctx context.Context, t *model.Topology, v *model.Ver
 	if x.Renamed, err = renamesOf(t.Code, next.Code); err != nil {
 		return plan, err
 	}
-	if t.MultiSite != nil && t.IsDataflow() && history.Current().Status == update.Running {
-		if err := c.checkDataflowSites(ctx, t, next); err != nil {
-			return plan, err
-		}
-	}
-	if plan.Warnings, x.Discards, err = c.checkStates(ctx, t, next, x.Renamed, o); err != nil {
-		return plan, err
-	}
-	if x.Changes, err = c.compare(ctx, t, s, x.Renamed); err != nil {
-		return plan, err
-	}
-	ofFields, err := c.checkFields(ctx, t, v, s, x, o)
-	if err != nil {
-		return plan, err
-	}
-	plan.Warnings = append(plan.Warnings, ofFields...)
-	if t.MultiSite != nil {
-		err = c.checkSites(ctx, t, next, x)
-	} else {
-		err = c.checkConversion(ctx, t, next, x)
-	}
+	p := &proposal{order: o, running: t, next: next, history: v, submission: s, version: x}
+	err = stepsOf(t).check(ctx, c, p)
+	plan.Warnings = p.warnings
 	if err != nil {
 		return plan, err
 	}
@@ -344,85 +271,4 @@ func nodesOf(assignments ...*storm.Assignment) []string {
 		}
 	}
 	return slices.Sorted(maps.Keys(nodes))
-}
-
-// recordsWithin is how long an update waits for a new leader to read the replica-set records.
-const recordsWithin = 10 * time.Second
-
-// checkStates refuses a version that would not find the keyed states of t, unless the order says that it need not. It returns warnings
-// about those that it leaves behind, and the components whose states it deletes.
-func (c *Controller) checkStates(ctx context.Context, t, next *model.Topology, renamed map[string]string, o order) (warnings, discards []string, _ error) {
-	stateful := c.Replication.StatefulComponents()
-	for began := c.Now(); stateful == nil && c.Now().Sub(began) < recordsWithin && clock.Wait(ctx, slowPoll) == nil; {
-		stateful = c.Replication.StatefulComponents()
-	}
-	switch {
-	case (next.MultiSite == nil) != (t.MultiSite == nil):
-		return nil, nil, errors.New("only one of the two versions spans sites")
-	case next.StateOwner() != t.StateOwner():
-		return nil, nil, apierr.Denied(fmt.Sprintf("topology %s and its keyed state belong to %s, and only that user can update it", t.Name(), t.StateOwner()))
-	case next.IsDataflow() != t.IsDataflow():
-		return nil, nil, errors.New("only one of the two versions is a dataflow")
-	case stateful == nil:
-		return nil, nil, extension.WithCode(extension.Unavailable, errors.New("the new leader has not read yet where keyed states are; try again"))
-	}
-	warnings = next.Code.Conf.Strings(config.GustStateWarnings)
-	missing := slices.DeleteFunc(missingComponents(t.Code, next.Code), func(id string) bool { return renamed[id] != "" })
-	for _, id := range o.removed {
-		if next.TaskCount(id) > 0 {
-			return nil, nil, fmt.Errorf("the component %q is declared as removed, but the new version has it", id)
-		} else if !slices.Contains(missing, id) && !isFieldOf(next.Code, id) {
-			warnings = append(warnings, fmt.Sprintf("the component %q is declared as removed, but the running version does not have it", id))
-		}
-	}
-	for _, id := range missing {
-		if t.IsDataflow() {
-			if declared := next.Code.Conf.Strings(topology.RemovedKey); !slices.Contains(declared, id) {
-				return nil, nil, fmt.Errorf("the operator %q is missing from the new build; keep its name, or add --rename %[1]q=NEW, or delete its state with --remove %[1]q%s",
-					id, alsoMissing(id, missing, declared))
-			}
-			discards = append(discards, id)
-		} else if o.kind == update.Updated && (stateful(t, id) || keyedInAnySite(t, id)) && !slices.Contains(o.removed, id) {
-			return nil, nil, fmt.Errorf("the component %q has keyed state and is missing from the new version; keep its name, take the state along with "+
-				"--rename %[1]q=NEW, or leave it behind with --remove %[1]q; for storm jar, use -c %s=%[1]s=NEW or -c %[3]s=%[1]s",
-				id, config.GustUpdateRenamed, config.GustUpdateRemoved)
-		}
-	}
-	if !t.IsDataflow() && next.Code.Conf.String(config.GustStateOnChange, "") == "drop" {
-		for _, id := range userComponents(next.Code) {
-			if (stateful(t, id) || keyedInAnySite(t, id)) && next.TaskCount(id) != t.TaskCount(id) {
-				discards = append(discards, id)
-			}
-		}
-	}
-	ofDiscards, deleted := describeDiscards(t, next, discards)
-	return append(warnings, ofDiscards...), deleted, nil
-}
-
-// alsoMissing continues the refusal for the operator id with the other missing ones that are not declared as removed.
-func alsoMissing(id string, missing, declared []string) string {
-	others := slices.DeleteFunc(slices.Clone(missing), func(other string) bool { return other == id || slices.Contains(declared, other) })
-	if len(others) == 0 {
-		return ""
-	}
-	return "; the same applies to " + strings.Join(others, ", ")
-}
-
-// userComponents returns the sorted ids of the spouts and bolts that the user has declared, or the names of a dataflow's operators.
-func userComponents(code *model.Code) (ids []string) {
-	for _, stage := range topology.StagesOf(code.User) {
-		ids = append(ids, stage.Name)
-	}
-	if ids == nil {
-		ids = slices.AppendSeq(slices.Collect(maps.Keys(code.User.Spouts)), maps.Keys(code.User.Bolts))
-		ids = slices.DeleteFunc(ids, func(id string) bool { return id == topology.CheckpointID })
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
-}
-
-// missingComponents returns the userComponents of old that next lacks.
-func missingComponents(old, next *model.Code) []string {
-	kept := userComponents(next)
-	return slices.DeleteFunc(userComponents(old), func(id string) bool { return slices.Contains(kept, id) })
 }

@@ -5,7 +5,6 @@
 package rollout
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,13 +15,11 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/update"
-	"github.com/gust-stream/gust/internal/format/rescaleproto"
 	"github.com/gust-stream/gust/internal/rescale"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/extension"
-	"github.com/gust-stream/gust/topology"
 )
 
 // convertWithin is how long a conversion is repeated while something else interferes with it. The topology is paused for that time.
@@ -77,8 +74,8 @@ func restoreNames(v *model.Versions, target *model.Version, running, code *model
 	return renamed
 }
 
-// conversion returns the options that fit the states to the topology t, which is the version x.
-func (c *Controller) conversion(t *model.Topology, x *model.Version) rescale.Options {
+// conversionOf returns the options that fit the states to the topology t, which is the version x.
+func conversionOf(t *model.Topology, x *model.Version) rescale.Options {
 	conf := t.Code.Conf
 	target := &rescale.Target{
 		Tasks: map[string]int32{}, Renamed: map[string]string{}, Node: func(def stateapi.Definition) string { return string(t.NodeOfState(&def)) },
@@ -86,7 +83,7 @@ func (c *Controller) conversion(t *model.Topology, x *model.Version) rescale.Opt
 	}
 	for component := range t.FirstTask {
 		target.Tasks[component] = t.TaskCount(component)
-		if conf.String(config.GustStateOnChange, "") == "drop" || !convertsHere(t, component) {
+		if conf.String(config.GustStateOnChange, "") == "drop" {
 			target.Tasks[component] = 0
 		}
 	}
@@ -95,23 +92,6 @@ func (c *Controller) conversion(t *model.Topology, x *model.Version) rescale.Opt
 		IntegerBits: int32(conf.Int(config.GustUpdateKeysIntegerBits, 0)), TrustKeys: conf.Bool(config.GustUpdateKeysTrusted, false) || x.Restores > 0,
 	}
 	maps.Copy(target.Renamed, x.Renamed)
-	maps.DeleteFunc(target.Renamed, func(_, to string) bool { return !convertsHere(t, to) })
-	if !t.IsDataflow() {
-		return o
-	}
-	for from, to := range x.Renamed {
-		target.Renamed[topology.StageComponent(from, 1)] = topology.StageComponent(to, 1)
-	}
-	o.Program = &rescale.Program{
-		Name: "the dataflow's program", Stages: topology.StagesOf(t.Code.User),
-		Start: func(ctx context.Context) (rescaleproto.Process, error) {
-			nodes := slices.DeleteFunc(nodesOf(t.Assignment), func(node string) bool { return !c.reachable(node) })
-			if len(nodes) == 0 {
-				return nil, relay.Errorf(extension.Unavailable, "none of its supervisors is reachable")
-			}
-			return relay.RunProgram(ctx, c.States, o.Scope, nodes[0], t.ID)
-		},
-	}
 	return o
 }
 
@@ -127,14 +107,18 @@ func (c *Controller) dueChanges(ctx context.Context, o rescale.Options, x *model
 	return o.Target.Changes(listing.States)
 }
 
-// checkConversion refuses a version for which the states of t cannot be converted. Otherwise it notes in x what will be done to them.
-func (c *Controller) checkConversion(ctx context.Context, t, next *model.Topology, x *model.Version) error {
-	o, stateful := c.conversion(next, x), c.Replication.StatefulComponents()
+// noteConversion refuses options that are invalid. Otherwise it notes in the proposed version what will be done to the states, and returns
+// the changes that remain to be checked.
+func (c *Controller) noteConversion(ctx context.Context, p *proposal, o rescale.Options) ([]rescale.Component, error) {
+	t := p.running
+	next := p.next
+	x := p.version
+	stateful := c.Replication.StatefulComponents()
 	switch {
 	case o.Keys != "" && !slices.Contains(rescale.KeyFormats(), o.Keys):
-		return fmt.Errorf("%s must be one of %v", config.GustUpdateKeys, rescale.KeyFormats())
+		return nil, fmt.Errorf("%s must be one of %v", config.GustUpdateKeys, rescale.KeyFormats())
 	case o.IntegerBits != 0 && o.IntegerBits != 32 && o.IntegerBits != 64:
-		return fmt.Errorf("%s must be 32 or 64", config.GustUpdateKeysIntegerBits)
+		return nil, fmt.Errorf("%s must be 32 or 64", config.GustUpdateKeysIntegerBits)
 	}
 	// A component may open its first state between now and the switch.
 	x.Converts = len(x.Renamed) > 0 || t.Held || slices.ContainsFunc(userComponents(next.Code), func(id string) bool {
@@ -142,44 +126,17 @@ func (c *Controller) checkConversion(ctx context.Context, t, next *model.Topolog
 		return before != next.TaskCount(id) && (before > 0 || stateful == nil || stateful(t, id))
 	})
 	if !x.Converts || x.Kind == update.Reverted {
-		return nil
+		return nil, nil
 	}
 	changes, err := c.dueChanges(ctx, o, x)
 	if err != nil || len(changes) == 0 {
-		return err
+		return nil, err
 	}
 	for _, change := range slices.Backward(changes) {
-		if next.IsDataflow() && change.Renamed != "" {
-			err = cmp.Or(err, checkStage(t, next, change))
-		}
 		x.Changes = slices.Insert(x.Changes, 0, fmt.Sprintf("%.*s", maxChangeBytes, describeChange(change)))
 	}
-	if x.Changes = x.Changes[:min(len(x.Changes), 2*maxChanges)]; next.IsDataflow() {
-		return err
-	}
-	if err := rescale.Check(ctx, c.States, o); err != nil {
-		return fmt.Errorf("%w; see docs/operate/updating.md", err)
-	}
-	return nil
-}
-
-// checkStage refuses the rename of a source or a sink, which other systems know by its name, and of an operator whose type changes too.
-func checkStage(t, next *model.Topology, change rescale.Component) error {
-	confOf := func(t *model.Topology, component string) config.Conf {
-		if bolt := t.Code.User.Bolts[component]; bolt != nil {
-			conf, _ := config.ParseJSON([]byte(bolt.Common.GetJSONConf())) // the submit has checked it
-			return conf
-		}
-		return nil
-	}
-	before, after := confOf(t, change.Component), confOf(next, change.Renamed)
-	switch label := before.String(topology.StateLabelKey, ""); {
-	case next.Code.User.Spouts[change.Renamed] != nil || after.String(topology.GuaranteeKey, "") != "":
-		return fmt.Errorf("%q is a source or a sink, whose state cannot be renamed", change.Component)
-	case before != nil && after != nil && label != after.String(topology.StateLabelKey, ""):
-		return fmt.Errorf("the state of operator %q has another type in the new build; rename it and change its type in two updates", change.Component)
-	}
-	return nil
+	x.Changes = x.Changes[:min(len(x.Changes), 2*maxChanges)]
+	return changes, nil
 }
 
 func describeChange(c rescale.Component) string {
@@ -193,9 +150,23 @@ func describeChange(c rescale.Component) string {
 	return text
 }
 
+// convertIfDue is convert for the home of a topology, whose history says whether there is anything to convert.
+func (d *driver) convertIfDue(ctx context.Context, t *model.Topology, x *model.Version, options conversionFunc) (waiting, failure string, err error) {
+	if !x.Converts || !t.Readable() {
+		return "", "", nil
+	}
+	failure, err = d.convert(ctx, t, x, options, func(progress string) { d.report(t.Name(), t.ID, progress) })
+	return "", failure, err
+}
+
+// conversionFunc is conversionOf for one kind of job.
+type conversionFunc func(c *Controller, t *model.Topology, x *model.Version) rescale.Options
+
 // convert fits the states to the held topology t. failure is why that cannot be done, and err why it should be tried again.
-func (d *driver) convert(ctx context.Context, t *model.Topology, x *model.Version, report func(progress string)) (failure string, err error) {
-	o := d.conversion(t, x)
+func (d *driver) convert(ctx context.Context, t *model.Topology, x *model.Version, options conversionFunc, report func(progress string)) (
+	failure string, err error,
+) {
+	o := options(d.Controller, t, x)
 	o.Progress = func(done, total uint64) {
 		report(fmt.Sprintf("converting its keyed state: %d of %d entries", done, total))
 	}

@@ -19,7 +19,8 @@
 //  6. Judge. The new version runs, and is watched until it has been healthy for a while (verdict.go). If it fails instead, the same steps
 //     begin for a copy of the previous version. Such a rollback is never rolled back itself. That copy is kept ready meanwhile (fallback.go).
 //
-// sites.go has what a multi-site topology adds to these steps.
+// Where the kinds of job differ, the driver calls the interface in steps.go. topology.go and dataflow.go implement it for one site, and
+// sites_topology.go and sites_dataflow.go for several. sites.go describes what several sites add to the steps.
 //
 // The history stores which of steps 2, 5 and 6 is due, and a new leader repeats that step from its beginning. The StormBase marks step 3.
 package rollout

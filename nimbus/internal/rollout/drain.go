@@ -71,12 +71,8 @@ type count struct {
 	still   bool
 }
 
-// beginDrain deactivates the spouts, if there is anything to wait for.
-func (d *driver) beginDrain(ctx context.Context, t *model.Topology, v *model.Versions) error {
-	now, err := d.Statistics.Local(ctx, t)
-	if err != nil {
-		return err
-	}
+// newDrain returns a wait that suits the statistics of the running version.
+func (d *driver) newDrain(t *model.Topology, v *model.Versions, now *stats.Topology) *drain {
 	spouts := spoutTotals(t, now, stats.TenMinutes)
 	w := &drain{emitted: spouts.Emitted > 0, acked: spouts.Acked > 0, counted: map[model.Slot]count{}}
 	if w.acked && t.TaskCount(tuple.AckerComponent) > 0 {
@@ -91,15 +87,14 @@ func (d *driver) beginDrain(ctx context.Context, t *model.Topology, v *model.Ver
 	if v.Current().Status != update.Running || d.workerTrouble(t, now, time.Minute).fatal || len(t.LocalSlots()) < len(t.Executors) {
 		w.limit = min(w.limit, brokenWait)
 	}
-	if v.Current().Status == update.Failed && !t.IsDataflow() && d.latestDeath(t, now).why != "" && countCompletions(t, now, v.Current().AcksExpected) == 0 {
-		w.limit = 0 // It has died at its start.
-	}
-	if t.IsDataflow() { // A checkpoint that is taken while windows fire cannot be divided, so the sources pause as they do in a kill.
-		w.limit, w.fixed = min(w.limit, brokenWait), true
-	}
+	return w
+}
+
+// startDrain deactivates the spouts, if that is needed and there is anything to wait for.
+func (d *driver) startDrain(ctx context.Context, t *model.Topology, v *model.Versions, w *drain, needed bool) error {
 	return d.change(t.ID, v, func(t *model.Topology) error {
 		switch {
-		case t.Held, t.IsDataflow() && !v.Next.Converts, t.Base.Status != storm.TopologyStatus_ACTIVE && !cluster.IsDraining(t.Base):
+		case t.Held, !needed, t.Base.Status != storm.TopologyStatus_ACTIVE && !cluster.IsDraining(t.Base):
 			w.limit = 0
 		case !cluster.IsDraining(t.Base):
 			if err := d.Scheduling.WriteBase(ctx, t.ID, cluster.Draining(t.Base)); err != nil {

@@ -18,7 +18,6 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/control/workertoken"
 	"github.com/gust-stream/gust/internal/sys/clock"
@@ -151,26 +150,18 @@ func (d *driver) approach(ctx context.Context, t *model.Topology, v *model.Versi
 		} else if waiting != "" {
 			return waiting, slowPoll, nil
 		}
-		if err := cmp.Or(d.beginDrain(ctx, t, v), d.orderDrain(ctx, t.ID, true)); err != nil {
+		if err = stepsOf(t).beginDrain(ctx, d, t, v); err != nil {
 			d.drain = nil
-			return "", 0, err
 		}
-		if t.MultiSite != nil { // t does not have the order yet.
-			return "", 0, nil
-		}
+		return "", 0, err // The next step reads t again, which the drain has changed.
 	}
 	if waiting, err = d.awaitDrain(ctx, t); waiting != "" || err != nil {
 		return waiting, 4 * quickPoll, err
 	}
-	if t.MultiSite == nil {
-		return "", 0, d.switchOver(ctx, t, v)
-	}
-	if waiting, err = d.awaitBuffers(ctx, t, v); err != nil {
-		return "", 0, d.giveUp(ctx, t, v, err)
-	} else if waiting != "" {
+	if waiting, err = stepsOf(t).switchOver(ctx, d, t, v); waiting != "" {
 		return waiting, slowPoll, nil
 	}
-	return "", 0, d.switchOver(ctx, t, v)
+	return "", 0, err
 }
 
 // giveUp abandons the pending version for a reason, unless that is only the end of this leadership.
@@ -183,7 +174,7 @@ func (d *driver) giveUp(ctx context.Context, t *model.Topology, v *model.Version
 
 // abandon gives up the pending version of a history. It reactivates the topology first, so that a crash cannot leave it deactivated.
 func (c *Controller) abandon(ctx context.Context, id string, v *model.Versions, why string) error {
-	if err := c.orderDrain(ctx, id, false); err != nil {
+	if err := c.resumeMembers(ctx, id); err != nil {
 		return err
 	}
 	return c.change(id, v, func(t *model.Topology) error {
@@ -262,11 +253,9 @@ func (d *driver) plan(ctx context.Context, t *model.Topology, v *model.Versions)
 		if err != nil {
 			return err
 		}
-		var record *model.MultiSite
-		if t.MultiSite != nil {
-			if record, err = d.MultiSite.Plan(v.Next.ID, t.Name(), t.MultiSite.Home, multisite.Placement{}, code, true); err != nil {
-				return err
-			}
+		record, err := stepsOf(t).planSites(d.Controller, t, v.Next.ID, code)
+		if err != nil {
+			return err
 		}
 		d.next = &model.Topology{ID: v.Next.ID, MultiSite: record, Base: &storm.StormBase{
 			Name: t.Name(), NumWorkers: v.Next.Workers, ComponentExecutors: v.Next.Executors, Owner: t.Base.Owner, Principal: t.Base.Principal,
@@ -310,16 +299,16 @@ func preparations(id string, a *storm.Assignment, former []string, previous stri
 	return requests
 }
 
-// switchOver is step 4.
-func (d *driver) switchOver(ctx context.Context, t *model.Topology, v *model.Versions) error {
-	var reason error
-	err := d.changeWithSites(t, v, func(t *model.Topology) (err error) {
+// trySwitch is step 4. complete finishes the next version before it is placed. reason is why that version must be given up.
+func (d *driver) trySwitch(ctx context.Context, t *model.Topology, v *model.Versions, complete func(t, next *model.Topology) error) (reason, err error) {
+	err = d.change(t.ID, v, func(t *model.Topology) (err error) {
 		next, base := *d.next, *d.next.Base
 		next.Base, base.Status, base.LaunchTimeSecs = &base, storm.TopologyStatus_ACTIVE, new(int32(d.Now().Unix()))
-		if v.Next.Inactive || t.Base.Status == storm.TopologyStatus_INACTIVE && !cluster.IsDraining(t.Base) {
+		deactivated := t.Base.Status == storm.TopologyStatus_INACTIVE && !cluster.IsDraining(t.Base)
+		if v.Next.Inactive || deactivated {
 			base.Status = storm.TopologyStatus_INACTIVE
 		}
-		reason = cmp.Or(checkStatus(t), d.allocate(t, &next, v.Next))
+		reason = cmp.Or(checkStatus(t), complete(t, &next))
 		if reason == nil {
 			next.Assignment, reason = d.place(ctx, t, &next)
 		}
@@ -329,7 +318,7 @@ func (d *driver) switchOver(ctx context.Context, t *model.Topology, v *model.Ver
 			return err
 		}
 		if reason != nil {
-			return nil //nolint:nilerr // the version is given up below, outside the lock
+			return nil //nolint:nilerr // the version is given up by endSwitch, outside the lock
 		}
 		next.FullAssignment = next.WithOtherSites(next.Assignment)
 		history, batch := switched(v, t, d.drain), d.Intake.BatchFor(&next)
@@ -345,6 +334,11 @@ func (d *driver) switchOver(ctx context.Context, t *model.Topology, v *model.Ver
 		d.Intake.Created(&next)
 		return nil
 	})
+	return reason, err
+}
+
+// endSwitch acts on the results of trySwitch.
+func (d *driver) endSwitch(ctx context.Context, t *model.Topology, v *model.Versions, reason, err error) error {
 	if _, refused := errors.AsType[*storm.InvalidTopologyException](err); refused || d.lasted("switch", err != nil) > patienceOf(v.Next) {
 		reason = err
 	}
@@ -418,18 +412,9 @@ func (d *driver) awaitStop(ctx context.Context, t *model.Topology, v *model.Vers
 	if len(ending) > 0 {
 		return "waiting for the old workers on " + listOf(ending), nil
 	}
-	var failure string
-	if t.MultiSite != nil && !t.IsDataflow() {
-		waiting, failure = d.awaitMembers(ctx, t)
-		if waiting != "" {
-			return waiting, clock.Wait(ctx, slowPoll)
-		}
-	}
-	if v.Current().Converts && t.Readable() && failure == "" {
-		report := func(progress string) { d.report(t.Name(), t.ID, progress) }
-		if failure, err = d.convert(ctx, t, v.Current(), report); err != nil {
-			return "", err
-		}
+	waiting, failure, err := stepsOf(t).convert(ctx, d, t, v.Current())
+	if waiting != "" || err != nil {
+		return waiting, err
 	}
 	return "", d.change(t.ID, v, func(t *model.Topology) error {
 		if err := d.Scheduling.Vacate(ctx, t, unreachable); err != nil {

@@ -24,7 +24,7 @@ import (
 type trial struct {
 	death   trouble
 	emitted bool
-	// completions is the last result of countCompletions, and completedAt is when that has last grown.
+	// completions is the last count of completed work, and completedAt is when that has last grown.
 	completions int64
 	completedAt time.Time
 }
@@ -50,23 +50,14 @@ func (d *driver) observe(ctx context.Context, t *model.Topology, x *model.Versio
 	e := &evidence{
 		age:           d.Now().Sub(d.began),
 		workers:       d.workerTrouble(t, now, l.window),
-		emitsExpected: x.EmitsExpected && !t.IsDataflow(),
-		acksExpected:  x.AcksExpected && !t.IsDataflow() && t.TaskCount(tuple.AckerComponent) > 0,
+		emitsExpected: x.EmitsExpected,
+		acksExpected:  x.AcksExpected && t.TaskCount(tuple.AckerComponent) > 0,
 		inactive:      t.Base.Status == storm.TopologyStatus_INACTIVE,
 		lastResort:    x.Kind == update.Reverted,
 	}
-	if t.IsDataflow() {
-		e.workers = worse(e.workers, d.dataflowTrouble(now))
-	} else {
-		e.starting, e.unreported = startingComponents(now)
-		if e.work, err = d.workTrouble(ctx, t, now); err != nil {
-			return nil, err
-		}
+	if err := stepsOf(t).observe(ctx, d, t, now, e); err != nil {
+		return nil, err
 	}
-	if t.MultiSite != nil {
-		e.workers = worse(e.workers, d.membersTrouble(ctx, t))
-	}
-	d.remember(t, now, e.acksExpected)
 	e.death = d.trial.death
 	e.emitted = d.trial.emitted
 	e.completed = !d.trial.completedAt.IsZero()
@@ -75,39 +66,18 @@ func (d *driver) observe(ctx context.Context, t *model.Topology, x *model.Versio
 	return e, nil
 }
 
-// remember adds the current reports to the trial.
-func (d *driver) remember(t *model.Topology, now *stats.Topology, acksExpected bool) {
+// remember adds the current reports to the trial. completions is a number that grows while the version completes work.
+func (d *driver) remember(t *model.Topology, now *stats.Topology, completions int64) {
 	if death := d.latestDeath(t, now); death.why != "" {
 		d.trial.death = death
 	}
-	completions := countCompletions(t, now, acksExpected)
 	if completions > d.trial.completions {
 		d.trial.completedAt = d.Now()
 	}
 	d.trial.completions = completions
-	if spoutTotals(t, now, stats.AllTime).Emitted > 0 || completions > 0 && !t.IsDataflow() {
+	if spoutTotals(t, now, stats.AllTime).Emitted > 0 {
 		d.trial.emitted = true
 	}
-}
-
-// countCompletions returns a number that grows while a version completes work. That is the checkpoints of a dataflow, and otherwise the
-// spouts' acks. Where the spouts get none, because they do not track their tuples or run in another site, it is what the bolts execute.
-func countCompletions(t *model.Topology, now *stats.Topology, acksExpected bool) (count int64) {
-	if t.IsDataflow() {
-		for _, r := range now.Dataflow(func(*stats.Worker) bool { return true }).Replicas {
-			if last, found := r.LastCommitted(); found && last.Millis > 0 { // Without a duration, it is the one that was restored.
-				count += last.Number + 1
-			}
-		}
-		return count
-	}
-	if spouts := spoutTotals(t, now, stats.AllTime); acksExpected || spouts.Acked+spouts.Failed > 0 {
-		return spouts.Acked
-	}
-	for _, component := range now.Components(stats.AllTime, false) {
-		count += component.Executed
-	}
-	return count
 }
 
 // latestDeath describes a death of a worker, a child process or a linked component that is still being reported, if there is one.

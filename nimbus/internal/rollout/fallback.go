@@ -84,10 +84,11 @@ func (d *driver) keepReady(ctx context.Context, t *model.Topology, v *model.Vers
 	})
 }
 
-// needsFallback is true if a failure would be rolled back, and the version has Java workers. Go workers start at once.
+// needsFallback is true if a failure would be rolled back, and the version is a topology in one site that has Java workers.
+// Go workers start at once.
 func (d *driver) needsFallback(t *model.Topology, v *model.Versions) bool {
 	onJava := func(id storm.ExecutorID) bool { return !t.OnGo(id) }
-	return t.Readable() && !t.Held && t.MultiSite == nil && !t.IsDataflow() && slices.ContainsFunc(t.Executors, onJava) && d.whyKept(t, v) == ""
+	return t.Readable() && !t.Held && stepsOf(t) == (topologySteps{}) && slices.ContainsFunc(t.Executors, onJava) && d.whyKept(t, v) == ""
 }
 
 // beginFallback stores the blobs aside, because their replication must not delay the verdict.

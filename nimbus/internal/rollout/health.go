@@ -72,11 +72,7 @@ func (d *driver) judge(ctx context.Context, t *model.Topology, v *model.Versions
 // workTrouble looks at the tuples and the errors of this site's components.
 func (d *driver) workTrouble(ctx context.Context, t *model.Topology, now *stats.Topology) (trouble, error) {
 	found, err := d.idleErrors(ctx, t, now)
-	found = worse(found, tupleTrouble(spoutTotals(t, now, stats.AllTime)))
-	if t.MultiSite != nil {
-		found = worse(found, boltTrouble(now.Components(stats.AllTime, false)))
-	}
-	return found, err
+	return worse(found, tupleTrouble(spoutTotals(t, now, stats.AllTime))), err
 }
 
 // workerTrouble looks at the workers and their child processes. A single death counts for the time of window.
@@ -147,34 +143,6 @@ func tupleTrouble(spouts stats.Sum) trouble {
 		return trouble{}
 	}
 	return trouble{why: "more of its tuples fail than complete", fatal: spouts.Acked == 0 && spouts.Failed >= manyFailures}
-}
-
-// boltTrouble looks at the bolts' totals in one site of several. No spout hears of the failure of a tuple that has come from another site.
-func boltTrouble(components map[string]*stats.Component) (found trouble) {
-	for _, id := range slices.Sorted(maps.Keys(components)) {
-		if own := tupleTrouble(components[id].Sum); own.why != "" && !components[id].Spout {
-			found = worse(found, trouble{why: fmt.Sprintf("the bolt %s fails more tuples than it acks", id), fatal: own.fatal})
-		}
-	}
-	return found
-}
-
-// dataflowTrouble looks at the phase of each replica of a dataflow.
-func (d *driver) dataflowTrouble(now *stats.Topology) (found trouble) {
-	if len(now.Workers) == 0 { // A home may have no part of its own.
-		return found
-	}
-	rollbacks := d.rollbacks
-	for _, r := range now.Dataflow(func(*stats.Worker) bool { return true }).Replicas {
-		why := strings.TrimSuffix(fmt.Sprintf("the job is %s: %s", r.Phase, r.Reason), ": ")
-		d.rollbacks = max(d.rollbacks, r.Rollbacks)
-		if r.Phase != monitor.Running && r.Phase != monitor.Ended {
-			found = worse(found, trouble{why: why, fatal: r.Phase == monitor.Halted || r.Rollbacks >= manyRollbacks})
-		} else if r.Rollbacks > rollbacks {
-			found = worse(found, trouble{why: "the job keeps rolling back to its last checkpoint", fatal: r.Rollbacks >= manyRollbacks})
-		}
-	}
-	return found
 }
 
 // settle stores the verdict on the running version.

@@ -19,28 +19,24 @@ import (
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/monitor"
-	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // reportFor is how long a member reports a death or a rollback at least, so that one of the home's site reports has it.
 const reportFor = 2 * sitestore.ReportInterval
 
-// membersTrouble is the home's look at the members.
-func (c *Controller) membersTrouble(ctx context.Context, t *model.Topology) trouble {
+// membersTrouble is the home's look at the members. reachable is false if it cannot hear all of them.
+func (c *Controller) membersTrouble(ctx context.Context, t *model.Topology) (found trouble, reachable bool) {
 	parts, _, err := c.partsOf(ctx, t)
 	if err != nil {
-		return trouble{why: err.Error()}
+		return trouble{why: err.Error()}, false
 	}
-	found := trouble{why: absentAmong(parts)}
+	found = trouble{why: absentAmong(parts)}
 	for _, p := range parts {
 		if p.Trouble.Why != "" {
 			found = worse(found, trouble{why: fmt.Sprintf("in site %s, %s", p.Site, p.Trouble.Why), fatal: p.Trouble.Fatal})
 		}
 	}
-	if t.IsDataflow() {
-		found = worse(found, c.edgeTrouble(ctx, t))
-	}
-	return found
+	return found, true
 }
 
 // needsWatch reports whether t, which may be nil, is a site part that is being converted or judged.
@@ -89,8 +85,11 @@ func (d *driver) reportPart(ctx context.Context, t *model.Topology) error {
 	if t.Readable() {
 		window := d.seconds(t, config.GustUpdateHealthySecs, healthySecs)
 		longest += window + d.seconds(t, config.GustUpdateDeadlineSecs, deadlineSecs)
-		var err error
-		if found, err = d.partTrouble(ctx, t, window); err != nil {
+		now, err := d.Statistics.Local(ctx, t)
+		if err != nil {
+			return err
+		}
+		if found, err = multiSiteStepsOf(t).partTrouble(ctx, d, t, now, window); err != nil {
 			return err
 		}
 	}
@@ -102,26 +101,4 @@ func (d *driver) reportPart(ctx context.Context, t *model.Topology) error {
 		return d.MultiSite.ReportTrouble(ctx, t.ID, next, judged)
 	}
 	return nil
-}
-
-// partTrouble looks at a member's workers once.
-func (d *driver) partTrouble(ctx context.Context, t *model.Topology, window time.Duration) (trouble, error) {
-	now, err := d.Statistics.Local(ctx, t)
-	if err != nil {
-		return trouble{}, err
-	}
-	if t.IsDataflow() {
-		return worse(d.workerTrouble(t, now, max(window, reportFor)), d.dataflowTrouble(now)), nil
-	}
-	found := d.workerTrouble(t, now, max(window, errorMemory))
-	d.remember(t, now, false)
-	if d.trial.death.why != "" && d.trial.completedAt.IsZero() {
-		found = trouble{why: d.trial.death.why, fatal: true}
-	}
-	if starting, _ := startingComponents(now); starting != "" && t.Base.Status == storm.TopologyStatus_ACTIVE {
-		found = worse(found, trouble{why: notStarted + starting})
-	}
-	work, err := d.workTrouble(ctx, t, now)
-	work.fatal = d.lasted("up", found.why == "") >= window && work.fatal
-	return worse(found, work), err
 }

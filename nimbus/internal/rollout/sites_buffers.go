@@ -28,10 +28,6 @@ const buffersWithin = 20 * time.Second
 
 // awaitBuffers returns "" once the switch would lose no tuple between the sites, and an error if the update must be given up.
 func (d *driver) awaitBuffers(ctx context.Context, t *model.Topology, v *model.Versions) (waiting string, _ error) {
-	if t.IsDataflow() { // A member that is unreachable would go on with the old version, whose edges lead nowhere.
-		_, _, err := d.partsOf(ctx, t)
-		return "", err
-	}
 	if t.MultiSite.Order.Active {
 		return "", errors.New("another site has activated it")
 	}

@@ -12,6 +12,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/gust-stream/gust/federation/multisite"
@@ -21,21 +22,30 @@ import (
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
-// checkSiteConversions refuses the version x if a site could not convert its states, and adds the members' conversions to x.Changes.
-func checkSiteConversions(t, next *model.Topology, x *model.Version, parts []multisite.Part) error {
+// changedComponents returns the components of t that the version x renames or gives another number of tasks.
+func changedComponents(t, next *model.Topology, x *model.Version) (changes []rescale.Component) {
 	for _, id := range userComponents(t.Code) {
 		change := rescale.Component{Component: id, Renamed: x.Renamed[id], From: t.TaskCount(id)}
-		name := cmp.Or(change.Renamed, id)
-		change.To = next.TaskCount(name)
-		if !keyedInAnySite(t, id) || change.Renamed == "" && (change.To == 0 || change.To == change.From) {
+		change.To = next.TaskCount(cmp.Or(change.Renamed, id))
+		rescaled := change.To != 0 && change.To != change.From
+		if change.Renamed != "" || rescaled {
+			changes = append(changes, change)
+		}
+	}
+	return changes
+}
+
+// checkSiteConversions refuses the version x if a site could not convert its states, and adds the members' conversions to x.Changes.
+func checkSiteConversions(t, next *model.Topology, x *model.Version, parts []multisite.Part) error {
+	for _, change := range changedComponents(t, next, x) {
+		id := change.Component
+		if !keyedInAnySite(t, id) {
 			continue
 		}
 		site := t.MultiSite.Plan.Placement.OnlySite(id)
 		older := func(p multisite.Part) bool { return p.Site == site && p.Placement != "" && !p.Inherits }
 		switch {
-		case t.IsDataflow():
-			return fmt.Errorf("%s has keyed state, which an update can neither rescale nor rename in a dataflow that spans sites", id)
-		case site == "" || site != next.MultiSite.Plan.Placement.OnlySite(name):
+		case site == "" || site != next.MultiSite.Plan.Placement.OnlySite(cmp.Or(change.Renamed, id)):
 			return fmt.Errorf("%s has keyed state, which an update can rescale or rename only if all its tasks run in one site, "+
 				"and in the same one afterwards", id)
 		case site == t.MultiSite.Here:
@@ -49,9 +59,17 @@ func checkSiteConversions(t, next *model.Topology, x *model.Version, parts []mul
 	return nil
 }
 
-// convertsHere reports whether this site has all states of a component.
-func convertsHere(t *model.Topology, component string) bool {
-	return t.MultiSite == nil || t.MultiSite.Plan.Placement.OnlySite(component) == t.MultiSite.Here
+// conversionInSite is conversionOf for the components whose states are all in this site.
+func conversionInSite(t *model.Topology, x *model.Version) rescale.Options {
+	elsewhere := func(component string) bool { return t.MultiSite.Plan.Placement.OnlySite(component) != t.MultiSite.Here }
+	o := conversionOf(t, x)
+	for component := range o.Target.Tasks {
+		if elsewhere(component) {
+			o.Target.Tasks[component] = 0
+		}
+	}
+	maps.DeleteFunc(o.Target.Renamed, func(_, to string) bool { return elsewhere(to) })
+	return o
 }
 
 // conversionAmong says which member is still converting its states, or why one has failed to. Both are "" when all are done.
@@ -80,7 +98,7 @@ func (d *driver) convertPart(ctx context.Context, t *model.Topology) error {
 	if order.Automatic {
 		x.Kind = update.Reverted
 	}
-	failure, err := d.convert(ctx, t, x, func(string) {})
+	failure, err := d.convert(ctx, t, x, multiSiteStepsOf(t).conversion, func(string) {})
 	if err != nil {
 		return err
 	}

@@ -15,16 +15,74 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/format/statetype"
+	"github.com/gust-stream/gust/internal/rescale"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
+
+type multiSiteDataflowSteps struct{ dataflowSteps }
+
+func (multiSiteDataflowSteps) check(ctx context.Context, c *Controller, p *proposal) error {
+	if historyOf(p.running, p.history).Current().Status == update.Running {
+		if err := c.checkDataflowSites(ctx, p.running, p.next); err != nil {
+			return err
+		}
+	}
+	if err := c.checkContent(ctx, p, discardedOperators); err != nil {
+		return err
+	}
+	// Each stage has keyed state, whether or not its site has reported that yet.
+	if changes := changedComponents(p.running, p.next, p.version); len(changes) > 0 {
+		return fmt.Errorf("%s has keyed state, which an update can neither rescale nor rename in a dataflow that spans sites", changes[0].Component)
+	}
+	_, _, err := c.partsOf(ctx, p.running, p.next.MultiSite.Plan.Placement.Members...)
+	return err
+}
+
+func (multiSiteDataflowSteps) planSites(c *Controller, t *model.Topology, id string, code *model.Code) (*model.MultiSite, error) {
+	return c.planInSites(t, id, code)
+}
+
+// switchOver gives up if a member is unreachable. That would go on with the old version, whose edges lead nowhere.
+func (multiSiteDataflowSteps) switchOver(ctx context.Context, d *driver, t *model.Topology, v *model.Versions) (waiting string, _ error) {
+	if _, _, err := d.partsOf(ctx, t); err != nil {
+		return "", d.giveUp(ctx, t, v, err)
+	}
+	return "", d.switchInSites(ctx, t, v, func(_, _ *model.Topology) {})
+}
+
+func (s multiSiteDataflowSteps) convert(ctx context.Context, d *driver, t *model.Topology, x *model.Version) (waiting, failure string, _ error) {
+	return d.convertIfDue(ctx, t, x, s.conversion)
+}
+
+func (multiSiteDataflowSteps) conversion(c *Controller, t *model.Topology, x *model.Version) rescale.Options {
+	return c.withProgram(conversionInSite(t, x), t, x)
+}
+
+func (s multiSiteDataflowSteps) observe(ctx context.Context, d *driver, t *model.Topology, now *stats.Topology, e *evidence) error {
+	if err := s.dataflowSteps.observe(ctx, d, t, now, e); err != nil {
+		return err
+	}
+	members, reachable := d.membersTrouble(ctx, t)
+	if reachable {
+		members = worse(members, d.edgeTrouble(ctx, t))
+	}
+	e.workers = worse(e.workers, members)
+	return nil
+}
+
+func (multiSiteDataflowSteps) partTrouble(_ context.Context, d *driver, t *model.Topology, now *stats.Topology, window time.Duration) (trouble, error) {
+	return worse(d.workerTrouble(t, now, max(window, reportFor)), d.dataflowTrouble(now)), nil
+}
 
 // checkDataflowSites refuses a version that cannot continue from the states and the backlogs of t. It takes those to have the types of t's
 // build, so t must have been healthy.
