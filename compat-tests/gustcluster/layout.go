@@ -81,7 +81,8 @@ func (s *Site) WriteConfOf(daemon string) error {
 	return nil
 }
 
-// The lines that turn the Java fast path on, which is the default, and off.
+// The lines that turn the Java fast path on, which is the default, and off. A test has StormWorkers only if it compares gust with Storm,
+// or is about Storm's own worker.
 const (
 	FastPath     = "gust.worker.java.fast: true"
 	StormWorkers = "gust.worker.java.fast: false"
@@ -106,10 +107,7 @@ func (s *Site) lines(daemon string) []string {
 		lines = append(lines, "supervisor.slots.ports: "+strings.ReplaceAll(fmt.Sprint(s.SlotPorts(daemon)), " ", ", "),
 			fmt.Sprint("supervisor.thrift.port: ", s.SupervisorPort(daemon)))
 	}
-	if s.stormWorkers && !s.Stock[Nimbus] {
-		lines = append(lines, StormWorkers)
-	}
-	if s.underTest { // by default, a Java bolt polls a thousand times after each tuple before it sleeps
+	if s.underTest { // without the fast path, a Java bolt polls a thousand times after each tuple before it sleeps
 		lines = append(lines, "topology.bolt.wait.progressive.level2.count: 1")
 	}
 	if s.Plain {

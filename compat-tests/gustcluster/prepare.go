@@ -6,7 +6,6 @@ package gustcluster
 
 import (
 	"cmp"
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -37,7 +36,6 @@ func Prepare(tb testing.TB, o Options) *Site {
 	}
 	Need(tb, max(0, cmp.Or(o.JVMs, min(max(2, 1+len(o.Stock)), testbed.JVMBudget))))
 	o.underTest = true
-	o.stormWorkers = o.Binary == "" && os.Getenv("GUST_TEST_FAST_PATH") == ""
 	s, err := New(o)
 	if err != nil {
 		tb.Fatal(err)

@@ -85,9 +85,6 @@ type Options struct {
 
 	// underTest is set by Prepare. The sites of benchmarks keep Storm's defaults.
 	underTest bool
-	// stormWorkers turns the fast path off, because many tests compare the streams of the ackers with Storm's. Prepare sets it for today's
-	// build, unless the variable GUST_TEST_FAST_PATH is set.
-	stormWorkers bool
 }
 
 // Site is a cluster on this machine.

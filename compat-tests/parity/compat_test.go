@@ -102,7 +102,7 @@ func runScenarios(t *testing.T, selected func(scenario string) bool) {
 		stock = start(t, cluster)
 	}
 	if mode != "record" {
-		cluster := gustcluster.NewDev(t)
+		cluster := gustcluster.NewDev(t, gustcluster.StormWorkers)
 		gust = start(t, cluster)
 	}
 	run := func(name string, ask func(context.Context, rig) (record, error)) {

@@ -27,7 +27,7 @@ import (
 // killed, every row must be acked and every word of it counted at least once.
 func TestFaults(t *testing.T) {
 	gustcluster.Need(t, testbed.JVMBudget)
-	cluster := gustcluster.NewDev(t)
+	cluster := gustcluster.NewDev(t, gustcluster.StormWorkers)
 	gust := start(t, cluster)
 	for _, fault := range []struct {
 		name string

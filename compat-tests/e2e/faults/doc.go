@@ -3,7 +3,7 @@
 // Package faults does harm to a running gust and looks at what is left: kill -9
 // of each part and of all, full disks, damaged files, peers that send anything
 // but what they should, and the known faults of stock Storm, which gust must not
-// share. A topology of stock Java workers runs meanwhile, and its tuples are
+// share. A topology of Java workers runs meanwhile, and its tuples are
 // counted.
 //
 // Everything here is test code. daemons_test.go has one process a daemon and one

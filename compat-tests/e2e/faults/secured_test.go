@@ -2,7 +2,7 @@
 
 //go:build live
 
-// This file runs stock Java workers in a cluster that has a ZooKeeper login, and in one whose workers authenticate to each other.
+// This file runs Java workers in a cluster that has a ZooKeeper login, and in one whose workers authenticate to each other.
 
 package faults
 

@@ -2,7 +2,7 @@
 
 //go:build live
 
-// This file runs a stock Java worker and Storm's Nimbus with a secured ZooKeeper.
+// This file runs a Java worker and Storm's Nimbus with a secured ZooKeeper.
 
 package faults
 

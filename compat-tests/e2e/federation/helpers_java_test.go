@@ -2,7 +2,7 @@
 
 //go:build live
 
-// This file has a Python bolt with copies between stock Java workers.
+// This file has a Python bolt with copies between Java workers.
 
 package federation
 

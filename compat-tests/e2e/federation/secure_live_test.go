@@ -2,7 +2,7 @@
 
 //go:build live
 
-// This file runs stock workers and gateways with Netty's authentication and TLS.
+// This file runs Java workers and gateways with Netty's authentication and TLS.
 
 package federation
 

@@ -2,7 +2,7 @@
 
 //go:build live
 
-// This file has a stock Java worker subscribe to another site's stream and publish on its own, while processes die.
+// This file has a Java worker subscribe to another site's stream and publish on its own, while processes die.
 
 package federation
 

@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/thrift/leader"
 )
 
+// The workers are Storm's own, without the fast path.
 func TestWordCountOverThreeSites(t *testing.T) {
 	gustcluster.Need(t, testbed.JVMBudget) // Busy sites beside other clusters would miss each other's heartbeats.
 	all := start(t, `gust.topology.sites: {"*": [eu, us], count: asia}`, "eu", "us", "asia")
@@ -25,7 +26,7 @@ func TestWordCountOverThreeSites(t *testing.T) {
 	t.Log("spouts open and trees complete while the far site has never been there")
 	asia.Daemon(gustcluster.Gateway).Kill()
 	must(t, eu.JavaSubmit(ctx, "org.gust.compat.WordCount", "words", string(out), "compat.rows=1000000", "compat.pause.ms=1", "topology.acker.executors=2",
-		"topology.message.timeout.secs=15"))
+		"topology.message.timeout.secs=15", "gust.worker.java.fast=false"))
 	out.acked(t)
 
 	t.Log("the buffer fills until it holds the spout back")

@@ -22,8 +22,8 @@ import (
 func TestWorkersFollowASupervisorToAnotherAddress(t *testing.T) {
 	for engine, conf := range map[string]map[string]any{
 		"Go":       {},
-		"Java":     {config.GustTopologyWorkerEngine: "java"},
-		"FastPath": {config.GustTopologyWorkerEngine: "java", config.GustWorkerJavaFast: true},
+		"Java":     {config.GustTopologyWorkerEngine: "java", config.GustWorkerJavaFast: false},
+		"FastPath": {config.GustTopologyWorkerEngine: "java"},
 	} {
 		t.Run(engine, func(t *testing.T) {
 			n := newNamed(t)

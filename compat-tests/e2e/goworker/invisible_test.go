@@ -62,6 +62,9 @@ func TestAComponentSeesTheSameOnBothEngines(t *testing.T) {
 		delete(seen.Environment, "GUST_MULTILANG_CHILD")
 		delete(seen.Environment, "GUST_MULTILANG_BATCHES")
 	}
+	// Only a Java worker has the fast path, and the hook with which gust's launcher serves taps.
+	delete(onJava.Conf, "gust.worker.java.fast")
+	delete(onJava.Conf, "topology.auto.task.hooks")
 	if diff := cmp.Diff(onJava, onGo); diff != "" {
 		t.Errorf("(-Java +Go):\n%s", diff)
 	}

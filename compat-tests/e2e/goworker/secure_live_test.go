@@ -2,7 +2,7 @@
 
 //go:build live
 
-// This file runs Go workers with Netty's authentication and TLS, alone and beside a stock Java worker.
+// This file runs Go workers with Netty's authentication and TLS, alone and beside a Java worker.
 
 package goworker
 

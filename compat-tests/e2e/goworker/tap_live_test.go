@@ -63,6 +63,7 @@ func TestTapOnJavaWorkers(t *testing.T) {
 		t.Run(key, func(t *testing.T) {
 			r, _ := newRig(t)
 			conf := map[string]any{config.GustTopologyWorkerEngine: "java", config.TopologyMaxSpoutPending: 20}
+			conf[config.GustWorkerJavaFast] = false
 			if key != "" {
 				conf[key] = true
 			}

@@ -71,7 +71,7 @@ func TestFaultyJarsAreRolledBack(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(r.out, "restarted")); err != nil {
 		t.Errorf("the worker has not restarted: %v", err)
 	}
-	r.expect(true, "but no tuple was seen.", append(submit("idle"), "topology.message.timeout.secs=3", "gust.worker.java.fast=true")...)
+	r.expect(true, "but no tuple was seen.", append(submit("idle"), "topology.message.timeout.secs=3")...)
 }
 
 // expectRefusal runs an update that must change nothing, and returns what it has printed.

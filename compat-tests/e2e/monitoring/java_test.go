@@ -62,7 +62,8 @@ func awaitFlow(t *testing.T, s *gustcluster.Site, name, what string, holds func(
 
 func TestJavaWorkersThatAil(t *testing.T) {
 	ctx := t.Context()
-	s := gustcluster.Prepare(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 3, More: []string{"gust.worker.cds.enabled: false"}})
+	more := []string{gustcluster.StormWorkers, "gust.worker.cds.enabled: false"}
+	s := gustcluster.Prepare(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 3, More: more})
 	must(t, s.Start(ctx), s.JavaSubmit(ctx, "org.gust.compat.Ailing", "ailing", t.TempDir(), "topology.workers=2", "topology.max.spout.pending=500"))
 	id, err := s.TopologyID(ctx, "ailing")
 	must(t, err)

@@ -128,10 +128,12 @@ func missing(have, other map[string]bool, except string) []string {
 func TestReportersOfBothEngines(t *testing.T) {
 	ctx, dir, port := t.Context(), t.TempDir(), testbed.Port(t)
 	graphite := listenAsCarbon(t, port)
-	s := gustcluster.Prepare(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 2, More: []string{"gust.worker.cds.enabled: false", fmt.Sprintf(
-		"storm.metrics.reporters: [{class: org.apache.storm.metrics2.reporters.GraphiteStormReporter, daemons: [nimbus, supervisor, worker], "+
-			"report.period: 1, report.period.units: SECONDS, graphite.host: localhost, graphite.port: %d}]", port,
-	)}})
+	s := gustcluster.Prepare(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 2, More: []string{
+		gustcluster.StormWorkers, "gust.worker.cds.enabled: false", fmt.Sprintf(
+			"storm.metrics.reporters: [{class: org.apache.storm.metrics2.reporters.GraphiteStormReporter, daemons: [nimbus, supervisor, worker], "+
+				"report.period: 1, report.period.units: SECONDS, graphite.host: localhost, graphite.port: %d}]", port,
+		),
+	}})
 	gust, err := testbed.Binary()
 	must(t, err, s.Start(ctx), os.Mkdir(filepath.Join(dir, "resources"), 0o755),
 		os.WriteFile(filepath.Join(dir, "resources", "child.py"), []byte(reportedChild), 0o600),

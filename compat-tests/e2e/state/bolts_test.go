@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file runs stateful bolts in stock workers, ends workers and state server while they work, and looks at what the states have then.
+// This file runs stateful bolts in Storm's own workers, ends workers and state server while they work, and looks at what the states have then.
 
 //testrun:divide
 
@@ -48,7 +48,7 @@ type bolts struct {
 
 // TestBoltsUnderGust has the state server where users have it, and kills that with all of gust but the workers.
 func TestBoltsUnderGust(t *testing.T) {
-	b := startBolts(t)
+	b := startBolts(t, gustcluster.StormWorkers)
 	b.acked(numbers / 6)
 	b.killWorkers()
 	b.acked(numbers * 2 / 6)

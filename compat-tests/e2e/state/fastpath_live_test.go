@@ -18,7 +18,7 @@ import (
 
 func startTrees(t *testing.T, conf ...string) *bolts {
 	t.Helper()
-	b := boltsOn(t, gustcluster.NewDev(t, "gust.worker.cds.enabled: false", gustcluster.FastPath))
+	b := boltsOn(t, gustcluster.NewDev(t, "gust.worker.cds.enabled: false"))
 	b.main = "org.gust.compat.Trees"
 	b.submit(append(conf, "compat.numbers=1000000", "topology.max.spout.pending=100", "topology.message.timeout.secs=3")...)
 	b.acked(500)

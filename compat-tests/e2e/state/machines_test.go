@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
@@ -164,7 +165,24 @@ func TestBoltsLoseMachines(t *testing.T) {
 	m := newMachines(t, "one", "two", "three")
 	m.submit()
 	m.acked(numbers / 6)
+	m.expectFastPath()
 	m.lose(m.busy()[0])
 	m.acked(numbers)
 	m.replaysExplain(m.judge(m.killWorkers))
+}
+
+// expectFastPath checks that each worker has the fast path, as it has for users. One that fails its self-test would go on without it.
+func (m *machines) expectFastPath() {
+	m.t.Helper()
+	logs, err := filepath.Glob(filepath.Join(m.site.LogDir("*"), "workers-artifacts", "*", "*", "worker.log"))
+	if len(logs) == 0 {
+		m.t.Fatalf("no worker has a log: %v", err)
+	}
+	for _, log := range logs {
+		m.await(log+" to say that the fast path is on", func() bool {
+			text, err := os.ReadFile(log)
+			noFault(m.t, err)
+			return strings.Contains(string(text), "The fast path is on")
+		})
+	}
 }

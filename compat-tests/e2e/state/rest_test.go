@@ -2,7 +2,7 @@
 
 //go:build live
 
-// This file asks "gust ui" about stateful bolts in stock workers.
+// This file asks "gust ui" about stateful bolts in Java workers.
 
 package state
 

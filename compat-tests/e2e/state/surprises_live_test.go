@@ -19,7 +19,6 @@ import (
 )
 
 func TestFieldStateExplainsItself(t *testing.T) {
-	t.Setenv("GUST_TEST_FAST_PATH", "1") // The cluster then has the default.
 	b := boltsOn(t, gustcluster.NewDev(t, "gust.worker.cds.enabled: false"))
 	run := func(args ...string) string {
 		cmd := exec.CommandContext(b.ctx, testbed.Gust(t), args...)

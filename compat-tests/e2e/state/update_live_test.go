@@ -49,7 +49,9 @@ func TestAJarIsRescaledAndRenamedWithoutAFailedTuple(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, conf := range map[string][]string{
-		"KeyValueState": {"topology.workers=2"}, "fields": {"topology.workers=1", "compat.fields=true", "gust.worker.java.fast=true"},
+		"KeyValueState":               {"topology.workers=2"},
+		"KeyValueStateOnStormsWorker": {"topology.workers=2", "gust.worker.java.fast=false"},
+		"fields":                      {"topology.workers=1", "compat.fields=true"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newMachinesWith(t, []string{"gust.update.healthy.secs: 1"}, "one", "two")

@@ -2,7 +2,7 @@
 
 //go:build live
 
-// This file has stock Java workers keep states as the user whose certificate Storm's own client showed.
+// This file has Java workers keep states as the user whose certificate Storm's own client showed.
 
 package state
 

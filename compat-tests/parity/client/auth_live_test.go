@@ -124,7 +124,7 @@ func (o operator) logged() string {
 func TestJavaLogsInToGust(t *testing.T) {
 	withEachTransport(t, func(t *testing.T, s secured) {
 		t.Helper()
-		cluster := gustcluster.NewDev(t, s.yaml...)
+		cluster := gustcluster.NewDev(t, append(s.yaml, gustcluster.StormWorkers)...)
 		o := operator{t, cluster}
 		o.must(cluster.Start(t.Context()))
 		jar, err := harness.Jar()

@@ -51,7 +51,7 @@ func TestCommands(t *testing.T) {
 		"Internal error processing updateBlobReplication", `change the replication of blob "one": every Nimbus holds one replica`,
 		"Internal error processing activate", "No transition for event: ACTIVATE, status: KILLED storm-id: python-<id>",
 	).Replace(want)
-	cluster := gustcluster.NewDev(t)
+	cluster := gustcluster.NewDev(t, gustcluster.StormWorkers)
 	if diff := cmp.Diff(want, operate(t, cluster)); diff != "" {
 		t.Errorf("(-stock +gust):\n%s", diff)
 	}

@@ -32,7 +32,7 @@ func TestJar(t *testing.T) {
 	gustcluster.Need(t, 2)
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	cluster := gustcluster.NewDev(t)
+	cluster := gustcluster.NewDev(t, gustcluster.StormWorkers)
 	if err := cluster.Start(ctx); err != nil {
 		t.Fatal(err)
 	}

@@ -35,7 +35,7 @@ func must(t *testing.T, errs ...error) {
 
 func startDev(t *testing.T, conf ...string) *gustcluster.Site {
 	t.Helper()
-	dev := gustcluster.NewDev(t, conf...)
+	dev := gustcluster.NewDev(t, append(conf, gustcluster.StormWorkers)...)
 	must(t, dev.Start(t.Context()))
 	return dev
 }

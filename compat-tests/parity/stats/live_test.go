@@ -30,7 +30,7 @@ func TestRealWorkers(t *testing.T) {
 	ctx, program := t.Context(), filepath.Join(t.TempDir(), "words")
 	binary, err := testbed.Binary()
 	root, err2 := testbed.Root()
-	s := gustcluster.Prepare(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 4})
+	s := gustcluster.Prepare(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 4, More: []string{gustcluster.StormWorkers}})
 	must(t, err, err2)
 	t.Cleanup(func() { must(t, s.Stop()) })
 	run := func(name string, args ...string) {
