@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/tuple"
 )
@@ -98,6 +99,7 @@ func TestTaskIDsIgnored(t *testing.T) {
 
 // Others than storm.py, and those who want it, are answered after each emit.
 func TestTaskIDsAfter(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	if c := split(t, TaskIDsExact, nil, python(t), script(t, "told.py")); c.after != len(c.went) || !slices.Equal(c.went, c.logs) {
 		t.Errorf("%d of %d emits chose by themselves", c.after, len(c.went))

@@ -52,6 +52,7 @@ func TestStdoutFlood(t *testing.T) { //nolint:paralleltest // it measures memory
 
 // TestStrayFlood has 200 MB of output that is no message logged in part.
 func TestStrayFlood(t *testing.T) { //nolint:paralleltest // it measures memory
+	testbed.Long(t)
 	for name, text := range map[string]string{
 		"lines":    "yes 'progress: some of many' | head -c 200000000",
 		"one line": "head -c 200000000 /dev/zero | tr '\\0' x",
@@ -87,6 +88,7 @@ func TestMessageFlood(t *testing.T) { //nolint:paralleltest // it measures memor
 
 // TestHeavyFlood does so with messages of 4 MB, of which one waits in the channel and one behind it.
 func TestHeavyFlood(t *testing.T) { //nolint:paralleltest // it measures memory
+	testbed.Long(t)
 	b, before := flooded(t, Settings{}, `while :; do printf '{"command":"log","msg":"'; head -c 4000000 /dev/zero | tr '\0' x; printf '"}\nend\n'; done`)
 	for b.bolt.child.heavy.Load() < 4_000_000 {
 		b.rest(10 * time.Millisecond)
@@ -100,6 +102,7 @@ func TestHeavyFlood(t *testing.T) { //nolint:paralleltest // it measures memory
 
 // TestLongText has a child log 40 MB in one message.
 func TestLongText(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	const n = 40_000_000
 	for _, command := range []string{"log", "error"} {

@@ -13,6 +13,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -21,6 +22,7 @@ import (
 
 // TestLargePages requests a page of 8,000 components, which exceeds the frame size limits of Storm's clients and of this Nimbus.
 func TestLargePages(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{Conf: config.Conf{config.NimbusThriftMaxBufferSize: int64(8 << 20)}}) // for the submit
 	conn, err := rpc.Dial(t.Context(), site.Addr(), rpc.ClientConfig{CallTimeout: nimbustest.Limit, MaxFrame: 8 << 20})
@@ -59,6 +61,7 @@ func TestLargePages(t *testing.T) {
 // TestLargeAssignments assigns 40,000 executors of two topologies, first to a supervisor with Storm's frame size limit and then to
 // one that advertises a larger limit.
 func TestLargeAssignments(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	const each = 20_000
 	site := nimbustest.Start(t, nimbustest.Options{})

@@ -19,6 +19,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// Workspace is the value of GOWORK, from the root of the checkout, with which the other modules share compiled packages with the main one.
+const Workspace = "scripts/tests.work"
+
 var built = sync.OnceValues(buildBinary) //nolint:gochecknoglobals // one build serves all tests of a process
 
 // Gust returns the path of a gust binary that is built from the working tree.

@@ -142,6 +142,7 @@ func runTier(ctx context.Context, o options, logs string) error {
 		return skip
 	})
 	records.longestFirst(jobs)
+	formBatches(jobs, binaries)
 	var faults error
 	runAll(ctx, jobs, logs, o.jobs, testLimit, func(r result) {
 		report.ended(r)

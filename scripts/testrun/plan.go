@@ -5,10 +5,6 @@
 package main
 
 import (
-	"bytes"
-	"context"
-	"fmt"
-	"io"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -49,12 +45,10 @@ func scriptJobs(t tier) []job {
 		return job{name: name, area: "checks", argv: strings.Fields(line), inputs: inputs}
 	}
 	const python = inputMatch + `^(python|stateapi/python|docs/develop)/|^scripts/python-`
-	unit := []job{
-		script("Java library", "scripts/java-test", inputMatch+`^java/|^scripts/java-test`),
-		script("Python package", "scripts/python-test", python),
-	}
+	const java = inputMatch + `^java/|^scripts/java-test`
+	pythonUnit := script("Python package", "scripts/python-test", python)
 	if t == tierQuick {
-		return unit
+		return []job{script("Java library", "scripts/java-test -DexcludedGroups=long", java), pythonUnit}
 	}
 	browser := script("web page in Chromium", "npm -s --prefix ui/web test", allCode)
 	browser.clusters = true
@@ -71,9 +65,11 @@ func scriptJobs(t tier) []job {
 		browser,
 	}
 	if t == tierRest {
-		return checks
+		return append(checks, script("Java library, long", "scripts/java-test -Dgroups=long", java))
 	}
-	return slices.Concat(checks, unit, []job{
+	return slices.Concat(checks, []job{
+		script("Java library", "scripts/java-test", java),
+		pythonUnit,
 		script("Python package, live", "scripts/python-test -m live", python, allCode),
 		script("Java fast path", "scripts/java-test -Dtest=**/fast/*Test -Dgust.topologies=500 -Dgust.interleavings=2000", inputMatch+"^java/"),
 		script("builds for macOS and ARM", "scripts/cross-build", allCode),
@@ -171,31 +167,4 @@ func (j job) part(name string, flags ...string) job {
 	j.name += " " + name
 	j.argv = slices.Concat(j.argv, flags)
 	return j
-}
-
-// testBinary is built once for all parts of a job.
-type testBinary struct {
-	path string
-	// building is shared by the binaries that compile libraries. Go commands that run side by side would each compile those that are not cached.
-	building *sync.Mutex
-	once     sync.Once
-	out      bytes.Buffer
-	err      error
-}
-
-func (j job) build(ctx context.Context, log io.Writer) (cpu time.Duration, err error) {
-	b := j.binary
-	b.once.Do(func() {
-		b.building.Lock()
-		defer b.building.Unlock()
-		// Debug information takes a third of the linker's time, and stack traces do not need it. GOGC trades memory for speed.
-		cmd := command(ctx, j.dir, append([]string{"go", "test", "-c", "-vet=off", "-ldflags=-w", "-o", b.path}, j.flags...)...)
-		cmd.Stdout, cmd.Stderr = &b.out, &b.out
-		if cmd.Env = append(cmd.Environ(), "GOGC=400"); slices.Contains(j.flags, "-race") {
-			cmd.Env = append(cmd.Env, "CGO_ENABLED=1")
-		}
-		cpu, b.err = runTimed(cmd)
-	})
-	fmt.Fprintf(log, "built with: %s\n%s", strings.Join(j.flags, " "), &b.out)
-	return cpu, b.err
 }

@@ -79,9 +79,14 @@ func (p goPackage) testsOf(t tier) []string {
 }
 
 // slowToCompile reports whether the tests of a package count as long because of their build. They instantiate the generic operators of
-// dataflows with dozens of types, or need a large library that gust itself does not link.
+// dataflows with dozens of types, need a large library that gust itself does not link, or each link most of Nimbus, whose own tests
+// are short.
 func slowToCompile(dir string) bool {
-	return slices.Contains([]string{"dataflow", "dataflow/files/parquet", "dataflow/internal/keyed", "dataflow/internal/sim", "examples/nexmark"}, dir)
+	return slices.ContainsFunc([]string{
+		"dataflow", "dataflow/bridge", "dataflow/dataflowtest", "dataflow/files/...", "dataflow/internal/codec", "dataflow/internal/conformtest",
+		"dataflow/internal/keyed", "dataflow/internal/sim", "dataflow/kafka/...", "dataflow/postgres", "dataflow/redis", "examples/nexmark",
+		"examples/ysb", "federation/gateway", "nimbus/internal/...",
+	}, func(pattern string) bool { return matches(pattern, dir) })
 }
 
 // simulates reports whether a package has tests named TestMany..., which run thousands of schedules on one goroutine each. The race

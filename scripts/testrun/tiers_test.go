@@ -20,7 +20,8 @@ func TestWhichTestsAreQuick(t *testing.T) {
 	}, "\n")
 	for _, c := range []struct{ module, dir, quick, rest string }{
 		{".", "tuple", "TestPlain TestChosen FuzzIt", "TestLong"},
-		{".", "nimbus/internal/taps", "TestPlain TestChosen FuzzIt", "TestPlain TestLong TestChosen FuzzIt"},
+		{".", "supervisor", "TestPlain TestChosen FuzzIt", "TestPlain TestLong TestChosen FuzzIt"},
+		{".", "dataflow/kafka/avro", "", "TestPlain TestLong TestChosen FuzzIt"},
 		{"compat-tests", "compat-tests/e2e", "TestChosen", "TestPlain TestLong FuzzIt"},
 	} {
 		p := goPackage{module: c.module, dir: c.dir, quick: map[string]bool{}}
@@ -95,7 +96,7 @@ func TestTiers(t *testing.T) {
 	expect("make test", quick, "Java library", "Python package", "compat-tests/parity TestCompatBasics",
 		"compat-tests/e2e/state TestBoltsLoseMachines", "compat-tests/e2e/goworker TestUpdatesLoseAndRepeatNothing",
 		"compat-tests/e2e/federation TestStateSlidesAndFailsOver", "compat-tests/e2e/dataflow TestExactAfterAWorkerDiesInACheckpoint")
-	expect("make ci", rest, "lint", "Checkstyle", "Go API of the releases", "web page in Chromium", "compat-tests/takeover/versions TestTakeOver",
+	expect("make ci", rest, "Java library, long", "lint", "Checkstyle", "Go API of the releases", "web page in Chromium", "compat-tests/takeover/versions TestTakeOver",
 		"compat-tests/takeover/upgrade TestRollingUpgrade", "compat-tests/e2e/dataflow/kafka TestExactAfterAWorkerDiesBeforeACommit")
 	expect("make test-all", all, "compat-tests/e2e/faults TestDaemons", "compat-tests/e2e/federation TestWordCountOverThreeSites")
 
@@ -107,7 +108,7 @@ func TestTiers(t *testing.T) {
 		if n > 1 {
 			t.Errorf("make ci runs %s %d times", name, n)
 		}
-		expect("make test-all", all, name)
+		expect("make test-all", all, strings.TrimSuffix(name, ", long")) // It runs all Java tests as one job.
 	}
 	untagged, err := listPackages(t.Context(), nil)
 	must(t, err)

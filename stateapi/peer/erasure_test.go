@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -147,6 +148,7 @@ func TestHostsAreReplacedWhileCommitsGoOn(t *testing.T) {
 
 // TestBatchesBehindPiecesStayFew overwrites a state repeatedly, and restarts all processes in between.
 func TestBatchesBehindPiecesStayFew(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	s, b := filled(t, 4)
 	s.want(2, 3)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -51,6 +52,7 @@ func TestARecoveryReportsItsProgress(t *testing.T) {
 
 // Commits wait for a replica host that has lost its disk, until it has been sent the whole state again.
 func TestRebuildingAnAwaitedReplicaReportsItsProgress(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	s := newSite(t, 1, 2)
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}

@@ -20,6 +20,7 @@ import (
 // TestDamageOnDisk flips a byte of each file in turn. While memory is intact, Verify names the file and repairs it, so a start
 // without memory has everything. Without Verify the start names the file, unless a backup copy replaces it.
 func TestDamageOnDisk(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	for _, what := range []string{manifestFile, manifestBackup, imagesPrefix + "*", "journal-*"} {
 		for _, repaired := range []bool{true, false} {
@@ -91,6 +92,7 @@ func flip(t *testing.T, pattern string) string {
 
 // TestMemoryFull commits more than fits: it is durable, refused until there is room, and then there by itself, also after a start.
 func TestMemoryFull(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	c := folders(t)
 	c.MemoryMax = 3 << 20

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/segment"
 )
@@ -15,6 +16,7 @@ import (
 // TestKeysOfOneShard fills a table as a replica host or a new primary does, with keys whose hashes begin alike; then their values
 // change in length. With one shard the table cannot know why they are alike.
 func TestKeysOfOneShard(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	var keys [][]byte
 	for n := int64(100_000_000); len(keys) < 9000; n++ {

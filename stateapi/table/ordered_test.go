@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/segment"
 )
 
@@ -48,6 +49,7 @@ func twoOrders(tb testing.TB, n int, size func([]byte) int) (counted, iterated [
 }
 
 func TestKeysInHashOrderAreNotCrowded(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	for kind, size := range valueSizes {
 		counted, iterated := twoOrders(t, 100_000, size)

@@ -35,6 +35,7 @@ func glob(t *testing.T, pattern string) []string {
 }
 
 func TestReleasedJavaNames(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	testbed.NeedJava(t)
 	home := testbed.Need(t, testbed.Home)

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,6 +46,7 @@ class ClassFilesTest {
     }
 
     @Test
+    @Tag("long")
     void answersForEveryDamagedFile() throws IOException {
         ClassLoader files = Bolts.compileWithBase(dir, BOLT);
         Path file = dir.resolve("app/B.class");
@@ -70,6 +72,7 @@ class ClassFilesTest {
     }
 
     @Test
+    @Tag("long")
     void givesUpOnCodeThatTakesTooManySteps() throws IOException {
         ClassLoader files = Bolts.compileWithBase(dir, "class B extends Base { void run(Tuple t, String k) { new Tree().grow(); } }"
                 + "class Tree { void grow() { " + "new Tree().grow();".repeat(200) + " } }");

@@ -15,11 +15,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.apache.storm.executor.Executor;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the fast path with Storm's worker. The property {@code gust.topologies} says on how many topologies. */
 class GeneratedTopologiesTest {
     @Test
+    @Tag("long")
     void tasksReceiveTheSameAndSpoutsHearTheSame() throws Exception {
         Set<String> seen = new HashSet<>();
         for (int seed = Integer.getInteger("gust.seed", 0); seed < Integer.getInteger("gust.topologies", 40); seed++) {

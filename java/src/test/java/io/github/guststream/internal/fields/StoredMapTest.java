@@ -35,6 +35,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class StoredMapTest {
@@ -98,6 +99,7 @@ class StoredMapTest {
     }
 
     @Test
+    @Tag("long")
     void generatedProgramsGiveTheResultsOfAHashMap() {
         for (int keys : new int[] {5, 40, 400}) {
             Random random = new Random(keys);

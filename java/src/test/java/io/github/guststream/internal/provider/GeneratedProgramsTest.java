@@ -31,6 +31,7 @@ import org.apache.storm.generated.GlobalStreamId;
 import org.apache.storm.state.InMemoryKeyValueState;
 import org.apache.storm.state.KeyValueState;
 import org.apache.storm.tuple.Values;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the same random programs on Storm's default state and on gust's. */
@@ -177,6 +178,7 @@ class GeneratedProgramsTest {
     }
 
     @Test
+    @Tag("long")
     void programsSeeTheSame() {
         for (int seed = 0; seed < 100; seed++) {
             compare(seed, Long.MAX_VALUE);
@@ -184,6 +186,7 @@ class GeneratedProgramsTest {
     }
 
     @Test
+    @Tag("long")
     void programsSeeTheSameWhileValuesAreReleased() {
         for (int seed = 0; seed < Integer.getInteger("seeds", 2); seed++) {
             compare(seed, 5000);
