@@ -16,6 +16,7 @@ import "embed"
 //go:embed dataflow/files/*[^t].go dataflow/files/list.go dataflow/files/text.go
 //go:embed dataflow/files/parquet/*[^t].go dataflow/files/parquet/format.go dataflow/files/parquet/layout.go dataflow/files/parquet/variant.go
 //go:embed dataflow/internal/ambient/*[^t].go dataflow/internal/ambient/ambient.go
+//go:embed dataflow/internal/catalog/*[^t].go
 //go:embed dataflow/internal/codec/*[^t].go dataflow/internal/codec/convert.go dataflow/internal/codec/list.go
 //go:embed dataflow/internal/crossing/*[^t].go dataflow/internal/crossing/format.go dataflow/internal/crossing/restart.go
 //go:embed dataflow/internal/each/*[^t].go dataflow/internal/each/select.go
@@ -58,6 +59,7 @@ import "embed"
 //go:embed internal/disk/regularfile/*[^t].go
 //go:embed internal/disk/wal/*[^t].go
 //go:embed internal/format/edgeproto/*[^t].go internal/format/edgeproto/request.go
+//go:embed internal/format/errcode/*[^t].go internal/format/errcode/text.go
 //go:embed internal/format/fieldstate/*[^t].go
 //go:embed internal/format/javacompat/*[^t].go
 //go:embed internal/format/javahash/*[^t].go

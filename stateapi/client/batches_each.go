@@ -78,3 +78,14 @@ func (s *BatchState) visitServed(cursor uint64, visit func(key, value []byte) er
 	}
 	return next, nil
 }
+
+// KeysFrom visits the keys of one segment, and returns the cursor for the next call, which is 0 at first and at the end. Commits may
+// come between the calls, which visit at least the keys that exist throughout. ok is false while the table cannot be read directly.
+func (s *BatchState) KeysFrom(cursor uint64, visit func(key []byte)) (next uint64, ok bool) {
+	page, next, ok := s.copyPage(cursor)
+	damage := page.Each(func(key, _ []byte, _ bool) bool {
+		visit(key)
+		return true
+	})
+	return next, ok && damage == nil
+}

@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/dataflow/internal/catalog"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/recovery"
 	"github.com/gust-stream/gust/stateapi"
@@ -26,8 +27,9 @@ type instance struct {
 	log      *zap.Logger
 	cancel   context.CancelFunc
 	operator graph.Operator
-	task     *task         // changes under the lock, while no method of the operator runs
-	txid     recovery.TxID // the checkpoint at which it has been kept
+	task     *task            // changes under the lock, while no method of the operator runs
+	txid     recovery.TxID    // the checkpoint at which it has been kept
+	catalog  *catalog.Catalog // nil unless the operator has opened with List
 	report   graph.Report
 	woken    atomic.Bool // Wake has been called, and the step has not been planned yet
 }

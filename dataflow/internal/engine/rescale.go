@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gust-stream/gust/dataflow/internal/catalog"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/recovery"
 )
@@ -109,6 +110,7 @@ func (r *rescaler) Route(task int, key, value []byte, emit graph.Emit) (err erro
 	switch {
 	case r.operator == nil:
 		emit(task, key, value)
+	case catalog.Owns(key): // it describes an old task
 	case len(key) > 0 && key[0] != 0:
 		if r.convert != nil {
 			if converted, err := r.convert(key, value); err != nil {

@@ -196,7 +196,13 @@ func (t *task) snapshot() error {
 		return err
 	}
 	u.mute = false
-	t.changes.Put([]byte(keyTxID), txid.At(u.barrier).Append(nil))
+	encoded := txid.At(u.barrier).Append(nil)
+	if c := t.instance.catalog; c != nil {
+		if err := c.Follow(&t.changes, t.stamp(encoded)); err != nil {
+			return err
+		}
+	}
+	t.changes.Put([]byte(keyTxID), encoded)
 	if u.barrier == txid.Checkpoint()+1 {
 		t.changes.Put([]byte(keyBuild), t.instance.engine.build.Append(nil))
 		if retired := t.attempt.decision.Retired; len(retired) > 0 {

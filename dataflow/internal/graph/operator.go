@@ -147,6 +147,17 @@ type State interface {
 	Each(visit func(key, value []byte) error) error
 }
 
+// CatalogedState is a State from which an operator can open in a time that does not grow with its number of keys.
+type CatalogedState interface {
+	State
+	// List replaces Each in Operator.Open. It visits the entries whose keys listed accepts, with the length of each value and at least its
+	// first 20 bytes. From then on, each checkpoint stores that list. If the last one has not, List visits all entries, and sets scanned.
+	List(listed func(key []byte) bool, visit func(key, head []byte, size int) error) (scanned bool, err error)
+	// KeysFrom visits some keys, and returns the cursor for the next call, which is 0 at first and at the end. The calls visit at least
+	// the keys that exist throughout. ok is false if the call would have to wait, and should be repeated later.
+	KeysFrom(cursor uint64, visit func(key []byte)) (next uint64, ok bool)
+}
+
 // Report is an operator's statistics. The counters start at 0 when the operator is created.
 type Report struct {
 	// In counts the records that the stage has read or received, and Out those that it has sent on or written.

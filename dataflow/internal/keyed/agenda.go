@@ -152,9 +152,13 @@ func (a *agenda[K]) decode(r *run[K], src []byte) error {
 	return atEnd(a.stage.keys.DecodeAll(src, r.keys))
 }
 
-func (a *agenda[K]) restore(id uint64, value []byte) error {
+func (a *agenda[K]) restore(id uint64, e storedEntry) error {
 	r := &run[K]{id: id}
 	if id == 0 {
+		value, err := e.value(a.context)
+		if err != nil {
+			return err
+		}
 		if err := a.decode(r, value); err != nil {
 			return err
 		}
@@ -164,7 +168,7 @@ func (a *agenda[K]) restore(id uint64, value []byte) error {
 		return nil
 	}
 	var first [1]int64
-	_, rest, err := cutCount(value)
+	_, rest, err := e.count()
 	if err == nil {
 		_, err = decodeTimes(rest, first[:])
 	}

@@ -58,6 +58,9 @@ type cache[K comparable, S any] struct {
 	// that can be any key.
 	absent     filter
 	unfiltered bool
+	// refilling is set while absent lacks the restored keys whose hashes in the store are from refillAt on.
+	refilling bool
+	refillAt  uint64
 	// bytes is the size of all entries, dirty that of the current generation, and sealed that of the one that is being committed.
 	bytes, dirty, sealed int64
 	// loaded counts the bytes of the entries that were read from the store.
@@ -107,7 +110,7 @@ func (c *cache[K, S]) get(key K, order uint32) (*entry[K, S], error) {
 	c.table.values[at.index()] = index
 	c.entries = append(c.entries, entry[K, S]{key: key, index: index, order: order, reminded: never(), empty: true})
 	e := &c.entries[index]
-	if c.unfiltered || c.absent.mayHave(order) {
+	if c.unfiltered || c.refilling || c.absent.mayHave(order) {
 		if err := c.load(e); err != nil {
 			return nil, err
 		}
@@ -127,6 +130,27 @@ func (c *cache[K, S]) restoreKey(encoded []byte) {
 	// A key that encodes itself may come back with other fields, and so with another order.
 	if c.unfiltered = c.unfiltered || c.stage.keys.Custom || atEnd(c.stage.keys.Decode(encoded, &c.key)) != nil; !c.unfiltered {
 		c.markAbsent(c.stage.order(c.stage.hash(c.key)))
+	}
+}
+
+// refill adds a few more of the store's keys to the filter, after an open that has not scanned them. A key that is stored meanwhile is in
+// the cache, and joins the filter when it is evicted.
+func (c *cache[K, S]) refill() {
+	if !c.refilling || c.unfiltered {
+		return
+	}
+	state, cataloged := c.context.State().(graph.CatalogedState)
+	if !cataloged {
+		return
+	}
+	next, ok := state.KeysFrom(c.refillAt, func(key []byte) {
+		if len(key) > 0 && key[0] == keyPrefix {
+			c.restoreKey(key[1:])
+		}
+	})
+	if ok {
+		c.refillAt = next
+		c.refilling = next != 0
 	}
 }
 

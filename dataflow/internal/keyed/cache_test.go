@@ -33,6 +33,9 @@ func TestOnlyEvictedAndRestoredKeysAreReadFromTheStore(t *testing.T) {
 		t.Errorf("%d evicted keys caused %d reads", keys, reads)
 	}
 	d.restart()
+	for range 4 { // each step puts a page of the store's keys into the filter
+		d.step()
+	}
 	if reads := round("newer", 1); reads > keys/20 {
 		t.Errorf("after a restart, %d new keys caused %d reads", keys, reads)
 	}

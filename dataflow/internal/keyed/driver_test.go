@@ -67,6 +67,27 @@ func (s *store) Each(visit func(key, value []byte) error) error {
 	return nil
 }
 
+// catalogedStore shows an operator only what a catalog has, and the other keys in four pages.
+type catalogedStore struct{ *store }
+
+func (s catalogedStore) List(listed func([]byte) bool, visit func(key, head []byte, size int) error) (bool, error) {
+	return false, s.Each(func(key, value []byte) error {
+		if !listed(key) {
+			return nil
+		}
+		return visit(key, value[:min(len(value), 20)], len(value))
+	})
+}
+
+func (s catalogedStore) KeysFrom(cursor uint64, visit func([]byte)) (uint64, bool) {
+	for key := range s.entries {
+		if uint64(key[len(key)-1])%4 == cursor {
+			visit([]byte(key))
+		}
+	}
+	return (cursor + 1) % 4, true
+}
+
 // driver connects one sender for each input to one operator, whose results are texts.
 type driver struct {
 	t         failer
@@ -85,7 +106,8 @@ type driver struct {
 	status   graph.Status
 	results  []string
 	// sent counts the rows of all batches.
-	sent int
+	sent     int
+	restarts int
 }
 
 func newDriver(t failer, plan Plan[string], inputs ...Input[record]) *driver {
@@ -95,12 +117,19 @@ func newDriver(t failer, plan Plan[string], inputs ...Input[record]) *driver {
 	return d
 }
 
-func (d *driver) Task() graph.Task   { return graph.Task{Tasks: 1} }
-func (d *driver) State() graph.State { return &d.store }
-func (d *driver) Memory() int64      { return d.memory }
-func (d *driver) Now() time.Time     { return time.UnixMilli(d.now) }
-func (d *driver) Wake()              {}
-func (d *driver) Log() *zap.Logger   { return zap.NewNop() }
+func (d *driver) Task() graph.Task { return graph.Task{Tasks: 1} }
+func (d *driver) Memory() int64    { return d.memory }
+func (d *driver) Now() time.Time   { return time.UnixMilli(d.now) }
+func (d *driver) Wake()            {}
+func (d *driver) Log() *zap.Logger { return zap.NewNop() }
+
+// State has a catalog after every second restart.
+func (d *driver) State() graph.State {
+	if d.restarts > 0 && d.restarts%2 == 0 {
+		return catalogedStore{&d.store}
+	}
+	return &d.store
+}
 
 func (d *driver) Send(edge, _ int, b graph.Batch) {
 	if d.sent += b.Len(); d.wire {
@@ -124,6 +153,7 @@ func (d *driver) must(err error) {
 
 // restart drops everything that is not committed.
 func (d *driver) restart() {
+	d.restarts++
 	d.store.pending, d.finished, d.status, d.senders = nil, nil, graph.Status{}, nil
 	d.operator = d.create(d, func(values []string, times []int64) error {
 		for i, t := range times {

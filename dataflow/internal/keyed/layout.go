@@ -23,6 +23,8 @@ package keyed
 //	'k' key               the list of the times of the key's reminders on both clocks, and its state
 //	'r' clock id          reminders, sorted by time: their number as a uvarint, the list of their times, and their keys. clock is 0 for event
 //	                      time and 1 for processing time, and id has 8 big-endian bytes. The entry with the id 0 is the only one that changes.
+//
+// The engine keeps a catalog of all entries but those with 'k', from which an operator opens (package catalog).
 
 import (
 	"encoding/binary"
@@ -59,6 +61,49 @@ func restore(c graph.Context, visit func(key, value []byte) error) error {
 			return nil
 		}
 		if err := visit(key, value); err != nil {
+			return fmt.Errorf("restore the state entry %.32x: %w", key, err)
+		}
+		return nil
+	})
+}
+
+// isListed reports whether an operator needs an entry in order to open. That is any but the states of single keys.
+func isListed(key []byte) bool { return len(key) > 0 && key[0] != enginePrefix && key[0] != keyPrefix }
+
+// storedEntry is an entry of which perhaps only the beginning has been read.
+type storedEntry struct {
+	key, head []byte
+	size      int
+}
+
+// value reads the rest, if there is any.
+func (e storedEntry) value(c graph.Context) ([]byte, error) {
+	if len(e.head) == e.size {
+		return e.head, nil
+	}
+	return mustGet(c, nil, e.key)
+}
+
+// count is cutCount for the head.
+func (e storedEntry) count() (count int, rest []byte, err error) {
+	v, n := binary.Uvarint(e.head)
+	if n <= 0 || v > uint64(e.size-n)+1 {
+		return 0, nil, errMalformed
+	}
+	return int(v), e.head[n:], nil
+}
+
+// restoreListed visits the listed entries. If scanned is set, it has had to visit the others too.
+func restoreListed(c graph.Context, visit func(storedEntry) error) (scanned bool, _ error) {
+	state, ok := c.State().(graph.CatalogedState)
+	if !ok {
+		return true, restore(c, func(key, value []byte) error { return visit(storedEntry{key, value, len(value)}) })
+	}
+	return state.List(isListed, func(key, head []byte, size int) error {
+		if len(key) == 0 {
+			return nil
+		}
+		if err := visit(storedEntry{key, head, size}); err != nil {
 			return fmt.Errorf("restore the state entry %.32x: %w", key, err)
 		}
 		return nil

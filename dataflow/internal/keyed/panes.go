@@ -248,8 +248,9 @@ func (s *panes[K, A]) read(into *table[K, A], p *pane[K, A], pageFrom uint64, se
 }
 
 // restoreSegment notes a segment of the store in byStart, with a page of its own.
-func restoreSegment[K comparable, A any](byStart map[int64]*pane[K, A], key, value []byte) error {
-	keys, _, err := cutCount(value)
+func restoreSegment[K comparable, A any](byStart map[int64]*pane[K, A], e storedEntry) error {
+	key := e.key
+	keys, _, err := e.count()
 	if err != nil || len(key) != len(segmentKey{}) {
 		return errMalformed
 	}
@@ -262,7 +263,7 @@ func restoreSegment[K comparable, A any](byStart map[int64]*pane[K, A], key, val
 		p = newPane[K, A](start)
 		byStart[start] = p
 	}
-	p.pages = append(p.pages, page{from: uint64(from), segments: []segment{{id: id, keys: keys, bytes: len(value)}}})
+	p.pages = append(p.pages, page{from: uint64(from), segments: []segment{{id: id, keys: keys, bytes: e.size}}})
 	p.lastID = max(p.lastID, id)
 	return nil
 }

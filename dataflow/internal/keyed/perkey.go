@@ -176,6 +176,7 @@ func (o *perKey[K, S]) Step(finished progress.Ranges) (status graph.Status, err 
 		}
 	}
 	o.trim()
+	o.refill()
 	next := o.agendas[processingClock].next()
 	if frontier := o.rules.frontier(o.input, o.agendas[eventClock].next()); o.input != progress.End || next == progress.End {
 		o.output = max(o.output, frontier)
@@ -189,22 +190,33 @@ func (o *perKey[K, S]) Step(finished progress.Ranges) (status graph.Status, err 
 }
 
 func (o *perKey[K, S]) Open(context.Context) error {
-	return restore(o.context, func(key, value []byte) error {
-		switch {
+	scanned, err := restoreListed(o.context, func(e storedEntry) error {
+		switch key := e.key; {
 		case key[0] == keyPrefix:
 			o.restoreKey(key[1:])
 			return nil
 		case key[0] == runPrefix && len(key) == 10 && int(key[1]) < len(o.agendas):
-			return o.agendas[key[1]].restore(binary.BigEndian.Uint64(key[2:]), value)
+			return o.agendas[key[1]].restore(binary.BigEndian.Uint64(key[2:]), e)
 		case key[0] == frontiersPrefix:
-			err := atEnd(decodeTimes(value, o.stored[:]))
-			if !o.untimed {
-				o.input, o.output = o.stored[0], o.stored[1]
-			}
-			return err
+			return o.restoreFrontiers(e)
 		}
 		return errMalformed
 	})
+	o.refilling = !scanned
+	return err
+}
+
+func (o *perKey[K, S]) restoreFrontiers(e storedEntry) error {
+	value, err := e.value(o.context)
+	if err != nil {
+		return err
+	}
+	err = atEnd(decodeTimes(value, o.stored[:]))
+	if !o.untimed {
+		o.input = o.stored[0]
+		o.output = o.stored[1]
+	}
+	return err
 }
 
 func (o *perKey[K, S]) Snapshot(_ int64, changes *stateapi.Batch) error {

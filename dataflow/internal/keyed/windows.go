@@ -285,12 +285,16 @@ func (w *windows[K, A, O]) restoreProgress(src []byte) (err error) {
 
 func (w *windows[K, A, O]) Open(context.Context) error {
 	byStart := map[int64]*pane[K, A]{}
-	err := restore(w.context, func(key, value []byte) error {
-		switch key[0] {
+	_, err := restoreListed(w.context, func(e storedEntry) error {
+		switch e.key[0] {
 		case windowsPrefix:
+			value, err := e.value(w.context)
+			if err != nil {
+				return err
+			}
 			return w.restoreProgress(value)
 		case segmentPrefix:
-			return restoreSegment(byStart, key, value)
+			return restoreSegment(byStart, e)
 		}
 		return errMalformed
 	})
