@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/internal/control/workertoken"
 	"github.com/gust-stream/gust/internal/runtimes/pluginhost"
 	"github.com/gust-stream/gust/localstate"
+	"github.com/gust-stream/gust/nimbus/internal/election"
 	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/rates"
 	"github.com/gust-stream/gust/nimbus/scheduler"
@@ -52,6 +53,9 @@ type Config struct {
 	Version string
 	// GustVersion is the version of this program.
 	GustVersion string
+	// AwaitSessions makes a standby wait until the ZooKeeper session of a leader on a lost machine has expired. It is for an operator who
+	// has chosen that timeout.
+	AwaitSessions bool
 	// NoJava is true if this machine cannot start Java workers. It is assumed of supervisors too, until one registers.
 	NoJava    bool
 	Scheduler scheduler.Kind
@@ -191,4 +195,12 @@ func checkSchedulerConf(conf config.Conf) error {
 	}
 	_, err := scheduler.PoolsFrom(conf)
 	return err
+}
+
+// lostAfter returns election.Deps.LostAfter.
+func (c *Config) lostAfter() time.Duration {
+	if c.AwaitSessions {
+		return 0
+	}
+	return election.DefaultLostAfter
 }

@@ -98,6 +98,7 @@ func (n *Nimbus) connectParts() {
 	n.election.Deps = election.Deps{
 		Model: n.model, Store: versioned, Blobs: n.blobsync, Events: n.events, Scheduling: n.scheduling, Log: n.log, Self: self,
 		Summary: n.ownEntry, TakeOver: n.takeOver, ProbeTLS: n.cfg.tlsOnly(),
+		LostAfter: n.cfg.lostAfter(),
 	}
 	n.detector.Deps = failure.Deps{
 		Model: n.model, Events: n.events, Leader: n.election, Replication: n.replication, Scheduling: n.scheduling, Log: n.log,

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -194,4 +195,48 @@ func TestTheLeaderIsLostWithAWorkersHost(t *testing.T) {
 	p.goesOn()
 	t.Logf("two commits have followed after %v", time.Since(lost))
 	p.keptEverything()
+}
+
+// With the default timeouts, a lost machine is noticed long before the sessions of its daemons expire.
+func TestALostLeaderIsReplacedWhileItsSessionLasts(t *testing.T) {
+	p, began := newParted(t), time.Now()
+	p.await("the cluster to be older than the grace after its start", func() bool { return time.Since(began) > 35*time.Second })
+	roles := p.roles()
+	primary, err := p.site.SupervisorID(roles["primary"][0])
+	check(t, err)
+	p.network.Unplug(roles["leader"][0])
+	p.network.Unplug(roles["primary"][0])
+	lost := time.Now()
+	p.await("the verdict on the lost machine", func() bool { return len(p.eventsOf(cluster.SupervisorLost)) > 0 })
+	if info, err := p.state.Supervisor(t.Context(), primary); err != nil || info == nil {
+		t.Errorf("the verdict has waited %v, until the supervisor's session had expired: %v", time.Since(lost), err)
+	}
+	t.Logf("the verdict came after %v", time.Since(lost))
+	p.goesOn()
+	t.Logf("two commits have followed after %v", time.Since(lost))
+	p.keptEverything()
+}
+
+// A process that gets no processor for seconds at a time is what an overloaded machine looks like from outside.
+func TestStarvedDaemonsKeepTheirLeader(t *testing.T) {
+	p := newParted(t)
+	roles := p.roles()
+	for _, daemon := range []string{roles["leader"][0], gustcluster.ZooKeeper, roles["standby"][0]} {
+		pid := p.site.Daemon(daemon).PID()
+		check(t, syscall.Kill(pid, syscall.SIGSTOP))
+		stopped := time.Now()
+		p.await("longer than a lost machine is waited for", func() bool { return time.Since(stopped) > 9*time.Second })
+		check(t, syscall.Kill(pid, syscall.SIGCONT))
+		p.goesOn()
+	}
+	if changes := p.eventsOf(cluster.NewLeader); len(changes) > 0 || p.roles()["leader"][0] != roles["leader"][0] {
+		t.Errorf("the leader has changed: %+v", changes)
+	}
+}
+
+func (p *parted) eventsOf(kind cluster.EventKind) []cluster.Event {
+	p.t.Helper()
+	events, err := p.state.Events(p.t.Context())
+	check(p.t, err)
+	return slices.DeleteFunc(events, func(e cluster.Event) bool { return e.Kind != kind })
 }

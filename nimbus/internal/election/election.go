@@ -98,6 +98,7 @@ func (el *Elector) resign() bool {
 // enter registers this Nimbus and puts it at the end of the election.
 func (el *Elector) enter(ctx context.Context) error {
 	el.mine, el.failingSince = candidacy{}, time.Time{}
+	el.watch(ctx, nil) // After a cut between two Nimbuses, the one that was evicted must not evict the other in turn.
 	epoch := el.Store.Epoch()
 	if epoch == 0 {
 		return apierr.ErrNoSession

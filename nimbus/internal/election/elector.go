@@ -34,6 +34,8 @@ type Deps struct {
 	TakeOver func(ctx context.Context, entry string) error
 	// ProbeTLS makes the Elector watch the TLS ports of other Nimbuses, because their other ports are closed.
 	ProbeTLS bool
+	// LostAfter is how long the machine of another Nimbus may not answer before that is evicted. With 0, its session has to expire.
+	LostAfter time.Duration
 }
 
 // Store is the part of the cluster state that this package uses. It must be fenced.

@@ -23,8 +23,6 @@ import (
 )
 
 const (
-	// probeTimeout bounds one attempt to connect.
-	probeTimeout = 5 * time.Second
 	// firstProbePause is the pause after a connection has ended. It doubles, up to retryPause, while attempts fail or end at once.
 	firstProbePause = 10 * time.Millisecond
 )
@@ -55,13 +53,21 @@ func (el *Elector) watch(ctx context.Context, others []cluster.Candidate) {
 }
 
 // probe holds an idle connection to a candidate, which ends when that process does, and evicts the candidate if the next is refused.
+// It also evicts a candidate whose machine has stopped answering (silence.go).
 //
-// A refusal counts only from the very IP address that has accepted a connection since the candidate entered the election. A firewall
+// Either counts only for the very IP address that has accepted a connection since both Nimbuses entered the election. A firewall
 // that rejects connections, or a name that leads to the wrong machine, would otherwise make two healthy Nimbuses evict each other forever.
 func (el *Elector) probe(ctx context.Context, c cluster.Candidate) {
 	addr, reached := el.probedAddr(c), false
+	var answered time.Time
 	for tries := 0; ; tries++ {
-		conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", addr)
+		if reached && el.isLost(ctx, addr, answered) {
+			el.Log.Warn("the machine of another nimbus does not answer; removing it from the election", zap.String("nimbus", c.Addr()))
+			if el.evictSoon(ctx, c) {
+				return
+			}
+		}
+		conn, err := dial(ctx, addr, confirmTimeout)
 		switch {
 		case ctx.Err() != nil && err != nil:
 			return
@@ -70,10 +76,14 @@ func (el *Elector) probe(ctx context.Context, c cluster.Candidate) {
 				el.Log.Info("watching the port of another nimbus", zap.String("nimbus", c.Addr()))
 			}
 			addr, reached = conn.RemoteAddr().String(), true
-			if awaitEnd(ctx, conn) > retryPause {
+			began := time.Now()
+			end := awaitEnd(ctx, conn)
+			answered = lastAnswer(end, time.Now())
+			if time.Since(began) > retryPause {
 				tries = 0
 			}
 		case reached && errors.Is(err, syscall.ECONNREFUSED):
+			answered = time.Now()
 			el.Log.Warn("another nimbus refuses connections; removing it from the election", zap.String("nimbus", c.Addr()))
 			if err := el.Store.Evict(ctx, c); err == nil || ctx.Err() != nil {
 				return
@@ -98,11 +108,17 @@ func (el *Elector) probedAddr(c cluster.Candidate) string {
 	return c.Addr()
 }
 
-// awaitEnd waits until the other side closes a connection or ctx ends, and returns how long that took.
-func awaitEnd(ctx context.Context, conn net.Conn) time.Duration {
-	began := time.Now()
+// evictSoon reports whether it has evicted a candidate before the evidence against it has become old.
+func (el *Elector) evictSoon(ctx context.Context, c cluster.Candidate) bool {
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	return el.Store.Evict(ctx, c) == nil
+}
+
+// awaitEnd waits until a connection or ctx ends, and returns the connection's error.
+func awaitEnd(ctx context.Context, conn net.Conn) error {
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	_, _ = conn.Read(make([]byte, 1)) // Nimbus sends nothing unasked, so any result is the end
+	_, err := conn.Read(make([]byte, 1)) // Nimbus sends nothing unasked, so any result is the end
 	_ = conn.Close()
-	return time.Since(began)
+	return err
 }

@@ -53,6 +53,8 @@ type heartbeats struct {
 	rosters map[string][]rosterWorker
 	// reached holds when a witness last reached each supervisor.
 	reached map[string]time.Time
+	// missed holds when a witness last answered that it cannot reach each supervisor.
+	missed map[string]time.Time
 	// started is the time of the takeover, from which the start-up grace is measured.
 	started time.Time
 	// stoodBy is for how long this Nimbus had been connected to ZooKeeper at the takeover.
@@ -70,6 +72,7 @@ func newHeartbeats(now time.Time) *heartbeats {
 		hostFloors:  map[string]floor{},
 		supervisors: map[string]time.Time{},
 		reached:     map[string]time.Time{},
+		missed:      map[string]time.Time{},
 		started:     now,
 		since:       now,
 	}
@@ -86,6 +89,7 @@ func (l *heartbeats) Reset(now time.Time, stoodBy time.Duration) {
 	clear(l.supervisors)
 	clear(l.rosters)
 	clear(l.reached)
+	clear(l.missed)
 	l.started, l.since, l.stoodBy = now, now, stoodBy
 }
 
@@ -262,6 +266,20 @@ func (l *heartbeats) reachedByPeer(node string, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.reached[node] = now
+}
+
+// missedByPeer records that a witness cannot reach a supervisor.
+func (l *heartbeats) missedByPeer(node string, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.missed[node] = now
+}
+
+// wasMissed implements silences.
+func (l *heartbeats) wasMissed(node string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.missed[node].After(model.Later(l.reached[node], l.since))
 }
 
 // leading implements silences.

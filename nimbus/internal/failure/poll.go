@@ -5,6 +5,7 @@
 package failure
 
 import (
+	"maps"
 	"time"
 
 	"go.uber.org/zap"
@@ -35,9 +36,25 @@ func (fd *Detector) Poll() (j model.Verdict, ok bool) {
 	}
 	fd.checkOverload(now)
 	j = fd.Verdict(now)
-	fd.suspect(j.Suspects)
+	fd.suspect(fd.withUnreported(j.Suspects, now))
 	fd.checkIsolation(now)
 	return j, true
+}
+
+// withUnreported adds the registered supervisors that have not reported since the takeover. One without executors may still host
+// replicas, for which commits wait.
+func (fd *Detector) withUnreported(suspects map[string]bool, now time.Time) map[string]bool {
+	if fd.leading(now) > fd.cfg.TaskTimeout { // The session of a lost one has ended by now.
+		return suspects
+	}
+	all := maps.Clone(suspects)
+	for node := range fd.Model.Supervisors() {
+		silence, reported := fd.SupervisorSilence(node, now)
+		if !reported && min(silence, fd.PeerSilence(node, now)) >= fd.Timeout()-probeAhead(fd.Timeout()) {
+			all[node] = true
+		}
+	}
+	return all
 }
 
 // Verdict decides which supervisors and executors have failed at the given time.
@@ -70,9 +87,17 @@ func (fd *Detector) AcceptsWork(node string, now time.Time) bool {
 }
 
 // Overdue reports whether a supervisor is silent although it has no claim to the grace after a takeover: it has reported since, or
-// has had the time to register and has not done so.
+// it has had the time to start and is unregistered or missed by a witness.
 func (fd *Detector) Overdue(node string, registered bool, now time.Time) bool {
 	silence, reported := fd.SupervisorSilence(node, now)
-	return silence >= fd.Timeout() && fd.PeerSilence(node, now) >= fd.Timeout() &&
-		(reported || !registered && fd.connected(now) >= fd.cfg.TaskTimeout)
+	if min(silence, fd.PeerSilence(node, now)) < fd.Timeout() {
+		return false
+	}
+	if reported {
+		return true
+	}
+	if fd.connected(now) < fd.cfg.TaskTimeout {
+		return false
+	}
+	return !registered || fd.wasMissed(node)
 }

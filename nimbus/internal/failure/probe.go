@@ -11,6 +11,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"time"
 
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
@@ -54,12 +55,10 @@ func (fd *Detector) Run(ctx context.Context) error {
 	}
 }
 
-// probe connects to the workers of the suspects and asks witnesses about them, and records every sign of life. It ends before the
-// suspects' detection timeout does.
+// probe connects to the workers of the suspects and asks witnesses about them, and records every sign of life. Those come before the
+// suspects' detection timeout ends. For a suspect that has never reported, it also waits for the answer that a witness cannot reach it.
 func (fd *Detector) probe(ctx context.Context, suspects map[string]bool) {
 	limit := probeAhead(fd.cfg.Detection) * 3 / 4
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
 	var group errgroup.Group
 	group.SetLimit(probers)
 	for _, w := range workersOn(fd.Model.All(), suspects) {
@@ -81,9 +80,13 @@ func (fd *Detector) probe(ctx context.Context, suspects map[string]bool) {
 		}
 		for node := range suspects {
 			group.Go(func() error {
+				ctx, cancel := context.WithTimeout(ctx, fd.witnessLimit(node, limit))
+				defer cancel()
 				lives, err := witness.AskWith(ctx, fd.cfg.Supervisors.Config(rpc.ClientConfig{}), addr, node)
 				if lives {
 					fd.reachedByPeer(node, fd.Now())
+				} else if err == nil {
+					fd.missedByPeer(node, fd.Now())
 				}
 				fd.Log.Debug("asked a witness about a suspect supervisor",
 					zap.String("node", node), zap.String("asked", w), zap.Bool("lives", lives), zap.Error(err))
@@ -92,6 +95,17 @@ func (fd *Detector) probe(ctx context.Context, suspects map[string]bool) {
 		}
 	}
 	_ = group.Wait() // no goroutine of it returns an error
+}
+
+// missLimit exceeds the second for which a witness tries to reach a supervisor.
+const missLimit = 1500 * time.Millisecond
+
+// witnessLimit returns how long the answer of a witness about a suspect is of use.
+func (fd *Detector) witnessLimit(node string, usual time.Duration) time.Duration {
+	if _, reported := fd.SupervisorSilence(node, fd.Now()); !reported {
+		return missLimit
+	}
+	return usual
 }
 
 // workersOn lists the workers that assignments put on the given supervisors.

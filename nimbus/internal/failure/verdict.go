@@ -37,6 +37,8 @@ type silences interface {
 	supervisorsHeardWithin(limit time.Duration, now time.Time) map[string]bool
 	// PeerSilence is the time since a witness last reached the supervisor.
 	PeerSilence(node string, now time.Time) time.Duration
+	// wasMissed reports whether the last answer of a witness was that it cannot reach the supervisor.
+	wasMissed(node string) bool
 	// leading is the time since this Nimbus began to lead.
 	leading(now time.Time) time.Duration
 	// connected is the time for which ZooKeeper is known to have been up, so that supervisors could register. It includes this
@@ -48,16 +50,18 @@ type silences interface {
 //
 // A supervisor is lost if, for the detection timeout, it has sent no heartbeat, no witness has reached it, and none of its workers
 // has shown a sign of life. The workers of a supervisor that died alone therefore keep their slots.
-// After a takeover, nothing is declared dead before it has had time to report; see pastStartupGrace.
+// After a takeover, nothing is declared dead before it has had time to report, or a witness has missed it; see pastStartupGrace.
 func detect(topologies []*model.Topology, present func(node string) bool, h silences, l timeouts, now time.Time) model.Verdict {
 	j := model.Verdict{Lost: map[string]bool{}, Suspects: map[string]bool{}, Dead: map[string]map[storm.ExecutorID]bool{}}
 	for node, silence := range nodeSilence(topologies, h, l.detection-probeAhead(l.detection), now) {
 		own, reported := h.SupervisorSilence(node, now)
-		if !reported && (present(node) || h.connected(now) < l.task) {
+		if !reported && h.connected(now) < l.task { // After a restart of the cluster, it may still be starting.
 			continue
 		}
+		// A registered supervisor may only be slow to find the new leader, but then a witness reaches it.
+		hasGrace := !reported && present(node) && !h.wasMissed(node)
 		switch quiet := min(own, silence, h.PeerSilence(node, now)); {
-		case quiet >= l.detection:
+		case quiet >= l.detection && !hasGrace:
 			j.Lost[node] = true
 		case quiet >= l.detection-probeAhead(l.detection):
 			j.Suspects[node] = true

@@ -37,7 +37,7 @@ type story struct {
 	absent                            bool
 	workerTimeout                     int64
 	mute                              int // placements without a heartbeat before this one
-	peer                              float64
+	peer, missed                      float64
 	stoodBy                           time.Duration
 }
 
@@ -51,6 +51,9 @@ func (s story) verdict() model.Verdict {
 	}
 	if s.peer > 0 {
 		l.reachedByPeer("sup-1", ago(s.peer))
+	}
+	if s.missed > 0 {
+		l.missedByPeer("sup-1", ago(s.missed))
 	}
 	if s.worker >= 0 {
 		l.workerBeat(&storm.SupervisorWorkerHeartbeat{StormID: "wc-1-1", TimeSecs: 7, Executors: []*storm.ExecutorInfo{{TaskStart: 1, TaskEnd: 1}}}, ago(s.worker))
@@ -91,14 +94,19 @@ func TestVerdict(t *testing.T) {
 		"SupervisorDiedAlone":      {story: story{leads: 1000, placed: 900, worker: 1, supervisor: 50, absent: true}},
 		"EntryGone":                {story: story{leads: 1000, placed: 900, worker: 6, supervisor: 6, absent: true}, lost: true, dead: true},
 		"NobodySpokeYet":           {story: story{leads: 10, placed: 900, worker: -1, supervisor: -1}},
-		"RegisteredButMute":        {story: story{leads: 599, placed: 900, worker: -1, supervisor: -1}},
-		"RegisteredButMuteForLong": {story: story{leads: 600, placed: 900, worker: -1, supervisor: -1}, dead: true},
+		"RegisteredButMute":        {story: story{leads: 599, placed: 900, worker: -1, supervisor: -1}, suspect: true},
+		"RegisteredButMuteForLong": {story: story{leads: 600, placed: 900, worker: -1, supervisor: -1}, suspect: true, dead: true},
 		"AbsentAfterStart":         {story: story{leads: 29, placed: 900, worker: -1, supervisor: -1, absent: true}},
 		"AbsentForLongAfterStart":  {story: story{leads: 31, placed: 900, worker: -1, supervisor: -1, absent: true}, lost: true, dead: true},
 		"LostWithTheLeader":        {story: story{leads: 5, stoodBy: time.Hour, placed: 900, worker: -1, supervisor: -1, absent: true}, lost: true, dead: true},
 		"AbsentJustAfterFailover":  {story: story{leads: 4.5, stoodBy: time.Hour, placed: 900, worker: -1, supervisor: -1, absent: true}, suspect: true},
 		"DiedAloneWithTheLeader":   {story: story{leads: 9, stoodBy: time.Hour, placed: 900, worker: 1, supervisor: -1, absent: true}},
-		"RegisteredAfterFailover":  {story: story{leads: 9, stoodBy: time.Hour, placed: 900, worker: -1, supervisor: -1}},
+		"RegisteredAfterFailover":  {story: story{leads: 9, stoodBy: time.Hour, placed: 900, worker: -1, supervisor: -1}, suspect: true},
+		"MissedAfterFailover":      {story: story{leads: 5, stoodBy: time.Hour, placed: 900, worker: -1, supervisor: -1, missed: 0.1}, lost: true, dead: true},
+		"MissedAfterStart":         {story: story{leads: 20, placed: 900, worker: -1, supervisor: -1, missed: 1}},
+		"MissedTooEarly":           {story: story{leads: 4.5, stoodBy: time.Hour, placed: 900, worker: -1, supervisor: -1, missed: 0.1}, suspect: true},
+		"MissedWithItsWorkerAlive": {story: story{leads: 9, stoodBy: time.Hour, placed: 900, worker: 1, supervisor: -1, missed: 1}},
+		"MissedThenReached":        {story: story{leads: 20, stoodBy: time.Hour, placed: 900, worker: -1, supervisor: -1, missed: 9, peer: 6}, suspect: true},
 		"ReportedWithoutItsWorker": {story: story{leads: 10, placed: 900, worker: -1, supervisor: 1}},
 		"ReportedWithoutForLong":   {story: story{leads: 31, placed: 900, worker: -1, supervisor: 1}, dead: true},
 	} {

@@ -8,6 +8,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -60,6 +61,7 @@ func buildNimbus(conf config.Conf, sources config.Sources, bind string, deps nim
 	if err := cluster.ConfigFrom(conf).CheckACLs(); err != nil {
 		return nil, err
 	}
+	cfg.AwaitSessions = !slices.Contains([]string{"", "defaults"}, sources.Of[config.StormZookeeperSessionTimeout])
 	cfg.NoJava = lacksJava(sources)
 	cfg.ConfDir, cfg.GustVersion = sources.ConfDir, command.ThisBuild().Version
 	deps.Blobs = blobstore.New(filepath.Join(config.BlobRoot(conf, sources.StormHome), "blobs"), deps.Log)
