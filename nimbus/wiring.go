@@ -157,7 +157,7 @@ func (n *Nimbus) connectParts() {
 	}
 	n.autoscaling.Deps = autoscaling.Deps{
 		Model: n.model, Store: n.cluster, Events: n.events, Health: n.health, Leader: n.election, Rollout: n.rollout, Log: n.log, Now: n.now,
-		Conf: n.cfg.Conf, Find: n.named, Caller: intake{n}.Caller, Rebalance: n.Rebalance,
+		Conf: n.cfg.Conf, Find: n.named, Caller: intake{n}.Caller, Rebalance: n.Rebalance, Replication: n.replication,
 	}
 	n.credentials.Deps = credentials.Deps{
 		Model: n.model, Store: n.cluster, Leader: n.election, Plugins: n.plugins, MultiSite: n.multisite, Log: n.log, Now: n.now,

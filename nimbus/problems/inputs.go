@@ -209,6 +209,8 @@ type State struct {
 	// Waiting counts the tasks that wait for the supervisors in Missing, and Recovering those whose state is being fetched.
 	Waiting, Recovering int
 	Missing             []string
+	// InUse counts those of Recovering that already run, and read the keys that have not arrived from replica hosts.
+	InUse int
 	// Progress says how far the recoveries have come, if that is known.
 	Progress string
 	// Stalled lists the supervisors on which the recoveries have not advanced for a while.

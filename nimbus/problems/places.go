@@ -350,6 +350,14 @@ func (l check) recovery(t *Topology, s State) {
 		p.Why = strings.Join(s.Stalled, ", ") + " fetches nothing; progress: " + cmp.Or(s.Progress, "none")
 		p.Advice = "that supervisor's log names the cause; check its disk, its shared memory and its connections to other supervisors, " +
 			"or stop it, and the state is recovered elsewhere"
+	case s.InUse > 0 && s.InUse == s.Recovering:
+		p.Severity = monitor.Warning
+		p.What = fmt.Sprintf("the keyed state of %s of %s is in use while it loads", count(s.InUse, "task"), s.Component)
+		p.Why = "its tasks have changed machines, and are slower until all keys have arrived from its replicas"
+		p.Advice = "wait; until the load ends, the replica hosts have the only complete copies, so do not stop them"
+		if s.Progress != "" {
+			p.Why += ": " + s.Progress
+		}
 	case s.Recovering > 0:
 		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %s is being recovered", count(s.Recovering, "task"), s.Component)
 		p.Why, p.Advice = "its tasks have changed machines, and fetch it from its replicas", "wait; gust state ls shows where it is"

@@ -63,7 +63,7 @@ func (c *conn) hello(deadline time.Time) error {
 	c.begin(wire.Hello)
 	c.u32(wire.Magic)
 	c.out = binary.LittleEndian.AppendUint16(c.out, wire.Version)
-	c.out = append(c.out, wire.WantsProgress)
+	c.out = append(c.out, wire.WantsProgress|wire.ReadsWhileLoading)
 	answer, err := c.roundTrip()
 	if err != nil {
 		return err

@@ -178,7 +178,7 @@ func (s *session) connect(ctx context.Context) error {
 	}
 	s.drop()
 	s.conn, s.id, s.opened = c, o.Session, o
-	if s.cfg.Remote {
+	if s.cfg.Remote || o.ArenaPath == "" { // A state that is being loaded has no table yet.
 		return nil
 	}
 	s.table, err = mapTable(&o)

@@ -246,6 +246,9 @@ func (k *ReplicaHost) writeBase(t *table.Table) (name string, size int64, err er
 	for there, hash := false, uint64(0); err == nil; hash = image.Next {
 		image, there, err = t.Image(image.Bytes[:0], hash)
 		if there && err == nil {
+			_, err = table.CheckImage(image.Bytes) // A primary that loads the file verifies only the checksums.
+		}
+		if there && err == nil {
 			size += writeImage(out, image.Bytes)
 		}
 		if err == nil && size-synced >= syncBytes {
@@ -310,7 +313,11 @@ func shardRange(shard, shards int) (prefix uint64, depth uint8) {
 // installShard copies a shard's keys from an image into a table.
 func installShard(t *table.Table, shard int, image []byte) error {
 	prefix, depth := shardRange(shard, t.Shards())
-	return t.InstallIn(image, prefix, depth)
+	valid, err := table.ValidateOwn(image) // writeBase validates the result
+	if err != nil {
+		return err
+	}
+	return t.InstallValid(valid, prefix, depth)
 }
 
 // applyPart applies one shard's part of a batch to a table.

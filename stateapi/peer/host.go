@@ -49,6 +49,8 @@ type ReplicaHost struct {
 	log   *zap.Logger
 	dirty chan struct{} // signals Run that there may be something to compact or remove
 
+	finder table.Finder
+
 	crowded chan struct{} // see Crowded
 	local   *Peers        // this machine as a primary, or nil; see FeedFrom
 	deleted atomic.Bool   // replicas were deleted, so a checkpoint can free their part of the journal

@@ -72,10 +72,14 @@ func TestHostsWithInvalidInput(t *testing.T) {
 	for _, shard := range []int{1, -1, 8} {
 		answer := head{Last: true, Items: []item{{Shard: shard, Verdict: replica.Taken, Replica: replica.Replica{Complete: true}}}}
 		group.Go(func() error { return scripted(listener, []head{answer}) })
-		l, r := linkTo(listener.Addr().String()), &recovery{task: &task{def: task1()}, found: make([]replica.Replica, 8)}
-		if err := r.stream(t.Context(), l, replica.Stripe{}, []int{0}); !errors.Is(err, stateapi.ErrCorrupt) {
+		l := linkTo(listener.Addr().String())
+		asked := head{Kind: kindFetch, Task: task1(), Items: []item{{Shard: 0}}}
+		x, err := l.begin(t.Context(), asked)
+		noError(t, err)
+		if _, err := (&recovery{}).readAnswer(t.Context(), x, asked, nil); !errors.Is(err, stateapi.ErrCorrupt) {
 			t.Errorf("shard %d for shard 0: %v", shard, err)
 		}
+		x.end()
 		l.close()
 	}
 	noError(t, errors.Join(group.Wait(), listener.Close()))

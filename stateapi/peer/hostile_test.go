@@ -186,17 +186,21 @@ func TestPeersWithNonsense(t *testing.T) {
 	l := &link{key: siteKey, addr: func(context.Context) (string, error) { return addr, nil }, hello: head{Kind: kindHello, From: "bad", Generation: 1}}
 	defer l.close()
 	for name, h := range map[string]head{
-		"Unknown":      {Kind: "format", Task: task1()},
-		"OfTheHost":    {Kind: kindForget, Task: task1(), Items: []item{{Shard: 1}}},
-		"File":         {Kind: kindCompact, Task: task1(), Base: "../../etc/passwd", Items: []item{{Shard: 1}}},
-		"ManyShards":   {Kind: kindSync, Task: huge, Items: []item{{Shard: 1}}},
-		"OddShards":    {Kind: kindSync, Task: odd, Items: []item{{Shard: 1}}},
-		"Outside":      {Kind: kindFetch, Task: outside, Items: []item{{Shard: -1}}},
-		"Twice":        {Kind: kindFetch, Task: outside, Items: []item{{Shard: 1}, {Shard: 1}}},
-		"StoredRecord": {Kind: kindRecord, Task: task1(), SetRecord: &replica.SetRecord{Def: task1()}},
-		"OthersRecord": {Kind: kindSync, Task: task1(), SetRecord: &replica.SetRecord{Def: odd, Config: replica.Config{Epoch: 1, Owner: "bad"}}},
-		"Removal":      {Kind: kindSync, Task: task1(), SetRecord: &replica.SetRecord{Def: task1(), Discarded: []replica.History{{Unlabelled: 1000}}}},
-		"Sizes":        {Kind: kindAppend, Task: task1(), Items: []item{{Shard: 1, Size: 1 << 30}}},
+		"Unknown":          {Kind: "format", Task: task1()},
+		"OfTheHost":        {Kind: kindForget, Task: task1(), Items: []item{{Shard: 1}}},
+		"File":             {Kind: kindCompact, Task: task1(), Base: "../../etc/passwd", Items: []item{{Shard: 1}}},
+		"ManyShards":       {Kind: kindSync, Task: huge, Items: []item{{Shard: 1}}},
+		"OddShards":        {Kind: kindSync, Task: odd, Items: []item{{Shard: 1}}},
+		"Outside":          {Kind: kindFetch, Task: outside, Items: []item{{Shard: -1}}},
+		"Twice":            {Kind: kindFetch, Task: outside, Items: []item{{Shard: 1}, {Shard: 1}}},
+		"StoredRecord":     {Kind: kindRecord, Task: task1(), SetRecord: &replica.SetRecord{Def: task1()}},
+		"OthersRecord":     {Kind: kindSync, Task: task1(), SetRecord: &replica.SetRecord{Def: odd, Config: replica.Config{Epoch: 1, Owner: "bad"}}},
+		"Removal":          {Kind: kindSync, Task: task1(), SetRecord: &replica.SetRecord{Def: task1(), Discarded: []replica.History{{Unlabelled: 1000}}}},
+		"LookUpOutside":    {Kind: kindLookUp, Task: outside, Items: []item{{Shard: 8}}},
+		"LookUpOfNothing":  {Kind: kindLookUp, Task: task1()},
+		"LoadOfTwo":        {Kind: kindLoad, Task: task1(), Items: []item{{Shard: 1}, {Shard: 2}}},
+		"UndecidedOutside": {Kind: kindUndecided, Task: outside, Items: []item{{Shard: -1}}},
+		"Sizes":            {Kind: kindAppend, Task: task1(), Items: []item{{Shard: 1, Size: 1 << 30}}},
 	} {
 		if answer, err := l.call(t.Context(), h); !errors.Is(err, errRefused) {
 			t.Errorf("%s is answered %+v, %v", name, answer, err)

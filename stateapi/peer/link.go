@@ -131,13 +131,18 @@ func (x *exchange) end() {
 
 // call sends a request of one frame and waits for its answer of one frame.
 func (l *link) call(ctx context.Context, h head, body ...[]byte) (head, error) {
+	answer, _, err := l.exchange(ctx, h, body...)
+	return answer, err
+}
+
+// exchange is call for an answer that has a body.
+func (l *link) exchange(ctx context.Context, h head, body ...[]byte) (head, []byte, error) {
 	x, err := l.begin(ctx, h, body...)
 	if err != nil {
-		return head{}, err
+		return head{}, nil, err
 	}
 	defer x.end()
-	answer, _, err := x.next(ctx)
-	return answer, err
+	return x.next(ctx)
 }
 
 // connect dials the peer if there is no connection yet. The caller holds writing.

@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -44,6 +45,7 @@ type site struct {
 	notifications []replica.SetRecord // the records that a machine finds when it starts
 	retain        time.Duration       // Config.Retain of machines that start
 	tls           *peer.TLS           // of machines that start
+	loads         gate                // holds the transfers of shards back
 	answerDelay   time.Duration       // of machines that start
 
 	mu        sync.Mutex
@@ -83,6 +85,7 @@ type machine struct {
 	store  *shard.Store
 	host   *peer.ReplicaHost
 	peers  *peer.Peers
+	sent   atomic.Int64 // the bytes that the replica host has sent
 	stop   func()
 }
 
@@ -118,6 +121,8 @@ func (s *site) start(id replica.Peer) {
 	if s.answerDelay > 0 {
 		l = slowListener{l, s.answerDelay}
 	}
+	gated := newGatedListener(l, &s.loads, &m.sent)
+	l = gated
 	key := []byte("the key of this site")
 	m.host.TLS = s.tls
 	m.peers = peer.New(peer.Config{
@@ -140,6 +145,7 @@ func (s *site) start(id replica.Peer) {
 	m.stop = func() {
 		once.Do(func() {
 			cancel()
+			close(gated.stopped)
 			err := group.Wait()
 			stopStore() // last, as in server.Machine, because replication reads from the store
 			if err = errors.Join(err, <-stored); err != nil && !errors.Is(err, context.Canceled) {

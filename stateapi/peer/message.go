@@ -35,6 +35,11 @@ const (
 	kindFetch   = "fetch"   // seal replicas and send them: their metadata, frames of each shard, a last frame
 	kindCheck   = "check"   // like kindSurvey, but verify the replicas first; a damaged one is not Complete
 
+	// These read sealed replicas for a primary that uses a state while it loads it.
+	kindUndecided = "undecided" // send the undecided parts: a frame for each, and a last frame
+	kindLoad      = "load"      // send one replica without those: its frames, and a last frame with the verdict
+	kindLookUp    = "lookup"    // read keys of one replica
+
 	// These concern erasure-coded snapshots.
 	kindStage   = "stage"   // store a piece: frames of its bytes, then a last frame that describes it
 	kindAnchor  = "anchor"  // make a staged piece the replica's snapshot
@@ -65,6 +70,8 @@ type head struct {
 
 	SetRecord *replica.SetRecord `json:"word,omitempty"` // record, and requests that begin an epoch: the sender's replica-set record
 
+	Loads bool `json:"loads,omitempty"` // in the answer to a survey: the host knows the requests of a load
+
 	From       replica.Peer `json:"from,omitempty"`       // hello
 	Generation int64        `json:"generation,omitempty"` // hello
 
@@ -84,9 +91,10 @@ type item struct {
 	Position replica.Position `json:"position,omitzero"`  // sync, install
 	Size     int              `json:"size,omitempty"`     // the size of the shard's part in the body
 	What     string           `json:"what,omitempty"`     // fetch: what the body is
+	Level    replica.Level    `json:"level,omitzero"`     // load, lookup: what the replica must have
 	Verdict  replica.Verdict  `json:"verdict,omitempty"`  // in answers
 	Replica  replica.Replica  `json:"copy,omitzero"`      // fetch, survey: the replica's metadata
-	Bytes    int64            `json:"bytes,omitempty"`    // the size of the base file or piece
+	Bytes    int64            `json:"bytes,omitempty"`    // the size of the base file or piece; in answers, of the replica
 	Parts    int              `json:"parts,omitempty"`    // compact, spill: how many parts of the tail it covers
 
 	// Stripe is the stripe that a request concerns. In kindFetch it is the one that the new primary has already decoded, and in answers the

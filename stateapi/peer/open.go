@@ -176,7 +176,7 @@ func (t *task) ready(ctx context.Context) error {
 			err := t.awaitReplicas(ctx)
 			t.mu.Unlock()
 			return err
-		case t.config.Epoch != 0 && t.config.Owner == t.peers.Self && t.config.Epoch == t.adopted:
+		case t.config.Epoch != 0 && t.config.Owner == t.peers.Self && t.config.Epoch == t.adopted && !t.isLoading():
 			t.mu.Unlock()
 			return nil // it can be read, but Begin accepts no change yet
 		case t.config.Epoch != 0 && t.config.Owner != t.peers.Self && !t.config.Heir.Is(t.peers.Self):

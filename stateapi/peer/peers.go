@@ -69,7 +69,8 @@ type Peers struct {
 	rounds chan struct{} // a semaphore with one entry for each round in progress
 	host   *ReplicaHost  // stores the records that this machine acts on; see ReplicaHost.FeedFrom
 
-	queueMemory int // how many bytes of changes one transfer queues in memory
+	serveAfter  time.Duration // how long a load may take before its state is used
+	queueMemory int           // how many bytes of changes one transfer queues in memory
 
 	buffers sync.Pool // the buffers into which links read chunks
 
@@ -90,6 +91,7 @@ func New(c Config, log *zap.Logger) *Peers {
 	p := &Peers{Config: c, log: log.Named("peers"), remotes: map[replica.Peer]*remote{}, tasks: map[stateapi.Name]*task{}}
 	p.auditWake, p.pendingAudits = make(chan struct{}, 1), map[stateapi.Name]bool{}
 	p.queueMemory = defaultQueueMemory
+	p.serveAfter = serveAfter
 	p.rounds = make(chan struct{}, roundsAtOnce)
 	if c.CopyBytes > 0 {
 		p.limit = rate.NewLimiter(rate.Limit(c.CopyBytes), max(c.CopyBytes/10, chunk))

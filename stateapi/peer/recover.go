@@ -2,6 +2,9 @@
 
 // This file recovers a state on a new primary, from the replicas that the record lists as sources.
 //
+// Most states are used while their keys arrive (recover_load.go). The others are fetched whole: those with an erasure code, with a source
+// of an older release, or with too little room here.
+//
 //  1. The new primary fetches one replica of each shard, from all hosts in parallel. A host seals the replica with the new epoch before it
 //     sends it. The old primary needs an answer from every replica, so it can no longer acknowledge a change that the fetched data lacks.
 //  2. replica.Resolve keeps or drops the change that was in progress, in all shards alike. The state is now in memory, and clients may read
@@ -17,7 +20,6 @@ package peer
 
 import (
 	"context"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -44,6 +46,9 @@ type recovery struct {
 	found     []replica.Replica   // the metadata of each shard; Complete once the shard has arrived
 	undecided map[string][][]byte // the undecided parts, by item.What and then by shard
 	bytes     int64
+
+	servesLoads map[replica.Peer]bool // from the hosts' answers to a survey
+	sizes       map[replicaID]int64   // of the replicas, likewise
 }
 
 // failures counts the attempts of one epoch that have fetched data in vain.
@@ -87,12 +92,11 @@ func (t *task) recover(ctx context.Context, c replica.Config) error {
 	if t.failures.epoch != c.Epoch {
 		t.failures = failures{epoch: c.Epoch}
 	}
-	return t.adopt(ctx, c)
+	return t.adopt(ctx, c, !local.Damaged) // A load would replace the damaged files before it is known to succeed.
 }
 
-// adopt fetches the state into memory.
-func (t *task) adopt(ctx context.Context, c replica.Config) error {
-	began := time.Now()
+// adopt brings the state into memory. If mayLoad is set and the sources allow it, it returns before all keys have arrived.
+func (t *task) adopt(ctx context.Context, c replica.Config, mayLoad bool) error {
 	store, err := t.peers.Store.BeginAdoption(t.def)
 	if err != nil {
 		return err
@@ -101,34 +105,85 @@ func (t *task) adopt(ctx context.Context, c replica.Config) error {
 	if t.failures.count >= hopefulAttempts {
 		store.Work().Doubt()
 	}
+	r := t.newRecovery(c, store)
+	t.mu.Lock()
+	mayLoad = mayLoad && !t.loadFailed
+	t.mu.Unlock()
+	var l *loading
+	if mayLoad && c.Need == 0 {
+		l, err = r.planLoad(ctx, c)
+	}
+	switch {
+	case err != nil:
+	case l != nil:
+		err = l.begin(ctx)
+	default:
+		err = r.fetchWhole(ctx, c)
+	}
+	if err == nil || errors.Is(err, stateapi.ErrNoRoom) {
+		return err
+	}
+	t.mu.Lock()
+	t.loadFailed = t.loadFailed || l != nil
+	t.mu.Unlock()
+	if r.fetchedBytes() > 0 {
+		t.failures.count++
+	}
+	if c.Former != "" && !errors.Is(err, errNewer) { // a source may be at fault
+		r.checkForDamage()
+	}
+	return err
+}
+
+func (t *task) newRecovery(c replica.Config, store *shard.Adopting) *recovery {
 	shards := int(t.def.Shards)
-	r := &recovery{task: t, epoch: c.Epoch, store: store, sources: make([][]replica.Peer, shards), found: make([]replica.Replica, shards)}
-	r.undecided = map[string][][]byte{whatWriting: make([][]byte, shards), whatPrepared: make([][]byte, shards)}
+	r := &recovery{
+		task: t, epoch: c.Epoch, store: store, sources: make([][]replica.Peer, shards), found: make([]replica.Replica, shards),
+		undecided:   map[string][][]byte{whatWriting: make([][]byte, shards), whatPrepared: make([][]byte, shards)},
+		servesLoads: map[replica.Peer]bool{}, sizes: map[replicaID]int64{},
+	}
 	for i := range r.sources {
 		r.sources[i] = slices.Clone(forShard(c.Sources, i))
 	}
+	return r
+}
+
+// fetchWhole fetches all keys, and only then resolves the undecided changes and makes the state visible to clients.
+func (r *recovery) fetchWhole(ctx context.Context, c replica.Config) (err error) {
+	began := time.Now()
 	if slices.ContainsFunc(r.sources, func(sources []replica.Peer) bool { return len(sources) > 1 }) {
 		err = r.gather(ctx, c)
 	} else {
 		err = r.fetch(ctx)
 	}
 	if err != nil {
-		if r.bytes > 0 && !errors.Is(err, stateapi.ErrNoRoom) {
-			t.failures.count++
-		}
-		if c.Former != "" && !errors.Is(err, stateapi.ErrNoRoom) && !errors.Is(err, errNewer) { // neither error is the fault of a source
-			r.checkForDamage()
-		}
 		return err
 	}
-	fetched := time.Now()
-	if err := r.finish(ctx); err != nil {
+	f, err := r.resolve(func(shard int, part []byte) error { return applyPartTo(wholeFetch{r.store}, shard, part) })
+	if err != nil {
 		return err
 	}
-	t.peers.log.Info("state was recovered from its replicas", zap.Any("state", t.def.Name), zap.Int64("bytes", r.bytes),
-		zap.Duration("fetched_in", fetched.Sub(began)), zap.Duration("took", time.Since(began)), zap.Uint64("epoch", c.Epoch))
-	t.beginSaving(c.Epoch, store)
+	if err := r.store.Finish(ctx, f); err != nil {
+		return err
+	}
+	r.logSuccess(began)
+	t := r.task
+	t.mu.Lock()
+	t.loadFailed = false
+	t.mu.Unlock()
+	t.beginSaving(r.epoch, r.store)
 	return nil
+}
+
+func (r *recovery) fetchedBytes() int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.bytes
+}
+
+func (r *recovery) logSuccess(began time.Time) {
+	r.task.peers.log.Info("state was recovered from its replicas", zap.Any("state", r.task.def.Name), zap.Int64("bytes", r.fetchedBytes()),
+		zap.Duration("took", time.Since(began)), zap.Uint64("epoch", r.epoch))
 }
 
 // fetch gets the only replica of each shard, from all hosts in parallel.
@@ -158,65 +213,25 @@ func (r *recovery) fetch(ctx context.Context) error {
 // errNewer means that a replica has seen a newer epoch, so this recovery is out of date.
 var errNewer = errors.New("a newer epoch has begun")
 
-// from fetches shards from one host. If the snapshot of the stripe have is already installed, it fetches only what follows that. After an
-// error, the store may hold some of the data.
+// from seals and fetches shards of one host. If the snapshot of the stripe have is already installed, it fetches only what follows that.
+// It counts a shard as found only after the last frame. After an error, the store may hold some of the data.
 func (r *recovery) from(ctx context.Context, p replica.Peer, have replica.Stripe, shards []int) error {
-	remote := r.task.peers.remote(p)
-	_, bulk := remote.links()
-	err := r.stream(ctx, bulk, have, shards)
-	if err != nil && !errors.Is(err, errRefused) && !errors.Is(err, errNewer) {
-		remote.reset(bulk)
-	}
-	return err
-}
-
-// stream sends kindFetch and installs the answer. It counts a shard as found only after the last frame.
-func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, shards []int) error {
 	h := head{Kind: kindFetch, Task: r.task.def, SetRecord: r.task.currentRecord()}
 	for _, i := range shards {
 		h.Items = append(h.Items, item{Shard: i, Epoch: r.epoch, Stripe: have})
 	}
-	x, err := bulk.begin(ctx, h)
+	described, err := r.receive(ctx, p, h, wholeFetch{r.store})
 	if err != nil {
 		return err
 	}
-	defer x.end()
-	replicas := map[int]replica.Replica{}
-	in := &incomingShard{recovery: r, shard: -1}
-	for {
-		answer, body, err := x.nextChunk(ctx)
-		if err != nil {
-			return err
-		}
-		for _, it := range answer.Items {
-			if !slices.Contains(shards, it.Shard) {
-				return fmt.Errorf("shard %d was not asked for: %w", it.Shard, stateapi.ErrCorrupt)
-			}
-			if it.What != "" {
-				if err := in.frame(it, body); err != nil {
-					return err
-				}
-				continue
-			}
-			if it.Verdict != replica.Taken {
-				return errNewer
-			}
-			replicas[it.Shard] = it.Replica
-			r.store.Work().Expect(it.Bytes)
-		}
-		if len(answer.Items) == 1 && answer.isChunk() {
-			x.used(body)
-		}
-		if answer.Last {
-			break
+	for _, it := range described.Items {
+		if it.Verdict != replica.Taken {
+			return errNewer
 		}
 	}
-	if err := in.end(); err != nil {
-		return err
-	}
-	for i, c := range replicas {
-		if c.Complete {
-			r.have(i, c)
+	for _, it := range described.Items {
+		if it.Replica.Complete {
+			r.have(it.Shard, it.Replica)
 		}
 	}
 	return nil
@@ -228,76 +243,17 @@ func (r *recovery) have(shard int, c replica.Replica) {
 	r.found[shard] = c
 }
 
-// incomingShard is the shard whose frames are currently arriving.
-type incomingShard struct {
-	recovery *recovery
-	shard    int
-	rest     []byte // the start of an image whose end has not arrived
-}
-
-// frame handles one frame of a shard. The frames of a shard are contiguous, so a frame of another shard ends it.
-func (in *incomingShard) frame(it item, body []byte) error {
-	if it.Shard != in.shard || it.What != whatImages {
-		if err := in.end(); err != nil {
-			return err
+// resolve settles the undecided parts, and passes those that count to keep.
+func (r *recovery) resolve(keep func(shard int, part []byte) error) (f shard.Finish, _ error) {
+	settle := func(shard int, part []byte, s replica.Step) error {
+		if s != replica.Apply || part == nil {
+			return nil
 		}
+		return keep(shard, part)
 	}
-	in.shard = it.Shard
-	r := in.recovery
-	r.mu.Lock()
-	r.bytes += int64(len(body))
-	r.mu.Unlock()
-	switch {
-	case it.What == whatImages:
-		return in.images(body)
-	case r.undecided[it.What] != nil:
-		r.mu.Lock()
-		r.undecided[it.What][it.Shard] = body
-		r.mu.Unlock()
-		return nil
-	case it.What == whatPart && isClear(body):
-		return r.store.Clear(it.Shard)
-	case it.What == whatPart:
-		return r.store.Apply(body)
-	}
-	return fmt.Errorf("a frame with the unknown content %q: %w", it.What, stateapi.ErrCorrupt)
-}
-
-// images installs every image that is complete, and keeps the rest for the next call.
-func (in *incomingShard) images(piece []byte) error {
-	if len(in.rest) > 0 {
-		in.rest = append(in.rest, piece...)
-		piece = in.rest
-	}
-	for len(piece) >= 8 {
-		n := binary.LittleEndian.Uint64(piece)
-		if n > uint64(len(piece)-8) {
-			break
-		}
-		if err := in.recovery.store.Install(in.shard, piece[8:8+n]); err != nil {
-			return fmt.Errorf("shard %d: %w", in.shard, err)
-		}
-		piece = piece[8+n:]
-	}
-	if len(piece) != len(in.rest) { // otherwise rest is up to date, and a long image would be copied once for each chunk
-		in.rest = slices.Clone(piece)
-	}
-	return nil
-}
-
-// end checks that no partial image is left. No checksum covers an image's length, so this is where a wrong one shows.
-func (in *incomingShard) end() error {
-	if len(in.rest) > 0 {
-		return fmt.Errorf("an image of shard %d is truncated: %w", in.shard, stateapi.ErrCorrupt)
-	}
-	return nil
-}
-
-// finish resolves the undecided parts, and makes the state visible to clients.
-func (r *recovery) finish(ctx context.Context) error {
 	d, err := replica.Resolve(r.found)
 	if err != nil {
-		return err
+		return f, err
 	}
 	// New numbers must exceed all earlier ones. After a loss of the cluster state, the record's epoch can be lower than the epochs in
 	// those.
@@ -305,16 +261,16 @@ func (r *recovery) finish(ctx context.Context) error {
 	for _, at := range d.At {
 		above = max(above, replica.EpochOf(at.Last)+1)
 	}
-	f := shard.Finish{Commit: above << 32, Prepared: d.Prepared.Number != 0, TxID: d.Prepared.TxID}
+	f = shard.Finish{Commit: above << 32, Prepared: d.Prepared.Number != 0, TxID: d.Prepared.TxID}
 	var prepared, current stateapi.Batch
 	var newest uint64
 	for i, at := range d.At {
 		if at.Committed > newest {
 			newest, f.CommittedTx, f.HasCommitted = at.Committed, at.CommittedTx, true
 		}
-		err := r.settle(i, r.undecided[whatWriting][i], d.Writing[i])
+		err := settle(i, r.undecided[whatWriting][i], d.Writing[i])
 		if err == nil {
-			err = r.settle(i, r.undecided[whatPrepared][i], d.Pending[i])
+			err = settle(i, r.undecided[whatPrepared][i], d.Pending[i])
 		}
 		if err == nil && at.Pending.Number != 0 {
 			err = join(&prepared, r.undecided[whatPrepared][i])
@@ -323,7 +279,7 @@ func (r *recovery) finish(ctx context.Context) error {
 			err = join(&current, r.undecided[whatWriting][i])
 		}
 		if err != nil {
-			return fmt.Errorf("pending parts of shard %d: %w", i, err)
+			return f, fmt.Errorf("pending parts of shard %d: %w", i, err)
 		}
 	}
 	if f.Prepared {
@@ -335,14 +291,14 @@ func (r *recovery) finish(ctx context.Context) error {
 			c = shard.Change{Kind: shard.KindDrop}
 		}
 		if c.Note, err = json.Marshal(changeNote{d.Current}); err != nil {
-			return err
+			return f, err
 		}
 		r.store.Unmarked(c)
 	}
 	if f.Mark, err = json.Marshal(progressMark{Number: replica.FirstNumber(above), Epoch: r.epoch, At: d.At}); err != nil {
-		return err
+		return f, err
 	}
-	return r.store.Finish(ctx, f)
+	return f, nil
 }
 
 // join adds a shard's part to the batch from which it was split.
@@ -358,15 +314,4 @@ func join(whole *stateapi.Batch, part []byte) error {
 		}
 		return nil
 	})
-}
-
-// settle applies an undecided part if the recovery has decided to keep it.
-func (r *recovery) settle(shard int, body []byte, s replica.Step) error {
-	switch {
-	case s != replica.Apply || body == nil:
-		return nil
-	case isClear(body):
-		return r.store.Clear(shard)
-	}
-	return r.store.Apply(body)
 }

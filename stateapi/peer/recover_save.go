@@ -92,6 +92,7 @@ func (t *task) save(ctx context.Context, s *saving, store *shard.Adopting) {
 func (t *task) reportRecovery(ctx context.Context, c replica.Config) <-chan time.Time {
 	t.mu.Lock()
 	s := *t.saving
+	loading := t.isLoading()
 	t.mu.Unlock()
 	switch left := quickSave - time.Since(s.began); {
 	case s.done && t.reported == c.Epoch && time.Since(t.announced) < reportPause: // each commit causes a step
@@ -102,10 +103,10 @@ func (t *task) reportRecovery(ctx context.Context, c replica.Config) <-chan time
 		return t.report(ctx, replica.Report{Epoch: c.Epoch, HasState: true})
 	case c.Serves():
 		return nil
-	case left > 0:
+	case left > 0 && !loading:
 		return time.After(left)
 	}
-	return t.report(ctx, replica.Report{Epoch: c.Epoch, InMemory: true})
+	return t.report(ctx, replica.Report{Epoch: c.Epoch, InMemory: true, Loading: loading})
 }
 
 // serve opens a recovered state that is not on disk yet, with its sources as its replicas.

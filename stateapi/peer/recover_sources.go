@@ -24,13 +24,18 @@ const gatherAtOnce = 16
 // gather replaces fetch where there is a choice of sources. It asks the sources that Nimbus considers dead only if the others are not
 // enough, because each of them costs a timeout.
 func (r *recovery) gather(ctx context.Context, c replica.Config) error {
-	err := r.gatherFrom(ctx, func(p replica.Peer, shard int) bool {
-		return p == c.Owner || slices.Contains(forShard(c.Copies, shard), p)
-	})
+	err := r.gatherFrom(ctx, isLiveSource(c))
 	if err == nil || errors.Is(err, errNewer) {
 		return err
 	}
 	return r.gatherFrom(ctx, func(replica.Peer, int) bool { return true })
+}
+
+// isLiveSource returns the test for the sources that Nimbus considers alive.
+func isLiveSource(c replica.Config) func(p replica.Peer, shard int) bool {
+	return func(p replica.Peer, shard int) bool {
+		return p == c.Owner || slices.Contains(forShard(c.Copies, shard), p)
+	}
 }
 
 // gatherFrom fetches the shards that are still missing, from the sources for which ask returns true.
@@ -126,11 +131,13 @@ func (r *recovery) sealSources(
 			answer, err := r.ask(ctx, p, head{Kind: kind, Task: r.task.def, SetRecord: r.task.currentRecord(), Items: items})
 			r.mu.Lock()
 			defer r.mu.Unlock()
+			r.servesLoads[p] = answer.Loads
 			for i, asked := range items {
 				if v := verdictOf(answer, i, asked.Shard); v == replica.Refused {
 					err = errNewer
 				} else if v == replica.Taken {
 					it := answer.Items[i]
+					r.sizes[replicaID{p, it.Shard}] = it.Bytes
 					shelf := replica.Shelf{Stripe: it.Stripe, Pieces: it.Pieces}
 					offers[it.Shard] = append(offers[it.Shard], replica.Offer{From: p, Copy: it.Replica, Shelf: shelf})
 				}
@@ -176,7 +183,7 @@ func (r *recovery) decode(ctx context.Context, shard int, w replica.RecoveryPath
 		return err
 	}
 	r.store.Work().Expect(w.Stripe.Bytes)
-	in := &incomingShard{recovery: r, shard: shard}
+	in := &incomingShard{recovery: r, into: wholeFetch{r.store}, shard: shard}
 	for row := range rowsOf(w.Stripe) {
 		blocks, err := r.blocks(ctx, shard, w, row)
 		if err != nil {

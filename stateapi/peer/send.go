@@ -82,6 +82,7 @@ func (t *task) sync(ctx context.Context, primary *replica.Primary, p replica.Pee
 			case replica.Refused:
 				t.newer = max(t.newer, answer.Items[i].Epoch)
 				primary.Answered(p, y.Shard, y.Epoch, 0, replica.Refused)
+			case replica.Behind: // only reads get this verdict
 			case replica.Gap:
 				if !t.config.Opened { // Commits wait until the state is on this disk, and the source may be replaced.
 					t.pause(p)

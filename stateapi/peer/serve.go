@@ -77,6 +77,7 @@ type serverConn struct {
 	out      *bufio.Writer
 	incoming map[uint64]*incoming // by request ID; used only by the goroutine that reads the connection
 	source   migrationSource
+	indexes  lookUpIndexes
 }
 
 // incoming is a snapshot or piece that is being received into a file.
@@ -208,12 +209,18 @@ func (v *serverConn) answer(ctx context.Context, h head, body []byte, taken *inc
 		block, err = v.host.block(h)
 	case kindInstall, kindStage:
 		items, err = v.host.install(ctx, h, body, taken)
+	case kindLookUp:
+		items, block, err = v.lookUp(h, body)
+	case kindUndecided:
+		return v.sendUndecided(h)
+	case kindLoad:
+		return v.sendShard(ctx, h)
 	case kindFetch:
 		return v.fetch(ctx, h)
 	default:
 		err = fmt.Errorf("request %q is not known", h.Kind)
 	}
-	answer := head{ID: h.ID, Items: items, Last: true}
+	answer := head{ID: h.ID, Items: items, Last: true, Loads: h.Kind == kindSurvey}
 	if err != nil {
 		answer.Error = err.Error()
 	}

@@ -119,18 +119,23 @@ func (v *serverConn) sendBase(ctx context.Context, h head, s hostedShard) error 
 		return err
 	}
 	defer func() { _ = f.Close() }() // only read from
+	return v.sendImages(ctx, h, f, s.BaseBytes)
+}
+
+// sendImages sends the first bytes of a base file in frames with the head h.
+func (v *serverConn) sendImages(ctx context.Context, h head, f *os.File, bytes int64) error {
 	info, err := f.Stat()
 	if err != nil {
 		return err
 	}
-	if info.Size() < s.BaseBytes {
-		return fmt.Errorf("%s has %d bytes instead of %d: %w", s.Base, info.Size(), s.BaseBytes, stateapi.ErrCorrupt)
+	if info.Size() < bytes {
+		return fmt.Errorf("%s has %d bytes instead of %d: %w", info.Name(), info.Size(), bytes, stateapi.ErrCorrupt)
 	}
 	if tcp, ok := v.conn.(*net.TCPConn); ok { // A frame's head then needs no packet of its own. An error costs only time.
 		_ = tcp.SetNoDelay(false)
 		defer func() { _ = tcp.SetNoDelay(true) }()
 	}
-	return eachChunk(f, s.BaseBytes, func(size int64) error {
+	return eachChunk(f, bytes, func(size int64) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}

@@ -31,19 +31,21 @@ type task struct {
 	announced time.Time               // when Nimbus was last told that the state is on disk; used only by run
 	ignored   uint64                  // the epoch of that report, unless another kind has followed it; used only by run
 
-	mu       sync.Mutex         // guards all below; taken before peers.mu, never after
-	asked    bool               // a client wants the state here
-	retired  bool               // another task has replaced this one, or nobody needs it
-	config   replica.Config     // the newest configuration seen; Epoch is 0 if there is none
-	record   *replica.SetRecord // the record that contains config; it is sent to the replica hosts
-	changed  chan struct{}      // closed and replaced whenever a waiter may be able to continue
-	fault    error              // why the last step failed, or nil
-	primary  *replica.Primary   // nil unless the state is open here
-	adopted  uint64             // the epoch for which a recovery has brought the state into memory
-	saving   *saving            // the writing of that state to disk
-	checking bool               // the sources of a recovery are looking for damage
-	newer    uint64             // the highest epoch that a replica has named when refusing this machine
-	hasData  bool               // a change of the open state is on this machine's disk
+	mu         sync.Mutex         // guards all below; taken before peers.mu, never after
+	asked      bool               // a client wants the state here
+	retired    bool               // another task has replaced this one, or nobody needs it
+	config     replica.Config     // the newest configuration seen; Epoch is 0 if there is none
+	record     *replica.SetRecord // the record that contains config; it is sent to the replica hosts
+	changed    chan struct{}      // closed and replaced whenever a waiter may be able to continue
+	fault      error              // why the last step failed, or nil
+	primary    *replica.Primary   // nil unless the state is open here
+	adopted    uint64             // the epoch for which a recovery has brought the state into memory
+	saving     *saving            // the writing of that state to disk
+	loading    *loading           // the transfer of its keys, until that has ended
+	loadFailed bool               // the last load was given up, so the next recovery fetches all keys first
+	checking   bool               // the sources of a recovery are looking for damage
+	newer      uint64             // the highest epoch that a replica has named when refusing this machine
+	hasData    bool               // a change of the open state is on this machine's disk
 
 	writing  bool                  // the change in progress is not on this machine's disk yet, so it must not be sent
 	early    bool                  // the change that is being written may be sent already
@@ -87,14 +89,25 @@ func (t *task) configure(w replica.SetRecord) bool {
 	}
 	// Nimbus up to gust 0.3.0 marks a record Opened within the epoch in which the primary serves, which cannot change its replicas.
 	sameEpoch := c.Epoch == t.config.Epoch
+	keepsServing := t.config.Serves() && c.Serves() && c.Epoch == t.config.Epoch+1 // Nimbus has dropped a lost source
 	t.config = c
 	t.record = &w
+	if t.loading != nil {
+		t.loading.follow(c)
+	}
 	if c.Serves() && t.adopted != 0 && t.adopted == c.Epoch-1 {
 		t.adopted = c.Epoch
 	}
 	// A fenced primary has to open the state again. So does one that gets a record which is not Opened, because Nimbus then regards the
 	// sources as the state.
-	if t.primary != nil && (t.primary.Fenced() || !c.Opened || sameEpoch) {
+	reopens := sameEpoch
+	if !c.Opened && !keepsServing {
+		reopens = true
+	}
+	if t.primary != nil && t.primary.Fenced() {
+		reopens = true
+	}
+	if t.primary != nil && reopens {
 		t.stepDown()
 	}
 	if c.Owner == t.peers.Self && t.primary != nil {
@@ -135,6 +148,9 @@ func (t *task) end() {
 		return
 	}
 	t.retired = true
+	if t.loading != nil {
+		t.loading.cancel(errSuperseded)
+	}
 	t.stepDown()
 	t.notify() // run ends
 	t.peers.mu.Lock()

@@ -28,6 +28,8 @@ type Config struct {
 	Opened bool `json:"opened"`
 	// Serving is an epoch in which the primary may accept changes before Opened is set; see serving.go.
 	Serving uint64 `json:"serving,omitempty"`
+	// Loading is set, together with Serving, if the primary had not received all keys when it began to accept changes.
+	Loading bool `json:"loading,omitempty"`
 	// Sources are the replica hosts from which a new primary recovers the state. They matter only until Opened is set.
 	Sources [][]Peer `json:"sources,omitempty"`
 	// Former is the last primary that had the state. It keeps its data until Opened is set, in case the recovery fails.
@@ -162,6 +164,7 @@ func (c Config) HasState(epoch uint64) (Config, bool) {
 	c.Lost = false
 	c.Unwritten = false
 	c.Serving = 0
+	c.Loading = false
 	return c, true
 }
 
@@ -200,6 +203,7 @@ func (c Config) Succeed(s Site, primary Peer) (Config, bool) {
 	next.Epoch, next.Owner = c.Epoch+1, primary
 	next.Opened, next.Doubted = false, false
 	next.Next = ""
+	next.Loading = false
 	if c.Opened && c.Owner != primary {
 		next.Former = c.Owner
 	}

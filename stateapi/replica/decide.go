@@ -59,6 +59,7 @@ func (w SetRecord) advanced(v View, reports []Report) SetRecord {
 		if next, ok := w.Config.Repair(s); ok {
 			w.Config = next
 		}
+		w.Config = w.Config.withoutLostSources(s)
 	}
 	if w.Config.needsRecoveryAt(v.Home) && !w.Config.preparesMove(s) {
 		w = w.move(s, v)
@@ -112,6 +113,7 @@ func (w SetRecord) applyReport(v View, r Report) SetRecord {
 		next, ok = c.HasState(r.Epoch)
 	case r.InMemory:
 		next, ok = c.serve(w.site(v))
+		next.Loading = r.Loading
 	case r.Newer > c.Epoch:
 		next.Epoch, ok = r.Newer+1, true
 	case r.Recoded:

@@ -51,6 +51,7 @@ type Report struct {
 	Wanted   bool                `json:"wanted,omitempty"`   // a client on the sender has asked for the state
 	HasState bool                `json:"hasState,omitempty"` // the primary of this epoch has the state on its disk
 	InMemory bool                `json:"inMemory,omitempty"` // the primary of this epoch has recovered the state, and is writing it to its disk
+	Loading  bool                `json:"loading,omitempty"`  // with InMemory: the keys are still arriving
 	Ready    map[int][]Peer      `json:"ready,omitempty"`    // the learners that are in sync, by shard
 	Unsound  map[int][]Peer      `json:"unsound,omitempty"`  // the sources in which a recovery found damage, by shard
 	Recoded  bool                `json:"recoded,omitempty"`  // all replicas use this epoch's code

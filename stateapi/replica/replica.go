@@ -65,6 +65,7 @@ const (
 	Taken   Verdict = iota + 1 // the change is on disk, or already was
 	Refused                    // the replica has seen a newer epoch
 	Gap                        // an earlier change is missing, so the primary must resynchronize the replica
+	Behind                     // the replica cannot be read yet, because it lacks a change that the primary has decided
 )
 
 // Effect tells the caller what to do with a shard's stored batches. The caller applies the fields in this order, atomically with the

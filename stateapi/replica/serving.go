@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file lets a new primary accept changes while it is still writing the recovered state to its disk.
+// This file lets a new primary accept changes while it is still loading the recovered state, or writing it to its disk.
 //
 // The sources remain the authoritative state until the record is Opened. The primary therefore acknowledges a change only when every
-// source has it, including a source on its own machine, and no source is removed or replaced meanwhile. If the primary fails or loses
+// source has it, including a source on its own machine, and no live source is removed or replaced meanwhile. If the primary fails or loses
 // power, the next recovery finds every acknowledged change in the sources.
 //
 // The permission has an epoch of its own, and is valid only for the process that asked for it. A restarted primary reports the state as
@@ -15,6 +15,9 @@ import "slices"
 
 // Serves reports whether the primary may accept changes although the state is not on its disk yet.
 func (c Config) Serves() bool { return !c.Opened && c.Serving != 0 && c.Serving == c.Epoch }
+
+// ServesWhileLoading reports whether the task runs although its keys may still be arriving.
+func (c Config) ServesWhileLoading() bool { return c.Serves() && c.Loading }
 
 // Members returns the hosts to which the primary sends the changes of a shard.
 func (c Config) Members(shard int) (replicas, joining, learners []Peer) {
@@ -38,6 +41,25 @@ func (c Config) serve(s Site) (Config, bool) {
 	if c.Opened || c.Serves() || s.alive(c.Former) {
 		return c, false
 	}
+	return c.withLiveSources(s)
+}
+
+// withoutLostSources drops the dead sources of a load that is in use, if every shard has another, so that commits go on. The primary keeps
+// its load across the new epoch. The caller knows that the primary is alive.
+func (c Config) withoutLostSources(s Site) Config {
+	if !c.ServesWhileLoading() {
+		return c
+	}
+	if !slices.ContainsFunc(slices.Concat(c.Sources...), func(p Peer) bool { return !s.alive(p) }) {
+		return c
+	}
+	next, _ := c.withLiveSources(s)
+	return next
+}
+
+// withLiveSources begins an epoch in which the primary commits through the sources that are alive. It returns c and false if those do not
+// suffice.
+func (c Config) withLiveSources(s Site) (Config, bool) {
 	next := c.sized(s.Shards)
 	dead := func(p Peer) bool { return !s.alive(p) }
 	full := func(p Peer) bool { return !s.canHost(p) }

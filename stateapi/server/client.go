@@ -41,6 +41,9 @@ type client struct {
 	value   []byte   // buffer reused by get
 	taken   int64    // bytes that the current request has taken from the budget
 
+	readsWhileLoading bool            // the hello had that flag
+	loading           <-chan struct{} // not nil if the last open found its state loading; closed when the load has ended
+
 	// mu guards the fields below against the goroutines that watch and stop the server.
 	mu       sync.Mutex
 	sessions map[uint64]struct{} // opened on this connection; only its own goroutine writes the map
@@ -63,6 +66,9 @@ func (c *client) serve() {
 		err := c.next()
 		c.server.pending.give(c.taken)
 		c.taken = 0
+		if err == nil && c.hasTableToMap() {
+			return
+		}
 		if err == nil {
 			continue
 		}
@@ -70,6 +76,17 @@ func (c *client) serve() {
 			c.server.log.Warn("closed the connection of a client of keyed state", zap.Stringer("client", c.peer), zap.Error(err))
 		}
 		return
+	}
+}
+
+// hasTableToMap reports whether the load has ended during which the client has opened its state. Closing the connection between two
+// requests then makes the client resume its session, and map the table.
+func (c *client) hasTableToMap() bool {
+	select {
+	case <-c.loading:
+		return true
+	default:
+		return false
 	}
 }
 

@@ -77,9 +77,11 @@ func (c *client) hello(f *wire.Frame, fields *wire.Fields) error {
 			version, wire.Version, wire.ErrVersion)
 	}
 	c.greeted = true
-	if fields.U8()&wire.WantsProgress != 0 { // a missing byte reads as 0
+	flags := fields.U8() // a missing byte reads as 0
+	if flags&wire.WantsProgress != 0 {
 		c.notices = &notices{}
 	}
+	c.readsWhileLoading = flags&wire.ReadsWhileLoading != 0
 	c.out.U16(wire.Version)
 	return nil
 }
@@ -153,6 +155,7 @@ func (c *client) open(fields *wire.Fields) error {
 	if err != nil {
 		return err
 	}
+	c.loading = o.Loading
 	if c.server.cfg.Opened != nil {
 		c.server.cfg.Opened(ask.Definition, o)
 	}

@@ -37,14 +37,18 @@ func readReading(fields *wire.Fields) shard.Reading {
 
 // openAs opens a state for a client that reads values in a format. A state with deadlines is swept while the connection lasts.
 func (c *client) openAs(ask *wire.OpenRequest, format shard.Format, now shard.Reading) (shard.Opened, error) {
+	ctx := c.ctx
+	if c.readsWhileLoading {
+		ctx = shard.ReadsWhileLoading(ctx)
+	}
 	store, ok := c.server.store.(expiringStore)
 	switch {
 	case format == shard.PlainValues:
-		return c.server.store.Open(c.ctx, ask.Definition, ask.Resume)
+		return c.server.store.Open(ctx, ask.Definition, ask.Resume)
 	case !ok || format > shard.WithDeadlines:
 		return shard.Opened{}, malformed("unknown format %d of values", format)
 	}
-	o, err := store.OpenAs(c.ctx, ask.Definition, ask.Resume, format)
+	o, err := store.OpenAs(ctx, ask.Definition, ask.Resume, format)
 	if err == nil && format == shard.WithDeadlines {
 		c.expires = true
 		store.StartSweeping(c.ctx, o.Session, now)

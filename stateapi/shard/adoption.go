@@ -104,15 +104,20 @@ func (a *Adopting) Finish(ctx context.Context, f Finish) error {
 	a.n.table.SetPosition(s.Position)
 	adopted := *s
 	a.n.adopted = &adopted
+	if a.n.load == nil {
+		a.work.End()
+	}
 	a.n.mu.Unlock()
 	a.done = true
-	a.work.End()
 	return nil
 }
 
 // Save blocks until a finished adoption is on disk. The namespace may change meanwhile.
 func (a *Adopting) Save(ctx context.Context) error {
 	n := a.n
+	if err := n.awaitLoad(ctx); err != nil {
+		return err
+	}
 	info := n.info()
 	work := a.store.BeginWork(info.Name, stateapi.PhaseSaving)
 	defer work.End()
@@ -139,6 +144,9 @@ func (a *Adopting) Save(ctx context.Context) error {
 func (a *Adopting) Cancel() {
 	if !a.done {
 		a.work.End()
+		a.n.mu.Lock()
+		a.n.giveUpLoad(context.Canceled)
+		a.n.mu.Unlock()
 		a.discardEarly()
 		a.n.table.Free()
 		a.done = true

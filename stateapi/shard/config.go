@@ -45,6 +45,9 @@ type Opened struct {
 	Prepared    bool   // Batch is prepared under TxID and not committed
 	TxID        int64
 	Batch       []byte // must not be modified
+	// Loading is not nil if the state is still being loaded, and is closed when that has ended. There is then no ArenaPath, and the
+	// client reads through the store until it has resumed its session.
+	Loading <-chan struct{}
 }
 
 // Info describes a namespace.
@@ -60,6 +63,7 @@ type Info struct {
 	Bytes       uint64 // size in the arena
 	Expired     uint64 // entries that this process has deleted because their time to live had passed
 	Opened      time.Time
+	Loading     bool  // the table is still being filled, so Entries and Bytes are too low
 	Damage      error // if set, the namespace refuses requests until it is repaired or memory is free
 }
 

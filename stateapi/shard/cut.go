@@ -146,6 +146,8 @@ func (n *namespace) beginCut(s *Store, room *atomic.Int64) (*Cut, error) {
 		return nil, fmt.Errorf("the %s was removed: %w", describe(n.saved.Def.Name), stateapi.ErrNotReady)
 	case n.fault != nil && !n.starved():
 		return nil, n.faultError()
+	case n.load != nil:
+		return nil, fmt.Errorf("%s: %w", describe(n.saved.Def.Name), errLoading)
 	}
 	v := &n.saved
 	var stats table.Stats

@@ -44,8 +44,9 @@ type running struct {
 	stop func() error
 }
 
-func run(c Config) (*running, error) {
-	s := New(c, zap.NewNop())
+func run(c Config) (*running, error) { return runStore(New(c, zap.NewNop())) }
+
+func runStore(s *Store) (*running, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- s.Run(ctx) }()

@@ -44,6 +44,7 @@ type namespace struct {
 	mu           sync.Mutex // guards the fields below and the table's content
 	saved        saved
 	table        *table.Table  // nil while the table is not built, or if it cannot be
+	load         *Load         // nil unless the table is still being filled; see load.go
 	queue        []committed   // durable commits that are not in the table yet
 	index        *queueIndex   // of queue, while the namespace is starved; see window.go
 	pushed       uint64        // total bytes of all batches that were ever queued
@@ -147,10 +148,7 @@ func (n *namespace) applyQueue(s *Store) error {
 	for len(n.queue) > 0 {
 		c := n.queue[0]
 		if c.position > n.table.Position() { // otherwise the table already has it
-			n.preserve(c)
-			if err := c.into(n.table); err != nil {
-				n.fail(s, err)
-				n.deleteEarly(s)
+			if err := n.applyCommit(s, c); err != nil {
 				return err
 			}
 			n.table.SetApplied(c.commit)
@@ -161,6 +159,24 @@ func (n *namespace) applyQueue(s *Store) error {
 	n.index = nil
 	n.fault = nil
 	return nil
+}
+
+// applyCommit applies one commit, and records a fault if it cannot. The caller holds mu.
+func (n *namespace) applyCommit(s *Store, c committed) error {
+	if n.load != nil {
+		err := n.load.commit(c)
+		if err != nil {
+			n.failLoad(s, err)
+		}
+		return err
+	}
+	n.preserve(c)
+	err := c.into(n.table)
+	if err != nil {
+		n.fail(s, err)
+		n.deleteEarly(s)
+	}
+	return err
 }
 
 // skipToLastClear drops the queued commits that a later one undoes by removing all keys, since there may be no memory for them. A cut may
@@ -308,14 +324,23 @@ func (n *namespace) throttle(ctx context.Context) error {
 	n.mu.Lock()
 	behind := len(n.queue) > 0 && n.pushed-n.queue[0].before > maxUnapplied
 	n.mu.Unlock()
-	if behind && n.lockCurrent(ctx) == nil {
+	if behind && n.lockApplied(ctx) == nil {
 		n.mu.Unlock()
 	}
+	n.awaitOverlays(ctx)
 	return ctx.Err()
 }
 
-// lockCurrent waits until all commits are in the table. It returns with mu held, unless it returns an error.
+// lockCurrent waits until all keys and all commits are in the table. It returns with mu held, unless it returns an error.
 func (n *namespace) lockCurrent(ctx context.Context) error {
+	if err := n.awaitLoad(ctx); err != nil { // A namespace has only one load, which begins before it can be found.
+		return err
+	}
+	return n.lockApplied(ctx)
+}
+
+// lockApplied is lockCurrent for a caller that can deal with a load in progress.
+func (n *namespace) lockApplied(ctx context.Context) error {
 	for {
 		n.mu.Lock()
 		if n.gone {
@@ -369,7 +394,7 @@ func (n *namespace) info() Info {
 	s := n.saved
 	i := Info{
 		Definition: s.Def, NamespaceID: s.ID, Session: s.Session, Commit: s.Commit, Prepared: s.Prepared, TxID: s.TxID,
-		Opened: s.Used, Damage: n.fault, Expired: n.expired.Load(),
+		Opened: s.Used, Damage: n.fault, Expired: n.expired.Load(), Loading: n.load != nil,
 	}
 	if n.table != nil {
 		i.Applied = n.table.Applied()

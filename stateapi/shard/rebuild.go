@@ -77,6 +77,7 @@ func (n *namespace) repairIfDamaged(s *Store, err error) error {
 
 func (n *namespace) reload(s *Store, why string) {
 	n.fault = fmt.Errorf("it is being reloaded from disk (%s): %w", why, stateapi.ErrNotReady)
+	n.giveUpLoad(n.fault)
 	n.needsRebuild = true
 	n.startApplier(s)
 }

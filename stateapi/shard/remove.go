@@ -62,11 +62,16 @@ func (s *Store) remove(ctx context.Context, name stateapi.Name) error {
 	if n == nil {
 		return nil
 	}
+	return s.removeNamespace(ctx, n)
+}
+
+// removeNamespace removes a namespace from this machine, unless another has replaced it.
+func (s *Store) removeNamespace(ctx context.Context, n *namespace) error {
 	if err := n.lockChanges(ctx); err != nil { // otherwise a concurrent Open would bring it back at the next start
 		return err
 	}
 	defer n.unlockChanges()
-	if s.find(name) != n {
+	if s.find(n.info().Name) != n {
 		return nil
 	}
 	if err := s.write(ctx, n, record{Kind: kindRemove, ID: n.id}, nil); err != nil {
@@ -74,6 +79,7 @@ func (s *Store) remove(ctx context.Context, name stateapi.Name) error {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.giveUpLoad(errGone)
 	n.gone, n.queue = true, nil
 	if n.table != nil {
 		n.table.Free()

@@ -75,7 +75,7 @@ func (s *Store) SetMark(name stateapi.Name, mark []byte) {
 	}
 }
 
-// Resume waits for the change in progress and returns a namespace's replication progress. Copies must not let
+// Resume waits for the change in progress and returns a namespace's replication progress. The Replicator must not let
 // another change begin meanwhile, and the store must be ready.
 func (s *Store) Resume(ctx context.Context, name stateapi.Name) (Resumed, error) {
 	n := s.find(name)
@@ -114,17 +114,26 @@ func (s *Store) Inspect(name stateapi.Name) (Info, Resumed) {
 	return info, Resumed{Found: !n.gone, Mark: n.saved.Mark, Changes: n.saved.Changes}
 }
 
-// ExportShard yields images of a shard's keys, which may include a few keys of other shards. The images contain
+// ExportShard yields validated images of a shard's keys, which may include a few keys of other shards. The images contain
 // every commit that was answered before the call. It does not wait for a change in progress.
 func (s *Store) ExportShard(ctx context.Context, name stateapi.Name, shard int, yield func(image []byte) error) error {
 	n := s.find(name)
 	if n == nil {
 		return nil
 	}
-	return s.exportShard(ctx, n, shard, yield, func(uint64) error { return nil })
+	// Whoever loads these images later verifies only their checksums, which would vouch for damaged memory too.
+	validated := func(image []byte) error {
+		if _, err := table.CheckImage(image); err != nil {
+			n.mu.Lock()
+			defer n.mu.Unlock()
+			return n.repairIfDamaged(s, err)
+		}
+		return yield(image)
+	}
+	return s.exportShard(ctx, n, shard, validated, func(uint64) error { return nil })
 }
 
-// exportShard is ExportShard. Before it reads the next segment, and at its end, it calls passed with the highest
+// exportShard is ExportShard without the validation. Before it reads the next segment, and at its end, it calls passed with the highest
 // hash that it has exported.
 func (s *Store) exportShard(
 	ctx context.Context, n *namespace, shard int, yield func(image []byte) error, passed func(hash uint64) error,

@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/internal/sys/platform"
+	"github.com/gust-stream/gust/internal/sys/room"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/arena"
 )
@@ -56,4 +57,13 @@ func (s *Store) discardDiskArenas() error {
 		err = errors.Join(err, arena.Discard(path))
 	}
 	return err
+}
+
+// HasRoom reports whether tables of so many more bytes are likely to fit. The store must have begun to run.
+func (s *Store) HasRoom(bytes int64) bool {
+	if limit := s.config.MemoryMax; limit != 0 && s.arena.InUse()+uint64(bytes) > limit {
+		return false
+	}
+	space, err := room.Of(filepath.Dir(s.arena.Path()))
+	return err == nil && space.Fits(uint64(bytes))
 }

@@ -6,6 +6,7 @@ package shard
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -21,7 +22,8 @@ import (
 // The invariant is that only the newest session can change a namespace, also across restarts. The steps are:
 //
 //  1. Wait until replication allows this machine to serve the state. This comes first so that a state which
-//     exists elsewhere is recovered instead of being created empty.
+//     exists elsewhere is recovered instead of being created empty. Unless the context is marked with
+//     ReadsWhileLoading, also wait until all keys are in the table.
 //  2. Take the namespace's change lock, which lets a change of the old session finish, and check that the task
 //     count and the encoder are unchanged.
 //  3. Journal and sync the new session. From then on, the old session's requests fail with ErrFenced.
@@ -61,6 +63,11 @@ func (s *Store) OpenAs(ctx context.Context, d stateapi.Definition, resume uint64
 	if err != nil {
 		return Opened{}, err
 	}
+	if !readsWhileLoading(ctx) {
+		if err := n.awaitLoad(ctx); err != nil {
+			return Opened{}, err
+		}
+	}
 	if err := n.lockChanges(ctx); err != nil {
 		return Opened{}, err
 	}
@@ -89,17 +96,33 @@ func (s *Store) OpenAs(ctx context.Context, d stateapi.Definition, resume uint64
 			return Opened{}, err
 		}
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.gone {
+	return s.opened(ctx, n)
+}
+
+// opened describes a namespace for the client of its newest session. It first waits for the applier, because a client that has read
+// through the store until now has kept none of its commits. The caller holds the change lock.
+func (s *Store) opened(ctx context.Context, n *namespace) (Opened, error) {
+	err := n.lockApplied(ctx)
+	if errors.Is(err, stateapi.ErrFenced) { // it was removed
 		return Opened{}, stateapi.ErrNotReady
 	}
+	if err != nil {
+		return Opened{}, err
+	}
+	defer n.mu.Unlock()
 	n.table.SetSession(n.saved.Session)
-	return Opened{
-		Session: n.saved.Session, ArenaPath: s.arena.Path(), ArenaID: s.arena.ID(),
-		Descriptor: n.table.Descriptor(), NamespaceID: n.id,
+	o := Opened{
+		Session: n.saved.Session, NamespaceID: n.id,
 		Commit: n.saved.Commit, Prepared: n.saved.Prepared, TxID: n.saved.TxID, Batch: n.saved.Batch,
-	}, nil
+	}
+	if n.load != nil {
+		o.Loading = n.load.done
+		return o, nil
+	}
+	o.ArenaPath = s.arena.Path()
+	o.ArenaID = s.arena.ID()
+	o.Descriptor = n.table.Descriptor()
+	return o, nil
 }
 
 // checkOpen returns the reason, if any, why a session cannot be opened or resumed. The caller holds mu.

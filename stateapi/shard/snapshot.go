@@ -183,6 +183,9 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 		one = *n.adopted
 		fault = nil
 	}
+	if n.load != nil {
+		fault = errLoading
+	}
 	n.mu.Unlock()
 	switch {
 	case gone, one.Session == 0 && one.Mark == nil:

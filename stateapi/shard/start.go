@@ -123,7 +123,8 @@ func (s *Store) expire(ctx context.Context, now time.Time) {
 //  3. Replay the journal over the manifest's metadata. This restores sessions and prepared batches, and
 //     collects the commits that the tables lack.
 //  4. Build the missing tables from their images, in parallel, and apply the collected commits. A table stays
-//     hidden while its images load, so a crash cannot leave a partial one for the next process to adopt.
+//     hidden while its images load, so a crash cannot leave a partial one for the next process to adopt. Large
+//     snapshots are loaded in the background, while clients use them (load_disk.go).
 //  5. Remove the image files of unfinished snapshots.
 //
 // No step changes data that the next start needs, so after a crash during a start it simply begins again.
@@ -176,23 +177,37 @@ func (s *Store) start(ctx context.Context) error {
 	for _, t := range adopted { // tables of namespaces that were removed or never became durable
 		t.Free()
 	}
-	var building errgroup.Group
-	building.SetLimit(runtime.GOMAXPROCS(0))
-	for _, n := range s.names {
-		later := pending[n.id]
-		delete(pending, n.id)
-		building.Go(func() error {
-			s.loadTable(ctx, n, later)
-			return ctx.Err()
-		})
-	}
-	if err := building.Wait(); err != nil {
+	if err := s.loadTables(ctx, pending); err != nil {
 		return err
 	}
 	s.sweepImages(used)
 	s.log.Info("states are open", zap.Int("states", len(s.names)), zap.Int("of_memory", inMemory),
 		zap.Uint64("bytes", s.arena.InUse()), zap.Duration("took", time.Since(s.began)))
 	return nil
+}
+
+// loadTables gives every namespace a table with its pending commits. If there is much to read, it only begins to load the tables.
+func (s *Store) loadTables(ctx context.Context, pending map[uint64][]committed) error {
+	var unread int64
+	for _, n := range s.names {
+		if n.table == nil {
+			unread += imageBytes(n.saved.Images)
+		}
+	}
+	inBackground := unread >= s.backgroundBytes && s.HasRoom(unread)
+	var building errgroup.Group
+	building.SetLimit(runtime.GOMAXPROCS(0))
+	for _, n := range s.names {
+		later := pending[n.id]
+		delete(pending, n.id)
+		building.Go(func() error {
+			if !inBackground || !s.loadInBackground(n, later) {
+				s.loadTable(ctx, n, later)
+			}
+			return ctx.Err()
+		})
+	}
+	return building.Wait()
 }
 
 // loadTable builds a namespace's table from its images, unless it was adopted, and applies the later commits.

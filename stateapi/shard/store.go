@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -37,6 +38,9 @@ type Store struct {
 	opens       atomic.Uint64 // numbers the calls of Open
 	commitTimes histogram.Histogram
 	works       works
+	// backgroundBytes is the size of all images from which a start loads the tables in the background.
+	backgroundBytes int64
+	loaders         chan struct{} // a semaphore with one entry for each of those loads that is reading
 
 	// Set before ready is closed.
 	arena   *arena.Arena
@@ -71,6 +75,7 @@ func New(config Config, log *zap.Logger) *Store {
 	return &Store{
 		config: config, log: log, ready: make(chan struct{}), snapshotDue: make(chan struct{}, 1), staleFiles: map[uint64]bool{},
 		names: map[stateapi.Name]*namespace{}, sessions: map[uint64]*namespace{},
+		backgroundBytes: defaultBackgroundBytes, loaders: make(chan struct{}, runtime.GOMAXPROCS(0)),
 	}
 }
 
@@ -335,13 +340,22 @@ func (s *Store) Drop(ctx context.Context, session uint64) error {
 // lockForRead finds a session's namespace and waits until all commits can be read. It returns with the
 // namespace's mu held, unless it returns an error.
 func (s *Store) lockForRead(ctx context.Context, session uint64) (*namespace, error) {
+	return s.lockSession(session, func(n *namespace) error { return n.lockReadable(ctx) })
+}
+
+// lockForKeys is lockForRead for single keys; see namespace.lockKeys.
+func (s *Store) lockForKeys(ctx context.Context, session uint64, keys ...[]byte) (*namespace, error) {
+	return s.lockSession(session, func(n *namespace) error { return n.lockKeys(ctx, keys...) })
+}
+
+func (s *Store) lockSession(session uint64, lock func(*namespace) error) (*namespace, error) {
 	s.mu.Lock()
 	n := s.sessions[session]
 	s.mu.Unlock()
 	if n == nil {
 		return nil, stateapi.ErrFenced
 	}
-	if err := n.lockReadable(ctx); err != nil {
+	if err := lock(n); err != nil {
 		return nil, err
 	}
 	if err := n.checkSession(session); err != nil && !errors.Is(err, stateapi.ErrNoRoom) {
@@ -353,7 +367,7 @@ func (s *Store) lockForRead(ctx context.Context, session uint64) (*namespace, er
 
 // Get appends the committed value of key to dst.
 func (s *Store) Get(ctx context.Context, session uint64, dst, key []byte) ([]byte, bool, error) {
-	n, err := s.lockForRead(ctx, session)
+	n, err := s.lockForKeys(ctx, session, key)
 	if err != nil {
 		return dst, false, err
 	}
@@ -364,16 +378,30 @@ func (s *Store) Get(ctx context.Context, session uint64, dst, key []byte) ([]byt
 
 // GetEach is a faster Get for many keys. It yields their values in order, until yield returns false. A value is valid only during that call.
 func (s *Store) GetEach(ctx context.Context, session uint64, keys [][]byte, yield func(value []byte, found bool) bool) error {
+	for {
+		rest, err := s.getKnown(ctx, session, keys, yield)
+		if err != nil || len(rest) == 0 {
+			return err
+		}
+		keys = rest
+	}
+}
+
+// getKnown is GetEach up to the first key that needs another look-up. It returns that key and those after it.
+func (s *Store) getKnown(ctx context.Context, session uint64, keys [][]byte, yield func([]byte, bool) bool) (rest [][]byte, _ error) {
 	const ahead = 8
-	n, err := s.lockForRead(ctx, session)
+	n, err := s.lockForKeys(ctx, session, keys...)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer n.mu.Unlock()
 	v := view{store: s, n: n}
 	defer v.close()
 	var value []byte
 	for i, key := range keys {
+		if !n.knows(key) {
+			return keys[i:], nil
+		}
 		if i+ahead < len(keys) && n.table != nil {
 			n.table.Prefetch(keys[i+ahead])
 		}
@@ -382,7 +410,7 @@ func (s *Store) GetEach(ctx context.Context, session uint64, keys [][]byte, yiel
 			break
 		}
 	}
-	return n.repairIfDamaged(s, err)
+	return nil, n.repairIfDamaged(s, err)
 }
 
 func (s *Store) all() []*namespace {

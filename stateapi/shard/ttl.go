@@ -65,10 +65,13 @@ func (n *namespace) checkFormat(ctx context.Context, s *Store, format Format) er
 	if format == AnyValues {
 		return nil
 	}
-	if err := n.lockCurrent(ctx); err != nil {
+	if err := n.lockKeys(ctx, []byte(statettl.Key)); err != nil {
 		return err
 	}
 	defer n.mu.Unlock()
+	if n.starved() {
+		return n.faultError()
+	}
 	r, err := n.expiryRecord(s)
 	switch {
 	case err != nil:
@@ -94,6 +97,7 @@ func (e *edit) record(r statettl.Record) { e.batch.Put([]byte(statettl.Key), r.B
 
 // edit makes a change that depends on the namespace's content, in the way that Store.change describes. plan runs with the change lock
 // and mu held and with all commits readable, so no client's change can come between its reads and the write. The namespace may be starved.
+// During a load, plan can count only on the record.
 func (s *Store) edit(ctx context.Context, session uint64, plan func(*namespace, statettl.Record, *edit) error) error {
 	s.mu.Lock()
 	n := s.sessions[session]
@@ -105,7 +109,7 @@ func (s *Store) edit(ctx context.Context, session uint64, plan func(*namespace, 
 		return err
 	}
 	defer n.unlockChanges()
-	if err := n.lockReadable(ctx); err != nil {
+	if err := n.lockKeys(ctx, []byte(statettl.Key)); err != nil {
 		return err
 	}
 	var e edit
@@ -153,7 +157,13 @@ func (s *Store) SetTTL(ctx context.Context, session uint64, want TTL) (p TTLProg
 			return n.faultError()
 		}
 		d := n.saved.Def
+		settled := statettl.Off
+		if want.Seconds > 0 {
+			settled = statettl.On
+		}
 		switch {
+		case n.load != nil && r.Phase != settled: // a conversion needs all keys
+			return fmt.Errorf("%s: %w", describe(d.Name), errLoading)
 		case r.Phase == statettl.Adding || r.Phase == statettl.Removing:
 			return n.convert(s, r, want.Wall, e)
 		case r.Phase == statettl.Off && want.Seconds == 0:
@@ -165,7 +175,8 @@ func (s *Store) SetTTL(ctx context.Context, session uint64, want TTL) (p TTLProg
 			e.record(statettl.Record{Phase: statettl.Adding, TTL: want.Seconds, Wall: want.Wall})
 			return n.checkRoomForDeadlines()
 		}
-		if r, p.Warning, err = afterGap(r, want, n.table.Stats().Entries > 1 || n.saved.Prepared); err != nil {
+		filled := n.table.Stats().Entries > 1 || n.saved.Prepared || n.load != nil
+		if r, p.Warning, err = afterGap(r, want, filled); err != nil {
 			return fmt.Errorf("%s: %w", describe(d.Name), err)
 		}
 		if p.Warning != "" {

@@ -66,8 +66,13 @@ func (n *namespace) starved() bool { return errors.Is(n.fault, stateapi.ErrNoRoo
 
 // lockReadable waits until Store.window can show all commits. It returns with mu held, unless it returns an error.
 func (n *namespace) lockReadable(ctx context.Context) error {
+	return n.lockCommitted(ctx, n.lockCurrent)
+}
+
+// lockCommitted calls lock, which is lockCurrent or lockApplied, but accepts a starved namespace too.
+func (n *namespace) lockCommitted(ctx context.Context, lock func(context.Context) error) error {
 	for {
-		err := n.lockCurrent(ctx)
+		err := lock(ctx)
 		if !errors.Is(err, stateapi.ErrNoRoom) {
 			return err
 		}
@@ -267,6 +272,13 @@ func (v *view) tableOf(key []byte) (_ *table.Table, err error) {
 
 // get appends the value of a key to dst.
 func (v *view) get(dst, key []byte) (value []byte, found bool, err error) {
+	if o := v.n.overlayOf(key); o != nil {
+		have, known := o.get(key)
+		if !known {
+			return dst, false, errLoading
+		}
+		return append(dst, have.Bytes...), have.Found, nil
+	}
 	t, err := v.tableOf(key)
 	if err != nil {
 		return dst, false, err

@@ -149,6 +149,10 @@ type ValidImage struct {
 // image must not change until it is installed.
 func Validate(image []byte) (ValidImage, error) { return validate(image, false) }
 
+// ValidateOwn is a much faster Validate for an image that passed CheckImage before it was written, on this machine or on another one of
+// its cluster. It verifies only the checksums.
+func ValidateOwn(image []byte) (ValidImage, error) { return validate(image, true) }
+
 func validate(image []byte, before bool) (v ValidImage, err error) {
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
 	v.image = image

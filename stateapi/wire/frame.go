@@ -43,6 +43,10 @@ const (
 // WantsProgress is a flag in the optional last byte of a hello. Servers up to gust 0.3.0 ignore that byte.
 const WantsProgress = 1
 
+// ReadsWhileLoading is another flag of a hello. It says that the client accepts an empty arena path, and then reads through the socket.
+// The server closes the connection once there is a table to map.
+const ReadsWhileLoading = 2
+
 const (
 	// Magic opens a client's hello.
 	Magic uint32 = 0x54535547

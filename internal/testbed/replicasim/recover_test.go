@@ -27,7 +27,7 @@ func (w *world) recover(n *node, r *recovery) {
 		w.nimbus.report(n, replica.Report{Lost: true})
 		return
 	case r.done && !w.anyDamage() && !w.oneIn(3):
-		w.nimbus.report(n, replica.Report{InMemory: true})
+		w.nimbus.report(n, replica.Report{InMemory: true, Loading: w.oneIn(2)})
 		return
 	case r.done:
 		w.nimbus.report(n, replica.Report{HasState: true})

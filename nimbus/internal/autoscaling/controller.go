@@ -26,15 +26,16 @@ import (
 
 // Deps holds the collaborators of a Controller. They must be set before any method is called.
 type Deps struct {
-	Conf    config.Conf
-	Model   *model.Model
-	Store   *cluster.State
-	Events  Events
-	Health  Health
-	Leader  Leader
-	Rollout Rollout
-	Log     *zap.Logger
-	Now     func() time.Time
+	Conf        config.Conf
+	Model       *model.Model
+	Store       *cluster.State
+	Events      Events
+	Health      Health
+	Leader      Leader
+	Rollout     Rollout
+	Replication Replication
+	Log         *zap.Logger
+	Now         func() time.Time
 
 	// Find returns the topology with the name that an operator gave. It fails if this Nimbus is not the leader.
 	Find func(ctx context.Context, name string) (*model.Topology, error)
@@ -57,6 +58,11 @@ type Health interface {
 type Leader interface {
 	Ready() bool
 	Reload()
+}
+
+// Replication is what this package needs from package replication.
+type Replication interface {
+	IsLoading(t *model.Topology) bool
 }
 
 // Rollout is what this package needs from package rollout.

@@ -100,7 +100,7 @@ func (c *Controller) poll(ctx context.Context, name string, r *record, w *watch)
 		}
 		return c.replace(ctx, name, r, &record{ID: t.ID, Bolts: r.Bolts})
 	}
-	if t.Base.Status != storm.TopologyStatus_ACTIVE || !t.Readable() || !c.Rollout.Settled(t) {
+	if t.Base.Status != storm.TopologyStatus_ACTIVE || !t.Readable() || !c.Rollout.Settled(t) || c.Replication.IsLoading(t) {
 		w.steady = time.Time{}
 		return nil
 	}

@@ -31,6 +31,8 @@ type parts struct {
 
 func (*parts) AcceptsWork(string, time.Time) bool { return true }
 
+func (*parts) IsLoading(*model.Topology) bool { return false }
+
 func (*parts) CompatibleTargets(_ *model.Topology, _ storm.ExecutorID, open map[string][]int64) map[string][]int64 {
 	return open
 }

@@ -70,6 +70,7 @@ type Leader interface {
 // Replication is what this package needs from package replication.
 type Replication interface {
 	CompatibleTargets(t *model.Topology, id storm.ExecutorID, open map[string][]int64) map[string][]int64
+	IsLoading(t *model.Topology) bool
 	Wake()
 }
 

@@ -132,6 +132,9 @@ func (mg *Migrator) readings(ctx context.Context) ([]straggler.Reading, error) {
 		if policy == config.IgnoreStragglers || t.Assignment == nil || !t.Readable() || !hasSiblings(t) {
 			continue
 		}
+		if mg.Replication.IsLoading(t) { // Its tasks are slow because of that, and moving one would begin the load again.
+			continue
+		}
 		now, err := mg.Statistics.Recent(ctx, t, mg.cfg.StragglersEvery/2)
 		if err != nil {
 			return nil, err

@@ -225,6 +225,12 @@ func (rc *Controller) DegradedStates(t *model.Topology) []problems.State {
 	return excuseUnused(t.Code.Conf, t.Code.System, states)
 }
 
+// IsLoading reports whether a task of a topology runs while its keyed state is still arriving, and is slower for that reason.
+func (rc *Controller) IsLoading(t *model.Topology) bool {
+	degraded := rc.currentSnapshot().degraded[stateapi.Name{Topology: t.Name(), Owner: t.StateOwner()}]
+	return slices.ContainsFunc(degraded, func(s problems.State) bool { return s.InUse > 0 })
+}
+
 // StatefulComponents returns a function that reports whether a component has keyed state in this site. It returns nil until the
 // replica-set records have been read for the first time.
 func (rc *Controller) StatefulComponents() func(t *model.Topology, component string) bool {
@@ -262,6 +268,9 @@ func (s *recordSet) degraded() map[stateapi.Name][]problems.State {
 			c.FullDisks = append(c.FullDisks, string(k.Config.Owner))
 		case k.Fetch != "", !k.Config.Opened && (len(k.Config.Sources) > 0 || k.Config.Former != ""):
 			c.Recovering++
+			if k.Config.ServesWhileLoading() {
+				c.InUse++
+			}
 		case k.Config.Opened && least == 0:
 			c.Bare++
 		case k.Config.Opened && least < k.Copies:

@@ -148,6 +148,7 @@ type Sites interface {
 
 // Replication is what this package needs from package replication.
 type Replication interface {
+	IsLoading(t *model.Topology) bool
 	StatefulComponents() func(t *model.Topology, component string) bool
 }
 

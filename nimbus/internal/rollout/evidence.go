@@ -54,6 +54,7 @@ func (d *driver) observe(ctx context.Context, t *model.Topology, x *model.Versio
 		acksExpected:  x.AcksExpected && t.TaskCount(tuple.AckerComponent) > 0,
 		inactive:      t.Base.Status == storm.TopologyStatus_INACTIVE,
 		lastResort:    x.Kind == update.Reverted,
+		loading:       d.Replication.IsLoading(t),
 	}
 	if err := stepsOf(t).observe(ctx, d, t, now, e); err != nil {
 		return nil, err

@@ -48,6 +48,8 @@ type evidence struct {
 	emitsExpected, acksExpected bool
 	// inactive is true if its spouts are deactivated, and lastResort if no rollback would follow its failure.
 	inactive, lastResort bool
+	// loading is true while tasks are slowed down by keyed state that is still arriving.
+	loading bool
 }
 
 // limits are the times that apply to a trial.
@@ -84,6 +86,8 @@ func decide(e *evidence, l limits) verdict {
 		return failedBy(e.death)
 	case e.workers.fatal:
 		return failedBy(e.workers)
+	case e.loading && e.work.why != "":
+		return verdict{status: update.Starting, why: "its keyed state is still loading"}
 	case e.work.fatal && watched: // The first seconds prove nothing.
 		return failedBy(e.work)
 	}

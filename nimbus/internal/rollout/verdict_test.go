@@ -47,6 +47,7 @@ func TestVerdict(t *testing.T) {
 		"Recovers":             {evidence{age: 40 * s, up: 10 * s, death: dead, emitted: true, completed: true, completedWhileUp: true}, update.Running, ""},
 		"CrashLoop":            {evidence{age: 20 * s, workers: trouble{why: death, fatal: true}, death: dead, completed: true}, update.Failed, death},
 		"HasNoSlot":            {evidence{age: 121 * s, workers: trouble{why: "no slot"}}, update.Failed, "no slot"},
+		"FailsWhileItLoads":    {evidence{age: 200 * s, up: 190 * s, work: failing, emitted: true, loading: true}, update.Starting, "still loading"},
 		"FailsItsFirstTuples":  {evidence{age: 5 * s, up: 3 * s, work: failing, emitted: true}, update.Starting, "fail than complete"},
 		"FailsEveryTuple":      {evidence{age: 12 * s, up: 10 * s, work: failing, emitted: true}, update.Failed, "fail than complete"},
 		"TuplesGoNowhere":      {evidence{age: 69 * s, up: 60 * s, emitted: true, acksExpected: true}, update.Starting, "no tuple has completed yet"},

@@ -160,7 +160,7 @@ class Session:
             session, path = fields.number("Q"), fields.text()
             arena_id, descriptor, namespace, self.commit = (fields.number("Q") for _ in range(4))
             self.prepared = (fields.number("q"), wire.changes(fields.bytes())) if fields.number("B") else None
-            if self._in_place:
+            if self._in_place and path:  # a state that is being loaded has no table yet
                 self._map(path, arena_id, descriptor, namespace)
         except BaseException:
             connection.close()

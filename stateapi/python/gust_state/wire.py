@@ -13,6 +13,7 @@ MAGIC = 0x54535547
 VERSION = 1
 PROGRESS = 254
 WANTS_PROGRESS = 1  # a flag of the hello
+READS_WHILE_LOADING = 2  # another one
 MAX_FRAME = 256 << 20
 PUT, DELETE = 1, 2
 
@@ -125,7 +126,8 @@ class Connection:
         try:
             self._socket.settimeout(timeout)
             self._socket.connect(path)
-            version = self.call(HELLO, struct.pack("<IHB", MAGIC, VERSION, WANTS_PROGRESS if noticed else 0), timeout).number("H")
+            flags = WANTS_PROGRESS | READS_WHILE_LOADING if noticed else 0
+            version = self.call(HELLO, struct.pack("<IHB", MAGIC, VERSION, flags), timeout).number("H")
             if version != VERSION:
                 raise ProtocolError("the state server speaks version %d of its protocol, this client %d" % (version, VERSION))
         except BaseException:

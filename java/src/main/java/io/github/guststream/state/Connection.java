@@ -31,6 +31,7 @@ final class Connection implements AutoCloseable {
     private static final int ANSWER = 128;
     private static final int PROGRESS = 254;
     private static final int WANTS_PROGRESS = 1; // a flag of the hello
+    private static final int READS_WHILE_LOADING = 2; // another one
     private static final int ERROR = 255;
     private static final int HEADER = 9;
     private static final int LONGEST = 256 << 20;
@@ -54,7 +55,7 @@ final class Connection implements AutoCloseable {
         }
         try {
             key = channel.register(selector, SelectionKey.OP_READ);
-            int version = call(HELLO, new Body().int32(MAGIC).int16(VERSION).number(WANTS_PROGRESS), patience).int16();
+            int version = call(HELLO, new Body().int32(MAGIC).int16(VERSION).number(WANTS_PROGRESS | READS_WHILE_LOADING), patience).int16();
             if (version != VERSION) {
                 throw new StateException(StateException.Reason.VERSION,
                         "the state server speaks version " + version + " of its protocol, this client " + VERSION);

@@ -262,7 +262,7 @@ final class Session implements AutoCloseable {
 
     private void map(String path, long arenaId, long descriptor, long namespace) throws IOException {
         reader = null;
-        if (remote) {
+        if (remote || path.isEmpty()) { // A state that is being loaded has no table yet.
             return;
         }
         try {

@@ -1,0 +1,334 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file recovers a state so that its task need not wait for the keys.
+//
+//  1. The new primary seals all sources, and chooses one for each shard (replica.LoadOrder).
+//  2. It fetches the undecided parts, and resolves them. Those that it keeps override whatever arrives later (shard.Load).
+//  3. It begins to fetch the shards. If that takes longer than serveAfter, it publishes the state anyway and reports InMemory. Once Nimbus
+//     lets it commit through the sources, clients may open the state. The store looks up the keys that have not arrived (recover_lookup.go).
+//  4. When the last shard has arrived, the recovery goes on as any other: the state is written to disk (recover_save.go).
+//
+// A shard whose transfer breaks begins again, from the next source or from the same one. The load is given up, and the state removed from
+// this machine, if a new recovery begins, if memory runs out, or if all sources of a shard are damaged.
+
+package peer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/stateapi/shard"
+)
+
+const (
+	// serveAfter is how long a load may take before the state is used without waiting for its end. A small state thus needs no look-up.
+	serveAfter = 200 * time.Millisecond
+	// streamsPerSource is how many shards of a state are fetched from one host at a time. Few keep the link busy, and let shards arrive
+	// early.
+	streamsPerSource = 2
+)
+
+// errSuperseded ends a load whose epoch has passed.
+var errSuperseded = errors.New("another recovery has begun")
+
+// loading is a load in progress. It is the shard.Source of its shard.Load.
+type loading struct {
+	recovery *recovery
+	task     *task
+	load     *shard.Load
+	order    [][]replica.Offer // the sources of each shard
+	cancel   context.CancelCauseFunc
+
+	epoch uint64 // follows the epochs in which Nimbus lets the load go on; guarded by the task's mu
+
+	mu      sync.Mutex                   // guards all below
+	sources map[replica.Peer]*loadSource // never changes its keys
+}
+
+// isLoading reports whether keys of the state have yet to arrive. The caller holds mu.
+func (t *task) isLoading() bool { return t.loading != nil && !t.loading.hasEnded() }
+
+func (l *loading) hasEnded() bool {
+	select {
+	case <-l.load.Done():
+		return true
+	default:
+		return false
+	}
+}
+
+// planLoad seals the sources. It returns nil if the state has to be fetched whole before it is used.
+func (r *recovery) planLoad(ctx context.Context, c replica.Config) (*loading, error) {
+	offers, err := r.sealSources(ctx, kindSurvey, isLiveSource(c))
+	if errors.Is(err, errNewer) {
+		return nil, err
+	}
+	l := &loading{recovery: r, task: r.task, epoch: c.Epoch, sources: map[replica.Peer]*loadSource{}}
+	var bytes int64
+	for i := range offers {
+		order := replica.LoadOrder(i, offers[i])
+		if len(order) == 0 || slices.ContainsFunc(order, func(o replica.Offer) bool { return !r.servesLoads[o.From] }) {
+			return nil, nil
+		}
+		l.order = append(l.order, order)
+		bytes += r.sizes[replicaID{order[0].From, i}]
+		for _, o := range order {
+			l.sources[o.From] = &loadSource{peer: o.From}
+		}
+	}
+	if !r.task.peers.Store.HasRoom(bytes) {
+		return nil, nil
+	}
+	r.store.Work().Expect(bytes)
+	return l, nil
+}
+
+// begin resolves the undecided changes, starts the transfer, and publishes the state when it is complete or serveAfter has passed.
+func (l *loading) begin(ctx context.Context) error {
+	r, t := l.recovery, l.task
+	for i, order := range l.order {
+		r.found[i] = order[0].Copy
+	}
+	if err := l.fetchUndecided(ctx); err != nil {
+		return err
+	}
+	l.load = r.store.BeginLoad(l)
+	f, err := r.resolve(l.keep)
+	if err != nil {
+		return err
+	}
+	published := make(chan bool, 1)
+	defer close(published)
+	failed := l.start(ctx, published)
+	timer := time.NewTimer(t.peers.serveAfter)
+	defer timer.Stop()
+	select {
+	case <-l.load.Done():
+	case <-timer.C:
+	case err = <-failed:
+	case <-ctx.Done():
+		err = ctx.Err()
+	}
+	if err == nil {
+		err = r.store.Finish(ctx, f)
+	}
+	if err != nil {
+		l.cancel(err)
+		return err
+	}
+	t.beginSaving(r.epoch, r.store)
+	published <- true
+	return nil
+}
+
+// keep applies an undecided part that the recovery keeps.
+func (l *loading) keep(shard int, part []byte) error {
+	if isClear(part) { // Nothing of the shard is needed.
+		return l.load.Arrived(shard)
+	}
+	return l.load.Override(part)
+}
+
+// fetchUndecided gets the undecided parts of the chosen replicas.
+func (l *loading) fetchUndecided(ctx context.Context) error {
+	r := l.recovery
+	plan := map[replica.Peer][]item{}
+	for i, order := range l.order {
+		if o := order[0]; o.Writing.Number != 0 || o.Pending.Number != 0 {
+			plan[o.From] = append(plan[o.From], item{Shard: i, Epoch: r.epoch, Position: o.Position})
+		}
+	}
+	var group errgroup.Group
+	for p, items := range plan {
+		group.Go(func() error {
+			_, err := r.receive(ctx, p, head{Kind: kindUndecided, Task: l.task.def, Items: items}, wholeFetch{r.store})
+			return err
+		})
+	}
+	return group.Wait()
+}
+
+// start runs the transfer in the background. published delivers whether the store has the state, and failed why the transfer has ended
+// early.
+func (l *loading) start(ctx context.Context, published <-chan bool) (failed <-chan error) {
+	t := l.task
+	ctx, l.cancel = context.WithCancelCause(ctx)
+	for _, s := range l.sources {
+		s.ctx, s.cancel = context.WithCancel(ctx)
+	}
+	t.mu.Lock()
+	t.loading = l
+	if t.retired || t.config.Epoch != l.epoch {
+		l.cancel(errSuperseded)
+	}
+	t.mu.Unlock()
+	result := make(chan error, 1)
+	t.peers.spawn(func(running context.Context) {
+		began := time.Now()
+		err := l.fetchAll(ctx)
+		if err != nil {
+			result <- err
+		}
+		l.end(running, <-published, err)
+		if err == nil {
+			l.recovery.logSuccess(began)
+		}
+	})
+	return result
+}
+
+// fetchAll returns nil when the table is complete.
+func (l *loading) fetchAll(ctx context.Context) error {
+	group, ctx := errgroup.WithContext(ctx)
+	queues := map[replica.Peer]chan int{}
+	for i, order := range l.order {
+		p := order[0].From
+		if queues[p] == nil {
+			queues[p] = make(chan int, len(l.order))
+		}
+		queues[p] <- i
+	}
+	for _, queue := range queues {
+		close(queue)
+		for range streamsPerSource {
+			group.Go(func() error {
+				for i := range queue {
+					if err := l.fetchShard(ctx, i); err != nil {
+						return err
+					}
+				}
+				return nil
+			})
+		}
+	}
+	err := group.Wait()
+	if l.hasEnded() { // A client that has removed all keys needs none of the transfers, whatever became of them.
+		return l.load.Err()
+	}
+	return err
+}
+
+// fetchShard tries the sources of a shard in turn, until it has arrived or all of them are damaged.
+func (l *loading) fetchShard(ctx context.Context, i int) error {
+	sound := slices.Clone(l.order[i])
+	for turn := 0; l.load.Lacks(i); turn++ {
+		p := sound[turn%len(sound)].From
+		err := l.stream(ctx, p, i)
+		if err == nil {
+			err = l.load.Arrived(i)
+		}
+		switch {
+		case err == nil, errors.Is(err, shard.ErrLoadEnded):
+			return nil
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case errors.Is(err, stateapi.ErrNoRoom):
+			return err
+		case errors.Is(err, stateapi.ErrCorrupt):
+			sound = slices.DeleteFunc(sound, func(o replica.Offer) bool { return o.From == p })
+		}
+		if len(sound) == 0 {
+			return fmt.Errorf("no replica host has an intact replica of shard %d: %w: peer %s: %w", i, stateapi.ErrNotReady, p, err)
+		}
+		if turn < len(l.order[i]) {
+			l.task.peers.log.Info("the transfer of a shard failed; trying again", zap.Any("state", l.task.def.Name),
+				zap.Int("shard", i), zap.String("peer", string(p)), zap.Error(err))
+		}
+		if err := l.load.Clear(i); err != nil && !errors.Is(err, shard.ErrLoadEnded) {
+			return err
+		}
+		if (turn+1)%len(sound) == 0 {
+			_ = clock.Wait(ctx, retryPause) // the next attempt notices the end of ctx
+		}
+	}
+	return nil
+}
+
+// stream fetches the images and the tail of a shard from one source.
+func (l *loading) stream(ctx context.Context, p replica.Peer, shard int) error {
+	ctx, cancel, err := l.sources[p].use(ctx)
+	if err != nil {
+		return err
+	}
+	defer cancel()
+	last, err := l.recovery.receive(ctx, p, l.request(kindLoad, shard), l.load)
+	if err != nil {
+		return err
+	}
+	return verdictError(verdictOf(last, 0, shard))
+}
+
+// request returns the head of a request that reads one shard.
+func (l *loading) request(kind string, shard int) head {
+	l.task.mu.Lock()
+	defer l.task.mu.Unlock()
+	return head{Kind: kind, Task: l.task.def, Items: []item{{Shard: shard, Epoch: l.epoch, Level: l.order[shard][0].Level()}}}
+}
+
+// verdictError returns why a source has not answered. Only damage is final: a refusal may concern an epoch that this load has just left.
+func verdictError(v replica.Verdict) error {
+	switch v {
+	case replica.Taken:
+		return nil
+	case replica.Gap:
+		return fmt.Errorf("the replica is incomplete or damaged: %w", stateapi.ErrCorrupt)
+	case replica.Behind:
+		return errors.New("the replica has not been synchronized yet")
+	default:
+		return errNewer
+	}
+}
+
+// follow ends the load unless a new configuration lets it go on, and stops waiting for the sources that it has dropped. The caller holds
+// the task's mu.
+func (l *loading) follow(c replica.Config) {
+	if !c.Serves() || c.Epoch != l.epoch+1 {
+		l.cancel(errSuperseded)
+		return
+	}
+	l.epoch = c.Epoch
+	for p, s := range l.sources {
+		if !slices.ContainsFunc(c.Sources, func(sources []replica.Peer) bool { return slices.Contains(sources, p) }) {
+			s.cancel()
+		}
+	}
+}
+
+// end releases what the load holds. If the load has failed after the state was published, it removes the state, which is then recovered
+// again.
+func (l *loading) end(ctx context.Context, published bool, failure error) {
+	t := l.task
+	l.cancel(failure)
+	l.closeLinks()
+	abandoned := published && failure != nil
+	t.mu.Lock()
+	if t.loading == l {
+		t.loading = nil
+	}
+	if abandoned && t.adopted == l.epoch {
+		t.stepDown()
+		t.adopted = 0
+	}
+	if failure != nil && !errors.Is(failure, errSuperseded) {
+		t.loadFailed = true
+	}
+	t.notify()
+	t.mu.Unlock()
+	if !abandoned || ctx.Err() != nil {
+		return
+	}
+	t.peers.log.Warn("gave up the load of a state", zap.Any("state", t.def.Name), zap.Error(failure))
+	if err := l.load.Abandon(ctx, failure); err != nil {
+		t.peers.log.Warn("cannot remove a partly loaded state", zap.Any("state", t.def.Name), zap.Error(err))
+	}
+}

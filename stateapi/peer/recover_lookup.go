@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file looks up keys at the sources of a load. Each source has a connection for that alone, so that no look-up queues behind images.
+
+package peer
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/stateapi/shard"
+)
+
+// loadSource is a replica host from which a load reads.
+type loadSource struct {
+	peer   replica.Peer
+	ctx    context.Context //nolint:containedctx // ends with the load, or when Nimbus drops the source
+	cancel context.CancelFunc
+
+	// Guarded by the loading's mu.
+	link   *link // for look-ups; nil until the next one
+	failed bool  // the last look-up has failed, so the other sources are asked first
+}
+
+// errSourceDropped means that a source is no longer one.
+var errSourceDropped = errors.New("the replica host is lost")
+
+// use returns a context that also ends when the source may no longer be used.
+func (s *loadSource) use(ctx context.Context) (context.Context, context.CancelFunc, error) {
+	if s.ctx.Err() != nil {
+		return nil, nil, errSourceDropped
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	stop := context.AfterFunc(s.ctx, cancel)
+	return ctx, func() {
+		stop()
+		cancel()
+	}, nil
+}
+
+// LookUp asks the sources of a shard in turn; see shard.Source.
+func (l *loading) LookUp(ctx context.Context, i int, keys [][]byte) (values []shard.Value, errs error) {
+	for _, s := range l.lookUpOrder(i) {
+		values, err := l.lookUpAt(ctx, s, i, keys)
+		l.mu.Lock()
+		s.failed = err != nil
+		l.mu.Unlock()
+		if err == nil {
+			return values, nil
+		}
+		errs = errors.Join(errs, fmt.Errorf("look up a key at peer %s: %w", s.peer, err))
+	}
+	return nil, errs
+}
+
+// lookUpOrder returns the sources of a shard, with those last whose last look-up has failed.
+func (l *loading) lookUpOrder(shard int) []*loadSource {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var working, failed []*loadSource
+	for _, o := range l.order[shard] {
+		if s := l.sources[o.From]; s.failed {
+			failed = append(failed, s)
+		} else {
+			working = append(working, s)
+		}
+	}
+	return slices.Concat(working, failed)
+}
+
+func (l *loading) lookUpAt(ctx context.Context, s *loadSource, i int, keys [][]byte) ([]shard.Value, error) {
+	ctx, cancel, err := s.use(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer cancel()
+	ctx, expire := context.WithTimeout(ctx, callTimeout)
+	defer expire()
+	var asked stateapi.Batch
+	for _, key := range keys {
+		asked.Delete(key)
+	}
+	to := l.linkTo(s)
+	answer, body, err := to.exchange(ctx, l.request(kindLookUp, i), asked.Bytes())
+	if err != nil && !errors.Is(err, errRefused) {
+		l.dropLink(s, to)
+	}
+	if err == nil {
+		err = verdictError(verdictOf(answer, 0, i))
+	}
+	if err != nil {
+		return nil, err
+	}
+	return decodeValues(keys, body)
+}
+
+// decodeValues reads the answer to a look-up, which must begin with the first key and keep their order.
+func decodeValues(keys [][]byte, answer []byte) (values []shard.Value, _ error) {
+	err := stateapi.Operations(answer, func(op byte, key, value []byte) error {
+		if len(values) == len(keys) || !bytes.Equal(key, keys[len(values)]) {
+			return fmt.Errorf("the answer has a key that was not asked for: %w", stateapi.ErrCorrupt)
+		}
+		values = append(values, shard.Value{Bytes: value, Found: op == stateapi.OpPut})
+		return nil
+	})
+	if err == nil && len(values) == 0 {
+		err = fmt.Errorf("the answer is empty: %w", stateapi.ErrCorrupt)
+	}
+	return values, err
+}
+
+// linkTo returns the connection for look-ups at a source. After the end of the load, it is closed.
+func (l *loading) linkTo(s *loadSource) *link {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if s.link == nil {
+		s.link = l.task.ownLink(s.peer)
+		s.link.hello.From += "/look-ups"
+	}
+	if s.ctx.Err() != nil {
+		s.link.close()
+	}
+	return s.link
+}
+
+func (l *loading) dropLink(s *loadSource, broken *link) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	broken.close()
+	if s.link == broken {
+		s.link = nil
+	}
+}
+
+func (l *loading) closeLinks() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, s := range l.sources {
+		if s.link != nil {
+			s.link.close()
+		}
+	}
+}
