@@ -6,6 +6,9 @@
 // then starts a daemon or calls a client in cmd/gust/internal. When the binary is called as "storm", through a link, it accepts
 // the command line of Storm's own client, whose logic is in cmd/gust/internal/stormcli.
 //
+// Most of a daemon's idle memory is pages of this binary, which the kernel maps 64 KB at a time. Each new periodic task or
+// library therefore adds to it.
+//
 // docs/reference/cli.md is generated from the help texts. After changing one, run
 //
 //	go test ./cmd/gust -run TestCommandReference -update

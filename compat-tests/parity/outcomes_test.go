@@ -284,6 +284,9 @@ func mebibytes(book ledger.Book) (any, error) {
 }
 
 // manyExecutors reads lines of port, source component, source task, stream, row.
+//
+// The scenario is slow on an overloaded machine, because its 200 idle executors each poll a thousand times a second. A level 3 wait of
+// 20 ms would avoid that, but changes the conf in the transcript, which "make compat-record" would have to record again.
 func manyExecutors(book ledger.Book) (any, error) {
 	if err := once(book, "rows", "gather", 4, 4); err != nil {
 		return nil, err

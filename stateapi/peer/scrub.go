@@ -28,7 +28,7 @@ func (k *ReplicaHost) Scrub(ctx context.Context) {
 	}
 }
 
-// check answers kindCheck.
+// check answers kindCheck. It goes on if the new primary disconnects, because serveConn waits for its requests and does not cancel them.
 func (k *ReplicaHost) check(ctx context.Context, h head) ([]item, error) {
 	if err := h.check(); err != nil {
 		return nil, err

@@ -229,7 +229,8 @@ func (m *Machine) runReplication(ctx context.Context) error {
 }
 
 // prepareMemoryDir creates the tmpfs directory, or checks that an existing one belongs to this process's user.
-// Only that user has access, except that with Shared others may traverse it to reach the socket.
+// Only that user has access, except that with Shared others may traverse it to reach the socket. They read through
+// that socket, because one arena holds the states of all users. To map it, each user would need an arena of their own.
 func (m *Machine) prepareMemoryDir() error {
 	mode := os.FileMode(0o700)
 	if m.cfg.Shared {
