@@ -461,6 +461,9 @@ keys:
   - key: gust.state.fields
     checks: [{is: IsType, type: java.lang.Object}] # auto or a map, which Nimbus checks at a submit
     doc: "The ordinary fields of Java bolts that are kept in keyed state: a map from components to lists of fields, or auto for all that a bolt's execute can change. Set it for a topology. See docs/develop/field-state.md."
+  - key: gust.state.fields.max.waiting
+    checks: [{is: IsInteger}, {is: IsPositiveNumber, includeZero: true}]
+    doc: "How many tuples of a spout's task may wait for a commit of kept fields without counting against topology.max.spout.pending. The spout must be able to keep that many more in memory. It needs the fast path. Set it for a topology."
   - key: gust.state.trident
     checks: [{is: IsBoolean}]
     doc: Whether Trident's MemoryMapState is kept in keyed state. Set it for a topology. See docs/develop/trident-state.md.

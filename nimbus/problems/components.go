@@ -70,6 +70,7 @@ func (l check) components(t *Topology) {
 		l.stalled(t, s)
 	}
 	l.fieldNotices(t)
+	l.commitBound(t)
 }
 
 // stalled reports a stall, unless it follows from another problem of the same component or of one that comes after it.

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file turns the workers' notices about field state into problems.
+// This file turns the workers' notices and gauges about field state into problems.
 
 package problems
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -46,5 +49,28 @@ func (l check) fieldNotices(t *Topology) {
 			continue
 		}
 		l.add(t, p)
+	}
+}
+
+// commitBound reports the bolts whose commits limit the topology's rate. They do not if any bolt is busy all the time.
+func (l check) commitBound(t *Topology) {
+	const (
+		limiting = 0.3
+		busy     = 0.9
+	)
+	if slices.ContainsFunc(t.Flow.Components, func(c monitor.Component) bool { return c.Capacity >= busy }) {
+		return
+	}
+	for i := range t.Flow.Components {
+		id := t.Flow.Components[i].ID
+		if share := t.CommitBound[id]; share >= limiting {
+			l.keep(t, monitor.Problem{
+				Kind: "commit-bound", Severity: monitor.Notice, Where: monitor.Where{Component: id},
+				What: "the commits of the kept fields of " + id + " limit the rate",
+				Why:  fmt.Sprintf("for %.0f%% of the time, tuples that only wait for a commit use up topology.max.spout.pending", 100*min(share, 1)),
+				Advice: fmt.Sprintf("if the spouts can keep more tuples in memory, update the topology with a higher %s, such as %d or more",
+					config.GustStateFieldsMaxWaiting, fieldstate.AdvisedWaiting),
+			}, swings)
+		}
 	}
 }

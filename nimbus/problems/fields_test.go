@@ -6,6 +6,7 @@ package problems_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -40,6 +41,26 @@ func TestRestoredStateIsSuspectOnlyWhileItsWorkerKeepsRestarting(t *testing.T) {
 		slices.Sort(kinds)
 		if !slices.Equal(kinds, c.want) {
 			t.Errorf("%+v: got %q", c, kinds)
+		}
+	}
+}
+
+func TestCommitsLimitTheRateUnlessABoltIsBusy(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		share, capacity float64
+		want            bool
+	}{{0.6, 0.4, true}, {0.1, 0.4, false}, {0.6, 1, false}} {
+		components := []monitor.Component{{ID: "count"}, {ID: "sink"}}
+		components[1].Capacity = c.capacity
+		topology := problems.Topology{
+			Flow:        &monitor.Flow{Topology: monitor.Topology{ID: "t"}, Components: components},
+			CommitBound: map[string]float64{"count": c.share},
+		}
+		found := new(problems.Watch).Poll(&problems.Site{Now: time.Unix(10_000, 0), Topologies: []problems.Topology{topology}})
+		named := slices.ContainsFunc(found, func(p monitor.Problem) bool { return strings.Contains(p.Advice, "gust.state.fields.max.waiting") })
+		if named != c.want {
+			t.Errorf("%+v: got %+v", c, found)
 		}
 	}
 }

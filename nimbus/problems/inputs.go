@@ -132,6 +132,8 @@ type Topology struct {
 	States     []State
 
 	FieldNotices []FieldNotice
+	// CommitBound has, by bolt, the share of the time in which a good part of all pending tuples waits for a commit of its fields.
+	CommitBound map[string]float64
 }
 
 // Worker is the state of one worker in this site.

@@ -91,6 +91,18 @@ func (m *Meter) Crashes(snapshot Inputs) (list []Crash) {
 	return list
 }
 
+// CommitBound returns the highest monitor.Gauge.CommitBound of each bolt that has one in the current statistics of the last reading.
+func (m *Meter) CommitBound(snapshot Inputs) map[string]float64 {
+	shares := map[string]float64{}
+	for i := range m.last.Executors {
+		e := &m.last.Executors[i]
+		if g := e.Counts.Gauge(); g != nil && g.CommitBound > 0 && m.believed(e.Worker, snapshot) {
+			shares[e.Component] = max(shares[e.Component], g.CommitBound)
+		}
+	}
+	return shares
+}
+
 // believed reports whether a worker is alive and its last heartbeat is recent.
 func (m *Meter) believed(w *stats.Worker, snapshot Inputs) bool {
 	return !snapshot.Down[w] && m.workers[keyOf(w)].current(snapshot.Now)

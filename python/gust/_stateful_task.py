@@ -18,7 +18,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import suppress
-from math import inf
 from threading import Lock, get_ident
 from time import monotonic
 from typing import TYPE_CHECKING, Any
@@ -28,6 +27,7 @@ import gust_state.expiry
 
 from ._bolt_task import BoltTask
 from ._channel import Channel, Item, encode
+from ._pace import MANY_ACKS, Pace
 from ._state import Client, Encoded, State
 from ._task import call
 from ._tuple import Tuple
@@ -39,8 +39,6 @@ if TYPE_CHECKING:
 _IDLE_SECONDS = 0.002
 # While other threads may ack changes to followed values, an idle bolt looks for their acks this often.
 _POLL_SECONDS = 0.1
-# With this many held acks it does not wait at all, because the commit is already shared by enough tuples.
-_MANY_ACKS = 1000
 # The keys of this many tuples are read in one request. For fewer, reading each key from shared memory is quicker.
 _MIN_PREFETCH = 16
 _MAX_PREFETCH = 512
@@ -58,9 +56,9 @@ class StatefulTask(BoltTask):
         self._releasing = Lock()  # keeps another thread from holding an ack just after the held ones were released
         self._thread_acks: list[Item] = []  # from threads that may have changed a followed value; they wait for a whole commit
         self._acks_in_flight: list[Item] | None = None  # of the commit in the background, if there is one
-        self._enough_acks = inf  # for a commit to begin early
+        self._pace = Pace()
         self.open_client: Callable[[dict[str, Any], dict[str, Any], Encoded], Client] = gust_state.for_bolt
-        self._since: float | None = None  # when the uncommitted work began
+        self._has_work = False  # whether idle() has a commit to begin or to end
         self._key_positions: list[int] = []  # the values of a tuple that the bolt was last seen to use as keys
 
     def start(self) -> None:
@@ -71,7 +69,7 @@ class StatefulTask(BoltTask):
         self.changes = self._state._changes
         self.used = self._state._followed.used
         if pending := bolt.conf.get("topology.max.spout.pending"):  # The spouts then have room for more input during the commit.
-            self._enough_acks = max(int(pending) // 2, _MANY_ACKS)
+            self._pace.half_share = int(pending) // 2 // len(bolt.context.tasks(bolt.context.component))
         super().start()
         self._commit()
 
@@ -90,8 +88,7 @@ class StatefulTask(BoltTask):
 
     def execute(self, tuples: list[Tuple]) -> None:
         for start in range(0, len(tuples), _MAX_PREFETCH):
-            if self._since is None:
-                self._since = monotonic()
+            self._has_work = True
             part = tuples[start : start + _MAX_PREFETCH]
             if len(part) >= _MIN_PREFETCH:
                 self._learn_keys(part.pop(0))
@@ -99,9 +96,12 @@ class StatefulTask(BoltTask):
                     self._state._prefetch([tup.values[position] for tup in part if position < len(tup.values)])
             super().execute(part)
             # A commit drops what was prefetched, so this is the best time for one.
-            is_early = len(self.acks) >= self._enough_acks
-            if self._end_commit(wait=False) and (is_early or monotonic() - self._since >= self.component.commit_seconds / 2):
-                self._begin_commit()
+            self._commit_if_due()
+
+    def _commit_if_due(self) -> None:
+        is_free = self._end_commit(wait=False)
+        if is_free and self._has_work and self._pace.is_due(monotonic(), len(self.acks), self.component.commit_seconds):
+            self._begin_commit()
 
     def _learn_keys(self, tup: Tuple) -> None:
         """Processes a tuple, and notes which of its values the bolt has read as keys. A wrong guess costs only time."""
@@ -117,9 +117,9 @@ class StatefulTask(BoltTask):
         self._state._followed.settle()
 
     def between_tuples(self) -> None:
-        self._end_commit(wait=False)
-        if self._since is not None and monotonic() - self._since >= self.component.commit_seconds:
-            self._begin_commit()
+        if self._acks_in_flight is not None and monotonic() - self._pace.began >= self.component.commit_seconds:
+            self._end_commit(wait=True)  # This bounds what piles up behind a slow commit.
+        self._commit_if_due()
         super().between_tuples()
 
     def tick(self) -> None:
@@ -130,18 +130,18 @@ class StatefulTask(BoltTask):
         except Exception as error:
             self.caught(error)
         self._commit()
-        self._since = None
+        self._has_work = False
 
     def timeout(self) -> float | None:
-        if self._since is None:
+        if not self._has_work:
             expects_acks = self._thread_acks or (self._state._followed.entries and not self.component.auto_ack)
             return _POLL_SECONDS if expects_acks else None
-        return 0 if len(self.acks) >= _MANY_ACKS else _IDLE_SECONDS
+        return 0 if len(self.acks) >= MANY_ACKS else _IDLE_SECONDS  # Enough tuples share the commit already.
 
     def idle(self) -> None:
-        if self._since is not None or self._thread_acks:
+        if self._has_work or self._thread_acks:
             self._commit()
-        self._since = None
+        self._has_work = False
 
     def _before_commit(self) -> None:
         self._end_commit(wait=True)
@@ -151,28 +151,30 @@ class StatefulTask(BoltTask):
             self.acks += self._thread_acks
             self._thread_acks.clear()
         self.channel.flush()
+        self._pace.began = monotonic()
 
     def _begin_commit(self) -> None:
-        """Commits in the background. It leaves _since set, so that idle() ends the commit if no more input comes."""
+        """Commits in the background. It leaves _has_work set, so that idle() ends the commit if no more input comes."""
         self._before_commit()
         self._state._commit(self._client._begin_commit)
         with self._releasing:  # Only now, or stop() would send them after an error in the line above.
             self._acks_in_flight = self.acks.copy()
             self.acks.clear()
         self._state._forget()
-        self._since = monotonic()
 
     def _end_commit(self, *, wait: bool) -> bool:
         """Sends the acks of the commit in the background once it has ended, and reports whether none is in flight any more."""
         if self._acks_in_flight is not None and self._client._end_commit(wait=wait):
             self.items.extend(self._acks_in_flight)
             self._acks_in_flight = None
+            self._pace.ended = monotonic()
             self.channel.flush()
         return self._acks_in_flight is None
 
     def _commit(self) -> None:
         self._before_commit()
         self._state._commit(self._client.commit)
+        self._pace.ended = monotonic()
         self._release()  # The spouts can then send more while the changes are being freed.
         self._state._forget()
         self._release()  # Another thread may have held an ack meanwhile.

@@ -30,6 +30,7 @@ type Task struct {
 	held []*component.Tuple
 	// covered is how many of the held tuples the commit in flight covers.
 	covered int
+	pace    commitPace
 }
 
 // ForTask opens the state of a bolt that is being prepared, whether the bolt is linked into a worker or runs as
@@ -58,7 +59,7 @@ func ForTask(ctx *component.Context, out *component.Output) (*Task, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Task{State: s, out: out}, nil
+	return &Task{State: s, out: out, pace: paceOf(ctx, d.Tasks)}, nil
 }
 
 // waitOf returns two thirds of the message timeout or of the child process timeout, whichever is shorter.
@@ -105,7 +106,7 @@ func (t *Task) Hold(of *component.Tuple) { t.held = append(t.held, of) }
 // Held returns the number of tuples that wait for a commit.
 func (t *Task) Held() int { return len(t.held) }
 
-// AckAfterCommit holds a tuple, and commits the changes made so far in the background as soon as no other commit is in flight. Each
+// AckAfterCommit holds a tuple, and commits the changes made so far in the background once enough acks have gathered. Each
 // call acks the tuples whose commit has ended. If that has failed, it discards the buffered changes, fails all held tuples so that they
 // are replayed, and reports the error as the component's.
 func (t *Task) AckAfterCommit(of *component.Tuple) {
@@ -119,8 +120,11 @@ func (t *Task) AckAfterCommit(of *component.Tuple) {
 			return
 		}
 	}
-	t.covered = len(t.held)
-	t.beginCommit()
+	if now := time.Now(); t.pace.isDue(now, len(t.held)) {
+		t.pace.began = now
+		t.covered = len(t.held)
+		t.beginCommit()
+	}
 }
 
 // CommitAndAck commits the changes and acks the held tuples. If the commit fails, it discards the buffered
@@ -132,6 +136,7 @@ func (t *Task) CommitAndAck() error {
 			return err
 		}
 	}
+	t.pace.began = time.Now()
 	return t.settle(len(t.held), t.CommitNow())
 }
 
@@ -139,6 +144,7 @@ func (t *Task) ackCommitInFlight() error { return t.settle(t.covered, t.endCommi
 
 // settle acks the oldest held tuples after their commit. If that has failed, it fails all, because later changes build on the lost ones.
 func (t *Task) settle(covered int, err error) error {
+	t.pace.ended = time.Now()
 	end := t.out.Ack
 	if err != nil {
 		t.dirty = newChanges()

@@ -43,6 +43,8 @@ type Gauge struct {
 	// Queued is the number of tuples that wait for it or are being processed. Full says that its senders have to wait.
 	Queued int64 `json:"queued,omitempty"`
 	Full   bool  `json:"full,omitempty"`
+	// CommitBound is the share of the time since the last report in which a good part of all pending tuples waited for a commit of its fields.
+	CommitBound float64 `json:"commit_bound,omitempty"`
 	// Pending is the number of a spout's tuples that are neither acked nor failed.
 	Pending int64 `json:"pending,omitempty"`
 	// Restarts counts the children of one of its tasks that ended in quick succession, and Why says why the last one did.

@@ -18,6 +18,9 @@ import (
 // OldestJava is the release for which the Java library is compiled.
 const OldestJava = 17
 
+// AdvisedWaiting is the value that gust advises for gust.state.fields.max.waiting. It covers a commit interval of a fast spout.
+const AdvisedWaiting = 100_000
+
 // WorksOn reports whether the Java library can extend the workers of a Storm release. A worker that lacks a part of Storm names it.
 func WorksOn(stormVersion string) bool {
 	return !stormversion.Parse(stormVersion).Before(2, 2)

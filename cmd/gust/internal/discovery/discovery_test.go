@@ -40,6 +40,11 @@ func TestReport(t *testing.T) {
 		"auto":         {`{"gust.state.fields":"auto","gust.state.trident":true}`, false, []string{"n: kept", "seen: lost", "State: kept", "!gust.state"}},
 		"auto for one": {`{"gust.state.fields":{"count":"auto"}}`, false, []string{"totals: kept as a compact map", "!gust.state.fields"}},
 		"on Storm":     {`{"gust.state.fields":"auto","gust.state.trident":true}`, true, []string{all, "!: kept"}},
+		"limited":      {`{"topology.max.spout.pending":50}`, true, []string{all, "gust.state.fields.max.waiting: 100000"}},
+		"kept and limited": {`{"gust.state.fields":"auto","gust.state.trident":true,"topology.max.spout.pending":50,"gust.worker.java.fast":true}`, false, []string{
+			"For a higher rate", "gust.state.fields.max.waiting: 100000",
+		}},
+		"not fast": {`{"topology.max.spout.pending":50}`, false, []string{"!max.waiting"}},
 		"partly named": {`{"gust.state.fields":{"count":["service"],"join":["seen"]}}`, false, []string{
 			`{"count":["service","n"],"join":["seen"]}`, "totals: kept as a snapshot", "seen: kept", "!auto skips",
 		}},

@@ -68,7 +68,7 @@ func (c *Component) skippedByAuto() bool {
 // Report is the state of a topology's Java components.
 type Report struct {
 	Components map[string]*Component `json:"components"`
-	// Configuration has the keys to set so that more is kept. Their values include what is kept already.
+	// Configuration has the keys to set so that more is kept, or kept at a lower cost. Their values include what is kept already.
 	Configuration map[string]any `json:"configuration,omitempty"`
 }
 
@@ -78,6 +78,8 @@ func (r Report) Complete() bool {
 }
 
 func newReport(components map[string]*Component, conf config.Conf, onStorm bool) Report {
+	// A submit to gust turns the fast path on, unless the conf says otherwise.
+	limited := conf.Int(config.TopologyMaxSpoutPending, 0) > 0 && conf.Bool(config.GustWorkerJavaFast, onStorm)
 	if onStorm {
 		conf = config.Conf{}
 	}
@@ -97,6 +99,10 @@ func newReport(components map[string]*Component, conf config.Conf, onStorm bool)
 			wanted[id] = append(known, missing...)
 			r.Configuration[config.GustStateFields] = wanted
 		}
+	}
+	keepsFields := conf[config.GustStateFields] != nil || r.Configuration[config.GustStateFields] != nil
+	if keepsFields && limited && conf[config.GustStateFieldsMaxWaiting] == nil {
+		r.Configuration[config.GustStateFieldsMaxWaiting] = fieldstate.AdvisedWaiting
 	}
 	return r
 }

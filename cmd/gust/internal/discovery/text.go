@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/spelling"
 )
 
@@ -42,13 +43,20 @@ func (r Report) Lines() (lines []string) {
 	if len(lines) == 0 && len(r.Components) > 0 {
 		lines = append(lines, "No field was found that a crash would erase.")
 	}
-	if len(r.Configuration) > 0 {
+	_, advisesWaiting := r.Configuration[config.GustStateFieldsMaxWaiting]
+	if advisesWaiting && len(r.Configuration) == 1 {
+		lines = append(lines, "For a higher rate, submit the topology to gust with:")
+	} else if len(r.Configuration) > 0 {
 		lines = append(lines, "To keep this state, submit the topology to gust with:")
 	}
 	for _, key := range slices.Sorted(maps.Keys(r.Configuration)) {
 		value, _ := json.Marshal(r.Configuration[key]) // It holds only what came from JSON, which is valid both in YAML and after -c.
 		lines = append(lines, fmt.Sprintf("  %s: %s", key, value),
 			fmt.Sprintf("  or, after storm jar: -c '%s=%s'", key, strings.ReplaceAll(string(value), "'", `'\''`)))
+	}
+	if advisesWaiting {
+		lines = append(lines, fmt.Sprintf("With %s, each spout task may have that many tuples beyond %s, which only wait for a commit.",
+			config.GustStateFieldsMaxWaiting, config.TopologyMaxSpoutPending))
 	}
 	return lines
 }

@@ -36,6 +36,7 @@ public final class Analysis {
     private final Escapes escapes;
     private final Set<Instance> shared;
     private final Map<ClassInfo.Method, Set<Phase>> reached;
+    private Uses uses;
 
     private Analysis(ClassLoader files, String type, List<String> serialized, int libraryDepth) {
         Budget budget = new Budget(STEPS);
@@ -88,8 +89,7 @@ public final class Analysis {
     public List<Finding> changedFields() {
         List<Finding> found = changedFields("", List.of(bolt));
         if (found.stream().anyMatch(Analysis::mayBeLeftOut)) {
-            Uses uses = Uses.of(classes, bolt.type, reached);
-            found.replaceAll(finding -> mayBeLeftOut(finding) ? uses.judge(finding) : finding);
+            found.replaceAll(finding -> mayBeLeftOut(finding) ? uses().judge(finding) : finding);
         }
         List<Finding> selected = List.copyOf(found);
         found.replaceAll(finding -> finding.among(selected));
@@ -99,6 +99,13 @@ public final class Analysis {
             }
         }
         return found;
+    }
+
+    private Uses uses() {
+        if (uses == null) {
+            uses = Uses.of(classes, bolt.type, reached);
+        }
+        return uses;
     }
 
     /** A counter that a metric's thread resets is no reason to refuse the other fields. */
@@ -129,7 +136,8 @@ public final class Analysis {
         }
         Stream<String> readers = classes.fields(bolt.type).stream().map(ClassInfo.Field::member).filter(field -> READERS.stream()
                 .anyMatch(reader -> classes.is(field.type(), reader))).map(Member::name);
-        return Stream.concat(changedFields().stream().filter(Finding::canBeKept).map(Finding::path), readers).distinct().sorted().toList();
+        Stream<String> changed = changedFields().stream().filter(Finding::canBeKept).map(Finding::path).filter(path -> !uses().resultCounters().contains(path));
+        return Stream.concat(changed, readers).distinct().sorted().toList();
     }
 
     /** The chain holds the objects from the bolt to the owner of the fields. */

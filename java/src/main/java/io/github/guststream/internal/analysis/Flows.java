@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -108,6 +109,18 @@ final class Flows {
         Map<String, Flow> contents = new HashMap<>();
         fields.forEach((name, value) -> contents.put(name, value.content));
         return contents;
+    }
+
+    /** Returns the declared type of one of the component's fields, or "". */
+    String typeOf(String name) {
+        ClassInfo.Field field = classes.field(component, name);
+        return field == null ? "" : field.member().type();
+    }
+
+    /** Returns the places that depend on the calls of the component's methods with some names. */
+    Set<Flow> decidedBy(String... names) {
+        return Stream.of(names).flatMap(name -> byName.getOrDefault(name, List.of()).stream()).filter(method -> isComponent(method.code.member.owner()))
+                .flatMap(method -> method.control.reach(Edge.CONTROL, budget).stream()).collect(Collectors.toSet());
     }
 
     /** The holder is null for a static field. */

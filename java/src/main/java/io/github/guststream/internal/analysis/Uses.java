@@ -3,15 +3,23 @@
 package io.github.guststream.internal.analysis;
 
 import io.github.guststream.internal.analysis.Flow.Edge;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The names of a component's fields that are no state by the way in which they are used. */
-record Uses(Set<String> statistics, Set<String> clockReadings) {
+/**
+ * The names of a component's fields that are no state, or no position of a spout, by the way in which they are used.
+ *
+ * @param unread the counters that nothing reads
+ * @param resultCounters the numbers that only a spout's {@code ack} and {@code fail} change, and from which nothing is computed that it emits
+ */
+record Uses(Set<String> statistics, Set<String> unread, Set<String> clockReadings, Set<String> resultCounters) {
     static final String CLOCK = "it holds a reading of System.nanoTime, which means nothing in another JVM";
 
+    private static final Pattern NUMBERS = Pattern.compile("[SIJ]|java/(lang/(Short|Integer|Long)|util/concurrent/atomic/(Atomic(Integer|Long)|LongAdder))");
     private static final long STEPS = 2_000_000;
 
     /** Finds none if the code is too large, or is not understood. */
@@ -19,7 +27,7 @@ record Uses(Set<String> statistics, Set<String> clockReadings) {
         try {
             return of(new Flows(classes, new Budget(STEPS), component, reached));
         } catch (RuntimeException e) {
-            return new Uses(Set.of(), Set.of()); // No verifier has seen these classes, and ASM has no exception of its own.
+            return new Uses(Set.of(), Set.of(), Set.of(), Set.of()); // No verifier has seen these classes, and ASM has no exception of its own.
         }
     }
 
@@ -31,6 +39,9 @@ record Uses(Set<String> statistics, Set<String> clockReadings) {
         if (statistics.contains(field)) {
             return new Finding(finding.path(), how, "it reaches only logs and metrics");
         }
+        if (unread.contains(finding.path())) {
+            return new Finding(finding.path(), how, "it is a counter that nothing reads");
+        }
         return clockReadings.contains(finding.path()) ? new Finding(finding.path(), how, CLOCK) : finding;
     }
 
@@ -40,18 +51,34 @@ record Uses(Set<String> statistics, Set<String> clockReadings) {
         Set<Flow> fromClock = flows.clock.reach(Edge.QUANTITY, flows.budget);
         Map<Flow, Set<Flow>> reaches = new HashMap<>();
         fields.values().forEach(field -> reaches.put(field, field.reach(Edge.CONTROL, flows.budget)));
-        // A field that nothing reads may be meant for gust state get. A file with the content of tuples is a result, and no report on the work.
-        Set<Flow> onlyShown = fields.values().stream().filter(field -> {
+        Set<String> numbers = fields.keySet().stream().filter(name -> NUMBERS.matcher(flows.typeOf(name)).matches()).collect(Collectors.toSet());
+        Set<Flow> counters = numbers.stream().map(fields::get).filter(field -> !fromInput.contains(field)).collect(Collectors.toSet());
+        Set<Flow> harmless = fields.values().stream().filter(field -> {
             Set<Flow> reach = reaches.get(field);
-            return !reach.contains(flows.effect) && (reach.contains(flows.report) ? !fromInput.contains(field) : reach.contains(flows.log));
+            if (reach.contains(flows.effect)) {
+                return false;
+            } else if (reach.contains(flows.report)) {
+                return !fromInput.contains(field); // A file with the content of tuples is a result, and no report on the work.
+            }
+            return reach.contains(flows.log) || counters.contains(field); // Any other field that nothing reads may be meant for gust state get.
         }).collect(Collectors.toSet());
-        Set<String> statistics = fields.keySet().stream().filter(name -> onlyShown.contains(fields.get(name))
-                && reaches.get(fields.get(name)).stream().filter(reaches::containsKey).allMatch(onlyShown::contains)).collect(Collectors.toSet());
+        Map<Boolean, Set<String>> byShown = fields.keySet().stream().filter(name -> harmless.contains(fields.get(name))
+                && reaches.get(fields.get(name)).stream().filter(reaches::containsKey).allMatch(harmless::contains))
+                .collect(Collectors.partitioningBy(name -> !Collections.disjoint(reaches.get(fields.get(name)), Set.of(flows.log, flows.report)),
+                        Collectors.toSet()));
         // A field that grows from itself or takes from tuples holds more than a reading.
         Set<String> readings = fields.keySet().stream().filter(name -> {
             Flow field = fields.get(name);
             return fromClock.contains(field) && !fromInput.contains(field) && !field.reach(Edge.DATA, flows.budget).contains(field);
         }).collect(Collectors.toSet());
-        return new Uses(statistics, readings);
+        return new Uses(byShown.get(true), byShown.get(false), readings, resultCounters(flows, numbers));
+    }
+
+    private static Set<String> resultCounters(Flows flows, Set<String> numbers) {
+        Map<String, Flow> fields = flows.fields();
+        Set<Flow> byEmits = flows.decidedBy("nextTuple");
+        Set<Flow> byResults = flows.decidedBy("ack", "fail");
+        return numbers.stream().filter(name -> byResults.contains(fields.get(name)) && !byEmits.contains(fields.get(name)))
+                .filter(name -> !fields.get(name).reach(Edge.DATA, flows.budget).contains(flows.effect)).collect(Collectors.toSet());
     }
 }

@@ -2,6 +2,7 @@
 
 package io.github.guststream.internal.fast;
 
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.storm.tuple.AddressedTuple;
@@ -19,6 +20,8 @@ final class ExecutorQueue extends WakingQueue {
     final int firstTask;
     final Utilization utilization = new Utilization();
     final Stalls.Member stalls = new Stalls.Member(this);
+    /** The nanoseconds since the last report that have gone into commits for which a good part of all pending tuples has waited. */
+    final AtomicLong commitBound = new AtomicLong();
     /** It is null unless the executor has opened a spout. */
     volatile PendingTuples pending;
     private Receiver receiver;

@@ -28,6 +28,7 @@ final class FastWorker {
     private static final long ACTIVATION_POLL = TimeUnit.MILLISECONDS.toNanos(5);
 
     final Waker waker = new Waker();
+    final Commits commits = new Commits(waker);
     /** The origin of trees that have begun in other workers. Its task is a local bolt's, in whose name anybody may write to the ackers. */
     final Tree.Origin elsewhere;
     final Stalls stalls;
@@ -52,7 +53,7 @@ final class FastWorker {
                 setting(Config.TOPOLOGY_EXECUTOR_RECEIVE_BUFFER_SIZE), setting(Config.TOPOLOGY_EXECUTOR_OVERFLOW_LIMIT), this, executor.get(0).intValue())));
         stalls = new Stalls(queues.values().stream().map(queue -> queue.stalls).toList());
         int bolt = state.getLocalTaskIds().stream().filter(this::isUsersBolt).findFirst().orElse(0); // Without one, no tree has local tuples.
-        elsewhere = new Tree.Origin(bolt, null, new AckerMessages(context, bolt, this::sendRegardless));
+        elsewhere = new Tree.Origin(bolt, null, new AckerMessages(context, bolt, this::sendRegardless), commits);
     }
 
     private int setting(String key) {

@@ -69,11 +69,12 @@ final class Gauges {
             ExecutorQueue queue = bolts.get(i);
             long busy = queue.utilization.total(Utilization.Activity.BUSY, now);
             text.add("{\"task\":" + queue.firstTask + ",\"thread_busy\":" + (float) (busy - busyBefore[i]) / Math.max(now - reported, 1)
-                    + ",\"queued\":" + queue.size() + ",\"full\":" + (queue.getQueueLoad() >= FULL) + "}");
+                    + ",\"queued\":" + queue.size() + ",\"full\":" + (queue.getQueueLoad() >= FULL)
+                    + ",\"commit_bound\":" + (float) queue.commitBound.getAndSet(0) / Math.max(now - reported, 1) + "}");
             busyBefore[i] = busy;
         }
         all.stream().filter(queue -> queue.pending != null)
-                .forEach(queue -> text.add("{\"task\":" + queue.firstTask + ",\"pending\":" + queue.pending.size() + "}"));
+                .forEach(queue -> text.add("{\"task\":" + queue.firstTask + ",\"pending\":" + queue.pending.total() + "}"));
         reported = now;
         return text.toString();
     }

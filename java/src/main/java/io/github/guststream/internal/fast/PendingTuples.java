@@ -17,14 +17,16 @@ final class PendingTuples extends RotatingMap<Long, TupleInfo> {
     private static final int MASK = PLACES - 1;
 
     private final RotatingMap<Long, TupleInfo> older;
+    private final Processed processed;
     private final TupleInfo[] newest = new TupleInfo[PLACES];
     private int inArray;
     private int inMap;
     private int roots;
 
-    PendingTuples(RotatingMap<Long, TupleInfo> storms) {
+    PendingTuples(RotatingMap<Long, TupleInfo> storms, Processed processed) {
         super(2);
         older = storms;
+        this.processed = processed;
     }
 
     /** Returns a random root for the next place. Any thread may call this, because two roots may share a place. */
@@ -68,14 +70,20 @@ final class PendingTuples extends RotatingMap<Long, TupleInfo> {
         for (int place = 0; place < PLACES; place++) {
             vacate(place);
         }
+        processed.tick();
         Map<Long, TupleInfo> expired = older.rotate();
         inMap = older.size();
         return expired;
     }
 
     /** Other threads may call this, unlike Storm's, and get a recent value. Tuples that time out count until the last of them has failed. */
+    int total() {
+        return inArray + inMap + processed.size();
+    }
+
+    /** Returns the tuples that count against {@code topology.max.spout.pending}. */
     @Override
     public int size() {
-        return inArray + inMap;
+        return Math.max(total() - processed.exempt(), 0);
     }
 }

@@ -39,7 +39,7 @@ final class SpoutCollector implements ISpoutOutputCollector {
         outbox = receiver.outbox;
         router = new Router(executor, task);
         ackers = new AckerMessages(executor.getWorkerTopologyContext(), worker.elsewhere.task(), outbox::send);
-        origin = new Tree.Origin(task.getTaskId(), receiver.queue.entries::add, worker.elsewhere.ackers());
+        origin = new Tree.Origin(task.getTaskId(), receiver.queue.entries::add, worker.elsewhere.ackers(), worker.commits);
         emitted = Seam.SPOUT_EMITTED.get(executor);
         acking = StormCommon.hasAckers(executor.getTopoConf());
     }
@@ -136,7 +136,7 @@ final class SpoutCollector implements ISpoutOutputCollector {
 
     @Override
     public long getPendingCount() {
-        return receiver.pending.size();
+        return receiver.pending.total();
     }
 
     @Override

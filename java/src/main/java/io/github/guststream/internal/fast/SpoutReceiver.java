@@ -2,6 +2,7 @@
 
 package io.github.guststream.internal.fast;
 
+import io.github.guststream.internal.fields.FieldSettings;
 import org.apache.storm.daemon.Acker;
 import org.apache.storm.daemon.Task;
 import org.apache.storm.executor.TupleInfo;
@@ -17,17 +18,24 @@ import org.apache.storm.utils.Time;
  * Storm still limits their number and times them out by its ticks.
  */
 final class SpoutReceiver implements ExecutorQueue.Receiver {
+    /** This entry says that a commit has become durable. */
+    private static final Object DURABLE = new Object();
+
     final SpoutExecutor executor;
     final ExecutorQueue queue;
     final Outbox outbox;
     final PendingTuples pending;
+    private final Processed processed;
     private final Task[] tasks;
 
     private SpoutReceiver(SpoutExecutor executor, ExecutorQueue queue) {
         this.executor = executor;
         this.queue = queue;
         outbox = new Outbox(executor, queue);
-        pending = new PendingTuples(Seam.SPOUT_PENDING.get(executor));
+        long bound = (long) FieldSettings.maxWaiting(executor.getTopoConf()) * executor.getTaskIds().size();
+        processed = new Processed(queue.worker.commits, (int) Math.min(bound, Integer.MAX_VALUE), this::ack, info -> fail(info, "TIMEOUT"));
+        queue.worker.commits.onDurable(() -> queue.entries.add(DURABLE));
+        pending = new PendingTuples(Seam.SPOUT_PENDING.get(executor), processed);
         Seam.SPOUT_PENDING.set(executor, pending);
         queue.pending = pending;
         tasks = new Task[executor.getTaskIds().size()];
@@ -59,11 +67,16 @@ final class SpoutReceiver implements ExecutorQueue.Receiver {
     @Override
     public int receive(JCQueue.ExitCondition condition) {
         int limit = queue.size(); // An inactive spout comes here only every 100 ms.
+        if (processed.estimates()) {
+            processed.advance(System.nanoTime());
+        }
         int count = 0;
         for (; count < limit && !Thread.currentThread().isInterrupted(); count++) {
             Object entry = queue.entries.take();
             if (entry instanceof Tree.Result result) {
-                handle(result.root(), result.event());
+                handle(result.root(), result.event(), result.mark());
+            } else if (entry == DURABLE) {
+                processed.release();
             } else if (entry instanceof TupleInfo info) {
                 track(info);
             } else {
@@ -75,26 +88,39 @@ final class SpoutReceiver implements ExecutorQueue.Receiver {
 
     private void deliver(AddressedTuple addressed) {
         switch (addressed.tuple.getSourceStreamId()) {
-            case Acker.ACKER_ACK_STREAM_ID -> handle(addressed.tuple.getLong(0), Tree.Event.ACK);
-            case Acker.ACKER_FAIL_STREAM_ID -> handle(addressed.tuple.getLong(0), Tree.Event.FAIL);
-            case Acker.ACKER_RESET_TIMEOUT_STREAM_ID -> handle(addressed.tuple.getLong(0), Tree.Event.RESET_TIMEOUT);
+            case Acker.ACKER_ACK_STREAM_ID -> {
+                processed.countRemoteAck();
+                handle(addressed.tuple.getLong(0), Tree.Event.ACK, 0);
+            }
+            case Acker.ACKER_FAIL_STREAM_ID -> handle(addressed.tuple.getLong(0), Tree.Event.FAIL, 0);
+            case Acker.ACKER_RESET_TIMEOUT_STREAM_ID -> handle(addressed.tuple.getLong(0), Tree.Event.RESET_TIMEOUT, 0);
             default -> executor.accept(addressed);
         }
     }
 
-    private void handle(long root, Tree.Event event) {
+    private void handle(long root, Tree.Event event, long mark) {
         TupleInfo info = pending.take(root);
         if (info == null) {
             return;
         }
-        // The acker's own figure would omit the time before the tree was announced.
-        Long millis = info.getTimestamp() == 0 ? null : Time.deltaMs(info.getTimestamp());
-        Task task = tasks[info.getTaskId() - queue.firstTask];
         switch (event) {
-            case ACK -> executor.ackSpoutMsg(executor, task, millis, info);
-            case FAIL -> executor.failSpoutMsg(executor, task, millis, info, "FAIL-STREAM");
+            case ACK -> processed.add(info, mark);
+            case FAIL -> fail(info, "FAIL-STREAM");
             default -> pending.add(info);
         }
+    }
+
+    private void ack(TupleInfo info) {
+        executor.ackSpoutMsg(executor, tasks[info.getTaskId() - queue.firstTask], latency(info), info);
+    }
+
+    private void fail(TupleInfo info, String reason) {
+        executor.failSpoutMsg(executor, tasks[info.getTaskId() - queue.firstTask], latency(info), info, reason);
+    }
+
+    /** The acker's own figure would omit the time before the tree was announced. It is null unless the tuple is sampled. */
+    private static Long latency(TupleInfo info) {
+        return info.getTimestamp() == 0 ? null : Time.deltaMs(info.getTimestamp());
     }
 
     /** Forgets a tuple whose emit has thrown, as Storm neither acks nor fails it. Another thread's tuple times out. */

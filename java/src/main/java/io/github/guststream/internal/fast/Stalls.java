@@ -2,7 +2,6 @@
 
 package io.github.guststream.internal.fast;
 
-import io.github.guststream.internal.fields.Stall;
 import java.util.Collection;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -18,19 +17,19 @@ final class Stalls {
         private final WakingQueue queue;
         private volatile boolean listening;
         private volatile boolean committing;
-        private volatile Stall seen = Stall.NONE;
+        private volatile boolean stalled;
 
         Member(WakingQueue queue) {
             this.queue = queue;
         }
 
-        /** Returns what has happened since the last call. */
-        Stall take() {
-            Stall stall = seen;
-            if (stall != Stall.NONE) {
-                seen = Stall.NONE;
+        /** Reports whether the worker has run out of work since the last call. */
+        boolean take() {
+            boolean seen = stalled;
+            if (seen) {
+                stalled = false;
             }
-            return stall;
+            return seen;
         }
     }
 
@@ -61,18 +60,16 @@ final class Stalls {
         if (listeners.get() == 0) {
             return;
         }
-        Stall stall = Stall.FINAL;
         for (Member member : members) {
-            if (member.queue.signal.isRunning() || member.queue.size() > 0) {
+            // The acks of a commit in flight will bring more work. Another commit at once would cover only a few tuples.
+            boolean committing = member.listening && member.committing;
+            if (committing || member.queue.signal.isRunning() || member.queue.size() > 0) {
                 return;
             }
-            stall = member.listening && member.committing ? Stall.UNTIL_COMMIT : stall;
         }
         for (Member member : members) {
             if (member.listening) {
-                member.seen = stall;
-            }
-            if (member.listening && stall == Stall.FINAL) {
+                member.stalled = true;
                 member.queue.signal.wakeNow();
             }
         }

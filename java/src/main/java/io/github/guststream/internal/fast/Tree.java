@@ -4,6 +4,7 @@ package io.github.guststream.internal.fast;
 
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
+import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import java.util.function.Consumer;
 
 /**
@@ -14,20 +15,24 @@ import java.util.function.Consumer;
  */
 final class Tree {
     private static final AtomicIntegerFieldUpdater<Tree> OPEN = AtomicIntegerFieldUpdater.newUpdater(Tree.class, "open");
+    private static final AtomicLongFieldUpdater<Tree> MARK = AtomicLongFieldUpdater.newUpdater(Tree.class, "mark");
 
     /**
      * Where trees begin. {@code spout} takes their {@link Result}s, and is null for trees that arrive from elsewhere. {@code ackers} serves callers
      * that have no collector.
      */
-    record Origin(int task, Consumer<Result> spout, Ackers ackers) {}
+    record Origin(int task, Consumer<Result> spout, Ackers ackers, Commits commits) {}
 
     enum Event { ACK, FAIL, RESET_TIMEOUT }
 
-    record Result(long root, Event event) {}
+    /** An ack must wait until its mark is durable. */
+    record Result(long root, Event event, long mark) {}
 
     final long root;
     final Origin origin;
     private volatile int open;
+    /** The {@link Commits} that it waits for. A task sets it before its tuple gives up its count. */
+    private volatile long mark;
     private volatile boolean failed;
     // These two change under the tree's lock while a count is held, so whoever releases the last count sees them.
     private boolean knownToAcker;
@@ -57,10 +62,25 @@ final class Tree {
 
     void release(Ackers ackers) {
         if (OPEN.decrementAndGet(this) == 0 && !failed) {
-            if (knownToAcker) {
+            if (!knownToAcker) {
+                origin.spout.accept(new Result(root, Event.ACK, mark));
+            } else if (mark == 0) {
                 ackers.ack(root, edges);
             } else {
-                origin.spout.accept(new Result(root, Event.ACK));
+                origin.commits.ack(origin, mark, root, edges, ackers);
+            }
+        }
+    }
+
+    /** Makes the tree wait for a further mark, and reports whether it did not already. */
+    boolean mark(long more) {
+        while (true) {
+            long before = mark;
+            long after = Commits.combine(before, more);
+            if (after == before) {
+                return false;
+            } else if (MARK.compareAndSet(this, before, after)) {
+                return true;
             }
         }
     }
@@ -88,13 +108,13 @@ final class Tree {
         if (origin.spout == null) {
             ackers.fail(root);
         } else {
-            origin.spout.accept(new Result(root, Event.FAIL));
+            origin.spout.accept(new Result(root, Event.FAIL, 0));
         }
     }
 
     void resetTimeout(Ackers ackers) {
         if (origin.spout != null) {
-            origin.spout.accept(new Result(root, Event.RESET_TIMEOUT));
+            origin.spout.accept(new Result(root, Event.RESET_TIMEOUT, 0));
         }
         if (isKnownToAcker()) {
             ackers.resetTimeout(root);

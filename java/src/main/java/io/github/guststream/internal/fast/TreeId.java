@@ -54,7 +54,20 @@ public final class TreeId extends MessageId {
         return only == null ? 0 : (int) only.root;
     }
 
-    boolean isOpen() {
+    /** Returns how many of the trees that count the tuple did not have a mark yet. */
+    int mark(long mark) {
+        if (only != null) {
+            return only.mark(mark) ? 1 : 0;
+        }
+        int marked = 0;
+        for (Tree tree : trees.counted) {
+            marked += tree.mark(mark) ? 1 : 0;
+        }
+        return marked;
+    }
+
+    /** Reports whether the tuple still holds the counts of its trees. */
+    public boolean isOpen() {
         return state == OPEN;
     }
 

@@ -36,6 +36,7 @@ final class Waiting {
     IWaitStrategy forInput(IWaitStrategy configured) {
         ExecutorCommits commits = ExecutorCommits.current();
         commits.waitThrough(this::idleDuring);
+        commits.join(queue.worker.commits, queue.commitBound::addAndGet);
         IWaitStrategy own = configured instanceof CommitWhenIdle committing ? committing.wrapped() : configured;
         Strategy pause = isStorms(own) ? count -> park(commits.pause(WakingQueue.LONGEST_PARK), count) : own::idle;
         return (Strategy) count -> {
@@ -72,10 +73,12 @@ final class Waiting {
         return count -> count < awake ? progressive.idle(count) : park(sleep, count);
     }
 
-    /** Under back-pressure the executor polls, because the queue that it waits for may be in another worker. */
+    /** Under back-pressure the executor polls, because the queue that it waits for may be in another worker. Its commits go on. */
     IWaitStrategy forRoom(IWaitStrategy configured) {
         Strategy pause = isStorms(configured) ? count -> park(SHORTEST_PAUSE << count, Math.min(count + 1, DOUBLINGS)) : configured::idle;
+        ExecutorCommits commits = ExecutorCommits.current();
         return (Strategy) count -> {
+            commits.idle(false);
             queue.waker.wakeAll();
             return measured(Utilization.Activity.BLOCKED, pause, count);
         };

@@ -7,42 +7,38 @@ import java.util.concurrent.TimeUnit;
 /**
  * Decides when a task commits. It reads no clock, and all times are in nanoseconds.
  *
- * <p>Each commit has a fixed cost, so a task gathers acks while its worker has other work. If it gathers for too long, the spouts reach their limit
- * of pending tuples, and the worker stalls until the commit is durable. The time for gathering therefore shrinks after a stall, and grows otherwise.
+ * <p>It has the rule that the Go and Python clients have too, and that docs/develop/keyed-state.md states. In addition, a task rests after encoding
+ * its fields, because a snapshot costs the same for one tuple as for many.
  */
 final class CommitPace {
-    /** How often changes are committed for which no ack waits. */
+    /** How long changes gather if many acks wait for them, or none. */
     static final long INTERVAL = TimeUnit.MILLISECONDS.toNanos(100);
-    /** How often a task that has received nothing checks whether its fields have changed nevertheless. */
-    static final long AUDIT_INTERVAL = TimeUnit.SECONDS.toNanos(5);
-    static final long LONGEST_GATHERING = TimeUnit.MILLISECONDS.toNanos(20);
+    static final int MANY_ACKS = 1000;
+    /** How long a few acks gather. */
+    static final long SHORT_INTERVAL = INTERVAL / 5;
     /** How long an executor goes on while a commit is in flight. This bounds the changes and the acks that pile up behind a slow one. */
     static final long LONGEST_LEAD = TimeUnit.MILLISECONDS.toNanos(250);
-    /** Encoding takes at most a fifth of the time while the worker has other work, and half of it otherwise. */
+    /** How often a task records its costs, or checks whether its fields have changed without a tuple. */
+    private static final long REVIEW = TimeUnit.SECONDS.toNanos(5);
+    /** Encoding takes at most a fifth of the time while the worker has other work. */
     private static final int BUSY_SHARE = 5;
-    private static final int STALLED_SHARE = 2;
-    /** If the spouts wait for the acks of a commit, a rest after it gathers nothing. It is then divided by this. */
-    private static final int BLOCKED_DIVISOR = 8;
-    private static final long COST_INTERVAL = TimeUnit.SECONDS.toNanos(5);
-    private static final int AUDIT_REST = 100;
-    /** Each commit changes the time for gathering by this fraction. */
-    private static final int STEP = 8;
 
+    private final long halfShare;
     private long began;
+    private long ended;
     private long lastEncoding = Long.MAX_VALUE;
     private long busyRest;
     private long stalledRest;
-    private long gathering;
-    private long gatheringSince;
     private long nextAudit;
     private long nextCostNote;
-    private boolean hasStalled;
 
-    CommitPace(long now) {
+    /** {@code halfShare} is half of the task's share of the tuples that a spout may have pending. */
+    CommitPace(long now, long halfShare) {
+        this.halfShare = halfShare;
         began = now;
-        gatheringSince = now;
+        ended = now;
         nextAudit = now + INTERVAL;
-        nextCostNote = now + COST_INTERVAL;
+        nextCostNote = now + REVIEW;
     }
 
     /**
@@ -53,36 +49,33 @@ final class CommitPace {
         long usual = Math.min(encoding, lastEncoding);
         lastEncoding = encoding;
         began = now;
+        ended = now;
         busyRest = usual * ((long) BUSY_SHARE * tasks - 1);
-        stalledRest = usual * ((long) STALLED_SHARE * tasks - 1);
+        stalledRest = usual * (2L * tasks - 1);
     }
 
-    /**
-     * Records that the commit is durable, and whether tuples have arrived since it began. Gathering for less time than it took would split the
-     * spouts' tuples over two commits in a row.
-     */
+    /** Records that the commit is durable. If no tuple has arrived since it began, the spouts wait for its acks, and a rest would gather nothing. */
     void ended(long now, boolean hadInput) {
-        if (!hadInput) {
-            stalledRest /= BLOCKED_DIVISOR;
+        ended = now;
+        stalledRest = hadInput ? stalledRest : 0;
+    }
+
+    /** Returns how long the last commit took, with its encoding. */
+    long duration() {
+        return ended - began + lastEncoding;
+    }
+
+    /** Returns how long some acks, which belong to so many trees, must still wait for their commit to begin, or at most 0. */
+    long delay(long now, int acks, int trees, boolean stalled) {
+        if (stalled) {
+            return began + stalledRest - now;
         }
-        long adjusted = hasStalled ? gathering - gathering / STEP : gathering + gathering / STEP;
-        gathering = Math.min(Math.max(adjusted, now - began), LONGEST_GATHERING);
-        gatheringSince = now;
-        hasStalled = false;
-    }
-
-    /** Records that the worker has run out of work while acks wait. */
-    void stalled() {
-        hasStalled = true;
-    }
-
-    void audited(long now, long encoding) {
-        nextAudit = now + Math.max(AUDIT_INTERVAL, encoding * AUDIT_REST);
-    }
-
-    /** Returns how long acks must still wait for their commit to begin, or at most 0. */
-    long delay(long now, boolean stalled) {
-        return stalled ? began + stalledRest - now : Math.max(began + busyRest - now, gatheringSince + gathering - now);
+        long gathering = acks >= MANY_ACKS ? INTERVAL : SHORT_INTERVAL;
+        if (trees >= halfShare) {
+            // Gathering for less time than a commit takes would split the spouts' tuples over two commits in a row.
+            gathering = Math.min(gathering, ended - began);
+        }
+        return Math.max(began + busyRest - now, ended + gathering - now);
     }
 
     /** Reports whether changes are to be committed although no ack waits. */
@@ -98,8 +91,13 @@ final class CommitPace {
     /** Reports whether it is time to record what the commits cost, and if so begins the next interval. */
     boolean takeCostNote(long now) {
         boolean due = now - nextCostNote >= 0;
-        nextCostNote = due ? now + COST_INTERVAL : nextCostNote;
+        nextCostNote = due ? now + REVIEW : nextCostNote;
         return due;
+    }
+
+    /** An idle task spends a hundredth of its time on audits at most. */
+    void audited(long now, long encoding) {
+        nextAudit = now + Math.max(REVIEW, 100 * encoding);
     }
 
     boolean isAuditDue(long now) {

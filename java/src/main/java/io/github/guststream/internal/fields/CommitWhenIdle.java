@@ -32,7 +32,7 @@ public final class CommitWhenIdle implements IWaitStrategy {
     @Override
     public int idle(int idleCounter) throws InterruptedException {
         // Storm's executor knows nothing of the others, so its own empty queue stands for a worker without work.
-        return ExecutorCommits.current().idle(Stall.FINAL) ? 0 : wrapped.idle(idleCounter);
+        return ExecutorCommits.current().idle(true) ? 0 : wrapped.idle(idleCounter);
     }
 
     public IWaitStrategy wrapped() {

@@ -2,9 +2,11 @@
 
 package io.github.guststream.internal.fields;
 
+import io.github.guststream.internal.fast.Commits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /** The tasks with field state that one executor runs. Only its thread may use them. */
 public final class ExecutorCommits {
@@ -13,6 +15,10 @@ public final class ExecutorCommits {
     final List<FieldBolt> tasks = new ArrayList<>();
     /** Whether the worker has run out of work since the executor's last tuple and its last acks. */
     boolean stalled;
+    /** It is null without the fast path. */
+    Commits worker;
+    /** It gets the nanoseconds of each commit for which a good part of all pending tuples has waited. */
+    LongConsumer boundBy = nanos -> { };
     private Consumer<Runnable> waiter = Runnable::run;
 
     private ExecutorCommits() {}
@@ -27,16 +33,22 @@ public final class ExecutorCommits {
         waiter = measuring;
     }
 
+    /** Lets the tasks have the worker hold their trees. */
+    public void join(Commits ofWorker, LongConsumer commitBound) {
+        worker = ofWorker;
+        boundBy = commitBound;
+    }
+
     void await(Runnable wait) {
         waiter.accept(wait);
     }
 
     /** Does what is due while the executor's queue is empty, and reports whether that has released acks. */
-    public boolean idle(Stall stall) {
-        stalled |= stall == Stall.FINAL;
+    public boolean idle(boolean workerHasStalled) {
+        stalled |= workerHasStalled;
         boolean acked = false;
         for (int i = 0; i < tasks.size(); i++) {
-            acked |= tasks.get(i).idle(stall != Stall.NONE);
+            acked |= tasks.get(i).idle();
         }
         stalled &= !acked;
         return acked;

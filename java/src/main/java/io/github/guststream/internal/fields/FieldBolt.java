@@ -39,8 +39,8 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
     record Environment(BiFunction<Map<String, Object>, TopologyContext, Store> stores, BiFunction<Object, Receivers, List<FieldChoice>> choices,
             LongSupplier clock, CacheBudget budget) {}
 
-    /** A commit in flight, and the number of held acks that it covers. */
-    private record Flight(CompletableFuture<Void> durable, int acks) {}
+    /** A commit in flight, with the number of the collector's held outcomes that it covers, and the number of trees that wait for it. */
+    private record Flight(CompletableFuture<Void> durable, int held, int trees) {}
 
     private final IBolt bolt;
     private final String component;
@@ -48,6 +48,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
     private final Environment environment;
     private HoldingCollector acks;
     private Warnings warnings;
+    private PendingLimit limit;
     private CommitPace pace;
     private Thread executor;
     private int taskIndex;
@@ -92,7 +93,8 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
             bolt.prepare(conf, context, collector);
             return;
         }
-        acks = new HoldingCollector(collector);
+        commits = ExecutorCommits.current();
+        acks = new HoldingCollector(collector, commits.worker);
         bolt.prepare(conf, context, acks);
         try {
             // A helper that the configuration has switched off has no fields to keep.
@@ -107,8 +109,11 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         } catch (FieldException | CodecException e) {
             throw fatal(e); // Even with auto, a bolt must not start from zero beside its stored state.
         }
-        pace = new CommitPace(environment.clock.getAsLong());
-        commits = ExecutorCommits.current();
+        if (commits.worker == null && FieldSettings.maxWaiting(conf) > 0) {
+            LOG.warn("{} has no effect in this worker, because the fast path is off.", FieldSettings.MAX_WAITING);
+        }
+        limit = PendingLimit.of(conf, context, commits.worker != null);
+        pace = new CommitPace(environment.clock.getAsLong(), limit.halfShare());
         commits.tasks.add(this);
         commit(0);
         if (flight != null) {
@@ -176,13 +181,22 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
             if (flight.durable.isDone() || pace.isTooFarAhead(now)) {
                 land();
             }
-        } else if (state != null && (acks.isWaiting() ? pace.delay(now, false) <= 0 : executed && pace.isDue(now))) {
+        } else if (state != null && isDue(now)) {
             commit(BUSY_COMPARISONS);
         }
     }
 
+    private boolean isDue(long now) {
+        return acks.isWaiting() ? delay(now, false) <= 0 : executed && pace.isDue(now);
+    }
+
+    private long delay(long now, boolean stalled) {
+        return pace.delay(now, acks.acks(), acks.trees(), stalled);
+    }
+
     private void observe(Tuple tuple) {
-        if (hadUnanchoredInput || hadInput && HoldingCollector.isAnchored(tuple) || Utils.isSystemId(tuple.getSourceComponent())) {
+        boolean nothingNew = hadInput && HoldingCollector.isAnchored(tuple);
+        if (hadUnanchoredInput || nothingNew || Utils.isSystemId(tuple.getSourceComponent())) {
             return;
         }
         hadInput = true;
@@ -203,16 +217,13 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
 
     /** Returns the nanoseconds until a commit is to begin for the acks that wait, if nothing else happens. */
     long delay() {
-        return flight == null && acks.isWaiting() ? pace.delay(environment.clock.getAsLong(), commits.stalled) : Long.MAX_VALUE;
+        return flight == null && acks.isWaiting() ? delay(environment.clock.getAsLong(), commits.stalled) : Long.MAX_VALUE;
     }
 
     /** Does what is due while the executor's queue is empty, and reports whether that has released acks. */
-    boolean idle(boolean workerHasStalled) {
+    boolean idle() {
         if (state == null) {
             return false;
-        }
-        if (workerHasStalled && acks.isWaiting()) {
-            pace.stalled();
         }
         if (flight == null) {
             commitIfDue(environment.clock.getAsLong());
@@ -220,14 +231,14 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         if (flight == null || !flight.durable.isDone()) {
             return false;
         }
-        boolean acked = flight.acks > 0;
+        boolean acked = flight.held + flight.trees > 0;
         land();
         return acked;
     }
 
     private void commitIfDue(long now) {
         if (acks.isWaiting()) {
-            if (pace.delay(now, commits.stalled) <= 0) {
+            if (delay(now, commits.stalled) <= 0) {
                 commit(BUSY_COMPARISONS);
             }
         } else if (!executed && pace.isAuditDue(now)) {
@@ -251,13 +262,14 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
 
     /** Begins a commit, unless the fields cannot be encoded. None may be in flight. */
     private void commit(int comparisons) {
-        int covered = acks.count();
+        int trees = acks.trees();
+        int held = acks.seal();
         long start = environment.clock.getAsLong();
         try {
             if (executed && pace.takeCostNote(start)) {
                 state.noteCosts();
             }
-            flight = new Flight(state.commit(comparisons), covered);
+            flight = new Flight(state.commit(comparisons).thenRun(acks::releaseTrees), held, trees);
         } catch (CodecException e) {
             if (e.problem() != CodecException.Problem.CONCURRENT_CHANGE || settings.auto()) {
                 cannotKeep(e);
@@ -287,10 +299,13 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         } else {
             commits.await(this::awaitFlight);
         }
-        int covered = flight.acks;
+        Flight landed = flight;
         flight = null;
         pace.ended(environment.clock.getAsLong(), executed);
-        acks.release(covered);
+        if (landed.trees > 0 && landed.trees >= limit.halfShareOfAll()) {
+            commits.boundBy.accept(pace.duration());
+        }
+        acks.release(landed.held);
     }
 
     private void awaitFlight() {

@@ -26,6 +26,7 @@ final class Warnings {
     private final IErrorReporter reporter;
     private final long timeoutSeconds;
     private final Set<String> given = new HashSet<>();
+    private long lastEncoding;
 
     Warnings(String component, Map<String, Object> conf, IErrorReporter reporter) {
         this.component = component;
@@ -89,8 +90,11 @@ final class Warnings {
             once("large", state.snapshotFields().keySet(), "its snapshot takes " + (state.snapshot().length() >> 20) + " of at most " + (Codec.MAX_BYTES >> 20)
                     + " MiB", FieldException.SHRINK);
         }
-        if (state.encodingNanos() > TimeUnit.SECONDS.toNanos(timeoutSeconds) / SLOW_FRACTION) {
-            once("slow", state.paths(), "encoding it takes " + TimeUnit.NANOSECONDS.toMillis(state.encodingNanos()) + " ms, and acks wait up to five times as"
+        // The first encoding of a snapshot also reads it back and divides it, and any one may include a pause of the JVM.
+        long usual = Math.min(state.encodingNanos(), lastEncoding);
+        lastEncoding = state.encodingNanos();
+        if (usual > TimeUnit.SECONDS.toNanos(timeoutSeconds) / SLOW_FRACTION) {
+            once("slow", state.paths(), "encoding it takes " + TimeUnit.NANOSECONDS.toMillis(usual) + " ms, and acks wait up to five times as"
                     + " long, which approaches the message timeout of " + timeoutSeconds + " s", FieldException.SHRINK);
         }
     }

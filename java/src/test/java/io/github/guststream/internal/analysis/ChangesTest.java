@@ -26,10 +26,10 @@ class ChangesTest {
 
     @TestFactory
     Stream<DynamicTest> findsWhatExecuteChanges(@TempDir Path dir) throws IOException {
-        expect("Total", "total SNAPSHOT", "private long total; int step;", "step = 2;", "total += step;");
-        bolts.add("Inherited", "extends Total {}", are("Inherited", "total SNAPSHOT"));
+        expect("Total", "total LEFT_OUT", "private long total; int step;", "step = 2;", "total += step;");
+        bolts.add("Inherited", "extends Total {}", are("Inherited", "total LEFT_OUT"));
         expect("Grid", "grid SNAPSHOT", "double[][] grid = new double[2][2]; int[] limits = {1};", "", "grid[0][limits[0]]++;");
-        expect("Accessor", "n SNAPSHOT", "private long n; class Inner { void count() { n++; } }", "", "new Inner().count();");
+        expect("Accessor", "n LEFT_OUT", "private long n; class Inner { void count() { n++; } }", "", "new Inner().count();");
         expect("Lambda", "seen COMPACT_MAP", "Set<String> seen = new HashSet<>();", "", "Arrays.stream(k.split(\" \")).forEach(seen::add);");
         expect("StoredLambda", "seen SNAPSHOT", "Set<String> seen = new HashSet<>(); Consumer<String> add;", "add = seen::add;", "add.accept(k);");
         expect("ThroughView", "m SNAPSHOT", "Map<String, Long> m = new HashMap<>(); Set<String> keys = m.keySet();", "", "keys.iterator().remove();");
@@ -63,25 +63,25 @@ class ChangesTest {
                 + "org.apache.storm.metric.api.MultiCountMetric metric = new org.apache.storm.metric.api.MultiCountMetric();"
                 + "Map<String, com.codahale.metrics.Counter> counters = new HashMap<>();", "",
                 "r.setSeed(1); f.setLenient(true); metric.scope(k).incr(); counters.computeIfAbsent(k, x -> new com.codahale.metrics.Counter()).inc();");
-        expect("LazySocket", "n SNAPSHOT", "java.net.Socket s; int n;", "", "if (s == null) s = new java.net.Socket(); n++;");
-        expect("Clock", "due NOT_COVERED, spent SNAPSHOT", "long due, spent;", "",
+        expect("LazySocket", "n LEFT_OUT", "java.net.Socket s; int n;", "", "if (s == null) s = new java.net.Socket(); n++;");
+        expect("Clock", "due NOT_COVERED, spent LEFT_OUT", "long due, spent;", "",
                 "long now = System.nanoTime(); due = now + 5; spent = System.nanoTime() - now;");
         expect("Expiring", "m NOT_COVERED", "org.apache.storm.utils.TimeCacheMap<String, Long> m;", "m = new org.apache.storm.utils.TimeCacheMap<>(1);",
                 "m.put(k, 1L);");
-        expect("Temporaries", "n SNAPSHOT", "StringTokenizer words; java.util.regex.Matcher m; Tuple input; int n;", "",
+        expect("Temporaries", "n LEFT_OUT", "StringTokenizer words; java.util.regex.Matcher m; Tuple input; int n;", "",
                 "input = t; words = new StringTokenizer(input.getString(0)); while (words.hasMoreTokens()) {"
                 + "m = java.util.regex.Pattern.compile(k).matcher(words.nextToken()); if (m.find()) n++; }");
-        expect("Started", "on NOT_COVERED, n SNAPSHOT", "boolean on; int n;", "", "if (!on) new Thread().start(); on = true; n++;");
+        expect("Started", "on NOT_COVERED, n LEFT_OUT", "boolean on; int n;", "", "if (!on) new Thread().start(); on = true; n++;");
         expect("Weak", "m NOT_COVERED", "Map<String, Long> m = new WeakHashMap<>();", "", "m.put(k, 1L);");
         expect("Flag", "initialized NOT_COVERED", "boolean initialized;", "", "initialized = true;");
         expect("Static", "Static.ALL NOT_COVERED, Static.n NOT_COVERED", "static int n; static final List<String> ALL = new ArrayList<>();", "",
                 "n++; ALL.add(k);");
         expect("Singleton", "mine NOT_COVERED, Singleton.ALL NOT_COVERED", "static List<String> ALL = new ArrayList<>(); List<String> mine;", "mine = ALL;",
                 "mine.add(k);");
-        bolts.add("Shell", "extends ShellBolt { int n; public void execute(Tuple t) { n++; super.execute(t); } }", are("Shell", "n SNAPSHOT"));
+        bolts.add("Shell", "extends ShellBolt { int n; public void execute(Tuple t) { n++; super.execute(t); } }", are("Shell", "n LEFT_OUT"));
         bolts.add("Keyed", "extends BaseStatefulBolt<%1$s> { %1$s state; long sum; int n; public void initState(%1$s s) { state = s; sum = s.get(1L); }"
                 .formatted("org.apache.storm.state.KeyValueState<Long, Long>") + "public void execute(Tuple t) { state.put(1L, ++sum); n++; } }",
-                are("Keyed", "sum NOT_COVERED, n SNAPSHOT"));
+                are("Keyed", "sum NOT_COVERED, n LEFT_OUT"));
         return bolts.tests(dir);
     }
 

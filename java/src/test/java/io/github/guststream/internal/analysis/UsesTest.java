@@ -48,6 +48,10 @@ class UsesTest {
         position("Lines", "List<String> lines = new ArrayList<>(); int i;", "out.emit(new Values(lines.get(i)), i++);", "i");
         position("OfFile", "java.io.BufferedReader in;", "out.emit(new Values(in.readLine()));", "in");
         position("Numbered", "long id; Random r = new Random();", "out.emit(new Values(r.nextInt()), id++);");
+        String acks = "long acked; public void ack(Object id) { acked++; }";
+        position("CountsAcks", acks, "out.emit(new Values(), 1);");
+        position("StopsAfterAcks", acks, "if (acked < 1000) out.emit(new Values(), 1);");
+        position("GoesOnAfterAcks", acks, "out.emit(new Values(acked), 1);", "acked");
         position("Remote", "java.net.Socket s = new java.net.Socket(); long offset;", "s.getOutputStream().write((int) offset++);");
         return bolts.tests(dir);
     }
@@ -71,7 +75,8 @@ class UsesTest {
 
     private void state() {
         leavesOut("Result", "", "Map<String, Long> m = new HashMap<>();" + REPORT, "", "m.merge(k, 1L, Long::sum);");
-        leavesOut("Unread", "", "long n;", "", "n++;");
+        leavesOut("Unread", "n bad", "long n; AtomicLong bad = new AtomicLong();", "", "n++; if (k.isEmpty()) bad.incrementAndGet();");
+        leavesOut("UnreadSum", "", "long n;", "", "n += t.getLong(1);");
         keeps("Emitted", "", "out.emit(new Values(k, n));");
         keeps("Constructed", "", "out.emit(new Values(new java.math.BigDecimal(n)));");
         keeps("Converted", "", "out.emit(new Values(new String(\"\" + n).length()));");
@@ -89,7 +94,7 @@ class UsesTest {
         keeps("Captured", "", "long c = n; Arrays.asList(k).forEach(x -> out.emit(new Values(c)));");
         keeps("Iterated", "", "Arrays.asList(n).forEach(x -> out.emit(new Values(x)));");
         keeps("Referenced", "", "List<Object> all = new ArrayList<>(); Arrays.asList(n).forEach(all::add); out.emit(all);");
-        keeps("Summed", "long total;", "total += n;");
+        keeps("Summed", "long total;", "total += n + k.length();");
         keeps("Written", "java.io.Writer w;", "w.write(\"\" + n);");
         keeps("Offered", "public long count() { return n; }", "");
         keeps("Caught", "", "long c = 0; try { c = n; t.getString(1); c = 1; } catch (RuntimeException e) { out.emit(new Values(c)); }");
@@ -101,6 +106,7 @@ class UsesTest {
         leavesOut("Indirect", "last boxed", "long last; Long boxed; long now() { return TimeUnit.NANOSECONDS.toMillis(System.nanoTime()); }", "",
                 "if (now() - last > 9) { out.emit(new Values(boxed)); last = now(); boxed = System.nanoTime() / 1000; }");
         leavesOut("Spent", "", "long spent, longest;", "",
-                "long start = System.nanoTime(); spent += System.nanoTime() - start; longest = System.nanoTime() - start;");
+                "long start = System.nanoTime(); spent += System.nanoTime() - start; longest = System.nanoTime() - start;"
+                        + "out.emit(new Values(spent, longest));");
     }
 }

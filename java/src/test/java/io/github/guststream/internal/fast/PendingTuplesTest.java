@@ -16,7 +16,7 @@ class PendingTuplesTest {
     @Test
     void itHoldsAndExpiresWhatStormsMapDoes() {
         RotatingMap<Long, TupleInfo> storms = new RotatingMap<>(2);
-        PendingTuples pending = new PendingTuples(new RotatingMap<>(2));
+        PendingTuples pending = new PendingTuples(new RotatingMap<>(2), new Processed(new Commits(new Waker()), 0, info -> { }, info -> { }));
         Random random = new Random(1);
         List<Long> roots = new ArrayList<>();
         for (int i = 1; i <= 20 * PendingTuples.PLACES; i++) {

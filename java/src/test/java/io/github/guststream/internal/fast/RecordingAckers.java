@@ -7,8 +7,9 @@ import java.util.List;
 
 /** An acker for one root, and that root's spout. */
 final class RecordingAckers implements Ackers {
-    final Tree.Origin spout = new Tree.Origin(1, result -> note("spout " + result.event(), 0), this);
-    final Tree.Origin elsewhere = new Tree.Origin(2, null, this);
+    final Commits commits = new Commits(new Waker());
+    final Tree.Origin spout = new Tree.Origin(1, result -> note("spout " + result.event(), 0), this, commits);
+    final Tree.Origin elsewhere = new Tree.Origin(2, null, this, commits);
     final List<String> messages = new ArrayList<>();
     long value;
 

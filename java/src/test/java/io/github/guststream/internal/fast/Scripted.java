@@ -14,10 +14,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.apache.storm.ICredentialsListener;
 import org.apache.storm.spout.SpoutOutputCollector;
 import org.apache.storm.task.OutputCollector;
 import org.apache.storm.task.TopologyContext;
+import org.apache.storm.topology.IRichBolt;
 import org.apache.storm.topology.OutputFieldsDeclarer;
 import org.apache.storm.topology.TopologyBuilder;
 import org.apache.storm.topology.base.BaseRichBolt;
@@ -43,10 +45,14 @@ final class Scripted {
 
     /** The topology is the chain spout, first, second. */
     Scripted() {
+        this(bolt -> bolt);
+    }
+
+    Scripted(UnaryOperator<IRichBolt> wrap) {
         current = this;
         builder.setSpout("spout", new Source());
-        builder.setBolt("first", new Step()).shuffleGrouping("spout");
-        builder.setBolt("second", new Step()).shuffleGrouping("first");
+        builder.setBolt("first", wrap.apply(new Step())).shuffleGrouping("spout");
+        builder.setBolt("second", wrap.apply(new Step())).shuffleGrouping("first");
     }
 
     /** With two workers, the bolt second is alone in one of them. */
@@ -107,6 +113,7 @@ final class Scripted {
     /** It is public so that a topology can describe it as a {@code JavaObject}. */
     public static final class Step extends BaseRichBolt implements ICredentialsListener {
         private String name;
+        private long executed;
 
         @Override
         public void prepare(Map<String, Object> conf, TopologyContext context, OutputCollector collector) {
@@ -117,6 +124,7 @@ final class Scripted {
 
         @Override
         public void execute(Tuple tuple) {
+            executed++;
             current.bolts.getOrDefault(name, (input, collector) -> current.inbox.add(input)).accept(tuple, current.collectors.get(name));
         }
 

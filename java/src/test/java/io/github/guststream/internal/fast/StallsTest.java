@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.github.guststream.internal.fields.Stall;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -17,7 +16,7 @@ class StallsTest {
     private final List<Stalls.Member> members = queues.stream().map(Stalls.Member::new).toList();
     private final Stalls stalls = new Stalls(members);
 
-    private List<Stall> park(int executor) {
+    private List<Boolean> park(int executor) {
         queues.get(executor).signal.willPark();
         stalls.check();
         return members.stream().map(Stalls.Member::take).toList();
@@ -28,8 +27,8 @@ class StallsTest {
         stalls.listen(members.get(0), false);
         stalls.listen(members.get(1), false);
         park(0);
-        assertEquals(List.of(Stall.NONE, Stall.NONE, Stall.NONE), park(1));
-        assertEquals(List.of(Stall.FINAL, Stall.FINAL, Stall.NONE), park(2));
+        assertEquals(List.of(false, false, false), park(1));
+        assertEquals(List.of(true, true, false), park(2));
         assertTrue(queues.get(0).signal.isRunning() && queues.get(1).signal.isRunning());
     }
 
@@ -39,7 +38,7 @@ class StallsTest {
         stalls.listen(members.get(1), true);
         park(0);
         park(1);
-        assertEquals(List.of(Stall.UNTIL_COMMIT, Stall.UNTIL_COMMIT, Stall.NONE), park(2));
+        assertEquals(List.of(false, false, false), park(2));
         assertFalse(queues.get(0).signal.isRunning());
     }
 }

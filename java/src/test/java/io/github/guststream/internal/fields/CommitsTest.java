@@ -111,36 +111,30 @@ class CommitsTest {
     @Test
     void acksGatherUntilTheWorkerStalls() {
         task.store.slowDown();
-        task.commit(bolt::count);
-        task.now += CommitPace.LONGEST_GATHERING;
-        task.store.endCommit();
         task.execute(bolt::count);
-        task.now += CommitPace.LONGEST_GATHERING / 2;
-        long before = task.store.bytesWritten();
+        task.now += CommitPace.SHORT_INTERVAL / 2;
         ExecutorCommits commits = ExecutorCommits.current();
-        commits.idle(Stall.UNTIL_COMMIT);
-        assertEquals(before, task.store.bytesWritten());
-        assertTrue(commits.awaitsStall());
-        assertEquals(CommitPace.LONGEST_GATHERING / 2, commits.pause(Long.MAX_VALUE));
-        task.now += CommitPace.LONGEST_GATHERING / 4;
-        commits.idle(Stall.FINAL);
-        assertTrue(task.store.bytesWritten() > before);
+        commits.idle(false);
+        assertTrue(commits.awaitsStall() && !commits.hasCommitInFlight());
+        assertEquals(CommitPace.SHORT_INTERVAL / 2, commits.pause(Long.MAX_VALUE));
+        commits.idle(true);
         assertTrue(commits.hasCommitInFlight());
     }
 
+    /** The tests of the Go and Python clients have the same cases. */
     @Test
-    void gatheringGrowsUntilTheWorkerStalls() {
-        CommitPace pace = new CommitPace(0);
-        for (int i = 0; i < 100; i++) {
+    void theCommitRule() {
+        long milli = TimeUnit.MILLISECONDS.toNanos(1);
+        long[][] cases = {{2000, 3, 1, 20}, {2000, 3, 999, 20}, {2000, 3, 1000, 100}, {2000, 3, 2000, 3}, {10, 3, 10, 3}, {10, 50, 10, 20}};
+        for (long[] halfShareTookAcksWant : cases) {
+            CommitPace pace = new CommitPace(0, halfShareTookAcksWant[0]);
+            long ended = halfShareTookAcksWant[1] * milli;
+            int acks = (int) halfShareTookAcksWant[2];
             pace.began(0, 0, 1);
-            pace.ended(1000_000, true);
+            pace.ended(ended, true);
+            assertEquals(halfShareTookAcksWant[3] * milli, pace.delay(ended, acks, acks, false));
+            assertTrue(pace.delay(ended, acks, acks, true) <= 0);
         }
-        assertEquals(CommitPace.LONGEST_GATHERING, pace.delay(1000_000, false));
-        for (int i = 0; i < 100; i++) {
-            pace.stalled();
-            pace.ended(1000_000, true);
-        }
-        assertEquals(1000_000, pace.delay(1000_000, false));
     }
 
     @Test
@@ -159,26 +153,25 @@ class CommitsTest {
 
     @Test
     void snapshotsTakeAFifthOfTheTimeOrHalfInAStalledWorker() {
-        CommitPace pace = new CommitPace(0);
+        CommitPace pace = new CommitPace(0, 1);
         pace.began(0, 0, 1);
-        assertTrue(pace.delay(0, true) <= 0 && !pace.isDue(CommitPace.INTERVAL - 1) && pace.isDue(CommitPace.INTERVAL));
+        assertTrue(!pace.isDue(CommitPace.INTERVAL - 1) && pace.isDue(CommitPace.INTERVAL));
         long second = TimeUnit.SECONDS.toNanos(1);
         pace.began(0, second, 1);
-        assertTrue(pace.delay(0, false) <= 0, "one slow encoding may have been a pause of the JVM");
+        assertTrue(pace.delay(0, 1, 1, false) <= 0, "one slow encoding may have been a pause of the JVM");
         pace.began(0, second, 1);
-        assertEquals(List.of(4 * second, second), List.of(pace.delay(0, false), pace.delay(0, true)));
-        assertTrue(!pace.isDue(4 * second - 1) && pace.isDue(4 * second));
         pace.ended(0, true);
-        assertEquals(second, pace.delay(0, true));
-        pace.began(0, second, 1);
+        assertEquals(List.of(4 * second, second), List.of(pace.delay(0, 1, 1, false), pace.delay(0, 1, 1, true)));
+        assertTrue(!pace.isDue(4 * second - 1) && pace.isDue(4 * second));
         pace.ended(0, false);
-        assertEquals(second / 8, pace.delay(0, true), "the spouts wait for the acks");
+        assertEquals(0, pace.delay(0, 1, 1, true), "the spouts wait for the acks");
     }
 
     @Test
     void aGrowingSnapshotIsAnnouncedAndThenRefused() {
         task.conf = Map.of(Config.TOPOLOGY_MESSAGE_TIMEOUT_SECS, 0);
         Counter slow = task.start(new Counter());
+        assertEquals(List.of(), task.errors, "the first encoding is not the usual one");
         task.commit(() -> slow.extra = new byte[33 << 20]);
         Task.assertMentions(task.errors.toString(), "approaches the message timeout", "33 of at most 64 MiB");
         Task.assertFatal(() -> task.commit(() -> slow.extra = new byte[64 << 20]), "Bolt count, field extra", "64 MiB", "plain HashMap");

@@ -101,7 +101,7 @@ final class Task {
     /** Lets the executor find its queue empty after more time than any rest between snapshots takes. */
     void idle() {
         now += TimeUnit.HOURS.toNanos(1);
-        ExecutorCommits.current().idle(Stall.FINAL);
+        ExecutorCommits.current().idle(true);
     }
 
     void commit(Runnable action) {

@@ -22,27 +22,31 @@ public final class MemoryStore implements Store {
     private long bytesWritten;
     private RuntimeException failure;
 
-    public MemoryStore reopen() {
+    public synchronized MemoryStore reopen() {
         MemoryStore next = new MemoryStore();
         next.durable.putAll(durable);
         return next;
     }
 
     /** Returns the number of commits that changed something. */
-    public int writes() {
+    public synchronized int writes() {
         return writes;
     }
 
-    public long bytesWritten() {
+    public synchronized long bytesWritten() {
         return bytesWritten;
     }
 
     /** From now on, a commit in the background stays in flight until {@link #endCommit}. */
-    public void slowDown() {
+    public synchronized void slowDown() {
         slow = true;
     }
 
-    public void endCommit() {
+    public synchronized boolean hasCommitInFlight() {
+        return !flight.isDone();
+    }
+
+    public synchronized void endCommit() {
         if (failure != null) {
             flight.completeExceptionally(failure);
             return;
@@ -53,34 +57,34 @@ public final class MemoryStore implements Store {
         flight.complete(null);
     }
 
-    public int size() {
+    public synchronized int size() {
         return durable.size();
     }
 
-    public void failCommits(RuntimeException cause) {
+    public synchronized void failCommits(RuntimeException cause) {
         failure = cause;
     }
 
     @Override
-    public byte[] get(byte[] key) {
+    public synchronized byte[] get(byte[] key) {
         ByteBuffer wrapped = ByteBuffer.wrap(key);
         return changes.getOrDefault(wrapped, inFlight.getOrDefault(wrapped, durable.get(wrapped)));
     }
 
     @Override
-    public void put(byte[] key, byte[] value) {
+    public synchronized void put(byte[] key, byte[] value) {
         assertTrue(key.length <= MAX_KEY_BYTES);
         bytesWritten += key.length + value.length;
         changes.put(ByteBuffer.wrap(key), value);
     }
 
     @Override
-    public void delete(byte[] key) {
+    public synchronized void delete(byte[] key) {
         changes.put(ByteBuffer.wrap(key), null);
     }
 
     @Override
-    public Iterator<Map.Entry<byte[], byte[]>> entries() {
+    public synchronized Iterator<Map.Entry<byte[], byte[]>> entries() {
         Map<ByteBuffer, byte[]> all = new HashMap<>(durable);
         all.putAll(inFlight);
         all.putAll(changes);
@@ -88,7 +92,7 @@ public final class MemoryStore implements Store {
     }
 
     @Override
-    public void commit() {
+    public synchronized void commit() {
         if (failure != null) {
             throw failure;
         }
@@ -98,7 +102,7 @@ public final class MemoryStore implements Store {
     }
 
     @Override
-    public CompletableFuture<Void> commitInBackground() {
+    public synchronized CompletableFuture<Void> commitInBackground() {
         assertTrue(flight.isDone() && !flight.isCompletedExceptionally(), "the previous commit has not succeeded");
         flight = new CompletableFuture<>();
         inFlight.putAll(changes);
@@ -110,12 +114,12 @@ public final class MemoryStore implements Store {
     }
 
     @Override
-    public void discard() {
+    public synchronized void discard() {
         changes.clear();
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
         discard();
     }
 }
