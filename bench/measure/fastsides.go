@@ -71,7 +71,11 @@ func (r *Run) compareWorkers(ctx context.Context, job fastJob) error {
 }
 
 func (r *Run) compareSides(ctx context.Context, job fastJob, sides []*workerSide) error {
-	return r.with(ctx, rig.Three, freezable(2*len(sides)), func(c *rig.Cluster) error {
+	shape := freezable(2 * len(sides))
+	if slices.ContainsFunc(sides, func(side *workerSide) bool { return side.name == replicatedSide }) {
+		shape.Hosts = []string{"localhost", "127.0.0.2"}
+	}
+	return r.with(ctx, rig.Three, shape, func(c *rig.Cluster) error {
 		if _, err := c.Start(ctx); err != nil {
 			return err
 		}

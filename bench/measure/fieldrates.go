@@ -11,9 +11,13 @@ import (
 
 	"github.com/gust-stream/gust/bench/report"
 	"github.com/gust-stream/gust/bench/rig"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
 )
 
-// stateShape is a topology of BenchFields. least is the share of the fast path's rate that it should keep.
+// replicatedSide is the name of a side that needs a second supervisor.
+const replicatedSide = "replicated"
+
+// stateShape is a topology of BenchFields. least is the share of the fast path's rate that it should keep without a replica.
 type stateShape struct {
 	name, title string
 	conf        []string
@@ -22,53 +26,87 @@ type stateShape struct {
 
 func stateShapes() []stateShape {
 	return []stateShape{
-		{"compact", "a compact map", nil, 0.75},
-		{"counters", "mutable counters in a map", []string{"bench.shape=counters"}, 0.6},
+		{"compact", "a compact map", nil, 0.8},
+		{"counters", "mutable counters in a map", []string{"bench.shape=counters"}, 0.7},
 		{"lists", "a short list for each of 30,000 keys", []string{"bench.shape=lists"}, 0.6},
-		{"windows", "54 lists of 1,000 numbers", []string{"bench.shape=windows"}, 0.6},
+		{"windows", "54 lists of 1,000 numbers", []string{"bench.shape=windows"}, 0.75},
+		{"workers", "mutable counters over two workers", []string{"bench.shape=counters", "topology.workers=2"}, 0.5},
 	}
+}
+
+// rows compares the side with field state, and for one worker also that with a replica, with the two others.
+func (s stateShape) rows() []report.Row {
+	job := "fields-" + s.name
+	pair := func(id, title, side string, least float64) []report.Row {
+		return []report.Row{{
+			ID: id, Title: title + ", against the fast path alone", Stock: job + " fast", Gust: job + " " + side, Beside: "fast path",
+			Unit: report.PerSecond, Factor: least, Target: fmt.Sprint("at least ", least),
+		}, {
+			ID: id + "-storm", Title: "the same against Storm's worker", Stock: job + " stock", Gust: job + " " + side,
+			Unit: report.PerSecond, Factor: 1, Target: "no slower",
+		}}
+	}
+	rows := pair(job, s.title+" with 2,000 pending", "kept", s.least)
+	if s.name == "workers" {
+		return rows
+	}
+	return append(rows, pair(job+"-replica", s.title+" with the default replica", replicatedSide, 0.5)...)
 }
 
 func shapeRows() (rows []report.Row) {
 	for _, shape := range stateShapes() {
-		id := "fields-" + shape.name
-		rows = append(rows, report.Row{
-			ID: id, Title: shape.title + " with 2,000 pending, against the fast path alone", Stock: id + " fast", Gust: id + " kept", Beside: "fast path",
-			Unit: report.PerSecond, Factor: shape.least, Target: fmt.Sprint("at least ", shape.least),
-		}, report.Row{
-			ID: id + "-storm", Title: "the same against Storm's worker", Stock: id + " stock", Gust: id + " kept",
-			Unit: report.PerSecond, Factor: 1, Target: "no slower",
-		})
+		rows = append(rows, shape.rows()...)
 	}
 	return append(rows, report.Row{
+		ID: "fields-random", Title: "random updates of 5 million mutable values, against Storm's worker with a heap of 3 GB", Stock: "fields-random stock",
+		Gust: "fields-random kept", Unit: report.PerSecond, Target: "printed",
+	}, report.Row{
 		ID: "fields-sketch", Title: "a sketch of 15 MB in 110,000 arrays with 20 pending", Gust: "fields-sketch kept",
 		Unit: report.PerSecond, Factor: 400, Target: "at least 400 a second",
 	})
 }
 
-func (r *Run) measureShapes(ctx context.Context) error {
-	kept := func() *workerSide {
-		return &workerSide{name: "kept", conf: []string{fastPathOn, keepFields, "gust.state.copies=0"}}
+// sidesOfRows returns the sides of a job that the wanted rows compare. Those with field state have the configuration that gust explain advises.
+func (r *Run) sidesOfRows(job string) (sides []*workerSide) {
+	advised := fmt.Sprint("gust.state.fields.max.waiting=", fieldstate.AdvisedWaiting)
+	for _, side := range []*workerSide{
+		{name: "fast", conf: []string{fastPathOn}},
+		{name: "stock"},
+		{name: "kept", conf: []string{fastPathOn, keepFields, advised, "gust.state.copies=0"}},
+		{name: replicatedSide, conf: []string{fastPathOn, keepFields, advised}},
+	} {
+		series := job + " " + side.name
+		compared := slices.ContainsFunc(shapeRows(), func(row report.Row) bool {
+			return r.Wanted[row.ID] && slices.Contains([]string{row.Stock, row.Gust}, series)
+		})
+		skipped := side.name == "stock" && r.skips(rig.Stock)
+		if compared && !skipped {
+			sides = append(sides, side)
+		}
 	}
+	return sides
+}
+
+func (r *Run) measureShapes(ctx context.Context) error {
+	var jobs []fastJob
 	for _, shape := range stateShapes() {
-		job := fastJob{id: "fields-" + shape.name, main: fieldsMain, ledger: "spout", conf: shape.conf}
-		var others []*workerSide
-		if r.Wanted[job.id] {
-			others = append(others, &workerSide{name: "fast", conf: []string{fastPathOn}})
-		}
-		if r.Wanted[job.id+"-storm"] && !r.skips(rig.Stock) {
-			others = append(others, &workerSide{name: "stock"})
-		}
-		if others == nil {
+		jobs = append(jobs, fastJob{id: "fields-" + shape.name, main: fieldsMain, ledger: "spout", conf: shape.conf})
+	}
+	// The sketch's row shows what a commit of a large snapshot costs, so its commits must not gather more tuples.
+	sketch := []string{"bench.shape=sketch", "topology.max.spout.pending=20", "gust.state.fields.max.waiting=0"}
+	jobs = append(jobs, fastJob{id: "fields-sketch", main: fieldsMain, ledger: "spout", conf: sketch},
+		fastJob{id: "fields-random", main: fieldsMain, ledger: countID, conf: []string{"bench.bolt=cells", "bench.words=5000000"}})
+	for _, job := range jobs {
+		sides := r.sidesOfRows(job.id)
+		if len(sides) == 0 {
 			continue
 		}
-		if err := r.compareSides(ctx, job, slices.Concat(others, []*workerSide{kept()})); err != nil {
+		if job.id == "fields-random" && sides[0].name == "stock" {
+			sides[0].conf = []string{"topology.worker.childopts=-Xmx3g"}
+		}
+		if err := r.compareSides(ctx, job, sides); err != nil {
 			return fmt.Errorf("%s: %w", job.id, err)
 		}
 	}
-	if !r.Wanted["fields-sketch"] {
-		return nil
-	}
-	sketch := fastJob{id: "fields-sketch", main: fieldsMain, ledger: "spout", conf: []string{"bench.shape=sketch", "topology.max.spout.pending=20"}}
-	return r.compareSides(ctx, sketch, []*workerSide{kept()})
+	return nil
 }

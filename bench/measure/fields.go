@@ -19,18 +19,14 @@ import (
 const (
 	fieldsMain = "org.gust.compat.BenchFields"
 	keepFields = "bench.keep=true"
-	// fieldHeap is the heap, in bytes, that the target for memory allows for a map's cache.
-	fieldHeap = 16e6
 )
 
 func fieldState() Group {
-	row := func(id, title string, unit report.Unit, factor float64, target string) report.Row {
-		return report.Row{ID: id, Title: title, Stock: id + " plain", Gust: id + " kept", Beside: "plain HashMap", Unit: unit, Factor: factor, Target: target}
+	replica := report.Row{
+		ID: "fields-replica-20", Title: "acked word count with 20 pending, a replica and the fast path", Stock: "fields-replica-20 plain",
+		Gust: "fields-replica-20 kept", Beside: "plain HashMap", Unit: report.PerSecond, Factor: 0.4, Target: "at least 0.4",
 	}
-	return Group{ID: "fields", Name: "field state", Measure: measureFields, Rows: append([]report.Row{
-		row("fields-memory-1m", "memory for 1 million keys in a HashMap field, for gust beyond 16 MB", report.Bytes, 0.2, "at most 1/5"),
-		row("fields-replica-20", "acked word count with 20 pending, a replica and the fast path", report.PerSecond, 0.4, "at least 0.4"),
-	}, shapeRows()...)}
+	return Group{ID: "fields", Name: "field state", Measure: measureFields, Rows: slices.Concat(fieldMemoryRows(), []report.Row{replica}, shapeRows())}
 }
 
 func measureFields(ctx context.Context, r *Run) error {
@@ -39,10 +35,7 @@ func measureFields(ctx context.Context, r *Run) error {
 	}
 	steps := []func(context.Context) error{r.measureShapes}
 	for range r.WorkerReps {
-		steps = append(steps, r.fieldRates)
-	}
-	for range r.LongReps {
-		steps = append(steps, r.fieldMemory)
+		steps = append(steps, r.fieldRates, r.fieldMemory, r.tenMillionKeys)
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -118,47 +111,4 @@ func (r *Run) fieldRates(ctx context.Context) error {
 		r.Say("%s, %s: %.0f sentences a second", run.row, run.side, rate)
 	}
 	return nil
-}
-
-// fieldMemory measures what the keys add to a bolt that has one key and no field state.
-func (r *Run) fieldMemory(ctx context.Context) error {
-	const row = "fields-memory-1m"
-	if !r.Wanted[row] {
-		return nil
-	}
-	empty, err := r.memoryOfKeys(ctx, 1)
-	if err != nil {
-		return err
-	}
-	plain, err := r.memoryOfKeys(ctx, keyedWords)
-	if err != nil {
-		return err
-	}
-	kept, err := r.memoryOfKeys(ctx, keyedWords, keepFields)
-	if err != nil {
-		return err
-	}
-	r.Samples.Add(row+" plain", plain-empty)
-	r.Samples.Add(row+" kept", kept-empty-fieldHeap)
-	r.note(row, "with those 16 MB, field state takes %.1f MB", (kept-empty)/1e6)
-	return nil
-}
-
-// memoryOfKeys returns the worker's live heap and the shared memory of its state, while 10,000 words a second are counted.
-func (r *Run) memoryOfKeys(ctx context.Context, keys int, conf ...string) (bytes float64, err error) {
-	conf = append(conf, "bench.bolt=map", fmt.Sprint("bench.words=", keys), "bench.rate=10000", "topology.worker.childopts=-Xmx3g")
-	err = r.withFields(ctx, 1, countID, conf, func(c *rig.Cluster, worker rig.Stamp) error {
-		if err := pause(ctx, span); err != nil {
-			return err
-		}
-		heap, err := r.Site.LiveHeap(ctx, worker.PID)
-		var shared int64
-		if err == nil && slices.Contains(conf, keepFields) {
-			shared, err = c.StateMemory()
-		}
-		bytes = float64(heap) + float64(shared)
-		r.Say("%v: %.1f MB of heap and %.1f MB of shared memory", conf, float64(heap)/1e6, float64(shared)/1e6)
-		return err
-	})
-	return bytes, err
 }

@@ -65,6 +65,11 @@ func sharedMemory(t *testing.T) string {
 // newMachinesUsing takes each gust.state.dir from newMemory.
 func newMachinesUsing(t *testing.T, newMemory func(*testing.T) string, dir string, network *netns.Network, more []string, names ...string) *machines {
 	t.Helper()
+	return startMachines(t, machineOptions(t, newMemory, dir, network, more, names...))
+}
+
+func machineOptions(t *testing.T, newMemory func(*testing.T) string, dir string, network *netns.Network, more []string, names ...string) gustcluster.Options {
+	t.Helper()
 	o := gustcluster.Options{
 		Dir: dir, Supervisors: map[string]string{}, Slots: 2, MoreOf: map[string][]string{},
 		More: []string{`topology.state.provider: "io.github.guststream.state.KeyValueStateProvider"`, "gust.worker.cds.enabled: false"},
@@ -78,6 +83,11 @@ func newMachinesUsing(t *testing.T, newMemory func(*testing.T) string, dir strin
 	if network != nil {
 		o.Supervisors, o.Center, o.Under = network.Hosts, network.Center, network.Under()
 	}
+	return o
+}
+
+func startMachines(t *testing.T, o gustcluster.Options) *machines {
+	t.Helper()
 	s := gustcluster.Prepare(t, o)
 	ctx, cancel := context.WithTimeout(t.Context(), boltsLimit)
 	t.Cleanup(cancel)

@@ -4,6 +4,7 @@ package org.gust.compat;
 
 import java.util.List;
 import java.util.Map;
+import org.apache.storm.topology.IBasicBolt;
 import org.apache.storm.topology.TopologyBuilder;
 import org.gust.compat.part.ManyKeys;
 import org.gust.compat.part.PlainWordCount;
@@ -11,7 +12,7 @@ import org.gust.compat.part.RateSpout;
 import org.gust.compat.part.StateShapes;
 
 /**
- * What the measurements of field state submit. {@code bench.bolt} is {@code map}, {@code ordered} or {@code keyed} for one of the
+ * What the measurements of field state submit. {@code bench.bolt} names one of the
  * {@link ManyKeys}, and {@code bench.shape} names one of the {@link StateShapes}. Without either, the topology is a {@link PlainWordCount}.
  * {@code bench.keep=true} turns field state on.
  */
@@ -26,10 +27,10 @@ public final class BenchFields {
         }
         TopologyBuilder builder = new TopologyBuilder();
         builder.setSpout("spout", new RateSpout());
-        if (given.contains("bench.bolt=map")) {
-            builder.setBolt("count", new ManyKeys.InHashMap()).shuffleGrouping("spout");
-        } else if (given.contains("bench.bolt=ordered")) {
-            builder.setBolt("count", new ManyKeys.InLinkedHashMap()).shuffleGrouping("spout");
+        IBasicBolt inField = Map.of("map", new ManyKeys.InHashMap(), "ordered", new ManyKeys.InLinkedHashMap(), "cells", new ManyKeys.InCells(),
+                "lists", new ManyKeys.InLists(), "concurrent", new ManyKeys.InConcurrentMap(), "set", new ManyKeys.InSet()).get(job.given("bench.bolt", ""));
+        if (inField != null) {
+            builder.setBolt("count", inField).shuffleGrouping("spout");
         } else if (given.contains("bench.bolt=keyed")) {
             builder.setBolt("count", new ManyKeys.InKeyedState()).shuffleGrouping("spout");
         } else if (job.given("bench.shape", null) != null) {

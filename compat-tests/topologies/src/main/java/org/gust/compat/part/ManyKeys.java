@@ -4,9 +4,14 @@ package org.gust.compat.part;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.apache.storm.state.KeyValueState;
@@ -96,6 +101,101 @@ public final class ManyKeys {
     public static final class InLinkedHashMap extends InField {
         public InLinkedHashMap() {
             super(new LinkedHashMap<>());
+        }
+    }
+
+    /** The base of the bolts whose field {@code counts} has another shape. */
+    private abstract static class InShape extends BaseBasicBolt {
+        private transient ManyKeys keys;
+
+        abstract Integer get(String word);
+
+        abstract void put(String word, Integer count);
+
+        @Override
+        public void prepare(Map<String, Object> conf, TopologyContext context) {
+            keys = new ManyKeys(conf, context);
+        }
+
+        @Override
+        public void execute(Tuple tuple, BasicOutputCollector collector) {
+            keys.count(tuple.getString(0), this::get, this::put);
+        }
+
+        @Override
+        public void declareOutputFields(OutputFieldsDeclarer declarer) {}
+    }
+
+    /** Its values are mutable objects with two numbers. */
+    public static final class InCells extends InShape {
+        private final Map<String, Cell> counts = new HashMap<>();
+
+        private static final class Cell {
+            long count;
+            long changes;
+        }
+
+        @Override
+        Integer get(String word) {
+            Cell cell = counts.get(word);
+            return cell == null ? null : (int) cell.count;
+        }
+
+        @Override
+        void put(String word, Integer count) {
+            Cell cell = counts.computeIfAbsent(word, unused -> new Cell());
+            cell.count = count;
+            cell.changes++;
+        }
+    }
+
+    /** Its values are lists of two numbers. */
+    public static final class InLists extends InShape {
+        private final Map<String, List<Long>> counts = new HashMap<>();
+
+        @Override
+        Integer get(String word) {
+            List<Long> list = counts.get(word);
+            return list == null ? null : list.get(0).intValue();
+        }
+
+        @Override
+        void put(String word, Integer count) {
+            List<Long> list = counts.computeIfAbsent(word, unused -> new ArrayList<>());
+            list.clear();
+            list.add((long) count);
+            list.add(1000L + count);
+        }
+    }
+
+    /** Its field is a ConcurrentHashMap. */
+    public static final class InConcurrentMap extends InShape {
+        private final ConcurrentHashMap<String, Long> counts = new ConcurrentHashMap<>();
+
+        @Override
+        Integer get(String word) {
+            Long count = counts.get(word);
+            return count == null ? null : count.intValue();
+        }
+
+        @Override
+        void put(String word, Integer count) {
+            counts.put(word, (long) count);
+        }
+    }
+
+    /** It only remembers the words. */
+    public static final class InSet extends InShape {
+        private final Set<String> counts = new HashSet<>();
+
+        @Override
+        Integer get(String word) {
+            return counts.contains(word) ? 0 : null;
+        }
+
+        @Override
+        void put(String word, Integer count) {
+            counts.add(word);
         }
     }
 
