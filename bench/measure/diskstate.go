@@ -136,7 +136,7 @@ func counterKey(i uint64) []byte { return binary.BigEndian.AppendUint64(nil, i) 
 
 func (c *counters) fill() error {
 	empty := make([]byte, diskValueBytes)
-	for i := range uint64(diskKeys) {
+	for i := range uint64(len(c.counts)) {
 		err := c.state.Put(counterKey(i), empty)
 		if err == nil && i%diskBatch == 0 {
 			err = c.state.CommitNow()
@@ -183,8 +183,8 @@ func (c *counters) check() (err error) {
 		}
 		entries++
 	}
-	if err == nil && entries != diskKeys {
-		return fmt.Errorf("%d of %d keys are left", entries, diskKeys)
+	if err == nil && entries != len(c.counts) {
+		return fmt.Errorf("%d of %d keys are left", entries, len(c.counts))
 	}
 	return err
 }

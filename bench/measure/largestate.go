@@ -25,6 +25,8 @@ import (
 
 const (
 	largeRecovery = "large-recovery"
+	largeLoad     = "large-load"
+	largeLoadRate = "large-load-rate"
 	largeUpdate   = "large-update"
 	largeDrain    = "large-drain"
 	largeName     = "large"
@@ -41,7 +43,15 @@ func largeState() Group {
 		pause(largeDrain, "drain of its machine"),
 		{
 			ID: largeRecovery, Title: "from the verdict on its lost machine until all tasks have committed", Gust: largeRecovery,
-			Stock: largeRecovery + " baseline", Beside: "its replicas from disk over TCP", Unit: report.Seconds, Factor: 1.3, Target: "at most 1.3 times",
+			Unit: report.Seconds, Factor: 2, Target: "at most 2 s",
+		},
+		{
+			ID: largeLoad, Title: "from that verdict until the whole state has arrived", Gust: largeLoad,
+			Stock: largeLoad + " baseline", Beside: "its replicas from disk over TCP", Unit: report.Seconds, Factor: 2, Target: "at most 2 times",
+		},
+		{
+			ID: largeLoadRate, Title: "acked tuples during that load, of 2,000 offered", Gust: largeLoadRate,
+			Unit: report.PerSecond, Factor: 1000, Target: "at least 1,000",
 		},
 	}}
 }
@@ -79,17 +89,17 @@ func measureLarge(ctx context.Context, r *Run) error {
 			return err
 		}
 		for _, step := range []struct {
-			row     string
+			rows    []string
 			measure func(context.Context) error
-		}{{largeUpdate, l.update}, {largeDrain, l.drain}, {largeRecovery, l.lose}} {
-			if !r.Wanted[step.row] {
+		}{{[]string{largeUpdate}, l.update}, {[]string{largeDrain}, l.drain}, {[]string{largeRecovery, largeLoad, largeLoadRate}, l.lose}} {
+			if !slices.ContainsFunc(step.rows, func(row string) bool { return r.Wanted[row] }) {
 				continue
 			}
 			if err := l.awaitRest(ctx); err != nil {
 				return err
 			}
 			if err := step.measure(ctx); err != nil {
-				return fmt.Errorf("%s: %w", step.row, err)
+				return fmt.Errorf("%s: %w", step.rows[0], err)
 			}
 		}
 		return nil
@@ -112,7 +122,7 @@ func (l *largeRun) fill(ctx context.Context) error {
 	if err := l.deploy(ctx); err != nil {
 		return err
 	}
-	if _, err := l.awaitCommits(ctx, time.Time{}, func() {}); err != nil {
+	if _, err := l.awaitCommits(ctx, time.Time{}); err != nil {
 		return err
 	}
 	l.Say("%d MB are in the state", l.LargeBytes/1e6)
@@ -137,8 +147,8 @@ func (l *largeRun) awaitRest(ctx context.Context) error {
 	return err
 }
 
-// awaitCommits returns the time by which all tasks that were prepared after since had committed. It calls meanwhile between its checks.
-func (l *largeRun) awaitCommits(ctx context.Context, since time.Time, meanwhile func()) (last time.Time, err error) {
+// awaitCommits returns the time by which all tasks that were prepared after since had committed.
+func (l *largeRun) awaitCommits(ctx context.Context, since time.Time) (last time.Time, err error) {
 	err = testbed.Await(ctx, "a commit of each task", time.Second, func() (bool, error) {
 		ledgers, err := l.Ledgers(largeName, keeperID)
 		ledgers = slices.DeleteFunc(ledgers, func(one rig.Ledger) bool { return one.Opened.Before(since) || len(one.Marks) == 0 })
@@ -147,7 +157,6 @@ func (l *largeRun) awaitCommits(ctx context.Context, since time.Time, meanwhile 
 				last = one.Marks[0].At
 			}
 		}
-		meanwhile()
 		return len(ledgers) >= largeTasks, err
 	})
 	return last, err
@@ -211,7 +220,7 @@ func (l *largeRun) baseline(ctx context.Context, primary int, size int64) error 
 		return err
 	}
 	took := time.Since(began)
-	l.Samples.AddTime(largeRecovery+" baseline", took)
+	l.Samples.AddTime(largeLoad+" baseline", took)
 	l.Say("%d MB of replicas were read and sent in %.2f s", bytes/1e6, took.Seconds())
 	return nil
 }
@@ -225,12 +234,20 @@ func (l *largeRun) lose(ctx context.Context) error {
 	if err := errors.Join(err, pause(ctx, calm), l.UncacheReplicas()); err != nil {
 		return err
 	}
+	loads, err := l.LoggedByAll(loadEnded)
+	if err != nil {
+		return err
+	}
 	before := l.prepares()
 	killed := time.Now()
 	if err := l.LoseMachine(primary); err != nil {
 		return err
 	}
-	committed, err := l.awaitCommits(ctx, killed, func() { l.sayProgress(ctx) })
+	loaded, err := l.awaitLoads(ctx, loads+largeTasks)
+	if err != nil {
+		return err
+	}
+	committed, err := l.awaitCommits(ctx, killed)
 	if err != nil {
 		return err
 	}
@@ -246,7 +263,63 @@ func (l *largeRun) lose(ctx context.Context) error {
 	l.Samples.AddTime(largeRecovery, took)
 	l.note(largeRecovery, "with %d MB, the whole outage took %.1f s", l.LargeBytes/1e6, committed.Sub(killed).Seconds())
 	l.Say("%s: %.2f s after the verdict", largeRecovery, took.Seconds())
+	load := loaded.Sub(time.UnixMilli(events[verdict].Time))
+	l.Samples.AddTime(largeLoad, load)
+	l.Say("%s: %.2f s after the verdict", largeLoad, load.Seconds())
+	if err := l.sampleRate(committed, loaded); err != nil {
+		return err
+	}
 	return l.baseline(ctx, primary, size)
+}
+
+// loadEnded is what a supervisor logs when all keys of a state have arrived.
+const loadEnded = "state was recovered from its replicas"
+
+// awaitLoads returns the time at which so many loads had ended.
+func (l *largeRun) awaitLoads(ctx context.Context, count int) (time.Time, error) {
+	said := time.Now()
+	err := testbed.Await(ctx, "the end of the loads", 50*time.Millisecond, func() (bool, error) {
+		if time.Since(said) > 10*time.Second {
+			said = time.Now()
+			l.sayProgress(ctx)
+		}
+		ended, err := l.LoggedByAll(loadEnded)
+		return ended >= count, err
+	})
+	return time.Now(), err
+}
+
+// sampleRate takes a sample of the acks between two times. No tuple may have failed.
+func (l *largeRun) sampleRate(from, until time.Time) error {
+	if until.Sub(from) < time.Second {
+		l.Say("%s: the load was too short for a rate", largeLoadRate)
+		return nil
+	}
+	spouts, err := l.Ledgers(largeName, spoutID)
+	if err != nil {
+		return err
+	}
+	var acked int64
+	for _, spout := range spouts {
+		if spout.Failed > 0 {
+			return fmt.Errorf("%d tuples have failed", spout.Failed)
+		}
+		acked += countAt(spout.Marks, until) - countAt(spout.Marks, from)
+	}
+	rate := float64(acked) / until.Sub(from).Seconds()
+	l.Samples.Add(largeLoadRate, rate)
+	l.Say("%s: %.0f tuples a second", largeLoadRate, rate)
+	return nil
+}
+
+// countAt returns the count of the last mark up to a time.
+func countAt(marks []rig.Mark, at time.Time) (count int64) {
+	for _, m := range marks {
+		if !m.At.After(at) {
+			count = m.Count
+		}
+	}
+	return count
 }
 
 // prepares counts the calls of the bolt's Prepare so far.

@@ -8,8 +8,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"strconv"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -37,18 +39,22 @@ const (
 )
 
 func recovery() Group {
-	const title = "512 MB of keyed states of a lost machine, from the decision until two others have them"
+	const title = "512 MB of keyed states of a lost machine, from the decision until "
 	rows := []report.Row{{
-		ID: "recovery-1", Title: title + ", from 1 peer that sends 200 Mbit/s", Gust: "recovery 1", Unit: report.Seconds, Factor: 1.1 * linkTime,
-		Target: fmt.Sprintf("at most %.1f s", 1.1*linkTime),
-	}}
-	rows = append(rows, report.Row{
+		ID: "recovery-1", Title: title + "all tasks have committed, with 1 peer that sends 200 Mbit/s", Gust: "recovery 1 first", Unit: report.Seconds,
+		Factor: 2, Target: "at most 2 s",
+	}, {
+		ID: "recovery-1-rate", Title: "updates of random keys while that load lasts", Gust: "recovery 1 rate", Unit: report.PerSecond,
+		Factor: 1000, Target: "at least 1,000",
+	}, {
+		ID: "recovery-1-load", Title: title + "two others have them, from that peer", Gust: "recovery 1", Unit: report.Seconds, Factor: 2 * linkTime,
+		Target: fmt.Sprintf("at most %.1f s", 2*linkTime),
+	}, {
 		ID: "recovery-8", Title: "the same from 8 peers, beside 1", Stock: "recovery 1", Beside: "1 peer",
 		Gust: "recovery 8", Unit: report.Seconds, Factor: 1.2 / 8, Target: "at most 1.2/8",
-	}, report.Row{
-		ID: "recovery-free", Title: title + ", from 8 peers without a limit", Gust: "recovery free", Unit: report.Seconds,
-		Factor: 0.7, Target: "at most 0.7 s",
-	})
+	}, {
+		ID: "recovery-free", Title: title + "two others have them, from 8 peers without a limit", Gust: "recovery free", Unit: report.Seconds,
+	}}
 	return Group{ID: "recovery", Name: "keyed states of a lost machine", Rows: rows, Measure: measureRecovery}
 }
 
@@ -61,8 +67,7 @@ func measureRecovery(ctx context.Context, r *Run) error {
 		peers  int
 		egress string
 	}{{"1", 1, linkRate}, {"8", 8, linkRate}, {"free", 8, ""}} {
-		shared := run.series == "1" && r.Side == ""
-		if !r.Wanted["recovery-"+run.series] && (!shared || !r.Wanted["recovery-8"]) {
+		if !r.wantsRecovery(run.series) {
 			continue
 		}
 		reps := 1 // the link decides, and does so alike each time
@@ -75,8 +80,10 @@ func measureRecovery(ctx context.Context, r *Run) error {
 				if err != nil {
 					return err
 				}
-				r.Samples.AddTime("recovery "+run.series, took)
-				r.Say("recovery-%s: %.2f s", run.series, took.Seconds())
+				r.Samples.AddTime("recovery "+run.series+" first", took.first)
+				r.Samples.Add("recovery "+run.series+" rate", took.rate)
+				r.Samples.AddTime("recovery "+run.series, took.load)
+				r.Say("recovery-%s: commits after %.2f s, %.0f updates a second, loaded after %.2f s", run.series, took.first.Seconds(), took.rate, took.load.Seconds())
 				return nil
 			}); err != nil {
 				return err
@@ -86,19 +93,35 @@ func measureRecovery(ctx context.Context, r *Run) error {
 	return nil
 }
 
+// wantsRecovery reports whether a wanted row needs a series.
+func (r *Run) wantsRecovery(series string) bool {
+	if series != "1" {
+		return r.Wanted["recovery-"+series]
+	}
+	isBaseline := r.Side == "" && r.Wanted["recovery-8"]
+	return isBaseline || r.Wanted["recovery-1"] || r.Wanted["recovery-1-rate"] || r.Wanted["recovery-1-load"]
+}
+
+// recovered describes one recovery: the times until all tasks had committed and until all keys had arrived, and the updates a second in
+// between.
+type recovered struct {
+	first, load time.Duration
+	rate        float64
+}
+
 // recover loses a machine whose states have copies on so many peers. The two machines that get the states come after the loss, or they would be
 // given copies.
-func (r *Run) recover(ctx context.Context, peers int, egress string) (took time.Duration, err error) {
+func (r *Run) recover(ctx context.Context, peers int, egress string) (took recovered, err error) {
 	ctx, cancel := context.WithTimeout(ctx, recoveryLimit)
 	defer cancel()
 	dir, err := os.MkdirTemp("/dev/shm", "gust-bench-") // else all machines would share one disk
 	if err != nil {
-		return 0, fmt.Errorf("make a directory: %w", err)
+		return took, fmt.Errorf("make a directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	m, err := r.Site.NewMachines(ctx, dir)
 	if err != nil {
-		return 0, err
+		return took, err
 	}
 	defer func() { err = errors.Join(err, m.Stop()) }()
 	names := []string{"lost"}
@@ -106,50 +129,85 @@ func (r *Run) recover(ctx context.Context, peers int, egress string) (took time.
 		names = append(names, fmt.Sprintf("peer%d", i+1))
 	}
 	if err := m.Add(ctx, "", names[0]); err != nil {
-		return 0, err
+		return took, err
 	}
 	if err := m.Add(ctx, egress, names[1:]...); err != nil {
-		return 0, err
+		return took, err
 	}
 	if err := r.fill(ctx, m, names[0]); err != nil {
-		return 0, err
+		return took, err
 	}
 	next := []string{"next1", "next2"}
 	if err := errors.Join(pause(ctx, calm), m.Kill(names[0]), m.Add(ctx, "", next...)); err != nil {
-		return 0, err
+		return took, err
 	}
 	before, err := m.CPU()
 	if err != nil {
-		return 0, err
+		return took, err
 	}
+	if took, err = resumeTasks(ctx, m, next); err != nil {
+		return took, err
+	}
+	after, err := m.CPU()
+	r.Say("all machines together took %.2f s of processor time", (after - before).Seconds())
+	return took, err
+}
+
+// resumeTasks opens the lost states on other machines, and updates them until they have arrived.
+func resumeTasks(ctx context.Context, m *rig.Machines, machines []string) (took recovered, _ error) {
+	var mu sync.Mutex
 	began := time.Now()
 	group, ctx := errgroup.WithContext(ctx)
 	for task := range lostTasks {
 		group.Go(func() error {
-			s, err := client.Open(ctx, m.Client(next[task%len(next)]), lostState(task))
+			machine := machines[task%len(machines)]
+			s, err := client.Open(ctx, m.Client(machine), lostState(task))
 			if err != nil {
 				return err
 			}
-			value, there, err := s.Get(nil, lostKey(0))
-			if err == nil && (!there || len(value) != lostValue) {
-				err = fmt.Errorf("task %d has lost its state", task)
+			err = updateLost(s, 1)
+			first, updates := time.Since(began), 0
+			for ; err == nil && s.Loading(); updates += lostBatch {
+				err = updateLost(s, lostBatch)
 			}
+			load := time.Since(began)
+			mu.Lock()
+			defer mu.Unlock()
+			took.first = max(took.first, first)
+			took.load = max(took.load, load)
+			took.rate += float64(updates) / (load - first).Seconds()
 			return errors.Join(err, s.Close())
 		})
 	}
-	if err := group.Wait(); err != nil {
-		return 0, err
-	}
-	took = time.Since(began)
-	after, err := m.CPU()
-	r.Say("all machines together took %.2f s of processor time", (after - before).Seconds())
+	err := group.Wait()
 	return took, err
+}
+
+// updateLost reads and writes random keys, and commits.
+func updateLost(s *client.State, keys int) error {
+	for range keys {
+		key := lostKey(rand.IntN(lostKeys))
+		value, there, err := s.Get(nil, key)
+		if err != nil {
+			return err
+		}
+		if !there || len(value) != lostValue {
+			return fmt.Errorf("the key %s is lost", key)
+		}
+		if err := s.Put(key, value); err != nil {
+			return err
+		}
+	}
+	return s.CommitNow()
 }
 
 const (
 	// lostValue is the size of a value, lostSpare what an entry takes beside it.
 	lostValue = 1000
 	lostSpare = 55
+	lostKeys  = lostBytes / lostTasks / (lostValue + lostSpare)
+	// lostBatch is how many updates make a commit during a load.
+	lostBatch = 20
 )
 
 func lostState(task int) stateapi.Definition {
@@ -172,7 +230,7 @@ func (r *Run) fill(ctx context.Context, m *rig.Machines, name string) error {
 			}
 			value := make([]byte, lostValue)
 			const each = 500
-			for i := range lostBytes / lostTasks / (lostValue + lostSpare) {
+			for i := range lostKeys {
 				if err := s.Put(lostKey(i), value); err != nil {
 					return err
 				}

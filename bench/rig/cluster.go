@@ -231,6 +231,18 @@ func (c *Cluster) Logged(what string) (int, error) {
 	return bytes.Count(text, []byte(what)), nil
 }
 
+// LoggedByAll is Logged for all daemons together.
+func (c *Cluster) LoggedByAll(what string) (count int, _ error) {
+	for _, d := range c.launcher.Daemons() {
+		text, err := os.ReadFile(d.Log)
+		if err != nil {
+			return 0, fmt.Errorf("read the log of %s: %w", d.Name, err)
+		}
+		count += bytes.Count(text, []byte(what))
+	}
+	return count, nil
+}
+
 // Workers are the pids of the workers, Java's and Go's.
 func (c *Cluster) Workers() ([]int, error) {
 	java, err := testbed.Workers(c.dir)

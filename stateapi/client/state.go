@@ -325,3 +325,6 @@ func (s *State) Rollback() error {
 
 // Close ends the session.
 func (s *State) Close() error { return errors.Join(s.endCommit(), s.session.close()) }
+
+// Loading reports whether the state was still arriving at the last request. Reads are then slower.
+func (s *State) Loading() bool { return s.session.opened.ArenaPath == "" }
