@@ -3,7 +3,10 @@
 package onebinary
 
 import (
+	"errors"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"regexp"
 	"strings"
@@ -27,6 +30,19 @@ func TestDemoWithoutArguments(t *testing.T) {
 	u.await(demo, "The first tuple was acked")
 	u.await(demo, "\nwind ") // The first table may count only the first sentence.
 	u.await(demo, "The new worker's first total")
+	page := regexp.MustCompile(`The web UI is at (\S+)`).FindStringSubmatch(demo.Output())
+	if page == nil {
+		t.Fatalf("the demo names no web UI:\n%s", demo.Output())
+	}
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, page[1]+"/api/v1/topology/summary", nil)
+	must(t, err)
+	answer, err := http.DefaultClient.Do(request)
+	must(t, err)
+	topologies, err := io.ReadAll(answer.Body)
+	must(t, errors.Join(err, answer.Body.Close()))
+	if !strings.Contains(string(topologies), `"name":"demo"`) {
+		t.Errorf("the web UI lists %s", topologies)
+	}
 	demo.Stop()
 	var before, after int
 	totals := regexp.MustCompile(`at (\d+) words. The new worker's first total was (\d+)`).FindStringSubmatch(demo.Output())

@@ -76,6 +76,17 @@ func (s *DevSite) openUI(ctx context.Context) error {
 	return err
 }
 
+// OpenPages opens the ports of the web UI and the logviewer, which RunDev then serves. It returns the UI's address, or "" if there is none.
+func (s *DevSite) OpenPages(ctx context.Context) (url string, _ error) {
+	if err := cmp.Or(s.openLogviewer(ctx), s.openUI(ctx)); err != nil {
+		return "", explainPort(err, s.Conf)
+	}
+	if s.ui == nil {
+		return "", nil
+	}
+	return s.ui.Listeners.URL(), nil
+}
+
 // listenHTTP opens the ports of a server of "gust dev". Many programs want 8080 and 8000, so where nobody chose the port of key any other will do.
 func (s *DevSite) listenHTTP(ctx context.Context, cfg *httpd.Config, key string) (httpd.Listeners, error) {
 	listeners, err := cfg.Listen(ctx, s.Bind)

@@ -34,6 +34,8 @@ type Demo struct {
 	// NimbusPort is shown to the user, and Dial connects to that Nimbus.
 	NimbusPort int64
 	Dial       func(context.Context) (*leader.Nimbus, error)
+	// Page is the address of the web UI, or "".
+	Page string
 	// KillWorker is called once while the counts grow, unless it is nil.
 	KillWorker func() error
 }
@@ -119,6 +121,9 @@ func (v *View) draw(ctx context.Context) error {
 			return err
 		}
 		page.WriteString(text)
+	}
+	if v.demo.Page != "" {
+		fmt.Fprintf(&page, "\nThe web UI is at %s", v.demo.Page)
 	}
 	fmt.Fprintf(&page, "\nFrom another terminal: gust storm list -c nimbus.thrift.port=%d\n\n", v.demo.NimbusPort)
 	v.before, v.at = counts, now

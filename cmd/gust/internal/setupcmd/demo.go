@@ -34,8 +34,8 @@ import (
 const demoName = "demo"
 
 const demoHelp = `Starts a one-machine cluster in a temporary directory and submits a word count with Storm's Java
-client. It then shows the words, tasks and workers until you press Ctrl-C or the time is up. Ports
-that are in use are replaced by free ones.
+client. It then shows the words, tasks and workers until you press Ctrl-C or the time is up. It also
+serves the web UI, and prints its address. Ports that are in use are replaced by free ones.
 
 The word count keeps its counts in a plain HashMap. On Java 17 or later, the demo kills its worker
 once, to show that they go on.
@@ -213,14 +213,19 @@ func runDemo(ctx context.Context, cmd *cobra.Command, d *daemoncmd.DaemonSetting
 	}
 	out := cmd.OutOrStdout()
 	fmt.Fprintf(out, "Starting the cluster state, Nimbus and a supervisor in one process ...\n")
-	err = daemoncmd.RunDev(ctx, daemoncmd.DevSite{Conf: conf, Sources: sources, Bind: d.Bind, Log: log, ConfDir: sources.ConfDir}, func(ctx context.Context) error {
+	site := daemoncmd.DevSite{Conf: conf, Sources: sources, Bind: d.Bind, Log: log, ConfDir: sources.ConfDir}
+	page, err := site.OpenPages(ctx)
+	if err != nil {
+		return err
+	}
+	err = daemoncmd.RunDev(ctx, site, func(ctx context.Context) error {
 		fmt.Fprintf(out, "Ready. Submitting %s from %s with Storm's Java client ...\n", run.class, filepath.Base(run.jar))
 		if err := run.submit(ctx, d, sources); err != nil {
 			return err
 		}
 		view := demoview.New(out, demoview.Demo{
 			Name: demoName, Counts: filepath.Join(run.dir, "out"), NimbusPort: conf.Int(config.NimbusThriftPort, 0),
-			Dial: func(ctx context.Context) (*leader.Nimbus, error) { return command.DialNimbus(ctx, conf) }, KillWorker: kill,
+			Dial: func(ctx context.Context) (*leader.Nimbus, error) { return command.DialNimbus(ctx, conf) }, KillWorker: kill, Page: page,
 		})
 		return view.Run(ctx, began)
 	})
