@@ -68,11 +68,16 @@ func (v *service) SendSupervisorWorkerHeartbeat(_ context.Context, heartbeat *st
 // livesTimeout limits the probe of another supervisor. After about that time, Nimbus decides without the answer.
 const livesTimeout = time.Second
 
-// lives reports whether another supervisor, by its id, answers this one.
-func (s *Supervisor) lives(ctx context.Context, id string) bool {
-	ctx, cancel := context.WithTimeout(ctx, livesTimeout)
+// lives reports whether another supervisor, by its id, answers this one. It fails if the address cannot be read, because a slow ZooKeeper
+// is no evidence against that supervisor.
+func (s *Supervisor) lives(ctx context.Context, id string) (bool, error) {
+	reading, cancel := context.WithTimeout(ctx, livesTimeout)
 	defer cancel()
-	info, err := s.state.Supervisor(ctx, id)
-	return err == nil && info != nil && info.GetServerPort() > 0 &&
-		witness.LivesWith(ctx, s.peers, net.JoinHostPort(info.Hostname, strconv.Itoa(int(info.GetServerPort()))))
+	info, err := s.state.Supervisor(reading, id)
+	if err != nil || info == nil || info.GetServerPort() <= 0 {
+		return false, err
+	}
+	calling, cancel := context.WithTimeout(ctx, livesTimeout)
+	defer cancel()
+	return witness.LivesWith(calling, s.peers, net.JoinHostPort(info.Hostname, strconv.Itoa(int(info.GetServerPort())))), nil
 }

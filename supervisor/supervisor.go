@@ -166,7 +166,7 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 		peerNames: addresses.Peers{Lookup: addresses.SystemLookup, Now: time.Now},
 	}
 	processor := storm.NewSupervisorProcessor(&service{s})
-	witness.Serve(processor, s.lives)
+	witness.ServeOrAbstain(processor, s.lives)
 	endingCall().Serve(processor, s.answerEnding)
 	update.PrepareCall().Serve(processor, s.prepareUpdate)
 	tap.WorkerCall().Serve(processor, s.tapWorker)

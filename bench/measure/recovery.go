@@ -166,7 +166,8 @@ func resumeTasks(ctx context.Context, m *rig.Machines, machines []string) (took 
 				return err
 			}
 			err = updateLost(s, 1)
-			first, updates := time.Since(began), 0
+			first := time.Since(began)
+			updates := 0
 			for ; err == nil && s.Loading(); updates += lostBatch {
 				err = updateLost(s, lostBatch)
 			}

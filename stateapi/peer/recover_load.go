@@ -9,7 +9,7 @@
 //  4. When the last shard has arrived, the recovery goes on as any other: the state is written to disk (recover_save.go).
 //
 // A shard whose transfer breaks begins again, from the next source or from the same one. The load is given up, and the state removed from
-// this machine, if a new recovery begins, if memory runs out, or if all sources of a shard are damaged.
+// this machine, if a new recovery begins, if memory runs out, or if all sources that it has sealed of a shard are damaged or lost.
 
 package peer
 
@@ -95,7 +95,8 @@ func (r *recovery) planLoad(ctx context.Context, c replica.Config) (*loading, er
 
 // begin resolves the undecided changes, starts the transfer, and publishes the state when it is complete or serveAfter has passed.
 func (l *loading) begin(ctx context.Context) error {
-	r, t := l.recovery, l.task
+	r := l.recovery
+	t := l.task
 	for i, order := range l.order {
 		r.found[i] = order[0].Copy
 	}
@@ -218,7 +219,7 @@ func (l *loading) fetchAll(ctx context.Context) error {
 	return err
 }
 
-// fetchShard tries the sources of a shard in turn, until it has arrived or all of them are damaged.
+// fetchShard tries the sources of a shard in turn, until it has arrived or all of them are damaged or dropped.
 func (l *loading) fetchShard(ctx context.Context, i int) error {
 	sound := slices.Clone(l.order[i])
 	for turn := 0; l.load.Lacks(i); turn++ {
@@ -234,7 +235,7 @@ func (l *loading) fetchShard(ctx context.Context, i int) error {
 			return context.Cause(ctx)
 		case errors.Is(err, stateapi.ErrNoRoom):
 			return err
-		case errors.Is(err, stateapi.ErrCorrupt):
+		case errors.Is(err, stateapi.ErrCorrupt), errors.Is(err, errSourceDropped):
 			sound = slices.DeleteFunc(sound, func(o replica.Offer) bool { return o.From == p })
 		}
 		if len(sound) == 0 {
@@ -319,7 +320,7 @@ func (l *loading) end(ctx context.Context, published bool, failure error) {
 		t.stepDown()
 		t.adopted = 0
 	}
-	if failure != nil && !errors.Is(failure, errSuperseded) {
+	if failure != nil && !errors.Is(failure, errSuperseded) && !errors.Is(failure, errSourceDropped) {
 		t.loadFailed = true
 	}
 	t.notify()

@@ -160,7 +160,9 @@ func TestTheFirstCommitNeedsNoMoreOfALargerState(t *testing.T) {
 		b.commit(10, values(10, 10))
 		return s.machines["m1"].sent.Load()
 	}
-	if small, large := sentBeforeCommit(0), sentBeforeCommit(20_000); small == 0 || large > 2*small {
+	small := sentBeforeCommit(0)
+	large := sentBeforeCommit(20_000)
+	if small == 0 || large > 2*small {
 		t.Errorf("the source has sent %d bytes of a small state, and %d of one with 2 MB more", small, large)
 	}
 }
@@ -231,6 +233,30 @@ func TestALoadSurvivesTheLossOfASource(t *testing.T) {
 	endLoad(s, b)
 }
 
+func TestALoadBeginsAgainFromASourceThatItHadNotSealed(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, 2, 3)
+	b := replicatedBolt(t, s, 0)
+	s.machines["m2"].stop()
+	s.lose("m0")
+	s.loads.hold()
+	s.start("new")
+	s.move(b.def, "new")
+	s.until("the load may be used", func() bool { return s.record().Config.ServesWhileLoading() })
+	s.start("m2")
+	b.openEarly(s.machines["new"])
+	b.work(10)
+	first, _ := b.m.store.Inspect(b.def.Name)
+	s.lose("m1")
+	s.repair()
+	s.until("the load has begun again", func() bool {
+		now, local := b.m.store.Inspect(b.def.Name)
+		return local.Found && now.NamespaceID != first.NamespaceID
+	})
+	b.openEarly(b.m)
+	b.work(11)
+}
+
 func TestALoadWaitsForItsOnlySource(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 1, 2)
@@ -291,7 +317,8 @@ func TestTheFormerPrimaryReturnsDuringALoad(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 1, 2)
 	b := replicatedBolt(t, s, 0)
-	former, session := b.m, b.session
+	former := b.m
+	session := b.session
 	beginHeldLoad(s, b)
 	b.work(10)
 	s.mu.Lock()

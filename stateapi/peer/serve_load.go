@@ -125,7 +125,8 @@ func (v *serverConn) sendShard(ctx context.Context, h head) error {
 	if err := h.checkOneShard(); err != nil {
 		return v.write(head{ID: h.ID, Error: err.Error(), Last: true}, nil)
 	}
-	k, shard := v.host, h.Items[0].Shard
+	k := v.host
+	shard := h.Items[0].Shard
 	k.fetches.Add(1)
 	defer k.fetches.Add(-1)
 	view, verdict, err := k.openView(h)

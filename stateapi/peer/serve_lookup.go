@@ -66,7 +66,8 @@ func (v *serverConn) lookUp(h head, keys []byte) (_ []item, answer []byte, _ err
 	if err := h.checkOneShard(); err != nil {
 		return nil, nil, err
 	}
-	k, it := v.host, h.Items[0]
+	k := v.host
+	it := h.Items[0]
 	index := v.indexes.of(h.Task, it.Shard)
 	index.mu.Lock()
 	defer index.mu.Unlock()
@@ -122,7 +123,8 @@ func (r replicaReader) answer(keys []byte) ([]byte, error) {
 
 // updateIndex adds the parts that have joined the tail, or begins again if the replica has been merged.
 func (r replicaReader) updateIndex() error {
-	x, tail := r.index, r.held.Tail
+	x := r.index
+	tail := r.held.Tail
 	sameTail := x.parts == 0 || x.parts <= len(tail)
 	if sameTail && x.parts > 0 {
 		sameTail = tail[0] == x.first

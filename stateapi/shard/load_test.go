@@ -54,7 +54,8 @@ func (m *modelled) open(s *Store) Opened {
 // change writes, commits or rolls back a batch of puts and deletes, some of whose values are long or empty.
 func (m *modelled) change(operations int) {
 	m.t.Helper()
-	ctx, next := m.t.Context(), maps.Clone(m.want)
+	ctx := m.t.Context()
+	next := maps.Clone(m.want)
 	var batch stateapi.Batch
 	for range operations {
 		key := fmt.Sprint("key-", m.random.IntN(modelKeys))
@@ -107,7 +108,8 @@ func (m *modelled) readAll() {
 		for _, e := range page {
 			got[string(e.Key)] = string(e.Value)
 		}
-		if cursor = next; next == 0 {
+		cursor = next
+		if next == 0 {
 			break
 		}
 	}
@@ -133,7 +135,8 @@ type flakySource struct {
 }
 
 func (s *flakySource) LookUp(_ context.Context, _ int, keys [][]byte) ([]Value, error) {
-	if s.calls++; s.calls%100 == 0 {
+	s.calls++
+	if s.calls%100 == 0 {
 		return nil, errors.New("the source cannot be reached")
 	}
 	value, found := s.values[string(keys[0])]
@@ -154,7 +157,8 @@ func beginLoadOf(m *modelled, into *Store) (*Adopting, *Load) {
 func TestALoadedStateEqualsItsModel(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(3) {
-		from, config := start(t, folders(t)), folders(t)
+		from := start(t, folders(t))
+		config := folders(t)
 		into := start(t, config)
 		m := newModelled(t, seed, from.Store)
 		a, l := beginLoadOf(m, into.Store)
@@ -190,7 +194,8 @@ func TestALoadedStateEqualsItsModel(t *testing.T) {
 
 func TestAPartialStateDoesNotSurviveARestart(t *testing.T) {
 	t.Parallel()
-	from, config := start(t, folders(t)), folders(t)
+	from := start(t, folders(t))
+	config := folders(t)
 	defer from.end(t)
 	into := start(t, config)
 	m := newModelled(t, 1, from.Store)
@@ -301,5 +306,60 @@ func TestADamagedSnapshotEndsItsLoad(t *testing.T) {
 	}
 	if left, err := os.ReadDir(config.Dir); err != nil || len(left) < 3 {
 		t.Errorf("the files were not kept: %v, %v", left, err)
+	}
+}
+
+func TestALateCommitDoesNotReviveAnAbandonedLoad(t *testing.T) {
+	t.Parallel()
+	from := start(t, folders(t))
+	into := start(t, folders(t))
+	defer from.end(t)
+	defer into.end(t)
+	m := newModelled(t, 1, from.Store)
+	_, l := beginLoadOf(m, into.Store)
+	m.open(into.Store)
+	m.must(l.n.lockChanges(t.Context())) // as the commit does, so that the removal cannot follow
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := l.Abandon(ended, errors.New("its sources are lost")); err == nil {
+		t.Fatal("the namespace was removed during a change")
+	}
+	m.must(into.write(t.Context(), l.n, record{Kind: KindWrite, ID: l.n.id}, round(1)))
+	l.n.unlockChanges()
+	testbed.Until(t, "the applier has ended", func() bool {
+		l.n.mu.Lock()
+		defer l.n.mu.Unlock()
+		return !l.n.applying
+	})
+	if _, found, err := into.Get(t.Context(), m.session, nil, []byte("key-1")); err == nil {
+		t.Errorf("the partial table has answered: found is %v", found)
+	}
+}
+
+func TestAnImageWithoutItsLongValuesIsRefused(t *testing.T) {
+	t.Parallel()
+	r := start(t, folders(t))
+	defer r.end(t)
+	var batch stateapi.Batch
+	batch.Put([]byte("long"), make([]byte, 1<<16))
+	o := r.session(t, "count")
+	if _, err := r.Write(t.Context(), o.Session, batch.Bytes()); err != nil {
+		t.Fatal(err)
+	}
+	refused := 0
+	for shard := range int(r.Namespaces()[0].Shards) {
+		err := r.ExportShard(t.Context(), definition("count").Name, shard, func(image []byte) error {
+			if _, err := table.ValidateOwn(image[:len(image)&^(1<<16)]); errors.Is(err, stateapi.ErrCorrupt) {
+				refused++
+			}
+			_, err := table.ValidateOwn(image)
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if refused != 1 {
+		t.Errorf("%d images were refused, want the one with the value", refused)
 	}
 }

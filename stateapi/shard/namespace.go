@@ -245,6 +245,9 @@ func (n *namespace) fail(s *Store, err error) {
 
 // push queues a commit for the table. The caller holds mu.
 func (n *namespace) push(c committed, s *Store) {
+	if errors.Is(n.fault, stateapi.ErrCorrupt) { // The table was given up while the commit was being journaled.
+		return
+	}
 	c.before = n.pushed
 	n.pushed += uint64(len(c.batch))
 	n.queue = append(n.queue, c)

@@ -40,7 +40,7 @@ func entryCost(key []byte, v Value) int { return len(key) + len(v.Bytes) + overl
 
 // get prefers a change, because a look-up may have been answered before it.
 func (o *overlay) get(key []byte) (v Value, known bool) {
-	if v, known = o.changed[string(key)]; known {
+	if v, changed := o.changed[string(key)]; changed {
 		return v, true
 	}
 	v, known = o.cached[string(key)]

@@ -75,6 +75,7 @@ func (s *Store) snapshotAfter(ctx context.Context, earlier uint64) error {
 		position: s.journal.End(),
 		used:     map[uint64]bool{},
 	}
+	end := t.position // which a namespace that is carried over lowers, although another snapshot would not help it
 	if err := t.take(ctx); err != nil {
 		return fmt.Errorf("snapshot: %w", wrapNoRoom(err))
 	}
@@ -90,7 +91,7 @@ func (s *Store) snapshotAfter(ctx context.Context, earlier uint64) error {
 	clear(s.staleFiles)
 	s.succeeded = own
 	s.mu.Lock()
-	s.taken = t.position
+	s.taken = end
 	s.mu.Unlock()
 	s.sweepImages(t.used)
 	s.log.Debug("snapshot taken",

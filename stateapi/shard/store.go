@@ -61,7 +61,7 @@ type Store struct {
 	names map[stateapi.Name]*namespace
 	// sessions maps the newest session of each namespace to that namespace. Fenced sessions are absent.
 	sessions map[uint64]*namespace
-	taken    uint64 // journal position of the newest snapshot
+	taken    uint64 // end of the journal when the newest snapshot began
 }
 
 // New creates a Store. It opens nothing until Run.

@@ -93,10 +93,12 @@ func checkImage(image []byte, before bool) (s Segment, runs []run, err error) {
 		return s, nil, nil
 	}
 	at := uint64(len(seg))
+	intact := true
 	err = segment.Each(seg, func(_ []byte, v segment.Value) bool {
 		if v.Flags&segment.Outside == 0 {
 			return true
 		}
+		intact = false
 		if len(v.Bytes) != len(run{}) {
 			return false
 		}
@@ -106,9 +108,11 @@ func checkImage(image []byte, before bool) (s Segment, runs []run, err error) {
 		}
 		runs = append(runs, r)
 		at += r.length()
+		intact = true
 		return true
 	})
-	if err == nil && at != uint64(len(image)) {
+	complete := intact && at == uint64(len(image))
+	if err == nil && !complete {
 		err = fmt.Errorf("values behind the segment end at %d of %d bytes: %w", at, len(image), stateapi.ErrCorrupt)
 	}
 	if err != nil {
@@ -151,7 +155,27 @@ func Validate(image []byte) (ValidImage, error) { return validate(image, false) 
 
 // ValidateOwn is a much faster Validate for an image that passed CheckImage before it was written, on this machine or on another one of
 // its cluster. It verifies only the checksums.
-func ValidateOwn(image []byte) (ValidImage, error) { return validate(image, true) }
+func ValidateOwn(image []byte) (ValidImage, error) {
+	v, err := validate(image, true)
+	if err == nil && len(v.runs) == 0 && segment.Kind(image) == segment.Records {
+		err = checkNoLongValues(image)
+	}
+	return v, err
+}
+
+// checkNoLongValues refuses a segment that refers to long values. No checksum covers the length of an image in a replica's file, so a
+// flipped bit can cut them off.
+func checkNoLongValues(seg []byte) error {
+	refers := false
+	err := segment.Each(seg, func(_ []byte, v segment.Value) bool {
+		refers = v.Flags&segment.Outside != 0
+		return !refers
+	})
+	if refers {
+		return fmt.Errorf("image: its long values are missing: %w", stateapi.ErrCorrupt)
+	}
+	return err
+}
 
 func validate(image []byte, before bool) (v ValidImage, err error) {
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)

@@ -56,11 +56,16 @@ func LivesWith(ctx context.Context, cfg rpc.ClientConfig, addr string) bool {
 
 // Serve registers lives as the handler of the call. The id that it receives is untrusted.
 func Serve(p thrift.TProcessor, lives func(ctx context.Context, id string) bool) {
+	ServeOrAbstain(p, func(ctx context.Context, id string) (bool, error) { return lives(ctx, id), nil })
+}
+
+// ServeOrAbstain is Serve for a handler that may be unable to find out. If it fails, the caller gets no answer.
+func ServeOrAbstain(p thrift.TProcessor, lives func(ctx context.Context, id string) (bool, error)) {
 	p.AddToProcessorMap(method, answering(lives))
 }
 
 // answering is one method of a processor.
-type answering func(ctx context.Context, id string) bool
+type answering func(ctx context.Context, id string) (bool, error)
 
 // Process implements thrift.TProcessorFunction.
 func (lives answering) Process(ctx context.Context, seq int32, in, out thrift.TProtocol) (bool, thrift.TException) {
@@ -68,8 +73,11 @@ func (lives answering) Process(ctx context.Context, seq int32, in, out thrift.TP
 	if err := errors.Join(args.Read(ctx, in), in.ReadMessageEnd(ctx)); err != nil {
 		return false, thrift.WrapTException(err)
 	}
-	answer := lives(ctx, args.Name)
-	err := errors.Join(
+	answer, err := lives(ctx, args.Name)
+	if err != nil {
+		return false, thrift.WrapTException(err)
+	}
+	err = errors.Join(
 		out.WriteMessageBegin(ctx, method, thrift.REPLY, seq),
 		(&storm.NimbusIsTopologyNameAllowedResult{Success: &answer}).Write(ctx, out),
 		out.WriteMessageEnd(ctx), out.Flush(ctx),

@@ -199,7 +199,8 @@ func TestTheLeaderIsLostWithAWorkersHost(t *testing.T) {
 
 // With the default timeouts, a lost machine is noticed long before the sessions of its daemons expire.
 func TestALostLeaderIsReplacedWhileItsSessionLasts(t *testing.T) {
-	p, began := newParted(t), time.Now()
+	p := newParted(t)
+	began := time.Now()
 	p.await("the cluster to be older than the grace after its start", func() bool { return time.Since(began) > 35*time.Second })
 	roles := p.roles()
 	primary, err := p.site.SupervisorID(roles["primary"][0])

@@ -148,7 +148,8 @@ func TestGoUsesAStateWhileItLoads(t *testing.T) {
 func TestJavaUsesAStateWhileItLoads(t *testing.T) {
 	testbed.Long(t)
 	t.Parallel()
-	h, d := holdLoad(t), startDriver(t)
+	h := holdLoad(t)
+	d := startDriver(t)
 	handle, err := d.open(doOpen, 30, h.socket, "loading", "", "count", "0", "1", fmt.Sprint(loadingShards), "bytes", "in place")
 	h.must(err)
 	h.run(countIn(&javaState{d, handle}))

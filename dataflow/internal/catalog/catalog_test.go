@@ -47,7 +47,8 @@ func line(head string, size int) string {
 func (s state) open(t *testing.T, stamp string) (c *Catalog, valid bool) {
 	t.Helper()
 	c = New(isListed)
-	got, want := map[string]string{}, map[string]string{}
+	got := map[string]string{}
+	want := map[string]string{}
 	valid, err := c.Load(s, []byte(stamp), func(key, head []byte, size int) error {
 		got[string(key)] = line(string(head), size)
 		return nil
@@ -70,7 +71,8 @@ func (s state) open(t *testing.T, stamp string) (c *Catalog, valid bool) {
 
 func TestACatalogEqualsAScan(t *testing.T) {
 	t.Parallel()
-	random, s := rand.New(rand.NewPCG(1, 2)), state{}
+	random := rand.New(rand.NewPCG(1, 2))
+	s := state{}
 	c, _ := s.open(t, "")
 	for checkpoint := range 120 {
 		var changes stateapi.Batch
@@ -84,7 +86,8 @@ func TestACatalogEqualsAScan(t *testing.T) {
 			}
 		}
 		// Some checkpoints are written by a build without catalogs.
-		stamp, follows := fmt.Sprint(checkpoint), checkpoint%7 != 3
+		stamp := fmt.Sprint(checkpoint)
+		follows := checkpoint%7 != 3
 		if follows {
 			if err := c.Follow(&changes, []byte(stamp)); err != nil {
 				t.Fatal(err)
@@ -115,7 +118,8 @@ func TestACatalogEqualsAScan(t *testing.T) {
 }
 
 func FuzzLoad(f *testing.F) {
-	s, c := state{}, New(isListed)
+	s := state{}
+	c := New(isListed)
 	var changes stateapi.Batch
 	changes.Put([]byte("s1"), []byte("value"))
 	if err := c.Follow(&changes, []byte("stamp")); err != nil {
@@ -125,7 +129,8 @@ func FuzzLoad(f *testing.F) {
 		s[string(key)] = string(value)
 		return nil
 	})
-	root, chunk := s[prefix], s[string(chunkKey(0))]
+	root := s[prefix]
+	chunk := s[string(chunkKey(0))]
 	f.Add(root, chunk)
 	f.Add(root, chunk[:len(chunk)-1])
 	f.Add("\x02"+root[1:], chunk)

@@ -31,7 +31,8 @@ func (t *task) stamp(txid []byte) []byte {
 
 // List implements graph.CatalogedState.
 func (v *view) List(listed func(key []byte) bool, visit func(key, head []byte, size int) error) (scanned bool, _ error) {
-	t, c := v.task, catalog.New(listed)
+	t := v.task
+	c := catalog.New(listed)
 	v.catalog = c
 	if t.hidden || t.found == (recovery.Report{}) {
 		return true, nil

@@ -194,10 +194,14 @@ func (others) WatchWorkerBeat(context.Context, string, string, int64, func(*stor
 }
 
 func (others) PendingMigration(context.Context) (a cluster.PendingMigration, _ error) { return a, nil }
-func (others) MoveAnswer(context.Context) (a cluster.MoveAnswer, _ error)             { return a, nil }
-func (others) NimbusVersions(context.Context) (v map[string]string, _ error)          { return v, nil }
-func (others) Faulty(context.Context, string) (f map[string]bool, _ error)            { return f, nil }
-func (others) Errors(context.Context, string, string) ([]*storm.ErrorInfo, error)     { return nil, nil }
+
+func (others) MoveAnswer(context.Context) (a cluster.MoveAnswer, _ error) { return a, nil }
+
+func (others) NimbusVersions(context.Context) (v map[string]string, _ error) { return v, nil }
+
+func (others) Faulty(context.Context, string) (f map[string]bool, _ error) { return f, nil }
+
+func (others) Errors(context.Context, string, string) ([]*storm.ErrorInfo, error) { return nil, nil }
 
 func (others) Credentials(context.Context, string) (*storm.Credentials, error) {
 	return &storm.Credentials{}, nil
