@@ -54,6 +54,7 @@ type ReplicaHost struct {
 	crowded chan struct{} // see Crowded
 	local   *Peers        // this machine as a primary, or nil; see FeedFrom
 	deleted atomic.Bool   // replicas were deleted, so a checkpoint can free their part of the journal
+	lookUps atomic.Uint64 // counts the look-ups, for the pacing of loads
 	fetches atomic.Int32  // the number of recoveries that are being sent replicas
 
 	activating sync.Mutex   // held while staged replicas are renamed or deleted; taken before filesMu

@@ -78,6 +78,7 @@ type serverConn struct {
 	incoming map[uint64]*incoming // by request ID; used only by the goroutine that reads the connection
 	source   migrationSource
 	indexes  lookUpIndexes
+	pacer    pacer
 }
 
 // incoming is a snapshot or piece that is being received into a file.

@@ -129,6 +129,7 @@ func (v *serverConn) sendShard(ctx context.Context, h head) error {
 	shard := h.Items[0].Shard
 	k.fetches.Add(1)
 	defer k.fetches.Add(-1)
+	defer v.pace(ctx)()
 	view, verdict, err := k.openView(h)
 	if err == nil && verdict == replica.Taken {
 		err = v.sendView(ctx, h.ID, shard, view)

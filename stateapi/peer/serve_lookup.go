@@ -68,6 +68,7 @@ func (v *serverConn) lookUp(h head, keys []byte) (_ []item, answer []byte, _ err
 	}
 	k := v.host
 	it := h.Items[0]
+	k.lookUps.Add(1)
 	index := v.indexes.of(h.Task, it.Shard)
 	index.mu.Lock()
 	defer index.mu.Unlock()

@@ -5,6 +5,7 @@ package platform
 // This file asks macOS about sockets.
 
 import (
+	"errors"
 	"os"
 	"syscall"
 
@@ -44,3 +45,9 @@ func SocketPair() ([2]int, error) {
 
 // Retransmits is always false, because workers that talk over a network run only on Linux.
 func Retransmits(uintptr) bool { return false }
+
+// BytesDelivered is not available on macOS.
+func BytesDelivered(uintptr) (uint64, error) { return 0, errors.ErrUnsupported }
+
+// Pace is not available on macOS.
+func Pace(uintptr, uint64) error { return errors.ErrUnsupported }

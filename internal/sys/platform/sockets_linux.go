@@ -6,6 +6,7 @@ package platform
 
 import (
 	"fmt"
+	"math"
 	"os"
 
 	"golang.org/x/sys/unix"
@@ -38,4 +39,21 @@ func SocketPair() ([2]int, error) {
 func Retransmits(fd uintptr) bool {
 	info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
 	return err == nil && info.Retransmits > 0
+}
+
+// BytesDelivered returns how many bytes the other end of a TCP socket has acknowledged.
+func BytesDelivered(fd uintptr) (uint64, error) {
+	info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+	if err != nil {
+		return 0, err
+	}
+	return info.Bytes_acked, nil
+}
+
+// Pace makes the kernel spread the packets of a TCP socket evenly, at so many bytes a second. 0 removes the limit.
+func Pace(fd uintptr, rate uint64) error {
+	if rate == 0 {
+		rate = math.MaxUint64
+	}
+	return unix.SetsockoptUint64(int(fd), unix.SOL_SOCKET, unix.SO_MAX_PACING_RATE, rate)
 }
