@@ -5,6 +5,7 @@ package io.github.guststream.internal.analysis;
 import java.lang.reflect.Modifier;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -144,6 +145,10 @@ final class Escapes {
         if (viewsOf(parts).flatMap(view -> callsOn(view).stream()).anyMatch(method -> method.name().equals("setValue"))) {
             return "the bolt changes the maps in them through Map.Entry.setValue";
         }
+        // An iterator or a view of a set likewise refers only to the map inside it.
+        if (viewsOf(parts.stream().filter(this::isSet).toList()).anyMatch(view -> !view.writes.isEmpty())) {
+            return "the bolt changes the sets in them through an iterator or a view";
+        }
         parts.removeIf(part -> !isImmutable(part) || hasEquals(part));
         String holder = holder(parts, field, true);
         return holder == null ? null : "a part of them that has no method equals is " + holder;
@@ -179,9 +184,18 @@ final class Escapes {
         return heap.containerCalls.getOrDefault(object, Set.of());
     }
 
-    /** Returns the direct views of some objects, as far as they are used. */
+    /** Returns the views of some objects, and the views of those. */
     private Stream<Instance> viewsOf(Collection<Instance> bases) {
-        return heap.containerCalls.keySet().stream().filter(view -> view.targets(Instance.BASE).stream().anyMatch(bases::contains));
+        Set<Instance> views = new LinkedHashSet<>();
+        for (int before = -1; views.size() > before;) {
+            before = views.size();
+            for (Instance object : heap.objects()) {
+                if (object.targets(Instance.BASE).stream().anyMatch(base -> bases.contains(base) || views.contains(base))) {
+                    views.add(object);
+                }
+            }
+        }
+        return views.stream();
     }
 
     /** Returns how some objects can be reached other than through a field, or null. */

@@ -117,6 +117,10 @@ class EscapeTest {
                 "m.computeIfAbsent(k, x -> new V()).register();");
         expect(How.PINNED_MAP, "setValue", "InnerEntry", "Map<String, Map<String, Long>> m = new HashMap<>();", "",
                 "for (Map.Entry<String, Long> e : m.computeIfAbsent(k, x -> new HashMap<>()).entrySet()) e.setValue(0L);");
+        String sets = "Map<String, Set<String>> m = new HashMap<>();";
+        expect(How.TRACKED_MAP, "", "InnerSet", sets, "", "for (String s : m.computeIfAbsent(k, x -> new HashSet<>())) m.get(s).remove(k);");
+        expect(How.PINNED_MAP, "iterator", "InnerIterator", sets, "",
+                "for (Iterator<String> i = m.computeIfAbsent(k, x -> new HashSet<>()).iterator(); i.hasNext();) if (m.get(i.next()).isEmpty()) i.remove();");
         expect(How.PINNED_MAP, "equals", "Identity", "static class V { final int n = 1; } Map<String, V> m = new HashMap<>(); V best;", "",
                 "if (m.computeIfAbsent(k, x -> new V()) != best) best = m.get(k);");
     }

@@ -40,14 +40,15 @@ import org.apache.storm.tuple.Tuple;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 import org.opentest4j.AssertionFailedError;
 
 /** Compares generated bolts on the JDK's maps with the same ones in a task, which has the real analysis, a cache of a few entries, and crashes. */
+@Tag("long")
 class EvictionTest {
-    private static final List<Program> PROGRAMS = IntStream.range(0, Integer.getInteger("gust.programs", 2 * Habit.values().length))
-            .mapToObj(Program::generate).toList();
+    private static final List<Program> PROGRAMS = IntStream.range(0, Integer.getInteger("gust.programs", 52)).mapToObj(Program::generate).toList();
     private static final int STEPS = 400;
     private static final int KEYS = 40;
     private static final int CACHE_BYTES = 2000;

@@ -154,6 +154,7 @@ class StoredMapTest {
     }
 
     @Test
+    @Tag("long")
     void generatedProgramsGiveTheResultsOfSetsAndConcurrentMaps() {
         for (int keys : new int[] {5, 200}) {
             Random random = new Random(keys);
