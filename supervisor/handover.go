@@ -53,9 +53,11 @@ func (s *Supervisor) handOver(ctx context.Context) {
 	watch := handover.NewWatch(time.Now())
 	for {
 		standing, err := s.askStanding(ctx)
+		holdsUnused := standing.Handover != nil && standing.Handover.Idle > 0
+		holdsState := holdsUnused || len(s.States()) > 0
 		verdict := watch.Decide(handover.Observation{
 			At: time.Now(), Standing: standing, Unreachable: err != nil, Unsupported: isUnknownCall(err), Workers: len(s.board.usedPorts()),
-			AtRisk: s.isEphemeral() && len(s.States()) > 0,
+			AtRisk: s.isEphemeral() && holdsState,
 		})
 		switch verdict {
 		case handover.Wait:

@@ -19,6 +19,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/stateapi/journal"
 )
 
@@ -57,6 +58,26 @@ func HandOver(ctx context.Context, dir string, log *zap.Logger, give func(batche
 	})
 	_ = os.Remove(dir) // This succeeds only after the last buffer.
 	return err
+}
+
+// Buffers lists the buffers in root, which holds the Config.Dir of each topology, by the names that their mirrors have. It opens none.
+func Buffers(root string) (names []string, _ error) {
+	err := fs.WalkDir(os.DirFS(root), ".", func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case path != "." && errors.Is(err, fs.ErrNotExist): // It has just been deleted.
+			return nil
+		case err != nil || !entry.IsDir():
+			return err
+		case path == mirror.LogsDir, path == "lost+found":
+			return fs.SkipDir
+		case checkBufferName(path) != nil:
+			return nil
+		case filepath.Base(filepath.Dir(path)) != trashDir:
+			names = append(names, path)
+		}
+		return fs.SkipDir
+	})
+	return names, err
 }
 
 // adoption is a call of Adopt.

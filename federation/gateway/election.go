@@ -78,6 +78,7 @@ type term struct {
 	ending <-chan struct{}
 	// notices holds the events that Nimbus has yet to record. It outlasts the term.
 	notices chan multisite.Notice
+	custody custodyLedger
 
 	mu       sync.Mutex
 	standbys map[string]int // the number of watching connections, by host; guarded by mu
@@ -295,6 +296,9 @@ func (c *candidate) act(ctx context.Context, t *term, previous sitestore.ActiveG
 		parts.Go(func() { g.announceFailover(during, previous.Host, mirrored) })
 	}
 	err := c.promote(during, mirror.Elected)
+	if err == nil {
+		err = g.takeCustody(during, previous)
+	}
 	if err == nil {
 		c.acting.Store(&acting{g, func(conn net.Conn) {
 			defer context.AfterFunc(during, func() { _ = conn.Close() })()

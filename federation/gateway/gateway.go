@@ -212,7 +212,9 @@ func assemble(cfg Config, deps Deps, t *term) *Gateway {
 	if t != nil {
 		g.siteStore = g.siteStore.During(t.number)
 		g.hub.SetElected(g.siteStore, t.self)
-		g.mirrors = mirror.NewSet(mirror.Config{Timeout: cfg.Election.Timeout, Lasts: t.acts, Gone: g.gone, Log: deps.Log})
+		g.mirrors = mirror.NewSet(mirror.Config{
+			Timeout: cfg.Election.Timeout, Lasts: t.acts, Gone: g.gone, RecordComplete: g.recordComplete, Log: deps.Log,
+		})
 		g.hub.SetMirrors(g.mirrors)
 		g.mesh.SetTerm(t.number, t.lasts)
 	}

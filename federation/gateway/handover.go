@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"slices"
 	"time"
@@ -37,6 +38,8 @@ const (
 	doForget   = "forget"   // a second answer follows, with the result
 	doMirror   = "mirror"   // mirror.Standby.Follow follows
 	doTaken    = "taken"    // a second answer follows, whose body lists the buffers that were taken over from mirrors
+	// doBuffersLeft has a standby's report. A second answer follows when that is stored.
+	doBuffersLeft = "buffers-left"
 )
 
 // siteRequest is the first message of a connection.
@@ -47,6 +50,8 @@ type siteRequest struct {
 	Topology string              `json:"topology,omitempty"`
 	// Term is the one that a standby wants to mirror.
 	Term uint64 `json:"term,omitempty"`
+	// Left is the report of doBuffersLeft.
+	Left buffersLeft `json:"left,omitzero"`
 }
 
 // siteAnswer answers a siteRequest, or a run of batches.
@@ -64,12 +69,25 @@ type batchHeader struct {
 type Forgotten struct {
 	Replicas int      `json:"replicas"`
 	Streams  []string `json:"streams"`
+	// Tuples is set if the disk may have had acked tuples that no other gateway has.
+	Tuples bool `json:"tuples,omitempty"`
 }
 
-// String describes the data as a part of a sentence.
+// String describes the replicas and the streams as a part of a sentence.
 func (f Forgotten) String() string { return describeData(f.Replicas, f.Streams) }
 
-// Forget makes a site's active gateway give up the remote replicas and the named streams that lie on the gateway of a host.
+// Summary is like String, but includes the tuples.
+func (f Forgotten) Summary() string {
+	switch {
+	case !f.Tuples:
+		return f.String()
+	case f.String() == "":
+		return "any buffered tuples"
+	}
+	return f.String() + ", and any buffered tuples"
+}
+
+// Forget makes a site's active gateway give up the buffered tuples, the remote replicas and the named streams that lie on the gateway of a host.
 func Forget(ctx context.Context, state *cluster.State, host string) (Forgotten, error) {
 	return ForgetWithTLS(ctx, state, nil, host)
 }
@@ -89,11 +107,16 @@ func ForgetWithTLS(ctx context.Context, state *cluster.State, tls *peer.TLS, hos
 		return Forgotten{}, err
 	}
 	defer func() { _ = conn.Close() }() // only a request was written
-	if err := conn.SetDeadline(time.Now().Add(chunkTimeout)); err != nil {
-		return Forgotten{}, err
-	}
-	answer, err := readAnswer(conn)
+	answer, err := awaitResult(conn)
 	return answer.Forgotten, err
+}
+
+// awaitResult reads the second answer to a request.
+func awaitResult(conn net.Conn) (siteAnswer, error) {
+	if err := conn.SetDeadline(time.Now().Add(chunkTimeout)); err != nil {
+		return siteAnswer{}, err
+	}
+	return readAnswer(conn)
 }
 
 // admit authenticates a connection, and passes it to the Gateway of the current term if there is one.
@@ -116,12 +139,14 @@ func writeAnswer(conn net.Conn, answer siteAnswer, err error) error {
 }
 
 func (g *Gateway) checkRequest(r siteRequest) error {
+	fromStandby := r.Do == doMirror || r.Do == doBuffersLeft
+	ownDisk := r.From.Disk != "" && len(r.From.Disk) <= maxDiskID && r.From.Disk != g.term.self.Disk
 	switch {
-	case !slices.Contains([]string{doWatch, doTuples, doReplicas, doStream, doForget, doMirror, doTaken}, r.Do):
+	case !slices.Contains([]string{doWatch, doTuples, doReplicas, doStream, doForget, doMirror, doTaken, doBuffersLeft}, r.Do):
 		return fmt.Errorf("%s %.80q", errcode.LacksSiteRequest, r.Do)
 	case r.Do == doMirror && r.Term != g.term.number: // The standby would take the data for that of another disk.
 		return errors.New("the gateway has begun another term")
-	case r.Do == doMirror && (r.From.Disk == "" || r.From.Disk == g.term.self.Disk):
+	case fromStandby && !ownDisk:
 		return errors.New("a standby needs a disk of its own")
 	}
 	return nil
@@ -144,6 +169,8 @@ func (g *Gateway) serveSite(ctx context.Context, conn net.Conn) {
 		err = g.mirrors.Serve(ctx, conn, r.From)
 	case doTaken:
 		err = g.serveTaken(conn)
+	case doBuffersLeft:
+		err = writeAnswer(conn, siteAnswer{}, g.takeBuffersLeft(ctx, r.From, r.Left))
 	case doForget:
 		forgotten, forgetErr := g.forget(ctx, r.From.Host)
 		err = writeAnswer(conn, siteAnswer{Forgotten: forgotten}, forgetErr)
@@ -230,14 +257,20 @@ func (g *Gateway) adopt(ctx context.Context, id string, batches [][]byte) error 
 func (g *Gateway) forget(ctx context.Context, host string) (f Forgotten, err error) {
 	gateways := g.gatewayStatus()
 	i := slices.IndexFunc(gateways, func(s sitestore.GatewayStatus) bool { return s.Host == host })
-	if i < 0 || gateways[i].Replicas+len(gateways[i].Streams) == 0 {
-		return f, fmt.Errorf("no replica or stream is waiting for a gateway on %.200s; see gust site ls", host)
+	if i < 0 || len(gateways[i].SoleData()) == 0 {
+		return f, fmt.Errorf("no replica or stream is waiting for a gateway on %.200s, and no tuple; see gust site ls", host)
 	}
 	if f.Replicas, err = g.replicaStore.Load().Forget(ctx, host); err == nil {
 		f.Streams, err = g.hub.Forget(ctx, host)
 	}
-	if f.Replicas+len(f.Streams) > 0 {
-		g.notify(cluster.GatewayHandover, fmt.Sprintf("an operator has given up %s on the gateway on %s", f, host))
+	if err == nil && gateways[i].HasBuffers() {
+		err = g.changeCustody(ctx, func(c *custody) {
+			maps.DeleteFunc(c.Disks, func(_ string, d custodian) bool { return d.Host == host })
+		})
+		f.Tuples = err == nil
+	}
+	if f.Summary() != "" {
+		g.notify(cluster.GatewayHandover, fmt.Sprintf("an operator has given up %s on the gateway on %s", f.Summary(), host))
 	}
 	return f, err
 }

@@ -42,7 +42,7 @@ func TestTheDiskFileSurvivesPowerLoss(t *testing.T) {
 
 // FuzzSiteRequests checks that a gateway without topologies or data accepts nothing, whatever a standby sends.
 func FuzzSiteRequests(f *testing.F) {
-	for _, do := range []string{doWatch, doTuples, doReplicas, doStream, doForget, doMirror, doTaken, "other"} {
+	for _, do := range []string{doWatch, doTuples, doReplicas, doStream, doForget, doMirror, doTaken, doBuffersLeft, "other"} {
 		var all bytes.Buffer
 		_ = peer.WriteFrame(&all, siteRequest{Do: do, Topology: "../words"})
 		_ = peer.WriteFrame(&all, batchHeader{}, []byte("first"))

@@ -87,6 +87,8 @@ func (g *Gateway) checkAlone(ctx context.Context) error {
 const (
 	diskFile    = "disk.json"
 	diskVersion = 1
+	// maxDiskID limits the length of the id that another gateway presents.
+	maxDiskID = 128
 )
 
 // These are the roles of a gateway. They are stored, and appear in the site report.

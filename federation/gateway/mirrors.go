@@ -139,6 +139,18 @@ func (c *candidate) keepFollowing(ctx context.Context, active sitestore.ActiveGa
 		}
 	}
 	faults.Report(nil)
+	// The report precedes the mirrors, so that this gateway is never shown as in sync before its own buffers are known.
+	faults = failurelog.New(c.Log, "cannot report to the active gateway; retrying", "reported to the active gateway")
+	for try := 0; ; try++ {
+		err := c.reportBuffers(ctx, active, nil)
+		faults.Report(err)
+		if err == nil {
+			break
+		}
+		if clock.Wait(ctx, backoff.Delay(firstRetry, confirmInterval, try)) != nil {
+			return
+		}
+	}
 	replicas := remotereplica.New(remotereplica.Config{Site: c.cfg.Site.Name, Dir: c.cfg.replicaStoreDir(), Most: c.cfg.StateBytes}, c.Cluster, c.Log)
 	var parts sync.WaitGroup
 	defer parts.Wait()

@@ -31,15 +31,18 @@ func (g *Gateway) gatewayStatus() (all []sitestore.GatewayStatus) {
 	replicas, _ := g.replicaStore.Load().Elsewhere()
 	streams, _ := g.hub.Elsewhere()
 	faults := g.mirrorFaults()
+	connected := g.mirrors.Connected()
+	disks := g.term.custody.current()
 	g.term.mu.Lock()
 	defer g.term.mu.Unlock()
-	hosts := slices.Concat(g.cfg.Election.Hosts, slices.Collect(maps.Keys(replicas)), slices.Collect(maps.Keys(streams)))
+	hosts := slices.Concat(g.cfg.Election.Hosts, slices.Collect(maps.Keys(replicas)), slices.Collect(maps.Keys(streams)), disks.hosts())
 	slices.Sort(hosts)
 	for _, host := range slices.Compact(hosts) {
 		s := sitestore.GatewayStatus{Host: host, Role: roleUnreachable, Replicas: replicas[host], Streams: streams[host]}
 		fault, standby := faults[host]
 		s.InSync = standby && fault == ""
 		s.Behind = fault
+		disks.describe(&s, connected)
 		if host == g.term.self.Host {
 			s.Role = roleActive
 		} else if g.term.standbys[host] > 0 {

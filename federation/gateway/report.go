@@ -34,6 +34,9 @@ func (g *Gateway) reportLoop(ctx context.Context) {
 		}
 	}
 	for again := true; again; again = clock.Wait(ctx, sitestore.ReportInterval) == nil {
+		if err := g.updateCustody(ctx); err != nil {
+			g.Log.Debug("cannot record which standbys are in sync", zap.Error(err)) // They are reported as catching up.
+		}
 		if err := g.siteStore.SetReport(ctx, g.report()); err != nil {
 			g.Log.Debug("cannot write the site report", zap.Error(err))
 		}

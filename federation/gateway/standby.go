@@ -166,6 +166,7 @@ func (c *candidate) keepHandingOver(ctx context.Context, active sitestore.Active
 				err = errors.Join(err, c.handOverTuples(ctx, e.Name(), dial(doTaken, ""), dial(doTuples, e.Name())))
 			}
 		}
+		err = errors.Join(err, c.reportBuffers(ctx, active, err))
 		streams, streamsErr := stream.HandOver(c.cfg.Streams.Dir, c.Log, dial(doStream, ""))
 		replicas := 1 // The store is still opening, or has failed and reported that.
 		var replicasErr error

@@ -80,9 +80,35 @@ type GatewayStatus struct {
 	// Replicas counts the remote replicas, and Streams names the streams, that are unavailable until it has handed them over.
 	Replicas int      `json:"replicas,omitempty"`
 	Streams  []string `json:"streams,omitempty"`
-	// InSync reports that a standby has everything that the active gateway has acknowledged. Otherwise Behind says why it has not.
+	// Buffers counts the buffers of acked tuples that may exist only on its disk, and BuffersFault says why they stay, if that is known.
+	// BuffersUnknown is set if it may have such buffers, but has not reported since it was replaced.
+	Buffers        int    `json:"buffers,omitempty"`
+	BuffersUnknown bool   `json:"buffers_unknown,omitempty"`
+	BuffersFault   string `json:"buffers_fault,omitempty"`
+	// InSync reports that a standby has everything that the active gateway has acknowledged, and no tuples besides. Otherwise Behind
+	// says why it is not in sync.
 	InSync bool   `json:"in_sync,omitempty"`
 	Behind string `json:"behind,omitempty"`
+}
+
+// HandingOver is the GatewayStatus.Behind of a standby that lacks nothing, but has buffers of its own.
+const HandingOver = "it has acked tuples to hand over"
+
+// HasBuffers reports whether the gateway's disk may have the only replica of acked tuples.
+func (s GatewayStatus) HasBuffers() bool { return s.Buffers > 0 || s.BuffersUnknown }
+
+// SoleData lists the kinds of data that may exist only on the gateway's disk.
+func (s GatewayStatus) SoleData() (kinds []string) {
+	if s.HasBuffers() {
+		kinds = append(kinds, "acked tuples")
+	}
+	if s.Replicas > 0 {
+		kinds = append(kinds, "remote replicas")
+	}
+	if len(s.Streams) > 0 {
+		kinds = append(kinds, "named streams")
+	}
+	return kinds
 }
 
 // SetReport writes the gateway's report, which stays when the gateway stops.

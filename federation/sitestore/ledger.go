@@ -7,6 +7,7 @@ package sitestore
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
@@ -15,6 +16,9 @@ import (
 
 // ledgerTimeout limits one read or write of a ledger.
 const ledgerTimeout = 10 * time.Second
+
+// ErrLedgerDamaged is wrapped by the error of a Read that has found a document, but cannot decode it.
+var ErrLedgerDamaged = errors.New("the ledger is damaged")
 
 // Ledger is a JSON document that the active gateway keeps up to date for its successor. From it, a gateway that takes over
 // learns what is missing from its own disk, and which of its own data is outdated.
@@ -33,6 +37,9 @@ func (s *Store) ReplicaLedger(self GatewayID) Ledger { return ledger{s.nodes, re
 // StreamLedger returns the ledger of the named streams. Call it on the result of During.
 func (s *Store) StreamLedger(self GatewayID) Ledger { return ledger{s.nodes, streamLedgerNode, self} }
 
+// BufferLedger returns the ledger of the disks that have buffered tuples. Call it on the result of During.
+func (s *Store) BufferLedger(self GatewayID) Ledger { return ledger{s.nodes, bufferLedgerNode, self} }
+
 // EndedLedger returns the ledger of the topologies that have ended. To write it, call it on the result of During.
 func (s *Store) EndedLedger(self GatewayID) Ledger { return ledger{s.nodes, endedLedgerNode, self} }
 
@@ -48,11 +55,14 @@ func (l ledger) Read(ctx context.Context, value any) error {
 	ctx, cancel := context.WithTimeout(ctx, ledgerTimeout)
 	defer cancel()
 	text, changes, err := znode.ReadJSON[json.RawMessage](ctx, l.nodes, l.node)
-	if err != nil || changes == 0 {
+	if changes == 0 {
 		return err
 	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrLedgerDamaged, err)
+	}
 	if err := json.Unmarshal(text, value); err != nil {
-		return fmt.Errorf("read %s: %w", l.node, err)
+		return fmt.Errorf("%w: read %s: %w", ErrLedgerDamaged, l.node, err)
 	}
 	return nil
 }

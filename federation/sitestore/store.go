@@ -21,6 +21,7 @@ const (
 	termsDir          = "/gust-gateway-terms"    // an ephemeral child for the current term
 	replicaLedgerNode = "/gust-gateway-replicas" // the Ledger of the remote replicas
 	streamLedgerNode  = "/gust-gateway-streams"  // the Ledger of the named streams
+	bufferLedgerNode  = "/gust-gateway-buffers"  // the Ledger of the disks that have buffered tuples
 	endedLedgerNode   = "/gust-gateway-ended"    // the Ledger of the topologies whose buffers may be deleted
 )
 

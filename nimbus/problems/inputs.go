@@ -35,6 +35,8 @@ type Site struct {
 	GatewaySilent time.Time
 	// Standbys lists the standby gateways that lack data of the active one.
 	Standbys []Standby
+	// SoleHolders lists the gateways whose disks may have the only replica of some data.
+	SoleHolders []SoleHolder
 	// PeersFault says why Nimbus or the gateway does not follow the last change of its peers, or is "".
 	PeersFault string
 	// Blobs is the state of the replication between Nimbuses.
@@ -98,6 +100,9 @@ type UnreachableSite struct {
 
 // Standby is a standby gateway that is not in sync.
 type Standby struct{ Host, Why string }
+
+// SoleHolder is a gateway with data that no other has. Data names its kinds, and Why says why it stays there, if that is known.
+type SoleHolder struct{ Host, Data, Why string }
 
 // Topology is the state of one topology.
 type Topology struct {

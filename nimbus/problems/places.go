@@ -84,6 +84,9 @@ func (s UnreachableSite) problem() monitor.Problem {
 	return p
 }
 
+// gatewayData is the kind of the problem about a SoleHolder.
+const gatewayData = "gateway-data"
+
 func (l check) gateways() {
 	if l.PeersFault != "" {
 		l.add(nil, monitor.Problem{
@@ -99,6 +102,13 @@ func (l check) gateways() {
 		l.add(nil, monitor.Problem{
 			Kind: "standby-behind", Severity: monitor.Warning, What: "a standby gateway lacks acked data", Why: strings.Join(behind, "; "),
 			Advice: "start that gateway, or read its log and check its disk; until it is in sync, keep the active gateway and its disk",
+		})
+	}
+	for _, h := range l.SoleHolders {
+		l.add(nil, monitor.Problem{
+			Kind: gatewayData, Severity: monitor.Warning, Where: monitor.Where{Host: h.Host},
+			What: h.Data + " may exist only on the gateway on " + h.Host, Why: cmp.Or(h.Why, "it has not handed them over to the active gateway"),
+			Advice: "keep its disk, and run that gateway until this problem ends; if the disk is lost, run gust site forget " + h.Host,
 		})
 	}
 	if !l.GatewaySilent.IsZero() {

@@ -96,6 +96,9 @@ func (l check) keep(t *Topology, p monitor.Problem, while time.Duration) {
 	if n := cmp.Or(p.Task, p.Port); n != 0 && p.Supervisor != "" {
 		parts = append(parts, strconv.Itoa(int(n)))
 	}
+	if p.Kind == gatewayData { // A gateway has no id.
+		parts = append(parts, p.Host)
+	}
 	p.Key = strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), "/")
 	p.Since = min(cmp.Or(p.Since, l.Now.UnixMilli()), l.Now.UnixMilli())
 	l.found[p.Key] = finding{p, l.Now.Add(while)}

@@ -150,6 +150,7 @@ func (it *Item) Await(ctx context.Context) error {
 			it.holders = it.inSync()
 		}
 		unrecorded := it.unrecorded()
+		overclaimed := it.overclaimed()
 		changed := it.changed
 		it.set.mu.Unlock()
 		var err error
@@ -168,6 +169,8 @@ func (it *Item) Await(ctx context.Context) error {
 			err = clock.Wait(ctx, termPoll)
 		case unrecorded:
 			err = it.record(ctx)
+		case overclaimed:
+			err = it.set.retract(ctx, it)
 		default:
 			return nil
 		}

@@ -30,17 +30,24 @@ type Config struct {
 	Lasts func() bool
 	// Gone reports whether an item is known to be no longer needed.
 	Gone func(Ref) bool
-	Log  *zap.Logger
+	// RecordComplete stores the standbys that have everything that was acknowledged (complete.go). It may be nil.
+	RecordComplete func(context.Context, []sitestore.GatewayID) error
+	Log            *zap.Logger
 }
 
 // Set holds the items of the active gateway, and mirrors each to every connected standby. It is safe for concurrent use.
 type Set struct {
 	cfg Config
+	// recording serializes the calls of Config.RecordComplete. It is taken before mu.
+	recording sync.Mutex
 
 	// mu guards the fields below, and those of every Item, follower and session. No other lock is taken while it is held.
 	mu       sync.Mutex
 	items    map[*Item]bool
 	sessions map[string]*session // by the standby's disk
+	// complete has the standbys of the last successful call of Config.RecordComplete, and claimed also those of the calls since. Neither
+	// slice is changed in place.
+	complete, claimed []sitestore.GatewayID
 }
 
 // session is the connection of one standby.
@@ -129,16 +136,16 @@ func (s *Set) ping(ctx context.Context, to *session) error {
 		if err := clock.Wait(ctx, pingInterval); err != nil {
 			return err
 		}
-		gone = slices.DeleteFunc(answer.Refs, func(r Ref) bool { return s.has(r) || !s.cfg.Gone(r) })
+		gone = slices.DeleteFunc(answer.Refs, func(r Ref) bool { return s.Has(r.Kind, r.Name) || !s.cfg.Gone(r) })
 	}
 }
 
-// has reports whether an item of that kind and name is open.
-func (s *Set) has(r Ref) bool {
+// Has reports whether an item of that kind and name is open.
+func (s *Set) Has(kind, name string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for it := range s.items {
-		if it.ref.Kind == r.Kind && it.ref.Name == r.Name {
+		if it.ref.Kind == kind && it.ref.Name == name {
 			return true
 		}
 	}
@@ -162,7 +169,8 @@ func (s *Set) Lacks() map[string]string {
 	for _, one := range s.sessions {
 		host := one.standby.Host
 		lacks[host] = faults[host]
-		if behind[host] && faults[host] == "" {
+		catchingUp := behind[host] || s.awaitsRecord(one.standby)
+		if catchingUp && faults[host] == "" {
 			lacks[host] = "it is catching up"
 		}
 	}

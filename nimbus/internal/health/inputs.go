@@ -96,6 +96,11 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 }
 
 func (s *clusterInputs) takeReport(report *sitestore.Report, hasPeers bool) {
+	for _, g := range report.Gateways { // This also holds while no gateway reports.
+		if data := g.SoleData(); data != nil {
+			s.SoleHolders = append(s.SoleHolders, problems.SoleHolder{Host: g.Host, Data: strings.Join(data, " and "), Why: g.BuffersFault})
+		}
+	}
 	if report.Stale {
 		if report.Site != "" && hasPeers {
 			s.GatewaySilent = time.UnixMilli(report.Time)
@@ -111,7 +116,7 @@ func (s *clusterInputs) takeReport(report *sitestore.Report, hasPeers bool) {
 		s.PeersFault = "the gateway: " + report.ConfFault
 	}
 	for _, g := range report.Gateways {
-		if g.Behind != "" {
+		if g.Behind != "" && g.Behind != sitestore.HandingOver {
 			s.Standbys = append(s.Standbys, problems.Standby{Host: g.Host, Why: g.Behind})
 		}
 	}

@@ -27,6 +27,7 @@ const (
 	Wait        Verdict = ""
 	Done        Verdict = "nothing is left"
 	NoRoom      Verdict = "the other supervisors have no room for what is left"
+	Unused      Verdict = "keyed states that no task uses cannot move, and stay on this supervisor's disk"
 	NoNimbus    Verdict = "Nimbus does not answer"
 	Unsupported Verdict = "Nimbus is too old to take the work over, or is Apache Storm's"
 )
@@ -38,7 +39,7 @@ type Observation struct {
 	Unreachable, Unsupported bool
 	// Workers counts those that still run here. One that has been moved forwards its tuples until it ends.
 	Workers int
-	// AtRisk is true if the supervisor is the primary of a keyed state, and its disk ends with it.
+	// AtRisk is true if the supervisor is the primary of a keyed state or holds an unused one, and its disk ends with it.
 	AtRisk bool
 }
 
@@ -72,8 +73,10 @@ func (w *Watch) Decide(o Observation) Verdict {
 	switch {
 	case moving || ending || o.Standing.Copying:
 		w.progressed = o.At
-	case left.Workers+left.States == 0:
+	case left.Workers+left.States+left.Idle == 0:
 		return Done
+	case left.Workers+left.States == 0 && !o.AtRisk:
+		return Unused
 	case o.At.Sub(w.progressed) >= patience(roomPatience):
 		return NoRoom
 	}

@@ -22,6 +22,9 @@ func TestWhenASupervisorStops(t *testing.T) {
 	down := Observation{Unreachable: true}
 	atRisk := Observation{Unreachable: true, AtRisk: true}
 	waiting := left(machines.Drain{States: 1}, false)
+	unused := left(machines.Drain{Idle: 1}, false)
+	doomed := unused
+	doomed.AtRisk = true
 	// The observations are two seconds apart, and only the last may stop the supervisor.
 	for name, c := range map[string]struct {
 		seen []Observation
@@ -35,6 +38,8 @@ func TestWhenASupervisorStops(t *testing.T) {
 		"an unused state is being copied":       {[]Observation{left(machines.Drain{}, true), empty}, Done},
 		"Nimbus restarts, and it has no volume": {[]Observation{atRisk, atRisk, atRisk, atRisk, atRisk, moving, empty}, Done},
 		"its state waits for a lost supervisor": {[]Observation{waiting, waiting}, NoRoom},
+		"an unused state stays on its volume":   {[]Observation{unused}, Unused},
+		"an unused state would end with it":     {[]Observation{doomed, doomed, doomed, empty}, Done},
 		"Nimbus fails over":                     {[]Observation{moving, down, down, moving, empty}, Done},
 		"the whole cluster stops":               {[]Observation{down, down, down}, NoNimbus},
 		"Nimbus never sees the mark":            {[]Observation{{}, {}, {}}, NoNimbus},

@@ -123,9 +123,24 @@ func printGateways(table io.Writer, gateways []sitestore.GatewayStatus) {
 		} else if g.Behind != "" {
 			mirror = "behind: " + g.Behind
 		}
+		if g.HasBuffers() {
+			mirror = buffersText(g)
+		}
 		fmt.Fprintf(table, "%s\t%s\t%d\t%s\t%s\n", g.Host, g.Role, g.Replicas, cmp.Or(strings.Join(g.Streams, ", "), "-"), mirror)
 	}
 	fmt.Fprintln(table)
+}
+
+// buffersText describes a gateway whose disk may have the only replica of acked tuples.
+func buffersText(g sitestore.GatewayStatus) string {
+	text := "keep its disk: it may have acked tuples to hand over"
+	if g.Buffers > 0 {
+		text = "keep its disk: it has " + termtext.Plural(g.Buffers, "buffer") + " of acked tuples to hand over"
+	}
+	if g.Behind != "" && g.Behind != sitestore.HandingOver {
+		text += "; " + g.Behind
+	}
+	return text
 }
 
 // countsText lists counts by name.

@@ -102,9 +102,9 @@ func newSiteForget() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "forget HOST",
 		Short: "Give up the data of a gateway whose disk is lost",
-		Long: `After a fail-over between the gateways of a site, the named streams and the remote replicas of keyed
-state that the standby lacked stay on the previous gateway's disk until that gateway returns.
-"gust site ls" lists them. Run this command only if the disk will not return.
+		Long: `After a fail-over between the gateways of a site, the acked tuples, the named streams and the remote
+replicas of keyed state that the standby lacked stay on the previous gateway's disk until that gateway
+returns. "gust site ls" lists them. Run this command only if the disk will not return.
 
 The streams are removed, so their names can be used again. A task whose site has lost its keyed state
 no longer waits for a replica on that disk. It starts from an older replica if the active gateway has
@@ -121,7 +121,7 @@ one, and otherwise empty.`,
 				if err != nil {
 					return err
 				}
-				return s.Report(cmd, "gave up "+forgotten.String(), forgotten)
+				return s.Report(cmd, "gave up "+forgotten.Summary(), forgotten)
 			})
 		},
 	}

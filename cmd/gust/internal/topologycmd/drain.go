@@ -92,6 +92,9 @@ func listDrains(cmd *cobra.Command, s *command.Settings) error {
 			if d.Done {
 				status = "drained"
 			}
+			if d.Done && d.Idle > 0 {
+				status += ", but holds " + termtext.Plural(d.Idle, "unused keyed state")
+			}
 			return []string{d.Host, termtext.Time(d.Since), cmp.Or(d.By, "-"), strconv.Itoa(d.Workers), strconv.Itoa(d.States), status}
 		}))
 	})
@@ -137,6 +140,10 @@ func drain(cmd *cobra.Command, s *command.Settings, r machines.Request, noWait b
 		return err
 	}
 	d.Daemons = daemons
+	if nimbus, err := dial(ctx); err == nil { // A drain can take long, so what the daemons hold may have changed.
+		d.Daemons = daemonsLeft(ctx, nimbus, d.Host)
+		command.HangUp(nimbus)
+	}
 	if !d.Done {
 		err = fmt.Errorf("%s cannot be switched off yet: %s; Nimbus keeps trying until gust drain --undo", d.Host, termtext.Harmless(leftOn(d)))
 		if s.JSON {
@@ -144,16 +151,25 @@ func drain(cmd *cobra.Command, s *command.Settings, r machines.Request, noWait b
 		}
 		return err
 	}
-	if d.Idle > 0 {
-		termtext.PrintWarnings(progress, []string{fmt.Sprintf("it still holds %s that no running task uses; see gust state ls", termtext.Plural(d.Idle, "keyed state"))})
+	return s.Report(cmd, drainedText(d), d)
+}
+
+// drainedText describes a drain that is done. It calls a machine dispensable only if nothing is known to be left on it.
+func drainedText(d machines.Drain) string {
+	if d.Idle == 0 && len(d.Daemons) == 0 {
+		return termtext.Linef("%s is drained, and can be switched off.", d.Host)
 	}
-	if len(daemons) > 0 {
-		return s.Report(cmd, withDaemons(termtext.Linef("%s is drained.", d.Host), daemons), d)
+	if d.Idle == 0 {
+		return withDaemons(termtext.Linef("%s is drained.", d.Host), d.Daemons)
 	}
-	return s.Report(cmd, termtext.Linef("%s is drained, and can be switched off.", d.Host), d)
+	return withDaemons(termtext.Linef("%s is drained, but keep its disk: it may have the only replica of %s that no running task uses; see gust state ls.",
+		d.Host, termtext.Plural(d.Idle, "keyed state")), d.Daemons)
 }
 
 func leftOn(d machines.Drain) string {
+	if d.Workers+d.States == 0 && d.Idle > 0 {
+		return termtext.Plural(d.Idle, "unused keyed state") + " cannot move"
+	}
 	if d.Workers+d.States == 0 {
 		return "nothing is left to move"
 	}

@@ -13,7 +13,9 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/thrift/leader"
+	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -35,8 +37,12 @@ func daemonsLeft(ctx context.Context, nimbus *leader.Nimbus, host string) []stri
 			conf, err = config.ParseJSON([]byte(text))
 		}
 	}
+	var overview monitor.Overview
+	if err == nil {
+		overview, err = monitor.GetOverview.Ask(ctx, nimbus.NimbusClient, monitor.Query{})
+	}
 	if err != nil {
-		return []string{"perhaps Nimbus or ZooKeeper, because their hosts could not be read"}
+		return []string{"perhaps Nimbus, ZooKeeper or a gateway, because their hosts could not be read"}
 	}
 	if i := slices.IndexFunc(summary.Supervisors, func(s *storm.SupervisorSummary) bool { return s.SupervisorID == host }); i >= 0 {
 		host = summary.Supervisors[i].Host
@@ -51,7 +57,27 @@ func daemonsLeft(ctx context.Context, nimbus *leader.Nimbus, host string) []stri
 	all.gateway = gatewayHosts(conf, all.nimbus)
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	return all.on(func(other string) bool { return isSameHost(ctx, host, other) })
+	here := func(other string) bool { return isSameHost(ctx, host, other) }
+	return append(all.on(here), all.dataOn(here, overview.Problems)...)
+}
+
+// dataOn quotes the problems by which data may exist only on the hosts for which here is true.
+func (d daemonHosts) dataOn(here func(host string) bool, problems []monitor.Problem) (lines []string) {
+	for _, p := range problems {
+		var holders []string
+		switch p.Kind {
+		case "gateway-data":
+			holders = []string{p.Host}
+		case "standby-behind":
+			holders = d.gateway
+		case "blobs-under-replicated":
+			holders = d.nimbus
+		}
+		if slices.ContainsFunc(holders, here) {
+			lines = append(lines, termtext.Linef("a daemon whose disk must be kept for now, because %s: %s", p.What, p.Why))
+		}
+	}
+	return lines
 }
 
 // gatewayHosts returns the hosts of a site's gateways, as far as its configuration says. Without a key, the only Nimbus has the gateway.
@@ -89,7 +115,8 @@ func (d daemonHosts) on(here func(host string) bool) (lines []string) {
 	switch left := others(d.nimbus); {
 	case left == len(d.nimbus):
 	case left == 0:
-		lines = append(lines, "the only running Nimbus: without it, workers go on, but no failure is repaired and no command works")
+		lines = append(lines, "the only running Nimbus: without it, workers go on, but no failure is repaired and no command works; "+
+			"its disk may have the only replica of the topologies' blobs")
 	default:
 		lines = append(lines, "a Nimbus: another one will lead without it")
 	}

@@ -11,7 +11,9 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/machines"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/thrift/monitor"
 )
 
 func TestWhatStopsWithoutAHost(t *testing.T) {
@@ -31,6 +33,25 @@ func TestWhatStopsWithoutAHost(t *testing.T) {
 		if got := hosts.on(func(string) bool { return false }); len(got) > 0 {
 			t.Errorf("%+v on another host: %q", hosts, got)
 		}
+	}
+}
+
+func TestADrainNamesWhatMayExistOnlyOnTheHost(t *testing.T) {
+	t.Parallel()
+	hosts := daemonHosts{nimbus: []string{"n"}, gateway: []string{"g"}}
+	problems := []monitor.Problem{
+		{Kind: "gateway-data", Where: monitor.Where{Host: "unlisted"}, What: "tuples"},
+		{Kind: "standby-behind", What: "mirror"},
+		{Kind: "blobs-under-replicated", What: "blobs"},
+		{Kind: "clock-skew", Where: monitor.Where{Host: "n"}, What: "clock"},
+	}
+	for host, want := range map[string]string{"unlisted": "tuples", "g": "mirror", "n": "blobs"} {
+		if got := hosts.dataOn(func(other string) bool { return other == host }, problems); len(got) != 1 || !strings.Contains(got[0], want) {
+			t.Errorf("%s: %q", host, got)
+		}
+	}
+	if text := drainedText(machines.Drain{Host: "a", Done: true, Idle: 2}); !strings.Contains(text, "keep its disk") || strings.Contains(text, "switched off") {
+		t.Errorf("a host with unused states: %s", text)
 	}
 }
 
