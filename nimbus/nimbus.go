@@ -24,6 +24,7 @@ import (
 	"github.com/gust-stream/gust/internal/security/audit"
 	"github.com/gust-stream/gust/internal/security/authz/javaplugin"
 	"github.com/gust-stream/gust/internal/sys/fdlimit"
+	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/autoscaling"
@@ -76,10 +77,12 @@ type Nimbus struct {
 	cfg Config
 	// cluster is fenced, so its writes fail unless this Nimbus leads. No part may get the session in any other form.
 	cluster *cluster.State
-	states  *statestore.Store
-	blobs   *blobstore.Store
-	log     *zap.Logger
-	now     func() time.Time
+	// unfenced is the same session for the writes that a standby makes too.
+	unfenced znode.Conn
+	states   *statestore.Store
+	blobs    *blobstore.Store
+	log      *zap.Logger
+	now      func() time.Time
 
 	// These are the parts. wiring.go connects and runs them, and DESIGN.md describes them.
 	model       *model.Model
@@ -140,15 +143,16 @@ func New(cfg Config, deps Deps) *Nimbus {
 	var n *Nimbus
 	state = state.WithLogins(func(id string) string { return loginOf(n.model.ByID(id)) })
 	n = &Nimbus{
-		cfg:     cfg,
-		cluster: state,
-		states:  statestore.New(state),
-		blobs:   deps.Blobs,
-		log:     log,
-		now:     now,
-		inbox:   inbox{dir: filepath.Join(cfg.LocalDir, "nimbus", "inbox")},
-		history: newHistory(filepath.Join(cfg.LocalDir, "nimbus", "history"), log),
-		started: now(),
+		cfg:      cfg,
+		cluster:  state,
+		unfenced: deps.Cluster.Nodes(),
+		states:   statestore.New(state),
+		blobs:    deps.Blobs,
+		log:      log,
+		now:      now,
+		inbox:    inbox{dir: filepath.Join(cfg.LocalDir, "nimbus", "inbox")},
+		history:  newHistory(filepath.Join(cfg.LocalDir, "nimbus", "history"), log),
+		started:  now(),
 	}
 	cfg.tokens.Use(state)
 	n.peers = roster.NewDirectory(roster.Listed{Config: cfg.Site}, state.Nodes(), deps.ConfFiles, log)
@@ -233,7 +237,7 @@ func (n *Nimbus) Run(ctx context.Context) error {
 	return n.accessPlugins.Around(ctx, n.log, n.runLocked, func() { _ = n.closePorts() }) // The other error is the better one.
 }
 
-// run opens the ports and the local files, and then runs the servers and the parts. The caller holds the locks on the directories.
+// run opens the ports, and serves. The caller holds the locks on the directories.
 func (n *Nimbus) run(ctx context.Context) error {
 	addr, err := n.Listen()
 	if err != nil {
@@ -245,6 +249,11 @@ func (n *Nimbus) run(ctx context.Context) error {
 	}
 	n.log.Info("nimbus listens", zap.Stringer("address", addr), zap.Int("tls_port", portOf(secure)))
 	n.self = cluster.NimbusID{Host: n.cfg.Host, Port: n.cfg.plainPort(addr), TLSPort: portOf(secure)}
+	return underOwnAddress(ctx, n, func(ctx context.Context) error { return serve(ctx, n) })
+}
+
+// serve reads the local files, and runs the servers and the parts.
+func serve(ctx context.Context, n *Nimbus) error {
 	if err := n.blobs.Load(); err != nil {
 		return errors.Join(fmt.Errorf("nimbus: %w", err), n.closePorts())
 	}

@@ -227,13 +227,21 @@ func (s *Supervisor) run(ctx context.Context) error {
 	}
 	defer s.nimbus.close()
 	// The process watcher and the state server outlive the ports, which may kill their workers as they stop.
+	return outlivedBy(ctx, s.workers.Run, func(ctx context.Context) error {
+		return s.underOwnID(ctx, func(ctx context.Context) error {
+			s.workers.PrepareClassData(s.command(container.Command{}).Host)
+			return outlivedBy(ctx, func(ctx context.Context) error { return s.states.Run(ctx, s.id) }, s.serve)
+		})
+	})
+}
+
+// outlivedBy calls work, and runs base until that has returned.
+func outlivedBy(ctx context.Context, base, work func(context.Context) error) error {
 	below, stopBelow := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopBelow()
 	var lower errgroup.Group
-	lower.Go(func() error { return s.workers.Run(below) })
-	lower.Go(func() error { return s.states.Run(below, s.id) })
-	s.workers.PrepareClassData(s.command(container.Command{}).Host)
-	err := s.serve(ctx)
+	lower.Go(func() error { return base(below) })
+	err := work(ctx)
 	stopBelow()
 	return errors.Join(err, lower.Wait())
 }

@@ -48,6 +48,8 @@ type Config struct {
 	Streams stream.Config
 	// Introducers are the peers whose introductions the site accepts. nil stands for all.
 	Introducers []string
+	// Hostname is this machine's name, which only identifies it in messages and claims.
+	Hostname string
 	// Bind is the address on which all ports listen, or "" for every interface. Port is the port for other sites.
 	Bind string
 	Port int
@@ -81,7 +83,9 @@ func ConfigFrom(conf config.Conf, stormHome, bind string) (Config, error) {
 	contracts, contractsErr := balance.ConfigFrom(conf)
 	election, electionErr := electionFrom(conf, bind)
 	stateTLS, tlsErr := peer.TLSFrom(conf)
+	hostname, _ := config.Hostname(conf) // Only an election needs it, and reports the error.
 	return Config{
+		Hostname:    hostname,
 		StateTLS:    stateTLS,
 		WorkerTLS:   workerTLS(conf),
 		Election:    election,
@@ -232,12 +236,12 @@ func (g *Gateway) Run(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, held.Release()) }()
 	if g.candidate != nil {
-		return g.candidate.run(ctx)
+		return g.underOwnIdentity(ctx, g.candidate.run)
 	}
 	if err := g.checkAlone(ctx); err != nil {
 		return err
 	}
-	return g.serve(ctx)
+	return g.underOwnIdentity(ctx, g.serve)
 }
 
 // listen opens the port that a conf key names.

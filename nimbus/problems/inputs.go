@@ -27,6 +27,8 @@ type Site struct {
 	NearlyFull []Volume
 	// Largest has, by supervisor, the task whose keyed state takes most room there. It covers those in Full and NearlyFull.
 	Largest map[string]Task
+	// Duplicates lists the daemons that have refused to run under the identity of another.
+	Duplicates []Duplicate
 	// Drains lists the drains that cannot go on.
 	Drains []Drain
 	// Away lists the unreachable sites. GatewaySilent is the time of the local gateway's last report if it has stopped reporting, and

@@ -84,9 +84,6 @@ func (s UnreachableSite) problem() monitor.Problem {
 	return p
 }
 
-// gatewayData is the kind of the problem about a SoleHolder.
-const gatewayData = "gateway-data"
-
 func (l check) gateways() {
 	if l.PeersFault != "" {
 		l.add(nil, monitor.Problem{
@@ -106,7 +103,7 @@ func (l check) gateways() {
 	}
 	for _, h := range l.SoleHolders {
 		l.add(nil, monitor.Problem{
-			Kind: gatewayData, Severity: monitor.Warning, Where: monitor.Where{Host: h.Host},
+			Kind: "gateway-data", Severity: monitor.Warning, Where: monitor.Where{Host: h.Host}, Key: h.Host,
 			What: h.Data + " may exist only on the gateway on " + h.Host, Why: cmp.Or(h.Why, "it has not handed them over to the active gateway"),
 			Advice: "keep its disk, and run that gateway until this problem ends; if the disk is lost, run gust site forget " + h.Host,
 		})

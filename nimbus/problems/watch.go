@@ -41,6 +41,7 @@ func (w *Watch) Poll(site *Site) []monitor.Problem {
 	l, running, givenUp := check{site, map[string]finding{}}, map[string]bool{"": true}, map[[2]string]int64{}
 	l.site()
 	l.blobs()
+	l.duplicates()
 	l.lowSpace()
 	l.drains()
 	l.clocks()
@@ -87,7 +88,8 @@ func (w *Watch) Poll(site *Site) []monitor.Problem {
 // add records a problem of a topology, or of the site if t is nil. A problem without a Since starts now.
 func (l check) add(t *Topology, p monitor.Problem) { l.keep(t, p, 0) }
 
-// keep is like add for a problem that stays listed for a while after it was last found.
+// keep is like add for a problem that stays listed for a while after it was last found. A Key that is set tells apart the problems
+// of one kind for which Where does not.
 func (l check) keep(t *Topology, p monitor.Problem, while time.Duration) {
 	if t != nil {
 		p.Topology, p.Name = t.Flow.ID, t.Flow.Name
@@ -96,9 +98,7 @@ func (l check) keep(t *Topology, p monitor.Problem, while time.Duration) {
 	if n := cmp.Or(p.Task, p.Port); n != 0 && p.Supervisor != "" {
 		parts = append(parts, strconv.Itoa(int(n)))
 	}
-	if p.Kind == gatewayData { // A gateway has no id.
-		parts = append(parts, p.Host)
-	}
+	parts = append(parts, p.Key)
 	p.Key = strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), "/")
 	p.Since = min(cmp.Or(p.Since, l.Now.UnixMilli()), l.Now.UnixMilli())
 	l.found[p.Key] = finding{p, l.Now.Add(while)}

@@ -65,6 +65,7 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 	s.Plugins = hm.Plugins.Faults()
 	s.Drained = hm.drains()
 	s.Clocks = hm.skewedClocks(s.Now)
+	s.Duplicates = hm.duplicates(ctx, s.Now)
 	found, err := hm.Store.Stragglers(ctx)
 	if err != nil {
 		return nil, err

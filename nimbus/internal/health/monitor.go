@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -55,6 +56,7 @@ type Deps struct {
 
 // Store is the part of the cluster state that this package uses.
 type Store interface {
+	znode.Session
 	Stragglers(ctx context.Context) ([]cluster.Event, error)
 	ServerDisk(ctx context.Context) (cluster.ServerDisk, error)
 }

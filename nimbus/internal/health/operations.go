@@ -5,10 +5,12 @@
 package health
 
 import (
+	"context"
 	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/znode/claim"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/nimbus/rates"
@@ -64,6 +66,15 @@ func (k *tracked) noteRebalance(t *model.Topology, now time.Time) {
 func (hm *Monitor) drains() (list []problems.Drained) {
 	for host, d := range hm.Model.OrderedDrains() {
 		list = append(list, problems.Drained{Host: host, By: d.By, Since: time.UnixMilli(d.Since), Done: d.Done})
+	}
+	return list
+}
+
+// duplicates returns the daemons that have refused to run under the identity of another.
+func (hm *Monitor) duplicates(ctx context.Context, now time.Time) (list []problems.Duplicate) {
+	found, _ := claim.Duplicates(ctx, hm.Store.Nodes(), now) // The other reads report a cluster state that fails.
+	for _, d := range found {
+		list = append(list, problems.Duplicate{Kind: d.Kind, Host: d.Host, Why: d.Why(), Remedy: d.Remedy})
 	}
 	return list
 }

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file decides whether a process may take an identity. It does no I/O.
+
+package claim
+
+// holder describes a process that has an identity or wants it.
+type holder struct {
+	Host string `json:"host"`
+	// Place identifies its directory for as long as the kernel runs. A copy of the directory has another.
+	Place string `json:"place"`
+	// Process is random.
+	Process string `json:"process"`
+	Stamp   stamp  `json:"stamp,omitzero"`
+}
+
+// stamp identifies one start of a daemon from a directory. It is zero if there is none.
+type stamp struct {
+	Generation uint64 `json:"generation"`
+	Token      string `json:"token"`
+}
+
+// outdates reports whether the daemon has started from another directory since the one with own was last in use.
+func (s stamp) outdates(own stamp) bool {
+	return own != stamp{} && s != own && s.Generation >= own.Generation
+}
+
+type verdict int
+
+const (
+	take verdict = iota
+	refuse
+	// ask waits until the last holder answers or its session ends. askBriefly also ends after a short time, because the last holder was
+	// probably this machine before a restart.
+	ask
+	askBriefly
+)
+
+// situation is what a process knows about an identity.
+type situation struct {
+	self, last holder
+	// running is set if the ephemeral znode exists.
+	running bool
+	// held is set if this process has had the identity before.
+	held bool
+}
+
+func (s situation) decide() verdict {
+	sameHost := s.last.Host == s.self.Host
+	samePlace := s.last.Place == s.self.Place && s.self.Place != ""
+	switch {
+	case sameHost && samePlace && !s.held: // This process has the directory's lock, so the last one has ended.
+		return take
+	case !sameHost && s.last.Stamp.outdates(s.self.Stamp): // On the same host, it may be a restored backup.
+		return refuse
+	case !s.running:
+		return take
+	case sameHost || samePlace:
+		return askBriefly
+	}
+	return ask
+}

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package claim lets only one process work under the identity of a daemon, even if its machine has been cloned. Storm has no equivalent.
+//
+// An identity has two znodes, which one transaction writes: a record of the last holder, and an ephemeral znode that lasts while that
+// holder runs. A daemon that finds the ephemeral znode of another directory or machine writes a question into it. A holder that is alive
+// answers by restoring the content, and the newcomer is then a duplicate. Without an answer, the newcomer takes the identity over.
+//
+// An identity that stands for data also has a stamp, which each start renews on the disk and in the record. A copy of the directory is
+// thereby recognized as outdated while the original is down. A directory that has been found to be a duplicate is marked, so that a
+// service manager that keeps restarting its daemon cannot give it the identity later.
+//
+// A duplicate refuses to run, and deletes nothing. A holder that was cut off, and finds another in its place, is a duplicate too.
+package claim

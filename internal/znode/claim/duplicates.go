@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file publishes the daemons that have refused to run, so that Nimbus can report them.
+
+package claim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"time"
+
+	"github.com/gust-stream/gust/internal/znode"
+)
+
+const (
+	// duplicatesDir has a Duplicate for each kind of daemon and host.
+	duplicatesDir = "/gust-duplicates"
+	// duplicateKept is how long one is listed after its last attempt to start.
+	duplicateKept = time.Hour
+)
+
+// Duplicate is the error of a daemon whose identity belongs to another.
+type Duplicate struct {
+	Kind string `json:"kind"`
+	ID   string `json:"id"`
+	// Host is where it tried to run, and Holder the host of the other.
+	Host   string `json:"host"`
+	Holder string `json:"holder"`
+	Remedy string `json:"remedy"`
+	// Time is in milliseconds since 1970.
+	Time int64 `json:"time"`
+	// UsedHere is set if this very directory has had the identity since the machine started, so that its child processes may still run.
+	UsedHere bool `json:"-"`
+}
+
+// Why describes the conflict.
+func (d *Duplicate) Why() string {
+	other := "the " + d.Kind + " on " + d.Holder
+	if d.Holder == d.Host {
+		other = "another " + d.Kind + " with the host name " + d.Holder
+	}
+	return fmt.Sprintf("%s has the same identity (%s), as happens when a machine is cloned", other, d.ID)
+}
+
+func (d *Duplicate) Error() string {
+	return fmt.Sprintf("this %s must not run, because %s; %s", d.Kind, d.Why(), d.Remedy)
+}
+
+func duplicateNode(kind, host string) string {
+	return duplicatesDir + "/" + url.PathEscape(kind+"-"+host)
+}
+
+// Duplicates lists the daemons that have recently refused to run, and have not started since.
+func Duplicates(ctx context.Context, nodes znode.Conn, now time.Time) (recent []Duplicate, _ error) {
+	err := znode.EachJSON(ctx, nodes, duplicatesDir, func(_ string, d Duplicate, _ int32) {
+		if !d.expired(now) {
+			recent = append(recent, d)
+		}
+	})
+	return recent, err
+}
+
+func (d *Duplicate) expired(now time.Time) bool {
+	return now.Sub(time.UnixMilli(d.Time)) > duplicateKept
+}
+
+// publish lists a duplicate, and removes those that have expired.
+func (d *Duplicate) publish(ctx context.Context, nodes znode.Conn) error {
+	if err := znode.SetJSON(ctx, nodes, duplicateNode(d.Kind, d.Host), d); err != nil {
+		return err
+	}
+	var expired []string
+	err := znode.EachJSON(ctx, nodes, duplicatesDir, func(name string, other Duplicate, _ int32) {
+		if other.expired(time.Now()) {
+			expired = append(expired, name)
+		}
+	})
+	for _, name := range expired {
+		err = errors.Join(err, nodes.RemoveChild(ctx, duplicatesDir, name))
+	}
+	return err
+}
