@@ -65,7 +65,7 @@ func (s *Server) Supervisor(super *supervisor.Supervisor, state *cluster.State, 
 			if slices.ContainsFunc(checks, func(c check) bool { return !c.OK }) {
 				return checks
 			}
-			return append(checks, holds("replicas", super.Settled(ctx), "replicas of keyed state are still being built; stop no other supervisor yet"))
+			return append(checks, holds("replicas", super.Settled(ctx), "replicas of keyed state are still being built, or moved workers are starting; stop no other supervisor yet"))
 		},
 		collect: func(_ context.Context, out *scrape) {
 			f := super.MetricsSnapshot()

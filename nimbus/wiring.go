@@ -144,7 +144,7 @@ func (n *Nimbus) connectParts() {
 	}
 	n.drain.Deps = drain.Deps{
 		Model: n.model, Store: versioned, Detector: n.detector, Events: n.events, Leader: n.election, Migration: n.migration,
-		Replication: n.replication, Scheduling: n.scheduling, Log: n.log, Now: n.now, Caller: intake{n}.Caller,
+		Replication: n.replication, Scheduling: n.scheduling, Statistics: n.statistics, Log: n.log, Now: n.now, Caller: intake{n}.Caller,
 	}
 	n.multisite.Deps = sitecoord.Deps{
 		Model: n.model, Store: n.cluster, Blobs: n.blobs, Catalog: n.catalog, Events: n.events, Leader: n.election,

@@ -80,8 +80,9 @@ func (s *Supervisor) isEphemeral() bool {
 	return s.cfg.InContainer && s.cfg.State.Dir != "" && room.Ephemeral(s.cfg.State.Dir)
 }
 
-// Settled reports whether, at some time since this supervisor's start, no keyed state was waiting for a replica that could be built. In a
-// rolling restart, the next supervisor may stop then. It asks Nimbus until that has happened.
+// Settled reports whether, at some time since this supervisor's start, no keyed state was waiting for a replica that could be built, and no
+// moved worker was starting. In a rolling restart, the next supervisor may stop then.
+// It asks Nimbus until that has happened.
 func (s *Supervisor) Settled(ctx context.Context) bool {
 	if s.settled.Load() || !closed(s.ready) || s.cfg.State.Dir != "" && s.states.Store() == nil {
 		return s.settled.Load()

@@ -4,7 +4,11 @@
 
 package stats
 
-import "github.com/gust-stream/gust/thrift/monitor"
+import (
+	"time"
+
+	"github.com/gust-stream/gust/thrift/monitor"
+)
 
 // Topology is the assigned executors of a topology with what their workers reported last.
 type Topology struct {
@@ -22,6 +26,10 @@ type Worker struct {
 	Port             int32
 	// Time and Uptime are those of its Beat, zero without one. All-time counts restart where Uptime falls.
 	Time, Uptime int32
+	// HasBeat is set if its slot has a Beat, which may be that of an earlier process. WrittenAfter is the last time, on Nimbus's clock, at
+	// which that Beat was seen not to be there yet, or zero. Both are set only for a worker of this site.
+	HasBeat      bool
+	WrittenAfter time.Time
 	// EverySecs is the heartbeat interval, or 0 if the worker does not report it.
 	EverySecs int32
 	// Dataflow is that of its Beat. It is never changed.
@@ -33,6 +41,11 @@ type Worker struct {
 	Starting   *[]int32 // nil if it is empty; the pointer keeps Worker comparable
 	// OnHeap and OffHeap are the memory that it was given in MB, CPU is in percent of a core.
 	OnHeap, OffHeap, CPU float64
+}
+
+// ReportedSince reports whether the worker's statistics are certainly younger than a moment, such as the end of its predecessor.
+func (w *Worker) ReportedSince(moment time.Time) bool {
+	return w.HasBeat && w.WrittenAfter.After(moment)
 }
 
 // Executor is a range of tasks.

@@ -17,7 +17,8 @@ type StandingRequest struct {
 
 // Standing says what a supervisor has to wait for.
 type Standing struct {
-	// Settled is true if no keyed state is about to become safer, so that waiting would not help another supervisor to stop.
+	// Settled is true if no keyed state is about to become safer and no moved worker is starting, so that
+	// waiting would not help another supervisor to stop.
 	Settled bool `json:"settled"`
 	// Handover is the progress of a leaving supervisor. It is nil until Nimbus has seen that it leaves.
 	Handover *Drain `json:"handover,omitempty"`

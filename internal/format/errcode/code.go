@@ -40,6 +40,8 @@ const (
 	OutOfMemory Code = "out_of_memory"
 	// NotLaunched means that no process was started.
 	NotLaunched Code = "not_launched"
+	// PortTaken means that another program has its port.
+	PortTaken Code = "port_taken"
 	// PlannedExit means that it has exited in order to be restarted.
 	PlannedExit Code = "planned_exit"
 	// UnexplainedExit means that only its exit code is known.

@@ -23,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/extension"
 )
@@ -44,6 +45,7 @@ type Deps struct {
 	Migration   Migration
 	Replication Replication
 	Scheduling  Scheduling
+	Statistics  Statistics
 	Log         *zap.Logger
 	Now         func() time.Time
 
@@ -62,6 +64,7 @@ type Store interface {
 // Detector is what this package needs from package failure.
 type Detector interface {
 	AcceptsWork(node string, now time.Time) bool
+	DeathsOf(topology string, slot model.Slot, now time.Time) model.WorkerDeaths
 }
 
 // Events is the event log.
@@ -96,11 +99,17 @@ type Scheduling interface {
 	Schedule()
 }
 
+// Statistics is what this package needs from package statistics.
+type Statistics interface {
+	Local(ctx context.Context, t *model.Topology) (*stats.Topology, error)
+}
+
 // Drainer carries out drains. It is safe for concurrent use.
 type Drainer struct {
 	Deps
-	cfg    Config
-	wakeup chan struct{}
+	cfg      Config
+	wakeup   chan struct{}
+	arrivals *arrivals
 
 	// mu guards failed and stuck. No other lock is taken while it is held.
 	mu sync.Mutex
@@ -112,7 +121,7 @@ type Drainer struct {
 
 // New returns an idle Drainer. It starts nothing.
 func New(cfg Config) *Drainer {
-	return &Drainer{cfg: cfg, wakeup: make(chan struct{}, 1), failed: map[workerID]failure{}}
+	return &Drainer{cfg: cfg, wakeup: make(chan struct{}, 1), arrivals: newArrivals(), failed: map[workerID]failure{}}
 }
 
 // drainsDir has a child for each drain.

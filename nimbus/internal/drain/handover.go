@@ -12,7 +12,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
-// Standing reports what a supervisor has to wait for. It changes nothing.
+// Standing reports what a supervisor has to wait for.
 func (d *Drainer) Standing(ctx context.Context, r machines.StandingRequest) (machines.Standing, error) {
 	if err := d.Leader.AssertLeader(); err != nil {
 		return machines.Standing{}, err
@@ -27,6 +27,19 @@ func (d *Drainer) Standing(ctx context.Context, r machines.StandingRequest) (mac
 		return machines.Standing{}, err
 	}
 	standing := machines.Standing{Settled: settled(r, holdings, d.isGoing)}
+	if leaving && r.Leaving {
+		d.arrivals.leave(r.Supervisor, d.Now(), d.brokenTopologies)
+	}
+	if !r.Leaving {
+		waits, err := d.awaitsWorkers(ctx, r.Supervisor)
+		if err != nil {
+			return machines.Standing{}, err
+		}
+		standing.Settled = standing.Settled && !waits
+	}
+	if standing.Settled {
+		d.arrivals.end(r.Supervisor)
+	}
 	if _, drained := drains[r.Supervisor]; leaving && drained {
 		d.Wake()
 		standing.Handover = new(d.survey(ctx, drains, holdings).progress(r.Supervisor))

@@ -27,6 +27,7 @@ type trial struct {
 	// completions is the last count of completed work, and completedAt is when that has last grown.
 	completions int64
 	completedAt time.Time
+	slots       map[model.Slot]*slotHistory
 }
 
 // limitsOf returns the times that apply to a version.
@@ -84,26 +85,27 @@ func (d *driver) remember(t *model.Topology, now *stats.Topology, completions in
 // latestDeath describes a death of a worker, a child process or a linked component that is still being reported, if there is one.
 func (d *driver) latestDeath(t *model.Topology, now *stats.Topology) trouble {
 	for _, w := range now.Workers {
-		if deaths := d.Detector.DeathsOf(t.ID, model.Slot{Node: w.Supervisor, Port: int64(w.Port)}, d.Now()); isCrash(deaths) {
+		if deaths := d.Detector.DeathsOf(t.ID, slotOf(w), d.Now()); isCrash(deaths) {
 			return workerDeath(w.Host, int64(w.Port), deaths)
 		}
 	}
 	return componentTrouble(now)
 }
 
-// isCrash reports whether the latest death of a worker counts against its version. A planned restart does so only as part of a crash loop.
+// isCrash reports whether the latest death of a worker counts against its version. A planned restart does so only as part of a crash loop,
+// and one on a port that another program has does not.
 func isCrash(deaths model.WorkerDeaths) bool {
 	if deaths.Cause == errcode.PlannedExit {
 		return len(deaths.Times) >= monitor.CrashLoop
 	}
-	return len(deaths.Times) > 0
+	return len(deaths.Times) > 0 && deaths.Cause != errcode.PortTaken
 }
 
 // workerDeath describes the latest death of a worker, which is fatal in a crash loop.
 func workerDeath(host string, port int64, deaths model.WorkerDeaths) trouble {
 	return trouble{
 		why:         fmt.Sprintf("its worker on %s:%d has died: %s", host, port, deaths.Why),
-		fatal:       len(deaths.Times) >= monitor.CrashLoop,
+		fatal:       len(deaths.Times) >= monitor.CrashLoop && isCrash(deaths),
 		unexplained: deaths.Cause == errcode.UnexplainedExit || deaths.Cause == errcode.PlannedExit,
 	}
 }

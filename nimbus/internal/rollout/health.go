@@ -83,22 +83,32 @@ func (d *driver) workerTrouble(t *model.Topology, now *stats.Topology, window ti
 	if missing := len(t.Executors) - len(t.LocalSlots()); missing > 0 {
 		found.why = fmt.Sprintf("%d of its executors have no slot", missing)
 	}
-	var silent []string
+	var silent, restarted []string
+	reports := map[model.Slot]*stats.Worker{}
+	for _, w := range now.Workers {
+		reports[slotOf(w)] = w
+	}
 	workers := model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment))
 	for _, slot := range slices.SortedFunc(maps.Keys(workers), func(a, b model.Slot) int { return model.CompareExecutors(workers[a][0], workers[b][0]) }) {
 		host, deaths, first := t.Assignment.NodeHost[slot.Node], d.Detector.DeathsOf(t.ID, slot, d.Now()), workers[slot][0]
+		history := d.trial.followSlot(slot, t.PlacedAt[first], deaths)
 		switch n := len(deaths.Times); {
 		case n > 0 && d.Now().Sub(deaths.Times[n-1]) < window:
 			found = worse(found, workerDeath(host, slot.Port, deaths))
 		case deaths.Obstacle != "":
 			found = worse(found, trouble{why: fmt.Sprintf("its worker on %s:%d cannot start: %s", host, slot.Port, deaths.Obstacle)})
-		case !d.Detector.HeardSince(t.ID, first, t.PlacedAt[first]) || !d.Detector.AcceptsWork(slot.Node, d.Now()):
+		case !d.Detector.HeardSince(t.ID, first, history.began()) || !d.Detector.AcceptsWork(slot.Node, d.Now()):
 			silent = append(silent, host)
+		case history.outdates(reports[slot]):
+			restarted = append(restarted, host)
 		}
 	}
 	found = worse(found, componentTrouble(now))
 	if len(silent) > 0 {
 		found = worse(found, trouble{why: "no heartbeat has come from its workers on " + listOf(silent)})
+	}
+	if len(restarted) > 0 {
+		found = worse(found, trouble{why: "its workers on " + listOf(restarted) + " have not reported since their restart"})
 	}
 	return found
 }

@@ -159,6 +159,9 @@ func (multiSiteTopologySteps) partTrouble(ctx context.Context, d *driver, t *mod
 	if starting, _ := startingComponents(now); starting != "" && t.Base.Status == storm.TopologyStatus_ACTIVE {
 		found = worse(found, trouble{why: notStarted + starting})
 	}
+	if idle := d.trial.idleSuccessor(t, now); idle != "" && d.trial.death.why != "" && t.Base.Status == storm.TopologyStatus_ACTIVE {
+		found = worse(found, trouble{why: "the worker on " + idle + " has handled no tuple since " + d.trial.death.why})
+	}
 	work, err := d.workTrouble(ctx, t, now)
 	work = worse(work, boltTrouble(now.Components(stats.AllTime, false)))
 	work.fatal = d.lasted("up", found.why == "") >= window && work.fatal

@@ -92,6 +92,7 @@ func (topologySteps) observe(ctx context.Context, d *driver, t *model.Topology, 
 		return err
 	}
 	d.rememberTuples(t, now, e.acksExpected)
+	e.idleSuccessor = d.trial.idleSuccessor(t, now)
 	return nil
 }
 

@@ -42,6 +42,8 @@ type evidence struct {
 	unreported bool
 	// death describes the latest death of a worker or a component since the start, however long ago.
 	death trouble
+	// idleSuccessor names a worker that has done no work since it replaced a dead one, although it should.
+	idleSuccessor string
 	// emitted and completed are true once a tuple has been emitted or completed. completedWhileUp is the latter for the time of up.
 	emitted, completed, completedWhileUp bool
 	// emitsExpected and acksExpected say what the previous version did, as far as this one can do it too.
@@ -128,6 +130,8 @@ func (e *evidence) obstacle() trouble {
 		return e.work
 	case e.death.why != "" && !e.completedWhileUp && !e.inactive:
 		return trouble{why: "no tuple has completed since " + e.death.why, unexplained: e.death.unexplained}
+	case e.death.why != "" && e.idleSuccessor != "" && !e.inactive:
+		return trouble{why: "the worker on " + e.idleSuccessor + " has handled no tuple since " + e.death.why, unexplained: e.death.unexplained}
 	}
 	return trouble{}
 }

@@ -58,6 +58,8 @@ type entry struct {
 type slotBeat struct {
 	version int64
 	beat    *stats.Beat
+	// read is when the slot's last reading began, and writtenAfter the same for the last one that found an earlier version.
+	read, writtenAfter time.Time
 }
 
 func (st *Cache) entry(id string) *entry {
@@ -106,6 +108,9 @@ func (st *Cache) refresh(ctx context.Context, b *entry, t *model.Topology) error
 		return err
 	}
 	b.read = began
+	for _, known := range b.slots {
+		known.read = began
+	}
 	if b.own == nil {
 		b.own = localStats(t, b.slots)
 	}
@@ -143,7 +148,8 @@ func (st *Cache) readBeats(ctx context.Context, b *entry) error {
 	var decoder stats.Decoder
 	for packed := range changed {
 		known := b.slots[packed.slot]
-		b.own, *known = nil, slotBeat{version: packed.version}
+		b.own = nil
+		*known = slotBeat{version: packed.version, read: known.read, writtenAfter: known.read}
 		if packed.version == 0 {
 			continue
 		}
@@ -191,8 +197,11 @@ func localStats(t *model.Topology, slots map[model.Slot]*slotBeat) *stats.Topolo
 		return out
 	}
 	workers := make(map[model.Slot]*stats.Worker, len(slots))
-	for slot := range slots {
-		workers[slot] = &stats.Worker{Supervisor: slot.Node, Host: t.Assignment.NodeHost[slot.Node], Port: int32(slot.Port)}
+	for slot, known := range slots {
+		workers[slot] = &stats.Worker{
+			Supervisor: slot.Node, Host: t.Assignment.NodeHost[slot.Node], Port: int32(slot.Port),
+			HasBeat: known.beat != nil, WrittenAfter: known.writtenAfter,
+		}
 		out.Workers = append(out.Workers, workers[slot])
 	}
 	for info, r := range t.Assignment.WorkerResources {
