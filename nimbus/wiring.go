@@ -103,6 +103,7 @@ func (n *Nimbus) connectParts() {
 	n.detector.Deps = failure.Deps{
 		Model: n.model, Events: n.events, Leader: n.election, Replication: n.replication, Scheduling: n.scheduling, Log: n.log,
 		Now: n.now, Isolated: n.election.StepAside,
+		ReadSupervisors: n.scheduling.ReadSupervisors,
 	}
 	n.scheduling.Deps = scheduling.Deps{
 		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Health: n.health, Leader: n.election,

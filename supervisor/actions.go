@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"syscall"
+	"time"
 
 	"github.com/google/uuid"
 	"go.uber.org/zap"
@@ -247,6 +248,7 @@ func (p *port) abandon(id string) error {
 
 // follow reports the end of a worker's process.
 func (p *port) follow(w *running) {
+	w.followed = time.Now()
 	p.board.usage.watch(w, p.number)
 	p.jobs.run(func(ctx context.Context) {
 		select {

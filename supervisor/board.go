@@ -23,6 +23,8 @@ type board struct {
 	usage usageWatch // has a lock of its own
 	// died has a value if a worker has died since it was last read.
 	died chan struct{}
+	// takenChanged is the same for a change of taken.
+	takenChanged chan struct{}
 
 	mu      sync.Mutex
 	beats   map[int]*storm.LSWorkerHeartbeat
@@ -30,6 +32,8 @@ type board struct {
 	dead    map[int]dead
 	// preparing has the topology whose dependencies each port is installing. The jobs of one port and topology never overlap.
 	preparing map[preparation]bool
+	// taken has the ports that other programs have.
+	taken map[int64]bool
 }
 
 type preparation struct {
@@ -47,7 +51,7 @@ type dead struct {
 func newBoard() *board {
 	return &board{
 		beats: map[int]*storm.LSWorkerHeartbeat{}, current: map[int]*storm.LocalAssignment{}, dead: map[int]dead{}, preparing: map[preparation]bool{},
-		died: make(chan struct{}, 1),
+		taken: map[int64]bool{}, died: make(chan struct{}, 1), takenChanged: make(chan struct{}, 1),
 	}
 }
 

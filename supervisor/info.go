@@ -56,6 +56,7 @@ func (s *Supervisor) publishInfo(ctx context.Context) error {
 			return nil
 		case <-ticker.C:
 		case <-sessions:
+		case <-s.board.takenChanged:
 		case <-leaving:
 			leaving = nil
 		}
@@ -93,6 +94,7 @@ func (s *Supervisor) info() *storm.SupervisorInfo {
 		ResourcesMap:  s.cfg.Resources,
 		ServerPort:    &port,
 	}
+	cluster.WithholdPorts(info, s.board.takenPorts())
 	if s.cfg.InContainer {
 		cluster.SetInContainer(info)
 	}

@@ -85,8 +85,9 @@ type running struct {
 	id         string
 	topologyID string
 	process    *container.Worker
-	version    int64 // of the newest heartbeat seen
-	excused    bool  // its heartbeats pause because the clock was set back; see excuse
+	followed   time.Time // when it was started or adopted
+	version    int64     // of the newest heartbeat seen
+	excused    bool      // its heartbeats pause because the clock was set back; see excuse
 }
 
 // files is what the port knows about the files of a topology that it holds.
@@ -206,6 +207,11 @@ func (p *port) withCause(ev slot.Exited) slot.Exited {
 		ev.Cause = errcode.OutOfMemory
 		return ev
 	}
+	if p.failedOnPort(w) {
+		ev.Reason = "another program has its port"
+		ev.Cause = errcode.PortTaken
+		return ev
+	}
 	words := w.process.LastWords()
 	if words != "" {
 		ev.Reason += ": " + rootcause.Abridged(words, monitor.LongestWhy)
@@ -233,6 +239,7 @@ func (p *port) tick() {
 		p.save(p.saved)
 	}
 	p.enforceLimits()
+	p.offerIfFree()
 	p.sweepPython()
 	p.expireSuccessor()
 	for _, w := range p.alive {

@@ -21,6 +21,8 @@ type Site struct {
 	Silent    []Lost
 	Full      []Full
 	Unlimited []Unlimited
+	// TakenPorts lists the slots whose ports other programs have.
+	TakenPorts []monitor.Where
 	// OnlyEphemeral is true if all keyed state is on storage that ends with its pod.
 	OnlyEphemeral bool
 	// NearlyFull lists the volumes that are nearly full.

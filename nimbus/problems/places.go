@@ -58,6 +58,12 @@ func (l check) site() {
 			Advice: "give the supervisor control groups that it may write to, and restart its workers; see docs/operate/resource-limits.md",
 		})
 	}
+	for _, slot := range l.TakenPorts {
+		l.add(nil, monitor.Problem{
+			Kind: "port-taken", Severity: monitor.Warning, Where: slot, What: fmt.Sprintf("the slot %s:%d is not used", slot.Host, slot.Port),
+			Why: "another program has its port", Advice: "stop that program, or replace the port in supervisor.slots.ports",
+		})
+	}
 	if l.OnlyEphemeral {
 		l.add(nil, monitor.Problem{
 			Kind: "state-ephemeral", Severity: monitor.Warning, What: "keyed state is only on storage that ends with its pod",

@@ -45,6 +45,7 @@ func (fd *Detector) ReportDeaths(report monitor.Deaths) {
 		}
 	}
 	slices.SortFunc(d.Times, time.Time.Compare)
+	fd.noteTakenPort(slot, d)
 	if earlier := fd.setDeaths(t.ID, slot, d); ranOutOfMemory(d) && d.Why != earlier.Why && d.Received.Sub(d.Times[len(d.Times)-1]) < newsFor {
 		host := t.Assignment.NodeHost[slot.Node]
 		fd.Events.Add(cluster.Event{

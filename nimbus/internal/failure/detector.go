@@ -37,6 +37,8 @@ type Deps struct {
 
 	// Isolated, if not nil, is called when this leader seems to be cut off from all supervisors. It must not block.
 	Isolated func()
+	// ReadSupervisors has the registrations read again, and returns at once.
+	ReadSupervisors func()
 }
 
 // Events is the event log.

@@ -66,6 +66,7 @@ func (fd *Detector) Verdict(now time.Time) model.Verdict {
 	topologies := fd.Model.All()
 	j := detect(topologies, present, fd.heartbeats, l, now)
 	fd.withholdDoubtful(j, topologies, now)
+	addWithheld(j, topologies, fd.Model.WithheldSlots())
 	return j
 }
 

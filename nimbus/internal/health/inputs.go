@@ -58,6 +58,9 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 	hm.findLost(s, model.UsedPorts(topologies))
 	s.Silent = hm.silentSupervisors(s, topologies)
 	s.Full, s.Unlimited = hm.shortagesAt(s.Now), hm.unlimited()
+	for slot := range hm.Model.WithheldSlots() {
+		s.TakenPorts = append(s.TakenPorts, monitor.Where{Supervisor: slot.Node, Host: hm.Model.HostOf(slot.Node), Port: int32(slot.Port)})
+	}
 	s.OnlyEphemeral = onlyEphemeral(hm.Model.Supervisors())
 	s.NearlyFull = hm.rooms.nearlyFull()
 	s.Largest = hm.largestStates(ctx, &s.Site)

@@ -26,6 +26,7 @@ func (m *Model) SetSupervisors(infos map[string]*storm.SupervisorInfo, now time.
 			cluster.IsLeaving(a) == cluster.IsLeaving(b)
 	})
 	m.supervisors = infos
+	m.withheld = withheldSlots(infos)
 	m.read = now
 	m.followLeaving(now)
 	m.version++
@@ -37,6 +38,23 @@ func (m *Model) Supervisors() map[string]*storm.SupervisorInfo {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.supervisors
+}
+
+func withheldSlots(infos map[string]*storm.SupervisorInfo) map[Slot]bool {
+	slots := map[Slot]bool{}
+	for node, info := range infos {
+		for _, port := range cluster.WithheldPorts(info) {
+			slots[Slot{Node: node, Port: port}] = true
+		}
+	}
+	return slots
+}
+
+// WithheldSlots returns the slots whose ports other programs have. The map must not be changed.
+func (m *Model) WithheldSlots() map[Slot]bool {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.withheld
 }
 
 // SupervisorsWithTime returns the supervisors by id and when they were read.

@@ -43,6 +43,7 @@ type Model struct {
 	submitting  map[string]chan struct{} // by name; closed when the submit that holds the name ends
 	incoming    map[string]bool          // the ids whose blobs are being stored
 	supervisors map[string]*storm.SupervisorInfo
+	withheld    map[Slot]bool
 	// read is when the supervisors were read. Their uptimes are extrapolated from it.
 	read        time.Time
 	nimbuses    []*storm.NimbusSummary
@@ -88,6 +89,7 @@ func (m *Model) Load(topologies []*Topology, supervisors map[string]*storm.Super
 		m.ids[t.Name()] = t.ID
 	}
 	m.supervisors, m.read = supervisors, now
+	m.withheld = withheldSlots(supervisors)
 	m.loaded = true
 	m.version++
 }
