@@ -26,8 +26,8 @@ import (
 // out.
 //
 // Of the records that were appended but not synced before a crash, Open keeps a prefix, which may be empty. It
-// syncs that prefix before it returns, because the caller will act on those records and a second crash must not
-// lose them.
+// writes that prefix again and syncs it before it returns, because the caller will act on those records and a
+// second crash must not lose them.
 func Open(dir string, o Options, log *zap.Logger) (*Journal, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("open journal: %w", err)
@@ -68,9 +68,18 @@ func (j *Journal) open(start uint64) error {
 		}
 		j.files = []*file{f}
 	}
-	end, err := j.findEnd(marked)
+	end, durable, err := j.findEnd(marked)
 	if err != nil {
 		return err
+	}
+	if end > durable {
+		if err := j.rewrite(durable, end); err != nil {
+			return err
+		}
+		// The kernel may have dropped a page between the two reads, and the disk's older content has then been written.
+		if end, _, err = j.findEnd(marked); err != nil {
+			return err
+		}
 	}
 	if err := j.cut(end); err != nil {
 		return err
@@ -176,8 +185,8 @@ func readStart(path string) (uint64, error) {
 // findEnd returns the position at which the journal ends. The journal is known to have been durable up to the
 // mark, and up to the highest synced position in any record's head. An unreadable range before that point is
 // damage, and stays for Read to report. The first unreadable range after it was torn by a crash, and ends the
-// journal.
-func (j *Journal) findEnd(marked uint64) (uint64, error) {
+// journal. It also returns that point.
+func (j *Journal) findEnd(marked uint64) (end, durable uint64, _ error) {
 	first := 0
 	for i, f := range j.files {
 		if f.start <= marked {
@@ -187,7 +196,7 @@ func (j *Journal) findEnd(marked uint64) (uint64, error) {
 	last := j.files[len(j.files)-1]
 	info, err := os.Stat(last.path)
 	if err != nil {
-		return 0, fmt.Errorf("open journal: %w", err)
+		return 0, 0, fmt.Errorf("open journal: %w", err)
 	}
 	limit := last.start + uint64(max(info.Size()-headerSize, 0))
 	r := &reader{spans: spansOf(j.files[first:], 0, limit), position: j.files[first].start, reuse: true}
@@ -195,8 +204,9 @@ func (j *Journal) findEnd(marked uint64) (uint64, error) {
 		r.position = r.spans[0].start
 	}
 	defer r.close()
-	durable := max(marked, j.files[0].start)
-	end, torn := j.files[first].start, []uint64(nil)
+	durable = max(marked, j.files[0].start)
+	end = j.files[first].start
+	var torn []uint64
 	for {
 		record, err := r.next()
 		damage, damaged := errors.AsType[*DamageError](err)
@@ -208,9 +218,9 @@ func (j *Journal) findEnd(marked uint64) (uint64, error) {
 			if len(torn) > 0 {
 				end = min(end, torn[0])
 			}
-			return max(end, durable), nil
+			return max(end, durable), durable, nil
 		case err != nil:
-			return 0, err
+			return 0, 0, err
 		default:
 			durable, end = max(durable, r.synced), record.End
 		}
