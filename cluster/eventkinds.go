@@ -101,6 +101,8 @@ const (
 	LimitsUnenforced EventKind = "limits unenforced"
 	// OutOfMemory reports a worker that was killed for the memory that it used.
 	OutOfMemory EventKind = "out of memory"
+	// CommitsWaiting reports a host, a disk or a site for which the commits of a topology wait.
+	CommitsWaiting EventKind = "commits waiting"
 	// StateFull reports a supervisor that has no room for keyed state.
 	StateFull EventKind = "state full"
 	// StateUnreachable reports keyed state whose replicas are all on unreachable supervisors.

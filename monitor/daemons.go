@@ -49,7 +49,7 @@ func (s *Server) Zookeeper(zk *server.Server, dir string) {
 func (s *Server) Supervisor(super *supervisor.Supervisor, state *cluster.State, local string) {
 	directories := map[string]string{"local": local}
 	if memory := super.MetricsSnapshot().StateMemory; memory != "" {
-		directories["state_memory"] = memory
+		directories[stateMemory] = memory
 	}
 	s.add(daemon{
 		name: "supervisor", directories: directories,

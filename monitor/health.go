@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/disk/diskprobe"
 	"github.com/gust-stream/gust/internal/sys/platform"
 )
 
@@ -28,6 +29,8 @@ const (
 	// checksKept is how long checks are not made again: anybody may ask, and the UI's check calls Nimbus.
 	checksKept = time.Second
 	checkTime  = 2 * time.Second
+	// stateMemory is the label of the directory with the tables of keyed state.
+	stateMemory = "state_memory"
 )
 
 // check is one condition of being ready. Anybody may read it, so a Reason is a constant text: no names, paths or errors of others.
@@ -56,6 +59,8 @@ type health struct {
 	mu   sync.Mutex
 	last []check   // guarded by mu; never changed in place
 	at   time.Time // guarded by mu
+
+	probes map[string]*diskprobe.Probe // by directory; guarded by mu
 }
 
 func (s *Server) checks(ctx context.Context) []check {
@@ -69,24 +74,61 @@ func (s *Server) checks(ctx context.Context) []check {
 	if time.Since(h.at) < checksKept {
 		return h.last
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), checkTime) // others get this result too
-	defer cancel()
+	ctx = context.WithoutCancel(ctx) // others get this result too
 	h.last = []check{}
 	for _, d := range daemons {
-		var own []check
-		if d.checks != nil {
-			own = d.checks(ctx)
-		}
-		if len(d.directories) > 0 && !d.readsOnly {
-			own = append(own, checkDisks(d.directories))
-		}
-		for _, c := range own {
+		for _, c := range h.checksOf(ctx, d) {
 			c.Daemon = d.name
 			h.last = append(h.last, c)
 		}
 	}
 	h.at = time.Now()
 	return h.last
+}
+
+// checksOf makes the checks of one daemon. It begins with the disks, because the other checks may block while one hangs. The caller holds mu.
+func (h *health) checksOf(ctx context.Context, d daemon) (own []check) {
+	writes := len(d.directories) > 0 && !d.readsOnly
+	if writes {
+		if c := h.probeDisks(ctx, d.directories); !c.OK {
+			return []check{c}
+		}
+	}
+	if d.checks != nil {
+		ctx, cancel := context.WithTimeout(ctx, checkTime)
+		defer cancel()
+		own = d.checks(ctx)
+	}
+	if writes {
+		own = append(own, checkDisks(d.directories))
+	}
+	return own
+}
+
+// probeDisks writes to each directory. The caller holds mu.
+func (h *health) probeDisks(ctx context.Context, directories map[string]string) check {
+	ctx, cancel := context.WithTimeout(ctx, checkTime)
+	defer cancel()
+	if h.probes == nil {
+		h.probes = map[string]*diskprobe.Probe{}
+	}
+	for _, label := range slices.Sorted(maps.Keys(directories)) {
+		if label == stateMemory { // It is no disk.
+			continue
+		}
+		dir := directories[label]
+		if h.probes[dir] == nil {
+			h.probes[dir] = diskprobe.New(dir)
+		}
+		switch status := h.probes[dir].Check(ctx); {
+		case errors.Is(status.Err, unix.EROFS): // checkDisks names it.
+		case status.Err != nil:
+			return holds("disk", false, "the disk of the directory "+label+" cannot be written")
+		case status.Stalled > 0:
+			return holds("disk", false, "the disk of the directory "+label+" does not answer")
+		}
+	}
+	return holds("disk", true, "")
 }
 
 // reportHealth answers either route. Being live depends on nothing else: a restart brings back no cluster state and makes no room, and a daemon that

@@ -119,7 +119,7 @@ func (n *Nimbus) connectParts() {
 	n.plugins.Deps = plugins.Deps{Events: n.events, Leader: n.election, Scheduling: n.scheduling, Log: n.log, Now: n.now, Summary: n.summaries.Cluster}
 	n.replication.Deps = replication.Deps{
 		Model: n.model, Detector: n.detector, Events: n.events, Leader: n.election, Migration: n.migration, Scheduling: n.scheduling,
-		Sites: sites, States: n.states, Log: n.log, Now: n.now,
+		Drains: n.drain, Sites: sites, States: n.states, Log: n.log, Now: n.now,
 	}
 	n.stateCalls.Deps = states.Deps{
 		Model: n.model, Store: n.states, Leader: n.election, Replication: n.replication, CheckName: admission.CheckName, Submitter: n.submitter,
@@ -165,7 +165,8 @@ func (n *Nimbus) connectParts() {
 	}
 	n.statistics.Deps = statistics.Deps{Model: n.model, Store: n.cluster, Sites: sites, Log: n.log}
 	n.health.Deps = health.Deps{
-		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Leader: n.election, Replication: n.replication,
+		StepAside: n.election.StepAside,
+		Model:     n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Leader: n.election, Replication: n.replication,
 		Drains: n.drain, Plugins: n.plugins, Blobs: n.blobsync, Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now, Self: self,
 		Rollout: n.rollout,
 	}

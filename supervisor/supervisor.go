@@ -257,6 +257,7 @@ func (s *Supervisor) serve(ctx context.Context) error {
 	group.Go(func() error { return s.blobs.Run(ctx) })
 	group.Go(func() error { return s.publishInfo(ctx) })
 	group.Go(func() error { return s.reportBeats(ctx) })
+	group.Go(func() error { return s.reportSymptoms(ctx) })
 	group.Go(func() error { return s.pollAssignments(ctx) })
 	group.Go(func() error { return s.followProfiles(ctx) })
 	group.Go(func() error { return s.prepareMigrations(ctx) })

@@ -121,7 +121,7 @@ func (c *Replicator) Spread(ctx context.Context, def stateapi.Definition) error 
 			return err
 		}
 		for _, s := range now {
-			if err := s.await(ctx); err != nil {
+			if err := c.waits.during(def.Name, s.site, func() error { return s.await(ctx) }); err != nil {
 				return err
 			}
 		}

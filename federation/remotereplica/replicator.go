@@ -60,6 +60,7 @@ type Replicator struct {
 	bulkTurn chan struct{} // shared by all senders; see senderSource
 	backlog  atomic.Int64  // likewise
 	wake     chan struct{} // signals to Run that there are jobs
+	waits    waitLog
 
 	// mu guards the fields below. It is taken before a sender's mu.
 	mu sync.Mutex

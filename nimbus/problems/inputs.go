@@ -31,6 +31,9 @@ type Site struct {
 	Largest map[string]Task
 	// Duplicates lists the daemons that have refused to run under the identity of another.
 	Duplicates []Duplicate
+	// Sick lists the faults of supervisors that are alive, the most urgent first.
+	Sick      []Sick
+	SiteWaits []SiteWait
 	// Drains lists the drains that cannot go on.
 	Drains []Drain
 	// Away lists the unreachable sites. GatewaySilent is the time of the local gateway's last report if it has stopped reporting, and

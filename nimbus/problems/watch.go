@@ -22,6 +22,8 @@ type Watch struct {
 	known map[string]finding
 	// givenUp holds each border's count of dropped tuples at the last check, by topology and site.
 	givenUp map[[2]string]int64
+	// waited holds when the commits of each topology were last seen to wait.
+	waited map[string]time.Time
 }
 
 // finding is a problem that stays listed until a given time, even if it is not found again.
@@ -46,6 +48,10 @@ func (w *Watch) Poll(site *Site) []monitor.Problem {
 	l.drains()
 	l.clocks()
 	l.stuckDrains()
+	if w.waited == nil {
+		w.waited = map[string]time.Time{}
+	}
+	l.waits(w.waited)
 	for i := range site.Topologies {
 		t := &site.Topologies[i]
 		running[t.Flow.ID] = true
@@ -69,6 +75,7 @@ func (w *Watch) Poll(site *Site) []monitor.Problem {
 		}
 	}
 	l.dropConsequences()
+	l.dropSymptoms(w.waited)
 	w.known, w.givenUp = l.found, givenUp
 	list := make([]monitor.Problem, 0, len(l.found))
 	for key := range l.found {

@@ -20,7 +20,7 @@
 // Otherwise, a crash before step 2 completes leaves the change on no replica. After a later crash, the restarted primary finds the change in
 // its journal and sends it again before the state can be used (open.go). If the primary's machine is lost during step 3, the client has no
 // answer, and the recovery keeps or drops the change in all shards (recover.go). If a replica host is lost, step 3 blocks until Nimbus
-// removes that host from the record.
+// removes that host from the record. A host that is alive but does not answer is reported (contacts.go), and replaced like a full one.
 
 package peer
 
@@ -38,6 +38,7 @@ import (
 // Begin numbers a change, once the replicas have all earlier ones. It returns the note that the store journals with the change; see
 // shard.Replicator.
 func (p *Peers) Begin(ctx context.Context, def stateapi.Definition, kind shard.Kind, txid int64, batch []byte) ([]byte, error) {
+	p.activity.Add(1)
 	t := p.task(def)
 	parts, touched, err := t.split(kind, batch)
 	if err != nil {

@@ -58,6 +58,9 @@ const (
 // Removed reports whether somebody has removed the journal of an open ReplicaHost.
 func (k *ReplicaHost) Removed() bool { return k.journal.Removed() }
 
+// Err returns the error that has made the journal unusable until the replicas are opened again, or nil.
+func (k *ReplicaHost) Err() error { return k.journal.Err() }
+
 // Run merges tails, writes checkpoints and removes obsolete files, until ctx ends.
 func (k *ReplicaHost) Run(ctx context.Context, arenaDir string) error {
 	idle := time.NewTimer(idlePause)

@@ -12,6 +12,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -71,6 +72,8 @@ type Peers struct {
 
 	serveAfter  time.Duration // how long a load may take before its state is used
 	queueMemory int           // how many bytes of changes one transfer queues in memory
+
+	activity atomic.Uint64 // see Activity
 
 	buffers sync.Pool // the buffers into which links read chunks
 

@@ -36,6 +36,8 @@ type remote struct {
 	buffers  *sync.Pool    // shared by the bulk connections to all peers
 	installs chan struct{} // a semaphore with one entry for each full snapshot being sent
 
+	contact contactLog
+
 	mu      sync.Mutex // guards all below
 	control *link      // carries changes and syncs
 	bulk    *link      // carries snapshots, so that they do not delay commits
@@ -73,7 +75,9 @@ func (r *remote) call(ctx context.Context, h head, body ...[]byte) (head, error)
 	control, _ := r.links()
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
+	end := r.contact.begin(h.Kind)
 	answer, err := control.call(ctx, h, body...)
+	end(err)
 	if err != nil && !errors.Is(err, errRefused) {
 		r.reset(control)
 	}

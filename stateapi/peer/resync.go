@@ -300,8 +300,9 @@ func (t *task) sendImages(
 	last := head{Kind: kindInstall, Task: t.def, Last: true, Items: []item{{Shard: at.shard, Position: position, Size: len(pending)}}}
 	t.mu.Lock()
 	awaited := slices.Contains(forShard(t.config.Copies, at.shard), at.peer)
+	replaces := slices.ContainsFunc(forShard(t.config.Copies, at.shard), func(p replica.Peer) bool { return slices.Contains(t.config.Full, p) })
 	t.mu.Unlock()
-	urgent := func() bool { return awaited || t.isCrowded(in) || t.isWantedElsewhere() } // throttling would only slow the streams
+	urgent := func() bool { return awaited || replaces || t.isCrowded(in) || t.isWantedElsewhere() } // throttling would only slow the streams
 	advance, end := t.sendingWork(awaited)
 	defer end()
 	request := &upload{ctx: ctx, link: bulk}

@@ -192,6 +192,9 @@ func (v *serverConn) answer(ctx context.Context, h head, body []byte, taken *inc
 	var err error
 	h.Base = "" // a peer must not choose file names
 	h.Load = ""
+	if local := v.host.local; local != nil {
+		local.activity.Add(1)
+	}
 	if err := v.host.admitRequest(ctx, &h); err != nil {
 		return v.write(head{ID: h.ID, Error: err.Error(), Last: true}, nil)
 	}

@@ -13,6 +13,8 @@
 // With an erasure code, a learner would get its piece in a round, which the full host cannot store. The record therefore names that host
 // (Config.Full), and the learners of its shards get full snapshots. A round turns those into pieces once the host has left.
 //
+// Nimbus also marks a host as full that hangs, crawls or does not answer the primary. Such a host may have the change, which does no harm.
+//
 // If no other host has room, the replicas stay, and commits wait until the disk has room again.
 
 package replica

@@ -17,7 +17,7 @@ import (
 type Candidate struct {
 	Peer   Peer
 	Domain string // its failure domain, such as a rack; if empty, the supervisor is a domain of its own
-	Full   bool   // its disk is full, so it serves the replicas that it has but gets no new ones
+	Full   bool   // its disk is full or it is sick, so it serves the replicas that it has but gets no new ones
 	// Avoided is set if this state's replicas belong elsewhere. Like a full host, it keeps them until their successors are complete.
 	Avoided bool
 	// Rival is set, together with Full, if it holds another history of this state. It then refuses every change of this one.

@@ -103,6 +103,8 @@ const (
 	ReportDeaths      Call = "sendGustDeaths1"
 	// ReportShortage reports a lack of room for keyed state (monitor.Shortage.Tell).
 	ReportShortage Call = "sendGustShortage1"
+	// ReportSymptoms reports a disk, a replica host or a site that keeps commits waiting (monitor.Symptoms.Report).
+	ReportSymptoms Call = "sendGustSymptoms1"
 	// ReportRoom reports the free disk space and shared memory (monitor.Room.Tell).
 	ReportRoom Call = "sendGustRoom1"
 	// ReportUsage reports the measured CPU and memory of workers (monitor.UsageReport.Tell).
@@ -148,7 +150,7 @@ func (c Call) maxRequest() int {
 		return 8 << 10
 	case ReportRoom:
 		return 64 << 10
-	case ReportUsage:
+	case ReportUsage, ReportSymptoms:
 		return 256 << 10
 	case DeliverSitePart:
 		return 1 << 20

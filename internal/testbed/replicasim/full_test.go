@@ -74,7 +74,8 @@ func (w *world) countSuccessions(old replica.Config, reports []replica.Report) {
 func (w *world) leavesFullPrimary(old replica.Config) bool {
 	v := &w.nimbus.view
 	roomy := slices.DeleteFunc(slices.Clone(v.Live), func(c replica.Candidate) bool { return c.Full })
-	return old.Owner != w.nimbus.Config.Owner && w.node(old.Owner).full && len(roomy) <= v.Copies
+	full := w.sick.mark(replica.Candidate{Peer: old.Owner, Full: w.node(old.Owner).full}, old.Owner).Full
+	return old.Owner != w.nimbus.Config.Owner && full && len(roomy) <= v.Copies
 }
 
 // awaitsDamagedLearner reports whether a learner is damaged. If it was in sync before, it may not overtake a stalled change again

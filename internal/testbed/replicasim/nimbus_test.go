@@ -52,7 +52,7 @@ func (b *nimbus) look(w *world) {
 	b.view.Live = make([]replica.Candidate, 0, len(w.nodes))
 	for i, n := range w.nodes {
 		if !n.gone && n.up != (n == b.wrong) {
-			b.view.Live = append(b.view.Live, replica.Candidate{Suspect: n == b.suspect, Peer: n.name, Full: n.full})
+			b.view.Live = append(b.view.Live, w.sick.mark(replica.Candidate{Suspect: n == b.suspect, Peer: n.name, Full: n.full}, b.Config.Owner))
 		}
 		if r := b.reports[i]; r != nil {
 			reports, b.reports[i] = append(reports, *r), nil

@@ -79,8 +79,15 @@ func play(seed uint64, telling bool, decide decision) *world {
 	w.replacing = seed%4 >= 2
 	w.filling = seed%5 < 2
 	w.writing = seed >= writingSeeds
+	sickly := seed >= sickSeeds
+	if sickly {
+		w.writing = seed%7 < 3
+	}
 	b := &w.nimbus
 	for range 10 {
+		if sickly {
+			w.sickenOrCure()
+		}
 		if moves && b.view.Heir == "" {
 			b.view.Heir = w.anyNode().name
 		}
@@ -215,6 +222,7 @@ func (w *world) wake() {
 // heal checks that the bolt makes progress and the state converges once the faults stop.
 func (w *world) heal() {
 	w.tell("healing")
+	w.sick = sickness{}
 	w.wake()
 	w.makeRoomIfNeeded()
 	before := w.seen["answers"]

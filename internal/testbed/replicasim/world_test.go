@@ -32,6 +32,7 @@ type world struct {
 	replacing bool // the cluster state is wiped and restored
 	writing   bool // most changes are Writes, which may be sent early
 	filling   bool // disks become full
+	sick      sickness
 
 	telling bool // a trace is recorded, which is slow
 	story   []string
@@ -129,6 +130,12 @@ func (w *world) deliver() {
 	l := w.busy[i]
 	if !w.nodes[l.to].up {
 		w.cut(w.nodes[l.from], w.nodes[l.to])
+		return
+	}
+	if w.holdsBack(l) {
+		if w.oneIn(50) { // The request times out.
+			w.cut(w.nodes[l.from], w.nodes[l.to])
+		}
 		return
 	}
 	q := &w.links[l.from][l.to]

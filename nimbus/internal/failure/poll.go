@@ -67,7 +67,7 @@ func (fd *Detector) Verdict(now time.Time) model.Verdict {
 	j := detect(topologies, present, fd.heartbeats, l, now)
 	fd.withholdDoubtful(j, topologies, now)
 	addWithheld(j, topologies, fd.Model.WithheldSlots())
-	return j
+	return withEvicted(j, topologies, fd.Model.Restrictions())
 }
 
 // compensatePause restarts all silences if a poll is overdue, because this process was then paused and may have missed heartbeats.
@@ -80,9 +80,12 @@ func (fd *Detector) compensatePause(now time.Time) {
 	}
 }
 
-// AcceptsWork reports whether a supervisor may get new executors, which a silent one may not. Its current executors are assessed
-// separately.
+// AcceptsWork reports whether a supervisor may get new executors, which a silent or evicted one may not. Its current executors are
+// assessed separately.
 func (fd *Detector) AcceptsWork(node string, now time.Time) bool {
+	if fd.Model.Restrictions()[node] == model.Evicted {
+		return false
+	}
 	silence, reported := fd.SupervisorSilence(node, now)
 	return !reported || silence < fd.Timeout()
 }

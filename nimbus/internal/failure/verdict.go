@@ -92,6 +92,34 @@ func detect(topologies []*model.Topology, present func(node string) bool, h sile
 	return j
 }
 
+// withEvicted adds the executors of the evicted supervisors to the dead ones.
+func withEvicted(j model.Verdict, topologies []*model.Topology, restrictions map[string]model.Restriction) model.Verdict {
+	for node, restriction := range restrictions {
+		if restriction != model.Evicted {
+			continue
+		}
+		if j.Evicted == nil {
+			j.Evicted = map[string]bool{}
+		}
+		j.Evicted[node] = true
+	}
+	if len(j.Evicted) == 0 {
+		return j
+	}
+	for _, t := range topologies {
+		for id, slot := range t.LocalSlots() {
+			if !j.Evicted[slot.Node] {
+				continue
+			}
+			if j.Dead[t.ID] == nil {
+				j.Dead[t.ID] = map[storm.ExecutorID]bool{}
+			}
+			j.Dead[t.ID][id] = true
+		}
+	}
+	return j
+}
+
 // maxDoublings limits how often an executor's launch grace is doubled, which happens each time in a row that it is reassigned before
 // its first heartbeat. Without the doubling, a worker that starts slowly would be reassigned forever.
 const maxDoublings = 3

@@ -29,6 +29,8 @@ func eventOf(kind string) cluster.EventKind {
 		return cluster.LimitsUnenforced
 	case "state-full":
 		return cluster.StateFull
+	case "commits-waiting":
+		return cluster.CommitsWaiting
 	case "state-recovering":
 		return cluster.StateUnreachable
 	}

@@ -64,6 +64,8 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 	s.OnlyEphemeral = onlyEphemeral(hm.Model.Supervisors())
 	s.NearlyFull = hm.rooms.nearlyFull()
 	s.Largest = hm.largestStates(ctx, &s.Site)
+	s.Sick = hm.sick()
+	s.SiteWaits = hm.Replication.SiteWaits()
 	s.Drains = hm.Drains.Stuck()
 	s.Plugins = hm.Plugins.Faults()
 	s.Drained = hm.drains()

@@ -7,6 +7,7 @@ package health
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -31,7 +32,7 @@ type Config struct {
 	Site         sites.Config
 	// Directory has the current peers. Those of Site are the ones at the start.
 	Directory *roster.Directory
-	// Dirs are the directories in which this Nimbus stores files.
+	// Dirs are the directories in which this Nimbus stores files. The first is storm.local.dir.
 	Dirs []string
 }
 
@@ -52,6 +53,8 @@ type Deps struct {
 	Log         *zap.Logger
 	Now         func() time.Time
 	Self        func() cluster.NimbusID
+	// StepAside lets another Nimbus lead, if there is one. It must not block.
+	StepAside func()
 }
 
 // Store is the part of the cluster state that this package uses.
@@ -103,6 +106,8 @@ type Replication interface {
 	DegradedStates(t *model.Topology) []problems.State
 	IdleConflicts() map[string][]problems.State
 	LargestOn(ctx context.Context, node string) (problems.Task, bool)
+	Sick() []problems.Sick
+	SiteWaits() []problems.SiteWait
 }
 
 // Rollout is what this package needs from package rollout.
@@ -150,6 +155,8 @@ type Monitor struct {
 	clocks sync.Map
 	// rooms holds the free space of the daemons.
 	rooms roomTable
+	// ownDisk is set while the disk of this Nimbus is stalled.
+	ownDisk atomic.Pointer[problems.Sick]
 	// usage holds the CPU and memory of workers.
 	usage usageTable
 }

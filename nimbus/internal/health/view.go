@@ -79,6 +79,7 @@ func (hm *Monitor) Run(ctx context.Context) error {
 	defer watching.Wait()
 	defer hm.readings.stop()
 	watching.Go(func() { hm.watchNimbuses(ctx) })
+	watching.Go(func() { hm.watchOwnDisk(ctx) })
 	var steps, checks <-chan time.Time
 	if hm.cfg.HistoryEvery > 0 {
 		steps = time.Tick(hm.cfg.HistoryEvery)

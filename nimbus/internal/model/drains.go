@@ -11,7 +11,7 @@ type Drain struct {
 	By    string `json:"by,omitempty"`
 	// Done is set once the machine has been empty.
 	Done bool `json:"done,omitempty"`
-	// Handover is set if there is no order, but the supervisor is about to stop. Such a drain is not stored.
+	// Handover is set if there is no order, but the supervisor is about to stop or has a slow disk. Such a drain is not stored.
 	Handover bool `json:"-"`
 }
 
@@ -40,7 +40,7 @@ func (m *Model) OrderedDrains() Drains {
 	return m.orders
 }
 
-// Drains returns the ordered drains, and those of the supervisors that are leaving.
+// Drains returns the ordered drains, and those of the supervisors that are leaving or relieved.
 func (m *Model) Drains() Drains {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

@@ -18,6 +18,8 @@ type Verdict struct {
 	Lost map[string]bool
 	// Suspects holds the supervisors that will soon be lost, unless a probe reaches them or one of their workers.
 	Suspects map[string]bool
+	// Evicted holds the sick supervisors whose executors are in Dead although they may still run.
+	Evicted map[string]bool
 	// Dead holds the executors that must be placed again, by topology id.
 	Dead map[string]map[storm.ExecutorID]bool
 }

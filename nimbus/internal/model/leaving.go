@@ -31,6 +31,7 @@ func (m *Model) followLeaving(now time.Time) {
 // mergeDrains combines the hand-overs with the operators' orders. The caller holds mu.
 func (m *Model) mergeDrains() {
 	m.drains = Drains{}
+	maps.Copy(m.drains, m.relieved)
 	maps.Copy(m.drains, m.leaving)
 	maps.Copy(m.drains, m.orders)
 }

@@ -49,8 +49,9 @@ type Model struct {
 	nimbuses    []*storm.NimbusSummary
 	leader      string // the leader's host:port:tlsPort
 	blacklisted map[string]bool
-	// drains combines orders, which operators have given, with leaving, which the registrations amount to.
-	drains, orders, leaving Drains
+	// drains combines orders, which operators have given, with leaving and relieved, which the registrations and restrictions amount to.
+	drains, orders, leaving, relieved Drains
+	restrictions                      map[string]Restriction
 	// retained holds the ids of unknown topologies whose blobs must not be deleted.
 	retained map[string]bool
 	// versions holds the histories by name, and kept by the ids of their versions that do not run.

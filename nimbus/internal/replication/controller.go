@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -34,6 +35,7 @@ type Config struct {
 type Deps struct {
 	Model      *model.Model
 	Detector   Detector
+	Drains     Drains
 	Events     Events
 	Leader     Leader
 	Migration  Migration
@@ -52,6 +54,11 @@ type Detector interface {
 	PollInterval() time.Duration
 	SupervisorSilence(node string, now time.Time) (silence time.Duration, reported bool)
 	Timeout() time.Duration
+}
+
+// Drains is what this package needs from package drain.
+type Drains interface {
+	Wake()
 }
 
 // Events is the event log.
@@ -127,6 +134,9 @@ type Controller struct {
 	// loads tells whether a committed load may be waiting for its records.
 	loads loadWatch
 	needs needs
+	// symptoms holds the supervisors' reports, and sick the faults that were last found in them.
+	symptoms symptomTable
+	sick     atomic.Pointer[[]problems.Sick]
 }
 
 // New returns a Controller that has read no records. It starts nothing.

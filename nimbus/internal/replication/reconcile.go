@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/internal/sickness"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -91,6 +92,7 @@ func (rc *Controller) reconcileLoop(ctx context.Context) error {
 // newTerm returns the empty record set with which a new leader starts.
 func (rc *Controller) newTerm() *recordSet {
 	rc.loads.doubts.Add(1) // another leader may have committed one
+	rc.Model.SetRestrictions(nil, rc.Now())
 	s := newRecordSet()
 	s.here, s.left = rc.cfg.SiteName, rc.newerSite
 	s.wanted = func(d *stateapi.Definition) bool { return hasTask(rc.Model.ByName(d.Topology), d) }
@@ -148,7 +150,7 @@ func (rc *Controller) readReports(ctx context.Context, s *recordSet) (reports []
 }
 
 // reconcile decides on the records, stores the changes, and only then updates the controller's copy and the snapshot. If due is
-// false, no notification has arrived, and it acts only if a deadline has passed or the set of live hosts has changed.
+// false, no notification has arrived, and it acts only if a deadline has passed or the live or sick hosts have changed.
 func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (err error) {
 	if !s.loaded {
 		if err := rc.loadRecords(ctx, s); err != nil {
@@ -165,7 +167,8 @@ func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (er
 	}
 	supervisors := rc.Model.Supervisors()
 	live := s.alive(supervisors, rc.Detector, rc.Detector.Timeout(), rc.Now())
-	if !due && slices.Equal(live, s.live) {
+	casesChanged := rc.assess(s, supervisors, live)
+	if !due && !casesChanged && slices.Equal(live, s.live) {
 		return nil
 	}
 	if !due && len(s.heldBack) > 0 { // The reports of these tasks were not read in this round, and may be actionable now.
@@ -182,6 +185,7 @@ func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (er
 	}
 	s.sides, s.exodus = &sides{find: rc.Model.ByName, infos: supervisors, migration: s.migration}, rc.newExodus()
 	s.needed = rc.needs.current(rc.Now())
+	s.avoidance = sickness.NewAvoidance(s.cases)
 	s.breaches = nil
 	if err := rc.applyLoads(ctx, s); err != nil {
 		return err

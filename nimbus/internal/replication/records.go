@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/internal/sickness"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -46,6 +47,12 @@ type recordSet struct {
 	sides *sides
 	// exodus is like sides, and keeps replicas off drained hosts.
 	exodus *exodus
+	// triage finds the sick hosts, and cases is its last result. avoidance is like sides, and keeps replicas off them.
+	triage    sickness.Triage
+	cases     []sickness.Case
+	avoidance *sickness.Avoidance
+	// heldUp has the value of problems.Sick.HeldUp for each case.
+	heldUp map[sickness.Subject]map[string]time.Time
 	// needed has the topologies, by topologyOf, whose states are to be recovered even without a task.
 	needed map[stateapi.Name]time.Time
 	// wanted reports whether a topology has a task for a state, which then never expires.
@@ -195,6 +202,7 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 			v.Copies, v.Data = k.Copies, k.Data
 		}
 		v.Live = s.sides.mark(&k.Def, s.exodus.markFor(k.Config, v), v.Copies)
+		v.Live = s.avoidance.Mark(v.Live, k.Config.Owner, v.Copies)
 		own := reported[name]
 		assigned := v.Home != ""
 		if !assigned {

@@ -98,13 +98,14 @@ func (sl *Loop) passOnce(ctx context.Context, fromScratch string) (again bool, e
 	return out.Again, nil
 }
 
-// faults returns the blacklist without the drained supervisors, whose absence from a pass is no fault.
+// faults returns the blacklist without the drained and evicted supervisors, whose absence from a pass is no fault.
 func (sl *Loop) faults() scheduler.Blacklist {
-	if len(sl.Model.Drains()) == 0 {
+	closed := sl.Model.Closed()
+	if len(closed) == 0 {
 		return sl.blacklist
 	}
 	b := maps.Clone(sl.blacklist)
-	maps.DeleteFunc(b, func(node string, _ scheduler.Record) bool { return sl.Model.IsDrained(node) })
+	maps.DeleteFunc(b, func(node string, _ scheduler.Record) bool { return closed.Covers(node, sl.Model.HostOf(node)) })
 	return b
 }
 
@@ -114,12 +115,14 @@ func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, fromScratch
 		Now: int64(now.Sub(sl.started) / time.Second), Kind: sl.cfg.Scheduler, Limits: sl.cfg.Blacklist,
 		Topologies: make([]scheduler.Topology, len(topologies)),
 	}
-	drains := sl.Model.Drains()
+	closed := sl.Model.Closed()
+	restrictions := sl.Model.Restrictions()
 	for id, info := range sl.Model.Supervisors() {
-		if !sl.Detector.AcceptsWork(id, now) || drains.Covers(id, info.Hostname) {
+		if !sl.Detector.AcceptsWork(id, now) || closed.Covers(id, info.Hostname) {
 			continue
 		}
 		s := scheduler.Supervisor{ID: id, Host: info.Hostname, Slow: sl.Migration.IsSlow(id), Ports: make([]int32, 0, len(info.Meta))}
+		s.Slow = s.Slow || restrictions[id] != 0
 		s.NoJava = cluster.NoJava(info)
 		for _, port := range info.Meta {
 			if port > 0 && port <= math.MaxUint16 {

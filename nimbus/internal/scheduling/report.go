@@ -90,6 +90,7 @@ func moveEvent(t *model.Topology, next *storm.Assignment, j model.Verdict, fromS
 	type move struct{ from, to model.Slot }
 	count := map[move]int{}
 	lost, dead, total := false, false, 0
+	sick := false
 	for id, from := range model.SlotsByExecutor(t.Assignment) {
 		to := next.ExecutorNodePort[id]
 		if to == nil || model.SlotOf(to) == from {
@@ -98,6 +99,7 @@ func moveEvent(t *model.Topology, next *storm.Assignment, j model.Verdict, fromS
 		count[move{from, model.SlotOf(to)}]++
 		total++
 		lost = lost || j.Lost[from.Node]
+		sick = sick || j.Evicted[from.Node]
 		dead = dead || j.IsDead(t.ID, id)
 	}
 	if total == 0 {
@@ -109,6 +111,8 @@ func moveEvent(t *model.Topology, next *storm.Assignment, j model.Verdict, fromS
 		event.Why = whyRebalanced
 	case lost:
 		event.Why = "their supervisor is lost"
+	case sick:
+		event.Why = "their supervisor is sick"
 	case dead:
 		event.Why = "their worker gave no sign of life"
 	default:

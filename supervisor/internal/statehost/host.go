@@ -92,6 +92,8 @@ type Host struct {
 
 	// peers is the replication of the latest state server, or nil.
 	peers atomic.Pointer[peer.Peers]
+	// crossSite is its cross-site replicator, or nil.
+	crossSite atomic.Pointer[remotereplica.Replicator]
 
 	// mu guards the fields below. No I/O happens while it is held.
 	mu sync.Mutex

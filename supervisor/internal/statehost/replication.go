@@ -103,6 +103,7 @@ func (h *Host) newReplication(node string, key []byte, m *server.Machine) server
 	}
 	replicator := remotereplica.NewReplicator(h.cfg.Site, c.Self, m.Store(), c, h.cluster, h.log)
 	replicator.TLS = h.cfg.TLS
+	h.crossSite.Store(replicator)
 	return siteReplication{replicator, c}
 }
 
@@ -136,7 +137,7 @@ func (c *replication) Run(ctx context.Context) (err error) {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return c.replicas.Serve(ctx, l, c.key) })
 	group.Go(func() error { return c.replicas.Run(ctx, c.merge) })
-	group.Go(func() error { return c.failIfRemoved(ctx) })
+	group.Go(func() error { return c.failIfBroken(ctx) })
 	group.Go(func() error {
 		c.control.withdraw(ctx)
 		group.Go(func() error { return c.Peers.Run(ctx) })
@@ -150,12 +151,15 @@ func (c *replication) Run(ctx context.Context) (err error) {
 	return group.Wait()
 }
 
-// failIfRemoved returns an error once the replicas' files have been removed. The state server then restarts without them, and their
-// primaries send them again.
-func (c *replication) failIfRemoved(ctx context.Context) error {
+// failIfBroken returns an error once the replicas' files have been removed, or a sync of their journal has failed. The state server then
+// restarts, and the primaries send again whatever is missing.
+func (c *replication) failIfBroken(ctx context.Context) error {
 	for clock.Wait(ctx, time.Second) == nil {
 		if c.replicas.Removed() {
 			return fmt.Errorf("%s was %w", c.dir, server.ErrVanished)
+		}
+		if err := c.replicas.Err(); err != nil {
+			return fmt.Errorf("journal of the replicas: %w", err)
 		}
 	}
 	return nil

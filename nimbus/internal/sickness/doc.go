@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package sickness decides which supervisors are sick: alive, but with a disk or a link that keeps commits waiting. It does no I/O.
+//
+// Supervisors report what they observe (monitor.Symptoms). [Triage.Assess] then works in two steps:
+//
+//  1. It compares the reports to find where each fault is (diagnose.go). A primary that waits for one host blames that host or the link to
+//     it. A primary that reaches almost nobody is itself at fault, and what is as slow as the rest is not slow.
+//  2. It chooses the hosts and links to set aside (triage.go). Their number is bounded, and each stays aside for a while after its fault
+//     has ended, for longer with each relapse.
+//
+// Package replication carries the result out. It treats a host that is set aside like one with a full disk, which keeps its replicas until
+// their successors are complete. A wrong diagnosis therefore costs work, but never a copy.
+//
+// Nothing is stored. A new leader learns of the faults from the next reports.
+package sickness

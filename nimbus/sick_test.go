@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package nimbus_test
+
+import (
+	"testing"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/nimbus/nimbustest"
+)
+
+func TestALeaderWhoseDiskHangsLetsAStandbyLead(t *testing.T) {
+	t.Parallel()
+	testbed.Long(t)
+	disk := testbed.NewPowerDisk(t)
+	leader := nimbustest.Start(t, nimbustest.Options{Conf: config.Conf{config.StormLocalDir: disk.Dir}, Tune: patient})
+	standby := addStandby(t, leader)
+	disk.Freeze()
+	nimbustest.Until(t, "the standby leads", standby.Ready)
+	if leader.Ready() {
+		t.Error("both lead")
+	}
+}

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file measures how the replica hosts answer a primary, so that Nimbus can replace one that hangs, crawls or is cut off.
+//
+// It takes no lock of a task or of the store, because a hung disk may keep those held.
+
+package peer
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+const (
+	// pingAfter is how long a request may be unanswered before the primary tests its links.
+	pingAfter = time.Second
+	// pingTimeout limits one such test, and lookUpTimeout the look-up of its address.
+	pingTimeout   = 2 * time.Second
+	lookUpTimeout = 500 * time.Millisecond
+	// latencyKept is how long a latency is reported without a newer one.
+	latencyKept = 10 * time.Second
+)
+
+// Contact describes how a replica host answers this primary.
+type Contact struct {
+	Peer replica.Peer
+	// Wait is for how long a request has been unanswered, and Unreachable for how long new connections have failed.
+	Wait, Unreachable time.Duration
+	// Latency is the time in which it has confirmed the fastest of the recent changes, or 0. A busy processor delays only some changes,
+	// whereas a slow disk or link delays all.
+	Latency time.Duration
+}
+
+// contactLog holds the measurements of one replica host. Its zero value is ready.
+type contactLog struct {
+	mu          sync.Mutex // guards all below
+	requests    uint64
+	inFlight    map[uint64]time.Time // when each request began, by its number
+	failedSince time.Time            // the beginning of the first request that has failed since the last answer, or zero
+	silentSince time.Time            // the same for pings
+	failedAt    time.Time            // when a request last failed
+	pinging     bool
+	latency     time.Duration
+	measuredAt  time.Time // when latency was set
+	polled      bool      // latency has been read, so the next change replaces it
+}
+
+// begin notes a request, and returns the function that notes its outcome.
+func (c *contactLog) begin(kind string) (end func(error)) {
+	if kind != kindAppend && kind != kindSync && kind != kindSurvey { // Others take long if the replicas are large.
+		return func(error) {}
+	}
+	began := time.Now()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.inFlight == nil {
+		c.inFlight = map[uint64]time.Time{}
+	}
+	c.requests++
+	number := c.requests
+	c.inFlight[number] = began
+	return func(err error) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		delete(c.inFlight, number)
+		switch {
+		case err == nil, errors.Is(err, errRefused):
+			c.forgetFailures()
+		case !errors.Is(err, context.Canceled):
+			c.failedSince = earlier(c.failedSince, began)
+			c.failedAt = time.Now()
+		}
+		if err == nil && kind == kindAppend {
+			c.measure(time.Since(began))
+		}
+	}
+}
+
+// earlier returns the earlier of two times. A zero a stands for none.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || b.Before(a) {
+		return b
+	}
+	return a
+}
+
+// forgetFailures ends the failures of requests and pings. The caller holds mu.
+func (c *contactLog) forgetFailures() {
+	c.failedSince = time.Time{}
+	c.silentSince = time.Time{}
+}
+
+// measure notes the latency of a change. The caller holds mu.
+func (c *contactLog) measure(latency time.Duration) {
+	if c.polled || c.latency == 0 || latency < c.latency {
+		c.latency = latency
+	}
+	c.polled = false
+	c.measuredAt = time.Now()
+}
+
+// poll returns the measurements. needed is true if a request is in flight or is being retried.
+func (c *contactLog) poll(now time.Time) (contact Contact, needed bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	since := c.failedSince
+	for _, began := range c.inFlight {
+		since = earlier(since, began)
+	}
+	if !since.IsZero() {
+		contact.Wait = now.Sub(since)
+	}
+	if !c.silentSince.IsZero() {
+		contact.Unreachable = now.Sub(c.silentSince)
+	}
+	if now.Sub(c.measuredAt) < latencyKept {
+		contact.Latency = c.latency
+	}
+	c.polled = true
+	return contact, len(c.inFlight) > 0 || now.Sub(c.failedAt) < pingAfter
+}
+
+// PollContacts returns the measurements of the replica hosts, and is to be called about once a second.
+//
+// While a request waits, it pings all hosts, which shows whether one link is cut or all are. It goes on pinging a host that has failed
+// until that answers, even if the host has been replaced meanwhile.
+func (p *Peers) PollContacts() []Contact {
+	p.mu.Lock()
+	remotes := slices.Collect(maps.Values(p.remotes))
+	p.mu.Unlock()
+	remotes = slices.DeleteFunc(remotes, func(r *remote) bool { return r.peer == p.Self })
+	contacts := make([]Contact, len(remotes))
+	stalled := false
+	for i, r := range remotes {
+		contact, needed := r.contact.poll(time.Now())
+		contact.Peer = r.peer
+		contacts[i] = contact
+		if needed && contact.Wait >= pingAfter {
+			stalled = true
+		}
+	}
+	for i, r := range remotes {
+		if stalled || contacts[i].Wait >= pingAfter || contacts[i].Unreachable > 0 {
+			p.spawn(r.ping)
+		}
+	}
+	return contacts
+}
+
+// Activity returns a number that grows whenever this machine begins a change as a primary, or gets a request as a replica host.
+func (p *Peers) Activity() uint64 { return p.activity.Load() }
+
+// ping tests the link to the peer in both directions, unless a test is in progress.
+func (r *remote) ping(ctx context.Context) {
+	c := &r.contact
+	c.mu.Lock()
+	busy := c.pinging
+	c.pinging = true
+	c.silentSince = earlier(c.silentSince, time.Now())
+	c.mu.Unlock()
+	if busy {
+		return
+	}
+	lookUp, cancel := context.WithTimeout(ctx, lookUpTimeout)
+	defer cancel()
+	addr, err := r.addr(lookUp, r.peer)
+	unregistered := err != nil // Nimbus needs no report to replace such a host.
+	settled := unregistered || r.greet(ctx, addr) == nil
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.pinging = false
+	if settled {
+		c.forgetFailures()
+	}
+}
+
+// greet connects to the peer and authenticates, which needs neither of the two disks.
+func (r *remote) greet(ctx context.Context, addr string) error {
+	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+	defer cancel()
+	raw, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
+	if err != nil {
+		return err
+	}
+	defer raw.Close() //nolint:errcheck // nothing was sent that could be lost
+	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
+	defer stop()
+	_, err = r.tls.Greet(raw, r.key, true)
+	return err
+}

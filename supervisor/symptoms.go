@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package supervisor
+
+// This file reports to Nimbus if the disk or a replica host keeps this supervisor waiting.
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/apache/thrift/lib/go/thrift"
+
+	"github.com/gust-stream/gust/thrift/leader"
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+// symptomsTimeout limits one report, because the next one is more current.
+const symptomsTimeout = 2 * time.Second
+
+// symptomsPause is how long no reports are sent after a Nimbus has not known the call.
+const symptomsPause = 30 * time.Second
+
+// reportSymptoms sends the reports until ctx ends. It is apart from the heartbeats, whose loop a hung disk may block.
+func (s *Supervisor) reportSymptoms(ctx context.Context) error {
+	var pausedUntil time.Time
+	s.states.WatchSymptoms(ctx, func(symptoms monitor.Symptoms) {
+		if time.Now().Before(pausedUntil) {
+			return
+		}
+		symptoms.Supervisor = s.id
+		ctx, cancel := context.WithTimeout(ctx, symptomsTimeout)
+		defer cancel()
+		err := s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error { return symptoms.Report(ctx, c.NimbusClient) })
+		// Storm and earlier releases do not know the call. The heartbeats report any other fault.
+		if refusal, ok := errors.AsType[thrift.TApplicationException](err); ok && refusal.TypeId() == thrift.UNKNOWN_METHOD {
+			pausedUntil = time.Now().Add(symptomsPause)
+		}
+	})
+	return nil
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has the report of a supervisor whose disk or replica hosts keep it waiting.
+
+package monitor
+
+import (
+	"context"
+
+	"github.com/apache/thrift/lib/go/thrift"
+
+	"github.com/gust-stream/gust/thrift/extension"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+const (
+	// UsualSyncMillis is the latency of a disk below which a supervisor does not report it.
+	UsualSyncMillis = 25
+	// MaxContacts and MaxSiteWaits limit the lists of Symptoms.
+	MaxContacts  = 1000
+	MaxSiteWaits = 100
+)
+
+// Symptoms is what a supervisor observes of its disk and of the holders of its replicas. It sends the report every second while something
+// is unusual, and once more afterwards. Only Nimbus draws conclusions, because a supervisor cannot tell its own fault from that of others.
+type Symptoms struct {
+	Supervisor string       `json:"supervisor"`
+	Disk       DiskSymptoms `json:"disk"`
+	Contacts   []Contact    `json:"contacts,omitempty"`
+	Sites      []SiteWait   `json:"sites,omitempty"`
+}
+
+// DiskSymptoms describes the disk of a supervisor's keyed state.
+type DiskSymptoms struct {
+	Dir string `json:"dir"`
+	// StalledMillis is for how long it has completed no write. Error is set if the writes fail.
+	StalledMillis int64  `json:"stalledMillis,omitempty"`
+	Error         string `json:"error,omitempty"`
+	// SyncMillis is how long its last synced write took.
+	SyncMillis int64 `json:"syncMillis,omitempty"`
+}
+
+// Contact describes a replica host as a primary sees it.
+type Contact struct {
+	Supervisor string `json:"supervisor"`
+	// WaitMillis is for how long a request has been unanswered, and UnreachableMillis for how long new connections have failed.
+	WaitMillis        int64 `json:"waitMillis,omitempty"`
+	UnreachableMillis int64 `json:"unreachableMillis,omitempty"`
+	// LatencyMillis is the time in which it has confirmed the fastest of the recent changes, rounded up. It is 0 if there were none.
+	LatencyMillis int64 `json:"latencyMillis,omitempty"`
+}
+
+// SiteWait is a commit that waits for a replica in another site.
+type SiteWait struct {
+	Topology   string `json:"topology"`
+	Site       string `json:"site"`
+	WaitMillis int64  `json:"waitMillis"`
+}
+
+func symptomsCall() extension.Method[Symptoms, struct{}] {
+	return extension.Bind[Symptoms, struct{}](extension.ReportSymptoms)
+}
+
+// Report sends the report to Nimbus.
+func (s Symptoms) Report(ctx context.Context, nimbus *storm.NimbusClient) error {
+	_, err := symptomsCall().Ask(ctx, nimbus, s)
+	return err
+}
+
+// ServeSymptoms registers take as the handler of these reports.
+func ServeSymptoms(p thrift.TProcessor, take func(Symptoms)) {
+	symptomsCall().Serve(p, func(_ context.Context, s Symptoms) (struct{}, error) {
+		take(s)
+		return struct{}{}, nil
+	})
+}
