@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -25,6 +26,8 @@ const fastMain = "org.gust.compat.BenchFast"
 type fastJob struct {
 	id, main, ledger string
 	conf             []string
+	// startLimit is set if the first ack may take longer than stepLimit.
+	startLimit time.Duration
 }
 
 func fastJobs() []fastJob {

@@ -102,7 +102,7 @@ func (r *Run) warmUpSide(ctx context.Context, c *rig.Cluster, job fastJob, side 
 	if err := c.SubmitByJar(ctx, job.main, side.name, slices.Concat(conf, side.conf, job.conf)...); err != nil {
 		return err
 	}
-	limited, cancel := context.WithTimeout(ctx, stepLimit)
+	limited, cancel := context.WithTimeout(ctx, max(stepLimit, job.startLimit))
 	defer cancel()
 	if _, err := c.AwaitAck(limited, side.name+"/"+job.ledger, time.Time{}); err != nil {
 		return err

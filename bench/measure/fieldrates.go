@@ -95,7 +95,7 @@ func (r *Run) measureShapes(ctx context.Context) error {
 	// The sketch's row shows what a commit of a large snapshot costs, so its commits must not gather more tuples.
 	sketch := []string{"bench.shape=sketch", "topology.max.spout.pending=20", "gust.state.fields.max.waiting=0"}
 	jobs = append(jobs, fastJob{id: "fields-sketch", main: fieldsMain, ledger: "spout", conf: sketch},
-		fastJob{id: "fields-random", main: fieldsMain, ledger: countID, conf: []string{"bench.bolt=cells", "bench.words=5000000"}})
+		fastJob{id: "fields-random", main: fieldsMain, ledger: countID, conf: []string{"bench.bolt=cells", "bench.words=5000000"}, startLimit: fillLimit})
 	for _, job := range jobs {
 		sides := r.sidesOfRows(job.id)
 		if len(sides) == 0 {

@@ -19,6 +19,8 @@ import (
 const (
 	fieldsMain = "org.gust.compat.BenchFields"
 	keepFields = "bench.keep=true"
+	// fillLimit bounds the start of a bolt that first adds millions of keys.
+	fillLimit = 15 * time.Minute
 )
 
 func fieldState() Group {
@@ -59,7 +61,7 @@ func (r *Run) withFields(ctx context.Context, hosts int, component string, conf 
 		if err := c.SubmitByJar(ctx, fieldsMain, "fields", conf...); err != nil {
 			return err
 		}
-		limited, cancel := context.WithTimeout(ctx, stepLimit)
+		limited, cancel := context.WithTimeout(ctx, fillLimit)
 		defer cancel()
 		first, err := c.AwaitAck(limited, "fields/"+component, time.Time{})
 		if err != nil {
