@@ -29,7 +29,7 @@ func Groups() []Group {
 	return []Group{
 		control(), workers(), failover(), leaders(), calls(), passes(), resourcePass(), scale(), monitoring(), goWorkers(), fastPath(),
 		stateBolts(), fieldState(), diskState(), recovery(), moves(), updates(), largeState(), reboot(), betweenSites(), dataflows(), postgresInserts(),
-		kubernetes(), growingFederation(),
+		sickMachines(), kubernetes(), growingFederation(),
 	}
 }
 
