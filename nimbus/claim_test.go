@@ -31,7 +31,7 @@ func TestASecondNimbusWithOneAddressRefusesToRun(t *testing.T) {
 	cfg.LocalDir = t.TempDir()
 	cfg.Server.Addr = net.JoinHostPort("127.0.0.2", strconv.Itoa(s.Port()))
 	err = nimbus.New(cfg, nimbus.Deps{Cluster: s.State, Blobs: blobstore.New(t.TempDir(), s.Log), Log: s.Log}).Run(t.Context())
-	if _, ok := errors.AsType[*claim.Duplicate](err); !ok {
+	if _, ok := errors.AsType[*claim.DuplicateError](err); !ok {
 		t.Errorf("the clone ends with %v", err)
 	}
 	if _, now, err := s.State.Leader(t.Context()); now != entry || err != nil {

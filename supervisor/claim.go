@@ -33,7 +33,7 @@ func (s *Supervisor) underOwnID(ctx context.Context, work func(context.Context) 
 		worked = true
 		return work(ctx)
 	})
-	duplicate, refused := errors.AsType[*claim.Duplicate](err)
+	duplicate, refused := errors.AsType[*claim.DuplicateError](err)
 	if !refused {
 		return err
 	}

@@ -36,7 +36,7 @@ func (s *site) cloneMachine() func(*Config) {
 }
 
 // refusal runs a supervisor that must find that it is a duplicate.
-func (s *site) refusal(change func(*Config)) *claim.Duplicate {
+func (s *site) refusal(change func(*Config)) *claim.DuplicateError {
 	s.t.Helper()
 	sup, closeState, err := s.plan.supervisor(s.t.Context(), s.log, change)
 	s.ok(err)
@@ -48,7 +48,7 @@ func (s *site) refusal(change func(*Config)) *claim.Duplicate {
 		s.t.Fatal("two supervisors work under one id")
 	case err = <-ended:
 	}
-	duplicate, ok := errors.AsType[*claim.Duplicate](err)
+	duplicate, ok := errors.AsType[*claim.DuplicateError](err)
 	if !ok {
 		s.t.Fatalf("the supervisor has ended with %v", err)
 	}
@@ -95,6 +95,6 @@ func TestASupervisorThatItsCloneHasReplacedEndsItsWorkers(t *testing.T) {
 	if !lives(pid) {
 		t.Fatal("the worker has ended too early")
 	}
-	site.refusal(patient)
+	_ = site.refusal(patient)
 	site.until("the worker has ended", func() bool { return !lives(pid) })
 }

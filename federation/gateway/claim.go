@@ -36,7 +36,7 @@ func (g *Gateway) underOwnIdentity(ctx context.Context, work func(context.Contex
 func (g *Gateway) place() claim.Identity {
 	place := claim.Identity{
 		Kind: "gateway", ID: "host " + g.cfg.Election.Host, Host: g.cfg.Election.Host, Dir: g.cfg.Dir,
-		Remedy: fmt.Sprintf("give each gateway a host name of its own, and list them in %s", config.GustGatewayHosts),
+		Remedy: "give each gateway a host name of its own, and list them in " + config.GustGatewayHosts,
 	}
 	if g.candidate == nil {
 		place.ID = "site " + g.cfg.Site.Name

@@ -32,7 +32,7 @@ func TestAClonedGatewayRefusesToRun(t *testing.T) {
 			must(t, err, os.WriteFile(filepath.Join(cfg.Dir, diskFile), text, 0o600))
 		}
 		err := New(cfg, original.gateway.Deps).Run(t.Context())
-		if _, ok := errors.AsType[*claim.Duplicate](err); !ok {
+		if _, ok := errors.AsType[*claim.DuplicateError](err); !ok {
 			t.Errorf("a gateway on %s, with the same disk: %t, ends with %v", host, withDisk, err)
 		}
 	}

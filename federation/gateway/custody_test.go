@@ -36,14 +36,14 @@ func (d *twoDisks) statusOfA() sitestore.GatewayStatus {
 	return d.active.gateway.candidate.active().gatewayStatus()[0]
 }
 
-func (d *twoDisks) awaitDataProblem(t *testing.T, host string, listed bool) {
+func (d *twoDisks) awaitDataProblem(t *testing.T, listed bool) {
 	t.Helper()
 	d.eu.StartNimbus(t, nil)
 	defer d.eu.StopNimbus() // It would reassign the stand-ins.
 	client := d.eu.Client(t)
-	nimbustest.Until(t, fmt.Sprint("the problem about ", host, " to be listed: ", listed), func() bool {
+	nimbustest.Until(t, fmt.Sprint("the problem about ", hostA, " to be listed: ", listed), func() bool {
 		overview, err := monitor.GetOverview.Ask(t.Context(), client, monitor.Query{})
-		found := slices.ContainsFunc(overview.Problems, func(p monitor.Problem) bool { return p.Kind == "gateway-data" && p.Host == host })
+		found := slices.ContainsFunc(overview.Problems, func(p monitor.Problem) bool { return p.Kind == "gateway-data" && p.Host == hostA })
 		return err == nil && found == listed
 	})
 }
@@ -67,13 +67,13 @@ func TestAGatewayIsRetiredOnlyAfterItsTuplesAreHandedOver(t *testing.T) {
 	if status.InSync || status.Buffers == 0 {
 		t.Fatalf("a gateway with the only replica of acked tuples has the status %+v", status)
 	}
-	d.awaitDataProblem(t, hostA, true)
+	d.awaitDataProblem(t, true)
 
 	t.Log("it is retired as soon as it is shown as in sync")
 	must(t, os.Remove(obstacle))
 	nimbustest.Until(t, "the hand-over", func() bool { return d.statusOfA().InSync })
 	d.standby.loseDisk(t)
-	d.awaitDataProblem(t, hostA, false)
+	d.awaitDataProblem(t, false)
 	d.us.start(t, nil)
 	d.bolt.awaitAll(t, d.sender)
 }
@@ -93,11 +93,11 @@ func TestALostDiskWithTuplesIsAProblemUntilItIsGivenUp(t *testing.T) {
 	if status := d.statusOfA(); !status.BuffersUnknown {
 		t.Errorf("the host has the status %+v", status)
 	}
-	d.awaitDataProblem(t, hostA, true)
+	d.awaitDataProblem(t, true)
 	if forgotten, err := Forget(t.Context(), d.eu.State, hostA); err != nil || !forgotten.Tuples {
 		t.Errorf("gave up %q, %v", forgotten.Summary(), err)
 	}
-	d.awaitDataProblem(t, hostA, false)
+	d.awaitDataProblem(t, false)
 
 	t.Log("a gateway whose standby was in sync leaves nothing behind")
 	d.awaitInSync(t)
@@ -109,7 +109,7 @@ func TestALostDiskWithTuplesIsAProblemUntilItIsGivenUp(t *testing.T) {
 
 	t.Log("the active gateway's buffers of an unknown topology are not mirrored")
 	must(t, os.MkdirAll(filepath.Join(active.cfg.Dir, "absent", "0.0", "channel"), 0o700))
-	d.awaitDataProblem(t, hostA, true)
+	d.awaitDataProblem(t, true)
 }
 
 func TestWhichDisksMayHaveTuplesAfterAnElection(t *testing.T) {

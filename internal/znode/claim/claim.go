@@ -55,7 +55,7 @@ type claimant struct {
 }
 
 // Hold calls work once this process has the identity, and returns its result. If another process has the identity, or gets it later, Hold
-// returns a *Duplicate, which is also the cause of the end of work's context. If the cluster state does not answer, work begins anyway.
+// returns a *DuplicateError, which is also the cause of the end of work's context. If the cluster state does not answer, work begins anyway.
 func Hold(ctx context.Context, nodes znode.Conn, id Identity, log *zap.Logger, work func(context.Context) error) error {
 	c := newClaimant(nodes, id, log)
 	if c.file.DuplicateOf != "" {
@@ -66,7 +66,7 @@ func Hold(ctx context.Context, nodes znode.Conn, id Identity, log *zap.Logger, w
 	keeping, stopKeeping := context.WithCancel(context.WithoutCancel(ctx)) // The daemon may take long to stop.
 	defer stopKeeping()
 	taken := make(chan struct{})
-	var duplicate *Duplicate
+	var duplicate *DuplicateError
 	var keeper sync.WaitGroup
 	keeper.Go(func() {
 		duplicate = c.keep(keeping, sync.OnceFunc(func() { close(taken) }))
@@ -76,7 +76,7 @@ func Hold(ctx context.Context, nodes znode.Conn, id Identity, log *zap.Logger, w
 	})
 	c.awaitStart(working, taken)
 	var err error
-	if _, refused := errors.AsType[*Duplicate](context.Cause(working)); !refused {
+	if _, refused := errors.AsType[*DuplicateError](context.Cause(working)); !refused {
 		err = work(working)
 	}
 	stopKeeping()
@@ -125,7 +125,7 @@ func (c *claimant) awaitStart(ctx context.Context, taken <-chan struct{}) {
 }
 
 // keep takes the identity, and checks it after each change and in each new session. It returns nil when ctx ends.
-func (c *claimant) keep(ctx context.Context, taken func()) *Duplicate {
+func (c *claimant) keep(ctx context.Context, taken func()) *DuplicateError {
 	var watcher sync.WaitGroup
 	defer watcher.Wait()
 	ctx, stop := context.WithCancel(ctx)
@@ -138,7 +138,7 @@ func (c *claimant) keep(ctx context.Context, taken func()) *Duplicate {
 	faults := failurelog.New(c.log, "cannot claim this daemon's identity; retrying", "claimed this daemon's identity")
 	for ctx.Err() == nil {
 		err := c.settle(ctx)
-		if duplicate, ok := errors.AsType[*Duplicate](err); ok {
+		if duplicate, ok := errors.AsType[*DuplicateError](err); ok {
 			return duplicate
 		}
 		if ctx.Err() != nil {
@@ -165,8 +165,8 @@ func signal(c chan struct{}) {
 	}
 }
 
-func (c *claimant) duplicateOf(host string) *Duplicate {
-	d := &Duplicate{Kind: c.Kind, ID: c.ID, Host: c.Host, Holder: host, Remedy: c.Remedy, Time: time.Now().UnixMilli()}
+func (c *claimant) duplicateOf(host string) *DuplicateError {
+	d := &DuplicateError{Kind: c.Kind, ID: c.ID, Host: c.Host, Holder: host, Remedy: c.Remedy, Time: time.Now().UnixMilli()}
 	if c.OwnsData {
 		d.Remedy += "; if instead this machine is to replace the other, stop that one for good and delete " + c.path()
 		d.UsedHere = c.self.Place != "" && c.file.Place == c.self.Place
@@ -175,7 +175,7 @@ func (c *claimant) duplicateOf(host string) *Duplicate {
 }
 
 // giveWay marks the directory, publishes a duplicate and returns it.
-func (c *claimant) giveWay(ctx context.Context, d *Duplicate) error {
+func (c *claimant) giveWay(ctx context.Context, d *DuplicateError) error {
 	var err error
 	if c.OwnsData && c.file.DuplicateOf == "" {
 		c.file.DuplicateOf = d.Holder

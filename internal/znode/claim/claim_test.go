@@ -155,7 +155,7 @@ func TestACloneOfARunningDaemonNeverGetsItsIdentity(t *testing.T) {
 		original := s.expect(true, "original", dir)
 		copied := clone(t, dir)
 		refused := s.expect(false, host, copied)
-		if d, ok := errors.AsType[*Duplicate](refused.err); !ok || d.Holder != "original" || d.UsedHere {
+		if d, ok := errors.AsType[*DuplicateError](refused.err); !ok || d.Holder != "original" || d.UsedHere {
 			t.Errorf("%s: %#v", host, refused.err)
 		}
 		original.stop()

@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	// duplicatesDir has a Duplicate for each kind of daemon and host.
+	// duplicatesDir has a DuplicateError for each kind of daemon and host.
 	duplicatesDir = "/gust-duplicates"
 	// duplicateKept is how long one is listed after its last attempt to start.
 	duplicateKept = time.Hour
 )
 
-// Duplicate is the error of a daemon whose identity belongs to another.
-type Duplicate struct {
+// DuplicateError is the error of a daemon whose identity belongs to another.
+type DuplicateError struct {
 	Kind string `json:"kind"`
 	ID   string `json:"id"`
 	// Host is where it tried to run, and Holder the host of the other.
@@ -36,7 +36,7 @@ type Duplicate struct {
 }
 
 // Why describes the conflict.
-func (d *Duplicate) Why() string {
+func (d *DuplicateError) Why() string {
 	other := "the " + d.Kind + " on " + d.Holder
 	if d.Holder == d.Host {
 		other = "another " + d.Kind + " with the host name " + d.Holder
@@ -44,7 +44,7 @@ func (d *Duplicate) Why() string {
 	return fmt.Sprintf("%s has the same identity (%s), as happens when a machine is cloned", other, d.ID)
 }
 
-func (d *Duplicate) Error() string {
+func (d *DuplicateError) Error() string {
 	return fmt.Sprintf("this %s must not run, because %s; %s", d.Kind, d.Why(), d.Remedy)
 }
 
@@ -53,8 +53,8 @@ func duplicateNode(kind, host string) string {
 }
 
 // Duplicates lists the daemons that have recently refused to run, and have not started since.
-func Duplicates(ctx context.Context, nodes znode.Conn, now time.Time) (recent []Duplicate, _ error) {
-	err := znode.EachJSON(ctx, nodes, duplicatesDir, func(_ string, d Duplicate, _ int32) {
+func Duplicates(ctx context.Context, nodes znode.Conn, now time.Time) (recent []DuplicateError, _ error) {
+	err := znode.EachJSON(ctx, nodes, duplicatesDir, func(_ string, d DuplicateError, _ int32) {
 		if !d.expired(now) {
 			recent = append(recent, d)
 		}
@@ -62,17 +62,17 @@ func Duplicates(ctx context.Context, nodes znode.Conn, now time.Time) (recent []
 	return recent, err
 }
 
-func (d *Duplicate) expired(now time.Time) bool {
+func (d *DuplicateError) expired(now time.Time) bool {
 	return now.Sub(time.UnixMilli(d.Time)) > duplicateKept
 }
 
 // publish lists a duplicate, and removes those that have expired.
-func (d *Duplicate) publish(ctx context.Context, nodes znode.Conn) error {
+func (d *DuplicateError) publish(ctx context.Context, nodes znode.Conn) error {
 	if err := znode.SetJSON(ctx, nodes, duplicateNode(d.Kind, d.Host), d); err != nil {
 		return err
 	}
 	var expired []string
-	err := znode.EachJSON(ctx, nodes, duplicatesDir, func(name string, other Duplicate, _ int32) {
+	err := znode.EachJSON(ctx, nodes, duplicatesDir, func(name string, other DuplicateError, _ int32) {
 		if other.expired(time.Now()) {
 			expired = append(expired, name)
 		}

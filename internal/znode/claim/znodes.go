@@ -54,7 +54,7 @@ func (c *claimant) read(ctx context.Context) (f found, err error) {
 	return f, err
 }
 
-// settle returns nil when this process has the identity, and a *Duplicate if another has.
+// settle returns nil when this process has the identity, and a *DuplicateError if another has.
 func (c *claimant) settle(ctx context.Context) error {
 	for {
 		err := c.trySettle(ctx)
@@ -98,7 +98,7 @@ func (c *claimant) answer(ctx context.Context, f found) error {
 	return c.writeWithRunning(ctx, unchanged, f)
 }
 
-// ask returns a *Duplicate if the last holder answers. Otherwise it returns the content of the ephemeral znode, or nil if that is gone.
+// ask returns a *DuplicateError if the last holder answers. Otherwise it returns the content of the ephemeral znode, or nil if that is gone.
 func (c *claimant) ask(ctx context.Context, last holder, briefly bool) ([]byte, error) {
 	request := &zk.SetDataRequest{Path: c.nodes.Root() + c.runningNode(), Data: []byte(question), Version: -1}
 	if err := c.write(ctx, request); err != nil {
