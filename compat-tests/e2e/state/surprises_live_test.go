@@ -39,7 +39,7 @@ func TestFieldStateExplainsItself(t *testing.T) {
 		"bench.bolt=map", "bench.keep=true", "bench.words=10", "bench.rate=100", "bench.acked=false",
 	}
 	said := run(submit...)
-	expect(said, "the spout spout seems to have its position only in")
+	expect(said, `the spout "spout" seems to have its position only in`)
 	if strings.Contains(said, "continues") || strings.Contains(said, "lacks") {
 		t.Errorf("the first submit says:\n%s", said)
 	}

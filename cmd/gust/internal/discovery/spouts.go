@@ -32,6 +32,6 @@ func (c *Component) positionLine(id string) string {
 	if len(c.Position) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the spout %s seems to have its position only in %s, so it begins again after a restart or a new submit, "+
-		"and bolts with kept fields get its tuples twice", id, strings.Join(c.Position, ", "))
+	return fmt.Sprintf("the spout %q seems to have its position only in \"%s\", so it begins again after a restart or a new submit, "+
+		"and bolts with kept fields get its tuples twice", id, strings.Join(c.Position, `", "`))
 }

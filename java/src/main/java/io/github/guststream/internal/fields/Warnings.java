@@ -47,8 +47,8 @@ final class Warnings {
     }
 
     void positionInFields(Collection<String> paths) {
-        reporter.reportError(Notice.ofWeakness("Spout " + component + " seems to have its position only in " + String.join(", ", paths)
-                + ", so it begins again after a restart, while the bolts go on with their kept fields and get its tuples twice."
+        reporter.reportError(Notice.ofWeakness("Spout \"" + component + "\" seems to have its position only in \"" + String.join("\", \"", paths)
+                + "\", so it begins again after a restart, while the bolts go on with their kept fields and get its tuples twice."
                 + " Let the spout store its position, unless its input never repeats."));
     }
 
