@@ -212,7 +212,7 @@ func (p *port) withCause(ev slot.Exited) slot.Exited {
 		ev.Cause = errcode.PortTaken
 		return ev
 	}
-	words := w.process.LastWords()
+	words := w.process.ExitReason()
 	if words != "" {
 		ev.Reason += ": " + rootcause.Abridged(words, monitor.LongestWhy)
 	}

@@ -14,7 +14,7 @@ import (
 
 // Record is a task's replica-set record, with the version of the znode from which it was read.
 type Record struct {
-	replica.Word       //nolint:staticcheck // an embedded field takes the name of its type, and this one is released
+	replica.Word       // the former name of SetRecord, because this field's name is released
 	changes      int32 // as in znode.ReadJSON; Apply makes its write conditional on it
 }
 

@@ -21,5 +21,6 @@ func (s *Site) BlobFacts() nimbus.BlobFacts {
 //
 // Deprecated: Use [Site.ReportStats].
 func (s *Site) Tell(tb testing.TB, id string, n int64) {
+	tb.Helper()
 	s.ReportStats(tb, id, n)
 }

@@ -23,14 +23,14 @@ const suppressionsHeader = `<?xml version="1.0" encoding="UTF-8"?>
 func suppressions(changed map[string]map[int]bool) string {
 	var text strings.Builder
 	text.WriteString(suppressionsHeader)
-	otherFiles := "^"
+	var otherFiles strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(changed)) {
 		// Checkstyle matches absolute paths.
 		file := html.EscapeString("/" + regexp.QuoteMeta(name) + "$")
-		otherFiles += "(?!.*" + file + ")"
+		fmt.Fprintf(&otherFiles, "(?!.*%s)", file)
 		fmt.Fprintf(&text, `  <suppress id="MixedCondition" files="%s" lines="%s"/>`+"\n", file, otherLines(changed[name]))
 	}
-	fmt.Fprintf(&text, `  <suppress id="MixedCondition" files="%s"/>`+"\n</suppressions>\n", otherFiles)
+	fmt.Fprintf(&text, `  <suppress id="MixedCondition" files="^%s"/>`+"\n</suppressions>\n", otherFiles.String())
 	return text.String()
 }
 

@@ -23,7 +23,7 @@ func main() {
 	if *java {
 		changed, err := changedLines(context.Background(), ".", baseCommit, "*.java")
 		exitOn(err)
-		fmt.Print(suppressions(changed))
+		fmt.Fprint(os.Stdout, suppressions(changed))
 		return
 	}
 	reports, err := run(context.Background(), ".", baseCommit, flag.Args())

@@ -165,7 +165,7 @@ func (l *loading) start(ctx context.Context, published <-chan bool) (failed <-ch
 	t := l.task
 	ctx, l.cancel = context.WithCancelCause(ctx)
 	for _, s := range l.sources {
-		s.ctx, s.cancel = context.WithCancel(ctx)
+		s.begin(ctx)
 	}
 	t.mu.Lock()
 	t.loading = l

@@ -30,6 +30,9 @@ type loadSource struct {
 // errSourceDropped means that a source is no longer one.
 var errSourceDropped = errors.New("the replica host is lost")
 
+// begin lets a source be used until ctx ends, or until it is cancelled.
+func (s *loadSource) begin(ctx context.Context) { s.ctx, s.cancel = context.WithCancel(ctx) }
+
 // use returns a context that also ends when the source may no longer be used.
 func (s *loadSource) use(ctx context.Context) (context.Context, context.CancelFunc, error) {
 	if s.ctx.Err() != nil {

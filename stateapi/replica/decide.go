@@ -112,8 +112,7 @@ func (w SetRecord) applyReport(v View, r Report) SetRecord {
 	case r.HasState:
 		next, ok = c.HasState(r.Epoch)
 	case r.InMemory:
-		next, ok = c.serve(w.site(v))
-		next.Loading = r.Loading
+		next, ok = c.serve(w.site(v), r.Loading)
 	case r.Newer > c.Epoch:
 		next.Epoch, ok = r.Newer+1, true
 	case r.Recoded:

@@ -37,11 +37,13 @@ func (c Config) Members(shard int) (replicas, joining, learners []Peer) {
 //
 // The first change outdates the data of the former primary and of any source that misses it, so the record stops naming them. It does that
 // only to supervisors that are dead, because gust must not give up a complete copy before its replacement is on disk.
-func (c Config) serve(s Site) (Config, bool) {
+func (c Config) serve(s Site, loading bool) (Config, bool) {
 	if c.Opened || c.Serves() || s.alive(c.Former) {
 		return c, false
 	}
-	return c.withLiveSources(s)
+	next, ok := c.withLiveSources(s)
+	next.Loading = ok && loading
+	return next, ok
 }
 
 // withoutLostSources drops the dead sources of a load that is in use, if every shard has another, so that commits go on. The primary keeps

@@ -12,6 +12,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -68,7 +69,7 @@ func (m *modelled) change(operations int) {
 			delete(next, key)
 			continue
 		}
-		next[key] = strings.Repeat(fmt.Sprint(m.random.Int32()), length)
+		next[key] = strings.Repeat(strconv.Itoa(int(m.random.Int32())), length)
 		batch.Put([]byte(key), []byte(next[key]))
 	}
 	var err error

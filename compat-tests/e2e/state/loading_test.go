@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -122,7 +123,7 @@ func countIn(s stateapi.State) func(int, bool) error {
 	return func(had int, commit bool) error {
 		for i := range loadingKeys {
 			key := fmt.Append(nil, i)
-			if value, _, err := s.Get(nil, key); err != nil || string(value) != fmt.Sprint(had) {
+			if value, _, err := s.Get(nil, key); err != nil || string(value) != strconv.Itoa(had) {
 				return fmt.Errorf("key %d is %q, want %d: %w", i, value, had, err)
 			}
 			if err := s.Put(key, fmt.Append(nil, had+1)); err != nil {
@@ -150,7 +151,7 @@ func TestJavaUsesAStateWhileItLoads(t *testing.T) {
 	t.Parallel()
 	h := holdLoad(t)
 	d := startDriver(t)
-	handle, err := d.open(doOpen, 30, h.socket, "loading", "", "count", "0", "1", fmt.Sprint(loadingShards), "bytes", "in place")
+	handle, err := d.open(doOpen, 30, h.socket, "loading", "", "count", "0", "1", strconv.Itoa(loadingShards), "bytes", "in place")
 	h.must(err)
 	h.run(countIn(&javaState{d, handle}))
 }

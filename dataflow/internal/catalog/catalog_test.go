@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -82,11 +83,11 @@ func TestACatalogEqualsAScan(t *testing.T) {
 			if shrinks || random.IntN(4) == 0 {
 				changes.Delete(key)
 			} else {
-				changes.Put(key, []byte(strings.Repeat(fmt.Sprint(checkpoint), random.IntN(30))))
+				changes.Put(key, []byte(strings.Repeat(strconv.Itoa(checkpoint), random.IntN(30))))
 			}
 		}
 		// Some checkpoints are written by a build without catalogs.
-		stamp := fmt.Sprint(checkpoint)
+		stamp := strconv.Itoa(checkpoint)
 		follows := checkpoint%7 != 3
 		if follows {
 			if err := c.Follow(&changes, []byte(stamp)); err != nil {
