@@ -10,10 +10,14 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/thrift/witness"
 )
@@ -71,6 +75,9 @@ const livesTimeout = time.Second
 // lives reports whether another supervisor, by its id, answers this one. It fails if the address cannot be read, because a slow ZooKeeper
 // is no evidence against that supervisor.
 func (s *Supervisor) lives(ctx context.Context, id string) (bool, error) {
+	if !isSupervisorID(id) {
+		return false, nil
+	}
 	reading, cancel := context.WithTimeout(ctx, livesTimeout)
 	defer cancel()
 	info, err := s.state.Supervisor(reading, id)
@@ -80,4 +87,10 @@ func (s *Supervisor) lives(ctx context.Context, id string) (bool, error) {
 	calling, cancel := context.WithTimeout(ctx, livesTimeout)
 	defer cancel()
 	return witness.LivesWith(calling, s.peers, net.JoinHostPort(info.Hostname, strconv.Itoa(int(info.GetServerPort())))), nil
+}
+
+// isSupervisorID reports whether a supervisor could be registered under an id.
+func isSupervisorID(id string) bool {
+	_, err := znode.Child("", id)
+	return err == nil && !strings.ContainsFunc(id, func(r rune) bool { return !unicode.IsPrint(r) || r == utf8.RuneError })
 }
