@@ -266,7 +266,7 @@ func (l *largeRun) lose(ctx context.Context) error {
 	load := loaded.Sub(time.UnixMilli(events[verdict].Time))
 	l.Samples.AddTime(largeLoad, load)
 	l.Say("%s: %.2f s after the verdict", largeLoad, load.Seconds())
-	if err := l.sampleRate(committed, loaded); err != nil {
+	if err := l.sampleRate(killed, committed, loaded); err != nil {
 		return err
 	}
 	return l.baseline(ctx, primary, size)
@@ -289,8 +289,8 @@ func (l *largeRun) awaitLoads(ctx context.Context, count int) (time.Time, error)
 	return time.Now(), err
 }
 
-// sampleRate takes a sample of the acks between two times. No tuple may have failed.
-func (l *largeRun) sampleRate(from, until time.Time) error {
+// sampleRate takes a sample of the acks between two times. No tuple may have failed since the loss.
+func (l *largeRun) sampleRate(lost, from, until time.Time) error {
 	if until.Sub(from) < time.Second {
 		l.Say("%s: the load was too short for a rate", largeLoadRate)
 		return nil
@@ -301,6 +301,9 @@ func (l *largeRun) sampleRate(from, until time.Time) error {
 	}
 	var acked int64
 	for _, spout := range spouts {
+		if spout.Opened.Before(lost) {
+			continue
+		}
 		if spout.Failed > 0 {
 			return fmt.Errorf("%d tuples have failed", spout.Failed)
 		}

@@ -34,6 +34,8 @@ const (
 	linkTime = lostBytes * 8 / 200e6
 	// calm is how long the peers are left alone before the loss, in which they merge what they have.
 	calm = 15 * time.Second
+	// verdictWait exceeds the time after which Nimbus takes the killed machine for lost. Until then, no commit may outdate its copy.
+	verdictWait = 7 * time.Second
 	// recoveryLimit bounds the loading of the states and their way back.
 	recoveryLimit = 4 * time.Minute
 )
@@ -138,7 +140,7 @@ func (r *Run) recover(ctx context.Context, peers int, egress string) (took recov
 		return took, err
 	}
 	next := []string{"next1", "next2"}
-	if err := errors.Join(pause(ctx, calm), m.Kill(names[0]), m.Add(ctx, "", next...)); err != nil {
+	if err := errors.Join(pause(ctx, calm), m.Kill(names[0]), m.Add(ctx, "", next...), pause(ctx, verdictWait)); err != nil {
 		return took, err
 	}
 	before, err := m.CPU()
