@@ -2,7 +2,8 @@
 
 // This file keeps the transfer of a load from filling the link's queue while look-ups arrive, each of which would wait in that queue.
 //
-// The link's rate is unknown and changes, so the transfer runs freely for a moment, and then stays a little below what it has reached.
+// The link's rate is unknown and changes, so the transfer runs freely for a moment, and then stays a little below what it has reached. A
+// transfer that the disk or the receiver limits fills no queue, and is not paced.
 
 package peer
 
@@ -24,6 +25,8 @@ const (
 	pacedRun = 1850 * time.Millisecond
 	// pacedPart is the part of the measured rate that a paced transfer gets.
 	pacedPart = 0.85
+	// saturated is the part of a free run for which the network must have been the limit.
+	saturated = 0.9
 )
 
 // pacer paces one connection for as long as it sends shards.
@@ -67,16 +70,17 @@ func (v *serverConn) runPacer(ctx context.Context) {
 	var previous float64
 	for {
 		lookUps := v.host.lookUps.Load()
-		rate, err := measureRate(ctx, socket)
+		run, err := measureRun(ctx, socket)
 		if err != nil {
 			return
 		}
-		usual := max(rate, previous) // A pause of either side would make one measurement far too low.
-		previous = rate
-		if v.host.lookUps.Load() == lookUps {
+		run.hadLookUps = v.host.lookUps.Load() != lookUps
+		limit := run.limit(previous)
+		previous = run.rate
+		if limit == 0 {
 			continue
 		}
-		err = errors.Join(setRate(socket, uint64(pacedPart*usual)), clock.Wait(ctx, pacedRun), setRate(socket, 0))
+		err = errors.Join(setRate(socket, limit), clock.Wait(ctx, pacedRun), setRate(socket, 0))
 		if err != nil {
 			return
 		}
@@ -95,20 +99,35 @@ func socketOf(c net.Conn) syscall.RawConn {
 	return socket
 }
 
-// measureRate returns the bytes a second that a socket delivers during a free run.
-func measureRate(ctx context.Context, socket syscall.RawConn) (float64, error) {
-	began := time.Now()
-	before, err := bytesDelivered(socket)
-	if err := errors.Join(err, clock.Wait(ctx, freeRun)); err != nil {
-		return 0, err
-	}
-	after, err := bytesDelivered(socket)
-	return float64(after-before) / time.Since(began).Seconds(), err
+// freeRunResult describes a free run.
+type freeRunResult struct {
+	rate       float64 // in bytes a second
+	sending    float64 // the part of the time in which only the network has limited it
+	hadLookUps bool
 }
 
-func bytesDelivered(socket syscall.RawConn) (bytes uint64, err error) {
-	closed := socket.Control(func(fd uintptr) { bytes, err = platform.BytesDelivered(fd) })
-	return bytes, errors.Join(closed, err)
+// limit returns the rate for the paced run that follows, or 0 if there is to be none. previous is the rate of the free run before.
+func (r freeRunResult) limit(previous float64) uint64 {
+	if !r.hadLookUps || r.sending < saturated {
+		return 0
+	}
+	return uint64(pacedPart * max(r.rate, previous)) // Lost packets can make one measurement far too low.
+}
+
+func measureRun(ctx context.Context, socket syscall.RawConn) (freeRunResult, error) {
+	began := time.Now()
+	bytesBefore, sendingBefore, err := delivered(socket)
+	if err := errors.Join(err, clock.Wait(ctx, freeRun)); err != nil {
+		return freeRunResult{}, err
+	}
+	bytes, sending, err := delivered(socket)
+	seconds := time.Since(began).Seconds()
+	return freeRunResult{rate: float64(bytes-bytesBefore) / seconds, sending: (sending - sendingBefore).Seconds() / seconds}, err
+}
+
+func delivered(socket syscall.RawConn) (bytes uint64, sending time.Duration, err error) {
+	closed := socket.Control(func(fd uintptr) { bytes, sending, err = platform.Delivered(fd) })
+	return bytes, sending, errors.Join(closed, err)
 }
 
 func setRate(socket syscall.RawConn, rate uint64) (err error) {

@@ -2,7 +2,7 @@
 
 package peer
 
-// This file checks on a real socket that a transfer is paced only while look-ups arrive.
+// This file checks on a real socket that a transfer is paced only while it fills its link and look-ups arrive.
 
 import (
 	"errors"
@@ -16,6 +16,24 @@ import (
 
 	"github.com/gust-stream/gust/internal/testbed"
 )
+
+func TestWhichTransfersArePaced(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		freeRunResult
+		previous float64
+		want     uint64
+	}{
+		"FillsItsLink":    {freeRunResult{rate: 1000, sending: 1, hadLookUps: true}, 0, 850},
+		"HasLostPackets":  {freeRunResult{rate: 10, sending: 1, hadLookUps: true}, 1000, 850},
+		"HasNoLookUps":    {freeRunResult{rate: 1000, sending: 1}, 1000, 0},
+		"WaitsForTheDisk": {freeRunResult{rate: 1000, sending: 0.5, hadLookUps: true}, 1000, 0},
+	} {
+		if got := c.limit(c.previous); got != c.want {
+			t.Errorf("%s: the limit is %d, want %d", name, got, c.want)
+		}
+	}
+}
 
 func TestATransferIsPacedWhileLookUpsArrive(t *testing.T) {
 	t.Parallel()
@@ -31,24 +49,29 @@ func TestATransferIsPacedWhileLookUpsArrive(t *testing.T) {
 	defer func() { noError(t, errors.Join(conn.Close(), receiver.Close())) }()
 
 	v := &serverConn{host: &ReplicaHost{}, conn: conn}
-	isPaced := func() bool {
+	pacingRate := func() uint64 {
 		var rate uint64
 		noError(t, socketOf(conn).Control(func(fd uintptr) {
 			rate, err = unix.GetsockoptUint64(int(fd), unix.SOL_SOCKET, unix.SO_MAX_PACING_RATE)
 		}))
 		noError(t, err)
-		return rate != math.MaxUint64
+		return rate
 	}
+	// The test's own limit stands for a slow link, until the pacer replaces it by a lower one.
+	const link = 1 << 20
+	noError(t, setRate(socketOf(conn), link))
+	reading.Go(func() {
+		for err := error(nil); err == nil; {
+			_, err = conn.Write(make([]byte, 1<<20))
+		}
+	})
 	end := v.pace(t.Context())
 	testbed.Until(t, "the transfer is paced", func() bool {
 		v.host.lookUps.Add(1)
-		_, err := conn.Write(make([]byte, 1<<10))
-		noError(t, err)
-		return isPaced()
+		return pacingRate() != link
 	})
-	testbed.Until(t, "it runs freely without look-ups", func() bool { return !isPaced() })
 	end()
-	if isPaced() {
+	if pacingRate() != math.MaxUint64 {
 		t.Error("the connection is still paced after the transfer")
 	}
 }

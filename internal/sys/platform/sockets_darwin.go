@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -46,8 +47,10 @@ func SocketPair() ([2]int, error) {
 // Retransmits is always false, because workers that talk over a network run only on Linux.
 func Retransmits(uintptr) bool { return false }
 
-// BytesDelivered is not available on macOS.
-func BytesDelivered(uintptr) (uint64, error) { return 0, errors.ErrUnsupported }
+// Delivered is not available on macOS.
+func Delivered(uintptr) (bytes uint64, sending time.Duration, err error) {
+	return 0, 0, errors.ErrUnsupported
+}
 
 // Pace is not available on macOS.
 func Pace(uintptr, uint64) error { return errors.ErrUnsupported }

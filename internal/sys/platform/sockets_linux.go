@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -41,13 +42,14 @@ func Retransmits(fd uintptr) bool {
 	return err == nil && info.Retransmits > 0
 }
 
-// BytesDelivered returns how many bytes the other end of a TCP socket has acknowledged.
-func BytesDelivered(fd uintptr) (uint64, error) {
+// Delivered returns how many bytes the other end of a TCP socket has acknowledged, and for how long the socket has had bytes to send
+// that the receiver had room for. In that time, only the network has limited it.
+func Delivered(fd uintptr) (bytes uint64, sending time.Duration, err error) {
 	info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
-	return info.Bytes_acked, nil
+	return info.Bytes_acked, time.Duration(info.Busy_time-info.Rwnd_limited) * time.Microsecond, nil
 }
 
 // Pace makes the kernel spread the packets of a TCP socket evenly, at so many bytes a second. 0 removes the limit.
