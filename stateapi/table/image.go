@@ -93,12 +93,10 @@ func checkImage(image []byte, before bool) (s Segment, runs []run, err error) {
 		return s, nil, nil
 	}
 	at := uint64(len(seg))
-	intact := true
 	err = segment.Each(seg, func(_ []byte, v segment.Value) bool {
 		if v.Flags&segment.Outside == 0 {
 			return true
 		}
-		intact = false
 		if len(v.Bytes) != len(run{}) {
 			return false
 		}
@@ -108,11 +106,9 @@ func checkImage(image []byte, before bool) (s Segment, runs []run, err error) {
 		}
 		runs = append(runs, r)
 		at += r.length()
-		intact = true
 		return true
 	})
-	complete := intact && at == uint64(len(image))
-	if err == nil && !complete {
+	if err == nil && at != uint64(len(image)) {
 		err = fmt.Errorf("values behind the segment end at %d of %d bytes: %w", at, len(image), stateapi.ErrCorrupt)
 	}
 	if err != nil {
@@ -157,22 +153,24 @@ func Validate(image []byte) (ValidImage, error) { return validate(image, false) 
 // its cluster. It verifies only the checksums.
 func ValidateOwn(image []byte) (ValidImage, error) {
 	v, err := validate(image, true)
-	if err == nil && len(v.runs) == 0 && segment.Kind(image) == segment.Records {
-		err = checkNoLongValues(image)
+	if err == nil && segment.Kind(image) == segment.Records {
+		err = checkLongValues(image[:segment.Length(image)], len(v.runs))
 	}
 	return v, err
 }
 
-// checkNoLongValues refuses a segment that refers to long values. No checksum covers the length of an image in a replica's file, so a
-// flipped bit can cut them off.
-func checkNoLongValues(seg []byte) error {
-	refers := false
+// checkLongValues refuses a segment that refers to more long values than its image has. No checksum covers the length of an image in a
+// replica's file, so a flipped bit can cut them off.
+func checkLongValues(seg []byte, have int) error {
+	references := 0
 	err := segment.Each(seg, func(_ []byte, v segment.Value) bool {
-		refers = v.Flags&segment.Outside != 0
-		return !refers
+		if v.Flags&segment.Outside != 0 {
+			references++
+		}
+		return true
 	})
-	if refers {
-		return fmt.Errorf("image: its long values are missing: %w", stateapi.ErrCorrupt)
+	if err == nil && references != have {
+		return fmt.Errorf("image: it has %d of its %d long values: %w", have, references, stateapi.ErrCorrupt)
 	}
 	return err
 }
