@@ -71,7 +71,7 @@ func Buffers(root string) (names []string, _ error) {
 		case path == mirror.LogsDir, path == "lost+found":
 			return fs.SkipDir
 		case checkBufferName(path) != nil:
-			return nil
+			return nil //nolint:nilerr // The directory is no buffer, but may hold some.
 		case filepath.Base(filepath.Dir(path)) != trashDir:
 			names = append(names, path)
 		}

@@ -16,8 +16,9 @@ import (
 const (
 	// UsualSyncMillis is the latency of a disk below which a supervisor does not report it.
 	UsualSyncMillis = 25
-	// MaxContacts and MaxSiteWaits limit the lists of Symptoms.
-	MaxContacts  = 1000
+	// MaxContacts limits the contacts in Symptoms.
+	MaxContacts = 1000
+	// MaxSiteWaits limits the waits for other sites in Symptoms.
 	MaxSiteWaits = 100
 )
 

@@ -229,11 +229,7 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 			known.Down[w] = true
 		}
 	}
-	for _, c := range k.meter.Crashes(known) {
-		snapshot.Crashes = append(snapshot.Crashes, problems.Crash{
-			Component: c.Component, Host: c.Worker.Host, Port: c.Worker.Port, Restarts: c.Restarts, Why: c.Why,
-		})
-	}
+	snapshot.Crashes = k.crashes(known)
 	snapshot.Cramped = slices.Contains([]errcode.Code{errcode.NoSlot, errcode.NoJavaSlot, errcode.NoReleaseSlot}, t.Lack)
 	snapshot.CommitBound = k.meter.CommitBound(known)
 	k.meter.Fill(snapshot.Flow, known)
@@ -246,6 +242,15 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 		snapshot.Stalls = append(snapshot.Stalls, problems.Stall(s))
 	}
 	return snapshot, nil
+}
+
+func (k *tracked) crashes(known rates.Inputs) (crashes []problems.Crash) {
+	for _, c := range k.meter.Crashes(known) {
+		crashes = append(crashes, problems.Crash{
+			Component: c.Component, Host: c.Worker.Host, Port: c.Worker.Port, Restarts: c.Restarts, Why: c.Why,
+		})
+	}
+	return crashes
 }
 
 // unreachable reports whether no current statistics arrive from another site.

@@ -31,8 +31,9 @@ const (
 	CutOff
 	// SilentLink is a replica host that does not answer one primary.
 	SilentLink
-	// SlowDisk and SlowLink are the same for a disk or a host that answers, but many times later than the others.
+	// SlowDisk is a disk that answers many times later than the others.
 	SlowDisk
+	// SlowLink is a replica host that answers one primary many times later than the others.
 	SlowLink
 )
 

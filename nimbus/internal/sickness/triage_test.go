@@ -189,14 +189,14 @@ func TestMark(t *testing.T) {
 		s := newSite("abcd")
 		s.after(time.Minute, c.reports)
 		live := []replica.Candidate{{Peer: "a"}, {Peer: "b"}, {Peer: "c"}, {Peer: "d", Legacy: true}}
-		full := ""
+		var full strings.Builder
 		for _, host := range sickness.NewAvoidance(s.cases).Mark(live, c.primary, c.replicas) {
 			if host.Full {
-				full += string(host.Peer)
+				full.WriteString(string(host.Peer))
 			}
 		}
-		if full != c.full || slices.ContainsFunc(live, func(c replica.Candidate) bool { return c.Full }) {
-			t.Errorf("%s: %q count as full, want %q; the input is %+v", c.name, full, c.full, live)
+		if full.String() != c.full || slices.ContainsFunc(live, func(c replica.Candidate) bool { return c.Full }) {
+			t.Errorf("%s: %q count as full, want %q; the input is %+v", c.name, full.String(), c.full, live)
 		}
 	}
 }
