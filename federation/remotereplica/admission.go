@@ -31,7 +31,7 @@ func (c *Replicator) Ready(ctx context.Context, def stateapi.Definition) (statea
 	if err := c.checkEncoder(ctx, def); err != nil {
 		return def, err
 	}
-	def, err := c.Replicator.Ready(ctx, def)
+	def, err := c.Copies.Ready(ctx, def)
 	if err != nil || isFiller(ctx) {
 		return def, err
 	}
@@ -104,13 +104,13 @@ func (c *Replicator) Begin(ctx context.Context, def stateapi.Definition, kind sh
 	if _, err := c.allowed(def); err != nil && !isFiller(ctx) {
 		return nil, err
 	}
-	return c.Replicator.Begin(ctx, def, kind, txid, batch)
+	return c.Copies.Begin(ctx, def, kind, txid, batch)
 }
 
 // Spread returns when a change is on the replicas in this site, and on the remote replicas that commits wait for; see
 // shard.Replicator.
 func (c *Replicator) Spread(ctx context.Context, def stateapi.Definition) error {
-	if err := c.Replicator.Spread(ctx, def); err != nil || isFiller(ctx) {
+	if err := c.Copies.Spread(ctx, def); err != nil || isFiller(ctx) {
 		return err
 	}
 	// A sender that is stopped releases its waiters, even if it was stopped because the task has left. So the state is checked

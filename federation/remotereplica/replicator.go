@@ -48,7 +48,7 @@ type Cluster interface {
 // Replicator is the cross-site replicator of one supervisor. It implements shard.Replicator by wrapping the implementation that
 // replicates within the site.
 type Replicator struct {
-	shard.Replicator
+	shard.Copies // the former name of shard.Replicator, because this field's name is released
 	// TLS encrypts the connections to this site's gateway. It may be nil, and must be set before the Replicator is used.
 	TLS *peer.TLS
 
@@ -89,7 +89,7 @@ type admittedState struct {
 // NewReplicator returns the Replicator of the supervisor self. inside replicates within the site.
 func NewReplicator(site string, self replica.Peer, store *shard.Store, inside shard.Replicator, c Cluster, log *zap.Logger) *Replicator {
 	return &Replicator{
-		Replicator: inside, site: site, self: self, store: store, cluster: c, log: log.Named("courier"),
+		Copies: inside, site: site, self: self, store: store, cluster: c, log: log.Named("courier"),
 		bulkTurn: make(chan struct{}, 1), wake: make(chan struct{}, 1),
 		states: map[stateapi.Name]*admittedState{}, filling: map[stateapi.Name]*filling{},
 	}
