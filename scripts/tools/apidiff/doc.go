@@ -4,6 +4,6 @@
 //
 //	apidiff OLD_DIRECTORY NEW_DIRECTORY
 //
-// The comparison is that of golang.org/x/exp/apidiff. That library takes a type for a different one once it has moved to another
+// The comparison is that of golang.org/x/exp/apidiff. That library takes a type for a different one once it has another name or
 // package, even if an alias keeps the old name working. This command follows such aliases, and compares the type at its new place.
 package main

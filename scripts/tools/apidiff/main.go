@@ -117,8 +117,8 @@ func followInternalMoves(before module) {
 	}
 }
 
-// followMoves finds each old type whose name is now an alias of a type in another package of the module, and rewrites the old
-// version as if the type had always been there. Signatures that mention the type then match, and its fields and methods are
+// followMoves finds each old type whose name is now an alias of another type of the module, and rewrites the old version as
+// if the type had always had that name and place. Signatures that mention the type then match, and its fields and methods are
 // compared as part of the package to which it has moved.
 func followMoves(before, after module) {
 	for _, path := range slices.Sorted(maps.Keys(before.packages)) {
@@ -132,7 +132,7 @@ func followMoves(before, after module) {
 				continue
 			}
 			target := definition(current.Scope().Lookup(name))
-			if target == nil || target.Pkg() == nil || target.Pkg() == current || after.packages[target.Pkg().Path()] == nil {
+			if target == nil || target.Pkg() == nil || target == current.Scope().Lookup(name) || after.packages[target.Pkg().Path()] == nil {
 				continue
 			}
 			home := before.packages[target.Pkg().Path()]
@@ -145,7 +145,22 @@ func followMoves(before, after module) {
 				*moved = *types.NewTypeName(moved.Pos(), home, target.Name(), moved.Type())
 				home.Scope().Insert(moved)
 				resolveGenericAlias(current.Scope().Lookup(name), target)
+				followUnexported(old, current, home, target.Pkg())
 			}
+		}
+	}
+}
+
+// followUnexported moves to home each unexported type of old that current no longer has, and that destination has instead. Such a type
+// can have no alias, but may be part of an exported one.
+func followUnexported(old, current, home, destination *types.Package) {
+	for _, name := range old.Scope().Names() {
+		moved, ok := old.Scope().Lookup(name).(*types.TypeName)
+		if !ok || token.IsExported(name) || moved.Pkg() != old {
+			continue
+		}
+		if current.Scope().Lookup(name) == nil && definition(destination.Scope().Lookup(name)) != nil {
+			*moved = *types.NewTypeName(moved.Pos(), home, name, moved.Type())
 		}
 	}
 }

@@ -51,3 +51,24 @@ func TestMovedTypes(t *testing.T) {
 		})
 	}
 }
+
+func TestRenamedTypes(t *testing.T) {
+	t.Parallel()
+	const user = `import "m/a"; func New() a.T { return a.T{} }`
+	old := writeModule(t, "type T struct{ F int }", user)
+	if err := compare(old, writeModule(t, "type U struct{ F int }; type T = U", user)); err != nil {
+		t.Errorf("a rename that keeps an alias: %v", err)
+	}
+	err := compare(old, writeModule(t, "type U struct{ G int }; type T = U", user))
+	if err == nil || !strings.Contains(err.Error(), ".F: removed") {
+		t.Errorf("a renamed type that has lost a field: got %v", err)
+	}
+}
+
+func TestAnUnexportedTypeMovesWithItsUser(t *testing.T) {
+	t.Parallel()
+	const types = "type key struct{ N int }; type M map[key]int"
+	if err := compare(writeModule(t, types, ""), writeModule(t, `import "m/b"; type M = b.M`, types)); err != nil {
+		t.Error(err)
+	}
+}
