@@ -3,11 +3,9 @@
 package onebinary
 
 import (
-	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
+	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
@@ -34,12 +32,11 @@ func TestDemoWithoutArguments(t *testing.T) {
 	if page == nil {
 		t.Fatalf("the demo names no web UI:\n%s", demo.Output())
 	}
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, page[1]+"/api/v1/topology/summary", nil)
+	const fetch = "import sys, urllib.request; print(urllib.request.urlopen(sys.argv[1]).read().decode())"
+	network := fmt.Sprintf("--net=/proc/%d/ns/net", demo.PID()) // The demo has a network of its own.
+	client := exec.CommandContext(t.Context(), "nsenter", network, "env", "no_proxy=*", "python3", "-c", fetch, page[1]+"/api/v1/topology/summary")
+	topologies, err := client.Output()
 	must(t, err)
-	answer, err := http.DefaultClient.Do(request)
-	must(t, err)
-	topologies, err := io.ReadAll(answer.Body)
-	must(t, errors.Join(err, answer.Body.Close()))
 	if !strings.Contains(string(topologies), `"name":"demo"`) {
 		t.Errorf("the web UI lists %s", topologies)
 	}
