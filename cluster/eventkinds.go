@@ -116,3 +116,17 @@ const (
 	// GatewayHandover reports that the data of another gateway has been handed over to the active one, or has been given up.
 	GatewayHandover EventKind = "gateway handover"
 )
+
+// The kinds of events that concern a site's peers.
+const (
+	// SiteIntroduced reports that a peer has introduced other sites.
+	SiteIntroduced EventKind = "site introduced"
+	// SiteAccepted reports that a site has joined, or that its key has been accepted.
+	SiteAccepted EventKind = "site accepted"
+	// SiteCertificate reports that a peer has another certificate.
+	SiteCertificate EventKind = "site certificate"
+	// SiteRemoved reports that a peer has been taken out, or has lost a grant with its name.
+	SiteRemoved EventKind = "site removed"
+	// SiteRefused reports what another site has tried in vain.
+	SiteRefused EventKind = "site refused"
+)

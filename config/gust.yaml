@@ -147,7 +147,7 @@ keys:
     doc: "The peer sites. Each is a map of name, address (host:port) or addresses (a list, for a peer with several gateways), certificate (PEM file of the peer or its authority), may (its grants: run, steer, relay), workers (its maximum number of workers here), mb (maximum MB of its JARs and blobs here), user (the owner of its topologies here) and compress (zstd compresses the data sent to it). A change needs no restart."
   - key: gust.federation.introducers
     checks: [{is: IsStringList}]
-    doc: The peers from which this site accepts introductions of sites that have joined; unset means all, and an empty list means none. An introduced site has no grants. A change needs no restart.
+    doc: The peers from which this site accepts introductions of sites that have joined; unset means all, and an empty list means none. An introduced site gets nothing until gust site accept. A change needs no restart.
   - key: gust.federation.port
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 6629

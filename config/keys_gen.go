@@ -95,7 +95,7 @@ const (
 	GustDrpcMaxFunctions = "gust.drpc.max.functions"
 	// GustDrpcThriftTls: Whether drpc.port requires mutual TLS with the stores of gust.tls.*. See docs/operate/authentication.md.
 	GustDrpcThriftTls = "gust.drpc.thrift.tls"
-	// GustFederationIntroducers: The peers from which this site accepts introductions of sites that have joined; unset means all, and an empty list means none. An introduced site has no grants. A change needs no restart.
+	// GustFederationIntroducers: The peers from which this site accepts introductions of sites that have joined; unset means all, and an empty list means none. An introduced site gets nothing until gust site accept. A change needs no restart.
 	GustFederationIntroducers = "gust.federation.introducers"
 	// GustFederationLabels: Lists of sites by label, such as the sites that have a data source. In gust.topology.sites, "@label" refers to such a list.
 	GustFederationLabels = "gust.federation.labels"

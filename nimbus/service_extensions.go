@@ -53,11 +53,14 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 }
 
 func (n *Nimbus) servePeers(p thrift.TProcessor) {
-	s := &sitecoord.PeerService{Directory: n.peers, Model: n.model, Report: sitestore.New(n.cluster).Report, Leading: n.election.AssertLeader}
+	s := &sitecoord.PeerService{Directory: n.peers, Model: n.model, Report: sitestore.New(n.cluster).Report, Leading: n.election.AssertLeader, Events: n.events}
 	roster.InviteCall().Serve(p, s.Invite)
 	roster.JoinCall().Serve(p, s.Join)
 	roster.GrantCall().Serve(p, s.Grant)
 	roster.RemoveCall().Serve(p, s.Remove)
+	roster.CoveredCall().Serve(p, s.Covered)
+	roster.AcceptCall().Serve(p, s.Accept)
+	roster.InvitationsCall().Serve(p, s.Invitations)
 }
 
 func (n *Nimbus) serveMonitor(p thrift.TProcessor) {

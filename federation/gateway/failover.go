@@ -41,6 +41,9 @@ func (g *Gateway) topologiesAndPeers() ([]multisite.Record, map[string]multisite
 	defer g.mu.Unlock()
 	peers := map[string]multisite.Seen{}
 	for _, s := range g.mesh.Status() {
+		if s.Unaccepted { // It is no witness, and cannot hold a failover up.
+			continue
+		}
 		seen := multisite.Seen{Sees: s.Sees, Terms: g.peerViews[s.Name].Terms}
 		if !s.Up {
 			seen.Away = max(time.Since(time.UnixMilli(s.Since)), 1)

@@ -30,6 +30,7 @@ import (
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream"
 	"github.com/gust-stream/gust/internal/disk/dirlock"
+	"github.com/gust-stream/gust/internal/security/audit"
 	"github.com/gust-stream/gust/stateapi/peer"
 	"github.com/gust-stream/gust/thrift/leader"
 )
@@ -48,6 +49,8 @@ type Config struct {
 	Streams stream.Config
 	// Introducers are the peers whose introductions the site accepts. nil stands for all.
 	Introducers []string
+	// Labelled has the sites that gust.federation.labels names.
+	Labelled []string
 	// Hostname is this machine's name, which only identifies it in messages and claims.
 	Hostname string
 	// Bind is the address on which all ports listen, or "" for every interface. Port is the port for other sites.
@@ -91,6 +94,7 @@ func ConfigFrom(conf config.Conf, stormHome, bind string) (Config, error) {
 		Election:    election,
 		Standby:     conf.String(config.GustSiteStandby, ""),
 		Introducers: roster.IntroducersFrom(conf),
+		Labelled:    labelledSites(conf),
 		Failover:    time.Duration(conf.Int(config.GustSiteFailoverSecs, 0)) * time.Second,
 		Balance:     contracts,
 		Site:        site,
@@ -114,6 +118,8 @@ type Deps struct {
 	Log    *zap.Logger
 	// ConfFiles lets the gateway follow changes of its peers and certificates.
 	ConfFiles roster.Files
+	// Audit records the changes of the peers, and may be nil.
+	Audit *audit.Log
 }
 
 // Gateway connects one site to its peers.
@@ -127,13 +133,18 @@ type Gateway struct {
 	known     atomic.Pointer[acquaintance]
 	// siteStore reads and writes the multi-site znodes in the cluster state.
 	siteStore *sitestore.Store
-	// stats and secrets have their own locks.
-	stats   statsExchange
-	secrets secretCache
+	// stats, secrets and peerEvents have their own locks.
+	peerEvents peerEvents
+	stats      statsExchange
+	secrets    secretCache
 	// transfers has a semaphore, a chan struct{}, for each peer's name, so that a peer fetches only one site part at a time.
 	transfers sync.Map
 	// stateCalls has one for each peer's streams with requests about keyed state.
 	stateCalls sync.Map
+	// reliedOn has the last result of relations, and is nil until there is one.
+	reliedOn atomic.Pointer[roster.Relations]
+	// polledHoldings is set after the first call of readHoldings.
+	polledHoldings atomic.Bool
 	// replicaStore is nil until the site first needs a remote replica store.
 	replicaStore atomic.Pointer[remotereplica.Store]
 	// spans holds the site's multi-site topologies, and is nil until they have been read. The slice is never changed in place.
@@ -213,6 +224,8 @@ func assemble(cfg Config, deps Deps, t *term) *Gateway {
 		stream.TunnelKind:  g.serveStateCalls,
 	}, deps.Log)
 	g.mesh.SetHost(invitations{g})
+	g.mesh.SetUnaccepted(g.harmlessKinds())
+	g.hub.SetPeers(streamPeers{g})
 	if t != nil {
 		g.siteStore = g.siteStore.During(t.number)
 		g.hub.SetElected(g.siteStore, t.self)
@@ -278,6 +291,8 @@ func (g *Gateway) serve(ctx context.Context) error {
 		parts.Go(func() { g.balanceLoop(ctx) })
 	}
 	parts.Go(func() { g.followPeers(ctx) })
+	parts.Go(func() { g.followRelations(ctx) })
+	parts.Go(func() { g.sendPeerEvents(ctx) })
 	parts.Go(func() { g.presentInvitations(ctx) })
 	return g.siteStore.WatchTopologies(ctx, func() { g.syncBorders(ctx, &parts) })
 }

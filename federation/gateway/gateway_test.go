@@ -16,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/security/audit"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -81,7 +82,10 @@ func (s *site) start(t *testing.T, tune func(*Config)) {
 	identity, err := sites.LoadIdentity(cfg.Site)
 	must(t, err)
 	seeds := leader.Config{Seeds: []string{s.Addr()}}
-	s.gateway = New(cfg, Deps{Identity: identity, Cluster: s.State, Log: s.Log, Nimbus: func(ctx context.Context) (*leader.Nimbus, error) {
+	trail, err := audit.Open(s.Conf, "gateway", s.Dir, s.Log)
+	must(t, err)
+	t.Cleanup(func() { must(t, trail.Close()) })
+	s.gateway = New(cfg, Deps{Identity: identity, Cluster: s.State, Log: s.Log, Audit: trail, Nimbus: func(ctx context.Context) (*leader.Nimbus, error) {
 		return leader.Dial(ctx, seeds)
 	}})
 	g := s.gateway

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
@@ -29,15 +30,30 @@ func (g invitations) Admit(ctx context.Context, certificate string, question jso
 	if err := json.Unmarshal(question, &q); err != nil {
 		return nil, fmt.Errorf("read the request to join: %w", err)
 	}
+	relations, err := g.awaitRelations(ctx)
+	if err != nil {
+		return nil, err
+	}
 	var answer roster.JoinAnswer
-	err := g.directory.Update(ctx, func(r *roster.Roster, listed sites.Config) (err error) {
-		answer, err = r.Admit(listed, q, certificate, time.Now())
+	err = g.directory.Update(ctx, func(r *roster.Roster, listed sites.Config) (err error) {
+		answer, err = r.AdmitSite(listed, relations, q, certificate, time.Now())
 		return err
 	})
 	if err == nil {
-		g.Log.Info("a site has joined with an invitation", zap.String("site", q.Name), zap.Strings("addresses", q.Addresses))
+		g.announceJoin(q.Name, "has joined with an invitation", certificate)
+		return answer, nil
 	}
-	return answer, err
+	why := fmt.Sprintf("a site that calls itself %.40q has tried to join: %.300v", q.Name, err)
+	if reserved, ok := errors.AsType[*roster.ReservedError](err); ok {
+		why += "; the site of that name is " + reserved.Roles
+	}
+	g.announce(otherSites, roster.Notice{Kind: roster.Refused, Sites: []string{q.Name}, Why: termtext.Harmless(why)})
+	return nil, err
+}
+
+func (g *Gateway) announceJoin(site, how, certificate string) {
+	why := fmt.Sprintf("site %s %s, and has the certificate %s", site, how, sites.ShortFingerprint(roster.FingerprintOf(certificate)))
+	g.announce("", roster.Notice{Kind: roster.Accepted, Sites: []string{site}, Why: why})
 }
 
 // presentInvitations carries out the joins that operators ask for, until ctx ends.
@@ -63,14 +79,29 @@ func (g *Gateway) join(ctx context.Context, j roster.Joining, own []string) (err
 	if time.Now().UnixMilli() > j.Until {
 		return errors.New(cmp.Or(j.Failure, "the gateway did not run in time"))
 	}
+	relations, err := g.awaitRelations(ctx)
+	if err != nil {
+		return err
+	}
+	if err := g.directory.Current().Roster.CheckInviter(j, relations); err != nil {
+		return fmt.Errorf("%w: %w", sites.ErrJoinRefused, err)
+	}
 	q := roster.JoinRequest{Secret: j.Token.Secret, Name: g.cfg.Site.Name, Addresses: own}
 	for _, address := range j.Token.Addresses {
 		var answer roster.JoinAnswer
 		certificate, failed := g.mesh.Join(ctx, address, j.Token.Fingerprint, q, &answer)
 		if failed == nil {
-			return g.directory.Update(ctx, func(r *roster.Roster, listed sites.Config) error { return r.EndJoin(listed, j, certificate, answer) })
+			return g.endJoin(ctx, j, certificate, answer)
 		}
 		err = errors.Join(err, failed)
+	}
+	return err
+}
+
+func (g *Gateway) endJoin(ctx context.Context, j roster.Joining, certificate string, answer roster.JoinAnswer) error {
+	err := g.directory.Update(ctx, func(r *roster.Roster, listed sites.Config) error { return r.EndJoin(listed, j, certificate, answer) })
+	if err == nil {
+		g.announceJoin(j.Token.Site, "has admitted this site", certificate)
 	}
 	return err
 }

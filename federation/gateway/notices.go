@@ -116,14 +116,19 @@ func (g *Gateway) sendNotices(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case notice := <-g.term.notices:
-			record := func(nimbus localNimbus) error {
-				return nimbus.applyStep(ctx, multisite.Step{Do: multisite.RecordNotice, Notice: notice})
-			}
-			for g.withNimbus(ctx, record) != nil {
-				if clock.Wait(ctx, retryPause) != nil {
-					return
-				}
-			}
+			g.recordNotice(ctx, notice)
+		}
+	}
+}
+
+// recordNotice returns when Nimbus has recorded an event, or ctx has ended.
+func (g *Gateway) recordNotice(ctx context.Context, notice multisite.Notice) {
+	record := func(nimbus localNimbus) error {
+		return nimbus.applyStep(ctx, multisite.Step{Do: multisite.RecordNotice, Notice: notice})
+	}
+	for g.withNimbus(ctx, record) != nil {
+		if clock.Wait(ctx, retryPause) != nil {
+			return
 		}
 	}
 }

@@ -30,6 +30,9 @@ import (
 type acquaintance struct {
 	*roster.Snapshot
 	identity *sites.Identity
+	// peers are those that the mesh has. listedKeys has the fingerprints of the ones in the configuration.
+	peers      map[string]sites.Peer
+	listedKeys map[string]string
 	// toJoined has the introductions for the peers that have joined, and toListed those for the others.
 	toJoined, toListed digested[roster.Introductions]
 }
@@ -48,7 +51,27 @@ func newAcquaintance(s *roster.Snapshot, id *sites.Identity, cfg Config) *acquai
 		}
 		return digested[roster.Introductions]{in, digestOf(in)}
 	}
-	return &acquaintance{Snapshot: s, identity: id, toJoined: introduce(true), toListed: introduce(false)}
+	listedKeys := map[string]string{}
+	for name := range s.Listed.Peers {
+		listedKeys[name] = roster.FingerprintOf(id.Of(name))
+	}
+	return &acquaintance{Snapshot: s, identity: id, peers: s.All.Peers, listedKeys: listedKeys, toJoined: introduce(true), toListed: introduce(false)}
+}
+
+// withOldCertificates returns the peers that can be served with a's certificates. A name whose holder has changed or been accepted
+// since is left out, because the certificate for it would be that of its earlier holder.
+func (a *acquaintance) withOldCertificates(all sites.Config) sites.Config {
+	all.Peers = maps.Clone(all.Peers)
+	maps.DeleteFunc(all.Peers, func(name string, p sites.Peer) bool {
+		old, known := a.peers[name]
+		return !known || !isSameHolder(old, p)
+	})
+	return all
+}
+
+// isSameHolder reports whether two entries of one name stand for the same site, with the same standing.
+func isSameHolder(a, b sites.Peer) bool {
+	return a.Name == b.Name && a.Key == b.Key && a.Unaccepted == b.Unaccepted
 }
 
 func (a *acquaintance) introductionsFor(peer string) digested[roster.Introductions] {
@@ -101,18 +124,22 @@ func (cfg Config) partners() []string {
 // has been removed and no grant that has been revoked.
 func (g *Gateway) applyPeers() {
 	s := g.directory.Current()
-	id, err := sites.LoadIdentity(s.All)
+	served := s.All
+	id, err := sites.LoadIdentity(served)
 	if err != nil {
 		g.Log.Error("cannot read the certificates of sites; keeping the previous ones", zap.Error(err))
 		id = g.known.Load().identity
+		served = g.known.Load().withOldCertificates(served)
 	}
 	for _, name := range g.cfg.partners() {
 		if _, known := s.All.Peers[name]; !known {
 			g.Log.Error("a site is named as the standby or in a contract, but has not joined and is not listed in "+config.GustFederationPeers, zap.String("site", name))
 		}
 	}
-	g.mesh.SetPeers(s.All, id)
-	g.known.Store(newAcquaintance(s, id, g.cfg))
+	g.mesh.SetPeers(served, id)
+	next := newAcquaintance(s, id, g.cfg)
+	next.peers = served.Peers
+	g.known.Store(next)
 }
 
 // followPeers keeps the mesh current, and runs the loops for each peer, until ctx ends.
@@ -121,7 +148,7 @@ func (g *Gateway) followPeers(ctx context.Context) {
 	defer parts.Wait()
 	filesChanged := make(chan struct{}, 1)
 	applied := make(chan struct{}, 1)
-	names := func() []string { return slices.Collect(maps.Keys(g.known.Load().All.Peers)) }
+	names := func() []string { return slices.Collect(maps.Keys(g.known.Load().peers)) }
 	parts.Go(func() { _ = g.directory.Run(ctx) }) // It ends only with ctx or the cluster state, which ends the gateway too.
 	parts.Go(func() { roster.WatchFiles(ctx, g.certificateFiles, func() { signal(filesChanged) }) })
 	parts.Go(func() { sites.Each(ctx, applied, names, g.followPeer) })
@@ -156,43 +183,54 @@ func (g *Gateway) serveMembers(_ context.Context, c *sites.Call) error {
 }
 
 // sourceOf returns what decides about a peer's introductions, besides the roster.
-func (g *Gateway) sourceOf(peer string) roster.Source {
-	from := roster.Source{Name: peer, Introduces: g.directory.Current().Listed.Accepts(peer)}
-	from.InUse = g.cfg.partners()
-	for _, s := range g.topologies() {
-		if !s.Ended {
-			from.InUse = append(from.InUse, s.Plan.Placement.Members...)
-		}
+func (g *Gateway) sourceOf(peer sites.Peer, relations roster.Relations) roster.Source {
+	listed := g.directory.Current().Listed
+	return roster.Source{
+		Name: peer.Name, Key: peer.Key, Introduces: listed.Accepts(peer.Name), IsNamed: slices.Contains(listed.Introducers, peer.Name),
+		InUse: slices.Sorted(maps.Keys(relations)),
 	}
-	return from
 }
 
 // learningKey changes whenever a peer's introductions with the given digest may have another effect than before.
-func (g *Gateway) learningKey(peer, digest string) string {
+func (g *Gateway) learningKey(peer sites.Peer, digest string) string {
 	r := g.directory.Current().Roster
-	return digestOf([]any{digest, g.sourceOf(peer), r.Self.Joined, r.Removed, r.InvitedBy(peer), slices.Sorted(maps.Keys(r.Grants))})
+	return digestOf([]any{
+		digest, g.sourceOf(peer, g.lastRelations()), peer.Unaccepted, r.Self.Joined, r.Removed, r.InvitedBy(peer.Name), slices.Sorted(maps.Keys(r.Grants)),
+	})
 }
 
 // learnMembers fetches a peer's introductions, and stores what the site accepts of them.
-func (g *Gateway) learnMembers(ctx context.Context, peer string) error {
+func (g *Gateway) learnMembers(ctx context.Context, peer sites.Peer) error {
+	if g.reliedOn.Load() == nil {
+		return errRelationsUnread
+	}
 	var in roster.Introductions
-	stream, err := g.mesh.Open(ctx, peer, membersKind, nil, &in)
+	stream, err := g.mesh.Open(ctx, peer.Name, membersKind, nil, &in)
 	if err != nil {
 		return err
 	}
 	stream.End()
-	before := g.directory.Peers()
+	relations, err := g.relations(ctx)
+	if err != nil {
+		return err
+	}
+	var notices []roster.Notice
 	if err := roster.Update(ctx, g.Cluster.Nodes(), func(r *roster.Roster) error {
-		r.Learn(g.directory.Current().Listed.Config, g.sourceOf(peer), in)
-		for name, m := range r.Members {
-			if _, known := before[name]; !known && m.Introducer == peer {
-				g.Log.Info("a peer introduces a site", zap.String("site", name), zap.String("by", peer), zap.Strings("addresses", m.Addresses))
-			}
-		}
+		listed := g.directory.Current().Listed.Config
+		notices = r.Bind(listed, relations) // The cluster state may have been lost since the start.
+		notices = append(notices, r.Hear(listed, g.sourceOf(peer, relations), in)...)
 		return nil
 	}); err != nil {
-		g.Log.Warn("cannot store a peer's introductions; retrying", zap.String("site", peer), zap.Error(err))
+		g.Log.Warn("cannot store a peer's introductions; retrying", zap.String("site", peer.Name), zap.Error(err))
 		return err
+	}
+	g.announce(peer.Name, notices...)
+	for _, n := range notices {
+		for _, site := range n.Sites {
+			if n.Kind == roster.Introduced && relations.Of(site) != "" {
+				g.noteUnaccepted(site)
+			}
+		}
 	}
 	return nil
 }
@@ -202,6 +240,12 @@ func (g *Gateway) describeSite(r *sitestore.Report) {
 	known := g.known.Load()
 	if own, err := roster.FirstCertificate(known.toListed.value.Self.Certificate); err == nil {
 		r.Fingerprint = sites.Fingerprint(own)
+	}
+	r.Unaccepted = map[string]string{}
+	for name, p := range known.peers {
+		if roles := g.lastRelations().Of(name); p.Unaccepted && roles != "" {
+			r.Unaccepted[name] = roles
+		}
 	}
 	r.ConfFault = g.directory.Fault()
 	r.Addresses = g.cfg.ownAddresses()

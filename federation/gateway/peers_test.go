@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sites"
@@ -37,9 +38,7 @@ func siteConf(t *testing.T, name string) config.Conf {
 
 func startAlone(t *testing.T, name string) *site {
 	t.Helper()
-	s := &site{Site: nimbustest.Start(t, nimbustest.Options{Quiet: true, Conf: siteConf(t, name)})}
-	s.start(t, nil)
-	return s
+	return startWith(t, siteConf(t, name))
 }
 
 func (s *site) awaitReport(t *testing.T) {
@@ -56,6 +55,25 @@ func (s *site) invite(t *testing.T, valid time.Duration) string {
 	invited, err := roster.InviteCall().Ask(t.Context(), s.Client(t), roster.InviteOrder{Valid: valid})
 	must(t, err)
 	return invited.Token
+}
+
+// inviteAs returns a token for one name.
+func (s *site) inviteAs(t *testing.T, name string) string {
+	t.Helper()
+	nimbustest.Until(t, "a bound roster", func() bool { return s.gateway.reliedOn.Load() != nil })
+	s.awaitReport(t)
+	invited, err := roster.InviteCall().Ask(t.Context(), s.Client(t), roster.InviteOrder{Valid: time.Hour, Name: name})
+	must(t, err)
+	return invited.Token
+}
+
+// accept accepts the key of another site, and waits until the gateway knows of that.
+func (s *site) accept(t *testing.T, other *site) {
+	t.Helper()
+	m := other.asMember(t, "")
+	_, err := roster.AcceptCall().Ask(t.Context(), s.Client(t), roster.AcceptOrder{Site: m.Name, Fingerprint: roster.FingerprintOf(m.Certificate)})
+	must(t, err)
+	nimbustest.Until(t, "the acceptance", func() bool { return !s.gateway.known.Load().peers[m.Name].Unaccepted })
 }
 
 func (s *site) join(t *testing.T, token string) error {
@@ -90,9 +108,22 @@ func TestASiteJoinsIsGrantedWorkAndIsTakenOut(t *testing.T) {
 	eu.awaitPeers(t, "asia", "us")
 	asia.awaitPeers(t, "eu", "us")
 
-	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{config.GustTopologySites: map[string]any{"count": "asia"}}, nimbustest.WordCount(1, 1, 1))
+	home := eu.Client(t)
+	err := home.SubmitTopology(ctx, "words", nimbustest.Upload(t, home), `{"gust.topology.sites": {"count": "asia"}}`, nimbustest.WordCount(1, 1, 1))
+	expectError(t, err, "run in eu: gust site accept asia")
+	expectError(t, eu.shareTrades(t, "asia"), "run in eu: gust site accept asia")
+	_, err = roster.AcceptCall().Ask(ctx, home, roster.AcceptOrder{Site: "asia", Fingerprint: strings.Repeat("0", 32)})
+	expectError(t, err, "site us has introduced site asia with another certificate")
+	_, err = roster.AcceptCall().Ask(ctx, home, roster.AcceptOrder{Site: "asia"})
+	expectError(t, err, "at least 32 digits")
+	eu.accept(t, asia)
+	id := nimbustest.Submit(t, home, "words", config.Conf{config.GustTopologySites: map[string]any{"count": "asia"}}, nimbustest.WordCount(1, 1, 1))
+	eu.awaitFlowReason(t, "run in asia: gust site accept eu")
+	_, err = roster.GrantCall().Ask(ctx, asia.Client(t), roster.GrantChange{Site: "eu", Add: []sites.Grant{sites.Run}})
+	expectError(t, err, "run in asia: gust site accept eu")
+	asia.accept(t, eu)
 	eu.awaitFlowReason(t, "may not run")
-	_, err := roster.GrantCall().Ask(ctx, asia.Client(t), roster.GrantChange{Site: "eu", Add: []sites.Grant{sites.Run}})
+	_, err = roster.GrantCall().Ask(ctx, asia.Client(t), roster.GrantChange{Site: "eu", Add: []sites.Grant{sites.Run}})
 	must(t, err)
 	asia.awaitStatus(t, id, storm.TopologyStatus_ACTIVE)
 	_, err = roster.RemoveCall().Ask(ctx, eu.Client(t), roster.RemoveOrder{Site: "asia"})
@@ -173,6 +204,7 @@ func TestAMemberReplacesItsCertificate(t *testing.T) {
 	us := startAlone(t, "us")
 	must(t, us.join(t, eu.invite(t, time.Hour)))
 	eu.awaitPeers(t, "us")
+	must(t, eu.shareTrades(t, "us"))
 	dir := t.TempDir()
 	must(t, sites.NewIdentity(dir, "us"))
 	certificate, key := sites.Files(dir, "us")
@@ -182,6 +214,43 @@ func TestAMemberReplacesItsCertificate(t *testing.T) {
 	us.stop()
 	us.start(t, nil)
 	us.awaitPeers(t, "eu")
+	nimbustest.Until(t, "us still reads", func() bool { return us.readsTrades(t) })
+	nimbustest.Until(t, "the event", func() bool { return eu.hasEvent(t, cluster.SiteCertificate, "site us") })
+}
+
+func TestAnUnusedTokenIsListedAndWithdrawn(t *testing.T) {
+	testbed.Long(t)
+	t.Parallel()
+	eu := startAlone(t, "eu")
+	us := startAlone(t, "us")
+	ask := func(withdraw string) ([]roster.OpenInvitation, error) {
+		return roster.InvitationsCall().Ask(t.Context(), eu.Client(t), roster.InvitationsOrder{Withdraw: withdraw})
+	}
+	forAsia := eu.inviteAs(t, "asia")
+	forUS := eu.inviteAs(t, "us")
+	open, err := ask("")
+	must(t, err)
+	if len(open) != 2 || open[0].For != "asia" {
+		t.Fatalf("the invitations are %+v", open)
+	}
+	expectError(t, us.join(t, forAsia), `the token is for site "asia"`)
+	edited, err := roster.ParseToken(forAsia)
+	must(t, err)
+	edited.For = ""
+	expectError(t, us.join(t, edited.Text()), "the invitation is for site asia")
+
+	_, err = ask(open[1].ID)
+	must(t, err)
+	expectError(t, us.join(t, forUS), "no such invitation")
+	_, err = ask(open[1].ID)
+	expectError(t, err, "there is no invitation")
+	used, err := roster.ParseToken(eu.inviteAs(t, "us"))
+	must(t, err, us.join(t, used.Text()))
+	_, err = ask(used.ID())
+	expectError(t, err, "gust site rm us")
+	if open, err = ask(""); len(open) != 1 {
+		t.Errorf("the invitations are %+v: %v", open, err)
+	}
 }
 
 func TestARemovedSiteIsToldAndCanReturnOrPart(t *testing.T) {
@@ -211,11 +280,14 @@ func TestANewSiteDropsOneThatWasTakenOutBefore(t *testing.T) {
 	asia := startAlone(t, "asia")
 	must(t, us.join(t, eu.invite(t, time.Hour)), gone.join(t, eu.invite(t, time.Hour)))
 	us.awaitPeers(t, "eu", "gone")
+	us.accept(t, gone)
 	_, err := roster.GrantCall().Ask(t.Context(), us.Client(t), roster.GrantChange{Site: "gone", Add: []sites.Grant{sites.Run}})
 	must(t, err)
 	eu.remove(t, "gone")
 	// Site us keeps the removed site for its grant, and introduces it after asia has heard of the removal.
 	must(t, asia.join(t, eu.invite(t, time.Hour)))
+	asia.awaitPeers(t, "eu", "us")
+	asia.accept(t, us)
 	nimbustest.Until(t, "the removal", func() bool { return len(asia.gateway.directory.Current().Roster.Removed) == 1 })
 	asia.awaitPeers(t, "eu", "us")
 }

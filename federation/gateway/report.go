@@ -41,6 +41,7 @@ func (g *Gateway) reportLoop(ctx context.Context) {
 			g.Log.Debug("cannot write the site report", zap.Error(err))
 		}
 		g.readHoldings(ctx)
+		g.polledHoldings.Store(true)
 		g.reportConflicts(ctx)
 	}
 }
@@ -72,7 +73,7 @@ func (g *Gateway) report() sitestore.Report {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, peer := range r.Peers {
-		if peer.Heard() {
+		if peer.Heard() && !peer.Unaccepted {
 			r.Terms[peer.Name] = g.peerViews[peer.Name].Terms
 		}
 	}

@@ -45,6 +45,9 @@ func (g *Gateway) serveView(ctx context.Context, c *sites.Call) error {
 		if err != nil {
 			return err
 		}
+		if !isSameHolder(c.From, g.known.Load().peers[c.From.Name]) {
+			return errors.New("the site's peers have changed")
+		}
 		answer := viewAnswer{View: &view, Members: g.known.Load().introductionsFor(c.From.Name).digest}
 		answer.Digest = digestOf(answer)
 		if answer.Digest != q.Have {
@@ -71,9 +74,14 @@ func (g *Gateway) ownSide() ownSide { return ownSide{g.records.Load(), g.known.L
 func (g *Gateway) pollViews(ctx context.Context, name string) {
 	var leaderless time.Time
 	var last viewAnswer
+	var asked sites.Peer // the holder of the name from which last is
 	var learnt string    // the learningKey of the introductions that have been applied
 	var settled *ownSide // the side that had nothing to do about the last view, or nil
 	for clock.WaitTick(ctx, viewInterval) == nil {
+		if peer := g.known.Load().peers[name]; !isSameHolder(asked, peer) {
+			asked = peer
+			last = viewAnswer{}
+		}
 		answer, err := g.fetchView(ctx, name, last, settled)
 		settled = nil
 		if err != nil {
@@ -81,10 +89,18 @@ func (g *Gateway) pollViews(ctx context.Context, name string) {
 		}
 		last = answer
 		side := g.ownSide()
-		steps, ok := g.reconcile(ctx, side.known.All.Peers[name], *last.View, &leaderless)
-		key := g.learningKey(name, last.Members)
-		if key != learnt && (last.Members == "" || g.learnMembers(ctx, name) == nil) {
+		peer := side.known.peers[name]
+		if !isSameHolder(asked, peer) { // The answer may be that of the name's earlier holder.
+			continue
+		}
+		steps, ok := g.reconcile(ctx, peer, *last.View, &leaderless)
+		key := g.learningKey(peer, last.Members)
+		if last.Members == "" {
 			learnt = key
+		} else if key != learnt {
+			if err := g.learnMembers(ctx, peer); err == nil {
+				learnt = key
+			}
 		}
 		if !ok {
 			_ = clock.Wait(ctx, retryPause-viewInterval) // The loop checks ctx.

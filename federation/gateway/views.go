@@ -19,7 +19,6 @@ package gateway
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -45,7 +44,11 @@ func (g *Gateway) viewFor(peer string) (multisite.View, []multisite.Record, erro
 	defer g.mu.Unlock()
 	records := g.topologies()
 	if records == nil {
-		return multisite.View{}, nil, errors.New("the gateway has not read its cluster state yet")
+		return multisite.View{}, nil, errRelationsUnread
+	}
+	if g.known.Load().peers[peer].Unaccepted {
+		view, err := g.viewForUnaccepted(peer, records)
+		return view, records, err
 	}
 	view := multisite.ViewFor(g.cfg.Site.Name, peer, records)
 	view.Refused, view.Flows = g.refused[peer], map[string][]multisite.Flow{}
@@ -80,6 +83,10 @@ func (g *Gateway) viewFor(peer string) (multisite.View, []multisite.Record, erro
 // reconcile takes the steps that a peer's view calls for, records the view, and returns their number and whether none was refused.
 // *leaderless is the time since which steps have failed for lack of a leading Nimbus, or zero.
 func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs multisite.View, leaderless *time.Time) (int, bool) {
+	if peer.Unaccepted {
+		g.refuseOffers(peer.Name, theirs)
+		return 0, true
+	}
 	ours, records, err := g.viewFor(peer.Name)
 	if err != nil || peer.Name == "" { // The peer has just been removed.
 		return 0, false

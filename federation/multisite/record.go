@@ -54,6 +54,8 @@ type Record struct {
 	Trouble Trouble `json:"trouble,omitzero"`
 	// Versions is set in a member, and is the SitePart.Versions with which it has admitted the topology.
 	Versions []Version `json:"versions,omitempty"`
+	// Trusted is gust.topology.trusted.sites in the home. A Nimbus up to gust 0.4.0 leaves it empty.
+	Trusted []string `json:"trusted,omitempty"`
 	// Cycles has the topology's cycles. A Nimbus up to gust 0.3.0 leaves it empty.
 	Cycles []Cycle `json:"cycles,omitempty"`
 	// Succession is set if the topology has replaced an earlier version. Conversion is set in a member until it has fitted its keyed states

@@ -20,6 +20,8 @@ type InviteOrder struct {
 	// Addresses are this site's. Without them, those of the last invitation or join count, or else the gateway's own.
 	Addresses []string      `json:"addresses,omitempty"`
 	May       []sites.Grant `json:"may,omitempty"`
+	// Name is the name that the other site must have, or "".
+	Name string `json:"name,omitempty"`
 }
 
 // Invited has a token, and what it says.
@@ -27,6 +29,8 @@ type Invited struct {
 	Token     string   `json:"token"`
 	Addresses []string `json:"addresses"`
 	Expires   int64    `json:"expires"`
+	// ID names the invitation.
+	ID string `json:"id,omitempty"`
 }
 
 // JoinOrder asks to join with a token. The other fields are those of InviteOrder.
@@ -34,6 +38,7 @@ type JoinOrder struct {
 	Token     string        `json:"token"`
 	Addresses []string      `json:"addresses,omitempty"`
 	May       []sites.Grant `json:"may,omitempty"`
+	Name      string        `json:"name,omitempty"`
 }
 
 // Joined names the inviting site, and the addresses that it was given.
@@ -46,7 +51,7 @@ type Joined struct {
 type Granted struct {
 	Grants
 	Site string `json:"site"`
-	// Introducer and Fingerprint are empty for a peer in the configuration.
+	// Introducer is set until the peer is accepted. Fingerprint is empty for a peer in the configuration.
 	Introducer  string `json:"introducer,omitempty"`
 	Fingerprint string `json:"fingerprint,omitempty"`
 }
@@ -61,6 +66,40 @@ type Removed struct {
 	Site       string `json:"site"`
 	Inviter    string `json:"inviter,omitempty"`
 	Everywhere bool   `json:"everywhere"`
+}
+
+// AcceptOrder names an introduced site, and the fingerprint that its certificate must have.
+type AcceptOrder struct {
+	Site        string `json:"site"`
+	Fingerprint string `json:"fingerprint"`
+}
+
+// OpenInvitation describes an invitation that has not been used.
+type OpenInvitation struct {
+	ID      string        `json:"id"`
+	For     string        `json:"for,omitempty"`
+	May     []sites.Grant `json:"may,omitempty"`
+	Expires int64         `json:"expires"`
+}
+
+// InvitationsOrder asks for the unused invitations, after withdrawing the one that it names, if any.
+type InvitationsOrder struct {
+	Withdraw string `json:"withdraw,omitempty"`
+}
+
+// AcceptCall returns the call of "gust site accept".
+func AcceptCall() extension.Method[AcceptOrder, Granted] {
+	return extension.Bind[AcceptOrder, Granted](extension.AcceptSite)
+}
+
+// InvitationsCall returns the call of "gust site invitations".
+func InvitationsCall() extension.Method[InvitationsOrder, []OpenInvitation] {
+	return extension.Bind[InvitationsOrder, []OpenInvitation](extension.Invitations)
+}
+
+// CoveredCall returns the call that names the sites that a removal would take with it.
+func CoveredCall() extension.Method[RemoveOrder, []string] {
+	return extension.Bind[RemoveOrder, []string](extension.GetCoveredSites)
 }
 
 // InviteCall returns the call of "gust site invite".

@@ -22,6 +22,7 @@ const (
 	tokenPrefix    = "gust1-"
 	maxToken       = 2000
 	maxInvitations = 256
+	idDigits       = 12
 )
 
 // Token is what an operator carries from the inviting site to the new one.
@@ -33,6 +34,8 @@ type Token struct {
 	Secret      string `json:"secret"`
 	// Expires is in milliseconds since 1970. Only the inviting site's clock counts.
 	Expires int64 `json:"expires"`
+	// For is the name of the only site that may use it, or "".
+	For string `json:"for,omitempty"`
 }
 
 // Text returns the token as one word.
@@ -65,7 +68,15 @@ type Invitation struct {
 	May     []sites.Grant `json:"may,omitempty"`
 	// UsedBy is the site that has joined with it. That site may repeat its request, because the answer can be lost.
 	UsedBy string `json:"used_by,omitempty"`
+	// For is that of the token.
+	For string `json:"for,omitempty"`
 }
+
+// ID names an invitation to operators.
+func (i Invitation) ID() string { return i.Hash[:min(len(i.Hash), idDigits)] }
+
+// ID returns the Invitation.ID of the token.
+func (t Token) ID() string { return hashOf(t.Secret)[:idDigits] }
 
 func hashOf(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
@@ -82,12 +93,33 @@ func (r *Roster) Invite(t Token, may []sites.Grant, now time.Time) error {
 	if err := errors.Join(CheckAddresses(t.Addresses), checkGrants(may)); err != nil {
 		return err
 	}
+	if err := sites.CheckName(t.For); err != nil && t.For != "" {
+		return err
+	}
 	r.Invitations = slices.DeleteFunc(r.Invitations, func(old Invitation) bool { return old.Expires <= now.UnixMilli() })
 	if len(r.Invitations) >= maxInvitations {
 		return fmt.Errorf("the site has %d invitations that have not expired, which is the limit", maxInvitations)
 	}
-	r.Invitations = append(r.Invitations, Invitation{Hash: hashOf(t.Secret), Expires: t.Expires, May: may})
+	r.Invitations = append(r.Invitations, Invitation{Hash: hashOf(t.Secret), Expires: t.Expires, May: may, For: t.For})
 	r.Self.Addresses = t.Addresses
+	return nil
+}
+
+// Unused returns the invitations with which a site can still join.
+func (r *Roster) Unused(now time.Time) []Invitation {
+	return slices.DeleteFunc(slices.Clone(r.Invitations), func(one Invitation) bool { return one.UsedBy != "" || one.Expires <= now.UnixMilli() })
+}
+
+// Withdraw deletes an invitation that has not been used.
+func (r *Roster) Withdraw(id string) error {
+	at := slices.IndexFunc(r.Invitations, func(one Invitation) bool { return one.ID() == id })
+	if at < 0 {
+		return fmt.Errorf("there is no invitation %.40q", id)
+	}
+	if user := r.Invitations[at].UsedBy; user != "" {
+		return fmt.Errorf("site %s has already joined with that invitation; to take it out, run gust site rm %[1]s", user)
+	}
+	r.Invitations = slices.Delete(r.Invitations, at, at+1)
 	return nil
 }
 
@@ -108,8 +140,8 @@ type JoinAnswer struct {
 	Joined int64 `json:"joined"`
 }
 
-// Admit makes the sender of a request a member, and uses its invitation up. The sender has proved that it has the certificate's key.
-func (r *Roster) Admit(listed sites.Config, q JoinRequest, certificate string, now time.Time) (JoinAnswer, error) {
+// AdmitSite makes the sender of a request a member, and uses its invitation up. The sender has proved that it has the certificate's key.
+func (r *Roster) AdmitSite(listed sites.Config, relations Relations, q JoinRequest, certificate string, now time.Time) (JoinAnswer, error) {
 	at := slices.IndexFunc(r.Invitations, func(one Invitation) bool { return one.Hash == hashOf(q.Secret) && one.Expires > now.UnixMilli() })
 	if at < 0 {
 		return JoinAnswer{}, fmt.Errorf("site %s has no such invitation, or it has expired", listed.Name)
@@ -122,20 +154,30 @@ func (r *Roster) Admit(listed sites.Config, q JoinRequest, certificate string, n
 		return JoinAnswer{}, errors.New("the invitation has been used")
 	}
 	m := Member{Name: q.Name, Addresses: q.Addresses, Certificate: certificate, Inviter: listed.Name, Joined: now.UnixMilli()}
-	if err := r.welcome(listed, m, invitation.May); err != nil {
+	if invitation.For == "" {
+		if err := r.checkName(q.Name, FingerprintOf(certificate), relations, "gust site invite"); err != nil {
+			return JoinAnswer{}, err
+		}
+	} else if invitation.For != q.Name {
+		return JoinAnswer{}, fmt.Errorf("the invitation is for site %s", invitation.For)
+	}
+	if err := r.welcome(listed, m, invitation.May, invitation.For != ""); err != nil {
 		return JoinAnswer{}, err
 	}
 	invitation.UsedBy = q.Name
 	return JoinAnswer{Joined: m.Joined}, nil
 }
 
-// welcome adds the site at the other end of an invitation.
-func (r *Roster) welcome(listed sites.Config, m Member, may []sites.Grant) error {
+// welcome adds the site at the other end of an invitation. If an operator has named it, it displaces an unaccepted member of that name.
+func (r *Roster) welcome(listed sites.Config, m Member, may []sites.Grant, isNamed bool) error {
 	if err := m.check(); err != nil {
 		return err
 	}
 	if leaf, _ := FirstCertificate(m.Certificate); !slices.Contains(leaf.DNSNames, m.Name) {
 		return fmt.Errorf("the certificate is not one of site %s", m.Name)
+	}
+	if isNamed && r.isUnaccepted(m.Name) && r.Members[m.Name].Certificate != m.Certificate {
+		delete(r.Members, m.Name)
 	}
 	if err := r.checkUnused(listed, m); err != nil {
 		return err
@@ -167,6 +209,8 @@ type Joining struct {
 	Token Token `json:"token"`
 	// May is what the inviting site is granted here.
 	May []sites.Grant `json:"may,omitempty"`
+	// Name is set if the operator has named the inviting site.
+	Name string `json:"name,omitempty"`
 	// Until is when the gateway gives up, in milliseconds since 1970. Failure is the outcome of its last attempt, and Refused makes that final.
 	Until   int64  `json:"until"`
 	Failure string `json:"failure,omitempty"`
@@ -178,18 +222,33 @@ func (r *Roster) BeginJoin(listed sites.Config, j Joining, addresses []string) e
 	if err := errors.Join(CheckAddresses(addresses), checkGrants(j.May), r.checkUnused(listed, Member{Name: j.Token.Site})); err != nil {
 		return err
 	}
+	if j.Name != "" && j.Name != j.Token.Site {
+		return fmt.Errorf("the token is of site %s, and not of %.40q", j.Token.Site, j.Name)
+	}
+	if j.Token.For != "" && j.Token.For != listed.Name {
+		return fmt.Errorf("the token is for site %.40q, and this is site %s", j.Token.For, listed.Name)
+	}
 	r.Joining = &j
 	r.Self.Addresses = addresses
 	return nil
 }
 
-// EndJoin adds the inviting site, which has accepted the invitation.
+// CheckInviter refuses a token whose site has chosen a name on which this one relies, unless the operator has given that name too.
+func (r *Roster) CheckInviter(j Joining, relations Relations) error {
+	if j.Name == j.Token.Site {
+		return nil
+	}
+	return r.checkName(j.Token.Site, j.Token.Fingerprint, relations, "gust site join")
+}
+
+// EndJoin adds the inviting site, which has accepted the invitation and passed CheckInviter.
 func (r *Roster) EndJoin(listed sites.Config, j Joining, certificate string, answer JoinAnswer) error {
-	inviter := r.Members[j.Token.Site]
-	inviter.Name = j.Token.Site
-	inviter.Addresses = j.Token.Addresses
-	inviter.Certificate = certificate
-	if err := r.welcome(listed, inviter, j.May); err != nil {
+	inviter := Member{Name: j.Token.Site, Addresses: j.Token.Addresses, Certificate: certificate}
+	if old := r.Members[inviter.Name]; old.Certificate == certificate {
+		inviter.Inviter = old.Inviter
+		inviter.Joined = old.Joined
+	}
+	if err := r.welcome(listed, inviter, j.May, j.Name != ""); err != nil {
 		return err
 	}
 	r.Self.Inviter = j.Token.Site

@@ -21,7 +21,10 @@ import (
 const (
 	maxMembers = 256
 	// maxIntroduced leaves room for invitations, whatever the peers introduce.
-	maxIntroduced  = maxMembers - 16
+	maxIntroduced = maxMembers - 16
+	// maxEach limits the unaccepted members of one introducer, unless the configuration names that.
+	maxEach        = 64
+	maxVia         = 8
 	maxAddresses   = 4
 	maxAddress     = 100
 	maxCertificate = 3000
@@ -29,7 +32,8 @@ const (
 
 // Roster is the stored form. Its methods change it in place.
 type Roster struct {
-	// Self has this site's addresses, and how it has joined. It has no name and no certificate.
+	// Self has this site's addresses, and how it has joined. It has no certificate, and Bind gives it its name. That mark has no field of
+	// its own, because gust 0.4.0 drops unknown fields when it writes the roster.
 	Self    Member            `json:"self"`
 	Members map[string]Member `json:"members,omitempty"`
 	// Grants adds to the entries of the members, and to those of the configuration.
@@ -51,8 +55,12 @@ type Member struct {
 	// empty for a site that has never joined.
 	Inviter string `json:"inviter,omitempty"`
 	Joined  int64  `json:"joined,omitempty"`
-	// Introducer is the peer from which this site has learnt of it, or "" if one of the two has invited the other.
+	// Introducer is the peer from which this site has learnt of it, or "" once an operator of this site has accepted its key.
 	Introducer string `json:"introducer,omitempty"`
+	// Via has the sites through which the introducer knows it, the nearest first. It is empty if the introducer has accepted its key.
+	Via []string `json:"via,omitempty"`
+	// FirstKey is the fingerprint of its first certificate here, if it has replaced that itself.
+	FirstKey string `json:"first_key,omitempty"`
 }
 
 // Grants are what operators have granted a peer with commands. Numbers that are 0 and an empty user leave those of the configuration.
@@ -68,7 +76,7 @@ type Removal struct {
 	Name string `json:"name"`
 	// Joined is that of the member.
 	Joined int64 `json:"joined,omitempty"`
-	// Inviter is set if its inviter has removed it. The site is then accepted again when it joins anew. Otherwise an operator of this site has.
+	// Inviter is set if its inviter has removed it. If that is another site, the removed one may be introduced again when it joins anew.
 	Inviter string `json:"inviter,omitempty"`
 }
 
@@ -91,7 +99,7 @@ func onlyFirst(text string) string {
 }
 
 func (m Member) peer() sites.Peer {
-	return sites.Peer{Name: m.Name, Addresses: m.Addresses, PEM: m.Certificate}
+	return sites.Peer{Name: m.Name, Addresses: m.Addresses, PEM: m.Certificate, Key: m.key()}
 }
 
 // check validates what another site has sent.
@@ -107,6 +115,9 @@ func (m Member) check() error {
 	}
 	if m.Inviter != "" && sites.CheckName(m.Inviter) != nil {
 		return errors.New("its inviter has an invalid name")
+	}
+	if slices.ContainsFunc(m.Via, func(site string) bool { return sites.CheckName(site) != nil }) {
+		return errors.New("one of its introducers has an invalid name")
 	}
 	return sites.CheckName(m.Name)
 }
@@ -137,13 +148,15 @@ func (r *Roster) Apply(listed sites.Config) (all sites.Config, err error) {
 	all = listed
 	all.Peers = map[string]sites.Peer{}
 	for name, m := range r.Members {
-		all.Peers[name] = m.peer()
+		p := m.peer()
+		p.Unaccepted = r.isUnaccepted(name)
+		all.Peers[name] = p
 	}
 	delete(all.Peers, listed.Name)
 	maps.Copy(all.Peers, listed.Peers)
 	for _, name := range slices.Sorted(maps.Keys(r.Grants)) {
 		p, known := all.Peers[name]
-		if !known {
+		if !known || p.Unaccepted {
 			continue
 		}
 		var unfit error
@@ -163,6 +176,11 @@ type GrantChange struct {
 	Workers *int          `json:"workers,omitempty"`
 	MB      *int64        `json:"mb,omitempty"`
 	User    *string       `json:"user,omitempty"`
+}
+
+// gives reports whether the change does more than take grants back.
+func (c GrantChange) gives() bool {
+	return len(c.Add) > 0 || c.Workers != nil || c.MB != nil || c.User != nil
 }
 
 func setFrom[T any](field, value *T) {
@@ -186,6 +204,9 @@ func (r *Roster) Grant(listed sites.Config, change GrantChange) (sites.Peer, err
 	}
 	if _, err := all.With(Grants{May: change.Revoke}.addTo(base)); err != nil {
 		return base, err
+	}
+	if all.Peers[change.Site].Unaccepted && change.gives() {
+		return base, sites.NotAccepted(listed.Name, change.Site)
 	}
 	g := r.Grants[change.Site]
 	g.May = Grants{May: change.Add}.addTo(sites.Peer{Grants: g.May}).Grants
@@ -215,7 +236,8 @@ func notAPeer(all sites.Config, name string) error {
 }
 
 // Remove takes a member out, and returns it. If this site has invited it, the other sites learn of that.
-// The sites that it has introduced go with it until another peer introduces them, unless they have a grant or are in use.
+// The sites that are known through it go with it, until a peer that knows them in another way introduces them. inUse has the sites that
+// stay all the same in a roster that is not bound.
 func (r *Roster) Remove(listed sites.Config, name string, inUse []string) (Member, error) {
 	if _, inFile := listed.Peers[name]; inFile {
 		return Member{}, fmt.Errorf("site %s is listed in %s; remove it there, which needs no restart", name, config.GustFederationPeers)
@@ -229,34 +251,48 @@ func (r *Roster) Remove(listed sites.Config, name string, inUse []string) (Membe
 	if m.Inviter == listed.Name {
 		removal.Inviter = listed.Name
 	}
-	r.remove(removal)
-	maps.DeleteFunc(r.Members, func(other string, m Member) bool {
-		return m.Introducer == name && !r.hasGrants(other) && !slices.Contains(inUse, other)
-	})
+	r.remove(listed, removal, inUse)
 	return m, nil
 }
 
-func (r *Roster) remove(removal Removal) {
+// remove returns the names of the members that go with the removed one.
+func (r *Roster) remove(listed sites.Config, removal Removal, inUse []string) (covered []string) {
+	covered = r.KnownThrough(removal.Name)
+	if !r.IsBound() {
+		covered = slices.DeleteFunc(covered, func(name string) bool { return r.hasGrants(name) || slices.Contains(inUse, name) })
+	}
+	for _, name := range covered {
+		delete(r.Members, name)
+	}
 	delete(r.Members, removal.Name)
 	delete(r.Grants, removal.Name)
 	r.forgetRemoval(removal.Name)
 	r.Removed = append(r.Removed, removal)
 	if len(r.Removed) > maxMembers { // An operator's decision outlasts those that other sites have reported.
-		oldest := max(slices.IndexFunc(r.Removed, func(old Removal) bool { return old.Inviter != "" }), 0)
+		oldest := max(slices.IndexFunc(r.Removed, func(old Removal) bool { return !old.isOwn(listed) }), 0)
 		r.Removed = slices.Delete(r.Removed, oldest, oldest+1)
 	}
+	return covered
+}
+
+// isOwn reports whether an operator of this site has made the removal.
+func (removal Removal) isOwn(listed sites.Config) bool {
+	return removal.Inviter == "" || removal.Inviter == listed.Name
 }
 
 func (r *Roster) forgetRemoval(name string) {
 	r.Removed = slices.DeleteFunc(r.Removed, func(old Removal) bool { return old.Name == name })
 }
 
-// add stores a member. One that is new gets no grant that an earlier peer of its name has left.
+// add stores a member. One with a new key gets no grant that an earlier peer of its name has left.
 func (r *Roster) add(m Member) error {
-	if _, known := r.Members[m.Name]; !known {
-		if len(r.Members) >= maxMembers {
-			return fmt.Errorf("a site has at most %d peers besides those in %s", maxMembers, config.GustFederationPeers)
-		}
+	old, known := r.Members[m.Name]
+	if !known && len(r.Members) >= maxMembers {
+		return fmt.Errorf("a site has at most %d peers besides those in %s", maxMembers, config.GustFederationPeers)
+	}
+	m.FirstKey = old.FirstKey
+	if old.Certificate != m.Certificate {
+		m.FirstKey = ""
 		delete(r.Grants, m.Name)
 	}
 	if r.Members == nil {

@@ -56,16 +56,29 @@ func TestWhatASiteAcceptsFromAPeer(t *testing.T) {
 	za := Source{Name: "za", Introduces: true}
 	tell := func(m Member) Introductions { return Introductions{Members: []Member{m}} }
 	removal := Introductions{Removed: []Removal{{Name: "asia", Joined: 10, Inviter: "us"}}}
-	known := func(r *Roster) { r.Learn(eu(), us, tell(asia)) }
+	known := func(r *Roster) { r.Hear(eu(), us, tell(asia)) }
 	granted := func(r *Roster) {
 		known(r)
 		r.setGrants("asia", Grants{May: []sites.Grant{sites.Run}})
 	}
 	removed := func(r *Roster) {
 		known(r)
-		r.Learn(eu(), us, removal)
+		r.Hear(eu(), us, removal)
 	}
 	removedHere := func(r *Roster) { r.Removed = []Removal{{Name: "asia", Joined: 10}} }
+	malRemoved := func(r *Roster) { r.Removed = []Removal{{Name: "mal"}} }
+	throughMal := asia
+	throughMal.Via = []string{"za", "mal"}
+	invitedByMal := asia
+	invitedByMal.Inviter = "mal"
+	unaccepted := func(r *Roster) {
+		r.Bind(eu(), nil)
+		known(r)
+	}
+	accepted := func(r *Roster) {
+		unaccepted(r)
+		r.accept("asia")
+	}
 	nothing := func(*Roster) {}
 	for name, c := range map[string]struct {
 		before func(*Roster)
@@ -73,29 +86,36 @@ func TestWhatASiteAcceptsFromAPeer(t *testing.T) {
 		in     Introductions
 		want   Member
 	}{
-		"a site that has joined":              {nothing, za, tell(asia), asia},
-		"from a peer that is no introducer":   {nothing, Source{Name: "us"}, tell(asia), Member{}},
-		"a site that has never joined":        {nothing, us, tell(neverJoined), Member{}},
-		"the same after a join of this site":  {func(r *Roster) { r.Self.Joined = 1 }, us, tell(neverJoined), asia},
-		"a site of the configuration":         {nothing, us, tell(newMember(t, "za")), Member{}},
-		"two certificates":                    {nothing, us, tell(twoCertificates), Member{}},
-		"this site":                           {nothing, us, tell(newMember(t, "eu")), Member{}},
-		"a new certificate from the inviter":  {known, us, tell(rejoined), rejoined},
-		"a new certificate from another peer": {known, za, tell(rejoined), asia},
-		"that of a site with a grant":         {granted, us, tell(rejoined), asia},
-		"that of a site with tasks":           {known, Source{Name: "us", Introduces: true, InUse: []string{"asia"}}, tell(rejoined), asia},
-		"one from the site itself":            {granted, Source{Name: "asia"}, Introductions{Self: rejoined}, rejoined},
-		"one in the name of the site":         {known, za, Introductions{Self: rejoined}, asia},
-		"a removal by the inviter":            {known, us, removal, Member{}},
-		"a removal by another peer":           {known, za, removal, asia},
-		"the removal of a site with a grant":  {granted, us, removal, asia},
-		"a site that was removed":             {removed, za, tell(asia), Member{}},
-		"one that has joined again":           {removed, za, tell(rejoined), rejoined},
-		"one that an operator has removed":    {removedHere, us, tell(rejoined), Member{}},
+		"a site that has joined":                   {nothing, za, tell(asia), asia},
+		"from a peer that is no introducer":        {nothing, Source{Name: "us"}, tell(asia), Member{}},
+		"a site that has never joined":             {nothing, us, tell(neverJoined), Member{}},
+		"the same after a join of this site":       {func(r *Roster) { r.Self.Joined = 1 }, us, tell(neverJoined), asia},
+		"a site of the configuration":              {nothing, us, tell(newMember(t, "za")), Member{}},
+		"two certificates":                         {nothing, us, tell(twoCertificates), Member{}},
+		"this site":                                {nothing, us, tell(newMember(t, "eu")), Member{}},
+		"a new certificate from the inviter":       {known, us, tell(rejoined), rejoined},
+		"a new certificate from another peer":      {known, za, tell(rejoined), asia},
+		"that of a site with a grant":              {granted, us, tell(rejoined), asia},
+		"that of a site with tasks":                {known, Source{Name: "us", Introduces: true, InUse: []string{"asia"}}, tell(rejoined), asia},
+		"one from the site itself":                 {granted, Source{Name: "asia"}, Introductions{Self: rejoined}, rejoined},
+		"one in the name of the site":              {known, za, Introductions{Self: rejoined}, asia},
+		"a removal by the inviter":                 {known, us, removal, Member{}},
+		"a removal by another peer":                {known, za, removal, asia},
+		"the removal of a site with a grant":       {granted, us, removal, asia},
+		"a site that was removed":                  {removed, za, tell(asia), Member{}},
+		"one that has joined again":                {removed, za, tell(rejoined), rejoined},
+		"one that an operator has removed":         {removedHere, us, tell(rejoined), Member{}},
+		"one that was invited here and removed":    {func(r *Roster) { r.Removed = []Removal{{Name: "asia", Inviter: "eu"}} }, us, tell(rejoined), Member{}},
+		"one that is known through a removed site": {malRemoved, us, Introductions{Members: []Member{throughMal}, HasVia: true}, Member{}},
+		"the same from gust 0.4.0":                 {malRemoved, us, tell(invitedByMal), Member{}},
+		"one that the peer has accepted itself":    {malRemoved, us, Introductions{Members: []Member{invitedByMal}, HasVia: true}, asia},
+		"a new certificate of an accepted site":    {accepted, us, tell(rejoined), asia},
+		"an introduction by an unaccepted site":    {unaccepted, Source{Name: "asia", Introduces: true}, tell(newMember(t, "alias")), asia},
+		"a new certificate from an earlier holder": {known, Source{Name: "asia", Key: "earlier"}, Introductions{Self: rejoined}, asia},
 	} {
 		var r Roster
 		c.before(&r)
-		r.Learn(eu(), c.from, c.in)
+		r.Hear(eu(), c.from, c.in)
 		if r.Members["asia"].Certificate != c.want.Certificate || len(r.Members) > len(c.want.Addresses) {
 			t.Errorf("%s: the members are %v", name, slices.Collect(maps.Keys(r.Members)))
 		}
@@ -105,7 +125,7 @@ func TestWhatASiteAcceptsFromAPeer(t *testing.T) {
 func TestGrantsAddToThoseOfTheConfiguration(t *testing.T) {
 	t.Parallel()
 	r := Roster{Grants: map[string]Grants{"asia": {May: []sites.Grant{sites.Run}}}} // An earlier peer of that name has left this.
-	r.Learn(eu(), Source{Name: "us", Introduces: true}, Introductions{Members: []Member{newMember(t, "asia")}})
+	r.Hear(eu(), Source{Name: "us", Introduces: true}, Introductions{Members: []Member{newMember(t, "asia")}})
 	for _, c := range []struct {
 		change GrantChange
 		want   string
@@ -163,6 +183,7 @@ func FuzzIntroductions(f *testing.F) {
 	}
 	listed := sites.Config{Name: "eu"}
 	listed.Certificate, listed.Key = sites.Files(own, "eu")
+	us := newMember(f, "us")
 	valid, _ := json.Marshal(Introductions{Members: []Member{newMember(f, "asia")}})
 	f.Add(valid)
 	f.Add([]byte(strings.ReplaceAll(string(valid), "asia", "../a")))
@@ -172,14 +193,15 @@ func FuzzIntroductions(f *testing.F) {
 		if json.Unmarshal(sent, &in) != nil {
 			return
 		}
-		var r Roster
-		r.Learn(listed, Source{Name: "us", Introduces: true}, in)
+		r := Roster{Members: map[string]Member{"us": us}}
+		r.Bind(listed, nil)
+		r.Hear(listed, Source{Name: "us", Introduces: true}, in)
 		all, err := r.Apply(listed)
 		if err == nil {
 			_, err = sites.LoadIdentity(all)
 		}
 		for name, p := range all.Peers {
-			if len(p.Grants) > 0 || sites.CheckName(name) != nil {
+			if len(p.Grants) > 0 || sites.CheckName(name) != nil || p.Unaccepted == (name == "us") {
 				t.Errorf("accepted %+v", p)
 			}
 		}

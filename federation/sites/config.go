@@ -50,6 +50,10 @@ type Peer struct {
 	User string `json:"user,omitempty"`
 	// Compress enables zstd compression of the data that is sent to the peer.
 	Compress bool `json:"compress"`
+	// Key identifies the holder of the name of a peer with PEM. It stays the same when that peer replaces its own certificate.
+	Key string `json:"-"`
+	// Unaccepted is set if no operator of this site has accepted the peer's key. Such a peer is connected, but gets nothing; see accepted.go.
+	Unaccepted bool `json:"-"`
 }
 
 // May reports whether the peer has a grant.

@@ -46,10 +46,11 @@ type Mesh struct {
 	peers   atomic.Pointer[peerSet]
 	changed chan struct{}
 	// host is nil if no site can join through this one.
-	host     Host
-	dial     func(ctx context.Context, network, address string) (net.Conn, error)
-	log      *zap.Logger
-	refusals rate.Sometimes
+	host       Host
+	unaccepted Unaccepted
+	dial       func(ctx context.Context, network, address string) (net.Conn, error)
+	log        *zap.Logger
+	refusals   rate.Sometimes
 	// term is 0, and termLasts is nil, unless the gateway was elected.
 	term      uint64
 	termLasts func() bool
@@ -147,6 +148,8 @@ type Status struct {
 	Why   string `json:"why,omitempty"`
 	// Rejects is set if the peer can be reached, but does not accept this site.
 	Rejects bool `json:"rejects,omitempty"`
+	// Unaccepted is that of the Peer.
+	Unaccepted bool `json:"unaccepted,omitempty"`
 	// Silent is set if the peer is suspect: it is still up, but has sent nothing for Silence. Its connection stays open
 	// until a heartbeat has been unanswered for Patience.
 	Silent bool `json:"silent,omitempty"`
@@ -173,6 +176,7 @@ func (m *Mesh) Status() []Status {
 		if s.Rejects { // The failures of the other routes are beside the point.
 			s.Why = "it has taken this site out, or does not know its certificate"
 		}
+		s.Unaccepted = l.peer().Unaccepted
 		s.Sent, s.Received = l.sent.Load(), l.received.Load()
 		s.Silent = s.Up && time.Duration(l.quiet.Load()) > Silence
 		all = append(all, s)

@@ -31,14 +31,14 @@ func (m *Mesh) link(name string) *link { return m.peers.Load().byName[name] }
 // links returns the links in the order of their names.
 func (m *Mesh) links() []*link { return m.peers.Load().sorted }
 
-// SetPeers replaces the peers and the certificates. A connection ends only if its peer is removed, if that peer's certificate is no longer
+// SetPeers replaces the peers and the certificates. A connection ends only if its peer is removed or replaced, if that peer's certificate is no longer
 // trusted, or if it was dialed and the addresses have changed. Calls must not overlap.
 func (m *Mesh) SetPeers(cfg Config, identity *Identity) {
 	before := m.peers.Load()
 	next := &peerSet{identity: identity, byName: map[string]*link{}}
 	for _, name := range slices.Sorted(maps.Keys(cfg.Peers)) {
 		l := before.byName[name]
-		if l == nil {
+		if l == nil || l.peer().Key != cfg.Peers[name].Key { // Another holder of the name inherits neither the connection nor its term.
 			l = &link{name: name, status: Status{Name: name, Since: time.Now().UnixMilli(), Why: "no heartbeat reply yet"}}
 		}
 		l.setPeer(cfg.Peers[name])
@@ -47,7 +47,7 @@ func (m *Mesh) SetPeers(cfg Config, identity *Identity) {
 	}
 	m.peers.Store(next)
 	for name, l := range before.byName {
-		if next.byName[name] == nil {
+		if next.byName[name] != l {
 			l.remove()
 		} else {
 			l.closeIfUntrusted(identity)

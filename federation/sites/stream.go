@@ -84,7 +84,7 @@ func (m *Mesh) Open(ctx context.Context, site, kind string, question, answer any
 	if l == nil {
 		return nil, fmt.Errorf("site %s is not a peer of site %s", site, m.name)
 	}
-	if err := m.checkTerm(); err != nil {
+	if err := errors.Join(m.checkTerm(), m.checkOpen(l.peer(), kind)); err != nil {
 		return nil, err
 	}
 	session := l.current()
@@ -128,6 +128,9 @@ func (m *Mesh) serve(ctx context.Context, c *Call) {
 		return // The peer sees the stream end.
 	}
 	c.question = question.Body
+	if err == nil {
+		err = m.checkServe(c.From, question.Kind)
+	}
 	if handle := m.handlers[question.Kind]; err == nil && handle != nil {
 		err = handle(ctx, c)
 	} else if err == nil {

@@ -58,6 +58,8 @@ type Report struct {
 	Fingerprint string   `json:"fingerprint,omitempty"`
 	// Grants has what each peer may do in this site.
 	Grants map[string][]sites.Grant `json:"grants,omitempty"`
+	// Unaccepted has, for each site on which this one relies without having accepted its key, what it relies on it for.
+	Unaccepted map[string]string `json:"unaccepted,omitempty"`
 	// ConfFault says why the active gateway does not follow the last change of its configuration.
 	ConfFault string `json:"conf_fault,omitempty"`
 	// Disk is the file system of the active gateway's directory.

@@ -170,7 +170,7 @@ func FuzzPeer(f *testing.F) {
 	err := errors.Join(h.load(f.Context()), h.create(f.Context(), "notes", notes()))
 	talk(f.Context(), "eu", `{"version":1,"do":"publish","stream":"notes"}`+"\n"+`[[1,"hush"]]`)
 	o := h.streams["notes"]
-	if err != nil || o.grant(query.Grant{Site: "us", Fields: []string{"n"}}) != nil || o.rowLog.extent().end != 1 {
+	if err != nil || o.grant(query.Grant{Site: "us", Fields: []string{"n"}}, "") != nil || o.rowLog.extent().end != 1 {
 		f.Fatal("no stream", err)
 	}
 	f.Cleanup(func() { _ = o.close(f.Context()) })

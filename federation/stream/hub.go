@@ -85,6 +85,8 @@ type Hub struct {
 	// accounts looks up the topologies that log in, and may be nil. refusals limits the warnings about failed logins.
 	accounts func(ctx context.Context, topologyID string) (Account, error)
 	refusals rate.Sometimes
+	// peers is nil if grants are not bound to keys.
+	peers Peers
 
 	mu      sync.Mutex              // guards streams; held while a stream is created or removed
 	streams map[string]*ownedStream // nil before and after Run
@@ -192,6 +194,7 @@ func (h *Hub) keepSaving(ctx context.Context) {
 		if err != nil && ctx.Err() == nil {
 			h.log.Warn("cannot record which gateway has the named streams; retrying", zap.Error(err))
 		}
+		h.bindGrants()
 		for _, o := range h.all() {
 			if err := o.save(); err != nil {
 				h.log.Warn("cannot save the positions of subscribers", zap.String("stream", o.name), zap.Error(err))

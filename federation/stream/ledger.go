@@ -165,11 +165,7 @@ func (o *ownedStream) location(self sitestore.GatewayID) location {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	at := location{ID: o.terms.ID, Gateway: self, Definition: o.terms.Definition, Mirrors: o.mirrored().Claim()}
-	for _, g := range o.terms.Grants {
-		at.Granted = append(at.Granted, g.Site)
-	}
-	return at
+	return location{ID: o.terms.ID, Gateway: self, Definition: o.terms.Definition, Granted: o.terms.readers(), Mirrors: o.mirrored().Claim()}
 }
 
 // unregister takes a stream out of the Hub and records its removal, or changes nothing if that fails. The caller holds mu.

@@ -47,6 +47,8 @@ type terms struct {
 // force.
 type grant struct {
 	query.Grant
+	// Key is the Holder.Key of the site, or "" until that is an accepted peer.
+	Key   string        `json:"key,omitempty"`
 	limit *rate.Limiter // created on first use; the stream's mu guards it
 }
 
@@ -156,7 +158,7 @@ func (o *ownedStream) grantsExcept(site string) []*grant {
 	return slices.DeleteFunc(slices.Clone(o.terms.Grants), func(g *grant) bool { return g.Site == site })
 }
 
-func (o *ownedStream) grant(g query.Grant) error {
+func (o *ownedStream) grant(g query.Grant, key string) error {
 	if err := errors.Join(sites.CheckName(g.Site), g.Check(o.terms.Definition.Schema)); err != nil {
 		return refusedError{err}
 	}
@@ -165,7 +167,7 @@ func (o *ownedStream) grant(g query.Grant) error {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.store(append(o.grantsExcept(g.Site), &grant{Grant: g}), o.terms.Subscribers)
+	return o.store(append(o.grantsExcept(g.Site), &grant{Grant: g, Key: key}), o.terms.Subscribers)
 }
 
 func (o *ownedStream) revoke(site string) error {

@@ -24,6 +24,7 @@ func (h *Hub) Answer(ctx context.Context, c *sites.Call) error {
 	if err := l.receive(&r); err != nil {
 		return err
 	}
+	h.bindGrants()
 	l.end(h.serve(ctx, l, c.From.Name, r))
 	return nil
 }
@@ -100,7 +101,7 @@ func (h *Hub) serve(ctx context.Context, l *lineConn, site string, r request) (e
 	case r.Do == doUnsubscribe:
 		err = o.unsubscribe(site, r.Subscription.Name)
 	case r.Do == doGrant:
-		err = o.grant(r.Grant)
+		err = h.grant(o, r.Grant)
 	case r.Do == doRevoke:
 		err = o.revoke(r.Grant.Site)
 	default:

@@ -44,6 +44,8 @@ type Site struct {
 	Standbys []Standby
 	// SoleHolders lists the gateways whose disks may have the only replica of some data.
 	SoleHolders []SoleHolder
+	// UnacceptedSites has the roles of the peers whose keys have to be accepted, by their names.
+	UnacceptedSites map[string]string
 	// PeersFault says why Nimbus or the gateway does not follow the last change of its peers, or is "".
 	PeersFault string
 	// Blobs is the state of the replication between Nimbuses.

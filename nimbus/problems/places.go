@@ -7,6 +7,7 @@ package problems
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -73,6 +74,13 @@ func (l check) site() {
 	}
 	for _, s := range l.Away {
 		l.add(nil, s.problem())
+	}
+	for _, site := range slices.Sorted(maps.Keys(l.UnacceptedSites)) {
+		l.add(nil, monitor.Problem{
+			Kind: "site-unaccepted", Severity: monitor.Warning, Where: monitor.Where{Site: site},
+			What: "site " + site + " gets nothing, although it is " + l.UnacceptedSites[site], Why: "no operator of this site has accepted its key",
+			Advice: "get the fingerprint that its operator sees, and run gust site accept " + site + " FINGERPRINT",
+		})
 	}
 	l.gateways()
 }

@@ -51,6 +51,12 @@ const (
 	GrantSite Call = "gustGrantSite1"
 	// RemoveSite takes a peer out.
 	RemoveSite Call = "gustRemoveSite1"
+	// GetCoveredSites names the peers that RemoveSite would take out with one.
+	GetCoveredSites Call = "getGustCoveredSites1"
+	// AcceptSite accepts the key of a peer that has been introduced.
+	AcceptSite Call = "gustAcceptSite1"
+	// Invitations lists the unused invitations, and withdraws one.
+	Invitations Call = "gustInvitations1"
 )
 
 // These calls concern the machines of a cluster (package internal/control/machines).

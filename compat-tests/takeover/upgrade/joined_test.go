@@ -15,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -116,9 +117,13 @@ func join(t *testing.T, dir, binary string) joined {
 	j.startGateway(t, gustcluster.Gateway, activeHost)
 	start(t, j.south)
 	var invitation string
+	invite := []string{"site", "invite"}
+	if help, _ := command(t, j.south, "", "site", "invite", "--help"); strings.Contains(help, "--name") { // Release 0.4.0 lacks the flag.
+		invite = append(invite, "--name", "north")
+	}
 	await(t, "an invitation", func() (bool, error) {
 		var err error
-		invitation, err = command(t, j.south, "", "site", "invite") // It fails until the gateway has reported.
+		invitation, err = command(t, j.south, "", invite...) // It fails until the gateway has reported.
 		return err == nil, nil
 	})
 	awaitOutput(t, j.north, activeHost, "site", "ls")

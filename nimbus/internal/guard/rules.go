@@ -126,6 +126,10 @@ func (g *Guard) ownRules() map[extension.Call]authz.Rule {
 		extension.GrantSite:  {Name: "grantSite", Operation: authz.Administer, Tokens: authz.NoTokens, Changes: true},
 		extension.RemoveSite: {Name: "removeSite", Operation: authz.Administer, Tokens: authz.NoTokens, Changes: true},
 
+		extension.AcceptSite:      {Name: "acceptSite", Operation: authz.Administer, Tokens: authz.NoTokens, Changes: true},
+		extension.Invitations:     {Name: "invitations", Operation: authz.Administer, Tokens: authz.NoTokens, Changes: true},
+		extension.GetCoveredSites: {Name: "getCoveredSites", Operation: authz.Administer, Tokens: authz.NoTokens},
+
 		extension.Drain:       {Name: "drain", Operation: authz.Administer, Tokens: authz.NoTokens, Changes: true},
 		extension.GetMachines: {Name: "getMachines", Operation: authz.SeeCluster},
 

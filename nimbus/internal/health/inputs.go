@@ -118,6 +118,7 @@ func (s *clusterInputs) takeReport(report *sitestore.Report, hasPeers bool) {
 			s.Away = append(s.Away, problems.UnreachableSite{Site: p.Name, Why: p.Why, Since: time.UnixMilli(p.Since), Rejects: p.Rejects})
 		}
 	}
+	s.UnacceptedSites = report.Unaccepted
 	if report.ConfFault != "" {
 		s.PeersFault = "the gateway: " + report.ConfFault
 	}

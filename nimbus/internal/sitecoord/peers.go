@@ -8,8 +8,11 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
+	"slices"
 	"time"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sites"
@@ -27,6 +30,7 @@ type PeerService struct {
 	// Report returns the gateway's last report, and Leading an error unless this Nimbus is the leader and has read its topologies.
 	Report  func(context.Context) (sitestore.Report, error)
 	Leading func() error
+	Events  Events
 }
 
 // update passes the rules' refusals on to the caller as such.
@@ -76,10 +80,32 @@ func (s *PeerService) Invite(ctx context.Context, order roster.InviteOrder) (ros
 	}
 	now := time.Now()
 	token := roster.Token{Site: own.Site, Addresses: own.Addresses, Fingerprint: own.Fingerprint, Secret: rand.Text(), Expires: now.Add(order.Valid).UnixMilli()}
-	if err := s.update(ctx, func(r *roster.Roster, _ sites.Config) error { return r.Invite(token, order.May, now) }); err != nil {
+	token.For = order.Name
+	err = s.update(ctx, func(r *roster.Roster, _ sites.Config) error {
+		if order.Name != "" && !r.IsBound() {
+			return errors.New("the site's gateway is still starting, or is too old to check the name of an invitation")
+		}
+		return r.Invite(token, order.May, now)
+	})
+	if err != nil {
 		return roster.Invited{}, err
 	}
-	return roster.Invited{Token: token.Text(), Addresses: token.Addresses, Expires: token.Expires}, nil
+	return roster.Invited{Token: token.Text(), Addresses: token.Addresses, Expires: token.Expires, ID: token.ID()}, nil
+}
+
+// Invitations serves roster.InvitationsCall.
+func (s *PeerService) Invitations(ctx context.Context, order roster.InvitationsOrder) (open []roster.OpenInvitation, err error) {
+	err = s.update(ctx, func(r *roster.Roster, _ sites.Config) (err error) {
+		if order.Withdraw != "" {
+			err = r.Withdraw(order.Withdraw)
+		}
+		open = []roster.OpenInvitation{}
+		for _, one := range r.Unused(time.Now()) {
+			open = append(open, roster.OpenInvitation{ID: one.ID(), For: one.For, May: one.May, Expires: one.Expires})
+		}
+		return err
+	})
+	return open, err
 }
 
 // Join serves roster.JoinCall.
@@ -93,7 +119,7 @@ func (s *PeerService) Join(ctx context.Context, order roster.JoinOrder) (roster.
 		return roster.Joined{}, err
 	}
 	until := time.Now().Add(roster.JoinPatience)
-	joining := roster.Joining{Token: token, May: order.May, Until: until.UnixMilli()}
+	joining := roster.Joining{Token: token, May: order.May, Name: order.Name, Until: until.UnixMilli()}
 	if err := s.update(ctx, func(r *roster.Roster, listed sites.Config) error { return r.BeginJoin(listed, joining, own.Addresses) }); err != nil {
 		return roster.Joined{}, err
 	}
@@ -138,6 +164,35 @@ func (s *PeerService) Grant(ctx context.Context, change roster.GrantChange) (gra
 	return granted, err
 }
 
+// Accept serves roster.AcceptCall.
+func (s *PeerService) Accept(ctx context.Context, order roster.AcceptOrder) (roster.Granted, error) {
+	var refusal error
+	err := s.update(ctx, func(r *roster.Roster, listed sites.Config) error {
+		refusal = r.Accept(listed, order.Site, order.Fingerprint)
+		return refusal
+	})
+	if _, differs := errors.AsType[*roster.MismatchError](refusal); differs {
+		s.Events.Add(cluster.Event{Kind: cluster.SiteRefused, Why: "an operator has compared fingerprints: " + refusal.Error()})
+	}
+	if err != nil {
+		return roster.Granted{}, err
+	}
+	why := fmt.Sprintf("an operator has accepted site %s with the certificate %s", order.Site, sites.ShortFingerprint(order.Fingerprint))
+	s.Events.Add(cluster.Event{Kind: cluster.SiteAccepted, Why: why})
+	return s.Grant(ctx, roster.GrantChange{Site: order.Site})
+}
+
+// Covered serves roster.CoveredCall.
+func (s *PeerService) Covered(ctx context.Context, order roster.RemoveOrder) ([]string, error) {
+	if err := s.Leading(); err != nil {
+		return nil, err
+	}
+	if err := s.Directory.Refresh(ctx); err != nil {
+		return nil, err
+	}
+	return s.Directory.Current().Roster.KnownThrough(order.Site), nil
+}
+
 // Remove serves roster.RemoveCall. It refuses while a topology has the site as a member, whose tuples and state would be stranded.
 func (s *PeerService) Remove(ctx context.Context, order roster.RemoveOrder) (removed roster.Removed, err error) {
 	if err := s.Leading(); err != nil {
@@ -153,10 +208,21 @@ func (s *PeerService) Remove(ctx context.Context, order roster.RemoveOrder) (rem
 			return removed, apierr.Invalid("Site %s is a member of the topology %s, and may have its tuples or state; kill that first", order.Site, t.Name())
 		}
 	}
+	var covered []string
 	err = s.update(ctx, func(r *roster.Roster, listed sites.Config) error {
+		covered = r.KnownThrough(order.Site)
 		m, err := r.Remove(listed, order.Site, inUse)
+		covered = slices.DeleteFunc(covered, func(name string) bool { return r.Members[name].Name != "" })
 		removed = roster.Removed{Site: order.Site, Inviter: m.Inviter, Everywhere: m.Inviter == listed.Name}
 		return err
 	})
-	return removed, err
+	if err != nil {
+		return removed, err
+	}
+	why := "an operator has removed site " + order.Site
+	if len(covered) > 0 {
+		why += ", which covers " + roster.NameList(covered)
+	}
+	s.Events.Add(cluster.Event{Kind: cluster.SiteRemoved, Why: why})
+	return removed, nil
 }

@@ -86,6 +86,8 @@ func (co *Coordinator) checkTarget(ctx context.Context, t *model.Topology, site 
 		return err
 	}
 	switch terms, heard := report.Terms[site]; {
+	case co.cfg.Directory.Peers()[site].Unaccepted:
+		return apierr.Invalid("Topology %s cannot slide: %v", t.Name(), sites.NotAccepted(t.MultiSite.Here, site))
 	case report.Stale || !heard:
 		return apierr.Invalid("Site %s is not a peer, or is unreachable; see gust site ls", site)
 	case !terms.Run:

@@ -37,7 +37,11 @@ func (co *Coordinator) Plan(id, name, home string, placement multisite.Placement
 		return nil, apierr.Invalid("Topology %s cannot span sites: %v", name, err)
 	}
 	for _, other := range plan.Placement.Neighbours(site.Name) {
-		if _, known := co.cfg.Directory.Peers()[other]; !known && plan.Placement.Runs(other) {
+		peer, known := co.cfg.Directory.Peers()[other]
+		if peer.Unaccepted && plan.Placement.Runs(other) {
+			return nil, apierr.Invalid("Topology %s cannot span sites: %v", name, sites.NotAccepted(site.Name, other))
+		}
+		if !known && plan.Placement.Runs(other) {
 			return nil, apierr.Invalid("Topology %s names site %s, which has neither joined nor is listed in %s; the peers of site %s are %v",
 				name, other, config.GustFederationPeers, site.Name,
 				slices.Sorted(maps.Keys(co.cfg.Directory.Peers())))
@@ -50,6 +54,9 @@ func (co *Coordinator) Plan(id, name, home string, placement multisite.Placement
 	s := &model.MultiSite{Record: multisite.Record{ID: id, Home: home, Plan: plan, Host: host, Order: multisite.Order{Active: active}}, Here: site.Name}
 	nameStates(&s.Record, c.Conf)
 	describeCode(&s.Record, c)
+	if home == site.Name {
+		s.Trusted = c.Conf.Strings(config.GustTopologyTrustedSites)
+	}
 	s.Authenticated, s.Encrypted = c.Conf.Bool(config.StormMessagingNettyAuthentication, false), c.Conf.Bool(config.StormMessagingNettyTlsEnable, false)
 	if s.Encrypted && !co.cfg.Conf.Bool(config.StormMessagingNettyTlsEnable, false) {
 		return nil, apierr.Invalid("Topology %s cannot span sites with TLS settings of its own: set %s and the stores in each site's storm.yaml, "+

@@ -11,9 +11,9 @@ import (
 	"github.com/gust-stream/gust/internal/security/audit"
 )
 
-// openAudit returns the audit log of a daemon that decides about users, or nil.
+// openAudit returns the audit log of a daemon that decides about users or sites, or nil.
 func (d *DaemonSettings) openAudit(conf config.Conf, sources config.Sources, log *zap.Logger) (*audit.Log, error) {
-	if d.daemons()&(config.DaemonZookeeper|config.DaemonGateway) != 0 {
+	if d.daemons()&config.DaemonZookeeper != 0 {
 		return nil, nil //nolint:nilnil // a nil Log works
 	}
 	return audit.Open(conf, d.name, sources.StormHome, log)

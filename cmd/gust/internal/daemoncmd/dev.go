@@ -221,7 +221,7 @@ func startDev(ctx context.Context, site DevSite, stack *rungroup.Stack) (*nimbus
 		if err != nil {
 			return nil, err
 		}
-		g := build(state, roster.Files{})
+		g := build(state, roster.Files{}, site.audit)
 		stack.Start("gateway", g.Run)
 		watched.Gateway(g, local)
 	}

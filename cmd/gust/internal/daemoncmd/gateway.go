@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/federation/gateway"
 	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/security/audit"
 )
 
 // NewGateway returns the command "gateway".
@@ -43,7 +44,7 @@ the active one.`,
 				return Told(ctx, err)
 			}
 			defer state.Close()
-			g := build(state, p.confFiles)
+			g := build(state, p.confFiles, p.audit)
 			p.monitor.Gateway(g, p.local())
 			return p.serve(ctx, g.Run)
 		}),
@@ -61,7 +62,7 @@ func withGatewaySession(conf config.Conf) config.Conf {
 }
 
 // GatewayBuilder makes a gateway whose settings have been checked.
-type GatewayBuilder func(*cluster.State, roster.Files) *gateway.Gateway
+type GatewayBuilder func(*cluster.State, roster.Files, *audit.Log) *gateway.Gateway
 
 // PrepareGateway finds what is wrong with conf and certificates before anybody waits for the cluster state.
 func PrepareGateway(conf config.Conf, sources config.Sources, bind string, log *zap.Logger) (GatewayBuilder, error) {
@@ -77,7 +78,7 @@ func PrepareGateway(conf config.Conf, sources config.Sources, bind string, log *
 	if err != nil {
 		return nil, err
 	}
-	return func(state *cluster.State, files roster.Files) *gateway.Gateway {
-		return gateway.New(cfg, gateway.Deps{Identity: identity, Cluster: state, Nimbus: dial, Log: log, ConfFiles: files})
+	return func(state *cluster.State, files roster.Files, trail *audit.Log) *gateway.Gateway {
+		return gateway.New(cfg, gateway.Deps{Identity: identity, Cluster: state, Nimbus: dial, Log: log, ConfFiles: files, Audit: trail})
 	}, nil
 }

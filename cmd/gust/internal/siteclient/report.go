@@ -26,7 +26,7 @@ func PrintReport(out io.Writer, r sitestore.Report) error {
 		fmt.Fprintf(out, "The gateway of site %s is not reporting. This is its last report, from %s.\n\n", r.Site, termtext.Time(r.Time))
 	}
 	if r.Fingerprint != "" {
-		fmt.Fprintf(out, "This is site %s, with the certificate %.16s.\n\n", r.Site, r.Fingerprint)
+		fmt.Fprintf(out, "This is site %s, with the certificate %s.\n\n", r.Site, sites.ShortFingerprint(r.Fingerprint))
 	}
 	table := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
 	printGateways(table, r.Gateways)
@@ -44,6 +44,9 @@ func PrintReport(out io.Writer, r sitestore.Report) error {
 		}
 		if len(p.Via) > 0 {
 			status += " via " + strings.Join(p.Via, ", ")
+		}
+		if p.Unaccepted {
+			status += "; not accepted"
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", p.Name, termtext.Time(p.Since), trip, seesText(r, p),
 			termtext.Bytes(uint64(p.Sent)), termtext.Bytes(uint64(p.Received)), grantsText(r.Grants[p.Name]), status)

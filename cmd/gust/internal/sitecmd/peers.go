@@ -50,6 +50,7 @@ func grantsOf(names []string) (grants []sites.Grant) {
 type meeting struct {
 	command.Settings
 	addresses, may []string
+	name           string
 }
 
 // register adds the flags. other names the site at the other end of the invitation.
@@ -57,6 +58,7 @@ func (m *meeting) register(cmd *cobra.Command, other string) {
 	cmd.Flags().StringSliceVar(&m.addresses, "address", nil,
 		"host:port at which other sites reach this site's gateway (default: the one given last, or else the gateway's host name)")
 	cmd.Flags().StringSliceVar(&m.may, "may", nil, "what the "+other+" may do in this one: run, steer or relay")
+	cmd.Flags().StringVar(&m.name, "name", "", "the name that the "+other+" must have; needed if this site already relies on that name")
 	m.RegisterWithJSON(cmd)
 }
 
@@ -80,10 +82,13 @@ This site then introduces the new one to its peers. No site grants it anything b
 		Example: "  gust site invite\n  gust site invite --address gateway.eu.example:6629 --may relay --for 24h",
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			order := roster.InviteOrder{Valid: valid, Addresses: m.addresses, May: grantsOf(m.may)}
+			order := roster.InviteOrder{Valid: valid, Addresses: m.addresses, May: grantsOf(m.may), Name: m.name}
 			invited, err := askNimbus(cmd, &m.Settings, roster.InviteCall(), order)
 			if err != nil {
 				return err
+			}
+			if m.name != "" && invited.ID == "" {
+				return errors.New("this site's Nimbus is too old for --name; upgrade it")
 			}
 			m.remark(cmd, fmt.Sprintf("The new site must reach %s. Run \"gust site join TOKEN\" there before %s.",
 				anyOf(invited.Addresses), termtext.Time(invited.Expires)))
@@ -106,7 +111,7 @@ standard input, which keeps it out of the list of processes.`,
 		Example: "  gust site join gust1-eyJzaXRlIjoi...\n  gust site join - --address gateway.asia.example:6629 < token",
 		Args:    command.Usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			order := roster.JoinOrder{Token: args[0], Addresses: m.addresses, May: grantsOf(m.may)}
+			order := roster.JoinOrder{Token: args[0], Addresses: m.addresses, May: grantsOf(m.may), Name: m.name}
 			if order.Token == "-" {
 				text, err := io.ReadAll(io.LimitReader(cmd.InOrStdin(), 1<<16))
 				if err != nil {
@@ -117,6 +122,9 @@ standard input, which keeps it out of the list of processes.`,
 			token, err := roster.ParseToken(order.Token)
 			if err != nil {
 				return err
+			}
+			if m.name != "" && m.name != token.Site { // An older Nimbus would ignore the name.
+				return fmt.Errorf("the token is of site %s, and not of %s", token.Site, m.name)
 			}
 			m.remark(cmd, fmt.Sprintf("Asking site %s at %s ...", token.Site, anyOf(token.Addresses)))
 			joined, err := askNimbus(cmd, &m.Settings, roster.JoinCall(), order)
@@ -191,34 +199,55 @@ func grantedText(g roster.Granted) string {
 		text += "; as the user " + g.User
 	}
 	if g.Introducer != "" {
-		text += fmt.Sprintf(".\nSite %s has introduced it, with the certificate %.16s. \"gust site ls\" there must show the same", g.Introducer, g.Fingerprint)
+		text += fmt.Sprintf(".\nSite %s has introduced it, and no operator of this site has accepted its key", g.Introducer)
 	}
 	return text + "."
 }
 
 func newSiteRemove() *cobra.Command {
 	var s command.Settings
+	var dryRun bool
 	cmd := &cobra.Command{
 		Use:   "rm SITE",
 		Short: "Take a site out that has joined or was introduced",
-		Long: `Ends the connection and the grants. If this site has invited it, the other sites drop it too, unless
-they have granted it something or share a topology with it. It can return with a new invitation.`,
+		Long: `Ends the connection and all grants, and removes the sites that are known only through this one. If this
+site has invited it, the other sites drop it too, unless they rely on it. It can return with a new
+invitation.`,
 		Example: "  gust site rm asia",
 		Args:    command.Usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			removed, err := askNimbus(cmd, &s, roster.RemoveCall(), roster.RemoveOrder{Site: args[0]})
+			order := roster.RemoveOrder{Site: args[0]}
+			covered, err := askNimbus(cmd, &s, roster.CoveredCall(), order)
+			if dryRun && err != nil {
+				return err
+			}
+			if dryRun {
+				return s.Report(cmd, coveredText(order.Site, covered), append([]string{}, covered...))
+			}
+			if len(covered) > 0 { // An older Nimbus lacks the call, and the next one repeats any other error.
+				fmt.Fprintln(cmd.ErrOrStderr(), coveredText(order.Site, covered))
+			}
+			removed, err := askNimbus(cmd, &s, roster.RemoveCall(), order)
 			if err != nil {
 				return err
 			}
 			others := "The other sites keep it."
 			if removed.Everywhere {
-				others = "The other sites drop it too, unless they have granted it something or share a topology with it."
+				others = "The other sites drop it too, unless they rely on it."
 			} else if removed.Inviter != "" {
 				others = "The other sites follow only its inviter, site " + removed.Inviter + "."
 			}
 			return s.Report(cmd, "Site "+removed.Site+" is no longer a peer of this one. "+others, removed)
 		},
 	}
+	cmd.Flags().BoolVarP(&dryRun, "dry-run", "d", false, "only show the sites that would go with it")
 	s.RegisterWithJSON(cmd)
 	return cmd
+}
+
+func coveredText(site string, covered []string) string {
+	if len(covered) == 0 {
+		return "No other site is known only through site " + site + "."
+	}
+	return "These sites are known only through site " + site + ", and go with it: " + strings.Join(covered, ", ") + "."
 }

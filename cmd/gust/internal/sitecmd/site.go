@@ -32,7 +32,8 @@ func NewSite() *cobra.Command {
 		Example: "  gust site init eu --dir /etc/gust\n  gust site ls",
 		Args:    command.Usage(cobra.NoArgs), RunE: command.ShowHelp,
 	}
-	cmd.AddCommand(newSiteInit(), newSiteInvite(), newSiteJoin(), newSiteList(), newSiteGrant(), newSiteRemove(), newSiteBalance(), newSiteForget())
+	cmd.AddCommand(newSiteInit(), newSiteInvite(), newSiteInvitations(), newSiteJoin(), newSiteList())
+	cmd.AddCommand(newSiteAccept(), newSiteGrant(), newSiteRemove(), newSiteBalance(), newSiteForget())
 	return cmd
 }
 

@@ -143,13 +143,19 @@ func peerIn(report sitestore.Report, name string) sites.Status {
 	return sites.Status{}
 }
 
-// grant gives a grant to a peer as soon as that has been introduced.
-func (s *site) grant(peer string, may sites.Grant) {
+// accept accepts the key of a peer as soon as that has been introduced.
+func (s *site) accept(peer *site) {
 	s.t.Helper()
-	eventually(s.t, s.name+" to know "+peer, func() error {
-		_, err := try(s.t, s.Site, nil, "site", "grant", peer, string(may))
+	report := peer.awaitReport("anything", time.Time{}, func(sitestore.Report) error { return nil })
+	eventually(s.t, s.name+" to know "+peer.name, func() error {
+		_, err := try(s.t, s.Site, nil, "site", "accept", peer.name, report.Fingerprint)
 		return err
 	})
+}
+
+func (s *site) grant(peer string, may sites.Grant) {
+	s.t.Helper()
+	s.gust("site", "grant", peer, string(may))
 }
 
 // joinThrough runs the two commands of a join, each with the given flags.

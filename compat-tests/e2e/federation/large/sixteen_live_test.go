@@ -114,6 +114,12 @@ func (f *federation) admit(s *site) {
 	reached := slices.DeleteFunc(slices.Clone(f.present), func(other string) bool { return other == guest || !hasLine(s.name, other) })
 	inviter := f.pick(reached)
 	s.joinThrough(inviter)
+	for _, other := range f.present {
+		if other != guest {
+			s.accept(f.sites[other])
+			f.sites[other].accept(s)
+		}
+	}
 	for _, other := range reached {
 		if slices.Contains(relays, other) || slices.Contains(relays, s.name) {
 			s.grant(other, sites.Relay)
