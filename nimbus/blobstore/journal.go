@@ -44,6 +44,8 @@ type journal struct {
 	file *wal.OSFile // nil before Load
 	size int64
 	keys map[string]bool // keys with a record
+	// syncFailed is set while the blobs' files may exist only in the page cache, although the kernel will not write them any more.
+	syncFailed bool
 }
 
 // stored is one blob of a record.
@@ -103,9 +105,17 @@ func (j *journal) cut(size int64) error {
 	return j.file.Sync()
 }
 
-// renew makes all files durable and resets the journal. The caller holds mu.
-func (j *journal) renew() error {
-	if err := platform.SyncFileSystem(j.file.File); err != nil {
+// renewJournal makes all files durable and resets the journal. The caller holds the journal's mu.
+func (s *Store) renewJournal() error {
+	j := &s.journal
+	if j.syncFailed {
+		if err := s.rewriteJournaled(); err != nil {
+			return fmt.Errorf("write the blobs of %s again after a failed sync: %w", j.file.Name(), err)
+		}
+	}
+	err := platform.SyncFileSystem(j.file.File)
+	j.syncFailed = err != nil
+	if err != nil {
 		return fmt.Errorf("sync the file system of %s: %w", j.file.Name(), err)
 	}
 	if err := j.cut(int64(len(journalHead))); err != nil {
@@ -115,29 +125,52 @@ func (j *journal) renew() error {
 	return nil
 }
 
+// rewriteJournaled replaces the files of the blobs that are in the journal and have not been deleted. The caller holds the journal's mu.
+func (s *Store) rewriteJournaled() error {
+	text, err := io.ReadAll(io.NewSectionReader(s.journal.file, 0, s.journal.size))
+	if err != nil {
+		return err
+	}
+	current := map[string]stored{}
+	err = s.replay(text, func(op byte, b stored) error {
+		current[b.key] = b
+		if op == recordDelete {
+			delete(current, b.key)
+		}
+		return nil
+	})
+	for _, b := range current {
+		if err == nil {
+			err = s.redo(recordPut, b)
+		}
+	}
+	return err
+}
+
 // Trim resets the journal if it has grown, so that no Put has to wait for a sync of the whole file system.
 func (s *Store) Trim() error {
 	j := &s.journal
 	j.mu.Lock()
-	file, size := j.file, j.size
+	size := j.size
 	j.mu.Unlock()
 	if size < longJournal {
 		return nil
 	}
-	if err := platform.SyncFileSystem(file.File); err != nil { // shortens the second sync, which holds the lock
-		return fmt.Errorf("sync the file system of %s: %w", file.Name(), err)
+	// This shortens the second sync, which holds the lock. A failure is reported once to each descriptor, so that sync sees it too.
+	if dir, err := os.Open(s.dir); err == nil {
+		_ = errors.Join(platform.SyncFileSystem(dir), dir.Close())
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.renew()
+	return s.renewJournal()
 }
 
-// forget resets the journal if it has a record of key, so that a replay cannot undo the next change. The caller holds mu.
-func (j *journal) forget(key string) error {
-	if !j.keys[key] {
+// unjournal resets the journal if it has a record of key, so that a replay cannot undo the next change. The caller holds the journal's mu.
+func (s *Store) unjournal(key string) error {
+	if !s.journal.keys[key] {
 		return nil
 	}
-	return j.renew()
+	return s.renewJournal()
 }
 
 // openJournal opens the journal, replays its records, and resets it.
@@ -157,7 +190,7 @@ func (s *Store) openJournal() error {
 		return err
 	}
 	if len(text) < len(journalHead) { // new, or its first write was cut short
-		return errors.Join(wal.Begin(j.file, []byte(journalHead)), j.renew())
+		return errors.Join(wal.Begin(j.file, []byte(journalHead)), s.renewJournal())
 	}
 	if head := text[:len(journalHead)]; string(head) != journalHead {
 		if version, ours := bytes.CutPrefix(head, []byte(journalName)); ours && version[0] > '1' && version[0] <= '9' {
@@ -168,15 +201,15 @@ func (s *Store) openJournal() error {
 			return err
 		}
 	}
-	if err := s.replay(text); err != nil {
+	if err := s.replay(text, s.redo); err != nil {
 		return fmt.Errorf("%s: %w", j.file.Name(), err)
 	}
-	return j.renew()
+	return s.renewJournal()
 }
 
 // replay applies the journal's records. It ignores an incomplete last record, which was never acknowledged. It also skips a damaged
 // earlier record, whose blobs still have their files unless the machine crashed as well.
-func (s *Store) replay(text []byte) error {
+func (s *Store) replay(text []byte, apply func(op byte, b stored) error) error {
 	for at := len(journalHead); at+recordHead < len(text); {
 		size := int(binary.BigEndian.Uint32(text[at:]))
 		end := at + recordHead + size
@@ -197,7 +230,7 @@ func (s *Store) replay(text []byte) error {
 			return fmt.Errorf("%w: the record at byte %d: %w", ErrDamaged, at, err)
 		}
 		for _, b := range blobs {
-			if err := s.redo(op, b); err != nil {
+			if err := apply(op, b); err != nil {
 				return err
 			}
 		}
@@ -250,7 +283,7 @@ func (s *Store) putJournaled(uploads []*Upload, blobs []stored) error {
 		j.keys[b.key] = true
 	}
 	if j.size > maxJournal {
-		return j.renew()
+		return s.renewJournal()
 	}
 	return nil
 }

@@ -50,3 +50,29 @@ func TestPowerLoss(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedSyncDoesNotEmptyTheJournalOfUnwrittenBlobs(t *testing.T) {
+	t.Parallel()
+	testbed.Long(t)
+	disk := testbed.NewThinDisk(t)
+	dir := filepath.Join(disk.Dir, "blobs")
+	meta := &storm.SettableBlobMeta{Acl: []*storm.AccessControl{}}
+	content := strings.Repeat("kept", 64<<10)
+	s := open(t, dir)
+	must(t, s.Put(t.Context(), Content{Key: "kept", Meta: meta, Data: []byte(content)}, Content{Key: "deleted", Meta: meta, Data: []byte("x")}))
+	must(t, s.Delete("deleted"))
+	repair := disk.FailSyncs()
+	must(t, s.rewriteJournaled()) // FailSyncs has synced the files, so this leaves them as the Put did.
+	if s.renewJournal() == nil {
+		t.Fatal("the sync has not failed")
+	}
+	repair()
+	must(t, s.renewJournal())
+	must(t, s.journal.file.Close())
+	disk.Remount()
+
+	s = open(t, dir)
+	if got, err := s.Read("kept", 1<<20); string(got) != content || s.Has("deleted") {
+		t.Errorf("the blob is %.10q, and the deleted one exists: %t; %v", got, s.Has("deleted"), err)
+	}
+}

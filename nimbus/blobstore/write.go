@@ -87,7 +87,7 @@ func (s *Store) putAll(uploads []*Upload, contents []Content) error {
 	s.journal.mu.Lock()
 	defer s.journal.mu.Unlock()
 	for _, u := range uploads {
-		if err := s.journal.forget(u.key); err != nil {
+		if err := s.unjournal(u.key); err != nil {
 			return fmt.Errorf("write blob %q: %w", u.key, err)
 		}
 		if err := u.show(); err != nil {
@@ -192,7 +192,7 @@ func (s *Store) SetMeta(ctx context.Context, key string, meta *storm.SettableBlo
 	}
 	s.journal.mu.Lock()
 	defer s.journal.mu.Unlock()
-	if err := s.journal.forget(key); err != nil {
+	if err := s.unjournal(key); err != nil {
 		return fmt.Errorf("set meta of blob %q: %w", key, err)
 	}
 	s.mu.Lock()
@@ -283,7 +283,7 @@ func (u *Upload) Commit() error {
 	defer u.store.backUpUploads(u)
 	u.store.journal.mu.Lock()
 	defer u.store.journal.mu.Unlock()
-	if err := u.store.journal.forget(u.key); err != nil {
+	if err := u.store.unjournal(u.key); err != nil {
 		return fmt.Errorf("write blob %q: %w", u.key, err)
 	}
 	if err := u.show(); err != nil {

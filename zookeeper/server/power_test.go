@@ -3,7 +3,9 @@
 package server
 
 import (
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -43,5 +45,36 @@ func TestPowerLoss(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestWhatIsKeptAfterAFailedSyncIsOnTheDisk(t *testing.T) {
+	t.Parallel()
+	testbed.Long(t)
+	disk := testbed.NewThinDisk(t)
+	dir := filepath.Join(disk.Dir, "zookeeper")
+	s := start(t, dir, nil)
+	c, _ := connect(t, s.addr, wait)
+	repair := disk.FailSyncs()
+	if _, err := c.Create("/unsynced", []byte(strings.Repeat("x", 256<<10)), 0, zk.WorldACL(zk.PermAll)); err == nil {
+		t.Fatal("the sync has not failed")
+	}
+	_ = s.stop() // it cannot write
+	c.Close()
+	repair()
+
+	s = start(t, dir, nil)
+	c, _ = connect(t, s.addr, wait)
+	_, err := c.Create("/later", nil, 0, zk.WorldACL(zk.PermAll))
+	c.Close()
+	// The backup copy is never synced, so a power loss may take it.
+	if err := errors.Join(err, s.stop(), os.Remove(backupPath(filepath.Join(dir, logName(1))))); err != nil {
+		t.Fatal(err)
+	}
+	disk.Remount()
+
+	c, _ = connect(t, start(t, dir, nil).addr, wait)
+	if _, _, err := c.Get("/later"); err != nil {
+		t.Errorf("the acknowledged node: %v", err)
 	}
 }

@@ -214,7 +214,7 @@ func (s *store) recover() (recovered, error) {
 		if !last || off == 0 {
 			continue
 		}
-		if err := s.reopen(w, base, off); err != nil {
+		if err := s.reopen(w, base, off, m); err != nil {
 			return recovered{}, err
 		}
 	}
@@ -272,8 +272,17 @@ func (s *store) removeTemporary() error {
 }
 
 // reopen makes w append to an existing file at off, which is the end of its last intact frame.
-func (s *store) reopen(w *logWriter, base, off int64) error {
+func (s *store) reopen(w *logWriter, base, off int64, m mark) error {
 	path := filepath.Join(s.dir, logName(base))
+	synced := int64(0)
+	if m.base == base {
+		synced = m.off
+	}
+	if synced < off { // The sync of these frames may have failed.
+		if err := wal.Rewrite(path, synced, off-synced); err != nil {
+			return fmt.Errorf("write the unsynced end of %s again: %w", path, err)
+		}
+	}
 	f, err := s.opener(path, 0)
 	if err != nil {
 		return fmt.Errorf("open log: %w", err)

@@ -88,6 +88,23 @@ func Cut(f File, end int64) error {
 	return nil
 }
 
+// Rewrite writes a range of a file over itself, and syncs it. A log does so with the records that it keeps although no sync is known to
+// have covered them.
+//
+// After a failed fsync, Linux marks the pages clean and goes on showing their content. A later fsync, even of another process, then
+// succeeds without writing them. Only a new write makes it try again.
+func Rewrite(path string, offset, length int64) error {
+	f, err := regularfile.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(io.NewOffsetWriter(f, offset), io.NewSectionReader(f, offset, length))
+	if err == nil {
+		err = f.Sync()
+	}
+	return errors.Join(err, f.Close())
+}
+
 // Discard closes and removes a new file that could not be put to use.
 func Discard(f File) error { return errors.Join(f.Close(), os.Remove(f.Name())) }
 
