@@ -22,3 +22,22 @@ func TestALeaderWhoseDiskHangsLetsAStandbyLead(t *testing.T) {
 		t.Error("both lead")
 	}
 }
+
+func TestALeaderWhoseDiskIsFullOrReadOnlyLetsAStandbyLead(t *testing.T) {
+	t.Parallel()
+	testbed.Long(t)
+	for name, spoil := range map[string]func(testing.TB, string){
+		"Full":     func(tb testing.TB, dir string) { tb.Helper(); testbed.Fill(tb, dir) },
+		"ReadOnly": testbed.MakeReadOnly,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			disk := testbed.NewPowerDisk(t)
+			leader := nimbustest.Start(t, nimbustest.Options{Conf: config.Conf{config.StormLocalDir: disk.Dir}, Tune: patient})
+			standby := addStandby(t, leader)
+			spoil(t, disk.Dir)
+			nimbustest.Until(t, "the standby leads", standby.Ready)
+			nimbustest.Submit(t, standby.Client(t), "words", nil, nimbustest.WordCount(1, 1, 1))
+		})
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -16,6 +17,10 @@ import (
 	"github.com/gust-stream/gust/internal/znode/claim"
 	"github.com/gust-stream/gust/stateapi/server"
 )
+
+// outdatedPause keeps a supervisor with an outdated disk silent until even an overloaded Nimbus has found it lost. Its states are then
+// recovered from their replicas, which it would otherwise overwrite with its older data.
+const outdatedPause = 35 * time.Second
 
 // underOwnID calls work for as long as this supervisor has its id. If another has it, the workers of this machine are ended, because
 // they would run beside those of the other.
@@ -26,6 +31,7 @@ func (s *Supervisor) underOwnID(ctx context.Context, work func(context.Context) 
 	}
 	identity := claim.Identity{
 		Kind: "supervisor", ID: s.id, Host: s.cfg.Hostname, Dir: s.cfg.Layout.Supervisor(), OwnsData: true,
+		Activity: s.states.Activity, OutdatedPause: outdatedPause,
 		Remedy: "to give it a new id, move these directories away and start it again: " + strings.Join(s.identityDirs(), " "),
 	}
 	worked := false

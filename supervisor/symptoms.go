@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file reports to Nimbus if the disk or a replica host keeps this supervisor waiting.
+// This file reports to Nimbus if the disk or a replica host keeps this supervisor waiting, or if its workers cannot reach others.
 
 import (
 	"context"
@@ -11,8 +11,10 @@ import (
 
 	"github.com/apache/thrift/lib/go/thrift"
 
+	"github.com/gust-stream/gust/supervisor/internal/workerlinks"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/monitor"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // symptomsTimeout limits one report, because the next one is more current.
@@ -24,7 +26,16 @@ const symptomsPause = 30 * time.Second
 // reportSymptoms sends the reports until ctx ends. It is apart from the heartbeats, whose loop a hung disk may block.
 func (s *Supervisor) reportSymptoms(ctx context.Context) error {
 	var pausedUntil time.Time
-	s.states.WatchSymptoms(ctx, func(symptoms monitor.Symptoms) {
+	var watch workerlinks.Watch
+	var assignments map[string]*storm.Assignment
+	links := func() []monitor.WorkerLink {
+		if s.mu.TryLock() { // Its holder may be logging to a disk that hangs.
+			assignments = s.assignments
+			s.mu.Unlock()
+		}
+		return watch.Stuck(assignments, s.id, time.Now())
+	}
+	s.states.WatchSymptoms(ctx, links, func(symptoms monitor.Symptoms) {
 		if time.Now().Before(pausedUntil) {
 			return
 		}

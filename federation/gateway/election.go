@@ -6,7 +6,7 @@
 // znode (election.go in federation/sitestore). The others are standbys, which do not listen for peers or workers. A gateway
 // begins the next term in one of three cases:
 //
-//   - The term has ended, because its gateway has stopped, or has been silent for so long that its session has expired.
+//   - The term has ended, because its gateway has stopped, has a sick disk (owndisk.go), or has been silent until its session expired.
 //   - The active gateway's port refuses connections after it has accepted one, so its process is gone (standby.go).
 //   - The term belongs to an earlier process on the same disk, which must be gone because this one holds the directory's lock.
 //
@@ -74,6 +74,8 @@ type term struct {
 	confirmedFor atomic.Int64
 	// synced says that the last report has shown all other gateways of the site to be in sync.
 	synced atomic.Bool
+	// resigned is set before the gateway ends the term in the cluster state while its parts may still run.
+	resigned atomic.Bool
 	// ending is closed when the gateway begins to stop.
 	ending <-chan struct{}
 	// notices holds the events that Nimbus has yet to record. It outlasts the term.
@@ -89,7 +91,9 @@ func (t *term) remaining() time.Duration {
 }
 
 // lasts reports whether the term certainly has not ended by the expiry of its session.
-func (t *term) lasts() bool { return t.remaining() > 0 && t.state.Epoch() == t.epoch }
+func (t *term) lasts() bool {
+	return t.remaining() > 0 && t.state.Epoch() == t.epoch && !t.resigned.Load()
+}
 
 // acts reports whether the term lasts and its gateway is not stopping.
 func (t *term) acts() bool {
@@ -125,15 +129,18 @@ type candidate struct {
 	// acting is nil unless this gateway is active. standing is set while it is the standby of another.
 	acting   atomic.Pointer[acting]
 	standing atomic.Bool
+	ownDisk  *diskWatch
 
 	// Only the goroutine of run writes these, apart from disk.Follows while standBy runs.
 	disk disk
 	self sitestore.GatewayID
 	port int
+	// resigned is when this gateway last gave up a term because of its disk. Only a goroutine of act uses it.
+	resigned time.Time
 }
 
-func newCandidate(cfg Config, deps Deps) *candidate {
-	return &candidate{Deps: deps, cfg: cfg, store: sitestore.New(deps.Cluster), notices: make(chan multisite.Notice, maxNotices)}
+func newCandidate(cfg Config, deps Deps, ownDisk *diskWatch) *candidate {
+	return &candidate{Deps: deps, cfg: cfg, ownDisk: ownDisk, store: sitestore.New(deps.Cluster), notices: make(chan multisite.Notice, maxNotices)}
 }
 
 // active returns the Gateway of the current term, or nil.
@@ -222,6 +229,11 @@ func (c *candidate) campaign(ctx context.Context) (_ *term, previous sitestore.A
 	case lasts && previous.Disk != c.self.Disk && !c.standBy(ctx, previous):
 		return nil, previous, nil
 	}
+	if len(c.cfg.Election.Hosts) > 1 {
+		if err := stallError(c.cfg.Dir, c.ownDisk.probe.CheckWithin(ctx, candidateWait)); err != nil {
+			return nil, previous, err
+		}
+	}
 	if previous.Term != 0 && previous.Disk != c.self.Disk && previous.Disk != c.disk.Follows {
 		if err := clock.Wait(ctx, headStart); err != nil {
 			return nil, previous, err
@@ -285,11 +297,20 @@ func (c *candidate) act(ctx context.Context, t *term, previous sitestore.ActiveG
 	defer end()
 	t.ending = during.Done()
 	g := assemble(c.cfg, c.Deps, t)
+	g.ownDisk = c.ownDisk
 	var parts sync.WaitGroup
 	var lost error
 	parts.Go(func() {
 		defer end()
 		lost = c.confirm(during, t)
+	})
+	var sick error
+	parts.Go(func() {
+		sick = c.awaitSickDisk(during, t)
+		if sick != nil {
+			end()
+			c.resign(ctx, t)
+		}
 	})
 	parts.Go(func() { g.sendNotices(during) })
 	if previous.Term != 0 && previous.Disk != c.self.Disk {
@@ -312,6 +333,7 @@ func (c *candidate) act(ctx context.Context, t *term, previous sitestore.ActiveG
 	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), retryPause)
 	defer cancel()
 	_ = c.store.EndTerm(ending, t.number) // otherwise it ends with the session, or with the next election
+	lost = errors.Join(lost, sick)
 	if lost == nil {
 		return err
 	}

@@ -156,6 +156,8 @@ type Gateway struct {
 	// another Gateway for each term that it wins, which has term and does the work. Otherwise both are nil.
 	candidate *candidate
 	term      *term
+	// ownDisk is shared by all terms.
+	ownDisk *diskWatch
 	// mirrors has the standbys of a term, and is nil without one.
 	mirrors *mirror.Set
 
@@ -186,8 +188,9 @@ type Gateway struct {
 func New(cfg Config, deps Deps) *Gateway {
 	deps.Log = deps.Log.Named("gateway")
 	g := assemble(cfg, deps, nil)
+	g.ownDisk = newDiskWatch(cfg.Dir)
 	if len(cfg.Election.Hosts) > 0 {
-		g.candidate = newCandidate(cfg, deps)
+		g.candidate = newCandidate(cfg, deps, g.ownDisk)
 	}
 	return g
 }
@@ -248,6 +251,11 @@ func (g *Gateway) Run(ctx context.Context) (err error) {
 		return fmt.Errorf("gateway: %w", err)
 	}
 	defer func() { err = errors.Join(err, held.Release()) }()
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	watching, stopWatching := context.WithCancel(ctx)
+	defer stopWatching()
+	watcher.Go(func() { g.ownDisk.run(watching) })
 	if g.candidate != nil {
 		return g.underOwnIdentity(ctx, g.candidate.run)
 	}

@@ -46,17 +46,19 @@ func (g *Gateway) reportLoop(ctx context.Context) {
 	}
 }
 
-// disk measures the file system of the gateway's directory. It returns the zero value if it cannot.
+// disk measures the file system of the gateway's directory. Its size is 0 if it cannot.
 func (g *Gateway) disk() sitestore.Disk {
-	space, err := room.OfFileSystem(g.cfg.Dir)
-	if err != nil {
-		return sitestore.Disk{}
-	}
+	space, _ := room.OfFileSystem(g.cfg.Dir) // A disk that fails is reported below.
 	host := g.cfg.Election.Host
 	if host == "" {
 		host, _ = os.Hostname() // The directory says enough without it.
 	}
-	return sitestore.Disk{Host: host, Dir: g.cfg.Dir, Size: space.Size, Free: space.Free}
+	stall := g.ownDisk.current().stalled
+	d := sitestore.Disk{Host: host, Dir: g.cfg.Dir, Size: space.Size, Free: space.Free, StalledMillis: stall.Stalled.Milliseconds()}
+	if stall.Err != nil {
+		d.Error = stall.Err.Error()
+	}
+	return d
 }
 
 func (g *Gateway) report() sitestore.Report {

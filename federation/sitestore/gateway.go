@@ -72,6 +72,9 @@ type Disk struct {
 	Dir  string `json:"dir"`
 	Size uint64 `json:"size"`
 	Free uint64 `json:"free"`
+	// StalledMillis is for how long the disk has completed no write, once that is a fault. Error is set if the writes fail.
+	StalledMillis int64  `json:"stalled_millis,omitempty"`
+	Error         string `json:"error,omitempty"`
 }
 
 // GatewayStatus describes one of a site's gateways, as the active one sees it.

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"testing"
 
 	"golang.org/x/sys/unix"
 )
@@ -108,4 +109,12 @@ func (d *PowerDisk) untilCleanup(undo func() error, err error) func() {
 	end := func() { d.must(undo()) }
 	d.tb.Cleanup(end)
 	return end
+}
+
+// MakeReadOnly aborts the ext4 file system on dir, as the kernel does after an error of its disk. Every write then fails, also to an open file.
+func MakeReadOnly(tb testing.TB, dir string) {
+	tb.Helper()
+	if err := runTool(tb.Context(), "mount", "-o", "remount,abort", dir); err != nil {
+		tb.Fatal(err)
+	}
 }

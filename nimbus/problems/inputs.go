@@ -34,6 +34,8 @@ type Site struct {
 	// Sick lists the faults of supervisors that are alive, the most urgent first.
 	Sick      []Sick
 	SiteWaits []SiteWait
+	// Separations lists the topologies whose workers cannot reach each other.
+	Separations []Separation
 	// Drains lists the drains that cannot go on.
 	Drains []Drain
 	// Away lists the unreachable sites. GatewaySilent is the time of the local gateway's last report if it has stopped reporting, and
@@ -66,6 +68,8 @@ type Lost struct {
 	ID, Host string
 	Since    time.Time
 	Slots    int
+	// Registered is set if its session with ZooKeeper lasts, so that it may still run.
+	Registered bool
 }
 
 // Drained is a host, or the id of a supervisor, that an operator has drained. Done is true once it is empty.

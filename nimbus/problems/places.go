@@ -38,12 +38,18 @@ func (l check) site() {
 		l.add(nil, p)
 	}
 	for _, s := range l.Silent {
-		l.add(nil, monitor.Problem{
+		p := monitor.Problem{
 			Kind: "supervisor-down", Severity: monitor.Warning, Where: monitor.Where{Supervisor: s.ID, Host: s.Host}, Since: s.Since.UnixMilli(),
 			What:   "the supervisor on " + cmp.Or(s.Host, s.ID) + " is down",
 			Why:    "its workers still run, but nothing restarts or stops them, and their keyed state is not served",
 			Advice: "read its log, and start the supervisor again; it adopts the workers",
-		})
+		}
+		if s.Registered {
+			p.What = "the supervisor on " + cmp.Or(s.Host, s.ID) + " does not report to Nimbus"
+			p.Why = "its machine or its workers still answer, so its work stays for now"
+			p.Advice = "check that it runs, and the network between it and Nimbus in both directions (nimbus.thrift.port)"
+		}
+		l.add(nil, p)
 	}
 	for _, s := range l.Full {
 		l.add(nil, monitor.Problem{

@@ -140,7 +140,7 @@ func (l check) waits(waited map[string]time.Time) {
 		}
 	}
 	for i := range l.Sick {
-		if s := &l.Sick[i]; !named[s.Supervisor] {
+		if s := &l.Sick[i]; s.Supervisor == "" || !named[s.Supervisor] { // A Nimbus and a gateway have no id.
 			named[s.Supervisor] = true
 			l.sickHost(s)
 		}
@@ -156,6 +156,9 @@ func (l check) waits(waited map[string]time.Time) {
 
 func (l check) sickHost(s *Sick) {
 	p := s.problem()
+	if s.Supervisor == "" {
+		p.Key = s.Host + ":" + s.Dir
+	}
 	if !s.Until.IsZero() {
 		p.Severity = monitor.Notice
 		p.Why = "it has recovered from this: " + p.What
@@ -171,7 +174,7 @@ func (l check) siteWait(t *Topology, w SiteWait) {
 		What: "commits wait for site " + w.Site,
 		Why:  fmt.Sprintf("the replica of its keyed state there has not confirmed a change for %v", w.Wait.Round(time.Second)),
 		Advice: "check the gateways of both sites and the network between them (gust site ls); if site " + w.Site +
-			" will not return, name another site or none in gust.site.standby",
+			" will not return, name another site or none in gust.site.standby, and restart this site's gateway",
 	})
 }
 

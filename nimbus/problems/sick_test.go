@@ -70,3 +70,21 @@ func TestAWaitHidesOnlyItsOwnSymptomsAndOnlyForAWhile(t *testing.T) {
 	site.Sick[0].HeldUp = map[string]time.Time{"t": site.Now.Add(-time.Second)} // It was replaced before a poll saw the wait.
 	expect("t", 0)
 }
+
+func TestOneProblemNamesBothEndsOfALinkBetweenWorkers(t *testing.T) {
+	t.Parallel()
+	now := time.Unix(1000, 0)
+	for want, s := range map[monitor.Severity]problems.Separation{
+		monitor.Warning:  {Since: now, Seen: now},
+		monitor.Critical: {Since: now.Add(-time.Minute), Seen: now},
+		monitor.Notice:   {Since: now.Add(-time.Minute), Seen: now.Add(-time.Minute / 2)},
+	} {
+		s.Topology = "t-1"
+		s.Leaves = "a"
+		s.Stays = "b"
+		list := new(problems.Watch).Poll(&problems.Site{Now: now, Topologies: []problems.Topology{stalledTopology("t")}, Separations: []problems.Separation{s}})
+		if len(list) != 1 || list[0].Severity != want || !strings.Contains(list[0].What, "on a and b") {
+			t.Errorf("want one problem that is %v: %+v", want, list)
+		}
+	}
+}

@@ -51,6 +51,7 @@ func (w *Watch) Poll(site *Site) []monitor.Problem {
 	if w.waited == nil {
 		w.waited = map[string]time.Time{}
 	}
+	l.separations(w.waited)
 	l.waits(w.waited)
 	for i := range site.Topologies {
 		t := &site.Topologies[i]

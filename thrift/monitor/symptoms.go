@@ -20,15 +20,19 @@ const (
 	MaxContacts = 1000
 	// MaxSiteWaits limits the waits for other sites in Symptoms.
 	MaxSiteWaits = 100
+	// MaxWorkerLinks limits the links between workers in Symptoms.
+	MaxWorkerLinks = 100
 )
 
-// Symptoms is what a supervisor observes of its disk and of the holders of its replicas. It sends the report every second while something
-// is unusual, and once more afterwards. Only Nimbus draws conclusions, because a supervisor cannot tell its own fault from that of others.
+// Symptoms is what a supervisor observes of its disk, the holders of its replicas and its workers' links. It sends the report every second
+// while something is unusual, and once more afterwards. Only Nimbus draws conclusions,
+// because a supervisor cannot tell its own fault from that of others.
 type Symptoms struct {
 	Supervisor string       `json:"supervisor"`
 	Disk       DiskSymptoms `json:"disk"`
 	Contacts   []Contact    `json:"contacts,omitempty"`
 	Sites      []SiteWait   `json:"sites,omitempty"`
+	Workers    []WorkerLink `json:"workers,omitempty"`
 }
 
 // DiskSymptoms describes the disk of a supervisor's keyed state.
@@ -55,6 +59,13 @@ type Contact struct {
 type SiteWait struct {
 	Topology   string `json:"topology"`
 	Site       string `json:"site"`
+	WaitMillis int64  `json:"waitMillis"`
+}
+
+// WorkerLink is a connection to a worker of the topology with an id, on another supervisor, over which nothing is acknowledged.
+type WorkerLink struct {
+	Topology   string `json:"topology"`
+	Supervisor string `json:"supervisor"`
 	WaitMillis int64  `json:"waitMillis"`
 }
 

@@ -60,6 +60,13 @@ func (p *Probe) Check(ctx context.Context) Status {
 	return status
 }
 
+// CheckWithin is Check with a time limit. The wait outlasts ctx, so that a working disk is not written after its daemon has stopped.
+func (p *Probe) CheckWithin(ctx context.Context, limit time.Duration) Status {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
+	defer cancel()
+	return p.Check(ctx)
+}
+
 // begin returns a channel that is closed at the end of the write in progress.
 func (p *Probe) begin() <-chan struct{} {
 	p.mu.Lock()

@@ -27,6 +27,9 @@ func (s Space) Fits(bytes uint64) bool {
 	return s.Size == 0 || s.Free > bytes+s.Size/100*(100-WarnPercent)
 }
 
+// IsFull reports whether a disk has so little space left that its daemon should give its work to another: 64 MiB, or less if it is small.
+func (s Space) IsFull() bool { return s.Free < min(64<<20, s.Size/32) }
+
 // Tighter returns whichever of two spaces has fewer free bytes.
 func (s Space) Tighter(other Space) Space {
 	if other.Size == 0 || s.Size != 0 && s.Free <= other.Free {

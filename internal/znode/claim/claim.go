@@ -26,6 +26,8 @@ const (
 	startPatience = 5 * time.Second
 	// partingTimeout limits the writes of a daemon that stops.
 	partingTimeout = time.Second
+	// stampEvery is the pause between two renewals of the stamp while the data changes.
+	stampEvery = 3 * time.Second
 )
 
 // Identity is what only one process may work under.
@@ -38,6 +40,10 @@ type Identity struct {
 	Dir string
 	// OwnsData is set if the identity stands for the data in Dir, which then gets a stamp. Only one identity may own a directory.
 	OwnsData bool
+	// Activity returns a number that changes with that data. If it is nil, the data counts as changing all the time.
+	Activity func() uint64
+	// OutdatedPause is how long an earlier copy of the directory waits before it takes the identity under the last holder's host name.
+	OutdatedPause time.Duration
 	// Remedy says how a duplicate gets an identity of its own.
 	Remedy string
 }
@@ -50,6 +56,10 @@ type claimant struct {
 	self  holder
 	file  file
 	held  bool
+	// paused is set once OutdatedPause has been served.
+	paused bool
+	// stamped is the Activity at the last renewal of the stamp.
+	stamped uint64
 	// asking receives a signal when the process begins to wait for another's answer.
 	asking chan struct{}
 }
@@ -86,6 +96,7 @@ func Hold(ctx context.Context, nodes znode.Conn, id Identity, log *zap.Logger, w
 	}
 	parting, cancel := context.WithTimeout(context.WithoutCancel(ctx), partingTimeout)
 	defer cancel()
+	_ = c.restamp(parting) // Otherwise a copy from the last seconds counts as current.
 	_ = c.release(parting) // Otherwise the claim ends with the session.
 	return err
 }
@@ -136,6 +147,7 @@ func (c *claimant) keep(ctx context.Context, taken func()) *DuplicateError {
 		_ = c.nodes.WatchData(ctx, c.runningNode(), func([]byte) { signal(changed) }) // It ends only with ctx or the cluster state.
 	})
 	faults := failurelog.New(c.log, "cannot claim this daemon's identity; retrying", "claimed this daemon's identity")
+	stampFaults := failurelog.New(c.log, "cannot mark this directory as the current one; retrying", "marked this directory as the current one")
 	for ctx.Err() == nil {
 		err := c.settle(ctx)
 		if duplicate, ok := errors.AsType[*DuplicateError](err); ok {
@@ -150,12 +162,25 @@ func (c *claimant) keep(ctx context.Context, taken func()) *DuplicateError {
 			continue
 		}
 		taken()
-		select {
-		case <-changed:
-		case <-ctx.Done():
-		}
+		c.restampUntil(ctx, changed, stampFaults)
 	}
 	return nil
+}
+
+// restampUntil renews the stamp at intervals, until ctx ends or changed has a signal.
+func (c *claimant) restampUntil(ctx context.Context, changed <-chan struct{}, faults *failurelog.Log) {
+	for {
+		select {
+		case <-changed:
+			return
+		case <-ctx.Done():
+			return
+		case <-time.After(stampEvery):
+		}
+		if err := c.restamp(ctx); ctx.Err() == nil {
+			faults.Report(err)
+		}
+	}
 }
 
 func signal(c chan struct{}) {
@@ -170,6 +195,12 @@ func (c *claimant) duplicateOf(host string) *DuplicateError {
 	if c.OwnsData {
 		d.Remedy += "; if instead this machine is to replace the other, stop that one for good and delete " + c.path()
 		d.UsedHere = c.self.Place != "" && c.file.Place == c.self.Place
+		isNoCopy := d.UsedHere || host != c.Host
+		changedHere := c.file.Host == c.Host && isNoCopy
+		d.Superseded = c.held || changedHere
+	}
+	if d.Superseded {
+		d.Remedy = "keep this machine's data until you know that nothing is missing on the other; " + d.Remedy
 	}
 	return d
 }

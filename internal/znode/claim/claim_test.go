@@ -9,6 +9,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -57,7 +58,8 @@ func (s site) connect() *cluster.State {
 }
 
 func identity(host, dir string) Identity {
-	return Identity{Kind: "supervisor", ID: "one", Host: host, Dir: dir, OwnsData: true, Remedy: "start afresh"}
+	idle := func() uint64 { return 0 }
+	return Identity{Kind: "supervisor", ID: "one", Host: host, Dir: dir, OwnsData: true, Activity: idle, Remedy: "start afresh"}
 }
 
 // daemon is a call of Hold. err may be read once ended is closed.
@@ -181,6 +183,80 @@ func TestAnOutdatedCopyIsRefusedWhileTheOriginalIsDown(t *testing.T) {
 	s.expect(true, "a", dir).stop()
 	s.expect(false, "b", clone(t, image))
 	s.expect(true, "a", clone(t, image)) // A backup on its own host.
+}
+
+func TestACopyThatLacksChangesIsRefusedWhileTheOriginalIsCutOff(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	dir := t.TempDir()
+	original, session := s.crashed("a", dir)
+	image := clone(t, dir)
+	original.Activity = func() uint64 { return 1 }
+	must(t, original.restamp(t.Context()))
+	session.Close()
+	refused := s.expect(false, "b", image)
+	if d, ok := errors.AsType[*DuplicateError](refused.err); !ok || d.Superseded {
+		t.Errorf("it ends with %#v", refused.err)
+	}
+	s.expect(true, "a", dir)
+}
+
+func TestAnOriginalThatHasLostItsIdentitySaysThatDataMayBeMissing(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	dir := t.TempDir()
+	original, session := s.crashed("a", dir)
+	original.Activity = func() uint64 { return 1 }
+	must(t, original.restamp(t.Context()))
+	session.Close()
+	s.expect(true, "b", clone(t, dir))
+	original.file.Place = "before a reboot"
+	must(t, original.file.write(original.path()))
+	for range 2 {
+		if err := s.expect(false, "a", dir).err; !strings.Contains(err.Error(), "may hold acked changes") {
+			t.Errorf("it ends with %v", err)
+		}
+	}
+	listed, err := Duplicates(t.Context(), s.connect().Nodes(), time.Now().Add(2*duplicateKept))
+	if len(listed) != 1 || !listed[0].Superseded {
+		t.Errorf("hours later, the duplicates are %+v, %v", listed, err)
+	}
+}
+
+func TestAnOutdatedCopyUnderTheSameHostNameWaits(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	dir := t.TempDir()
+	s.expect(true, "a", dir).stop()
+	outdated := identity("a", clone(t, dir))
+	outdated.OutdatedPause = time.Hour
+	s.expect(true, "a", dir).stop()
+	c := newClaimant(s.connect().Nodes(), outdated, zap.NewNop())
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	go func() {
+		select {
+		case <-c.asking:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	if err := c.settle(ctx); !errors.Is(err, context.Canceled) || c.held {
+		t.Errorf("it has the identity: %t; %v", c.held, err)
+	}
+}
+
+func TestAHolderDoesNotTakeItsIdentityBackFromACopyThatHasWorked(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	dir := t.TempDir()
+	original, session := s.crashed("a", dir)
+	session.Close()
+	s.expect(true, "a", clone(t, dir)).stop()
+	original.nodes = s.connect().Nodes()
+	if d, ok := errors.AsType[*DuplicateError](original.settle(t.Context())); !ok || !d.Superseded {
+		t.Errorf("it ends with %#v", d)
+	}
 }
 
 func TestAMachineReturns(t *testing.T) {

@@ -14,13 +14,13 @@ type holder struct {
 	Stamp   stamp  `json:"stamp,omitzero"`
 }
 
-// stamp identifies one start of a daemon from a directory. It is zero if there is none.
+// stamp identifies a short period in which a daemon has used a directory. It is zero if there is none.
 type stamp struct {
 	Generation uint64 `json:"generation"`
 	Token      string `json:"token"`
 }
 
-// outdates reports whether the daemon has started from another directory since the one with own was last in use.
+// outdates reports whether the daemon has worked in another directory since the one with own was last in use.
 func (s stamp) outdates(own stamp) bool {
 	return own != stamp{} && s != own && s.Generation >= own.Generation
 }
@@ -48,10 +48,11 @@ type situation struct {
 func (s situation) decide() verdict {
 	sameHost := s.last.Host == s.self.Host
 	samePlace := s.last.Place == s.self.Place && s.self.Place != ""
+	mayBeBackup := sameHost && !s.held
 	switch {
 	case sameHost && samePlace && !s.held: // This process has the directory's lock, so the last one has ended.
 		return take
-	case !sameHost && s.last.Stamp.outdates(s.self.Stamp): // On the same host, it may be a restored backup.
+	case !mayBeBackup && s.last.Stamp.outdates(s.self.Stamp):
 		return refuse
 	case !s.running:
 		return take

@@ -6,9 +6,10 @@
 // holder runs. A daemon that finds the ephemeral znode of another directory or machine writes a question into it. A holder that is alive
 // answers by restoring the content, and the newcomer is then a duplicate. Without an answer, the newcomer takes the identity over.
 //
-// An identity that stands for data also has a stamp, which each start renews on the disk and in the record. A copy of the directory is
-// thereby recognized as outdated while the original is down. A directory that has been found to be a duplicate is marked, so that a
-// service manager that keeps restarting its daemon cannot give it the identity later.
+// An identity that stands for data also has a stamp on the disk and in the record. It is renewed at each start, every few seconds while the
+// data changes, and at a stop. A copy of the directory is thereby recognized as outdated while the original is down or cut off. A directory
+// that has been found to be a duplicate is marked, so that a service manager that keeps restarting its daemon cannot give it the identity later.
 //
-// A duplicate refuses to run, and deletes nothing. A holder that was cut off, and finds another in its place, is a duplicate too.
+// A duplicate refuses to run, and deletes nothing. A holder that was cut off, and finds another in its place, is a duplicate too. That
+// needs a copy from the last seconds before the cut or from a later time, and its report says that it may have data that the other lacks.
 package claim

@@ -17,8 +17,9 @@ import (
 const (
 	// duplicatesDir has a DuplicateError for each kind of daemon and host.
 	duplicatesDir = "/gust-duplicates"
-	// duplicateKept is how long one is listed after its last attempt to start.
-	duplicateKept = time.Hour
+	// duplicateKept is how long one is listed after its last attempt to start, and supersededKept the same for an original.
+	duplicateKept  = time.Hour
+	supersededKept = 7 * 24 * time.Hour
 )
 
 // DuplicateError is the error of a daemon whose identity belongs to another.
@@ -31,6 +32,8 @@ type DuplicateError struct {
 	Remedy string `json:"remedy"`
 	// Time is in milliseconds since 1970.
 	Time int64 `json:"time"`
+	// Superseded is set if its directory is the original, whose identity a copy has taken.
+	Superseded bool `json:"superseded,omitempty"`
 	// UsedHere is set if this very directory has had the identity since the machine started, so that its child processes may still run.
 	UsedHere bool `json:"-"`
 }
@@ -41,7 +44,11 @@ func (d *DuplicateError) Why() string {
 	if d.Holder == d.Host {
 		other = "another " + d.Kind + " with the host name " + d.Holder
 	}
-	return fmt.Sprintf("%s has the same identity (%s), as happens when a machine is cloned", other, d.ID)
+	why := fmt.Sprintf("%s has the same identity (%s), as happens when a machine is cloned", other, d.ID)
+	if d.Superseded {
+		why += "; this one had it first, and may hold acked changes that the other lacks"
+	}
+	return why
 }
 
 func (d *DuplicateError) Error() string {
@@ -63,7 +70,11 @@ func Duplicates(ctx context.Context, nodes znode.Conn, now time.Time) (recent []
 }
 
 func (d *DuplicateError) expired(now time.Time) bool {
-	return now.Sub(time.UnixMilli(d.Time)) > duplicateKept
+	kept := duplicateKept
+	if d.Superseded {
+		kept = supersededKept
+	}
+	return now.Sub(time.UnixMilli(d.Time)) > kept
 }
 
 // publish lists a duplicate, and removes those that have expired.

@@ -28,6 +28,8 @@ type file struct {
 	Version int    `json:"version"`
 	ID      string `json:"id"`
 	Stamp   stamp  `json:"stamp,omitzero"`
+	// Host is where the data was last changed.
+	Host string `json:"host,omitempty"`
 	// Place is that of the process that wrote the stamp.
 	Place string `json:"place,omitempty"`
 	// DuplicateOf is the host of the holder to which this directory has given way, or "".

@@ -85,7 +85,22 @@ func (c *claimant) trySettle(ctx context.Context) error {
 		}
 	case take:
 	}
+	if f.last.Stamp.outdates(c.self.Stamp) && !c.paused {
+		return c.pauseAndSettle(ctx)
+	}
 	return c.take(ctx, f)
+}
+
+// pauseAndSettle delays a directory that is outdated, but may be a restored backup.
+func (c *claimant) pauseAndSettle(ctx context.Context) error {
+	signal(c.asking)
+	c.log.Warn("this directory is an earlier copy of the one last used under this host name; later changes without a replica are missing",
+		zap.String("dir", c.Dir), zap.Duration("starting_in", c.OutdatedPause))
+	if err := clock.Wait(ctx, c.OutdatedPause); err != nil {
+		return err
+	}
+	c.paused = true
+	return c.trySettle(ctx)
 }
 
 // answer shows that this process, which the record names, is alive.
@@ -129,7 +144,9 @@ func (c *claimant) take(ctx context.Context, f found) error {
 		return err
 	}
 	if c.OwnsData {
-		c.renewStamp(f.last.Stamp)
+		if err := c.renewStamp(f.last.Stamp); err != nil { // A full disk must not keep a daemon from starting.
+			c.log.Warn("cannot mark this directory as the current one", zap.Error(err))
+		}
 	}
 	data, err := znode.PackJSON(c.self)
 	if err != nil {
@@ -148,18 +165,51 @@ func (c *claimant) take(ctx context.Context, f found) error {
 }
 
 // renewStamp stores a stamp that follows the recorded one. It comes before the record, so a crash cannot make the directory look outdated.
-func (c *claimant) renewStamp(recorded stamp) {
+func (c *claimant) renewStamp(recorded stamp) error {
 	next := c.file
 	next.Stamp = stamp{Generation: cmp.Or(recorded.Generation, c.file.Stamp.Generation) + 1, Token: rand.Text()}
 	next.Place = c.self.Place
-	if err := next.write(c.path()); err != nil { // A full disk must not keep a daemon from starting.
-		c.log.Warn("cannot mark this directory as the current one", zap.Error(err))
-		if next, err = readFile(c.path(), c.ID); err != nil { // The write may have taken effect.
-			return
+	if c.held {
+		next.Host = c.Host
+	}
+	err := next.write(c.path())
+	if err != nil {
+		found, unreadable := readFile(c.path(), c.ID) // The write may have taken effect.
+		if unreadable != nil {
+			return err
 		}
+		next = found
 	}
 	c.file = next
 	c.self.Stamp = next.Stamp
+	return err
+}
+
+// restamp renews the stamp of an identity that this process has, if the data has changed.
+func (c *claimant) restamp(ctx context.Context) error {
+	activity := c.stamped + 1
+	if c.Activity != nil {
+		activity = c.Activity()
+	}
+	if !c.OwnsData || activity == c.stamped {
+		return nil
+	}
+	f, err := c.read(ctx)
+	if err != nil || f.last.Process != c.self.Process {
+		return err
+	}
+	if err := c.renewStamp(f.last.Stamp); err != nil {
+		return err
+	}
+	data, err := znode.PackJSON(c.self)
+	if err != nil {
+		return err
+	}
+	if err := c.write(ctx, &zk.SetDataRequest{Path: c.nodes.Root() + c.recordNode(), Data: data, Version: f.changes - 1}); err != nil {
+		return err
+	}
+	c.stamped = activity
+	return nil
 }
 
 // withdrawDuplicate ends the report that a daemon on this host has refused to run.

@@ -77,7 +77,7 @@ func (el *Elector) Reload() {
 	el.wake()
 }
 
-// StepAside lets the next candidate lead, if there is one, because no supervisor reaches this Nimbus or its disk is stalled.
+// StepAside lets the next candidate lead, if there is one, because no supervisor reaches this Nimbus or its disk is stalled or full.
 func (el *Elector) StepAside() {
 	el.isolated.Store(true)
 	el.wake()
@@ -147,7 +147,7 @@ func (el *Elector) follow(ctx context.Context) error {
 		el.standBy(candidates[0])
 	case len(candidates) > 1 && isolated && el.resign():
 		// The log may be on the disk that hangs, so it is written last.
-		defer el.Log.Error("no registered supervisor reaches this nimbus, or its disk is stalled; letting another lead", zap.String("nimbus", candidates[1].Addr()))
+		defer el.Log.Error("no registered supervisor reaches this nimbus, or its disk is sick; letting another lead", zap.String("nimbus", candidates[1].Addr()))
 		return el.enter(ctx)
 	case len(candidates) > 1 && !el.failingSince.IsZero() && time.Since(el.failingSince) > takeoverPatience:
 		el.Log.Error("this nimbus cannot take over; letting another lead", zap.String("nimbus", candidates[1].Addr()))

@@ -120,6 +120,30 @@ func withEvicted(j model.Verdict, topologies []*model.Topology, restrictions map
 	return j
 }
 
+// withDepartures adds the executors that cannot reach another worker to the dead ones.
+func withDepartures(j model.Verdict, topologies []*model.Topology, departures map[string]model.Departure) model.Verdict {
+	for _, t := range topologies {
+		departure, ordered := departures[t.ID]
+		if !ordered {
+			continue
+		}
+		for id, slot := range t.LocalSlots() {
+			if slot.Node != departure.Node || t.PlacedAt[id].After(departure.Ordered) {
+				continue
+			}
+			if j.Dead[t.ID] == nil {
+				j.Dead[t.ID] = map[storm.ExecutorID]bool{}
+			}
+			if j.Separated == nil {
+				j.Separated = map[string]bool{}
+			}
+			j.Dead[t.ID][id] = true
+			j.Separated[t.ID] = true
+		}
+	}
+	return j
+}
+
 // maxDoublings limits how often an executor's launch grace is doubled, which happens each time in a row that it is reassigned before
 // its first heartbeat. Without the doubling, a worker that starts slowly would be reassigned forever.
 const maxDoublings = 3

@@ -66,6 +66,7 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 	s.Largest = hm.largestStates(ctx, &s.Site)
 	s.Sick = hm.sick()
 	s.SiteWaits = hm.Replication.SiteWaits()
+	s.Separations = hm.Replication.Separations()
 	s.Drains = hm.Drains.Stuck()
 	s.Plugins = hm.Plugins.Faults()
 	s.Drained = hm.drains()

@@ -108,6 +108,7 @@ type Replication interface {
 	LargestOn(ctx context.Context, node string) (problems.Task, bool)
 	Sick() []problems.Sick
 	SiteWaits() []problems.SiteWait
+	Separations() []problems.Separation
 }
 
 // Rollout is what this package needs from package rollout.
@@ -157,6 +158,8 @@ type Monitor struct {
 	rooms roomTable
 	// ownDisk is set while the disk of this Nimbus is stalled.
 	ownDisk atomic.Pointer[problems.Sick]
+	// gatewayDisk is the same for the active gateway.
+	gatewayDisk atomic.Pointer[problems.Sick]
 	// usage holds the CPU and memory of workers.
 	usage usageTable
 }

@@ -74,7 +74,7 @@ func (hm *Monitor) drains() (list []problems.Drained) {
 func (hm *Monitor) duplicates(ctx context.Context, now time.Time) (list []problems.Duplicate) {
 	found, _ := claim.Duplicates(ctx, hm.Store.Nodes(), now) // The other reads report a cluster state that fails.
 	for _, d := range found {
-		list = append(list, problems.Duplicate{Kind: d.Kind, Host: d.Host, Why: d.Why(), Remedy: d.Remedy})
+		list = append(list, problems.Duplicate{Kind: d.Kind, Host: d.Host, Why: d.Why(), Remedy: d.Remedy, Superseded: d.Superseded})
 	}
 	return list
 }
@@ -109,7 +109,7 @@ func (hm *Monitor) skewedClocks(now time.Time) (list []problems.Clock) {
 	return list
 }
 
-// silentSupervisors returns the supervisors that have ended while their workers go on, so that the failure detector does not call them lost.
+// silentSupervisors returns the supervisors that have ended or do not reach Nimbus, but that the failure detector does not call lost.
 func (hm *Monitor) silentSupervisors(s *clusterInputs, topologies []*model.Topology) (list []problems.Lost) {
 	seen := map[string]bool{}
 	registered := hm.Model.Supervisors()
@@ -118,12 +118,14 @@ func (hm *Monitor) silentSupervisors(s *clusterInputs, topologies []*model.Topol
 			continue
 		}
 		for id, host := range t.Assignment.NodeHost {
-			if registered[id] != nil || s.lost[id] || seen[id] {
+			if s.lost[id] || seen[id] {
 				continue
 			}
 			seen[id] = true
-			if silence, _ := hm.Detector.SupervisorSilence(id, s.Now); silence >= hm.deadAfter() {
-				list = append(list, problems.Lost{ID: id, Host: host, Since: s.Now.Add(-silence)})
+			silence, reported := hm.Detector.SupervisorSilence(id, s.Now)
+			maySeekLeader := registered[id] != nil && !reported
+			if silence >= hm.deadAfter() && !maySeekLeader {
+				list = append(list, problems.Lost{ID: id, Host: host, Since: s.Now.Add(-silence), Registered: registered[id] != nil})
 			}
 		}
 	}

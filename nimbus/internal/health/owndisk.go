@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Watching the disk of the leader, which stores no topology while that disk hangs or cannot be written.
+// Watching the disk of the leader, which stores no topology while that disk hangs, is full or cannot be written.
 
 package health
 
@@ -8,8 +8,10 @@ import (
 	"context"
 	"time"
 
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/disk/diskprobe"
 	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/internal/sys/room"
 	"github.com/gust-stream/gust/nimbus/problems"
 )
 
@@ -23,7 +25,7 @@ const (
 	stepAsideEvery = 5 * time.Minute
 )
 
-// watchOwnDisk lets another Nimbus lead while this one's disk is stalled, until ctx ends. A Nimbus that stays the leader lists a problem.
+// watchOwnDisk lets another Nimbus lead while this one's disk is stalled or full, until ctx ends. A Nimbus that stays the leader lists a problem.
 func (hm *Monitor) watchOwnDisk(ctx context.Context) {
 	if len(hm.cfg.Dirs) == 0 {
 		return
@@ -32,12 +34,14 @@ func (hm *Monitor) watchOwnDisk(ctx context.Context) {
 	probe := diskprobe.New(dir)
 	var steppedAside time.Time
 	stalls := 0
+	fulls := 0
 	for clock.Wait(ctx, ownProbeEvery) == nil {
 		var status diskprobe.Status
 		if hm.Leader.Ready() {
-			waiting, cancel := context.WithTimeout(context.WithoutCancel(ctx), ownProbeWait)
-			status = probe.Check(waiting)
-			cancel()
+			status = probe.CheckWithin(ctx, ownProbeWait)
+		}
+		if status.Stalled == 0 {
+			fulls = hm.countFull(dir, fulls)
 		}
 		// A slow disk is stalled at each test too, but never for long.
 		stalls++
@@ -60,11 +64,40 @@ func (hm *Monitor) watchOwnDisk(ctx context.Context) {
 	}
 }
 
-// sick returns the faults of the supervisors, and that of this Nimbus's disk.
+// countFull returns in how many tests the leader's disk has been full since it last had room. It steps aside only once in that time, so
+// the leadership comes to rest if all disks are full. The problem space-low names the disk.
+func (hm *Monitor) countFull(dir string, before int) int {
+	space, err := room.OfFileSystem(dir)
+	switch {
+	case err != nil || !space.IsFull():
+		return 0
+	case !hm.Leader.Ready():
+		return before
+	case before+1 == stalledProbes:
+		hm.StepAside()
+	}
+	return before + 1
+}
+
+// noteGatewayDisk keeps the fault of the active gateway's disk, if it has one.
+func (hm *Monitor) noteGatewayDisk(host string, d sitestore.Disk) {
+	if d.StalledMillis <= 0 {
+		hm.gatewayDisk.Store(nil)
+		return
+	}
+	stalled := time.Duration(d.StalledMillis) * time.Millisecond
+	hm.gatewayDisk.Store(&problems.Sick{
+		Ailment: problems.StalledDisk, Host: host, Since: hm.Now().Add(-stalled), Took: stalled, Dir: d.Dir, Error: d.Error,
+	})
+}
+
+// sick returns the faults of the supervisors, and those of the disks of this Nimbus and of the active gateway.
 func (hm *Monitor) sick() []problems.Sick {
 	var list []problems.Sick
-	if own := hm.ownDisk.Load(); own != nil {
-		list = append(list, *own)
+	for _, disk := range []*problems.Sick{hm.ownDisk.Load(), hm.gatewayDisk.Load()} {
+		if disk != nil {
+			list = append(list, *disk)
+		}
 	}
 	return append(list, hm.Replication.Sick()...)
 }

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/internal/sys/room"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -188,9 +189,13 @@ func (hm *Monitor) readOtherDisks(ctx context.Context) {
 	if hm.cfg.Site.Name == "" {
 		return
 	}
-	if report, err := hm.Sites.Report(ctx); err == nil && !report.Stale && report.Disk.Size > 0 {
-		d := report.Disk
-		host := fmt.Sprintf("%.*s", maxFaultHost, d.Host)
+	var d sitestore.Disk
+	if report, err := hm.Sites.Report(ctx); err == nil && !report.Stale {
+		d = report.Disk
+	}
+	host := fmt.Sprintf("%.*s", maxFaultHost, d.Host)
+	hm.noteGatewayDisk(host, d)
+	if d.Size > 0 {
 		hm.rooms.put(daemon{kind: problems.Gateway}, host, []monitor.Volume{{Dir: d.Dir, Size: d.Size, Free: d.Free}}, hm.Now())
 	}
 }

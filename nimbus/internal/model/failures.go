@@ -20,6 +20,8 @@ type Verdict struct {
 	Suspects map[string]bool
 	// Evicted holds the sick supervisors whose executors are in Dead although they may still run.
 	Evicted map[string]bool
+	// Separated holds the ids of the topologies that have executors in Dead because of a Departure.
+	Separated map[string]bool
 	// Dead holds the executors that must be placed again, by topology id.
 	Dead map[string]map[storm.ExecutorID]bool
 }

@@ -52,6 +52,7 @@ type Model struct {
 	// drains combines orders, which operators have given, with leaving and relieved, which the registrations and restrictions amount to.
 	drains, orders, leaving, relieved Drains
 	restrictions                      map[string]Restriction
+	departures                        map[string]Departure
 	// retained holds the ids of unknown topologies whose blobs must not be deleted.
 	retained map[string]bool
 	// versions holds the histories by name, and kept by the ids of their versions that do not run.

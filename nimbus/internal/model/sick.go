@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Restriction says which work a sick supervisor keeps.
+// Restriction says which work a sick supervisor keeps. A higher one is stricter.
 type Restriction int
 
 const (
@@ -35,7 +35,7 @@ func (m *Model) SetRestrictions(all map[string]Restriction, now time.Time) (chan
 		}
 		order, known := m.relieved[node]
 		if !known {
-			order = Drain{Since: now.UnixMilli(), By: "Nimbus, because its disk is slow", Handover: true}
+			order = Drain{Since: now.UnixMilli(), By: "Nimbus, because its disk is slow or full", Handover: true}
 		}
 		relieved[node] = order
 	}
@@ -50,6 +50,28 @@ func (m *Model) Restrictions() map[string]Restriction {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.restrictions
+}
+
+// Departure orders a topology's executors off a supervisor, unless they were placed there after the order.
+type Departure struct {
+	Node    string
+	Ordered time.Time
+}
+
+// SetDepartures replaces the departures, which are indexed by topology id, and reports whether they have changed.
+func (m *Model) SetDepartures(all map[string]Departure) (changed bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	changed = !maps.Equal(all, m.departures)
+	m.departures = all
+	return changed
+}
+
+// Departures returns the departures. The caller must not change them.
+func (m *Model) Departures() map[string]Departure {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.departures
 }
 
 // Closed returns the supervisors that get no new executors even if no other has room: the drained, the leaving and the evicted ones.

@@ -137,6 +137,8 @@ type Controller struct {
 	// symptoms holds the supervisors' reports, and sick the faults that were last found in them.
 	symptoms symptomTable
 	sick     atomic.Pointer[[]problems.Sick]
+	// separations is like sick, for the links between workers.
+	separations atomic.Pointer[[]problems.Separation]
 }
 
 // New returns a Controller that has read no records. It starts nothing.

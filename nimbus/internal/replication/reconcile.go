@@ -93,6 +93,7 @@ func (rc *Controller) reconcileLoop(ctx context.Context) error {
 func (rc *Controller) newTerm() *recordSet {
 	rc.loads.doubts.Add(1) // another leader may have committed one
 	rc.Model.SetRestrictions(nil, rc.Now())
+	rc.Model.SetDepartures(nil)
 	s := newRecordSet()
 	s.here, s.left = rc.cfg.SiteName, rc.newerSite
 	s.wanted = func(d *stateapi.Definition) bool { return hasTask(rc.Model.ByName(d.Topology), d) }

@@ -51,6 +51,10 @@ type recordSet struct {
 	triage    sickness.Triage
 	cases     []sickness.Case
 	avoidance *sickness.Avoidance
+	// separator finds the workers that cannot reach each other. separations is its last result, and departures the moves that follow.
+	separator   sickness.Separator
+	separations []sickness.Separation
+	departures  map[string]model.Departure
 	// heldUp has the value of problems.Sick.HeldUp for each case.
 	heldUp map[sickness.Subject]map[string]time.Time
 	// needed has the topologies, by topologyOf, whose states are to be recovered even without a task.

@@ -46,6 +46,7 @@ func (rc *Controller) ReportSymptoms(report monitor.Symptoms) {
 	report.Disk.Error = rootcause.Abridged(report.Disk.Error, monitor.LongestWhy)
 	report.Contacts = report.Contacts[:min(len(report.Contacts), monitor.MaxContacts)]
 	report.Sites = report.Sites[:min(len(report.Sites), monitor.MaxSiteWaits)]
+	report.Workers = report.Workers[:min(len(report.Workers), monitor.MaxWorkerLinks)]
 	t := &rc.symptoms
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -86,7 +87,9 @@ func (rc *Controller) assess(s *recordSet, infos map[string]*storm.SupervisorInf
 	}
 	before := s.cases
 	s.cases = s.triage.Assess(c, reports, now)
-	if rc.Model.SetRestrictions(s.restrictions(rc.isUsed), now) {
+	rc.separate(s, reports, now)
+	restricted := rc.Model.SetRestrictions(s.restrictions(live, rc.isUsed), now)
+	if departed := rc.Model.SetDepartures(s.departures); restricted || departed {
 		rc.Scheduling.Schedule()
 		rc.Drains.Wake()
 	}
@@ -101,16 +104,16 @@ func (rc *Controller) assess(s *recordSet, infos map[string]*storm.SupervisorInf
 	return changed
 }
 
-// restrictions returns what follows for the executors of the hosts that are set aside. A slow disk is relieved of its workers only while
-// it is the primary of a state in use.
-func (s *recordSet) restrictions(used usedStates) map[string]model.Restriction {
-	var all map[string]model.Restriction
+// restrictions returns what follows for the executors of the hosts that are set aside, have a full disk or were left by a worker that
+// could not reach another. A slow or full disk is relieved of its workers only while it is the primary of a state in use.
+func (s *recordSet) restrictions(live []replica.Candidate, used usedStates) map[string]model.Restriction {
+	all := map[string]model.Restriction{}
+	for _, x := range s.separations {
+		all[x.Leaves] = model.LastChoice
+	}
 	for _, c := range s.cases {
 		if !c.Aside || c.From != "" {
 			continue
-		}
-		if all == nil {
-			all = map[string]model.Restriction{}
 		}
 		switch {
 		case c.Evicted:
@@ -120,6 +123,13 @@ func (s *recordSet) restrictions(used usedStates) map[string]model.Restriction {
 		default:
 			all[c.Host] = model.LastChoice
 		}
+	}
+	for _, host := range sickness.FullToRelieve(live, s.site.Copies) {
+		restriction := model.LastChoice
+		if s.isPrimary(host, used) {
+			restriction = model.Relieved
+		}
+		all[string(host)] = max(all[string(host)], restriction)
 	}
 	return all
 }

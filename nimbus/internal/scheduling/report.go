@@ -113,6 +113,8 @@ func moveEvent(t *model.Topology, next *storm.Assignment, j model.Verdict, fromS
 		event.Why = "their supervisor is lost"
 	case sick:
 		event.Why = "their supervisor is sick"
+	case j.Separated[t.ID]:
+		event.Why = "their worker cannot reach another"
 	case dead:
 		event.Why = "their worker gave no sign of life"
 	default:

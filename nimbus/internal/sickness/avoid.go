@@ -81,3 +81,17 @@ func (a *Avoidance) mark(live []replica.Candidate, primary replica.Peer, replica
 	}
 	return marked
 }
+
+// FullToRelieve returns the hosts with a full disk, if they are to get no work. That needs enough others for a primary and its replicas,
+// and no more than a third may be full.
+func FullToRelieve(live []replica.Candidate, replicas int) (full []replica.Peer) {
+	for _, c := range live {
+		if c.Full {
+			full = append(full, c.Peer)
+		}
+	}
+	if len(live)-len(full) <= replicas || len(full) > max(len(live)/3, 1) {
+		return nil
+	}
+	return full
+}

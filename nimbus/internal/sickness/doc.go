@@ -12,5 +12,7 @@
 // Package replication carries the result out. It treats a host that is set aside like one with a full disk, which keeps its replicas until
 // their successors are complete. A wrong diagnosis therefore costs work, but never a copy.
 //
+// [Separator] decides in the same way which worker moves if two cannot reach each other.
+//
 // Nothing is stored. A new leader learns of the faults from the next reports.
 package sickness

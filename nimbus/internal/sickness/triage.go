@@ -85,24 +85,22 @@ func (t *Triage) Assess(c Cluster, reports map[string]monitor.Symptoms, now time
 		e.hostFor[node] = now.Sub(since)
 	}
 	faults := t.persistent(e.diagnose(), now)
+	for subject, fault := range faults {
+		// The waits for a host that has a fault of its own do not count against its links once it has recovered.
+		if _, isHost := t.hostSince[subject.Host]; isHost && subject.From == "" && fault.Kind == StalledDisk {
+			t.hostSince[subject.Host] = now
+		}
+	}
 	open := t.update(faults, alive, now)
 	choose(open, len(c.Supervisors), e.isGeneral(faults))
 	var cases []Case
 	for _, h := range open {
-		h.Evicted = h.Aside && h.From == "" && h.Blocks() && h.Took >= evictAfter(h.Kind, c.Timeout)
+		h.Evicted = h.Aside && h.From == "" && h.Blocks()
 		if h.Aside || h.Lasts() {
 			cases = append(cases, h.Case)
 		}
 	}
 	return cases
-}
-
-// evictAfter returns the wait from which a host loses its executors. That costs more than new replicas, so a disk gets more time to return.
-func evictAfter(kind Kind, timeout time.Duration) time.Duration {
-	if kind == StalledDisk {
-		return timeout * 7 / 5
-	}
-	return timeout
 }
 
 // followHosts notes since when each replica host has been one.

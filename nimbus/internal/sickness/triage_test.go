@@ -99,9 +99,8 @@ func TestWhoIsSick(t *testing.T) {
 		want        string
 	}{
 		{"a short stall", "abcd", reports{"a": stalled(4)}, ""},
-		{"a stall", "abcd", reports{"a": stalled(5)}, "a stalled disk aside"},
-		{"a long stall", "abcd", reports{"a": stalled(7)}, "a stalled disk aside evicted"},
-		{"a disk explains the waits for it", "abcd", reports{"a": sees("", "b", "cd"), "b": stalled(6)}, "b stalled disk aside"},
+		{"a stall", "abcd", reports{"a": stalled(5)}, "a stalled disk aside evicted"},
+		{"a disk explains the waits for it", "abcd", reports{"a": sees("", "b", "cd"), "b": stalled(6)}, "b stalled disk aside evicted"},
 		{"the only machine", "a", reports{"a": stalled(60)}, "a stalled disk"},
 		{"a shared disk", "abcd", reports{"a": stalled(8), "b": stalled(2), "c": stalled(2)}, "a stalled disk"},
 		{"too many disks", "abcde", reports{"a": stalled(8), "b": stalled(8)}, "a stalled disk aside evicted, b stalled disk"},
@@ -154,8 +153,8 @@ func TestEachRelapseDoublesTheProbation(t *testing.T) {
 func TestAHostOnProbationGivesWayToASickOne(t *testing.T) {
 	t.Parallel()
 	s := newSite("abcd")
-	s.expect(t, time.Second, reports{"a": stalled(5)}, "a stalled disk aside")
-	s.expect(t, time.Second, reports{"b": stalled(5)}, "b stalled disk aside")
+	s.expect(t, time.Second, reports{"a": stalled(5)}, "a stalled disk aside evicted")
+	s.expect(t, time.Second, reports{"b": stalled(5)}, "b stalled disk aside evicted")
 }
 
 func TestTheWaitForAHostThatWasLostDoesNotCount(t *testing.T) {
@@ -199,4 +198,26 @@ func TestMark(t *testing.T) {
 			t.Errorf("%s: %q count as full, want %q; the input is %+v", c.name, full.String(), c.full, live)
 		}
 	}
+}
+
+func TestFullDisksAreRelievedOnlyIfTheOthersSuffice(t *testing.T) {
+	t.Parallel()
+	// A capital letter is a host with a full disk.
+	for hosts, want := range map[string]string{"abc": "[]", "Abc": "[A]", "Ab": "[]", "ABcde": "[]", "ABcdef": "[A B]", "A": "[]"} {
+		var live []replica.Candidate
+		for _, name := range hosts {
+			live = append(live, replica.Candidate{Peer: replica.Peer(name), Full: name < 'a'})
+		}
+		if got := fmt.Sprint(sickness.FullToRelieve(live, 1)); got != want {
+			t.Errorf("%s: got %s, want %s", hosts, got, want)
+		}
+	}
+}
+
+func TestTheWaitForADiskThatHasRecoveredIsNoFaultOfALink(t *testing.T) {
+	t.Parallel()
+	s := newSite("abcd")
+	waiting := monitor.Symptoms{Supervisor: "a", Contacts: []monitor.Contact{{Supervisor: "b", WaitMillis: 14_000}}}
+	s.expect(t, 10*time.Second, reports{"a": waiting, "b": stalled(14)}, "b stalled disk aside evicted")
+	s.expect(t, 2*time.Second, reports{"a": waiting}, "b stalled disk ended aside")
 }

@@ -11,19 +11,16 @@ import (
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
-// A disk takes no new replicas while it has less than fullBelow bytes free, and takes them again from roomFrom on. A host that reports this
-// before it refuses a change is relieved of its replicas without delaying any commit. Small disks have lower thresholds.
-const (
-	fullBelow = 64 << 20
-	roomFrom  = 256 << 20
-)
+// roomFrom is the free space from which a disk that was full takes replicas again. A small disk has a lower threshold. A host that
+// reports a full disk before it refuses a change is relieved of its replicas without delaying any commit.
+const roomFrom = 256 << 20
 
 // diskIsFull decides whether a disk takes no new replicas. wasFull is the previous decision.
 func diskIsFull(disk room.Space, wasFull bool) bool {
 	if wasFull {
 		return disk.Free < min(roomFrom, disk.Size/4)
 	}
-	return disk.Free < min(fullBelow, disk.Size/32)
+	return disk.IsFull()
 }
 
 // Shortage says why this machine has no room for keyed state, or returns "". It also answers while the state server cannot start.

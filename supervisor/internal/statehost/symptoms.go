@@ -43,11 +43,8 @@ type observer struct {
 }
 
 // WatchSymptoms passes the observations to report until ctx ends: every second while something is unusual, and once more afterwards. It
-// also works while the state server is down, and returns at once if keyed state is disabled.
-func (h *Host) WatchSymptoms(ctx context.Context, report func(monitor.Symptoms)) {
-	if h.cfg.Server.Dir == "" {
-		return
-	}
+// also works while the state server is down or disabled. links returns the value of Symptoms.Workers.
+func (h *Host) WatchSymptoms(ctx context.Context, links func() []monitor.WorkerLink, report func(monitor.Symptoms)) {
 	o := &observer{host: h, probe: diskprobe.New(h.cfg.Server.Dir), probedAt: time.Now(), awakeSince: time.Now()}
 	wasUnusual := false
 	for {
@@ -55,11 +52,14 @@ func (h *Host) WatchSymptoms(ctx context.Context, report func(monitor.Symptoms))
 		if clock.Wait(ctx, observeEvery) != nil {
 			return
 		}
-		o.probeDisk(ctx)
+		if h.cfg.Server.Dir != "" {
+			o.probeDisk(ctx)
+		}
 		if _, paused := clock.ForgivePause(time.Since(asleep), pausedAfter); paused {
 			o.awakeSince = time.Now()
 		}
 		symptoms := o.symptoms()
+		symptoms.Workers = links()
 		unusual := isUnusual(symptoms)
 		if unusual || wasUnusual {
 			report(symptoms)
@@ -68,21 +68,24 @@ func (h *Host) WatchSymptoms(ctx context.Context, report func(monitor.Symptoms))
 	}
 }
 
+// Activity returns a number that changes with the states and replicas on this machine.
+func (h *Host) Activity() uint64 {
+	if peers := h.peers.Load(); peers != nil {
+		return peers.Activity()
+	}
+	return 0
+}
+
 // probeDisk tests the disk if it is in use, was unusual, or has not been tested for a while.
 func (o *observer) probeDisk(ctx context.Context) {
 	before := o.activity
-	if peers := o.host.peers.Load(); peers != nil {
-		o.activity = peers.Activity()
-	}
+	o.activity = o.host.Activity()
 	unusual := o.disk.Stalled > 0 || o.disk.Latency.Milliseconds() >= monitor.UsualSyncMillis
 	if o.activity == before && !unusual && time.Since(o.probedAt) < idleProbeEvery {
 		return
 	}
 	o.probedAt = time.Now()
-	// The wait outlasts ctx, so that a working disk is not written after the supervisor has stopped.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), probeWait)
-	defer cancel()
-	o.disk = o.probe.Check(ctx)
+	o.disk = o.probe.CheckWithin(ctx, probeWait)
 }
 
 func (o *observer) symptoms() monitor.Symptoms {
@@ -124,7 +127,7 @@ func bounded(s monitor.Symptoms) monitor.Symptoms {
 }
 
 func isUnusual(s monitor.Symptoms) bool {
-	if s.Disk.StalledMillis > 0 || s.Disk.SyncMillis >= monitor.UsualSyncMillis || len(s.Sites) > 0 {
+	if s.Disk.StalledMillis > 0 || s.Disk.SyncMillis >= monitor.UsualSyncMillis || len(s.Sites)+len(s.Workers) > 0 {
 		return true
 	}
 	return slices.ContainsFunc(s.Contacts, func(c monitor.Contact) bool {

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file reports workers that cannot reach each other.
+
+package problems
+
+import (
+	"slices"
+	"time"
+
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+// separationLasts is how long a separation is a warning after it was last observed. The worker that has moved starts in that time.
+const separationLasts = 15 * time.Second
+
+// Separation is a topology, by id, whose workers on the hosts Leaves and Stays cannot reach each other. Seen is when that was last so.
+type Separation struct {
+	Topology, Leaves, Stays string
+	Since, Seen             time.Time
+}
+
+// separations reports each separation, and enters it in waited, because its symptoms are those of commits that wait.
+func (l check) separations(waited map[string]time.Time) {
+	for _, s := range l.Separations {
+		i := slices.IndexFunc(l.Topologies, func(t Topology) bool { return t.Flow.ID == s.Topology })
+		if i < 0 {
+			continue
+		}
+		p := monitor.Problem{
+			Kind: "workers-unreachable", Severity: monitor.Warning, Where: monitor.Where{Host: s.Leaves}, Since: s.Since.UnixMilli(),
+			What:   "the workers on " + s.Leaves + " and " + s.Stays + " cannot reach each other",
+			Why:    "their connections get no answer; the one on " + s.Leaves + " moves if another supervisor has a free slot",
+			Advice: "check the network and the firewalls between " + s.Leaves + " and " + s.Stays + " in both directions (supervisor.slots.ports)",
+		}
+		switch {
+		case l.Now.Sub(s.Seen) > separationLasts:
+			p.Severity = monitor.Notice
+			p.What = "the workers on " + s.Leaves + " and " + s.Stays + " could not reach each other"
+			p.Why = "the topology works again, but the link is not tested while no worker uses it"
+		case s.Seen.Sub(s.Since) > separationLasts:
+			p.Severity = monitor.Critical
+		}
+		if s.Seen.After(waited[s.Topology]) {
+			waited[s.Topology] = s.Seen
+		}
+		l.add(&l.Topologies[i], p)
+	}
+}
