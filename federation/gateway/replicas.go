@@ -117,19 +117,32 @@ func (g *Gateway) receiveState(ctx context.Context, c *sites.Call) error {
 func (g *Gateway) replicaStatus(s multisite.Record) multisite.Keeping {
 	k := g.replicaStore.Load().Keeping(s)
 	k.Wish = s.Copy != "" && len(s.Keyed[g.cfg.Site.Name]) > 0
+	if standby := s.AwaitedStandby(g.cfg.Site.Name, g.cfg.Standby); standby != "" && !g.hears(standby) {
+		k.Awaits = standby
+	}
 	return k
+}
+
+// hears reports whether a peer is up and not suspect.
+func (g *Gateway) hears(site string) bool {
+	return slices.ContainsFunc(g.mesh.Status(), func(peer sites.Status) bool { return peer.Name == site && peer.Heard() })
 }
 
 // addReplicaStatus adds the status of a member's replicas to its entry in the site report. A peer's status is limited in size,
 // and to states that the topology can have. The caller holds mu.
 func (g *Gateway) addReplicaStatus(s multisite.Record, part *multisite.Part) {
 	if at := s.Plan.Placement; part.Site == g.cfg.Site.Name {
-		part.Copies = g.replicaStatus(s).Copies
+		own := g.replicaStatus(s)
+		part.Copies = own.Copies
+		part.Awaits = own.Awaits
 		part.Bringing, part.Brought, part.Why = at.Bringing != nil, at.Brought, at.Why
 		if part.Bringing {
 			part.Copied = at.Bringing.Copied
 		}
 		return
+	}
+	if awaited := g.peerViews[part.Site].Keeping[s.ID].Awaits; slices.Contains(s.Plan.Placement.Members, awaited) {
+		part.Awaits = awaited
 	}
 	replicas, size := map[int32]multisite.Replica{}, 0
 	for task, c := range g.peerViews[part.Site].Keeping[s.ID].Copies {

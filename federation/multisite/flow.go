@@ -65,6 +65,8 @@ type Part struct {
 	Trouble Trouble `json:"trouble,omitzero"`
 	// Copies are the member's replicas of other sites' keyed states, by task.
 	Copies map[int32]Replica `json:"copies,omitempty"`
+	// Awaits is the member's Keeping.Awaits.
+	Awaits string `json:"awaits,omitempty"`
 	// Bringing, Copied, Brought and Why repeat the placement's fields. They are set only in this site's own part.
 	Bringing bool   `json:"bringing,omitempty"`
 	Copied   string `json:"copied,omitempty"`

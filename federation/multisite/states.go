@@ -83,7 +83,9 @@ type Replica struct {
 // Keeping is what a member reports about a topology's keyed states.
 type Keeping struct {
 	// Wish means that the member has keyed states, and wants them replicated to its standby.
-	Wish   bool              `json:"wish,omitempty"`
+	Wish bool `json:"wish,omitempty"`
+	// Awaits is the standby for which its commits wait although it cannot reach that site, or "".
+	Awaits string            `json:"awaits,omitempty"`
 	Copies map[int32]Replica `json:"copies,omitempty"`
 	// Why is the reason why the member cannot transfer any keyed state.
 	Why string `json:"why,omitempty"`
@@ -155,6 +157,33 @@ func (s Record) Wants(c Component, task int32) (wants []Want) {
 		wants = append(wants, Want{Site: standby, Wait: s.Copy == Wait})
 	}
 	return wants
+}
+
+// AwaitedStandby returns the site for which the commits in the site here wait, or "". wished is its gust.site.standby. The placement
+// follows that wish in a moment if it names the home or no site, whether or not the home is reachable (withStandby). A state that is open by
+// then waits only from its next opening on.
+func (s Record) AwaitedStandby(here, wished string) string {
+	if s.Copy != Wait || wished == here || !s.hasStatesIn(here) {
+		return ""
+	}
+	if wished == "" || wished == s.Home {
+		return wished
+	}
+	return s.Plan.Placement.Standbys[here]
+}
+
+// hasStatesIn reports whether a site runs a task that is known to have keyed state.
+func (s Record) hasStatesIn(site string) bool {
+	at := s.Plan.Placement
+	for _, c := range s.Plan.Components {
+		for task := c.First; task <= c.Last; task++ {
+			keyed := len(at.Came[task].States) > 0 || slices.Contains(s.Keyed[site], c.ID)
+			if keyed && at.SiteOf(c, task) == site {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // move is a task that changes sites.

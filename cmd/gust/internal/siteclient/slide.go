@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/sys/clock"
@@ -24,7 +25,7 @@ type ReadReport func(context.Context) (sitestore.Report, error)
 
 // AwaitSlide waits for a slide that Nimbus has accepted. If the tasks have keyed state, the slide has so far only been
 // announced, and AwaitSlide first waits until the state has reached the target site and the final placement is in force.
-// It then waits until every reachable member has adopted that placement.
+// It then waits until every reachable member has adopted that placement. It fails if the commits of one of them wait for a lost site.
 //
 // AwaitSlide only reads reports. The daemons carry out the slide, so it continues if the command is interrupted.
 func AwaitSlide(ctx context.Context, slid multisite.Slid, read ReadReport) (err error) {
@@ -33,8 +34,15 @@ func AwaitSlide(ctx context.Context, slid multisite.Slid, read ReadReport) (err 
 			return err
 		}
 	}
-	if err := awaitMembers(ctx, read, slid); err != nil {
+	report, err := awaitMembers(ctx, read, slid)
+	if err != nil {
 		return fmt.Errorf("the new placement is in force and tuples are buffered for it, but %w; see gust site ls, or slide the tasks back", err)
+	}
+	for _, p := range report.Parts {
+		if p.Topology == slid.ID && !p.Stale && p.Awaits != "" {
+			return fmt.Errorf("the tasks have moved, but the commits in site %[1]s need its standby %[2]s, which is unreachable; "+
+				"if %[2]s will not return, name another site or none in %[3]s of %[1]s, and restart its gateway", p.Site, p.Awaits, config.GustSiteStandby)
+		}
 	}
 	return nil
 }
@@ -75,15 +83,16 @@ func ownPart(report sitestore.Report, id string) (multisite.Part, bool) {
 	return multisite.Part{}, false
 }
 
-// awaitMembers waits until every member with a current report has adopted the slide's placement, or a later one.
-func awaitMembers(ctx context.Context, read ReadReport, slid multisite.Slid) error {
+// awaitMembers waits until every member with a current report has adopted the slide's placement, or a later one. It returns
+// the report that shows this.
+func awaitMembers(ctx context.Context, read ReadReport, slid multisite.Slid) (sitestore.Report, error) {
 	for asked := time.Now(); ; {
 		report, err := read(ctx)
 		if err != nil {
-			return err
+			return report, err
 		}
 		if report.Stale {
-			return errors.New("this site's gateway is not reporting")
+			return report, errors.New("this site's gateway is not reporting")
 		}
 		var late []string
 		for _, p := range report.Parts {
@@ -92,14 +101,14 @@ func awaitMembers(ctx context.Context, read ReadReport, slid multisite.Slid) err
 			}
 			late = append(late, p.Site)
 			if p.Refused != "" && slid.Placement.Runs(p.Site) {
-				return fmt.Errorf("site %s refuses: %q", p.Site, p.Refused)
+				return report, fmt.Errorf("site %s refuses: %q", p.Site, p.Refused)
 			}
 		}
 		if late == nil {
-			return nil
+			return report, nil
 		}
 		if time.Since(asked) > FollowTimeout || clock.Wait(ctx, time.Second) != nil {
-			return fmt.Errorf("these sites have not adopted it yet: %s", strings.Join(late, ", "))
+			return report, fmt.Errorf("these sites have not adopted it yet: %s", strings.Join(late, ", "))
 		}
 	}
 }

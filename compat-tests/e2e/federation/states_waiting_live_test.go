@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+// This file fails over into a site whose own standby is the site that was lost.
+
+package federation
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
+)
+
+func TestASlideFailsWhileCommitsWaitForALostSite(t *testing.T) {
+	all := startWithoutJava(t, "gust.site.failover.secs: 3600", "us", "asia")
+	us := all[0]
+	asia := all[1]
+	configure(t, us, "gust.site.standby: asia")
+	configure(t, asia, "gust.site.standby: us")
+	r := submitKeeper(t, us, "testdata/once.py")
+	r.countsTo(20)
+	awaitText(t, us, "site ls", replicatedOnce)
+	r.countsTo(30)
+	must(t, us.Crash())
+
+	var said string
+	poll().Check(t, "asia to take the tasks", func() (bool, error) {
+		var err error
+		said, err = try(t, asia, "slide us/rows --from us --to asia")
+		if err == nil {
+			t.Fatalf("the slide reports success: %s", said)
+		}
+		return strings.Contains(said, "the commits in site asia need its standby us"), nil
+	})
+	t.Log(said)
+	awaitText(t, asia, "events", "site us stores replicas of the keyed states of site asia")
+	workers, err := asia.Workers() // A state that was opened before that waits only once it is opened again.
+	must(t, err)
+	for _, w := range workers {
+		must(t, w.Kill())
+	}
+	r.allow(10)
+	awaitText(t, asia, "top --json", "commits wait for site us")
+	t.Log(command(t, asia, "top"))
+
+	t.Log("the remedy lets the commits go on")
+	conf := confOf(asia, gustcluster.Gateway)
+	editConf(t, conf, conf, `gust.site.standby: ""`)
+	asia.Daemon(gustcluster.Gateway).Stop()
+	must(t, asia.StartDaemon(t.Context(), gustcluster.Gateway))
+	poll().Check(t, "the rows to be acked", func() (bool, error) { return r.acked() >= r.limit, nil })
+}
