@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package replicasim tests the replication rules (stateapi/replica) by simulating a small cluster in one goroutine. The simulation
-// has machines with disks that fill, links that break, a Nimbus that assigns epochs and migrates the task, a cluster state that is wiped or
+// has machines with disks that fill, hang or fail, links that break, clones, a Nimbus that assigns epochs and migrates the task, a cluster state that is wiped or
 // restored from a backup, and a bolt that checkpoints. A seed determines the whole schedule. A schedule that loses, undoes or tears
 // a change, or that never settles, fails and prints its seed and its trace. So does one in which a decision gives up a complete copy
 // (replica.SetRecord.CheckSafety), or in which the disks lack a copy that the record counts.

@@ -99,7 +99,7 @@ func (w *world) spread(n *node, s *server) {
 func (w *world) sync(n *node, s *server, y replica.Sync) {
 	to, record := w.node(y.To), n.sent
 	w.call(n, to, func() func() {
-		if to.full && w.oneIn(2) { // A small request may still fit.
+		if w.refusesWrites(to) && w.oneIn(2) { // A small request may still fit.
 			return func() { s.Lost(y.To) }
 		}
 		w.hears(to, record)
@@ -127,7 +127,7 @@ func (w *world) sync(n *node, s *server, y replica.Sync) {
 func (w *world) append(n *node, s *server, x replica.Send) {
 	to, part := w.node(x.To), n.own.batch.of(x.Shard)
 	w.call(n, to, func() func() {
-		if to.full {
+		if w.refusesWrites(to) {
 			return func() { s.Lost(x.To) }
 		}
 		c := &to.replicas[x.Shard]

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file hangs and slows down machines, and cuts links in one direction. A disk that fails its writes behaves like a full one.
+// This file hangs and slows down machines, fails their disks, cuts links in one direction, and starts clones.
 
 package replicasim
 
@@ -22,12 +22,13 @@ type ailment string
 const (
 	hung         ailment = "a hung disk"
 	slow         ailment = "a slow disk"
+	failing      ailment = "a disk that fails its writes"
 	deaf         ailment = "a link that drops requests"
 	mute         ailment = "a link that drops answers"
 	misdiagnosed ailment = "no fault but Nimbus's suspicion"
 )
 
-func ailments() []ailment { return []ailment{hung, slow, deaf, mute, misdiagnosed} }
+func ailments() []ailment { return []ailment{hung, slow, failing, deaf, mute, misdiagnosed} }
 
 // sickness is the fault of a host. That of a link is between the host and primary. The zero value is no fault.
 type sickness struct {
@@ -53,6 +54,12 @@ func (w *world) holdsBack(l link) bool {
 	}
 }
 
+// refusesWrites reports whether a machine's disk takes no changes or snapshots of replicas.
+func (w *world) refusesWrites(n *node) bool {
+	fails := w.sick.ailment == failing && w.sick.host == n
+	return n.full || fails
+}
+
 // mark shows the host to Nimbus's decision as the real Nimbus does once it has set the host aside.
 func (s sickness) mark(c replica.Candidate, primary replica.Peer) replica.Candidate {
 	if !s.diagnosed || c.Peer != s.host.name {
@@ -63,7 +70,7 @@ func (s sickness) mark(c replica.Candidate, primary replica.Peer) replica.Candid
 		return c
 	}
 	c.Full = true
-	c.Suspect = c.Suspect || s.ailment == hung
+	c.Suspect = c.Suspect || s.ailment == hung || s.ailment == failing
 	return c
 }
 
@@ -129,7 +136,7 @@ func outlast(seed uint64, telling bool) *world {
 		w.calm()
 	}
 	primary := w.node(b.Config.Owner)
-	w.sick = sickness{ailment: ailments()[seed%5], host: w.node(b.Config.Copies[0][0]), primary: primary}
+	w.sick = sickness{ailment: ailments()[seed/6%uint64(len(ailments()))], host: w.node(b.Config.Copies[0][0]), primary: primary}
 	if w.sick.ailment == hung && w.oneIn(2) {
 		w.sick.host = primary
 	}
@@ -153,4 +160,72 @@ func outlast(seed uint64, telling bool) *world {
 	}
 	w.fail("%d answers with %s on %d: %+v", w.seen["answers"]-before, w.sick.ailment, w.sick.host.id, b.Config)
 	return w
+}
+
+// TestAnOutdatedCloneHarmsNothing starts an old image of a machine in its place. Package claim admits such an image only after Nimbus has
+// replaced the machine, so the schedule waits for that too.
+func TestAnOutdatedCloneHarmsNothing(t *testing.T) {
+	testbed.Long(t)
+	clones := 0
+	for seed := range uint64(*schedules / 2) {
+		w := replaceByClone(seed, false)
+		if w.problem != "" {
+			t.Fatalf("%s\nseed %d: %s", strings.Join(replaceByClone(seed, true).story, "\n"), seed, w.problem)
+		}
+		clones += w.seen["clones"]
+	}
+	if clones < *schedules/10 {
+		t.Errorf("only %d worlds had a machine to spare", clones)
+	}
+}
+
+func replaceByClone(seed uint64, telling bool) *world {
+	w := newWorld(seed, seed%2 == 0, telling, replica.SetRecord.Decide)
+	b := &w.nimbus
+	if len(w.nodes) < b.view.Copies+2 {
+		return w
+	}
+	w.heal()
+	original := w.node(b.Config.Owner)
+	if w.oneIn(2) {
+		original = w.node(b.Config.Copies[0][0])
+	}
+	image := original.image()
+	w.heal()
+	w.crash(original, false)
+	if b.Config.Owner == original.name {
+		b.assign(w.nodes[1])
+	}
+	for steps := 0; !b.Config.Opened || slices.Contains(b.Config.Peers(), original.name); steps++ {
+		if steps == 50_000 {
+			w.fail("%d is never replaced: %+v", original.id, b.Config)
+			return w
+		}
+		w.calm()
+	}
+	w.tell("an old image of %d takes its place", original.id)
+	w.seen["clones"]++
+	*original = image
+	w.restart(original)
+	if w.oneIn(2) {
+		b.assign(original)
+	}
+	for range 300 {
+		w.chaos()
+	}
+	w.heal()
+	return w
+}
+
+// image returns a machine that is down, with a copy of this one's disk.
+func (n *node) image() node {
+	image := node{id: n.id, name: n.name, replicas: n.replicas, record: n.record}
+	for i := range image.replicas {
+		image.replicas[i].tail = slices.Clone(n.replicas[i].tail)
+		image.replicas[i].Pieces = slices.Clone(n.replicas[i].Pieces)
+	}
+	if n.own != nil {
+		image.own = new(*n.own)
+	}
+	return image
 }

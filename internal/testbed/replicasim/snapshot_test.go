@@ -73,7 +73,7 @@ func (w *world) ask(n *node, t *transfer, p replica.Peer, what string, do func(*
 		s.Lost(p)
 	}
 	w.call(n, to, func() func() {
-		if to.full || !do(&to.replicas[t.Shard]) {
+		if w.refusesWrites(to) || !do(&to.replicas[t.Shard]) {
 			return failed
 		}
 		w.tell("%d %s shard %d at %d", n.id, what, t.Shard, to.id)
