@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file measures a stateful topology while the disk of one of four supervisors hangs or crawls.
+// This file measures a stateful topology while one of four supervisors has a disk that hangs or crawls, or a link that is cut.
 
 package measure
 
@@ -24,6 +24,8 @@ const (
 	sickName    = "sick"
 	sickReplica = "sick-replica"
 	sickPrimary = "sick-primary"
+	sickLink    = "sick-link"
+	sickStarved = "sick-starved"
 	sickSlow    = "sick-slow"
 	sickBefore  = sickSlow + " before"
 	sickTasks   = 4
@@ -32,18 +34,23 @@ const (
 )
 
 func sickMachines() Group {
-	pause := func(id, whose string, limit time.Duration) report.Row {
+	pause := func(id, fault string, limit time.Duration) report.Row {
 		return report.Row{
-			ID: id, Title: "the disk of " + whose + " hangs: longest time without an ack", Gust: id,
+			ID: id, Title: fault + ": longest time without an ack", Gust: id,
 			Unit: report.Seconds, Factor: limit.Seconds(), Target: fmt.Sprint("at most ", limit),
 		}
 	}
 	rows := []report.Row{
-		pause(sickReplica, "a replica host", 10*time.Second),
-		pause(sickPrimary, "the primary", 15*time.Second),
+		pause(sickReplica, "the disk of a replica host hangs", 10*time.Second),
+		pause(sickLink, "the link from a replica host to the primary is cut", 10*time.Second),
+		pause(sickPrimary, "the disk of the primary hangs", 15*time.Second),
 		{
 			ID: sickSlow, Title: "acks a minute after the primary has begun to take 500 ms for each write", Gust: sickSlow,
 			Stock: sickBefore, Beside: "before", Unit: report.PerSecond, Factor: 0.8, Target: "at least 0.8 times",
+		},
+		{
+			ID: sickStarved, Title: "hosts replaced in ten minutes with starved processors and no fault", Gust: sickStarved,
+			Unit: report.Hosts, Factor: 0.5, Target: "none",
 		},
 	}
 	return Group{ID: sickName, Name: "a sick machine", Rows: rows, Measure: func(ctx context.Context, r *Run) (failures error) {
@@ -73,11 +80,24 @@ type sickRun struct {
 // measureSick takes one sample of a row on a new cluster, because Nimbus remembers earlier faults.
 func (r *Run) measureSick(ctx context.Context, row string) error {
 	shape := rig.Shape{Slots: 2, Hosts: []string{"127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.5"}, Conf: []string{"gust.worker.cds.enabled: false"}}
+	limit := recoveryLimit
+	switch row {
+	case sickLink:
+		shape = shape.SpacedOut(len(shape.Hosts))
+	case sickStarved:
+		limit += starvedFor
+	}
 	s := &sickRun{Run: r}
-	err := r.with(ctx, rig.Three, shape, func(c *rig.Cluster) error {
-		ctx, cancel := context.WithTimeout(ctx, recoveryLimit)
+	removeSpaces := func() error { return nil }
+	err := r.with(ctx, rig.Three, shape, func(c *rig.Cluster) (err error) {
+		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		s.Cluster = c
+		if row == sickLink {
+			if removeSpaces, err = c.AddSpaces(); err != nil {
+				return err
+			}
+		}
 		primary, err := s.start(ctx)
 		switch {
 		case err != nil:
@@ -86,6 +106,10 @@ func (r *Run) measureSick(ctx context.Context, row string) error {
 			return s.hang(ctx, row, (primary+1)%len(s.disks))
 		case row == sickPrimary:
 			return s.hang(ctx, row, primary)
+		case row == sickLink:
+			return s.cut(ctx, (primary+1)%len(s.disks), primary)
+		case row == sickStarved:
+			return s.starve(ctx)
 		default:
 			return s.crawl(ctx, primary)
 		}
@@ -93,7 +117,7 @@ func (r *Run) measureSick(ctx context.Context, row string) error {
 	for _, disk := range s.disks {
 		err = errors.Join(err, disk.Unmount())
 	}
-	return err
+	return errors.Join(err, removeSpaces())
 }
 
 // start runs one worker until all other supervisors have replicas of its states, and returns its supervisor.
@@ -157,12 +181,25 @@ func (s *sickRun) hang(ctx context.Context, row string, supervisor int) error {
 	if err != nil {
 		return err
 	}
+	return errors.Join(s.samplePause(ctx, row, began), thaw())
+}
+
+// cut drops the answers of a replica host to the primary.
+func (s *sickRun) cut(ctx context.Context, host, primary int) error {
+	began := time.Now()
+	if err := s.CutLink(host, primary); err != nil {
+		return err
+	}
+	return s.samplePause(ctx, sickLink, began)
+}
+
+func (s *sickRun) samplePause(ctx context.Context, row string, began time.Time) error {
 	gap, _, err := ackGap(ctx, s.Cluster, sickName, began, time.Now().Add(sickWatch), false)
 	if err == nil {
 		s.Samples.AddTime(row, gap)
 		s.Say("%s: no ack for %.2f s", row, gap.Seconds())
 	}
-	return errors.Join(err, thaw())
+	return err
 }
 
 // crawl compares the rate before a disk has become slow with that a minute later.

@@ -20,6 +20,7 @@ const (
 	Bytes     Unit = "bytes"
 	PerSecond Unit = "1/s"
 	Cores     Unit = "cores"
+	Hosts     Unit = "hosts"
 )
 
 // Row is one line of the table.
@@ -118,6 +119,8 @@ func amount(unit Unit, v float64) string {
 		return fmt.Sprintf("%.0f kB", v/1e3)
 	case unit == Bytes:
 		return fmt.Sprintf("%.1f MB", v/1e6)
+	case unit == Hosts:
+		return fmt.Sprintf("%.0f hosts", v)
 	case unit == Cores:
 		if v >= 0.995 {
 			return fmt.Sprintf("%.2f cores", v)

@@ -59,11 +59,7 @@ func (s *Site) NewMachines(ctx context.Context, dir string) (*Machines, error) {
 		return nil, err
 	}
 	m := &Machines{site: s, dir: dir, launcher: launcher, addresses: 1}
-	err = commands(
-		"ip link add "+bridge+" type bridge",
-		"ip addr add "+network+"1/24 dev "+bridge,
-		"ip link set "+bridge+" up",
-	)
+	err = addBridge()
 	if err == nil {
 		err = launcher.Start(ctx)
 	}
@@ -73,21 +69,32 @@ func (s *Site) NewMachines(ctx context.Context, dir string) (*Machines, error) {
 	return m, nil
 }
 
+func addBridge() error {
+	return commands("ip link add "+bridge+" type bridge", "ip addr add "+network+"1/24 dev "+bridge, "ip link set "+bridge+" up")
+}
+
+// spaceLines returns the commands that put a namespace on the bridge, with the address that ends with a number.
+func spaceLines(space string, number int) []string {
+	link := fmt.Sprint(linkPrefix, number)
+	inside := "ip -n " + space + " "
+	return []string{
+		"ip netns add " + space,
+		"ip link add " + link + " type veth peer name eth0 netns " + space,
+		"ip link set " + link + " master " + bridge + " up",
+		inside + fmt.Sprintf("addr add %s%d/24 dev eth0", network, number),
+		inside + "link set lo up", inside + "link set eth0 up",
+	}
+}
+
 // Add starts machines. What leaves each is limited to so many bits a second ("200mbit"), unless that is "".
 func (m *Machines) Add(ctx context.Context, egress string, names ...string) error {
 	var added []string
 	for _, name := range names {
 		m.addresses++
 		added = append(added, fmt.Sprint(network, m.addresses))
-		space, link := spacePrefix+name, fmt.Sprint(linkPrefix, m.addresses)
+		space := spacePrefix + name
 		inside := "ip -n " + space + " "
-		lines := []string{
-			"ip netns add " + space,
-			"ip link add " + link + " type veth peer name eth0 netns " + space,
-			"ip link set " + link + " master " + bridge + " up",
-			inside + fmt.Sprintf("addr add %s%d/24 dev eth0", network, m.addresses),
-			inside + "link set lo up", inside + "link set eth0 up",
-		}
+		lines := spaceLines(space, m.addresses)
 		if egress != "" {
 			// tbf limits what the machine sends, with a burst of 32 kB.
 			// Packets that the bucket has no room for would be cut into small ones, which costs more processor time than all else.

@@ -35,6 +35,9 @@ func (c *Cluster) startPart(ctx context.Context, name string, port int) error {
 		if _, err := c.launcher.Launch(name); err != nil {
 			return err
 		}
+		if c.launcher.Under[name] != nil { // Its port is in another namespace, and Start waits until Nimbus lists it.
+			return nil
+		}
 		return c.listening(ctx, name, port)
 	}
 	childopts := strings.TrimRight(name, "0123456789") + ".childopts"
