@@ -117,7 +117,7 @@ func (g *Gateway) receiveState(ctx context.Context, c *sites.Call) error {
 func (g *Gateway) replicaStatus(s multisite.Record) multisite.Keeping {
 	k := g.replicaStore.Load().Keeping(s)
 	k.Wish = s.Copy != "" && len(s.Keyed[g.cfg.Site.Name]) > 0
-	if standby := s.AwaitedStandby(g.cfg.Site.Name, g.cfg.Standby); standby != "" && !g.hears(standby) {
+	if standby := s.AwaitedStandby(g.cfg.Site.Name); standby != "" && !g.hears(standby) {
 		k.Awaits = standby
 	}
 	return k

@@ -70,6 +70,9 @@ func (g *Gateway) driveSlides(ctx context.Context) {
 		seen := map[[2]string]time.Time{}
 		var views map[string]multisite.View
 		for _, s := range g.topologies() {
+			if time.Since(began) >= startupGrace {
+				g.leaveLostHome(ctx, s, &logLimit)
+			}
 			if s.Home != g.cfg.Site.Name || s.Plan.Placement.Bringing == nil && len(s.Keyed) == 0 {
 				continue
 			}
@@ -91,6 +94,19 @@ func (g *Gateway) driveSlides(ctx context.Context) {
 			}
 		}
 		since = seen
+	}
+}
+
+// leaveLostHome lets commits go on without an unreachable home that this site no longer names as its standby.
+func (g *Gateway) leaveLostHome(ctx context.Context, s multisite.Record, logLimit *rate.Sometimes) {
+	next, due := s.WithoutLostHome(g.cfg.Site.Name, g.cfg.Standby)
+	if !due || g.hears(s.Home) {
+		return
+	}
+	if err := g.storePlacement(ctx, s, next); err != nil {
+		logLimit.Do(func() {
+			g.Log.Error("cannot stop replicating to a lost home site; retrying", zap.String("topology_id", s.ID), zap.Error(err))
+		})
 	}
 }
 

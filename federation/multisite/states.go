@@ -159,15 +159,10 @@ func (s Record) Wants(c Component, task int32) (wants []Want) {
 	return wants
 }
 
-// AwaitedStandby returns the site for which the commits in the site here wait, or "". wished is its gust.site.standby. The placement
-// follows that wish in a moment if it names the home or no site, whether or not the home is reachable (withStandby). A state that is open by
-// then waits only from its next opening on.
-func (s Record) AwaitedStandby(here, wished string) string {
-	if s.Copy != Wait || wished == here || !s.hasStatesIn(here) {
+// AwaitedStandby returns the site for which the commits in the site here wait, or "".
+func (s Record) AwaitedStandby(here string) string {
+	if s.Copy != Wait || !s.hasStatesIn(here) {
 		return ""
-	}
-	if wished == "" || wished == s.Home {
-		return wished
 	}
 	return s.Plan.Placement.Standbys[here]
 }

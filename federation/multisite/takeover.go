@@ -63,3 +63,21 @@ func (p Plan) keepStates(theirs Placement) (next Placement, changed bool) {
 	}
 	return next, true
 }
+
+// WithoutLostHome returns the placement by which the site here stops replicating to the home whose tasks it has taken over, and whether
+// that is due. wished is its gust.site.standby. Only the home assigns standbys, so commits would otherwise wait until it returns. The
+// caller must have found the home unreachable.
+func (s Record) WithoutLostHome(here, wished string) (Placement, bool) {
+	at := s.Plan.Placement
+	tookOver := here == at.Deputy && at.Term > 0 && at.Bringing == nil && !at.Runs(s.Home)
+	if !tookOver || at.Standbys[here] != s.Home || wished == s.Home || s.Order.Kill != nil {
+		return at, false
+	}
+	next := at.successor()
+	next.Term++
+	next.Standbys = maps.Clone(at.Standbys)
+	delete(next.Standbys, here)
+	next.Had = s.Plan.hadWith(next)
+	next.Why = fmt.Sprintf("the keyed states of site %s are no longer replicated to the lost site %s", here, s.Home)
+	return next, true
+}

@@ -22,7 +22,10 @@ func TestASlideFailsWhileCommitsWaitForALostSite(t *testing.T) {
 	r := submitKeeper(t, us, "testdata/once.py")
 	r.countsTo(20)
 	awaitText(t, us, "site ls", replicatedOnce)
+	command(t, us, "slide rows keep --to asia")
 	r.countsTo(30)
+	awaitText(t, asia, "events", "site us stores replicas of the keyed states of site asia")
+	r.countsTo(40)
 	must(t, us.Crash())
 
 	var said string
@@ -35,13 +38,7 @@ func TestASlideFailsWhileCommitsWaitForALostSite(t *testing.T) {
 		return strings.Contains(said, "the commits in site asia need its standby us"), nil
 	})
 	t.Log(said)
-	awaitText(t, asia, "events", "site us stores replicas of the keyed states of site asia")
-	workers, err := asia.Workers() // A state that was opened before that waits only once it is opened again.
-	must(t, err)
-	for _, w := range workers {
-		must(t, w.Kill())
-	}
-	r.allow(10)
+	acked := r.allow(10)
 	awaitText(t, asia, "top --json", "commits wait for site us")
 	t.Log(command(t, asia, "top"))
 
@@ -50,5 +47,5 @@ func TestASlideFailsWhileCommitsWaitForALostSite(t *testing.T) {
 	editConf(t, conf, conf, `gust.site.standby: ""`)
 	asia.Daemon(gustcluster.Gateway).Stop()
 	must(t, asia.StartDaemon(t.Context(), gustcluster.Gateway))
-	poll().Check(t, "the rows to be acked", func() (bool, error) { return r.acked() >= r.limit, nil })
+	poll().Check(t, "the rows to be acked", func() (bool, error) { return r.acked() > int64(acked)+10, nil })
 }

@@ -250,10 +250,16 @@ func (co *Coordinator) addGatewayReport(ctx context.Context, t *model.Topology, 
 }
 
 // placeNext stores the next placement that the home site's gateway has computed, unless the placement has changed in the meantime.
+// The only such step of another site is that of Record.WithoutLostHome.
 func (co *Coordinator) placeNext(ctx context.Context, step multisite.Step) error {
 	co.mu.Lock()
 	defer co.mu.Unlock()
 	t, next := co.Model.ByID(step.ID), step.Placement
+	if t != nil && t.MultiSite != nil {
+		if own, due := t.MultiSite.WithoutLostHome(co.cfg.Site.Name, ""); due && own.Version() == next.Version() {
+			return co.place(ctx, t.ID, own)
+		}
+	}
 	if t == nil || !t.AtHome() {
 		return apierr.UnknownID(step.ID)
 	}
