@@ -115,7 +115,7 @@ func (b *idBolt) Prepare(ctx *component.Context, out *component.Output) (err err
 		return err
 	}
 	if _, err := os.Stat(filepath.Join(rig.Setting(outSetting), judgeFile)); err != nil {
-		return nil //nolint:nilerr // the run has not ended
+		return nil // the run has not ended
 	}
 	var lines strings.Builder
 	for key := range b.All(&err) {

@@ -157,8 +157,8 @@ func (w *ward) keepLogs() {
 	w.must(os.MkdirAll(*given.logs, 0o700))
 	paths, err := filepath.Glob(filepath.Join(w.Dir, "*.out"))
 	w.must(err)
-	args := append(paths, filepath.Join(w.Dir, "logs"), filepath.Join(w.Dir, "results"), "-r", "-t", *given.logs)
-	w.must(exec.Command("cp", args...).Run()) //nolint:noctx // it runs in a cleanup, after the context has ended
+	paths = append(paths, filepath.Join(w.Dir, "logs"), filepath.Join(w.Dir, "results"))
+	w.must(exec.Command("cp", append([]string{"-r", "-t", *given.logs}, paths...)...).Run())
 }
 
 // play lets a fault stand until it has been named and all jobs work in spite of it.
