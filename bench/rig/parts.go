@@ -32,7 +32,11 @@ func (c *Cluster) parts() []string {
 // startPart starts a daemon of the cluster's kind, and waits until it listens on a port.
 func (c *Cluster) startPart(ctx context.Context, name string, port int) error {
 	if c.Kind.IsGust() {
-		if _, err := c.launcher.Launch(name); err != nil {
+		var args []string
+		if name == gustcluster.Nimbus && c.launcher.Under != nil { // It shares its storm.yaml with a supervisor in another namespace.
+			args = []string{"-c", "storm.local.hostname=" + c.shape.Center}
+		}
+		if _, err := c.launcher.Launch(name, args...); err != nil {
 			return err
 		}
 		if c.launcher.Under[name] != nil { // Its port is in another namespace, and Start waits until Nimbus lists it.
