@@ -4,6 +4,7 @@
 //
 // The daemons may do everything. A topology may read what Nimbus tells its workers, and may change what they report. These are Storm's
 // rules, extended to the scale-out routes. All other znodes, such as the replication key, are for the daemons alone.
+// Supervisors can have a login of their own, with the rights in acl_supervisors.go.
 
 package cluster
 
@@ -49,7 +50,11 @@ func (c Config) DigestID() string {
 // DaemonID returns the identity, as scheme:id, through which the daemons reach every znode. It is storm.zookeeper.superACL, unless the
 // daemons have a digest login and that key is either unset or cannot name another of their identities.
 func (c Config) DaemonID() string {
-	if id := c.DigestID(); id != "" && !c.worker && (c.JAAS == "" || c.SuperACL == "") {
+	if c.worker || c.isSupervisorOnly() {
+		return c.SuperACL
+	}
+	namesAnother := c.JAAS != "" && c.SuperACL != ""
+	if id := c.DigestID(); id != "" && !namesAnother {
 		return id
 	}
 	return c.SuperACL
@@ -63,7 +68,12 @@ func (c Config) CheckACLs() error {
 	if c.DaemonID() == "" {
 		return fmt.Errorf("conf key %s must name the identity under which ZooKeeper knows the daemons, such as sasl:storm", config.StormZookeeperSuperACL)
 	}
-	for key, id := range map[string]string{config.StormZookeeperSuperACL: c.DaemonID(), config.StormZookeeperDrpcACL: c.DRPCACL} {
+	if c.isSupervisorOnly() {
+		return fmt.Errorf("this machine's ZooKeeper login is that of %s, which serves only supervisors", config.GustZookeeperSupervisorACL)
+	}
+	for key, id := range map[string]string{
+		config.StormZookeeperSuperACL: c.DaemonID(), config.StormZookeeperDrpcACL: c.DRPCACL, config.GustZookeeperSupervisorACL: c.SupervisorACL,
+	} {
 		if id != "" && !strings.Contains(id, ":") {
 			return fmt.Errorf("conf key %s: want scheme:id, such as sasl:storm, not %q", key, id)
 		}
@@ -131,6 +141,9 @@ func topologyRights(node string) (topologyID string, perms int32) {
 func (s *State) aclOf(node string, daemons []zk.ACL) (acl []zk.ACL, known bool) {
 	if !s.Authenticated() {
 		return daemons, true
+	}
+	if perms := supervisorRights(node); perms != 0 && s.cfg.SupervisorACL != "" && !s.cfg.worker {
+		daemons = extend(daemons, grant(perms, s.cfg.SupervisorACL))
 	}
 	id, perms := topologyRights(node)
 	switch {

@@ -12,6 +12,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -84,6 +85,9 @@ func (c *aclCheck) prepare(ctx context.Context) error {
 	if err := s.makeRoots(ctx); err != nil { // ZooKeeper may have been rebuilt
 		return err
 	}
+	if err := s.prepareForSupervisors(ctx); err != nil {
+		return err
+	}
 	if s.cfg.SuperACL != "" && s.cfg.SuperACL != s.cfg.DaemonID() {
 		s.log.Warn("the daemons' digest login takes the place of a key that names another identity", zap.String("key", config.StormZookeeperSuperACL))
 	}
@@ -134,10 +138,12 @@ func (c *aclCheck) visitAll(ctx context.Context, nodes []string) (children []str
 		group.Go(func() error {
 			names, err := c.visit(ctx, node)
 			_, perms := topologyRights(node)
+			othersCreate := perms == zk.PermAll || c.isCreatedBySupervisors(node)
+			isWrong := errors.Is(err, zk.ErrNoAuth) || errors.Is(err, errTooOpen)
 			switch {
 			case errors.Is(err, zk.ErrNoNode):
 				return nil
-			case perms == zk.PermAll && (errors.Is(err, zk.ErrNoAuth) || errors.Is(err, errTooOpen)):
+			case othersCreate && isWrong:
 				// A topology can change these ACLs, and that must not leave the cluster without a leader.
 				c.state.log.Warn("a topology's znode has a wrong ACL", zap.String("znode", node), zap.Error(err))
 				return nil
@@ -157,6 +163,10 @@ func (c *aclCheck) visitAll(ctx context.Context, nodes []string) (children []str
 	}
 	err = group.Wait()
 	return children, err
+}
+
+func (c *aclCheck) isCreatedBySupervisors(node string) bool {
+	return c.state.cfg.SupervisorACL != "" && node != "" && supervisorRights(strings.TrimSuffix(path.Dir(node), "/"))&zk.PermCreate != 0
 }
 
 var errTooOpen = errors.New("its ACL is too permissive")

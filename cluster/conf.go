@@ -44,5 +44,6 @@ func baseConfig(conf config.Conf) Config {
 		TLS:            TLSFrom(conf),
 		SuperACL:       conf.String(config.StormZookeeperSuperACL, ""),
 		DRPCACL:        conf.String(config.StormZookeeperDrpcACL, ""),
+		SupervisorACL:  conf.String(config.GustZookeeperSupervisorACL, ""),
 	}
 }

@@ -38,7 +38,7 @@ func (c Config) Authenticated() bool { return c.Scheme != "" || c.JAAS != "" }
 // mention ZooKeeper, Nimbus's options count.
 func ConfigFor(conf config.Conf, childopts string) Config {
 	cfg := baseConfig(conf)
-	cfg.Guest = childopts == config.DrpcChildopts
+	cfg.Guest = childopts == config.DrpcChildopts || cfg.isSupervisorOnly()
 	if config.Unenforced(conf, childopts) || childopts != config.SupervisorChildopts && config.Unenforced(conf, config.NimbusChildopts) {
 		return cfg
 	}

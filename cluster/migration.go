@@ -41,6 +41,9 @@ func AnswersMoves(info *storm.SupervisorInfo) bool { return MaxFrame(info, 0) > 
 
 // PublishMigration publishes a migration, and replaces any earlier announcement.
 func (s *State) PublishMigration(ctx context.Context, a PendingMigration) error {
+	if err := s.prepareMoveAnswer(ctx); err != nil {
+		return err
+	}
 	return znode.SetJSON(ctx, s.Nodes(), pendingMigrationNode, a)
 }
 

@@ -55,6 +55,8 @@ type Config struct {
 	TLS *TLS
 	// SuperACL and DRPCACL are the identities of the daemons and of the DRPC servers as scheme:id (storm.zookeeper.superACL and .drpcACL).
 	SuperACL, DRPCACL string
+	// SupervisorACL is the identity of supervisors that have a login of their own (gust.zookeeper.supervisorACL), or "".
+	SupervisorACL string
 	// Guest is true for a client that may not be one of the daemons. It does not create the znodes that Storm's processes expect.
 	Guest bool
 	// Format is how Thrift structs are written. All formats are read.

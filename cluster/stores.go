@@ -7,6 +7,8 @@ package cluster
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 
 	"github.com/go-zookeeper/zk"
 	"go.uber.org/zap"
@@ -78,6 +80,14 @@ func (n nodes) RecreateEphemeral(ctx context.Context, dir, name string, data []b
 }
 
 func (n nodes) Multi(ops ...any) error {
+	ops = slices.Clone(ops)
+	for i, op := range ops {
+		if create, ok := op.(*zk.CreateRequest); ok { // The ACL follows from the path, as for all other writes.
+			completed := *create
+			completed.Acl, _ = n.state.aclOf(strings.TrimPrefix(create.Path, n.state.root), create.Acl)
+			ops[i] = &completed
+		}
+	}
 	_, err := n.state.multi(ops...)
 	return err
 }

@@ -69,6 +69,10 @@ keys:
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: false
     doc: Whether Nimbus leaves its own key stores and trust stores out of a topology's conf, so that workers use those in their machine's storm.yaml. See docs/operate/encryption.md.
+  - key: gust.worker.acts.as.owner
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: true
+    doc: Whether Nimbus gives a worker's token the rights of its topology's owner, as Storm does. Turn it off if workers can read each other's files.
   - key: gust.worker.cds.enabled
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: true
@@ -209,6 +213,9 @@ keys:
   - key: gust.zookeeper.users
     checks: [{is: IsStringList}]
     doc: Further identities, as scheme:id, that gust's ZooKeeper server admits when it requires a login.
+  - key: gust.zookeeper.supervisorACL
+    checks: [{is: IsString}]
+    doc: The identity, as digest:USER:HASH, of supervisors that have a ZooKeeper login of their own. They get only what a supervisor needs, and name the daemons' identity in storm.zookeeper.superACL.
   - key: gust.zookeeper.jaas.path
     checks: [{is: IsString}]
     doc: JAAS file whose section Server lets clients of gust's ZooKeeper server log in with Kerberos or DIGEST-MD5.

@@ -319,6 +319,8 @@ const (
 	GustUpdateRenamed = "gust.update.renamed"
 	// GustUpdateRollback: Whether Nimbus rolls back a new version that has failed. It does unless this is false.
 	GustUpdateRollback = "gust.update.rollback"
+	// GustWorkerActsAsOwner: Whether Nimbus gives a worker's token the rights of its topology's owner, as Storm does. Turn it off if workers can read each other's files.
+	GustWorkerActsAsOwner = "gust.worker.acts.as.owner"
 	// GustWorkerCdsEnabled: Whether workers start from an archive of loaded classes (class data sharing), made once per Storm home and JDK.
 	GustWorkerCdsEnabled = "gust.worker.cds.enabled"
 	// GustWorkerCgroupCpuCap: Whether a worker in a cgroup is throttled at its CPU share even while the machine has idle cores. See docs/operate/resource-limits.md.
@@ -341,6 +343,8 @@ const (
 	GustZookeeperLoginRequired = "gust.zookeeper.login.required"
 	// GustZookeeperShortNames: Whether gust's ZooKeeper server removes the host and the realm from the Kerberos principals of its own realm.
 	GustZookeeperShortNames = "gust.zookeeper.short.names"
+	// GustZookeeperSupervisorACL: The identity, as digest:USER:HASH, of supervisors that have a ZooKeeper login of their own. They get only what a supervisor needs, and name the daemons' identity in storm.zookeeper.superACL.
+	GustZookeeperSupervisorACL = "gust.zookeeper.supervisorACL"
 	// GustZookeeperUsers: Further identities, as scheme:id, that gust's ZooKeeper server admits when it requires a login.
 	GustZookeeperUsers = "gust.zookeeper.users"
 	// IsolationSchedulerMachines: Topology name to the number of machines that it has for itself.
@@ -1479,6 +1483,7 @@ var keyTable = [...]keySpec{
 	{key: GustWorkerJavaFastObstacles, field: "GUST_WORKER_JAVA_FAST_OBSTACLES", class: classGust, def: "", checks: []check{{is: "IsStringList"}}},
 	{key: GustWorkerJavaHomeMap, field: "GUST_WORKER_JAVA_HOME_MAP", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.lang.String"}}}},
 	{key: GustWorkerLocalStores, field: "GUST_WORKER_LOCAL_STORES", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
+	{key: GustWorkerActsAsOwner, field: "GUST_WORKER_ACTS_AS_OWNER", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustWorkerCdsEnabled, field: "GUST_WORKER_CDS_ENABLED", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustNimbusDetectionTimeoutSecs, field: "GUST_NIMBUS_DETECTION_TIMEOUT_SECS", class: classGust, def: "5", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustNimbusHistorySecs, field: "GUST_NIMBUS_HISTORY_SECS", class: classGust, def: "3600", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber", zero: true}, {is: "NotNull"}}},
@@ -1517,6 +1522,7 @@ var keyTable = [...]keySpec{
 	{key: GustMetricsDevPort, field: "GUST_METRICS_DEV_PORT", class: classGust, def: "6680", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustZookeeperLoginRequired, field: "GUST_ZOOKEEPER_LOGIN_REQUIRED", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustZookeeperUsers, field: "GUST_ZOOKEEPER_USERS", class: classGust, def: "", checks: []check{{is: "IsStringList"}}},
+	{key: GustZookeeperSupervisorACL, field: "GUST_ZOOKEEPER_SUPERVISORACL", class: classGust, def: "", checks: []check{{is: "IsString"}}},
 	{key: GustZookeeperJaasPath, field: "GUST_ZOOKEEPER_JAAS_PATH", class: classGust, def: "", checks: []check{{is: "IsString"}}},
 	{key: GustZookeeperShortNames, field: "GUST_ZOOKEEPER_SHORT_NAMES", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustMetricsZookeeperPort, field: "GUST_METRICS_ZOOKEEPER_PORT", class: classGust, def: "6681", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
@@ -1609,37 +1615,37 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 543, 542, 544, 545, 607, 606, 605, 546, 588, 590, 586, 589, 587, 585, 554,
-	602, 553, 555, 592, 558, 556, 557, 591, 559, 563, 562, 560, 561, 541, 565, 568, 579, 576, 564, 578,
-	574, 566, 575, 567, 577, 573, 619, 617, 618, 620, 614, 621, 616, 615, 534, 535, 536, 537, 612, 613,
-	516, 601, 551, 604, 552, 550, 603, 625, 628, 632, 623, 650, 622, 631, 634, 641, 642, 644, 645, 624,
-	647, 635, 649, 638, 626, 627, 633, 629, 630, 648, 636, 637, 643, 640, 639, 646, 538, 548, 549, 584,
-	547, 581, 580, 583, 582, 596, 595, 600, 608, 611, 610, 598, 594, 593, 599, 597, 517, 609, 539, 540,
-	513, 527, 525, 523, 524, 520, 522, 521, 518, 519, 526, 533, 515, 528, 530, 531, 529, 532, 514, 571,
-	569, 572, 570, 435, 433, 655, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362,
-	368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328,
-	446, 267, 337, 324, 270, 510, 511, 512, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418,
-	330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153,
-	155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470,
-	134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449,
-	473, 474, 475, 448, 431, 430, 219, 291, 476, 495, 496, 497, 309, 308, 307, 304, 302, 303, 306, 264,
-	110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 656, 310, 239, 241, 242, 240, 248,
-	305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 498, 255, 254, 250, 260, 253, 252, 245,
-	238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467,
-	464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205,
-	276, 651, 652, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202,
-	199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426,
-	415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174,
-	169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25,
-	24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79,
-	80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49,
-	50, 499, 500, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51,
-	29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 501, 88, 48, 41, 44, 39, 43, 42, 38, 12,
-	11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64,
-	502, 503, 65, 99, 100, 103, 19, 4, 87, 504, 82, 86, 85, 95, 96, 505, 506, 507, 0, 653,
-	508, 509, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351,
-	375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352,
-	344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428, 654,
+	405, 136, 179, 182, 293, 544, 543, 545, 546, 609, 608, 607, 547, 590, 592, 588, 591, 589, 587, 555,
+	604, 554, 556, 594, 559, 557, 558, 593, 560, 564, 563, 561, 562, 542, 566, 569, 581, 578, 565, 580,
+	576, 567, 577, 568, 579, 575, 621, 619, 620, 622, 616, 623, 618, 617, 535, 536, 537, 538, 614, 615,
+	516, 603, 552, 606, 553, 551, 605, 627, 630, 634, 625, 652, 624, 633, 636, 643, 644, 646, 647, 626,
+	649, 637, 651, 640, 628, 629, 635, 631, 632, 650, 638, 639, 645, 642, 641, 648, 539, 549, 550, 586,
+	548, 583, 582, 585, 584, 598, 597, 602, 610, 613, 612, 600, 596, 595, 601, 599, 517, 611, 540, 541,
+	513, 527, 525, 523, 524, 520, 522, 521, 518, 519, 526, 533, 534, 515, 528, 530, 531, 529, 532, 514,
+	573, 570, 574, 572, 571, 435, 433, 657, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361,
+	360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417,
+	325, 328, 446, 267, 337, 324, 270, 510, 511, 512, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278,
+	216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152,
+	151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131,
+	130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472,
+	299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 495, 496, 497, 309, 308, 307, 304, 302, 303,
+	306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 658, 310, 239, 241, 242,
+	240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 498, 255, 254, 250, 260, 253,
+	252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478,
+	463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187,
+	432, 205, 276, 653, 654, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287,
+	197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412,
+	228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172,
+	175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26,
+	47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78,
+	81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73,
+	93, 49, 50, 499, 500, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62,
+	61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 501, 88, 48, 41, 44, 39, 43, 42,
+	38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33,
+	34, 64, 502, 503, 65, 99, 100, 103, 19, 4, 87, 504, 82, 86, 85, 95, 96, 505, 506, 507,
+	0, 655, 508, 509, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108,
+	493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386,
+	387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428, 656,
 }
 
 // idleGroups are the keys that have no effect in gust.

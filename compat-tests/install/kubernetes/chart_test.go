@@ -65,6 +65,15 @@ type object struct {
 	}
 }
 
+func (o object) secrets() (names []string) {
+	for _, volume := range o.Spec.Template.Spec.Volumes {
+		if volume.Secret.Name != "" {
+			names = append(names, volume.Secret.Name)
+		}
+	}
+	return names
+}
+
 // render returns the chart's objects by "Kind/name".
 func render(t *testing.T, values string) map[string]object {
 	t.Helper()
@@ -86,6 +95,7 @@ func render(t *testing.T, values string) map[string]object {
 
 const everything = `
 secureSecret: gust-secure
+supervisorSecret: gust-supervisor
 secrets: [sites]
 drpc: {enabled: true}
 gateway: {enabled: true}
@@ -147,14 +157,24 @@ func TestOnlyTheGatewayHasTheSitesKey(t *testing.T) {
 	t.Parallel()
 	objects := render(t, "gateway: {enabled: true}\nsecrets: [site, site2]\nconfig: {gust.site.name: eu, gust.site.key: /secrets/site/eu.key}")
 	for daemon, want := range map[string][]string{"gateway": {"site", "site2"}, "nimbus": {"site2"}, "supervisor": {"site2"}} {
-		var secrets []string
-		for _, volume := range objects["StatefulSet/gust-"+daemon].Spec.Template.Spec.Volumes {
-			if volume.Secret.Name != "" {
-				secrets = append(secrets, volume.Secret.Name)
+		if secrets := objects["StatefulSet/gust-"+daemon].secrets(); !slices.Equal(secrets, want) {
+			t.Errorf("the %s has the Secrets %q, want %q", daemon, secrets, want)
+		}
+	}
+}
+
+func TestOnlyTheSupervisorsHaveTheirSecret(t *testing.T) {
+	t.Parallel()
+	for values, ofSupervisors := range map[string]string{"secureSecret: all": "all", "secureSecret: all\nsupervisorSecret: own": "own"} {
+		objects := render(t, values)
+		for daemon, want := range map[string]string{"nimbus": "all", "zookeeper": "all", "ui": "all", "supervisor": ofSupervisors} {
+			if secrets := objects["StatefulSet/gust-"+daemon].secrets(); !slices.Equal(secrets, []string{want}) {
+				t.Errorf("with %q, the %s has the Secrets %q", values, daemon, secrets)
 			}
 		}
-		if !slices.Equal(secrets, want) {
-			t.Errorf("the %s has the Secrets %q, want %q", daemon, secrets, want)
+		notes, err := helm(t, "image: gust\n"+values, "install", "gust", "--dry-run=client")
+		if err != nil || strings.Contains(notes, "\nWARNING: Every topology") != (ofSupervisors == "all") {
+			t.Errorf("with %q: %v, and the notes end with: %s", values, err, notes[max(len(notes)-500, 0):])
 		}
 	}
 }
@@ -192,6 +212,7 @@ func TestBadValuesAreNamed(t *testing.T) {
 		"config: {gust.state.erasure: 4-of-6}":             "keyed state needs 7",
 		"config: {nimbus.seeds: [a]}":                      "set the value nimbus.replicas",
 		"config: {ui.port: 80}":                            "must not have ui.port",
+		"supervisorSecret: own":                            "needs secureSecret",
 		"gateway: {enabled: true}":                         "gust.site.name",
 		"topologies: [{name: a, image: a}]":                "'path'",
 		"topologies: [{name: a, image: a, path: /a.jar}]":  "needs a mainClass",

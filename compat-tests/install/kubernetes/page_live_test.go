@@ -20,7 +20,7 @@ import (
 // values run a JAR with field state, a Go topology and a dataflow on a secured site. The page's own list only shows the form.
 func values(confOfIDs string) string {
 	const site = "config:\n  gust.site.name: eu\n  gust.site.certificate: /secrets/site/eu.crt\n  gust.site.key: /secrets/site/eu.key\n"
-	const daemons = "secureSecret: gust-secure\ndrpc: {enabled: true}\ngateway: {enabled: true}\nsecrets: [site]\n"
+	const daemons = "secureSecret: gust-secure\nsupervisorSecret: gust-supervisor\ndrpc: {enabled: true}\ngateway: {enabled: true}\nsecrets: [site]\n"
 	topologies := kubetest.Values(megabytes/3+1, confOfIDs, kubetest.Jar, kubetest.Sequence, kubetest.IDs)
 	return strings.Replace(topologies, "config:\n", site, 1) + daemons
 }

@@ -66,6 +66,7 @@ func differences() []difference {
 	return []difference{
 		{"`listBlobs`", []string{"sync", "stranger", "outsider"}, []string{"listBlobs with the owner's key"}, "refused"},
 		{"`getBlobMeta` with access lists", []string{"supervisor"}, []string{"getBlobMeta", "isRemoteBlobExists"}, "allowed"},
+		{"`getLeader`", []string{"supervisor"}, []string{"getLeader"}, "allowed"},
 		{"Calls about blobs, `getTopologyHistory`", impostor, []string{
 			"beginCreateBlob", "beginUpdateBlob", "uploadBlobChunk", "uploadBlobChunk in the owner's session", "finishBlobUpload", "cancelBlobUpload",
 			"getBlobMeta", "isRemoteBlobExists", "setBlobMeta", "beginBlobDownload", "beginBlobDownload of a topology's conf", "downloadBlobChunk",

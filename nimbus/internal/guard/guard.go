@@ -45,6 +45,9 @@ func (g *Guard) confOf(t *model.Topology) config.Conf {
 // still exist. The owner of a topology without a principal is the user that Nimbus runs as, who is usually an administrator. The code of
 // another site may do only what its peer entry grants.
 func (g *Guard) ActsAsOwner(id string) bool {
+	if !g.Conf.Bool(config.GustWorkerActsAsOwner, true) {
+		return false
+	}
 	t := g.Model.ByID(id)
 	return t != nil && t.Base.GetPrincipal() != "" && (t.MultiSite == nil || t.AtHome())
 }

@@ -7,6 +7,7 @@ package guard
 import (
 	"testing"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -20,6 +21,10 @@ func TestWorkersOfOtherSitesDoNotActAsTheirOwners(t *testing.T) {
 		g.Model.Put(topology)
 		if got := g.ActsAsOwner(topology.ID); got != want {
 			t.Errorf("in site eu, a worker of a topology from %s acts as its owner: %v", home, got)
+		}
+		g.Conf = config.Conf{config.GustWorkerActsAsOwner: false}
+		if g.ActsAsOwner(topology.ID) {
+			t.Errorf("a worker of a topology from %s acts as its owner although that is turned off", home)
 		}
 	}
 }

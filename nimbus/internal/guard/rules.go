@@ -34,7 +34,7 @@ func (g *Guard) stormRules() map[string]authz.Rule {
 		"submitTopology":            {Operation: "submitTopology", Exception: 3, Target: nameOnly, Changes: true},
 		"submitTopologyWithOpts":    {Operation: "submitTopology", Exception: 3, Target: nameOnly, Changes: true},
 		"isTopologyNameAllowed":     {Operation: "isTopologyNameAllowed", Exception: 1, Target: nameOnly},
-		"getLeader":                 {Operation: "getLeader", Exception: 1, Tokens: authz.AnyWorker},
+		"getLeader":                 {Operation: "getLeader", Exception: 1, Daemons: true, Tokens: authz.AnyWorker},
 		"getNimbusConf":             {Operation: "getNimbusConf", Exception: 1},
 		"getClusterInfo":            {Operation: "getClusterInfo", Exception: 1},
 		"getOwnerResourceSummaries": {Operation: "getOwnerResourceSummaries", Exception: 1},

@@ -15,6 +15,9 @@ config: {}
 
 # The Secret that secures the cluster. Its key secure.tgz has a host's and a user's directory from "gust secure init".
 secureSecret: ""
+# The Secret that the supervisors' pods get instead. Its key secure.tgz has the directory of a host with --supervisor-only. Without it, every
+# topology can use the daemons' keys.
+supervisorSecret: ""
 # Further Secrets. Each daemon has them in /secrets/NAME, and so workers can read them. Only the gateway gets the one that holds gust.site.key.
 secrets: []
 

@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gust-stream/gust/internal/disk/dirlock"
@@ -25,8 +26,12 @@ func Create(dir string, members []Member, roles Roles, days int) (*Cluster, erro
 		return nil, err
 	}
 	for _, name := range slices.Concat(roles.Nimbus, roles.Zookeeper, roles.DRPC) {
-		if c.find(Host, name) == nil {
+		host := c.find(Host, name)
+		if host == nil {
 			return nil, fmt.Errorf("%.80q is not one of the hosts; add it to --hosts, so that it gets a certificate", name)
+		}
+		if host.SupervisorOnly {
+			return nil, fmt.Errorf("%s runs Nimbus, ZooKeeper or a DRPC server, so it cannot be only a supervisor", name)
 		}
 	}
 	s := &c.record.Secrets
@@ -59,6 +64,12 @@ func (c *Cluster) admit(members []Member) (added []*member, err error) {
 		}
 		if c.find(m.Kind, m.Name) != nil {
 			return nil, fmt.Errorf("the cluster already has the %s %s", m.Kind, m.Name)
+		}
+		if m.Kind == User && strings.EqualFold(m.Name, supervisorUser) {
+			return nil, fmt.Errorf("%s is the supervisors' user; choose another name", m.Name)
+		}
+		if m.SupervisorOnly && c.find(User, supervisorUser) != nil {
+			return nil, fmt.Errorf("a user has the name %s, which supervisors need; revoke that user first", supervisorUser)
 		}
 		added = append(added, &member{Member: m, Password: rand.Text()})
 		c.record.Members = append(c.record.Members, added[len(added)-1])

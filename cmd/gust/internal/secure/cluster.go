@@ -31,7 +31,11 @@ const (
 	workersCAFile = "workers-ca.pem"
 )
 
-const recordVersion = 1
+// The record gets the second version with its first host that is only a supervisor, which an older gust would renew as a daemon.
+const (
+	recordVersion     = 1
+	supervisorVersion = 2
+)
 
 // Kind says whom a certificate belongs to.
 type Kind string
@@ -50,6 +54,8 @@ type Member struct {
 	// Aliases are a host's further names and addresses. One such as *.example.org stands for all hosts of a domain.
 	Aliases []string `json:"aliases,omitempty"`
 	Admin   bool     `json:"admin,omitempty"`
+	// SupervisorOnly is set for a host whose keys give only the rights of a supervisor and its logviewer.
+	SupervisorOnly bool `json:"supervisorOnly,omitempty"`
 }
 
 // member adds what the authority remembers of a Member.
@@ -126,8 +132,8 @@ func (c *Cluster) read() error {
 	if err := json.Unmarshal(text, &c.record); err != nil {
 		return fmt.Errorf("read %s: %w", path, err)
 	}
-	if c.record.Version != recordVersion {
-		return fmt.Errorf("read %s: it has version %d, and this gust reads version %d", path, c.record.Version, recordVersion)
+	if c.record.Version != recordVersion && c.record.Version != supervisorVersion {
+		return fmt.Errorf("read %s: it has version %d, and this gust reads version %d", path, c.record.Version, supervisorVersion)
 	}
 	if s := c.record.Secrets; slices.Contains([]string{s.Zookeeper, s.Logviewer, s.Metrics, s.Workers}, "") || slices.Contains(c.record.Members, nil) {
 		return fmt.Errorf("read %s: a secret or a member is missing", path)
@@ -145,6 +151,9 @@ func (c *Cluster) read() error {
 }
 
 func (c *Cluster) save() error {
+	if c.hasSupervisorOnly() {
+		c.record.Version = supervisorVersion
+	}
 	text, err := json.MarshalIndent(c.record, "", "  ")
 	if err != nil {
 		return err
@@ -159,6 +168,10 @@ func writeSecret(path string, content []byte) error {
 // current returns the members that are not revoked.
 func (c *Cluster) current() []*member {
 	return slices.DeleteFunc(slices.Clone(c.record.Members), func(m *member) bool { return !m.Revoked.IsZero() })
+}
+
+func (c *Cluster) hasSupervisorOnly() bool {
+	return slices.ContainsFunc(c.record.Members, func(m *member) bool { return m.SupervisorOnly })
 }
 
 // find ignores case, as host names and some file systems do.

@@ -5,9 +5,13 @@
 package secure
 
 import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
 	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 )
 
@@ -125,6 +129,11 @@ func (c *Cluster) hostConf(host *member) config.Conf {
 		config.UiHttpsPort:   uiPort,
 		config.DrpcHttpsPort: drpcHTTPSPort,
 	})
+	if c.hasSupervisorOnly() {
+		conf[config.NimbusSupervisorUsers] = []string{daemonUser, supervisorUser}
+		conf[config.GustZookeeperSupervisorACL] = digestOf(c.zookeeperLogin(supervisorUser))
+		conf[config.GustWorkerActsAsOwner] = false // A supervisor's keys open the tokens of all topologies.
+	}
 	setStore(conf, "storm.zookeeper.ssl.keystore", workerStore, password)
 	setStore(conf, "storm.zookeeper.ssl.truststore", trustStore, trustPassword)
 	for _, side := range []string{"storm.messaging.netty.tls.", "storm.messaging.netty.tls.client."} {
@@ -137,12 +146,15 @@ func (c *Cluster) hostConf(host *member) config.Conf {
 // daemonConf is what only a host's daemons read.
 func (c *Cluster) daemonConf(host *member) config.Conf {
 	conf := config.Conf{
-		config.StormZookeeperAuthPayload: daemonUser + ":" + c.record.Secrets.Zookeeper,
+		config.StormZookeeperAuthPayload: c.zookeeperLogin(host.user()),
 		config.GustLogviewerSecret:       c.record.Secrets.Logviewer,
 		config.GustMetricsBearerFile:     storesPlaceholder + "/" + metricsToken,
 		config.GustStateTls:              true,
 		config.GustMetricsTls:            true,
 		config.GustGatewayStreamsTls:     true,
+	}
+	if host.SupervisorOnly {
+		conf[config.StormZookeeperSuperACL] = digestOf(c.zookeeperLogin(daemonUser))
 	}
 	setStore(conf, "nimbus.thrift.tls.client.keystore", hostStore, host.Password)
 	for _, server := range []string{"gust.tls", "nimbus.thrift.tls.server", "ui.https", "logviewer.https", "drpc.https"} {
@@ -155,6 +167,20 @@ func (c *Cluster) daemonConf(host *member) config.Conf {
 		conf[daemon+".disable.http.binding"] = true
 	}
 	return conf
+}
+
+// zookeeperLogin returns user:password. That of supervisors is derived from the daemons', and does not reveal it.
+func (c *Cluster) zookeeperLogin(user string) string {
+	if user == daemonUser {
+		return user + ":" + c.record.Secrets.Zookeeper
+	}
+	mac := hmac.New(sha256.New, []byte(c.record.Secrets.Zookeeper))
+	mac.Write([]byte(user))
+	return user + ":" + hex.EncodeToString(mac.Sum(nil))
+}
+
+func digestOf(login string) string {
+	return cluster.Config{Scheme: "digest", Auth: []byte(login)}.DigestID()
 }
 
 // mayDiffer reports whether a machine's own value of a key leaves the cluster as secure as the usual one does.

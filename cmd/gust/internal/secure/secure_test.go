@@ -115,6 +115,36 @@ func TestAnInstalledHostHasNoOpenPortAndKeepsItsOwnSettings(t *testing.T) {
 	}
 }
 
+func TestASupervisorsDirectoryHasNoSecretOfTheDaemons(t *testing.T) {
+	t.Parallel()
+	c := create(t)
+	dir := t.TempDir()
+	_, err := Install(c.hostDir(), dir, nil)
+	check(t, err)
+	if conf := load(t, dir); conf.Has(config.GustZookeeperSupervisorACL) || !conf.Bool(config.GustWorkerActsAsOwner, false) {
+		t.Error("a cluster without such a host has its settings")
+	}
+	_, err = c.Add([]Member{{Kind: Host, Name: "w1", SupervisorOnly: true}}, Roles{}, 30)
+	check(t, err, c.read())
+	for path, content := range snapshot(t, c.DirOf(Host, "w1")) {
+		if strings.Contains(content, c.record.Secrets.Zookeeper) {
+			t.Errorf("%s has the daemons' password", path)
+		}
+	}
+	_, err = Install(c.hostDir(), dir, nil)
+	check(t, err)
+	conf := load(t, dir)
+	if !conf.Has(config.GustZookeeperSupervisorACL) || slices.Contains(conf.Strings(config.NimbusAdmins), supervisorUser) || c.record.Version != supervisorVersion {
+		t.Errorf("the admins are %v, and the record has version %d", conf.Strings(config.NimbusAdmins), c.record.Version)
+	}
+	if _, err := c.Add([]Member{{Kind: User, Name: supervisorUser}}, Roles{}, 30); err == nil {
+		t.Error("a user has the supervisors' name")
+	}
+	if _, err := Create(t.TempDir(), []Member{{Kind: Host, Name: "n1.example.com", SupervisorOnly: true}}, roles(), 30); err == nil {
+		t.Error("the host of Nimbus is only a supervisor")
+	}
+}
+
 func TestAConflictChangesNothing(t *testing.T) {
 	t.Parallel()
 	c := create(t)
@@ -245,7 +275,7 @@ func TestAnAuthorityIsNeverOverwrittenOrHalfRead(t *testing.T) {
 	}
 	record := []byte(before[c.path(recordFile)])
 	for name, damaged := range map[string][]byte{
-		"cut off": record[:len(record)/2], "newer": bytes.Replace(record, []byte(`"version": 1`), []byte(`"version": 2`), 1),
+		"cut off": record[:len(record)/2], "newer": bytes.Replace(record, []byte(`"version": 1`), []byte(`"version": 3`), 1),
 		"flipped": bytes.Replace(record, []byte(`"metrics"`), []byte(`"metricr"`), 1), "path": bytes.Replace(record, []byte(`"ann"`), []byte(`"../a"`), 1),
 	} {
 		check(t, os.WriteFile(c.path(recordFile), damaged, 0o600))

@@ -46,6 +46,8 @@ const (
 const (
 	// daemonUser is the common name of every host's certificate, so that a new host changes no other host's conf.
 	daemonUser = "gust-daemon"
+	// supervisorUser takes its place for a host that runs only a supervisor.
+	supervisorUser = "gust-supervisor"
 	// workerName has a space, which userPattern does not match.
 	workerName  = workerauth.CommonName
 	userPattern = "^([^ ]+)$"
@@ -121,7 +123,7 @@ func (c *Cluster) sign(m *member, until time.Time) (files, error) {
 	}
 	template := x509.Certificate{Subject: pkix.Name{CommonName: m.Name}, NotAfter: until, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
 	if m.Kind == Host {
-		template = machineTemplate(daemonUser, m.Name, until)
+		template = machineTemplate(m.user(), m.Name, until)
 		template.DNSNames, template.IPAddresses = m.names()
 	}
 	pair, err := newPair(template, &c.main)
@@ -143,6 +145,14 @@ func (c *Cluster) sign(m *member, until time.Time) (files, error) {
 	ofHost, errHost := encodeKey(pkcs12.Modern2023, pair, c.main, m.Password)
 	ofWorker, errWorker := encodeKey(pkcs12.Modern2023, worker, c.workers, c.record.Secrets.Workers)
 	return files{hostStore: ofHost, workerStore: ofWorker}, errors.Join(errHost, errWorker)
+}
+
+// user returns the name by which the daemons of a host log in.
+func (m Member) user() string {
+	if m.SupervisorOnly {
+		return supervisorUser
+	}
+	return daemonUser
 }
 
 func machineTemplate(name, host string, until time.Time) x509.Certificate {

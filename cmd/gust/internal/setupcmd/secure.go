@@ -83,6 +83,9 @@ func (f *secureFlags) print(cmd *cobra.Command, entries []secure.Entry, steps []
 		if e.Admin {
 			kind = "admin"
 		}
+		if e.SupervisorOnly {
+			kind = "supervisor"
+		}
 		if e.Revoked {
 			status = "revoked"
 		} else if time.Now().After(e.Expires) {
@@ -127,7 +130,7 @@ const aliasUsage = "a further name or address in a host's certificate, as HOST=N
 
 func newSecureInit() *cobra.Command {
 	var f secureFlags
-	var hosts, aliases, admins, users []string
+	var hosts, aliases, admins, users, supervisors []string
 	var roles secure.Roles
 	cmd := &cobra.Command{
 		Use:   "init --hosts HOST,... --admins USER,...",
@@ -147,6 +150,13 @@ Admins may do everything. Other users may submit topologies, and see and control
 			members, err := hostMembers(hosts, aliases)
 			if err != nil {
 				return err
+			}
+			for _, name := range supervisors {
+				i := slices.IndexFunc(members, func(m secure.Member) bool { return m.Name == name })
+				if i < 0 {
+					return command.Usagef("--supervisor-only takes some of the hosts, not %q", name)
+				}
+				members[i].SupervisorOnly = true
 			}
 			if len(roles.Nimbus) == 0 {
 				roles.Nimbus = []string{members[0].Name}
@@ -173,6 +183,7 @@ Admins may do everything. Other users may submit topologies, and see and control
 	flags.StringSliceVar(&roles.Nimbus, "nimbus", nil, "the hosts that run Nimbus (default the first host)")
 	flags.StringSliceVar(&roles.Zookeeper, "zookeeper", nil, "the hosts that run ZooKeeper (default the first Nimbus host)")
 	flags.StringSliceVar(&roles.DRPC, "drpc", nil, "the hosts that run a DRPC server")
+	flags.StringSliceVar(&supervisors, "supervisor-only", nil, "the hosts whose keys are to give only the rights of a supervisor")
 	flags.StringArrayVar(&aliases, "alias", nil, aliasUsage)
 	flags.StringSliceVar(&admins, "admins", nil, "users who may do everything")
 	flags.StringSliceVar(&users, "users", nil, "users who may run their own topologies")
@@ -182,7 +193,7 @@ Admins may do everything. Other users may submit topologies, and see and control
 func newSecureAddHost() *cobra.Command {
 	var f secureFlags
 	var aliases []string
-	var nimbus, drpc bool
+	var nimbus, drpc, supervisorOnly bool
 	cmd := &cobra.Command{
 		Use:     "add-host HOST...",
 		Short:   "Create the directory of a further host",
@@ -204,6 +215,12 @@ func newSecureAddHost() *cobra.Command {
 			if nimbus || drpc {
 				steps = []string{stepAll, "Restart the daemons, and have the users install their directories again, so that all know the new host."}
 			}
+			if supervisorOnly {
+				for i := range members {
+					members[i].SupervisorOnly = true
+				}
+				steps = []string{stepAll, "If this is the first such host, restart ZooKeeper and the other daemons before you start it."}
+			}
 			return f.change(cmd, func(c *secure.Cluster) ([]secure.Entry, []string, error) {
 				entries, err := c.Add(members, roles, f.days)
 				return entries, steps, err
@@ -213,6 +230,9 @@ func newSecureAddHost() *cobra.Command {
 	cmd.Flags().StringArrayVar(&aliases, "alias", nil, aliasUsage)
 	cmd.Flags().BoolVar(&nimbus, "nimbus", false, "add the hosts to nimbus.seeds")
 	cmd.Flags().BoolVar(&drpc, "drpc", false, "add the hosts to drpc.servers")
+	cmd.Flags().BoolVar(&supervisorOnly, "supervisor-only", false, "give the hosts' keys only the rights of a supervisor")
+	cmd.MarkFlagsMutuallyExclusive("supervisor-only", "nimbus")
+	cmd.MarkFlagsMutuallyExclusive("supervisor-only", "drpc")
 	return f.register(cmd, true)
 }
 

@@ -12,6 +12,17 @@ if [ -d /secure ] && ! tar -xzf /secure/secure.tgz -C "$unpacked"; then
   exit 1
 fi
 
+check_rights() { # DIRECTORY
+  if grep -q '^storm.zookeeper.auth.payload: *"\{0,1\}gust-supervisor:' "$1/storm-cluster-auth.yaml"; then
+    [ "$role" != supervisor ] || return 0
+    echo "secureSecret has the directory of a host with --supervisor-only, which belongs into supervisorSecret." >&2
+    exit 1
+  fi
+  if [ "$role" = supervisor ]; then
+    echo "WARNING: Every topology can read the daemons' keys in this pod, and so is an administrator. Set supervisorSecret; see docs/operate/kubernetes.md." >&2
+  fi
+}
+
 configure() { # DIRECTORY hosts|users
   mkdir -p "$1"
   cat /chart/storm.yaml >"$1/storm.yaml"
@@ -23,6 +34,9 @@ configure() { # DIRECTORY hosts|users
   if [ $# -ne 3 ] || [ ! -d "$3" ]; then
     echo "secure.tgz must have exactly one directory in $2/; see docs/operate/kubernetes.md." >&2
     exit 1
+  fi
+  if [ "$2" = hosts ]; then
+    check_rights "$3"
   fi
   # All pods share the directory, so the chart names the hosts.
   sed -i -E '/^(storm\.local\.hostname|storm\.zookeeper\.servers|nimbus\.seeds|drpc\.servers): /d' "$3/storm.yaml"

@@ -14,6 +14,10 @@
 {{- fail "image is not set; build packaging/container/Dockerfile, push it, and add --set image=REGISTRY/gust:TAG" }}
 {{- end }}
 
+{{- if and .Values.supervisorSecret (or (not .Values.secureSecret) (eq .Values.supervisorSecret .Values.secureSecret)) }}
+{{- fail "supervisorSecret needs secureSecret, and must name another Secret; see docs/operate/kubernetes.md" }}
+{{- end }}
+
 {{- with dig "limits" "memory" "" $supervisor.resources }}
 {{- $left := sub (include "gust.bytes" .) (include "gust.bytes" $supervisor.stateMemory) }}
 {{- if lt $left (include "gust.bytes" "256Mi" | int64) }}

@@ -53,13 +53,18 @@ securityContext:
 - {name: tmp, mountPath: /tmp}
 {{- end }}
 
-{{/* The volumes of those mounts, except for data. */}}
+{{/* The volumes of those mounts, except for data. The second argument is the pod's daemon, or client. */}}
 {{- define "gust.volumes" -}}
-- {name: chart, configMap: {name: {{ .Release.Name | quote }}}}
+{{- $root := index . 0 }}
+{{- $secret := $root.Values.secureSecret }}
+{{- if eq (index . 1) "supervisor" }}
+{{- $secret = $root.Values.supervisorSecret | default $secret }}
+{{- end -}}
+- {name: chart, configMap: {name: {{ $root.Release.Name | quote }}}}
 - {name: conf, emptyDir: {medium: Memory}}
 - {name: logs, emptyDir: {}}
 - {name: tmp, emptyDir: {}}
-{{- with .Values.secureSecret }}
+{{- with $secret }}
 - {name: secure, secret: {secretName: {{ quote . }}, defaultMode: 288}}
 {{- end }}
 {{- end }}

@@ -77,7 +77,7 @@ spec:
             - {name: secret-{{ $i }}, mountPath: {{ printf "/secrets/%s" $name | quote }}, readOnly: true}
             {{- end }}
       volumes:
-        {{- include "gust.volumes" $ | nindent 8 }}
+        {{- include "gust.volumes" $daemon | nindent 8 }}
         {{- with $values.stateMemory }}
         - {name: state, emptyDir: {medium: Memory, sizeLimit: {{ . }}}}
         {{- end }}

@@ -54,7 +54,7 @@ spec:
             {{- include "gust.mounts" $ | nindent 12 }}
             - {name: topology, mountPath: /topology}
       volumes:
-        {{- include "gust.volumes" $ | nindent 8 }}
+        {{- include "gust.volumes" (list $ "client") | nindent 8 }}
         - {name: data, emptyDir: {}}
         - {name: topology, emptyDir: {}}
 {{- end }}

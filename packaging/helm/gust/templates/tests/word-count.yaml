@@ -21,5 +21,5 @@ spec:
       volumeMounts:
         {{- include "gust.mounts" . | nindent 8 }}
   volumes:
-    {{- include "gust.volumes" . | nindent 4 }}
+    {{- include "gust.volumes" (list . "client") | nindent 4 }}
     - {name: data, emptyDir: {}}
