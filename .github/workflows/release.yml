@@ -11,6 +11,12 @@ permissions:
   contents: write
 
 jobs:
+  # It does not hold the draft up, because the bundled Storm can have flaws that no release of it fixes. Read it before you publish.
+  scan:
+    permissions:
+      contents: read
+    uses: ./.github/workflows/scan.yml
+
   release:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
@@ -21,7 +27,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x # go.mod names the oldest patch, which lacks the security fixes
+          check-latest: true
           cache: false
       - run: make dist
       - run: scripts/dist-image dist

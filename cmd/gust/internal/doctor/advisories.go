@@ -5,6 +5,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/jarparts"
 	"github.com/gust-stream/gust/internal/format/stormversion"
 )
 
@@ -26,7 +28,7 @@ func parseNumbers(version string) (r versionNumbers, ok bool) {
 
 func (r versionNumbers) before(other versionNumbers) bool { return slices.Compare(r[:], other[:]) < 0 }
 
-// advisory is a published vulnerability of storm-client or of Log4j.
+// advisory is a published vulnerability of storm-client or of one of its libraries.
 type advisory struct {
 	id, risk string
 	// fixed is the release from which all have the fix. backports are the first releases with it in older lines.
@@ -49,6 +51,41 @@ func log4jAdvisories() []advisory {
 	return []advisory{
 		{"CVE-2021-44228", "logged text can run code", versionNumbers{2, 15, 0}, []versionNumbers{{2, 3, 1}, {2, 12, 2}}},
 		{"CVE-2021-45046", "text in a logged thread context can run code", versionNumbers{2, 16, 0}, []versionNumbers{{2, 3, 1}, {2, 12, 3}}},
+	}
+}
+
+// zookeeperAdvisories has the versions of the ZooKeeper client that Storm shades. Both records begin with 3.8.0.
+func zookeeperAdvisories() []advisory {
+	return []advisory{
+		{"CVE-2026-24281", "whoever controls reverse DNS can pass for a ZooKeeper server", versionNumbers{3, 9, 5}, []versionNumbers{{3, 8, 6}}},
+		{"CVE-2026-24308", "ZooKeeper's client logs secrets of its configuration", versionNumbers{3, 9, 5}, []versionNumbers{{3, 8, 6}}},
+	}
+}
+
+// shadedZookeeper returns the version of ZooKeeper in the storm-shaded-deps of a directory, or "".
+func shadedZookeeper(dir string) string {
+	jars, _ := filepath.Glob(filepath.Join(dir, "storm-shaded-deps-*.jar"))
+	for _, jar := range jars {
+		artifacts, _ := jarparts.Read(jar) // The check of the Storm home reports a damaged JAR.
+		for _, a := range artifacts {
+			if a.Group == "org.apache.zookeeper" && a.Name == "zookeeper" {
+				return a.Version
+			}
+		}
+	}
+	return ""
+}
+
+func noteZookeeper(f *Finding, dirs []string, action string) {
+	version := ""
+	for _, dir := range dirs {
+		version = cmp.Or(version, shadedZookeeper(dir))
+	}
+	r, _ := parseNumbers(version) // An unknown version counts as 0.0.0.
+	for _, a := range zookeeperAdvisories() {
+		if a.affects(r) && !r.before(versionNumbers{3, 8, 0}) {
+			f.note(Warning, fmt.Sprintf("%s: %s (ZooKeeper %s in Storm's workers; fixed in ZooKeeper 3.9.5)", a.id, a.risk, version), action)
+		}
 	}
 }
 
@@ -101,6 +138,7 @@ func judgeAdvisories(version string, dirs []string, setting string) []Finding {
 			}
 		}
 	}
+	noteZookeeper(&f, dirs, action)
 	if f.Verdict == Works {
 		return nil
 	}

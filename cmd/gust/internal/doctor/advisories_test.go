@@ -5,13 +5,18 @@
 package doctor
 
 import (
+	"archive/zip"
+	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestTheAdviceOnVulnerabilitiesKeepsTopologiesRunning(t *testing.T) {
@@ -50,6 +55,28 @@ func TestKnownVulnerabilities(t *testing.T) {
 	in.Sources.StormHome = ""
 	if got := numbers(in); got != "35337 82435 82436 44228 45046" {
 		t.Errorf("a further release has %q", got)
+	}
+}
+
+func TestVulnerabilitiesOfTheShadedZooKeeper(t *testing.T) {
+	t.Parallel()
+	count := func(dir string) int {
+		return strings.Count(fmt.Sprint(judgeAdvisories("3.1.0", []string{dir}, "STORM_HOME")), "fixed in ZooKeeper")
+	}
+	for version, want := range map[string]int{"3.5.9": 0, "3.8.4": 2, "3.8.6": 0, "3.9.4": 2, "3.9.5": 0} {
+		var packed bytes.Buffer
+		jar := zip.NewWriter(&packed)
+		err := jar.AddFS(fstest.MapFS{"META-INF/maven/org.apache.zookeeper/zookeeper/pom.properties": {Data: []byte("version=" + version + "\n")}})
+		dir := t.TempDir()
+		if err := errors.Join(err, jar.Close(), os.WriteFile(dir+"/storm-shaded-deps-1.jar", packed.Bytes(), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		if got := count(dir); got != want {
+			t.Errorf("ZooKeeper %s has %d, want %d", version, got, want)
+		}
+	}
+	if got := count(testbed.Need(t, testbed.Home) + "/lib-worker"); got != 2 {
+		t.Errorf("the bundled Storm has %d", got)
 	}
 }
 

@@ -1,0 +1,21 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# Proposes updates of what a release contains, and of the workflows' actions. CONTRIBUTING.md has the steps for a new release of Storm.
+version: 2
+updates:
+  - package-ecosystem: gomod
+    directories: [/, /bench, /compat-tests]
+    schedule: {interval: weekly}
+    groups:
+      go: {patterns: ["*"]}
+  - package-ecosystem: npm
+    directory: /ui/web
+    schedule: {interval: weekly}
+    groups:
+      web: {patterns: ["*"]}
+  - package-ecosystem: docker
+    directory: /packaging/container
+    schedule: {interval: weekly}
+  - package-ecosystem: github-actions
+    directory: /
+    schedule: {interval: weekly}

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file collects the components of each kind of file.
+
+package main
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"debug/buildinfo"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/internal/format/jarparts"
+)
+
+type component struct {
+	Type    string `json:"type"`
+	Group   string `json:"group,omitempty"`
+	Name    string `json:"name"`
+	Version string `json:"version,omitempty"`
+	URL     string `json:"purl,omitempty"`
+	Hashes  []hash `json:"hashes,omitempty"`
+}
+
+type hash struct {
+	Algorithm string `json:"alg"`
+	Content   string `json:"content"`
+}
+
+type document struct {
+	Format     string               `json:"bomFormat"`
+	Spec       string               `json:"specVersion"`
+	Metadata   map[string]component `json:"metadata"`
+	Components []component          `json:"components"`
+}
+
+func main() {
+	if len(os.Args) < 3 {
+		fmt.Fprintln(os.Stderr, "usage: sbom VERSION FILE...")
+		os.Exit(2)
+	}
+	if err := write(os.Stdout, os.Args[1], os.Args[2:]); err != nil {
+		fmt.Fprintln(os.Stderr, "sbom:", err)
+		os.Exit(1)
+	}
+}
+
+func write(out io.Writer, version string, files []string) error {
+	all := map[string]component{}
+	for _, file := range files {
+		found, err := componentsOf(file)
+		if err != nil {
+			return err
+		}
+		for _, c := range found {
+			if key := cmp.Or(c.URL, c.Name+"@"+c.Version); all[key].Hashes == nil { // A library may be both a file and shaded.
+				all[key] = c
+			}
+		}
+	}
+	d := document{Format: "CycloneDX", Spec: "1.5", Metadata: map[string]component{"component": {Type: "application", Name: "gust", Version: version}}}
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		d.Components = append(d.Components, all[key])
+	}
+	encoder := json.NewEncoder(out)
+	encoder.SetIndent("", "  ")
+	return encoder.Encode(d)
+}
+
+func componentsOf(file string) ([]component, error) {
+	switch filepath.Ext(file) {
+	case ".jar":
+		return ofJar(file)
+	case ".json":
+		return ofLockFile(file)
+	}
+	return ofBinary(file)
+}
+
+// library returns a component with the package URL of a registry.
+func library(registry, name, version string) component {
+	escaped := strings.NewReplacer("@", "%40", "+", "%2B")
+	return component{Type: "library", Name: name, Version: version, URL: "pkg:" + registry + "/" + escaped.Replace(name) + "@" + escaped.Replace(version)}
+}
+
+func ofBinary(file string) ([]component, error) {
+	info, err := buildinfo.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	all := []component{library("golang", "stdlib", strings.TrimPrefix(info.GoVersion, "go"))}
+	for _, module := range info.Deps {
+		module = cmp.Or(module.Replace, module)
+		all = append(all, library("golang", module.Path, module.Version))
+	}
+	return all, nil
+}
+
+// ofJar returns the JAR and what it shades. If it does not describe itself, its name and version are those of the file.
+func ofJar(file string) (all []component, _ error) {
+	artifacts, err := jarparts.Read(file)
+	if err != nil {
+		return nil, err
+	}
+	content, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	own := component{Type: "library", Name: strings.TrimSuffix(filepath.Base(file), ".jar")}
+	if parts := regexp.MustCompile(`^(.+?)-(\d.*)$`).FindStringSubmatch(own.Name); parts != nil {
+		own.Name = parts[1]
+		own.Version = parts[2]
+	}
+	for _, a := range artifacts {
+		c := library("maven", a.Group+"/"+a.Name, a.Version)
+		c.Group = a.Group
+		c.Name = a.Name
+		if filepath.Base(file) == a.Name+"-"+a.Version+".jar" {
+			own = c
+		} else {
+			all = append(all, c)
+		}
+	}
+	sum := sha256.Sum256(content)
+	own.Hashes = []hash{{"SHA-256", hex.EncodeToString(sum[:])}}
+	return append(all, own), nil
+}
+
+// ofLockFile leaves out the packages that only build and test the web page.
+func ofLockFile(file string) (all []component, _ error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	var lock struct {
+		Packages map[string]struct {
+			Version          string
+			Dev, DevOptional bool
+		}
+	}
+	if err := json.Unmarshal(text, &lock); err != nil {
+		return nil, fmt.Errorf("read %s: %w", file, err)
+	}
+	const dir = "node_modules/"
+	for path, p := range lock.Packages {
+		if at := strings.LastIndex(path, dir); at >= 0 && !p.Dev && !p.DevOptional {
+			all = append(all, library("npm", path[at+len(dir):], p.Version))
+		}
+	}
+	return all, nil
+}
