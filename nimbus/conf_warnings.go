@@ -13,6 +13,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/topology"
 )
 
 // maxConfWarnings and maxConfWarningBytes keep one conf from pushing all other events out of the list.
@@ -30,6 +31,7 @@ func (n *Nimbus) warnOfConf(t *model.Topology) {
 		}
 	}
 	warnings := append(own.Strings(config.GustStateWarnings), config.TopologyWarnings(own)...)
+	warnings = append(warnings, topology.ComponentWarnings(t.Code.User)...)
 	if !n.plugins.Schedules() || !config.JavaScheduled(t.Code.Conf) { // A Java scheduler may read any key.
 		warnings = append(warnings, n.cfg.Scheduler.Warnings(own, t.Code.Conf, t.Code.Tasks)...)
 		if t.IsDataflow() {

@@ -34,7 +34,7 @@ func (l *loader) build() (*storm.StormTopology, error) {
 		t.Bolts[v.id] = &storm.Bolt{BoltObject: object, Common: common}
 	}
 	for _, s := range l.streams {
-		if err := connect(t, s); err != nil {
+		if err := l.connect(t, s); err != nil {
 			return nil, err
 		}
 	}
@@ -64,7 +64,7 @@ func (v *vertex) build(spout bool) (*storm.ComponentObject, *storm.ComponentComm
 }
 
 // connect adds a subscription. What it names must be there.
-func connect(t *storm.StormTopology, s stream) error {
+func (l *loader) connect(t *storm.StormTopology, s stream) error {
 	to, ok := t.Bolts[s.to]
 	if !ok {
 		return s.at.errorf("there is no bolt %s", s.to)
@@ -88,6 +88,9 @@ func connect(t *storm.StormTopology, s stream) error {
 	}
 	for in := range to.Common.Inputs { // a second subscription to a stream replaces the first, as in Storm's builder
 		if in.ComponentId == s.from && in.StreamId == s.id {
+			if !to.Common.Inputs[in].Equals(s.grouping) {
+				l.warn(s.at, "bolt %s already reads the stream %s of %s; this grouping replaces the earlier one", s.to, s.id, s.from)
+			}
 			delete(to.Common.Inputs, in)
 		}
 	}

@@ -71,11 +71,9 @@ func (l *loader) file(name string, data []byte, depth int, override bool) error 
 	if len(data) > maxSize {
 		return fmt.Errorf("%s: %d bytes exceed the limit of %d", name, len(data), maxSize)
 	}
+	var uses []use
 	node, warnings, fault := yamlfile.Read(data, func(text string) string {
-		text, missing := substitute(text, l.options)
-		for _, m := range missing {
-			l.warnings = append(l.warnings, fmt.Sprintf("%s:%d: no value to substitute for ${%s}", name, m.line, m.name))
-		}
+		text, uses = substitute(text, l.options)
 		return text
 	})
 	if fault != nil {
@@ -83,6 +81,9 @@ func (l *loader) file(name string, data []byte, depth int, override bool) error 
 	}
 	if node == nil {
 		return fmt.Errorf("%s: it is empty", name)
+	}
+	if err := l.checkUses(name, node, uses); err != nil {
+		return err
 	}
 	for _, w := range warnings {
 		l.warnings = append(l.warnings, fmt.Sprintf("%s:%d: %s", name, w.Line, w.Text))
@@ -116,10 +117,12 @@ func (l *loader) file(name string, data []byte, depth int, override bool) error 
 	if err := l.readStreams(sections["streams"]); err != nil {
 		return err
 	}
-	if includes, ok := sections["includes"]; ok && depth == 0 { // Flux ignores those of included files
-		return l.readIncludes(includes)
+	includes := sections["includes"]
+	if depth > 0 && !includes.empty() {
+		l.warn(includes, "the includes of an included file are ignored, as by Flux")
+		return nil
 	}
-	return nil
+	return l.readIncludes(includes)
 }
 
 func (l *loader) readName(a at, override bool) error {
@@ -138,6 +141,7 @@ func (l *loader) readConf(a at, override bool) error {
 	if err != nil {
 		return err
 	}
+	l.warnOfScalars(a)
 	for key, value := range conf {
 		if !l.conf.Has(key) || override {
 			l.conf[key] = value

@@ -71,6 +71,9 @@ func (l *loader) readGrouping(a at) (*storm.Grouping, string, error) {
 	if err != nil {
 		return nil, "", err
 	}
+	if len(args) > 0 && !takesFields(kind) {
+		l.warn(fields["args"], "the grouping %s ignores its args; only FIELDS and PARTIAL_KEY group by fields", kind)
+	}
 	if strings.EqualFold(kind, "custom") {
 		custom, ok := fields["customClass"]
 		if !ok {
@@ -79,8 +82,15 @@ func (l *loader) readGrouping(a at) (*storm.Grouping, string, error) {
 		g, err := l.readCustom(custom)
 		return g, id, err
 	}
+	if custom := fields["customClass"]; !custom.empty() {
+		l.warn(custom, "the grouping %s ignores its customClass; that needs the type CUSTOM", kind)
+	}
 	g, err := a.grouping(kind, args)
 	return g, id, err
+}
+
+func takesFields(kind string) bool {
+	return strings.EqualFold(kind, "fields") || strings.EqualFold(kind, "partial_key")
 }
 
 // grouping makes one of a name and fields.
@@ -215,6 +225,9 @@ func (l *loader) readInputs(v *vertex, a at) error {
 		}
 		if s.grouping, err = item.grouping(kind, names); err != nil {
 			return err
+		}
+		if len(names) > 0 && !takesFields(kind) {
+			return item.errorf("the grouping %s does not use fields; remove one of the two", kind)
 		}
 		l.streams = append(l.streams, s)
 	}

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/gust-stream/gust/internal/format/javacompat"
 	"github.com/gust-stream/gust/internal/format/yamlfile"
 )
@@ -17,30 +19,52 @@ import (
 // variable is ${name}, ${ENV-name} or ${name[0]}.
 var variable = regexp.MustCompile(`\$\{([^}\n]+)\}`)
 
-// gap is a variable without a value.
-type gap struct {
-	line int
-	name string
+// use is a place where a file has a variable.
+type use struct {
+	line        int
+	name, value string
+	found       bool
+	// isText says that the value is meant as a scalar or as a part of one, and not as YAML or as a comment.
+	isText bool
 }
 
 // substitute replaces what it has values for. Without properties and environment nothing is a variable.
-func substitute(text string, o Options) (string, []gap) {
+func substitute(text string, o Options) (string, []use) {
 	if o.Properties == nil && o.Env == nil {
 		return text, nil
 	}
-	var gaps []gap
+	var uses []use
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
-		lines[i] = variable.ReplaceAllStringFunc(line, func(found string) string {
-			name := found[2 : len(found)-1]
-			if value, ok := lookup(name, o); ok {
-				return value
+		lines[i] = variable.ReplaceAllStringFunc(line, func(written string) string {
+			u := use{line: i + 1, name: written[2 : len(written)-1]}
+			u.value, u.found = lookup(u.name, o)
+			before, _, _ := strings.Cut(line, written)
+			u.isText = strings.TrimSpace(before) != "" && !strings.Contains(before, "#") && !meantAsYAML.MatchString(u.value)
+			uses = append(uses, u)
+			if u.found {
+				return u.value
 			}
-			gaps = append(gaps, gap{i + 1, name})
-			return found
+			return written
 		})
 	}
-	return strings.Join(lines, "\n"), gaps
+	return strings.Join(lines, "\n"), uses
+}
+
+// meantAsYAML matches a value that is a list, a map or a quoted string, has several lines, or has the elements of a list.
+var meantAsYAML = regexp.MustCompile(`^\s*[\[{"']|\n|,`)
+
+// checkUses warns of variables without a value, and refuses a value that YAML has changed, such as a password with " #" in it.
+func (l *loader) checkUses(file string, root *yaml.Node, uses []use) error {
+	for _, u := range uses {
+		switch {
+		case !u.found:
+			l.warnings = append(l.warnings, fmt.Sprintf("%s:%d: no value to substitute for ${%s}", file, u.line, u.name))
+		case u.isText && !hasText(root, strings.TrimSpace(u.value)):
+			return fmt.Errorf("%s:%d: YAML gives a part of the value of ${%s} another meaning; put the variable in single quotes", file, u.line, u.name)
+		}
+	}
+	return nil
 }
 
 func lookup(name string, o Options) (string, bool) {

@@ -5,7 +5,6 @@ package flux
 // This file reads spouts and bolts.
 
 import (
-	"fmt"
 	"maps"
 	"strings"
 
@@ -60,6 +59,7 @@ func (l *loader) readVertex(a at, spout bool) (*vertex, error) {
 	if err != nil {
 		return nil, err
 	}
+	l.warnOfScalars(fields["config"])
 	maps.Copy(v.conf, own)
 	if command, ok := fields["command"]; ok {
 		return v, l.readOwn(v, fields, command, spout)
@@ -105,7 +105,7 @@ func (l *loader) readOwn(v *vertex, fields map[string]at, command at, spout bool
 		}
 	}
 	var err error
-	if v.child.Command, err = words(command); err != nil {
+	if v.child.Command, err = l.words(command); err != nil {
 		return err
 	}
 	if env, ok := fields["env"]; ok {
@@ -130,21 +130,6 @@ func (l *loader) readOwn(v *vertex, fields map[string]at, command at, spout bool
 		return l.readInputs(v, inputs)
 	}
 	return nil
-}
-
-// words is a command as a list, or as a string that is cut at spaces.
-func words(a at) ([]string, error) {
-	if list, err := a.strings(); err == nil && len(list) > 0 {
-		return list, nil
-	}
-	line, err := a.string()
-	if err != nil {
-		return nil, a.errorf("want a command as string or list, have %s", a.kind())
-	}
-	if list := strings.Fields(line); len(list) > 0 {
-		return list, nil
-	}
-	return nil, a.errorf("the command is empty")
 }
 
 // readOwnStreams reads a map of streams to their fields, or to {fields, direct}.
@@ -367,46 +352,4 @@ func (v *vertex) call(a at, name string, args []at) error {
 	default:
 		return a.errorf("component %s: there is no method %s; there are addComponentConfig, setDefaultStream, setNamedStream, setEnv, changeChildCWD", v.id, name)
 	}
-}
-
-// entry is one of a map with free keys.
-type entry struct {
-	key   string
-	value at
-}
-
-func (a at) entries() ([]entry, error) {
-	a, err := a.resolved()
-	if err != nil {
-		return nil, err
-	}
-	v, err := a.value()
-	if err != nil {
-		return nil, err
-	}
-	if _, ok := v.(map[string]any); !ok {
-		return nil, a.errorf("want a map, have %s", a.kind())
-	}
-	var out []entry
-	for i := 0; i+1 < len(a.node.Content); i += 2 {
-		out = append(out, entry{a.node.Content[i].Value, at{a.file, a.loader, a.node.Content[i+1]}})
-	}
-	return out, nil
-}
-
-// stringMap is a map of scalars, taken as they print.
-func (a at) stringMap() (map[string]string, error) {
-	m, err := a.conf()
-	if err != nil {
-		return nil, err
-	}
-	out := make(map[string]string, len(m))
-	for key, value := range m {
-		switch value.(type) {
-		case map[string]any, []any, nil:
-			return nil, a.errorf("%s is not a string", key)
-		}
-		out[key] = fmt.Sprint(value)
-	}
-	return out, nil
 }

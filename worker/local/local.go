@@ -71,7 +71,7 @@ func Engine(name string, user *storm.StormTopology, conf config.Conf, o Options,
 		return nil, err
 	}
 	conf = config.Normalize(conf)
-	if err := cmp.Or(config.ValidateTopology(conf), config.ValidateOwn(conf)); err != nil {
+	if err := cmp.Or(config.ValidateTopology(conf), config.ValidateOwn(conf), topology.CheckComponentConfs(user, true)); err != nil {
 		return nil, err
 	}
 	normal, err := topology.NormalizeConf(defaults, conf, user)

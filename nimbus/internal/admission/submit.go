@@ -62,7 +62,10 @@ func (c *Checker) checkKeys(submitted config.Conf, topo *storm.StormTopology) er
 	if topo == nil {
 		return apierr.Invalid("The topology is missing")
 	}
-	return apierr.AsInvalid(cmp.Or(config.ValidateTopology(c.withoutOwnRacks(submitted)), config.ValidateOwn(submitted)))
+	if err := cmp.Or(config.ValidateTopology(c.withoutOwnRacks(submitted)), config.ValidateOwn(submitted)); err != nil {
+		return apierr.AsInvalid(err)
+	}
+	return topology.CheckComponentConfs(topo, false)
 }
 
 // withoutOwnRacks removes the rack mapping from a submitted conf if it is Nimbus's own. Clients often submit their whole storm.yaml,

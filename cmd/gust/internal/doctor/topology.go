@@ -103,6 +103,9 @@ func noteDRPC(f *Finding, servers []string) {
 
 // noteComponents reports whether the topology has Java components.
 func (s snapshot) noteComponents(f *Finding, t running, in Input) (usesJava bool) {
+	if err := topology.CheckComponentConfs(t.system, false); err != nil {
+		f.note(Blocks, "gust would refuse its conf: "+stormcli.Explain(err).Error(), "Correct the value before you submit it again.")
+	}
 	for _, spout := range t.system.Spouts {
 		if spout != nil && spout.SpoutObject != nil && bytes.Contains(spout.SpoutObject.SerializedJava, []byte("org.apache.storm.drpc.DRPCSpout")) {
 			noteDRPC(f, t.conf.Strings(config.DrpcServers))

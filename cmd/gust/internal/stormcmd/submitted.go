@@ -14,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/topology"
 )
 
 // warnOfSubmits does not wait long for Nimbus, because a main class need not have submitted anything.
@@ -27,8 +28,9 @@ func (l *JarLine) warnOfSubmits(ctx context.Context, conf config.Conf, sources c
 	defer nimbus.Close() //nolint:errcheck // the answers have been read
 	for _, t := range stormcli.SubmittedSince(brief, nimbus, since) {
 		warnings := t.Conf.Strings(config.GustStateWarnings)
-		if t.Conf[config.GustStateFields] != nil && !l.Quiet {
-			if topo, err := nimbus.GetUserTopology(ctx, t.ID); err == nil {
+		if topo, err := nimbus.GetUserTopology(ctx, t.ID); err == nil {
+			warnings = append(warnings, topology.ComponentWarnings(topo)...)
+			if t.Conf[config.GustStateFields] != nil && !l.Quiet {
 				in := discovery.Input{Conf: t.Conf, Topology: topo, Sources: sources, Jars: append([]string{l.Jar}, l.jars...)}
 				warnings = append(warnings, discovery.SpoutWarnings(ctx, in)...)
 			}

@@ -98,6 +98,9 @@ func (s *Source) Read(ctx context.Context, conf config.Conf) (*Topology, error) 
 		return nil, err
 	}
 	d.Warnings = append(d.Warnings, config.TopologyWarnings(d.Conf)...)
+	if err := d.checkComponents(); err != nil {
+		return nil, err
+	}
 	d.Name = cmp.Or(s.Name, d.Name)
 	if d.Name == "" {
 		return nil, ArgumentError(s.File + " gives the topology no name; set one with --name")

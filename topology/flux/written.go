@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package flux
+
+// This file takes text as it is written, and warns where YAML gives it another meaning.
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/gust-stream/gust/config"
+)
+
+// entry is one of a map with free keys.
+type entry struct {
+	key   string
+	value at
+}
+
+// entries returns those of a map with their keys as written, and follows merge keys. A later entry of a key replaces an earlier one.
+func (a at) entries() ([]entry, error) {
+	a, err := a.resolved()
+	if err != nil {
+		return nil, err
+	}
+	if a.node.Kind != yaml.MappingNode {
+		return nil, a.errorf("want a map, have %s", a.kind())
+	}
+	var merged, own []entry
+	for i := 0; i+1 < len(a.node.Content); i += 2 {
+		key := at{a.file, a.loader, a.node.Content[i]}
+		value := at{a.file, a.loader, a.node.Content[i+1]}
+		if key.node.Tag != "!!merge" {
+			name, err := key.string()
+			if err != nil {
+				return nil, err
+			}
+			own = append(own, entry{name, value})
+			continue
+		}
+		more, err := value.mergedEntries()
+		if err != nil {
+			return nil, err
+		}
+		merged = append(more, merged...)
+	}
+	return append(merged, own...), nil
+}
+
+// mergedEntries reads the map or the maps that a merge key names. The first to have a key wins.
+func (a at) mergedEntries() (all []entry, err error) {
+	sources := []at{a}
+	if a.isList() {
+		if sources, err = a.list(); err != nil {
+			return nil, err
+		}
+	}
+	for _, source := range sources {
+		entries, err := source.entries()
+		if err != nil {
+			return nil, err
+		}
+		all = append(entries, all...)
+	}
+	return all, nil
+}
+
+// stringMap is a map of scalars, taken as they are written.
+func (a at) stringMap() (map[string]string, error) {
+	out := map[string]string{}
+	if a.empty() {
+		return out, nil
+	}
+	entries, err := a.entries()
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range entries {
+		if out[e.key], err = e.value.string(); err != nil {
+			return nil, e.value.errorf("%s is not a string", e.key)
+		}
+	}
+	return out, nil
+}
+
+// shellSyntax matches the words of a command that only a shell would understand.
+var shellSyntax = regexp.MustCompile(`^(\|\|?|&&?|;|<|[12]?>>?.*)$|\$[{(A-Za-z_]`)
+
+// words is a command as a list, or as a string that is cut at the spaces outside quotes.
+func (l *loader) words(a at) ([]string, error) {
+	if list, err := a.strings(); err == nil && len(list) > 0 {
+		return list, nil
+	}
+	line, err := a.string()
+	if err != nil {
+		return nil, a.errorf("want a command as string or list, have %s", a.kind())
+	}
+	list, closed := splitCommand(line)
+	if !closed {
+		return nil, a.errorf("the command has a quote that is not closed; write it as a list")
+	}
+	if len(list) == 0 {
+		return nil, a.errorf("the command is empty")
+	}
+	if i := slices.IndexFunc(list, shellSyntax.MatchString); i >= 0 && !slices.Contains(list, "-c") {
+		l.warn(a, "no shell runs the command, so it gets %q as an argument; if that is meant, write the command as a list", list[i])
+	}
+	return list, nil
+}
+
+// splitCommand takes a quote for one only at the start of a word or after "=", so that an apostrophe stays.
+func splitCommand(line string) (words []string, closed bool) {
+	for line = strings.TrimSpace(line); line != ""; line = strings.TrimSpace(line) {
+		var word strings.Builder
+		for mayQuote := true; line != "" && !isSpace(line[0]); {
+			c := line[:1]
+			line = line[1:]
+			if mayQuote && strings.Contains(`"'`, c) {
+				if c, line, closed = strings.Cut(line, c); !closed {
+					return nil, false
+				}
+			}
+			word.WriteString(c)
+			mayQuote = c == "="
+		}
+		words = append(words, word.String())
+	}
+	return words, true
+}
+
+func isSpace(c byte) bool { return c < unicode.MaxASCII && unicode.IsSpace(rune(c)) }
+
+// surprising matches the plain scalars to which YAML 1.1 gives a value that few people expect: octal and sexagesimal numbers, a version
+// such as 1.10, and a country code such as NO.
+var surprising = regexp.MustCompile(`^([-+]?0[0-7]+|[-+]?[1-9][0-9]*(:[0-5]?[0-9])+|[1-9][0-9]*\.[0-9]*[1-9]0+|NO|ON)$`)
+
+// warnOfScalars names such values in a conf. They keep their meaning, which is the same as with Flux.
+func (l *loader) warnOfScalars(a at) {
+	if a.node == nil {
+		return
+	}
+	for i, n := range a.node.Content {
+		inner := at{a.file, l, n}
+		l.warnOfScalars(inner)
+		if n.Kind != yaml.ScalarNode || n.Style != 0 || !surprising.MatchString(n.Value) {
+			continue
+		}
+		name := "a value"
+		if a.node.Kind == yaml.MappingNode && i%2 == 1 {
+			name = a.node.Content[i-1].Value
+		}
+		if value, _ := inner.value(); config.IsSecret(name) {
+			l.warn(inner, "YAML does not read %s as text; put it in quotes", name)
+		} else {
+			l.warn(inner, "YAML reads %s as %v, and not as %s; put it in quotes if it is text", name, value, n.Value)
+		}
+	}
+}
+
+// hasText reports whether a scalar within a node contains a text.
+func hasText(n *yaml.Node, text string) bool {
+	return strings.Contains(n.Value, text) || slices.ContainsFunc(n.Content, func(inner *yaml.Node) bool { return hasText(inner, text) })
+}
