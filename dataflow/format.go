@@ -26,10 +26,11 @@ var ErrUnavailable = errors.New("temporarily unavailable")
 
 // JSON returns the format in which a record is one JSON value, by the rules of package encoding/json. In addition, it reads a
 // [time.Duration] from a string such as "1.5s". It also writes and reads the unexported fields of a [Result]'s key.
+// If no member fits a struct, it reads the payload of Kafka Connect's envelope. [RejectDoubtful] describes other unusual records.
 // Writing a string that is not UTF-8 is an error, except in a [Failure] or a [BadRecord], where it is repaired.
 func JSON[T any]() Format[T] {
 	t := gotype.For[T]()
-	f := &jsonFormat[T]{form: jsonform.Of(t)}
+	f := &jsonFormat[T]{form: jsonform.Of(t), members: jsonform.Members(t)}
 	if f.form.ReadsDirectly() {
 		f.object = jsonObjectOf(t.Go)
 	}

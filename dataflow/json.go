@@ -26,7 +26,9 @@ type jsonFormat[T any] struct {
 	// object is nil unless T can take the fast path.
 	object *jsonObject
 	form   *jsonform.Form
-	// texts is nil unless one goroutine owns the format.
+	// members has the names of T's fields, if it is a struct that package encoding/json fills.
+	members []string
+	// texts is nil unless a source's split owns the format.
 	texts *slab.Strings
 }
 
@@ -50,12 +52,45 @@ func (f *jsonFormat[T]) CheckReading() error {
 // maxRewrites is the number of durations in one record from which the lenient decoder takes over. Each rewrite costs a pass over the record.
 const maxRewrites = 64
 
+// Decode returns every doubt to a source, which weighs it. Any other caller gets an error only for text that would be changed.
 func (f *jsonFormat[T]) Decode(data []byte, value *T) error {
+	err := f.decode(data, value)
+	if err == nil || f.texts != nil {
+		return err
+	}
+	switch doubt, _ := errors.AsType[doubtError](err); doubt {
+	case errNoMemberFits:
+		return nil
+	case errNotUTF8:
+		return errors.New("it is not in UTF-8")
+	case errHalfCharacter:
+		return errors.New("it has half of a surrogate pair")
+	}
+	return err
+}
+
+// decode may return a doubtError.
+func (f *jsonFormat[T]) decode(data []byte, value *T) error {
 	if f.object != nil {
-		if end := f.object.decode(data, 0, unsafe.Pointer(value), f.texts); end > 0 && skipSpace(data, end) == len(data) {
-			return nil
+		end, fits := f.object.decode(data, 0, unsafe.Pointer(value), f.texts)
+		if end > 0 && skipSpace(data, end) == len(data) {
+			if fits {
+				return nil
+			}
+			return f.decodeUnfit(data, value)
 		}
 	}
+	data, doubt := repairText(data)
+	if err := f.decodeSlowly(data, value); err != nil {
+		return err
+	}
+	if len(f.members) > 0 && reflect.Indirect(reflect.ValueOf(value).Elem()).IsValid() && !f.fits(data, value) {
+		return cmp.Or(f.decodeUnfit(data, value), doubt)
+	}
+	return doubt
+}
+
+func (f *jsonFormat[T]) decodeSlowly(data []byte, value *T) error {
 	var zero T
 	*value = zero
 	return f.form.Unmarshal(data, reflect.ValueOf(value).Elem(), unmarshalWithDurations)

@@ -18,6 +18,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+	"unicode/utf8"
 	"unsafe"
 
 	"github.com/gust-stream/gust/dataflow/internal/slab"
@@ -105,19 +106,20 @@ func (o *jsonObject) find(name []byte) *jsonField {
 	return nil
 }
 
-// decode fills the struct at into.
-func (o *jsonObject) decode(data []byte, i int, into unsafe.Pointer, texts *slab.Strings) int {
+// decode fills the struct at into. fits says that it has a field for one of the members.
+func (o *jsonObject) decode(data []byte, i int, into unsafe.Pointer, texts *slab.Strings) (next int, fits bool) {
 	expected := *o.expected.Load()
 	for n := 0; ; n++ {
 		var f *jsonField
 		if n < len(expected) && expected[n].beginsAt(data, i) {
 			f, i = expected[n].field, i+len(expected[n].text)
 		} else if end := skipSpace(data, i); n > 0 && byteAt(data, end) == '}' {
-			return end + 1
+			return end + 1, fits
 		} else if f, i = o.readName(data, i, n); i == 0 {
-			return 0
+			return 0, false
 		}
 		if i = skipSpace(data, i); f != nil {
+			fits = true
 			i = f.decode(data, i, unsafe.Add(into, f.offset), texts)
 		} else if end := skipPlainString(data, i); end > 0 {
 			i = end
@@ -125,7 +127,7 @@ func (o *jsonObject) decode(data []byte, i int, into unsafe.Pointer, texts *slab
 			i = skipValid(data, i)
 		}
 		if i == 0 {
-			return 0
+			return 0, false
 		}
 	}
 }
@@ -190,7 +192,8 @@ func (f *jsonField) decode(data []byte, i int, into unsafe.Pointer, texts *slab.
 			return end
 		}
 	case f.object != nil && byteAt(data, i) == '{':
-		return f.object.decode(data, i, into, texts)
+		end, _ := f.object.decode(data, i, into, texts)
+		return end
 	case f.isTime:
 		if end := skipPlainString(data, i); end > 0 && (*time.Time)(into).UnmarshalJSON(data[i:end]) == nil {
 			return end
@@ -202,7 +205,7 @@ func (f *jsonField) decode(data []byte, i int, into unsafe.Pointer, texts *slab.
 	}
 	if text := data[i:end]; f.kind == reflect.Bool && (string(text) == "true" || string(text) == "false") {
 		*(*bool)(into) = text[0] == 't'
-	} else if json.Unmarshal(text, reflect.NewAt(f.of, into).Interface()) != nil {
+	} else if !utf8.Valid(text) || hasHalfCharacter(text) || json.Unmarshal(text, reflect.NewAt(f.of, into).Interface()) != nil {
 		return 0
 	}
 	return end

@@ -51,18 +51,29 @@ func (o *Output[T]) Extend(n int) (values []T, times []int64) {
 var errNoEventTime = errors.New("it has no event time; the field may be missing, be null or have another name")
 
 // Decode adds the record that data encodes, with the time t. It rejects a record that cannot be decoded, or for which the function of
-// [EventTime] returns the zero time. It keeps no reference to data.
+// [EventTime] returns the zero time. [RejectDoubtful] describes further cases. It keeps no reference to data.
 func (o *Output[T]) Decode(format Format[T], data []byte, offset int64, t time.Time) {
 	var zero T
 	last := len(o.values)
 	o.values = append(o.values, zero)
 	o.source.decoding, o.source.offset = true, offset
-	err := format.Decode(data, &o.values[last])
+	var err error
+	if own, isJSON := format.(*jsonFormat[T]); isJSON {
+		err = own.decode(data, &o.values[last])
+	} else {
+		err = format.Decode(data, &o.values[last])
+	}
+	if err != nil {
+		err = o.source.weigh(offset, err)
+	}
 	if err == nil && o.source.timeOf != nil {
 		o.source.stamping = true
 		if t = o.source.timeOf(o.values[last]); t.IsZero() {
 			err = errNoEventTime
-		} else {
+		} else if nearEpoch(t.UnixMilli()) {
+			err = o.source.weigh(offset, errEpoch)
+		}
+		if err == nil {
 			o.stamped++
 		}
 	}

@@ -32,6 +32,7 @@ type sourceHead[T any] struct {
 	sourceState
 	discovery
 	lateness
+	doubting
 	task  *task
 	timed bool
 	// aligned says that the splits wait for those of other tasks, because their records lead to a keyed operator.

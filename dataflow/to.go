@@ -124,7 +124,7 @@ func (h *sinkHead[T]) Open(ctx context.Context) error {
 			return err
 		}
 	}
-	writer, err := h.sink.Open(gotype.WithCalendars(ctx, h.calendars), task, handle)
+	writer, err := h.sink.Open(withWarnings(gotype.WithCalendars(ctx, h.calendars), task.Log), task, handle)
 	if err != nil {
 		return h.wrap("open", err)
 	}

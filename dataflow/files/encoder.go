@@ -6,6 +6,7 @@ package files
 
 import (
 	"bufio"
+	"bytes"
 	"fmt"
 
 	"github.com/gust-stream/gust/dataflow"
@@ -38,6 +39,8 @@ type lines[T any] struct {
 	format dataflow.Format[T]
 	header string
 	out    *bufio.Writer
+	// warnOfBreak, if not nil, is called for a record that takes several lines.
+	warnOfBreak func()
 }
 
 func (l lines[T]) Describe() (string, error) {
@@ -58,6 +61,9 @@ func (l lines[T]) Write(values []T) error {
 		line, err := l.format.Append(l.out.AvailableBuffer(), &values[i])
 		if err != nil {
 			return dataflow.Halt(fmt.Errorf("encode a record: %w", err))
+		}
+		if l.warnOfBreak != nil && bytes.IndexByte(line, '\n') >= 0 {
+			l.warnOfBreak()
 		}
 		if _, err := l.out.Write(append(line, '\n')); err != nil {
 			return err

@@ -26,6 +26,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"go.uber.org/zap"
 
@@ -151,6 +152,10 @@ func (s *sink[T]) Open(ctx context.Context, task dataflow.Task, handle []byte) (
 	w.own = s.format
 	if f, ok := s.format.(datedFormat[T]); ok {
 		w.own = f.WithCalendars(gotype.CalendarsFrom(ctx))
+	}
+	if l, ok := s.format.(lines[T]); ok {
+		l.warnOfBreak = sync.OnceFunc(func() { task.Log.Warn("a record has a line break, so a reader will take it for several") })
+		w.own = l
 	}
 	job := sha256.Sum256([]byte(task.JobID))
 	w.shared = fmt.Sprintf(".gust-%x-%d-", owner[:8], task.Index)

@@ -33,7 +33,12 @@ func Lines[T any](path string, format dataflow.Format[T], options ...SourceOptio
 	if s.csvOptions != (csvOptions{}) {
 		s.err = errors.Join(s.err, errors.New("the options Separator, DecimalComma and TimeLayout apply only to CSV"))
 	}
-	s.begin = func(*scanner) (layout[T], error) { return layout[T]{format: format}, nil }
+	s.begin = func(*scanner) (layout[T], error) {
+		if f, ok := format.(interface{ ForSplit() dataflow.Format[T] }); ok {
+			return layout[T]{format: f.ForSplit()}, nil
+		}
+		return layout[T]{format: format}, nil
+	}
 	return s
 }
 

@@ -56,3 +56,15 @@ func TestWarnsOfDirectoryWithoutInput(t *testing.T) {
 		t.Errorf("the run warned: %q", got)
 	}
 }
+
+func TestWarnsOfALineBreakInARecord(t *testing.T) {
+	t.Parallel()
+	core, logs := observer.New(zap.WarnLevel)
+	df := jobtest.New("breaks")
+	texts := dataflow.From(df, "in", dataflow.Slice([]string{"one", "two\nthree", "four\nfive"}))
+	dataflow.To(texts, "out", Sink(t.TempDir(), dataflow.Text()), dataflow.Tasks(1))
+	must(t, df.Run(t.Context(), dataflow.RunOptions{Log: zap.New(core)}))
+	if got := logs.FilterMessageSnippet("line break").Len(); got != 1 {
+		t.Errorf("the run warned %d times", got)
+	}
+}

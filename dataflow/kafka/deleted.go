@@ -7,6 +7,7 @@ package kafka
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"go.uber.org/zap"
 
@@ -48,3 +49,13 @@ func (d *deletedPartition[T]) Read(out *dataflow.Output[T]) error {
 }
 
 func (d *deletedPartition[T]) Position() ([]byte, error) { return d.stored, nil }
+
+// Ended implements dataflow.EndListener. It reports a partition that an earlier build has ended, and that this one would go on reading.
+func (r *reader[T]) Ended(split dataflow.Split, _ []byte) error {
+	topic := split.ID[:max(strings.LastIndexByte(split.ID, '-'), 0)]
+	if !r.source.bounded && kafkaclient.Selects(r.source.topics, topic) {
+		r.report(fmt.Errorf("the partition %s is not read, because it has ended under an earlier build of the job; "+
+			"to read it again, rename the source and list its old name in Dataflow.Removed", split.ID))
+	}
+	return nil
+}

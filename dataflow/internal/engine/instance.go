@@ -118,8 +118,12 @@ func (o *instance) send(u *turn, edge, index int, batch graph.Batch) error {
 	}
 	s.from, s.to, s.records = len(u.encoded), len(encoded), batch.Len()
 	if s.to-s.from > maxRecord {
-		return fmt.Errorf("a batch of %s has %d bytes, and at most %d MiB can be sent to another worker, including a header",
+		err := fmt.Errorf("a batch of %s has %d bytes, and at most %d MiB can be sent to another worker, including a header",
 			count(s.records, "record"), s.to-s.from, MaxFrame>>20)
+		if s.records == 1 { // Another attempt may make smaller batches, but no smaller record.
+			err = fmt.Errorf("%w: %w", ErrHalted, err)
+		}
+		return err
 	}
 	s.cost = s.to - s.from + batchCost
 	u.sent, u.encoded, u.cost = append(u.sent, s), encoded, u.cost+s.cost

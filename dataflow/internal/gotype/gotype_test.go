@@ -165,6 +165,30 @@ func TestMethodsOfAnEmbeddedField(t *testing.T) {
 			Object
 			Label string
 		}{}, "Object"},
+		{struct {
+			*Object
+			Items []string
+		}{}, "Object"},
+		{struct {
+			*Object
+			Items map[string]int
+		}{}, "Object"},
+		{struct {
+			*Object
+			Item *int
+		}{}, "Object"},
+		{struct {
+			*Object
+			Inner struct{ N int }
+		}{}, "Object"},
+		{struct {
+			*Object
+			At time.Time
+		}{}, "Object"},
+		{struct {
+			*Object
+			Value any
+		}{}, "Object"},
 		{Stamp{}, ""},
 		{labelled{}, ""},
 		{extended{}, ""},

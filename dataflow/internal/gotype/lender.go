@@ -9,6 +9,9 @@ import (
 	"encoding"
 	"encoding/json"
 	"reflect"
+	"slices"
+	"strings"
+	"time"
 )
 
 // Lender returns the name of an embedded field, such as a time.Time, whose methods would write it in place of the whole struct, although that
@@ -22,13 +25,14 @@ func (t *Type) Lender() string {
 	allocateEmbedded(sample, maxEmbedding)
 	marked := false
 	for _, f := range fields {
-		if !f.Embedded {
-			marked = mark(f.Fill(sample)) || marked
+		if !f.Embedded || !f.Type.Plain().Writes.hasText() {
+			marked = mark(f.Fill(sample), maxEmbedding) || marked
 		}
 	}
 	own := textOf(sample)
 	// A method of the struct itself may write an object that omits its empty fields.
-	if len(fields) < 2 || own == "" || own[0] == '{' && !marked {
+	mayOmit := strings.HasPrefix(own, "{") && !marked && slices.ContainsFunc(fields, func(f Field) bool { return !f.Embedded })
+	if len(fields) < 2 || own == "" || mayOmit {
 		return ""
 	}
 	for _, f := range fields {
@@ -61,9 +65,13 @@ func allocateEmbedded(v reflect.Value, depth int) {
 	}
 }
 
-// mark gives a number, a string or a boolean another value than zero, and reports whether v is one of those.
-func mark(v reflect.Value) bool {
+// mark gives a value another one than zero, and reports whether it could.
+func mark(v reflect.Value, depth int) bool {
 	switch {
+	case depth == 0:
+		return false
+	case v.Type() == reflect.TypeFor[time.Time]():
+		v.Set(reflect.ValueOf(time.Unix(1, 0)))
 	case v.CanInt():
 		v.SetInt(1)
 	case v.CanUint():
@@ -75,9 +83,38 @@ func mark(v reflect.Value) bool {
 	case v.Kind() == reflect.Bool:
 		v.SetBool(true)
 	default:
-		return false
+		return markParts(v, depth-1)
 	}
 	return true
+}
+
+func markParts(v reflect.Value, depth int) (marked bool) {
+	switch t := v.Type(); t.Kind() {
+	case reflect.Slice:
+		v.Set(reflect.MakeSlice(t, 1, 1))
+		return true
+	case reflect.Map:
+		v.Set(reflect.MakeMap(t))
+		v.SetMapIndex(reflect.Zero(t.Key()), reflect.Zero(t.Elem()))
+		return true
+	case reflect.Pointer:
+		v.Set(reflect.New(t.Elem()))
+		mark(v.Elem(), depth)
+		return true
+	case reflect.Array:
+		return v.Len() > 0 && mark(v.Index(0), depth)
+	case reflect.Interface:
+		if t.NumMethod() == 0 {
+			v.Set(reflect.ValueOf(1))
+		}
+		return !v.IsNil()
+	case reflect.Struct:
+		for i := range v.NumField() {
+			marked = mark(exposed(v, i), depth) || marked
+		}
+	default:
+	}
+	return marked
 }
 
 // textOf returns what the methods of an addressable value write, or "" if they fail.

@@ -115,3 +115,18 @@ func (f *Form) Unmarshal(data []byte, v reflect.Value, unmarshal func(data []byt
 	f.read.copy(v, shown.Elem(), false)
 	return err
 }
+
+// Members returns the names by which a struct, or a pointer to one, is filled. It returns nil for other types, and for one that reads itself.
+func Members(t *gotype.Type) (names []string) {
+	if t.Go.Kind() == reflect.Pointer {
+		t = t.Elem
+	}
+	if t == nil || t.Go.Kind() != reflect.Struct || t.Reads.JSON || t.Reads.Text {
+		return nil
+	}
+	fields, _ := fieldsOf(t) // Form.ReadErr has the error.
+	for _, f := range fields {
+		names = append(names, f.Name)
+	}
+	return names
+}

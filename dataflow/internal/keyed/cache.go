@@ -79,7 +79,7 @@ func (c *cache[K, S]) nameOf(key K) (name []byte, err error) {
 		return nil, fmt.Errorf("encode a key: %w", err)
 	}
 	if len(c.name) > maxKeyBytes {
-		return nil, fmt.Errorf("the key %.200s has %d bytes, but a key must have less than %d", fmt.Sprint(key), len(c.name)-1, maxKeyBytes)
+		return nil, fmt.Errorf("%w: the key %.200s has %d bytes, but a key must have less than %d", graph.ErrHalted, fmt.Sprint(key), len(c.name)-1, maxKeyBytes)
 	}
 	return c.name, nil
 }

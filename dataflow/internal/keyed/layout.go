@@ -125,8 +125,8 @@ func mustGet(c graph.Context, dst, key []byte) ([]byte, error) {
 // putState adds an entry whose size depends on the state of one key, the owner.
 func putState[K any](changes *stateapi.Batch, key, value []byte, owner *K) error {
 	if len(value) > maxValueBytes {
-		return fmt.Errorf("the state of the key %.200s has %d MiB, but one key may have at most %d MiB; "+
-			"spread its records over more keys, or keep fewer of them", fmt.Sprint(*owner), len(value)>>20, maxValueBytes>>20)
+		return fmt.Errorf("%w: the state of the key %.200s has %d MiB, but one key may have at most %d MiB; "+
+			"spread its records over more keys, or keep fewer of them", graph.ErrHalted, fmt.Sprint(*owner), len(value)>>20, maxValueBytes>>20)
 	}
 	changes.Put(key, value)
 	return nil

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -222,12 +223,12 @@ func TestWhatCannotWorkIsAClearError(t *testing.T) {
 	d = newDriver(t, plan, in)
 	d.consume(record{Key: strings.Repeat("x", maxKeyBytes)})
 	d.flush()
-	if err := d.operator.Snapshot(1, &stateapi.Batch{}); err == nil || !strings.Contains(err.Error(), "a key must have less than") {
+	if err := d.operator.Snapshot(1, &stateapi.Batch{}); !errors.Is(err, graph.ErrHalted) || !strings.Contains(err.Error(), "a key must have less than") {
 		t.Errorf("a long key gave %.300v", err)
 	}
 
 	owner := "hot"
-	if err := putState(nil, nil, make([]byte, maxValueBytes+1), &owner); err == nil || !strings.Contains(err.Error(), "key hot has 64 MiB") {
+	if err := putState(nil, nil, make([]byte, maxValueBytes+1), &owner); !errors.Is(err, graph.ErrHalted) || !strings.Contains(err.Error(), "key hot has 64 MiB") {
 		t.Errorf("a large state gave %v", err)
 	}
 }

@@ -73,6 +73,9 @@ func (c writers) steps(w writing) (steps []writeStep, err error) {
 			}
 			steps = append(steps, writeStep{encode: encode})
 		}
+		if t.Kind == gotype.Map && c.omit != nil {
+			steps = append(steps, writeStep{encode: c.omittedKeys(w)})
+		}
 		return steps, nil
 	}
 	if t.Kind != gotype.Struct && !t.Wrapper {
@@ -89,6 +92,8 @@ func (c writers) steps(w writing) (steps []writeStep, err error) {
 			steps[at], err = c.fromStruct(t, f, &w.schema.fields[at])
 		} else if f.Hidden && f.InKey {
 			err = fmt.Errorf("the %v lacks it, but it is part of a key; add it there", w.schema)
+		} else if !f.Hidden && c.omit != nil {
+			steps = append(steps, writeStep{encode: c.omittedField(w, f)})
 		}
 		if err != nil {
 			return nil, f.Refuse(err)
@@ -98,6 +103,35 @@ func (c writers) steps(w writing) (steps []writeStep, err error) {
 		return nil, fmt.Errorf("%v has no field for the schema's %[2]q; give one the tag `avro:%[2]q`", t.Go, w.schema.fields[at].name)
 	}
 	return steps, nil
+}
+
+const omissionAdvice = "add it to the schema, or give the format the option avro.Partial"
+
+// omittedField writes nothing, and notices when a field that the schema lacks has a value.
+func (c writers) omittedField(w writing, f *gotype.Field) write {
+	err := fmt.Errorf("the %v lacks the field %q of %v; %s", w.schema, f.Name, w.from.Go, omissionAdvice)
+	return writeValue(w.from, func(dst []byte, v reflect.Value, _ int) ([]byte, error) {
+		if value, found := f.Get(v); !found || value.IsZero() {
+			return dst, nil
+		}
+		return dst, c.omit(err)
+	})
+}
+
+// omittedKeys writes nothing, and notices when a map has a key that is no field of the schema.
+func (c writers) omittedKeys(w writing) write {
+	known := map[string]bool{}
+	for i := range w.schema.fields {
+		known[w.schema.fields[i].name] = true
+	}
+	return writeValue(w.from, func(dst []byte, v reflect.Value, _ int) ([]byte, error) {
+		for key := range v.Seq() {
+			if !known[key.String()] {
+				return dst, c.omit(fmt.Errorf("the %v has no field for the key %.100q of a map; %s", w.schema, key.String(), omissionAdvice))
+			}
+		}
+		return dst, nil
+	})
 }
 
 func (c writers) fromStruct(t *gotype.Type, f *gotype.Field, in *field) (writeStep, error) {

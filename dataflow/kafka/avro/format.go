@@ -31,6 +31,8 @@ type options struct {
 	schema *node
 	err    error
 	bare   bool
+	// partial is set by the option Partial.
+	partial bool
 }
 
 // Schema sets the schema, as JSON, with which records are written. Records that are read are resolved to it by Avro's rules, so its defaults
@@ -56,6 +58,23 @@ func Registered() Option { return Option{func(o *options) { o.LookUp = true }} }
 // an earlier record of its partition had none.
 func BareBytes() Option { return Option{func(o *options) { o.bare = true }} }
 
+// Partial says that the [Schema] is meant to leave out some fields of the struct, or keys of a map. Without this option, a sink reports a
+// problem when it leaves out a value, and any other writer gets an error.
+func Partial() Option { return Option{func(o *options) { o.partial = true }} }
+
+func (o options) writers(sink schemas.Sink) writers {
+	if o.partial {
+		return newWriters(sink.Calendars, nil)
+	}
+	return newWriters(sink.Calendars, func(err error) error {
+		if sink.Warn == nil {
+			return err
+		}
+		sink.Warn(err)
+		return nil
+	})
+}
+
 // Format returns the format of records of type T.
 //
 // Without the option [Schema], it writes with a schema that it derives from T, and reads each record with the schema that wrote it. Fields that
@@ -72,14 +91,14 @@ func Format[T any](registry kafka.Registry, given ...Option) dataflow.Format[T] 
 		Type: sr.TypeAvro, Err: o.err,
 		Readable: func() error { return checkReadable(t, o.schema) },
 		Writable: func() error {
-			_, err := newEncoder(t, o.text, o.schema)
+			_, err := newEncoder(t, o.text, o.schema, newWriters(nil, nil))
 			return cmp.Or(err, t.CheckRecord())
 		},
 		Decoder: func(text string, referenced []string) (schemas.Decode[T], error) {
 			return decoder[T](text, referenced, o)
 		},
-		Encoder: func(subject string, registry schemas.Registrar, calendars gotype.Calendars) (int, func([]byte, *T) ([]byte, error), error) {
-			e, err := newEncoder(t, o.text, o.schema, calendars...)
+		Encoder: func(subject string, registry schemas.Registrar, sink schemas.Sink) (int, func([]byte, *T) ([]byte, error), error) {
+			e, err := newEncoder(t, o.text, o.schema, o.writers(sink))
 			if err != nil {
 				return 0, nil, dataflow.Halt(err)
 			}
@@ -98,7 +117,7 @@ type encoder struct {
 }
 
 // newEncoder derives the schema if it is nil.
-func newEncoder(t *gotype.Type, text string, schema *node, calendars ...*gotype.Calendar) (e *encoder, err error) {
+func newEncoder(t *gotype.Type, text string, schema *node, c writers) (e *encoder, err error) {
 	if schema == nil {
 		if text, err = derive(t); err == nil {
 			schema, err = parseSchema(text)
@@ -108,7 +127,7 @@ func newEncoder(t *gotype.Type, text string, schema *node, calendars ...*gotype.
 		}
 	}
 	e = &encoder{of: t, text: text, schema: schema}
-	if e.write, err = newWriters(calendars).compile(writing{schema: schema, from: t}); err != nil {
+	if e.write, err = c.compile(writing{schema: schema, from: t}); err != nil {
 		return nil, fmt.Errorf("%v cannot be written with its Avro schema: %w", t.Go, err)
 	}
 	return e, nil

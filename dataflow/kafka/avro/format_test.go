@@ -183,7 +183,7 @@ func writeAs[T any](schema string, value T, calendars ...*gotype.Calendar) strin
 		own, _ = parseSchema(schema)
 	}
 	var data []byte
-	e, err := newEncoder(gotype.For[T](), schema, own, calendars...)
+	e, err := newEncoder(gotype.For[T](), schema, own, newWriters(calendars, nil))
 	if err == nil {
 		data, err = e.append(nil, gotype.Address(reflect.ValueOf(&value).Elem()))
 	}

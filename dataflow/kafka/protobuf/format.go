@@ -16,7 +16,6 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/gust-stream/gust/dataflow"
-	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/kafka"
 	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
 )
@@ -87,7 +86,7 @@ func Format[M proto.Message](registry kafka.Registry, given ...Option) dataflow.
 			return into.UnmarshalBinary(body)
 		}, nil
 	}
-	f.Encoder = func(subject string, registry schemas.Registrar, _ gotype.Calendars) (int, func([]byte, *Message[M]) ([]byte, error), error) {
+	f.Encoder = func(subject string, registry schemas.Registrar, _ schemas.Sink) (int, func([]byte, *Message[M]) ([]byte, error), error) {
 		id, path, err := o.schemaFor(own, subject, registry)
 		return id, func(dst []byte, m *Message[M]) ([]byte, error) { return appendMessage(dst, path, m.Value) }, err
 	}

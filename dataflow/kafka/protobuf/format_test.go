@@ -34,11 +34,11 @@ func TestImportsThatRegistriesLackAreRegistered(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got []string
-	_, err = submitFile("orders", file, asInSource, func(subject string, schema sr.Schema) (sr.SubjectSchema, error) {
+	_, err = submitFile(":.eu:orders", file, asInSource, func(subject string, schema sr.Schema) (sr.SubjectSchema, error) {
 		got = append(got, fmt.Sprint(subject, " ", len(schema.References)))
 		return sr.SubjectSchema{}, nil
 	})
-	if err != nil || fmt.Sprint(got) != "[google/api/field_behavior.proto 0 orders 1]" {
+	if err != nil || fmt.Sprint(got) != "[:.eu:google/api/field_behavior.proto 0 :.eu:orders 1]" {
 		t.Error(got, err)
 	}
 }

@@ -126,7 +126,8 @@ func isBuiltIn(path string) bool {
 	return strings.HasPrefix(path, "google/protobuf/") || strings.HasPrefix(path, "google/type/")
 }
 
-// submitFile finds or registers a file after its imports. Registries accept a descriptor in Base64 for the text.
+// submitFile finds or registers a file after its imports. Registries accept a descriptor in Base64 for the text, and look for the
+// subject of a reference in the context of the schema that has it.
 func submitFile(
 	subject string, file protoreflect.FileDescriptor, describe func(protoreflect.FileDescriptor) *descriptorpb.FileDescriptorProto,
 	submit func(subject string, schema sr.Schema) (sr.SubjectSchema, error),
@@ -138,7 +139,7 @@ func submitFile(
 	schema := sr.Schema{Schema: base64.StdEncoding.EncodeToString(data)}
 	for i := range file.Imports().Len() {
 		if other := file.Imports().Get(i); !isBuiltIn(other.Path()) {
-			found, err := submitFile(other.Path(), other, describe, submit)
+			found, err := submitFile(schemas.ContextOf(subject)+other.Path(), other, describe, submit)
 			if err != nil {
 				return found, err
 			}

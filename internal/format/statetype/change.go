@@ -113,16 +113,34 @@ func (c *checker) checkFields(from, to *Type) error {
 
 // doubt says why the values of a removed field may belong in a new one, or returns "".
 func (c *checker) doubt(old, added Field) string {
-	isNumber := func(t *Type) bool { return t.Kind >= reflect.Int && t.Kind <= reflect.Float64 }
 	switch {
 	case slices.ContainsFunc(c.migrations, func(m Migration) bool { return m.replaces(old.Name, added.Name) }):
 		return "and the migration function does not apply, because its argument does not have exactly the stored fields in their order"
 	case slices.ContainsFunc(c.earlier, func(m Migration) bool { return m.replaces(added.Name, old.Name) }):
 		return "which undoes a migration without a function for that direction"
-	case Equal(old.Type, added.Type) || isNumber(old.Type) && isNumber(added.Type):
+	case alike(old.Type, added.Type, maxNesting):
 		return "which may be a rename" + ifUnrelated
 	}
 	return ""
+}
+
+// alike reports whether one type may be a revision of another, with other numbers, pointers or lengths. checkMoves finds a revised struct.
+func alike(a, b *Type, depth int) bool {
+	isNumber := func(t *Type) bool { return t.Kind >= reflect.Int && t.Kind <= reflect.Float64 }
+	isList := func(t *Type) bool { return t.Kind == reflect.Slice || t.Kind == reflect.Array }
+	switch {
+	case depth == 0, Equal(a, b), isNumber(a) && isNumber(b):
+		return true
+	case a.Kind == reflect.Pointer:
+		return alike(a.Elem, b, depth-1)
+	case b.Kind == reflect.Pointer:
+		return alike(a, b.Elem, depth-1)
+	case isList(a) && isList(b):
+		return alike(a.Elem, b.Elem, depth-1)
+	case a.Kind == reflect.Map && b.Kind == reflect.Map:
+		return alike(a.Key, b.Key, depth-1) && alike(a.Elem, b.Elem, depth-1)
+	}
+	return false
 }
 
 // Widens reports whether to is another kind of number that can hold every value of from. An int counts as 64 bits.

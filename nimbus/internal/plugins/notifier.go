@@ -10,6 +10,8 @@ import (
 	"fmt"
 	"time"
 
+	"go.uber.org/zap"
+
 	"github.com/gust-stream/gust/internal/runtimes/pluginhost"
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
@@ -42,6 +44,11 @@ func (r *Runner) Notify(topologyName string, actions ...string) {
 
 // deliverActions passes the queued actions to the notifier until ctx ends. It repeats only calls that were not sent.
 func (r *Runner) deliverActions(ctx context.Context) error {
+	defer func() {
+		if waiting := len(r.actions); waiting > 0 {
+			r.Log.Warn("the notifier will not receive the actions that are still waiting", zap.Int("actions", waiting))
+		}
+	}()
 	for {
 		select {
 		case <-ctx.Done():

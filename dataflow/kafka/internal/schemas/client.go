@@ -67,8 +67,8 @@ func (l limited) RoundTrip(request *http.Request) (*http.Response, error) {
 // maxQuoted is the most bytes of an answer that an error shows.
 const maxQuoted = 300
 
-// contextOf returns the beginning of a subject such as ":.site:orders-value", or "" for one in the default context.
-func contextOf(subject string) string {
+// ContextOf returns the beginning of a subject such as ":.site:orders-value", or "" for one in the default context.
+func ContextOf(subject string) string {
 	if name, _, found := strings.Cut(strings.TrimPrefix(subject, ":"), ":"); found && strings.HasPrefix(subject, ":.") {
 		return ":" + name + ":"
 	}
@@ -78,7 +78,7 @@ func contextOf(subject string) string {
 // schemaByID sends the subject, because an ID is unique only within a context, and the registry finds that by the subject.
 func schemaByID(ctx context.Context, client *sr.Client, subject string, id int) (sr.Schema, error) {
 	schema, err := client.SchemaByID(sr.WithParams(ctx, sr.Subject(subject)), id)
-	if refused(err) && subject != "" && contextOf(subject) == "" { // Its producer may name subjects in another way.
+	if refused(err) && subject != "" && ContextOf(subject) == "" { // Its producer may name subjects in another way.
 		return client.SchemaByID(ctx, id)
 	}
 	return schema, err

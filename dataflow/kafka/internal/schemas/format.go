@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/slab"
 	"github.com/gust-stream/gust/internal/kafkaclient"
@@ -54,13 +55,20 @@ type Memory struct {
 	Own any
 }
 
+// Sink is what an encoder needs of the sink that uses it.
+type Sink struct {
+	Calendars gotype.Calendars
+	// Warn reports a problem. It is nil if the format is used outside a sink.
+	Warn func(error)
+}
+
 // Codec is the part of a format that depends on the kind of schema.
 type Codec[T any] struct {
 	Type sr.SchemaType
 	// Decoder returns the function for records of a schema. referenced has the schemas that it needs, each after those that it needs itself.
 	Decoder func(schema string, referenced []string) (Decode[T], error)
 	// Encoder registers the schema of T, and returns its ID and the function that appends what follows the header.
-	Encoder func(subject string, registry Registrar, calendars gotype.Calendars) (id int, encode func(dst []byte, value *T) ([]byte, error), err error)
+	Encoder func(subject string, registry Registrar, sink Sink) (id int, encode func(dst []byte, value *T) ([]byte, error), err error)
 	// Err is a mistake in the type or in an option.
 	Err error
 	// Readable and Writable may be nil. They return why T cannot be carried in one direction.
@@ -185,8 +193,8 @@ func (f *Format[T]) download(at address) (schema sr.Schema, referenced []string,
 			if seen[r] = true; len(seen) > maxReferences {
 				return fmt.Errorf("it refers to more than %d others", maxReferences)
 			}
-			if contextOf(r.Subject) == "" {
-				r.Subject = contextOf(at.subject) + r.Subject
+			if ContextOf(r.Subject) == "" {
+				r.Subject = ContextOf(at.subject) + r.Subject
 			}
 			found, err := client.SchemaByVersion(sr.WithParams(ctx, sr.ShowDeleted), r.Subject, r.Version)
 			if _, isAnswer := errors.AsType[*sr.ResponseError](err); isAnswer && f.Type == sr.TypeProtobuf { // Its records can be read without it, with fewer checks.
@@ -305,7 +313,8 @@ func (f *Format[T]) ForTopic(ctx context.Context, topic string) (dataflow.Format
 	if err != nil {
 		return nil, err
 	}
-	id, encode, err := f.Encoder(cmp.Or(f.Subject, topic+"-value"), newRegistrar(ctx, client, f.Type, !f.LookUp), gotype.CalendarsFrom(ctx))
+	sink := Sink{Calendars: gotype.CalendarsFrom(ctx), Warn: ambient.Warnings(ctx)}
+	id, encode, err := f.Encoder(cmp.Or(f.Subject, topic+"-value"), newRegistrar(ctx, client, f.Type, !f.LookUp), sink)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dataflow
+
+// Tests of the records that can be decoded, but are probably misunderstood.
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/dataflow/internal/ambient"
+)
+
+type doubtOrder struct {
+	Shop  string
+	Cents int64
+}
+
+func TestJSONDoubts(t *testing.T) {
+	type embedding struct{ doubtOrder } // It cannot take the fast path.
+	for text, want := range map[string]struct {
+		value doubtOrder
+		doubt error
+	}{
+		`{"shop":"B` + "\xe4" + `r"}`:                           {doubtOrder{Shop: "Bär"}, errNotUTF8},
+		`{"shop":"Bär \ud83d\ude00 \\ud83d"}`:                   {doubtOrder{Shop: `Bär 😀 \ud83d`}, nil},
+		`{"shop":"\ud83d"}`:                                     {doubtOrder{Shop: "\ufffd"}, errHalfCharacter},
+		`{"schema":{"type":"struct"},"payload":{"cents":1999}}`: {doubtOrder{Cents: 1999}, nil},
+		`{"schema":null,"payload":{"after":{"cents":1}}}`:       {doubt: errNoMemberFits},
+		`{"schema":null,"payload":{"shop":"a","cents":"AQ=="}}`: {doubt: errNoMemberFits},
+		`{"schema":null,"payload":null}`:                        {doubt: errNoMemberFits},
+		`{"store":"north"}`:                                     {doubt: errNoMemberFits},
+		`null`:                                                  {doubt: errNoMemberFits},
+		`{"cents":0,"other":1}`:                                 {},
+		`{}`:                                                    {},
+	} {
+		var fast doubtOrder
+		var slow embedding
+		fastFormat, _ := JSON[doubtOrder]().(*jsonFormat[doubtOrder])
+		slowFormat, _ := JSON[embedding]().(*jsonFormat[embedding])
+		if err := fastFormat.ForSplit().Decode([]byte(text), &fast); !errors.Is(err, want.doubt) || fast != want.value {
+			t.Errorf("%s gives %+v and %v", text, fast, err)
+		}
+		if err := slowFormat.ForSplit().Decode([]byte(text), &slow); !errors.Is(err, want.doubt) || slow.doubtOrder != want.value {
+			t.Errorf("%s gives %+v and %v on the slow path", text, slow, err)
+		}
+	}
+	rigFails(t, JSON[doubtOrder]().Decode([]byte("{\"shop\":\"B\xe4r\"}"), new(doubtOrder)), "not in UTF-8")
+	rigEqual(t, JSON[doubtOrder]().Decode([]byte(`{"store":"north"}`), new(doubtOrder)), nil)
+}
+
+func TestASourceWeighsDoubtfulRecords(t *testing.T) {
+	for _, c := range []struct {
+		option                   Option
+		passed, rejected, report int
+	}{{Option{}, 3, 0, 1}, {AcceptDoubtful(), 3, 0, 0}, {RejectDoubtful(), 1, 2, 0}} {
+		df := New("job")
+		source := newFakeSource("a")
+		source.add("a", 0, 1768478400, 1768478400000)
+		in := From(df, "in", source, EventTime(time.UnixMilli, 0), c.option)
+		passed := rigCollect(in, "passed")
+		rejected := rigCollect(Rejected(in), "rejected")
+		r := newRig(t, df)
+		var reports []error
+		r.graph = ambient.Surround(r.graph, ambient.Worker{}, func(_, _ int, err error) { reports = append(reports, err) })
+		r.must(r.restart())
+		r.step(nil)
+		rigEqual(t, []int{len(*passed), len(*rejected), len(reports)}, []int{c.passed, c.rejected, c.report})
+		if c.report > 0 {
+			rigFails(t, reports[0], "offset 0", "1970", "RejectDoubtful")
+		}
+	}
+}
