@@ -10,7 +10,7 @@ import "embed"
 //go:embed cluster/*[^t].go cluster/client.go cluster/format.go
 //go:embed cluster/statestore/*[^t].go
 //go:embed config/*[^t].go config/lenient.go config/redact.go config/support.go
-//go:embed dataflow/*[^t].go dataflow/format.go dataflow/halt.go dataflow/json_fast.go dataflow/output.go dataflow/sideoutput.go dataflow/sites_cut.go
+//go:embed dataflow/*[^t].go dataflow/doubt.go dataflow/format.go dataflow/halt.go dataflow/json_doubt.go dataflow/json_fast.go dataflow/output.go dataflow/sideoutput.go dataflow/sites_cut.go
 //go:embed dataflow/bridge/*[^t].go dataflow/bridge/bolt.go dataflow/bridge/component.go dataflow/bridge/spout.go
 //go:embed dataflow/dataflowtest/*[^t].go dataflow/dataflowtest/input.go dataflow/dataflowtest/output.go
 //go:embed dataflow/files/*[^t].go dataflow/files/list.go dataflow/files/text.go

@@ -487,6 +487,9 @@ keys:
     checks: [{is: IsString}]
     default: refuse
     doc: "What happens when a component with keyed state is submitted with a different number of tasks, or with classes that do not fit its stored values: refuse rejects the topology, and drop starts it with empty state."
+  - key: gust.state.regrouped
+    checks: [{is: IsStringOrStringList}]
+    doc: Bolts whose keyed state stays on its tasks although the grouping of their input has changed.
   - key: gust.state.take.stale
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: false

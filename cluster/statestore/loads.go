@@ -30,6 +30,8 @@ type Load struct {
 	States   []LoadState `json:"states"`
 	// Remove lists the existing states that have no successor in States.
 	Remove []stateapi.Name `json:"remove,omitempty"`
+	// Routings has the SetRecord.Routing of the states, by their component.
+	Routings map[string]string `json:"routings,omitempty"`
 	// Force is set if existing histories are to be discarded.
 	Force bool `json:"force,omitempty"`
 	// Redundancy is that of the states which the load replaces. It is nil if there are none.

@@ -84,7 +84,13 @@ func (r *run) planDivision(ctx context.Context, c *change, part string) error {
 // inferFormat reads some keys of each task, and returns the format that explains why they are there.
 func (r *run) inferFormat(ctx context.Context, c *change, k clocks, records *records) (keyFormat, error) {
 	var candidates []*placer
-	for _, f := range formatsFor(c.def.Encoder, r.Keys) {
+	formats := formatsFor(c.def.Encoder, r.Keys)
+	if c.regroup != nil {
+		if formats = withLayouts(formats, c.regroup); formats == nil {
+			return keyFormat{}, errors.New("its keys are not lists of the grouped values")
+		}
+	}
+	for _, f := range formats {
 		if f.integers != nil {
 			f.integers.Store(r.IntegerBits)
 		}

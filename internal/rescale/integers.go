@@ -18,19 +18,19 @@ var errIntegerBits = errors.New("it has a negative integer, and the state does n
 // key can never be accepted on two tasks. It is safe for concurrent use.
 type integerBits struct{ atomic.Int32 }
 
-// choose returns one of a key's two indexes among from*to tasks: wide if its integers are Longs, or narrow if they are Integers.
-func (b *integerBits) choose(wide, narrow, task, from, to int32) (int32, error) {
+// choose returns a key's tasks: wide if its integers are Longs, or narrow if they are Integers.
+func (b *integerBits) choose(wide, narrow keyTasks, task int32) (keyTasks, error) {
 	switch {
-	case wide%from == task && narrow%from != task:
+	case wide.old == task && narrow.old != task:
 		b.CompareAndSwap(0, 64)
-	case wide%from != task && narrow%from == task:
+	case wide.old != task && narrow.old == task:
 		b.CompareAndSwap(0, 32)
 	}
 	switch bits := b.Load(); {
 	case bits == 32:
 		return narrow, nil
-	case bits == 0 && wide%from == task && wide%to != narrow%to:
-		return 0, errIntegerBits
+	case bits == 0 && wide.old == task && wide.next != narrow.next:
+		return keyTasks{}, errIntegerBits
 	}
 	return wide, nil
 }

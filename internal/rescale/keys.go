@@ -28,6 +28,8 @@ type keyFormat struct {
 	name string
 	// fields says that a key which is a list has one element for each grouped field.
 	fields bool
+	// layout is nil unless the grouping changes.
+	layout *keyLayout
 	// newDecoder returns a function for use by one goroutine. Its result may refer to the key.
 	newDecoder func(encoder string) func(key []byte) (any, error)
 	// integers is nil if the keys have no integers, or record their types.

@@ -51,19 +51,32 @@ func (p *placer) placeValue(task int, key []byte) (int, error) {
 		p.single[0] = value
 		values = p.single[:]
 	}
-	// The index among from*to tasks determines both indexes, so the key is hashed once. Neither number exceeds MaxTasks.
-	index := grouping.Index(values, p.from*p.to)
+	if layout := p.format.layout; layout != nil && len(values) != len(layout.fields) {
+		return 0, fmt.Errorf("the key %s is not the list of the values of %s", show(value), strings.Join(layout.fields, ", "))
+	}
+	at := p.tasksOf(values)
 	if p.format.integers != nil && narrowAll(values) {
-		narrow := grouping.Index(values, p.from*p.to)
-		if index, err = p.format.integers.choose(index, narrow, int32(task), p.from, p.to); err != nil {
+		if at, err = p.format.integers.choose(at, p.tasksOf(values), int32(task)); err != nil {
 			return 0, fmt.Errorf("the key %s cannot be placed: %w", show(value), err)
 		}
 	}
-	if own := int(index % p.from); own != task {
+	if int(at.old) != task {
 		return 0, fmt.Errorf("the key %s is on task %d of %d, but a fields grouping by that value sends it to task %d; "+
-			"a state can be rescaled only if its keys are the values that the bolt's input is grouped by", show(value), task, p.from, own)
+			"a state can be rescaled only if its keys are the values that the bolt's input is grouped by", show(value), task, p.from, at.old)
 	}
-	return int(index % p.to), nil
+	return int(at.next), nil
+}
+
+// keyTasks are the tasks to which a key is sent before and after the change.
+type keyTasks struct{ old, next int32 }
+
+func (p *placer) tasksOf(values []any) keyTasks {
+	if layout := p.format.layout; layout != nil {
+		return keyTasks{grouping.Index(pick(values, layout.old), p.from), grouping.Index(pick(values, layout.next), p.to)}
+	}
+	// The index among from*to tasks determines both indexes, so the key is hashed once. Neither number exceeds MaxTasks.
+	index := grouping.Index(values, p.from*p.to)
+	return keyTasks{index % p.from, index % p.to}
 }
 
 // sampleKeys is the number of keys of each task from which their format is inferred.

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/internal/format/fieldstate"
+	"github.com/gust-stream/gust/internal/format/routing"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -22,6 +23,9 @@ type change struct {
 	// def and progress are those of all new states, apart from the task's index.
 	def      stateapi.Definition
 	progress relay.Progress
+	// routing is that of the new states. regroup is nil unless it sends their keys to other tasks.
+	routing string
+	regroup *routing.Change
 	// removes is set for a Removal, and edited if that has found anything.
 	removes, edited bool
 	// old has the index in the cut of each old task's state, or absent.
@@ -38,7 +42,9 @@ type change struct {
 const absent = -1
 
 // alters reports whether the states get another number of tasks, another name or other entries.
-func (c *change) alters() bool { return c.From != c.To || c.Renamed != "" || c.edited }
+func (c *change) alters() bool {
+	return c.From != c.To || c.Renamed != "" || c.edited || c.regroup != nil
+}
 
 // rename gives the new states the name of another component, or of the same.
 func (c *change) rename(component string) {
@@ -50,6 +56,9 @@ func (c *change) rename(component string) {
 func (c *change) refuse(err error) error {
 	if c.removes {
 		return fmt.Errorf("cannot remove anything from %s, and nothing was changed: %w", c.Component.Component, err)
+	}
+	if c.regroup != nil {
+		return fmt.Errorf("cannot move the keyed state of %s, and nothing was changed: %v, and %w", c.Component.Component, c.regroup, err)
 	}
 	return fmt.Errorf("cannot rescale %s, and nothing was changed: %w", c.Component.Component, err)
 }
@@ -70,7 +79,7 @@ func (r *run) newChange(component string, to int32) (*change, error) {
 	if to == 0 {
 		to = def.Tasks
 	}
-	c := &change{Component: Component{Component: component, From: def.Tasks, To: to}, def: def, removes: r.Removal != nil}
+	c := &change{Component: Component{Component: component, From: def.Tasks, To: to}, def: def, routing: states[first].Routing, removes: r.Removal != nil}
 	if to < 1 || max(to, def.Tasks) > MaxTasks {
 		return nil, c.refuse(fmt.Errorf("the number of tasks must be from 1 to %d", MaxTasks))
 	}

@@ -55,6 +55,8 @@ type Component struct {
 	Renamed string `json:"renamed,omitempty"`
 	From    int32  `json:"from"`
 	To      int32  `json:"to"`
+	// Regrouped describes the change of the bolt's grouping for which the entries move, if there is one.
+	Regrouped string `json:"regrouped,omitempty"`
 	// Entries counts the committed entries of the old states.
 	Entries uint64 `json:"entries"`
 	// Removed counts the entries that a Removal has removed.

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/gust-stream/gust/internal/format/routing"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -24,6 +25,13 @@ type Target struct {
 	Tasks map[string]int32
 	// Renamed has the new name of each component that has one. No name is both old and new.
 	Renamed map[string]string
+	// Routings has the inputs of its bolts. Unmoved names those whose entries stay on their tasks when their grouping changes.
+	Routings map[string]routing.Inputs
+	Unmoved  []string
+	// Unused reports whether none of its tasks opens a state, although it has the bolt. It may be nil.
+	Unused func(state string) bool
+	// Counts is like Tasks, but never 0.
+	Counts map[string]int32
 	// Restores is set for a rollback. A task of a bolt that has no state, as after gust state rm --lost, then counts as empty.
 	Restores bool
 	// Node returns the supervisor of the task that will open a state, or "".
@@ -57,7 +65,11 @@ func (t *Target) Changes(states []relay.State) (changes []Component, _ error) {
 		if name != s.Component {
 			c.Renamed = name
 		}
-		if c.From == c.To && c.Renamed == "" || slices.Contains(changes, c) {
+		if _, regroup := t.routingOf(s.Component, s.Bolt, s.Routing, s.Tasks); regroup != nil {
+			c.Regrouped = regroup.String()
+		}
+		fits := c.From == c.To && c.Renamed == "" && c.Regrouped == ""
+		if fits || slices.Contains(changes, c) {
 			continue
 		}
 		if slices.ContainsFunc(states, func(other relay.State) bool { return other.Component == c.Renamed }) {
@@ -92,18 +104,28 @@ func Check(ctx context.Context, c relay.Caller, o Options) error {
 // planTarget plans a change for each state of a bolt that does not fit the target.
 func (r *run) planTarget(ctx context.Context) (changes []*change, _ error) {
 	for _, component := range componentsOf(r.old.states) {
-		name, part, tasks := r.Target.of(component, recordedBolt(r.old.states, component))
+		first := r.old.states[slices.IndexFunc(r.old.states, func(s relay.CutState) bool { return s.Component == component })]
+		name, part, tasks := r.Target.of(component, first.Bolt)
+		next, regroup := r.Target.routingOf(component, first.Bolt, first.Routing, first.Tasks)
 		differs := func(s relay.CutState) bool { return s.Component == component && tasks != 0 && s.Tasks != tasks }
-		if name == component && !slices.ContainsFunc(r.old.states, differs) {
+		if name == component && regroup == nil && !slices.ContainsFunc(r.old.states, differs) {
 			continue
 		}
 		c, err := r.newChange(component, tasks)
 		if err != nil {
 			return nil, err
 		}
-		if c.rename(name); c.From == c.To {
+		c.rename(name)
+		c.routing = next
+		switch {
+		case regroup != nil:
+			err = r.planRegroup(ctx, c, regroup, part)
+		case c.From != c.To:
+			err = r.planDivision(ctx, c, part)
+		default:
 			c.fill = func(ctx context.Context, to *newStates) (uint64, error) { return r.copyStates(ctx, c, to) }
-		} else if err := r.planDivision(ctx, c, part); err != nil {
+		}
+		if err != nil {
 			return nil, err
 		}
 		changes = append(changes, c)

@@ -20,6 +20,8 @@ type SetRecord struct {
 	Missing []Peer `json:"missing,omitempty"`
 	// Bolt is the component to which the state belongs. It is set only if the state's name has a slash, once its topology has run.
 	Bolt string `json:"bolt,omitempty"`
+	// Routing describes how the bolt's input was grouped when the state was last used. Only Nimbus reads it, with package routing.
+	Routing string `json:"routing,omitempty"`
 	// Came names the last arrival from another site whose keys are all in the state.
 	Came string `json:"came,omitempty"`
 	// Left names the site to which the task has gone with its state, so that this one is stale.
@@ -36,7 +38,7 @@ type SetRecord struct {
 // Same reports whether two records of one task are equivalent. It need not compare the lists, because an epoch has only one Config, apart
 // from what HasState changes.
 func (w SetRecord) Same(o SetRecord) bool {
-	return w.Def == o.Def && w.Bolt == o.Bolt && w.Copies == o.Copies && w.Data == o.Data &&
+	return w.Def == o.Def && w.Bolt == o.Bolt && w.Routing == o.Routing && w.Copies == o.Copies && w.Data == o.Data &&
 		w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened &&
 		w.Came == o.Came && w.Left == o.Left && w.Fetch == o.Fetch && slices.Equal(w.Missing, o.Missing) &&
 		slices.EqualFunc(w.Discarded, o.Discarded, History.equal)

@@ -69,6 +69,8 @@ type State struct {
 	Definition stateapi.Definition `json:"definition"`
 	// Site is set in an export of several sites, and is then set for all states.
 	Site string `json:"site,omitempty"`
+	// Routing is relay.CutState.Routing.
+	Routing string `json:"routing,omitempty"`
 	relay.Progress
 	// Entries and Bytes describe the table in memory, and may be a commit behind.
 	Entries uint64 `json:"entries"`

@@ -34,6 +34,7 @@ func stage(ctx context.Context, load *relay.Load, store Store, m *Manifest, coun
 		r := &reader{store: store, manifest: m}
 		for i, ok := next(); ok; i, ok = next() {
 			s := &m.States[i]
+			load.SetRouting(s.Definition.Component, s.Routing)
 			w := load.State(s.Definition, nodes[i])
 			err := r.each(ctx, s, func(record relay.Record) error {
 				if err := count(ctx, record); err != nil {

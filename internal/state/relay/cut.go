@@ -34,6 +34,8 @@ type CutState struct {
 	stateapi.Definition
 	// Bolt is the component to which a state with a slash in its name belongs, if that is known.
 	Bolt string `json:"bolt,omitempty"`
+	// Routing is the stored form of the bolt's routing.Inputs, if they are known.
+	Routing string `json:"routing,omitempty"`
 
 	Progress
 	Node    string `json:"node"`

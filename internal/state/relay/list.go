@@ -25,6 +25,8 @@ type State struct {
 	stateapi.Definition
 	// Bolt is the component to which a state with a slash in its name belongs, if that is known.
 	Bolt string `json:"bolt,omitempty"`
+	// Routing is the stored form of the bolt's routing.Inputs, if they are known.
+	Routing string `json:"routing,omitempty"`
 
 	// Node is the primary. Ready is set if it is registered and has the whole state.
 	Node  string `json:"node"`

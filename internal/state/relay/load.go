@@ -84,6 +84,8 @@ type Placed struct {
 type CommitRequest struct {
 	ID     string   `json:"id"`
 	States []Placed `json:"states"`
+	// Routings has the State.Routing of some components.
+	Routings map[string]string `json:"routings,omitempty"`
 }
 
 // ReplicateRequest names a staged state, and the hosts of its replicas by shard.
@@ -168,6 +170,7 @@ type Load struct {
 
 	mu        sync.Mutex // guards the fields below
 	turn      int        // counts the states that were placed round robin
+	routings  map[string]string
 	staged    []Placed
 	committed bool
 }
@@ -208,7 +211,7 @@ func (l *Load) Staged(def stateapi.Definition, node string) {
 func (l *Load) Commit(ctx context.Context) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	_, err := CommitLoad().Ask(ctx, l.caller, l.Scope, "", CommitRequest{ID: l.ID, States: l.staged})
+	_, err := CommitLoad().Ask(ctx, l.caller, l.Scope, "", CommitRequest{ID: l.ID, States: l.staged, Routings: l.routings})
 	if code := extension.CodeOf(err); err != nil && (code == "" || code == extension.Failed) {
 		return fmt.Errorf("either all states were loaded or none, and gust state ls shows which: %w", err)
 	}
@@ -249,4 +252,14 @@ func (l *Load) Close(ctx context.Context) {
 	if !l.committed {
 		tell(context.WithoutCancel(ctx), AbortLoad(), l.caller, l.Scope, []string{""}, l.ID)
 	}
+}
+
+// SetRouting says how the input was grouped for which the states of a component were written.
+func (l *Load) SetRouting(component, routing string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.routings == nil {
+		l.routings = map[string]string{}
+	}
+	l.routings[component] = routing
 }

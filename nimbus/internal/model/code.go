@@ -32,6 +32,8 @@ type Code struct {
 	Tasks topology.Tasks
 	// Requests are what one executor of each component asks for.
 	Requests topology.Requests
+	// Routings has that of each of the user's bolts.
+	Routings map[string]Routing
 }
 
 // NewCode derives the system topology, tasks and resource requests from the saved conf and the stored topology. It returns Storm's
@@ -48,6 +50,7 @@ func NewCode(conf config.Conf, user *storm.StormTopology) (*Code, error) {
 	if c.Requests, err = topology.RequestsOf(conf, c.System); err != nil {
 		return nil, err
 	}
+	c.Routings = routingsOf(user)
 	return c, nil
 }
 

@@ -8,8 +8,14 @@
 package replication
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -51,4 +57,35 @@ func (s *recordSet) bolts() map[stateapi.Name]string {
 		}
 	}
 	return bolts
+}
+
+// checkBoltNames refuses a bolt that has the name of another's additional state. recorded is the result of recordSet.bolts.
+func checkBoltNames(c *model.Code, recorded map[stateapi.Name]string) error {
+	for _, id := range slices.Sorted(maps.Keys(c.User.Bolts)) {
+		base := stateapi.ComponentOf(id, func(other string) bool { return other != id && c.User.Bolts[other] != nil })
+		if base == id || c.User.Bolts[base] == nil {
+			continue
+		}
+		state := stateapi.Name{Topology: c.Conf.String(config.TopologyName, ""), Owner: c.Submitter(), Component: id}
+		if recorded[state] == base || opensState(c, base, id[len(base):]) {
+			return apierr.Invalid("Bolt %s has the name of an additional keyed state of the bolt %s; give it another name", id, base)
+		}
+	}
+	return nil
+}
+
+// opensState reports whether a Java bolt opens the state that has its own name and a suffix.
+func opensState(c *model.Code, bolt, suffix string) bool {
+	object := c.User.Bolts[bolt].BoltObject
+	if object == nil || object.SerializedJava == nil {
+		return false
+	}
+	switch {
+	case slices.Contains([]string{"/window", "/window-partitions", "/window-systemstate"}, suffix):
+		return boltContains(c, bolt, "PersistentWindowedBoltExecutor")
+	case suffix == fieldstate.Suffix:
+		fields, _ := fieldstate.Parse(c.Conf[config.GustStateFields]) // The choice of engines refuses a malformed value.
+		return fields.Covers(bolt)
+	}
+	return strings.HasPrefix(suffix, fieldstate.TridentInfix) && c.Conf.Bool(config.GustStateTrident, false) && fieldstate.HasTridentState(object.SerializedJava)
 }

@@ -109,7 +109,9 @@ func (s *recordSet) loadSteps(load statestore.Load) (steps []statestore.Update) 
 				w.Copies = load.Redundancy.Copies
 				w.Data = load.Redundancy.Data
 			}
-			return w.Loaded(v, load.ID, state.Def, state.Primary, load.Force).WithStagedReplicas(load.ReplicasOf(i))
+			w = w.Loaded(v, load.ID, state.Def, state.Primary, load.Force).WithStagedReplicas(load.ReplicasOf(i))
+			w.Routing = load.Routings[state.Def.Component]
+			return w
 		})
 	}
 	for _, name := range load.Remove {

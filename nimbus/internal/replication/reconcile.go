@@ -200,6 +200,7 @@ func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (er
 	updateProgress(s.migration, s.records, s.live)
 	rc.answerHoldings(s)
 	rc.reportSteps(steps, s.claims)
+	rc.reportShuffled(steps)
 	rc.reportBreaches(s)
 	rc.reportConflicts(s)
 	return errors.Join(rc.publishHoldings(ctx, s), rc.dropSettled(ctx, s))

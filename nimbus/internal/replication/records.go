@@ -227,7 +227,7 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 				own[i].Wanted = false
 			}
 		}
-		if len(own) == 0 && !drop && v.Equal(k.view) && s.left(k.SetRecord()) == k.Left {
+		if len(own) == 0 && !drop && v.Equal(k.view) && s.left(k.SetRecord()) == k.Left && s.routingOf(k.SetRecord()) == k.Routing {
 			continue
 		}
 		step := statestore.Update{Old: k.Record, Answers: own, New: s.nextRecord(k.SetRecord(), v, own, drop)}
@@ -273,6 +273,7 @@ func (s *recordSet) nextRecord(w replica.SetRecord, v replica.View, reports []st
 	if next.Exists() {
 		next = next.WithLeft(s.left(next), v)
 		next.Bolt = s.boltOf(next)
+		next.Routing = s.routingOf(next)
 	}
 	s.checkStep(w, next, v, heeded)
 	return next

@@ -54,6 +54,8 @@ type snapshot struct {
 	tasks map[stateapi.Name][]int32
 	// bolts is the result of recordSet.bolts.
 	bolts map[stateapi.Name]string
+	// routings is the result of recordSet.routings.
+	routings map[stateapi.Name]stateRouting
 	// surveyed is set if no running supervisor has yet to report its states.
 	surveyed bool
 }
@@ -79,6 +81,7 @@ func (s *recordSet) snapshot() *snapshot {
 	}
 	p.hosts = s.peers
 	p.bolts = s.bolts()
+	p.routings = s.routings()
 	p.surveyed = !s.survey.pending && !s.survey.unheard
 	if s.here != "" {
 		p.holdings = s.holdings(s.here)

@@ -90,7 +90,7 @@ const (
 )
 
 // CheckTaskCounts refuses a topology in which a component has a different number of tasks than its existing keyed states, because
-// tasks would find each other's keys. If the conf says so, it orders those states to be dropped instead. With replaces, c is an
+// tasks would find each other's keys. If the conf says so, it orders those states to be dropped instead. It also checks the groupings. With replaces, c is an
 // update, which rescales and renames the states before it starts. It modifies c, which must not be shared yet.
 func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code, replaces bool) error {
 	delete(c.Conf, config.GustStateDrop) // Neither a submitter nor another site may set these keys.
@@ -156,7 +156,10 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code, replac
 		rc.Log.Warn("keyed states of an earlier submit are dropped", zap.String("topology", name), zap.Strings("components", drop))
 		c.Conf[config.GustStateDrop] = dropEntries(drop, tasks)
 	}
-	return nil
+	if err := checkBoltNames(c, rc.currentSnapshot().bolts); err != nil {
+		return err
+	}
+	return checkRoutings(c, rc.currentSnapshot(), drop, replaces)
 }
 
 // isRenamed reports whether a state belongs to a component that has a new name, or to the second replica of such an operator.

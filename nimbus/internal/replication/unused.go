@@ -85,6 +85,12 @@ func hasTask(t *model.Topology, d *stateapi.Definition) bool {
 	return here && (t.IsDataflow() || whyUnused(t.Code.Conf, t.Code.System, t.ComponentOfState(d.Component), true, d.Component) == "")
 }
 
+// IsUnused reports whether t has the bolt of a state, but does not open that state.
+func IsUnused(t *model.Topology, state string) bool {
+	bolt := t.ComponentOfState(state)
+	return t.TaskCount(bolt) > 0 && whyUnused(t.Code.Conf, t.Code.System, bolt, true, state) != ""
+}
+
 // whyUnused returns why no task opens a state, or "".
 func whyUnused(conf config.Conf, topo *storm.StormTopology, component string, exists bool, state string) string {
 	fields, _ := fieldstate.Parse(conf[config.GustStateFields]) // The choice of engines refuses a malformed value.

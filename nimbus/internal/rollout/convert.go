@@ -15,9 +15,11 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/format/routing"
 	"github.com/gust-stream/gust/internal/rescale"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/extension"
 )
@@ -64,7 +66,8 @@ func restoreNames(v *model.Versions, target *model.Version, running, code *model
 	if code.Conf[config.GustUpdateRenamed] = entries; len(entries) == 0 {
 		delete(code.Conf, config.GustUpdateRenamed)
 	}
-	for _, key := range []string{config.GustUpdateKeys, config.GustUpdateKeysIntegerBits} {
+	delete(code.Conf, config.GustStateRegrouped) // Entries that have stayed on their tasks stay again, and those that have moved move back.
+	for _, key := range []string{config.GustStateRegrouped, config.GustUpdateKeys, config.GustUpdateKeysIntegerBits} {
 		if running.Conf[key] != nil {
 			code.Conf[key] = running.Conf[key]
 		} else if target.Restores > 0 { // It got them in this way, perhaps from a version whose conversion they made fail.
@@ -79,9 +82,12 @@ func conversionOf(t *model.Topology, x *model.Version) rescale.Options {
 	conf := t.Code.Conf
 	target := &rescale.Target{
 		Tasks: map[string]int32{}, Renamed: map[string]string{}, Node: func(def stateapi.Definition) string { return string(t.NodeOfState(&def)) },
-		Restores: x.Restores > 0,
+		Restores: x.Restores > 0, Routings: map[string]routing.Inputs{}, Unmoved: conf.Strings(config.GustStateRegrouped), Counts: map[string]int32{},
+		Unused: func(state string) bool { return replication.IsUnused(t, state) },
 	}
 	for component := range t.FirstTask {
+		target.Routings[component] = t.Code.Routings[component].Inputs
+		target.Counts[component] = t.TaskCount(component)
 		target.Tasks[component] = t.TaskCount(component)
 		if conf.String(config.GustStateOnChange, "") == "drop" {
 			target.Tasks[component] = 0
@@ -123,7 +129,8 @@ func (c *Controller) noteConversion(ctx context.Context, p *proposal, o rescale.
 	// A component may open its first state between now and the switch.
 	x.Converts = len(x.Renamed) > 0 || t.Held || slices.ContainsFunc(userComponents(next.Code), func(id string) bool {
 		before := t.TaskCount(id)
-		return before != next.TaskCount(id) && (before > 0 || stateful == nil || stateful(t, id))
+		differs := before != next.TaskCount(id) || regroupOf(t, next, id, id) != ""
+		return differs && (before > 0 || stateful == nil || stateful(t, id))
 	})
 	if !x.Converts || x.Kind == update.Reverted {
 		return nil, nil
@@ -139,10 +146,22 @@ func (c *Controller) noteConversion(ctx context.Context, p *proposal, o rescale.
 	return changes, nil
 }
 
+// regroupOf describes a change of a bolt's grouping for which its entries must move, or returns "". renamed is the bolt's name in next.
+func regroupOf(t, next *model.Topology, id, renamed string) string {
+	change := routing.Compare(t.Code.Routings[id].Inputs, next.Code.Routings[renamed].Inputs)
+	if change == nil || t.TaskCount(id) == 1 || slices.Contains(next.Code.Conf.Strings(config.GustStateRegrouped), renamed) {
+		return ""
+	}
+	return change.String()
+}
+
 func describeChange(c rescale.Component) string {
 	text := "keyed state of " + c.Component + ":"
 	if c.Renamed != "" {
 		text += " renamed to " + c.Renamed
+	}
+	if c.Regrouped != "" {
+		text += " moved to the tasks of its new grouping"
 	}
 	if c.From != c.To {
 		text += fmt.Sprintf(" divided from %d among %d tasks", c.From, c.To)

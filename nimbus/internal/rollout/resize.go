@@ -61,7 +61,7 @@ func (c *Controller) resize(ctx context.Context, t *model.Topology, v *model.Ver
 
 // resized changes code, which must not be shared, and returns what follows from it.
 func resized(code *model.Code, tasks map[string]int32) (*model.Code, error) {
-	for _, key := range []string{config.GustUpdateClient, config.GustUpdateRemoved, config.GustUpdateRenamed} {
+	for _, key := range []string{config.GustUpdateClient, config.GustUpdateRemoved, config.GustUpdateRenamed, config.GustStateRegrouped} {
 		delete(code.Conf, key)
 	}
 	for id, count := range tasks {

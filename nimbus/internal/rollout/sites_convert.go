@@ -15,6 +15,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/rescale"
@@ -22,13 +23,14 @@ import (
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
-// changedComponents returns the components of t that the version x renames or gives another number of tasks.
+// changedComponents returns the components of t that the version x renames, regroups or gives another number of tasks.
 func changedComponents(t, next *model.Topology, x *model.Version) (changes []rescale.Component) {
 	for _, id := range userComponents(t.Code) {
 		change := rescale.Component{Component: id, Renamed: x.Renamed[id], From: t.TaskCount(id)}
 		change.To = next.TaskCount(cmp.Or(change.Renamed, id))
 		rescaled := change.To != 0 && change.To != change.From
-		if change.Renamed != "" || rescaled {
+		change.Regrouped = regroupOf(t, next, id, cmp.Or(change.Renamed, id))
+		if change.Renamed != "" || change.Regrouped != "" || rescaled {
 			changes = append(changes, change)
 		}
 	}
@@ -45,6 +47,9 @@ func checkSiteConversions(t, next *model.Topology, x *model.Version, parts []mul
 		site := t.MultiSite.Plan.Placement.OnlySite(id)
 		older := func(p multisite.Part) bool { return p.Site == site && p.Placement != "" && !p.Inherits }
 		switch {
+		case change.Regrouped != "" && site != t.MultiSite.Here: // The home cannot tell whether a member's release moves the entries.
+			return fmt.Errorf("%s has keyed state outside the home site, and %s; to leave the entries on their tasks, add -c %s=%[1]s",
+				id, change.Regrouped, config.GustStateRegrouped)
 		case site == "" || site != next.MultiSite.Plan.Placement.OnlySite(cmp.Or(change.Renamed, id)):
 			return fmt.Errorf("%s has keyed state, which an update can rescale or rename only if all its tasks run in one site, "+
 				"and in the same one afterwards", id)
@@ -66,6 +71,7 @@ func conversionInSite(t *model.Topology, x *model.Version) rescale.Options {
 	for component := range o.Target.Tasks {
 		if elsewhere(component) {
 			o.Target.Tasks[component] = 0
+			delete(o.Target.Routings, component)
 		}
 	}
 	maps.DeleteFunc(o.Target.Renamed, func(_, to string) bool { return elsewhere(to) })

@@ -177,15 +177,18 @@ func (s *Service) holdCut(ctx context.Context, scope relay.Scope, longer time.Du
 	return s.hold(ctx, scope, longer)
 }
 
-// addBolts fills in the bolts that the records name.
+// addBolts fills in the bolts and the routings that the records name.
 func (s *Service) addBolts(ctx context.Context, scope relay.Scope, states []relay.CutState) error {
 	records, err := s.records(ctx, scope)
 	bolts := map[string]string{}
+	routings := map[string]string{}
 	for _, w := range records {
 		bolts[w.Def.Component] = max(bolts[w.Def.Component], w.Bolt)
+		routings[w.Def.Component] = max(routings[w.Def.Component], w.Routing)
 	}
 	for i := range states {
 		states[i].Bolt = bolts[states[i].Component]
+		states[i].Routing = routings[states[i].Component]
 	}
 	return err
 }

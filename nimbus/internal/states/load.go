@@ -174,7 +174,7 @@ func (s *Service) commitLoad(ctx context.Context, scope relay.Scope, q relay.Com
 	if err := checkStates(scope, l.options, q.States); err != nil {
 		return none, err
 	}
-	decision := statestore.Load{ID: l.id, Topology: scope.Topology, Force: l.options.Force}
+	decision := statestore.Load{ID: l.id, Topology: scope.Topology, Force: l.options.Force, Routings: q.Routings}
 	byNode := map[string][]stateapi.Definition{}
 	for _, state := range q.States {
 		delete(existing.names, state.Def.Name)

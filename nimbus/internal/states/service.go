@@ -252,6 +252,7 @@ func (s *Service) list(ctx context.Context, scope relay.Scope, _ struct{}) (rela
 			state.Missing = append(state.Missing, cmp.Or(s.Model.HostOf(string(node)), string(node)))
 		}
 		state.Bolt = w.Bolt
+		state.Routing = w.Routing
 		if len(c.Copies) > 0 {
 			state.Replicas = len(slices.MinFunc(c.Copies, func(a, b []replica.Peer) int { return len(a) - len(b) }))
 		}
