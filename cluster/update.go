@@ -20,3 +20,11 @@ func Draining(base *storm.StormBase) *storm.StormBase {
 func IsDraining(base *storm.StormBase) bool {
 	return base != nil && base.Status == storm.TopologyStatus_INACTIVE && base.GetPrevStatus() == storm.TopologyStatus_ACTIVE
 }
+
+// IsStopping reports whether a base, which may be nil, is that of a topology whose spouts pause for an update, a rebalance or a kill.
+func IsStopping(base *storm.StormBase) bool {
+	if base == nil {
+		return false
+	}
+	return IsDraining(base) || base.Status == storm.TopologyStatus_KILLED || base.Status == storm.TopologyStatus_REBALANCING
+}

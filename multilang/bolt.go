@@ -8,6 +8,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"go.uber.org/zap"
 
@@ -30,6 +32,7 @@ type Bolt struct {
 
 	answered  bool  // see Answered
 	delivered int64 // tuples of all time
+	finished  int64 // delivered at the last FinishBatch
 	probe     probe // see checkKeeping
 
 	frames frame.Builder // the open frame in out
@@ -168,10 +171,26 @@ func (b *Bolt) Sync() {
 	b.out = chunk{text: b.child.out.put(b.out)}
 }
 
-func (b *Bolt) addHeartbeat() {
+// FinishBatch is like Sync, but its heartbeat has the value "flush", at which gust's batching bolts process what they have collected.
+// Other children take it for an ordinary one. It does nothing unless a tuple has been delivered since its last call.
+func (b *Bolt) FinishBatch() {
+	if b.finished == b.delivered {
+		return
+	}
+	b.finished = b.delivered
+	b.addHeartbeat("flush")
+	b.out = chunk{text: b.child.out.put(b.out)}
+}
+
+// Keeps reports whether the child has a tuple other than a tick, which many children never ack.
+func (b *Bolt) Keeps() bool {
+	return b.held > 0 && slices.ContainsFunc(b.slots, func(s slot) bool { return s.tuple != nil && !strings.HasPrefix(s.tuple.Stream, "__") })
+}
+
+func (b *Bolt) addHeartbeat(values ...any) {
 	b.child.life.beatSent(b.child.now())
 	b.frames.End(b.out.text)
-	b.out.text = heartbeat(b.out.text, b.child.out.format)
+	b.out.text = heartbeat(b.out.text, b.child.out.format, values...)
 }
 
 // Synced says that the child has answered all heartbeats: it has worked through what came before Sync, and what it said to that is applied.

@@ -223,19 +223,22 @@ func awaitExit(exited <-chan struct{}) error {
 }
 
 // heartbeat appends a heartbeat, in Storm's form.
-func heartbeat(dst []byte, f codec.Format) []byte {
+func heartbeat(dst []byte, f codec.Format, values ...any) []byte {
+	values = append([]any{}, values...)
 	if f == codec.Msgpack {
 		dst = append(dst, 0x85)
 		for _, field := range []struct {
 			name  string
 			value any
-		}{{"id", "0"}, {"comp", nil}, {"stream", "__heartbeat"}, {"task", -1}, {"tuple", []any{}}} {
+		}{{"id", "0"}, {"comp", nil}, {"stream", "__heartbeat"}, {"task", -1}, {"tuple", values}} {
 			dst, _ = codec.AppendString(dst, f, field.name)
 			dst, _ = codec.Append(dst, f, field.value)
 		}
 		return dst
 	}
-	return append(dst, `{"id":"0","comp":null,"stream":"__heartbeat","task":-1,"tuple":[]}`+"\nend\n"...)
+	dst = append(dst, `{"id":"0","comp":null,"stream":"__heartbeat","task":-1,"tuple":`...)
+	dst, _ = codec.Append(dst, f, values) // They are strings.
+	return append(dst, "}\nend\n"...)
 }
 
 // notify wakes the receiver of c, which has room for one signal, without blocking.

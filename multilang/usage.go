@@ -22,6 +22,14 @@ type Usage struct {
 	busy       time.Duration // since began
 	began      time.Time
 	share      float64 // of the last period
+	// marks has the total busy time at moments within the window, the oldest first, and total has it at began.
+	marks []busyMark
+	total time.Duration
+}
+
+type busyMark struct {
+	at   time.Time
+	busy time.Duration
 }
 
 // condition is a set of facts about a child.
@@ -49,13 +57,39 @@ func (u *Usage) Read() (share float64, queued int) {
 	defer u.mu.Unlock()
 	now := time.Now()
 	u.advance(now)
-	if period := now.Sub(u.began); period >= shortestPeriod {
-		u.share, u.busy, u.began = float64(u.busy)/float64(period), 0, now
+	if now.Sub(u.began) >= shortestPeriod {
+		u.endPeriod(now)
 	}
 	if u.conditions&keeping != 0 {
 		return u.share, 0
 	}
 	return u.share, u.held
+}
+
+// window is the time that Storm's capacity covers, and markEvery the step in which it moves.
+const window, markEvery = 10 * time.Minute, 15 * time.Second
+
+func (u *Usage) endPeriod(now time.Time) {
+	if len(u.marks) == 0 || u.began.Sub(u.marks[len(u.marks)-1].at) >= markEvery {
+		u.marks = append(u.marks, busyMark{u.began, u.total})
+	}
+	for len(u.marks) > 1 && now.Sub(u.marks[0].at) > window {
+		u.marks = u.marks[1:]
+	}
+	u.share = float64(u.busy) / float64(now.Sub(u.began))
+	u.total += u.busy
+	u.busy = 0
+	u.began = now
+}
+
+// Recent is like the share of Read, but covers the ten minutes before the last Read.
+func (u *Usage) Recent() float64 {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if len(u.marks) == 0 {
+		return 0
+	}
+	return float64(u.total-u.marks[0].busy) / float64(u.began.Sub(u.marks[0].at))
 }
 
 // SetStalled says whether the executor takes nothing from the child because the bolts downstream have no room.

@@ -29,7 +29,7 @@ func (w *Worker) reportDrain(ctx context.Context) {
 		if poll, quiet = nil, quiet+1; !w.draining.Load() {
 			quiet = 0
 		} else {
-			if slices.ContainsFunc(w.gauges().Executors, func(g monitor.Gauge) bool { return g.Pending > 0 || g.Queued > 0 }) {
+			if w.hasTuples() {
 				quiet = 0
 			}
 			poll = time.After(drainPoll)
@@ -39,4 +39,11 @@ func (w *Worker) reportDrain(ctx context.Context) {
 			transfer.Wake(w.moved)
 		}
 	}
+}
+
+func (w *Worker) hasTuples() bool {
+	if engine, ok := w.engine.(interface{ Keeps() bool }); ok && engine.Keeps() {
+		return true
+	}
+	return slices.ContainsFunc(w.gauges().Executors, func(g monitor.Gauge) bool { return g.Pending > 0 || g.Queued > 0 })
 }

@@ -41,6 +41,9 @@ func (w *Worker) applyState(base *storm.StormBase) {
 	w.log.Info("topology state", zap.Bool("active", active))
 	w.applyBase(base)
 	w.engine.SetActive(active)
+	if engine, ok := w.engine.(interface{ SetStopping(stopping bool) }); ok {
+		engine.SetStopping(cluster.IsStopping(base))
+	}
 	if draining := cluster.IsDraining(base); w.draining.Swap(draining) != draining {
 		transfer.Wake(w.drainChanged)
 	}

@@ -5,6 +5,7 @@
 package problems
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -81,6 +82,9 @@ func (l check) stalled(t *Topology, s Stall) {
 		What: "bolt " + s.Component + " does not get to its tuples", Why: fmt.Sprintf("some have waited for it for %v or longer", s.Wait.Round(time.Second)),
 		Advice: "take a stack dump on its worker's page in the web UI to see what a Java or Go bolt waits for, and read the worker.log",
 	}
+	if s.Starting {
+		p.What = "bolt " + s.Component + " is still in prepare"
+	}
 	for i := range t.Flow.Components {
 		c := &t.Flow.Components[i]
 		if c.ID != s.Component && !after[c.ID] {
@@ -145,7 +149,7 @@ func (l check) recentError(t *Topology, c *monitor.Component, noun string) {
 		l.add(t, monitor.Problem{
 			Kind: "errors", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID, Host: e.Host, Port: e.Port}, Since: e.Time,
 			What: noun + " " + c.ID + " reported an error", Why: rootcause.Of(e.Text),
-			Advice: fmt.Sprintf("read all of it with storm get-errors %s, or in the worker.log on %s:%d", t.word(), e.Host, e.Port),
+			Advice: cmp.Or(kryoAdvice(e.Text), fmt.Sprintf("read all of it with storm get-errors %s, or in the worker.log on %s:%d", t.word(), e.Host, e.Port)),
 		})
 	}
 }

@@ -202,6 +202,7 @@ type Crash struct {
 type Stall struct {
 	Component string
 	Wait      time.Duration
+	Starting  bool
 }
 
 // Straggler is an executor that slows its component down. The topology in Where may be left empty.

@@ -278,6 +278,7 @@ func (l check) restarts(t *Topology, w *Worker, name string) {
 	case w.HeapMB > 0 && strings.Contains(p.Why, "OutOfMemoryError") && !strings.Contains(p.Why, "native thread"):
 		p.Advice = t.moreHeap(w)
 	}
+	p.Advice = cmp.Or(kryoAdvice(p.Why), p.Advice)
 	if n >= monitor.CrashLoop {
 		p.Severity = monitor.Critical
 		p.What = name + " keeps restarting"

@@ -30,7 +30,9 @@ func (e executor) addLoad(of *stats.Executor, c *monitor.Component, s *strain, i
 	capacity, children := e.capacity(of), 0.0
 	g := of.Counts.Gauge()
 	onGo := g != nil && g.ThreadBusy == nil
-	if g != nil && !onGo {
+	if of.IsStarting() {
+		capacity = 0
+	} else if g != nil && !onGo {
 		capacity = *g.ThreadBusy
 	} else if n := e.samples(of.Counts.SampleRate()); e.sparse != nil && n >= 2 {
 		s.possible = max(s.possible, capacity*(n+1)/n)

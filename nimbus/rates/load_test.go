@@ -48,6 +48,26 @@ func TestTheFastPathMeasuresThreadsButNotChildren(t *testing.T) {
 	}
 }
 
+func TestTheTimeInPrepareIsNoLoad(t *testing.T) {
+	t.Parallel()
+	gauges := []byte(`{"executors": [{"task": 1, "thread_busy": 1, "queued": 700, "full": true}]}`)
+	bolt := onJava(t, stats.Worker{Port: 2, Time: 100, Uptime: 100, Starting: &[]int32{2}}, 0, 0, gauges...)
+	f := read(&rates.Meter{}, rates.Inputs{Now: time.Unix(100, 0), Limits: func(string) rates.Limits { return rates.Limits{} }}, bolt)
+	if got := f.Components[1]; got.Capacity != 0 || got.Queued != 700 {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestStormsCapacityDoesNotFollowTheLastHeartbeat(t *testing.T) {
+	t.Parallel()
+	for gauge, want := range map[string]float64{`"thread_busy": 1`: 0, `"busy": 1, "busy_recently": 0.25`: 0.25} {
+		bolt := onJava(t, stats.Worker{Port: 2, Uptime: 100}, 10, 0, []byte(`{"executors": [{"task": 1, `+gauge+`}]}`)...)
+		if got := bolt.Capacity(); got != want {
+			t.Errorf("%s gives the capacity %v, want %v", gauge, got, want)
+		}
+	}
+}
+
 func TestShellBoltsOnJavaWorkers(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

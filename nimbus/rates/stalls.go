@@ -28,6 +28,8 @@ type Stall struct {
 	Component string
 	// Wait is how long some of them have waited at least.
 	Wait time.Duration
+	// Starting says that the component has not returned from prepare.
+	Starting bool
 }
 
 // Stalls returns those that the last Fill has found.
@@ -141,6 +143,7 @@ func (m *Meter) findStalls(f *monitor.Flow, components map[string]*monitor.Compo
 		}
 		members[e.Component] = append(members[e.Component], i)
 		if s, stalled := m.executors[i].stall(e, snapshot.Limits); stalled && s.Wait > found[e.Component].Wait {
+			s.Starting = e.IsStarting()
 			found[e.Component] = s
 		}
 	}

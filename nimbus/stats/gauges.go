@@ -52,7 +52,7 @@ func (b *Beat) addGauges(text []byte, limit int) {
 		if counts == nil {
 			continue
 		}
-		for _, share := range []*float64{g.Busy, g.ThreadBusy} {
+		for _, share := range []*float64{g.Busy, g.BusyRecently, g.ThreadBusy} {
 			if share != nil {
 				*share = min(max(*share, 0), 1)
 			}

@@ -5,6 +5,8 @@
 package stats
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -68,17 +70,19 @@ func (e *Executor) Uptime() int32 {
 	return e.Worker.Uptime
 }
 
+// IsStarting reports whether its worker says that its components have not returned from open or prepare.
+func (e *Executor) IsStarting() bool {
+	return e.Worker.Starting != nil && slices.Contains(*e.Worker.Starting, e.First)
+}
+
 // RecentSecs is how many seconds its window of TenMinutes covers.
 func (e *Executor) RecentSecs() int32 { return min(e.Uptime(), 600) }
 
 // Capacity returns the fraction of the last ten minutes that a bolt spent in execute. Near 1, the bolt is a bottleneck. A shell bolt
-// works outside execute, so for one on a Go worker it returns how busy its child processes were since the previous heartbeat. On the
-// Java fast path it returns the same of the executor, because Storm times execute in whole milliseconds.
+// works outside execute, so for one on a Go worker it returns how busy its child processes were in that time.
 func (e *Executor) Capacity() float64 {
 	if g := e.Counts.Gauge(); g != nil && g.Busy != nil {
-		return *g.Busy
-	} else if g != nil && g.ThreadBusy != nil {
-		return *g.ThreadBusy
+		return *cmp.Or(g.BusyRecently, g.Busy) // An older worker reports only the time since its previous heartbeat.
 	}
 	return mean(e.Counts.Sum(TenMinutes, false).ExecuteMillis, int64(e.RecentSecs())*1000)
 }

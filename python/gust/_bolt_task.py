@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sized
+from contextlib import suppress
 from itertools import repeat
 from time import monotonic
 from typing import TYPE_CHECKING, Any
@@ -59,6 +60,8 @@ class BaseBoltTask(Task):
                     self.execute(tuples)
                     tuples = []
                 if stream == "__heartbeat":
+                    if rows[1]:  # The topology is about to stop.
+                        self.finish_batch()
                     self.items.append(SYNC)
                     continue
                 for ids in rows[::2]:
@@ -84,6 +87,9 @@ class BaseBoltTask(Task):
             call(self.component.tick)
         except Exception as error:
             self.caught(error)
+
+    def finish_batch(self) -> None:
+        """Processes the tuples that have been collected for a batch."""
 
     def caught(self, error: Exception) -> None:
         """Handles an exception from the component's code."""
@@ -151,6 +157,8 @@ class BatchTask(BaseBoltTask):
         super().__init__(component, channel)
         self._waiting: list[Tuple] = []
         self._due = 0.0
+        self._in_batch = False
+        self._terminated = False
 
     def start(self) -> None:
         super().start()
@@ -170,6 +178,29 @@ class BatchTask(BaseBoltTask):
         while len(self._waiting) >= self.component.batch_size:
             self._process(self.component.batch_size)
 
+    def finish_batch(self) -> None:
+        self.idle()
+
+    def needs_stop(self) -> bool:
+        return True
+
+    def terminate(self) -> None:
+        self._terminated = True
+        if not self._in_batch:
+            super().terminate()
+
+    def stop(self) -> None:
+        """Processes the last batch, because nothing may replay its tuples."""
+        self._in_batch = True
+        try:
+            with suppress(OSError):  # The worker may have closed the pipe.
+                while self._waiting:
+                    self._call(self.component.batch_size)
+                self.channel.flush()
+        finally:
+            self._in_batch = False
+            super().stop()
+
     def tick(self) -> None:
         self.idle()
         super().tick()
@@ -182,6 +213,16 @@ class BatchTask(BaseBoltTask):
             self._process(len(self._waiting))
 
     def _process(self, count: int) -> None:
+        self._in_batch = True
+        try:
+            self._call(count)
+            self.channel.flush()
+        finally:
+            self._in_batch = False
+        if self._terminated:
+            super().terminate()
+
+    def _call(self, count: int) -> None:
         batch = self._waiting[:count]
         del self._waiting[:count]
         self.current = Inputs(batch)
@@ -195,4 +236,3 @@ class BatchTask(BaseBoltTask):
         if self.component.auto_ack:
             for tup in batch:
                 self.ack(tup)
-        self.channel.flush()

@@ -48,7 +48,7 @@ def run(create: Callable[[], Component]) -> int:
         task = component._attach(pipes, conf, Context(context))
         task.start()
         try:
-            _exit_on_sigterm(component)
+            _exit_on_sigterm(task)
             _serve(task, output)
         finally:
             handler.to_stderr = go_worker  # when it stops a child, a Go worker reads only standard error
@@ -88,8 +88,8 @@ def _stop(task: Task) -> None:
         raise
 
 
-def _exit_on_sigterm(component: Component) -> None:
-    """Lets close() run when the worker stops the process. Without one, the signal's default action is quicker."""
-    if component._has_close() and threading.current_thread() is threading.main_thread():
+def _exit_on_sigterm(task: Task) -> None:
+    """Lets the task stop when the worker ends the process. If that has no effect, the signal's default action is quicker."""
+    if task.needs_stop() and threading.current_thread() is threading.main_thread():
         if signal.getsignal(signal.SIGTERM) == signal.SIG_DFL:
-            signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+            signal.signal(signal.SIGTERM, lambda *_: task.terminate())

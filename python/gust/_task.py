@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import inspect
 import logging
+import sys
 import time
 import traceback
 from collections.abc import Callable
@@ -68,6 +69,14 @@ class Task:
 
     def stop(self) -> None:
         call(self.component.close)
+
+    def needs_stop(self) -> bool:
+        """Returns whether stop() has any effect."""
+        return self.component._has_close()
+
+    def terminate(self) -> None:
+        """Handles the signal with which the worker ends the process."""
+        sys.exit(0)
 
     def handle(self, messages: list[Any]) -> None:
         """Processes messages from the worker."""

@@ -119,3 +119,33 @@ def test_the_output_of_close_reaches_a_go_worker_that_reads_no_more_messages(sta
     assert child.process.wait() == 1
     text = capfd.readouterr().err
     assert "it: writing the rest" in text and "OSError: the disk is full" in text
+
+
+LARGE_BATCHES = """
+    import os, signal, gust
+
+    class It(gust.BatchBolt):
+        batch_seconds = 3600
+
+        def process_batch(self, tuples):
+            if tuples[0][0] == "terminate":
+                os.kill(os.getpid(), signal.SIGTERM)
+            self.emit(len(tuples))
+"""
+
+
+@pytest.mark.parametrize("end", ["flush", "signal", "input", "signal within the batch"])
+def test_the_last_batch_is_processed(start, end):
+    child = start(LARGE_BATCHES)
+    child.send("terminate" if end == "signal within the batch" else "a", "b")
+    child.beat()
+    assert [message["command"] for message in child.until("sync")] == ["sync"]
+    if end == "signal":
+        child.process.send_signal(signal.SIGTERM)
+    elif end == "input":
+        child.process.stdin.close()
+    else:
+        child.write({"id": "0", "comp": None, "stream": "__heartbeat", "task": -1, "tuple": ["flush"]})
+    assert child.until("emit")[-1]["tuple"] == [2]
+    if end != "flush":
+        assert child.process.wait() == 0

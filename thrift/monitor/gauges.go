@@ -38,7 +38,9 @@ type Gauge struct {
 	Task int32 `json:"task"`
 	// Busy is the share of the time since the last report in which its busiest child process worked. It is nil unless it is a shell bolt.
 	Busy *float64 `json:"busy,omitempty"`
-	// ThreadBusy is the same share for its own thread. Only Java workers on the fast path report it, and they report no Busy.
+	// BusyRecently is that share of the last ten minutes.
+	BusyRecently *float64 `json:"busy_recently,omitempty"`
+	// ThreadBusy is the share since the last report for its own thread. Only Java workers on the fast path report it, and they report no Busy.
 	ThreadBusy *float64 `json:"thread_busy,omitempty"`
 	// Queued is the number of tuples that wait for it or are being processed. Full says that its senders have to wait.
 	Queued int64 `json:"queued,omitempty"`

@@ -37,7 +37,9 @@ type core struct {
 	takesTrees bool
 	// underway is what self.waiting last said.
 	underway atomic.Int64
-	backoff  multilang.Backoff
+	// keeps is the executor's part of Engine.Keeps.
+	keeps   atomic.Bool
+	backoff multilang.Backoff
 
 	inbox     *transfer.Inbox
 	wake      chan struct{} // room for one

@@ -8,6 +8,7 @@ import (
 	"context"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -47,6 +48,8 @@ type Engine struct {
 	places atomic.Pointer[grouping.Places]
 	load   atomic.Pointer[snapshot]
 	active atomic.Bool
+	// stopping is what SetStopping was told.
+	stopping atomic.Bool
 	// credentials are the latest, nil if there never were any.
 	credentials atomic.Pointer[map[string]string]
 	state       atomic.Int32
@@ -92,6 +95,18 @@ func (e *Engine) SetActive(active bool) {
 	if e.active.Swap(active) != active {
 		e.Wake()
 	}
+}
+
+// SetStopping says whether the topology waits for its last tuples. Child processes are then asked to finish their batches.
+func (e *Engine) SetStopping(stopping bool) {
+	if e.stopping.Swap(stopping) != stopping {
+		e.Wake()
+	}
+}
+
+// Keeps reports whether a child process of a stopping topology has tuples that it has neither acked nor failed.
+func (e *Engine) Keeps() bool {
+	return slices.ContainsFunc(e.crew.Load().runners, func(r runner) bool { return r.base().keeps.Load() })
 }
 
 // Opened is closed once all spouts have been open, or have ended before they were.

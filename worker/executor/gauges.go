@@ -113,6 +113,9 @@ func (c *child) measure(g *monitor.Gauge) {
 		if g.Queued += int64(queued); g.Busy == nil || busy > *g.Busy {
 			g.Busy = &busy
 		}
+		if recent := usage.Recent(); g.BusyRecently == nil || recent > *g.BusyRecently {
+			g.BusyRecently = &recent
+		}
 	}
 	if row := c.crashes.Load(); row.current() && row.count > g.Restarts {
 		g.Restarts, g.Why = row.count, row.why

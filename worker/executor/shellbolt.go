@@ -64,10 +64,29 @@ func (b *shellBolt) turn(now int64) plan {
 	if !full {
 		space = b.feed()
 	}
+	if b.engine.stopping.Load() || b.engine.phase() == draining {
+		b.finishBatches()
+	}
 	busy := slices.ContainsFunc(b.nursery.children, func(c *child) bool { return c.running && c.bolt.Held() > 0 })
 	until = min(until, b.nursery.flush(now, busy && !full))
 	b.show()
 	return plan{until: until, heed: space, deaf: full}
+}
+
+// finishBatches asks each child to process the tuples that it has collected, once it has been given all that wait for it.
+func (b *shellBolt) finishBatches() {
+	keeps := false
+	for _, c := range b.nursery.children {
+		keeps = keeps || len(c.queue) > 0
+		if !c.running || !c.bolt.Up() || !c.bolt.Keeps() {
+			continue
+		}
+		keeps = true
+		if len(c.queue) == 0 {
+			c.bolt.FinishBatch()
+		}
+	}
+	b.keeps.Store(keeps)
 }
 
 // leave is a turn of an executor that moves. Its children get a last tick and nothing more, and are waited for as long as they get on with what they have.
@@ -81,6 +100,7 @@ func (b *shellBolt) leave(now int64) plan {
 			if b.tickSecs > 0 {
 				b.deliver(c, b.tuple(b.engine.tickSource, []any{b.tickSecs}))
 			}
+			c.bolt.FinishBatch()
 			c.bolt.Sync()
 		}
 		has += c.bolt.Tracked()
@@ -89,6 +109,7 @@ func (b *shellBolt) leave(now int64) plan {
 	if held := b.waiting(); first || held < b.had {
 		b.leaveBy, b.had = now+int64(b.engine.config.Drain), held
 	}
+	b.keeps.Store(false)
 	b.router.Flush()
 	return plan{over: done && has == 0 || now >= b.leaveBy, until: b.leaveBy}
 }

@@ -102,7 +102,7 @@ func (s *spout) answers() {
 			if m.Kind == acker.Reset {
 				s.pending.Touch(m.Root)
 			} else if p, ok := s.pending.Remove(m.Root); ok {
-				s.settle(&p, m.Kind == acker.Ack)
+				s.settle(&p, m.Kind == acker.Ack, time.Duration(m.Value))
 			}
 		}
 		s.finish()
@@ -115,17 +115,18 @@ func (s *spout) instants() {
 	for len(s.instant) > 0 {
 		p := s.instant[0]
 		s.instant = s.instant[1:]
-		s.settle(&p, true)
+		s.settle(&p, true, 0)
 	}
 }
 
-// settle tells a spout how a tuple fared.
-func (s *spout) settle(p *pending, acked bool) {
+// settle tells a spout how a tuple fared. atAcker is the time for which the acker has known it, which may be cut to milliseconds. As in
+// Storm, that limits the complete latency, so that the time in which the spout was busy afterwards does not count.
+func (s *spout) settle(p *pending, acked bool, atAcker time.Duration) {
 	t := p.task
 	if acked {
 		t.counts.Acked++
 		if p.started != 0 {
-			p.out.stats.Acked(s.since(p.started))
+			p.out.stats.Acked(min(s.since(p.started), atAcker+time.Millisecond))
 		}
 	} else {
 		t.counts.Failed++
@@ -150,7 +151,7 @@ func (s *spout) expire(int64) {
 	for len(s.old) > 0 {
 		p := s.old[len(s.old)-1]
 		s.old = s.old[:len(s.old)-1]
-		s.settle(&p, false)
+		s.settle(&p, false, 0)
 	}
 	s.old = nil
 }

@@ -136,6 +136,8 @@ func fromTuple(t *tuple.Tuple) (m acker.Message, ok bool) {
 	if t.Values == nil {
 		if m.Root, m.Value = t.Anchor.Root, t.Anchor.Edge; m.Kind == acker.Init {
 			m.Task = int32(t.Children)
+		} else if t.Component == tuple.AckerComponent {
+			m.Value *= int64(time.Millisecond)
 		}
 		return m, true
 	}
@@ -154,6 +156,8 @@ func fromTuple(t *tuple.Tuple) (m acker.Message, ok bool) {
 	ok = true
 	m.Root = number(0)
 	switch {
+	case t.Component == tuple.AckerComponent && len(t.Values) > 1:
+		m.Value = number(1) * int64(time.Millisecond)
 	case t.Component == tuple.AckerComponent || m.Kind == acker.Fail || m.Kind == acker.Reset:
 	case m.Kind == acker.Init:
 		m.Value, m.Task = number(1), int32(number(2))

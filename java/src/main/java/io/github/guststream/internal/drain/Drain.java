@@ -2,8 +2,11 @@
 
 package io.github.guststream.internal.drain;
 
+import io.github.guststream.internal.fields.Notices;
+import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.net.UnknownHostException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
@@ -20,6 +23,7 @@ import org.apache.storm.thrift.TException;
 import org.apache.storm.thrift.protocol.TField;
 import org.apache.storm.thrift.protocol.TProtocol;
 import org.apache.storm.thrift.protocol.TType;
+import org.apache.storm.utils.Utils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,7 +38,9 @@ public final class Drain {
     private static final long POLL_MILLIS = 5;
 
     final List<PausingSpout> spouts = new CopyOnWriteArrayList<>();
+    /** Is true while there is a pause. */
     volatile boolean draining;
+    volatile Pause pause;
     /** The topology has been removed, so the worker is about to end. */
     volatile boolean removed;
     /** The id of the last checkpoint of which a step has completed, or -1. */
@@ -49,6 +55,9 @@ public final class Drain {
     private IStormClusterState cluster;
     private String topologyId;
     private Heartbeat last;
+    /** The status that the worker was last shown is ACTIVE. */
+    private boolean running;
+    private boolean endArranged;
     private String progress = "{\"started\":false,\"drained\":false}";
 
     private record Heartbeat(String topologyId, String node, Long port, ClusterWorkerHeartbeat beat) {}
@@ -92,6 +101,9 @@ public final class Drain {
     private synchronized StormBase readBase(String id, Runnable callback) {
         if (callback != null && activity == null) {
             activity = Activity.of(callback);
+            if (activity != null) {
+                Notices.sendThrough(this::reportNotice);
+            }
             changed.release();
         }
         topologyId = id;
@@ -101,21 +113,38 @@ public final class Drain {
         });
         removed = base == null;
         if (removed) {
+            arrangeEnd();
             return null;
         }
-        boolean marked = base.get_status() == TopologyStatus.INACTIVE && base.get_prev_status() == TopologyStatus.ACTIVE;
+        Pause next = Pause.of(base, pause, running, System.nanoTime());
+        pause = next;
+        boolean marked = next != null;
         if (marked != draining) {
-            LOG.info(marked ? "The spouts pause for an update" : "The update has been given up");
+            LOG.info(marked ? "The spouts pause until their tuples are done" : "The pause of the spouts has ended");
             draining = marked;
-            if (marked && activity != null) {
-                QuickEnd.arrange(activity.state(), () -> draining);
-            }
             changed.release();
         }
         if (marked) {
-            base.set_status(TopologyStatus.ACTIVE);
+            arrangeEnd();
+            base.set_status(TopologyStatus.ACTIVE); // Storm would deactivate the checkpoints too.
         }
+        running = base.get_status() == TopologyStatus.ACTIVE;
         return base;
+    }
+
+    private synchronized void reportNotice(String component, Throwable notice) {
+        try {
+            cluster.reportError(topologyId, component, Utils.hostname(), (long) activity.state().getPort(), notice);
+        } catch (UnknownHostException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void arrangeEnd() {
+        if (!endArranged && activity != null) {
+            endArranged = true;
+            QuickEnd.arrange(activity.state(), () -> draining || removed);
+        }
     }
 
     private synchronized void write(Heartbeat heartbeat) {
@@ -137,17 +166,23 @@ public final class Drain {
     private void run() {
         try {
             for (int quiet = 0; ; ) {
-                boolean woken = changed.tryAcquire(draining ? POLL_MILLIS : startup.pauseMillis(), TimeUnit.MILLISECONDS);
-                if (!startup.isComplete() && activity != null && !draining) {
+                boolean woken = changed.tryAcquire(isUpdating() ? POLL_MILLIS : startup.pauseMillis(), TimeUnit.MILLISECONDS);
+                if (!startup.isComplete() && activity != null && !isUpdating()) {
                     startup.poll(activity.executors());
                 }
                 // One look is not enough, because a tuple may be on its way to an executor that was asked earlier.
-                quiet = draining && isIdle() ? quiet + 1 : 0;
+                quiet = isUpdating() && isIdle() ? quiet + 1 : 0;
                 report(woken, quiet > 1);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Nimbus follows the progress of a drain only in an update. */
+    private boolean isUpdating() {
+        Pause current = pause;
+        return current != null && current.waitMillis() == 0;
     }
 
     private boolean isIdle() {
@@ -161,8 +196,8 @@ public final class Drain {
             if (reread && topologyId != null) {
                 readBase(topologyId, null);
             }
-            progress = "{" + startup.report() + ",\"drained\":" + (draining && idle)
-                    + (draining && checkpoint >= 0 ? ",\"checkpoint\":" + checkpoint : "") + "}";
+            progress = "{" + startup.report() + ",\"drained\":" + (isUpdating() && idle)
+                    + (isUpdating() && checkpoint >= 0 ? ",\"checkpoint\":" + checkpoint : "") + "}";
             if (!progress.equals(written) && last != null && !removed) {
                 write(last);
             }

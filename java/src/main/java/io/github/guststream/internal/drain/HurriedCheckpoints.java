@@ -11,11 +11,10 @@ import org.apache.storm.spout.SpoutOutputCollector;
 import org.apache.storm.task.TopologyContext;
 
 /**
- * Takes the waits out of the checkpoints around an update. Storm's spout sleeps for a tenth of its interval whenever it has nothing to emit, and
- * so sees each ack late. This one does not while it recovers or drains, and during a drain it takes one checkpoint after another.
+ * Takes the waits out of the checkpoints around an orderly stop. Storm's spout sleeps for a tenth of its interval whenever it has nothing to emit, and
+ * so sees each ack late. This one does not while it recovers or drains, and during a drain it takes checkpoints at the pace of the {@link Pause}.
  */
 final class HurriedCheckpoints extends ForwardingSpout {
-    private static final int DRAIN_INTERVAL_MILLIS = 10;
     /** A recovery has up to two steps, and so has the checkpoint that follows it. */
     private static final int FIRST_STEPS = 4;
     private static final long FIRST_STEPS_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -66,12 +65,13 @@ final class HurriedCheckpoints extends ForwardingSpout {
 
     @Override
     public void nextTuple() {
-        boolean draining = drain.draining;
-        if (draining && drain.removed) { // The shutdown would interrupt another step, which Storm reports as an error.
+        Pause pause = drain.pause;
+        if (pause != null && drain.removed) { // The shutdown would interrupt another step, which Storm reports as an error.
             return;
         }
-        swap(interval, draining ? DRAIN_INTERVAL_MILLIS : usualInterval);
-        swap(sleep, draining || steps < FIRST_STEPS && System.nanoTime() - opened < FIRST_STEPS_NANOS ? 0 : usualSleep);
+        boolean starting = steps < FIRST_STEPS && System.nanoTime() - opened < FIRST_STEPS_NANOS;
+        swap(interval, pause == null ? usualInterval : pause.checkpointInterval(usualInterval, System.nanoTime()));
+        swap(sleep, pause != null || starting ? 0 : usualSleep);
         spout.nextTuple();
     }
 

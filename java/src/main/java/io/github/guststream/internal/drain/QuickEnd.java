@@ -14,19 +14,19 @@ import org.apache.storm.messaging.netty.Context;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Removes two waits from the shutdown of a worker that an update replaces, or that has crashed. Either would last until it is halted. */
+/** Removes two waits from the shutdown of a worker that is stopped in order, or that has crashed. Either would last until it is halted. */
 final class QuickEnd {
     private static final Logger LOG = LoggerFactory.getLogger(QuickEnd.class);
 
     private QuickEnd() {}
 
-    /** {@code replaced} is asked at the end, because the update may be given up. */
+    /** {@code replaced} is asked at the end, because the worker may go on after all. */
     static void arrange(WorkerState worker, BooleanSupplier replaced) {
         try {
             skipTermination(worker, replaced);
             exitAside(worker, replaced);
         } catch (ReflectiveOperationException | RuntimeException e) {
-            LOG.warn("This build of Storm differs from Apache's, so the update waits for the whole shutdown of this worker.", e);
+            LOG.warn("This build of Storm differs from Apache's, so an update waits for the whole shutdown of this worker.", e);
         }
     }
 
@@ -61,7 +61,8 @@ final class QuickEnd {
         Runnable exit = (Runnable) field.get(worker);
         field.set(worker, (Runnable) () -> {
             if (replaced.getAsBoolean()) {
-                new Thread(exit, "gust-exit").start();
+                LOG.info("The worker ends, because its assignment has been withdrawn"); // Storm would log that it has died.
+                new Thread(() -> Runtime.getRuntime().exit(1), "gust-exit").start();
             } else {
                 exit.run();
             }

@@ -29,6 +29,8 @@ final class BoltReceiver implements ExecutorQueue.Receiver {
     private final boolean debug;
     /** It keeps the compiler from dropping the reads of {@link #prefetch}. */
     private int prefetched;
+    /** The bolts have returned from prepare, whose time is no load. */
+    private boolean prepared;
 
     private BoltReceiver(BoltExecutor executor, ExecutorQueue queue) {
         this.executor = executor;
@@ -37,7 +39,6 @@ final class BoltReceiver implements ExecutorQueue.Receiver {
         members = new Member[executor.getTaskIds().size()];
         sampler = ConfigUtils.mkStatsSampler(executor.getTopoConf());
         debug = executor.getIsDebug();
-        queue.utilization.begin(Utilization.Activity.BUSY, System.nanoTime());
         Waiting waiting = new Waiting(executor, queue);
         Seam.BOLT_WAIT.set(executor, waiting.forInput(Seam.BOLT_WAIT.get(executor)));
         Seam.BOLT_BACK_PRESSURE_WAIT.set(executor, waiting.forRoom(Seam.BOLT_BACK_PRESSURE_WAIT.get(executor)));
@@ -58,6 +59,10 @@ final class BoltReceiver implements ExecutorQueue.Receiver {
 
     @Override
     public int receive(JCQueue.ExitCondition condition) {
+        if (!prepared) {
+            prepared = true;
+            queue.utilization.begin(Utilization.Activity.BUSY, System.nanoTime());
+        }
         int limit = Math.min(queue.size(), WakingQueue.BATCH);
         int count = 0;
         for (; count < limit && condition.keepRunning() && !Thread.currentThread().isInterrupted(); count++) {

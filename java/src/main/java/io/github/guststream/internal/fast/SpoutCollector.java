@@ -13,7 +13,6 @@ import org.apache.storm.spout.ISpoutOutputCollector;
 import org.apache.storm.spout.SpoutOutputCollector;
 import org.apache.storm.tuple.MessageId;
 import org.apache.storm.utils.MutableLong;
-import org.apache.storm.utils.Time;
 
 /** The collector of a spout's task. */
 final class SpoutCollector implements ISpoutOutputCollector {
@@ -57,7 +56,8 @@ final class SpoutCollector implements ISpoutOutputCollector {
     private List<Integer> emitTo(List<Integer> targets, String stream, List<Object> values, Object messageId) {
         emitted.increment();
         if (acking && messageId != null) {
-            emitTracked(targets, values, describe(stream, values, messageId));
+            TupleInfo info = executor.samplerCheck() ? new SampledTuple(origin.spout()) : new TupleInfo();
+            emitTracked(targets, values, describe(info, stream, values, messageId));
         } else {
             for (int i = 0; i < targets.size(); i++) {
                 outbox.send(router.tuple(stream, values, MessageId.makeUnanchored()), targets.get(i));
@@ -66,13 +66,12 @@ final class SpoutCollector implements ISpoutOutputCollector {
         router.logEvent(values, messageId);
         outbox.endCall();
         if (!acking && messageId != null) {
-            executor.ackSpoutMsg(executor, task, 0L, describe(stream, values, messageId));
+            executor.ackSpoutMsg(executor, task, 0L, describe(new TupleInfo(), stream, values, messageId));
         }
         return targets;
     }
 
-    private TupleInfo describe(String stream, List<Object> values, Object messageId) {
-        TupleInfo info = new TupleInfo();
+    private TupleInfo describe(TupleInfo info, String stream, List<Object> values, Object messageId) {
         info.setMessageId(messageId);
         info.setStream(stream);
         info.setTaskId(origin.task());
@@ -82,8 +81,9 @@ final class SpoutCollector implements ISpoutOutputCollector {
 
     private void emitTracked(List<Integer> targets, List<Object> values, TupleInfo info) {
         info.setRootId(receiver.pending.newRoot());
-        if (executor.samplerCheck()) {
-            info.setTimestamp(Time.currentTimeMillis());
+        Tree.Origin from = origin;
+        if (info instanceof SampledTuple sampled) {
+            from = new Tree.Origin(origin.task(), sampled, origin.ackers(), origin.commits());
             executor.getStats().emittedTuple(Acker.ACKER_INIT_STREAM_ID); // It shows Nimbus that tuples are tracked, which a latency of 0 ms cannot.
         }
         receiver.track(info);
@@ -91,7 +91,7 @@ final class SpoutCollector implements ISpoutOutputCollector {
             if (allRemote(targets)) {
                 sendWithoutTree(targets, info.getStream(), values, info.getRootId());
             } else {
-                sendInTree(targets, info.getStream(), values, new Tree(origin, info.getRootId(), 0));
+                sendInTree(targets, info.getStream(), values, new Tree(from, info.getRootId(), 0));
             }
         } catch (RuntimeException e) {
             receiver.forget(info.getRootId());

@@ -27,6 +27,8 @@ final class SpoutReceiver implements ExecutorQueue.Receiver {
     final PendingTuples pending;
     private final Processed processed;
     private final Task[] tasks;
+    /** When the latest commit became durable, in milliseconds. */
+    private volatile long lastDurable;
 
     private SpoutReceiver(SpoutExecutor executor, ExecutorQueue queue) {
         this.executor = executor;
@@ -34,7 +36,10 @@ final class SpoutReceiver implements ExecutorQueue.Receiver {
         outbox = new Outbox(executor, queue);
         long bound = (long) FieldSettings.maxWaiting(executor.getTopoConf()) * executor.getTaskIds().size();
         processed = new Processed(queue.worker.commits, (int) Math.min(bound, Integer.MAX_VALUE), this::ack, info -> fail(info, "TIMEOUT"));
-        queue.worker.commits.onDurable(() -> queue.entries.add(DURABLE));
+        queue.worker.commits.onDurable(() -> {
+            lastDurable = Time.currentTimeMillis();
+            queue.entries.add(DURABLE);
+        });
         pending = new PendingTuples(Seam.SPOUT_PENDING.get(executor), processed);
         Seam.SPOUT_PENDING.set(executor, pending);
         queue.pending = pending;
@@ -74,7 +79,7 @@ final class SpoutReceiver implements ExecutorQueue.Receiver {
         for (; count < limit && !Thread.currentThread().isInterrupted(); count++) {
             Object entry = queue.entries.take();
             if (entry instanceof Tree.Result result) {
-                handle(result.root(), result.event(), result.mark());
+                handle(pending.take(result.root()), result.event(), result.mark());
             } else if (entry == DURABLE) {
                 processed.release();
             } else if (entry instanceof TupleInfo info) {
@@ -90,18 +95,30 @@ final class SpoutReceiver implements ExecutorQueue.Receiver {
         switch (addressed.tuple.getSourceStreamId()) {
             case Acker.ACKER_ACK_STREAM_ID -> {
                 processed.countRemoteAck();
-                handle(addressed.tuple.getLong(0), Tree.Event.ACK, 0);
+                handle(takeEnded(addressed.tuple), Tree.Event.ACK, 0);
             }
-            case Acker.ACKER_FAIL_STREAM_ID -> handle(addressed.tuple.getLong(0), Tree.Event.FAIL, 0);
-            case Acker.ACKER_RESET_TIMEOUT_STREAM_ID -> handle(addressed.tuple.getLong(0), Tree.Event.RESET_TIMEOUT, 0);
+            case Acker.ACKER_FAIL_STREAM_ID -> handle(takeEnded(addressed.tuple), Tree.Event.FAIL, 0);
+            case Acker.ACKER_RESET_TIMEOUT_STREAM_ID -> handle(pending.take(addressed.tuple.getLong(0)), Tree.Event.RESET_TIMEOUT, 0);
             default -> executor.accept(addressed);
         }
     }
 
-    private void handle(long root, Tree.Event event, long mark) {
-        TupleInfo info = pending.take(root);
+    /** An acker's message has the root, and the time for which the acker has known it. */
+    private TupleInfo takeEnded(Tuple result) {
+        TupleInfo info = pending.take(result.getLong(0));
+        if (info instanceof SampledTuple sampled) {
+            sampled.endedAtAcker(result.getLong(1));
+        }
+        return info;
+    }
+
+    /** {@code info} is null if the tuple is no longer pending. */
+    private void handle(TupleInfo info, Tree.Event event, long mark) {
         if (info == null) {
             return;
+        }
+        if (mark != 0 && info instanceof SampledTuple sampled) {
+            sampled.awaitCommit();
         }
         switch (event) {
             case ACK -> processed.add(info, mark);
@@ -111,16 +128,13 @@ final class SpoutReceiver implements ExecutorQueue.Receiver {
     }
 
     private void ack(TupleInfo info) {
-        executor.ackSpoutMsg(executor, tasks[info.getTaskId() - queue.firstTask], latency(info), info);
+        Long latency = info instanceof SampledTuple sampled ? sampled.latency(lastDurable) : null;
+        executor.ackSpoutMsg(executor, tasks[info.getTaskId() - queue.firstTask], latency, info);
     }
 
     private void fail(TupleInfo info, String reason) {
-        executor.failSpoutMsg(executor, tasks[info.getTaskId() - queue.firstTask], latency(info), info, reason);
-    }
-
-    /** The acker's own figure would omit the time before the tree was announced. It is null unless the tuple is sampled. */
-    private static Long latency(TupleInfo info) {
-        return info.getTimestamp() == 0 ? null : Time.deltaMs(info.getTimestamp());
+        Long latency = info instanceof SampledTuple sampled ? sampled.latency(Time.currentTimeMillis()) : null;
+        executor.failSpoutMsg(executor, tasks[info.getTaskId() - queue.firstTask], latency, info, reason);
     }
 
     /** Forgets a tuple whose emit has thrown, as Storm neither acks nor fails it. Another thread's tuple times out. */

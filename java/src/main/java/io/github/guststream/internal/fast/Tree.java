@@ -97,6 +97,9 @@ final class Tree {
             localPart = randomId();
             edges ^= localPart;
         }
+        if (origin.spout instanceof SampledTuple sampled) {
+            sampled.announce();
+        }
         ackers.init(origin.task, root, localPart);
     }
 

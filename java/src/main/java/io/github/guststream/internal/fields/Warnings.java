@@ -40,14 +40,18 @@ final class Warnings {
         }
     }
 
+    private void send(Notice notice) {
+        Notices.send(component, notice, reporter);
+    }
+
     void unanchored(Collection<String> paths, String source) {
-        reporter.reportError(Notice.ofWeakness(new FieldException(String.join(", ", paths),
+        send(Notice.ofWeakness(new FieldException(String.join(", ", paths),
                 "it is kept, but the tuples from " + source + " are not anchored, so a crash loses those that came after the last commit",
                 "To lose none, give the spout's tuples message ids, anchor them in every bolt, and run ackers.").describe(component)));
     }
 
     void positionInFields(Collection<String> paths) {
-        reporter.reportError(Notice.ofWeakness("Spout \"" + component + "\" seems to have its position only in \"" + String.join("\", \"", paths)
+        send(Notice.ofWeakness("Spout \"" + component + "\" seems to have its position only in \"" + String.join("\", \"", paths)
                 + "\", so it begins again after a restart, while the bolts go on with their kept fields and get its tuples twice."
                 + " Let the spout store its position, unless its input never repeats."));
     }
@@ -55,7 +59,7 @@ final class Warnings {
     /** Storm deletes a worker's errors when its session ends, except the last. The notice therefore also travels in that of the crash. */
     void crashedWithRestoredState(Throwable crash, Collection<String> paths, int task) {
         Notice notice = Notice.ofRestoredState("task " + task + " has failed after it restored " + String.join(", ", paths));
-        reporter.reportError(notice);
+        send(notice);
         crash.addSuppressed(notice);
     }
 

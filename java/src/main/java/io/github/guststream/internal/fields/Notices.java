@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+import java.util.function.BiConsumer;
+import org.apache.storm.task.IErrorReporter;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Sends each {@link Notice} to the cluster state. A collector would also log it as an error, and serves only if the worker offers no other way. */
+public final class Notices {
+    private static final Logger LOG = LoggerFactory.getLogger(Notices.class);
+
+    /** The JVM has one worker. */
+    private static volatile BiConsumer<String, Throwable> cluster;
+
+    private Notices() {}
+
+    /** Sets the function that stores an error of a component. */
+    public static void sendThrough(BiConsumer<String, Throwable> report) {
+        cluster = report;
+    }
+
+    static void send(String component, Notice notice, IErrorReporter collector) {
+        BiConsumer<String, Throwable> report = cluster;
+        if (report == null) {
+            collector.reportError(notice);
+            return;
+        }
+        LOG.warn("{}", notice.toString());
+        report.accept(component, notice);
+    }
+}
