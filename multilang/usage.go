@@ -66,14 +66,17 @@ func (u *Usage) Read() (share float64, queued int) {
 	return u.share, u.held
 }
 
-// window is the time that Storm's capacity covers, and markEvery the step in which it moves.
-const window, markEvery = 10 * time.Minute, 15 * time.Second
+const (
+	// usageWindow is the time that Storm's capacity covers, and markEvery the step in which it moves.
+	usageWindow = 10 * time.Minute
+	markEvery   = 15 * time.Second
+)
 
 func (u *Usage) endPeriod(now time.Time) {
 	if len(u.marks) == 0 || u.began.Sub(u.marks[len(u.marks)-1].at) >= markEvery {
 		u.marks = append(u.marks, busyMark{u.began, u.total})
 	}
-	for len(u.marks) > 1 && now.Sub(u.marks[0].at) > window {
+	for len(u.marks) > 1 && now.Sub(u.marks[0].at) > usageWindow {
 		u.marks = u.marks[1:]
 	}
 	u.share = float64(u.busy) / float64(now.Sub(u.began))

@@ -86,7 +86,8 @@ func (r *run) inferFormat(ctx context.Context, c *change, k clocks, records *rec
 	var candidates []*placer
 	formats := formatsFor(c.def.Encoder, r.Keys)
 	if c.regroup != nil {
-		if formats = withLayouts(formats, c.regroup); formats == nil {
+		formats = withLayouts(formats, c.regroup)
+		if formats == nil {
 			return keyFormat{}, errors.New("its keys are not lists of the grouped values")
 		}
 	}

@@ -26,7 +26,8 @@ func TestKeysFollowAChangedGrouping(t *testing.T) {
 		{key: "shop", old: "shop", next: "shop item", refused: true},
 		{key: "shop day", old: "shop item", next: "item", refused: true},
 	} {
-		const from, to = 7, 5
+		const from = 7
+		const to = 5
 		values := func(fields string, n int) (list []any) {
 			for _, field := range strings.Fields(fields) {
 				list = append(list, fmt.Sprint(field, n*n*len(field)+int(field[0])*n))

@@ -120,7 +120,8 @@ func splitCommand(line string) (words []string, closed bool) {
 			c := line[:1]
 			line = line[1:]
 			if mayQuote && strings.Contains(`"'`, c) {
-				if c, line, closed = strings.Cut(line, c); !closed {
+				c, line, closed = strings.Cut(line, c)
+				if !closed {
 					return nil, false
 				}
 			}

@@ -7,6 +7,8 @@
 package state
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -28,6 +30,19 @@ func TestAWaitEndsWithACheckpoint(t *testing.T) {
 		})
 		if count("acked") < before || count("failed") > 0 {
 			t.Fatalf("round %d: after the %s, %d of %d tuples are acked, and %d have failed", round, stop, count("acked"), before, count("failed"))
+		}
+	}
+	b.await("the worker to end", func() bool {
+		workers, err := b.workers()
+		return err == nil && len(workers) == 0
+	})
+	logs, err := filepath.Glob(filepath.Join(b.cluster.LogDir(gustcluster.Dev), "workers-artifacts", "*", "*", "worker.log"))
+	if err != nil || len(logs) == 0 {
+		t.Fatalf("the logs are %v: %v", logs, err)
+	}
+	for _, log := range logs {
+		if text, err := os.ReadFile(log); err != nil || strings.Contains(string(text), "Worker died") {
+			t.Errorf("%s says that the worker has died, or is not readable: %v", log, err)
 		}
 	}
 }

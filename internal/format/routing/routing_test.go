@@ -17,7 +17,8 @@ func inputs(text string) (all routing.Inputs) {
 		from, rest, _ := strings.Cut(one, ":")
 		declared, by, _ := strings.Cut(rest, "/")
 		in := routing.Input{From: strings.TrimSpace(from), Kind: strings.TrimSpace(by), Declared: strings.Fields(declared)}
-		if in.At = routing.Positions(strings.Fields(by), in.Declared); in.At != nil {
+		in.At = routing.Positions(strings.Fields(by), in.Declared)
+		if in.At != nil {
 			in.Kind = routing.ByFields
 			in.Fields = strings.Fields(by)
 		}

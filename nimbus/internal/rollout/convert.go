@@ -130,7 +130,8 @@ func (c *Controller) noteConversion(ctx context.Context, p *proposal, o rescale.
 	x.Converts = len(x.Renamed) > 0 || t.Held || slices.ContainsFunc(userComponents(next.Code), func(id string) bool {
 		before := t.TaskCount(id)
 		differs := before != next.TaskCount(id) || regroupOf(t, next, id, id) != ""
-		return differs && (before > 0 || stateful == nil || stateful(t, id))
+		mayHaveState := before > 0 || stateful == nil || stateful(t, id)
+		return differs && mayHaveState
 	})
 	if !x.Converts || x.Kind == update.Reverted {
 		return nil, nil

@@ -47,7 +47,7 @@ public final class Figures {
         builder.setBolt("slow", new Step(50)).shuffleGrouping("eager");
 
         Job job = Job.of(args);
-        job.conf.registerMetricsConsumer(Consumer.class);
+        job.conf.put("topology.metrics.consumer.register", List.of(Map.of("class", Consumer.class.getName(), "parallelism.hint", 1)));
         if (!job.given("compat.unregistered", false)) {
             job.conf.put("topology.kryo.register", List.of("java.util.Collections$EmptyMap", "java.util.LinkedList"));
         }

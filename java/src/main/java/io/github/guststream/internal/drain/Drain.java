@@ -48,6 +48,7 @@ public final class Drain {
 
     private final Semaphore changed = new Semaphore(0);
     private volatile Activity activity;
+    private volatile boolean killed;
     /** Only the reporter uses it. */
     private final Startup startup = new Startup();
 
@@ -112,8 +113,11 @@ public final class Drain {
             callback.run();
         });
         removed = base == null;
-        if (removed) {
+        killed = removed || base.get_status() == TopologyStatus.KILLED;
+        if (killed) {
             arrangeEnd();
+        }
+        if (removed) {
             return null;
         }
         Pause next = Pause.of(base, pause, running, System.nanoTime());
@@ -143,7 +147,7 @@ public final class Drain {
     private void arrangeEnd() {
         if (!endArranged && activity != null) {
             endArranged = true;
-            QuickEnd.arrange(activity.state(), () -> draining || removed);
+            QuickEnd.arrange(activity.state(), () -> draining || killed);
         }
     }
 
