@@ -29,7 +29,7 @@ func TestKeysFollowAChangedGrouping(t *testing.T) {
 		const from = 7
 		const to = 5
 		values := func(fields string, n int) (list []any) {
-			for _, field := range strings.Fields(fields) {
+			for field := range strings.FieldsSeq(fields) {
 				list = append(list, fmt.Sprint(field, n*n*len(field)+int(field[0])*n))
 			}
 			return list

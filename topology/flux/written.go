@@ -119,7 +119,7 @@ func splitCommand(line string) (words []string, closed bool) {
 		for mayQuote := true; line != "" && !isSpace(line[0]); {
 			c := line[:1]
 			line = line[1:]
-			if mayQuote && strings.Contains(`"'`, c) {
+			if mayQuote && strings.ContainsAny(c, `"'`) {
 				c, line, closed = strings.Cut(line, c)
 				if !closed {
 					return nil, false
