@@ -141,6 +141,10 @@ final class Escapes {
         if (doubt != null) {
             return doubt;
         }
+        Member inspector = inspectorOfBolt();
+        if (inspector != null) {
+            return "the bolt itself is given to " + inspector + ", which is not analysed and may reach them";
+        }
         // Such an entry does not refer to its map, so the garbage collector would not show that the value is in use.
         if (viewsOf(parts).flatMap(view -> callsOn(view).stream()).anyMatch(method -> method.name().equals("setValue"))) {
             return "the bolt changes the maps in them through Map.Entry.setValue";
@@ -152,6 +156,20 @@ final class Escapes {
         parts.removeIf(part -> !isImmutable(part) || hasEquals(part));
         String holder = holder(parts, field, true);
         return holder == null ? null : "a part of them that has no method equals is " + holder;
+    }
+
+    /** Returns code that gets the bolt, as it is or in an array or a collection, and so could take any reference from it. */
+    private Member inspectorOfBolt() {
+        for (Member taker : heap.inspected.keySet()) {
+            if (heap.reach(heap.inspected.get(taker).objects, null, object -> object == bolt || isContainer(object)).contains(bolt)) {
+                return taker;
+            }
+        }
+        return null;
+    }
+
+    private boolean isContainer(Instance object) {
+        return object.type.startsWith("[") || classes.is(object.type, "java/util/Collection") || classes.is(object.type, "java/util/Map");
     }
 
     private String doubt(Instance part) {

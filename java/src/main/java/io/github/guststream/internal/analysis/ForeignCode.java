@@ -11,6 +11,9 @@ import java.util.regex.Pattern;
 /** Stands in for the methods that are not analysed. Their arguments escape, unless they only print or compare them. */
 final class ForeignCode {
     private static final Pattern READERS = Pattern.compile("java/lang/(invoke/StringConcatFactory|runtime/\\w+)|java/io/Print(Stream|Writer)|java/text/.*");
+    /** The JDK's classes that can reach the private fields of an argument. */
+    private static final Pattern REFLECTIVE = Pattern.compile("java/lang/(reflect|invoke)/.*|java/util/concurrent/atomic/.*FieldUpdater|javax/script/.*"
+            + "|java/beans/.*|(sun|jdk)/.*");
 
     private final Heap heap;
     private final Classes classes;
@@ -43,6 +46,7 @@ final class ForeignCode {
         escape(call);
         if (receiver != null) {
             receiver.unseenMethod = method;
+            inspect(method, heap.node().add(receiver));
         }
         if (method.owner().matches("java/lang/(reflect/Field|invoke/VarHandle)")) {
             call.arguments().forEach(argument -> argument.each(object ->
@@ -74,6 +78,16 @@ final class ForeignCode {
 
     void escape(Call call) {
         call.arguments().forEach(argument -> argument.flowTo(heap.escape("passed to " + call.method())));
+        call.arguments().forEach(argument -> inspect(call.method(), argument));
+    }
+
+    /** Notes objects that a member takes. Storm and most of the JDK only call their methods, and those calls are analysed. */
+    void inspect(Member taker, Node objects) {
+        String owner = taker.owner();
+        boolean trusted = Classes.isJdk(owner) ? !REFLECTIVE.matcher(owner).matches() : owner.startsWith("org/apache/storm/") && !classes.isOwn(owner);
+        if (!trusted) {
+            objects.flowTo(heap.inspected.computeIfAbsent(taker, unused -> heap.node()));
+        }
     }
 
     /** A superclass that is not analysed may call the methods that the application overrides, as Thread calls run. */

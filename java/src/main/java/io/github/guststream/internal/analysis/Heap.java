@@ -26,6 +26,8 @@ final class Heap {
     final Instance statics;
     /** The objects that leave the analysed code, by words that complete "it is". */
     final Map<String, Node> escapes = new LinkedHashMap<>();
+    /** The objects that are given to code which may look into them, by the method or the static field that takes them. */
+    final Map<Member, Node> inspected = new LinkedHashMap<>();
     /** The fields that are compared with null, as those are that are created at their first use. */
     final Set<Node> nullChecked = new HashSet<>();
     /** For each field that is read, whether every method assigns it before that, as it would a local variable. */

@@ -139,6 +139,7 @@ final class Interpreter {
                     store(heap.statics, initialize(member), in.get(0), phase);
                 } else {
                     in.get(0).flowTo(heap.escape("held by the static field " + member));
+                    foreign.inspect(member, in.get(0));
                 }
             }
             case LAMBDA -> {

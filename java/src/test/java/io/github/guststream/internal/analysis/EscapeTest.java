@@ -117,6 +117,12 @@ class EscapeTest {
                 "m.computeIfAbsent(k, x -> new V()).register();");
         expect(How.PINNED_MAP, "setValue", "InnerEntry", "Map<String, Map<String, Long>> m = new HashMap<>();", "",
                 "for (Map.Entry<String, Long> e : m.computeIfAbsent(k, x -> new HashMap<>()).entrySet()) e.setValue(0L);");
+        expect(How.PINNED_MAP, "Method.invoke", "Invoked", LISTS, "", APPEND + "getClass().getMethod(\"toString\").invoke(this);");
+        expect(How.PINNED_MAP, "Method.invoke", "InvokedWith", LISTS, "", APPEND + "getClass().getMethod(\"find\").invoke(null, 1, this);");
+        expect(How.PINNED_MAP, "start", "Plugin", LISTS + "interface P { void start(Object bolt); }",
+                "", APPEND + "((P) Class.forName(\"x\").getConstructor().newInstance()).start(this);");
+        expect(How.PINNED_MAP, "peek", "NativeMethod", LISTS + "native void peek();", "peek();", APPEND);
+        expect(How.TRACKED_MAP, "", "GivenToStorm", LISTS, "context.setTaskData(\"bolt\", this); LOG.info(\"{}\", this);", APPEND);
         String sets = "Map<String, Set<String>> m = new HashMap<>();";
         expect(How.TRACKED_MAP, "", "InnerSet", sets, "", "for (String s : m.computeIfAbsent(k, x -> new HashSet<>())) m.get(s).remove(k);");
         expect(How.PINNED_MAP, "iterator", "InnerIterator", sets, "",
