@@ -67,10 +67,10 @@ func replicationConfig(conf config.Conf) (ReplicationConfig, error) {
 }
 
 // newStateHost returns the part that hosts this machine's keyed state.
-func newStateHost(cfg Config, state ClusterState, log *zap.Logger) *statehost.Host {
+func newStateHost(cfg Config, state ClusterState, downloading func() bool, log *zap.Logger) *statehost.Host {
 	return statehost.New(statehost.Config{
 		Server: cfg.State, Hostname: cfg.Hostname, BindHost: cfg.BindHost,
 		Port: cfg.Copies.Port, ReplicaBytes: cfg.Copies.CopyBytes, Site: cfg.Copies.Site, Domain: cfg.Copies.Domain, TLS: cfg.Copies.TLS,
-		Program: cfg.programOf,
+		Program: cfg.programOf, Downloading: downloading,
 	}, state, log)
 }

@@ -160,11 +160,11 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 			OutputBytes: cfg.Conf.Int(config.GustSupervisorLogMaxBytes, 0),
 			OutputKeep:  int(cfg.Conf.Int(config.GustSupervisorLogMaxFiles, 0)),
 		}, logger),
-		states: newStateHost(cfg, deps.Cluster, logger.Named("state")),
-		board:  newBoard(), poll: make(chan struct{}, 1), ready: make(chan struct{}), leaving: make(chan struct{}),
+		board: newBoard(), poll: make(chan struct{}, 1), ready: make(chan struct{}), leaving: make(chan struct{}),
 		ports: map[int]*port{}, given: map[int]slot.Assigned{},
 		peerNames: addresses.Peers{Lookup: addresses.SystemLookup, Now: time.Now},
 	}
+	s.states = newStateHost(cfg, deps.Cluster, s.blobs.Downloading, logger.Named("state"))
 	processor := storm.NewSupervisorProcessor(&service{s})
 	witness.ServeOrAbstain(processor, s.lives)
 	endingCall().Serve(processor, s.answerEnding)

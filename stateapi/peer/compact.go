@@ -19,6 +19,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"go.uber.org/zap"
@@ -61,8 +62,11 @@ func (k *ReplicaHost) Removed() bool { return k.journal.Removed() }
 // Err returns the error that has made the journal unusable until the replicas are opened again, or nil.
 func (k *ReplicaHost) Err() error { return k.journal.Err() }
 
-// Run merges tails, writes checkpoints and removes obsolete files, until ctx ends.
+// Run merges and indexes tails, writes checkpoints and removes obsolete files, until ctx ends.
 func (k *ReplicaHost) Run(ctx context.Context, arenaDir string) error {
+	var indexer sync.WaitGroup
+	defer indexer.Wait()
+	indexer.Go(func() { k.runIndexer(ctx) })
 	idle := time.NewTimer(idlePause)
 	defer idle.Stop()
 	var failed time.Time // when a merge last failed

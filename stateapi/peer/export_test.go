@@ -16,3 +16,15 @@ func (p *Peers) SpilledBytes() (bytes int64) {
 	}
 	return bytes
 }
+
+// Indexed returns the number of replicas that have an index, and of the parts in those indexes.
+func (k *ReplicaHost) Indexed() (replicas, parts int) {
+	k.indexes.mu.Lock()
+	defer k.indexes.mu.Unlock()
+	for _, x := range k.indexes.all {
+		x.mu.Lock()
+		parts += x.parts
+		x.mu.Unlock()
+	}
+	return len(k.indexes.all), parts
+}

@@ -49,7 +49,9 @@ type ReplicaHost struct {
 	log   *zap.Logger
 	dirty chan struct{} // signals Run that there may be something to compact or remove
 
-	finder table.Finder
+	finder    table.Finder
+	indexes   replicaIndexes
+	unindexed chan struct{} // signals runIndexer that replicas have changed
 
 	crowded chan struct{} // see Crowded
 	local   *Peers        // this machine as a primary, or nil; see FeedFrom
@@ -110,7 +112,7 @@ const emptyPart = 4
 // NewReplicaHost returns a ReplicaHost that stores its replicas in dir.
 func NewReplicaHost(dir string, log *zap.Logger) *ReplicaHost {
 	return &ReplicaHost{
-		dir: dir, log: log.Named("copies"), dirty: make(chan struct{}, 1), crowded: make(chan struct{}, 1),
+		dir: dir, log: log.Named("copies"), dirty: make(chan struct{}, 1), crowded: make(chan struct{}, 1), unindexed: make(chan struct{}, 1),
 		tasks: map[stateapi.Name]*hostedTask{}, records: newRecords(), sessions: map[replica.Peer][]*session{},
 	}
 }
@@ -334,4 +336,7 @@ func readEntry(entry []byte) (head, []byte, error) {
 }
 
 // wakeCompactor asks Run to check for something to compact or remove.
-func (k *ReplicaHost) wakeCompactor() { signal(k.dirty) }
+func (k *ReplicaHost) wakeCompactor() {
+	signal(k.dirty)
+	signal(k.unindexed)
+}

@@ -60,6 +60,8 @@ type Config struct {
 	Retain time.Duration
 	// TLS encrypts the connections to other peers. It may be nil.
 	TLS *TLS
+	// Downloading reports whether this machine is fetching a topology's code, to which a new load gives way. It may be nil.
+	Downloading func() bool
 }
 
 // Peers is this machine in its role as a primary. It implements the store's shard.Replicator.

@@ -48,6 +48,7 @@ type loading struct {
 	load     *shard.Load
 	order    [][]replica.Offer // the sources of each shard
 	cancel   context.CancelCauseFunc
+	began    time.Time // when the transfer began
 
 	epoch uint64 // follows the epochs in which Nimbus lets the load go on; guarded by the task's mu
 
@@ -164,6 +165,7 @@ func (l *loading) fetchUndecided(ctx context.Context) error {
 func (l *loading) start(ctx context.Context, published <-chan bool) (failed <-chan error) {
 	t := l.task
 	ctx, l.cancel = context.WithCancelCause(ctx)
+	l.began = time.Now()
 	for _, s := range l.sources {
 		s.begin(ctx)
 	}
@@ -175,14 +177,13 @@ func (l *loading) start(ctx context.Context, published <-chan bool) (failed <-ch
 	t.mu.Unlock()
 	result := make(chan error, 1)
 	t.peers.spawn(func(running context.Context) {
-		began := time.Now()
 		err := l.fetchAll(ctx)
 		if err != nil {
 			result <- err
 		}
 		l.end(running, <-published, err)
 		if err == nil {
-			l.recovery.logSuccess(began)
+			l.recovery.logSuccess(l.began)
 		}
 	})
 	return result
@@ -262,7 +263,7 @@ func (l *loading) stream(ctx context.Context, p replica.Peer, shard int) error {
 		return err
 	}
 	defer cancel()
-	last, err := l.recovery.receive(ctx, p, l.request(kindLoad, shard), l.load)
+	last, err := l.recovery.receive(ctx, p, l.request(kindLoad, shard), l.receiver(ctx))
 	if err != nil {
 		return err
 	}

@@ -167,6 +167,31 @@ func TestTheFirstCommitNeedsNoMoreOfALargerState(t *testing.T) {
 	}
 }
 
+func TestALargeReplicaIsIndexedBeforeItsFirstLookUp(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, 1, 2)
+	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
+	b.def.Shards = 1
+	b.open(s.machines["m0"])
+	s.awaitReplicated(b.def)
+	b.commit(1, values(1, 3000))
+	for round := range 2 {
+		b.commit(int64(2+round), largeValues(round))
+	}
+	txid := 10
+	s.until("the base and a tail are indexed", func() bool {
+		txid++
+		b.commit(int64(txid), values(txid, 20))
+		replicas, parts := s.machines["m1"].host.Indexed()
+		return replicas == 1 && parts > 1
+	})
+	b.commit(int64(txid+1), values(300, 500)) // The index lacks this part.
+	beginHeldLoad(s, b)
+	b.work(txid + 2)
+	s.loads.open()
+	b.check()
+}
+
 func TestALoadKeepsAPreparedBatchApart(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 1, 2)

@@ -77,7 +77,6 @@ type serverConn struct {
 	out      *bufio.Writer
 	incoming map[uint64]*incoming // by request ID; used only by the goroutine that reads the connection
 	source   migrationSource
-	indexes  lookUpIndexes
 	pacer    pacer
 }
 

@@ -23,6 +23,9 @@ import (
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
+// sliceOperations is how many operations of an arriving batch are applied at a time, while readers wait for the namespace.
+const sliceOperations = 64
+
 // ErrLoadEnded is the result of adding to a Load that needs nothing more, or has been given up.
 var ErrLoadEnded = errors.New("the load of the state has ended")
 
@@ -94,6 +97,7 @@ func (l *Load) fill(shard int, change func(t *table.Table, prefix uint64) error)
 
 // Install adds a shard's keys from an image that was validated before it was written. It verifies only the checksums.
 func (l *Load) Install(shard int, image []byte) error {
+	defer l.store.loadShare.take()()
 	l.work.Advance(len(image))
 	valid, err := table.ValidateOwn(image) // outside the lock, because readers need it
 	if err != nil {
@@ -104,8 +108,28 @@ func (l *Load) Install(shard int, image []byte) error {
 
 // Apply applies a batch that follows a shard's images.
 func (l *Load) Apply(shard int, batch []byte) error {
+	defer l.store.loadShare.take()()
 	l.work.Advance(len(batch))
-	return l.fill(shard, func(t *table.Table, _ uint64) error { return t.Apply(batch, t.Position()) })
+	var slice stateapi.Batch
+	apply := func() error {
+		defer slice.Reset()
+		return l.fill(shard, func(t *table.Table, _ uint64) error { return t.Apply(slice.Bytes(), t.Position()) })
+	}
+	err := stateapi.Operations(batch, func(kind byte, key, value []byte) error {
+		if kind == stateapi.OpPut {
+			slice.Put(key, value)
+		} else {
+			slice.Delete(key)
+		}
+		if slice.Len() < sliceOperations {
+			return nil
+		}
+		return apply()
+	})
+	if err != nil {
+		return err
+	}
+	return apply()
 }
 
 // Clear removes what has been added of a shard.

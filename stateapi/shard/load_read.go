@@ -97,6 +97,8 @@ type answer struct {
 
 // lookUp asks for the keys of all shards at the same time. After an error, it still returns the answers that it has.
 func (l *Load) lookUp(ctx context.Context, keys map[int][][]byte) (answers []answer, failed error) {
+	l.store.loadShare.lookUps.Add(1)
+	defer l.store.loadShare.lookUps.Add(-1)
 	var mu sync.Mutex
 	ask := func(shard int) {
 		values, err := l.source.LookUp(ctx, shard, keys[shard])

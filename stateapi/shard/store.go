@@ -41,6 +41,7 @@ type Store struct {
 	// backgroundBytes is the size of all images from which a start loads the tables in the background.
 	backgroundBytes int64
 	loaders         chan struct{} // a semaphore with one entry for each of those loads that is reading
+	loadShare       *loadShare
 
 	// Set before ready is closed.
 	arena   *arena.Arena
@@ -76,6 +77,7 @@ func New(config Config, log *zap.Logger) *Store {
 		config: config, log: log, ready: make(chan struct{}), snapshotDue: make(chan struct{}, 1), staleFiles: map[uint64]bool{},
 		names: map[stateapi.Name]*namespace{}, sessions: map[uint64]*namespace{},
 		backgroundBytes: defaultBackgroundBytes, loaders: make(chan struct{}, runtime.GOMAXPROCS(0)),
+		loadShare: newLoadShare(),
 	}
 }
 

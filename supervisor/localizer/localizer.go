@@ -197,3 +197,6 @@ func (l *Localizer) Release(topologyID string, port int) {
 		l.drop(b, id)
 	}
 }
+
+// Downloading reports whether a blob is being downloaded or unpacked.
+func (l *Localizer) Downloading() bool { return len(l.downloads) > 0 }

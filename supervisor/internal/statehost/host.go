@@ -61,6 +61,8 @@ type Config struct {
 	TLS *peer.TLS
 	// Program returns the command that runs the Go program of the topology with an id, as the user of its workers.
 	Program func(ctx context.Context, topologyID string) (*exec.Cmd, error)
+	// Downloading reports whether the supervisor is fetching a blob. It may be nil.
+	Downloading func() bool
 }
 
 // Cluster is what a Host needs of the cluster state. *cluster.State implements it and documents the methods.

@@ -91,6 +91,7 @@ func (h *Host) newReplication(node string, key []byte, m *server.Machine) server
 	c.replicas.Table, c.replicas.TLS = h.cfg.Server.Table, h.cfg.TLS
 	cfg := peer.Config{
 		Self: replica.Peer(node), Key: key, Store: m.Store(), Control: c.control, CopyBytes: h.cfg.ReplicaBytes, Retain: h.cfg.Server.Retain, TLS: h.cfg.TLS,
+		Downloading: h.cfg.Downloading,
 	}
 	if store, ok := h.cluster.(claimStore); ok {
 		cfg.Claims = claims{store, cfg.Self}

@@ -34,6 +34,7 @@ its keyed state to other supervisors.`,
 		Example: "  gust supervisor --config /etc/storm/storm.yaml --logviewer",
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: d.RunE(config.GustMetricsSupervisorPort, func(ctx context.Context, p Process) error {
+			keepThreadsSpare()
 			obstacle, err := command.CheckJava(p.sources)
 			if err != nil {
 				return err
@@ -68,6 +69,17 @@ its keyed state to other supervisors.`,
 	d.Register(cmd, "")
 	cmd.Flags().BoolVar(&viewLogs, "logviewer", false, "also run the logviewer in this process")
 	return cmd
+}
+
+// keepThreadsSpare lets Go run more threads than a small machine has processors. While all of its threads are busy with transfers of
+// keyed state, Go notices a request on the network only every 10 ms, whereas the kernel prefers a thread that has just woken up. A limit
+// from the environment or from a control group stays as it is.
+func keepThreadsSpare() {
+	const fewest = 6
+	limited := os.Getenv("GOMAXPROCS") != "" || runtime.GOMAXPROCS(0) != runtime.NumCPU()
+	if !limited && runtime.NumCPU() < fewest {
+		runtime.GOMAXPROCS(fewest)
+	}
 }
 
 // buildSupervisor makes a supervisor from the conf; it does not start it.
