@@ -33,6 +33,9 @@ func (w *Worker) applyBase(base *storm.StormBase) {
 	if base != nil {
 		w.engine.SetDebug(debugOf(w.args.TopologyID, base))
 	}
+	if limited, ok := w.engine.(interface{ SetLoading(loading bool) }); ok { // A dataflow has no pending tuples.
+		limited.SetLoading(cluster.IsLoading(base))
+	}
 }
 
 // applyState takes a change of the topology's state. One that is gone leaves the spouts silent until the supervisor ends us.

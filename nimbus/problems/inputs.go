@@ -232,6 +232,8 @@ type State struct {
 	Missing             []string
 	// InUse counts those of Recovering that already run, and read the keys that have not arrived from replica hosts.
 	InUse int
+	// FromDisk counts the states that are loaded from their own machine's disk after a reboot.
+	FromDisk int
 	// Progress says how far the recoveries have come, if that is known.
 	Progress string
 	// Stalled lists the supervisors on which the recoveries have not advanced for a while.

@@ -386,6 +386,11 @@ func (l check) recovery(t *Topology, s State) {
 		if s.Progress != "" {
 			p.Why += ": " + s.Progress
 		}
+	case s.FromDisk > 0:
+		p.Severity = monitor.Warning
+		p.What = fmt.Sprintf("the keyed state of %s of %s is in use while it loads", count(s.FromDisk, "task"), s.Component)
+		p.Why = "its machine has restarted, and its tasks are slower until all keys are in memory: " + s.Progress
+		p.Advice = "wait"
 	case s.Recovering > 0:
 		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %s is being recovered", count(s.Recovering, "task"), s.Component)
 		p.Why, p.Advice = "its tasks have changed machines, and fetch it from its replicas", "wait; gust state ls shows where it is"

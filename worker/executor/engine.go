@@ -50,6 +50,8 @@ type Engine struct {
 	active atomic.Bool
 	// stopping is what SetStopping was told.
 	stopping atomic.Bool
+	// loading is what SetLoading was told.
+	loading atomic.Bool
 	// credentials are the latest, nil if there never were any.
 	credentials atomic.Pointer[map[string]string]
 	state       atomic.Int32
@@ -100,6 +102,13 @@ func (e *Engine) SetActive(active bool) {
 // SetStopping says whether the topology waits for its last tuples. Child processes are then asked to finish their batches.
 func (e *Engine) SetStopping(stopping bool) {
 	if e.stopping.Swap(stopping) != stopping {
+		e.Wake()
+	}
+}
+
+// SetLoading says whether keyed state of the topology is loading. Spouts without a limit of pending tuples have one meanwhile.
+func (e *Engine) SetLoading(loading bool) {
+	if e.loading.Swap(loading) != loading {
 		e.Wake()
 	}
 }

@@ -425,6 +425,37 @@ func TestMaxSpoutPending(t *testing.T) {
 	}
 }
 
+func TestASpoutWithoutALimitHasOneDuringALoad(t *testing.T) {
+	t.Parallel()
+	const n = 3 * 1000
+	var begun atomic.Bool
+	var emitted, executed atomic.Int64
+	top := component.NewTopology("loading").Ackers(1)
+	top.Spout("spout", func() component.Spout {
+		return &spout{next: func(out *component.SpoutOutput) error {
+			if !begun.Load() || emitted.Load() == n {
+				return nil
+			}
+			return out.Emit(emitted.Add(1), 0)
+		}}
+	}).Output("n")
+	top.Bolt("bolt", func() component.Bolt {
+		return &bolt{execute: func(*component.Tuple, *component.Output) error {
+			executed.Add(1)
+			return nil
+		}}
+	}).From("spout").Shuffle()
+	b := start(t, top)
+	b.SetLoading(true)
+	begun.Store(true)
+	b.eventually("the limit is reached", func() bool { return executed.Load() >= 1000 })
+	if emitted.Load() != 1000 {
+		t.Errorf("%d tuples are pending", emitted.Load())
+	}
+	b.SetLoading(false)
+	b.eventually("the spout goes on without an ack", func() bool { return executed.Load() == n })
+}
+
 // sorted sorts a copy.
 func sorted(list []string) []string {
 	out := append([]string{}, list...)

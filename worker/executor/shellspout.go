@@ -114,10 +114,11 @@ func (s *shellSpout) ask(now int64) int64 {
 
 // room is each child's share of the tuples that may still become pending, or 0 if there is no limit.
 func (s *shellSpout) room() int {
-	if s.max == 0 {
+	limit := s.limit()
+	if limit == 0 {
 		return 0
 	}
-	return max((s.max-s.pending.Len())/len(s.nursery.children), 1)
+	return max((limit-s.pending.Len())/len(s.nursery.children), 1)
 }
 
 // met notes a child that has answered its first command, which it does once it is set up, or that has ended.

@@ -158,7 +158,20 @@ func (s *spout) expire(int64) {
 
 // may says whether the spouts may be asked for tuples.
 func (s *spout) may() bool {
-	return s.on && !s.router.Full() && (s.max == 0 || s.pending.Len() < s.max)
+	limit := s.limit()
+	hasRoom := limit == 0 || s.pending.Len() < limit
+	return s.on && hasRoom && !s.router.Full()
+}
+
+// pendingWhileLoading is few enough tuples for a task that looks up each key to process within their timeout. Java's LoadLimit has it too.
+const pendingWhileLoading = 1000
+
+// limit returns how many tuples may be pending, or 0 for any number.
+func (s *spout) limit() int {
+	if s.max == 0 && s.engine.loading.Load() {
+		return pendingWhileLoading * len(s.tasks)
+	}
+	return s.max
 }
 
 func (s *spout) emitted() int64 {

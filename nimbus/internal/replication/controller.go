@@ -20,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // Config holds the settings of a Controller. The fields of nimbus.Config describe them.
@@ -81,6 +82,7 @@ type Migration interface {
 // Scheduling is what this package needs from package scheduling.
 type Scheduling interface {
 	Schedule()
+	WriteBase(ctx context.Context, id string, base *storm.StormBase) error
 }
 
 // Sites is the part of the sites' znodes that this package uses.
@@ -122,7 +124,8 @@ type Controller struct {
 	cfg Config
 
 	// wakeup makes Run read the supervisors' reports and reconcile the records.
-	wakeup chan struct{}
+	wakeup       chan struct{}
+	marksChanged chan struct{}
 	// holdingsWanted queues the calls of Holdings.
 	holdingsWanted chan chan<- *model.Holdings
 	// snapshot is the result of the last reconciliation. It is nil before the first one.
@@ -144,7 +147,7 @@ type Controller struct {
 // New returns a Controller that has read no records. It starts nothing.
 func New(cfg Config) *Controller {
 	return &Controller{
-		cfg: cfg, wakeup: make(chan struct{}, 1), holdingsWanted: make(chan chan<- *model.Holdings, 64),
+		cfg: cfg, marksChanged: make(chan struct{}, 1), wakeup: make(chan struct{}, 1), holdingsWanted: make(chan chan<- *model.Holdings, 64),
 		needs: needs{until: map[stateapi.Name]time.Time{}},
 	}
 }

@@ -68,6 +68,8 @@ func (a advances) stalled(recovering map[replica.Peer][]stateapi.Name, now time.
 type recoveryProgress struct {
 	texts   map[stateapi.Name]string
 	stalled map[stateapi.Name][]string
+	// fromDisk is the result of diskLoads.states.
+	fromDisk map[stateapi.Name][]problems.State
 }
 
 // recovering returns the states that are being recovered and that keep accepts, by their new primary.
@@ -84,6 +86,7 @@ func (s *recordSet) recovering(keep func(*knownRecord) bool) map[replica.Peer][]
 // followRecoveries reads the inventories of the supervisors that are recovering states, until ctx ends.
 func (rc *Controller) followRecoveries(ctx context.Context) {
 	var seen advances
+	var fromDisk diskLoads
 	for clock.Wait(ctx, progressPause) == nil {
 		var all []statestore.StateWork
 		done := map[replica.Peer]int64{}
@@ -99,7 +102,9 @@ func (rc *Controller) followRecoveries(ctx context.Context) {
 			all = append(all, slices.DeleteFunc(inventory.Work, func(w statestore.StateWork) bool { return !slices.Contains(names, w.State) })...)
 		}
 		seen = seen.next(done, rc.Now())
-		rc.progress.Store(&recoveryProgress{texts: describeWork(all), stalled: seen.stalled(current.unhindered, rc.Now())})
+		fromDisk = rc.nextDiskLoads(ctx, fromDisk)
+		rc.progress.Store(&recoveryProgress{texts: describeWork(all), stalled: seen.stalled(current.unhindered, rc.Now()), fromDisk: fromDisk.states()})
+		rc.checkMarks()
 		rc.followMigration(ctx, rc.Migration.Current())
 	}
 }

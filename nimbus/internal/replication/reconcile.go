@@ -49,6 +49,10 @@ func (rc *Controller) Run(ctx context.Context) error {
 	group.Go(func() error { return rc.States.WatchHosts(ctx, rc.Wake) })
 	group.Go(func() error { return rc.States.WatchClaims(ctx, rc.Wake) })
 	group.Go(func() error {
+		rc.followMarks(ctx)
+		return nil
+	})
+	group.Go(func() error {
 		rc.followRecoveries(ctx)
 		return nil
 	})

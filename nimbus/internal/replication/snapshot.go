@@ -141,6 +141,7 @@ func (rc *Controller) HasState(t *model.Topology) (has, known bool) {
 func (rc *Controller) publish(p *snapshot) {
 	old := rc.currentSnapshot()
 	rc.snapshot.Store(p)
+	rc.checkMarks()
 	if !maps.Equal(old.nodes, p.nodes) || !maps.Equal(old.states, p.states) {
 		rc.Scheduling.Schedule()
 	}
@@ -225,13 +226,15 @@ func (rc *Controller) CompatibleTargets(t *model.Topology, id storm.ExecutorID, 
 func (rc *Controller) DegradedStates(t *model.Topology) []problems.State {
 	name := stateapi.Name{Topology: t.Name(), Owner: t.StateOwner()}
 	states := rc.withProgress(name, rc.currentSnapshot().degraded[name])
+	states = slices.Concat(states, rc.loadingFromDisk(name))
 	return excuseUnused(t.Code.Conf, t.Code.System, states)
 }
 
 // IsLoading reports whether a task of a topology runs while its keyed state is still arriving, and is slower for that reason.
 func (rc *Controller) IsLoading(t *model.Topology) bool {
-	degraded := rc.currentSnapshot().degraded[stateapi.Name{Topology: t.Name(), Owner: t.StateOwner()}]
-	return slices.ContainsFunc(degraded, func(s problems.State) bool { return s.InUse > 0 })
+	name := stateapi.Name{Topology: t.Name(), Owner: t.StateOwner()}
+	fromReplicas := slices.ContainsFunc(rc.currentSnapshot().degraded[name], func(s problems.State) bool { return s.InUse > 0 })
+	return fromReplicas || len(rc.loadingFromDisk(name)) > 0
 }
 
 // StatefulComponents returns a function that reports whether a component has keyed state in this site. It returns nil until the

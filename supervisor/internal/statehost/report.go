@@ -63,7 +63,8 @@ func (h *Host) reportStates(ctx context.Context, node string, store *shard.Store
 // recoveryWork picks the work that Nimbus shows as the progress of a recovery.
 func recoveryWork(all []shard.Progress) (picked []statestore.StateWork) {
 	for _, p := range all {
-		if p.Done > 0 && (p.Phase == stateapi.PhaseFetching || p.Phase == stateapi.PhaseSaving) {
+		shown := p.Phase == stateapi.PhaseFetching || p.Phase == stateapi.PhaseSaving || p.Phase == stateapi.PhaseLoading
+		if shown && p.Done > 0 && p.Name != (stateapi.Name{}) {
 			picked = append(picked, statestore.StateWork{State: p.Name, Phase: p.Phase, Done: p.Done, Total: p.Total})
 		}
 	}

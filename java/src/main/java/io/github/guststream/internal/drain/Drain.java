@@ -2,6 +2,7 @@
 
 package io.github.guststream.internal.drain;
 
+import io.github.guststream.internal.fields.LoadLimit;
 import io.github.guststream.internal.fields.Notices;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
@@ -120,6 +121,7 @@ public final class Drain {
         if (removed) {
             return null;
         }
+        LoadLimit.follow(base);
         Pause next = Pause.of(base, pause, running, System.nanoTime());
         pause = next;
         boolean marked = next != null;

@@ -44,6 +44,7 @@ enum Seam {
     SPOUT_EXECUTOR(SpoutOutputCollectorImpl.class, "executor", SpoutExecutor.class),
     SPOUT_TASK(SpoutOutputCollectorImpl.class, "taskData", Task.class),
     SPOUT_PENDING(SpoutExecutor.class, "pending", RotatingMap.class),
+    SPOUT_MAX_PENDING(SpoutExecutor.class, "maxSpoutPending", Integer.class),
     SPOUT_EMITTED(SpoutExecutor.class, "emittedCount", MutableLong.class),
     SPOUT_WAIT(SpoutExecutor.class, "spoutWaitStrategy", IWaitStrategy.class),
     SPOUT_BACK_PRESSURE_WAIT(SpoutExecutor.class, "backPressureWaitStrategy", IWaitStrategy.class);

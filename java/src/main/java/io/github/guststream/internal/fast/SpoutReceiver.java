@@ -3,6 +3,7 @@
 package io.github.guststream.internal.fast;
 
 import io.github.guststream.internal.fields.FieldSettings;
+import io.github.guststream.internal.fields.LoadLimit;
 import org.apache.storm.daemon.Acker;
 import org.apache.storm.daemon.Task;
 import org.apache.storm.executor.TupleInfo;
@@ -27,6 +28,8 @@ final class SpoutReceiver implements ExecutorQueue.Receiver {
     final PendingTuples pending;
     private final Processed processed;
     private final Task[] tasks;
+    private final boolean hasOwnLimit;
+    private int loadLimit;
     /** When the latest commit became durable, in milliseconds. */
     private volatile long lastDurable;
 
@@ -44,6 +47,7 @@ final class SpoutReceiver implements ExecutorQueue.Receiver {
         Seam.SPOUT_PENDING.set(executor, pending);
         queue.pending = pending;
         tasks = new Task[executor.getTaskIds().size()];
+        hasOwnLimit = !Integer.valueOf(0).equals(Seam.SPOUT_MAX_PENDING.get(executor));
         Waiting waiting = new Waiting(executor, queue);
         Seam.SPOUT_WAIT.set(executor, waiting.forSpout(Seam.SPOUT_WAIT.get(executor)));
         Seam.SPOUT_BACK_PRESSURE_WAIT.set(executor, waiting.forRoom(Seam.SPOUT_BACK_PRESSURE_WAIT.get(executor)));
@@ -72,6 +76,7 @@ final class SpoutReceiver implements ExecutorQueue.Receiver {
     @Override
     public int receive(JCQueue.ExitCondition condition) {
         int limit = queue.size(); // An inactive spout comes here only every 100 ms.
+        followLoads();
         if (processed.estimates()) {
             processed.advance(System.nanoTime());
         }
@@ -89,6 +94,13 @@ final class SpoutReceiver implements ExecutorQueue.Receiver {
             }
         }
         return count;
+    }
+
+    private void followLoads() {
+        if (!hasOwnLimit && loadLimit != LoadLimit.now()) {
+            loadLimit = LoadLimit.now();
+            Seam.SPOUT_MAX_PENDING.set(executor, loadLimit * tasks.length);
+        }
     }
 
     private void deliver(AddressedTuple addressed) {
