@@ -17,6 +17,7 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
+	"time"
 
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/segment"
@@ -38,6 +39,7 @@ type Load struct {
 	n      *namespace
 	source Source
 	work   *Work
+	began  time.Time
 	depth  uint8         // the number of hash bits that select a shard
 	done   chan struct{} // closed when the load has ended
 
@@ -52,7 +54,7 @@ type Load struct {
 func (s *Store) beginLoad(n *namespace, source Source, work *Work) *Load {
 	shards := n.table.Shards()
 	l := &Load{
-		store: s, n: n, source: source, work: work, depth: uint8(bits.TrailingZeros(uint(shards))),
+		store: s, n: n, source: source, work: work, began: time.Now(), depth: uint8(bits.TrailingZeros(uint(shards))),
 		done: make(chan struct{}), overlays: make([]*overlay, shards), missing: shards, changed: make(chan struct{}),
 	}
 	for i := range l.overlays {
@@ -97,7 +99,7 @@ func (l *Load) fill(shard int, change func(t *table.Table, prefix uint64) error)
 
 // Install adds a shard's keys from an image that was validated before it was written. It verifies only the checksums.
 func (l *Load) Install(shard int, image []byte) error {
-	defer l.store.loadShare.take()()
+	defer l.takeProcessor()()
 	l.work.Advance(len(image))
 	valid, err := table.ValidateOwn(image) // outside the lock, because readers need it
 	if err != nil {
@@ -108,7 +110,7 @@ func (l *Load) Install(shard int, image []byte) error {
 
 // Apply applies a batch that follows a shard's images.
 func (l *Load) Apply(shard int, batch []byte) error {
-	defer l.store.loadShare.take()()
+	defer l.takeProcessor()()
 	l.work.Advance(len(batch))
 	var slice stateapi.Batch
 	apply := func() error {

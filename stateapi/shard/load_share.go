@@ -14,6 +14,11 @@ import (
 const (
 	// workPerRest is how many times longer a load works than it rests, while it competes with look-ups.
 	workPerRest = 3
+	// restPerWork is how many times longer a load rests than it works, while its task is starting. A JVM needs seconds of processor time
+	// for that, and none of the keys.
+	restPerWork = 4
+	// A task is taken to be starting from startingFrom, which spares small states, until it opens the state or startingUntil has passed.
+	startingFrom, startingUntil = 200 * time.Millisecond, 10 * time.Second
 	// shortestRest is the least that is worth a sleep.
 	shortestRest = 2 * time.Millisecond
 )
@@ -34,13 +39,30 @@ func newLoadShare() *loadShare {
 	return s
 }
 
-// take waits for a processor. If the loads use all of theirs while look-ups wait, release first lets it rest.
-func (s *loadShare) take() (release func()) {
+// restAfter returns the rest that follows some work, if the loads use all of their processors.
+func restAfter(work time.Duration, taskStarts, lookUpsWait bool) time.Duration {
+	switch {
+	case taskStarts:
+		return work * restPerWork
+	case lookUpsWait:
+		return work / workPerRest
+	}
+	return 0
+}
+
+func (l *Load) taskStarts() bool {
+	age := time.Since(l.began)
+	return !l.n.wanted.Load() && age >= startingFrom && age < startingUntil
+}
+
+// takeProcessor waits for a processor. release first lets it rest, if that is due.
+func (l *Load) takeProcessor() (release func()) {
+	s := l.store.loadShare
 	owed := <-s.turns
 	began := time.Now()
 	return func() {
-		if len(s.turns) == 0 && s.lookUps.Load() > 0 {
-			owed += time.Since(began) / workPerRest
+		if len(s.turns) == 0 {
+			owed += restAfter(time.Since(began), l.taskStarts(), s.lookUps.Load() > 0)
 		}
 		if owed >= shortestRest {
 			resting := time.Now()

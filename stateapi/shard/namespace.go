@@ -35,6 +35,8 @@ const settlePause = 2 * time.Millisecond
 
 // namespace is the state of one task.
 type namespace struct {
+	wanted atomic.Bool // a client has asked to open it
+
 	id         uint64
 	changeLock ctxMutex // held for the whole of a change, including its replication; taken before mu
 	opener     uint64   // sequence number of the Open call that began the session; guarded by changeLock
