@@ -114,3 +114,6 @@ func (j Job) origin() (time.Time, error) {
 	millis, parseErr := strconv.ParseInt(string(text), 10, 64)
 	return time.UnixMilli(millis), errors.Join(err, parseErr)
 }
+
+// LargeVariable is the environment variable that holds a largeflow.Job as JSON.
+const LargeVariable = "GUST_BENCH_LARGE_JOB"

@@ -14,7 +14,9 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/bench/flow"
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/internal/testbed/largeflow"
 	"github.com/gust-stream/gust/program"
 )
 
@@ -44,6 +46,9 @@ func run(args []string) error {
 		}
 		return flow.Punctual(context.Background(), records, lateness)
 	}
+	if settings := os.Getenv(flow.LargeVariable); settings != "" {
+		return runLarge(settings)
+	}
 	var job flow.Job
 	if err := json.Unmarshal([]byte(os.Getenv(flow.Variable)), &job); err != nil {
 		return fmt.Errorf("read %s: %w", flow.Variable, err)
@@ -53,4 +58,15 @@ func run(args []string) error {
 		program.Main(df.Topology())
 	}
 	return err
+}
+
+func runLarge(settings string) error {
+	var job largeflow.Job
+	if err := json.Unmarshal([]byte(settings), &job); err != nil {
+		return fmt.Errorf("read %s: %w", flow.LargeVariable, err)
+	}
+	df := job.Dataflow()
+	df.Conf[config.TopologyEnvironment] = map[string]any{flow.LargeVariable: settings}
+	program.Main(df.Topology())
+	return nil
 }

@@ -34,6 +34,8 @@ const (
 	largeLimit    = time.Hour
 )
 
+func largeHosts() []string { return []string{"127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.5"} }
+
 func largeState() Group {
 	pause := func(id, title string) report.Row {
 		return report.Row{ID: id, Title: title + ": longest time without an ack", Gust: id, Unit: report.Seconds, Factor: 2, Target: "at most 2 s"}
@@ -69,7 +71,7 @@ func measureLarge(ctx context.Context, r *Run) error {
 	if r.skips(rig.Three) {
 		return nil
 	}
-	hosts := []string{"127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.5"}
+	hosts := largeHosts()
 	shape := rig.Shape{Slots: 2, Hosts: hosts, Conf: []string{"gust.worker.cds.enabled: false", "gust.update.healthy.secs: 1"}}
 	return r.with(ctx, rig.Three, shape, func(c *rig.Cluster) (err error) {
 		ctx, cancel := context.WithTimeout(ctx, largeLimit)
@@ -129,16 +131,21 @@ func (l *largeRun) fill(ctx context.Context) error {
 	return nil
 }
 
-// awaitRest waits until every shard has its replica and no other is being built, and then until tuples are acked.
-func (l *largeRun) awaitRest(ctx context.Context) error {
-	err := testbed.Await(ctx, "all replicas", 200*time.Millisecond, func() (bool, error) {
+// awaitReplicas waits until every shard has its replica and no other is being built.
+func (l *largeRun) awaitReplicas(ctx context.Context) error {
+	return testbed.Await(ctx, "all replicas", 200*time.Millisecond, func() (bool, error) {
 		records, _, err := statestore.New(l.state).Records(ctx)
 		unfinished := func(r statestore.Record) bool {
 			bare := slices.ContainsFunc(r.Config.Copies, func(on []replica.Peer) bool { return len(on) == 0 })
 			return bare || len(slices.Concat(r.Config.Learners...)) > 0
 		}
-		return len(records) == largeTasks && !slices.ContainsFunc(records, unfinished), err
+		return len(records) >= largeTasks && !slices.ContainsFunc(records, unfinished), err
 	})
+}
+
+// awaitRest waits for the replicas, and then until tuples are acked.
+func (l *largeRun) awaitRest(ctx context.Context) error {
+	err := l.awaitReplicas(ctx)
 	if err != nil {
 		return err
 	}
@@ -197,7 +204,7 @@ func (l *largeRun) drain(ctx context.Context) error {
 // primary returns the supervisor that runs the worker.
 func (l *largeRun) primary() (int, error) {
 	for i := range l.hosts {
-		pids, err := l.GoWorkersOf(i)
+		pids, err := l.AllWorkersOf(i)
 		if err != nil || len(pids) > 0 {
 			return i, err
 		}
@@ -254,16 +261,15 @@ func (l *largeRun) lose(ctx context.Context) error {
 	if prepares := l.prepares() - before; prepares != largeTasks {
 		return fmt.Errorf("%d tasks were prepared %d times", largeTasks, prepares)
 	}
-	events, err := l.state.Events(ctx)
-	verdict := slices.IndexFunc(events, func(e cluster.Event) bool { return e.Kind == "supervisor lost" })
-	if err != nil || verdict < 0 {
-		return errors.Join(err, errors.New("no event says that the supervisor is lost"))
+	verdict, err := l.verdict(ctx)
+	if err != nil {
+		return err
 	}
-	took := committed.Sub(time.UnixMilli(events[verdict].Time))
+	took := committed.Sub(verdict)
 	l.Samples.AddTime(largeRecovery, took)
 	l.note(largeRecovery, "with %d MB, the whole outage took %.1f s", l.LargeBytes/1e6, committed.Sub(killed).Seconds())
 	l.Say("%s: %.2f s after the verdict", largeRecovery, took.Seconds())
-	load := loaded.Sub(time.UnixMilli(events[verdict].Time))
+	load := loaded.Sub(verdict)
 	l.Samples.AddTime(largeLoad, load)
 	l.Say("%s: %.2f s after the verdict", largeLoad, load.Seconds())
 	if err := l.sampleRate(killed, committed, loaded); err != nil {

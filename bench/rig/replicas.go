@@ -26,9 +26,16 @@ func (c *Cluster) stateDir(i int) string { return filepath.Join(c.folder(i), "lo
 // GoWorkersOf are the pids of the Go workers of supervisor i.
 func (c *Cluster) GoWorkersOf(i int) ([]int, error) { return goWorkers(c.folder(i)) }
 
-// LoseMachine kills supervisor i and its Go workers, and removes its keyed states.
+// AllWorkersOf are the pids of the workers of supervisor i, Java's and Go's.
+func (c *Cluster) AllWorkersOf(i int) ([]int, error) {
+	java, javaErr := c.WorkersOf(i)
+	pids, err := c.GoWorkersOf(i)
+	return append(java, pids...), errors.Join(javaErr, err)
+}
+
+// LoseMachine kills supervisor i and its workers, and removes its keyed states.
 func (c *Cluster) LoseMachine(i int) error {
-	workers, err := c.GoWorkersOf(i)
+	workers, err := c.AllWorkersOf(i)
 	err = errors.Join(err, c.KillSupervisor(i))
 	for _, pid := range workers {
 		err = errors.Join(err, testbed.Kill(pid))

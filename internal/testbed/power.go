@@ -37,11 +37,17 @@ type PowerDisk struct {
 // NewPowerDisk mounts an empty file system until the test ends. It needs root and mkfs.ext4.
 func NewPowerDisk(tb testing.TB) *PowerDisk {
 	tb.Helper()
+	return NewPowerDiskOf(tb, powerDiskBytes)
+}
+
+// NewPowerDiskOf is NewPowerDisk for a file system of a size.
+func NewPowerDiskOf(tb testing.TB, bytes int64) *PowerDisk {
+	tb.Helper()
 	SmallDisk(tb, tb.TempDir(), "4k") // skips the test where nothing can be mounted
 	NeedProgram(tb, "mkfs.ext4", "make setup")
 	base := tb.TempDir()
 	d := &PowerDisk{Dir: filepath.Join(base, "disk"), tb: tb, image: filepath.Join(base, "image")}
-	d.must(errors.Join(os.Mkdir(d.Dir, 0o700), os.WriteFile(d.image, nil, 0o600), os.Truncate(d.image, powerDiskBytes)))
+	d.must(errors.Join(os.Mkdir(d.Dir, 0o700), os.WriteFile(d.image, nil, 0o600), os.Truncate(d.image, bytes)))
 	d.run("mkfs.ext4", "-q", "-F", "-b", "4096", "-J", "size=16", "-E", "lazy_itable_init=1,lazy_journal_init=1", d.image)
 	d.mount()
 	tb.Cleanup(func() { d.must(unix.Unmount(d.Dir, unix.MNT_DETACH)) })

@@ -282,6 +282,9 @@ func (c *Cluster) AwaitReplicas() {
 	})
 }
 
+// Memory returns the directory of a supervisor's shared memory.
+func (c *Cluster) Memory(supervisor string) string { return c.memory[supervisor] }
+
 // Lose takes a machine away. All its processes are killed, and nothing is left of its disk and its memory.
 func (c *Cluster) Lose(supervisor string) {
 	c.t.Helper()
