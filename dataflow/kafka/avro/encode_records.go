@@ -86,6 +86,7 @@ func (c writers) steps(w writing) (steps []writeStep, err error) {
 		return nil, err
 	}
 	steps = make([]writeStep, len(w.schema.fields))
+	var omitted []writeStep
 	for i := range fields {
 		f := &fields[i]
 		if at := w.schema.findOwn(f, fields); at >= 0 {
@@ -93,7 +94,7 @@ func (c writers) steps(w writing) (steps []writeStep, err error) {
 		} else if f.Hidden && f.InKey {
 			err = fmt.Errorf("the %v lacks it, but it is part of a key; add it there", w.schema)
 		} else if !f.Hidden && c.omit != nil {
-			steps = append(steps, writeStep{encode: c.omittedField(w, f)})
+			omitted = append(omitted, writeStep{encode: c.omittedField(w, f)})
 		}
 		if err != nil {
 			return nil, f.Refuse(err)
@@ -102,7 +103,7 @@ func (c writers) steps(w writing) (steps []writeStep, err error) {
 	if at := slices.IndexFunc(steps, func(step writeStep) bool { return step.encode == nil }); at >= 0 {
 		return nil, fmt.Errorf("%v has no field for the schema's %[2]q; give one the tag `avro:%[2]q`", t.Go, w.schema.fields[at].name)
 	}
-	return steps, nil
+	return slices.Concat(steps, omitted), nil
 }
 
 const omissionAdvice = "add it to the schema, or give the format the option avro.Partial"
