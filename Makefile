@@ -74,6 +74,7 @@ storm-hdfs: setup ## lay out Storm's HDFS blob store from Maven, for the test of
 zookeeper: setup ## lay out Apache ZooKeeper from Maven, for the tests on an ensemble
 	@[ -f build/zookeeper/zookeeper-$(ZOOKEEPER_VERSION).jar ] || scripts/maven-jars build/zookeeper \
 		org.apache.zookeeper:zookeeper:$(ZOOKEEPER_VERSION) io.dropwizard.metrics:metrics-core:4.1.12.1 org.xerial.snappy:snappy-java:1.1.10.5
+	@scripts/apache-zookeeper build/apache-zookeeper
 
 kafka: setup ## lay out a Kafka broker and Storm's spout for it from Maven, for the live tests
 	@scripts/kafka $(STORM_VERSION) build/kafka

@@ -45,6 +45,20 @@ func (s *Server) Zookeeper(zk *server.Server, dir string) {
 	})
 }
 
+// ZookeeperMember adds a member of an ensemble, whose files are in dir. ready says why it is not ready.
+func (s *Server) ZookeeperMember(ready func(context.Context) error, dir string) {
+	s.add(daemon{
+		name: "zookeeper", directories: map[string]string{"zookeeper": dir},
+		checks: func(ctx context.Context) []check {
+			if err := ready(ctx); err != nil {
+				return []check{holds("quorum", false, err.Error())}
+			}
+			return []check{holds("quorum", true, "")}
+		},
+		collect: func(context.Context, *scrape) {},
+	})
+}
+
 // Supervisor adds a supervisor with its state server; local is storm.local.dir.
 func (s *Server) Supervisor(super *supervisor.Supervisor, state *cluster.State, local string) {
 	directories := map[string]string{"local": local}

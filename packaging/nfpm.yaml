@@ -12,12 +12,14 @@ description: |-
   Replacement for the daemons of Apache Storm
   gust takes the place of Nimbus, the supervisor, the UI, the logviewer and the
   DRPC server, and optionally of ZooKeeper. Storm topologies run on it unchanged.
-  The package includes the Apache Storm libraries that Java workers need.
+  The package includes the Apache Storm libraries that Java workers need,
+  and Apache ZooKeeper's server for an ensemble.
 contents:
   - {src: gust/bin/gust, dst: /usr/lib/gust/bin/gust}
   - {src: ../lib/gust/bin/gust, dst: /usr/bin/gust, type: symlink}
   - {src: ../lib/gust/bin/gust, dst: /usr/bin/storm, type: symlink}
   - {src: package-home, dst: /usr/lib/gust/storm, type: tree}
+  - {src: gust/apache-zookeeper, dst: /usr/lib/gust/apache-zookeeper, type: tree}
   - {src: /etc/storm, dst: /usr/lib/gust/storm/conf, type: symlink}
   - {src: packaging/delegate-cgroups, dst: /usr/lib/gust/delegate-cgroups, file_info: {mode: 0755}}
   - {src: packaging/storm.yaml, dst: /etc/storm/storm.yaml, type: config|noreplace, file_info: {mode: 0644}}

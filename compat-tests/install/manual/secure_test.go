@@ -176,7 +176,8 @@ func (c *secureCluster) ports(t *testing.T) {
 		}
 	}
 	report := c.nimbus.run(t, "gust doctor --daemons nimbus,zookeeper,ui,drpc")
-	if strings.Count(report, "  warning  ") != strings.Count(report, "known vulnerabilities of Storm") || !strings.Contains(report, "is valid until") {
+	expected := strings.Count(report, "known vulnerabilities of Storm") + strings.Count(report, "a single server has no standby")
+	if strings.Count(report, "  warning  ") != expected || !strings.Contains(report, "is valid until") {
 		t.Errorf("gust doctor says:\n%s", report)
 	}
 }

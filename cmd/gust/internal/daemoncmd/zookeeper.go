@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is "gust zookeeper": the embedded cluster state as a process of its own.
+// This file is "gust zookeeper": the embedded cluster state as a process of its own, or a member of an ensemble.
 
 package daemoncmd
 
@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/ensemble"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/zookeeper/server"
@@ -27,22 +28,38 @@ func NewZookeeper() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use:   "zookeeper",
-		Short: "Run gust's own ZooKeeper server",
-		Long: `Runs a ZooKeeper-compatible server for the cluster state on storm.zookeeper.port, and stores its
-files in --dir. It is a single server, for a cluster with one Nimbus where you do not want to
-operate an ensemble.
+		Short: "Run a ZooKeeper server, alone or in an ensemble",
+		Long: `Serves the cluster state on storm.zookeeper.port, with its files in --dir. If
+storm.zookeeper.servers lists one host, it runs gust's own single server. If it lists several, it
+runs Apache ZooKeeper as this host's member of that ensemble.
 
 It serves only TLS if storm.zookeeper.ssl.enable is true, and admits only the daemons and the
 cluster's topologies if gust.zookeeper.login.required is true.`,
 		Example: "  gust zookeeper --dir /var/lib/gust/zookeeper",
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: d.RunE(config.GustMetricsZookeeperPort, func(ctx context.Context, p Process) error {
-			return ServeZookeeper(ctx, p, d.Bind, cmp.Or(dir, filepath.Join(p.local(), "zookeeper")))
+			files := cmp.Or(dir, filepath.Join(p.local(), "zookeeper"))
+			if len(p.Conf.Strings(config.StormZookeeperServers)) > 1 {
+				return serveMember(ctx, p, d.Bind, files)
+			}
+			if err := ensemble.CheckSingle(files); err != nil {
+				return err
+			}
+			return ServeZookeeper(ctx, p, d.Bind, files)
 		}),
 	}
 	d.Register(cmd, "")
 	cmd.Flags().StringVar(&dir, "dir", "", "directory for the transaction log and snapshots (default zookeeper in storm.local.dir)")
 	return cmd
+}
+
+func serveMember(ctx context.Context, p Process, bind, dir string) error {
+	member, err := ensemble.New(ctx, p.Conf, bind, dir, p.log)
+	if err != nil {
+		return err
+	}
+	p.monitor.ZookeeperMember(member.Ready, dir)
+	return p.serve(ctx, member.Run)
 }
 
 // ServeZookeeper runs the server with its files in dir until ctx ends.

@@ -115,7 +115,8 @@ func TestZookeeperNeedsAMajority(t *testing.T) {
 	want(t, judgeZookeeper(servers, []error{nil, nil, nil}, false), Works, "3 of 3")
 	want(t, judgeZookeeper(servers, []error{nil, down, nil}, false), Differs, "2 of 3")
 	want(t, judgeZookeeper(servers, []error{nil, down, down}, false), Blocks, "1 of 3")
-	want(t, judgeZookeeper(servers[:1], []error{down}, true), Unchecked, "gust zookeeper")
+	want(t, judgeZookeeper([]string{"localhost"}, []error{down}, true), Unchecked, "gust zookeeper")
+	want(t, judgeZookeeper(servers[:1], []error{nil}, true), Warning, "no standby")
 }
 
 func TestMachinesOfAStormCluster(t *testing.T) {

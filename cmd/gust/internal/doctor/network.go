@@ -72,6 +72,10 @@ func judgeZookeeper(servers []string, faults []error, own bool) Finding {
 			f.note(Differs, err.Error(), "Repair that server; the ensemble works as long as a majority does.")
 		}
 	}
+	if len(servers) == 1 && !allLoopback(servers) {
+		f.note(Warning, "a single server has no standby: while its host is down, nothing is scheduled or recovered",
+			"For production, change to an ensemble of three; see docs/operate/zookeeper.md.")
+	}
 	return f
 }
 

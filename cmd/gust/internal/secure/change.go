@@ -79,6 +79,19 @@ func (c *Cluster) admit(members []Member) (added []*member, err error) {
 
 // Add gives certificates to new members, and adds hosts to the roles.
 func (c *Cluster) Add(members []Member, roles Roles, days int) ([]Entry, error) {
+	for i, name := range roles.Zookeeper {
+		if slices.Contains(slices.Concat(c.record.Roles.Zookeeper, roles.Zookeeper[:i]), name) {
+			return nil, fmt.Errorf("%s already runs ZooKeeper", name)
+		}
+		host := c.find(Host, name)
+		if host == nil {
+			continue
+		}
+		if host.SupervisorOnly {
+			return nil, fmt.Errorf("%s is only a supervisor, so it cannot run ZooKeeper", name)
+		}
+		members = slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return m.Name == name }) // It keeps its certificate.
+	}
 	added, err := c.admit(members)
 	if err != nil {
 		return nil, err

@@ -193,11 +193,11 @@ Admins may do everything. Other users may submit topologies, and see and control
 func newSecureAddHost() *cobra.Command {
 	var f secureFlags
 	var aliases []string
-	var nimbus, drpc, supervisorOnly bool
+	var nimbus, drpc, zookeeper, supervisorOnly bool
 	cmd := &cobra.Command{
 		Use:     "add-host HOST...",
 		Short:   "Create the directory of a further host",
-		Long:    "Creates a host's certificates and configuration. Unless it runs Nimbus or a DRPC server, the other hosts need no change.",
+		Long:    "Creates a host's certificates and configuration. Unless it runs Nimbus, ZooKeeper or a DRPC server, the other hosts need no change.",
 		Example: "  gust secure add-host worker3 worker4\n  gust secure add-host nimbus2 --nimbus --alias nimbus2=10.0.0.12",
 		Args:    command.Usage(cobra.MinimumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -211,6 +211,10 @@ func newSecureAddHost() *cobra.Command {
 			}
 			if drpc {
 				roles.DRPC = args
+			}
+			if zookeeper {
+				roles.Zookeeper = args
+				steps = []string{stepAll, "Change to the ensemble as docs/operate/zookeeper.md describes."}
 			}
 			if nimbus || drpc {
 				steps = []string{stepAll, "Restart the daemons, and have the users install their directories again, so that all know the new host."}
@@ -230,9 +234,11 @@ func newSecureAddHost() *cobra.Command {
 	cmd.Flags().StringArrayVar(&aliases, "alias", nil, aliasUsage)
 	cmd.Flags().BoolVar(&nimbus, "nimbus", false, "add the hosts to nimbus.seeds")
 	cmd.Flags().BoolVar(&drpc, "drpc", false, "add the hosts to drpc.servers")
+	cmd.Flags().BoolVar(&zookeeper, "zookeeper", false, "add the hosts, which may exist already, to storm.zookeeper.servers")
 	cmd.Flags().BoolVar(&supervisorOnly, "supervisor-only", false, "give the hosts' keys only the rights of a supervisor")
 	cmd.MarkFlagsMutuallyExclusive("supervisor-only", "nimbus")
 	cmd.MarkFlagsMutuallyExclusive("supervisor-only", "drpc")
+	cmd.MarkFlagsMutuallyExclusive("supervisor-only", "zookeeper")
 	return f.register(cmd, true)
 }
 
