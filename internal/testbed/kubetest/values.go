@@ -22,7 +22,7 @@ const (
 // values suit a machine with two cores. Drains can leave two supervisors on the node that is then lost, so the third has a slot for every worker.
 const values = `
 image: ` + Image + `
-supervisor: {slots: 6, stateMemory: 2Gi, resources: {requests: {cpu: 10m, memory: 128Mi}}}
+supervisor: {slots: 6, stateMemory: 2Gi, resources: {requests: {cpu: 10m, memory: 128Mi}, limits: {memory: 7Gi}}}
 config:
   worker.childopts: -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1
   gust.update.healthy.secs: 3

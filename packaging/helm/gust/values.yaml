@@ -23,15 +23,41 @@ secrets: []
 
 # Whether the pods have the annotations prometheus.io/*, by which Prometheus finds their metrics.
 prometheus: true
+# A ServiceMonitor for the Prometheus operator. With secureSecret, that Secret also needs the keys metrics.token and ca.crt, which are
+# files in the host's directory.
+serviceMonitor: {enabled: false, labels: {}}
+# A NetworkPolicy that admits only the release's own pods. Others still reach the metrics, the gateway and DRPC's client ports, and the UI
+# if it is secured or has an Ingress.
+networkPolicy: {enabled: false}
+
+# The user, group and fsGroup of all pods. With "auto", the platform assigns them, as OpenShift does.
+userId: 1000
+# These apply to all pods, and the last two to each pod's main container.
+serviceAccountName: ""
+priorityClassName: ""
+podAnnotations: {}
+podLabels: {}
+extraVolumes: []
+extraVolumeMounts: []
+env: []
+
+# The pods that submit topologies, and that of "helm test". Each daemon's init container has the resources of its daemon.
+jobs:
+  resources: {requests: {cpu: 100m, memory: 256Mi}}
+  affinity: {}
 
 zookeeper:
-  # The hosts of an existing ensemble. Without them, the chart runs gust's own server, which has no standby.
+  # 1 runs gust's own server, which has no standby. 3 or 5 run an ensemble of Apache ZooKeeper, each member on a node of its own. A member
+  # needs about 256Mi of memory, and keeps up to an hour of changes on its volume. You can raise 1 to 3 later, but make no other change.
+  replicas: 1
+  # The hosts of an existing ensemble, which the chart then uses instead.
   servers: []
   port: 2181
   storage: 1Gi
   resources: {requests: {cpu: 50m, memory: 64Mi}}
   nodeSelector: {}
   tolerations: []
+  affinity: {}
 
 nimbus:
   replicas: 2
@@ -39,6 +65,7 @@ nimbus:
   resources: {requests: {cpu: 100m, memory: 128Mi}}
   nodeSelector: {}
   tolerations: []
+  affinity: {}
 
 supervisor:
   # Keyed state with one replica needs two supervisors, and three to keep its redundancy while one restarts.
@@ -50,21 +77,30 @@ supervisor:
   storage: 20Gi
   # The time in which a supervisor that is told to stop must hand its work over.
   gracePeriodSeconds: 300
+  # Whether a state's replicas go to other zones than its primary. This needs the label topology.kubernetes.io/zone on the pods, which
+  # Kubernetes 1.35 copies from their nodes.
+  spreadOverZones: false
+  # The memory limit must hold stateMemory, and worker.heap.memory.mb (768) for each slot.
   resources: {requests: {cpu: 250m, memory: 2Gi}, limits: {memory: 5Gi}}
   nodeSelector: {}
   tolerations: []
+  affinity: {}
 
 ui:
   enabled: true
+  # A secured UI needs its users' certificates, so the controller must pass TLS through. Without secureSecret, the UI admits everybody.
+  ingress: {enabled: false, host: "", className: "", tlsSecret: "", annotations: {}}
   resources: {requests: {cpu: 20m, memory: 64Mi}}
   nodeSelector: {}
   tolerations: []
+  affinity: {}
 
 drpc:
   enabled: false
   resources: {requests: {cpu: 50m, memory: 64Mi}}
   nodeSelector: {}
   tolerations: []
+  affinity: {}
 
 # The gateway of a site. Put the keys gust.site.* and gust.federation.peers into config, and their files into secrets.
 gateway:
@@ -75,6 +111,7 @@ gateway:
   resources: {requests: {cpu: 100m, memory: 128Mi}}
   nodeSelector: {}
   tolerations: []
+  affinity: {}
 
 # The topologies that "helm install" submits and "helm upgrade" updates in place. Each image needs the command cp.
 #

@@ -12,6 +12,15 @@ if [ -d /secure ] && ! tar -xzf /secure/secure.tgz -C "$unpacked"; then
   exit 1
 fi
 
+failure_domain=${NODE:-}
+if [ "${SPREAD:-}" = zones ]; then
+  failure_domain=${ZONE:-}
+  if [ -z "$failure_domain" ]; then
+    echo "This pod lacks the label topology.kubernetes.io/zone. Label the nodes and use Kubernetes 1.35, or turn supervisor.spreadOverZones off." >&2
+    exit 1
+  fi
+fi
+
 check_rights() { # DIRECTORY
   if grep -q '^storm.zookeeper.auth.payload: *"\{0,1\}gust-supervisor:' "$1/storm-cluster-auth.yaml"; then
     [ "$role" != supervisor ] || return 0
@@ -27,7 +36,7 @@ configure() { # DIRECTORY hosts|users
   mkdir -p "$1"
   cat /chart/storm.yaml >"$1/storm.yaml"
   if [ "$2" = hosts ]; then
-    printf '%s\n' "storm.local.hostname: \"$POD.$DOMAIN\"" "gust.state.failure.domain: \"$NODE\"" >>"$1/storm.yaml"
+    printf '%s\n' "storm.local.hostname: \"$POD.$DOMAIN\"" "gust.state.failure.domain: \"$failure_domain\"" >>"$1/storm.yaml"
   fi
   [ -d /secure ] || return 0
   set -- "$1" "$2" "$unpacked/$2"/*/

@@ -8,6 +8,18 @@
 {{- mulf $number (get $units (trimPrefix $number .)) | int64 }}
 {{- end }}
 
+{{/* What is wrong with the supervisors' memory limit, or nothing. */}}
+{{- define "gust.memoryFault" -}}
+{{- $supervisor := .Values.supervisor }}
+{{- with dig "limits" "memory" "" $supervisor.resources }}
+{{- $heap := dig "worker.heap.memory.mb" 768 $.Values.config | int64 }}
+{{- $needed := add (mul $supervisor.slots $heap) (div (include "gust.bytes" $supervisor.stateMemory) 1048576) }}
+{{- if gt $needed (div (include "gust.bytes" .) 1048576) }}
+{{- printf "%d slots with heaps of %dMi and supervisor.stateMemory need %dMi, but the memory limit is %s; raise supervisor.resources.limits.memory, or lower supervisor.slots or worker.heap.memory.mb in config" (int $supervisor.slots) $heap $needed . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "gust.check" -}}
 {{- $supervisor := .Values.supervisor }}
 {{- if not .Values.image }}
@@ -22,6 +34,36 @@
 {{- $left := sub (include "gust.bytes" .) (include "gust.bytes" $supervisor.stateMemory) }}
 {{- if lt $left (include "gust.bytes" "256Mi" | int64) }}
 {{- fail (printf "supervisor.stateMemory (%s) leaves less than 256Mi of the memory limit (%s) for the workers; lower it, or raise supervisor.resources.limits.memory" $supervisor.stateMemory .) }}
+{{- end }}
+{{- end }}
+
+{{- /* A release that already runs only gets a warning in its notes. */}}
+{{- if and .Release.IsInstall (include "gust.memoryFault" .) }}
+{{- fail (include "gust.memoryFault" .) }}
+{{- end }}
+
+{{- $members := include "gust.zookeepers" . | int }}
+{{- if eq (mod $members 2) 0 }}
+{{- fail (printf "zookeeper.replicas is %d, which survives no more failures than %d; choose an odd number, such as 3" $members (sub $members 1)) }}
+{{- end }}
+{{- if gt $members 1 }}
+{{- if .Values.zookeeper.servers }}
+{{- fail "zookeeper.servers names an existing ensemble, so the chart runs none; remove it or zookeeper.replicas" }}
+{{- end }}
+{{- with dig "limits" "memory" "" .Values.zookeeper.resources }}
+{{- if lt (include "gust.bytes" . | int64) (include "gust.bytes" "256Mi" | int64) }}
+{{- fail "a member of an ensemble is a JVM; raise zookeeper.resources.limits.memory to at least 256Mi" }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- $ingress := dig "ingress" dict .Values.ui }}
+{{- if and $ingress.enabled (not (and .Values.ui.enabled $ingress.host)) }}
+{{- fail "ui.ingress.enabled needs ui.enabled and ui.ingress.host" }}
+{{- end }}
+{{- range $key, $_ := .Values.podLabels }}
+{{- if regexMatch `^app\.kubernetes\.io/(name|instance|component)$` $key }}
+{{- fail (printf "podLabels must not have %s, because the chart's selectors depend on its own value" $key) }}
 {{- end }}
 {{- end }}
 

@@ -9,7 +9,7 @@
 {{- $conf := dict
   "storm.local.dir" "/data"
   "storm.log.dir" "/logs"
-  "storm.zookeeper.servers" (.Values.zookeeper.servers | default (include "gust.hosts" (list . "zookeeper" 1) | fromJsonArray))
+  "storm.zookeeper.servers" (.Values.zookeeper.servers | default (include "gust.hosts" (list . "zookeeper" (include "gust.zookeepers" .)) | fromJsonArray))
   "storm.zookeeper.port" .Values.zookeeper.port
   "nimbus.seeds" (include "gust.hosts" (list . "nimbus" .Values.nimbus.replicas) | fromJsonArray)
   "nimbus.even.rebalance.idle.supervisor.enabled" true
@@ -30,7 +30,7 @@
 {{- toYaml $conf }}
 {{- end }}
 
-{{/* The part of it that concerns a daemon, whose pods restart when that changes. ZooKeeper has no standby, so it restarts as rarely as possible. */}}
+{{/* The part of it that concerns a daemon, whose pods restart when that changes. ZooKeeper may have no standby, so it restarts as rarely as possible. */}}
 {{- define "gust.confOf" -}}
 {{- $daemon := index . 1 }}
 {{- range $key, $value := include "gust.conf" (index . 0) | fromYaml }}

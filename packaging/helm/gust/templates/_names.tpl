@@ -32,3 +32,8 @@ labels:
 {{- define "gust.uiPort" -}}
 {{- if .Values.secureSecret }}8443{{ else }}8080{{ end }}
 {{- end }}
+
+{{/* The number of ZooKeeper's pods. "helm upgrade --reuse-values" lacks the values that an older chart did not have. */}}
+{{- define "gust.zookeepers" -}}
+{{ .Values.zookeeper.replicas | default 1 | int }}
+{{- end }}

@@ -6,14 +6,49 @@ automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext:
   runAsNonRoot: true
-  runAsUser: 1000
-  runAsGroup: 1000
-  fsGroup: 1000
+  {{- if ne (toString .Values.userId) "auto" }}
+  {{- $id := .Values.userId | default 1000 | int64 }}
+  runAsUser: {{ $id }}
+  runAsGroup: {{ $id }}
+  fsGroup: {{ $id }}
+  {{- end }}
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 {{- with .Values.imagePullSecrets }}
 imagePullSecrets: {{ toJson . }}
 {{- end }}
+{{- with .Values.serviceAccountName }}
+serviceAccountName: {{ quote . }}
+{{- end }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
+{{- end }}
+
+{{/* The entries of a map or a list, each on a new line. The second argument is the indentation. */}}
+{{- define "gust.entries" -}}
+{{- with index . 0 }}{{ toYaml . | nindent (index $ 1) }}{{ end }}
+{{- end }}
+
+{{/* The resources of each container of a pod. The second argument is the pod's daemon, or client. */}}
+{{- define "gust.resources" -}}
+{{- $values := get (index . 0).Values (index . 1 | replace "client" "jobs") | default dict -}}
+resources: {{ $values.resources | default dict | toJson }}
+{{- end }}
+
+{{/* The affinity of a pod, with the same arguments. The members of an ensemble never share a node. */}}
+{{- define "gust.affinity" -}}
+{{- $root := index . 0 }}
+{{- $values := get $root.Values (index . 1 | replace "client" "jobs") | default dict }}
+{{- $affinity := $values.affinity | default dict | deepCopy }}
+{{- if and (eq (index . 1) "zookeeper") (ne (include "gust.zookeepers" $root) "1") }}
+{{- $anti := $affinity.podAntiAffinity | default dict }}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "gust.selector" . | fromYaml)) }}
+{{- $key := "requiredDuringSchedulingIgnoredDuringExecution" }}
+{{- $_ := set $anti $key (append (get $anti $key | default list) $term) }}
+{{- $_ := set $affinity "podAntiAffinity" $anti }}
+{{- end -}}
+affinity: {{ toJson $affinity }}
 {{- end }}
 
 {{- define "gust.containerSettings" -}}
@@ -32,9 +67,14 @@ securityContext:
   image: {{ $root.Values.image | quote }}
   command: [sh, /chart/configure.sh, {{ index . 1 }}]
   {{- include "gust.containerSettings" $root | nindent 2 }}
+  {{- include "gust.resources" . | nindent 2 }}
   env:
     - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
     - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+    {{- if and (eq (index . 1) "supervisor") $root.Values.supervisor.spreadOverZones }}
+    - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+    - {name: SPREAD, value: zones}
+    {{- end }}
     - {name: DOMAIN, value: {{ include "gust.domain" $root | quote }}}
   volumeMounts:
     - {name: chart, mountPath: /chart}
@@ -51,6 +91,7 @@ securityContext:
 - {name: data, mountPath: /data}
 - {name: logs, mountPath: /logs}
 - {name: tmp, mountPath: /tmp}
+{{- include "gust.entries" (list .Values.extraVolumeMounts 0) }}
 {{- end }}
 
 {{/* The volumes of those mounts, except for data. The second argument is the pod's daemon, or client. */}}
@@ -64,6 +105,7 @@ securityContext:
 - {name: conf, emptyDir: {medium: Memory}}
 - {name: logs, emptyDir: {}}
 - {name: tmp, emptyDir: {}}
+{{- include "gust.entries" (list $root.Values.extraVolumes 0) }}
 {{- with $secret }}
 - {name: secure, secret: {secretName: {{ quote . }}, defaultMode: 288}}
 {{- end }}

@@ -30,7 +30,9 @@ spec:
     metadata:
       labels:
         {{- include "gust.selector" $daemon | nindent 8 }}
+        {{- include "gust.entries" (list $.Values.podLabels 8) }}
       annotations:
+        {{- include "gust.entries" (list $.Values.podAnnotations 8) }}
         checksum/conf: {{ include "gust.confOf" $daemon | sha256sum }}
         {{- if $.Values.prometheus }}
         prometheus.io/scrape: "true"
@@ -42,13 +44,20 @@ spec:
       terminationGracePeriodSeconds: {{ $values.gracePeriodSeconds | default 30 }}
       nodeSelector: {{ toJson $values.nodeSelector }}
       tolerations: {{ toJson $values.tolerations }}
+      {{- include "gust.affinity" $daemon | nindent 6 }}
       topologySpreadConstraints:
+        {{- $keys := list "kubernetes.io/hostname" }}
+        {{- if $.Values.supervisor.spreadOverZones }}
+        {{- $keys = append $keys "topology.kubernetes.io/zone" }}
+        {{- end }}
+        {{- range $keys }}
         - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
+          topologyKey: {{ . }}
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
               {{- include "gust.selector" $daemon | nindent 14 }}
+        {{- end }}
       initContainers:
         {{- include "gust.configure" $daemon | nindent 8 }}
       containers:
@@ -56,7 +65,8 @@ spec:
           image: {{ $.Values.image | quote }}
           command: {{ concat (list "gust" .name) (.args | default list) | toJson }}
           {{- include "gust.containerSettings" $ | nindent 10 }}
-          resources: {{ toJson $values.resources }}
+          {{- include "gust.resources" $daemon | nindent 10 }}
+          env: {{ $.Values.env | default list | toJson }}
           ports:
             - {name: metrics, containerPort: {{ .metrics }}}
           readinessProbe:

@@ -32,8 +32,14 @@ metadata:
 spec:
   backoffLimit: 0
   template:
+    metadata:
+      labels:
+        app.kubernetes.io/instance: {{ $.Release.Name | quote }}
+        {{- include "gust.entries" (list $.Values.podLabels 8) }}
+      annotations: {{ $.Values.podAnnotations | default dict | toJson }}
     spec:
       {{- include "gust.podSettings" $ | nindent 6 }}
+      {{- include "gust.affinity" (list $ "client") | nindent 6 }}
       restartPolicy: Never
       initContainers:
         {{- include "gust.configure" (list $ "client") | nindent 8 }}
@@ -42,6 +48,7 @@ spec:
           {{- /* A YAML file needs the directory resources beside it. */}}
           command: {{ list "cp" "-RL" (regexMatch `\.ya?ml$` .path | ternary (printf "%s/." (dir .path)) .path) "/topology/" | toJson }}
           {{- include "gust.containerSettings" $ | nindent 10 }}
+          {{- include "gust.resources" (list $ "client") | nindent 10 }}
           volumeMounts:
             - {name: topology, mountPath: /topology}
       containers:
@@ -50,6 +57,8 @@ spec:
           {{- /* Kubernetes would expand $(NAME) and reduce $$ to $. */}}
           command: {{ toJson $command | replace "$" "$$" }}
           {{- include "gust.containerSettings" $ | nindent 10 }}
+          {{- include "gust.resources" (list $ "client") | nindent 10 }}
+          env: {{ $.Values.env | default list | toJson }}
           volumeMounts:
             {{- include "gust.mounts" $ | nindent 12 }}
             - {name: topology, mountPath: /topology}
