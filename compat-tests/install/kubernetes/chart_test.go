@@ -145,8 +145,8 @@ func TestValuesChooseTheObjects(t *testing.T) {
 	}
 	slices.Sort(commands)
 	want := []string{
-		"gust|submit|/topology/flow|--name|flow|--update",
-		`storm|jar|-c|gust.topology.update=true|-c|a.b="true"|/topology/words.jar|Words|$$(HOME) 'x'`,
+		"gust|submit|/topology/flow|--name|flow|--if-changed",
+		`storm|jar|--if-changed|-c|a.b="true"|/topology/words.jar|Words|$$(HOME) 'x'`,
 	}
 	if !slices.Equal(commands, want) {
 		t.Errorf("the Jobs run %q", commands)

@@ -55,6 +55,9 @@ const (
 	Reverted  Kind = "automatic rollback"
 )
 
+// ByAutoscaling is the Version.By of a version that autoscaling has made.
+const ByAutoscaling = "autoscaling"
+
 // Status is the stage that a version has reached.
 type Status string
 

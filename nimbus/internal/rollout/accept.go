@@ -38,6 +38,11 @@ type order struct {
 	dryRun   bool
 }
 
+// clientMark returns the mark by which the submitting command recognizes a version.
+func clientMark(code *model.Code) string {
+	return fmt.Sprintf("%.64s", code.Conf.String(config.GustUpdateClient, ""))
+}
+
 // reasonOf returns the text of an error for people.
 func reasonOf(err error) string {
 	if invalid, ok := errors.AsType[*storm.InvalidTopologyException](err); ok {
@@ -151,7 +156,7 @@ func (c *Controller) accept(ctx context.Context, t *model.Topology, v *model.Ver
 	x := &model.Version{
 		Version: update.Version{
 			Number: history.Current().Number + 1, Kind: o.kind, Time: c.Now().UnixMilli(), By: o.by,
-			Client: fmt.Sprintf("%.64s", next.Code.Conf.String(config.GustUpdateClient, "")),
+			Client: clientMark(next.Code),
 		},
 		Workers: next.Base.NumWorkers, Executors: next.Base.ComponentExecutors, Blobs: model.NamedBlobs(next.Code.Conf, next.Code.User),
 		Inactive: next.Base.Status == storm.TopologyStatus_INACTIVE,

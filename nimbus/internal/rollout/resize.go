@@ -17,7 +17,7 @@ import (
 )
 
 // byAutoscaling is the author of a resized version in the history.
-const byAutoscaling = "autoscaling"
+const byAutoscaling = update.ByAutoscaling
 
 // Settled reports whether no update or rollback of a topology is in progress.
 func (c *Controller) Settled(t *model.Topology) bool { return inProgress(c.Model.VersionsOf(t)) == nil }

@@ -235,7 +235,11 @@ func TestASecuredClusterMovesToAnEnsembleAndLosesAMember(t *testing.T) {
 	}
 	poll.Until(t, "the supervisor", func() bool { return number("supervisors", "top") == 1 })
 	l.run("ann", "demo", "--save-jar", "words.jar")
-	l.run("ann", "storm", "jar", "-c", "gust.state.fields=auto", "-c", "gust.state.copies=0", "words.jar", "io.github.guststream.demo.WordCount", "words", l.dir+"/counts")
+	submit := []string{
+		"storm", "jar", "--if-changed", "-c", "gust.state.fields=auto", "-c", "gust.state.copies=0",
+		"words.jar", "io.github.guststream.demo.WordCount", "words", l.dir + "/counts",
+	}
+	l.run("ann", submit...)
 	awaitAcks()
 	history := l.run("ann", "history", "words", "--json")
 
@@ -262,6 +266,9 @@ func TestASecuredClusterMovesToAnEnsembleAndLosesAMember(t *testing.T) {
 	l.members[0].Kill()
 	awaitAcks()
 	l.await(roleQuorum, 1, 2)
+	if out := l.run("ann", submit...); !strings.Contains(out, "already has this build") {
+		t.Errorf("the same submit says: %s", out)
+	}
 	if after := l.run("ann", "history", "words", "--json"); after != history {
 		t.Errorf("the history is %s, and was %s", after, history)
 	}

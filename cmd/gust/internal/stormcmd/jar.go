@@ -39,7 +39,8 @@ type JarLine struct {
 	Args       []string
 	jars       []string
 	artifacts  artifacts.Request
-	server     bool     // the class path has storm-server
+	server     bool // the class path has storm-server
+	ifChanged  bool
 	JvmOptions []string // beside those of every client
 	provider   string   // the JAR of the state provider, while run has written it
 	ConfDir    string   // in place of the one that the conf was read from; "" keeps that
@@ -69,6 +70,7 @@ func newJar() *cobra.Command {
 	}
 	line.register(cmd)
 	cmd.Flags().BoolVar(&line.server, "storm-server-classpath", false, "run the main class with storm-server too, which workers do not have")
+	cmd.Flags().BoolVar(&line.ifChanged, "if-changed", false, "update the topology, but do nothing if one with the same JARs, class, arguments and -c values runs")
 	return cmd
 }
 
@@ -137,6 +139,9 @@ func (l *JarLine) Run(ctx context.Context) error {
 			return fmt.Errorf("topology JAR: %s is a directory", file)
 		}
 	}
+	if l.ifChanged {
+		l.Options = append(l.Options, config.GustTopologyUpdate+"=true")
+	}
 	conf, sources, err := l.Load()
 	if err != nil {
 		return err
@@ -203,6 +208,17 @@ func (l *JarLine) warnOfLinkage(classPath string, sources config.Sources) {
 // runUpdate is runMain for a main class whose submits may replace running topologies. It waits for the verdict on those.
 func (l *JarLine) runUpdate(ctx context.Context, conf config.Conf, sources config.Sources) error {
 	dial := func(ctx context.Context) (*leader.Nimbus, error) { return command.AwaitNimbus(ctx, conf, time.Minute) }
+	client := "storm-jar-" + rand.Text()
+	if l.ifChanged {
+		build, err := l.build()
+		if err != nil {
+			return err
+		}
+		if runs, err := build.Runs(ctx, dial, "", os.Stderr); runs || err != nil {
+			return err
+		}
+		client = build.Mark()
+	}
 	stop, err := versions.Expect(ctx, dial)
 	defer stop()
 	if versions.Unsupported(err) {
@@ -211,7 +227,7 @@ func (l *JarLine) runUpdate(ctx context.Context, conf config.Conf, sources confi
 	} else if err != nil {
 		return err
 	}
-	client, began := "storm-jar-"+rand.Text(), time.Now()
+	began := time.Now()
 	l.Options = append(l.Options, config.GustUpdateClient+"="+client)
 	if err := l.runMain(ctx, conf, sources); err != nil {
 		return err

@@ -60,7 +60,7 @@ healthy, and fails if it was refused or has been rolled back.`,
 				return err
 			}
 			termtext.PrintWarnings(cmd.ErrOrStderr(), d.Warnings)
-			u.update = u.update || d.Conf.Bool(config.GustTopologyUpdate, false)
+			u.update = u.update || u.ifChanged || d.Conf.Bool(config.GustTopologyUpdate, false)
 			switch {
 			case !u.update && (len(u.settings(nil)) > 0 || u.noWait):
 				return command.Usagef("--remove, --rename, --keys, --integer-bits, --trust-keys and --no-wait need --update")
@@ -77,6 +77,7 @@ healthy, and fails if it was refused or has been rolled back.`,
 	cmd.Flags().BoolVarP(&u.dryRun, "dry-run", "d", false,
 		"check the topology and show where its components would run, or with --update what would change, but submit nothing")
 	cmd.Flags().BoolVarP(&u.update, "update", "u", false, "replace the running topology of that name, if there is one")
+	cmd.Flags().BoolVar(&u.ifChanged, "if-changed", false, "like --update, but do nothing if the same build and configuration already run")
 	u.register(cmd)
 	u.registerConversion(cmd)
 	return cmd
@@ -87,6 +88,15 @@ func submitTopology(s *command.Settings, cmd *cobra.Command, d *submit.Topology,
 	conf, _, err := s.Load()
 	if err != nil {
 		return err
+	}
+	if u.ifChanged {
+		runs, err := u.alreadyRuns(cmd, conf, d)
+		if err != nil {
+			return err
+		}
+		if runs {
+			return s.Report(cmd, "Unchanged topology: "+d.Name, map[string]any{"topology": d.Name, "unchanged": true})
+		}
 	}
 	submit.AddSecret(conf, d.Conf)
 	nimbus, err := command.AwaitNimbus(ctx, conf, command.StoreTimeout(conf))

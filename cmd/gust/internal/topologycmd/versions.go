@@ -5,6 +5,7 @@
 package topologycmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -26,6 +27,7 @@ import (
 // updateFlags are the options of an update or a rollback.
 type updateFlags struct {
 	update, dryRun, noWait bool
+	ifChanged              bool
 	remove, rename         []string
 	// keys, integerBits and trustKeys are those of "gust state rescale".
 	keys        string
@@ -72,6 +74,18 @@ func (u *updateFlags) settings(conf config.Conf) config.Conf {
 		settings[config.GustUpdateKeysTrusted] = true
 	}
 	return settings
+}
+
+// alreadyRuns reports whether the topology has this build and configuration. It also gives d the mark by which a later call knows that.
+func (u *updateFlags) alreadyRuns(cmd *cobra.Command, conf config.Conf, d *submit.Topology) (bool, error) {
+	digest, err := d.Digest()
+	if err != nil {
+		return false, err
+	}
+	build := versions.Build(digest)
+	d.Conf[config.GustUpdateClient] = build.Mark()
+	dial := func(ctx context.Context) (*leader.Nimbus, error) { return command.AwaitNimbus(ctx, conf, time.Minute) }
+	return build.Runs(cmd.Context(), dial, d.Name, cmd.ErrOrStderr())
 }
 
 // send submits a topology as an update.

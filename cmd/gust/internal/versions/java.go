@@ -87,7 +87,7 @@ func plansOf(ctx context.Context, dial Dialer, client string, since time.Time) (
 			return nil, err
 		}
 		for _, x := range slices.Backward(h.Versions) {
-			if x.Client == client {
+			if x.Client == client && x.Kind != update.Submitted {
 				plans = append(plans, update.Plan{Topology: h.Topology, Running: x.Number - 1, Next: x})
 				break
 			}

@@ -1,20 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Each topology has a Job that submits or updates it. The Job stays, so that an upgrade can leave an unchanged topology alone.
+# Each topology has a Job that submits or updates it, unless the cluster already runs the same build and configuration.
 {{- range .Values.topologies }}
 {{- $name := printf "%s-%s-%s" ($.Release.Name | trunc 25) (.name | lower | replace "_" "-" | trunc 25) (sha256sum .name | trunc 6) }}
-{{- $digest := toJson . | sha256sum }}
-{{- $last := lookup "batch/v1" "Job" $.Release.Namespace $name }}
-{{- $unchanged := and (eq (dig "metadata" "annotations" "checksum/topology" "" $last) $digest) (dig "status" "succeeded" 0 $last) }}
-{{- if or $.Release.IsInstall (not $unchanged) }}
 {{- $settings := list }}
 {{- range $key, $value := .config }}
 {{- $settings = concat $settings (list "-c" (printf "%s=%s" $key (toJson $value))) }}
 {{- end }}
 {{- $file := printf "/topology/%s" (base .path) }}
-{{- $command := concat (list "gust" "submit" $file "--name" .name "--update") $settings }}
+{{- $command := concat (list "gust" "submit" $file "--name" .name "--if-changed") $settings }}
 {{- if .mainClass }}
-{{- $command = concat (list "storm" "jar" "-c" "gust.topology.update=true") $settings (list $file .mainClass) }}
+{{- $command = concat (list "storm" "jar" "--if-changed") $settings (list $file .mainClass) }}
 {{- end }}
 {{- $command = concat (list "sh" "/chart/await-cluster.sh") $command (.args | default list) }}
 ---
@@ -28,7 +24,6 @@ metadata:
     helm.sh/hook: post-install,post-upgrade
     helm.sh/hook-delete-policy: before-hook-creation
     helm.sh/hook-output-log-policy: hook-failed
-    checksum/topology: {{ $digest }}
 spec:
   backoffLimit: 0
   template:
@@ -66,5 +61,4 @@ spec:
         {{- include "gust.volumes" (list $ "client") | nindent 8 }}
         - {name: data, emptyDir: {}}
         - {name: topology, emptyDir: {}}
-{{- end }}
 {{- end }}
