@@ -9,12 +9,14 @@ import (
 	"errors"
 	"os"
 	"runtime"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/workerlogs"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/supervisor"
 )
@@ -62,7 +64,12 @@ its keyed state to other supervisors.`,
 				}
 				group.Go(func() error { return command.Quiet(viewer.Run(ctx)) })
 			}
-			group.Go(func() error { return p.serve(ctx, s.Run) })
+			group.Go(func() error {
+				if os.Getenv(containerVariable) != "" {
+					defer printWorkerLogs(ctx, p)()
+				}
+				return p.serve(ctx, s.Run)
+			})
 			return group.Wait()
 		}),
 	}
@@ -79,6 +86,17 @@ func keepThreadsSpare() {
 	limited := os.Getenv("GOMAXPROCS") != "" || runtime.GOMAXPROCS(0) != runtime.NumCPU()
 	if !limited && runtime.NumCPU() < fewest {
 		runtime.GOMAXPROCS(fewest)
+	}
+}
+
+// printWorkerLogs copies the workers' logs to the standard output until stop is called. It outlasts ctx, as a hand-over does.
+func printWorkerLogs(ctx context.Context, p Process) (stop func()) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	var copying sync.WaitGroup
+	copying.Go(func() { workerlogs.New(config.ArtifactsDir(p.Conf, p.sources.StormHome), os.Stdout).Run(ctx) })
+	return func() {
+		cancel()
+		copying.Wait()
 	}
 }
 
