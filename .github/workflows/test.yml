@@ -65,7 +65,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        area: [checks, core, dataflow, dataflow-clusters, faults, fuzz, kubernetes, manual, parity, security, sites, state, state-clusters, takeover, workers]
+        # The area kubernetes needs cgroup v1, which hosted runners lack.
+        area: [checks, core, dataflow, dataflow-clusters, faults, fuzz, manual, parity, security, sites, state, state-clusters, takeover, workers]
     steps:
       - *clone
       - *trust

@@ -157,7 +157,8 @@ func TestCheckTestsTheNearestImportersFirst(t *testing.T) {
 func TestTheWorkflowRunsEveryArea(t *testing.T) {
 	t.Parallel()
 	workflow, err := os.ReadFile("../../.github/workflows/test.yml")
-	if want := "area: [" + strings.Join(areas(), ", ") + "]"; !strings.Contains(string(workflow), want) {
+	hosted := slices.DeleteFunc(areas(), func(area string) bool { return area == "kubernetes" }) // It needs cgroup v1.
+	if want := "area: [" + strings.Join(hosted, ", ") + "]"; !strings.Contains(string(workflow), want) {
 		t.Errorf("the workflow lacks %q: %v", want, err)
 	}
 }
