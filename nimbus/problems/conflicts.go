@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file reports keyed state that has more than one history.
+// This file reports keyed state that has more than one history, or has lost its topology.
 
 package problems
 
@@ -32,4 +32,15 @@ func (s State) conflict(topology string, where monitor.Where) monitor.Problem {
 		p.Advice = fmt.Sprintf("compare them with gust state conflicts %s, then name the holder of the right one with gust state resolve %[1]s --keep NODE", topology)
 	}
 	return p
+}
+
+func (l check) orphans() {
+	for _, topology := range l.Vanished {
+		l.add(nil, monitor.Problem{
+			Kind: "state-orphaned", Severity: monitor.Critical, Where: monitor.Where{Component: topology},
+			What:   fmt.Sprintf("topology %s has keyed state, but is missing from the cluster state", topology),
+			Why:    "ZooKeeper has lost its data or was restored from a backup",
+			Advice: "submit it again before its state expires (gust.state.retain.secs), or give the state up with: gust state rm " + topology + " --all-machines",
+		})
+	}
 }

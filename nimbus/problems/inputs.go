@@ -54,6 +54,8 @@ type Site struct {
 	Blobs Blobs
 	// Idle has, by name, the keyed states with conflicts whose topologies do not run.
 	Idle map[string][]State
+	// Vanished names the topologies that were lost with the cluster state, and whose keyed state still exists.
+	Vanished []string
 	// Plugins lists the failures of Java plug-ins.
 	Plugins []PluginFault
 	// Drained lists the machines that get no work, and Clocks the supervisors whose clocks differ from that of Nimbus.

@@ -25,6 +25,7 @@ const (
 
 func (l check) site() {
 	l.idleConflicts()
+	l.orphans()
 	l.plugins()
 	for _, s := range l.Lost {
 		p := monitor.Problem{

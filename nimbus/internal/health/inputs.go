@@ -55,6 +55,7 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 	s.Now, s.Supervisors = hm.Now(), len(hm.Model.Supervisors())
 	s.Blobs = hm.Blobs.Status()
 	s.Idle = hm.Replication.IdleConflicts()
+	s.Vanished = hm.Replication.Vanished()
 	hm.findLost(s, model.UsedPorts(topologies))
 	s.Silent = hm.silentSupervisors(s, topologies)
 	s.Full, s.Unlimited = hm.shortagesAt(s.Now), hm.unlimited()

@@ -105,6 +105,7 @@ type Plugins interface {
 type Replication interface {
 	DegradedStates(t *model.Topology) []problems.State
 	IdleConflicts() map[string][]problems.State
+	Vanished() []string
 	LargestOn(ctx context.Context, node string) (problems.Task, bool)
 	Sick() []problems.Sick
 	SiteWaits() []problems.SiteWait

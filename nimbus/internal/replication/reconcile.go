@@ -273,6 +273,9 @@ func (rc *Controller) reportSteps(steps []statestore.Update, claims map[stateapi
 				countTasks(news.begun), name,
 			))
 		}
+		if news.rebuilt > 0 && rc.Model.ByName(name) == nil {
+			rc.vanished.add(name)
+		}
 		if news.rebuilt > 0 {
 			rc.addEvent(cluster.StateRebuilt, name, fmt.Sprintf(
 				"the records of the keyed state of %s of topology %s were rebuilt from what supervisors hold",
