@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/bench/flow"
+	"github.com/gust-stream/gust/compat-tests/largeflow"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/dataflow"
-	"github.com/gust-stream/gust/internal/testbed/largeflow"
 	"github.com/gust-stream/gust/program"
 )
 

@@ -18,8 +18,8 @@ import (
 	"github.com/gust-stream/gust/bench/report"
 	"github.com/gust-stream/gust/bench/rig"
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/compat-tests/largeflow"
 	"github.com/gust-stream/gust/internal/testbed"
-	"github.com/gust-stream/gust/internal/testbed/largeflow"
 )
 
 const (

@@ -18,7 +18,8 @@ const (
 	// for that, and none of the keys.
 	restPerWork = 4
 	// A task is taken to be starting from startingFrom, which spares small states, until it opens the state or startingUntil has passed.
-	startingFrom, startingUntil = 200 * time.Millisecond, 10 * time.Second
+	startingFrom  = 200 * time.Millisecond
+	startingUntil = 10 * time.Second
 	// shortestRest is the least that is worth a sleep.
 	shortestRest = 2 * time.Millisecond
 )

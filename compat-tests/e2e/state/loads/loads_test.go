@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/internal/testbed/largeflow"
+	"github.com/gust-stream/gust/compat-tests/largeflow"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 

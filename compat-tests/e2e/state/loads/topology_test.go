@@ -20,8 +20,8 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/e2e/dataflow/rig"
+	"github.com/gust-stream/gust/compat-tests/largeflow"
 	"github.com/gust-stream/gust/dataflow"
-	"github.com/gust-stream/gust/internal/testbed/largeflow"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/program"
 	"github.com/gust-stream/gust/stateapi/client"
