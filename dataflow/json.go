@@ -65,6 +65,7 @@ func (f *jsonFormat[T]) Decode(data []byte, value *T) error {
 		return errors.New("it is not in UTF-8")
 	case errHalfCharacter:
 		return errors.New("it has half of a surrogate pair")
+	case errEpoch: // Only a source has that doubt.
 	}
 	return err
 }

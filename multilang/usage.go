@@ -22,7 +22,12 @@ type Usage struct {
 	busy       time.Duration // since began
 	began      time.Time
 	share      float64 // of the last period
-	// marks has the total busy time at moments within the window, the oldest first, and total has it at began.
+	// history is nil until the first period has ended. It is a pointer, because released programs may compare a Usage.
+	history *busyHistory
+}
+
+// busyHistory has the total busy time at moments within the window, the oldest first, and at the end of the last period.
+type busyHistory struct {
 	marks []busyMark
 	total time.Duration
 }
@@ -73,14 +78,18 @@ const (
 )
 
 func (u *Usage) endPeriod(now time.Time) {
-	if len(u.marks) == 0 || u.began.Sub(u.marks[len(u.marks)-1].at) >= markEvery {
-		u.marks = append(u.marks, busyMark{u.began, u.total})
+	if u.history == nil {
+		u.history = &busyHistory{}
 	}
-	for len(u.marks) > 1 && now.Sub(u.marks[0].at) > usageWindow {
-		u.marks = u.marks[1:]
+	h := u.history
+	if len(h.marks) == 0 || u.began.Sub(h.marks[len(h.marks)-1].at) >= markEvery {
+		h.marks = append(h.marks, busyMark{u.began, h.total})
+	}
+	for len(h.marks) > 1 && now.Sub(h.marks[0].at) > usageWindow {
+		h.marks = h.marks[1:]
 	}
 	u.share = float64(u.busy) / float64(now.Sub(u.began))
-	u.total += u.busy
+	h.total += u.busy
 	u.busy = 0
 	u.began = now
 }
@@ -89,10 +98,11 @@ func (u *Usage) endPeriod(now time.Time) {
 func (u *Usage) Recent() float64 {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if len(u.marks) == 0 {
+	h := u.history
+	if h == nil {
 		return 0
 	}
-	return float64(u.total-u.marks[0].busy) / float64(u.began.Sub(u.marks[0].at))
+	return float64(h.total-h.marks[0].busy) / float64(u.began.Sub(h.marks[0].at))
 }
 
 // SetStalled says whether the executor takes nothing from the child because the bolts downstream have no room.
