@@ -23,8 +23,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/apache/thrift/lib/go/thrift"
+
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/thrift/leader"
+	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -189,17 +192,27 @@ func (r *rig) secretFilesAreTheOwners(t *testing.T) {
 	}
 }
 
+// wireForm returns an answer as its client has received it. JSON cannot hold the maps of statistics, whose keys are structs.
+func wireForm(ctx context.Context, answer any) (string, error) {
+	if s, ok := answer.(thrift.TStruct); ok {
+		encoded, err := rpc.Encode(ctx, s)
+		return string(encoded), err
+	}
+	return fmt.Sprint(answer), nil
+}
+
 // secretsStayInside asks everything that could show a secret.
 func (r *rig) secretsStayInside(t *testing.T) {
-	var answers []any
+	var answers []string
 	ask := func(what string, call func(ctx context.Context, nimbus *leader.Nimbus) (any, error)) {
 		check(t, r.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
 			answer, err := call(ctx, nimbus)
 			if err != nil {
 				return fmt.Errorf("%s: %w", what, err)
 			}
-			answers = append(answers, []any{what, answer})
-			return nil
+			text, err := wireForm(ctx, answer)
+			answers = append(answers, what+": "+text)
+			return err
 		}))
 	}
 	ask("getNimbusConf", func(ctx context.Context, n *leader.Nimbus) (any, error) { return n.GetNimbusConf(ctx) })
@@ -215,19 +228,15 @@ func (r *rig) secretsStayInside(t *testing.T) {
 		return n.GetSupervisorPageInfo(ctx, "", "localhost", true)
 	})
 	ask("getClusterInfo", func(ctx context.Context, n *leader.Nimbus) (any, error) { return n.GetClusterInfo(ctx) })
-	for _, answer := range answers {
-		text, err := json.Marshal(answer)
-		check(t, err)
+	for _, text := range answers {
 		for _, secret := range []string{confSecret, topologySecret, credentialSecret} {
-			if bytes.Contains(text, []byte(secret)) {
-				t.Errorf("%.40s shows %q", text, secret)
+			if strings.Contains(text, secret) {
+				t.Errorf("%.40q shows %q", text, secret)
 			}
 		}
 	}
 	// They show that the keys are set.
-	text, err := json.Marshal(answers[:2])
-	check(t, err)
-	contains(t, "the confs", string(text), "ui.https.keystore.password", "site.own.api.token", "site.db.password")
+	contains(t, "the confs", answers[0]+answers[1], "ui.https.keystore.password", "site.own.api.token", "site.db.password")
 	output := r.Daemon(gustcluster.Dev).Output()
 	for _, secret := range []string{confSecret, topologySecret, credentialSecret} {
 		if strings.Contains(output, secret) {
