@@ -30,11 +30,12 @@ func (b *bolt) stall(s *site, v map[string]string, machine string) {
 	})
 }
 
-// The first new primary finds the write in every shard, since it cannot read m2, which lacks it.
+// The first new primary finds the write in every shard, since it cannot read m2, which lacks it. The write counts once
+// that primary has saved the state. Before that, the next recovery reads m2 and drops all of it.
 func TestAnUnansweredWriteIsNotTorn(t *testing.T) {
 	t.Parallel()
-	for name, finished := range map[string]bool{"SuccessorIsLost": false, "SuccessorFinishesIt": true} {
-		t.Run(name, func(t *testing.T) {
+	for _, ending := range []string{"SuccessorIsLost", "SuccessorFinishesIt", "SuccessorRebootsUnsaved"} {
+		t.Run(ending, func(t *testing.T) {
 			t.Parallel()
 			m := newMoving(t, 2, 5)
 			b, v := m.bolt, values(2, 200)
@@ -43,17 +44,24 @@ func TestAnUnansweredWriteIsNotTorn(t *testing.T) {
 			b.stall(m.site, v, "m2")
 			m.lose("m0")
 			m.start("m5")
+			unblock := blockSnapshots(t, m.machines["m5"])
+			if ending != "SuccessorRebootsUnsaved" {
+				unblock()
+			}
 			m.move(b.def, "m5")
 			b.m = m.machines["m5"]
 			b.stall(m.site, nil, "m2")
-			if b.m.stop(); finished {
-				m.reboot("m5")
+			if ending == "SuccessorFinishesIt" {
+				m.until("the recovered state is on disk", func() bool { return m.config().Opened })
+				maps.Copy(b.truth, v)
 			}
+			b.m.stop()
+			unblock()
 			m.start("m2")
-			if finished {
+			if ending != "SuccessorIsLost" {
+				m.reboot("m5")
 				b.open(m.machines["m5"])
 				b.commit(3, values(300, 10))
-				maps.Copy(b.truth, v)
 			}
 			b.succeed(m.site, "m2")
 		})
