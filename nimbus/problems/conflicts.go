@@ -40,7 +40,7 @@ func (l check) orphans() {
 			Kind: "state-orphaned", Severity: monitor.Critical, Where: monitor.Where{Component: topology},
 			What:   fmt.Sprintf("topology %s has keyed state, but is missing from the cluster state", topology),
 			Why:    "ZooKeeper has lost its data or was restored from a backup",
-			Advice: "submit it again before its state expires (gust.state.retain.secs), or give the state up with: gust state rm " + topology + " --all-machines",
+			Advice: "submit it again, or give the state up with: gust state rm " + topology + " --all-machines",
 		})
 	}
 }

@@ -22,6 +22,8 @@ type SetRecord struct {
 	Bolt string `json:"bolt,omitempty"`
 	// Routing describes how the bolt's input was grouped when the state was last used. Only Nimbus reads it, with package routing.
 	Routing string `json:"routing,omitempty"`
+	// Orphaned is set from the rebuilding of a lost record until a topology of that name runs again. The state does not expire meanwhile.
+	Orphaned bool `json:"orphaned,omitempty"`
 	// Came names the last arrival from another site whose keys are all in the state.
 	Came string `json:"came,omitempty"`
 	// Left names the site to which the task has gone with its state, so that this one is stale.
@@ -39,7 +41,7 @@ type SetRecord struct {
 // from what HasState changes.
 func (w SetRecord) Same(o SetRecord) bool {
 	return w.Def == o.Def && w.Bolt == o.Bolt && w.Routing == o.Routing && w.Copies == o.Copies && w.Data == o.Data &&
-		w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened &&
+		w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened && w.Orphaned == o.Orphaned &&
 		w.Came == o.Came && w.Left == o.Left && w.Fetch == o.Fetch && slices.Equal(w.Missing, o.Missing) &&
 		slices.EqualFunc(w.Discarded, o.Discarded, History.equal)
 }

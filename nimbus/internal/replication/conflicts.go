@@ -13,7 +13,6 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/stateapi"
@@ -115,8 +114,8 @@ func (rc *Controller) reportConflicts(s *recordSet) {
 }
 
 // wasRebuilt reports whether a step has made a record of claimed data.
-func wasRebuilt(step statestore.Update, claims []replica.Claim) bool {
-	return slices.ContainsFunc(step.Old.Rivals(claims), func(c replica.Claim) bool { return step.New.Classify(c.Stamp) == replica.Covered })
+func wasRebuilt(old, next replica.SetRecord, claims []replica.Claim) bool {
+	return slices.ContainsFunc(old.Rivals(claims), func(c replica.Claim) bool { return next.Classify(c.Stamp) == replica.Covered })
 }
 
 // dropSettled removes the claims that the records account for, and the claims and removals that are older than the retention time.

@@ -142,8 +142,6 @@ type Controller struct {
 	sick     atomic.Pointer[[]problems.Sick]
 	// separations is like sick, for the links between workers.
 	separations atomic.Pointer[[]problems.Separation]
-
-	vanished vanished
 }
 
 // New returns a Controller that has read no records. It starts nothing.

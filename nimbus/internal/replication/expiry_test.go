@@ -35,3 +35,26 @@ func TestTheStateOfATaskWithoutASlotDoesNotExpire(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOrphanedStateDoesNotExpireUntilItsTopologyHasRunAgain(t *testing.T) {
+	s := newRecordSet()
+	running := false
+	s.runs = func(string) bool { return running }
+	w := replica.SetRecord{Def: stateapi.Definition{Shards: 1}, Config: replica.Config{Epoch: 2, Owner: "a", Opened: true}, Orphaned: true}
+	expire := func() replica.SetRecord {
+		report := replica.Report{From: "a", Epoch: w.Config.Epoch, Gone: true, Expired: true}
+		return s.nextRecord(w, replica.View{}, []statestore.Report{{Report: report}}, false)
+	}
+	if w = expire(); !w.Exists() || !w.Orphaned {
+		t.Fatalf("without its topology, the record is %+v", w)
+	}
+	running = true
+	if s.hasCurrentMarks(w) {
+		t.Error("the mark outlasts the submit")
+	}
+	w = s.nextRecord(w, replica.View{}, nil, false)
+	running = false
+	if w = expire(); w.Exists() {
+		t.Errorf("after a kill, the record is %+v", w)
+	}
+}

@@ -101,6 +101,7 @@ func (rc *Controller) newTerm() *recordSet {
 	s := newRecordSet()
 	s.here, s.left = rc.cfg.SiteName, rc.newerSite
 	s.wanted = func(d *stateapi.Definition) bool { return hasTask(rc.Model.ByName(d.Topology), d) }
+	s.runs = rc.runs
 	s.roomOf = func(node string) model.StateRoom { return rc.Model.StateRoom(node, rc.Now()) }
 	s.fetch = func(d stateapi.Definition) string { return rc.replicaSite(d, s.elsewhere) }
 	return s
@@ -250,7 +251,7 @@ func (rc *Controller) reportSteps(steps []statestore.Update, claims map[stateapi
 			all[step.New.Def.Topology] = topology
 		}
 		switch {
-		case wasRebuilt(step, claims[step.New.Def.Name]):
+		case wasRebuilt(step.Old.SetRecord(), step.New, claims[step.New.Def.Name]):
 			topology.rebuilt++
 		case next.Owner == "" || old.Owner == "" || step.New.Classify(old.Stamp()) == replica.Discarded:
 		case next.Begun != old.Begun:
@@ -272,9 +273,6 @@ func (rc *Controller) reportSteps(steps []statestore.Update, claims map[stateapi
 				"no reachable supervisor holds the keyed state of %s of topology %s; each starts empty, or from its replica in a standby site",
 				countTasks(news.begun), name,
 			))
-		}
-		if news.rebuilt > 0 && rc.Model.ByName(name) == nil {
-			rc.vanished.add(name)
 		}
 		if news.rebuilt > 0 {
 			rc.addEvent(cluster.StateRebuilt, name, fmt.Sprintf(

@@ -61,6 +61,8 @@ type recordSet struct {
 	needed map[stateapi.Name]time.Time
 	// wanted reports whether a topology has a task for a state, which then never expires.
 	wanted func(*stateapi.Definition) bool
+	// runs reports whether the cluster state has a topology of a name.
+	runs func(topology string) bool
 	// roomOf returns a supervisor's room for the tables of states.
 	roomOf func(node string) model.StateRoom
 	// breaches are those of the decisions that are being stored.
@@ -105,6 +107,7 @@ func newRecordSet() *recordSet {
 		left: func(w replica.SetRecord) string { return w.Left }, fetch: func(stateapi.Definition) string { return "" },
 		removals: map[stateapi.Name]statestore.Removal{},
 		wanted:   func(*stateapi.Definition) bool { return false },
+		runs:     func(string) bool { return true },
 		roomOf:   func(string) model.StateRoom { return model.StateRoom{} },
 	}
 }
@@ -227,7 +230,7 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 				own[i].Wanted = false
 			}
 		}
-		if len(own) == 0 && !drop && v.Equal(k.view) && s.left(k.SetRecord()) == k.Left && s.routingOf(k.SetRecord()) == k.Routing {
+		if len(own) == 0 && !drop && v.Equal(k.view) && s.hasCurrentMarks(k.SetRecord()) {
 			continue
 		}
 		step := statestore.Update{Old: k.Record, Answers: own, New: s.nextRecord(k.SetRecord(), v, own, drop)}
@@ -243,6 +246,11 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 	return steps
 }
 
+// hasCurrentMarks reports whether the fields of a record that follow from its topology are up to date.
+func (s *recordSet) hasCurrentMarks(w replica.SetRecord) bool {
+	return s.left(w) == w.Left && s.routingOf(w) == w.Routing && s.staysOrphaned(w) == w.Orphaned
+}
+
 // ensureRecord adds an empty record for a task that has none.
 func (s *recordSet) ensureRecord(def stateapi.Definition) {
 	if s.records[def.Name] == nil {
@@ -256,7 +264,7 @@ func (s *recordSet) ensureRecord(def stateapi.Definition) {
 func (s *recordSet) nextRecord(w replica.SetRecord, v replica.View, reports []statestore.Report, drop bool) replica.SetRecord {
 	heeded := make([]replica.Report, 0, len(reports))
 	for _, r := range reports {
-		if !r.Expired || !s.wanted(&w.Def) {
+		if !r.Expired || s.mayExpire(w) {
 			heeded = append(heeded, r.Report)
 		}
 	}
@@ -274,9 +282,14 @@ func (s *recordSet) nextRecord(w replica.SetRecord, v replica.View, reports []st
 		next = next.WithLeft(s.left(next), v)
 		next.Bolt = s.boltOf(next)
 		next.Routing = s.routingOf(next)
+		next.Orphaned = s.isOrphaned(w, next, v.Claims)
 	}
 	s.checkStep(w, next, v, heeded)
 	return next
+}
+
+func (s *recordSet) mayExpire(w replica.SetRecord) bool {
+	return !s.wanted(&w.Def) && !w.Orphaned
 }
 
 // applied updates the record set after the updates have been stored.

@@ -56,6 +56,8 @@ type snapshot struct {
 	bolts map[stateapi.Name]string
 	// routings is the result of recordSet.routings.
 	routings map[stateapi.Name]stateRouting
+	// orphans is the result of recordSet.orphans.
+	orphans []string
 	// surveyed is set if no running supervisor has yet to report its states.
 	surveyed bool
 }
@@ -82,6 +84,7 @@ func (s *recordSet) snapshot() *snapshot {
 	p.hosts = s.peers
 	p.bolts = s.bolts()
 	p.routings = s.routings()
+	p.orphans = s.orphans()
 	p.surveyed = !s.survey.pending && !s.survey.unheard
 	if s.here != "" {
 		p.holdings = s.holdings(s.here)

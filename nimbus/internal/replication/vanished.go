@@ -7,31 +7,37 @@ package replication
 import (
 	"maps"
 	"slices"
-	"sync"
+
+	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// vanished holds the names of the topologies whose records were rebuilt while they did not run. A kill leaves the records in place, so
-// it never adds one.
-type vanished struct {
-	mu    sync.Mutex
-	names map[string]bool // guarded by mu
+// staysOrphaned reports whether a record has the mark Orphaned, and its topology is still missing.
+func (s *recordSet) staysOrphaned(w replica.SetRecord) bool {
+	return w.Orphaned && !s.runs(w.Def.Topology)
 }
 
-func (v *vanished) add(name string) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	if v.names == nil {
-		v.names = map[string]bool{}
+// isOrphaned returns the mark Orphaned for the record that follows old. A kill leaves the records in place, so it never sets the mark.
+func (s *recordSet) isOrphaned(old, next replica.SetRecord, claims []replica.Claim) bool {
+	if wasRebuilt(old, next, claims) {
+		return !s.runs(old.Def.Topology)
 	}
-	v.names[name] = true
+	return s.staysOrphaned(old)
+}
+
+// orphans returns the names of the topologies that have an orphaned state, in order.
+func (s *recordSet) orphans() []string {
+	names := map[string]bool{}
+	for name, k := range s.records {
+		if k.Orphaned {
+			names[name.Topology] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(names))
 }
 
 // Vanished returns the topologies that were lost with the cluster state, until they run again or their keyed state is removed.
 func (rc *Controller) Vanished() []string {
-	v := &rc.vanished
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	withState := rc.currentSnapshot().topologies
-	maps.DeleteFunc(v.names, func(name string, _ bool) bool { return rc.Model.ByName(name) != nil })
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(v.names)), func(name string) bool { return !withState[name] })
+	return slices.DeleteFunc(slices.Clone(rc.currentSnapshot().orphans), rc.runs)
 }
+
+func (rc *Controller) runs(topology string) bool { return rc.Model.ByName(topology) != nil }
