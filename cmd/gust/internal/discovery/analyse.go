@@ -72,7 +72,7 @@ func Discover(ctx context.Context, in Input) Report {
 		}
 	}
 	judgeEmittedValues(components, in.Topology)
-	return newReport(components, in.Conf, in.OnStorm)
+	return newReport(components, in.Conf, in.Topology, in.OnStorm)
 }
 
 func analyse(ctx context.Context, in Input, components []*Component) error {

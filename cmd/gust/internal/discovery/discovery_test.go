@@ -59,14 +59,24 @@ func TestReport(t *testing.T) {
 				"join":  {Fields: []Field{{Path: "pending", How: refused}, {Path: "seen", How: "snapshot"}}},
 				"spout": {Fields: []Field{{Path: "offset", How: "snapshot"}}, spout: true},
 				"b-0":   {Trident: &TridentState{}},
-			}, conf, c.onStorm), c.want...)
+			}, conf, withSpout("{}"), c.onStorm), c.want...)
 		})
 	}
 }
 
 func TestABoltWhoseOnlyNamedFieldIsUnknownGetsAnEmptyList(t *testing.T) {
 	conf := config.Conf{config.GustStateFields: map[string]any{"log": []any{"lines"}}}
-	wantText(t, newReport(map[string]*Component{"log": {Unknown: map[string][]string{"lines": {}}}}, conf, false), `{"log":[]}`, "!did you mean")
+	wantText(t, newReport(map[string]*Component{"log": {Unknown: map[string][]string{"lines": {}}}}, conf, withSpout("{}"), false), `{"log":[]}`, "!did you mean")
+}
+
+func withSpout(conf string) *storm.StormTopology {
+	return &storm.StormTopology{Spouts: map[string]*storm.SpoutSpec{"spout": {Common: &storm.ComponentCommon{JSONConf: &conf}}}}
+}
+
+func TestTheLimitOfASpoutGetsTheAdviceToLetTuplesWait(t *testing.T) {
+	components := map[string]*Component{"count": {Fields: []Field{{Path: "n", How: "snapshot"}}}}
+	wantText(t, newReport(components, config.Conf{}, withSpout(`{"topology.max.spout.pending":50}`), true), "gust.state.fields.max.waiting: 100000")
+	wantText(t, newReport(components, config.Conf{}, withSpout("{}"), true), "!max.waiting")
 }
 
 func TestEmittedValuesNeedASnapshotIfAReceiverMayChangeThem(t *testing.T) {

@@ -11,6 +11,8 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 // The values of [Field.How] for a field that is not selected. A refused one also makes auto skip its bolt.
@@ -77,9 +79,17 @@ func (r Report) Complete() bool {
 	return !slices.ContainsFunc(slices.Collect(maps.Values(r.Components)), func(c *Component) bool { return c.Error != "" })
 }
 
-func newReport(components map[string]*Component, conf config.Conf, onStorm bool) Report {
+// limitsPending reports whether a spout has a limit of pending tuples, which may be its own.
+func limitsPending(conf config.Conf, t *storm.StormTopology) bool {
+	ofTopology := conf.Int(config.TopologyMaxSpoutPending, 0)
+	return slices.ContainsFunc(slices.Collect(maps.Keys(t.Spouts)), func(id string) bool {
+		return topology.ComponentConf(t, id).Int(config.TopologyMaxSpoutPending, ofTopology) > 0
+	})
+}
+
+func newReport(components map[string]*Component, conf config.Conf, t *storm.StormTopology, onStorm bool) Report {
 	// A submit to gust turns the fast path on, unless the conf says otherwise.
-	limited := conf.Int(config.TopologyMaxSpoutPending, 0) > 0 && conf.Bool(config.GustWorkerJavaFast, onStorm)
+	limited := limitsPending(conf, t) && conf.Bool(config.GustWorkerJavaFast, onStorm)
 	if onStorm {
 		conf = config.Conf{}
 	}
