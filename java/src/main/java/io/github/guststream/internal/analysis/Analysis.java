@@ -113,6 +113,11 @@ public final class Analysis {
         return finding.canBeKept() || finding.how() == How.REFUSED && finding.reason().equals(OTHER_THREAD);
     }
 
+    /** Reports whether the application's code compares a string with a constant by identity, which fails for a decoded copy. */
+    public boolean comparesStrings() {
+        return reached.keySet().stream().anyMatch(method -> method.comparesStrings && classes.isOwn(method.member.owner()));
+    }
+
     /** Returns what the bolt does with the mutable values in its tuples. */
     public InputUse inputUse() {
         return InputUse.of(heap, bolt);
@@ -163,8 +168,9 @@ public final class Analysis {
             }
             Finding whole = judge(prefix + name, chain, field);
             List<Finding> parts = assigned || whole.how() == How.NOT_COVERED ? List.of() : parts(whole.path(), chain, owner.targets(name));
-            boolean divide = parts.stream().anyMatch(part -> part.how() != How.SNAPSHOT) || !parts.isEmpty()
-                    && (!whole.canBeKept() || contents(chain, name).stream().anyMatch(o -> o.lambda != null || classes.role(o.type) != Role.DATA));
+            boolean notWhole = !whole.canBeKept() || parts.stream().anyMatch(part -> part.how() != How.SNAPSHOT)
+                    || contents(chain, name).stream().anyMatch(o -> o.isFunction() || classes.role(o.type) != Role.DATA);
+            boolean divide = notWhole && !parts.isEmpty();
             found.addAll(divide ? parts : List.of(whole));
         }
         return found;
@@ -290,7 +296,7 @@ public final class Analysis {
             return "initState sets it, so it follows the bolt's KeyValueState";
         } else if (objects.stream().anyMatch(o -> shared.contains(o) && data(List.of(o), chain).stream().anyMatch(part -> part.isChanged(Phase.EXECUTE)))) {
             return "a static field holds the same object, so all tasks of a worker share it";
-        } else if (objects.stream().anyMatch(o -> o.lambda != null || classes.is(o.type, "java/lang/ThreadLocal"))) {
+        } else if (objects.stream().anyMatch(o -> o.isFunction() || classes.is(o.type, "java/lang/ThreadLocal"))) {
             return "it is a lambda or a ThreadLocal, whose content cannot be stored";
         } else if (objects.stream().anyMatch(o -> o.type.equals(Instance.NANO_TIME))) {
             return Uses.CLOCK;

@@ -26,6 +26,8 @@ record ClassInfo(String name, int access, String parent, List<String> interfaces
         /** The receiver, if there is one, comes first. */
         final List<Variable> parameters = new ArrayList<>();
         List<Statement> statements;
+        /** Whether it compares a reference with a string constant. */
+        boolean comparesStrings;
 
         Method(Member member, int access) {
             this.member = member;

@@ -2,13 +2,10 @@
 
 package io.github.guststream.internal.analysis;
 
-import io.github.guststream.internal.analysis.Statement.Kind;
-import java.lang.reflect.Modifier;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
@@ -16,9 +13,9 @@ import java.util.regex.Pattern;
  * it does with them: an Object is an element, a collection brings its elements, and a function is called with them.
  */
 final class Containers {
-    private static final String MAP = "java/util/Map";
+    static final String MAP = "java/util/Map";
+
     private static final String ENTRY = "java/util/Map$Entry";
-    private static final String COLLECTOR = "java/util/stream/Collector";
     private static final Pattern COVERED = Pattern.compile("java/util/(?!function/).*|java/nio/\\w*Buffer|java/sql/(Timestamp|Date)|\\[.*"
             + "|java/lang/(Object|Record|Enum|Number|Iterable|Comparable|CharSequence|Appendable|String(Builder|Buffer)|ThreadLocal|ref/.*)");
     private static final Pattern LIBRARY = Pattern.compile("java/util/(Map|Collection|Iterator)|.*/common/collect/(Multimap|Table)");
@@ -36,14 +33,15 @@ final class Containers {
 
     private final Heap heap;
     private final Classes classes;
-    private final Interpreter interpreter;
+    private final Callbacks callbacks;
+    private final StreamCollectors collectors;
     private final Map<String, Boolean> libraryContainers = new HashMap<>();
-    private final Map<String, Optional<Member>> functions = new HashMap<>();
 
-    Containers(Heap heap, Interpreter interpreter) {
+    Containers(Heap heap, Callbacks callbacks) {
         this.heap = heap;
-        this.interpreter = interpreter;
+        this.callbacks = callbacks;
         classes = heap.classes;
+        collectors = new StreamCollectors(heap, callbacks);
     }
 
     /** Judges by its name whether a method changes its receiver. */
@@ -84,8 +82,8 @@ final class Containers {
             copy(receiver, clone);
             classes.fields(receiver.type).forEach(f -> receiver.read(f.member().name(), f.member().type()).flowTo(clone.field(f.member().name())));
             call.result().add(clone);
-        } else if (method.parameters().equals(List.of(COLLECTOR))) {
-            collect(call.arguments().get(0), receiver.elements(), call.result());
+        } else if (method.parameters().equals(List.of(StreamCollectors.TYPE))) {
+            StreamCollectors.collect(call.arguments().get(0), receiver.elements(), call.result());
         } else if (method.name().equals("drainTo") || method.name().equals("toArray")) {
             Node targets = heap.node().add(call.create("[Ljava/lang/Object;"));
             call.arguments().stream().limit(1).forEach(argument -> argument.flowTo(targets));
@@ -96,6 +94,9 @@ final class Containers {
             }
         } else if (!method.owner().equals(Classes.OBJECT)) {
             callOn(call, receiver);
+            if (callbacks.iteratesItself(receiver) && !method.isConstructor()) {
+                callOn(call, callbacks.iterated(call, receiver));
+            }
         }
     }
 
@@ -150,9 +151,9 @@ final class Containers {
         for (int i = 0; i < types.size(); i++) {
             Node argument = call.arguments().get(i);
             String type = types.get(i);
-            if (function(type) != null) {
+            if (callbacks.function(type) != null) {
                 Node first = keyed && !name.equals("merge") ? container.keys() : name.matches("collect|reduce") ? produced : container.elements();
-                apply(call, i, first, container.elements(), produced);
+                callbacks.apply(call, i, first, container.elements(), produced);
                 if (call.method().isConstructor() || container.type.equals("java/util/Comparator")) {
                     argument.flowTo(container.field("[function"));
                 }
@@ -162,8 +163,12 @@ final class Containers {
                 argument.each(other -> {
                     other.keys().flowTo(container.keys());
                     other.elements().flowTo(produced);
+                    if (callbacks.iteratesItself(other)) {
+                        callbacks.iterated(call, other).elements().flowTo(produced);
+                    }
                 });
             } else {
+                callbacks.applyOfLibrary(call, i, container, produced);
                 argument.flowTo(keyed && i == 0 && types.size() > 1 ? container.keys() : produced);
             }
         }
@@ -177,8 +182,8 @@ final class Containers {
             arguments.get(0).each(from -> arguments.get(2).each(to -> fill(call, from, to)));
         } else if (name.startsWith("requireNonNull")) {
             arguments.forEach(argument -> argument.flowTo(call.result()));
-        } else if (method.type().equals(COLLECTOR)) {
-            createCollector(call);
+        } else if (method.type().equals(StreamCollectors.TYPE)) {
+            collectors.create(call);
         } else if (!arguments.isEmpty() && WRAPPERS.matcher(name).matches()) {
             arguments.get(0).each(base -> call.result().add(view(call, base, method.type())));
         } else if (!arguments.isEmpty() && Member.isPrimitive(method.type()) && (changes(method) || name.equals("copy"))) {
@@ -195,68 +200,6 @@ final class Containers {
                 call.result().add(result);
             }
         }
-    }
-
-    /** A collector's keys are its input, and its elements are its results. */
-    private void createCollector(Call call) {
-        String name = call.method().name();
-        List<String> types = call.method().parameters();
-        Instance collector = call.create(COLLECTOR);
-        call.result().add(collector);
-        if (name.matches("counting|joining|(summing|averaging).*")) {
-            return;
-        }
-        boolean toMap = name.matches("to.*Map");
-        Node input = collector.keys();
-        Node values = heap.node();
-        Node keys = toMap || name.matches("(grouping|partitioning)By.*") ? heap.node() : values;
-        for (int i = 0; i < types.size(); i++) {
-            if (types.get(i).equals(COLLECTOR)) {
-                collect(call.arguments().get(i), input, keys == values ? collector.elements() : values);
-            } else if (types.get(i).endsWith("/Supplier")) {
-                apply(call, i, input, input, collector.elements());
-            } else if (function(types.get(i)) != null) {
-                apply(call, i, toMap && i == 2 ? values : input, values, i == 0 ? keys : values);
-            }
-        }
-        if (keys == values) {
-            input.flowTo(values);
-        } else if (!toMap && !types.contains(COLLECTOR)) {
-            Instance group = call.create("java/util/List");
-            input.flowTo(group.elements());
-            values.add(group);
-        }
-        collector.elements().add(call.create(keys != values ? MAP : name.matches("m..By|reducing") ? "java/util/Optional" : "java/util/Collection"));
-        collector.elements().each(result -> {
-            keys.flowTo(result.keys());
-            values.flowTo(result.elements());
-        });
-    }
-
-    private static void collect(Node collectors, Node input, Node results) {
-        collectors.each(collector -> {
-            input.flowTo(collector.keys());
-            collector.elements().flowTo(results);
-            if (collector.origin != null) {
-                collector.elements().each(result -> input.flowTo(result.elements()));
-            }
-        });
-    }
-
-    /** Returns the method of one of the JDK's functional interfaces, or null for any other type. */
-    private Member function(String type) {
-        if (!type.startsWith("java/util/function/") && !type.equals("java/util/Comparator") && !type.equals("java/lang/Runnable")) {
-            return null;
-        }
-        return functions.computeIfAbsent(type, unused -> classes.methods(type).filter(m -> Modifier.isAbstract(m.access)).map(m -> m.member).findFirst())
-                .orElse(null);
-    }
-
-    private void apply(Call call, int argument, Node first, Node second, Node result) {
-        Member function = function(call.method().parameters().get(argument));
-        List<Node> values = List.of(first, second).subList(0, function.parameters().size());
-        interpreter.call(Kind.CALL_VIRTUAL, call.nested(call.phase(), function, values, Member.isPrimitive(function.type()) ? heap.node() : result),
-                call.arguments().get(argument));
     }
 
     private Instance view(Call call, Instance base, String type) {

@@ -33,11 +33,13 @@ final class Escapes {
     private final Heap heap;
     private final Classes classes;
     private final Instance bolt;
+    private final Unseen unseen;
 
     Escapes(Heap heap, Instance bolt) {
         this.heap = heap;
         this.bolt = bolt;
         classes = heap.classes;
+        unseen = new Unseen(heap, bolt);
     }
 
     boolean isSet(Instance object) {
@@ -90,7 +92,7 @@ final class Escapes {
     private boolean holdsWholeValues(Node holder, Node field, Set<Instance> mutable) {
         List<Instance> values = values(field);
         Set<Instance> around = heap.reach(holder.objects, field, object -> object != bolt && !values.contains(object));
-        return Collections.disjoint(around, mutable) && around.stream().filter(object -> object.lambda != null)
+        return Collections.disjoint(around, mutable) && around.stream().filter(Instance::isFunction)
                 .flatMap(lambda -> lambda.fields.values().stream()).noneMatch(captured -> reaches(captured, field, mutable));
     }
 
@@ -141,9 +143,9 @@ final class Escapes {
         if (doubt != null) {
             return doubt;
         }
-        Member inspector = inspectorOfBolt();
-        if (inspector != null) {
-            return "the bolt itself is given to " + inspector + ", which is not analysed and may reach them";
+        doubt = Stream.of(unseen.wayToBolt(), unseen.keeperOf(mutableParts(field), field)).filter(Objects::nonNull).findFirst().orElse(null);
+        if (doubt != null) {
+            return doubt;
         }
         // Such an entry does not refer to its map, so the garbage collector would not show that the value is in use.
         if (viewsOf(parts).flatMap(view -> callsOn(view).stream()).anyMatch(method -> method.name().equals("setValue"))) {
@@ -156,20 +158,6 @@ final class Escapes {
         parts.removeIf(part -> !isImmutable(part) || hasEquals(part));
         String holder = holder(parts, field, true);
         return holder == null ? null : "a part of them that has no method equals is " + holder;
-    }
-
-    /** Returns code that gets the bolt, as it is or in an array or a collection, and so could take any reference from it. */
-    private Member inspectorOfBolt() {
-        for (Member taker : heap.inspected.keySet()) {
-            if (heap.reach(heap.inspected.get(taker).objects, null, object -> object == bolt || isContainer(object)).contains(bolt)) {
-                return taker;
-            }
-        }
-        return null;
-    }
-
-    private boolean isContainer(Instance object) {
-        return object.type.startsWith("[") || classes.is(object.type, "java/util/Collection") || classes.is(object.type, "java/util/Map");
     }
 
     private String doubt(Instance part) {

@@ -29,6 +29,10 @@ final class ForeignCode {
     /** The receiver is null if there is none or it is not known. */
     void call(Call call, Instance receiver) {
         Member method = call.method();
+        if (method.owner().equals("java/lang/Class") && method.name().equals("cast")) {
+            call.arguments().get(0).flowTo(call.result());
+            return;
+        }
         Role role = classes.role(method.owner());
         Object place = call.caller().place(call.site());
         Instance result = heap.unknown(place, "", method.type());
@@ -106,6 +110,7 @@ final class ForeignCode {
         classes.methods(object.lambda != null || classes.role(object.type) == Role.TOOL ? object.type : type).forEach(method -> {
             ClassInfo.Method target = classes.resolve(object.type, method.member);
             if (target == null ? object.lambda != null && Modifier.isAbstract(method.access) : classes.isOwn(target.member.owner())) {
+                object.calledBack = true;
                 List<Node> arguments = method.member.parameters().stream().map(p -> heap.node().add(heap.unknown(object, "", p))).toList();
                 interpreter.dispatch(call.nested(phase, method.member, arguments, heap.escape("passed to " + call.method())), object, object.type);
             }

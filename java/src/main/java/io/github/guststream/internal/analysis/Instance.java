@@ -28,6 +28,12 @@ final class Instance {
     /** The length of the chain of objects that have created this one. */
     int depth;
     Statement lambda;
+    /** Whether it is a function that the JDK has made of others. */
+    boolean composed;
+    /** Whether it is a lambda whose call has been followed. */
+    boolean called;
+    /** Whether its methods have been followed as those of a callback. */
+    boolean calledBack;
     boolean usedByThread;
     /** Whether the code casts it to ConcurrentHashMap or to the class of its key set. */
     boolean castToConcurrentClass;
@@ -41,6 +47,10 @@ final class Instance {
         this.type = type;
         this.fields = fields;
         heap.budget.spend(4);
+    }
+
+    boolean isFunction() {
+        return lambda != null || composed;
     }
 
     Node field(String name) {

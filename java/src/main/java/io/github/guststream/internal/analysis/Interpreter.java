@@ -26,6 +26,7 @@ final class Interpreter {
 
     private final Heap heap;
     private final Classes classes;
+    private final Callbacks callbacks;
     private final Containers containers;
     private final ForeignCode foreign;
     private final Collection<String> serialized;
@@ -42,7 +43,8 @@ final class Interpreter {
         this.serialized = serialized;
         this.maxLibraryDepth = maxLibraryDepth;
         classes = heap.classes;
-        containers = new Containers(heap, this);
+        callbacks = new Callbacks(heap, this);
+        containers = new Containers(heap, callbacks);
         foreign = new ForeignCode(heap, this);
     }
 
@@ -204,12 +206,28 @@ final class Interpreter {
             ClassInfo.Method declared = classes.resolve(owner, call.method());
             boolean virtual = kind == Kind.CALL_VIRTUAL && (declared == null || !Modifier.isPrivate(declared.access));
             receivers.each(object -> dispatch(call, object, virtual && classes.is(object.type, owner) ? object.type : owner));
+            if (virtual && hasConstantsWithBodies(owner)) {
+                constantsOf(owner).each(constant -> dispatch(call, constant, constant.type));
+            }
             emptyReceivers.add(() -> {
                 if (receivers.objects.isEmpty()) {
                     foreign.call(call, null);
                 }
             });
         }
+    }
+
+    /** Which constant of such an enum {@code valueOf} or a tuple has supplied is not known, so a call may run the method of any. */
+    private boolean hasConstantsWithBodies(String type) {
+        ClassInfo found = classes.isOwn(type) ? classes.find(type) : null;
+        return found != null && "java/lang/Enum".equals(found.parent()) && !Modifier.isFinal(found.access());
+    }
+
+    private Node constantsOf(String type) {
+        Node constants = heap.node();
+        classes.find(type).fields().stream().filter(field -> Modifier.isStatic(field.access()) && field.member().type().equals(type))
+                .forEach(field -> heap.statics.field(initialize(field.member())).flowTo(constants));
+        return constants;
     }
 
     /** Calls the method that a type has. The receiver is null for a static method. */
@@ -221,10 +239,16 @@ final class Interpreter {
                 callLambda(call, receiver);
                 return;
             }
+            if (receiver.composed && target == null) {
+                callbacks.callComposed(call, receiver);
+                return;
+            }
         }
         boolean hasCode = target != null && target.statements != null && target.isStatic() == (receiver == null);
         if (hasCode && classes.isOwn(target.member.owner())) {
             enter(call, receiver, target, 0);
+        } else if (Callbacks.composes(call.method())) {
+            callbacks.compose(call, receiver);
         } else if (containers.covers(type, call.method(), target)) {
             containers.call(call, receiver);
             foreign.subclass(call, receiver);
@@ -254,6 +278,7 @@ final class Interpreter {
     }
 
     private void callLambda(Call call, Instance lambda) {
+        lambda.called = true;
         Kind kind = lambda.lambda.lambda().kind();
         Member target = lambda.lambda.lambda().target();
         List<Node> values = new ArrayList<>();

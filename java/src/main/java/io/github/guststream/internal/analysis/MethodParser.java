@@ -29,6 +29,8 @@ final class MethodParser extends MethodVisitor implements Opcodes {
     private final ClassInfo.Method method;
     /** Stands for primitives, constants and null. */
     private final Variable nothing = new Variable();
+    /** Stands for string constants. */
+    private final Variable text = new Variable();
     private final List<Statement> statements = new ArrayList<>();
     private final List<Variable> stack = new ArrayList<>();
     private final Map<Label, Block> labels = new HashMap<>();
@@ -118,6 +120,8 @@ final class MethodParser extends MethodVisitor implements Opcodes {
         understood &= opcode != JSR;
         if (opcode == IFNULL || opcode == IFNONNULL) {
             pop().comparedWithNull = true;
+        } else if (opcode == IF_ACMPEQ || opcode == IF_ACMPNE) {
+            method.comparesStrings |= List.of(pop(), pop()).contains(text);
         } else if (opcode != GOTO) {
             replace(opcode >= IF_ICMPEQ ? 2 : 1, 0);
         }
@@ -202,7 +206,11 @@ final class MethodParser extends MethodVisitor implements Opcodes {
 
     @Override
     public void visitLdcInsn(Object constant) {
-        replace(0, constant instanceof Long || constant instanceof Double ? 2 : 1);
+        if (constant instanceof String) {
+            stack.add(text);
+        } else {
+            replace(0, constant instanceof Long || constant instanceof Double ? 2 : 1);
+        }
     }
 
     @Override
@@ -232,7 +240,12 @@ final class MethodParser extends MethodVisitor implements Opcodes {
                 add(Kind.STORE, field, List.of(owner, field.type()), "V");
                 assigned = Stream.concat(Stream.of(field), assigned.stream().limit(MAX_ASSIGNED)).collect(Collectors.toSet());
             }
-            case GETSTATIC -> add(Kind.LOAD_STATIC, field, List.of(), field.type());
+            case GETSTATIC -> {
+                add(Kind.LOAD_STATIC, field, List.of(), field.type());
+                if (field.type().equals("java/lang/String")) {
+                    stack.set(stack.size() - 1, text);
+                }
+            }
             default -> add(Kind.STORE_STATIC, field, List.of(field.type()), "V");
         }
     }

@@ -119,7 +119,7 @@ public final class Codec {
         if (!in.atScalar()) {
             return withEnoughStack(() -> new GraphReader(this, new Input(bytes, offset), false).value());
         }
-        Object value = in.scalar();
+        Object value = originals.scalar(in.scalar());
         in.expectEnd();
         return value;
     }

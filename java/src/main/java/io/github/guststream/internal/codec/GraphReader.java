@@ -137,7 +137,7 @@ final class GraphReader {
 
     private Object readOrPending() {
         if (in.atScalar()) {
-            return in.scalar();
+            return codec.originals().scalar(in.scalar());
         }
         int tag = in.next();
         return switch (tag) {

@@ -33,14 +33,20 @@ public final class Originals {
     private static final Set<String> FILLING_METHODS = Set.of("put", "add", "addAll", "addLast", "offer", "clear");
 
     private final Object bolt;
+    private final boolean internsStrings;
     private final Map<Object, Long> names = new IdentityHashMap<>();
     private final Map<Long, Object> objects = new HashMap<>();
     private final Map<Object, Object> replaced = new IdentityHashMap<>();
     private final Map<Object, Field> sentinels = new IdentityHashMap<>();
 
-    /** Begins with the bolt and the marks that its own fields hold. The bolt may be null. */
     public Originals(Object bolt) {
+        this(bolt, false);
+    }
+
+    /** Begins with the bolt and the marks that its own fields hold. The bolt may be null. Its string constants count too if it compares them with ==. */
+    public Originals(Object bolt, boolean internsStrings) {
         this.bolt = bolt;
+        this.internsStrings = internsStrings;
         if (bolt != null) {
             add(bolt, 0);
             findSentinels();
@@ -68,6 +74,11 @@ public final class Originals {
     /** Returns the bolt's constant that holds a plain Object, which has nothing but its identity, or null. */
     Field sentinel(Object object) {
         return object.getClass() == Object.class ? sentinels.get(object) : null;
+    }
+
+    /** Returns what the bolt gets for a decoded scalar. */
+    Object scalar(Object decoded) {
+        return internsStrings && decoded instanceof String text ? text.intern() : decoded;
     }
 
     boolean hasBolt() {

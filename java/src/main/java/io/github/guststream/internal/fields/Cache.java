@@ -36,6 +36,7 @@ final class Cache {
     private static final byte BLIND_WRITES = 15;
 
     final Map<Object, Slot> resident = new HashMap<>();
+    final EvictedEntries evictedEntries = new EvictedEntries();
     private final MapTable table;
     private final StoredEntries stored;
     private final SharedValues shared;
@@ -109,6 +110,7 @@ final class Cache {
 
     private Slot add(Object key, Object value) {
         Slot slot = new Slot(key);
+        evictedEntries.succeed(slot);
         assign(slot, value);
         resident.put(key, slot);
         return slot;
@@ -195,12 +197,16 @@ final class Cache {
 
     private void evicted(Slot slot) {
         slot.evicted = true;
+        if (slot.hasEntry) {
+            evictedEntries.add(slot);
+        }
         forget(slot);
     }
 
     /** Brings the cache back to its bound. It must follow the encoding of all of the task's fields, between two calls of the bolt. */
     void shrink() {
         forgetParts();
+        evictedEntries.prune();
         collectAbove = 0;
         if (!share.exceeds(1)) {
             return;

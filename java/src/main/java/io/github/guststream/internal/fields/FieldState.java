@@ -69,7 +69,7 @@ final class FieldState {
 
     private void select(Object bolt, List<FieldChoice> choices) {
         fields.clear();
-        originals = new Originals(bolt);
+        originals = new Originals(bolt, choices.stream().anyMatch(FieldChoice::internsStrings));
         choices.forEach(choice -> fields.put(choice.path(), new Kept(choice, new FieldPath(bolt, choice.path()))));
         fields.keySet().removeIf(path -> choices.stream().anyMatch(outer -> path.startsWith(outer.path() + ".")));
         Codec surveyor = new Codec(null, originals, mutable -> { });

@@ -173,7 +173,8 @@ final class MapTable {
     }
 
     /** Returns the present value of a slot that an iteration has yielded. */
-    synchronized Object valueOf(Slot slot) {
+    synchronized Object valueOf(Slot yielded) {
+        Slot slot = yielded.latest();
         if (slot.removed) {
             return slot.value;
         }
@@ -264,6 +265,7 @@ final class MapTable {
         }
         cache.resident.values().forEach(this::delete);
         cache.resident.clear();
+        cache.evictedEntries.removeAll();
         if (mirror != null) {
             mirror.clear();
         }

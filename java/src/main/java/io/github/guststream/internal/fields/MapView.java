@@ -2,8 +2,10 @@
 
 package io.github.guststream.internal.fields;
 
+import java.util.AbstractCollection;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
+import java.util.Collection;
 import java.util.ConcurrentModificationException;
 import java.util.Iterator;
 import java.util.Map;
@@ -52,6 +54,27 @@ class MapView extends AbstractMap<Object, Object> {
     @Override
     public Set<Object> keySet() {
         return new Members<>(slot -> slot.key, table::find);
+    }
+
+    /** Unlike the inherited view, it makes no entries, which the cache would have to track. */
+    @Override
+    public Collection<Object> values() {
+        return new AbstractCollection<>() {
+            @Override
+            public int size() {
+                return table.size();
+            }
+
+            @Override
+            public void clear() {
+                table.clear();
+            }
+
+            @Override
+            public Iterator<Object> iterator() {
+                return new FailFast<>(table::valueOf);
+            }
+        };
     }
 
     @Override
@@ -152,6 +175,7 @@ class MapView extends AbstractMap<Object, Object> {
 
         SlotEntry(Slot slot) {
             this.slot = slot;
+            slot.hasEntry = true;
         }
 
         @Override
@@ -167,8 +191,12 @@ class MapView extends AbstractMap<Object, Object> {
         @Override
         public Object setValue(Object value) {
             synchronized (table) {
-                Object previous = slot.removed || !containsKey(slot.key) ? slot.value : table.put(slot.key, value);
-                slot.value = value;
+                Slot latest = slot.latest();
+                if (!latest.removed && containsKey(slot.key)) {
+                    return table.put(slot.key, value);
+                }
+                Object previous = latest.value;
+                latest.value = value;
                 return previous;
             }
         }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.apache.storm.topology.BasicBoltExecutor;
 import org.apache.storm.topology.CheckpointTupleForwarder;
 import org.apache.storm.topology.StatefulBoltExecutor;
@@ -24,6 +25,8 @@ final class Selection {
     /** The tasks of a bolt share one analysis, and only its findings stay on the heap. */
     private static final Map<Question, List<Finding>> FINDINGS = new HashMap<>();
     private static final Map<List<String>, InputUse> INPUT_USES = new HashMap<>();
+    /** The cache holds findings, so this fact about the whole bolt travels as one. */
+    private static final Finding COMPARES_STRINGS = new Finding("", Finding.How.NOT_COVERED, "it compares strings with ==");
 
     /** Its settings are null for a spout. */
     record Question(String component, Class<?> type, Set<String> submittedClasses, FieldSettings settings) {
@@ -57,7 +60,9 @@ final class Selection {
         }
         SubmittedObjects submitted = new SubmittedObjects(bolt);
         List<FieldChoice> choices = new ArrayList<>();
-        for (Finding finding : findings(new Question(component, bolt.getClass(), submitted.classes(), settings), cache)) {
+        List<Finding> findings = findings(new Question(component, bolt.getClass(), submitted.classes(), settings), cache);
+        boolean interns = findings.contains(COMPARES_STRINGS);
+        for (Finding finding : findings) {
             if (finding.how() == Finding.How.REFUSED) {
                 throw new FieldException(finding.path(), finding.reason(), "Remove the field from " + FieldSettings.KEY + "; gust explain lists the others.");
             } else if (finding.isMap() || finding.how() == Finding.How.MAP_LEFT_OUT) {
@@ -65,10 +70,10 @@ final class Selection {
                 if (obstacle == null && finding.emitted()) {
                     obstacle = receivers.obstacle();
                 }
-                choices.add(new FieldChoice(finding.path(), obstacle, pin(finding), sharing(finding), finding.isLeftOut()));
+                choices.add(new FieldChoice(finding.path(), obstacle, pin(finding), sharing(finding), finding.isLeftOut(), interns));
             } else if (finding.canBeKept() || finding.isLeftOut()) {
                 String obstacle = finding.isLeftOut() ? "it is not a map that can be replaced" : finding.reason();
-                choices.add(new FieldChoice(finding.path(), obstacle, null, FieldChoice.Sharing.NONE, finding.isLeftOut()));
+                choices.add(new FieldChoice(finding.path(), obstacle, null, FieldChoice.Sharing.NONE, finding.isLeftOut(), interns));
             }
         }
         return choices;
@@ -124,10 +129,12 @@ final class Selection {
         if (question.settings == null) {
             return analysis.position().stream().map(path -> new Finding(path, Finding.How.NOT_COVERED, "")).toList();
         }
-        if (question.settings.auto()) {
-            return analysis.changedFields();
-        }
-        List<Finding> named = question.settings.paths().stream().map(path -> named(analysis, path)).toList();
+        List<Finding> fields = question.settings.auto() ? analysis.changedFields() : named(analysis, question.settings.paths());
+        return analysis.comparesStrings() ? Stream.concat(fields.stream(), Stream.of(COMPARES_STRINGS)).toList() : fields;
+    }
+
+    private static List<Finding> named(Analysis analysis, List<String> paths) {
+        List<Finding> named = paths.stream().map(path -> judgeNamed(analysis, path)).toList();
         return named.stream().map(finding -> finding.among(named)).toList();
     }
 
@@ -150,7 +157,7 @@ final class Selection {
     }
 
     /** A field that the user has named is refused here only for its type. What it really holds is checked at each commit. */
-    private static Finding named(Analysis analysis, String path) {
+    private static Finding judgeNamed(Analysis analysis, String path) {
         String refusal = analysis.refusalOfType(path);
         if (refusal != null) {
             return new Finding(path, Finding.How.REFUSED, refusal);
@@ -160,7 +167,7 @@ final class Selection {
     }
 
     private static void logChoice(String component, List<Finding> found) {
-        found.stream().filter(finding -> finding.how() == Finding.How.NOT_COVERED || finding.isLeftOut())
+        found.stream().filter(finding -> finding.how() == Finding.How.NOT_COVERED || finding.isLeftOut()).filter(finding -> !finding.equals(COMPARES_STRINGS))
                 .forEach(finding -> LOG.info("Bolt {} does not keep its field {}, because {}", component, finding.path(), finding.reason()));
         LOG.info("For bolt {}, auto is the same as {}", component, asConfiguration(component, found));
     }

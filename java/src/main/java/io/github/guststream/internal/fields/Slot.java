@@ -26,8 +26,20 @@ final class Slot {
     int flush;
     boolean evicted;
     boolean removed;
+    /** Whether the bolt has had a Map.Entry for it. */
+    boolean hasEntry;
+    /** The slot that has taken its place after its eviction, or null. Only a slot with an entry gets one. */
+    Slot successor;
 
     Slot(Object key) {
         this.key = key;
+    }
+
+    Slot latest() {
+        Slot latest = this;
+        while (latest.successor != null) {
+            latest = latest.successor;
+        }
+        return latest;
     }
 }

@@ -32,6 +32,13 @@ class ChangesTest {
         expect("Accessor", "n LEFT_OUT", "private long n; class Inner { void count() { n++; } }", "", "new Inner().count();");
         expect("Lambda", "seen COMPACT_MAP", "Set<String> seen = new HashSet<>();", "", "Arrays.stream(k.split(\" \")).forEach(seen::add);");
         expect("StoredLambda", "seen SNAPSHOT", "Set<String> seen = new HashSet<>(); Consumer<String> add;", "add = seen::add;", "add.accept(k);");
+        String seen = "Set<String> seen = new HashSet<>();";
+        expect("Collected", "seen COMPACT_MAP", seen, "", "Stream.of(k).collect(Collectors.toCollection(() -> seen));");
+        expect("Negated", "seen COMPACT_MAP", seen, "", "Predicate<String> isNew = seen::add; Stream.of(k).filter(isNew.negate()).count();");
+        expect("Strategy", "seen COMPACT_MAP", seen + "enum Op { ADD { void on(Strategy b) { b.seen.add(\"\"); } }; abstract void on(Strategy b); }", "",
+                "Op.valueOf(k).on(this);");
+        expect("OwnIterable", "all SNAPSHOT", "static class All implements Iterable<int[]> { List<int[]> l = Collections.singletonList(new int[1]);"
+                + "public Iterator<int[]> iterator() { return l.iterator(); } } All all = new All();", "", "all.forEach(v -> v[0]++);");
         expect("ThroughView", "m SNAPSHOT", "Map<String, Long> m = new HashMap<>(); Set<String> keys = m.keySet();", "", "keys.iterator().remove();");
         expect("Element", "all SNAPSHOT", "List<AtomicLong> all = new ArrayList<>();", "all.add(new AtomicLong());", "all.get(0).incrementAndGet();");
         expect("Drained", "q SNAPSHOT", "BlockingQueue<String> q = new LinkedBlockingQueue<>();", "", "q.drainTo(new ArrayList<>());");

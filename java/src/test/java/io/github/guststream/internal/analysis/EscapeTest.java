@@ -75,6 +75,7 @@ class EscapeTest {
         snapshot("View", "field alias", alias, "alias = Collections.unmodifiableMap(m);", "");
         snapshot("Keys", "field alias", alias, "alias = m.keySet();", "");
         snapshot("Bound", "field alias", alias, "alias = (Function<String, Long>) m::get;", "");
+        snapshot("Negated", "field alias", alias, "alias = ((Predicate<String>) m::containsKey).negate();", "");
         snapshot("Ordering", "field alias", alias, "alias = new TreeSet<String>(Comparator.<String, Long>comparing(m::get).reversed());", "");
         snapshot("InList", "field alias", alias, "alias = new ArrayList<>(Arrays.asList(m));", "");
         snapshot("Caught", "field alias", alias, "Object o = null; try { o = m; context.toString(); o = null; } catch (Error e) { alias = o; }", "");
@@ -88,7 +89,9 @@ class EscapeTest {
         snapshot("Watched", "another thread", COUNTS, "new Thread(() -> m.size()).start();", "");
         snapshot("SharedPart", "field total", "long[] total = {0}; Map<String, Object[]> m = new HashMap<>();", "", "m.put(k, new Object[] {total});");
         sharedValues();
+        valuesThatTheJdkPassesOn();
         pinnedValues();
+        valuesThatUnseenCodeCanReach();
         setsAndConcurrentMaps();
         inputs();
         return bolts.tests(dir);
@@ -108,6 +111,38 @@ class EscapeTest {
                 "m.put(k, new B()); out.emit(new Values(m.get(k)));");
     }
 
+    private void kept(String name, String members, String execute) {
+        expect(How.SHARED_MAP, "field last", name, LISTS + "Object last; " + members, "", APPEND + execute);
+    }
+
+    private void valuesThatTheJdkPassesOn() {
+        String all = "class All implements Iterable<List<String>> { public Iterator<List<String>> iterator() { return m.values().iterator(); } }";
+        String guava = "org.apache.storm.shade.com.google.common.collect.";
+        kept("ClassCast", "", "last = List.class.cast(m.get(k));");
+        kept("OwnIterable", all, "new All().forEach(v -> last = v);");
+        kept("OwnStream", all, "last = StreamSupport.stream(new All().spliterator(), false).findFirst().get();");
+        kept("IterableLambda", "", "Iterable<List<String>> all = () -> m.values().iterator(); all.forEach(v -> last = v);");
+        kept("Transformed", "", "last = new ArrayList<>(" + guava + "Lists.transform(Arrays.asList(k), x -> m.get(x))).get(0);");
+        expect(How.SHARED_MAP, "field last", "Finished", "static class V { int n; } Map<String, V> m = new HashMap<>(); V last;", "",
+                "m.put(k, new V()); last = m.values().stream().collect(Collectors.collectingAndThen(Collectors.maxBy((a, b) -> 0), Optional::get));");
+        kept("Reduced", "", "List<String> v = Stream.of(k).collect(Collectors.reducing(null, x -> m.get(x), (a, b) -> b)); last = v;");
+        kept("Composed", "", "Function<String, Object> f = x -> m.get(x); last = f.andThen(v -> v).apply(k);");
+        expect(How.TRACKED_MAP, "", "OnlyIterated", LISTS + all + "All all = new All();", "", APPEND + "all.forEach(v -> v.clear());");
+        expect(How.TRACKED_MAP, "", "Summed", LISTS, "", APPEND + "Stream.of(k).collect(Collectors.summingInt(x -> m.get(x).size()));");
+    }
+
+    private void valuesThatUnseenCodeCanReach() {
+        String listener = LISTS + "Object last; class Listener { public void on(String k) { last = m.get(k); } } static native void register(Object o);";
+        expect(How.PINNED_MAP, "static field", "Singleton", LISTS + "static Object instance;", "instance = this;", APPEND);
+        expect(How.PINNED_MAP, "setTaskData", "InTaskData", LISTS, "context.setTaskData(\"bolt\", this);", APPEND);
+        expect(How.PINNED_MAP, "register", "Subscriber", listener, "register(new Listener());", APPEND);
+        expect(How.PINNED_MAP, "the caller of", "Jobs", listener + "ExecutorService pool;", "",
+                APPEND + "List<Callable<Object>> jobs = new ArrayList<>(); jobs.add(() -> m.get(k)); last = pool.invokeAll(jobs).get(0).get();");
+        expect(How.PINNED_MAP, "getExecutorData", "PutElsewhere", LISTS + "TopologyContext c;", "c = context;",
+                APPEND + "((List<Object>) c.getExecutorData(k)).add(m.get(k));");
+        expect(How.PINNED_MAP, "from a tuple", "PutIntoInput", LISTS, "", APPEND + "((List<Object>) t.getValue(1)).add(m.get(k));");
+    }
+
     private void pinnedValues() {
         expect(How.TRACKED_MAP, "", "ReadFromTuple", LISTS, "", "m.put(k, (List<String>) t.getValue(1)); LOG.info(m.get(k).get(0));");
         expect(How.TRACKED_MAP, "", "Split", "Map<String, String[]> m = new HashMap<>();", "", "m.put(k, k.split(\",\")); m.get(k)[0] = k;");
@@ -122,7 +157,7 @@ class EscapeTest {
         expect(How.PINNED_MAP, "start", "Plugin", LISTS + "interface P { void start(Object bolt); }",
                 "", APPEND + "((P) Class.forName(\"x\").getConstructor().newInstance()).start(this);");
         expect(How.PINNED_MAP, "peek", "NativeMethod", LISTS + "native void peek();", "peek();", APPEND);
-        expect(How.TRACKED_MAP, "", "GivenToStorm", LISTS, "context.setTaskData(\"bolt\", this); LOG.info(\"{}\", this);", APPEND);
+        expect(How.TRACKED_MAP, "", "GivenToStorm", LISTS, "context.registerGauge(\"size\", () -> m.size()); LOG.info(\"{}\", this);", APPEND);
         String sets = "Map<String, Set<String>> m = new HashMap<>();";
         expect(How.TRACKED_MAP, "", "InnerSet", sets, "", "for (String s : m.computeIfAbsent(k, x -> new HashSet<>())) m.get(s).remove(k);");
         expect(How.PINNED_MAP, "iterator", "InnerIterator", sets, "",
@@ -158,6 +193,7 @@ class EscapeTest {
         input(InputUse.FORWARDS, "Forwarder", "", "out.emit(t, t.getValues());");
         input(InputUse.CHANGES, "Resetter", "", "((AtomicLong) t.getValueByField(k)).getAndSet(0);");
         input(InputUse.CHANGES, "InnerWriter", "static class V { long[] n; }", "((V) t.getValues().get(0)).n[0]++;");
+        input(InputUse.CHANGES, "CastingWriter", "", "AtomicLong.class.cast(t.getValue(0)).set(0);");
         input(InputUse.CHANGES, "Delegator", "native void store(Tuple t);", "store(t);");
         input(InputUse.CHANGES, "Publisher", "static Object last;", "last = t.getValue(0);");
     }

@@ -88,6 +88,36 @@ class SelectionTest {
         assertNotNull(choose(bolt, "counts").get(0).obstacle());
     }
 
+    static class Door {
+        static final String NEW = "";
+        String state = NEW;
+    }
+
+    static class Doors extends Task.Bolt {
+        static final String OPEN = "open";
+        Map<String, String> states = new HashMap<>();
+        Map<String, Door> doors = new HashMap<>();
+        int open;
+
+        @Override
+        public void execute(Tuple tuple) {
+            states.putIfAbsent("front", OPEN);
+            open = states.get("front") == OPEN && doors.computeIfAbsent("front", name -> new Door()).state == Door.NEW ? 1 : 0;
+            collector.ack(tuple);
+        }
+    }
+
+    @Test
+    void aStoredStringIsStillTheConstantThatTheBoltComparesItWith() {
+        Task task = new Task();
+        task.choices = bolt -> Selection.choose(bolt, "count", new FieldSettings(false, List.of("states", "doors"), false), FindingsCache.NONE, null);
+        for (int start = 0; start < 2; start++) {
+            Doors bolt = task.start(new Doors());
+            task.commit(() -> { });
+            assertEquals(1, bolt.open);
+        }
+    }
+
     @Test
     void theChoiceIsWrittenAsConfiguration() {
         assertEquals("gust.state.fields: {\"count\": [\"a.b\"]}", Selection.asConfiguration("count",

@@ -256,6 +256,39 @@ class StoredMapTest {
                 .join()), "the thread gauge");
     }
 
+    /** Copies the entries, as a bolt does to sort them, and reads them again after it has changed the map. */
+    private static Map<Object, Object> readAfter(Map<Object, Object> map, BiConsumer<Map<Object, Object>, List<Map.Entry<Object, Object>>> change) {
+        IntStream.range(0, 100).forEach(i -> map.put(i, i));
+        List<Map.Entry<Object, Object>> entries = new ArrayList<>(map.entrySet());
+        change.accept(map, entries);
+        Map<Object, Object> read = new HashMap<>();
+        entries.forEach(entry -> read.put(entry.getKey(), entry.getValue()));
+        return read;
+    }
+
+    @Test
+    void copiedEntriesBehaveAsTheJdksAfterTheyHaveLeftTheCache() {
+        List<BiConsumer<Map<Object, Object>, List<Map.Entry<Object, Object>>>> changes = List.of((map, entries) -> {
+            map.clear();
+            entries.forEach(entry -> map.put(entry.getKey(), (Integer) entry.getValue() / 2));
+        }, (map, entries) -> entries.forEach(entry -> {
+            map.remove(entry.getKey());
+            map.put(entry.getKey(), 0);
+            entry.setValue(-1);
+        }), (map, entries) -> {
+            entries.forEach(entry -> map.put(entry.getKey(), 0));
+            map.keySet().removeIf(key -> true);
+        });
+        for (BiConsumer<Map<Object, Object>, List<Map.Entry<Object, Object>>> change : changes) {
+            Task task = new Task("map");
+            task.cacheBytes = 2000;
+            Map<Object, Object> stored = task.start(new Holder()).map;
+            Map<Object, Object> plain = new HashMap<>();
+            task.commit(() -> assertEquals(readAfter(plain, change), readAfter(stored, change)));
+            assertEquals(plain, task.start(new Holder()).map);
+        }
+    }
+
     @Test
     void theCachesOfAWorkerShareOneBound() {
         CacheBudget budget = new CacheBudget(1000);

@@ -52,7 +52,7 @@ final class Task {
     List<String> leftOut = List.of();
     String obstacle;
     Function<Object, List<FieldChoice>> choices =
-            user -> paths.stream().map(path -> new FieldChoice(path, obstacle, null, FieldChoice.Sharing.NONE, leftOut.contains(path))).toList();
+            user -> paths.stream().map(path -> new FieldChoice(path, obstacle, null, FieldChoice.Sharing.NONE, leftOut.contains(path), false)).toList();
     long cacheBytes = 64 << 20;
     /** It gets the values of each emit. */
     Consumer<List<?>> emits = values -> { };
