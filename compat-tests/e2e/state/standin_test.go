@@ -104,6 +104,11 @@ func (f *forgetful) Open(_ context.Context, d stateapi.Definition, resume uint64
 	}, nil
 }
 
+// OpenAs serves a client that was refused, and asks whether the state has a time to live.
+func (f *forgetful) OpenAs(ctx context.Context, d stateapi.Definition, resume uint64, _ shard.Format) (shard.Opened, error) {
+	return f.Open(ctx, d, resume)
+}
+
 func (f *forgetful) in(session uint64, do func(s *space) error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
