@@ -57,7 +57,7 @@ func (s *Supervisor) handOver(ctx context.Context) {
 		holdsState := holdsUnused || len(s.States()) > 0
 		verdict := watch.Decide(handover.Observation{
 			At: time.Now(), Standing: standing, Unreachable: err != nil, Unsupported: isUnknownCall(err), Workers: len(s.board.usedPorts()),
-			AtRisk: s.isEphemeral() && holdsState,
+			AtRisk: s.isEphemeral() && holdsState, Led: err != nil && s.hasLeader(ctx),
 		})
 		switch verdict {
 		case handover.Wait:
@@ -73,6 +73,23 @@ func (s *Supervisor) handOver(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// election is a part of the cluster state that ClusterState, a released interface, lacks.
+type election interface {
+	Leader(ctx context.Context) (id, node string, err error)
+}
+
+// hasLeader reports whether the cluster state lists a leading Nimbus.
+func (s *Supervisor) hasLeader(ctx context.Context) bool {
+	state, ok := s.state.(election)
+	if !ok {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, standingTimeout)
+	defer cancel()
+	id, _, err := state.Leader(ctx)
+	return err == nil && id != ""
 }
 
 // isEphemeral reports whether the files of keyed state end with the supervisor's pod or container.

@@ -17,6 +17,8 @@ const (
 	roomPatience = 3 * time.Second
 	// lastCopyPatience replaces both if a keyed state may end with the supervisor. It fits Kubernetes' default grace period of 30 s.
 	lastCopyPatience = 20 * time.Second
+	// addressPatience applies while ZooKeeper lists a leading Nimbus. CoreDNS serves the old address of a restarted pod for up to 30 s.
+	addressPatience = 40 * time.Second
 )
 
 // Verdict says whether the supervisor stops, and why.
@@ -37,6 +39,8 @@ type Observation struct {
 	At                       time.Time
 	Standing                 machines.Standing
 	Unreachable, Unsupported bool
+	// Led is true if the cluster state lists a leading Nimbus.
+	Led bool
 	// Workers counts those that still run here. One that has been moved forwards its tuples until it ends.
 	Workers int
 	// AtRisk is true if the supervisor is the primary of a keyed state or holds an unused one, and its disk ends with it.
@@ -61,6 +65,11 @@ func (w *Watch) Decide(o Observation) Verdict {
 	switch {
 	case o.Unsupported:
 		return Unsupported
+	case o.Unreachable && o.Led:
+		if o.At.Sub(w.answered) >= addressPatience {
+			return NoNimbus
+		}
+		return Wait
 	case o.Unreachable || left == nil: // The latter lasts if ZooKeeper does not take the registration.
 		if o.At.Sub(w.answered) >= patience(nimbusPatience) {
 			return NoNimbus

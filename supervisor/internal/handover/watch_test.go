@@ -3,6 +3,7 @@
 package handover
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -21,6 +22,7 @@ func TestWhenASupervisorStops(t *testing.T) {
 	ending.Workers = 1
 	down := Observation{Unreachable: true}
 	atRisk := Observation{Unreachable: true, AtRisk: true}
+	misled := slices.Repeat([]Observation{{Unreachable: true, Led: true}}, 20)
 	waiting := left(machines.Drain{States: 1}, false)
 	unused := left(machines.Drain{Idle: 1}, false)
 	doomed := unused
@@ -41,6 +43,8 @@ func TestWhenASupervisorStops(t *testing.T) {
 		"an unused state stays on its volume":   {[]Observation{unused}, Unused},
 		"an unused state would end with it":     {[]Observation{doomed, doomed, doomed, empty}, Done},
 		"Nimbus fails over":                     {[]Observation{moving, down, down, moving, empty}, Done},
+		"Nimbus's old address is cached":        {append(misled[:16:16], moving, empty), Done},
+		"the leader stays unreachable":          {misled, NoNimbus},
 		"the whole cluster stops":               {[]Observation{down, down, down}, NoNimbus},
 		"Nimbus never sees the mark":            {[]Observation{{}, {}, {}}, NoNimbus},
 		"Nimbus is Storm's":                     {[]Observation{{Unreachable: true, Unsupported: true}}, Unsupported},
