@@ -33,7 +33,7 @@ func (s *Supervisor) reportSymptoms(ctx context.Context) error {
 			assignments = s.assignments
 			s.mu.Unlock()
 		}
-		return watch.Stuck(assignments, s.id, time.Now())
+		return watch.Stuck(ctx, assignments, s.id, time.Now())
 	}
 	s.states.WatchSymptoms(ctx, links, func(symptoms monitor.Symptoms) {
 		if time.Now().Before(pausedUntil) {

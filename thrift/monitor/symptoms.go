@@ -67,6 +67,8 @@ type WorkerLink struct {
 	Topology   string `json:"topology"`
 	Supervisor string `json:"supervisor"`
 	WaitMillis int64  `json:"waitMillis"`
+	// RefusedPort is set, and WaitMillis is not, if connections to the worker on that port fail at once.
+	RefusedPort int64 `json:"refusedPort,omitempty"`
 }
 
 func symptomsCall() extension.Method[Symptoms, struct{}] {

@@ -126,6 +126,15 @@ func (n *Network) CutFrom(name, address string) (heal func()) {
 	return func() { run(n.t, "ip", "-n", n.space(name), "neighbour", "delete", address, "dev", "eth0") }
 }
 
+// Reject makes a machine's TCP connections to a port of an address fail at once, as a firewall may. heal ends that.
+func (n *Network) Reject(name, address string, port int) (heal func()) {
+	rule := func(verb string) {
+		run(n.t, "ip", "-n", n.space(name), "rule", verb, "to", address, "ipproto", "tcp", "dport", fmt.Sprint(port), "prohibit")
+	}
+	rule("add")
+	return func() { rule("delete") }
+}
+
 // Unplug cuts a machine off from all others, while its processes run on. plug ends that.
 func (n *Network) Unplug(name string) (plug func()) {
 	run(n.t, "ip", "-n", n.space(name), "link", "set", "eth0", "down")

@@ -33,7 +33,7 @@ func (w *ward) faults() map[string]func() fault {
 	return map[string]func() fault{
 		"hung-disk": w.hangDisk, "hung-jvm-disk": w.hangJVMsDisk, "slow-disk": w.slowDisk, "failing-disk": w.failDisk, "full-disk": w.fillDisk,
 		"replica-link": w.cutReplicaLink, "worker-link": w.cutWorkerLink, "nimbus-link": w.cutNimbusLink,
-		"clone": w.cloneRunning, "clone-unplugged": w.cloneUnplugged,
+		"worker-firewall": w.rejectWorkerLink, "clone": w.cloneRunning, "clone-unplugged": w.cloneUnplugged,
 	}
 }
 
@@ -124,6 +124,23 @@ func (w *ward) cutWorkerLink() fault {
 	}
 	pair := pick(w, pairs)
 	return w.cutOneWay(pair[0], pair[1])
+}
+
+// rejectWorkerLink puts a firewall before a worker, and kills a peer of it, so that no old connection is left. Without such a pair, it cuts a link.
+func (w *ward) rejectWorkerLink() fault {
+	workers, err := w.Workers()
+	w.must(err)
+	w.random.Shuffle(len(workers), func(i, j int) { workers[i], workers[j] = workers[j], workers[i] })
+	for _, a := range workers {
+		for _, b := range workers {
+			if a.Topology == b.Topology && a.Supervisor != b.Supervisor {
+				heal := w.network.Reject(a.Supervisor, w.network.Hosts[b.Supervisor], b.Port)
+				w.must(a.Kill())
+				return fault{kinds: sickKinds(), machines: []string{a.Supervisor, b.Supervisor}, end: heal}
+			}
+		}
+	}
+	return w.cutReplicaLink()
 }
 
 func (w *ward) cutNimbusLink() fault {

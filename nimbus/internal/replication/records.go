@@ -55,6 +55,8 @@ type recordSet struct {
 	separator   sickness.Separator
 	separations []sickness.Separation
 	departures  map[string]model.Departure
+	// refusedSince holds since when each refusal has concerned a worker that runs.
+	refusedSince map[refusal]time.Time
 	// heldUp has the value of problems.Sick.HeldUp for each case.
 	heldUp map[sickness.Subject]map[string]time.Time
 	// needed has the topologies, by topologyOf, whose states are to be recovered even without a task.

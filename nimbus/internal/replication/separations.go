@@ -6,6 +6,7 @@ package replication
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -16,16 +17,7 @@ import (
 
 // separate updates the separations, orders the moves that are due, and publishes both.
 func (rc *Controller) separate(s *recordSet, reports map[string]monitor.Symptoms, now time.Time) {
-	var links []sickness.Link
-	for node, report := range reports {
-		for _, l := range report.Workers {
-			t := rc.Model.ByID(l.Topology)
-			if t != nil && node != l.Supervisor && rc.worksOn(t, node, now) && rc.worksOn(t, l.Supervisor, now) {
-				links = append(links, sickness.Link{Topology: l.Topology, From: node, To: l.Supervisor, Wait: time.Duration(l.WaitMillis) * time.Millisecond})
-			}
-		}
-	}
-	s.separations = s.separator.Assess(links, rc.Detector.Timeout(), now)
+	s.separations = s.separator.Assess(rc.stuckLinks(s, reports, now), rc.Detector.Timeout(), now)
 	departures := map[string]model.Departure{}
 	var list []problems.Separation
 	for _, x := range s.separations {
@@ -39,6 +31,51 @@ func (rc *Controller) separate(s *recordSet, reports map[string]monitor.Symptoms
 	}
 	s.departures = departures
 	rc.separations.Store(&list)
+}
+
+// refusal is a worker whose port refuses the connections from a supervisor's machine.
+type refusal struct {
+	topology, from string
+	to             model.Slot
+}
+
+// stuckLinks returns the reported links that matter, and updates s.refusedSince.
+func (rc *Controller) stuckLinks(s *recordSet, reports map[string]monitor.Symptoms, now time.Time) (links []sickness.Link) {
+	refusedSince := map[refusal]time.Time{}
+	for node, report := range reports {
+		for _, l := range report.Workers {
+			t := rc.Model.ByID(l.Topology)
+			if t == nil || node == l.Supervisor || !rc.worksOn(t, node, now) || !rc.worksOn(t, l.Supervisor, now) {
+				continue
+			}
+			wait := time.Duration(l.WaitMillis) * time.Millisecond
+			if l.RefusedPort != 0 {
+				r := refusal{l.Topology, node, model.Slot{Node: l.Supervisor, Port: l.RefusedPort}}
+				if !rc.isListening(t, r.to, now) {
+					continue
+				}
+				refusedSince[r] = cmp.Or(s.refusedSince[r], now)
+				wait = now.Sub(refusedSince[r])
+			}
+			links = append(links, sickness.Link{Topology: l.Topology, From: node, To: l.Supervisor, Wait: wait})
+		}
+	}
+	s.refusedSince = refusedSince
+	return links
+}
+
+// isListening reports whether the worker on a slot should accept connections: it sends heartbeats, and has not died lately.
+func (rc *Controller) isListening(t *model.Topology, slot model.Slot, now time.Time) bool {
+	recently := now.Add(-rc.Detector.Timeout())
+	if slices.ContainsFunc(rc.Detector.DeathsOf(t.ID, slot, now).Times, recently.Before) {
+		return false
+	}
+	for executor, at := range t.LocalSlots() {
+		if model.SlotOf(at) == slot {
+			return rc.Detector.HeardSince(t.ID, executor, recently)
+		}
+	}
+	return false
 }
 
 // worksOn reports whether a topology has an executor on a supervisor that is heard from and keeps its executors.

@@ -2,6 +2,7 @@
 
 // Package workerlinks finds the workers on other machines that this machine's workers cannot reach.
 //
-// It reads the kernel's table of TCP sockets, and so works for every engine and sends nothing. A connection counts as stuck while the
-// kernel retransmits without an answer. A receiver that is merely slow still answers, and so does a port that refuses connections.
+// It reads the kernel's table of TCP sockets, and so works for every engine. A connection counts as stuck while the kernel retransmits
+// without an answer. A receiver that is merely slow still answers. If the table has no connection to a worker, the package tries to make
+// one, and reports a refusal. Nimbus then decides whether that worker is merely not running.
 package workerlinks

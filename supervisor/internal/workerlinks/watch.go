@@ -6,6 +6,7 @@ package workerlinks
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"net/netip"
 	"slices"
@@ -27,6 +28,7 @@ const (
 type Watch struct {
 	lookedAt time.Time
 	stuck    map[netip.AddrPort]stall
+	refusals refusals
 }
 
 type stall struct {
@@ -37,7 +39,7 @@ type stall struct {
 type remoteWorker struct{ topology, supervisor string }
 
 // Stuck returns the stuck links of the topologies that have an assignment on the supervisor self.
-func (w *Watch) Stuck(assignments map[string]*storm.Assignment, self string, now time.Time) []monitor.WorkerLink {
+func (w *Watch) Stuck(ctx context.Context, assignments map[string]*storm.Assignment, self string, now time.Time) []monitor.WorkerLink {
 	if now.Sub(w.lookedAt) >= lookEvery {
 		w.lookedAt = now
 		workers := remoteWorkers(assignments, self)
@@ -46,6 +48,9 @@ func (w *Watch) Stuck(assignments map[string]*storm.Assignment, self string, now
 			sockets = readSockets()
 		}
 		w.update(workers, sockets, now)
+		var due []netip.AddrPort
+		w.refusals, due = w.refusals.next(workers, sockets)
+		w.refusals.try(ctx, due)
 	}
 	return w.links()
 }
@@ -76,7 +81,7 @@ func (w *Watch) update(workers map[netip.AddrPort]remoteWorker, sockets []socket
 	w.stuck = stuck
 }
 
-// links returns the longest wait of each topology for each supervisor, the longest first.
+// links returns the longest wait of each topology for each supervisor, the longest first, and then the refusals.
 func (w *Watch) links() []monitor.WorkerLink {
 	waits := map[remoteWorker]monitor.WorkerLink{}
 	for _, s := range w.stuck {
@@ -84,6 +89,7 @@ func (w *Watch) links() []monitor.WorkerLink {
 		waits[s.worker] = monitor.WorkerLink{Topology: s.worker.topology, Supervisor: s.worker.supervisor, WaitMillis: wait}
 	}
 	links := slices.SortedFunc(maps.Values(waits), func(a, b monitor.WorkerLink) int { return cmp.Compare(b.WaitMillis, a.WaitMillis) })
+	links = append(links, w.refusals.links()...)
 	return links[:min(len(links), monitor.MaxWorkerLinks)]
 }
 

@@ -52,14 +52,14 @@ func TestALinkIsStuckUntilItAnswers(t *testing.T) {
 	now := time.Unix(100, 0)
 	for i, step := range []struct{ table, want string }{
 		{line(worker, "01", 1) + line(otherPort, "01", 9) + line(worker, "04", 9) + line("02:", "01", 9), "[]"},
-		{line(worker, "01", 3), "[{t other 0}]"},
-		{line(ofJava, "01", 5) + line(worker, "01", 0), "[{t other 2000}]"},
-		{"", "[{t other 2000}]"},
-		{line(worker, "02", 1), "[{t other 6000}]"},
+		{line(worker, "01", 3), "[{t other 0 0}]"},
+		{line(ofJava, "01", 5) + line(worker, "01", 0), "[{t other 2000 0}]"},
+		{"", "[{t other 2000 0}]"},
+		{line(worker, "02", 1), "[{t other 6000 0}]"},
 		{line(worker, "01", 0), "[]"},
-		{line(worker, "02", 1), "[{t other 0}]"},
-		{"", "[{t other 0}]"},
-		{"", "[{t other 0}]"},
+		{line(worker, "02", 1), "[{t other 0 0}]"},
+		{"", "[{t other 0 0}]"},
+		{"", "[{t other 0 0}]"},
 		{"", "[]"},
 	} {
 		now = now.Add(2 * time.Second)
@@ -68,4 +68,34 @@ func TestALinkIsStuckUntilItAnswers(t *testing.T) {
 			t.Fatalf("step %d has %s, want %s", i, got, step.want)
 		}
 	}
+}
+
+func TestARefusalIsReportedUntilAConnectionSucceeds(t *testing.T) {
+	t.Parallel()
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	address := netip.MustParseAddrPort(listener.Addr().String())
+	workers := map[netip.AddrPort]remoteWorker{address: {topology: "t", supervisor: "other"}}
+	var r refusals
+	look := func(wantTried, wantRefused int, sockets ...socket) {
+		t.Helper()
+		var due []netip.AddrPort
+		r, due = r.next(workers, sockets)
+		r.try(t.Context(), due)
+		if len(due) != wantTried || len(r.links()) != wantRefused {
+			t.Fatalf("tried %v, and found %v", due, r.links())
+		}
+	}
+	connected := socket{remote: address, established: true}
+	look(0, 0)
+	look(1, 0)
+	look(0, 0)
+	look(0, 0, connected)
+	_ = listener.Close()
+	look(0, 0)
+	look(1, 1)
+	look(1, 1)
+	look(0, 0, connected)
 }
