@@ -98,6 +98,42 @@ func TestTheSupervisorStopsAWorkerFarOverItsLimit(t *testing.T) {
 	site.tell("greedy", false)
 }
 
+// The test is not parallel, because its whole process enters the container's group.
+func TestAWorkerIsStoppedBeforeItsContainerRunsOutOfMemory(t *testing.T) {
+	s := newSite(t, 1, map[string]any{})
+	outside := groupOf(t, os.Getpid(), "memory")
+	group := filepath.Join(outside, "gust-test-"+rand.Text())
+	set := func(dir, file, value string) { s.ok(os.WriteFile(filepath.Join(dir, file), []byte(value), 0o600)) }
+	s.ok(os.Mkdir(group, 0o700))
+	t.Cleanup(func() {
+		for pid := range strings.FieldsSeq(control(group, "cgroup.procs")) {
+			_ = os.WriteFile(filepath.Join(outside, "cgroup.procs"), []byte(pid), 0o600) // It may have ended.
+		}
+		s.until("the removal of the group", func() bool { return os.Remove(group) == nil })
+	})
+	set(group, "memory.limit_in_bytes", "900M")
+	set(group, "cgroup.procs", strconv.Itoa(os.Getpid()))
+	sup, _ := s.start(func(cfg *Config) {
+		patient(cfg)
+		cfg.InContainer = true
+	})
+	s.Nimbus.submit(topology, nil)
+	s.assign(sup.ID(), topology, s.plan.Ports[0])
+	s.push(sup)
+	_, pid := s.oneWorker(true)
+	s.tell("greedy", true)
+	var deaths []monitor.Deaths
+	s.until("the worker's end", func() bool {
+		deaths = sup.board.deaths(sup.ID(), time.Since(sup.origin))
+		return len(deaths) > 0
+	})
+	s.tell("greedy", false)
+	if kills := control(group, "memory.oom_control"); !strings.Contains(deaths[0].Why, "its limit of 900 MB") || !strings.Contains(kills, "oom_kill 0") {
+		t.Errorf("the worker %s, and the kernel reports %q", deaths[0].Why, kills)
+	}
+	s.oneWorker(true, pid)
+}
+
 func TestWorkersAreThrottled(t *testing.T) {
 	t.Parallel()
 	for up, conf := range map[string]map[string]any{

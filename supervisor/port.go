@@ -88,6 +88,8 @@ type running struct {
 	followed   time.Time // when it was started or adopted
 	version    int64     // of the newest heartbeat seen
 	excused    bool      // its heartbeats pause because the clock was set back; see excuse
+	// overran is set by guardContainer, and says why that has killed the worker.
+	overran atomic.Pointer[string]
 }
 
 // files is what the port knows about the files of a topology that it holds.
@@ -200,6 +202,11 @@ func (p *port) step(ev slot.Event) {
 func (p *port) withCause(ev slot.Exited) slot.Exited {
 	w := p.alive[ev.Seq]
 	if w == nil {
+		return ev
+	}
+	if why := w.overran.Load(); why != nil {
+		ev.Reason = *why
+		ev.Cause = errcode.ExplainedExit
 		return ev
 	}
 	if why := w.process.OutOfMemory(); why != "" {

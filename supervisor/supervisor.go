@@ -276,6 +276,12 @@ func (s *Supervisor) serve(ctx context.Context) error {
 		}
 		return err
 	})
+	if s.cfg.InContainer {
+		group.Go(func() error {
+			s.guardContainer(ctx)
+			return nil
+		})
+	}
 	close(s.ready)
 	s.log.Info("supervisor runs", zap.String("node", s.id), zap.Int("thrift_port", s.serverPort), zap.Ints("ports", s.cfg.Ports))
 	return group.Wait()

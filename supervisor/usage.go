@@ -9,6 +9,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/apache/thrift/lib/go/thrift"
@@ -41,13 +42,27 @@ type watchedWorker struct {
 	process    *container.Worker
 	topologyID string
 	port       int
+	overran    *atomic.Pointer[string]
 }
 
 // watch adds a worker until its process ends.
 func (u *usageWatch) watch(w *running, port int) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.workers, u.due = append(u.workers, watchedWorker{w.process, w.topologyID, port}), time.Time{}
+	u.workers, u.due = append(u.workers, watchedWorker{w.process, w.topologyID, port, &w.overran}), time.Time{}
+}
+
+// byPid returns the workers that run.
+func (u *usageWatch) byPid() map[int]watchedWorker {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	workers := map[int]watchedWorker{}
+	for _, w := range u.workers {
+		if !closed(w.process.Done()) {
+			workers[w.process.Pid()] = w
+		}
+	}
+	return workers
 }
 
 // forgetEnded drops the workers that have ended. Callers hold mu.

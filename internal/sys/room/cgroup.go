@@ -23,11 +23,31 @@ const (
 
 // OfCgroup returns the memory that files on a tmpfs may still take in this process's control group and in the groups above it.
 func OfCgroup() Space {
-	dir, v2, err := cgroupdir.Find("/proc", "self", "memory")
+	own, err := OwnCgroup()
 	if err != nil {
 		return Space{}
 	}
-	return ofHierarchy(dir, v2)
+	return ofHierarchy(own.dir, own.v2)
+}
+
+// Cgroup is a control group with the memory controller.
+type Cgroup struct {
+	dir string
+	v2  bool
+}
+
+// OwnCgroup returns the group in which this process is now.
+func OwnCgroup() (Cgroup, error) {
+	dir, v2, err := cgroupdir.Find("/proc", "self", "memory")
+	return Cgroup{dir, v2}, err
+}
+
+// Memory returns the limit and the use of the nearest group that has a limit, which is a container's own. Both are 0 if none has one.
+func (c Cgroup) Memory() (limit, used uint64) {
+	for dir := c.dir; limit == 0 && isGroup(dir); dir = filepath.Dir(dir) {
+		limit, used = memoryOf(dir, c.v2)
+	}
+	return limit, used
 }
 
 func ofHierarchy(dir string, v2 bool) Space {
@@ -43,8 +63,19 @@ func isGroup(dir string) bool {
 	return err == nil && dir != filepath.Dir(dir)
 }
 
-// ofGroup returns the space below one group's limit. The cache of files on disks counts as free, because the kernel reclaims it.
+// ofGroup returns the space below one group's limit.
 func ofGroup(dir string, v2 bool) Space {
+	limit, used := memoryOf(dir, v2)
+	if limit == 0 {
+		return Space{}
+	}
+	size := limit - min(limit/marginDivisor, maxMargin)
+	return Space{Size: size, Free: size - min(size, used), Cgroup: true}
+}
+
+// memoryOf returns one group's limit and use, or zeros if it has no limit. The cache of files on disks counts as free, because the kernel
+// reclaims it.
+func memoryOf(dir string, v2 bool) (limit, used uint64) {
 	files := struct{ limit, usage, statPrefix string }{"memory.limit_in_bytes", "memory.usage_in_bytes", "total_"}
 	if v2 {
 		files.limit = "memory.max"
@@ -55,19 +86,18 @@ func ofGroup(dir string, v2 bool) Space {
 		text, _ := os.ReadFile(filepath.Join(dir, name)) // A group without the controller has no such files, and no limit.
 		return string(text)
 	}
-	limit := number(read(files.limit))
+	limit = number(read(files.limit))
 	if limit == 0 || limit >= noLimit {
-		return Space{}
+		return 0, 0
 	}
-	used := number(read(files.usage))
+	used = number(read(files.usage))
 	for line := range strings.Lines(read("memory.stat")) {
 		name, value, _ := strings.Cut(line, " ")
 		if name == files.statPrefix+"active_file" || name == files.statPrefix+"inactive_file" {
 			used -= min(used, number(value))
 		}
 	}
-	size := limit - min(limit/marginDivisor, maxMargin)
-	return Space{Size: size, Free: size - min(size, used), Cgroup: true}
+	return limit, used
 }
 
 // number returns 0 for a text that is no number, such as "max".

@@ -53,13 +53,7 @@ func (m *Meter) Measure(pids []int, now time.Time) (map[int]monitor.Usage, error
 	if err := m.list(now); err != nil {
 		return nil, fmt.Errorf("list the processes: %w", err)
 	}
-	below := map[int][]int{}
-	for pid, p := range m.known {
-		below[p.parent] = append(below[p.parent], pid)
-		if p.session != p.parent && p.session != pid {
-			below[p.session] = append(below[p.session], pid)
-		}
-	}
+	below := m.below()
 	usages, readings := map[int]monitor.Usage{}, map[int]reading{}
 	for _, pid := range pids {
 		main, err := read(pid)
@@ -78,14 +72,34 @@ func (m *Meter) Measure(pids []int, now time.Time) (map[int]monitor.Usage, error
 	return usages, nil
 }
 
+// below lists the children of each process, and the other members of the session that it leads.
+func (m *Meter) below() map[int][]int {
+	below := map[int][]int{}
+	for pid, p := range m.known {
+		below[p.parent] = append(below[p.parent], pid)
+		if p.session != p.parent && p.session != pid {
+			below[p.session] = append(below[p.session], pid)
+		}
+	}
+	return below
+}
+
 // addUp reads the processes of one worker.
 func addUp(pid int, main process, below map[int][]int) (ticks uint64, usage monitor.Usage) {
-	seen := map[int]bool{pid: true}
-	var visit func(pid int, p process)
-	visit = func(pid int, p process) {
+	walk(pid, main, below, func(_ int, p process) {
 		ticks += p.ticks
 		usage.Memory += p.pages * uint64(os.Getpagesize())
 		usage.Processes++
+	})
+	return ticks, usage
+}
+
+// walk calls each for the processes of one worker.
+func walk(pid int, main process, below map[int][]int, each func(pid int, p process)) {
+	seen := map[int]bool{pid: true}
+	var visit func(pid int, p process)
+	visit = func(pid int, p process) {
+		each(pid, p)
 		for _, next := range below[pid] {
 			if seen[next] {
 				continue
@@ -97,7 +111,6 @@ func addUp(pid int, main process, below map[int][]int) (ticks uint64, usage moni
 		}
 	}
 	visit(pid, main)
-	return ticks, usage
 }
 
 // list brings known up to date.
