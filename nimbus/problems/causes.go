@@ -7,6 +7,7 @@ package problems
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/gust-stream/gust/internal/format/errcode"
@@ -35,7 +36,7 @@ func (l check) dropConsequences() {
 		key := "state-full/" + full.Supervisor
 		if cause, found := l.found[key]; found && len(hit) > 0 {
 			slices.Sort(hit)
-			cause.Why += "; this stops tasks of " + strings.Join(slices.Compact(hit), ", ")
+			cause.Why += "; this stops tasks of " + quoted(slices.Compact(hit)...)
 			l.found[key] = cause
 		}
 	}
@@ -43,6 +44,15 @@ func (l check) dropConsequences() {
 
 // word returns the topology's name for a command in an advice.
 func (t *Topology) word() string { return termtext.ShellWord(t.Flow.Name) }
+
+// quoted lists names that no noun introduces, and that would otherwise read as words of their sentence.
+func quoted(names ...string) string {
+	marked := make([]string, len(names))
+	for i, name := range names {
+		marked[i] = strconv.Quote(name)
+	}
+	return strings.Join(marked, ", ")
+}
 
 // bounded returns a problem with abridged texts, so that one topology cannot make the list of all too large to send.
 func bounded(p monitor.Problem) monitor.Problem {

@@ -38,7 +38,7 @@ func (l check) components(t *Topology) {
 	for _, c := range t.Crashes {
 		l.add(t, monitor.Problem{
 			Kind: "child-restarting", Severity: monitor.Critical, Where: monitor.Where{Component: c.Component, Host: c.Host, Port: c.Port},
-			What: "the process of " + c.Component + " keeps restarting", Why: fmt.Sprintf("%s in a row: %s", count(c.Restarts, "restart"), c.Why),
+			What: "the process of " + quoted(c.Component) + " keeps restarting", Why: fmt.Sprintf("%s in a row: %s", count(c.Restarts, "restart"), c.Why),
 			Advice: fmt.Sprintf("read all of it with storm get-errors %s, or in the worker.log on %s:%d", t.word(), c.Host, c.Port),
 		})
 	}
@@ -173,7 +173,7 @@ func (l check) failing(t *Topology, c *monitor.Component, failers []string) {
 	case c.Kind == monitor.Bolt:
 		p.Why, p.Advice = "its own code fails them", "read its errors and its worker.log"
 	case len(failers) > 0:
-		p.Why = "they are failed by " + strings.Join(failers[:min(len(failers), 5)], ", ")
+		p.Why = "they are failed by " + quoted(failers[:min(len(failers), 5)]...)
 	default:
 		p.Why = fmt.Sprintf("no bolt fails any, so they are not acked within %d s", t.TimeoutSecs)
 		p.Advice = "look for a dead worker, an overloaded bolt or one that does not ack; else lower topology.max.spout.pending or raise topology.message.timeout.secs"
@@ -234,11 +234,11 @@ func (l check) overloaded(t *Topology, c *monitor.Component) {
 func (l check) straggler(t *Topology, s Straggler) {
 	p := monitor.Problem{
 		Kind: "straggler", Severity: monitor.Warning, Where: s.Where, Since: s.Since.UnixMilli(), Why: s.Why,
-		What: fmt.Sprintf("task %d of %s is behind its siblings", s.Task, s.Component), Advice: "find out what makes its tuples heavier",
+		What: fmt.Sprintf("task %d of %q is behind its siblings", s.Task, s.Component), Advice: "find out what makes its tuples heavier",
 	}
 	switch {
 	case s.Skew:
-		p.Kind, p.What = "skew", fmt.Sprintf("task %d of %s gets more than its share", s.Task, s.Component)
+		p.Kind, p.What = "skew", fmt.Sprintf("task %d of %q gets more than its share", s.Task, s.Component)
 		p.Advice = "group by fields whose values are more even, or aggregate before the grouping"
 	case s.Machine:
 		p.Advice = fmt.Sprintf("check %s, or move the task: gust move %s --task %d", s.Host, t.word(), s.Task)

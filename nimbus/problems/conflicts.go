@@ -23,7 +23,7 @@ func (l check) idleConflicts() {
 func (s State) conflict(topology string, where monitor.Where) monitor.Problem {
 	p := monitor.Problem{
 		Kind: "state-conflict", Severity: monitor.Critical, Where: where,
-		What:   fmt.Sprintf("the keyed state of %s of %s in topology %s has conflicting histories", count(s.Conflicting, "task"), s.Component, topology),
+		What:   fmt.Sprintf("the keyed state of %s of %q in topology %s has conflicting histories", count(s.Conflicting, "task"), s.Component, topology),
 		Why:    fmt.Sprintf("the cluster state does not account for the data on %s; nothing was deleted", strings.Join(s.Holders, ", ")),
 		Advice: fmt.Sprintf("compare them with gust state conflicts %s, then choose one with gust state resolve %[1]s --keep current|other", topology),
 	}

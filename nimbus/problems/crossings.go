@@ -16,7 +16,7 @@ import (
 const crossingPatience = 10 * time.Second
 
 func (l check) crossing(t *Topology, c *monitor.Crossing) {
-	edge := fmt.Sprintf("the edge from site %s to %s in site %s", c.From, c.Operator, c.To)
+	edge := fmt.Sprintf("the edge from site %s to %q in site %s", c.From, c.Operator, c.To)
 	p := monitor.Problem{Where: monitor.Where{Component: c.Outbox}, Severity: monitor.Warning}
 	switch {
 	case c.State == monitor.CrossingHalted:
@@ -26,7 +26,7 @@ func (l check) crossing(t *Topology, c *monitor.Crossing) {
 		p.Kind, p.Since, p.What = "edge-unreachable", l.Now.UnixMilli()-c.DownMillis, edge+" has no connection"
 		p.Why = cmp.Or(c.Reason, "site "+c.To+" does not read it")
 		if c.Holding {
-			p.Why += fmt.Sprintf("; site %s holds event time back, so the state of %s grows with every open window", c.From, c.Operator)
+			p.Why += fmt.Sprintf("; site %s holds event time back, so the state of %q grows with every open window", c.From, c.Operator)
 		}
 		p.Advice = "check the link (gust site ls) and the workers in both sites; the records wait in site " + c.From
 	case c.Full:

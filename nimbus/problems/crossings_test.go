@@ -25,7 +25,7 @@ func TestProblemsOfEdgesBetweenSites(t *testing.T) {
 		{monitor.Crossing{State: down, DownMillis: 9000}, ""},
 		{
 			monitor.Crossing{State: down, DownMillis: 10_000, Reason: "cut", Holding: true},
-			"warning edge-unreachable: cut; site eu holds event time back, so the state of count grows with every open window",
+			`warning edge-unreachable: cut; site eu holds event time back, so the state of "count" grows with every open window`,
 		},
 		{monitor.Crossing{State: down, Full: true}, "critical edge-unreachable: site us does not read it" + paused},
 		{monitor.Crossing{State: monitor.CrossingConnected, Full: true}, "warning edge-full: the link or site us is slower than the sources" + paused},

@@ -66,7 +66,7 @@ func (l check) commitBound(t *Topology) {
 		if share := t.CommitBound[id]; share >= limiting {
 			l.keep(t, monitor.Problem{
 				Kind: "commit-bound", Severity: monitor.Notice, Where: monitor.Where{Component: id},
-				What: "the commits of the kept fields of " + id + " limit the rate",
+				What: "the commits of the kept fields of " + quoted(id) + " limit the rate",
 				Why:  fmt.Sprintf("for %.0f%% of the time, tuples that only wait for a commit use up topology.max.spout.pending", 100*min(share, 1)),
 				Advice: fmt.Sprintf("if the spouts can keep more tuples in memory, update the topology with a higher %s, such as %d or more",
 					config.GustStateFieldsMaxWaiting, fieldstate.AdvisedWaiting),

@@ -66,7 +66,7 @@ func TestEachCauseIsOneProblem(t *testing.T) {
 		},
 		"FullTmpfs": {
 			problems.Site{Full: []problems.Full{{Supervisor: "s", Host: "h"}}, Topologies: worker(problems.Worker{}, "a: no room for state", "b: no room for state")},
-			"state-full", "this stops tasks of words",
+			"state-full", `this stops tasks of "words"`,
 		},
 		"LongError": {problems.Site{Topologies: one(problems.Topology{}, strings.Repeat("x", 5000)+" Set this key.")}, "errors", "Set this key."},
 		"Clocks": {

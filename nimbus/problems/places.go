@@ -269,7 +269,7 @@ func (l check) restarts(t *Topology, w *Worker, name string) {
 	cause := errcode.OfDeath(w.LastCause, w.LastDeath)
 	explained := cause == errcode.ExplainedExit || cause == errcode.OutOfMemory || cause == errcode.NotLaunched
 	if c := t.fatalError(w); c != nil && errcode.WithoutWorkerLine(c.Error.Text) != "" && !explained {
-		p.Why += "; " + c.ID + " has reported: " + rootcause.Of(errcode.WithoutWorkerLine(c.Error.Text))
+		p.Why += "; " + quoted(c.ID) + " has reported: " + rootcause.Of(errcode.WithoutWorkerLine(c.Error.Text))
 	}
 	switch {
 	case cause == errcode.NotLaunched: // Then it has written no log.
@@ -299,7 +299,7 @@ func (l check) border(t *Topology, b Border) {
 	}
 	if cycle := stuckCycle(t.Flow, b); cycle != nil {
 		p.Kind, p.What = "border-deadlock", "a cycle through site "+b.Site+" has stopped with a full buffer"
-		p.Why = strings.Join(cycle, ", ") + " feed each other, so each can wait for the next forever"
+		p.Why = quoted(cycle...) + " feed each other, so each can wait for the next forever"
 		p.Advice = "deactivate the topology, and restart the gateways with a higher gust.gateway.buffer.mb until the cycle has drained; " +
 			"to prevent it, set topology.max.spout.pending and anchor the tuples, or name one of their streams in gust.shed if they multiply"
 	}
@@ -360,28 +360,28 @@ func (l check) recovery(t *Topology, s State) {
 	p := monitor.Problem{Kind: "state-recovering", Where: s.where(t)}
 	switch {
 	case s.Waiting > 0:
-		p.Severity, p.What = monitor.Critical, fmt.Sprintf("the keyed state of %s of %s is unreachable", count(s.Waiting, "task"), s.Component)
+		p.Severity, p.What = monitor.Critical, fmt.Sprintf("the keyed state of %s of %q is unreachable", count(s.Waiting, "task"), s.Component)
 		p.Why = "all of it is only on " + strings.Join(s.Missing, ", ")
 		p.Advice = "bring one of these supervisors back; if none will return, give the state up with: gust state rm " + t.word() + " --lost"
 	case s.Unconfirmed > 0:
-		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %s is being looked for", count(s.Unconfirmed, "task"), s.Component)
+		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %q is being looked for", count(s.Unconfirmed, "task"), s.Component)
 		p.Why = "Nimbus has no record of it, and waits for all supervisors to report what they hold"
 		p.Advice = "start the supervisors that are down; otherwise the tasks start within about a minute"
 	case len(s.FullDisks) > 0:
 		full := strings.Join(s.FullDisks, ", ")
 		p.Severity = monitor.Warning
-		p.What = "the keyed state of " + s.Component + " cannot follow its tasks"
+		p.What = "the keyed state of " + quoted(s.Component) + " cannot follow its tasks"
 		p.Why = "it would lose a replica, because the disk of " + full + " is full and no other supervisor has room"
 		p.Advice = "free 256 MiB there, or add a supervisor; to go on with one replica less, stop the supervisor " + full
 	case s.Recovering > 0 && len(s.Stalled) > 0:
 		p.Severity = monitor.Warning
-		p.What = fmt.Sprintf("the recovery of the keyed state of %s of %s has stalled", count(s.Recovering, "task"), s.Component)
+		p.What = fmt.Sprintf("the recovery of the keyed state of %s of %q has stalled", count(s.Recovering, "task"), s.Component)
 		p.Why = strings.Join(s.Stalled, ", ") + " fetches nothing; progress: " + cmp.Or(s.Progress, "none")
 		p.Advice = "that supervisor's log names the cause; check its disk, its shared memory and its connections to other supervisors, " +
 			"or stop it, and the state is recovered elsewhere"
 	case s.InUse > 0 && s.InUse == s.Recovering:
 		p.Severity = monitor.Warning
-		p.What = fmt.Sprintf("the keyed state of %s of %s is in use while it loads", count(s.InUse, "task"), s.Component)
+		p.What = fmt.Sprintf("the keyed state of %s of %q is in use while it loads", count(s.InUse, "task"), s.Component)
 		p.Why = "its tasks have changed machines, and are slower until all keys have arrived from its replicas"
 		p.Advice = "wait; until the load ends, the replica hosts have the only complete copies, so do not stop them"
 		if s.Progress != "" {
@@ -389,11 +389,11 @@ func (l check) recovery(t *Topology, s State) {
 		}
 	case s.FromDisk > 0:
 		p.Severity = monitor.Warning
-		p.What = fmt.Sprintf("the keyed state of %s of %s is in use while it loads", count(s.FromDisk, "task"), s.Component)
+		p.What = fmt.Sprintf("the keyed state of %s of %q is in use while it loads", count(s.FromDisk, "task"), s.Component)
 		p.Why = "its machine has restarted, and its tasks are slower until all keys are in memory: " + s.Progress
 		p.Advice = "wait"
 	case s.Recovering > 0:
-		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %s is being recovered", count(s.Recovering, "task"), s.Component)
+		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %q is being recovered", count(s.Recovering, "task"), s.Component)
 		p.Why, p.Advice = "its tasks have changed machines, and fetch it from its replicas", "wait; gust state ls shows where it is"
 		if s.Progress != "" {
 			p.Why += ": " + s.Progress
@@ -408,7 +408,10 @@ func (l check) replicas(t *Topology, s State) {
 	if s.Bare+s.Short == 0 {
 		return
 	}
-	owner := cmp.Or(s.Component, "the dataflow")
+	owner := "the dataflow"
+	if s.Component != "" {
+		owner = quoted(s.Component)
+	}
 	p := monitor.Problem{
 		Kind: "state-no-copy", Severity: monitor.Notice, Where: s.where(t),
 		What: fmt.Sprintf("the keyed state of %s of %s has no replica", count(s.Bare, "task"), owner),

@@ -179,7 +179,7 @@ func TestRepairOfBuilds(t *testing.T) {
 	submit := a.pythonSubmitter()
 
 	a.expect(true, "", submit("prepare")...)
-	if errors := a.follow("the process of sink keeps restarting", "storm get-errors"); !strings.Contains(errors, "this build is broken") {
+	if errors := a.follow(`the process of "sink" keeps restarting`, "storm get-errors"); !strings.Contains(errors, "this build is broken") {
 		t.Errorf("the errors lack the cause:\n%s", errors)
 	}
 	a.expect(true, "running and healthy", submit("none")...)

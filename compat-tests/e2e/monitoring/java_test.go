@@ -77,7 +77,7 @@ func TestJavaWorkersThatAil(t *testing.T) {
 			about(steady.Acked, out.Rate) && about(steady.Failed, in.Failed) && steady.Emitted < 600
 	})
 	await("failures and their error", func(f *flow) bool {
-		return f.has("failing", "steady", "failed by picky") && f.has("errors", "picky", "IllegalArgumentException: not this one")
+		return f.has("failing", "steady", `failed by "picky"`) && f.has("errors", "picky", "IllegalArgumentException: not this one")
 	})
 	await("a slow bolt, and a busy one that keeps up", func(f *flow) bool {
 		slow, busy := f.component("slow"), f.component("busy")
