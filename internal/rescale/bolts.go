@@ -19,7 +19,7 @@ import (
 // batchBytes is the size at which a reader passes on what it has collected for one new task.
 const batchBytes = 32 << 10
 
-// planBolts plans a change for each state of the named bolts that has another number of tasks. A task may have several states.
+// planBolts plans a change for each state of the named bolts that has another number of tasks or grouping. A task may have several states.
 func (r *run) planBolts(ctx context.Context) (changes []*change, _ error) {
 	if err := checkBolts(r.old.states, slices.Sorted(maps.Keys(r.Tasks))); err != nil {
 		return nil, err
@@ -30,13 +30,20 @@ func (r *run) planBolts(ctx context.Context) (changes []*change, _ error) {
 			continue
 		}
 		c, err := r.newChange(component, r.Tasks[bolt])
+		if err != nil {
+			return nil, err
+		}
+		regroup, err := r.applyFields(c)
 		switch {
 		case err != nil:
-			return nil, err
+		case regroup != nil:
+			err = r.planRegroup(ctx, c, regroup, part)
 		case c.From == c.To:
 			continue
+		default:
+			err = r.planDivision(ctx, c, part)
 		}
-		if err := r.planDivision(ctx, c, part); err != nil {
+		if err != nil {
 			return nil, err
 		}
 		changes = append(changes, c)
@@ -86,7 +93,7 @@ func (r *run) inferFormat(ctx context.Context, c *change, k clocks, records *rec
 	var candidates []*placer
 	formats := formatsFor(c.def.Encoder, r.Keys)
 	if c.regroup != nil {
-		formats = withLayouts(formats, c.regroup)
+		formats = withLayouts(formats, c.regroup, c.From)
 		if formats == nil {
 			return keyFormat{}, errors.New("its keys are not lists of the grouped values")
 		}

@@ -7,6 +7,7 @@
 package rescale
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,10 +32,43 @@ func (t *Target) routingOf(state, bolt, stored string, tasks int32) (next string
 	}
 	// A state that is dropped for its number of tasks has no keys to move.
 	dropped := wanted == 0 && t.Counts[name] != tasks
-	if tasks == 1 || wanted == 1 || dropped || slices.Contains(t.Unmoved, name) {
+	restoresTasks := t.Restores && tasks == 1 // The keys are those of the earlier grouping, which the update to one task has checked.
+	if restoresTasks || dropped || slices.Contains(t.Unmoved, name) {
 		return inputs.Text(), nil
 	}
-	return inputs.Text(), routing.Compare(routing.Parse(stored), inputs)
+	return inputs.Text(), regroupOf(routing.Parse(stored), inputs, tasks, cmp.Or(wanted, tasks))
+}
+
+// regroupOf returns the change of a grouping that matters when a state goes from one number of tasks to another, or nil. A single task
+// has all keys under any grouping, so only the fields that its keys stand for matter.
+func regroupOf(old, next routing.Inputs, from, to int32) *routing.Change {
+	change := routing.Compare(old, next)
+	if change == nil || to == 1 {
+		return nil
+	}
+	if from == 1 && change.Old.Kind != routing.ByFields {
+		return nil
+	}
+	return change
+}
+
+// applyFields gives a change the routing that Options.Fields asks for, and returns the change of its grouping, or nil.
+func (r *run) applyFields(c *change) (regroup *routing.Change, _ error) {
+	stored := routing.Parse(c.routing)
+	switch {
+	case c.From == 1 && !stored.Keyed():
+		c.routing = "" // The entries are divided for a fields grouping, which the record learns from the next topology.
+	case r.Fields == nil:
+	case stored == nil:
+		return nil, c.refuse(errors.New("its present grouping is not recorded; let it run once with that grouping"))
+	case !stored.Keyed():
+		return nil, c.refuse(errors.New("its input was not grouped by fields"))
+	default:
+		next := stored.GroupedBy(r.Fields)
+		c.routing = next.Text()
+		regroup = regroupOf(stored, next, c.From, c.To)
+	}
+	return regroup, nil
 }
 
 func boltWithout(state, part string) string {
@@ -59,7 +93,7 @@ func (r *run) planRegroup(ctx context.Context, c *change, regroup *routing.Chang
 		err = r.planDivision(ctx, c, part)
 	}
 	if err != nil {
-		return fmt.Errorf("%w; to leave the entries on their tasks, add -c %s=%s", err, config.GustStateRegrouped,
+		return fmt.Errorf("%w; to leave the entries on their tasks, submit with -c %s=%s", err, config.GustStateRegrouped,
 			termtext.ShellWord(boltWithout(c.def.Component, part)))
 	}
 	return nil
@@ -71,9 +105,14 @@ type keyLayout struct {
 	old, next []int
 }
 
-// withLayouts returns the formats in which a key is the list of the values of one of the two groupings.
-func withLayouts(formats []keyFormat, regroup *routing.Change) (all []keyFormat) {
-	for _, fields := range [][]string{regroup.Old.Fields, regroup.Next.Fields} {
+// withLayouts returns the formats in which a key is the list of the values of one of the two groupings. The keys of a single
+// task cannot show the order of their values, so they are trusted to have that of the old grouping.
+func withLayouts(formats []keyFormat, regroup *routing.Change, tasks int32) (all []keyFormat) {
+	orders := [][]string{regroup.Old.Fields, regroup.Next.Fields}
+	if tasks == 1 && len(regroup.Old.Fields) == len(regroup.Next.Fields) {
+		orders = orders[:1]
+	}
+	for _, fields := range orders {
 		layout := &keyLayout{fields, routing.Positions(regroup.Old.Fields, fields), routing.Positions(regroup.Next.Fields, fields)}
 		for _, f := range formats {
 			if !f.fields || layout.old == nil || layout.next == nil {

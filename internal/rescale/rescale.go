@@ -21,6 +21,8 @@ type Options struct {
 	Scope relay.Scope
 	// Tasks has the new number of tasks of each bolt.
 	Tasks map[string]int32
+	// Fields, if not nil, are those by which the inputs of the bolts in Tasks will be grouped.
+	Fields []string
 	// Keys is one of KeyFormats. If it is empty, the format is inferred from the keys.
 	Keys string
 	// IntegerBits is 32 if the grouped integers are Integers, 64 if they are Longs, or 0 to infer that from the keys.

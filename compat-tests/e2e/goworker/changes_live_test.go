@@ -98,6 +98,21 @@ func TestStateFollowsItsGrouping(t *testing.T) {
 	r.expect(false, "from fields (item, shop) to fields (shop, item)", grouped("fields: [shop, item]")...)
 	r.expect(true, "", grouped("fields: [item, shop]")...)
 	countsGoOn()
+
+	r.kill("0")
+	exports := t.TempDir()
+	r.expect(true, "", "state", "export", name, exports)
+	regroup := func() {
+		r.expect(false, "gust state rescale "+name+" count=3 --fields 'shop,item';", grouped("fields: [shop, item]")...)
+		r.expect(true, "to fields (shop, item)", "state", "rescale", name, "count=3", "--fields", "shop,item")
+	}
+	regroup()
+	r.expect(false, "from fields (shop, item) to fields (item, shop)", grouped("fields: [item, shop]")...)
+	r.expect(true, "", "state", "import", name, exports, "--force") // That brings back the grouping of the export.
+	regroup()
+	r.expect(true, "to fields (shop)", "state", "rescale", name, "count=3", "--fields", "shop")
+	r.expect(true, "", grouped("fields: [shop]")...)
+	countsGoOn()
 	r.expect(true, "but a shuffle grouping", grouped("grouping: shuffle", "--update", "-c", "gust.state.regrouped=count")...)
 }
 

@@ -57,6 +57,22 @@ func (all Inputs) OnlyShuffled() bool {
 	return shuffled && !slices.ContainsFunc(all, func(in Input) bool { return in.Kind != Shuffle && in.Kind != All })
 }
 
+// Keyed reports whether an input is grouped by fields.
+func (all Inputs) Keyed() bool {
+	return slices.ContainsFunc(all, func(in Input) bool { return in.Kind == ByFields })
+}
+
+// GroupedBy returns the inputs with other fields in each fields grouping.
+func (all Inputs) GroupedBy(fields []string) Inputs {
+	next := slices.Clone(all)
+	for i, in := range all {
+		if in.Kind == ByFields && !slices.Equal(in.Fields, fields) {
+			next[i] = Input{From: in.From, Stream: in.Stream, Kind: ByFields, Fields: fields}
+		}
+	}
+	return next
+}
+
 func (in Input) String() string {
 	if len(in.Fields) == 0 {
 		return in.Kind

@@ -27,7 +27,7 @@ import (
 
 // routingOf returns the SetRecord.Routing of a state. It stays as it is unless a task of a running topology uses the state.
 func (s *recordSet) routingOf(w replica.SetRecord) string {
-	if s.sides == nil || w.Def.Encoder == stateapi.DataflowEncoder {
+	if s.sides == nil || w.Left != "" || w.Def.Encoder == stateapi.DataflowEncoder {
 		return w.Routing
 	}
 	t := s.sides.find(w.Def.Topology)
@@ -43,16 +43,20 @@ func (s *recordSet) routingOf(w replica.SetRecord) string {
 }
 
 type stateRouting struct {
-	text  string
-	tasks int32
+	text string
+	// stale says that all its tasks have gone to other sites, from which they would bring newer states.
+	stale bool
 }
 
-// routings returns the known routings of the states that have several tasks, indexed by withoutTask.
+// routings returns the known routings of the states that have several tasks, indexed by withoutTask. That of a stale state is the last choice.
 func (s *recordSet) routings() map[stateapi.Name]stateRouting {
 	all := map[stateapi.Name]stateRouting{}
 	for name, k := range s.records {
-		if k.Routing != "" && k.Def.Tasks > 1 {
-			all[withoutTask(name)] = stateRouting{k.Routing, k.Def.Tasks}
+		if k.Routing == "" || k.Def.Tasks <= 1 {
+			continue
+		}
+		if known, found := all[withoutTask(name)]; !found || known.stale {
+			all[withoutTask(name)] = stateRouting{k.Routing, k.Left != ""}
 		}
 	}
 	return all
@@ -62,26 +66,33 @@ func (s *recordSet) routings() map[stateapi.Name]stateRouting {
 func checkRoutings(c *model.Code, known *snapshot, dropped []string, replaces bool) error {
 	name := c.Conf.String(config.TopologyName, "")
 	var warnings []string
-	states := slices.SortedFunc(maps.Keys(known.routings), func(a, b stateapi.Name) int { return cmp.Compare(a.Component, b.Component) })
+	states := slices.SortedFunc(maps.Keys(known.tasks), func(a, b stateapi.Name) int { return cmp.Compare(a.Component, b.Component) })
 	for _, state := range states {
 		bolt := componentWithBolt(state.Component, known.bolts[state], func(id string) bool { return c.User.Bolts[id] != nil })
 		if state.Topology != name || state.Owner != c.Submitter() || slices.Contains(dropped, bolt) {
 			continue
 		}
-		change := routing.Compare(routing.Parse(known.routings[state].text), c.Routings[bolt].Inputs)
+		stored, recorded := known.routings[state]
+		inputs := c.Routings[bolt].Inputs
+		change := routing.Compare(routing.Parse(stored.text), inputs)
+		unchecked := !recorded && !replaces && inputs.Keyed() && slices.Max(known.tasks[state]) > 1
 		switch {
-		case change == nil, whyUnused(c.Conf, c.User, bolt, true, state.Component) != "":
+		case taskCountOf(c, bolt) < 2, whyUnused(c.Conf, c.User, bolt, true, state.Component) != "":
+		case unchecked:
+			warnings = append(warnings, fmt.Sprintf("bolt %s continues keyed state whose grouping is not recorded; "+
+				"its keys find their state only if its input is grouped as before", bolt))
+		case change == nil, stored.stale && !c.Conf.Bool(config.GustStateTakeStale, false):
 		case slices.Contains(c.Conf.Strings(config.GustStateRegrouped), bolt):
 			warnings = append(warnings, fmt.Sprintf("bolt %s: %v, and its keyed state stays on its tasks, because %s names it", bolt, change, config.GustStateRegrouped))
 		case !replaces:
-			return routingChanged(bolt, change)
+			return routingChanged(c, bolt, change)
 		}
 	}
 	for _, bolt := range slices.Sorted(maps.Keys(c.Routings)) {
 		_, hasState := known.routings[stateapi.Name{Topology: name, Owner: c.Submitter(), Component: bolt}]
 		declaresState := boltContains(c, bolt, "org.apache.storm.topology.StatefulBoltExecutor") && !boltContains(c, bolt, "WindowedBoltExecutor")
 		stateful := hasState || declaresState
-		if stateful && c.Routings[bolt].Inputs.OnlyShuffled() && hasSeveralTasks(c, bolt) {
+		if stateful && c.Routings[bolt].Inputs.OnlyShuffled() && taskCountOf(c, bolt) > 1 {
 			warnings = append(warnings, shuffledWarning(bolt))
 		}
 	}
@@ -97,15 +108,25 @@ func boltContains(c *model.Code, bolt, class string) bool {
 	return object != nil && bytes.Contains(object.SerializedJava, []byte(class))
 }
 
-// hasSeveralTasks relies on the tasks of a component being consecutive.
-func hasSeveralTasks(c *model.Code, bolt string) bool {
-	return slices.Contains(c.Tasks[slices.Index(c.Tasks, bolt)+1:], bolt)
+func taskCountOf(c *model.Code, bolt string) (tasks int) {
+	for _, component := range c.Tasks {
+		if component == bolt {
+			tasks++
+		}
+	}
+	return tasks
 }
 
-func routingChanged(bolt string, change *routing.Change) error {
+func routingChanged(c *model.Code, bolt string, change *routing.Change) error {
+	name := termtext.ShellWord(c.Conf.String(config.TopologyName, ""))
+	word := termtext.ShellWord(bolt)
+	keep := "to keep the state, submit it with the former grouping"
+	if change.Movable {
+		keep = fmt.Sprintf("to move the entries, first run: gust state rescale %s %s=%d --fields %s",
+			name, word, taskCountOf(c, bolt), termtext.ShellWord(strings.Join(change.Next.Fields, ",")))
+	}
 	return apierr.Invalid("Component %s has keyed state, and %v, so its keys would go to tasks that do not have their state; "+
-		"to move the entries, submit it with the former grouping and then update it; to leave them on their tasks, add -c %s=%s",
-		bolt, change, config.GustStateRegrouped, termtext.ShellWord(bolt))
+		"%s; to leave the entries on their tasks, add -c %s=%s", bolt, change, keep, config.GustStateRegrouped, word)
 }
 
 func shuffledWarning(bolt string) string {

@@ -44,12 +44,15 @@ func TestAnOlderRecordLearnsItsGroupingAndASubmitMustKeepIt(t *testing.T) {
 	for _, running = range []*model.Topology{nil, {Code: groupedBy("shop", "item")}, held, nil} {
 		s.applied(s.decide(nil, homeAt("n")))
 	}
-	known := &snapshot{routings: s.routings()}
+	known := &snapshot{routings: s.routings(), tasks: s.taskCounts(withoutTask)}
 	if err := checkRoutings(groupedBy("shop", "item"), known, nil, false); err != nil {
 		t.Error(err)
 	}
-	if err := checkRoutings(groupedBy("item", "shop"), known, nil, false); !strings.Contains(fmt.Sprint(err), "gust.state.regrouped=count") {
+	if err := checkRoutings(groupedBy("item", "shop"), known, nil, false); !strings.Contains(fmt.Sprint(err), "rescale t count=2 --fields 'item,shop';") {
 		t.Errorf("swapped fields give %v", err)
+	}
+	if err := checkRoutings(groupedBy("day"), known, nil, false); !strings.Contains(fmt.Sprint(err), "to keep the state, submit it with the former grouping") {
+		t.Errorf("another field gives %v", err)
 	}
 	shuffled := groupedBy()
 	shuffled.Conf[config.GustStateRegrouped] = "count"
@@ -57,6 +60,38 @@ func TestAnOlderRecordLearnsItsGroupingAndASubmitMustKeepIt(t *testing.T) {
 	warnings := fmt.Sprint(shuffled.Conf[config.GustStateWarnings])
 	if err != nil || !strings.Contains(warnings, "stays on its tasks") || !strings.Contains(warnings, "but a shuffle grouping") {
 		t.Errorf("the override gives %v and %s", err, warnings)
+	}
+}
+
+func TestASubmitWarnsIfItCannotCompareTheGrouping(t *testing.T) {
+	t.Parallel()
+	for tasks, warns := range map[int32]bool{1: false, 2: true} {
+		c := groupedBy("shop")
+		err := checkRoutings(c, &snapshot{tasks: map[stateapi.Name][]int32{{Topology: "t", Component: "count"}: {tasks}}}, nil, false)
+		if warnings := fmt.Sprint(c.Conf[config.GustStateWarnings]); err != nil || strings.Contains(warnings, "not recorded") != warns {
+			t.Errorf("a state of %d tasks gives %v and %s", tasks, err, warnings)
+		}
+	}
+}
+
+func TestTheGroupingOfAStaleStateCountsOnlyIfThatIsTaken(t *testing.T) {
+	t.Parallel()
+	s := newRecordSet()
+	s.sides = &sides{find: func(string) *model.Topology { return &model.Topology{Code: groupedBy("shop")} }}
+	record := replica.SetRecord{
+		Def:    stateapi.Definition{Name: stateapi.Name{Topology: "t", Component: "count"}, Tasks: 2, Shards: 1},
+		Config: replica.Config{Epoch: 3, Begun: 1, Owner: "n", Opened: true}, Left: "west", Routing: groupedBy("shop", "item").Routings["count"].Text,
+	}
+	if got := s.routingOf(record); got != record.Routing {
+		t.Errorf("its routing becomes %s, although its entries have not moved", got)
+	}
+	s.load([]statestore.Record{{Word: record}}, 0, time.Time{})
+	for _, taken := range []bool{false, true} {
+		c := groupedBy("shop")
+		c.Conf[config.GustStateTakeStale] = taken
+		if err := checkRoutings(c, &snapshot{routings: s.routings(), tasks: s.taskCounts(withoutTask)}, nil, false); (err != nil) != taken {
+			t.Errorf("taken %t: %v", taken, err)
+		}
 	}
 }
 

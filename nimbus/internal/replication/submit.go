@@ -5,6 +5,7 @@
 package replication
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -139,6 +140,7 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code, replac
 	rc.noteUnused(c, tasks, known, replaces)
 	noteEndless(c)
 	var drop []string
+	var countErr error
 	for _, line := range known {
 		component := componentOf(line.Component)
 		now := tasks[component]
@@ -148,18 +150,19 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code, replac
 		if c.Conf.String(config.GustStateOnChange, refuseChange) == dropChanged {
 			drop = append(drop, component)
 		} else if !replaces {
-			return tasksChanged(line, component, now)
+			countErr = cmp.Or(countErr, tasksChanged(line, component, now))
 		}
+	}
+	// The advice for a changed grouping also covers the number of tasks.
+	if err := cmp.Or(checkBoltNames(c, rc.currentSnapshot().bolts), checkRoutings(c, rc.currentSnapshot(), drop, replaces), countErr); err != nil {
+		return err
 	}
 	if len(drop) > 0 {
 		slices.Sort(drop)
 		rc.Log.Warn("keyed states of an earlier submit are dropped", zap.String("topology", name), zap.Strings("components", drop))
 		c.Conf[config.GustStateDrop] = dropEntries(drop, tasks)
 	}
-	if err := checkBoltNames(c, rc.currentSnapshot().bolts); err != nil {
-		return err
-	}
-	return checkRoutings(c, rc.currentSnapshot(), drop, replaces)
+	return nil
 }
 
 // isRenamed reports whether a state belongs to a component that has a new name, or to the second replica of such an operator.

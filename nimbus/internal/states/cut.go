@@ -184,7 +184,9 @@ func (s *Service) addBolts(ctx context.Context, scope relay.Scope, states []rela
 	routings := map[string]string{}
 	for _, w := range records {
 		bolts[w.Def.Component] = max(bolts[w.Def.Component], w.Bolt)
-		routings[w.Def.Component] = max(routings[w.Def.Component], w.Routing)
+		if w.Left == "" {
+			routings[w.Def.Component] = max(routings[w.Def.Component], w.Routing)
+		}
 	}
 	for i := range states {
 		states[i].Bolt = bolts[states[i].Component]

@@ -43,6 +43,9 @@ of a running topology rescales its state by itself, and does not need this comma
 The keys must be the values that the bolt's input is grouped by. The command checks that every key is
 on the task to which the grouping sends it today, and otherwise refuses and shows such a key.
 
+To group a bolt's input by more or fewer fields, or in another order, name the new fields with
+--fields. Each key must be the list of the fields of the longer grouping.
+
 The Trident states of a bolt are divided too, and so are its kept fields if all of them are kept as
 maps. A bolt with a field that is kept as a snapshot is refused.
 
@@ -51,7 +54,7 @@ runs on this machine and divides the state of its windows, joins and timers.
 
 A rescale that fails or is interrupted leaves either the old state or the new one, and can be run
 again. The supervisors need room for both while it runs.`,
-		Example: "  gust state rescale words count=8\n  gust state rescale views --program ./views",
+		Example: "  gust state rescale words count=8\n  gust state rescale sales count=8 --fields shop,item\n  gust state rescale views --program ./views",
 		Args:    command.Usage(cobra.MinimumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := r.parse(args); err != nil {
@@ -64,6 +67,7 @@ again. The supervisors need room for both while it runs.`,
 	flags := cmd.Flags()
 	flags.StringVar(&r.options.Scope.Owner, "owner", "", "user who submitted the topology (default you)")
 	flags.StringVar(&r.program, "program", "", "the new build of a dataflow, which must run on this machine")
+	flags.StringSliceVar(&r.options.Fields, "fields", nil, "the fields by which the bolts' input will be grouped (default those of their last run)")
 	flags.StringVar(&r.options.Keys, "keys", "", "format of the keys: "+strings.Join(rescale.KeyFormats(), ", ")+" (default inferred from the keys)")
 	flags.Int32Var(&r.options.IntegerBits, "integer-bits", 0, "32 or 64: the size of the grouped integers in the tuples (default inferred from the keys)")
 	flags.BoolVar(&r.options.TrustKeys, "trust-keys", false, "rescale a bolt that has one task, although its keys cannot be checked")
@@ -89,6 +93,10 @@ func (r *stateRescale) parse(args []string) error {
 		return command.Usagef("name either the bolts with their new numbers of tasks, as in count=8, or the new build of a dataflow with --program")
 	case r.program != "" && (o.Keys != "" || o.IntegerBits != 0 || o.TrustKeys):
 		return command.Usagef("--keys, --integer-bits and --trust-keys do not apply to a dataflow, whose program knows its keys")
+	case r.program != "" && o.Fields != nil:
+		return command.Usagef("--fields does not apply to a dataflow, whose program knows its keys")
+	case o.Fields != nil && len(o.Fields) == 0, slices.Contains(o.Fields, ""):
+		return command.Usagef("--fields needs names that are separated by commas, such as shop,item")
 	case o.IntegerBits != 0 && o.IntegerBits != 32 && o.IntegerBits != 64:
 		return command.Usagef("--integer-bits must be 32 or 64")
 	case o.Keys != "" && !slices.Contains(rescale.KeyFormats(), o.Keys):
@@ -121,6 +129,9 @@ func (r *stateRescale) run(cmd *cobra.Command, nimbus relay.Caller) error {
 	var lines []string
 	for _, c := range result.Components {
 		lines = append(lines, termtext.Linef("%s: divided %s from %s among %d", c.Component, describeEntries(c.Entries), termtext.Plural(int(c.From), "task"), c.To))
+		if c.Regrouped != "" {
+			lines = append(lines, termtext.Linef("%s: %s", c.Component, c.Regrouped))
+		}
 	}
 	if result.Unreplicated {
 		lines = append(lines, "a supervisor runs gust 0.3.0, so the new states have no replicas yet; gust state ls shows when they do")
