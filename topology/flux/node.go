@@ -121,6 +121,9 @@ func (a at) string() (string, error) {
 	if a.node.Kind != yaml.ScalarNode || a.empty() {
 		return "", a.errorf("want a string, have %s", a.kind())
 	}
+	if a.node.Style&yaml.TaggedStyle != 0 && !strings.HasPrefix(a.node.Tag, "!!") { // The text is left out, because it may be a password.
+		return "", a.errorf("YAML takes a word that begins with ! for a tag, and drops it")
+	}
 	return a.node.Value, nil
 }
 

@@ -40,7 +40,7 @@ func substitute(text string, o Options) (string, []use) {
 			u := use{line: i + 1, name: written[2 : len(written)-1]}
 			u.value, u.found = lookup(u.name, o)
 			before, _, _ := strings.Cut(line, written)
-			u.isText = strings.TrimSpace(before) != "" && !strings.Contains(before, "#") && !meantAsYAML.MatchString(u.value)
+			u.isText = strings.TrimSpace(before) != "" && !strings.Contains(before, "#") && !isYAML(u.value)
 			uses = append(uses, u)
 			if u.found {
 				return u.value
@@ -51,8 +51,15 @@ func substitute(text string, o Options) (string, []use) {
 	return strings.Join(lines, "\n"), uses
 }
 
-// meantAsYAML matches a value that is a list, a map or a quoted string, has several lines, or has the elements of a list.
-var meantAsYAML = regexp.MustCompile(`^\s*[\[{"']|\n|,`)
+// meantAsYAML matches a value that is a list, a map or a quoted string, or has several lines.
+var meantAsYAML = regexp.MustCompile(`^\s*[\[{"']|\n`)
+
+// isYAML also accepts the elements of a list, unless YAML would take a part of them for a comment or an escape.
+func isYAML(value string) bool {
+	mayChange := strings.Contains(value, " #") || strings.Contains(value, `\`)
+	elements := strings.Contains(value, ",") && !mayChange
+	return elements || meantAsYAML.MatchString(value)
+}
 
 // checkUses warns of variables without a value, and refuses a value that YAML has changed, such as a password with " #" in it.
 func (l *loader) checkUses(file string, root *yaml.Node, uses []use) error {

@@ -5,6 +5,7 @@ package flux
 // This file takes text as it is written, and warns where YAML gives it another meaning.
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -69,7 +70,7 @@ func (a at) mergedEntries() (all []entry, err error) {
 	return all, nil
 }
 
-// stringMap is a map of scalars, taken as they are written.
+// stringMap is a map of environment variables, taken as they are written.
 func (a at) stringMap() (map[string]string, error) {
 	out := map[string]string{}
 	if a.empty() {
@@ -80,8 +81,11 @@ func (a at) stringMap() (map[string]string, error) {
 		return nil, err
 	}
 	for _, e := range entries {
+		if e.key == "" || strings.ContainsAny(e.key, "=\x00") {
+			return nil, e.value.errorf("%q cannot be the name of an environment variable", e.key)
+		}
 		if out[e.key], err = e.value.string(); err != nil {
-			return nil, e.value.errorf("%s is not a string", e.key)
+			return nil, fmt.Errorf("%w; put the value of %s in quotes", err, e.key)
 		}
 	}
 	return out, nil
@@ -90,9 +94,14 @@ func (a at) stringMap() (map[string]string, error) {
 // shellSyntax matches the words of a command that only a shell would understand.
 var shellSyntax = regexp.MustCompile(`^(\|\|?|&&?|;|<|[12]?>>?.*)$|\$[{(A-Za-z_]`)
 
+// escapes matches a backslash with which a shell would keep a space or a quote in its word.
+var escapes = regexp.MustCompile(`\\[ "']`)
+
 // words is a command as a list, or as a string that is cut at the spaces outside quotes.
 func (l *loader) words(a at) ([]string, error) {
-	if list, err := a.strings(); err == nil && len(list) > 0 {
+	if list, err := a.strings(); a.isList() && err != nil {
+		return nil, err
+	} else if len(list) > 0 {
 		return list, nil
 	}
 	line, err := a.string()
@@ -105,6 +114,9 @@ func (l *loader) words(a at) ([]string, error) {
 	}
 	if len(list) == 0 {
 		return nil, a.errorf("the command is empty")
+	}
+	if escapes.MatchString(line) {
+		l.warn(a, "a backslash in the command escapes nothing, and stays in its argument; write the command as a list")
 	}
 	if i := slices.IndexFunc(list, shellSyntax.MatchString); i >= 0 && !slices.Contains(list, "-c") {
 		l.warn(a, "no shell runs the command, so it gets %q as an argument; if that is meant, write the command as a list", list[i])

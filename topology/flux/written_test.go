@@ -5,6 +5,7 @@ package flux_test
 // Tests that what a file says is applied as it is written, or is refused or warned of.
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -59,6 +60,34 @@ func TestWhatCannotBeAppliedIsNamed(t *testing.T) {
 		if err != nil {
 			said = "error " + err.Error()
 		} else {
+			said = strings.Join(got.Warnings, "\n")
+		}
+		if !strings.Contains(said, want) || (want == "") != (said == "") {
+			t.Errorf("%s:\ngot  %s\nwant %s", text, said, want)
+		}
+	}
+}
+
+func TestTextThatWouldChangeIsNamed(t *testing.T) {
+	t.Parallel()
+	values := map[string]string{"CUT": "a,b #c", "ESCAPE": `a,b\tc`, "LIST": "a, b"}
+	options := flux.Options{Env: func(name string) (string, bool) { return values[name], true }}
+	for text, want := range map[string]string{
+		"./s\n  env:\n    A: !abc def":        "f.yaml:5: YAML takes a word that begins with ! for a tag, and drops it; put the value of A in quotes",
+		"./s\n  env:\n    A: !abc":            "put the value of A in quotes",
+		"./s\n  env:\n    A: null":            "put the value of A in quotes",
+		"./s\n  env: {A=B: c}":                `"A=B" cannot be the name`,
+		"./s\n  env:\n    A: ${ENV-CUT}":      "YAML gives a part of the value of ${ENV-CUT}",
+		"./s\n  env: {A: \"${ENV-ESCAPE}\"}":  "YAML gives a part of the value of ${ENV-ESCAPE}",
+		"[./s, ~]":                            "want a string, have nothing",
+		`./s New\ York`:                       "a backslash in the command escapes nothing",
+		"[./s, ${ENV-LIST}]":                  "",
+		`./s \d+`:                             "",
+		"./s\n  env: {A: !!str 1, B: '!abc'}": "",
+	} {
+		got, err := flux.Load("f.yaml", []byte("spouts:\n- id: s\n  command: "+text+"\n"), options)
+		said := fmt.Sprint(err)
+		if err == nil {
 			said = strings.Join(got.Warnings, "\n")
 		}
 		if !strings.Contains(said, want) || (want == "") != (said == "") {
