@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 final class Containers {
     static final String MAP = "java/util/Map";
 
-    private static final String ENTRY = "java/util/Map$Entry";
+    static final String ENTRY = "java/util/Map$Entry";
     private static final Pattern COVERED = Pattern.compile("java/util/(?!function/).*|java/nio/\\w*Buffer|java/sql/(Timestamp|Date)|\\[.*"
             + "|java/lang/(Object|Record|Enum|Number|Iterable|Comparable|CharSequence|Appendable|String(Builder|Buffer)|ThreadLocal|ref/.*)");
     private static final Pattern LIBRARY = Pattern.compile("java/util/(Map|Collection|Iterator)|.*/common/collect/(Multimap|Table)");

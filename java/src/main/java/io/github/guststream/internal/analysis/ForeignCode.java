@@ -102,6 +102,18 @@ final class ForeignCode {
         }
     }
 
+    /** A collection calls its overridden methods with its own elements, as a LinkedHashMap does with {@code removeEldestEntry}. */
+    private void passElements(Instance container, Member method, List<Node> arguments) {
+        for (int i = 0; i < arguments.size(); i++) {
+            String type = method.parameters().get(i);
+            if (type.equals(Classes.OBJECT)) {
+                container.elements().flowTo(arguments.get(i));
+            } else if (type.equals(Containers.ENTRY)) {
+                arguments.get(i).each(entry -> container.elements().flowTo(entry.elements()));
+            }
+        }
+    }
+
     private void callBack(Call call, Instance object, String type, Phase phase) {
         if (object.origin != null || object.lambda == null && !classes.isOwn(object.type) || !callbacks.add(List.of(object, type, phase))) {
             return;
@@ -112,6 +124,9 @@ final class ForeignCode {
             if (target == null ? object.lambda != null && Modifier.isAbstract(method.access) : classes.isOwn(target.member.owner())) {
                 object.calledBack = true;
                 List<Node> arguments = method.member.parameters().stream().map(p -> heap.node().add(heap.unknown(object, "", p))).toList();
+                if (Containers.isContainer(object.type, classes) && Containers.changes(method.member)) {
+                    passElements(object, method.member, arguments);
+                }
                 interpreter.dispatch(call.nested(phase, method.member, arguments, heap.escape("passed to " + call.method())), object, object.type);
             }
         });

@@ -202,6 +202,9 @@ final class Interpreter {
             foreign.escape(call);
         } else if (kind == Kind.CALL_STATIC || classes.isValue(owner)) {
             dispatch(call, null, owner);
+            if (call.method().name().equals("valueOf") && isOwnEnum(owner)) {
+                constantsOf(owner).flowTo(call.result());
+            }
         } else {
             ClassInfo.Method declared = classes.resolve(owner, call.method());
             boolean virtual = kind == Kind.CALL_VIRTUAL && (declared == null || !Modifier.isPrivate(declared.access));
@@ -219,8 +222,12 @@ final class Interpreter {
 
     /** Which constant of such an enum {@code valueOf} or a tuple has supplied is not known, so a call may run the method of any. */
     private boolean hasConstantsWithBodies(String type) {
+        return isOwnEnum(type) && !Modifier.isFinal(classes.find(type).access());
+    }
+
+    private boolean isOwnEnum(String type) {
         ClassInfo found = classes.isOwn(type) ? classes.find(type) : null;
-        return found != null && "java/lang/Enum".equals(found.parent()) && !Modifier.isFinal(found.access());
+        return found != null && "java/lang/Enum".equals(found.parent());
     }
 
     private Node constantsOf(String type) {

@@ -105,6 +105,9 @@ class EscapeTest {
         expect(How.SHARED_MAP, "emitted", "EmittedValue", LISTS, "", APPEND + "out.emit(new Values(m.get(k)));");
         expect(How.SHARED_MAP, "emitted", "ShallowCopy", LISTS, "", APPEND + "out.emit(new Values(new HashMap<>(m)));");
         snapshot("StaticValue", "static field", LISTS + "static Object last;", "", APPEND + "last = m.get(k);");
+        snapshot("Eldest", "static field", LISTS + "static Object last;", "", APPEND + "new LinkedHashMap<String, Object>() { "
+                + "protected boolean removeEldestEntry(Map.Entry<String, Object> e) { last = e.getValue(); return true; } }.put(k, m.get(k));");
+        snapshot("InConstant", "static field", LISTS + "enum E { A; Object last; }", "", APPEND + "E.valueOf(k).last = m.get(k);");
         snapshot("CapturedValue", "field later", LISTS + "List<Runnable> later = new ArrayList<>();",
                 "", APPEND + "List<String> l = m.get(k); later.add(l::clear);");
         snapshot("Subclassed", "emitted", "static class A { } static class B extends A { int n; } Map<String, B> m = new HashMap<>();", "",
