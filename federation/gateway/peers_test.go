@@ -239,16 +239,22 @@ func TestAnUnusedTokenIsListedAndWithdrawn(t *testing.T) {
 	edited.For = ""
 	expectError(t, us.join(t, edited.Text()), "the invitation is for site asia")
 
-	_, err = ask(open[1].ID)
+	_, err = ask(open[0].ID)
 	must(t, err)
-	expectError(t, us.join(t, forUS), "no such invitation")
+	left, err := ask(open[1].ID)
+	must(t, err)
+	if len(left) > 0 {
+		t.Fatalf("the invitations are %+v", left)
+	}
+	expectError(t, us.join(t, forUS), "has been withdrawn")
+	nimbustest.Until(t, "the event", func() bool { return eu.hasEvent(t, cluster.SiteRefused, `"us"`, "withdrawn") })
 	_, err = ask(open[1].ID)
 	expectError(t, err, "there is no invitation")
 	used, err := roster.ParseToken(eu.inviteAs(t, "us"))
 	must(t, err, us.join(t, used.Text()))
 	_, err = ask(used.ID())
 	expectError(t, err, "gust site rm us")
-	if open, err = ask(""); len(open) != 1 {
+	if open, err = ask(""); len(open) != 0 {
 		t.Errorf("the invitations are %+v: %v", open, err)
 	}
 }

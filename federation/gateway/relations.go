@@ -129,13 +129,14 @@ func (g *Gateway) lastRelations() roster.Relations {
 	return nil
 }
 
-// harmlessKinds lists the streams that need no accepted key. The view for such a peer is empty (viewForUnaccepted). This site may read the
-// named streams that the peer offers, because that gives it nothing.
+// harmlessKinds lists the streams that need no accepted key. The view for such a peer is empty (viewForUnaccepted). Its named streams would
+// put its rows into this site's topologies. Nothing records which of those gust 0.4.0 has read, so all keys of that time keep that right.
 func (g *Gateway) harmlessKinds() sites.Unaccepted {
-	return sites.Unaccepted{Serve: []string{viewKind, membersKind}, Open: []string{viewKind, membersKind, stream.Kind}, Refused: g.noteUnaccepted}
+	harmless := []string{viewKind, membersKind}
+	return sites.Unaccepted{Serve: harmless, Open: harmless, Reads: []string{stream.Kind}, Refused: g.noteUnaccepted}
 }
 
-// noteUnaccepted reports that a peer has asked for something in vain.
+// noteUnaccepted reports that something was refused because a peer is not accepted.
 func (g *Gateway) noteUnaccepted(peer string) {
 	why := "site " + peer + " gets nothing, because no operator of this site has accepted its key"
 	if roles := g.lastRelations().Of(peer); roles != "" {

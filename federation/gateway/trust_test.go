@@ -132,6 +132,8 @@ func TestAnIntroducerCannotTakeOverTheReaderOfAStream(t *testing.T) {
 	t.Parallel()
 	f := startFourSites(t, "")
 	f.eu.accept(t, f.asia)
+	f.asia.awaitPeers(t, "eu", "mal", "us")
+	f.asia.accept(t, f.eu)
 	must(t, f.eu.shareTrades(t, "asia"))
 	nimbustest.Until(t, "asia reads", func() bool { return f.asia.readsTrades(t) })
 
@@ -141,6 +143,22 @@ func TestAnIntroducerCannotTakeOverTheReaderOfAStream(t *testing.T) {
 	if !f.asia.readsTrades(t) {
 		t.Error("the real reader has lost its grant")
 	}
+}
+
+func TestAnIntroducerCannotOfferAStreamUnderAnothersName(t *testing.T) {
+	testbed.Long(t)
+	t.Parallel()
+	f := startFourSites(t, "")
+	impostor := f.impostor(t, "asia")
+	must(t, impostor.shareTrades(t, "eu"))
+	f.mal.forge(t, impostor.asMember(t, "mal"))
+	nimbustest.Until(t, "the new certificate", func() bool { return f.eu.hasEvent(t, cluster.SiteCertificate, "site mal", "asia") })
+	f.eu.awaitRefusal(t, func() bool {
+		subscriber := stream.NewClient(f.eu.Conf).Subscribe("asia/trades", stream.Subscription{})
+		defer subscriber.Close()
+		_, err := subscriber.Next(t.Context(), 0)
+		return err == nil
+	}, "site asia gets nothing")
 }
 
 func TestTheNextHolderOfANameGetsNoGrantOfAStream(t *testing.T) {

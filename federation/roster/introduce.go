@@ -56,6 +56,7 @@ func (m Member) passedOn() Member {
 	}
 	m.Introducer = ""
 	m.FirstKey = ""
+	m.IsRecent = false
 	return m
 }
 
@@ -111,6 +112,7 @@ func (r *Roster) Hear(listed sites.Config, from Source, in Introductions) []Noti
 		}
 		m.Via = m.Via[:min(len(m.Via), maxVia)]
 		m.Introducer = from.Name
+		m.IsRecent = true
 		h.learnMember(m)
 	}
 	return h.notices.done()

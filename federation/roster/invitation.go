@@ -23,6 +23,8 @@ const (
 	maxToken       = 2000
 	maxInvitations = 256
 	idDigits       = 12
+	// withdrawn is the Invitation.UsedBy of one that an operator has withdrawn. It is no valid name, so gust 0.4.0 admits nobody either.
+	withdrawn = "(withdrawn)"
 )
 
 // Token is what an operator carries from the inviting site to the new one.
@@ -110,16 +112,16 @@ func (r *Roster) Unused(now time.Time) []Invitation {
 	return slices.DeleteFunc(slices.Clone(r.Invitations), func(one Invitation) bool { return one.UsedBy != "" || one.Expires <= now.UnixMilli() })
 }
 
-// Withdraw deletes an invitation that has not been used.
+// Withdraw ends an invitation that has not been used. It is kept until it expires, so that the gateway hears and reports an attempt to use it.
 func (r *Roster) Withdraw(id string) error {
-	at := slices.IndexFunc(r.Invitations, func(one Invitation) bool { return one.ID() == id })
+	at := slices.IndexFunc(r.Invitations, func(one Invitation) bool { return one.ID() == id && one.UsedBy != withdrawn })
 	if at < 0 {
 		return fmt.Errorf("there is no invitation %.40q", id)
 	}
 	if user := r.Invitations[at].UsedBy; user != "" {
 		return fmt.Errorf("site %s has already joined with that invitation; to take it out, run gust site rm %[1]s", user)
 	}
-	r.Invitations = slices.Delete(r.Invitations, at, at+1)
+	r.Invitations[at].UsedBy = withdrawn
 	return nil
 }
 
@@ -147,6 +149,9 @@ func (r *Roster) AdmitSite(listed sites.Config, relations Relations, q JoinReque
 		return JoinAnswer{}, fmt.Errorf("site %s has no such invitation, or it has expired", listed.Name)
 	}
 	invitation := &r.Invitations[at]
+	if invitation.UsedBy == withdrawn {
+		return JoinAnswer{}, errors.New("the invitation has been withdrawn")
+	}
 	if invitation.UsedBy != "" {
 		if m := r.Members[q.Name]; invitation.UsedBy == q.Name && m.Certificate == certificate {
 			return JoinAnswer{Joined: m.Joined}, nil

@@ -61,6 +61,8 @@ type Member struct {
 	Via []string `json:"via,omitempty"`
 	// FirstKey is the fingerprint of its first certificate here, if it has replaced that itself.
 	FirstKey string `json:"first_key,omitempty"`
+	// IsRecent is set if its present key was introduced after the upgrade from gust 0.4.0.
+	IsRecent bool `json:"recent,omitempty"`
 }
 
 // Grants are what operators have granted a peer with commands. Numbers that are 0 and an empty user leave those of the configuration.
@@ -69,6 +71,8 @@ type Grants struct {
 	Workers int           `json:"workers,omitempty"`
 	MB      int64         `json:"mb,omitempty"`
 	User    string        `json:"user,omitempty"`
+	// OnlyListed is set if the grants were given to a site in the configuration that hides a member, whose key may be another.
+	OnlyListed bool `json:"only_listed,omitempty"`
 }
 
 // Removal records that a site was taken out.
@@ -150,6 +154,7 @@ func (r *Roster) Apply(listed sites.Config) (all sites.Config, err error) {
 	for name, m := range r.Members {
 		p := m.peer()
 		p.Unaccepted = r.isUnaccepted(name)
+		p.IsEarlier = p.Unaccepted && !m.IsRecent
 		all.Peers[name] = p
 	}
 	delete(all.Peers, listed.Name)
@@ -160,12 +165,20 @@ func (r *Roster) Apply(listed sites.Config) (all sites.Config, err error) {
 			continue
 		}
 		var unfit error
-		all, unfit = all.With(r.Grants[name].addTo(p))
+		all, unfit = all.With(r.grantsOf(listed, name).addTo(p))
 		if unfit != nil {
 			err = errors.Join(err, fmt.Errorf("the grants of site %s: %w", name, unfit))
 		}
 	}
 	return all, err
+}
+
+// grantsOf returns the grants of the present holder of a name.
+func (r *Roster) grantsOf(listed sites.Config, name string) Grants {
+	if _, inFile := listed.Peers[name]; !inFile && r.Grants[name].OnlyListed {
+		return Grants{}
+	}
+	return r.Grants[name]
 }
 
 // GrantChange is an operator's change to the grants of one peer. A nil field stays as it is.
@@ -208,7 +221,10 @@ func (r *Roster) Grant(listed sites.Config, change GrantChange) (sites.Peer, err
 	if all.Peers[change.Site].Unaccepted && change.gives() {
 		return base, sites.NotAccepted(listed.Name, change.Site)
 	}
-	g := r.Grants[change.Site]
+	g := r.grantsOf(listed, change.Site)
+	if _, isMember := r.Members[change.Site]; inFile && isMember && change.gives() {
+		g.OnlyListed = true
+	}
 	g.May = Grants{May: change.Add}.addTo(sites.Peer{Grants: g.May}).Grants
 	g.May = slices.DeleteFunc(g.May, func(one sites.Grant) bool { return slices.Contains(change.Revoke, one) })
 	setFrom(&g.Workers, change.Workers)

@@ -146,6 +146,23 @@ func TestGrantsAddToThoseOfTheConfiguration(t *testing.T) {
 	}
 }
 
+func TestAGrantToAListedSiteDoesNotPassToAMemberOfItsName(t *testing.T) {
+	t.Parallel()
+	alone := sites.Config{Name: "eu"}
+	listed, err := alone.With(sites.Peer{Name: "dr", Certificate: "dr.crt"})
+	r := Roster{Self: Member{Name: "eu"}, Members: map[string]Member{"dr": newMember(t, "dr")}}
+	_, errGrant := r.Grant(listed, GrantChange{Site: "dr", Add: []sites.Grant{sites.Run}})
+	before, errBefore := r.Apply(listed)
+	after, errAfter := r.Apply(alone)
+	granted, errAgain := r.Grant(alone, GrantChange{Site: "dr", Add: []sites.Grant{sites.Relay}})
+	if err := errors.Join(err, errGrant, errBefore, errAfter, errAgain); err != nil {
+		t.Fatal(err)
+	}
+	if !before.Peers["dr"].May(sites.Run) || after.Peers["dr"].May(sites.Run) || !slices.Equal(granted.Grants, []sites.Grant{sites.Relay}) {
+		t.Errorf("the listed site may %v, and the member %v and then %v", before.Peers["dr"].Grants, after.Peers["dr"].Grants, granted.Grants)
+	}
+}
+
 func TestAChangedConfigurationCountsOnceItIsWholeAndValid(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "storm.yaml")
 	synctest.Test(t, func(t *testing.T) {

@@ -31,7 +31,9 @@ func NotAccepted(here, peer string) error {
 type Unaccepted struct {
 	// Serve has the kinds of streams that they may open, and Open those that this site may open to them.
 	Serve, Open []string
-	// Refused is called for each other stream that one of them opens. It may be nil.
+	// Reads has the kinds whose answers this site believes. It opens them only to peers that are Peer.IsEarlier.
+	Reads []string
+	// Refused is called for each other stream that one of them opens, and for each refused kind of Reads. It may be nil.
 	Refused func(peer string)
 }
 
@@ -39,18 +41,28 @@ type Unaccepted struct {
 func (m *Mesh) SetUnaccepted(u Unaccepted) { m.unaccepted = u }
 
 func (m *Mesh) checkOpen(to Peer, kind string) error {
-	if to.Unaccepted && !slices.Contains(m.unaccepted.Open, kind) {
+	if !to.Unaccepted || slices.Contains(m.unaccepted.Open, kind) {
+		return nil
+	}
+	if !slices.Contains(m.unaccepted.Reads, kind) {
 		return NotAccepted(m.name, to.Name)
 	}
-	return nil
+	if to.IsEarlier {
+		return nil
+	}
+	return m.refuseUnaccepted(to)
 }
 
 func (m *Mesh) checkServe(from Peer, kind string) error {
 	if !from.Unaccepted || kind == heartbeatKind || slices.Contains(m.unaccepted.Serve, kind) {
 		return nil
 	}
+	return m.refuseUnaccepted(from)
+}
+
+func (m *Mesh) refuseUnaccepted(p Peer) error {
 	if m.unaccepted.Refused != nil {
-		m.unaccepted.Refused(from.Name)
+		m.unaccepted.Refused(p.Name)
 	}
-	return NotAccepted(m.name, from.Name)
+	return NotAccepted(m.name, p.Name)
 }

@@ -54,6 +54,8 @@ type Peer struct {
 	Key string `json:"-"`
 	// Unaccepted is set if no operator of this site has accepted the peer's key. Such a peer is connected, but gets nothing; see accepted.go.
 	Unaccepted bool `json:"-"`
+	// IsEarlier is set for such a peer if the site has had its key since gust 0.4.0.
+	IsEarlier bool `json:"-"`
 }
 
 // May reports whether the peer has a grant.
