@@ -91,6 +91,8 @@ func (c Config) ACL() []zk.ACL {
 		return zk.WorldACL(zk.PermAll)
 	case c.worker:
 		return extend([]zk.ACL{grant(zk.PermAll, id)}, grant(zk.PermAll, c.DigestID()))
+	case id != "" && c.isSupervisorOnly(): // "auth" would include the login that all supervisors share.
+		return []zk.ACL{grant(zk.PermAll, id)}
 	case id != "" && (c.TLS != nil || id == c.DigestID()):
 		return []zk.ACL{grant(zk.PermAll, id)}
 	default:
@@ -137,7 +139,7 @@ func topologyRights(node string) (topologyID string, perms int32) {
 	return "", 0
 }
 
-// aclOf returns the ACL of a znode, given that of the daemons. known is false for a topology's znode if its login is not known.
+// aclOf returns the ACL of a znode, given that of the daemons. known is false if that needs a login that this client does not know.
 func (s *State) aclOf(node string, daemons []zk.ACL) (acl []zk.ACL, known bool) {
 	if !s.Authenticated() {
 		return daemons, true
@@ -154,6 +156,8 @@ func (s *State) aclOf(node string, daemons []zk.ACL) (acl []zk.ACL, known bool) 
 			}
 		}
 		return daemons, false
+	case isInHome(node):
+		return s.homeACL(daemons)
 	case node == znode.StreamAddressNode:
 		return extend(daemons, zk.WorldACL(zk.PermRead)[0]), true
 	case s.cfg.DRPCACL != "" && strings.HasPrefix(node+"/", secretsDir+"/"+drpcSecrets+"/"):

@@ -3,7 +3,8 @@
 // This file lists what supervisors may do with znodes if they have a login of their own (gust.zookeeper.supervisorACL).
 //
 // Their workers can read that login, so it gives nothing that controls a topology, a peer site or a drain. In particular it cannot create a
-// child of the root. Nimbus therefore creates the znodes that supervisors write to or watch.
+// child of the root. Nimbus therefore creates the znodes that supervisors write to or watch. What a supervisor says about itself counts only
+// in its home (homes.go).
 
 package cluster
 
@@ -27,8 +28,6 @@ const (
 type supervisorZnode struct {
 	path        string
 	self, below int32
-	// prefix limits below to the children whose names begin with it.
-	prefix string
 	// isPrepared is set if Nimbus creates the znode.
 	isPrepared bool
 }
@@ -44,7 +43,7 @@ func supervisorZnodes() []supervisorZnode {
 		{path: secretsDir + "/SUPERVISOR", self: reads, below: reads},
 		{path: pendingMigrationNode, self: reads},
 		{path: moveAnswerNode, self: reads | zk.PermWrite},
-		{path: "/gust-claims", self: addsTo, below: ownsBelow, prefix: "supervisor-", isPrepared: true},
+		{path: znode.HomesDir, self: reads | zk.PermCreate, below: reads, isPrepared: true},
 		{path: "/gust-duplicates", self: addsTo, below: ownsBelow, isPrepared: true},
 		{path: "/gust-state", self: addsTo, below: ownsBelow, isPrepared: true},
 		{path: "/gust-copies/peers", self: addsTo, below: ownsBelow, isPrepared: true},
@@ -66,7 +65,7 @@ func supervisorRights(node string) int32 {
 		if node == z.path {
 			return z.self
 		}
-		if strings.HasPrefix(node, z.path+"/"+z.prefix) {
+		if strings.HasPrefix(node, z.path+"/") {
 			return z.below
 		}
 	}

@@ -13,12 +13,13 @@ import (
 // One more reader is started for every perReader znodes, up to maxReaders.
 const perReader, maxReaders = 16, 32
 
-// getAll returns the data of the named children of dir, with nil for those that do not exist.
-func (s *State) getAll(ctx context.Context, dir string, names []string) ([][]byte, error) {
-	data, readers := make([][]byte, len(names)), min(1+len(names)/perReader, maxReaders)
+// getEach returns the data of znodes, with nil for those that do not exist.
+func (s *State) getEach(ctx context.Context, nodes []string) ([][]byte, error) {
+	data := make([][]byte, len(nodes))
+	readers := min(1+len(nodes)/perReader, maxReaders)
 	read := func(first int) (err error) {
-		for i := first; i < len(names) && err == nil; i += readers {
-			data[i], err = s.get(ctx, dir+"/"+names[i])
+		for i := first; i < len(nodes) && err == nil; i += readers {
+			data[i], err = s.get(ctx, nodes[i])
 		}
 		return err
 	}

@@ -54,6 +54,14 @@ func TestApacheServerWithTLSAndDigests(t *testing.T) {
 	rejected(t, confAt(s.TLSPort, tlsConf(stores), config.Conf{config.StormZookeeperSslKeystorePath: zktest.NewStores(t).Client}), "remote error: tls")
 }
 
+func TestApacheServerKeepsSupervisorsSeparate(t *testing.T) {
+	s := startApache(t, zktest.Options{})
+	checkSupervisorsAreSeparate(t, s.Port, func() {
+		s.Stop()
+		succeed(t, s.Start(t.Context()))
+	})
+}
+
 func TestApacheServerWithoutSASL(t *testing.T) {
 	s := startApache(t, zktest.Options{})
 	rejected(t, confAt(s.Port, saslConf(writeJAAS(t, digestClient, "sesame"))), "does not offer SASL")

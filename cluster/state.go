@@ -11,6 +11,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -76,6 +77,8 @@ type State struct {
 	fence   *fence // nil unless the State comes from Fenced
 	cfg     *Config
 	login   func(topologyID string) string // nil unless the State comes from WithLogins
+	// homeOwner has the identity that LogInToHome has proved. The copies of a State share it.
+	homeOwner *atomic.Pointer[string]
 
 	connectTimeout time.Duration
 	retry          Retry
@@ -109,6 +112,7 @@ func connect(ctx context.Context, cfg Config, lookup lookupFunc, log *zap.Logger
 	s := &State{
 		conn: c.conn, dial: c.dial, session: c.dial.session, root: strings.TrimSuffix(cfg.Root, "/"), acl: cfg.ACL(), log: log, cfg: &cfg,
 		connectTimeout: cfg.ConnectTimeout, retry: *cfg.Retry, format: cfg.Format, done: make(chan struct{}), drained: make(chan struct{}),
+		homeOwner: new(atomic.Pointer[string]),
 	}
 	go s.drain(c.events)
 	ctx, cancel := context.WithTimeout(ctx, cfg.ConnectTimeout)

@@ -7,8 +7,10 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -56,18 +58,18 @@ func (s *State) RemoveAssignment(ctx context.Context, topologyID string) error {
 // Supervisors returns what every live supervisor last wrote, by supervisor id. An entry that is not readable is logged and left
 // out, so that it hides none of the others.
 func (s *State) Supervisors(ctx context.Context) (map[string]*storm.SupervisorInfo, error) {
-	ids, err := s.children(ctx, supervisorsDir)
+	ids, entries, err := znode.Entries(ctx, s.Nodes(), supervisorsDir)
 	if err != nil {
 		return nil, err
 	}
-	stored, err := s.getAll(ctx, supervisorsDir, ids)
+	stored, err := s.getEach(ctx, entries)
 	if err != nil {
 		return nil, err
 	}
 	infos := make(map[string]*storm.SupervisorInfo, len(ids))
 	for i, id := range ids {
 		if stored[i] == nil {
-			continue // it left between the two reads
+			continue // It is down, or has left between the two reads.
 		}
 		info := storm.NewSupervisorInfo()
 		if err := Decode(ctx, stored[i], info); err != nil {
@@ -76,12 +78,17 @@ func (s *State) Supervisors(ctx context.Context) (map[string]*storm.SupervisorIn
 		}
 		infos[id] = info
 	}
+	s.noteIgnored(ctx, infos, ids)
 	return infos, nil
 }
 
 // Supervisor returns what one supervisor last wrote, nil if it has no entry.
 func (s *State) Supervisor(ctx context.Context, id string) (*storm.SupervisorInfo, error) {
-	return read(ctx, s, supervisorsDir, id, storm.NewSupervisorInfo())
+	node, err := znode.Entry(ctx, s.Nodes(), supervisorsDir, id)
+	if err != nil {
+		return nil, err
+	}
+	return read(ctx, s, path.Dir(node), path.Base(node), storm.NewSupervisorInfo())
 }
 
 // SetSupervisor writes a supervisor's own entry, which lives as long as this session.
@@ -94,12 +101,19 @@ func (s *State) SetSupervisor(ctx context.Context, id string, info *storm.Superv
 	if err != nil {
 		return err
 	}
+	if err := s.setHomeEntry(ctx, id, data); err != nil {
+		return err
+	}
 	return s.setEphemeral(ctx, node, data)
 }
 
 // RemoveSupervisor removes a supervisor's entry.
 func (s *State) RemoveSupervisor(ctx context.Context, id string) error {
-	return s.drop(ctx, supervisorsDir, id)
+	home, err := znode.Home(s.Nodes(), id)
+	if home != "" {
+		err = s.drop(ctx, home, znode.EntryName(supervisorsDir))
+	}
+	return errors.Join(err, s.drop(ctx, supervisorsDir, id))
 }
 
 // WatchSupervisors calls changed at once and whenever a supervisor joins or leaves, until ctx ends. The watch survives a lost

@@ -72,6 +72,6 @@ func (n *Nimbus) serveMonitor(p thrift.TProcessor) {
 	monitor.ServeUsageReports(p, n.health.ReportUsage)
 	monitor.ServeDeaths(p, n.detector.ReportDeaths)
 	monitor.ServeShortages(p, n.health.ReportShortage)
-	monitor.ServeSymptoms(p, n.replication.ReportSymptoms)
+	monitor.ServeSymptoms(p, n.guard.CheckSupervisor, n.replication.ReportSymptoms)
 	monitor.ServeRoom(p, n.health.ReportRoom, n.health.OwnRoom)
 }

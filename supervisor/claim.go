@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -29,13 +30,20 @@ func (s *Supervisor) underOwnID(ctx context.Context, work func(context.Context) 
 	if !ok {
 		return work(ctx)
 	}
+	home, err := znode.Home(session.Nodes(), s.id)
+	if err == nil {
+		err = s.logIn(ctx)
+	}
+	if err != nil {
+		return errors.Join(fmt.Errorf("start supervisor: %w", err), s.server.Close())
+	}
 	identity := claim.Identity{
-		Kind: "supervisor", ID: s.id, Host: s.cfg.Hostname, Dir: s.cfg.Layout.Supervisor(), OwnsData: true,
+		Kind: "supervisor", ID: s.id, Host: s.cfg.Hostname, Dir: s.cfg.Layout.Supervisor(), OwnsData: true, Home: home,
 		Activity: s.states.Activity, OutdatedPause: outdatedPause,
 		Remedy: "to give it a new id, move these directories away and start it again: " + strings.Join(s.identityDirs(), " "),
 	}
 	worked := false
-	err := claim.Hold(ctx, session.Nodes(), identity, s.log, func(ctx context.Context) error {
+	err = claim.Hold(ctx, session.Nodes(), identity, s.log, func(ctx context.Context) error {
 		worked = true
 		return work(ctx)
 	})

@@ -98,6 +98,9 @@ func (s *Supervisor) info() *storm.SupervisorInfo {
 	if s.cfg.InContainer {
 		cluster.SetInContainer(info)
 	}
+	if s.secret != "" {
+		cluster.SetSecretHash(info, s.secret)
+	}
 	if closed(s.leaving) {
 		cluster.SetLeaving(info)
 	}

@@ -105,6 +105,8 @@ type Supervisor struct {
 	id           string
 	stormOptions string
 	serverPort   int
+	// secret is set by logIn, before the entry is written. It is "" in most clusters.
+	secret string
 
 	mu          sync.Mutex
 	assignments map[string]*storm.Assignment // the last that Nimbus sent; nil before the first

@@ -40,6 +40,7 @@ func (s *Supervisor) reportSymptoms(ctx context.Context) error {
 			return
 		}
 		symptoms.Supervisor = s.id
+		symptoms.Secret = s.secret
 		ctx, cancel := context.WithTimeout(ctx, symptomsTimeout)
 		defer cancel()
 		err := s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error { return symptoms.Report(ctx, c.NimbusClient) })

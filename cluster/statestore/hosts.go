@@ -55,17 +55,29 @@ func (s *Store) SetHost(ctx context.Context, supervisorID string, host Host) err
 	if err != nil {
 		return err
 	}
-	return s.nodes.RecreateEphemeral(ctx, hostsDir, supervisorID, data)
+	return s.changeHost(supervisorID, func(dir, name string) error { return s.nodes.RecreateEphemeral(ctx, dir, name, data) })
+}
+
+// changeHost changes the registration in the supervisor's home, if it has one, and then the one that is watched.
+func (s *Store) changeHost(supervisorID string, change func(dir, name string) error) error {
+	home, err := znode.Home(s.nodes, supervisorID)
+	if home != "" {
+		err = change(home, znode.EntryName(hostsDir))
+	}
+	if err != nil {
+		return err
+	}
+	return change(hostsDir, supervisorID)
 }
 
 // RemoveHost withdraws a supervisor's registration.
 func (s *Store) RemoveHost(ctx context.Context, supervisorID string) error {
-	return s.nodes.RemoveChild(ctx, hostsDir, supervisorID)
+	return s.changeHost(supervisorID, func(dir, name string) error { return s.nodes.RemoveChild(ctx, dir, name) })
 }
 
 // Host returns a supervisor's registration, and whether it has one.
 func (s *Store) Host(ctx context.Context, supervisorID string) (Host, bool, error) {
-	node, err := znode.Child(hostsDir, supervisorID)
+	node, err := znode.Entry(ctx, s.nodes, hostsDir, supervisorID)
 	if err != nil {
 		return Host{}, false, err
 	}
@@ -76,7 +88,7 @@ func (s *Store) Host(ctx context.Context, supervisorID string) (Host, bool, erro
 // Hosts returns all registrations by supervisor id.
 func (s *Store) Hosts(ctx context.Context) (map[string]Host, error) {
 	hosts := map[string]Host{}
-	err := znode.EachJSON(ctx, s.nodes, hostsDir, func(id string, host Host, _ int32) { hosts[id] = host })
+	err := znode.EachEntry(ctx, s.nodes, hostsDir, func(id string, host Host) { hosts[id] = host })
 	return hosts, err
 }
 

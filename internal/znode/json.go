@@ -83,12 +83,21 @@ func EachJSON[T any](ctx context.Context, c Conn, dir string, do func(name strin
 	if err != nil {
 		return err
 	}
+	nodes := make([]string, len(names))
+	for i, name := range names {
+		nodes[i] = dir + "/" + name
+	}
+	return eachJSON(ctx, c, nodes, func(i int, value T, changes int32) { do(names[i], value, changes) })
+}
+
+// eachJSON passes do the index of each znode that exists.
+func eachJSON[T any](ctx context.Context, c Conn, nodes []string, do func(i int, value T, changes int32)) error {
 	var mu sync.Mutex
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(maxReaders)
-	for _, name := range names {
+	for i, node := range nodes {
 		group.Go(func() error {
-			value, changes, err := ReadJSON[T](ctx, c, dir+"/"+name)
+			value, changes, err := ReadJSON[T](ctx, c, node)
 			switch {
 			case err != nil && changes == 0:
 				return err
@@ -97,7 +106,7 @@ func EachJSON[T any](ctx context.Context, c Conn, dir string, do func(name strin
 			case changes > 0:
 				mu.Lock()
 				defer mu.Unlock()
-				do(name, value, changes)
+				do(i, value, changes)
 			}
 			return nil
 		})

@@ -33,6 +33,8 @@ type Symptoms struct {
 	Contacts   []Contact    `json:"contacts,omitempty"`
 	Sites      []SiteWait   `json:"sites,omitempty"`
 	Workers    []WorkerLink `json:"workers,omitempty"`
+	// Secret proves who sends the report, where supervisors share their keys.
+	Secret string `json:"secret,omitempty"`
 }
 
 // DiskSymptoms describes the disk of a supervisor's keyed state.
@@ -81,9 +83,13 @@ func (s Symptoms) Report(ctx context.Context, nimbus *storm.NimbusClient) error 
 	return err
 }
 
-// ServeSymptoms registers take as the handler of these reports.
-func ServeSymptoms(p thrift.TProcessor, take func(Symptoms)) {
-	symptomsCall().Serve(p, func(_ context.Context, s Symptoms) (struct{}, error) {
+// ServeSymptoms registers take as the handler of the reports whose sender passes check. It gets them without the secret.
+func ServeSymptoms(p thrift.TProcessor, check func(ctx context.Context, supervisor, secret string) error, take func(Symptoms)) {
+	symptomsCall().Serve(p, func(ctx context.Context, s Symptoms) (struct{}, error) {
+		if err := check(ctx, s.Supervisor, s.Secret); err != nil {
+			return struct{}{}, err
+		}
+		s.Secret = ""
 		take(s)
 		return struct{}{}, nil
 	})

@@ -47,9 +47,6 @@ type Logins struct {
 	Users []string
 	// Topologies is the path of a znode. A digest identity in the ACL of one of its children is admitted like a user.
 	Topologies string
-	// Supervisors is the identity that several supervisors share, or "". It is admitted like a user, but cannot change a child of
-	// SupervisorsDir that belongs to another connected session.
-	Supervisors, SupervisorsDir string
 	// DigestMD5 and GSSAPI each start a SASL exchange, or are nil if that mechanism is not offered.
 	DigestMD5, GSSAPI func() sasl.Server
 	// ShortNamesOf is a Kerberos realm whose principals are known without their host and realm, or "".
@@ -169,14 +166,10 @@ func (e *engine) identify(c *conn, id jute.ID) {
 		add(jute.ID{Scheme: tree.SchemeSuper})
 	}
 	add(id)
-	isSupervisor := logins != nil && name == logins.Supervisors
-	if isSupervisor {
-		c.client.Confined = e.isAnotherSupervisors
-	}
 	if c.admitted {
 		return
 	}
-	isListed := admin || isSupervisor || slices.Contains(logins.Users, name)
+	isListed := admin || slices.Contains(logins.Users, name)
 	isTopology := id.Scheme == "digest" && e.tree.NamedBelow(logins.Topologies, id)
 	if !isListed && !isTopology {
 		return
@@ -184,13 +177,6 @@ func (e *engine) identify(c *conn, id jute.ID) {
 	if c.admitted = e.attach(c); !c.admitted {
 		c.close() // the client connects again, and learns then whether its session has expired
 	}
-}
-
-// isAnotherSupervisors reports whether an ephemeral znode is the entry of a supervisor that is connected. One that has restarted may
-// replace the entry of its earlier session.
-func (e *engine) isAnotherSupervisors(path string, owner int64) bool {
-	s := e.sessions[owner]
-	return strings.HasPrefix(path, e.s.cfg.Logins.SupervisorsDir+"/") && s != nil && s.conn != nil
 }
 
 // refuse answers a request of a connection that is not admitted, and ends the connection.

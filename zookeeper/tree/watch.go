@@ -36,9 +36,6 @@ type Client struct {
 	Session int64
 	Auth    []jute.ID // proved identities, the address among them
 	Schemes []string  // those of SchemeSASL and SchemeX509 that its server knows
-	// Confined is nil for most clients. Otherwise a deletion also needs that permission in the znode's own ACL, and the client may not
-	// change an ephemeral znode of another session for which the function returns true.
-	Confined func(path string, owner int64) bool
 
 	watched    [2]map[string]struct{} // paths in the data and child tables
 	watchBytes int                    // cost of both

@@ -91,9 +91,6 @@ func (t *Tree) prepare(c *Client, w jute.Write) (change, jute.Code) {
 	if t.sessions[c.Session] == nil {
 		return change{}, jute.SessionExpired
 	}
-	if c.Confined != nil && t.exceedsConfinement(c, w) {
-		return change{}, jute.NoAuth
-	}
 	switch w.Op {
 	case jute.OpCreate, jute.OpCreate2, jute.OpCreateContainer, jute.OpCreateTTL:
 		return t.prepareCreate(c, w)
@@ -123,18 +120,6 @@ func (t *Tree) prepare(c *Client, w jute.Write) (change, jute.Code) {
 	default:
 		return change{}, jute.Unimplemented
 	}
-}
-
-func (t *Tree) exceedsConfinement(c *Client, w jute.Write) bool {
-	n := t.nodes[w.Path]
-	changes := w.Op == jute.OpDelete || w.Op == jute.OpSetData
-	if n == nil || !changes {
-		return false
-	}
-	if w.Op == jute.OpDelete && !allowed(n.acl.list, jute.PermDelete, c.Auth) {
-		return true
-	}
-	return n.owner != 0 && n.owner != c.Session && c.Confined(w.Path, n.owner)
 }
 
 // next is the version after a change by a client that expects the given one.

@@ -105,7 +105,8 @@ func (p *pods) argv(pod, script string) []string {
 	return slices.Concat(p.network.Under()[pod], []string{
 		"unshare", "--uts", "sh", "-ec", `mount --bind "$0/hosts" /etc/hosts; mount -t tmpfs state /dev/shm; hostname "$1"; shift; exec "$@"`, p.dir, "gust-" + pod,
 		"env", "-i", "PATH=" + p.dir + "/bin:" + os.Getenv("PATH"), "HOME=" + p.path(pod, "data"), "STORM_HOME=" + p.dir + "/home",
-		"STORM_CONF_DIR=" + p.path(pod, "conf"), "GUST_CONTAINER=true", "POD=gust-" + pod, "NODE=" + pod, "DOMAIN=" + podDomain, "sh", "-ec", script,
+		"STORM_CONF_DIR=" + p.path(pod, "conf"), "GUST_ZOOKEEPER=" + p.dir + "/apache-zookeeper",
+		"GUST_CONTAINER=true", "POD=gust-" + pod, "NODE=" + pod, "DOMAIN=" + podDomain, "sh", "-ec", script,
 	})
 }
 
@@ -193,9 +194,22 @@ func TestAChartWithOneSecretWarnsItsSupervisors(t *testing.T) {
 }
 
 func TestTheKeysOfASupervisorsPodControlNothing(t *testing.T) {
-	names := []string{"zookeeper-0", "nimbus-0", "gateway-0", "supervisor-0", "supervisor-1"}
-	p := newPods(t, names...)
-	p.objects = render(t, podValues+"supervisorSecret: gust-supervisor")
+	checkPodsKeys(t, "", "zookeeper-0")
+}
+
+// Two of the three members are a quorum.
+func TestTheKeysOfASupervisorsPodControlNothingInAnEnsemble(t *testing.T) {
+	checkPodsKeys(t, "zookeeper: {replicas: 3}", "zookeeper-0", "zookeeper-1")
+}
+
+func checkPodsKeys(t *testing.T, values string, zookeepers ...string) {
+	t.Helper()
+	names := append(slices.Clone(zookeepers), "nimbus-0", "gateway-0", "supervisor-0", "supervisor-1")
+	p := newPods(t, append(slices.Clone(names), "zookeeper-2")...) // The name of a member that is down resolves.
+	if len(zookeepers) > 1 {
+		check(t, os.Symlink(testbed.NeedPart(t, "build/apache-zookeeper", "make zookeeper"), filepath.Join(p.dir, "apache-zookeeper")))
+	}
+	p.objects = render(t, podValues+"supervisorSecret: gust-supervisor\n"+values)
 	for _, name := range names {
 		p.start(name)
 	}
@@ -226,6 +240,7 @@ func TestTheKeysOfASupervisorsPodControlNothing(t *testing.T) {
 		}
 	})
 	t.Run("ZooKeeper", func(t *testing.T) { p.writeZnodes(t, pod, filepath.Base(confs[0])) })
+	t.Run("posing as another supervisor", func(t *testing.T) { p.pose(t, pod, other) })
 	t.Run("the token of another user's topology", func(t *testing.T) { p.killWithToken(t, pod, confs[0]) })
 
 	// The rights suffice for a migration, a tap, a restart and a hand-over.
@@ -249,17 +264,11 @@ func (p *pods) writeZnodes(t *testing.T, pod, id string) {
 	t.Helper()
 	ctx := t.Context()
 	nodes := p.connect(clusterstate.ConfigFor(p.conf(pod), config.SupervisorChildopts)).Nodes()
-	supervisors, err := nodes.Children(ctx, "/supervisors")
-	claims, err2 := nodes.Children(ctx, "/gust-claims")
-	check(t, err, err2)
-	if len(supervisors) != 2 {
-		t.Fatalf("the supervisors are %v", supervisors)
-	}
-	closed := []string{"/storms/" + id, "/assignments/" + id, "/gust-peers", "/gust-site", "/gust-copies/key", "/supervisors/" + supervisors[0], "/supervisors/" + supervisors[1]}
+	claims, err := p.connect(clusterstate.ConfigFrom(p.conf(operator))).Nodes().Children(ctx, "/gust-claims")
+	check(t, err)
+	closed := []string{"/storms/" + id, "/assignments/" + id, "/gust-peers", "/gust-site", "/gust-copies/key"}
 	for _, name := range claims {
-		if !strings.HasPrefix(name, "supervisor-") {
-			closed = append(closed, "/gust-claims/"+name)
-		}
+		closed = append(closed, "/gust-claims/"+name)
 	}
 	var attempts []any
 	for _, node := range closed {

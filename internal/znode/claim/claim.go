@@ -38,6 +38,8 @@ type Identity struct {
 	Host string
 	// Dir is the daemon's directory, whose lock the caller holds.
 	Dir string
+	// Home is the parent of the identity's znodes, if that is not the one that all daemons share.
+	Home string
 	// OwnsData is set if the identity stands for the data in Dir, which then gets a stamp. Only one identity may own a directory.
 	OwnsData bool
 	// Activity returns a number that changes with that data. If it is nil, the data counts as changing all the time.

@@ -32,7 +32,9 @@ const (
 	answerPoll    = 50 * time.Millisecond
 )
 
-func (c *claimant) recordNode() string { return claimsDir + "/" + url.PathEscape(c.Kind+"-"+c.ID) }
+func (c *claimant) parentNode() string { return cmp.Or(c.Home, claimsDir) }
+
+func (c *claimant) recordNode() string { return c.parentNode() + "/" + url.PathEscape(c.Kind+"-"+c.ID) }
 
 func (c *claimant) runningNode() string { return c.recordNode() + runningSuffix }
 
@@ -140,7 +142,7 @@ func (c *claimant) ask(ctx context.Context, last holder, briefly bool) ([]byte, 
 
 // take writes both znodes, unless the record has changed since it was read.
 func (c *claimant) take(ctx context.Context, f found) error {
-	if err := c.nodes.Mkdir(ctx, claimsDir); err != nil {
+	if err := c.nodes.Mkdir(ctx, c.parentNode()); err != nil {
 		return err
 	}
 	if c.OwnsData {

@@ -117,6 +117,14 @@ func (g *Guard) CheckUpdate(ctx context.Context, t *model.Topology) error {
 	return nil
 }
 
+// CheckSupervisor refuses a caller who speaks for a supervisor without its secret.
+func (g *Guard) CheckSupervisor(ctx context.Context, id, secret string) error {
+	if info := g.Model.Supervisors()[id]; info != nil && !cluster.MatchesSecret(info, secret) {
+		return g.Record(ctx, id, apierr.Denied(fmt.Sprintf("a report for supervisor %s is not authorized without its secret", id)))
+	}
+	return nil
+}
+
 // Seen returns a function that reports whether the caller may see a topology, for one call that lists many. A topology that has ended is
 // left to administrators, unless it is an earlier version of one that runs.
 func (g *Guard) Seen(ctx context.Context) func(id string) bool {

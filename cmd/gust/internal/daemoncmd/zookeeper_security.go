@@ -45,11 +45,8 @@ func zookeeperLogins(conf config.Conf) (*server.Logins, error) {
 	logins := &server.Logins{
 		Required:   required,
 		Admins:     slices.DeleteFunc([]string{daemons.DigestID(), daemons.SuperACL}, unset),
-		Users:      slices.DeleteFunc(slices.Concat(conf.Strings(config.GustZookeeperUsers), []string{daemons.DRPCACL}), unset),
+		Users:      slices.DeleteFunc(slices.Concat(conf.Strings(config.GustZookeeperUsers), []string{daemons.DRPCACL, daemons.SupervisorACL}), unset),
 		Topologies: strings.TrimSuffix(daemons.Root, "/") + "/storms",
-
-		Supervisors:    daemons.SupervisorACL,
-		SupervisorsDir: strings.TrimSuffix(daemons.Root, "/") + "/supervisors",
 	}
 	if required && len(logins.Admins) == 0 {
 		return nil, fmt.Errorf("conf key %s: the daemons have no login; set %s to digest and %s to user:password, or name their identity in %s",
