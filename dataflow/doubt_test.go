@@ -5,9 +5,12 @@ package dataflow
 // Tests of the records that can be decoded, but are probably misunderstood.
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"github.com/gust-stream/gust/dataflow/internal/ambient"
 )
@@ -69,6 +72,51 @@ func TestASourceWeighsDoubtfulRecords(t *testing.T) {
 		rigEqual(t, []int{len(*passed), len(*rejected), len(reports)}, []int{c.passed, c.rejected, c.report})
 		if c.report > 0 {
 			rigFails(t, reports[0], "offset 0", "1970", "RejectDoubtful")
+		}
+	}
+}
+
+// shopLengths is a user's format. It reads orders between semicolons, and adds up the characters of their shops.
+type shopLengths struct {
+	Format[int64]
+	inner func() Format[doubtOrder]
+}
+
+func (f shopLengths) Decode(data []byte, sum *int64) error {
+	for text := range bytes.SplitSeq(data, []byte(";")) {
+		var order doubtOrder
+		if err := f.inner().Decode(text, &order); err != nil {
+			return fmt.Errorf("read an order: %w", err)
+		}
+		*sum += int64(utf8.RuneCountInString(order.Shop))
+	}
+	return nil
+}
+
+func TestASourceWeighsTheDoubtsWithinAnotherFormat(t *testing.T) {
+	kept := JSON[doubtOrder]()
+	own, _ := kept.(*jsonFormat[doubtOrder])
+	split := own.ForSplit()
+	for _, inner := range []func() Format[doubtOrder]{func() Format[doubtOrder] { return kept }, func() Format[doubtOrder] { return split }, JSON[doubtOrder]} {
+		for _, c := range []struct {
+			option           Option
+			passed           []int64
+			rejected, report int
+		}{{Option{}, []int64{8}, 0, 1}, {AcceptDoubtful(), []int64{8}, 0, 0}, {RejectDoubtful(), nil, 1, 0}} {
+			df := New("job")
+			source := newFakeSource("a")
+			source.format = shopLengths{inner: inner}
+			source.add("a", `{"shop":"a"};{"shop":"B`+"\xe4"+`r"};{"shop":"B`+"\xf6"+`rs"}`)
+			in := From(df, "in", source, c.option)
+			passed := rigCollect(in, "passed")
+			rejected := rigCollect(Rejected(in), "rejected")
+			r := newRig(t, df)
+			reports := 0
+			r.graph = ambient.Surround(r.graph, ambient.Worker{}, func(_, _ int, _ error) { reports++ })
+			r.must(r.restart())
+			r.step(nil)
+			rigEqual(t, *passed, c.passed)
+			rigEqual(t, []int{len(*rejected), reports}, []int{c.rejected, c.report})
 		}
 	}
 }

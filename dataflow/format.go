@@ -30,7 +30,7 @@ var ErrUnavailable = errors.New("temporarily unavailable")
 // Writing a string that is not UTF-8 is an error, except in a [Failure] or a [BadRecord], where it is repaired.
 func JSON[T any]() Format[T] {
 	t := gotype.For[T]()
-	f := &jsonFormat[T]{form: jsonform.Of(t), members: jsonform.Members(t)}
+	f := &jsonFormat[T]{form: jsonform.Of(t), members: jsonform.Members(t), waivers: new(waivers)}
 	if f.form.ReadsDirectly() {
 		f.object = jsonObjectOf(t.Go)
 	}

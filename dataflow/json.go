@@ -29,13 +29,15 @@ type jsonFormat[T any] struct {
 	// members has the names of T's fields, if it is a struct that package encoding/json fills.
 	members []string
 	// texts is nil unless a source's split owns the format.
-	texts *slab.Strings
+	texts   *slab.Strings
+	waivers *waivers
 }
 
 // ForSplit returns a faster form of the format, for one goroutine at a time. Sources look for this method.
 func (f *jsonFormat[T]) ForSplit() Format[T] {
 	own := *f
 	own.texts = new(slab.Strings)
+	own.waivers = new(waivers)
 	return &own
 }
 
@@ -55,19 +57,18 @@ const maxRewrites = 64
 // Decode returns every doubt to a source, which weighs it. Any other caller gets an error only for text that would be changed.
 func (f *jsonFormat[T]) Decode(data []byte, value *T) error {
 	err := f.decode(data, value)
-	if err == nil || f.texts != nil {
+	if err == nil {
+		return nil
+	}
+	doubt, isDoubt := errors.AsType[doubtError](err)
+	if !isDoubt {
 		return err
 	}
-	switch doubt, _ := errors.AsType[doubtError](err); doubt {
-	case errNoMemberFits:
+	harmless := f.texts == nil && doubt == errNoMemberFits
+	if harmless || f.waivers.has(data) {
 		return nil
-	case errNotUTF8:
-		return errors.New("it is not in UTF-8")
-	case errHalfCharacter:
-		return errors.New("it has half of a surrogate pair")
-	case errEpoch: // Only a source has that doubt.
 	}
-	return err
+	return &waivableError{doubt, string(data), f.waivers}
 }
 
 // decode may return a doubtError.

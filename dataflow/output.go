@@ -60,11 +60,11 @@ func (o *Output[T]) Decode(format Format[T], data []byte, offset int64, t time.T
 	var err error
 	if own, isJSON := format.(*jsonFormat[T]); isJSON {
 		err = own.decode(data, &o.values[last])
-	} else {
-		err = format.Decode(data, &o.values[last])
-	}
-	if err != nil {
-		err = o.source.weigh(offset, err)
+		if err != nil {
+			err = o.source.weigh(offset, err)
+		}
+	} else if err = format.Decode(data, &o.values[last]); err != nil {
+		err = o.source.decodeAgain(format, data, &o.values[last], offset, err)
 	}
 	if err == nil && o.source.timeOf != nil {
 		o.source.stamping = true

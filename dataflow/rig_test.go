@@ -222,10 +222,11 @@ type fakeSource struct {
 	lines     map[string][]string
 	assigned  []Split
 	committed map[string][]byte
+	format    Format[int64]
 }
 
 func newFakeSource(ids ...string) *fakeSource {
-	f := &fakeSource{info: SourceInfo{Tasks: 1}, lines: map[string][]string{}}
+	f := &fakeSource{info: SourceInfo{Tasks: 1}, lines: map[string][]string{}, format: JSON[int64]()}
 	for _, id := range ids {
 		f.list(Split{ID: id})
 	}
@@ -281,7 +282,7 @@ func (s *fakeSplit) Read(out *Output[int64]) error {
 		} else if lines[s.next] == "end" {
 			out.End()
 		} else {
-			out.Decode(JSON[int64](), []byte(lines[s.next]), int64(s.next), time.Time{})
+			out.Decode(s.source.format, []byte(lines[s.next]), int64(s.next), time.Time{})
 		}
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 	redigo "github.com/gomodule/redigo/redis"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/ambient"
 )
 
 const (
@@ -97,6 +98,9 @@ func (w *writer[T]) connect() error {
 func (w *writer[T]) Write(values []T, _ []int64) error {
 	for i := range values {
 		grown, err := w.encoder.Append(w.buffer, &values[i])
+		if err != nil && ambient.WarnInstead(w.ctx, err) {
+			grown, err = w.encoder.Append(w.buffer, &values[i])
+		}
 		if err != nil {
 			return dataflow.Halt(fmt.Errorf("encode the result %.200q for Redis: %w", w.identity(values[i]), err))
 		}

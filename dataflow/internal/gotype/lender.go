@@ -17,8 +17,20 @@ import (
 // Lender returns the name of an embedded field, such as a time.Time, whose methods would write it in place of the whole struct, although that
 // has other fields.
 func (t *Type) Lender() string {
-	if t.Kind != Struct || !t.Writes.hasText() {
-		return ""
+	f, _ := t.lender()
+	return f.GoName
+}
+
+// ObjectLender returns the field that Lender names, if that writes itself as a JSON object.
+func (t *Type) ObjectLender() (f Field, found bool) {
+	f, text := t.lender()
+	return f, strings.HasPrefix(text, "{")
+}
+
+// lender also returns the text of the sample, or "" if there is no such field.
+func (t *Type) lender() (Field, string) {
+	if t.Kind != Struct || !t.Writes.hasText() || !slices.ContainsFunc(t.members, func(m member) bool { return m.Anonymous }) {
+		return Field{}, ""
 	}
 	fields := t.Fields(Rules{Tags: []string{"json"}, Inline: func(Field) bool { return false }})
 	sample := reflect.New(t.Go).Elem()
@@ -33,14 +45,14 @@ func (t *Type) Lender() string {
 	// A method of the struct itself may write an object that omits its empty fields.
 	mayOmit := strings.HasPrefix(own, "{") && !marked && slices.ContainsFunc(fields, func(f Field) bool { return !f.Embedded })
 	if len(fields) < 2 || own == "" || mayOmit {
-		return ""
+		return Field{}, ""
 	}
 	for _, f := range fields {
 		if f.Embedded && f.Type.Plain().Writes.hasText() && own == textOf(reflect.Indirect(f.Fill(sample))) {
-			return f.GoName
+			return f, own
 		}
 	}
-	return ""
+	return Field{}, ""
 }
 
 func (m Methods) hasText() bool { return m.JSON || m.Text || m.Append }

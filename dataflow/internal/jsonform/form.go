@@ -6,6 +6,7 @@ package jsonform
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -77,7 +78,9 @@ func marshal(m *mirror, v reflect.Value) ([]byte, error) {
 	shown := v.Addr()
 	if m != nil {
 		shown = reflect.New(m.of)
-		m.copy(shown.Elem(), v, true)
+		if err := m.copy(shown.Elem(), v, true); err != nil {
+			return nil, err
+		}
 	}
 	data, err := json.Marshal(shown.Interface())
 	if e, ok := errors.AsType[*json.MarshalerError](err); ok && (e.Type == reflect.TypeFor[time.Time]() || e.Type == reflect.TypeFor[*time.Time]()) {
@@ -112,8 +115,7 @@ func (f *Form) Unmarshal(data []byte, v reflect.Value, unmarshal func(data []byt
 	}
 	shown := reflect.New(f.read.of)
 	err := unmarshal(data, shown.Interface())
-	f.read.copy(v, shown.Elem(), false)
-	return err
+	return cmp.Or(err, f.read.copy(v, shown.Elem(), false))
 }
 
 // Members returns the names by which a struct, or a pointer to one, is filled. It returns nil for other types, and for one that reads itself.

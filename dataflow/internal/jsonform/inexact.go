@@ -58,8 +58,12 @@ func repairOffsets(data []byte, t *gotype.Type, v reflect.Value) []byte {
 
 // walk visits the strings within a value, and the parts that write themselves, unless they are nil.
 func walk(t *gotype.Type, v reflect.Value, visit func(*gotype.Type, reflect.Value) error) (err error) {
+	lender, isJoined := t.ObjectLender()
 	switch {
 	case t.Go.Kind() == reflect.Pointer && v.IsNil():
+	case isJoined:
+		fields, _ := fieldsBeside(t, lender)
+		return walkFields(fields, v, visit)
 	case t.Writes.JSON || t.Writes.Text || t.Kind == gotype.String:
 		return visit(t, v)
 	case t.Kind == gotype.Any && !v.IsNil():
@@ -76,14 +80,19 @@ func walk(t *gotype.Type, v reflect.Value, visit func(*gotype.Type, reflect.Valu
 		}
 	case t.Go.Kind() == reflect.Struct:
 		fields, _ := fieldsOf(t)
-		for _, f := range fields {
-			if value, found := f.Get(v); found {
-				err = walk(f.Type, value, visit)
-			}
-			if err != nil {
-				return f.Refuse(err)
-			}
-		}
+		return walkFields(fields, v, visit)
 	}
 	return err
+}
+
+func walkFields(fields []gotype.Field, v reflect.Value, visit func(*gotype.Type, reflect.Value) error) (err error) {
+	for _, f := range fields {
+		if value, found := f.Get(v); found {
+			err = walk(f.Type, value, visit)
+		}
+		if err != nil {
+			return f.Refuse(err)
+		}
+	}
+	return nil
 }

@@ -43,15 +43,16 @@ func (h *heldMirrors) ofInterface() *mirror {
 	if !h.found {
 		h.found = true
 	}
-	return &mirror{reflect.TypeFor[any](), func(dst, src reflect.Value, _ bool) {
+	return &mirror{reflect.TypeFor[any](), func(dst, src reflect.Value, _ bool) error {
 		if src.IsNil() {
-			return
+			return nil
 		}
 		t := gotype.Of(src.Elem().Type())
 		m := h.of(t)
 		shown := reflect.New(m.typeFor(t)).Elem()
-		m.copy(shown, src.Elem(), true)
+		err := m.copy(shown, src.Elem(), true)
 		dst.Set(shown)
+		return err
 	}}
 }
 

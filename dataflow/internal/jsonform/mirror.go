@@ -21,15 +21,15 @@ import (
 type mirror struct {
 	of reflect.Type
 	// convert fills dst, which is zero. If outward is true, then dst is the mirror's value, and otherwise src is.
-	convert func(dst, src reflect.Value, outward bool)
+	convert func(dst, src reflect.Value, outward bool) error
 }
 
-func (m *mirror) copy(dst, src reflect.Value, outward bool) {
+func (m *mirror) copy(dst, src reflect.Value, outward bool) error {
 	if m == nil {
 		dst.Set(src)
-		return
+		return nil
 	}
-	m.convert(dst, src, outward)
+	return m.convert(dst, src, outward)
 }
 
 func (m *mirror) typeFor(t *gotype.Type) reflect.Type {
@@ -70,7 +70,7 @@ func (d mirrors) of(t *gotype.Type, addressable bool) (m *mirror, err error) {
 	defer delete(d.open, t)
 	switch {
 	case d.convertsItself(t):
-		return d.ofConverter(t, addressable)
+		m, err = d.ofConverter(t, addressable)
 	case t.Kind == gotype.Unsupported && d.writing:
 		return nil, fmt.Errorf("JSON has nothing like %v; give it the method MarshalJSON, or leave it out with the tag `json:\"-\"`", t.Go)
 	case t.Go.Kind() == reflect.Struct:
@@ -92,13 +92,19 @@ func (d mirrors) of(t *gotype.Type, addressable bool) (m *mirror, err error) {
 
 // ofConverter handles a type that has methods for JSON or for text.
 func (d mirrors) ofConverter(t *gotype.Type, addressable bool) (*mirror, error) {
+	if lender, found := t.ObjectLender(); found {
+		return d.ofJoined(t, lender)
+	}
 	if name := t.Lender(); name != "" {
 		return nil, fmt.Errorf("%v has the methods of its embedded field %s, which leave out all other fields; give that field a name", t.Go, name)
 	}
 	if addressable || !d.writing {
 		return nil, nil
 	}
-	return &mirror{reflect.PointerTo(t.Go), func(dst, src reflect.Value, _ bool) { dst.Set(gotype.Addressable(src).Addr()) }}, nil
+	return &mirror{reflect.PointerTo(t.Go), func(dst, src reflect.Value, _ bool) error {
+		dst.Set(gotype.Addressable(src).Addr())
+		return nil
+	}}, nil
 }
 
 func (d mirrors) ofPointer(t *gotype.Type) (*mirror, error) {
@@ -106,11 +112,12 @@ func (d mirrors) ofPointer(t *gotype.Type) (*mirror, error) {
 	if inner == nil {
 		return nil, err
 	}
-	return &mirror{reflect.PointerTo(inner.of), func(dst, src reflect.Value, outward bool) {
-		if !src.IsNil() {
-			dst.Set(reflect.New(dst.Type().Elem()))
-			inner.copy(dst.Elem(), src.Elem(), outward)
+	return &mirror{reflect.PointerTo(inner.of), func(dst, src reflect.Value, outward bool) error {
+		if src.IsNil() {
+			return nil
 		}
+		dst.Set(reflect.New(dst.Type().Elem()))
+		return inner.copy(dst.Elem(), src.Elem(), outward)
 	}}, nil
 }
 
@@ -124,13 +131,16 @@ func (d mirrors) ofList(t *gotype.Type, addressable bool) (*mirror, error) {
 	if !isSlice {
 		of = reflect.ArrayOf(t.Go.Len(), inner.of)
 	}
-	return &mirror{of, func(dst, src reflect.Value, outward bool) {
+	return &mirror{of, func(dst, src reflect.Value, outward bool) error {
 		if isSlice && !src.IsNil() {
 			dst.Set(reflect.MakeSlice(dst.Type(), src.Len(), src.Len()))
 		}
 		for i := range src.Len() {
-			inner.copy(dst.Index(i), src.Index(i), outward)
+			if err := inner.copy(dst.Index(i), src.Index(i), outward); err != nil {
+				return err
+			}
 		}
+		return nil
 	}}, nil
 }
 
@@ -144,16 +154,19 @@ func (d mirrors) ofMap(t *gotype.Type) (*mirror, error) {
 	if inner == nil {
 		return nil, err
 	}
-	return &mirror{reflect.MapOf(key.Go, inner.of), func(dst, src reflect.Value, outward bool) {
+	return &mirror{reflect.MapOf(key.Go, inner.of), func(dst, src reflect.Value, outward bool) error {
 		if src.IsNil() {
-			return
+			return nil
 		}
 		dst.Set(reflect.MakeMapWithSize(dst.Type(), src.Len()))
 		for name, value := range src.Seq2() {
 			converted := reflect.New(dst.Type().Elem()).Elem()
-			inner.copy(converted, value, outward)
+			if err := inner.copy(converted, value, outward); err != nil {
+				return err
+			}
 			dst.SetMapIndex(name, converted)
 		}
+		return nil
 	}}, nil
 }
 
@@ -207,7 +220,11 @@ func (d mirrors) ofStruct(t *gotype.Type, addressable bool) (*mirror, error) {
 	if err != nil {
 		return nil, err
 	}
-	needed := hides(t)
+	return d.ofFields(fields, addressable, hides(t))
+}
+
+// ofFields returns the mirror of a struct that has only some fields. needed says that the struct itself will not do.
+func (d mirrors) ofFields(fields []gotype.Field, addressable, needed bool) (_ *mirror, err error) {
 	inner := make([]*mirror, len(fields))
 	shown := make([]reflect.StructField, len(fields))
 	for i, f := range fields {
@@ -226,15 +243,16 @@ func (d mirrors) ofStruct(t *gotype.Type, addressable bool) (*mirror, error) {
 	if at := slices.IndexFunc(fields, func(f gotype.Field) bool { return f.Optional }); at >= 0 {
 		return nil, fields[at].Refuse(errOptional)
 	}
-	return &mirror{reflect.StructOf(shown), func(dst, src reflect.Value, outward bool) {
-		for i := range fields {
+	return &mirror{reflect.StructOf(shown), func(dst, src reflect.Value, outward bool) (err error) {
+		for i := 0; i < len(fields) && err == nil; i++ {
 			if outward {
 				value, _ := fields[i].Get(src)
-				inner[i].copy(dst.Field(i), value, true)
+				err = inner[i].copy(dst.Field(i), value, true)
 			} else {
-				inner[i].copy(fields[i].Fill(dst), src.Field(i), false)
+				err = inner[i].copy(fields[i].Fill(dst), src.Field(i), false)
 			}
 		}
+		return err
 	}}, nil
 }
 

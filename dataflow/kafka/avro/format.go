@@ -11,11 +11,13 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"sync/atomic"
 	"unsafe"
 
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/kafka"
 	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
@@ -66,11 +68,14 @@ func (o options) writers(sink schemas.Sink) writers {
 	if o.partial {
 		return newWriters(sink.Calendars, nil)
 	}
+	var warner atomic.Pointer[func(error)]
+	warner.Store(&sink.Warn)
 	return newWriters(sink.Calendars, func(err error) error {
-		if sink.Warn == nil {
-			return err
+		warn := *warner.Load()
+		if warn == nil {
+			return &ambient.UnreportedError{Err: err, ReportTo: func(to func(error)) { warner.Store(&to) }}
 		}
-		sink.Warn(err)
+		warn(err)
 		return nil
 	})
 }

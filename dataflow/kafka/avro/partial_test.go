@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
 )
@@ -50,8 +51,28 @@ func TestOmittedValuesAreReported(t *testing.T) {
 				t.Errorf("%v gives %v", c.value, got)
 			}
 		}
+		if c.lost != "" {
+			testOmissionWithinAnotherFormat(t, text, schema, c.value)
+		}
 		if err := write(options{partial: true}, nil); err != nil {
 			t.Errorf("%v with Partial gives %v", c.value, err)
 		}
+	}
+}
+
+// testOmissionWithinAnotherFormat does what a sink does with the error of an encoder that it has not opened itself.
+func testOmissionWithinAnotherFormat(t *testing.T, text string, schema *node, value any) {
+	t.Helper()
+	e, err := newEncoder(gotype.Of(reflect.TypeOf(value)), text, schema, options{}.writers(schemas.Sink{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var warned error
+	ctx := ambient.WithWarnings(t.Context(), func(err error) { warned = err })
+	if _, err := e.append(nil, gotype.Address(reflect.ValueOf(value))); !ambient.WarnInstead(ctx, err) {
+		t.Fatalf("%v stops the sink: %v", value, err)
+	}
+	if _, err := e.append(nil, gotype.Address(reflect.ValueOf(value))); err != nil || warned == nil {
+		t.Errorf("%v gives the error %v and the warning %v", value, err, warned)
 	}
 }
