@@ -26,6 +26,8 @@ public final class Commits {
 
     private final AtomicLong tickets = new AtomicLong();
     private final AtomicInteger joined = new AtomicInteger();
+    /** The sum of the tasks' backlogs. */
+    private final AtomicInteger backlog = new AtomicInteger();
     private final List<Task> tasks = new CopyOnWriteArrayList<>();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     /** Its own lock guards it. */
@@ -44,6 +46,12 @@ public final class Commits {
     /** Adds an action that follows each commit, on any thread. */
     void onDurable(Runnable listener) {
         listeners.add(listener);
+    }
+
+    /** Returns the share of each spout's executor in the trees that are expected to queue up behind the commits in progress. */
+    int backlogOfSpout() {
+        int trees = backlog.get();
+        return trees == 0 ? 0 : trees / Math.max(listeners.size(), 1);
     }
 
     boolean isDurable(long mark) {
@@ -91,6 +99,7 @@ public final class Commits {
         private volatile long open = NONE;
         /** The lowest ticket whose commit is not durable. */
         private volatile long oldest = NONE;
+        private int ownBacklog;
 
         private Task(int lane, Runnable opened) {
             this.lane = lane;
@@ -122,12 +131,19 @@ public final class Commits {
             open = NONE;
         }
 
+        /** Says how many trees will queue up while the task encodes a commit. That lasts until the commit is durable. */
+        public synchronized void expectBacklog(int trees) {
+            backlog.addAndGet(trees - ownBacklog);
+            ownBacklog = trees;
+        }
+
         /** Records that the commit after the last {@link #seal} is durable. */
         public void durable() {
             long before;
             synchronized (this) {
                 before = oldest;
                 oldest = open;
+                expectBacklog(0);
             }
             if (before != NONE) {
                 release();

@@ -11,10 +11,13 @@ import org.apache.storm.executor.TupleInfo;
  *
  * <p>It holds those whose trees have stayed in the worker. Of the others, the spout hears nothing before their acks. It takes the acks of the last
  * two commit intervals as an estimate of their number, so a slow bolt's queue grows by no more than that time.
+ *
+ * <p>Tuples also wait in the queue of a task that is encoding a commit. If they counted, the whole worker would stand still for each encoding.
  */
 final class Processed {
     private static final long PERIOD = TimeUnit.MILLISECONDS.toNanos(100);
 
+    private final Commits commits;
     private final HeldResults<TupleInfo> held;
     private final int bound;
     private final Consumer<TupleInfo> ack;
@@ -26,6 +29,7 @@ final class Processed {
     private int beforeLast;
 
     Processed(Commits commits, int bound, Consumer<TupleInfo> ack, Consumer<TupleInfo> timeOut) {
+        this.commits = commits;
         held = new HeldResults<>(commits);
         this.bound = bound;
         this.ack = ack;
@@ -72,6 +76,7 @@ final class Processed {
     }
 
     int exempt() {
-        return (int) Math.min(bound, (long) held.size() + last + Math.max(current, beforeLast));
+        long elsewhere = (long) last + Math.max(current, beforeLast);
+        return (int) Math.min(bound, elsewhere + held.size() + commits.backlogOfSpout());
     }
 }

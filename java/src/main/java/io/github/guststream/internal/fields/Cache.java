@@ -117,6 +117,11 @@ final class Cache {
     }
 
     void assign(Slot slot, Object value) {
+        boolean keepsWeight = value instanceof Number && !slot.mutable && slot.value != null && value.getClass() == slot.value.getClass();
+        if (keepsWeight) { // It is a count that goes up.
+            slot.value = value;
+            return;
+        }
         forget(slot);
         slot.value = value;
         slot.mutable = !Codec.isPlain(value);

@@ -46,6 +46,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
     private final String component;
     private final FieldSettings settings;
     private final Environment environment;
+    private final Backlog backlog = new Backlog();
     private HoldingCollector acks;
     private Warnings warnings;
     private PendingLimit limit;
@@ -265,6 +266,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         int trees = acks.trees();
         int held = acks.seal();
         long start = environment.clock.getAsLong();
+        acks.expectBacklog(backlog.expected(start, trees));
         try {
             if (executed && pace.takeCostNote(start)) {
                 state.noteCosts();
@@ -288,7 +290,9 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         }
         flight.durable.whenComplete((done, failure) -> LockSupport.unpark(executor));
         executed = false;
-        pace.began(environment.clock.getAsLong(), state.encodingNanos(), commits.tasks.size());
+        long encoded = environment.clock.getAsLong();
+        backlog.encoded(start, encoded);
+        pace.began(encoded, state.encodingNanos(), commits.tasks.size());
         warnings.afterCommit(state);
     }
 

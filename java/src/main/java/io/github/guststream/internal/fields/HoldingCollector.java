@@ -114,6 +114,13 @@ final class HoldingCollector extends OutputCollector {
         return held.size();
     }
 
+    /** Lets the spouts go on for some further trees, which will queue up while a commit is encoded. */
+    void expectBacklog(int backlog) {
+        if (tickets != null) {
+            tickets.expectBacklog(backlog);
+        }
+    }
+
     /** Lets go of the trees that the commit after the last {@link #seal} covers. It does not wait for the executor, which may be in a long call. */
     void releaseTrees() {
         if (tickets != null) {

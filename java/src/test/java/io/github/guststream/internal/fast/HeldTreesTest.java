@@ -109,6 +109,21 @@ class HeldTreesTest {
     }
 
     @Test
+    void theBacklogOfACommitIsExemptUntilThatIsDurable() throws Exception {
+        try (Workers workers = start(2, 5, true)) {
+            script.bolts.put("first", (tuple, collector) -> processed.incrementAndGet());
+            IntStream.range(0, 20).forEach(script::emit);
+            Commits.Task task = ((ExecutorQueue) workers.executor("spout").getReceiveQueue()).worker.commits.join(() -> { });
+            task.expectBacklog(3);
+            Workers.await("the backlog is emitted", () -> processed.get() == 5 && pending(workers).size() == 2);
+            task.expectBacklog(100);
+            Workers.await("the bound is reached", () -> processed.get() == 7 && pending(workers).size() == 2);
+            task.durable();
+            assertEquals(7, pending(workers).size());
+        }
+    }
+
+    @Test
     void withoutTheSettingAllWaitingTreesArePending() throws Exception {
         try (Workers workers = start(2, 0, true)) {
             IntStream.range(0, 5).forEach(script::emit);
