@@ -14,11 +14,13 @@ import org.apache.storm.utils.RotatingMap;
  */
 final class PendingTuples extends RotatingMap<Long, TupleInfo> {
     static final int PLACES = 4096;
-    private static final int MASK = PLACES - 1;
+    /** The tuples that queue up behind a commit outlast more of their successors. */
+    private static final int PLACES_WITH_BACKLOG = 8 * PLACES;
 
     private final RotatingMap<Long, TupleInfo> older;
     private final Processed processed;
-    private final TupleInfo[] newest = new TupleInfo[PLACES];
+    private final TupleInfo[] newest;
+    private final int mask;
     private int inArray;
     private int inMap;
     private int roots;
@@ -27,15 +29,17 @@ final class PendingTuples extends RotatingMap<Long, TupleInfo> {
         super(2);
         older = storms;
         this.processed = processed;
+        newest = new TupleInfo[processed.exempts() ? PLACES_WITH_BACKLOG : PLACES];
+        mask = newest.length - 1;
     }
 
     /** Returns a random root for the next place. Any thread may call this, because two roots may share a place. */
     long newRoot() {
-        return Tree.randomId() & ~MASK | roots++ & MASK;
+        return Tree.randomId() & ~mask | roots++ & mask;
     }
 
     void add(TupleInfo info) {
-        int place = (int) info.getRootId() & MASK;
+        int place = (int) info.getRootId() & mask;
         vacate(place);
         newest[place] = info;
         inArray++;
@@ -53,7 +57,7 @@ final class PendingTuples extends RotatingMap<Long, TupleInfo> {
 
     /** Removes a tuple, and returns null if it is not pending. */
     TupleInfo take(long root) {
-        int place = (int) root & MASK;
+        int place = (int) root & mask;
         TupleInfo info = newest[place];
         if (info != null && info.getRootId() == root) {
             newest[place] = null;
@@ -67,7 +71,7 @@ final class PendingTuples extends RotatingMap<Long, TupleInfo> {
 
     @Override
     public Map<Long, TupleInfo> rotate() {
-        for (int place = 0; place < PLACES; place++) {
+        for (int place = 0; place < newest.length; place++) {
             vacate(place);
         }
         processed.tick();

@@ -75,6 +75,10 @@ final class Processed {
         return held.size();
     }
 
+    boolean exempts() {
+        return bound > 0;
+    }
+
     int exempt() {
         long elsewhere = (long) last + Math.max(current, beforeLast);
         return (int) Math.min(bound, elsewhere + held.size() + commits.backlogOfSpout());
