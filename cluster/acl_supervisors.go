@@ -38,6 +38,7 @@ func supervisorZnodes() []supervisorZnode {
 	return []supervisorZnode{
 		{path: supervisorsDir, self: addsTo, below: ownsBelow},
 		{path: stormsDir, self: reads},
+		{path: leaderLockDir, self: reads, below: reads},
 		{path: assignmentsDir, self: reads, below: reads},
 		{path: profilerDir, self: reads, below: removes},
 		{path: secretsDir + "/SUPERVISOR", self: reads, below: reads},
