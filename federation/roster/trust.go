@@ -114,8 +114,8 @@ func (e *MismatchError) Error() string {
 	if e.Introducer == "" {
 		return fmt.Sprintf("site %s has been accepted with another certificate", e.Site)
 	}
-	return fmt.Sprintf("site %s has introduced site %s with another certificate; if the fingerprint is right, invite the real one with gust site invite --name %[2]s",
-		e.Introducer, e.Site)
+	return fmt.Sprintf("site %s has introduced site %s with another certificate than the one that you named; check that you have copied its fingerprint "+
+		"correctly, and if so invite the real site with gust site invite --name %[2]s", e.Introducer, e.Site)
 }
 
 // checkName refuses to give a name on which the site relies to a key that no operator has accepted for it. command is what would do so.

@@ -68,7 +68,7 @@ func (l check) commitBound(t *Topology) {
 				Kind: "commit-bound", Severity: monitor.Notice, Where: monitor.Where{Component: id},
 				What: "the commits of the kept fields of " + quoted(id) + " limit the rate",
 				Why:  fmt.Sprintf("for %.0f%% of the time, tuples that only wait for a commit use up topology.max.spout.pending", 100*min(share, 1)),
-				Advice: fmt.Sprintf("if the spouts can keep more tuples in memory, update the topology with a higher %s, such as %d or more",
+				Advice: fmt.Sprintf("if the spouts can keep more tuples in memory, update the topology with %s set to %d or more",
 					config.GustStateFieldsMaxWaiting, fieldstate.AdvisedWaiting),
 			}, swings)
 		}

@@ -89,5 +89,5 @@ func TestIntroducedSitesKeepTheirRights(t *testing.T) {
 	token, err := command(t, west, "", "site", "invite", "--name", "north")
 	check(t, err)
 	awaitOutput(t, west, "north", "site", "invitations")
-	awaitOutput(t, west, "no unused invitation", "site", "invitations", "--withdraw", regexp.MustCompile(`gust1-\S+`).FindString(token))
+	awaitOutput(t, west, "is withdrawn", "site", "invitations", "--withdraw", regexp.MustCompile(`gust1-\S+`).FindString(token))
 }

@@ -56,6 +56,8 @@ func newSiteInvitations() *cobra.Command {
 			switch {
 			case err != nil:
 				return err
+			case order.Withdraw != "":
+				return s.Report(cmd, "The invitation "+order.Withdraw+" is withdrawn.", open)
 			case s.JSON || len(open) == 0:
 				return s.Report(cmd, "The site has no unused invitation.", open)
 			}
