@@ -49,7 +49,8 @@ type watchedWorker struct {
 func (u *usageWatch) watch(w *running, port int) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.workers, u.due = append(u.workers, watchedWorker{w.process, w.topologyID, port, &w.overran}), time.Time{}
+	u.workers = append(u.workers, watchedWorker{w.process, w.topologyID, port, &w.overran})
+	u.due = time.Time{}
 }
 
 // byPid returns the workers that run.

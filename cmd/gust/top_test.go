@@ -194,7 +194,7 @@ func TestAnAilingTopology(t *testing.T) {
 		t.Errorf("the flow is %+v", f)
 	}
 	for pattern, text := range map[string]string{
-		`\nCRITICAL +waits: no slot for 4 executors.*why: .*no free slot.*\nTOPOLOGY .*\nailing +ACTIVE`:      s.gust("top"),
+		`\nCRITICAL +waits: no slot for 4 executors.*why: .*no free slot.*\nTOPOLOGY .*\nailing +ACTIVE`:        s.gust("top"),
 		`why: they are failed by "picky".*\nslow +picky +default +fields n .*\nWORKER .*not \?\]0;owned\? this`: s.gust("topology", f.ID),
 	} {
 		if !regexp.MustCompile("(?s)"+pattern).MatchString(text) || strings.Contains(text, "\x1b") {

@@ -238,7 +238,8 @@ func (l check) straggler(t *Topology, s Straggler) {
 	}
 	switch {
 	case s.Skew:
-		p.Kind, p.What = "skew", fmt.Sprintf("task %d of %q gets more than its share", s.Task, s.Component)
+		p.Kind = "skew"
+		p.What = fmt.Sprintf("task %d of %q gets more than its share", s.Task, s.Component)
 		p.Advice = "group by fields whose values are more even, or aggregate before the grouping"
 	case s.Machine:
 		p.Advice = fmt.Sprintf("check %s, or move the task: gust move %s --task %d", s.Host, t.word(), s.Task)

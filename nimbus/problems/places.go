@@ -360,11 +360,13 @@ func (l check) recovery(t *Topology, s State) {
 	p := monitor.Problem{Kind: "state-recovering", Where: s.where(t)}
 	switch {
 	case s.Waiting > 0:
-		p.Severity, p.What = monitor.Critical, fmt.Sprintf("the keyed state of %s of %q is unreachable", count(s.Waiting, "task"), s.Component)
+		p.Severity = monitor.Critical
+		p.What = fmt.Sprintf("the keyed state of %s of %q is unreachable", count(s.Waiting, "task"), s.Component)
 		p.Why = "all of it is only on " + strings.Join(s.Missing, ", ")
 		p.Advice = "bring one of these supervisors back; if none will return, give the state up with: gust state rm " + t.word() + " --lost"
 	case s.Unconfirmed > 0:
-		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %q is being looked for", count(s.Unconfirmed, "task"), s.Component)
+		p.Severity = monitor.Warning
+		p.What = fmt.Sprintf("the keyed state of %s of %q is being looked for", count(s.Unconfirmed, "task"), s.Component)
 		p.Why = "Nimbus has no record of it, and waits for all supervisors to report what they hold"
 		p.Advice = "start the supervisors that are down; otherwise the tasks start within about a minute"
 	case len(s.FullDisks) > 0:
@@ -393,7 +395,8 @@ func (l check) recovery(t *Topology, s State) {
 		p.Why = "its machine has restarted, and its tasks are slower until all keys are in memory: " + s.Progress
 		p.Advice = "wait"
 	case s.Recovering > 0:
-		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %q is being recovered", count(s.Recovering, "task"), s.Component)
+		p.Severity = monitor.Warning
+		p.What = fmt.Sprintf("the keyed state of %s of %q is being recovered", count(s.Recovering, "task"), s.Component)
 		p.Why, p.Advice = "its tasks have changed machines, and fetch it from its replicas", "wait; gust state ls shows where it is"
 		if s.Progress != "" {
 			p.Why += ": " + s.Progress

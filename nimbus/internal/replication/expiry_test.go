@@ -45,7 +45,8 @@ func TestAnOrphanedStateDoesNotExpireUntilItsTopologyHasRunAgain(t *testing.T) {
 		report := replica.Report{From: "a", Epoch: w.Config.Epoch, Gone: true, Expired: true}
 		return s.nextRecord(w, replica.View{}, []statestore.Report{{Report: report}}, false)
 	}
-	if w = expire(); !w.Exists() || !w.Orphaned {
+	w = expire()
+	if !w.Exists() || !w.Orphaned {
 		t.Fatalf("without its topology, the record is %+v", w)
 	}
 	running = true
@@ -54,7 +55,8 @@ func TestAnOrphanedStateDoesNotExpireUntilItsTopologyHasRunAgain(t *testing.T) {
 	}
 	w = s.nextRecord(w, replica.View{}, nil, false)
 	running = false
-	if w = expire(); w.Exists() {
+	w = expire()
+	if w.Exists() {
 		t.Errorf("after a kill, the record is %+v", w)
 	}
 }
