@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -129,7 +130,7 @@ func (n *Network) CutFrom(name, address string) (heal func()) {
 // Reject makes a machine's TCP connections to a port of an address fail at once, as a firewall may. heal ends that.
 func (n *Network) Reject(name, address string, port int) (heal func()) {
 	rule := func(verb string) {
-		run(n.t, "ip", "-n", n.space(name), "rule", verb, "to", address, "ipproto", "tcp", "dport", fmt.Sprint(port), "prohibit")
+		run(n.t, "ip", "-n", n.space(name), "rule", verb, "to", address, "ipproto", "tcp", "dport", strconv.Itoa(port), "prohibit")
 	}
 	rule("add")
 	return func() { rule("delete") }
