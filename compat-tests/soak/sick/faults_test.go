@@ -126,7 +126,7 @@ func (w *ward) cutWorkerLink() fault {
 	return w.cutOneWay(pair[0], pair[1])
 }
 
-// rejectWorkerLink puts a firewall before a worker, and kills a peer of it, so that no old connection is left. Without such a pair, it cuts a link.
+// rejectWorkerLink puts a firewall between two workers, and kills one so that no connection is left. Without such a pair, it cuts a link.
 func (w *ward) rejectWorkerLink() fault {
 	workers, err := w.Workers()
 	w.must(err)
@@ -135,8 +135,12 @@ func (w *ward) rejectWorkerLink() fault {
 		for _, b := range workers {
 			if a.Topology == b.Topology && a.Supervisor != b.Supervisor {
 				heal := w.network.Reject(a.Supervisor, w.network.Hosts[b.Supervisor], b.Port)
+				healBack := w.network.Reject(b.Supervisor, w.network.Hosts[a.Supervisor], a.Port)
 				w.must(a.Kill())
-				return fault{kinds: sickKinds(), machines: []string{a.Supervisor, b.Supervisor}, end: heal}
+				return fault{kinds: sickKinds(), machines: []string{a.Supervisor, b.Supervisor}, end: func() {
+					heal()
+					healBack()
+				}}
 			}
 		}
 	}
