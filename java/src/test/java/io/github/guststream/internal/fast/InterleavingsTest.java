@@ -14,6 +14,9 @@ import org.junit.jupiter.api.Test;
 /** Has Lincheck search the interleavings of the queue, its wake-ups and the tree. It is slow, so {@code gust.interleavings} must give their number. */
 @org.junit.jupiter.api.condition.EnabledIfSystemProperty(named = "gust.interleavings", matches = "\\d+")
 class InterleavingsTest {
+    /** Lincheck would take the 256 rounds of its constructor for a livelock. No scenario changes it. */
+    private final Commits commits = new Commits(new Waker());
+
     private static void check(Runnable scenario) {
         org.jetbrains.lincheck.Lincheck.runConcurrentTest(Integer.getInteger("gust.interleavings"), scenario);
     }
@@ -77,7 +80,7 @@ class InterleavingsTest {
     @Test
     void anEmitThatRacesWithTwoAcksEndsTheTreeOnceAndNotEarly() {
         check(() -> {
-            RecordingAckers ackers = new RecordingAckers();
+            RecordingAckers ackers = new RecordingAckers(commits);
             TreeId parent = new TreeId(new Tree(ackers.spout, 7, 0));
             TreeId[] child = new TreeId[1];
             together(() -> parent.ack(ackers), () -> parent.ack(ackers), () -> child[0] = parent.child());
@@ -92,7 +95,7 @@ class InterleavingsTest {
     @Test
     void aTreeThatLeavesTwiceIsAnnouncedOnceAndOwesBothEdges() {
         check(() -> {
-            RecordingAckers ackers = new RecordingAckers();
+            RecordingAckers ackers = new RecordingAckers(commits);
             TreeId parent = new TreeId(new Tree(ackers.spout, 7, 0));
             TreeId one = parent.child();
             TreeId two = parent.child();

@@ -7,11 +7,21 @@ import java.util.List;
 
 /** An acker for one root, and that root's spout. */
 final class RecordingAckers implements Ackers {
-    final Commits commits = new Commits(new Waker());
-    final Tree.Origin spout = new Tree.Origin(1, result -> note("spout " + result.event(), 0), this, commits);
-    final Tree.Origin elsewhere = new Tree.Origin(2, null, this, commits);
+    final Commits commits;
+    final Tree.Origin spout;
+    final Tree.Origin elsewhere;
     final List<String> messages = new ArrayList<>();
     long value;
+
+    RecordingAckers() {
+        this(new Commits(new Waker()));
+    }
+
+    RecordingAckers(Commits commits) {
+        this.commits = commits;
+        spout = new Tree.Origin(1, result -> note("spout " + result.event(), 0), this, commits);
+        elsewhere = new Tree.Origin(2, null, this, commits);
+    }
 
     private synchronized void note(String message, long edges) {
         messages.add(message);
