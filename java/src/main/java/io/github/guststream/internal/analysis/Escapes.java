@@ -161,6 +161,10 @@ final class Escapes {
     }
 
     private String doubt(Instance part) {
+        Member keeper = isImmutable(part) ? null : new ImplicitCalls(classes).keeperIn(part.type);
+        if (keeper != null) {
+            return "the method " + keeper + " stores a reference, which may be one to them";
+        }
         if (part.unseenMethod != null) {
             return "the method " + part.unseenMethod + " is not analysed, and may keep a reference to them";
         } else if (part.origin == null || isImmutable(part) || heap.fresh.contains(part.origin)) {

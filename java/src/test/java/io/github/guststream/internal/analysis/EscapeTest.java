@@ -153,6 +153,10 @@ class EscapeTest {
         expect(How.PINNED_MAP, "lend", "Lent", LISTS + "static native List<String> lend();", "", "m.put(k, lend());");
         expect(How.PINNED_MAP, "register", "Unseen", "static class V { int n; native void register(); } Map<String, V> m = new HashMap<>();", "",
                 "m.computeIfAbsent(k, x -> new V()).register();");
+        expect(How.PINNED_MAP, "toString", "KeptByText", "static V last; static class V { int n; public String toString() { last = this; return \"\"; } } "
+                + "Map<String, V> m = new HashMap<>();", "", "m.computeIfAbsent(k, x -> new V()).n++; LOG.info(\"{}\", m);");
+        expect(How.TRACKED_MAP, "", "PlainText", "static class V { int n; public String toString() { return String.format(\"%d\", n); } } "
+                + "Map<String, V> m = new HashMap<>();", "", "m.computeIfAbsent(k, x -> new V()).n++; LOG.info(\"{}\", m);");
         expect(How.PINNED_MAP, "setValue", "InnerEntry", "Map<String, Map<String, Long>> m = new HashMap<>();", "",
                 "for (Map.Entry<String, Long> e : m.computeIfAbsent(k, x -> new HashMap<>()).entrySet()) e.setValue(0L);");
         expect(How.PINNED_MAP, "Method.invoke", "Invoked", LISTS, "", APPEND + "getClass().getMethod(\"toString\").invoke(this);");
