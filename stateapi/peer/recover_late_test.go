@@ -105,9 +105,9 @@ func TestALateReportOpensNoUnsavedState(t *testing.T) {
 			s.setSlow(true)
 			m.peers.Damaged(b.def.Name)
 			s.awaitDelayed("the state was fetched again", func(r replica.Report) bool { return r.InMemory })
-			s.setSlow(false)
 			before := s.recordReads()
 			s.decide(b.def.Name, late)
+			s.setSlow(false) // A repeated report of InMemory that overtook the late one would rightly permit writes.
 			b.open(m)
 			s.until("the primary has tried twice to open the state", func() bool {
 				if _, err := m.store.Write(t.Context(), b.session, batchOf(values(2, 1))); !errors.Is(err, stateapi.ErrNotReady) {
