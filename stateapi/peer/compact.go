@@ -233,15 +233,17 @@ func (k *ReplicaHost) mergeFiles(ctx context.Context, w shardView, arenaDir stri
 	if err != nil {
 		return "", 0, err
 	}
-	image := func(image []byte) error { return installShard(t, w.shard, image) }
-	if err := k.readShard(ctx, w.held, image, func(body []byte) error { return applyPart(t, w.shard, body) }); err != nil {
+	wait := k.yieldToRecoveries(ctx, mergeYieldFor)
+	image := func(image []byte) error { return errors.Join(wait(), installShard(t, w.shard, image)) }
+	part := func(body []byte) error { return errors.Join(wait(), applyPart(t, w.shard, body)) }
+	if err := k.readShard(ctx, w.held, image, part); err != nil {
 		return "", 0, err
 	}
-	return k.writeBase(t)
+	return k.writeBase(t, wait)
 }
 
-// writeBase writes all images of a table into a new base file.
-func (k *ReplicaHost) writeBase(t *table.Table) (name string, size int64, err error) {
+// writeBase writes all images of a table into a new base file, and calls wait after each.
+func (k *ReplicaHost) writeBase(t *table.Table, wait func() error) (name string, size int64, err error) {
 	f, err := k.newBase()
 	if err != nil {
 		return "", 0, err
@@ -257,6 +259,7 @@ func (k *ReplicaHost) writeBase(t *table.Table) (name string, size int64, err er
 		}
 		if there && err == nil {
 			size += writeImage(out, image.Bytes)
+			err = wait()
 		}
 		if err == nil && size-synced >= syncBytes {
 			synced = size

@@ -50,6 +50,8 @@ func hostile(t fataler, seg, key []byte) {
 	faults = append(faults, err)
 	_, err = MeasureHalves(seg)
 	faults = append(faults, err)
+	_, err = CountOutside(seg)
+	faults = append(faults, err)
 	var c Copy
 	for _, hash := range []uint64{Hash(key), 0, 1<<64 - 1} {
 		_, _, err = FindCopied(seg, &c, hash, key)
@@ -79,11 +81,18 @@ func sound(t fataler, seg, key []byte) {
 		t.Fatalf("repair changed a sound segment or failed: %v", err)
 	}
 	g := &grower{seg: bytes.Clone(seg), model: map[string]stored{}, kinds: map[uint8]bool{}}
+	outside := 0
 	if err := Each(seg, func(key []byte, v Value) bool {
+		if v.Flags&Outside != 0 {
+			outside++
+		}
 		g.model[string(key)] = stored{string(v.Bytes), v.Flags}
 		return true
 	}); err != nil {
 		t.Fatalf("each: %v", err)
+	}
+	if got, err := CountOutside(seg); got != outside || err != nil {
+		t.Fatalf("counted %d of %d long values: %v", got, outside, err)
 	}
 	if err := g.check(); err != nil {
 		t.Fatalf("%v", err)

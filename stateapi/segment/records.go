@@ -255,6 +255,25 @@ func recordsEach(seg []byte, yield func(key []byte, v Value) bool) error {
 	return nil
 }
 
+// CountOutside returns how many entries of a segment refer to long values. It reads only their flags, so it is much faster than Each.
+func CountOutside(seg []byte) (count int, _ error) {
+	if err := checkHeader(seg); err != nil || seg[atKind] != Records {
+		return 0, err
+	}
+	used := seg[:get32(seg, atUsed)]
+	for index := seg[HeaderSize:recordStart(get32(seg, atBlocks))]; len(index) >= 4; index = index[4:] {
+		w := binary.LittleEndian.Uint32(index)
+		start := int(wordOffset(w))
+		if start >= len(used) {
+			return 0, fmt.Errorf("record at %d of %d bytes in use: %w", start, len(used), ErrCorrupt)
+		}
+		if used[start]&Outside != 0 && w > wordDeleted { // In this order, the processor can predict the branch.
+			count++
+		}
+	}
+	return count, nil
+}
+
 // recordAt decodes the record that an index word points to, and checks that it is within the used record area.
 func recordAt(seg []byte, w, end uint32) (record, error) {
 	start := wordOffset(w)

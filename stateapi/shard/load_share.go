@@ -9,6 +9,8 @@ import (
 	"runtime"
 	"sync/atomic"
 	"time"
+
+	"github.com/gust-stream/gust/internal/sys/platform"
 )
 
 const (
@@ -16,12 +18,14 @@ const (
 	workPerRest = 3
 	// restPerWork is how many times longer a load rests than it works, while its task is starting. A JVM needs seconds of processor time
 	// for that, and none of the keys.
-	restPerWork = 4
+	restPerWork = 12
 	// A task is taken to be starting from startingFrom, which spares small states, until it opens the state or startingUntil has passed.
 	startingFrom  = 200 * time.Millisecond
 	startingUntil = 10 * time.Second
 	// shortestRest is the least that is worth a sleep.
 	shortestRest = 2 * time.Millisecond
+	// longestRest bounds the rest after one step, which may have lasted only because the process was paused.
+	longestRest = 100 * time.Millisecond
 )
 
 // loadShare is the part of the processors that the loads of a store may use: all but one.
@@ -63,12 +67,15 @@ func (l *Load) takeProcessor() (release func()) {
 	began := time.Now()
 	return func() {
 		if len(s.turns) == 0 {
-			owed += restAfter(time.Since(began), l.taskStarts(), s.lookUps.Load() > 0)
+			owed += min(restAfter(time.Since(began), l.taskStarts(), s.lookUps.Load() > 0), longestRest)
 		}
 		if owed >= shortestRest {
 			resting := time.Now()
 			<-time.After(owed)
 			owed -= time.Since(resting)
+		}
+		if s.lookUps.Load() > 0 { // The kernel would let each thread on a look-up's way wait for the end of this one's time slice.
+			platform.Yield()
 		}
 		s.turns <- owed
 	}

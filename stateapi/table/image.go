@@ -162,13 +162,7 @@ func ValidateOwn(image []byte) (ValidImage, error) {
 // checkLongValues refuses a segment that refers to more long values than its image has. No checksum covers the length of an image in a
 // replica's file, so a flipped bit can cut them off.
 func checkLongValues(seg []byte, have int) error {
-	references := 0
-	err := segment.Each(seg, func(_ []byte, v segment.Value) bool {
-		if v.Flags&segment.Outside != 0 {
-			references++
-		}
-		return true
-	})
+	references, err := segment.CountOutside(seg)
 	if err == nil && references != have {
 		return fmt.Errorf("image: it has %d of its %d long values: %w", have, references, stateapi.ErrCorrupt)
 	}

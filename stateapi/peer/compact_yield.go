@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file makes a merge that is under way give way to a recovery. Hosts merge when they get no requests, so the loss of a primary starts
+// merges just before its successor needs their processors and disks.
+
+package peer
+
+import (
+	"context"
+	"time"
+
+	"github.com/gust-stream/gust/internal/sys/clock"
+)
+
+// mergeYieldFor is how long one merge waits in all. Meanwhile it holds its scratch table, and keeps obsolete files from being removed.
+const mergeYieldFor = 15 * time.Second
+
+// yieldToRecoveries returns a function that a merge calls between its steps. It waits while replicas are being sent, up to a total time.
+func (k *ReplicaHost) yieldToRecoveries(ctx context.Context, total time.Duration) (wait func() error) {
+	return func() error {
+		for ; total > 0 && k.fetches.Load() > 0; total -= yieldPause {
+			if err := clock.Wait(ctx, yieldPause); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
