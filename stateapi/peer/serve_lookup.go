@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"sort"
 
+	"github.com/gust-stream/gust/internal/sys/platform"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/segment"
@@ -20,6 +21,9 @@ import (
 
 // maxAnswerBytes is the size at which the answer to a look-up ends. The primary asks again for the remaining keys.
 const maxAnswerBytes = 1 << 20
+
+// maxKeysAhead is for how many keys of a look-up the disk reads at the same time.
+const maxKeysAhead = 128
 
 // lookUp answers kindLookUp. The request's body deletes the keys. The answer's puts those that exist, and deletes the others.
 func (v *serverConn) lookUp(h head, keys []byte) (_ []item, answer []byte, _ error) {
@@ -50,6 +54,7 @@ func (v *serverConn) lookUp(h head, keys []byte) (_ []item, answer []byte, _ err
 		defer func() { _ = base.Close() }() // only read from
 		r.base = base
 	}
+	r.readAhead(keys)
 	answer, err := r.answer(keys)
 	return items, answer, err
 }
@@ -60,6 +65,21 @@ type replicaReader struct {
 	held  hostedShard
 	base  *os.File // nil if there is none
 	index *replicaIndex
+}
+
+// readAhead has the disk fetch the segments of the later keys while the first is searched.
+func (r replicaReader) readAhead(keys []byte) {
+	count := 0
+	_ = stateapi.Operations(keys, func(_ byte, key, _ []byte) error { // answer reports a malformed request
+		count++
+		if count == 1 || count > maxKeysAhead {
+			return nil
+		}
+		for _, image := range r.imagesFor(segment.Hash(key)) {
+			platform.ReadAhead(r.base, image.offset, min(image.length, segment.SlotSize))
+		}
+		return nil
+	})
 }
 
 func (r replicaReader) answer(keys []byte) ([]byte, error) {
@@ -113,16 +133,20 @@ func (r replicaReader) findInPart(p part, key []byte) (v shard.Value, there bool
 	return v, there, err
 }
 
-// findInBase searches the image that covers a hash. If none does, it searches both neighbours of the gap: a flipped bit in a header could
+// imagesFor returns the image that covers a hash. If none does, it returns both neighbours of the gap: a flipped bit in a header could
 // have made that gap, and the search verifies their checksums.
-func (r replicaReader) findInBase(hash uint64, key []byte) (v shard.Value, err error) {
+func (r replicaReader) imagesFor(hash uint64) []imagePlace {
 	images := r.index.images
 	next := sort.Search(len(images), func(i int) bool { return images[i].last >= hash })
 	from := max(next-1, 0)
 	if next < len(images) && images[next].first <= hash {
 		from = next
 	}
-	for _, image := range images[from:min(next+1, len(images))] {
+	return images[from:min(next+1, len(images))]
+}
+
+func (r replicaReader) findInBase(hash uint64, key []byte) (v shard.Value, err error) {
+	for _, image := range r.imagesFor(hash) {
 		v.Bytes, v.Found, err = r.host.finder.Find(io.NewSectionReader(r.base, image.offset, image.length), key)
 		if v.Found || err != nil {
 			break

@@ -12,8 +12,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"go.uber.org/zap"
@@ -56,6 +58,11 @@ type heldLoad struct {
 
 func holdLoad(t *testing.T) *heldLoad {
 	t.Helper()
+	return holdLoadFrom(t, zeros{})
+}
+
+func holdLoadFrom(t *testing.T, source shard.Source) *heldLoad {
+	t.Helper()
 	memory, err := os.MkdirTemp("/dev/shm", "gust-loading-") //nolint:usetesting // memory
 	if err != nil {
 		t.Fatal(err)
@@ -85,7 +92,7 @@ func holdLoad(t *testing.T) *heldLoad {
 	}
 	a, err := m.Store().BeginAdoption(loadingState())
 	h.must(err)
-	h.load = a.BeginLoad(zeros{})
+	h.load = a.BeginLoad(source)
 	h.must(a.Finish(ctx, shard.Finish{Commit: 1 << 32}))
 	return h
 }
@@ -143,6 +150,40 @@ func TestGoUsesAStateWhileItLoads(t *testing.T) {
 	s, err := client.Open(t.Context(), client.Config{Socket: h.socket}, loadingState())
 	h.must(err)
 	h.run(countIn(s))
+	h.must(s.Close())
+}
+
+// echo is a source in which every key of the test is its own value. It counts its round trips.
+type echo struct{ trips atomic.Int32 }
+
+func (e *echo) LookUp(_ context.Context, _ int, keys [][]byte) (values []shard.Value, _ error) {
+	e.trips.Add(1)
+	for _, key := range keys {
+		values = append(values, shard.Value{Bytes: slices.Clone(key), Found: string(key) != statettl.Key})
+	}
+	return values, nil
+}
+
+func TestKeysThatAreReadAheadTakeOneRoundTripForEachShard(t *testing.T) {
+	t.Parallel()
+	var source echo
+	h := holdLoadFrom(t, &source)
+	s, err := client.OpenBatches(t.Context(), client.Config{Socket: h.socket}, loadingState())
+	h.must(err)
+	var keys [][]byte
+	for i := range loadingKeys {
+		keys = append(keys, fmt.Append(nil, i))
+	}
+	before := source.trips.Load()
+	h.must(s.ReadAhead(slices.Values(keys)))
+	for _, key := range keys {
+		if value, _, err := s.Get(nil, key); err != nil || string(value) != string(key) {
+			t.Errorf("the key %s has the value %q: %v", key, value, err)
+		}
+	}
+	if trips := source.trips.Load() - before; trips != loadingShards {
+		t.Errorf("%d keys in %d shards took %d round trips", loadingKeys, loadingShards, trips)
+	}
 	h.must(s.Close())
 }
 

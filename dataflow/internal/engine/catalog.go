@@ -6,6 +6,7 @@ package engine
 
 import (
 	"encoding/binary"
+	"iter"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -48,6 +49,14 @@ func (v *view) List(listed func(key []byte) bool, visit func(key, head []byte, s
 		c.Add(key, value)
 		return visit(key, value, len(value))
 	})
+}
+
+// ReadAhead implements graph.AheadReader.
+func (v *view) ReadAhead(keys iter.Seq[[]byte]) error {
+	if store, ok := v.task.store.(graph.AheadReader); ok {
+		return store.ReadAhead(keys)
+	}
+	return nil
 }
 
 // KeysFrom implements graph.CatalogedState.

@@ -7,6 +7,7 @@ package graph
 import (
 	"context"
 	"errors"
+	"iter"
 	"time"
 
 	"go.uber.org/zap"
@@ -145,6 +146,12 @@ type State interface {
 	Get(dst, key []byte) ([]byte, bool, error)
 	// Each visits all entries in no particular order. The slices are valid during the call. It may be used only in Operator.Open.
 	Each(visit func(key, value []byte) error) error
+}
+
+// AheadReader is a State that can fetch several keys faster together than singly.
+type AheadReader interface {
+	// ReadAhead announces calls of Get. It calls keys only if that is of use, and keeps none of them.
+	ReadAhead(keys iter.Seq[[]byte]) error
 }
 
 // CatalogedState is a State from which an operator can open in a time that does not grow with its number of keys.

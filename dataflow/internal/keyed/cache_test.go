@@ -4,6 +4,7 @@ package keyed
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"unsafe"
 )
@@ -41,6 +42,20 @@ func TestOnlyEvictedAndRestoredKeysAreReadFromTheStore(t *testing.T) {
 	}
 	round("old", 3)
 	round("new", 2)
+}
+
+func TestUncachedKeysAreAnnouncedTogetherAfterAnOpenFromTheCatalog(t *testing.T) {
+	d := counter(t, testStage(), ProcessOptions{})
+	d.give(record{Key: "a"}, record{Key: "b"}, record{Key: "c"})
+	d.expect("a 1 @0", "b 1 @0", "c 1 @0")
+	d.checkpoint()
+	d.restart()
+	d.give(record{Key: "a"})
+	d.give(record{Key: "a"}, record{Key: "b"}, record{Key: "c"})
+	d.expect("a 2 @0", "a 3 @0", "b 2 @0", "c 2 @0")
+	if want := [][]string{{"k\x01a"}, {"k\x01b", "k\x01c"}}; !slices.EqualFunc(d.store.announced, want, slices.Equal) {
+		t.Errorf("announced %q, want %q", d.store.announced, want)
+	}
 }
 
 func TestEvictionFreesTheMemoryOfABurst(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"iter"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -47,6 +48,7 @@ func testStage() *Stage[string] { return NewStage[string]("test", describePanic)
 type store struct {
 	entries, pending map[string][]byte
 	reads, writes    int
+	announced        [][]string // the keys of each ReadAhead
 }
 
 func (s *store) Get(dst, key []byte) ([]byte, bool, error) {
@@ -86,6 +88,15 @@ func (s catalogedStore) KeysFrom(cursor uint64, visit func([]byte)) (uint64, boo
 		}
 	}
 	return (cursor + 1) % 4, true
+}
+
+func (s catalogedStore) ReadAhead(keys iter.Seq[[]byte]) error {
+	var all []string
+	for key := range keys {
+		all = append(all, string(key))
+	}
+	s.announced = append(s.announced, all)
+	return nil
 }
 
 // driver connects one sender for each input to one operator, whose results are texts.

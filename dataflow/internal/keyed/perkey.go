@@ -81,7 +81,11 @@ func eachRow[K comparable, S, V any](o *perKey[K, S], rows *columns[K, V], handl
 	o.received += int64(len(rows.keys))
 	for ; i < len(rows.keys); i++ {
 		if i%prefetchRows == 0 {
-			o.prefetch(rows.orders[i:min(i+prefetchRows, len(rows.orders))])
+			end := min(i+prefetchRows, len(rows.orders))
+			if err := o.readAhead(rows.keys[i:end], rows.orders[i:end]); err != nil {
+				return err
+			}
+			o.prefetch(rows.orders[i:end])
 		}
 		if !o.untimed {
 			if err := checkTime(rows.times[i]); err != nil {

@@ -71,6 +71,16 @@ func (t *table[K, V]) locate(keys []K, orders []uint32, at []slot) int {
 	return len(at)
 }
 
+// hasOrder reports whether the table has a key of an order.
+func (t *table[K, V]) hasOrder(order uint32) bool {
+	for step := range t.orders {
+		if found := t.orders[(t.home(order)+step)%len(t.orders)]; found == order || found == 0 {
+			return found == order
+		}
+	}
+	return false
+}
+
 // prefetchRows is the number of rows whose slots fit the processor's first-level cache, and prefetchSlots the size from which a table is
 // unlikely to be in its caches, which all key groups share.
 const prefetchRows, prefetchSlots = 128, 2048

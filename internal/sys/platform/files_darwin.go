@@ -38,6 +38,9 @@ func Populate([]byte) {}
 // Uncache does nothing; the system decides what it caches.
 func Uncache(*os.File, int64, int64) {}
 
+// ReadAhead does nothing; the system decides what it caches.
+func ReadAhead(*os.File, int64, int64) {}
+
 // WritePieces writes the first of the pieces at an offset.
 func WritePieces(f *os.File, pieces [][]byte, offset int64) (int, error) {
 	return f.WriteAt(pieces[0], offset)

@@ -36,6 +36,11 @@ func Uncache(f *os.File, offset, length int64) {
 	_ = unix.Fadvise(int(f.Fd()), offset, length, unix.FADV_DONTNEED) // It is only advice.
 }
 
+// ReadAhead begins to read a range of a file into the page cache.
+func ReadAhead(f *os.File, offset, length int64) {
+	_ = unix.Fadvise(int(f.Fd()), offset, length, unix.FADV_WILLNEED) // It is only advice.
+}
+
 // WritePieces writes pieces one after the other at an offset. It may write fewer bytes than it was given.
 func WritePieces(f *os.File, pieces [][]byte, offset int64) (n int, err error) {
 	const maxPieces = 1024 // the kernel's IOV_MAX
