@@ -128,9 +128,13 @@ func (d *dialer) connect(ctx context.Context, network, server string, timeout ti
 		return nil, 0, err
 	}
 	err = &net.DNSError{Name: host, Err: "no address", IsNotFound: true}
+	tcp := &net.Dialer{Timeout: timeout}
+	if max(d.Len(), len(addresses)) > 1 {
+		leaveSilentMachines(tcp)
+	}
 	for _, i := range rand.Perm(len(addresses)) {
 		var conn net.Conn
-		if conn, err = (&net.Dialer{Timeout: timeout}).DialContext(ctx, network, net.JoinHostPort(addresses[i], port)); err == nil {
+		if conn, err = tcp.DialContext(ctx, network, net.JoinHostPort(addresses[i], port)); err == nil {
 			return conn, len(addresses), nil
 		}
 	}

@@ -54,3 +54,6 @@ func Delivered(uintptr) (bytes uint64, sending time.Duration, err error) {
 
 // Pace is not available on macOS.
 func Pace(uintptr, uint64) error { return errors.ErrUnsupported }
+
+// LimitUnacknowledged is not available on macOS.
+func LimitUnacknowledged(uintptr, time.Duration) error { return errors.ErrUnsupported }

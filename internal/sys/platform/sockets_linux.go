@@ -59,3 +59,8 @@ func Pace(fd uintptr, rate uint64) error {
 	}
 	return unix.SetsockoptUint64(int(fd), unix.SOL_SOCKET, unix.SO_MAX_PACING_RATE, rate)
 }
+
+// LimitUnacknowledged makes the kernel break a TCP connection whose data has not been acknowledged within a time.
+func LimitUnacknowledged(fd uintptr, limit time.Duration) error {
+	return unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(limit.Milliseconds()))
+}
