@@ -52,7 +52,7 @@ func Warnings(ctx context.Context) func(error) {
 	return warn
 }
 
-// UnreportedError is the error of a format that has no function of [Warnings], because it is called by a user's format.
+// UnreportedError is the error of a format that has no function of [Warnings], such as JSON, or one that a user's format calls.
 type UnreportedError struct {
 	Err error
 	// ReportTo gives the format that function, so that it warns from then on instead of failing.

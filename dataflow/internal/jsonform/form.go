@@ -12,10 +12,12 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	lenient "github.com/segmentio/encoding/json"
 
+	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
@@ -29,11 +31,14 @@ type Form struct {
 	written, read *mirror
 	// opened is not nil if the type has an interface. It also mirrors the values within those, which is slow.
 	opened *mirror
+	// lenders is nil if the type has no interface. warn is nil until a sink has offered to report what those leave out.
+	lenders *lenders
+	warn    atomic.Pointer[func(error)]
 }
 
 // Of returns the form of a type.
 func Of(t *gotype.Type) *Form {
-	f := &Form{of: t}
+	f := &Form{of: t, lenders: lendersOf(t)}
 	f.written, f.WriteErr = newMirrors(true).of(t, true)
 	f.read, f.ReadErr = newMirrors(false).of(t, true)
 	opener := newMirrors(true)
@@ -59,9 +64,14 @@ func (f *Form) Marshal(v reflect.Value) ([]byte, error) {
 		return nil, f.WriteErr
 	}
 	v = gotype.Addressable(v)
-	data, err := marshal(f.written, v)
-	// A key within an interface leaves the first trace, and a big.Int the second. The value has been written, so it has no cycle.
-	if err == nil && f.opened != nil && (bytes.Contains(data, []byte(`"operator":`)) || bytes.Contains(data, []byte("{}"))) {
+	joining, err := f.joiningFor(v)
+	if err != nil {
+		return nil, err
+	}
+	data, err := marshal(cmp.Or(joining, f.written), v)
+	mayOpen := err == nil && joining == nil && f.opened != nil
+	// The value has been written, so it has no cycle.
+	if mayOpen && hasTrace(data) {
 		data, err = marshal(f.opened, v)
 	}
 	if err == nil && hasOldTime(data) {
@@ -72,6 +82,29 @@ func (f *Form) Marshal(v reflect.Value) ([]byte, error) {
 		err = checkTexts(f.of, v)
 	}
 	return data, err
+}
+
+// hasTrace reports whether a text may lack a part of a value in an interface. A key leaves the first trace, and a big.Int the second.
+func hasTrace(data []byte) bool {
+	return bytes.Contains(data, []byte(`"operator":`)) || bytes.Contains(data, []byte("{}"))
+}
+
+// joiningFor returns the mirror that a value needs for the lenders in its interfaces, or nil. Their types could not be refused when the job
+// was built, so a sink may turn the error into a warning.
+func (f *Form) joiningFor(v reflect.Value) (*mirror, error) {
+	if f.lenders == nil {
+		return nil, nil
+	}
+	joining, loss := f.lenders.find(f.of, v)
+	if loss == nil {
+		return joining, nil
+	}
+	warn := f.warn.Load()
+	if warn == nil {
+		return nil, &ambient.UnreportedError{Err: loss, ReportTo: func(to func(error)) { f.warn.Store(&to) }}
+	}
+	(*warn)(loss)
+	return joining, nil
 }
 
 func marshal(m *mirror, v reflect.Value) ([]byte, error) {
@@ -94,11 +127,14 @@ func marshal(m *mirror, v reflect.Value) ([]byte, error) {
 func (f *Form) Append(dst []byte, v reflect.Value) ([]byte, error) {
 	data, err := f.Marshal(v)
 	_, isUnsupported := errors.AsType[*json.UnsupportedValueError](err)
+	_, isUnreported := errors.AsType[*ambient.UnreportedError](err)
 	switch {
 	case err == nil:
 		return append(dst, data...), nil
 	case errors.Is(err, gotype.ErrNotUTF8) && (f.of.Is("Failure") || f.of.Is("BadRecord")): // Their purpose is to take bad input.
 		return append(dst, data...), nil
+	case isUnreported: // It is about a type, and the record may have a cycle.
+		return dst, err
 	case isUnsupported && strings.Contains(err.Error(), "cycle"): // It could not be printed.
 		return dst, err
 	}

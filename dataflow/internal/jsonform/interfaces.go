@@ -5,6 +5,7 @@ package jsonform
 // This file mirrors the values in interfaces, such as a Result in a map[string]any. Their types are known only when they are written.
 
 import (
+	"encoding"
 	"errors"
 	"reflect"
 	"slices"
@@ -37,6 +38,16 @@ type heldMirrors struct {
 	// found says that the type of the records has an interface. It does not change after that type has been mirrored.
 	found bool
 	known sync.Map
+	// withMethods extends the mirrors to interfaces that have methods.
+	withMethods bool
+}
+
+// opens reports whether the values in an interface type are mirrored. One with MarshalText selects that method, which its mirror would not.
+func (h *heldMirrors) opens(t *gotype.Type) bool {
+	if t.Go.NumMethod() == 0 {
+		return true
+	}
+	return h.withMethods && !t.Go.Implements(reflect.TypeFor[encoding.TextMarshaler]())
 }
 
 func (h *heldMirrors) ofInterface() *mirror {

@@ -10,8 +10,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
@@ -52,5 +54,69 @@ func TestFieldsBesideAnEmbeddedObject(t *testing.T) {
 	}
 	if err := format.Decode([]byte(`{"host":"till","items":5}`), new(cart)); !strings.Contains(fmt.Sprint(err), "items") {
 		t.Errorf("a number for a list gives %v", err)
+	}
+}
+
+type parcel struct {
+	*Origin
+	Content any
+}
+
+type dated struct {
+	time.Time
+	Page string
+}
+
+func TestFieldsBesideAnEmbeddedObjectInAnInterface(t *testing.T) {
+	type intended struct {
+		time.Time
+		Page string `json:"-"`
+	}
+	full := cart{Origin: &Origin{"till"}, Items: []string{"tea"}}
+	const text = `{"host":"till","items":["tea"]}`
+	format := dataflow.JSON[any]()
+	for _, c := range []struct {
+		value any
+		want  string
+	}{
+		{full, text},
+		{&full, text},
+		{cart{Items: full.Items}, `{"items":["tea"]}`},
+		{map[string]any{"a": []any{1, nil, full}}, `{"a":[1,null,` + text + `]}`},
+		{map[int][1]cart{1: {full}}, `{"1":[` + text + `]}`},
+		{struct{ M json.Marshaler }{full}, `{"M":` + text + `}`},
+		{parcel{full.Origin, full}, `{"host":"till","Content":` + text + `}`},
+		{[]any{(*dated)(nil), []dated{}, intended{}}, `[null,[],"0001-01-01T00:00:00Z"]`},
+	} {
+		if got, err := format.Append(nil, &c.value); err != nil || string(got) != c.want {
+			t.Errorf("%T gives %s and %v, want %s", c.value, got, err, c.want)
+		}
+	}
+}
+
+func TestFieldsThatAnInterfaceLosesAreReported(t *testing.T) {
+	type chain struct {
+		Next  *chain
+		Value any
+	}
+	origin := &Origin{"till"}
+	endless := &parcel{Origin: origin}
+	endless.Content = []any{endless, endless}
+	for want, value := range map[string]any{
+		`"0001-01-01T00:00:00Z"`:                           dated{Page: "home"},
+		`{"host":"till","Content":"0001-01-01T00:00:00Z"}`: parcel{origin, &dated{}},
+		`{"Next":null,"Value":{"host":"till"}}`:            chain{Value: parcel{origin, 1}},
+		`{"host":"till"}`:                                  endless,
+	} {
+		var warned error
+		ctx := ambient.WithWarnings(t.Context(), func(err error) { warned = err })
+		format := dataflow.JSON[any]()
+		if got, err := format.Append(nil, &value); !ambient.WarnInstead(ctx, err) {
+			t.Errorf("%T gives %s and %v", value, got, err)
+		}
+		got, err := format.Append(nil, &value)
+		if err != nil || string(got) != want || !strings.Contains(fmt.Sprint(warned), "give that field a name") {
+			t.Errorf("in a sink, %T gives %s, %v and the warning %v", value, got, err, warned)
+		}
 	}
 }

@@ -55,7 +55,7 @@ func newMirrors(writing bool) mirrors {
 
 func (d mirrors) convertsItself(t *gotype.Type) bool {
 	if d.writing {
-		return t.Writes.JSON || t.Writes.Text
+		return writesItself(t)
 	}
 	return t.Reads.JSON || t.Reads.Text
 }
@@ -77,7 +77,7 @@ func (d mirrors) of(t *gotype.Type, addressable bool) (m *mirror, err error) {
 		m, err = d.ofStruct(t, addressable)
 	case t.Kind == gotype.Nullable:
 		m, err = d.ofPointer(t)
-	case t.Kind == gotype.Any && d.held != nil && t.Go.NumMethod() == 0:
+	case t.Kind == gotype.Any && d.held != nil && d.held.opens(t):
 		return d.held.ofInterface(), nil
 	case t.Kind == gotype.List:
 		m, err = d.ofList(t, addressable)
@@ -96,7 +96,7 @@ func (d mirrors) ofConverter(t *gotype.Type, addressable bool) (*mirror, error) 
 		return d.ofJoined(t, lender)
 	}
 	if name := t.Lender(); name != "" {
-		return nil, fmt.Errorf("%v has the methods of its embedded field %s, which leave out all other fields; give that field a name", t.Go, name)
+		return nil, lenderError(t, name)
 	}
 	if addressable || !d.writing {
 		return nil, nil
@@ -105,6 +105,10 @@ func (d mirrors) ofConverter(t *gotype.Type, addressable bool) (*mirror, error) 
 		dst.Set(gotype.Addressable(src).Addr())
 		return nil
 	}}, nil
+}
+
+func lenderError(t *gotype.Type, name string) error {
+	return fmt.Errorf("%v has the methods of its embedded field %s, which leave out all other fields; give that field a name", t.Go, name)
 }
 
 func (d mirrors) ofPointer(t *gotype.Type) (*mirror, error) {
