@@ -14,6 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/internal/sys/room"
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/supervisor/internal/overrun"
 	"github.com/gust-stream/gust/supervisor/internal/usage"
 )
@@ -28,11 +29,12 @@ func (s *Supervisor) guardContainer(ctx context.Context) {
 		s.log.Info("the memory limit of this container is unknown, so no worker is stopped for its sake", zap.Error(err))
 		return
 	}
+	meter := newOverrunMeter(s.log)
 	for {
 		var c overrun.Container
 		c.Limit, c.Used = group.Memory()
 		if c.IsExhausted() {
-			s.stopOverrun(ctx, c)
+			s.stopOverrun(ctx, c, meter)
 		}
 		if clock.Wait(ctx, c.Pause()) != nil {
 			return
@@ -40,13 +42,31 @@ func (s *Supervisor) guardContainer(ctx context.Context) {
 	}
 }
 
-// stopOverrun kills one worker without a grace period, in which it could take the rest of the memory. Its port then launches another.
-func (s *Supervisor) stopOverrun(ctx context.Context, c overrun.Container) {
-	watched := s.board.usage.byPid()
-	private, err := usage.Private(slices.Collect(maps.Keys(watched)))
-	if err != nil {
-		return
+// overrunMeter measures the workers of a container at its limit, which may happen a hundred times a second.
+type overrunMeter struct {
+	private func(pids []int) (map[int]uint64, error)
+	faults  *failurelog.Log
+}
+
+func newOverrunMeter(log *zap.Logger) overrunMeter {
+	const begun = "the container is reaching its memory limit, but its workers cannot be measured, so none is stopped"
+	return overrunMeter{usage.Private, failurelog.NewPrompt(log, begun, "the container's workers can be measured again")}
+}
+
+// measure returns the private bytes of each worker, or nil if they are unknown.
+func (m overrunMeter) measure(pids []int) map[int]uint64 {
+	if len(pids) == 0 {
+		return nil
 	}
+	private, err := m.private(pids)
+	m.faults.Report(err)
+	return private
+}
+
+// stopOverrun kills one worker without a grace period, in which it could take the rest of the memory. Its port then launches another.
+func (s *Supervisor) stopOverrun(ctx context.Context, c overrun.Container, meter overrunMeter) {
+	watched := s.board.usage.byPid()
+	private := meter.measure(slices.Collect(maps.Keys(watched)))
 	var workers []overrun.Worker
 	for pid, bytes := range private {
 		workers = append(workers, overrun.Worker{Pid: pid, Private: bytes, Assigned: s.assignedMemory(watched[pid].port)})
@@ -60,7 +80,7 @@ func (s *Supervisor) stopOverrun(ctx context.Context, c overrun.Container) {
 	w.overran.Store(&why)
 	ctx, cancel := context.WithTimeout(ctx, overrunKillTimeout)
 	defer cancel()
-	err = w.process.Kill(ctx, 0)
+	err := w.process.Kill(ctx, 0)
 	s.log.Warn("worker "+why, zap.Int("port", w.port), zap.String("topology_id", w.topologyID), zap.Error(err))
 }
 
