@@ -228,6 +228,7 @@ func assemble(cfg Config, deps Deps, t *term) *Gateway {
 	}, deps.Log)
 	g.mesh.SetHost(invitations{g})
 	g.mesh.SetUnaccepted(g.harmlessKinds())
+	g.mesh.OnUnknownSite(g.noteUnknownSite)
 	g.hub.SetPeers(streamPeers{g})
 	if t != nil {
 		g.siteStore = g.siteStore.During(t.number)

@@ -11,6 +11,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -130,6 +131,17 @@ func (g *Gateway) announce(from string, notices ...roster.Notice) {
 			g.Log.Info("a change of the site's peers was made or refused", zap.String("kind", kind), zap.String("why", n.Why))
 		}
 	}
+}
+
+// noteUnknownSite reports a refused connection in the name of a removed site. The text has nothing else that the caller chooses, not even its
+// address, so there is one event for each such site in refusalPause.
+func (g *Gateway) noteUnknownSite(names []string) {
+	at := slices.IndexFunc(names, g.directory.Current().Roster.WasRemoved)
+	if at < 0 {
+		return
+	}
+	why := fmt.Sprintf("refused a connection in the name of site %s, which has been taken out", names[at])
+	g.announce(otherSites, roster.Notice{Kind: roster.Refused, Sites: []string{names[at]}, Why: why})
 }
 
 // sendPeerEvents has Nimbus record the queued events, until ctx ends.

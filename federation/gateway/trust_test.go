@@ -269,6 +269,30 @@ func TestAPeerCannotBringARemovedSiteBack(t *testing.T) {
 	f.eu.awaitRefusal(t, func() bool { return f.eu.members(t)["us"].Name != "" }, "site mal", "us", "removed")
 }
 
+func TestTheDialsOfARemovedSiteLeaveOneEvent(t *testing.T) {
+	testbed.Long(t)
+	t.Parallel()
+	eu := startAlone(t, "eu")
+	us := startAlone(t, "us")
+	must(t, us.join(t, eu.invite(t, time.Hour)))
+	eu.awaitPeers(t, "us")
+	us.awaitPeers(t, "eu")
+	eu.remove(t, "us")
+	const refusal = "refused a connection"
+	nimbustest.Until(t, "the event", func() bool { return eu.hasEvent(t, cluster.SiteRefused, refusal, "site us") })
+
+	eu.gateway.noteUnknownSite([]string{"us"})
+	eu.gateway.noteUnknownSite([]string{"unheard-of"})
+	eu.gateway.announce("", roster.Notice{Kind: roster.Refused, Why: "the end of the queue"})
+	nimbustest.Until(t, "all events", func() bool { return eu.hasEvent(t, cluster.SiteRefused, "the end of the queue") })
+	events, err := eu.State.Events(t.Context())
+	must(t, err)
+	events = slices.DeleteFunc(events, func(e cluster.Event) bool { return !strings.Contains(e.Why, refusal) })
+	if len(events) != 1 {
+		t.Errorf("the events are %+v", events)
+	}
+}
+
 func TestOnePeerCannotFillTheRoster(t *testing.T) {
 	testbed.Long(t)
 	t.Parallel()

@@ -177,5 +177,12 @@ func (id *Identity) nameOf(chain []*x509.Certificate) (string, error) {
 			return name, nil
 		}
 	}
-	return "", fmt.Errorf("the certificate names no site that has joined or is listed in %s", config.GustFederationPeers)
+	return "", &unknownSiteError{chain[0].DNSNames}
+}
+
+// unknownSiteError is the error for a certificate with no peer's name.
+type unknownSiteError struct{ names []string }
+
+func (*unknownSiteError) Error() string {
+	return "the certificate names no site that has joined or is listed in " + config.GustFederationPeers
 }

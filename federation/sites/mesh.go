@@ -7,6 +7,7 @@ package sites
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -48,6 +49,7 @@ type Mesh struct {
 	// host is nil if no site can join through this one.
 	host       Host
 	unaccepted Unaccepted
+	unknown    func(names []string) // may be nil
 	dial       func(ctx context.Context, network, address string) (net.Conn, error)
 	log        *zap.Logger
 	refusals   rate.Sometimes
@@ -73,6 +75,10 @@ func NewMesh(cfg Config, identity *Identity, handlers map[string]Handler, log *z
 	return m
 }
 
+// OnUnknownSite sets a function that is called for each incoming connection whose certificate has no peer's name. It gets the names in that
+// certificate, which anybody can make up. OnUnknownSite must be called before Run.
+func (m *Mesh) OnUnknownSite(refused func(names []string)) { m.unknown = refused }
+
 // Run dials the peers and accepts their connections until ctx ends. It then closes the listener.
 func (m *Mesh) Run(ctx context.Context, ln net.Listener) {
 	var callers sync.WaitGroup
@@ -95,6 +101,9 @@ func (m *Mesh) accept(ctx context.Context, raw net.Conn, known func()) {
 	} else if err == nil {
 		known()
 		m.serveSession(ctx, m.link(peer), conn, peer, nil)
+	}
+	if e, isUnknown := errors.AsType[*unknownSiteError](err); isUnknown && m.unknown != nil {
+		m.unknown(e.names)
 	}
 	if err != nil {
 		m.refusals.Do(func() {

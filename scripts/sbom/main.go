@@ -57,7 +57,7 @@ func main() {
 func write(out io.Writer, version string, files []string) error {
 	all := map[string]component{}
 	for _, file := range files {
-		found, err := componentsOf(file)
+		found, err := componentsOf(file, version)
 		if err != nil {
 			return err
 		}
@@ -76,10 +76,10 @@ func write(out io.Writer, version string, files []string) error {
 	return encoder.Encode(d)
 }
 
-func componentsOf(file string) ([]component, error) {
+func componentsOf(file, release string) ([]component, error) {
 	switch filepath.Ext(file) {
 	case ".jar":
-		return ofJar(file)
+		return ofJar(file, release)
 	case ".json":
 		return ofLockFile(file)
 	}
@@ -106,7 +106,7 @@ func ofBinary(file string) ([]component, error) {
 }
 
 // ofJar returns the JAR and what it shades. If it does not describe itself, its name and version are those of the file.
-func ofJar(file string) (all []component, _ error) {
+func ofJar(file, release string) (all []component, _ error) {
 	artifacts, err := jarparts.Read(file)
 	if err != nil {
 		return nil, err
@@ -115,24 +115,60 @@ func ofJar(file string) (all []component, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	own := component{Type: "library", Name: strings.TrimSuffix(filepath.Base(file), ".jar")}
-	if parts := regexp.MustCompile(`^(.+?)-(\d.*)$`).FindStringSubmatch(own.Name); parts != nil {
-		own.Name = parts[1]
-		own.Version = parts[2]
-	}
+	name := strings.TrimSuffix(filepath.Base(file), ".jar")
+	own := ofJarName(name, release)
 	for _, a := range artifacts {
-		c := library("maven", a.Group+"/"+a.Name, a.Version)
-		c.Group = a.Group
-		c.Name = a.Name
-		if filepath.Base(file) == a.Name+"-"+a.Version+".jar" {
+		c := ofArtifact(a)
+		classifier, isClassified := strings.CutPrefix(name, a.Name+"-"+a.Version+"-")
+		switch {
+		case name == a.Name+"-"+a.Version:
 			own = c
-		} else {
+		case isClassified:
+			own = c
+			own.URL += "?classifier=" + classifier
+		default:
 			all = append(all, c)
 		}
 	}
 	sum := sha256.Sum256(content)
 	own.Hashes = []hash{{"SHA-256", hex.EncodeToString(sum[:])}}
 	return append(all, own), nil
+}
+
+func ofArtifact(a jarparts.Artifact) component {
+	c := library("maven", a.Group+"/"+a.Name, a.Version)
+	c.Group = a.Group
+	c.Name = a.Name
+	return c
+}
+
+// ofJarName describes a JAR by the name of its file, without the extension. gust's own are in no registry, and have the release's version.
+func ofJarName(name, release string) component {
+	if strings.HasPrefix(name, "gust-") {
+		return library("generic", name, release)
+	}
+	parts := regexp.MustCompile(`^(.+?)-(\d.*)$`).FindStringSubmatch(name)
+	if parts == nil {
+		return component{Type: "library", Name: name}
+	}
+	if group := groupOf(parts[1]); group != "" {
+		return ofArtifact(jarparts.Artifact{Group: group, Name: parts[1], Version: parts[2]})
+	}
+	return component{Type: "library", Name: parts[1], Version: parts[2]}
+}
+
+// groupOf returns the Maven group of a bundled JAR that does not describe itself, or "".
+func groupOf(artifact string) string {
+	return map[string]string{
+		"asm":            "org.ow2.asm",
+		"bcpkix-jdk18on": "org.bouncycastle",
+		"bcprov-jdk18on": "org.bouncycastle",
+		"bcutil-jdk18on": "org.bouncycastle",
+		"jspecify":       "org.jspecify",
+		"objenesis":      "org.objenesis",
+		"rocksdbjni":     "org.rocksdb",
+		"snappy-java":    "org.xerial.snappy",
+	}[artifact]
 }
 
 // ofLockFile leaves out the packages that only build and test the web page.

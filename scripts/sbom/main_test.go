@@ -5,11 +5,15 @@
 package main
 
 import (
+	"archive/zip"
+	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/gust-stream/gust/internal/testbed"
 )
@@ -32,5 +36,27 @@ func TestTheBillHasEachKindOfComponent(t *testing.T) {
 	}
 	if err := write(&out, "1.2.3", []string{"main.go"}); err == nil {
 		t.Error("a file of no known kind is accepted")
+	}
+}
+
+func TestThePackageURLOfAJar(t *testing.T) {
+	t.Parallel()
+	var packed bytes.Buffer
+	jar := zip.NewWriter(&packed)
+	err := jar.AddFS(fstest.MapFS{"META-INF/maven/io.netty/epoll/pom.properties": {Data: []byte("version=4.1\n")}})
+	if err := errors.Join(err, jar.Close()); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]string{
+		"epoll-4.1-linux-x86_64.jar": "pkg:maven/io.netty/epoll@4.1?classifier=linux-x86_64",
+		"bcprov-jdk18on-1.82.jar":    "pkg:maven/org.bouncycastle/bcprov-jdk18on@1.82",
+		"gust-state.jar":             "pkg:generic/gust-state@1.2.3",
+	} {
+		file := filepath.Join(t.TempDir(), name)
+		var out strings.Builder
+		err := errors.Join(os.WriteFile(file, packed.Bytes(), 0o600), write(&out, "1.2.3", []string{file}))
+		if err != nil || !strings.Contains(out.String(), `"`+want+`"`) {
+			t.Errorf("%s gives %s and %v", name, &out, err)
+		}
 	}
 }

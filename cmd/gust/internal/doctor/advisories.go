@@ -54,7 +54,7 @@ func log4jAdvisories() []advisory {
 	}
 }
 
-// zookeeperAdvisories has the versions of the ZooKeeper client that Storm shades. Both records begin with 3.8.0.
+// zookeeperAdvisories has the versions of ZooKeeper's client. Both records begin with 3.8.0.
 func zookeeperAdvisories() []advisory {
 	return []advisory{
 		{"CVE-2026-24281", "whoever controls reverse DNS can pass for a ZooKeeper server", versionNumbers{3, 9, 5}, []versionNumbers{{3, 8, 6}}},
@@ -76,15 +76,31 @@ func shadedZookeeper(dir string) string {
 	return ""
 }
 
-func noteZookeeper(f *Finding, dirs []string, action string) {
+func noteShadedZookeeper(f *Finding, dirs []string, action string) {
 	version := ""
 	for _, dir := range dirs {
 		version = cmp.Or(version, shadedZookeeper(dir))
 	}
+	noteZookeeper(f, version, "Storm's workers", action)
+}
+
+// noteZookeeperJars covers the client that is not shaded, which comes with Hadoop's libraries.
+func noteZookeeperJars(f *Finding, dirs []string) {
+	const action = "Only plug-ins and topologies use a ZooKeeper JAR that is not shaded. Replace it and zookeeper-jute with 3.8.6 or 3.9.5, or a later patch."
+	for _, dir := range dirs {
+		jars, _ := filepath.Glob(filepath.Join(dir, "zookeeper-3.*.jar"))
+		for _, jar := range jars {
+			version := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(jar), "zookeeper-"), ".jar")
+			noteZookeeper(f, version, jar, action)
+		}
+	}
+}
+
+func noteZookeeper(f *Finding, version, where, action string) {
 	r, _ := parseNumbers(version) // An unknown version counts as 0.0.0.
 	for _, a := range zookeeperAdvisories() {
 		if a.affects(r) && !r.before(versionNumbers{3, 8, 0}) {
-			f.note(Warning, fmt.Sprintf("%s: %s (ZooKeeper %s in Storm's workers; fixed in ZooKeeper 3.9.5)", a.id, a.risk, version), action)
+			f.note(Warning, fmt.Sprintf("%s: %s (ZooKeeper %s in %s; fixed in ZooKeeper 3.9.5)", a.id, a.risk, version, where), action)
 		}
 	}
 }
@@ -99,7 +115,7 @@ func checkAdvisories(in Input) (findings []Finding) {
 		return nil
 	}
 	if home := in.Sources.StormHome; home != "" {
-		findings = judgeAdvisories(in.Sources.StormVersion, config.WorkerLibs(home), "STORM_HOME")
+		findings = judgeAdvisories(in.Sources.StormVersion, config.WorkerLibs(home), "STORM_HOME", filepath.Join(home, "lib"))
 	}
 	const key = config.SupervisorWorkerVersionClasspathMap
 	paths := config.Conf(in.Conf.Map(key))
@@ -113,7 +129,8 @@ func checkAdvisories(in Input) (findings []Finding) {
 }
 
 // judgeAdvisories returns at most one finding for the release whose JARs are in dirs. setting is what selects that release.
-func judgeAdvisories(version string, dirs []string, setting string) []Finding {
+// serverDirs have the JARs that only its client and plug-ins get.
+func judgeAdvisories(version string, dirs []string, setting string, serverDirs ...string) []Finding {
 	f := Finding{Area: Security, Subject: "known vulnerabilities of Storm " + version, Verdict: Works}
 	action := `Run "gust storm-home VERSION --dir DIR" for a release with the fixes, name it in ` + setting + ", and restart the daemons and workers. " +
 		"Storm 3 needs Java 25. A topology runs only on the major release that submitted it, so keep the old one in " +
@@ -138,7 +155,8 @@ func judgeAdvisories(version string, dirs []string, setting string) []Finding {
 			}
 		}
 	}
-	noteZookeeper(&f, dirs, action)
+	noteShadedZookeeper(&f, dirs, action)
+	noteZookeeperJars(&f, slices.Concat(dirs, serverDirs))
 	if f.Verdict == Works {
 		return nil
 	}

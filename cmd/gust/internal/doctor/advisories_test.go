@@ -80,6 +80,20 @@ func TestVulnerabilitiesOfTheShadedZooKeeper(t *testing.T) {
 	}
 }
 
+func TestVulnerabilitiesOfZooKeepersOwnJar(t *testing.T) {
+	t.Parallel()
+	for jar, want := range map[string]int{"zookeeper-3.8.4.jar": 2, "zookeeper-jute-3.8.4.jar": 0, "zookeeper-3.8.6.jar": 0, "zookeeper-3.4.14.jar": 0} {
+		in := input(t, nil)
+		in.Sources.StormHome = t.TempDir()
+		if err := os.CopyFS(in.Sources.StormHome, fstest.MapFS{"lib/" + jar: {}}); err != nil {
+			t.Fatal(err)
+		}
+		if found := fmt.Sprint(checkAdvisories(in)); strings.Count(found, jar) != want {
+			t.Errorf("%s: %s", jar, found)
+		}
+	}
+}
+
 func TestUnboundLoginsOfJavaWorkers(t *testing.T) {
 	t.Parallel()
 	in := input(t, config.Conf{
