@@ -104,7 +104,7 @@ func TestALateReportOpensNoUnsavedState(t *testing.T) {
 			b.must(m.store.Evict(t.Context(), b.def.Name))
 			s.setSlow(true)
 			m.peers.Damaged(b.def.Name)
-			s.awaitDelayed("the state was fetched again", func(r replica.Report) bool { return r.InMemory })
+			s.awaitDelayed("the state was fetched again", func(r replica.Report) bool { return r.InMemory && !r.Loading })
 			before := s.recordReads()
 			s.decide(b.def.Name, late)
 			s.setSlow(false) // A repeated report of InMemory that overtook the late one would rightly permit writes.

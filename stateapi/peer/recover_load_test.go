@@ -175,9 +175,9 @@ func TestALargeReplicaIsIndexedBeforeItsFirstLookUp(t *testing.T) {
 	b.open(s.machines["m0"])
 	s.awaitReplicated(b.def)
 	b.commit(1, values(1, 3000))
-	for round := range 2 {
-		b.commit(int64(2+round), largeValues(round))
-	}
+	large := largeValues(0)
+	maps.Copy(large, largeValues(1))
+	b.commit(2, large) // A merge between two commits would leave a small base.
 	txid := 10
 	s.until("the base and a tail are indexed", func() bool {
 		txid++
@@ -379,6 +379,9 @@ func TestADamagedSourceYieldsNoValue(t *testing.T) {
 	b := replicatedBolt(t, s, 0)
 	for i, path := range s.machines["m1"].kept() {
 		content, err := os.ReadFile(path)
+		if errors.Is(err, os.ErrNotExist) { // A merge has replaced it.
+			continue
+		}
 		b.must(err)
 		// In turn: the image's length, its prefix, its depth, and its entries.
 		content[[]int{1, 8 + 23, 8 + 24, len(content) / 2}[i%4]] ^= 0x20
