@@ -27,5 +27,7 @@ func TestAMergeWaitsForRecoveriesWithinABound(t *testing.T) {
 		k.fetches.Add(1)
 		expect("during an endless one", time.Minute-time.Second)
 		expect("after the bound", 0)
+		wait = k.yieldToRecoveries(t.Context(), time.Minute)
+		expect("having begun during a recovery", 0)
 	})
 }
