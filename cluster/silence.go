@@ -2,7 +2,7 @@
 
 // This file notices that the machine of an ensemble's member is lost. The client library would wait for two thirds of the session timeout,
 // and until then Nimbus could neither take over nor replace the supervisor on that machine. The kernel of a slow or frozen member still
-// answers, so that member keeps its clients.
+// answers, so that member keeps its clients until their requests have filled its buffers.
 
 package cluster
 
