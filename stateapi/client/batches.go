@@ -40,6 +40,8 @@ type BatchState struct {
 	readMu  sync.Mutex
 	reader  *session
 	current *table // the reader's table, once that is known to have all commits that were answered before it was mapped
+
+	ahead map[string]change // what ReadAhead has read; guarded by readMu
 }
 
 // OpenBatches opens a state, which fences any other client that has it open, and waits until the table shows everything that was
@@ -82,6 +84,9 @@ func (s *BatchState) Get(dst, key []byte) ([]byte, bool, error) {
 			s.reader.drop() // the request below maps the new table
 		}
 	}
+	if read, ok := s.ahead[string(key)]; ok {
+		return read.append(dst)
+	}
 	return s.reader.get(dst, key)
 }
 
@@ -116,6 +121,9 @@ func (s *BatchState) Commit(txid int64) error {
 	s.writeMu.Lock()
 	number, err := s.writer.commit(txid)
 	s.writeMu.Unlock()
+	s.readMu.Lock()
+	s.ahead = nil
+	s.readMu.Unlock()
 	if err != nil {
 		return err
 	}
@@ -173,5 +181,6 @@ func (s *BatchState) Close() error {
 	s.readMu.Lock()
 	defer s.readMu.Unlock()
 	s.current = nil
+	s.ahead = nil
 	return errors.Join(s.writer.close(), s.reader.close())
 }

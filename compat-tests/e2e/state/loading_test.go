@@ -184,6 +184,15 @@ func TestKeysThatAreReadAheadTakeOneRoundTripForEachShard(t *testing.T) {
 	if trips := source.trips.Load() - before; trips != loadingShards {
 		t.Errorf("%d keys in %d shards took %d round trips", loadingKeys, loadingShards, trips)
 	}
+	var batch stateapi.Batch
+	batch.Delete(keys[0])
+	h.must(errors.Join(s.Prepare(1, batch.Bytes()), s.Commit(1)))
+	for _, when := range []string{"before", "after"} {
+		if _, found, err := s.Get(nil, keys[0]); found || err != nil {
+			t.Errorf("a key that was read ahead %s its deletion is still there: %v", when, err)
+		}
+		h.must(s.ReadAhead(slices.Values(keys)))
+	}
 	h.must(s.Close())
 }
 
