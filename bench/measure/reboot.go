@@ -61,6 +61,7 @@ func (r *Run) rebootWith(ctx context.Context, bytes int64) (took time.Duration, 
 	if err := errors.Join(c.fill(), c.kill(), os.RemoveAll(c.tables), os.Mkdir(c.tables, 0o700), uncache(filepath.Join(c.dir, "state"))); err != nil {
 		return 0, err
 	}
+	r.Say("%d MB are in the state, and %d MB in its journal", bytes/1e6, journalBytes(filepath.Join(c.dir, "state"))/1e6)
 	began := time.Now()
 	if err := c.start(ctx); err != nil {
 		return 0, err
@@ -69,6 +70,17 @@ func (r *Run) rebootWith(ctx context.Context, bytes int64) (took time.Duration, 
 		return 0, err
 	}
 	return time.Since(began), c.check()
+}
+
+// journalBytes returns the size of a store's journal, all of which a start reads.
+func journalBytes(dir string) (sum int64) {
+	paths, _ := filepath.Glob(filepath.Join(dir, "journal-*")) // the pattern is valid
+	for _, path := range paths {
+		if info, err := os.Stat(path); err == nil {
+			sum += info.Size()
+		}
+	}
+	return sum
 }
 
 // uncache drops the files of a directory from the page cache.

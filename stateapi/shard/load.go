@@ -47,6 +47,7 @@ type Load struct {
 	overlays []*overlay    // by shard; nil once the shard has arrived
 	missing  int           // the number of shards that have not arrived
 	changed  chan struct{} // closed and replaced when a shard arrives or the load ends
+	replays  bool          // the commits that are being applied are from before the start
 	err      error         // why the load was given up
 }
 
@@ -178,6 +179,8 @@ func (l *Load) commit(c committed) error {
 	var local stateapi.Batch
 	err := stateapi.Operations(c.batch, func(kind byte, key, value []byte) error {
 		switch o := l.overlays[l.shardOf(key)]; {
+		case o != nil && l.replays:
+			o.replayed[string(key)] = Value{Bytes: value, Found: kind == stateapi.OpPut}
 		case o != nil:
 			o.change(key, Value{Bytes: value, Found: kind == stateapi.OpPut})
 		case kind == stateapi.OpPut:

@@ -85,9 +85,11 @@ func (s *Store) loadInBackground(n *namespace, later []committed) bool {
 	work.Expect(imageBytes(n.saved.Images))
 	l := s.beginLoad(n, source, work)
 	n.queue = later
+	l.replays = true
 	if err := n.applyQueue(s); err == nil { // otherwise the applier rebuilds the table
 		t.SetApplied(n.saved.Commit)
 	}
+	l.replays = false
 	shards := int(n.saved.Def.Shards)
 	s.spawn(func(ctx context.Context) {
 		select {

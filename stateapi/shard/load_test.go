@@ -227,6 +227,12 @@ func reboot(t *testing.T, c Config) (r *running, release func()) {
 	return r, func() { <-s.loaders }
 }
 
+func overlayBytes(n *namespace) int {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return changedBytes(n.load.overlays)
+}
+
 func TestAStateIsUsedWhileItIsLoadedFromDisk(t *testing.T) {
 	t.Parallel()
 	config := folders(t)
@@ -241,6 +247,9 @@ func TestAStateIsUsedWhileItIsLoadedFromDisk(t *testing.T) {
 		r, release = reboot(t, config)
 		if m.open(r.Store).Loading == nil {
 			t.Fatal("the state is not loading")
+		}
+		if used := overlayBytes(r.all()[0]); used > 0 {
+			t.Errorf("the journal takes %d bytes of the room for new commits", used)
 		}
 		m.readSome(300)
 		m.change(100)
