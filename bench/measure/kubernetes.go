@@ -53,6 +53,21 @@ type kubeRun struct {
 }
 
 func measureKubernetes(ctx context.Context, r *Run) error {
+	return r.onKubernetes(ctx, func(k *kubeRun) error {
+		for _, k.load = range kubeLoads() {
+			if !r.Wanted[k.load.id] {
+				continue
+			}
+			if err := k.measure(ctx, r); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// onKubernetes runs a cluster while do measures on it.
+func (r *Run) onKubernetes(ctx context.Context, do func(*kubeRun) error) error {
 	if r.Side == "stock" {
 		return nil
 	}
@@ -70,13 +85,8 @@ func measureKubernetes(ctx context.Context, r *Run) error {
 			return err
 		}
 		defer func() { err = errors.Join(err, k.reports.Close()) }()
-		for _, k.load = range kubeLoads() {
-			if !r.Wanted[k.load.id] {
-				continue
-			}
-			if err := k.measure(ctx, r); err != nil {
-				return fmt.Errorf("%s: %w\n%s", k.load.id, err, k.cluster.Describe(ctx))
-			}
+		if err := do(k); err != nil {
+			return fmt.Errorf("%s: %w\n%s", k.load.id, err, k.cluster.Describe(ctx))
 		}
 		return nil
 	})
@@ -87,14 +97,14 @@ func (k *kubeRun) measure(ctx context.Context, r *Run) error {
 		settle = "; kubectl rollout status statefulset/gust-supervisor; kubectl rollout status statefulset/gust-nimbus"
 		drain  = "kubectl drain NODE --ignore-daemonsets --delete-emptydir-data --force; kubectl uncordon NODE"
 	)
-	if err := k.install(ctx); err != nil {
+	if err := k.install(ctx, "", "helm install gust packaging/helm/gust --values values.yaml --wait --timeout 7m"); err != nil {
 		return err
 	}
 	longest, err := k.pause(ctx, "a rolling restart", "kubectl rollout restart statefulset/gust-supervisor"+settle)
 	if err != nil {
 		return err
 	}
-	for _, node := range []string{"n1", "n2", "n3"} {
+	for _, node := range kubetest.Nodes() {
 		drained, err := k.pause(ctx, "the drain of "+node, strings.ReplaceAll(drain, "NODE", node)+settle)
 		if err != nil {
 			return err
@@ -111,12 +121,12 @@ func (k *kubeRun) measure(ctx context.Context, r *Run) error {
 	return err
 }
 
-func (k *kubeRun) install(ctx context.Context) error {
+func (k *kubeRun) install(ctx context.Context, values, script string) error {
 	k.gust = "kubectl exec -c nimbus gust-nimbus-0 -- gust"
-	if err := k.cluster.Write("values.yaml", kubetest.Values(kubeMegabytes, "", k.load.topology)); err != nil {
+	if err := k.cluster.Write("values.yaml", values+kubetest.Values(kubeMegabytes, "", k.load.topology)); err != nil {
 		return err
 	}
-	if _, err := k.cluster.Run(ctx, "helm install gust packaging/helm/gust --values values.yaml --wait --timeout 7m"); err != nil {
+	if _, err := k.cluster.Run(ctx, script); err != nil {
 		return err
 	}
 	if err := k.reports.AwaitFull(ctx, k.load.topology); err != nil {

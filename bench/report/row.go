@@ -21,6 +21,7 @@ const (
 	PerSecond Unit = "1/s"
 	Cores     Unit = "cores"
 	Hosts     Unit = "hosts"
+	Workers   Unit = "workers"
 )
 
 // Row is one line of the table.
@@ -119,8 +120,8 @@ func amount(unit Unit, v float64) string {
 		return fmt.Sprintf("%.0f kB", v/1e3)
 	case unit == Bytes:
 		return fmt.Sprintf("%.1f MB", v/1e6)
-	case unit == Hosts:
-		return fmt.Sprintf("%.0f hosts", v)
+	case unit == Hosts, unit == Workers:
+		return fmt.Sprintf("%.0f %s", v, unit)
 	case unit == Cores:
 		if v >= 0.995 {
 			return fmt.Sprintf("%.2f cores", v)

@@ -76,11 +76,16 @@ func newPods(t *testing.T, names ...string) *pods {
 	for link, target := range map[string]string{"bin/gust": testbed.Gust(t), "bin/storm": "gust", "home": home} {
 		check(t, os.Symlink(target, filepath.Join(p.dir, link)))
 	}
+	p.run(names[0], "cd "+p.dir+"\n"+fakeKubectl+secretCommands(t)+"gust site init eu --dir secrets/site")
+	return p
+}
+
+// secretCommands returns the page's commands that create the Secrets of a secured cluster.
+func secretCommands(t *testing.T) string {
+	t.Helper()
 	page, err := os.ReadFile("../../../docs/operate/kubernetes.md")
 	check(t, err)
-	block := regexp.MustCompile("(?s)```sh\n([^`]*gust secure init[^`]*)```").FindSubmatch(page)[1]
-	p.run(names[0], "cd "+p.dir+"\n"+fakeKubectl+string(block)+"gust site init eu --dir secrets/site")
-	return p
+	return string(regexp.MustCompile("(?s)```sh\n([^`]*gust secure init[^`]*)```").FindSubmatch(page)[1])
 }
 
 func (p *pods) stop() {

@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -145,18 +144,14 @@ func (c *Cluster) findNodeToLose(ctx context.Context) (node, nimbus string, err 
 	if err != nil {
 		return "", "", err
 	}
-	nimbuses := []string{"gust-nimbus-0", "gust-nimbus-1"}
 	for _, pod := range []string{"gust-supervisor-0", "gust-supervisor-1", "gust-supervisor-2"} {
 		if node, err = c.NodeOf(ctx, pod); err != nil {
 			return "", "", err
 		}
 		_, idle := c.Run(ctx, "kubectl exec -c supervisor "+pod+" -- sh -c 'ls /data/workers/*'")
-		survivor := slices.IndexFunc(nimbuses, func(pod string) bool {
-			other, err := c.NodeOf(ctx, pod)
-			return err == nil && other != node
-		})
-		if idle == nil && node != zookeeper && survivor >= 0 {
-			return node, nimbuses[survivor], nil
+		survivor := c.nimbusOutside(ctx, node)
+		if idle == nil && node != zookeeper && survivor != "" {
+			return node, survivor, nil
 		}
 	}
 	return "", "", nil
