@@ -24,6 +24,7 @@ import (
 
 const (
 	outageJar      = "outage-jar"
+	outageOneJVM   = "outage-jar-one"
 	outageDataflow = "outage-dataflow"
 	outageBytes    = 1.5e9
 	outageEntry    = 100
@@ -36,7 +37,7 @@ func outages() Group {
 			Unit: report.Seconds, Factor: 1, Target: "at most 1 s",
 		}
 	}
-	rows := []report.Row{row(outageJar, "a JAR's field state"), row(outageDataflow, "a dataflow")}
+	rows := []report.Row{row(outageJar, "a JAR's field state"), row(outageOneJVM, "a JAR that stays on one worker"), row(outageDataflow, "a dataflow")}
 	return Group{ID: "outages", Name: "outages of a JAR and a dataflow", Rows: rows, Measure: measureOutages}
 }
 
@@ -50,7 +51,7 @@ func measureOutages(ctx context.Context, r *Run) error {
 	for _, kind := range []struct {
 		row    string
 		submit outageSubmit
-	}{{outageJar, submitLargeMap}, {outageDataflow, r.submitLargeFlow}} {
+	}{{outageJar, submitLargeMap()}, {outageOneJVM, submitLargeMap("gust.state.spread.mb=0")}, {outageDataflow, r.submitLargeFlow}} {
 		if !r.Wanted[kind.row] {
 			continue
 		}
@@ -68,9 +69,13 @@ func measureOutages(ctx context.Context, r *Run) error {
 	return nil
 }
 
-func submitLargeMap(ctx context.Context, c *rig.Cluster, entries int64, dir string) error {
-	return c.SubmitByJar(ctx, "org.gust.compat.LargeMap", largeName,
-		"compat.out="+dir, fmt.Sprint("compat.entries=", entries/largeTasks), "gust.worker.java.fast=true")
+// submitLargeMap submits the JAR with further settings. By default, Nimbus divides a large lost state among several workers, whose JVMs
+// then start on the same cores here.
+func submitLargeMap(settings ...string) outageSubmit {
+	return func(ctx context.Context, c *rig.Cluster, entries int64, dir string) error {
+		common := []string{"compat.out=" + dir, fmt.Sprint("compat.entries=", entries/largeTasks), "gust.worker.java.fast=true"}
+		return c.SubmitByJar(ctx, "org.gust.compat.LargeMap", largeName, slices.Concat(common, settings)...)
+	}
 }
 
 func (r *Run) submitLargeFlow(ctx context.Context, c *rig.Cluster, entries int64, dir string) error {
