@@ -14,8 +14,6 @@ import (
 )
 
 const (
-	// workPerRest is how many times longer a load works than it rests, while it competes with look-ups.
-	workPerRest = 3
 	// restPerWork is how many times longer a load rests than it works, while its task is starting. A JVM needs seconds of processor time
 	// for that, and none of the keys.
 	restPerWork = 12
@@ -50,7 +48,7 @@ func restAfter(work time.Duration, taskStarts, lookUpsWait bool) time.Duration {
 	case taskStarts:
 		return work * restPerWork
 	case lookUpsWait:
-		return work / workPerRest
+		return work
 	}
 	return 0
 }
