@@ -129,10 +129,7 @@ func TestADiskWithoutRoomForReplicas(t *testing.T) {
 	}
 	testbed.SmallDisk(t, small, "12m")
 	s.lose("m1")
-	s.mu.Lock()
-	s.machines["m1"] = &machine{dir: small, memory: t.TempDir()}
-	s.mu.Unlock()
-	s.start("m1")
+	s.startOn("m1", small, t.TempDir())
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
 	b.def.Shards = 1
 	b.open(s.machines["m0"])

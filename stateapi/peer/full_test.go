@@ -22,10 +22,7 @@ import (
 
 // startOn starts a new machine with the given directories.
 func (s *site) startOn(id replica.Peer, dir, memory string) *machine {
-	s.mu.Lock()
-	s.machines[id] = &machine{dir: dir, memory: memory}
-	s.mu.Unlock()
-	s.start(id)
+	s.startWithDisk(id, &machine{dir: dir, memory: memory})
 	return s.machines[id]
 }
 

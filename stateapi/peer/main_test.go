@@ -95,6 +95,12 @@ func (s *site) start(id replica.Peer) {
 	s.mu.Lock()
 	old := s.machines[id]
 	s.mu.Unlock()
+	s.startWithDisk(id, old)
+}
+
+// startWithDisk starts a machine with the directories of old, or with new ones if that is nil.
+func (s *site) startWithDisk(id replica.Peer, old *machine) {
+	s.t.Helper()
 	m := &machine{id: id}
 	if old != nil {
 		m.dir, m.memory = old.dir, old.memory

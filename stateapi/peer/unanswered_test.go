@@ -73,8 +73,7 @@ func TestAWriteWithoutRoomReachesNoReplica(t *testing.T) {
 	small := t.TempDir()
 	testbed.SmallDisk(t, small, "8m")
 	s := newSite(t, 1, 1)
-	s.machines["m1"] = &machine{dir: small, memory: t.TempDir()}
-	s.start("m1")
+	s.startOn("m1", small, t.TempDir())
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
 	b.open(s.machines["m1"])
 	b.commit(1, values(1, 10))
