@@ -2,7 +2,7 @@
 
 package peer_test
 
-// This file tests a primary whose disk or memory has gone back in time, as after the restore of a snapshot.
+// This file tests a primary or a replica host whose disk or memory has gone back in time, as after the restore of a snapshot.
 
 import (
 	"context"
@@ -19,12 +19,17 @@ import (
 // photograph copies the disk of the bolt's machine. The result replaces that machine by one with the copy.
 func (s *site) photograph(b *bolt) (goBack func()) {
 	s.t.Helper()
-	id := b.m.id
-	b.m.stop()
+	goBack = s.photographHost(b, b.m.id)
+	b.open(s.machines[b.m.id])
+	return goBack
+}
+
+func (s *site) photographHost(b *bolt, id replica.Peer) (goBack func()) {
+	s.t.Helper()
+	s.machines[id].stop()
 	image := s.t.TempDir()
-	b.must(os.CopyFS(image, os.DirFS(b.m.dir)))
+	b.must(os.CopyFS(image, os.DirFS(s.machines[id].dir)))
 	s.start(id)
-	b.open(s.machines[id])
 	return func() {
 		m := s.machines[id]
 		m.stop()
@@ -83,6 +88,23 @@ func TestAPrimaryWithAnOutdatedDiskRecoversFromItsReplicas(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestAnOutdatedReplicaIsNoSourceOfARecovery(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, 2, 3)
+	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
+	b.open(s.machines["m0"])
+	b.write(values(1, 500))
+	s.awaitReplicated(b.def)
+	goBack := s.photographHost(b, "m1")
+	b.write(values(2, 300))
+	b.write(values(3, 200))
+	s.lose("m0")
+	goBack()
+	s.move(b.def, "m2")
+	b.open(s.machines["m2"])
+	b.check()
 }
 
 func TestAnOutdatedDiskFromBeforeTheFirstChange(t *testing.T) {

@@ -9,6 +9,8 @@
 // The exception is a Write that was sent early, which a restarted primary takes back (see MaySendEarly). A disk that lacks only that one
 // Write cannot be told from one that has lost power. Only shard 0 shows that no other change has followed it, so a primary with data from
 // an earlier process asks the replicas of shard 0 first.
+//
+// A replica host can go back in time too. Its primary then gets the answer Gap, and a recovery passes it over for a newer replica.
 
 package replica
 
@@ -53,4 +55,13 @@ func (o *Primary) Doubting() bool {
 	owesAnswer := func(m *member) bool { return !m.learner && !m.compared && !slices.Contains(o.full, m.peer) }
 	o.doubting = o.doubting && slices.ContainsFunc(o.shards[0].members, owesAnswer)
 	return o.doubting
+}
+
+// withoutOutdated removes the replicas that lack a change which is final in another. Such a change has been on all replicas.
+func withoutOutdated(paths []RecoveryPath) []RecoveryPath {
+	var final uint64
+	for _, path := range paths {
+		final = max(final, min(path.Last, max(path.Written, path.Committed)))
+	}
+	return slices.DeleteFunc(paths, func(path RecoveryPath) bool { return path.Last < final })
 }

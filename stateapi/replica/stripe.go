@@ -123,6 +123,7 @@ func RecoveryPaths(offers []Offer) []RecoveryPath {
 			paths = append(paths, w)
 		}
 	}
+	paths = withoutOutdated(paths)
 	slices.SortStableFunc(paths, func(a, b RecoveryPath) int {
 		return cmp.Or(cmp.Compare(b.Committed, a.Committed), cmp.Compare(a.Last, b.Last))
 	})
