@@ -58,8 +58,8 @@ type claimant struct {
 	self  holder
 	file  file
 	held  bool
-	// trusted is set until the identity is taken, if the stamp is unreadable or an operator has accepted the directory.
-	trusted bool
+	// trusted is set if an operator has accepted the directory, and unreadable if its stamp is. Both last until the identity is taken.
+	trusted, unreadable bool
 	renewals
 }
 
@@ -122,8 +122,8 @@ func newClaimant(nodes znode.Conn, id Identity, log *zap.Logger) *claimant {
 		c.file, _ = readFile(c.sparePath(), id.ID) // An unreadable spare is as good as none.
 	}
 	if err != nil {
-		log.Warn("cannot tell whether this directory is an outdated copy; assuming that it is not", zap.Error(err))
-		c.trusted = true
+		log.Warn("cannot tell whether this directory is an outdated copy; using it only if this host has had its identity last", zap.Error(err))
+		c.unreadable = true
 	}
 	if _, err := os.Lstat(c.acceptPath()); err == nil {
 		log.Warn("using this directory even if it is an outdated copy", zap.String("because_of", c.acceptPath()))
@@ -142,6 +142,7 @@ func (c *claimant) acceptPath() string { return filepath.Join(c.Dir, acceptName)
 
 // endTrust uses up an operator's acceptance, so that it covers only one attempt to take the identity.
 func (c *claimant) endTrust() {
+	c.unreadable = false
 	if !c.trusted {
 		return
 	}

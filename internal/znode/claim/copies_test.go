@@ -51,6 +51,16 @@ func TestAnOutdatedCopyIsRefusedUntilItIsAccepted(t *testing.T) {
 	}
 }
 
+func TestADamagedStampCountsOnlyOnTheLastHost(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	dir := t.TempDir()
+	s.expect(true, "a", dir).stop()
+	must(t, os.WriteFile(filepath.Join(dir, fileName), nil, 0o600))
+	s.expect(false, "b", clone(t, dir))
+	s.expect(true, "a", dir)
+}
+
 func TestACopyOfARunningDaemonIsOutdatedByItsStop(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

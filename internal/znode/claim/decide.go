@@ -47,13 +47,17 @@ type situation struct {
 	held bool
 	// trusted is set if its directory counts as current, whatever its stamp.
 	trusted bool
+	// unreadable is set if its directory has a stamp that cannot be read.
+	unreadable bool
 }
 
 func (s situation) decide() verdict {
 	sameHost := s.last.Host == s.self.Host
 	samePlace := s.last.Place == s.self.Place && s.self.Place != ""
+	damagedHere := s.unreadable && sameHost // That is more likely the result of a power loss than of a copy.
+	isCurrent := s.trusted || damagedHere
 	switch {
-	case !s.trusted && s.last.Stamp.outdates(s.self.Stamp):
+	case !isCurrent && s.last.Stamp.outdates(s.self.Stamp):
 		return refuse
 	case sameHost && samePlace && !s.held: // This process has the directory's lock, so the last one has ended.
 		return take

@@ -95,7 +95,8 @@ func (c *claimant) trySettle(ctx context.Context) error {
 	if f.last.Process == c.self.Process { // Its memory has been copied, and the other process has gone on first.
 		return c.duplicateOf(f.last.Host)
 	}
-	switch v := (situation{self: c.self, last: f.last, running: f.running != nil, held: c.held, trusted: c.trusted}).decide(); v {
+	known := situation{self: c.self, last: f.last, running: f.running != nil, held: c.held, trusted: c.trusted, unreadable: c.unreadable}
+	switch v := known.decide(); v {
 	case refuse:
 		return c.duplicateOf(f.last.Host)
 	case ask, askBriefly:
