@@ -133,11 +133,8 @@ func TestTheChartKeepsStateThroughAllThatThePageDoes(t *testing.T) {
 	c.must(c.Write("values.yaml", values("test.version: 2")))
 	unharmed("an upgrade that is rolled back")
 
-	restart := p.take("rollout restart")
-	for i := range 9 {
-		c.run(restart)
-		unharmed(fmt.Sprint("rolling restart ", i+1))
-	}
+	c.run(p.take("rollout restart"))
+	unharmed("a rolling restart")
 	c.run(restartWhileOneIsDown)
 	unharmed("a rolling restart while a supervisor is down")
 	c.run(handOverWithCachedAddresses)
@@ -164,6 +161,19 @@ func TestTheChartKeepsStateThroughAllThatThePageDoes(t *testing.T) {
 	c.run("ip link set " + node + " down")
 	t.Cleanup(func() { c.run("ip link set " + node + " up") })
 	unharmed("the loss of " + node)
+}
+
+func TestTheChartKeepsStateThroughTenRollingRestarts(t *testing.T) {
+	c := newCluster(t)
+	topologies := []string{kubetest.Jar, kubetest.IDs, kubetest.Sequence}
+	c.must(c.Write("values.yaml", c.secure()+kubetest.Values(megabytes/3+1, "", topologies...)))
+	c.watchCopies("gust-nimbus-0", "gust-nimbus-1")
+	c.run("helm install gust packaging/helm/gust --values values.yaml --wait --timeout 7m")
+	c.expectUnharmed("the install", inFirstNimbus, topologies...)
+	for i := range 10 {
+		c.run("kubectl rollout restart statefulset/gust-supervisor; kubectl rollout status statefulset/gust-supervisor")
+		c.expectUnharmed(fmt.Sprint("rolling restart ", i+1), inFirstNimbus, topologies...)
+	}
 }
 
 func (c *cluster) submitAsTheNotesSay(notes string) {
