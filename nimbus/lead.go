@@ -96,7 +96,11 @@ func (n *Nimbus) readModel(ctx context.Context) error {
 		}
 		n.log.Error("cannot read the supervisors' registrations", zap.Error(err)) // Each change and each periodic round reads them again.
 	}
-	n.detector.Reset(n.now(), n.election.SessionAge())
+	stoodBy := n.election.SessionAge()
+	if n.election.ReplacesLostLeader() { // The supervisors need no time to start.
+		stoodBy = max(stoodBy, n.cfg.TaskTimeout)
+	}
+	n.detector.Reset(n.now(), stoodBy)
 	n.model.Load(topologies, supervisors, n.now())
 	n.election.MarkLeading()
 	return nil

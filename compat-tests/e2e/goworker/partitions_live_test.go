@@ -197,12 +197,15 @@ func TestTheLeaderIsLostWithAWorkersHost(t *testing.T) {
 	p.keptEverything()
 }
 
-// With the default timeouts, a lost machine is noticed long before the sessions of its daemons expire.
+// With the default timeouts, a lost machine is noticed long before the sessions of its daemons expire. That holds even if the standby
+// has only just started, as when one machine after another is switched off.
 func TestALostLeaderIsReplacedWhileItsSessionLasts(t *testing.T) {
 	p := newParted(t)
-	began := time.Now()
-	p.await("the cluster to be older than the grace after its start", func() bool { return time.Since(began) > 35*time.Second })
 	roles := p.roles()
+	standby := roles["standby"][0]
+	check(t, p.site.Kill(standby))
+	check(t, p.site.StartDaemon(t.Context(), standby))
+	p.await("the new standby to watch the leader", func() bool { return strings.Contains(p.site.Daemon(standby).Output(), "watching the port") })
 	primary, err := p.site.SupervisorID(roles["primary"][0])
 	check(t, err)
 	p.network.Unplug(roles["leader"][0])

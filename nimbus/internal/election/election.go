@@ -229,6 +229,10 @@ func (el *Elector) betterCandidate(ctx context.Context) string {
 // SessionAge returns for how long this Nimbus has had its session without an interruption. Only Deps.TakeOver may call it.
 func (el *Elector) SessionAge() time.Duration { return time.Since(el.connected) }
 
+// ReplacesLostLeader reports whether this Nimbus has seen the last leader run, and then its machine fall silent. The cluster is then not
+// starting, however new this Nimbus is. Only Deps.TakeOver may call it.
+func (el *Elector) ReplacesLostLeader() bool { return el.lost.Load() == el.followed }
+
 // MarkLeading makes this Nimbus answer as the leader. Deps.TakeOver calls it once the model is loaded.
 func (el *Elector) MarkLeading() {
 	el.resigning.Lock()

@@ -80,6 +80,8 @@ type Elector struct {
 	reload atomic.Bool
 	// isolated makes it let another candidate lead.
 	isolated atomic.Bool
+	// lost holds the last cluster.Candidate whose machine has stopped answering.
+	lost atomic.Value
 	// resigning is held while leader changes, so that a resignation cannot unload the model of the next takeover.
 	resigning sync.Mutex
 

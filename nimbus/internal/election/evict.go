@@ -63,6 +63,7 @@ func (el *Elector) probe(ctx context.Context, c cluster.Candidate) {
 	for tries := 0; ; tries++ {
 		if reached && el.isLost(ctx, addr, answered) {
 			el.Log.Warn("the machine of another nimbus does not answer; removing it from the election", zap.String("nimbus", c.Addr()))
+			el.lost.Store(c)
 			if el.evictSoon(ctx, c) {
 				return
 			}

@@ -57,7 +57,7 @@ type heartbeats struct {
 	missed map[string]time.Time
 	// started is the time of the takeover, from which the start-up grace is measured.
 	started time.Time
-	// stoodBy is for how long this Nimbus had been connected to ZooKeeper at the takeover.
+	// stoodBy is for how long the cluster was known to have been running at the takeover.
 	stoodBy time.Duration
 	// since is the earliest time from which silence counts. A takeover or a pause of this process advances it.
 	since time.Time
@@ -78,7 +78,7 @@ func newHeartbeats(now time.Time) *heartbeats {
 	}
 }
 
-// Reset forgets all heartbeats and reports. It is called when this Nimbus becomes the leader, with the age of its session.
+// Reset forgets all heartbeats and reports. It is called when this Nimbus becomes the leader.
 func (l *heartbeats) Reset(now time.Time, stoodBy time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
