@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
+	"github.com/oiweiwei/gokrb5.fork/v9/iana/etypeID"
 )
 
 // settings is the Kerberos configuration.

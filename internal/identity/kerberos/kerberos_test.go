@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jcmturner/gokrb5/v8/crypto"
-	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
-	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
-	"github.com/jcmturner/gokrb5/v8/keytab"
-	"github.com/jcmturner/gokrb5/v8/types"
+	"github.com/oiweiwei/gokrb5.fork/v9/crypto"
+	"github.com/oiweiwei/gokrb5.fork/v9/iana/etypeID"
+	"github.com/oiweiwei/gokrb5.fork/v9/iana/keyusage"
+	"github.com/oiweiwei/gokrb5.fork/v9/keytab"
+	"github.com/oiweiwei/gokrb5.fork/v9/types"
 
 	"github.com/gust-stream/gust/internal/identity/sasl"
 )
@@ -180,6 +180,17 @@ func TestTokensThatAreRefused(t *testing.T) {
 	} {
 		_, _, err := a.Negotiate(c.token)
 		wantError(t, err, c.want)
+	}
+}
+
+func TestNothingIsDecryptedWithDES(t *testing.T) {
+	t.Parallel()
+	for _, id := range []int32{etypeID.DES_CBC_CRC, etypeID.DES_CBC_MD5} {
+		key := types.EncryptionKey{KeyType: id, KeyValue: []byte("8 bytes!")}
+		sealed, err := crypto.GetEncryptedData([]byte("an authenticator"), key, 1, 0)
+		must(t, err)
+		_, err = decrypt(sealed.Cipher, key, 1)
+		wantError(t, err, "DES")
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
+	"github.com/oiweiwei/gokrb5.fork/v9/iana/errorcode"
 
 	"github.com/gust-stream/gust/internal/disk/dirlock"
 )

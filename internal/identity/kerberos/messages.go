@@ -11,8 +11,9 @@ import (
 	"time"
 
 	"github.com/jcmturner/gofork/encoding/asn1"
-	"github.com/jcmturner/gokrb5/v8/crypto"
-	"github.com/jcmturner/gokrb5/v8/types"
+	"github.com/oiweiwei/gokrb5.fork/v9/crypto"
+	"github.com/oiweiwei/gokrb5.fork/v9/iana/etypeID"
+	"github.com/oiweiwei/gokrb5.fork/v9/types"
 	"golang.org/x/crypto/cryptobyte"
 	der "golang.org/x/crypto/cryptobyte/asn1"
 )
@@ -198,6 +199,9 @@ func seal(tag int, message any, key types.EncryptionKey, usage uint32) (_ types.
 // decrypt also checks the integrity of the ciphertext.
 func decrypt(ciphertext []byte, key types.EncryptionKey, usage uint32) (_ []byte, err error) {
 	defer contain(&err)
+	if key.KeyType == etypeID.DES_CBC_CRC || key.KeyType == etypeID.DES_CBC_MD5 { // gokrb5 has these ciphers, whose keys can be guessed.
+		return nil, errors.New("the key is one of DES, which gust does not support")
+	}
 	return crypto.DecryptMessage(ciphertext, key, usage)
 }
 

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
+	"github.com/oiweiwei/gokrb5.fork/v9/iana/errorcode"
 )
 
 const (

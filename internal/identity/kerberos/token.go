@@ -13,8 +13,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
-	"github.com/jcmturner/gokrb5/v8/types"
+	"github.com/oiweiwei/gokrb5.fork/v9/iana/keyusage"
+	"github.com/oiweiwei/gokrb5.fork/v9/types"
 	"golang.org/x/crypto/cryptobyte"
 )
 
