@@ -27,8 +27,8 @@ type Input struct {
 	Fields []string `json:"fields,omitempty"`
 	// At has the position of each of Fields in the stream.
 	At []int `json:"at,omitempty"`
-	// Declared has all fields of the stream. It is not stored.
-	Declared []string `json:"-"`
+	// Declared has all fields of the stream, if it is grouped by some.
+	Declared []string `json:"declared,omitempty"`
 }
 
 // Inputs are those of one bolt, sorted by source and stream. There are none if the routing is not known.
@@ -84,14 +84,15 @@ func (in Input) sameSource(other Input) bool {
 	return in.From == other.From && in.Stream == other.Stream
 }
 
-// continuedBy reports whether next sends each key to the same task. A field counts as renamed if its old name is gone from the stream.
+// continuedBy reports whether next sends each key to the same task. A field counts as renamed if its old name is gone from the stream,
+// and its new name was not in it.
 func (in Input) continuedBy(next Input) bool {
 	if in.Kind != next.Kind || len(in.Fields) != len(next.Fields) {
 		return false
 	}
 	for i, name := range in.Fields {
 		samePlace := i < len(in.At) && i < len(next.At) && in.At[i] == next.At[i]
-		renamed := samePlace && !slices.Contains(next.Declared, name)
+		renamed := samePlace && !slices.Contains(next.Declared, name) && !slices.Contains(in.Declared, next.Fields[i])
 		if name != next.Fields[i] && !renamed {
 			return false
 		}

@@ -37,6 +37,8 @@ func TestCompare(t *testing.T) {
 		{"a: x y / x y; c: k / shuffle", "a: x y / x; c: k / shuffle", "movable"},
 		{"a: x y / x", "a: x y / y", "changed"},
 		{"a: x y / x", "a: y x / y", "changed"},
+		{"a: x y / x", "a: y / y", "changed"},
+		{"a: x y / x", "b: y z / y", "changed"},
 		{"a: x / x", "a: x / shuffle", "changed"},
 		{"a: x / shuffle", "a: x / x", "changed"},
 		{"a: x / x", "a: x / all", "changed"},

@@ -42,7 +42,7 @@ func inputOf(user *storm.StormTopology, stream *storm.GlobalStreamId, g *storm.G
 	} else if spout := user.Spouts[in.From]; spout != nil {
 		source = spout.Common
 	}
-	if source != nil && source.Streams[in.Stream] != nil {
+	if len(in.Fields) > 0 && source != nil && source.Streams[in.Stream] != nil {
 		in.Declared = source.Streams[in.Stream].OutputFields
 	}
 	in.At = routing.Positions(in.Fields, in.Declared)
