@@ -89,7 +89,7 @@ func checkRoutings(c *model.Code, known *snapshot, dropped []string, replaces bo
 		}
 	}
 	for _, bolt := range slices.Sorted(maps.Keys(c.Routings)) {
-		_, hasState := known.routings[stateapi.Name{Topology: name, Owner: c.Submitter(), Component: bolt}]
+		_, hasState := known.tasks[stateapi.Name{Topology: name, Owner: c.Submitter(), Component: bolt}]
 		declaresState := boltContains(c, bolt, "org.apache.storm.topology.StatefulBoltExecutor") && !boltContains(c, bolt, "WindowedBoltExecutor")
 		stateful := hasState || declaresState
 		if stateful && c.Routings[bolt].Inputs.OnlyShuffled() && taskCountOf(c, bolt) > 1 {

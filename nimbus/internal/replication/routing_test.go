@@ -74,6 +74,15 @@ func TestASubmitWarnsIfItCannotCompareTheGrouping(t *testing.T) {
 	}
 }
 
+func TestAnUpdateWarnsIfItDividesAShuffledTask(t *testing.T) {
+	t.Parallel()
+	c := groupedBy()
+	err := checkRoutings(c, &snapshot{tasks: map[stateapi.Name][]int32{{Topology: "t", Component: "count"}: {1}}}, nil, true)
+	if warnings := fmt.Sprint(c.Conf[config.GustStateWarnings]); err != nil || !strings.Contains(warnings, "but a shuffle grouping") {
+		t.Errorf("the update gives %v and %s", err, warnings)
+	}
+}
+
 func TestTheGroupingOfAStaleStateCountsOnlyIfThatIsTaken(t *testing.T) {
 	t.Parallel()
 	s := newRecordSet()
