@@ -179,6 +179,7 @@ func TestRefusedRebalances(t *testing.T) {
 		"cannot change storm.messaging.netty.authentication":                        {TopologyConfOverrides: text(`{"storm.messaging.netty.authentication":true}`)},
 		"Key not found: nokey":                                                      {TopologyConfOverrides: text(`{"topology.blobstore.map":{"nokey":{}}}`)},
 		"gust.state.erasure:":                                                       {TopologyConfOverrides: text(`{"gust.state.erasure":"4of6"}`)},
+		"gust.state.ttl.secs must be":                                               {TopologyConfOverrides: text(`{"gust.state.ttl.secs":"1h"}`)},
 		"com.evil.Strategy":                                                         {TopologyConfOverrides: text(`{"topology.scheduler.strategy":"com.evil.Strategy"}`)},
 		"must not be negative":                                                      {TopologyResourcesOverrides: map[string]map[string]float64{"split": {"cpu.pcore.percent": -1}}},
 		"TOPOLOGY_WORKER_MAX_HEAP_SIZE_MB":                                          {TopologyResourcesOverrides: map[string]map[string]float64{"split": {"onheap.memory.mb": 99999}}},
@@ -189,6 +190,22 @@ func TestRefusedRebalances(t *testing.T) {
 		}
 		if s := status(t, c); s != "ACTIVE" {
 			t.Fatalf("status is %s after a refused rebalance", s)
+		}
+	}
+}
+
+func TestABoltsStateSettingsAreChecked(t *testing.T) {
+	t.Parallel()
+	c := nimbustest.Start(t, nimbustest.Options{}).Client(t)
+	for want, conf := range map[string]string{
+		"Component count: gust.state.shards is 3":                          `{"gust.state.shards":3}`,
+		`Component count: gust.state.ttl.secs names the component "cuont"`: `{"gust.state.ttl.secs":{"cuont":60}}`,
+	} {
+		user := nimbustest.WordCount(1, 1, 1)
+		user.Bolts["count"].Common.JSONConf = &conf
+		err := c.SubmitTopology(t.Context(), "wc", nimbustest.Upload(t, c), "{}", user)
+		if e, ok := errors.AsType[*storm.InvalidTopologyException](err); !ok || !strings.Contains(e.Msg, want) {
+			t.Errorf("%s gives %v", conf, err)
 		}
 	}
 }

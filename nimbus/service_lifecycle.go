@@ -182,7 +182,7 @@ func (n *Nimbus) checkOverrides(ctx context.Context, t *model.Topology, text str
 	if err := n.admission.CheckWhole(merged, t.Code.User, n.blobs.Has); err != nil {
 		return "", err
 	}
-	if err := replication.CheckConf(overrides); err != nil {
+	if err := replication.CheckSettings(overrides, t.Code); err != nil {
 		return "", err
 	}
 	if err := n.checkNamedBlobs(ctx, overrides, storm.NewStormTopology()); err != nil {

@@ -7,6 +7,7 @@ package replication
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -70,6 +71,26 @@ func CheckConf(conf config.Conf) error {
 	return nil
 }
 
+// CheckSettings refuses invalid settings of keyed state in a conf that is to apply to the topology c, or to one of its bolts.
+func CheckSettings(conf config.Conf, c *model.Code) error {
+	tasks := map[string]int32{}
+	for _, component := range c.Tasks {
+		tasks[component]++
+	}
+	return cmp.Or(CheckConf(conf), checkTTL(conf, tasks))
+}
+
+// checkBoltConfs gives the confs of bolts the checks of the topology's.
+func checkBoltConfs(c *model.Code) error {
+	for _, id := range slices.Sorted(maps.Keys(c.User.Bolts)) {
+		err := CheckSettings(topology.ComponentConf(c.User, id), c)
+		if invalid, refused := errors.AsType[*storm.InvalidTopologyException](err); refused {
+			return apierr.Invalid("Component %s: %s", id, invalid.Msg)
+		}
+	}
+	return nil
+}
+
 // WarnOfFewReplicas logs and records an event if a newly submitted topology will have too few replicas. Storm's submit call cannot
 // return warnings.
 func (rc *Controller) WarnOfFewReplicas(t *model.Topology) {
@@ -109,7 +130,7 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code, replac
 	for _, component := range c.Tasks {
 		tasks[component]++
 	}
-	if err := checkTTL(c.Conf, tasks); err != nil {
+	if err := cmp.Or(checkTTL(c.Conf, tasks), checkBoltConfs(c)); err != nil {
 		return err
 	}
 	renamed, err := update.ParseRenamed(c.Conf.Strings(config.GustUpdateRenamed))
