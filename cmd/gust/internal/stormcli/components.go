@@ -7,6 +7,7 @@ package stormcli
 import (
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/gust-stream/gust/config"
@@ -27,10 +28,17 @@ func ComponentWarnings(whole config.Conf, t *storm.StormTopology) []string {
 	warnings := topology.ComponentWarnings(t)
 	for _, id := range slices.Sorted(maps.Keys(objects)) {
 		child, _ := engine.ReadChild(objects[id]) // Only the keys of child processes depend on it.
-		_, ignored := child.Conf(whole, topology.ComponentConf(t, id))
-		for _, key := range ignored {
+		own := topology.ComponentConf(t, id)
+		_, ignored := child.Conf(whole, own)
+		for _, key := range append(ignored, ignoredStateKeys(whole, own)...) {
 			warnings = append(warnings, fmt.Sprintf("component %s: %s has no effect there; set it for the whole topology", id, key))
 		}
 	}
 	return warnings
+}
+
+// ignoredStateKeys returns the settings of keyed state that Nimbus reads only from whole, and to which own gives another value.
+func ignoredStateKeys(whole, own config.Conf) []string {
+	keys := []string{config.GustStateCopies, config.GustStateErasure, config.GustStateStandby, config.GustStateRegrouped}
+	return slices.DeleteFunc(keys, func(key string) bool { return !own.Has(key) || reflect.DeepEqual(own[key], whole[key]) })
 }
