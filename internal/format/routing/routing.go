@@ -135,11 +135,16 @@ func (all Inputs) replacedBy(in Input, next Inputs) (was Input, changed bool) {
 	if i := slices.IndexFunc(all, in.sameSource); i >= 0 {
 		return all[i], all[i].Kind != All && !all[i].continuedBy(in)
 	}
-	gone := slices.IndexFunc(all, func(old Input) bool { return old.Kind != All && !slices.ContainsFunc(next, old.sameSource) })
-	if gone < 0 || in.Kind == All || slices.ContainsFunc(all, func(old Input) bool { return old.continuedBy(in) }) {
+	gone := slices.DeleteFunc(slices.Clone(all), func(old Input) bool { return old.Kind == All || slices.ContainsFunc(next, old.sameSource) })
+	continued := func(old Input) bool { return old.continuedBy(in) }
+	if len(gone) == 0 || in.Kind == All || slices.ContainsFunc(gone, continued) {
 		return Input{}, false
 	}
-	return all[gone], true
+	// A stream that has the grouped fields of one that is gone is its successor, even if it is grouped like an input that stays.
+	if i := slices.IndexFunc(gone, func(old Input) bool { return Positions(old.Fields, in.Declared) != nil }); i >= 0 {
+		return gone[i], true
+	}
+	return gone[0], !slices.ContainsFunc(all, continued)
 }
 
 func (all Inputs) keyedBy(fields []string) bool {

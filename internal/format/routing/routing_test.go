@@ -44,6 +44,8 @@ func TestCompare(t *testing.T) {
 		{"a: x / x", "a: x / all", "changed"},
 		{"a: x y / x y; b: x y / x y", "a: x y / x; b: x y / x y", "changed"},
 		{"a: x y / x; b: y / y", "a: x y / y; b: y / y", "changed"},
+		{"a: x y / x y; b: x / x", "c: x y / x; b: x / x", "changed"},
+		{"a: k / shuffle; b: x / x", "c: x y / x; b: x / x", "same"},
 		{"a: x y / x", "a: y x z / x", "same"},
 		{"a: x y / x", "a: renamed y / renamed", "same"},
 		{"a: x y / x", "b: x y / x", "same"},
