@@ -19,7 +19,8 @@ func TestWhatOpenKeepsAfterAFailedSyncIsOnTheDisk(t *testing.T) {
 	disk := testbed.NewThinDisk(t)
 	dir := filepath.Join(disk.Dir, "journal")
 	j := open(t, dir, Options{})
-	add(t, j, 1, "synced")
+	// The record fills the first block, because a loop device may report a write as done of which only that block has succeeded.
+	add(t, j, 1, strings.Repeat("s", 4096-headerSize-frameSize))
 	flush(t, j)
 	repair := disk.FailSyncs()
 	add(t, j, 1, strings.Repeat("unsynced", 32<<10))

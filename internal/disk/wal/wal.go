@@ -92,17 +92,30 @@ func Cut(f File, end int64) error {
 // have covered them.
 //
 // After a failed fsync, Linux marks the pages clean and goes on showing their content. A later fsync, even of another process, then
-// succeeds without writing them. Only a new write makes it try again.
+// succeeds without writing them. Only a new write makes it try again, and the pages must leave the cache before that write: ext4 takes
+// their blocks for initialized, although the disk still marks them as unwritten, so they would read as zeros once the cache is gone.
 func Rewrite(path string, offset, length int64) error {
 	f, err := regularfile.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(io.NewOffsetWriter(f, offset), io.NewSectionReader(f, offset, length))
-	if err == nil {
-		err = f.Sync()
+	return errors.Join(rewrite(f, offset, length), f.Close())
+}
+
+func rewrite(f *os.File, offset, length int64) error {
+	content := make([]byte, max(length, 0))
+	n, err := f.ReadAt(content, offset)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return err
 	}
-	return errors.Join(err, f.Close())
+	if err := f.Sync(); err != nil { // Dirty pages would stay in the cache.
+		return err
+	}
+	platform.Uncache(f, 0, 0) // A narrower range would keep the large pages at its ends.
+	if _, err := f.WriteAt(content[:n], offset); err != nil {
+		return err
+	}
+	return f.Sync()
 }
 
 // Discard closes and removes a new file that could not be put to use.
