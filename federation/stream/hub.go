@@ -194,6 +194,7 @@ func (h *Hub) keepSaving(ctx context.Context) {
 		if err != nil && ctx.Err() == nil {
 			h.log.Warn("cannot record which gateway has the named streams; retrying", zap.Error(err))
 		}
+		h.reopenBroken(ctx)
 		h.bindGrants()
 		for _, o := range h.all() {
 			if err := o.save(); err != nil {
