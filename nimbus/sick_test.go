@@ -41,3 +41,14 @@ func TestALeaderWhoseDiskIsFullOrReadOnlyLetsAStandbyLead(t *testing.T) {
 		})
 	}
 }
+
+func TestALeaderWhoseBlobsAreOnAReadOnlyDiskLetsAStandbyLead(t *testing.T) {
+	t.Parallel()
+	testbed.Long(t)
+	disk := testbed.NewPowerDisk(t)
+	leader := nimbustest.Start(t, nimbustest.Options{Conf: config.Conf{config.BlobstoreDir: disk.Dir}, Tune: patient})
+	standby := addStandby(t, leader)
+	testbed.MakeReadOnly(t, disk.Dir)
+	nimbustest.Until(t, "the standby leads", standby.Ready)
+	nimbustest.Submit(t, standby.Client(t), "words", nil, nimbustest.WordCount(1, 1, 1))
+}

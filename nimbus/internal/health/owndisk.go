@@ -6,6 +6,7 @@ package health
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/federation/sitestore"
@@ -25,23 +26,23 @@ const (
 	stepAsideEvery = 5 * time.Minute
 )
 
-// watchOwnDisk lets another Nimbus lead while this one's disk is stalled or full, until ctx ends. A Nimbus that stays the leader lists a problem.
+// watchOwnDisk lets another Nimbus lead while a disk of this one is stalled or full, until ctx ends. A Nimbus that stays the leader lists a problem.
 func (hm *Monitor) watchOwnDisk(ctx context.Context) {
-	if len(hm.cfg.Dirs) == 0 {
-		return
+	probes := map[string]*diskprobe.Probe{}
+	for _, dir := range hm.cfg.Dirs {
+		probes[dir] = diskprobe.New(dir)
 	}
-	dir := hm.cfg.Dirs[0]
-	probe := diskprobe.New(dir)
 	var steppedAside time.Time
 	stalls := 0
 	fulls := 0
 	for clock.Wait(ctx, ownProbeEvery) == nil {
+		var dir string
 		var status diskprobe.Status
 		if hm.Leader.Ready() {
-			status = probe.CheckWithin(ctx, ownProbeWait)
+			dir, status = longestStall(ctx, probes)
 		}
 		if status.Stalled == 0 {
-			fulls = hm.countFull(dir, fulls)
+			fulls = hm.countFull(fulls)
 		}
 		// A slow disk is stalled at each test too, but never for long.
 		stalls++
@@ -64,12 +65,27 @@ func (hm *Monitor) watchOwnDisk(ctx context.Context) {
 	}
 }
 
-// countFull returns in how many tests the leader's disk has been full since it last had room. It steps aside only once in that time, so
-// the leadership comes to rest if all disks are full. The problem space-low names the disk.
-func (hm *Monitor) countFull(dir string, before int) int {
+// longestStall tests each directory, and returns the one that has been stalled for longest, if any.
+func longestStall(ctx context.Context, probes map[string]*diskprobe.Probe) (stalled string, longest diskprobe.Status) {
+	for dir, probe := range probes {
+		if status := probe.CheckWithin(ctx, ownProbeWait); status.Stalled > longest.Stalled {
+			stalled = dir
+			longest = status
+		}
+	}
+	return stalled, longest
+}
+
+func isOnFullDisk(dir string) bool {
 	space, err := room.OfFileSystem(dir)
+	return err == nil && space.IsFull()
+}
+
+// countFull returns in how many tests a disk of the leader has been full since it last had room. It steps aside only once in that time, so
+// the leadership comes to rest if all disks are full. The problem space-low names the disk.
+func (hm *Monitor) countFull(before int) int {
 	switch {
-	case err != nil || !space.IsFull():
+	case !slices.ContainsFunc(hm.cfg.Dirs, isOnFullDisk):
 		return 0
 	case !hm.Leader.Ready():
 		return before
