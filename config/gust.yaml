@@ -34,7 +34,7 @@ keys:
     doc: The format of the keys of the states that an update rescales, if it cannot be inferred. See docs/operate/rescaling-state.md.
   - key: gust.update.keys.trusted
     checks: [{is: IsBoolean}]
-    doc: Whether an update may rescale the state of a bolt that has one task, whose keys cannot be checked.
+    doc: Whether an update may move the entries of a bolt whose tasks are too few to check its keys.
   - key: gust.update.keys.integer.bits
     checks: [{is: IsInteger}]
     doc: 32 or 64, the size of the grouped integers of the states that an update rescales, if it cannot be inferred.

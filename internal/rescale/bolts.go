@@ -132,7 +132,11 @@ func (r *run) inferFormat(ctx context.Context, c *change, k clocks, records *rec
 		return keyFormat{}, errors.New("it has one task, so its state cannot show that its keys are the values that its input is grouped by; " +
 			"if they are, add --trust-keys")
 	}
-	return keys.choose(candidates)
+	format, err := keys.choose(candidates)
+	if err != nil {
+		return keyFormat{}, err
+	}
+	return format, r.checkOrder(c, keys, newPlacer(format, c.def.Encoder, c.From, c.To))
 }
 
 // placement returns the new task of a key that was found on an old one.

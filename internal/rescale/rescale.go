@@ -27,7 +27,7 @@ type Options struct {
 	Keys string
 	// IntegerBits is 32 if the grouped integers are Integers, 64 if they are Longs, or 0 to infer that from the keys.
 	IntegerBits int32
-	// TrustKeys permits rescaling the state of a single task, whose keys cannot be checked.
+	// TrustKeys permits moving keys that cannot be checked: those of a single task, and lists whose order their tasks do not show.
 	TrustKeys bool
 	// Program is the new build of a dataflow.
 	Program *Program
@@ -65,6 +65,8 @@ type Component struct {
 	Removed uint64 `json:"removed,omitempty"`
 	// Keys is the format of a bolt's keys.
 	Keys string `json:"keys,omitempty"`
+	// Doubt says what could not be checked about the keys, if anything.
+	Doubt string `json:"doubt,omitempty"`
 }
 
 // run is one rescale.

@@ -82,23 +82,28 @@ func (t *Target) Changes(states []relay.State) (changes []Component, _ error) {
 }
 
 // Check returns why the states of a topology's bolts could not be fitted to o.Target, as far as a sample of their keys and the free
-// memory show. The topology may be running.
-func Check(ctx context.Context, c relay.Caller, o Options) error {
+// memory show. It also returns what the keys leave in doubt. The topology may be running.
+func Check(ctx context.Context, c relay.Caller, o Options) (doubts []string, _ error) {
 	cut, err := relay.OpenCut(ctx, c, o.Scope)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	cut.Close(ctx)
 	r := &run{Options: o, old: &oldStates{caller: c, scope: cut.Scope, states: cut.States, late: make([]map[string][]byte, len(cut.States)), inUse: true}}
 	changes, err := r.planTarget(ctx)
 	if err != nil {
-		return err
+		return nil, err
+	}
+	for _, change := range changes {
+		if change.Doubt != "" {
+			doubts = append(doubts, "keyed state of "+change.Component.Component+": "+change.Doubt)
+		}
 	}
 	listing, err := relay.List().Ask(ctx, c, o.Scope, "", struct{}{})
 	if err != nil || len(listing.Free) == 0 {
-		return err
+		return doubts, err
 	}
-	return r.place(changes, relay.NewPlacer(slices.Sorted(maps.Keys(listing.Free)), listing.Free))
+	return doubts, r.place(changes, relay.NewPlacer(slices.Sorted(maps.Keys(listing.Free)), listing.Free))
 }
 
 // planTarget plans a change for each state of a bolt that does not fit the target.

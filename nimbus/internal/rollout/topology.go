@@ -60,8 +60,12 @@ func (c *Controller) checkRescale(ctx context.Context, p *proposal, o rescale.Op
 	if err != nil || len(changes) == 0 {
 		return err
 	}
-	if err := rescale.Check(ctx, c.States, o); err != nil {
+	doubts, err := rescale.Check(ctx, c.States, o)
+	if err != nil {
 		return fmt.Errorf("%w; see docs/operate/updating.md", err)
+	}
+	for _, doubt := range doubts[:min(len(doubts), maxChanges)] {
+		p.version.Changes = append(p.version.Changes, fmt.Sprintf("%.*s", 2*maxChangeBytes, doubt))
 	}
 	return nil
 }

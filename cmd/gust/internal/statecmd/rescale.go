@@ -70,7 +70,7 @@ again. The supervisors need room for both while it runs.`,
 	flags.StringSliceVar(&r.options.Fields, "fields", nil, "the fields by which the bolts' input will be grouped (default those of their last run)")
 	flags.StringVar(&r.options.Keys, "keys", "", "format of the keys: "+strings.Join(rescale.KeyFormats(), ", ")+" (default inferred from the keys)")
 	flags.Int32Var(&r.options.IntegerBits, "integer-bits", 0, "32 or 64: the size of the grouped integers in the tuples (default inferred from the keys)")
-	flags.BoolVar(&r.options.TrustKeys, "trust-keys", false, "rescale a bolt that has one task, although its keys cannot be checked")
+	flags.BoolVar(&r.options.TrustKeys, "trust-keys", false, "move the entries of a bolt whose tasks are too few to check its keys")
 	return cmd
 }
 
@@ -131,6 +131,9 @@ func (r *stateRescale) run(cmd *cobra.Command, nimbus relay.Caller) error {
 		lines = append(lines, termtext.Linef("%s: divided %s from %s among %d", c.Component, describeEntries(c.Entries), termtext.Plural(int(c.From), "task"), c.To))
 		if c.Regrouped != "" {
 			lines = append(lines, termtext.Linef("%s: %s", c.Component, c.Regrouped))
+		}
+		if c.Doubt != "" {
+			lines = append(lines, termtext.Linef("%s: %s", c.Component, c.Doubt))
 		}
 	}
 	if result.Unreplicated {

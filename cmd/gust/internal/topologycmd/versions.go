@@ -48,7 +48,7 @@ func (u *updateFlags) registerConversion(cmd *cobra.Command) {
 	flags.StringArrayVar(&u.rename, "rename", nil, "`OLD=NEW`: a component that the update renames, and whose keyed state goes along; may be repeated")
 	flags.StringVar(&u.keys, "keys", "", "format of the keys of the states that the update rescales (default inferred from the keys)")
 	flags.Int64Var(&u.integerBits, "integer-bits", 0, "32 or 64: the size of the grouped integers of those states (default inferred from the keys)")
-	flags.BoolVar(&u.trustKeys, "trust-keys", false, "let the update rescale a bolt that has one task, although its keys cannot be checked")
+	flags.BoolVar(&u.trustKeys, "trust-keys", false, "let the update move the entries of a bolt whose tasks are too few to check its keys")
 }
 
 // settings returns the keys for which the flags stand, given the topology's conf.
