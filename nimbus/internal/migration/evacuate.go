@@ -81,7 +81,7 @@ func (p planner) planRest(t *model.Topology, first plan, open map[string][]int64
 	return p.planWithRoom(t, next, open)
 }
 
-// planWorker plans the first migration of a worker. It prefers machines that are not slow. The worker takes a free slot, so that the
+// planWorker plans the first migration of a worker. It prefers machines that are not slow or sick. The worker takes a free slot, so that the
 // topology keeps its shape, but the tasks of a dataflow join its other workers if there is none.
 func (p planner) planWorker(t *model.Topology, from model.Slot, open map[string][]int64) (m plan, err error) {
 	executors := slices.SortedFunc(slices.Values(model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment))[from]), model.CompareExecutors)
@@ -92,7 +92,7 @@ func (p planner) planWorker(t *model.Topology, from model.Slot, open map[string]
 	first := executors[max(0, slices.IndexFunc(executors, func(id storm.ExecutorID) bool { return t.Code.User.Bolts[t.Components[id]] == nil }))]
 	free, quick := withoutSlotsOf(t, open), map[string][]int64{}
 	for node := range open {
-		if !p.IsSlow(node) {
+		if !p.isLastChoice(node) {
 			quick[node] = free[node]
 		}
 	}

@@ -45,6 +45,11 @@ func (mg *Migrator) IsSlow(node string) bool {
 	return slow != nil && !(*slow)[node].IsZero()
 }
 
+// isLastChoice reports whether a supervisor is slow or sick. A sick one may be refused as the target of keyed state.
+func (mg *Migrator) isLastChoice(node string) bool {
+	return mg.IsSlow(node) || mg.Model.Restrictions()[node] != 0
+}
+
 // migrateStraggler migrates the first executor that is on a slow machine and has somewhere to go. It reports whether it made an
 // attempt.
 func (mg *Migrator) migrateStraggler(ctx context.Context, found []straggler.Straggler) (bool, error) {
@@ -68,13 +73,13 @@ func (mg *Migrator) migrateStraggler(ctx context.Context, found []straggler.Stra
 }
 
 // candidates returns the ports of the supervisors that accept work and have this id or host. If name is "", it returns those of all
-// that accept work and are not slow.
+// that accept work and are neither slow nor sick.
 func (mg *Migrator) candidates(name string) map[string][]int64 {
 	open, now := map[string][]int64{}, mg.Now()
 	for node, info := range mg.Model.Supervisors() {
 		meant := name == node || name == info.Hostname
 		if name == "" {
-			meant = !mg.IsSlow(node)
+			meant = !mg.isLastChoice(node)
 		}
 		if meant && mg.Detector.AcceptsWork(node, now) && !mg.Model.IsBlacklisted(node) && !mg.Model.IsDrained(node) {
 			open[node] = info.Meta

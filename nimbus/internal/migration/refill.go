@@ -45,7 +45,7 @@ func (mg *Migrator) watchReturns(ctx context.Context) {
 			if since[node].IsZero() {
 				since[node] = now
 			}
-			return now.Sub(since[node]) < stableAfter || mg.IsSlow(node)
+			return now.Sub(since[node]) < stableAfter || mg.isLastChoice(node)
 		})
 		err := errors.Join(mg.regainWorkers(ctx, stable), mg.refillIdle(ctx, stable, supervisors))
 		if err != nil && ctx.Err() == nil && !errors.Is(err, errBusy) && !errors.Is(err, errChangedMeanwhile) {
