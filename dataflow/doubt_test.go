@@ -53,6 +53,24 @@ func TestJSONDoubts(t *testing.T) {
 	rigEqual(t, JSON[doubtOrder]().Decode([]byte(`{"store":"north"}`), new(doubtOrder)), nil)
 }
 
+func TestARecordWithAPayloadOfItsOwnLeavesTheEnvelope(t *testing.T) {
+	type outbox struct {
+		ID      int
+		Payload any
+	}
+	for text, want := range map[string]string{
+		`{"id":1,"payload":"a"}`:                              "{1 a}",
+		`{"schema":{},"payload":{"id":1,"payload":"a"}}`:      "{1 a}",
+		`{"schema":{},"payload":{"id":1}}`:                    "{0 map[id:1]}",
+		`{"id":2,"schema":{},"payload":{"id":1,"payload":3}}`: "{2 map[id:1 payload:3]}",
+	} {
+		var got outbox
+		if err := JSON[outbox]().Decode([]byte(text), &got); err != nil || fmt.Sprint(got) != want {
+			t.Errorf("%s gives %v and %v", text, got, err)
+		}
+	}
+}
+
 func TestASourceWeighsDoubtfulRecords(t *testing.T) {
 	for _, c := range []struct {
 		option                   Option

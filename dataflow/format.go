@@ -7,6 +7,7 @@ package dataflow
 import (
 	"bytes"
 	"errors"
+	"slices"
 
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/jsonform"
@@ -31,6 +32,7 @@ var ErrUnavailable = errors.New("temporarily unavailable")
 func JSON[T any]() Format[T] {
 	t := gotype.For[T]()
 	f := &jsonFormat[T]{form: jsonform.Of(t), members: jsonform.Members(t), waivers: new(waivers)}
+	f.hasPayload = len(f.members) > 1 && slices.ContainsFunc(f.members, isPayload)
 	if f.form.ReadsDirectly() {
 		f.object = jsonObjectOf(t.Go)
 	}

@@ -28,6 +28,8 @@ type jsonFormat[T any] struct {
 	form   *jsonform.Form
 	// members has the names of T's fields, if it is a struct that package encoding/json fills.
 	members []string
+	// hasPayload is true if one of several members has the name of the payload in Kafka Connect's envelope.
+	hasPayload bool
 	// texts is nil unless a source's split owns the format.
 	texts   *slab.Strings
 	waivers *waivers
@@ -73,6 +75,9 @@ func (f *jsonFormat[T]) Decode(data []byte, value *T) error {
 
 // decode may return a doubtError.
 func (f *jsonFormat[T]) decode(data []byte, value *T) error {
+	if f.hasPayload {
+		data = f.withoutEnvelope(data)
+	}
 	if f.object != nil {
 		end, fits := f.object.decode(data, 0, unsafe.Pointer(value), f.texts)
 		if end > 0 && skipSpace(data, end) == len(data) {

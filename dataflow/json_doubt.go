@@ -7,6 +7,7 @@ package dataflow
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -69,7 +70,7 @@ func (f *jsonFormat[T]) fits(data []byte, value *T) bool {
 		return false
 	}
 	for name := range members {
-		if slices.ContainsFunc(f.members, func(own string) bool { return strings.EqualFold(own, name) }) {
+		if f.hasMember(name) {
 			return true
 		}
 	}
@@ -81,18 +82,49 @@ func (f *jsonFormat[T]) decodeUnfit(data []byte, value *T) error {
 	if len(f.members) == 0 {
 		return nil
 	}
-	var envelope map[string]json.RawMessage
-	if !bytes.Contains(data, []byte(`"payload"`)) || json.Unmarshal(data, &envelope) != nil {
+	payload := payloadOf(data)
+	if payload == nil {
 		return errNoMemberFits
 	}
-	if len(envelope) != 2 || envelope["schema"] == nil || envelope["payload"] == nil {
-		return errNoMemberFits
-	}
-	payload, doubt := repairText(envelope["payload"])
+	payload, doubt := repairText(payload)
 	var inner T
 	if f.decodeSlowly(payload, &inner) != nil || string(payload) == "null" || !f.fits(payload, &inner) {
 		return errNoMemberFits
 	}
 	*value = inner
 	return doubt
+}
+
+// payloadOf returns the payload of Kafka Connect's envelope, or nil for any other record.
+func payloadOf(data []byte) []byte {
+	var envelope map[string]json.RawMessage
+	if !bytes.Contains(data, []byte(`"schema"`)) || json.Unmarshal(data, &envelope) != nil {
+		return nil
+	}
+	if len(envelope) != 2 || envelope["schema"] == nil {
+		return nil
+	}
+	return envelope["payload"]
+}
+
+func isPayload(name string) bool { return strings.EqualFold(name, "payload") }
+
+// withoutEnvelope unwraps a record that has a payload of its own, as the rows of an outbox table do. That field would fit the envelope.
+// A struct that is meant to read the envelope is told apart by the inner record, which must fit its payload and another of its fields.
+func (f *jsonFormat[T]) withoutEnvelope(data []byte) []byte {
+	payload := payloadOf(data)
+	var inner map[string]json.RawMessage
+	if payload == nil || json.Unmarshal(payload, &inner) != nil {
+		return data
+	}
+	names := slices.Collect(maps.Keys(inner))
+	fitsOther := func(name string) bool { return !isPayload(name) && f.hasMember(name) }
+	if slices.ContainsFunc(names, isPayload) && slices.ContainsFunc(names, fitsOther) {
+		return payload
+	}
+	return data
+}
+
+func (f *jsonFormat[T]) hasMember(name string) bool {
+	return slices.ContainsFunc(f.members, func(own string) bool { return strings.EqualFold(own, name) })
 }
