@@ -18,6 +18,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/statettl"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -72,6 +73,9 @@ func Engine(name string, user *storm.StormTopology, conf config.Conf, o Options,
 	}
 	conf = config.Normalize(conf)
 	if err := cmp.Or(config.ValidateTopology(conf), config.ValidateOwn(conf), topology.CheckComponentConfs(user, true)); err != nil {
+		return nil, err
+	}
+	if err := statettl.Check(conf, func(id string) bool { return user.Bolts[id] != nil || user.Spouts[id] != nil }); err != nil {
 		return nil, err
 	}
 	normal, err := topology.NormalizeConf(defaults, conf, user)

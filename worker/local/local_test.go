@@ -197,6 +197,16 @@ func TestTimeCountsFromOpen(t *testing.T) {
 	}
 }
 
+func TestAnInvalidTimeToLiveIsRefused(t *testing.T) {
+	t.Parallel()
+	for want, ttl := range map[string]any{"whole number of seconds": "1h", `names the component "cuont"`: map[string]any{"cuont": 60}} {
+		_, err := Run(t.Context(), "ttl", &storm.StormTopology{}, map[string]any{"gust.state.ttl.secs": ttl}, Options{})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v gives %v", ttl, err)
+		}
+	}
+}
+
 func TestNoSpout(t *testing.T) {
 	t.Parallel()
 	if _, err := Run(t.Context(), "idle", &storm.StormTopology{}, nil, Options{}); err == nil || !strings.Contains(err.Error(), "no spout") {

@@ -6,7 +6,9 @@ package statettl
 
 import (
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -53,4 +55,21 @@ func seconds(key string, value any) (time.Duration, error) {
 		return 0, fmt.Errorf("%s must be a whole number of seconds from 0 to %d, not %#v", key, MaxSeconds, value)
 	}
 	return time.Duration(n) * time.Second, nil
+}
+
+// Check refuses a time to live in a topology's conf that is malformed, or that names a component for which has reports false.
+func Check(conf map[string]any, has func(component string) bool) error {
+	if _, _, err := Settings(conf, ""); err != nil {
+		return err
+	}
+	each, _ := conf[TTLKey].(map[string]any)
+	for _, component := range slices.Sorted(maps.Keys(each)) {
+		if !has(component) {
+			return fmt.Errorf("%s names the component %q, which the topology does not have", TTLKey, component)
+		}
+		if _, _, err := Settings(conf, component); err != nil {
+			return fmt.Errorf("component %s: %w", component, err)
+		}
+	}
+	return nil
 }
