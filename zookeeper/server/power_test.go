@@ -48,6 +48,26 @@ func TestPowerLoss(t *testing.T) {
 	}
 }
 
+// fillBlock lets the log end with a block. A loop device may report a write as done of which only the first block has succeeded.
+func fillBlock(t *testing.T, c *zk.Conn, dir string) {
+	t.Helper()
+	const block = 4096
+	create := func(path string, size int64) (logEnd int64) {
+		_, err := c.Create(path, make([]byte, size), 0, zk.WorldACL(zk.PermAll))
+		text, readErr := os.ReadFile(filepath.Join(dir, markName))
+		if err := errors.Join(err, readErr); err != nil {
+			t.Fatal(err)
+		}
+		return readMark(text).off
+	}
+	first := create("/a", 0)
+	second := create("/b", 0)
+	overhead := second - first
+	if end := create("/c", block-second-overhead); end != block {
+		t.Fatalf("the log ends at %d", end)
+	}
+}
+
 func TestWhatIsKeptAfterAFailedSyncIsOnTheDisk(t *testing.T) {
 	t.Parallel()
 	testbed.Long(t)
@@ -55,6 +75,7 @@ func TestWhatIsKeptAfterAFailedSyncIsOnTheDisk(t *testing.T) {
 	dir := filepath.Join(disk.Dir, "zookeeper")
 	s := start(t, dir, nil)
 	c, _ := connect(t, s.addr, wait)
+	fillBlock(t, c, dir)
 	repair := disk.FailSyncs()
 	if _, err := c.Create("/unsynced", []byte(strings.Repeat("x", 256<<10)), 0, zk.WorldACL(zk.PermAll)); err == nil {
 		t.Fatal("the sync has not failed")
