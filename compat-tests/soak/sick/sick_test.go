@@ -24,6 +24,7 @@ import (
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/compat-tests/internal/netns"
+	"github.com/gust-stream/gust/internal/control/machines"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -215,13 +216,17 @@ func (w *ward) problems(f fault) []monitor.Problem {
 	return problems
 }
 
-func (w *ward) top() []monitor.Problem {
-	cmd := exec.CommandContext(w.t.Context(), w.Binary, "top", "--json")
+func (w *ward) gust(args ...string) []byte {
+	cmd := exec.CommandContext(w.t.Context(), w.Binary, args...)
 	cmd.Env = append(cmd.Environ(), "STORM_CONF_DIR="+w.ClientConf())
 	out, err := cmd.Output()
 	w.must(err)
+	return out
+}
+
+func (w *ward) top() []monitor.Problem {
 	var overview monitor.Overview
-	w.must(json.Unmarshal(out, &overview))
+	w.must(json.Unmarshal(w.gust("top", "--json"), &overview))
 	return overview.Problems
 }
 
@@ -241,8 +246,15 @@ func (w *ward) awaitHealth() {
 		return bare || !r.Config.Opened || len(slices.Concat(r.Config.Learners...)) > 0
 	}
 	w.await("the site to be healthy", func() bool {
-		return !slices.ContainsFunc(w.top(), isFault) && !slices.ContainsFunc(w.records(), isUnsettled)
+		return !slices.ContainsFunc(w.top(), isFault) && !slices.ContainsFunc(w.records(), isUnsettled) && !w.isRelievingAHost()
 	})
+}
+
+// isRelievingAHost reports whether Nimbus still moves workers off a disk that was full or slow. They would leave the next fault behind.
+func (w *ward) isRelievingAHost() bool {
+	var drains []machines.Drain
+	w.must(json.Unmarshal(w.gust("drain", "--json"), &drains))
+	return len(drains) > 0
 }
 
 // watchPauses begins to follow the progress of the jobs whenever the test waits. The result returns the longest pause of each.
