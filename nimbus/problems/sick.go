@@ -31,6 +31,7 @@ const (
 	SilentLink
 	SlowDisk
 	SlowLink
+	SlowNetwork // all replica hosts answer the supervisor slowly
 )
 
 // Sick is a supervisor that is alive, but keeps commits waiting or has recently done so.
@@ -59,7 +60,9 @@ type SiteWait struct {
 	Wait           time.Duration
 }
 
-func (s *Sick) isSlow() bool { return s.Ailment == SlowDisk || s.Ailment == SlowLink }
+func (s *Sick) isSlow() bool {
+	return s.Ailment == SlowDisk || s.Ailment == SlowLink || s.Ailment == SlowNetwork
+}
 
 // describe returns the fault, the evidence for it, and its remedy.
 func (s *Sick) describe() (what, why, remedy string) {
@@ -78,6 +81,9 @@ func (s *Sick) describe() (what, why, remedy string) {
 			"check the network and the firewall of " + s.Host + " in both directions (gust.state.peers.port)"
 	case SilentLink:
 		return s.Host + " does not answer " + s.From, fmt.Sprintf("the primary on %s has had no answer for %v", s.From, took), checkLink
+	case SlowNetwork:
+		return "the network of " + s.Host + " is slow", fmt.Sprintf("its replica hosts confirm small changes only after %v", s.Took),
+			"check the network card and the link of " + s.Host
 	case SlowDisk:
 		return "the disk of " + s.Host + " is slow", "a sync in " + s.Dir + " takes " + slowness, checkDisk
 	default:
@@ -192,7 +198,7 @@ func (l check) dropSymptoms(waited map[string]time.Time) {
 		case "stalled", "overloaded", "failing", "straggler", "checkpoints-stalled":
 			_, follows := waited[f.Topology]
 			return follows
-		case "worker-dead", "supervisor-down":
+		case "worker-dead", "supervisor-down", "supervisor-lost":
 			return stalledDisks[f.Supervisor]
 		default:
 			return false

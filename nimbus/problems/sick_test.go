@@ -71,6 +71,21 @@ func TestAWaitHidesOnlyItsOwnSymptomsAndOnlyForAWhile(t *testing.T) {
 	expect("t", 0)
 }
 
+func TestASupervisorWhoseDiskHangsIsNotAlsoLost(t *testing.T) {
+	t.Parallel()
+	site := problems.Site{
+		Sick: []problems.Sick{{Ailment: problems.StalledDisk, Supervisor: "s", Host: "h"}},
+		Lost: []problems.Lost{{ID: "s", Host: "h"}, {ID: "other", Host: "o"}}, Silent: []problems.Lost{{ID: "s", Host: "h"}},
+	}
+	kinds := map[string]string{}
+	for _, p := range new(problems.Watch).Poll(&site) {
+		kinds[p.Host] += p.Kind
+	}
+	if kinds["h"] != "host-sick" || kinds["o"] != "supervisor-lost" {
+		t.Errorf("the problems are %v", kinds)
+	}
+}
+
 func TestOneProblemNamesBothEndsOfALinkBetweenWorkers(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1000, 0)

@@ -36,6 +36,8 @@ type Contact struct {
 	// Latency is the time in which it has confirmed the fastest of the recent changes, or 0. A busy processor delays only some changes,
 	// whereas a slow disk or link delays all.
 	Latency time.Duration
+	// Pending is the most bytes that were on their way to it at one time, since the last poll. A large change explains a wait.
+	Pending int64
 }
 
 // contactLog holds the measurements of one replica host. Its zero value is ready.
@@ -50,6 +52,28 @@ type contactLog struct {
 	latency     time.Duration
 	measuredAt  time.Time // when latency was set
 	polled      bool      // latency has been read, so the next change replaces it
+	pending     int64     // the bytes that are on their way
+	mostPending int64     // the highest value of pending since the last poll
+}
+
+// carry counts a body as pending until done is called. The receiver may be nil.
+func (c *contactLog) carry(body [][]byte) (done func()) {
+	if c == nil {
+		return func() {}
+	}
+	var size int64
+	for _, part := range body {
+		size += int64(len(part))
+	}
+	c.addPending(size)
+	return func() { c.addPending(-size) }
+}
+
+func (c *contactLog) addPending(size int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.pending += size
+	c.mostPending = max(c.mostPending, c.pending)
 }
 
 // begin notes a request, and returns the function that notes its outcome.
@@ -124,6 +148,8 @@ func (c *contactLog) poll(now time.Time) (contact Contact, needed bool) {
 		contact.Latency = c.latency
 	}
 	c.polled = true
+	contact.Pending = c.mostPending
+	c.mostPending = c.pending
 	return contact, len(c.inFlight) > 0 || now.Sub(c.failedAt) < pingAfter
 }
 

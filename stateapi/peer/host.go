@@ -59,6 +59,8 @@ type ReplicaHost struct {
 	lookUps atomic.Uint64 // counts the look-ups, for the pacing of loads
 	fetches atomic.Int32  // the number of recoveries that are being sent replicas
 
+	fault atomic.Pointer[writeFault] // see WriteFault
+
 	activating sync.Mutex   // held while staged replicas are renamed or deleted; taken before filesMu
 	filesMu    sync.RWMutex // held for reading while files are read, for writing while they are removed
 
@@ -294,6 +296,7 @@ func (k *ReplicaHost) applyUnsynced(h head, body []byte, also func()) ([]item, u
 	}
 	k.mu.Lock()
 	start, end, err := k.journal.Append(tagOf(h.Task.Name), binary.LittleEndian.AppendUint32(nil, uint32(len(encoded))), encoded, body)
+	k.noteWrite(err)
 	if err != nil {
 		k.mu.Unlock()
 		return nil, 0, fmt.Errorf("write to the journal of the replica store: %w", k.signalIfFull(err))

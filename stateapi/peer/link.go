@@ -32,7 +32,8 @@ type link struct {
 	tls     *TLS
 	addr    func(context.Context) (string, error)
 	hello   head
-	buffers *sync.Pool // of *[maxChunk]byte, for the bodies of chunks; may be nil
+	buffers *sync.Pool  // of *[maxChunk]byte, for the bodies of chunks; may be nil
+	contact *contactLog // counts the frames as pending while they are written; may be nil
 
 	writing sync.Mutex // held while a frame is written, and while the connection is made
 
@@ -191,6 +192,7 @@ func (l *link) write(h head, body ...[]byte) error {
 	if c == nil || closed {
 		return errUnreachable
 	}
+	defer l.contact.carry(body)()
 	err := c.SetWriteDeadline(time.Now().Add(writeTimeout))
 	if err == nil {
 		err = WriteFrame(out, h, body...)

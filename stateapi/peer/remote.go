@@ -53,7 +53,7 @@ func (r *remote) links() (control, bulk *link) {
 		hello := head{Kind: kindHello, From: r.self, Generation: r.newest}
 		addr := func(ctx context.Context) (string, error) { return r.addr(ctx, r.peer) }
 		r.control = &link{key: r.key, tls: r.tls, addr: addr, hello: hello}
-		r.bulk = &link{key: r.key, tls: r.tls, addr: addr, hello: hello, buffers: r.buffers}
+		r.bulk = &link{key: r.key, tls: r.tls, addr: addr, hello: hello, buffers: r.buffers, contact: &r.contact}
 	}
 	return r.control, r.bulk
 }
@@ -75,6 +75,7 @@ func (r *remote) call(ctx context.Context, h head, body ...[]byte) (head, error)
 	control, _ := r.links()
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
+	defer r.contact.carry(body)()
 	end := r.contact.begin(h.Kind)
 	answer, err := control.call(ctx, h, body...)
 	end(err)

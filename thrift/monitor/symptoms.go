@@ -55,6 +55,8 @@ type Contact struct {
 	UnreachableMillis int64 `json:"unreachableMillis,omitempty"`
 	// LatencyMillis is the time in which it has confirmed the fastest of the recent changes, rounded up. It is 0 if there were none.
 	LatencyMillis int64 `json:"latencyMillis,omitempty"`
+	// PendingBytes is the most data that was on its way to it at one time, since the last observation.
+	PendingBytes int64 `json:"pendingBytes,omitempty"`
 }
 
 // SiteWait is a commit that waits for a replica in another site.

@@ -9,6 +9,7 @@ package state
 import (
 	"context"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -155,5 +156,26 @@ func TestASlowDiskIsRelievedOfItsStates(t *testing.T) {
 	restore := m.disks[m.primary].Throttle(m.site.Daemon(m.primary).PID(), 2)
 	m.survives("the disk of "+m.network.Hosts[m.primary]+" is slow", func() bool { return !m.isUsed(slow) })
 	restore()
+	m.expectNoLoss()
+}
+
+func TestAPrimaryLeavesAMachineWhoseNetworkCrawls(t *testing.T) {
+	m := newSickMachines(t)
+	slow := m.id(m.primary)
+	restore := m.network.Crawl(m.primary)
+	m.survives("the network of "+m.network.Hosts[m.primary]+" is slow", func() bool { return !m.isUsed(slow) })
+	restore()
+	m.expectNoLoss()
+}
+
+func TestAHostThatCannotWriteItsJournalIsReplaced(t *testing.T) {
+	m := newSickMachines(t)
+	testbed.NeedProgram(t, "chattr", "make setup")
+	failing := m.id(m.spare[0])
+	m.await("the machine to host replicas", func() bool { return m.hosts(failing, "") })
+	journal := filepath.Join(m.disks[m.spare[0]].Dir, "state", "copies", "journal")
+	noFault(t, exec.CommandContext(m.ctx, "chattr", "-R", "+i", journal).Run())
+	m.survives("the disk of "+m.network.Hosts[m.spare[0]]+" cannot be written", func() bool { return !m.isUsed(failing) })
+	noFault(t, exec.CommandContext(m.ctx, "chattr", "-R", "-i", journal).Run())
 	m.expectNoLoss()
 }

@@ -156,3 +156,9 @@ func (n *Network) Renumber(name string) string {
 func (n *Network) Limit(name, rate string) {
 	run(n.t, "tc", "-n", n.space(name), "qdisc", "replace", "dev", "eth0", "root", "tbf", "rate", rate, "burst", "32kb", "latency", "50ms")
 }
+
+// Crawl lets a host send only 64 kbit/s, behind a queue of a second, until restore is called.
+func (n *Network) Crawl(name string) (restore func()) {
+	run(n.t, "tc", "-n", n.space(name), "qdisc", "replace", "dev", "eth0", "root", "tbf", "rate", "64kbit", "burst", "2kb", "latency", "1s")
+	return func() { run(n.t, "tc", "-n", n.space(name), "qdisc", "del", "dev", "eth0", "root") }
+}

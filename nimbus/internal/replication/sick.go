@@ -170,7 +170,7 @@ func (s *recordSet) heldUpBy(subject sickness.Subject, used usedStates) []string
 func (rc *Controller) describeCases(s *recordSet) []problems.Sick {
 	kinds := map[sickness.Kind]problems.Ailment{
 		sickness.StalledDisk: problems.StalledDisk, sickness.CutOff: problems.CutOff, sickness.SilentLink: problems.SilentLink,
-		sickness.SlowDisk: problems.SlowDisk, sickness.SlowLink: problems.SlowLink,
+		sickness.SlowDisk: problems.SlowDisk, sickness.SlowLink: problems.SlowLink, sickness.SlowNetwork: problems.SlowNetwork,
 	}
 	var list []problems.Sick
 	heldUp := map[sickness.Subject]map[string]time.Time{}

@@ -5,6 +5,7 @@
 package sickness
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -19,6 +20,8 @@ const (
 	strainedAfter = 1500 * time.Millisecond
 	// linkMargin is how much longer than the detection timeout a link may be silent, so that a lost host is found to be lost first.
 	linkMargin = 500 * time.Millisecond
+	// slowestBytesPerMilli is the rate of the slowest network that counts as healthy, 8 Mbit/s.
+	slowestBytesPerMilli = 1000
 )
 
 // Kind is a kind of fault. A lower one is more urgent.
@@ -27,8 +30,10 @@ type Kind int
 const (
 	// StalledDisk is a disk that hangs, fails or is read-only.
 	StalledDisk Kind = iota
-	// CutOff is a primary that cannot connect to most of its replica hosts.
+	// CutOff is a primary that cannot connect to most of its replica hosts, or whose changes reach none.
 	CutOff
+	// SlowNetwork is a primary whose small changes reach all its replica hosts late, although their disks are quick.
+	SlowNetwork
 	// SilentLink is a replica host that does not answer one primary.
 	SilentLink
 	// SlowDisk is a disk that answers many times later than the others.
@@ -38,11 +43,14 @@ const (
 )
 
 func (k Kind) String() string {
-	return [...]string{"stalled disk", "cut off", "silent link", "slow disk", "slow link"}[k]
+	return [...]string{"stalled disk", "cut off", "slow network", "silent link", "slow disk", "slow link"}[k]
 }
 
 // IsSlow reports whether commits proceed in spite of such a fault.
 func (k Kind) IsSlow() bool { return k == SlowDisk || k == SlowLink }
+
+// mustPersist reports whether such a fault counts only after slowAfter.
+func (k Kind) mustPersist() bool { return k.IsSlow() || k == SlowNetwork }
 
 // Subject is the host of a fault. If From is set, the fault concerns only that primary's requests to the host.
 type Subject struct{ Host, From string }
@@ -124,8 +132,42 @@ func (e evidence) ofHost(report monitor.Symptoms, usual time.Duration) (Fault, b
 	if len(unreachable) >= 2 && 2*len(unreachable) > len(contacts) {
 		return Fault{Kind: CutOff, Took: slices.Max(unreachable)}, true
 	}
+	if fault, found := e.ofNetwork(report, contacts); found {
+		return fault, true
+	}
 	sync := millis(disk.SyncMillis)
-	return Fault{Kind: SlowDisk, Took: sync, Usual: usual, Dir: disk.Dir}, isSlow(sync, usual)
+	allCrawl := min(sync, usual) >= strainedAfter // That is a general fault, so it is named and nothing moves.
+	return Fault{Kind: SlowDisk, Took: sync, Usual: usual, Dir: disk.Dir}, allCrawl || isSlow(sync, usual)
+}
+
+// ofNetwork blames a primary for waits on all its replica hosts that neither the size of its changes nor any disk explains.
+func (e evidence) ofNetwork(report monitor.Symptoms, contacts []monitor.Contact) (Fault, bool) {
+	var transfer time.Duration
+	var waits, latencies []time.Duration
+	disks := diskDelay(report)
+	for _, c := range contacts {
+		transfer += millis(c.PendingBytes / slowestBytesPerMilli)
+		if c.WaitMillis <= 0 && c.LatencyMillis <= 0 {
+			continue
+		}
+		disks = max(disks, diskDelay(e.reports[c.Supervisor]))
+		wait := min(millis(c.WaitMillis), e.hostFor[c.Supervisor])
+		waits = append(waits, wait)
+		latencies = append(latencies, cmp.Or(millis(c.LatencyMillis), wait))
+	}
+	if len(waits) < 2 {
+		return Fault{}, false
+	}
+	if wait := slices.Min(waits); wait-transfer >= e.Timeout+linkMargin {
+		return Fault{Kind: CutOff, Took: wait}, disks < strainedAfter
+	}
+	latency := slices.Min(latencies)
+	return Fault{Kind: SlowNetwork, Took: latency, Usual: disks}, isSlow(latency-transfer, disks)
+}
+
+// diskDelay returns how long a supervisor takes for a synced write. A starved processor shows in it too.
+func diskDelay(report monitor.Symptoms) time.Duration {
+	return millis(max(report.Disk.SyncMillis, report.Disk.StalledMillis, monitor.UsualSyncMillis))
 }
 
 // ofLink diagnoses one of a primary's contacts.

@@ -123,7 +123,7 @@ func (t *Triage) followHosts(hosts []string, now time.Time) {
 func (t *Triage) persistent(faults map[Subject]Fault, now time.Time) map[Subject]Fault {
 	slowSince := map[Subject]time.Time{}
 	for subject, fault := range faults {
-		if !fault.Kind.IsSlow() {
+		if !fault.Kind.mustPersist() {
 			continue
 		}
 		since, known := t.slowSince[subject]
@@ -132,8 +132,8 @@ func (t *Triage) persistent(faults map[Subject]Fault, now time.Time) map[Subject
 		}
 		slowSince[subject] = since
 		h := t.histories[subject]
-		aside := h != nil && h.Aside
-		if now.Sub(since) < slowAfter && !aside {
+		relapses := h != nil && h.Aside && fault.Kind.IsSlow() // An eviction needs the whole time again.
+		if now.Sub(since) < slowAfter && !relapses {
 			delete(faults, subject)
 		}
 	}

@@ -85,6 +85,14 @@ func sees(unreachable, waiting, answering string) (s monitor.Symptoms) {
 	return s
 }
 
+// sending adds pending bytes to each contact of a report.
+func sending(bytes int64, s monitor.Symptoms) monitor.Symptoms {
+	for i := range s.Contacts {
+		s.Contacts[i].PendingBytes = bytes
+	}
+	return s
+}
+
 func latencies(b, c, d int64) monitor.Symptoms {
 	return monitor.Symptoms{Contacts: []monitor.Contact{
 		{Supervisor: "b", LatencyMillis: b}, {Supervisor: "c", LatencyMillis: c}, {Supervisor: "d", LatencyMillis: d},
@@ -109,8 +117,15 @@ func TestWhoIsSick(t *testing.T) {
 		{"a primary that reaches nobody", "abcd", reports{"a": sees("bcd", "", ""), "b": sees("a", "", "cd")}, "a cut off aside evicted"},
 		{
 			"a primary whose large commit takes long", "abcd",
-			reports{"a": sees("", "bcd", "")},
+			reports{"a": sending(10e6, sees("", "bcd", ""))},
 			"a>b silent link aside, a>c silent link aside, a>d silent link",
+		},
+		{"a primary whose small commit reaches nobody", "abcd", reports{"a": sees("", "bcd", "")}, "a cut off aside evicted"},
+		{"a primary that waits for two of three", "abcd", reports{"a": sees("", "bc", "d")}, "a>b silent link aside, a>c silent link aside"},
+		{
+			"a primary that waits for two disks", "abcdef",
+			reports{"a": sees("", "bc", ""), "b": stalled(8), "c": stalled(8)},
+			"b stalled disk aside evicted, c stalled disk aside evicted",
 		},
 		{"a lost host", "abc", reports{"a": sees("de", "", "bc")}, ""},
 		{"a report of a lost host", "abc", reports{"d": stalled(60)}, ""},
@@ -118,7 +133,10 @@ func TestWhoIsSick(t *testing.T) {
 		{"all disks are slow", "abcd", reports{"a": syncs(500), "b": syncs(400), "c": syncs(600), "d": syncs(900)}, ""},
 		{"a disk is somewhat slower", "abc", reports{"a": syncs(100), "b": syncs(100), "c": syncs(500)}, ""},
 		{"a slow link", "abcd", reports{"a": latencies(500, 3, 3)}, "a>b slow link aside"},
-		{"all links are slow", "abcd", reports{"a": latencies(500, 300, 400)}, ""},
+		{"all links of a primary are slow", "abcd", reports{"a": latencies(500, 300, 400)}, "a slow network aside evicted"},
+		{"its changes are large", "abcd", reports{"a": sending(100e3, latencies(500, 300, 400))}, ""},
+		{"its processor is starved", "abcd", reports{"a": latencies(500, 300, 400), "b": syncs(60)}, ""},
+		{"all disks crawl", "abc", reports{"a": syncs(2000), "b": syncs(3000), "c": syncs(2500)}, "a slow disk, b slow disk, c slow disk"},
 		{"a hung disk comes before a slow one", "abcd", reports{"a": syncs(500), "b": stalled(8)}, "b stalled disk aside evicted, a slow disk"},
 		{"negative values", "abcd", reports{"a": stalled(-9), "b": syncs(math.MinInt64), "c": latencies(-500, -1, math.MinInt64+1)}, ""},
 	} {
@@ -134,6 +152,8 @@ func TestSlownessMustPersist(t *testing.T) {
 	for range 40 {
 		s.expect(t, 15*time.Second, reports{"a": syncs(900)}, "")
 		s.expect(t, time.Second, reports{"a": syncs(30)}, "")
+		s.expect(t, 15*time.Second, reports{"a": latencies(500, 300, 400)}, "")
+		s.expect(t, time.Second, nil, "")
 	}
 }
 

@@ -97,10 +97,14 @@ func (o *observer) symptoms() monitor.Symptoms {
 		s.Disk.Error = rootcause.Abridged(o.disk.Err.Error(), monitor.LongestWhy)
 	}
 	if c := o.host.replication.Load(); c != nil {
+		if failing, err := c.replicas.WriteFault(); err != nil && millis(failing) > s.Disk.StalledMillis {
+			s.Disk.StalledMillis = millis(failing)
+			s.Disk.Error = rootcause.Abridged(err.Error(), monitor.LongestWhy)
+		}
 		for _, contact := range c.PollContacts() {
 			s.Contacts = append(s.Contacts, monitor.Contact{
 				Supervisor: string(contact.Peer), WaitMillis: millis(contact.Wait), UnreachableMillis: millis(contact.Unreachable),
-				LatencyMillis: (contact.Latency + time.Millisecond - 1).Milliseconds(),
+				LatencyMillis: (contact.Latency + time.Millisecond - 1).Milliseconds(), PendingBytes: contact.Pending,
 			})
 		}
 	}
