@@ -168,6 +168,9 @@ func (l check) sickHost(s *Sick) {
 	if !s.Until.IsZero() {
 		p.Severity = monitor.Notice
 		p.Why = "it has recovered from this: " + p.What
+		if s.Ailment == SlowNetwork || s.Ailment == SlowLink { // Only changes measure the speed of a link.
+			p.Why = "this does not show while it has no work: " + p.What
+		}
 		p.What = s.Host + " is set aside after a fault"
 		p.Advice = fmt.Sprintf("wait; it gets work again in %v unless the fault returns", s.Until.Sub(l.Now).Round(time.Second))
 	}

@@ -34,3 +34,24 @@ func (j *Journal) Err() error {
 	defer j.mu.Unlock()
 	return j.broken
 }
+
+// TryWrite reports whether the place of the next record can be written. It adds no record.
+func (j *Journal) TryWrite() error {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.broken != nil {
+		return j.broken
+	}
+	if err := j.rotate(); err != nil {
+		return err
+	}
+	current := j.files[len(j.files)-1]
+	at := int64(j.end-current.start) + headerSize
+	if err := current.reserve(at + frameSize); err != nil {
+		return err
+	}
+	if _, err := current.f.WriteAt(make([]byte, frameSize), at); err != nil {
+		return fmt.Errorf("write %s at %d: %w", current.path, at, wrapNoRoom(err))
+	}
+	return nil
+}

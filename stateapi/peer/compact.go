@@ -64,9 +64,10 @@ func (k *ReplicaHost) Err() error { return k.journal.Err() }
 
 // Run merges and indexes tails, writes checkpoints and removes obsolete files, until ctx ends.
 func (k *ReplicaHost) Run(ctx context.Context, arenaDir string) error {
-	var indexer sync.WaitGroup
-	defer indexer.Wait()
-	indexer.Go(func() { k.runIndexer(ctx) })
+	var helpers sync.WaitGroup
+	defer helpers.Wait()
+	helpers.Go(func() { k.runIndexer(ctx) })
+	helpers.Go(func() { k.retestJournal(ctx) })
 	idle := time.NewTimer(idlePause)
 	defer idle.Stop()
 	var failed time.Time // when a merge last failed

@@ -4,18 +4,21 @@
 
 package peer
 
-import "time"
+import (
+	"context"
+	"time"
 
-// faultKept is how long a failed write counts without a further one. Primaries retry much sooner, until the host is replaced.
-const faultKept = 3 * time.Second
+	"github.com/gust-stream/gust/internal/sys/clock"
+)
+
+// retestPause is the time between two tests of a journal that has failed. No primary writes to it once the host has been replaced.
+const retestPause = time.Second
 
 // writeFault is a series of failed writes without a successful one between them.
 type writeFault struct {
 	first, last time.Time
 	err         error
 }
-
-func (f *writeFault) lasts() bool { return f != nil && time.Since(f.last) < faultKept }
 
 // noteWrite records the outcome of a write to the journal. A full disk is reported through Crowded instead. The caller holds mu.
 func (k *ReplicaHost) noteWrite(err error) {
@@ -24,7 +27,7 @@ func (k *ReplicaHost) noteWrite(err error) {
 		return
 	}
 	next := &writeFault{first: time.Now(), last: time.Now(), err: err}
-	if before := k.fault.Load(); before.lasts() {
+	if before := k.fault.Load(); before != nil {
 		next.first = before.first
 	}
 	k.fault.Store(next)
@@ -33,8 +36,20 @@ func (k *ReplicaHost) noteWrite(err error) {
 // WriteFault returns for how long all writes to the journal have failed, and the last error. It takes no lock.
 func (k *ReplicaHost) WriteFault() (time.Duration, error) {
 	fault := k.fault.Load()
-	if !fault.lasts() {
+	if fault == nil {
 		return 0, nil
 	}
 	return fault.last.Sub(fault.first), fault.err
+}
+
+// retestJournal finds out when a journal that has failed can be written again, until ctx ends.
+func (k *ReplicaHost) retestJournal(ctx context.Context) {
+	for clock.Wait(ctx, retestPause) == nil {
+		if k.fault.Load() == nil {
+			continue
+		}
+		k.mu.Lock()
+		k.noteWrite(k.journal.TryWrite())
+		k.mu.Unlock()
+	}
 }

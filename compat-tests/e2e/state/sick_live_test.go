@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/compat-tests/internal/ledger"
 	"github.com/gust-stream/gust/compat-tests/internal/netns"
 	"github.com/gust-stream/gust/internal/testbed"
@@ -163,7 +164,14 @@ func TestAPrimaryLeavesAMachineWhoseNetworkCrawls(t *testing.T) {
 	m := newSickMachines(t)
 	slow := m.id(m.primary)
 	restore := m.network.Crawl(m.primary)
-	m.survives("the network of "+m.network.Hosts[m.primary]+" is slow", func() bool { return !m.isUsed(slow) })
+	what := "the network of " + m.network.Hosts[m.primary] + " is slow"
+	m.await("a problem to say that "+what, func() bool {
+		return slices.ContainsFunc(m.problems(), func(p monitor.Problem) bool { return strings.Contains(p.What+p.Why, what) })
+	})
+	m.await("the states to leave the machine", func() bool {
+		return !slices.ContainsFunc(m.records(), func(r statestore.Record) bool { return r.Config.Owner == slow })
+	})
+	m.acked(min(ledger.Distinct(m.book().Verb("numbers", "acked"), 0)+100, numbers))
 	restore()
 	m.expectNoLoss()
 }
@@ -177,5 +185,8 @@ func TestAHostThatCannotWriteItsJournalIsReplaced(t *testing.T) {
 	noFault(t, exec.CommandContext(m.ctx, "chattr", "-R", "+i", journal).Run())
 	m.survives("the disk of "+m.network.Hosts[m.spare[0]]+" cannot be written", func() bool { return !m.isUsed(failing) })
 	noFault(t, exec.CommandContext(m.ctx, "chattr", "-R", "-i", journal).Run())
+	m.await("the machine to have recovered", func() bool {
+		return !slices.ContainsFunc(m.problems(), func(p monitor.Problem) bool { return strings.HasSuffix(p.What, "cannot be written") })
+	})
 	m.expectNoLoss()
 }
