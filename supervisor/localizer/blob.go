@@ -191,13 +191,8 @@ func (l *Localizer) fetchOnce(ctx context.Context, b *blob) (*staged, error) {
 			return nil, err
 		}
 	}
-	remote, err := l.nimbus.Download(ctx, b.key)
-	if err != nil {
-		return nil, err
-	}
-	s := &staged{version: remote.Version, file: localstate.TempName(l.cfg.Layout.Tmp(), "blob")}
-	err = l.save(s.file, remote)
-	err = cmp.Or(err, remote.Body.Close())
+	s := &staged{file: localstate.TempName(l.cfg.Layout.Tmp(), "blob")}
+	err := l.download(ctx, b.key, s)
 	if err == nil {
 		err = b.place.stage(s)
 	}
@@ -208,14 +203,26 @@ func (l *Localizer) fetchOnce(ctx context.Context, b *blob) (*staged, error) {
 	return s, nil
 }
 
-// save writes the download to path and checks that Nimbus sent as many bytes as it announced, and that their checksum
-// matches the version, so that a blob damaged on Nimbus's disk is never run.
-func (l *Localizer) save(path string, remote *Blob) (err error) {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+// download fills the file of s, and sets its version. The file is created first, because a download that a broken disk abandons would
+// keep the blob open in Nimbus until its session expires.
+func (l *Localizer) download(ctx context.Context, key string, s *staged) (err error) {
+	f, err := os.OpenFile(s.file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
 	defer func() { err = cmp.Or(err, f.Close()) }()
+	remote, err := l.nimbus.Download(ctx, key)
+	if err != nil {
+		return err
+	}
+	s.version = remote.Version
+	err = l.save(f, remote)
+	return cmp.Or(err, remote.Body.Close())
+}
+
+// save writes the download to f and checks that Nimbus sent as many bytes as it announced, and that their checksum
+// matches the version, so that a blob damaged on Nimbus's disk is never run.
+func (l *Localizer) save(f *os.File, remote *Blob) error {
 	sum := crc32.New(crc32.MakeTable(crc32.Castagnoli))
 	n, err := io.Copy(io.MultiWriter(f, sum), io.LimitReader(remote.Body, max(remote.Size, 0)+1))
 	if err != nil {

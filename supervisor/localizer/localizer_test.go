@@ -298,6 +298,17 @@ func TestLocalizeFullDisk(t *testing.T) {
 	}
 }
 
+func TestABrokenDiskBeginsNoDownload(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.nimbus.submitAll(t)
+	must(t, os.RemoveAll(s.layout.Tmp()))
+	must(t, os.WriteFile(s.layout.Tmp(), nil, 0o600))
+	if _, err := s.Localize(t.Context(), request(1, nil)); !errors.Is(err, syscall.ENOTDIR) || len(s.nimbus.downloads) > 0 {
+		t.Errorf("Localize gives %v after the downloads %v", err, s.nimbus.downloads)
+	}
+}
+
 func TestLocalizeHostileConf(t *testing.T) {
 	t.Parallel()
 	entry := func(key, local string) config.Conf {
