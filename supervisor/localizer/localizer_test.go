@@ -302,10 +302,9 @@ func TestABrokenDiskBeginsNoDownload(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	s.nimbus.submitAll(t)
-	must(t, os.RemoveAll(s.layout.Tmp()))
-	must(t, os.WriteFile(s.layout.Tmp(), nil, 0o600))
-	if _, err := s.Localize(t.Context(), request(1, nil)); !errors.Is(err, syscall.ENOTDIR) || len(s.nimbus.downloads) > 0 {
-		t.Errorf("Localize gives %v after the downloads %v", err, s.nimbus.downloads)
+	err := s.download(t.Context(), "words.txt", &staged{file: filepath.Join(os.DevNull, "blob")})
+	if !errors.Is(err, syscall.ENOTDIR) || len(s.nimbus.downloads) > 0 {
+		t.Errorf("the download gives %v after the requests %v", err, s.nimbus.downloads)
 	}
 }
 
