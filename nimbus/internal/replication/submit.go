@@ -71,7 +71,7 @@ func CheckConf(conf config.Conf) error {
 	return nil
 }
 
-// CheckSettings refuses invalid settings of keyed state in a conf that is to apply to the topology c, or to one of its bolts.
+// CheckSettings refuses invalid settings of keyed state in a conf that is to apply to the topology c.
 func CheckSettings(conf config.Conf, c *model.Code) error {
 	tasks := map[string]int32{}
 	for _, component := range c.Tasks {
@@ -80,10 +80,11 @@ func CheckSettings(conf config.Conf, c *model.Code) error {
 	return cmp.Or(CheckConf(conf), checkTTL(conf, tasks))
 }
 
-// checkBoltConfs gives the confs of bolts the checks of the topology's.
-func checkBoltConfs(c *model.Code) error {
+// checkBoltConfs gives the confs of bolts the checks of the topology's. tasks has the number of tasks of each component.
+func checkBoltConfs(c *model.Code, tasks map[string]int32) error {
 	for _, id := range slices.Sorted(maps.Keys(c.User.Bolts)) {
-		err := CheckSettings(topology.ComponentConf(c.User, id), c)
+		conf := topology.ComponentConf(c.User, id)
+		err := cmp.Or(CheckConf(conf), checkTTL(conf, tasks))
 		if invalid, refused := errors.AsType[*storm.InvalidTopologyException](err); refused {
 			return apierr.Invalid("Component %s: %s", id, invalid.Msg)
 		}
@@ -130,7 +131,7 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code, replac
 	for _, component := range c.Tasks {
 		tasks[component]++
 	}
-	if err := cmp.Or(checkTTL(c.Conf, tasks), checkBoltConfs(c)); err != nil {
+	if err := cmp.Or(checkTTL(c.Conf, tasks), checkBoltConfs(c, tasks)); err != nil {
 		return err
 	}
 	renamed, err := update.ParseRenamed(c.Conf.Strings(config.GustUpdateRenamed))

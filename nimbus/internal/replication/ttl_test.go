@@ -16,7 +16,7 @@ func TestCheckTTL(t *testing.T) {
 	for want, value := range map[string]any{
 		"<nil>":                  map[string]any{"count": int64(60)},
 		`the component "cuont"`:  map[string]any{"cuont": int64(60)},
-		"Component count":        map[string]any{"count": "60"},
+		"component count":        map[string]any{"count": "60"},
 		"must be a whole number": "1h",
 	} {
 		if err := checkTTL(map[string]any{statettl.TTLKey: value}, map[string]int32{"count": 1}); !strings.Contains(fmt.Sprint(err), want) {
