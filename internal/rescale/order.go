@@ -25,7 +25,7 @@ func (r *run) checkOrder(c *change, keys sample, p *placer) error {
 	if layout := p.format.layout; layout != nil {
 		return fmt.Errorf("%s; if each key is the list of %s, in this order, add --trust-keys", doubt, strings.Join(layout.fields, ", "))
 	}
-	c.Doubt = doubt + "; if that is not the order of the grouped fields, entries get to wrong tasks until the number of tasks is changed back"
+	c.Doubt = doubt + "; if that is not the order of the grouped fields, entries move to the wrong tasks"
 	return nil
 }
 
