@@ -313,7 +313,7 @@ const (
 	GustUpdateKeys = "gust.update.keys"
 	// GustUpdateKeysIntegerBits: 32 or 64, the size of the grouped integers of the states that an update rescales, if it cannot be inferred.
 	GustUpdateKeysIntegerBits = "gust.update.keys.integer.bits"
-	// GustUpdateKeysTrusted: Whether an update may rescale the state of a bolt that has one task, whose keys cannot be checked.
+	// GustUpdateKeysTrusted: Whether an update may move the entries of a bolt whose tasks are too few to check its keys.
 	GustUpdateKeysTrusted = "gust.update.keys.trusted"
 	// GustUpdateRemoved: Components with keyed state that an update removes. The state of a dataflow's operator is deleted, and any other stays stored. An entry BOLT/FIELD deletes a kept field if it no longer fits.
 	GustUpdateRemoved = "gust.update.removed"
