@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream"
+	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -136,6 +137,64 @@ func TestAStandbyContinuesInOrder(t *testing.T) {
 		t.Errorf("the tuples came out of order or twice: %v", arrived)
 	}
 	d.checkRows(t)
+}
+
+func TestAStandbyHasTheRowsOfAStreamWhoseSyncHasFailed(t *testing.T) {
+	t.Parallel()
+	testbed.Long(t)
+	disk := testbed.NewThinDisk(t)
+	d := &twoDisks{}
+	d.eu, _ = startPair(t, "run")
+	d.eu.stop()
+	d.active = &site{Site: d.eu.Site}
+	d.active.start(t, func(cfg *Config) {
+		cfg.Election = ElectionConfig{Hosts: []string{hostA, hostB}, Host: hostA, Timeout: maxElectionTimeout}
+		cfg.Bind = hostA
+		cfg.Streams.Listen = hostA + ":0"
+		cfg.Streams.Dir = filepath.Join(disk.Dir, "streams")
+	})
+	d.active.awaitRole(t, roleActive)
+	d.standby = d.eu.startOn(t, hostB)
+	client := stream.NewClient(d.eu.Conf)
+	texts := query.Definition{Schema: query.Schema{{Name: "text", Type: query.String}}, RetainMB: 8}
+	nimbustest.Until(t, "the stream", func() bool { return client.Create(t.Context(), "texts", texts) == nil })
+	confirm := func(ctx context.Context, text string) error {
+		p, err := client.Publish(ctx, "texts")
+		if err != nil {
+			return err
+		}
+		defer p.Close()
+		if _, err := p.Add(text); err != nil {
+			return err
+		}
+		return p.Flush(ctx)
+	}
+	must(t, confirm(t.Context(), "before"))
+	d.awaitInSync(t)
+
+	repair := disk.FailSyncs()
+	// The first rows may fit into blocks that have been written before.
+	nimbustest.Until(t, "a sync fails", func() bool { return confirm(t.Context(), strings.Repeat(".", 20<<10)) != nil })
+	repair()
+	nimbustest.Until(t, "a row is confirmed", func() bool { return confirm(t.Context(), "after") == nil })
+	d.awaitInSync(t)
+	must(t, confirm(t.Context(), "last"))
+	d.active.stop()
+	d.standby.awaitRole(t, roleActive)
+
+	reader := client.Subscribe("eu/texts", stream.Subscription{})
+	defer reader.Close()
+	var got []string
+	nimbustest.Until(t, "the last row", func() bool {
+		delivery, _ := reader.Next(t.Context(), 100)
+		for _, row := range delivery.Rows {
+			got = append(got, strings.Trim(fmt.Sprint(row[0]), "."))
+		}
+		return slices.Contains(got, "last")
+	})
+	if words := slices.Compact(strings.Fields(strings.Join(got, " "))); fmt.Sprint(words) != "[before after last]" {
+		t.Errorf("the standby has the rows %v", words)
+	}
 }
 
 func TestNothingAckedIsLostUnderFaults(t *testing.T) {
