@@ -102,3 +102,26 @@ func TestRunRefusesAnotherGroupingOfItsState(t *testing.T) {
 		}
 	}
 }
+
+func TestRunWarnsOfStateBehindAShuffleGrouping(t *testing.T) {
+	t.Setenv(client.SocketVariable, "")
+	for _, c := range []struct {
+		tasks, warnings int
+		grouped         bool
+	}{{2, 1, false}, {1, 0, false}, {2, 0, true}} {
+		runs := make(chan int, c.tasks)
+		top := component.NewTopology("sales")
+		top.Spout("waiter", func() component.Spout { return waiter{runs, new(int)} }).Output("shop")
+		input := top.Bolt("count", func() component.Bolt { return &runCounter{runs: runs} }).Parallelism(c.tasks).From("waiter")
+		if c.grouped {
+			input.Fields("shop")
+		} else {
+			input.Shuffle()
+		}
+		var log bytes.Buffer
+		err := run(top, []string{"--run", "--for", "1ms"}, io.Discard, &log)
+		if err != nil || strings.Count(log.String(), "bolt count has keyed state and several tasks") != c.warnings {
+			t.Errorf("%+v: %v\n%s", c, err, &log)
+		}
+	}
+}

@@ -113,7 +113,8 @@ func Engine(name string, user *storm.StormTopology, conf config.Conf, o Options,
 
 // Run runs a topology until ctx ends or its time is over, and tells what it did.
 func Run(ctx context.Context, name string, user *storm.StormTopology, conf config.Conf, o Options) (sum Summary, err error) {
-	state, err := startState(ctx, o.StateDir, cmp.Or(o.Log, zap.NewNop()))
+	log := cmp.Or(o.Log, zap.NewNop())
+	state, err := startState(ctx, o.StateDir, log)
 	if err != nil {
 		return Summary{}, fmt.Errorf("run topology %s: %w", name, err)
 	}
@@ -122,7 +123,9 @@ func Run(ctx context.Context, name string, user *storm.StormTopology, conf confi
 		return Summary{}, fmt.Errorf("run topology %s: %w", name, err)
 	}
 	o.stateSocket = state.socket
-	return run(ctx, name, user, conf, o)
+	sum, err = run(ctx, name, user, conf, o)
+	state.warnOfShuffled(name, user, log)
+	return sum, err
 }
 
 func run(ctx context.Context, name string, user *storm.StormTopology, conf config.Conf, o Options) (Summary, error) {

@@ -3,6 +3,7 @@
 package local
 
 // This file remembers how the input of each bolt was grouped, and refuses a run that would send the keys of a state to other tasks.
+// It also warns of keyed state behind a shuffle grouping.
 
 import (
 	"encoding/json"
@@ -13,6 +14,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/disk/atomicfile"
@@ -51,16 +54,16 @@ func readRoutings(path string) (routingsFile, error) {
 
 // followRoutings compares a topology's groupings with those of its states, and stores them for the next run.
 func (s stateServer) followRoutings(name string, user *storm.StormTopology, conf config.Conf) error {
-	if s.kept == nil {
+	if !s.kept {
 		return nil
 	}
-	path := filepath.Join(s.kept.Dir, routingsName)
+	path := filepath.Join(s.server.Dir, routingsName)
 	file, err := readRoutings(path)
 	if err != nil {
 		return err
 	}
 	next := inputs.Of(user)
-	if err := checkRoutings(name, s.kept.Store().Namespaces(), file.Topologies[name], next, conf.Strings(config.GustStateRegrouped)); err != nil {
+	if err := checkRoutings(name, s.server.Store().Namespaces(), file.Topologies[name], next, conf.Strings(config.GustStateRegrouped)); err != nil {
 		return err
 	}
 	if file.Topologies[name] == nil {
@@ -86,4 +89,21 @@ func checkRoutings(name string, states []shard.Info, old, next map[string]routin
 		}
 	}
 	return nil
+}
+
+// warnOfShuffled logs the bolts that have keyed state in several tasks behind a shuffle grouping. Only a run shows which bolts have state.
+func (s stateServer) warnOfShuffled(name string, user *storm.StormTopology, log *zap.Logger) {
+	if s.server == nil {
+		return
+	}
+	all := inputs.Of(user)
+	warned := map[string]bool{}
+	for _, state := range s.server.Store().Namespaces() {
+		bolt := state.Component
+		if state.Topology != name || state.Tasks < 2 || warned[bolt] || !all[bolt].OnlyShuffled() {
+			continue
+		}
+		warned[bolt] = true
+		log.Warn(routing.ShuffledWarning(bolt))
+	}
 }

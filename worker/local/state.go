@@ -18,8 +18,10 @@ import (
 type stateServer struct {
 	socket string
 	stop   func() error
-	// kept is nil unless the states outlast the run.
-	kept *embedded.Server
+	// server is nil if socket is "".
+	server *embedded.Server
+	// kept says that the states outlast the run.
+	kept bool
 }
 
 // startState starts a server over dir. If dir is "", it uses a temporary directory, and a failure only concerns bolts that ask for state.
@@ -30,10 +32,8 @@ func startState(ctx context.Context, dir string, log *zap.Logger) (stateServer, 
 	}
 	s, err := embedded.Start(ctx, dir, log)
 	switch {
-	case err == nil && dir != "":
-		return stateServer{socket: s.Socket(), stop: s.Stop, kept: s}, nil
 	case err == nil:
-		return stateServer{socket: s.Socket(), stop: s.Stop}, nil
+		return stateServer{socket: s.Socket(), stop: s.Stop, server: s, kept: dir != ""}, nil
 	case dir != "":
 		return stateServer{}, err
 	}

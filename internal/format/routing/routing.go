@@ -57,6 +57,12 @@ func (all Inputs) OnlyShuffled() bool {
 	return shuffled && !slices.ContainsFunc(all, func(in Input) bool { return in.Kind != Shuffle && in.Kind != All })
 }
 
+// ShuffledWarning returns the warning for a bolt with keyed state and several tasks whose inputs are only shuffled.
+func ShuffledWarning(bolt string) string {
+	return fmt.Sprintf("bolt %s has keyed state and several tasks, but a shuffle grouping, so each task sees only some tuples of a key; "+
+		"use a fields grouping unless that is meant", bolt)
+}
+
 // Keyed reports whether an input is grouped by fields.
 func (all Inputs) Keyed() bool {
 	return slices.ContainsFunc(all, func(in Input) bool { return in.Kind == ByFields })

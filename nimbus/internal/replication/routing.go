@@ -93,7 +93,7 @@ func checkRoutings(c *model.Code, known *snapshot, dropped []string, replaces bo
 		declaresState := boltContains(c, bolt, "org.apache.storm.topology.StatefulBoltExecutor") && !boltContains(c, bolt, "WindowedBoltExecutor")
 		stateful := hasState || declaresState
 		if stateful && c.Routings[bolt].Inputs.OnlyShuffled() && taskCountOf(c, bolt) > 1 {
-			warnings = append(warnings, shuffledWarning(bolt))
+			warnings = append(warnings, routing.ShuffledWarning(bolt))
 		}
 	}
 	for _, warning := range slices.Compact(warnings[:min(len(warnings), maxUnused)]) {
@@ -129,11 +129,6 @@ func routingChanged(c *model.Code, bolt string, change *routing.Change) error {
 		"%s; to leave the entries on their tasks, add -c %s=%s", bolt, change, keep, config.GustStateRegrouped, word)
 }
 
-func shuffledWarning(bolt string) string {
-	return fmt.Sprintf("bolt %s has keyed state and several tasks, but a shuffle grouping, so each task sees only some tuples of a key; "+
-		"use a fields grouping unless that is meant", bolt)
-}
-
 // reportShuffled warns when a bolt opens its first state, because a submit does not show which bolts in Go or Python have one.
 func (rc *Controller) reportShuffled(steps []statestore.Update) {
 	for _, step := range steps {
@@ -146,7 +141,7 @@ func (rc *Controller) reportShuffled(steps []statestore.Update) {
 		if t == nil || t.TaskCount(def.Component) == 0 || strings.HasPrefix(def.Component, "$") { // An additional state is not the user's choice.
 			continue
 		}
-		if warning := shuffledWarning(def.Component); !slices.Contains(t.Code.Conf.Strings(config.GustStateWarnings), warning) {
+		if warning := routing.ShuffledWarning(def.Component); !slices.Contains(t.Code.Conf.Strings(config.GustStateWarnings), warning) {
 			rc.addEvent(cluster.ConfWarning, def.Topology, warning)
 		}
 	}
