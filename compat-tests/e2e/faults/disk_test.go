@@ -289,6 +289,10 @@ func (r *rig) localStateDamaged(t *testing.T) {
 				damage(path)
 			}
 			check(t, r.StartDaemon(t.Context(), supA))
+			// StartDaemon can take the registration of a predecessor that has only just started for the new one's.
+			await(t, jvmLimit, "the supervisor to run", func(context.Context) (bool, error) {
+				return strings.Contains(r.Daemon(supA).Output(), "supervisor runs"), nil
+			})
 			contains(t, "the supervisor", r.Daemon(supA).Output(), "repaired damaged local state from its backup copy", slices.Max(versions), slices.Max(ids))
 			again, err := r.SupervisorID(supA)
 			check(t, err)
