@@ -50,7 +50,7 @@ func (w *Worker) logPath(name string) string {
 }
 
 // ExitReason returns one line from the logs that says why the worker has exited with an error. It returns "" if there is none, and for a
-// worker that was killed, was adopted or began as a standby JVM.
+// worker that was killed or adopted.
 func (w *Worker) ExitReason() string {
 	if w.marks == nil || w.Exit().Code <= 0 {
 		return ""

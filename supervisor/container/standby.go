@@ -227,6 +227,7 @@ func (t *StandbyJVM) release() error {
 	if err := t.w.user.Do(t.takeArtifacts); err != nil {
 		return err
 	}
+	t.w.markLogs(true)
 	if t.slow {
 		if err := speedUp(t.w.main.pid); err != nil {
 			return err

@@ -132,6 +132,23 @@ func TestStandbyJVMBecomesWorker(t *testing.T) {
 	must(t, w.CleanUp())
 }
 
+func TestTheExitOfAFormerStandbyJVMIsExplained(t *testing.T) {
+	t.Parallel()
+	const died = "2027-01-02 15:04:50.819 o.a.s.u.Utils Thread-16 [ERROR] Async loop died!\njava.lang.IllegalStateException: "
+	s := newSite(t, strings.Replace(standsBy, "exec sleep 1000", "echo '"+died+"its own fault' >> artifacts/worker.log; exit 1", 1))
+	s.run(t)
+	cmd := s.command()
+	standby, _ := s.prepare(t, cmd)
+	log := filepath.Join(s.layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port), logName)
+	must(t, os.WriteFile(log, []byte(died+"a fault of the worker before\n"), 0o600))
+	w, err := standby.Release()
+	must(t, err)
+	awaitDone(t, w)
+	if reason := w.ExitReason(); !strings.Contains(reason, "its own fault") {
+		t.Errorf("the reason is %q", reason)
+	}
+}
+
 func TestStandbyJVMEndsByItself(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
