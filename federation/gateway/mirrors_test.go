@@ -67,10 +67,16 @@ func (s *site) loseDisk(t *testing.T) {
 // awaitInSync also waits until the standby has no buffers of its own left.
 func (d *twoDisks) awaitInSync(t *testing.T) {
 	t.Helper()
-	nimbustest.Until(t, "the standby to be in sync", func() bool {
+	var status []sitestore.GatewayStatus
+	defer func() { t.Logf("the gateways: %+v", status) }()
+	nimbustest.Until(t, "the standby is in sync", func() bool {
 		own, _ := filepath.Glob(filepath.Join(d.standby.gateway.cfg.Dir, d.id, "*", "*"))
 		g := d.active.gateway.candidate.active()
-		return g != nil && len(own) == 0 && slices.ContainsFunc(g.gatewayStatus(), func(s sitestore.GatewayStatus) bool { return s.InSync })
+		if g == nil {
+			return false
+		}
+		status = g.gatewayStatus()
+		return len(own) == 0 && slices.ContainsFunc(status, func(s sitestore.GatewayStatus) bool { return s.InSync })
 	})
 }
 

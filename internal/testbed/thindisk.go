@@ -5,8 +5,10 @@
 package testbed
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -37,12 +39,39 @@ func NewThinDisk(tb testing.TB) *ThinDisk {
 func (d *ThinDisk) FailSyncs() (repair func()) {
 	d.tb.Helper()
 	d.run("sync", "--file-system", d.Dir)
+	restore := d.splitRequests()
 	filler := Fill(d.tb, d.pool)
 	return func() {
 		if err := os.Remove(filler); err != nil {
 			d.tb.Fatal(err)
 		}
+		restore()
 	}
+}
+
+// splitRequests limits each request to one block, until restore is called or the test ends. A loop device reports a longer write as done
+// if only its first block has succeeded, so a sync would confirm data that is not on the disk.
+func (d *ThinDisk) splitRequests() (restore func()) {
+	d.tb.Helper()
+	var stat unix.Stat_t
+	if err := unix.Stat(d.Dir, &stat); err != nil {
+		d.tb.Fatal(err)
+	}
+	device := uint64(stat.Dev) //nolint:unconvert // Its type differs between systems.
+	limit := fmt.Sprintf("/sys/dev/block/%d:%d/queue/max_sectors_kb", unix.Major(device), unix.Minor(device))
+	former, err := os.ReadFile(limit)
+	if err != nil {
+		d.tb.Fatal(err)
+	}
+	set := func(kilobytes []byte) {
+		if err := os.WriteFile(limit, kilobytes, 0o600); err != nil {
+			d.tb.Error(err)
+		}
+	}
+	set([]byte("4"))
+	restore = sync.OnceFunc(func() { set(former) })
+	d.tb.Cleanup(restore)
+	return restore
 }
 
 // Remount empties the page cache. All files must be closed.
