@@ -166,6 +166,14 @@ func placementAdvice(t *Topology) string {
 	}
 }
 
+// crampedAdvice is for a topology that runs on fewer workers than it asks for.
+func crampedAdvice(t *Topology) string {
+	if t.Lack == errcode.NoRebalance {
+		return "use storm rebalance, which copies the states before it moves their tasks"
+	}
+	return placementAdvice(t) + "; it then spreads out by itself"
+}
+
 func (l check) topology(t *Topology) {
 	switch {
 	case t.Broken != "":
@@ -181,7 +189,7 @@ func (l check) topology(t *Topology) {
 	case t.Cramped:
 		l.add(t, monitor.Problem{
 			Kind: "no-slots", Severity: monitor.Notice, What: "the topology has fewer workers than it asks for", Why: t.Verdict,
-			Advice: placementAdvice(t) + "; it then spreads out by itself",
+			Advice: crampedAdvice(t),
 		})
 	}
 	if len(t.Unsupported) > 0 && t.Flow.Dataflow != nil {

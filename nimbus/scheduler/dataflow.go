@@ -134,7 +134,10 @@ func (a resourceAccount) isolates(s slotRef) bool {
 	for _, own := range j.used {
 		nodes[l.slots[own].Node] = true
 	}
-	limit := max(j.machines, j.flow.replicas) // Replicas cannot share a machine.
+	limit := j.machines
+	if j.flow != nil {
+		limit = max(limit, j.flow.replicas) // Replicas cannot share a machine.
+	}
 	return nodes[l.slots[s].Node] || len(nodes) < limit && l.exclusive(j, l.supervisors[l.slots[s].node])
 }
 

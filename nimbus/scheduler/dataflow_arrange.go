@@ -6,8 +6,8 @@
 //     its workers there may still be running. The replicas share a rack only if one of them could not run otherwise.
 //   - A replica gets slots for all of its waiting tasks or for none, because it cannot run in part.
 //   - Waiting tasks go to new workers, up to the replica's share of the workers, and otherwise to those that run.
-//   - Only a rebalance moves a live task, because only then does Nimbus move its state in time. It keeps as many workers as it can, and
-//     gives each the same number of tasks of every stage, to within one.
+//   - Only a rebalance moves a live task away from its state, because only then does Nimbus move the state in time. It keeps as many
+//     workers as it can, and gives each the same number of tasks of every stage, to within one.
 
 package scheduler
 

@@ -146,7 +146,7 @@ func (p *pass) bySpace() []int32 {
 // that it can get.
 func (p *pass) freeBadSlots(i int32) {
 	w := &p.topologies[i]
-	if w.flow != nil {
+	if w.flow != nil || w.hasLargeStates() {
 		return
 	}
 	defer p.hideUnfit(w)()

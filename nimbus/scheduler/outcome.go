@@ -27,6 +27,7 @@ func (p *pass) outcome(a *asked) Outcome {
 	for i := range wishes {
 		w := &wishes[i]
 		o.Workers += len(w.used)
+		o.Returned = o.Returned || w.returned
 		for k, s := range w.place {
 			if s == none {
 				o.Unplaced = append(o.Unplaced, w.executors[k])
@@ -87,6 +88,9 @@ func (p *pass) status(a *asked, o *Outcome) string {
 			status += ", the topology takes " + needs
 		}
 		return status
+	case o.Workers < min(workers, all) && o.Lack == "" && p.awaitsRebalance(a):
+		o.Lack = errcode.NoRebalance
+		return fmt.Sprintf("%s on %d of %d workers, because its tasks stay with their large keyed states", fullyScheduled, o.Workers, workers)
 	case o.Workers < min(workers, all):
 		return fmt.Sprintf("%s on %d of %d workers, %s", fullyScheduled, o.Workers, workers, why)
 	case needs != "":
@@ -94,6 +98,11 @@ func (p *pass) status(a *asked, o *Outcome) string {
 	default:
 		return fullyScheduled
 	}
+}
+
+// awaitsRebalance reports whether a topology leaves slots free because of its large states.
+func (p *pass) awaitsRebalance(a *asked) bool {
+	return p.free > 0 && slices.ContainsFunc(p.topologies[a.first:a.last], func(w wish) bool { return w.hasLargeStates() })
 }
 
 // why explains why a topology cannot get more slots.

@@ -55,6 +55,7 @@ type wish struct {
 	stateful  bool
 	states    map[Executor]State
 	spread    Spread
+	returned  bool  // an executor has gone back to its holder in this pass
 	flow      *flow // nil unless it is a dataflow
 }
 

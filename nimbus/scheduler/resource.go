@@ -76,7 +76,8 @@ func scheduleResources(in Input) (Output, error) {
 	out := Output{Topologies: make([]Outcome, len(p.asked)), Blacklist: in.Blacklist.observe(in.Now, in.Limits, p)}
 	waits := func(w wish) bool { return w.waits() }
 	var l *ledger
-	if slices.ContainsFunc(p.topologies, waits) {
+	returns := func(w wish) bool { return len(p.returning(&w)) > 0 }
+	if slices.ContainsFunc(p.topologies, waits) || slices.ContainsFunc(p.topologies, returns) {
 		p.hideBlacklisted(out.Blacklist)
 		l = newLedger(p, in)
 		l.placeWaiting()
@@ -109,10 +110,15 @@ func newResourcePass(in Input) (*pass, error) {
 	return newPass(in)
 }
 
-// placeWaiting places the executors that have no slot. The first loop makes Storm's decisions. The other two use only what it has
-// left over, so they can add to Storm's result but never take from it.
+// placeWaiting places the executors that have no slot, after those with large states have gone to their holders. The loop over schedule
+// makes Storm's decisions. The last two use only what it has left over, so they can add to Storm's result but never take from it.
 func (l *ledger) placeWaiting() {
 	ranked := l.byPriority()
+	for _, j := range ranked {
+		if !j.fixed {
+			l.returnToHolders(j.wish, resourceAccount{l, j})
+		}
+	}
 	for i, j := range ranked {
 		if j.waits() {
 			l.schedule(j, ranked[i+1:])

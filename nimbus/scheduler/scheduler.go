@@ -149,6 +149,8 @@ type Outcome struct {
 	EvictedBy string
 	// Stuck says that the rebalance of a dataflow has found no room for its tasks, which keep their slots.
 	Stuck bool
+	// Returned says that executors have gone back to their State.Holder.
+	Returned bool
 }
 
 // ErrDuplicate marks an input that names a supervisor or a topology twice.
@@ -169,6 +171,9 @@ func Schedule(in Input) (Output, error) {
 	next, released := next.release(p)
 	p.hideBlacklisted(next)
 	p.reclaimSurplus()
+	for i := range p.topologies {
+		p.regroup(int32(i))
+	}
 	switch in.Kind {
 	case Even:
 		p.placeAll()
@@ -177,6 +182,7 @@ func Schedule(in Input) (Output, error) {
 	}
 	for i := range p.topologies {
 		p.placeDataflow(int32(i)) // It can do without free slots, so it may not have had its turn.
+		p.joinWorkers(int32(i))
 	}
 	out := Output{
 		Topologies: make([]Outcome, len(p.asked)),

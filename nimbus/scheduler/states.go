@@ -17,6 +17,10 @@ type State struct {
 	Lost uint64
 	// Layout is that of the supervisors that have them; 0 fits all.
 	Layout int
+	// Large is true if a copy of them would take long; see holders.go.
+	Large bool
+	// Holder is the supervisor on which the executor should run because it has these large states, or "".
+	Holder string
 }
 
 // Spread gives a topology more workers than it asked for, so that its lost states are recovered over more network links. The extra workers

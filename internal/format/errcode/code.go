@@ -54,6 +54,8 @@ const (
 const (
 	// NoSlot means that no slot is free.
 	NoSlot Code = "no_slot"
+	// NoRebalance means that slots are free, but only a rebalance moves the topology's large keyed states there.
+	NoRebalance Code = "no_rebalance"
 	// NoJavaSlot means that only supervisors without Java or a Storm home have free slots.
 	NoJavaSlot Code = "no_java_slot"
 	// NoReleaseSlot means that some supervisors lack the topology's release of Storm.

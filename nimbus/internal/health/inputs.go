@@ -234,7 +234,7 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 		}
 	}
 	snapshot.Crashes = k.crashes(known)
-	snapshot.Cramped = slices.Contains([]errcode.Code{errcode.NoSlot, errcode.NoJavaSlot, errcode.NoReleaseSlot}, t.Lack)
+	snapshot.Cramped = slices.Contains([]errcode.Code{errcode.NoSlot, errcode.NoJavaSlot, errcode.NoReleaseSlot, errcode.NoRebalance}, t.Lack)
 	snapshot.CommitBound = k.meter.CommitBound(known)
 	k.meter.Fill(snapshot.Flow, known)
 	for _, c := range snapshot.Flow.Components {

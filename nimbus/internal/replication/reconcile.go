@@ -201,6 +201,7 @@ func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (er
 		return err
 	}
 	s.applied(steps)
+	s.noteAbsences(rc.homeOf, rc.cachedSizes(ctx))
 	rc.publish(s.snapshot())
 	updateProgress(s.migration, s.records, s.live)
 	rc.answerHoldings(s)
@@ -225,6 +226,12 @@ func (rc *Controller) wantedFor(d *stateapi.Definition) (node replica.Peer, want
 		drop = drop || tasks > 0 && tasks != d.Tasks
 	}
 	return t.NodeOfState(d), wanted, drop
+}
+
+// homeOf is the first result of wantedFor.
+func (rc *Controller) homeOf(d *stateapi.Definition) replica.Peer {
+	node, _, _ := rc.wantedFor(d)
+	return node
 }
 
 // defaultReplicas is the default of gust.state.copies.

@@ -59,6 +59,8 @@ type recordSet struct {
 	refusedSince map[refusal]time.Time
 	// heldUp has the value of problems.Sick.HeldUp for each case.
 	heldUp map[sickness.Subject]map[string]time.Time
+	// absences has the last absence of each state's primary.
+	absences map[stateapi.Name]absence
 	// needed has the topologies, by topologyOf, whose states are to be recovered even without a task.
 	needed map[stateapi.Name]time.Time
 	// wanted reports whether a topology has a task for a state, which then never expires.
@@ -108,6 +110,7 @@ func newRecordSet() *recordSet {
 		site: replica.Redundancy{Copies: defaultReplicas},
 		left: func(w replica.SetRecord) string { return w.Left }, fetch: func(stateapi.Definition) string { return "" },
 		removals: map[stateapi.Name]statestore.Removal{},
+		absences: map[stateapi.Name]absence{},
 		wanted:   func(*stateapi.Definition) bool { return false },
 		runs:     func(string) bool { return true },
 		roomOf:   func(string) model.StateRoom { return model.StateRoom{} },

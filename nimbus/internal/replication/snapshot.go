@@ -58,6 +58,9 @@ type snapshot struct {
 	routings map[stateapi.Name]stateRouting
 	// orphans is the result of recordSet.orphans.
 	orphans []string
+	// held and returns are the results of recordSet.holders.
+	held    map[stateapi.Name][]heldState
+	returns map[stateapi.Name]replica.Peer
 	// surveyed is set if no running supervisor has yet to report its states.
 	surveyed bool
 }
@@ -85,6 +88,7 @@ func (s *recordSet) snapshot() *snapshot {
 	p.bolts = s.bolts()
 	p.routings = s.routings()
 	p.orphans = s.orphans()
+	p.held, p.returns = s.holders()
 	p.surveyed = !s.survey.pending && !s.survey.unheard
 	if s.here != "" {
 		p.holdings = s.holdings(s.here)
@@ -140,12 +144,12 @@ func (rc *Controller) HasState(t *model.Topology) (has, known bool) {
 	return p.topologies[t.Base.Name], true
 }
 
-// publish replaces the snapshot, and requests a scheduling pass if layouts have changed.
+// publish replaces the snapshot, and requests a scheduling pass if layouts have changed or a primary has returned.
 func (rc *Controller) publish(p *snapshot) {
 	old := rc.currentSnapshot()
 	rc.snapshot.Store(p)
 	rc.checkMarks()
-	if !maps.Equal(old.nodes, p.nodes) || !maps.Equal(old.states, p.states) {
+	if !maps.Equal(old.nodes, p.nodes) || !maps.Equal(old.states, p.states) || !maps.Equal(old.returns, p.returns) {
 		rc.Scheduling.Schedule()
 	}
 }
@@ -193,6 +197,7 @@ func (rc *Controller) AddSchedulerInput(ctx context.Context, in *scheduler.Input
 		}
 	}
 	rc.addRoom(ctx, in, topologies)
+	rc.addHolders(ctx, in, topologies, places)
 }
 
 // SizesOn returns the size of each state on a supervisor, from its last inventory. It assumes that a component's tasks are equally

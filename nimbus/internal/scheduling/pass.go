@@ -196,6 +196,9 @@ func (sl *Loop) reassignmentOf(t *model.Topology, out scheduler.Outcome, j model
 		return model.Reassignment{}, false
 	}
 	c.Event = moveEvent(t, c.Next, j, fromScratch)
+	if c.Event != nil && out.Returned {
+		c.Event.Why = whyReturned
+	}
 	return c, true
 }
 

@@ -79,6 +79,9 @@ const whyRebalanced = "the topology was rebalanced"
 // whyRoom is the reason of the moves that no rebalance or failure explains.
 const whyRoom = "there is room for more workers"
 
+// whyReturned is the reason of the moves of scheduler.Outcome.Returned.
+const whyReturned = "the supervisor with their keyed state has returned"
+
 // maxMoves bounds how many moves an event lists.
 const maxMoves = 20
 

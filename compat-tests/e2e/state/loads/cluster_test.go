@@ -41,7 +41,7 @@ type cluster struct {
 	off     []string
 }
 
-func start(t *testing.T, bytes int64) *cluster {
+func start(t *testing.T, bytes int64, conf ...string) *cluster {
 	t.Helper()
 	c := &cluster{t: t, bytes: bytes, names: []string{"a", "b", "c", "d"}, disks: map[string]*testbed.PowerDisk{}}
 	c.network = netns.New(t, c.names...)
@@ -50,7 +50,7 @@ func start(t *testing.T, bytes int64) *cluster {
 	}
 	c.Cluster = rig.Start(t, rig.Options{
 		Supervisors: c.names,
-		More:        []string{"gust.state.copy.mb.per.sec: 0"},
+		More:        append([]string{"gust.state.copy.mb.per.sec: 0"}, conf...),
 		Adjust: func(o *gustcluster.Options) {
 			o.JVMs = gustcluster.NoJVMs
 			o.Supervisors = c.network.Hosts
@@ -157,6 +157,17 @@ func (c *cluster) reboot(names ...string) {
 		c.Must(c.StartDaemon(c.t.Context(), name))
 	}
 	c.off = slices.DeleteFunc(c.off, func(name string) bool { return slices.Contains(names, name) })
+}
+
+// inventoryBytes returns the size of the states on a supervisor, as Nimbus knows it.
+func (c *cluster) inventoryBytes(id replica.Peer) (sum int64) {
+	c.t.Helper()
+	inventory, err := c.states.Inventory(c.t.Context(), string(id))
+	c.Must(err)
+	for _, component := range inventory.Components {
+		sum += int64(component.Bytes)
+	}
+	return sum
 }
 
 // running returns the machines that have power.

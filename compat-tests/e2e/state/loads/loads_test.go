@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/compat-tests/largeflow"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -50,53 +51,108 @@ func rounds() []round {
 func loseDuringLoads(c *cluster, newest func() time.Time) {
 	t := c.t
 	t.Helper()
-	awaitCommit := func() {
-		t.Helper()
-		since := time.Now()
-		c.await("a commit", func() bool { return newest().After(since) })
-	}
-	awaitCommit()
+	c.awaitCommit(newest)
 	for _, r := range rounds() {
 		c.awaitRest()
 		c.limitLinks(c.slowRate())
 		c.cutPower(c.machineOf(c.records()[0].Config.Owner))
 		began := time.Now()
-		awaitCommit()
+		c.awaitCommit(newest)
 		load, loading := c.loading()
 		if !loading {
 			t.Fatalf("before %s, nothing was committed during the load", r.name)
 		}
 		t.Logf("committed during the load, %v after the loss; now %s", time.Since(began).Round(time.Millisecond), r.name)
 		r.fault(c, load)
-		awaitCommit()
+		c.awaitCommit(newest)
 		c.limitLinks(fullRate)
 		c.reboot(slices.Clone(c.off)...)
-		awaitCommit()
+		c.awaitCommit(newest)
 	}
 	c.awaitRest()
 }
 
-func submit(t *testing.T, kind string) (c *cluster, out string) {
+// returnOneByOne cuts the power of all machines. The first to return gets the tasks, although it cannot have their states.
+func returnOneByOne(c *cluster, newest func() time.Time) {
+	t := c.t
+	t.Helper()
+	c.awaitCommit(newest)
+	c.awaitRest()
+	owner := c.records()[0].Config.Owner
+	primary := c.machineOf(owner)
+	c.await("the inventory of the primary", func() bool { return c.inventoryBytes(owner) > c.bytes/2 })
+	others := slices.DeleteFunc(c.running(), func(name string) bool { return name == primary })
+	waits := func(r statestore.Record) bool { return len(r.Missing) > 0 }
+
+	c.cutPower(c.running()...)
+	c.reboot(others[0])
+	c.await("a task that waits", func() bool { return slices.ContainsFunc(c.records(), waits) })
+	c.reboot(primary)
+	c.await("the end of the wait", func() bool { return !slices.ContainsFunc(c.records(), waits) })
+	c.reboot(others[1:]...)
+	c.awaitCommit(newest)
+	c.awaitRest()
+	for _, r := range c.records() {
+		if r.Config.Owner != owner {
+			t.Errorf("the state of task %d was copied to %s, although %s had it", r.Def.Task, c.machineOf(r.Config.Owner), primary)
+		}
+	}
+}
+
+// awaitCommit returns when something that began after the call has been committed.
+func (c *cluster) awaitCommit(newest func() time.Time) {
+	c.t.Helper()
+	since := time.Now()
+	c.await("a commit", func() bool { return newest().After(since) })
+}
+
+// submit runs a job of a kind, which writes to the directory out.
+func submit(c *cluster, kind string) (out string) {
+	c.t.Helper()
+	out = c.t.TempDir()
+	c.Must(os.WriteFile(filepath.Join(out, "acked"), nil, 0o600))
+	c.Must(c.Submit("large", map[string]string{"KIND": kind, "OUT": out, "ENTRIES": strconv.FormatInt(c.bytes/entryBytes, 10)}))
+	return out
+}
+
+func startLarge(t *testing.T) *cluster {
 	t.Helper()
 	megabytes, err := strconv.ParseInt(cmp.Or(os.Getenv("GUST_LOADS_MB"), defaultMegabytes), 10, 64)
 	if err != nil {
 		t.Fatalf("GUST_LOADS_MB: %v", err)
 	}
-	c = start(t, megabytes*1e6)
-	out = t.TempDir()
-	c.Must(os.WriteFile(filepath.Join(out, "acked"), nil, 0o600))
-	c.Must(c.Submit("large", map[string]string{"KIND": kind, "OUT": out, "ENTRIES": strconv.FormatInt(c.bytes/entryBytes, 10)}))
-	return c, out
+	return start(t, megabytes*1e6)
+}
+
+// startSmall returns a cluster to which a small state counts as large.
+func startSmall(t *testing.T) *cluster {
+	t.Helper()
+	return start(t, 16e6, "gust.state.spread.mb: 4")
 }
 
 func TestATopologyReadsItsModelThroughFaultsDuringLoads(t *testing.T) {
-	c, out := submit(t, "topology")
+	checkTopology(startLarge(t), loseDuringLoads)
+}
+
+func TestADataflowIsExactThroughFaultsDuringLoads(t *testing.T) {
+	checkDataflow(startLarge(t), loseDuringLoads)
+}
+
+func TestATopologyReturnsToItsStates(t *testing.T) { checkTopology(startSmall(t), returnOneByOne) }
+
+func TestADataflowReturnsToItsStates(t *testing.T) { checkDataflow(startSmall(t), returnOneByOne) }
+
+// checkTopology runs the topology through some faults, and compares what it reads with its model.
+func checkTopology(c *cluster, faults func(c *cluster, newest func() time.Time)) {
+	t := c.t
+	t.Helper()
+	out := submit(c, "topology")
 	expectRight := func() {
 		if what, err := os.ReadFile(filepath.Join(out, "wrong")); err == nil {
 			t.Fatalf("%s", what)
 		}
 	}
-	loseDuringLoads(c, func() time.Time {
+	faults(c, func() time.Time {
 		expectRight()
 		acked, err := readModel(out)
 		c.Must(err)
@@ -113,11 +169,14 @@ func TestATopologyReadsItsModelThroughFaultsDuringLoads(t *testing.T) {
 	})
 }
 
-func TestADataflowIsExactThroughFaultsDuringLoads(t *testing.T) {
-	c, out := submit(t, "dataflow")
+// checkDataflow runs the dataflow through some faults, and expects each result once.
+func checkDataflow(c *cluster, faults func(c *cluster, newest func() time.Time)) {
+	t := c.t
+	t.Helper()
+	out := submit(c, "dataflow")
 	seen := map[int64]bool{}
 	var last largeflow.Result
-	loseDuringLoads(c, func() time.Time {
+	faults(c, func() time.Time {
 		results, err := largeflow.Take(out)
 		c.Must(err)
 		for _, r := range results {

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file keeps executors with their large states.
+
+package scheduler_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/gust-stream/gust/internal/format/errcode"
+	"github.com/gust-stream/gust/nimbus/scheduler"
+)
+
+// heldBy returns the states for keyed. A letter is a holder, "?" a large state without one, and "." no state.
+func heldBy(holders string) func(int) scheduler.State {
+	return func(e int) scheduler.State {
+		switch holders[e] {
+		case '.':
+			return scheduler.State{}
+		case '?':
+			return scheduler.State{Large: true}
+		}
+		return scheduler.State{Large: true, Holder: holders[e : e+1]}
+	}
+}
+
+// onlyOneSlotOn takes all other slots away.
+func onlyOneSlotOn(nodes ...string) func(*scheduler.Input) {
+	return func(in *scheduler.Input) {
+		for i := range in.Supervisors {
+			s := &in.Supervisors[i]
+			s.Ports = nil
+			if slices.Contains(nodes, s.ID) {
+				s.Ports = []int32{1}
+			}
+		}
+	}
+}
+
+func TestExecutorsStayWithLargeStates(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		workers           int
+		on, holders, want string
+		tune              func(*scheduler.Input)
+	}{
+		"AWorkerReturnsWhole":    {1, "aaaa", ".cc.", "cccc", nil},
+		"EachGoesToItsOwn":       {2, "aaaa", "cdcd", "cdcd", nil},
+		"OthersGoOnWaiting":      {2, "aaaa", "c?c?", "caca", nil},
+		"ALoadedStateStays":      {1, "aaaa", "a.c.", "aaca", nil},
+		"FromALostSupervisor":    {1, "xxxx", ".dd.", "dddd", nil},
+		"AnAbsentHolder":         {1, "aaaa", ".xx.", "aaaa", nil},
+		"AHolderWithoutASlot":    {1, "aaaa", ".cc.", "aaaa", onlyOneSlotOn("a", "b")},
+		"AHolderWithoutJava":     {1, "aaaa", ".cc.", "aaaa", func(in *scheduler.Input) { in.Supervisors[2].NoJava = true }},
+		"ASlowHolder":            {1, "aaaa", ".cc.", "cccc", func(in *scheduler.Input) { in.Supervisors[2].Slow = true }},
+		"TheSitesBound":          {1, "aaaa", "a.c.", "aaaa", func(in *scheduler.Input) { in.Topologies[0].Spread.Most = 1 }},
+		"NoSlotForALostWorker":   {3, "bxabxa", "b?ab?a", "baabba", onlyOneSlotOn("a", "b")},
+		"AFreeSlotMovesNoState":  {3, "babbaa", "babbaa", "babbaa", nil},
+		"SmallStatesAreEvenedUp": {3, "babbaa", "......", "abcabc", onlyOneSlotOn("a", "b", "c")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			in := keyed(c.workers, c.on, heldBy(c.holders))
+			if c.tune != nil {
+				c.tune(&in)
+			}
+			settlesOn(t, in, c.want)
+		})
+	}
+}
+
+func TestATopologyThatLeavesSlotsFreeSaysWhy(t *testing.T) {
+	t.Parallel()
+	out, err := scheduler.Schedule(keyed(2, "aaaa", heldBy("aaaa")))
+	if err != nil || out.Topologies[0].Lack != errcode.NoRebalance {
+		t.Errorf("%+v, %v", out, err)
+	}
+}
+
+func setHolders(topo *scheduler.Topology, holders string) {
+	topo.Stateful = true
+	topo.States = map[scheduler.Executor]scheduler.State{}
+	for i, e := range topo.Executors {
+		topo.States[e] = heldBy(holders)(i)
+	}
+}
+
+func TestADataflowReturnsToItsHolders(t *testing.T) {
+	t.Parallel()
+	inAllSchedulers(t, 3, func(c *racked) {
+		topo := c.addDataflow(1, 1, 1)
+		c.pass("a1 a1 a1 a1")
+		setHolders(topo, "cccc")
+		if out := c.pass("c1 c1 c1 c1"); !out.Topologies[0].Returned {
+			c.t.Errorf("the outcome does not give the cause: %+v", out)
+		}
+	})
+}
+
+func TestNoReplicaReturnsToTheMachineOfTheOther(t *testing.T) {
+	t.Parallel()
+	inAllSchedulers(t, 3, func(c *racked) {
+		topo := c.addDataflow(2, 2, 1)
+		c.pass("a1 a1 a1 a1 b1 b1 b1 b1")
+		c.in.Supervisors[1].Ports = []int32{1, 2}
+		setHolders(topo, "bbbb....")
+		c.pass("a1 a1 a1 a1 b1 b1 b1 b1")
+		setHolders(topo, "cccccccc")
+		c.pass("c1 c1 c1 c1 b1 b1 b1 b1")
+	})
+}
+
+func TestAReturnKeepsWithinTheResources(t *testing.T) {
+	t.Parallel()
+	c := newRacked(t, 100, 50)
+	topo := c.submit("t", nil, 40, 40)
+	c.pass("a1 a1")
+	setHolders(topo, "bb")
+	c.pass("b1 a1")
+	c.pass("b1 a1")
+}
