@@ -106,7 +106,7 @@ func (p *Peers) Abandon(name stateapi.Name) {
 	}
 }
 
-// Spread returns when the change that the store has journaled is on all replicas; see shard.Replicator.
+// Spread replicates the change that the store has journaled, and returns when it is on all replicas; see shard.Replicator.
 func (p *Peers) Spread(ctx context.Context, def stateapi.Definition) error {
 	if err := p.replicate(ctx, def); err != nil {
 		return err

@@ -3,7 +3,7 @@
 // This file deletes replicas, and the data of a former primary.
 //
 // Only the supervisor that holds data deletes it. There is no delete request in the protocol: Nimbus only writes replica-set records, and
-// each holder compares a freshly read record with the last one that it acted on (replica.SetRecord.Judge). A record that is missing, older or of
+// each holder compares a freshly read record with the last one that it acted on (replica.SetRecord.Classify). A record that is missing, older or of
 // another history permits nothing. A holder deletes data when:
 //
 //   - a record that covers the data no longer names this host for the shard (ReplicaHost.Forget);

@@ -3,7 +3,7 @@
 // Package peer replicates keyed state among the supervisors of a site. It performs the network and disk operations for the rules in
 // stateapi/replica, whose package comment explains the protocol and its names. Storm has no counterpart.
 //
-// Every supervisor has two roles. Peers is the primary of the states whose tasks run on this machine. Keeper is the replica host for the
+// Every supervisor has two roles. Peers is the primary of the states whose tasks run on this machine. ReplicaHost stores replicas for the
 // states of other machines.
 //
 // # Where to start

@@ -105,7 +105,7 @@ func (f *migrationSource) begin(ctx context.Context, p *Peers, h head, send func
 	if _, _, err := f.stage(); err != nil {
 		return err
 	}
-	feed, base, unmarked, err := p.Store.Feed(t.def.Name, "heir")
+	feed, base, unmarked, err := p.Store.Feed(t.def.Name, "target")
 	if err != nil {
 		return err
 	}

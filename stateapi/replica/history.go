@@ -7,7 +7,7 @@
 // changed. Every holder of data stores the last record that it acted on.
 //
 // The invariant is that a record permits a holder to delete or replace its data only if it descends from the stored record, or lists that
-// record's history as discarded. A missing, older or unrelated record permits nothing. Word.Judge makes this decision.
+// record's history as discarded. A missing, older or unrelated record permits nothing. SetRecord.Classify makes this decision.
 
 package replica
 

@@ -36,7 +36,7 @@ type Send struct {
 	To       Peer
 	Shard    int
 	Epoch    uint64
-	Record   Change
+	Record   Change // the change itself
 	Previous uint64 // the number of the shard's preceding change
 }
 

@@ -6,7 +6,7 @@
 // looked up at the Source (load_read.go). When the shard has arrived, its overlay is applied to the table. The invariants are:
 //
 //   - The overlay has every change of the shard since the load began. A key that it lacks has therefore kept its value, so the Source and
-//     the images may be of any later moment, and a shard whose transfer breaks can begin again from another copy.
+//     the images may be of any later moment, and a shard whose transfer breaks can begin again from another replica.
 //   - A failed look-up is repeated. It never means that the key is absent.
 //   - A partial table is not mapped by clients, and is in no snapshot, cut or export. Whatever needs all keys waits in lockCurrent.
 

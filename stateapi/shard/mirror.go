@@ -143,7 +143,7 @@ func (f *Feed) Close() {
 	}
 }
 
-// Mirror is the migration target's copy of a namespace, which follows a Feed on the primary. Copies must not
+// Mirror is the migration target's copy of a namespace, which follows a Feed on the primary. The Replicator must not
 // let a session begin while it does.
 //
 // The order is: the primary starts the Feed, the target installs the images that are exported after that, and
