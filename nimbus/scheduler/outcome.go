@@ -12,7 +12,7 @@ import (
 )
 
 // fullyScheduled is the status of a completely scheduled topology. Storm's clients match this text.
-const fullyScheduled = "Fully Scheduled"
+const fullyScheduled = errcode.FullyScheduled
 
 func (p *pass) outcome(a *asked) Outcome {
 	o := Outcome{ID: a.id}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -65,7 +66,7 @@ type Quota struct {
 }
 
 // running begins the status of a topology that a strategy has placed.
-const running = "Running - "
+const running = errcode.PlacedByStrategy
 
 // scheduleResources is Schedule for the kind ResourceAware.
 func scheduleResources(in Input) (Output, error) {
@@ -89,7 +90,7 @@ func scheduleResources(in Input) (Output, error) {
 		if p.topologies[i].flow == nil {
 			o.Status = fullyScheduled
 		}
-		if d := in.Topologies[i].Demand; d != nil && strings.HasPrefix(d.Status, running) {
+		if d := in.Topologies[i].Demand; d != nil && errcode.IsPlacedByStrategy(d.Status) {
 			o.Status = d.Status
 		}
 		if l != nil {

@@ -76,6 +76,22 @@ func OfStatus(code Code, status string) Code {
 	})
 }
 
+// These begin a scheduler's status. Storm's clients match them, and its calls have no field for a code.
+const (
+	// FullyScheduled says that all executors have slots.
+	FullyScheduled = "Fully Scheduled"
+	// PlacedByStrategy precedes that if a strategy of the resource-aware scheduler has placed them.
+	PlacedByStrategy = "Running - "
+)
+
+// IsPlacedByStrategy reports whether a status begins with PlacedByStrategy.
+func IsPlacedByStrategy(status string) bool { return strings.HasPrefix(status, PlacedByStrategy) }
+
+// IsFullyScheduled reports whether a status says that all executors have slots.
+func IsFullyScheduled(status string) bool {
+	return strings.HasPrefix(strings.TrimPrefix(status, PlacedByStrategy), FullyScheduled)
+}
+
 // Sign is a phrase in a message that can never have a code.
 type Sign string
 

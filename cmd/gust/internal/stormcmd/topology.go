@@ -17,6 +17,7 @@ import (
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -65,7 +66,7 @@ func newList() *cobra.Command {
 
 // SayUnscheduled tells what keeps a topology from running as it should. It goes to stderr: what prints lists has readers that are programs.
 func SayUnscheduled(out io.Writer, t *storm.TopologySummary) {
-	if status := t.GetSchedStatus(); status != "" && !strings.HasPrefix(strings.TrimPrefix(status, "Running - "), "Fully Scheduled") {
+	if status := t.GetSchedStatus(); status != "" && !errcode.IsFullyScheduled(status) {
 		fmt.Fprintf(out, "%s: %s\n", t.Name, status)
 	}
 }
