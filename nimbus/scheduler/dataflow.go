@@ -66,6 +66,7 @@ func (p *pass) addDataflow(a *asked, t *Topology, executors []Executor) {
 	a.last = a.first + 1
 	p.topologies = append(p.topologies, wish{
 		executors: executors, place: slices.Repeat([]slotRef{none}, len(executors)), unplaced: len(executors), last: a.last, states: t.States, flow: f,
+		spread: Spread{Most: t.Spread.Most},
 	})
 	p.keepPlaced(a.first, a.current)
 	w := &p.topologies[a.first]

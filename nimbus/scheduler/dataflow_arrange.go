@@ -129,8 +129,7 @@ func (a *arranger) on(r int, s slotRef) []int {
 }
 
 // wanted returns how many workers a replica should have. Those that moves have added are replaced when they fail.
-func (a *arranger) wanted(r int) int {
-	f := a.flow
+func (f *flow) wanted(r int) int {
 	share := max(1, (f.Workers+f.replicas-1-r)/f.replicas)
 	if f.rebalance {
 		return share
@@ -147,7 +146,7 @@ func (a *arranger) byLoad(stage Stage) func(x, y slotRef) int {
 
 // shrink frees the worst workers of a replica that has too many, and the tasks whose new resource requests no longer fit.
 func (a *arranger) shrink(r int) {
-	for workers := a.workers(r); len(workers) > a.wanted(r); workers = a.workers(r) {
+	for workers := a.workers(r); len(workers) > a.flow.wanted(r); workers = a.workers(r) {
 		around := a.surroundings(r)
 		worst := slices.MaxFunc(workers, func(x, y slotRef) int {
 			return cmp.Or(around.drawbacks(x).compare(around.drawbacks(y)), cmp.Compare(a.slots[y].count, a.slots[x].count))
@@ -166,7 +165,7 @@ func (a *arranger) shrink(r int) {
 // grow gives a replica one more worker if it should have one, and reports whether it did.
 func (a *arranger) grow(r int) bool {
 	workers := a.workers(r)
-	if len(workers) >= a.wanted(r) {
+	if len(workers) >= a.flow.wanted(r) {
 		return false
 	}
 	tasks := a.on(r, none)

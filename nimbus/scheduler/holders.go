@@ -136,10 +136,10 @@ func (p *pass) regroup(i int32) {
 	}
 	books := slotAccount{p, i}
 	before := slices.Clone(w.place)
-	limit := max(w.spread.Most, len(w.used))
+	limit := max(w.spread.Most, p.plannedWorkers(w))
 	p.returnToHolders(w, books)
 	p.release(w, p.leftBehind(w, before))
-	if w.spread.Most == 0 || len(w.used) <= limit {
+	if w.spread.Most == 0 || p.plannedWorkers(w) <= limit {
 		return
 	}
 	p.releaseAll(w)
@@ -149,6 +149,38 @@ func (p *pass) regroup(i int32) {
 		}
 	}
 	w.returned = false
+}
+
+// plannedWorkers counts the workers that the topology of a wish has or may still take, on all its engines.
+func (p *pass) plannedWorkers(w *wish) (sum int) {
+	if w.flow != nil {
+		return w.plannedForReplicas()
+	}
+	for k := range p.topologies {
+		if o := &p.topologies[k]; o.last == w.last {
+			sum += len(o.used) + o.lacking()
+		}
+	}
+	return sum
+}
+
+// plannedForReplicas is plannedWorkers for a dataflow, in which a replica takes its share even if the other has more than its own.
+func (w *wish) plannedForReplicas() (sum int) {
+	for r := range w.flow.replicas {
+		own := map[slotRef]bool{}
+		waiting := 0
+		for k, s := range w.place {
+			switch {
+			case w.flow.stages[k].Replica != r:
+			case s == none:
+				waiting++
+			default:
+				own[s] = true
+			}
+		}
+		sum += max(len(own), min(w.flow.wanted(r), len(own)+waiting))
+	}
+	return sum
 }
 
 // leftBehind returns the slots that have lost an executor since before, and now have only such that are not with their holders.
@@ -167,11 +199,14 @@ func (p *pass) leftBehind(w *wish, before []slotRef) map[slotRef]bool {
 	return left
 }
 
-// joinWorkers gives the waiting executors of a topology with large states to its workers. It leaves them waiting if the next pass will
-// have more free slots.
+// joinWorkers gives the waiting executors of a topology with large states to its workers. It leaves them waiting if the topology lacks
+// a worker, and the next pass will have more free slots.
 func (p *pass) joinWorkers(i int32) {
 	w := &p.topologies[i]
-	if w.flow != nil || w.unplaced == 0 || !w.hasLargeStates() || p.heldBack() {
+	if w.flow != nil || w.unplaced == 0 || !w.hasLargeStates() {
+		return
+	}
+	if w.lacking() > 0 && p.heldBack() {
 		return
 	}
 	fetching := map[slotRef]uint64{}
@@ -194,4 +229,11 @@ func (p *pass) joinWorkers(i int32) {
 		fetching[to] += state.Lost
 		p.take(i, k, to)
 	}
+}
+
+// awaitsOwnWorker reports whether joinWorkers has left executors waiting that can join a worker in the next pass. In this one, its slot
+// is hidden because some of its executors have died.
+func (p *pass) awaitsOwnWorker(w wish) bool {
+	hidden := func(s slotRef) bool { return p.slots[s].dead }
+	return w.flow == nil && w.unplaced > 0 && slices.ContainsFunc(w.used, hidden) && w.hasLargeStates()
 }

@@ -120,3 +120,37 @@ func TestAReturnKeepsWithinTheResources(t *testing.T) {
 	c.pass("b1 a1")
 	c.pass("b1 a1")
 }
+
+func TestAReturnLeavesRoomForTheOtherExecutors(t *testing.T) {
+	t.Parallel()
+	inAllSchedulers(t, 1, func(c *racked) {
+		topo := c.submit("t", nil, 10, 10)
+		topo.Workers = 1
+		setHolders(topo, ".a")
+		c.pass("a1 a1")
+		c.pass("a1 a1")
+	})
+}
+
+func TestAReturnDoesNotTakeBackASurplusSlot(t *testing.T) {
+	t.Parallel()
+	in := keyed(1, "aabb", heldBy("aabb"))
+	onlyOneSlotOn("a", "b")(&in)
+	in.Topologies = append(in.Topologies, scheduler.Topology{ID: "other", Workers: 1, Executors: mixed(1, 1, 0).Executors})
+	out, err := scheduler.Schedule(in)
+	if err != nil || len(out.Topologies[1].Unplaced) > 0 {
+		t.Errorf("%+v, %v", out, err)
+	}
+}
+
+func TestADeadExecutorRejoinsItsWorkerAtOnce(t *testing.T) {
+	t.Parallel()
+	in := keyed(1, "aaaa", heldBy("aaa."))
+	in.Topologies[0].Current[3].Alive = false
+	out, err := scheduler.Schedule(in)
+	if err != nil || !out.Again {
+		t.Errorf("no further pass is requested: %+v, %v", out, err)
+	}
+	in.Topologies[0].Current = in.Topologies[0].Current[:3]
+	settlesOn(t, in, "aaaa")
+}

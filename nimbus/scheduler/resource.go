@@ -111,14 +111,12 @@ func newResourcePass(in Input) (*pass, error) {
 	return newPass(in)
 }
 
-// placeWaiting places the executors that have no slot, after those with large states have gone to their holders. The loop over schedule
-// makes Storm's decisions. The last two use only what it has left over, so they can add to Storm's result but never take from it.
+// placeWaiting places the executors that have no slot, and moves those with large states to their holders. The loop over schedule makes
+// Storm's decisions. The later ones use only what it has left over, so they can add to Storm's result but never take from it.
 func (l *ledger) placeWaiting() {
 	ranked := l.byPriority()
 	for _, j := range ranked {
-		if !j.fixed {
-			l.returnToHolders(j.wish, resourceAccount{l, j})
-		}
+		l.returnIfComplete(j)
 	}
 	for i, j := range ranked {
 		if j.waits() {
@@ -134,6 +132,18 @@ func (l *ledger) placeWaiting() {
 		if j.unplaced > 0 && !j.hopeless {
 			l.repack(j)
 		}
+	}
+	for _, j := range ranked {
+		l.returnIfComplete(j)
+	}
+}
+
+// returnIfComplete is returnToHolders, unless the topology still needs a search. A search joins no worker that it has not opened, so it
+// would fail if the holder's worker had taken the last slot.
+func (l *ledger) returnIfComplete(j *job) {
+	needsSearch := j.flow == nil && j.unplaced > 0
+	if !j.fixed && !needsSearch {
+		l.returnToHolders(j.wish, resourceAccount{l, j})
 	}
 }
 

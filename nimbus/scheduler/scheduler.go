@@ -170,10 +170,10 @@ func Schedule(in Input) (Output, error) {
 	next := in.Blacklist.observe(in.Now, in.Limits, p)
 	next, released := next.release(p)
 	p.hideBlacklisted(next)
-	p.reclaimSurplus()
 	for i := range p.topologies {
 		p.regroup(int32(i))
 	}
+	p.reclaimSurplus() // Before regroup, it would free slots that their executors take again.
 	switch in.Kind {
 	case Even:
 		p.placeAll()
@@ -190,6 +190,7 @@ func Schedule(in Input) (Output, error) {
 		Released:   released,
 	}
 	out.Again = p.heldBack() && slices.ContainsFunc(p.topologies, func(w wish) bool { return w.lacking() > 0 })
+	out.Again = out.Again || slices.ContainsFunc(p.topologies, p.awaitsOwnWorker)
 	for i := range p.asked {
 		out.Topologies[i] = p.outcome(&p.asked[i])
 	}
