@@ -222,7 +222,8 @@ func (p *pass) joinWorkers(i int32) {
 			continue
 		}
 		to := slices.MinFunc(usable, func(a, b slotRef) int {
-			x, y := &p.nodes[p.slots[a].node], &p.nodes[p.slots[b].node]
+			x := &p.nodes[p.slots[a].node]
+			y := &p.nodes[p.slots[b].node]
 			return cmp.Or(falseFirst(x.barred, y.barred), falseFirst(x.slow, y.slow), cmp.Compare(fetching[a], fetching[b]),
 				cmp.Compare(p.slots[a].count, p.slots[b].count), cmp.Compare(a, b))
 		})
