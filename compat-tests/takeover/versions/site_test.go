@@ -62,6 +62,12 @@ func open(t *testing.T, cluster *gustcluster.Site) running {
 	if err := cluster.Start(t.Context()); err != nil {
 		t.Fatalf("start %s: %v", cluster.Kind(), err)
 	}
+	if !cluster.Stock[gustcluster.Nimbus] { // It listens before it leads, and Storm's client asks for the leader only once.
+		testbed.Poll{Limit: time.Minute, Every: 50 * time.Millisecond}.Until(t, "a leading Nimbus", func() bool {
+			_, err := cluster.Info(t.Context())
+			return err == nil
+		})
+	}
 	return running{cluster, hook}
 }
 
