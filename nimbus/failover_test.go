@@ -66,6 +66,7 @@ func unfencedWrite(op jute.Op, request []byte) string {
 	_, blob, _ := bytes.Cut(path, []byte("/blobstore/"))
 	switch {
 	case bytes.Contains(path, []byte("/leader-lock/")), bytes.Contains(path, []byte("/nimbuses/")): // the fence, or its own entries
+	case bytes.Contains(path, []byte("/gust-claims/Nimbus-")): // the claim on its own identity
 	case first == jute.OpCheck && len(blob) > 0, op == jute.OpDelete && bytes.Contains(blob, []byte("/")): // its own replicas
 	default:
 		return string(path)
