@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // dropPackets makes the kernel ignore all that arrives for a connection, as if its machine were lost.
@@ -47,7 +49,11 @@ func TestTheConnectionToALostMemberBreaks(t *testing.T) {
 			check(err)
 			defer func() { _ = member.Close() }()
 			check(member.SetKeepAlive(false))
-			check(dropPackets(member))
+			err = dropPackets(member)
+			if errors.Is(err, syscall.EPERM) { // Some kernels allow an ordinary account no filter on a TCP socket.
+				testbed.NeedRoot(t, "to filter a socket")
+			}
+			check(err)
 			check(client.SetDeadline(time.Now().Add(time.Minute))) // The default settings would take longer.
 			if _, err = client.Write([]byte(request)); err == nil {
 				_, err = client.Read(make([]byte, 1))
