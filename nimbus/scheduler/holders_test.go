@@ -70,12 +70,15 @@ func TestExecutorsStayWithLargeStates(t *testing.T) {
 	}
 }
 
-func TestATopologyThatLeavesSlotsFreeSaysWhy(t *testing.T) {
+func TestARebalanceUsesTheSlotsThatLargeStatesLeaveFree(t *testing.T) {
 	t.Parallel()
 	out, err := scheduler.Schedule(keyed(2, "aaaa", heldBy("aaaa")))
 	if err != nil || out.Topologies[0].Lack != errcode.NoRebalance {
-		t.Errorf("%+v, %v", out, err)
+		t.Errorf("before the rebalance: %+v, %v", out, err)
 	}
+	in := keyed(2, "aaaa", heldBy("....")) // Nimbus marks no states in a rebalance.
+	in.Topologies[0].Rebalance = true
+	settlesOn(t, in, "abab")
 }
 
 func setHolders(topo *scheduler.Topology, holders string) {
