@@ -40,37 +40,37 @@ type ledger struct {
 
 // readLedger merges the ledger into the entries of the index. It fails on a ledger that it cannot read, because the store would
 // otherwise deny that the replicas on other gateways exist.
-func (d *Store) readLedger(ctx context.Context) error {
-	if d.cfg.Ledger == nil {
+func (st *Store) readLedger(ctx context.Context) error {
+	if st.cfg.Ledger == nil {
 		return nil
 	}
 	var l ledger
-	if err := d.cfg.Ledger.Read(ctx, &l); err != nil {
+	if err := st.cfg.Ledger.Read(ctx, &l); err != nil {
 		return err
 	}
 	if slices.Contains(l.Entries, nil) {
 		return errors.New("the list of the site's remote replicas in the cluster state is damaged")
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	hadMirrors := slices.ContainsFunc(slices.Collect(maps.Values(d.entries)), func(e *entry) bool { return e.MirrorOf != "" })
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	hadMirrors := slices.ContainsFunc(slices.Collect(maps.Values(st.entries)), func(e *entry) bool { return e.MirrorOf != "" })
 	for _, recorded := range l.Entries {
 		k := recorded.Hello.key()
-		d.entries[k] = merge(d.entries[k], recorded, l.Writer, d.cfg.Ledger.Self())
+		st.entries[k] = merge(st.entries[k], recorded, l.Writer, st.cfg.Ledger.Self())
 	}
 	unconfirmed := map[string]int{}
-	for _, e := range d.entries {
+	for _, e := range st.entries {
 		if e.MirrorOf != "" && e.distrustMirror() {
 			unconfirmed[e.Elsewhere.Host]++
 		}
 	}
 	for host, count := range unconfirmed {
-		d.reportUnconfirmed(host, count)
+		st.reportUnconfirmed(host, count)
 	}
-	d.loaded = true
-	d.version++
+	st.loaded = true
+	st.version++
 	if hadMirrors { // They are now this gateway's own replicas, which their source must not replace.
-		return d.writeIndex()
+		return st.writeIndex()
 	}
 	return nil
 }
@@ -88,9 +88,9 @@ func (e *entry) distrustMirror() bool {
 	return usable
 }
 
-func (d *Store) reportUnconfirmed(host string, count int) {
-	if d.cfg.Unconfirmed != nil {
-		d.cfg.Unconfirmed(host, count)
+func (st *Store) reportUnconfirmed(host string, count int) {
+	if st.cfg.Unconfirmed != nil {
+		st.cfg.Unconfirmed(host, count)
 	}
 }
 
@@ -119,24 +119,24 @@ func merge(local, recorded *entry, writer, self sitestore.GatewayID) *entry {
 }
 
 // writeLedger returns when the ledger has all changes of the index so far.
-func (d *Store) writeLedger(ctx context.Context) error {
-	if d.cfg.Ledger == nil {
+func (st *Store) writeLedger(ctx context.Context) error {
+	if st.cfg.Ledger == nil {
 		return nil
 	}
-	d.ledgerMu.Lock()
-	defer d.ledgerMu.Unlock()
-	d.mu.Lock()
-	l, version := ledger{Writer: d.cfg.Ledger.Self()}, d.version
-	if version == d.recorded {
-		d.mu.Unlock()
+	st.ledgerMu.Lock()
+	defer st.ledgerMu.Unlock()
+	st.mu.Lock()
+	l, version := ledger{Writer: st.cfg.Ledger.Self()}, st.version
+	if version == st.recorded {
+		st.mu.Unlock()
 		return nil
 	}
 	claims := map[replicaKey]*mirror.Holders{}
-	mirrors := maps.Clone(d.mirrors)
+	mirrors := maps.Clone(st.mirrors)
 	for k, m := range mirrors {
 		claims[k] = m.item.Claim()
 	}
-	for k, e := range d.entries {
+	for k, e := range st.entries {
 		recorded := *e
 		if !e.isElsewhere() {
 			recorded.Mirrors = claims[k]
@@ -148,72 +148,72 @@ func (d *Store) writeLedger(ctx context.Context) error {
 		recorded.Whole = stateapi.Definition{}
 		l.Entries = append(l.Entries, &recorded)
 	}
-	d.mu.Unlock()
-	if err := d.cfg.Ledger.Write(ctx, l); err != nil {
+	st.mu.Unlock()
+	if err := st.cfg.Ledger.Write(ctx, l); err != nil {
 		return fmt.Errorf("record which gateway has the remote replicas: %w", err)
 	}
 	for k, m := range mirrors {
 		m.item.Recorded(claims[k])
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.recorded = version
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	st.recorded = version
 	return nil
 }
 
 // Elsewhere counts, by host, the replicas that lie on other gateways of the site. known is false until the ledger has been
-// read. d may be nil.
-func (d *Store) Elsewhere() (counts map[string]int, known bool) {
-	if d == nil {
+// read. st may be nil.
+func (st *Store) Elsewhere() (counts map[string]int, known bool) {
+	if st == nil {
 		return nil, false
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
+	st.mu.Lock()
+	defer st.mu.Unlock()
 	counts = map[string]int{}
-	for _, e := range d.entries {
+	for _, e := range st.entries {
 		if e.isElsewhere() {
 			counts[e.Elsewhere.Host]++
 		}
 	}
-	return counts, d.loaded
+	return counts, st.loaded
 }
 
 // Forget gives up the replicas that lie on the gateway of a host, and returns their number. Where this disk has an older
-// replica of the same state, that one is in force from now on. d may be nil.
-func (d *Store) Forget(ctx context.Context, host string) (count int, err error) {
-	if !d.enter() {
+// replica of the same state, that one is in force from now on. st may be nil.
+func (st *Store) Forget(ctx context.Context, host string) (count int, err error) {
+	if !st.enter() {
 		return 0, errNotRunning
 	}
-	defer d.users.Done()
-	d.mu.Lock()
-	for k, e := range d.entries {
+	defer st.users.Done()
+	st.mu.Lock()
+	for k, e := range st.entries {
 		if e.isElsewhere() && e.Elsewhere.Host == host {
 			e.Elsewhere = sitestore.GatewayID{}
-			d.unseal(k)
+			st.unseal(k)
 			count++
 		}
 	}
-	err = d.writeIndex()
-	d.mu.Unlock()
-	return count, errors.Join(err, d.writeLedger(ctx))
+	err = st.writeIndex()
+	st.mu.Unlock()
+	return count, errors.Join(err, st.writeLedger(ctx))
 }
 
-// enter adds one to d.users and returns true, if the store is running. d may be nil.
-func (d *Store) enter() bool {
-	if d == nil {
+// enter adds one to st.users and returns true, if the store is running. st may be nil.
+func (st *Store) enter() bool {
+	if st == nil {
 		return false
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.open {
-		d.users.Add(1)
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	if st.open {
+		st.users.Add(1)
 	}
-	return d.open
+	return st.open
 }
 
 // unseal makes the next seal cover all states of a task again. The caller holds mu.
-func (d *Store) unseal(k replicaKey) {
-	for other, e := range d.entries {
+func (st *Store) unseal(k replicaKey) {
+	for other, e := range st.entries {
 		if k.sameTask(other) {
 			e.sealed = false
 		}

@@ -34,46 +34,46 @@ func (k replicaKey) mirrorName() string {
 }
 
 // syncMirrors mirrors exactly the complete replicas, for as long as the store is open. The caller holds mu.
-func (d *Store) syncMirrors() {
-	if d.cfg.Mirrors == nil {
+func (st *Store) syncMirrors() {
+	if st.cfg.Mirrors == nil {
 		return
 	}
-	for k, m := range d.mirrors {
-		if e := d.entries[k]; !d.open || e == nil || !e.complete() || e.Whole.Name != m.namespace {
+	for k, m := range st.mirrors {
+		if e := st.entries[k]; !st.open || e == nil || !e.complete() || e.Whole.Name != m.namespace {
 			m.item.Close()
-			delete(d.mirrors, k)
+			delete(st.mirrors, k)
 		}
 	}
-	for k, e := range d.entries {
-		if !d.open || !e.complete() || d.mirrors[k] != nil {
+	for k, e := range st.entries {
+		if !st.open || !e.complete() || st.mirrors[k] != nil {
 			continue
 		}
-		m := &mirrored{store: d, key: k, namespace: e.Whole.Name}
-		m.item = d.cfg.Mirrors.Add(mirror.Ref{Kind: MirrorKind, Name: k.mirrorName(), ID: e.Whole.Owner}, m, d.recordMirrors)
-		d.mirrors[k] = m
+		m := &mirrored{store: st, key: k, namespace: e.Whole.Name}
+		m.item = st.cfg.Mirrors.Add(mirror.Ref{Kind: MirrorKind, Name: k.mirrorName(), ID: e.Whole.Owner}, m, st.recordMirrors)
+		st.mirrors[k] = m
 	}
 }
 
 // recordMirrors returns when the ledger names the standbys that are in sync.
-func (d *Store) recordMirrors(ctx context.Context) error {
-	d.mu.Lock()
-	open := d.open
-	d.version++
-	d.mu.Unlock()
+func (st *Store) recordMirrors(ctx context.Context) error {
+	st.mu.Lock()
+	open := st.open
+	st.version++
+	st.mu.Unlock()
 	if !open {
 		return errNotRunning
 	}
-	return d.writeLedger(ctx)
+	return st.writeLedger(ctx)
 }
 
 // awaitMirrors returns when the standbys have all changes of a replica.
-func (d *Store) awaitMirrors(ctx context.Context, k replicaKey) error {
-	if d.cfg.Mirrors == nil {
+func (st *Store) awaitMirrors(ctx context.Context, k replicaKey) error {
+	if st.cfg.Mirrors == nil {
 		return nil
 	}
-	d.mu.Lock()
-	m := d.mirrors[k]
-	d.mu.Unlock()
+	st.mu.Lock()
+	m := st.mirrors[k]
+	st.mu.Unlock()
 	if m == nil {
 		return errNotRunning
 	}
@@ -81,27 +81,27 @@ func (d *Store) awaitMirrors(ctx context.Context, k replicaKey) error {
 }
 
 // Serving reports whether the store has opened its replicas. d may be nil.
-func (d *Store) Serving() bool {
-	if !d.enter() {
+func (st *Store) Serving() bool {
+	if !st.enter() {
 		return false
 	}
-	d.users.Done()
+	st.users.Done()
 	return true
 }
 
 // Gone reports whether the site certainly no longer needs the replica with that mirror.Ref.Name. d may be nil.
-func (d *Store) Gone(name string) bool {
-	if d == nil {
+func (st *Store) Gone(name string) bool {
+	if st == nil {
 		return false
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for k, e := range d.entries {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	for k, e := range st.entries {
 		if !e.Taken && k.mirrorName() == name {
 			return false
 		}
 	}
-	return d.open && d.version == d.recorded
+	return st.open && st.version == st.recorded
 }
 
 // Open implements mirror.Source.

@@ -121,41 +121,41 @@ const (
 )
 
 // Exists reports whether the record is that of a state, as opposed to no record or the record of a removal.
-func (w SetRecord) Exists() bool { return w.Config.Epoch != 0 && w.Config.Owner != "" }
+func (rec SetRecord) Exists() bool { return rec.Config.Epoch != 0 && rec.Config.Owner != "" }
 
 // Classify classifies data with the given stamp against this record. A holder consults it before it uses or deletes the data.
-func (w SetRecord) Classify(s Stamp) Standing {
-	c := w.Config
+func (rec SetRecord) Classify(s Stamp) Standing {
+	c := rec.Config
 	switch {
-	case w.Exists() && c.History.ID == 0 && s.Step <= c.Stamp().Step: // a Nimbus without identities knows only epochs
+	case rec.Exists() && c.History.ID == 0 && s.Step <= c.Stamp().Step: // a Nimbus without identities knows only epochs
 		return Covered
-	case w.Exists() && c.History.covers(s):
+	case rec.Exists() && c.History.covers(s):
 		return Covered
-	case slices.ContainsFunc(w.Discarded, func(h History) bool { return h.covers(s) }):
+	case slices.ContainsFunc(rec.Discarded, func(h History) bool { return h.covers(s) }):
 		return Discarded
 	}
 	return Unaccounted
 }
 
 // Supersedes reports whether this record was written after another one, by a Nimbus that knew the other one.
-func (w SetRecord) Supersedes(o SetRecord) bool {
-	mine, theirs := w.Config.Stamp(), o.Config.Stamp()
+func (rec SetRecord) Supersedes(o SetRecord) bool {
+	mine, theirs := rec.Config.Stamp(), o.Config.Stamp()
 	if mine == theirs || mine.History == 0 && theirs.History != 0 {
 		return false
 	}
-	return w.Classify(theirs) != Unaccounted
+	return rec.Classify(theirs) != Unaccounted
 }
 
 // discarding adds histories to those that the record lists as removed.
-func (w SetRecord) discarding(histories ...History) SetRecord {
-	all := slices.Clone(w.Discarded)
+func (rec SetRecord) discarding(histories ...History) SetRecord {
+	all := slices.Clone(rec.Discarded)
 	for _, h := range histories {
 		if !slices.ContainsFunc(all, h.equal) {
 			all = append(all, h)
 		}
 	}
-	w.Discarded = all[max(len(all)-maxDiscarded, 0):]
-	return w
+	rec.Discarded = all[max(len(all)-maxDiscarded, 0):]
+	return rec
 }
 
 func (h History) equal(o History) bool {
@@ -164,21 +164,21 @@ func (h History) equal(o History) bool {
 
 // labelled enters a changed record in its history under Nimbus's term, and gives it an identity if it has none. old is the record that it
 // was made from.
-func (w SetRecord) labelled(old SetRecord, v View) SetRecord {
-	c := &w.Config
-	if v.Term == 0 || !w.Exists() {
-		return w
+func (rec SetRecord) labelled(old SetRecord, v View) SetRecord {
+	c := &rec.Config
+	if v.Term == 0 || !rec.Exists() {
+		return rec
 	}
 	if c.History.ID == 0 && c.Opened && c.Epoch == old.Config.Epoch {
 		c.Epoch++ // holders act on a record only when its step is new
 	}
 	step := c.Stamp().Step
 	if step == old.Config.Stamp().Step {
-		return w
+		return rec
 	}
 	h := &c.History
 	if h.ID == 0 {
-		h.ID = xxhash.Sum64String(fmt.Sprintf("%d %d %s", v.Term, c.Epoch, w.Def.Key())) | 1
+		h.ID = xxhash.Sum64String(fmt.Sprintf("%d %d %s", v.Term, c.Epoch, rec.Def.Key())) | 1
 		if old.Exists() && old.Config.Begun == c.Begun {
 			h.Unlabelled = step
 		}
@@ -189,5 +189,5 @@ func (w SetRecord) labelled(old SetRecord, v View) SetRecord {
 	terms := slices.DeleteFunc(slices.Clone(h.Terms), func(t Term) bool { return t.ID == v.Term })
 	terms = append(terms, Term{ID: v.Term, Last: step})
 	h.Terms = terms[max(len(terms)-maxTerms, 0):]
-	return w
+	return rec
 }

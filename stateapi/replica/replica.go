@@ -89,18 +89,18 @@ const (
 
 // Append applies a change from the primary of an epoch, if the replica can accept it. previous is the number of the shard's preceding
 // change, by which a gap is detected. A duplicate is answered with Taken and has no effect.
-func (c *Replica) Append(epoch uint64, r Change, previous uint64) (Verdict, Effect) {
-	if epoch < c.Epoch {
+func (rep *Replica) Append(epoch uint64, r Change, previous uint64) (Verdict, Effect) {
+	if epoch < rep.Epoch {
 		return Refused, Effect{}
 	}
-	c.Epoch = epoch
+	rep.Epoch = epoch
 	switch {
-	case !c.Complete, previous > c.Last:
+	case !rep.Complete, previous > rep.Last:
 		return Gap, Effect{}
-	case r.Number <= c.Last:
+	case r.Number <= rep.Last:
 		return Taken, Effect{}
 	}
-	return Taken, c.Advance(r)
+	return Taken, rep.Advance(r)
 }
 
 // Advance moves a position past a change. Both replicas and primaries use it.
@@ -150,35 +150,35 @@ func (p *Position) end(s Step) Step {
 }
 
 // Seal fences all epochs below the given one. It returns false if the replica has already seen a newer one.
-func (c *Replica) Seal(epoch uint64) bool {
-	if epoch < c.Epoch {
+func (rep *Replica) Seal(epoch uint64) bool {
+	if epoch < rep.Epoch {
 		return false
 	}
-	c.Epoch = epoch
+	rep.Epoch = epoch
 	return true
 }
 
 // Sync brings a replica in sync with its primary, if that is possible without sending it keys. p is the primary's position before the
 // change in progress, and current is that change's number, or 0. The verdict Gap asks for a snapshot.
-func (c *Replica) Sync(epoch uint64, p Position, current uint64) (Verdict, Effect) {
-	if epoch < c.Epoch {
+func (rep *Replica) Sync(epoch uint64, p Position, current uint64) (Verdict, Effect) {
+	if epoch < rep.Epoch {
 		return Refused, Effect{}
 	}
-	c.Epoch = epoch
-	if !c.Complete {
+	rep.Epoch = epoch
+	if !rep.Complete {
 		return Gap, Effect{}
 	}
-	if current != 0 && c.Last == current {
+	if current != 0 && rep.Last == current {
 		return Taken, Effect{} // it accepted that change while in sync, and numbers are never reused
 	}
-	if current != 0 && c.Written == current { // a new primary is resending a Write that is already final here
+	if current != 0 && rep.Written == current { // a new primary is resending a Write that is already final here
 		p.Last, p.Written = current, current
 	}
-	e, ok := c.toward(p)
+	e, ok := rep.toward(p)
 	if !ok {
 		return Gap, Effect{}
 	}
-	c.Position = p
+	rep.Position = p
 	return Taken, e
 }
 
@@ -208,10 +208,10 @@ func (p Position) toward(to Position) (Effect, bool) {
 }
 
 // Install replaces the replica with a snapshot at position p. It returns false if the replica has seen a newer epoch.
-func (c *Replica) Install(epoch uint64, p Position) bool {
-	if epoch < c.Epoch {
+func (rep *Replica) Install(epoch uint64, p Position) bool {
+	if epoch < rep.Epoch {
 		return false
 	}
-	*c = Replica{Epoch: epoch, Complete: true, Position: p}
+	*rep = Replica{Epoch: epoch, Complete: true, Position: p}
 	return true
 }
