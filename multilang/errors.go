@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/gust-stream/gust/internal/format/errcode"
 )
 
 // Why a child was ended; a ChildError wraps one of these or tells something of its own.
@@ -46,7 +48,7 @@ func (e *ChildError) Error() string {
 		fmt.Fprintf(&b, " (%s)", e.Exit)
 	}
 	if len(e.Lines) > 0 {
-		fmt.Fprintf(&b, "; last lines of stderr:\n%s", strings.Join(e.Lines, "\n"))
+		fmt.Fprintf(&b, "%s\n%s", errcode.StderrFollows, strings.Join(e.Lines, "\n"))
 	}
 	if e.Reported != "" {
 		fmt.Fprintf(&b, "\nthe last error that it reported: %s", e.Reported)

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/gust-stream/gust/config"
@@ -177,13 +176,7 @@ func (j *job) report(o *Outcome, d *Demand) {
 	if j.unplaced > 0 {
 		o.Lack = j.lack
 	}
-	if j.unplaced > 0 && d != nil && withoutDuration(d.Status) == withoutDuration(o.Status) {
+	if j.unplaced > 0 && d != nil && errcode.WithoutSearchTime(d.Status) == errcode.WithoutSearchTime(o.Status) {
 		o.Status = d.Status // A failure that only took a different time is not news.
 	}
-}
-
-// withoutDuration removes the milliseconds from the status of a search.
-func withoutDuration(status string) string {
-	before, rest, _ := strings.Cut(status, " states traversed in ")
-	return before + strings.TrimLeft(rest, "0123456789")
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/topology"
 )
 
@@ -340,5 +341,5 @@ func (j *job) cannotSchedule(effort string, placed, waiting int) string {
 }
 
 func effort(states int, took time.Duration, backtracks int) string {
-	return fmt.Sprintf("%d states traversed in %d ms, backtracked %d times", states, took.Milliseconds(), backtracks)
+	return fmt.Sprintf("%d%s%d ms, backtracked %d times", states, errcode.SearchTook, took.Milliseconds(), backtracks)
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology/engine/javaobject"
 )
@@ -57,7 +58,7 @@ func readChild(object *storm.ComponentObject) (Child, classes, error) {
 		}
 		return c, classes{}, nil
 	case object.JavaObject != nil:
-		return Child{}, classes{}, fmt.Errorf("%w: Java class %s", ErrNoChild, object.JavaObject.FullClassName)
+		return Child{}, classes{}, fmt.Errorf("%w: %s%s", ErrNoChild, errcode.JavaClass, object.JavaObject.FullClassName)
 	case object.SerializedJava == nil:
 		return Child{}, classes{}, fmt.Errorf("%w: the component has no object", ErrNoChild)
 	default:
@@ -86,7 +87,7 @@ func readJavaChild(data []byte) (Child, classes, error) {
 		known.own = append(known.own, c.Name)
 	}
 	if base == "" {
-		return Child{}, classes{}, fmt.Errorf("%w: Java class %s", ErrNoChild, top.Name)
+		return Child{}, classes{}, fmt.Errorf("%w: %s%s", ErrNoChild, errcode.JavaClass, top.Name)
 	}
 	o, all, err := javaobject.Read(data)
 	if err != nil {

@@ -17,11 +17,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/dataflow/internal/recovery"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/topology"
 )
@@ -71,10 +71,8 @@ func (e *Engine) survives(t *task, err error) bool {
 
 // blame adds the task to an error, and its stage unless the error names that already.
 func (t *task) blame(err error) error {
-	for _, kind := range [...]string{"source", "sink", "operator"} {
-		if strings.Contains(err.Error(), fmt.Sprintf("%s %q", kind, t.stage.Name)) {
-			return fmt.Errorf("task %d: %w", t.index, err)
-		}
+	if errcode.NamesStage(err, t.stage.Name) {
+		return fmt.Errorf("task %d: %w", t.index, err)
 	}
 	return fmt.Errorf("task %d of %q: %w", t.index, t.stage.Name, err)
 }

@@ -4,7 +4,7 @@
 // its code travels beside it.
 //
 // text.go is the only place that derives a cause from the text of a message. It serves the senders that give no code, which are older
-// releases, Storm's calls and the errors that components report.
+// releases, Storm's calls and the errors that components report. parts.go reads messages only to compose other messages.
 //
 // These codes are finer than those of thrift/extension, which tell a client only how to treat a refusal.
 package errcode

@@ -9,14 +9,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/gust-stream/gust/internal/format/errcode"
 )
 
 const (
 	// traceback begins a Python trace, causedBy each further exception of a Java trace.
 	traceback = "Traceback (most recent call last):"
 	causedBy  = "Caused by: "
-	// stderrFollows ends the first line of the error of a Go worker's child.
-	stderrFollows = "; last lines of stderr:"
 	// maxHead bounds the first line, in characters, when a cause follows it.
 	maxHead = 120
 )
@@ -34,7 +34,7 @@ func Of(text string) string {
 	if cause == "" || strings.Contains(head, cause) {
 		return head
 	}
-	head = strings.TrimRight(strings.TrimSuffix(strings.TrimSuffix(head, stderrFollows), traceback), ": ")
+	head = strings.TrimRight(strings.TrimSuffix(strings.TrimSuffix(head, errcode.StderrFollows), traceback), ": ")
 	if head == "" {
 		return cause
 	}
@@ -59,7 +59,7 @@ func rootCause(lines []string) string {
 	if len(lines) > 1 && javaException.MatchString(lines[1]) {
 		return lines[1]
 	}
-	if len(lines) > 1 && strings.HasSuffix(lines[0], stderrFollows) {
+	if len(lines) > 1 && strings.HasSuffix(lines[0], errcode.StderrFollows) {
 		return lines[len(lines)-1]
 	}
 	return ""

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/errcode"
 )
 
 // explainPort adds the next step to the error of a daemon whose port is in use. Other errors pass unchanged.
@@ -26,7 +27,7 @@ func explainPort(err error, conf config.Conf) error {
 	}
 	another := "choose another port in storm.yaml"
 	for _, key := range conf.Keys() {
-		if strings.HasSuffix(key, ".port") && conf.Int(key, 0) == int64(addr.Port) && strings.Contains(err.Error(), key) {
+		if strings.HasSuffix(key, ".port") && conf.Int(key, 0) == int64(addr.Port) && errcode.NamesKey(err, key) {
 			another = fmt.Sprintf("choose another port with -c %s=PORT or in storm.yaml", key)
 		}
 	}

@@ -7,9 +7,9 @@ package discovery
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/state/inspect"
 	"github.com/gust-stream/gust/internal/state/relay"
@@ -67,6 +67,5 @@ func (f Field) surprises() bool {
 	if f.Cost == nil || f.How == "snapshot" {
 		return false
 	}
-	_, reason, found := strings.Cut(f.Cost.How, ", because ")
-	return found && !strings.HasSuffix(f.Reason, reason)
+	return errcode.AddsReason(f.Cost.How, f.Reason)
 }

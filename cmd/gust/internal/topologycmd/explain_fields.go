@@ -7,7 +7,6 @@ package topologycmd
 import (
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/discovery"
 	"github.com/gust-stream/gust/cmd/gust/internal/doctor"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -49,8 +49,8 @@ func discoverFields(s *command.Settings, cmd *cobra.Command, states relay.Caller
 // withUserClass names the user's bolt in a reason that names only the executor around it. The JSON has that class in the component's state.
 func withUserClass(reason string, bolt *storm.Bolt) string {
 	class := discovery.WrappedClass(bolt)
-	if executor, ok := strings.CutPrefix(reason, "Java class "); ok && class != "" && !strings.Contains(executor, " ") {
-		return "Java class " + class
+	if class != "" && errcode.NamesOnlyAClass(reason) {
+		return errcode.JavaClass + class
 	}
 	return reason
 }
