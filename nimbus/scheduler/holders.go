@@ -3,7 +3,7 @@
 // This file keeps executors with large states on the supervisors that hold those states. Anywhere else, such an executor would wait for
 // the whole state, because it may not commit while its former primary runs. The rules are:
 //
-//   - An executor goes to its State.Holder if that has room for it.
+//   - An executor goes to its State.Holder if that has room for it, even if it is slow or blacklisted.
 //   - The default scheduler does not deal the executors of such a topology anew in order to even out its workers. Only a rebalance does.
 //   - Executors for which no slot is free join the topology's other workers instead.
 
@@ -64,33 +64,50 @@ func (p *pass) returnToHolders(w *wish, books account) {
 		workers = w.flow.Workers
 	}
 	for n := range int32(len(p.nodes)) {
+		if len(away[n]) == 0 {
+			continue
+		}
 		share := max(1, workers*len(away[n])/max(large, 1))
+		present := p.replicasOn(w, n)
 		for _, k := range away[n] {
-			if !p.hasOtherReplica(w, k, n) && moveToAny(w, books, k, p.offersOn(w, n, share)) {
+			own := w.replicaOf(k)
+			if present[1-own] {
+				continue
+			}
+			if moveToAny(w, books, k, p.offersOn(w, n, share)) {
+				present[own] = true
 				w.returned = true
 			}
 		}
 	}
 }
 
-// hasOtherReplica reports whether the machine of node n has or gets the replica of a dataflow to which task k does not belong.
-func (p *pass) hasOtherReplica(w *wish, k int, n int32) bool {
+// replicasOn reports which replicas of a dataflow the machine of node n has or gets.
+func (p *pass) replicasOn(w *wish, n int32) (present [maxReplicas]bool) {
 	f := w.flow
 	if f == nil {
-		return false
+		return present
 	}
-	other := 1 - f.stages[k].Replica
-	for at := range f.assigned[other] {
-		if p.hostOf(f, at) == p.nodes[n].host {
-			return true
+	host := p.nodes[n].host
+	for r := range present {
+		for at := range f.assigned[r] {
+			present[r] = present[r] || p.hostOf(f, at) == host
 		}
 	}
-	for task, s := range w.place {
-		if s != none && f.stages[task].Replica == other && p.hostOf(f, p.slots[s].Slot) == p.nodes[n].host {
-			return true
+	for k, s := range w.place {
+		if s != none && p.hostOf(f, p.slots[s].Slot) == host {
+			present[f.stages[k].Replica] = true
 		}
 	}
-	return false
+	return present
+}
+
+// replicaOf returns the replica of a dataflow to which task k belongs, and 0 for other topologies.
+func (w *wish) replicaOf(k int) int {
+	if w.flow == nil {
+		return 0
+	}
+	return w.flow.stages[k].Replica
 }
 
 // offersOn returns the slots of node n that a wish may use, the best first. Free slots come first until it has share workers there.
@@ -128,27 +145,39 @@ func moveToAny(w *wish, books account, k int, offers []slotRef) bool {
 }
 
 // regroup is returnToHolders for the default scheduler, which counts workers. It also ends the workers that the executors have left,
-// unless these hold large states. It undoes everything if the topology would exceed the site's limit of workers.
+// unless these hold large states.
 func (p *pass) regroup(i int32) {
 	w := &p.topologies[i]
 	if len(p.returning(w)) == 0 {
 		return
 	}
 	books := slotAccount{p, i}
+	p.withinLimit(w, books, func(before []slotRef) {
+		p.returnToHolders(w, books)
+		p.release(w, p.leftBehind(w, before))
+	})
+}
+
+// withinLimit calls move with the present places, and restores those if it takes the topology beyond the site's limit of workers.
+func (p *pass) withinLimit(w *wish, books account, move func(before []slotRef)) {
 	before := slices.Clone(w.place)
+	returned := w.returned
 	limit := max(w.spread.Most, p.plannedWorkers(w))
-	p.returnToHolders(w, books)
-	p.release(w, p.leftBehind(w, before))
+	move(before)
 	if w.spread.Most == 0 || p.plannedWorkers(w) <= limit {
 		return
 	}
-	p.releaseAll(w)
+	for k, s := range w.place {
+		if s != none {
+			books.lift(k)
+		}
+	}
 	for k, s := range before {
 		if s != none {
 			books.put(k, s)
 		}
 	}
-	w.returned = false
+	w.returned = returned
 }
 
 // plannedWorkers counts the workers that the topology of a wish has or may still take, on all its engines.

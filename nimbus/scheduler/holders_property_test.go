@@ -136,13 +136,16 @@ func checkHeld(r *rapid.T, kind scheduler.Kind, topo *scheduler.Topology, o sche
 		return
 	}
 	before := map[scheduler.Slot]bool{}
+	complete := len(topo.Current) == len(topo.Executors)
 	for _, c := range topo.Current {
 		before[c.Slot] = true
+		complete = complete && c.Alive
 		if c.Alive && !again && slices.Contains(o.Unplaced, c.Executor) {
 			r.Fatalf("%s: running executor %v has lost its slot, and no further pass is requested", o.ID, c.Executor)
 		}
 	}
-	if kind != scheduler.ResourceAware && topo.Spread.Most > 0 && o.Workers > max(topo.Spread.Most, len(before)) {
+	limited := complete || kind != scheduler.ResourceAware // As in Storm, a search opens as many workers as the resources need.
+	if limited && topo.Spread.Most > 0 && o.Workers > max(topo.Spread.Most, len(before)) {
 		r.Fatalf("%s has %d workers, and the limit is %d", o.ID, o.Workers, topo.Spread.Most)
 	}
 }

@@ -124,6 +124,35 @@ func TestAReturnKeepsWithinTheResources(t *testing.T) {
 	c.pass("b1 a1")
 }
 
+func TestAReturnKeepsWithinTheLimitOfWorkers(t *testing.T) {
+	t.Parallel()
+	inAllSchedulers(t, 2, func(c *racked) {
+		topo := c.submit("t", nil, 10, 10)
+		topo.Workers = 1
+		topo.Spread = scheduler.Spread{Above: 100, Most: 1}
+		c.pass("a1 a1")
+		setHolders(topo, "ab")
+		if out := c.pass("a1 a1"); out.Topologies[0].Returned {
+			c.t.Errorf("the outcome reports a return: %+v", out)
+		}
+		topo.Spread.Most = 2
+		c.pass("a1 b1")
+	})
+}
+
+func TestABlacklistedHolderGetsItsExecutors(t *testing.T) {
+	t.Parallel()
+	inAllSchedulers(t, 2, func(c *racked) {
+		topo := c.submit("t", nil, 10, 10)
+		topo.Workers = 1
+		c.in.Limits = scheduler.DefaultBlacklistLimits()
+		c.in.Blacklist = scheduler.Blacklist{"a": {Until: c.in.Now + 1000}}
+		c.pass("b1 b1")
+		setHolders(topo, "aa")
+		c.pass("a1 a1")
+	})
+}
+
 func TestAReturnLeavesRoomForTheOtherExecutors(t *testing.T) {
 	t.Parallel()
 	inAllSchedulers(t, 1, func(c *racked) {

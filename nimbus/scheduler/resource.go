@@ -141,9 +141,11 @@ func (l *ledger) placeWaiting() {
 // would fail if the holder's worker had taken the last slot.
 func (l *ledger) returnIfComplete(j *job) {
 	needsSearch := j.flow == nil && j.unplaced > 0
-	if !j.fixed && !needsSearch {
-		l.returnToHolders(j.wish, resourceAccount{l, j})
+	if j.fixed || needsSearch || len(l.returning(j.wish)) == 0 {
+		return
 	}
+	books := resourceAccount{l, j}
+	l.withinLimit(j.wish, books, func([]slotRef) { l.returnToHolders(j.wish, books) })
 }
 
 // releaseUsed takes the supervisors that have received a worker off the blacklist. They were tried last, so nothing else had room.
