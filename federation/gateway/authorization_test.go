@@ -78,7 +78,11 @@ func TestAPeersUserDoesNotGetAnothersState(t *testing.T) {
 		id = nimbustest.Submit(t, c, "words", config.Conf{config.GustTopologySites: map[string]any{"count": "us"}}, nimbustest.WordCount(1, 1, 1))
 		return id, func() {
 			must(t, c.KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
-			eu.awaitStatus(t, id, 0)
+			nimbustest.Until(t, "the name to be free", func() bool { // The cluster state loses the topology before Nimbus does.
+				_, err := c.GetTopologySummaryByName(t.Context(), "words")
+				_, free := errors.AsType[*storm.NotAliveException](err)
+				return free
+			})
 			us.awaitStatus(t, id, 0)
 		}
 	}
