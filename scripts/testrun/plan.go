@@ -113,6 +113,9 @@ func (p goPackage) testJobs(t tier, binaries string) []job {
 		return nil
 	}
 	flags := t.tags()
+	if p.sharesLintersBuild(t) {
+		flags = tierAll.tags()
+	}
 	if p.raced(t) {
 		flags = append(flags, "-race")
 	}
@@ -132,7 +135,7 @@ func (p goPackage) testJobs(t tier, binaries string) []job {
 		return []job{j, plain.part("schedules", "-test.run=^TestMany", "-test.v")}
 	}
 	if !p.divided {
-		if len(tests) < len(p.tests) {
+		if len(tests) < len(p.tests) || p.sharesLintersBuild(t) {
 			j.argv = append(j.argv, "-test.run=^("+strings.Join(tests, "|")+")$")
 		}
 		return []job{j}

@@ -89,6 +89,10 @@ func slowToCompile(dir string) bool {
 	}, func(pattern string) bool { return matches(pattern, dir) })
 }
 
+// sharesLintersBuild reports whether a tier builds the tests of a package with the tag "live" although it does not run those. The linter
+// has then compiled the same files already, which takes minutes for the 80,000 generic functions in the tests of dataflow.
+func (p goPackage) sharesLintersBuild(t tier) bool { return t == tierRest && p.dir == "dataflow" }
+
 // simulates reports whether a package has tests named TestMany..., which run thousands of schedules on one goroutine each. The race
 // detector would make them fifteen times slower and find nothing, so their files are tagged "live && !race", and they are a job of their own.
 func simulates(dir string) bool {
