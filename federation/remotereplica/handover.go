@@ -128,7 +128,7 @@ func (st *Store) sendReplica(ctx context.Context, l frameConn, name stateapi.Nam
 	return verdict, err
 }
 
-// TakeOver answers the HandOver of the standby from, until conn ends. It returns the number of replicas that it has stored. d
+// TakeOver answers the HandOver of the standby from, until conn ends. It returns the number of replicas that it has stored. st
 // may be nil.
 func (st *Store) TakeOver(ctx context.Context, from sitestore.GatewayID, conn net.Conn) (stored int, _ error) {
 	l := newFrameConn(conn)

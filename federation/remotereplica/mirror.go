@@ -80,7 +80,7 @@ func (st *Store) awaitMirrors(ctx context.Context, k replicaKey) error {
 	return m.item.Await(ctx)
 }
 
-// Serving reports whether the store has opened its replicas. d may be nil.
+// Serving reports whether the store has opened its replicas. st may be nil.
 func (st *Store) Serving() bool {
 	if !st.enter() {
 		return false
@@ -89,7 +89,7 @@ func (st *Store) Serving() bool {
 	return true
 }
 
-// Gone reports whether the site certainly no longer needs the replica with that mirror.Ref.Name. d may be nil.
+// Gone reports whether the site certainly no longer needs the replica with that mirror.Ref.Name. st may be nil.
 func (st *Store) Gone(name string) bool {
 	if st == nil {
 		return false

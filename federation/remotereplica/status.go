@@ -15,7 +15,7 @@ import (
 )
 
 // Keeping returns the status of a topology's replicas in this store, and the states that are leaving this site. The status of a
-// task is the worst of its states. Keeping does not set Wish. d may be nil.
+// task is the worst of its states. Keeping does not set Wish. st may be nil.
 func (st *Store) Keeping(s multisite.Record) multisite.Keeping {
 	if st == nil {
 		return multisite.Keeping{}
@@ -112,7 +112,7 @@ func (st *Store) addPendingArrivals(s multisite.Record, add func(task int32, sta
 	}
 }
 
-// Holdings lists the complete replicas in the store, and those that lie on other gateways of the site. d may be nil.
+// Holdings lists the complete replicas in the store, and those that lie on other gateways of the site. st may be nil.
 func (st *Store) Holdings() []multisite.Holding {
 	if st == nil {
 		return nil

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -236,7 +237,7 @@ func (d *decision) placeSystem() {
 		case strings.HasPrefix(c.id, topology.MetricsPrefix):
 			class, _, _ := strings.Cut(strings.TrimPrefix(c.id, topology.MetricsPrefix), "#")
 			if class != loggingConsumer {
-				c.choice = place(false, "", "Java class "+class)
+				c.choice = place(false, "", errcode.JavaClass+class)
 				continue
 			}
 			c.choice = place(userOnGo && anyGo, "all components run on Go", "a component runs on Java")
