@@ -11,6 +11,7 @@ package scheduler
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 )
 
@@ -46,13 +47,10 @@ func (p *pass) returning(w *wish) map[int32][]int {
 	return away
 }
 
-// returnToHolders moves the executors of a wish to their holders. A holder gets a share of the workers that matches its share of the
-// large states.
-func (p *pass) returnToHolders(w *wish, books account) {
+// returnToHolders moves the executors of a wish to those of their holders that are listed. A holder gets a share of the workers that
+// matches its share of the large states.
+func (p *pass) returnToHolders(w *wish, books account, holders []int32) {
 	away := p.returning(w)
-	if len(away) == 0 {
-		return
-	}
 	large := 0
 	for k := range w.executors {
 		if w.state(k).Large {
@@ -63,10 +61,7 @@ func (p *pass) returnToHolders(w *wish, books account) {
 	if w.flow != nil {
 		workers = w.flow.Workers
 	}
-	for n := range int32(len(p.nodes)) {
-		if len(away[n]) == 0 {
-			continue
-		}
+	for _, n := range holders {
 		share := max(1, workers*len(away[n])/max(large, 1))
 		present := p.replicasOn(w, n)
 		for _, k := range away[n] {
@@ -121,7 +116,7 @@ func (p *pass) offersOn(w *wish, n int32, share int) []slotRef {
 			own = append(own, s)
 		}
 	}
-	slices.SortStableFunc(own, func(a, b slotRef) int { return cmp.Compare(p.slots[a].count, p.slots[b].count) })
+	slices.SortStableFunc(own, p.byExecutors)
 	if len(own) < share {
 		return slices.Concat(free, own)
 	}
@@ -144,28 +139,36 @@ func moveToAny(w *wish, books account, k int, offers []slotRef) bool {
 	return at >= 0
 }
 
-// regroup is returnToHolders for the default scheduler, which counts workers. It also ends the workers that the executors have left,
-// unless these hold large states.
+// regroup is returnWithinLimit for the default scheduler, which counts workers. It ends the workers that the executors have left behind.
 func (p *pass) regroup(i int32) {
 	w := &p.topologies[i]
-	if len(p.returning(w)) == 0 {
-		return
-	}
-	books := slotAccount{p, i}
-	p.withinLimit(w, books, func(before []slotRef) {
-		p.returnToHolders(w, books)
-		p.release(w, p.leftBehind(w, before))
-	})
+	p.returnWithinLimit(w, slotAccount{p, i}, func(left map[slotRef]bool) { p.release(w, left) })
 }
 
-// withinLimit calls move with the present places, and restores those if it takes the topology beyond the site's limit of workers.
-func (p *pass) withinLimit(w *wish, books account, move func(before []slotRef)) {
+// returnWithinLimit is returnToHolders within the site's limit of workers. If the returns to all holders together exceed it, each holder
+// is tried alone. vacate gets the result of leftBehind before the workers are counted.
+func (p *pass) returnWithinLimit(w *wish, books account, vacate func(left map[slotRef]bool)) {
+	holders := slices.Sorted(maps.Keys(p.returning(w)))
+	if len(holders) == 0 {
+		return
+	}
+	if p.tryReturn(w, books, holders, vacate) || len(holders) == 1 {
+		return
+	}
+	for one := range slices.Chunk(holders, 1) {
+		p.tryReturn(w, books, one, vacate)
+	}
+}
+
+// tryReturn moves executors to some holders, and reports whether that stays within the limit. If not, it restores all places.
+func (p *pass) tryReturn(w *wish, books account, holders []int32, vacate func(left map[slotRef]bool)) bool {
 	before := slices.Clone(w.place)
 	returned := w.returned
 	limit := max(w.spread.Most, p.plannedWorkers(w))
-	move(before)
+	p.returnToHolders(w, books, holders)
+	vacate(p.leftBehind(w, before))
 	if w.spread.Most == 0 || p.plannedWorkers(w) <= limit {
-		return
+		return true
 	}
 	for k, s := range w.place {
 		if s != none {
@@ -178,7 +181,34 @@ func (p *pass) withinLimit(w *wish, books account, move func(before []slotRef)) 
 		}
 	}
 	w.returned = returned
+	return false
 }
+
+// mergeAboveLimit moves the executors on some slots to the other workers of their replica, if the topology has too many workers.
+func (p *pass) mergeAboveLimit(w *wish, books account, left map[slotRef]bool) {
+	if w.spread.Most == 0 || p.plannedWorkers(w) <= w.spread.Most {
+		return
+	}
+	var others [maxReplicas][]slotRef
+	for k, s := range w.place {
+		if s == none || left[s] || p.slots[s].node < 0 || p.slots[s].dead {
+			continue
+		}
+		if own := &others[w.replicaOf(k)]; !slices.Contains(*own, s) {
+			*own = append(*own, s)
+		}
+	}
+	for k, s := range w.place {
+		if left[s] {
+			offers := others[w.replicaOf(k)]
+			slices.SortStableFunc(offers, p.byExecutors)
+			moveToAny(w, books, k, offers)
+		}
+	}
+}
+
+// byExecutors orders slots by the number of their executors.
+func (p *pass) byExecutors(a, b slotRef) int { return cmp.Compare(p.slots[a].count, p.slots[b].count) }
 
 // plannedWorkers counts the workers that the topology of a wish has or may still take, on all its engines.
 func (p *pass) plannedWorkers(w *wish) (sum int) {

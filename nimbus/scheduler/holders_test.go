@@ -140,6 +140,41 @@ func TestAReturnKeepsWithinTheLimitOfWorkers(t *testing.T) {
 	})
 }
 
+func TestAtTheLimitOfWorkersEachPossibleReturnIsMade(t *testing.T) {
+	t.Parallel()
+	for name, k := range map[string]struct {
+		replicas, workers int
+		on, holders, want string
+	}{
+		"AWorkerMovesWhole":     {0, 1, "aaaa", ".cc.", "c1 c1 c1 c1"},
+		"ADataflowMovesWhole":   {1, 1, "aaaa", "..cc", "c1 c1 c1 c1"},
+		"AReplicaMovesWhole":    {2, 2, "aaaabbbb", "..cc....", "c1 c1 c1 c1 b1 b1 b1 b1"},
+		"OnlyOneReplicaCanMove": {2, 2, "aaaabbbb", "ccccbbdb", "c1 c1 c1 c1 b1 b1 b1 b1"},
+		"OnlyOneTaskCanMove":    {0, 2, "aabb", "bacb", "b1 a1 b1 b1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			inAllSchedulers(t, 4, func(c *racked) {
+				var topo *scheduler.Topology
+				if k.replicas > 0 {
+					topo = c.addDataflow(k.replicas, k.workers, 1)
+				} else {
+					topo = c.submit("t", nil, 1, 1, 1, 1)
+				}
+				topo.Workers = k.workers
+				topo.Spread = scheduler.Spread{Above: 100, Most: k.workers}
+				for i, e := range topo.Executors {
+					at := scheduler.Placement{Executor: e, Slot: scheduler.Slot{Node: k.on[i : i+1], Port: 1}}
+					topo.Current = append(topo.Current, scheduler.Current{Placement: at, Alive: true})
+				}
+				setHolders(topo, k.holders)
+				c.pass(k.want)
+				c.pass(k.want)
+			})
+		})
+	}
+}
+
 func TestABlacklistedHolderGetsItsExecutors(t *testing.T) {
 	t.Parallel()
 	inAllSchedulers(t, 2, func(c *racked) {

@@ -137,15 +137,15 @@ func (l *ledger) placeWaiting() {
 	}
 }
 
-// returnIfComplete is returnToHolders, unless the topology still needs a search. A search joins no worker that it has not opened, so it
-// would fail if the holder's worker had taken the last slot.
+// returnIfComplete is returnWithinLimit, unless the topology still needs a search. A search joins no worker that it has not opened, so
+// it would fail if the holder's worker had taken the last slot.
 func (l *ledger) returnIfComplete(j *job) {
 	needsSearch := j.flow == nil && j.unplaced > 0
-	if j.fixed || needsSearch || len(l.returning(j.wish)) == 0 {
+	if j.fixed || needsSearch {
 		return
 	}
 	books := resourceAccount{l, j}
-	l.withinLimit(j.wish, books, func([]slotRef) { l.returnToHolders(j.wish, books) })
+	l.returnWithinLimit(j.wish, books, func(left map[slotRef]bool) { l.mergeAboveLimit(j.wish, books, left) })
 }
 
 // releaseUsed takes the supervisors that have received a worker off the blacklist. They were tried last, so nothing else had room.
