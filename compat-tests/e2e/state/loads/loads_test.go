@@ -19,6 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/compat-tests/largeflow"
+	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
@@ -72,7 +73,7 @@ func loseDuringLoads(c *cluster, newest func() time.Time) {
 	c.awaitRest()
 }
 
-// returnOneByOne cuts the power of all machines. The first to return gets the tasks, although it cannot have their states.
+// returnOneByOne cuts the power of all machines. The first to return gets the tasks, although it cannot recover most of their states.
 func returnOneByOne(c *cluster, newest func() time.Time) {
 	t := c.t
 	t.Helper()
@@ -82,6 +83,8 @@ func returnOneByOne(c *cluster, newest func() time.Time) {
 	primary := c.machineOf(owner)
 	c.await("the inventory of the primary", func() bool { return c.inventoryBytes(owner) > c.bytes/2 })
 	others := slices.DeleteFunc(c.running(), func(name string) bool { return name == primary })
+	recoverable := c.recoverable()
+	slices.SortStableFunc(others, func(a, b string) int { return cmp.Compare(len(recoverable[a]), len(recoverable[b])) })
 	waits := func(r statestore.Record) bool { return len(r.Missing) > 0 }
 
 	c.cutPower(c.running()...)
@@ -93,10 +96,25 @@ func returnOneByOne(c *cluster, newest func() time.Time) {
 	c.awaitCommit(newest)
 	c.awaitRest()
 	for _, r := range c.records() {
-		if r.Config.Owner != owner {
+		if r.Config.Owner != owner && !slices.Contains(recoverable[others[0]], r.Def.Name) {
 			t.Errorf("the state of task %d was copied to %s, although %s had it", r.Def.Task, c.machineOf(r.Config.Owner), primary)
 		}
 	}
+}
+
+// recoverable lists for each machine the states of which it has a replica of every shard. It needs no other machine to recover those.
+func (c *cluster) recoverable() map[string][]stateapi.Name {
+	c.t.Helper()
+	states := map[string][]stateapi.Name{}
+	for _, r := range c.records() {
+		for _, host := range r.Config.Copies[0] {
+			if !slices.ContainsFunc(r.Config.Copies, func(hosts []replica.Peer) bool { return !slices.Contains(hosts, host) }) {
+				name := c.machineOf(host)
+				states[name] = append(states[name], r.Def.Name)
+			}
+		}
+	}
+	return states
 }
 
 // awaitCommit returns when something that began after the call has been committed.
