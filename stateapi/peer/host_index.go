@@ -97,7 +97,7 @@ func (rh *ReplicaHost) runIndexer(ctx context.Context) {
 				rh.log.Debug("cannot index a replica", zap.Any("state", id.task.Name), zap.Int("shard", id.shard), zap.Error(err))
 			}
 		}
-		rh.removeObsolete()              // the files that could not be removed meanwhile
+		rh.removeObsolete()             // the files that could not be removed meanwhile
 		_ = clock.Wait(ctx, indexPause) // the select notices the end of ctx
 		select {
 		case <-ctx.Done():

@@ -105,7 +105,9 @@ func newestRecord(claims []Claim, fits func(SetRecord) bool) (newest SetRecord, 
 }
 
 // usable reports whether a record that comes from a claim can be that of a state.
-func (rec SetRecord) usable() bool { return rec.Exists() && rec.Def.Shards > 0 && rec.Def.Shards <= MaxShards }
+func (rec SetRecord) usable() bool {
+	return rec.Exists() && rec.Def.Shards > 0 && rec.Def.Shards <= MaxShards
+}
 
 // current reports whether the record's lists can be trusted. A primary of a release without identities sends no records, so its replicas
 // may be ahead of the record that their hosts have stored.
