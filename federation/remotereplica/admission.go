@@ -27,28 +27,28 @@ import (
 
 // Ready returns when a state may be opened, which for a multi-site topology also requires that its task runs in this site and
 // that its keys have arrived; see shard.Replicator.
-func (r *Replicator) Ready(ctx context.Context, def stateapi.Definition) (stateapi.Definition, error) {
-	if err := r.checkEncoder(ctx, def); err != nil {
+func (c *Replicator) Ready(ctx context.Context, def stateapi.Definition) (stateapi.Definition, error) {
+	if err := c.checkEncoder(ctx, def); err != nil {
 		return def, err
 	}
-	def, err := r.Copies.Ready(ctx, def)
+	def, err := c.Copies.Ready(ctx, def)
 	if err != nil || isFiller(ctx) {
 		return def, err
 	}
 	// The loop always reads the placement once more after it has seen the arrival in the replica-set record. The top of this file
 	// explains why.
 	for arrived, filled := "", false; ; {
-		err := r.refresh(ctx, clusterTimeout)
-		r.mu.Lock()
-		p, multiSite := r.placementOf(def)
+		err := c.refresh(ctx, clusterTimeout)
+		c.mu.Lock()
+		p, multiSite := c.placementOf(def)
 		// A single-site or already admitted state stays usable while the cluster state is unreachable.
-		known := r.records != nil && (!multiSite || r.states[def.Name] != nil)
+		known := c.records != nil && (!multiSite || c.states[def.Name] != nil)
 		stamp := p.Stamp(p.hello.Task)
 		admitted := multiSite && p.here && (err == nil && filled && stamp == arrived || err != nil && known)
 		if admitted {
-			r.admit(def, p)
+			c.admit(def, p)
 		}
-		r.mu.Unlock()
+		c.mu.Unlock()
 		switch {
 		case err != nil && !known:
 			return def, fmt.Errorf("read the placement of multi-site topologies: %w: %w", stateapi.ErrNotReady, err)
@@ -57,7 +57,7 @@ func (r *Replicator) Ready(ctx context.Context, def stateapi.Definition) (statea
 		case !p.here:
 			return def, errTaskLeft
 		}
-		if err := r.awaitArrival(ctx, def, p); err != nil {
+		if err := c.awaitArrival(ctx, def, p); err != nil {
 			return def, err
 		}
 		arrived, filled = stamp, true
@@ -67,16 +67,16 @@ func (r *Replicator) Ready(ctx context.Context, def stateapi.Definition) (statea
 var errTaskLeft = fmt.Errorf("the task runs in another site: %w", stateapi.ErrFenced)
 
 // admit allows changes to a state, and starts its senders. The caller holds mu.
-func (r *Replicator) admit(def stateapi.Definition, p statePlacement) {
-	st := r.states[def.Name]
+func (c *Replicator) admit(def stateapi.Definition, p statePlacement) {
+	st := c.states[def.Name]
 	if st != nil && st.def != def { // the state was removed and created again
 		st.senders.reconcile(nil, senderSource{}, nil)
 		st = nil
 	}
 	if st == nil {
 		st = &admittedState{def: def, hello: p.hello}
-		r.states[def.Name] = st
-		r.updateSenders(st)
+		c.states[def.Name] = st
+		c.updateSenders(st)
 	}
 	for _, s := range st.senders {
 		s.requireSync()
@@ -84,13 +84,13 @@ func (r *Replicator) admit(def stateapi.Definition, p statePlacement) {
 }
 
 // allowed returns the senders of a state, or an error if the state may not be changed.
-func (r *Replicator) allowed(def stateapi.Definition) (senders, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if st := r.states[def.Name]; st != nil {
+func (c *Replicator) allowed(def stateapi.Definition) (senders, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if st := c.states[def.Name]; st != nil {
 		return st.senders, nil
 	}
-	switch p, multiSite := r.placementOf(def); {
+	switch p, multiSite := c.placementOf(def); {
 	case !multiSite:
 		return nil, nil
 	case !p.here:
@@ -100,28 +100,28 @@ func (r *Replicator) allowed(def stateapi.Definition) (senders, error) {
 }
 
 // Begin refuses a change to a state whose task has left the site; see shard.Replicator.
-func (r *Replicator) Begin(ctx context.Context, def stateapi.Definition, kind shard.Kind, txid int64, batch []byte) ([]byte, error) {
-	if _, err := r.allowed(def); err != nil && !isFiller(ctx) {
+func (c *Replicator) Begin(ctx context.Context, def stateapi.Definition, kind shard.Kind, txid int64, batch []byte) ([]byte, error) {
+	if _, err := c.allowed(def); err != nil && !isFiller(ctx) {
 		return nil, err
 	}
-	return r.Copies.Begin(ctx, def, kind, txid, batch)
+	return c.Copies.Begin(ctx, def, kind, txid, batch)
 }
 
 // Spread returns when a change is on the replicas in this site, and on the remote replicas that commits wait for; see
 // shard.Replicator.
-func (r *Replicator) Spread(ctx context.Context, def stateapi.Definition) error {
-	if err := r.Copies.Spread(ctx, def); err != nil || isFiller(ctx) {
+func (c *Replicator) Spread(ctx context.Context, def stateapi.Definition) error {
+	if err := c.Copies.Spread(ctx, def); err != nil || isFiller(ctx) {
 		return err
 	}
 	// A sender that is stopped releases its waiters, even if it was stopped because the task has left. So the state is checked
 	// again after each wait, until the set of senders has not changed.
 	for awaited := senders(nil); ; {
-		now, err := r.allowed(def)
+		now, err := c.allowed(def)
 		if err != nil || slices.Equal(now, awaited) {
 			return err
 		}
 		for _, s := range now {
-			if err := r.waits.during(def.Name, s.site, func() error { return s.await(ctx) }); err != nil {
+			if err := c.waits.during(def.Name, s.site, func() error { return s.await(ctx) }); err != nil {
 				return err
 			}
 		}

@@ -47,29 +47,29 @@ type filling struct {
 
 // awaitArrival returns when the replica-set record says that a state needs no keys from another site. It starts an attempt to
 // fill the state unless one is running.
-func (r *Replicator) awaitArrival(ctx context.Context, def stateapi.Definition, p statePlacement) error {
+func (c *Replicator) awaitArrival(ctx context.Context, def stateapi.Definition, p statePlacement) error {
 	stamp := p.Stamp(p.hello.Task)
-	r.mu.Lock()
-	f := r.filling[def.Name]
+	c.mu.Lock()
+	f := c.filling[def.Name]
 	if f == nil {
 		f = &filling{stamp: stamp, done: make(chan struct{})}
-		r.filling[def.Name] = f
-		r.start(func(ctx context.Context) {
-			work := r.store.BeginWork(def.Name, stateapi.PhaseFetching)
-			f.err = r.fill(context.WithValue(ctx, filler{}, work), def, p)
+		c.filling[def.Name] = f
+		c.start(func(ctx context.Context) {
+			work := c.store.BeginWork(def.Name, stateapi.PhaseFetching)
+			f.err = c.fill(context.WithValue(ctx, filler{}, work), def, p)
 			work.End()
 			if f.err != nil && !errors.Is(f.err, errNotPrimary) && ctx.Err() == nil {
-				r.log.Warn("cannot fill a keyed state from its remote replica; its task waits",
+				c.log.Warn("cannot fill a keyed state from its remote replica; its task waits",
 					zap.Any("state", def.Name), zap.Error(f.err))
 				_ = clock.Wait(ctx, pollInterval) // the client retries at once, so the pause is made here
 			}
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			delete(r.filling, def.Name)
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			delete(c.filling, def.Name)
 			close(f.done)
 		})
 	}
-	r.mu.Unlock()
+	c.mu.Unlock()
 	select {
 	case <-ctx.Done():
 		return fmt.Errorf("the state is still being filled from its remote replica: %w", stateapi.ErrNotReady)
@@ -92,9 +92,9 @@ func needsFill(w replica.SetRecord, stamp string) bool {
 }
 
 // fill replaces the content of a state with its remote replica and has the arrival recorded, unless that has been done.
-func (r *Replicator) fill(ctx context.Context, def stateapi.Definition, p statePlacement) error {
+func (c *Replicator) fill(ctx context.Context, def stateapi.Definition, p statePlacement) error {
 	stamp, began := p.Stamp(p.hello.Task), time.Now()
-	w, err := r.primaryRecord(ctx, def.Name)
+	w, err := c.primaryRecord(ctx, def.Name)
 	switch {
 	case err != nil && !errors.Is(err, errNotPrimary):
 		return err
@@ -104,26 +104,26 @@ func (r *Replicator) fill(ctx context.Context, def stateapi.Definition, p stateP
 		return err
 	}
 	openCtx, cancel := context.WithTimeout(ctx, callTimeout)
-	opened, err := r.store.OpenAs(openCtx, def, 0, shard.AnyValues) // this fences a worker of an earlier placement epoch
+	opened, err := c.store.OpenAs(openCtx, def, 0, shard.AnyValues) // this fences a worker of an earlier placement epoch
 	cancel()
 	if err != nil {
 		return err
 	}
 	// Another supervisor may have been the primary and filled the state meanwhile. From now on, that would end this session.
-	w, err = r.primaryRecord(ctx, def.Name)
+	w, err = c.primaryRecord(ctx, def.Name)
 	if err != nil || !needsFill(w, stamp) {
 		return err
 	}
-	from, bytes, err := r.fillFromNewest(ctx, opened, p, w)
+	from, bytes, err := c.fillFromNewest(ctx, opened, p, w)
 	if err != nil {
 		return err
 	}
-	report := replica.Report{Def: def, From: r.self, Came: stamp, Fetched: &from}
-	if err := r.reportArrival(ctx, report, opened.Session); err != nil {
+	report := replica.Report{Def: def, From: c.self, Came: stamp, Fetched: &from}
+	if err := c.reportArrival(ctx, report, opened.Session); err != nil {
 		return err
 	}
 	if bytes > 0 || stamp != "" {
-		r.log.Info("keyed state has arrived from another site",
+		c.log.Info("keyed state has arrived from another site",
 			zap.Any("state", def.Name), zap.Int("bytes", bytes), zap.Duration("took", time.Since(began)))
 	}
 	return nil
@@ -131,19 +131,19 @@ func (r *Replicator) fill(ctx context.Context, def stateapi.Definition, p stateP
 
 // fillFromNewest fills a state from the replica that moved with its task. If there is none, it restores the replica that the
 // record names, and returns that replica's stamp.
-func (r *Replicator) fillFromNewest(
+func (c *Replicator) fillFromNewest(
 	ctx context.Context, opened shard.Opened, p statePlacement, w replica.SetRecord,
 ) (from replica.Stamp, bytes int, err error) {
 	stamp := p.Stamp(p.hello.Task)
 	arriving := stamp != "" && w.Came != stamp
 	var waiting frameHeader
 	if arriving {
-		if waiting, err = r.probe(ctx, p.Host, p.hello); err != nil {
+		if waiting, err = c.probe(ctx, p.Host, p.hello); err != nil {
 			return from, 0, err
 		}
 	}
 	if w.Fetch != "" && waiting.Hello.Shards == 0 {
-		restored, bytes, err := r.restore(ctx, opened.Session, p, w)
+		restored, bytes, err := c.restore(ctx, opened.Session, p, w)
 		if err != nil {
 			return from, 0, err
 		}
@@ -154,15 +154,15 @@ func (r *Replicator) fillFromNewest(
 	if !arriving || waiting.Taken && opened.Commit > 0 { // if it has arrived before, only the record of that was lost
 		return from, 0, nil
 	}
-	bytes, err = r.fetch(ctx, opened.Session, p)
+	bytes, err = c.fetch(ctx, opened.Session, p)
 	return from, bytes, err
 }
 
 // probe asks the site's Store about the replica of a task that has moved here. Hello.Shards is set in the answer if the Store
 // has the keys.
-func (r *Replicator) probe(ctx context.Context, host string, hello Hello) (frameHeader, error) {
+func (c *Replicator) probe(ctx context.Context, host string, hello Hello) (frameHeader, error) {
 	hello.Shards = 0
-	conn, err := r.dial(ctx, host, hello)
+	conn, err := c.dial(ctx, host, hello)
 	if err != nil {
 		return frameHeader{}, err
 	}
@@ -171,26 +171,26 @@ func (r *Replicator) probe(ctx context.Context, host string, hello Hello) (frame
 }
 
 // fetch fills a state from the replica in this site's Store.
-func (r *Replicator) fetch(ctx context.Context, session uint64, p statePlacement) (bytes int, _ error) {
-	conn, err := r.dial(ctx, p.Host, p.hello)
+func (c *Replicator) fetch(ctx context.Context, session uint64, p statePlacement) (bytes int, _ error) {
+	conn, err := c.dial(ctx, p.Host, p.hello)
 	if err != nil {
 		return 0, err
 	}
 	defer func() { _ = conn.Close() }() // only a request was written, so the error does not matter
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	return r.replaceKeys(ctx, session, newFrameConn(conn))
+	return c.replaceKeys(ctx, session, newFrameConn(conn))
 }
 
 // replaceKeys empties a state and writes the keys that a Store sends. It leaves out changes that were only prepared, because
 // their tuples were not acked and their txid belongs to the other site's checkpoints. It ends with a commit of shard.AnyTx,
 // because this site's checkpoint spout may be in the middle of a transaction.
-func (r *Replicator) replaceKeys(ctx context.Context, session uint64, l frameConn) (bytes int, _ error) {
+func (c *Replicator) replaceKeys(ctx context.Context, session uint64, l frameConn) (bytes int, _ error) {
 	change := func(do func(ctx context.Context) error) error {
 		ctx, cancel := context.WithTimeout(ctx, frameTimeout)
 		defer cancel()
 		return do(ctx)
 	}
-	if err := change(func(ctx context.Context) error { return r.store.Drop(ctx, session) }); err != nil {
+	if err := change(func(ctx context.Context) error { return c.store.Drop(ctx, session) }); err != nil {
 		return 0, err
 	}
 	_, err := l.receiveBase(frameTimeout, func(batch []byte) error {
@@ -199,7 +199,7 @@ func (r *Replicator) replaceKeys(ctx context.Context, session uint64, l frameCon
 			work.Advance(len(batch))
 		}
 		return change(func(ctx context.Context) error {
-			_, err := r.store.Write(ctx, session, batch)
+			_, err := c.store.Write(ctx, session, batch)
 			return err
 		})
 	})
@@ -207,19 +207,19 @@ func (r *Replicator) replaceKeys(ctx context.Context, session uint64, l frameCon
 		return 0, err
 	}
 	return bytes, change(func(ctx context.Context) error {
-		if err := r.store.Prepare(ctx, session, shard.AnyTx, new(stateapi.Batch).Bytes()); err != nil {
+		if err := c.store.Prepare(ctx, session, shard.AnyTx, new(stateapi.Batch).Bytes()); err != nil {
 			return err
 		}
-		_, err := r.store.Commit(ctx, session, shard.AnyTx)
+		_, err := c.store.Commit(ctx, session, shard.AnyTx)
 		return err
 	})
 }
 
 // reportArrival reports that the state is filled, until Nimbus has recorded that. It does not give up while Nimbus may still
 // act on a report, because the next attempt would empty a state that is recorded as complete.
-func (r *Replicator) reportArrival(ctx context.Context, report replica.Report, session uint64) error {
+func (c *Replicator) reportArrival(ctx context.Context, report replica.Report, session uint64) error {
 	for {
-		w, err := r.primaryRecord(ctx, report.Def.Name)
+		w, err := c.primaryRecord(ctx, report.Def.Name)
 		if w.Exists() && !needsFill(w, report.Came) {
 			return nil
 		}
@@ -229,10 +229,10 @@ func (r *Replicator) reportArrival(ctx context.Context, report replica.Report, s
 		if err == nil {
 			callCtx, cancel := context.WithTimeout(ctx, callTimeout)
 			// There is nothing to roll back. The call only checks that the session which filled the state is still valid.
-			err = r.store.Rollback(callCtx, session)
+			err = c.store.Rollback(callCtx, session)
 			if err == nil {
 				report.Epoch = w.Config.Epoch
-				_ = r.cluster.ReportCopies(callCtx, report) // the next poll shows whether it worked
+				_ = c.cluster.ReportCopies(callCtx, report) // the next poll shows whether it worked
 			}
 			cancel()
 		}

@@ -15,17 +15,17 @@ import (
 
 // checkEncoder refuses the Java provider's first choice of encoder if the state's keys are about to come from a replica with another.
 // The provider then asks again with Kryo. This must precede the replica-set record, which keeps the encoder of the first request.
-func (r *Replicator) checkEncoder(ctx context.Context, def stateapi.Definition) error {
-	if r.site == "" || def.Encoder != fieldstate.KeyValueEncoder || isFiller(ctx) || !r.lacksRecord(ctx, def.Name) {
+func (c *Replicator) checkEncoder(ctx context.Context, def stateapi.Definition) error {
+	if c.site == "" || def.Encoder != fieldstate.KeyValueEncoder || isFiller(ctx) || !c.lacksRecord(ctx, def.Name) {
 		return nil
 	}
-	err := r.refresh(ctx, clusterTimeout)
-	r.mu.Lock()
-	p, multiSite := r.placementOf(def)
-	r.mu.Unlock()
+	err := c.refresh(ctx, clusterTimeout)
+	c.mu.Lock()
+	p, multiSite := c.placementOf(def)
+	c.mu.Unlock()
 	differs := false
 	if err == nil && multiSite && p.here {
-		differs, err = r.replicaHasOtherEncoder(ctx, p)
+		differs, err = c.replicaHasOtherEncoder(ctx, p)
 	}
 	switch {
 	case err != nil:
@@ -39,26 +39,26 @@ func (r *Replicator) checkEncoder(ctx context.Context, def stateapi.Definition) 
 
 // lacksRecord reports whether a state is new to this site. While the cluster state is unreachable, existing states must keep
 // opening, and no new one can be recorded.
-func (r *Replicator) lacksRecord(ctx context.Context, name stateapi.Name) bool {
+func (c *Replicator) lacksRecord(ctx context.Context, name stateapi.Name) bool {
 	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
-	w, err := r.cluster.StateWord(ctx, name)
+	w, err := c.cluster.StateWord(ctx, name)
 	return err == nil && !w.Exists()
 }
 
 // replicaHasOtherEncoder asks about the replica that moved with the task, and then about the one in the standby site.
-func (r *Replicator) replicaHasOtherEncoder(ctx context.Context, p statePlacement) (bool, error) {
+func (c *Replicator) replicaHasOtherEncoder(ctx context.Context, p statePlacement) (bool, error) {
 	if p.Stamp(p.hello.Task) != "" {
-		if h, err := r.probe(ctx, p.Host, p.hello); err != nil || h.Hello.Shards != 0 {
+		if h, err := c.probe(ctx, p.Host, p.hello); err != nil || h.Hello.Shards != 0 {
 			return h.Hello.Encoder != p.hello.Encoder, err
 		}
 	}
 	hello := p.hello
-	hello.Site, hello.Shards, hello.Restore = p.Plan.Placement.Standbys[r.site], 0, originOf(p.Record, p.component, p.hello.Task)
+	hello.Site, hello.Shards, hello.Restore = p.Plan.Placement.Standbys[c.site], 0, originOf(p.Record, p.component, p.hello.Task)
 	if hello.Site == "" {
 		return false, nil
 	}
-	conn, err := r.dial(ctx, p.Host, hello)
+	conn, err := c.dial(ctx, p.Host, hello)
 	switch {
 	case err == nil:
 		_ = conn.Close() // only a request was written, so the error does not matter

@@ -91,7 +91,7 @@ type replicaRole struct {
 }
 
 // roleOf derives the role of a replica from the placement of its topology.
-func (st *Store) roleOf(records []multisite.Record, k replicaKey) replicaRole {
+func (d *Store) roleOf(records []multisite.Record, k replicaKey) replicaRole {
 	i := slices.IndexFunc(records, func(s multisite.Record) bool { return s.ID == k.Topology && !s.Ended })
 	if i < 0 {
 		return replicaRole{}
@@ -102,8 +102,8 @@ func (st *Store) roleOf(records []multisite.Record, k replicaKey) replicaRole {
 		return replicaRole{}
 	}
 	site, came := s.Plan.Placement.SiteOf(s.component, k.Task), s.Plan.Placement.Came[k.Task]
-	s.arrives = site == st.cfg.Site && came.Version != "" && came.Of == k.Tenure
-	wantedHere := func(w multisite.Want) bool { return w.Site == st.cfg.Site }
+	s.arrives = site == d.cfg.Site && came.Version != "" && came.Of == k.Tenure
+	wantedHere := func(w multisite.Want) bool { return w.Site == d.cfg.Site }
 	if came.Version == k.Tenure && slices.ContainsFunc(s.Wants(s.component, k.Task), wantedHere) {
 		s.from = site
 	}

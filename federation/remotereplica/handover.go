@@ -39,26 +39,26 @@ const (
 
 // HandOver offers all replicas in Config.Dir to the active gateway, whose TakeOver dial connects to. It is called instead of Run,
 // and only once. It returns the number of replicas that remain on this disk.
-func (st *Store) HandOver(ctx context.Context, dial func() (net.Conn, error)) (kept int, _ error) {
-	if err := st.readIndex(); err != nil || len(st.entries) == 0 {
+func (d *Store) HandOver(ctx context.Context, dial func() (net.Conn, error)) (kept int, _ error) {
+	if err := d.readIndex(); err != nil || len(d.entries) == 0 {
 		return 0, err
 	}
-	err := st.withStore(ctx, func(ctx context.Context) error {
-		if err := st.removeLeftovers(ctx); err != nil {
+	err := d.withStore(ctx, func(ctx context.Context) error {
+		if err := d.removeLeftovers(ctx); err != nil {
 			return err
 		}
-		_, err := st.offerAll(ctx, func(*entry) bool { return true }, dial)
+		_, err := d.offerAll(ctx, func(*entry) bool { return true }, dial)
 		return err
 	})
-	return len(st.entries), errors.Join(err, ctx.Err())
+	return len(d.entries), errors.Join(err, ctx.Err())
 }
 
 // offerAll offers the chosen replicas, and returns how many of them remain. It dials only if there are any.
-func (st *Store) offerAll(ctx context.Context, chosen func(*entry) bool, dial func() (net.Conn, error)) (kept int, _ error) {
+func (d *Store) offerAll(ctx context.Context, chosen func(*entry) bool, dial func() (net.Conn, error)) (kept int, _ error) {
 	left := func() []*entry {
-		st.mu.Lock()
-		defer st.mu.Unlock()
-		return slices.DeleteFunc(slices.Collect(maps.Values(st.entries)), func(e *entry) bool { return !chosen(e) })
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		return slices.DeleteFunc(slices.Collect(maps.Values(d.entries)), func(e *entry) bool { return !chosen(e) })
 	}
 	all := left()
 	if len(all) == 0 {
@@ -71,7 +71,7 @@ func (st *Store) offerAll(ctx context.Context, chosen func(*entry) bool, dial fu
 	defer func() { _ = conn.Close() }() // everything that matters has been answered
 	l := newFrameConn(conn)
 	for _, e := range all {
-		if err := st.offer(ctx, l, e); err != nil {
+		if err := d.offer(ctx, l, e); err != nil {
 			return len(left()), err
 		}
 	}
@@ -79,7 +79,7 @@ func (st *Store) offerAll(ctx context.Context, chosen func(*entry) bool, dial fu
 }
 
 // offer offers one replica, and deletes it if the active store allows that. An entry without keys is only deleted.
-func (st *Store) offer(ctx context.Context, l frameConn, e *entry) error {
+func (d *Store) offer(ctx context.Context, l frameConn, e *entry) error {
 	verdict := frameHeader{Kind: kindDrop}
 	if e.Whole.Topology != "" {
 		text, err := json.Marshal(e)
@@ -90,7 +90,7 @@ func (st *Store) offer(ctx context.Context, l frameConn, e *entry) error {
 			verdict, _, err = l.receive(frameTimeout)
 		}
 		if err == nil && verdict.Kind == kindSend {
-			verdict, err = st.sendReplica(ctx, l, e.Whole.Name)
+			verdict, err = d.sendReplica(ctx, l, e.Whole.Name)
 		}
 		if err != nil {
 			return err
@@ -99,43 +99,43 @@ func (st *Store) offer(ctx context.Context, l frameConn, e *entry) error {
 	if verdict.Kind != kindDrop {
 		return nil
 	}
-	return st.remove(ctx, e)
+	return d.remove(ctx, e)
 }
 
 // remove deletes a replica from a standby's disk.
-func (st *Store) remove(ctx context.Context, e *entry) error {
-	st.mu.Lock()
-	delete(st.entries, e.Hello.key())
-	err := st.writeIndex()
-	st.mu.Unlock()
+func (d *Store) remove(ctx context.Context, e *entry) error {
+	d.mu.Lock()
+	delete(d.entries, e.Hello.key())
+	err := d.writeIndex()
+	d.mu.Unlock()
 	if err != nil {
 		return err
 	}
-	return st.store.Evict(ctx, e.Whole.Name)
+	return d.store.Evict(ctx, e.Whole.Name)
 }
 
 // sendReplica sends a replica together with its prepared changes, and returns the answer.
-func (st *Store) sendReplica(ctx context.Context, l frameConn, name stateapi.Name) (frameHeader, error) {
-	feed, base, _, err := st.store.Feed(name, "")
+func (d *Store) sendReplica(ctx context.Context, l frameConn, name stateapi.Name) (frameHeader, error) {
+	feed, base, _, err := d.store.Feed(name, "")
 	if err != nil {
 		return frameHeader{}, err
 	}
 	feed.Close()
-	if _, err := l.sendBase(ctx, st.store, name, base); err != nil {
+	if _, err := l.sendBase(ctx, d.store, name, base); err != nil {
 		return frameHeader{}, err
 	}
 	verdict, _, err := l.receive(frameTimeout)
 	return verdict, err
 }
 
-// TakeOver answers the HandOver of the standby from, until conn ends. It returns the number of replicas that it has stored. st
+// TakeOver answers the HandOver of the standby from, until conn ends. It returns the number of replicas that it has stored. d
 // may be nil.
-func (st *Store) TakeOver(ctx context.Context, from sitestore.GatewayID, conn net.Conn) (stored int, _ error) {
+func (d *Store) TakeOver(ctx context.Context, from sitestore.GatewayID, conn net.Conn) (stored int, _ error) {
 	l := newFrameConn(conn)
-	if !st.enter() {
+	if !d.enter() {
 		return 0, l.sendError(errNotRunning)
 	}
-	defer st.users.Done()
+	defer d.users.Done()
 	for {
 		h, text, err := l.receive(frameTimeout)
 		if errors.Is(err, io.EOF) {
@@ -148,16 +148,16 @@ func (st *Store) TakeOver(ctx context.Context, from sitestore.GatewayID, conn ne
 		if err != nil {
 			return stored, l.sendError(err)
 		}
-		st.mu.Lock()
-		verdict := answerTo(st.entries[offered.Hello.key()], &offered, from)
-		st.mu.Unlock()
+		d.mu.Lock()
+		verdict := answerTo(d.entries[offered.Hello.key()], &offered, from)
+		d.mu.Unlock()
 		if verdict == kindSend {
-			if verdict, err = st.storeOffered(ctx, l, &offered, from); verdict == kindDrop {
+			if verdict, err = d.storeOffered(ctx, l, &offered, from); verdict == kindDrop {
 				stored++
 			}
 		}
 		if err == nil {
-			err = st.writeLedger(ctx)
+			err = d.writeLedger(ctx)
 		}
 		if err == nil {
 			err = l.send(frameHeader{Kind: verdict}, nil)
@@ -193,10 +193,10 @@ func (e *entry) continues(other *entry) bool {
 }
 
 // storeOffered asks for the keys of an offered replica and stores them. It returns the answer for the standby.
-func (st *Store) storeOffered(ctx context.Context, l frameConn, offered *entry, from sitestore.GatewayID) (string, error) {
+func (d *Store) storeOffered(ctx context.Context, l frameConn, offered *entry, from sitestore.GatewayID) (string, error) {
 	def, k := offered.Whole, offered.Hello.key()
 	def.Owner = rand.Text()
-	adopting, err := st.store.BeginAdoption(def)
+	adopting, err := d.store.BeginAdoption(def)
 	if err != nil {
 		return "", err
 	}
@@ -210,23 +210,23 @@ func (st *Store) storeOffered(ctx context.Context, l frameConn, offered *entry, 
 	}
 	verdict, unused := kindKeep, def.Name
 	if _, err = adopting.Mirror(ctx, base, nil); err == nil {
-		verdict, unused, err = st.installOffered(offered, def, from)
+		verdict, unused, err = d.installOffered(offered, def, from)
 	}
-	return verdict, errors.Join(err, st.store.Evict(context.WithoutCancel(ctx), unused))
+	return verdict, errors.Join(err, d.store.Evict(context.WithoutCancel(ctx), unused))
 }
 
 // installOffered makes def the replica for an offer, unless the primary has sent a newer one in the meantime. It returns the
 // answer for the standby, and the namespace that is no longer needed.
-func (st *Store) installOffered(offered *entry, def stateapi.Definition, from sitestore.GatewayID) (verdict string, unused stateapi.Name, _ error) {
-	st.mu.Lock()
-	defer st.mu.Unlock()
+func (d *Store) installOffered(offered *entry, def stateapi.Definition, from sitestore.GatewayID) (verdict string, unused stateapi.Name, _ error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	k := offered.Hello.key()
-	e := st.entries[k]
+	e := d.entries[k]
 	if verdict := answerTo(e, offered, from); verdict != kindSend {
 		return verdict, def.Name, nil
 	}
 	if e == nil && offered.MirrorOf != "" {
-		return st.keepUnconfirmed(offered, def)
+		return d.keepUnconfirmed(offered, def)
 	}
 	continues := ""
 	if e != nil && e.Mirrors.Has(offered.Continues, from.Disk) {
@@ -235,30 +235,30 @@ func (st *Store) installOffered(offered *entry, def stateapi.Definition, from si
 	offered.MirrorOf = ""
 	if e == nil {
 		e, offered.Whole, offered.Elsewhere = offered, stateapi.Definition{}, from
-		st.entries[k] = e
+		d.entries[k] = e
 	}
 	old, step := e.Whole.Name, e.Step
 	e.Step = offered.Step
-	if err := st.install(e, def, offered.Stamp); err != nil {
+	if err := d.install(e, def, offered.Stamp); err != nil {
 		e.Step = step
 		return kindKeep, def.Name, err
 	}
 	e.Continues = continues // The next write of the index stores it. Without it, an outdated replica is only kept longer.
-	st.unseal(k)
+	d.unseal(k)
 	return kindDrop, old, nil
 }
 
 // keepUnconfirmed stores a mirror of which the ledger says nothing, without using it. The standby keeps its own too, because only
 // complete replicas are mirrored. The caller holds mu.
-func (st *Store) keepUnconfirmed(offered *entry, def stateapi.Definition) (verdict string, unused stateapi.Name, _ error) {
+func (d *Store) keepUnconfirmed(offered *entry, def stateapi.Definition) (verdict string, unused stateapi.Name, _ error) {
 	k := offered.Hello.key()
 	offered.Whole = def
 	offered.distrustMirror()
-	st.entries[k] = offered
-	if err := st.writeIndex(); err != nil {
-		delete(st.entries, k)
+	d.entries[k] = offered
+	if err := d.writeIndex(); err != nil {
+		delete(d.entries, k)
 		return kindKeep, def.Name, err
 	}
-	st.reportUnconfirmed(offered.Elsewhere.Host, 1)
+	d.reportUnconfirmed(offered.Elsewhere.Host, 1)
 	return kindKeep, stateapi.Name{}, nil
 }

@@ -53,9 +53,9 @@ func (h Hello) stamp() replica.Stamp {
 
 // orphansOf returns the entries for the same task and state from other topologies. It does not require Orphaned, because the
 // store may not have noticed their end yet. The caller holds mu.
-func (st *Store) orphansOf(e *entry) map[replicaKey]*entry {
+func (d *Store) orphansOf(e *entry) map[replicaKey]*entry {
 	found := map[replicaKey]*entry{}
-	for k, other := range st.entries {
+	for k, other := range d.entries {
 		if k.Topology != e.Hello.Topology && other.Of == e.Of && k.State == e.Hello.State {
 			found[k] = other
 		}
@@ -65,12 +65,12 @@ func (st *Store) orphansOf(e *entry) map[replicaKey]*entry {
 
 // checkHistory refuses a stream that would replace data of another history, and records the conflict for the sender's site. The
 // caller holds mu.
-func (st *Store) checkHistory(e *entry, hello Hello) error {
+func (d *Store) checkHistory(e *entry, hello Hello) error {
 	e.conflict = replica.Stamp{}
 	if e.conflictsWith(hello.Record) {
 		e.conflict = e.Stamp
 	}
-	for _, orphan := range st.orphansOf(e) {
+	for _, orphan := range d.orphansOf(e) {
 		if orphan.conflictsWith(hello.Record) {
 			e.conflict = orphan.Stamp
 		}
@@ -84,11 +84,11 @@ func (st *Store) checkHistory(e *entry, hello Hello) error {
 
 // supersedeOrphans allows the deletion of those orphans of e that the record accounts for. It is called once e is complete, so
 // the task always has a replica. The caller holds mu.
-func (st *Store) supersedeOrphans(e *entry, record *replica.SetRecord) {
-	for _, orphan := range st.orphansOf(e) {
+func (d *Store) supersedeOrphans(e *entry, record *replica.SetRecord) {
+	for _, orphan := range d.orphansOf(e) {
 		orphan.superseded = !orphan.conflictsWith(record) && (record != nil || orphan.Stamp.History == 0)
 	}
-	for k, other := range st.entries {
+	for k, other := range d.entries {
 		rescaled := other.Of
 		rescaled.Tasks = e.Of.Tasks
 		if k.State == e.Hello.State && other.Of != e.Of && rescaled == e.Of && record != nil && !other.conflictsWith(record) {
@@ -98,12 +98,12 @@ func (st *Store) supersedeOrphans(e *entry, record *replica.SetRecord) {
 }
 
 // hasRescaled reports whether all tasks among which an orphan's keys were divided have complete replicas. The caller holds mu.
-func (st *Store) hasRescaled(orphan *entry) bool {
+func (d *Store) hasRescaled(orphan *entry) bool {
 	if orphan.rescaledTo == 0 {
 		return false
 	}
 	tasks := map[int32]bool{}
-	for k, e := range st.entries {
+	for k, e := range d.entries {
 		wanted := orphan.Of
 		wanted.Task = e.Of.Task
 		wanted.Tasks = orphan.rescaledTo

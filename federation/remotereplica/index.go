@@ -33,10 +33,10 @@ type index struct {
 }
 
 // entryOf returns a copy of the entry of a replica, or the zero entry if there is none.
-func (st *Store) entryOf(k replicaKey) entry {
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	if e := st.entries[k]; e != nil {
+func (d *Store) entryOf(k replicaKey) entry {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if e := d.entries[k]; e != nil {
 		return *e
 	}
 	return entry{}
@@ -48,11 +48,11 @@ func checksum(text []byte) []byte {
 
 // readIndex loads the entries. It fails on an index that it cannot read, because with an empty index removeLeftovers would
 // delete every replica.
-func (st *Store) readIndex() error {
-	if err := os.MkdirAll(st.cfg.Dir, 0o700); err != nil {
+func (d *Store) readIndex() error {
+	if err := os.MkdirAll(d.cfg.Dir, 0o700); err != nil {
 		return err
 	}
-	path := filepath.Join(st.cfg.Dir, indexFile)
+	path := filepath.Join(d.cfg.Dir, indexFile)
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -65,52 +65,52 @@ func (st *Store) readIndex() error {
 		return fmt.Errorf("%s is damaged or of a newer gust; run that release, or move its directory aside and keep it, "+
 			"because only reachable sites send their states again", path)
 	}
-	st.mu.Lock()
-	defer st.mu.Unlock()
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	for _, e := range x.Entries {
 		if e.Stamp == (replica.Stamp{}) { // written by a release without history identities
 			e.Stamp = e.Hello.stamp()
 		}
-		st.entries[e.Hello.key()] = e
+		d.entries[e.Hello.key()] = e
 	}
 	return nil
 }
 
 // writeIndex replaces the index atomically, and returns when it is durable. The caller holds mu.
-func (st *Store) writeIndex() error {
-	st.version++
-	text, err := json.Marshal(index{indexVersion, slices.Collect(maps.Values(st.entries))})
+func (d *Store) writeIndex() error {
+	d.version++
+	text, err := json.Marshal(index{indexVersion, slices.Collect(maps.Values(d.entries))})
 	if err != nil {
 		return err
 	}
-	if err := localstate.WriteFile(filepath.Join(st.cfg.Dir, indexFile), slices.Concat(text, []byte("\n"), checksum(text)), 0o600); err != nil {
+	if err := localstate.WriteFile(filepath.Join(d.cfg.Dir, indexFile), slices.Concat(text, []byte("\n"), checksum(text)), 0o600); err != nil {
 		return err
 	}
-	st.syncMirrors()
+	d.syncMirrors()
 	return nil
 }
 
 // removeLeftovers deletes the temporary files and the unindexed or damaged namespaces that an earlier process left behind. It
 // marks an entry as incomplete if its namespace is missing or damaged.
-func (st *Store) removeLeftovers(ctx context.Context) error {
-	st.mu.Lock()
-	defer st.mu.Unlock()
+func (d *Store) removeLeftovers(ctx context.Context) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	unindexed, intact := map[stateapi.Name]bool{}, map[stateapi.Name]bool{}
-	for _, n := range st.store.Namespaces() {
+	for _, n := range d.store.Namespaces() {
 		unindexed[n.Name], intact[n.Name] = true, !errors.Is(n.Damage, stateapi.ErrCorrupt)
 	}
-	for _, e := range st.entries {
+	for _, e := range d.entries {
 		if !intact[e.Whole.Name] {
 			e.Whole = stateapi.Definition{}
 		}
 		delete(unindexed, e.Whole.Name)
 	}
-	tempFiles, err := filepath.Glob(filepath.Join(st.cfg.Dir, localstate.TempPrefix+indexFile+".*"))
+	tempFiles, err := filepath.Glob(filepath.Join(d.cfg.Dir, localstate.TempPrefix+indexFile+".*"))
 	for _, path := range tempFiles {
 		err = errors.Join(err, os.Remove(path))
 	}
 	for name := range unindexed {
-		err = errors.Join(err, st.store.Evict(ctx, name))
+		err = errors.Join(err, d.store.Evict(ctx, name))
 	}
 	return err
 }

@@ -40,37 +40,37 @@ type ledger struct {
 
 // readLedger merges the ledger into the entries of the index. It fails on a ledger that it cannot read, because the store would
 // otherwise deny that the replicas on other gateways exist.
-func (st *Store) readLedger(ctx context.Context) error {
-	if st.cfg.Ledger == nil {
+func (d *Store) readLedger(ctx context.Context) error {
+	if d.cfg.Ledger == nil {
 		return nil
 	}
 	var l ledger
-	if err := st.cfg.Ledger.Read(ctx, &l); err != nil {
+	if err := d.cfg.Ledger.Read(ctx, &l); err != nil {
 		return err
 	}
 	if slices.Contains(l.Entries, nil) {
 		return errors.New("the list of the site's remote replicas in the cluster state is damaged")
 	}
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	hadMirrors := slices.ContainsFunc(slices.Collect(maps.Values(st.entries)), func(e *entry) bool { return e.MirrorOf != "" })
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	hadMirrors := slices.ContainsFunc(slices.Collect(maps.Values(d.entries)), func(e *entry) bool { return e.MirrorOf != "" })
 	for _, recorded := range l.Entries {
 		k := recorded.Hello.key()
-		st.entries[k] = merge(st.entries[k], recorded, l.Writer, st.cfg.Ledger.Self())
+		d.entries[k] = merge(d.entries[k], recorded, l.Writer, d.cfg.Ledger.Self())
 	}
 	unconfirmed := map[string]int{}
-	for _, e := range st.entries {
+	for _, e := range d.entries {
 		if e.MirrorOf != "" && e.distrustMirror() {
 			unconfirmed[e.Elsewhere.Host]++
 		}
 	}
 	for host, count := range unconfirmed {
-		st.reportUnconfirmed(host, count)
+		d.reportUnconfirmed(host, count)
 	}
-	st.loaded = true
-	st.version++
+	d.loaded = true
+	d.version++
 	if hadMirrors { // They are now this gateway's own replicas, which their source must not replace.
-		return st.writeIndex()
+		return d.writeIndex()
 	}
 	return nil
 }
@@ -88,9 +88,9 @@ func (e *entry) distrustMirror() bool {
 	return usable
 }
 
-func (st *Store) reportUnconfirmed(host string, count int) {
-	if st.cfg.Unconfirmed != nil {
-		st.cfg.Unconfirmed(host, count)
+func (d *Store) reportUnconfirmed(host string, count int) {
+	if d.cfg.Unconfirmed != nil {
+		d.cfg.Unconfirmed(host, count)
 	}
 }
 
@@ -119,24 +119,24 @@ func merge(local, recorded *entry, writer, self sitestore.GatewayID) *entry {
 }
 
 // writeLedger returns when the ledger has all changes of the index so far.
-func (st *Store) writeLedger(ctx context.Context) error {
-	if st.cfg.Ledger == nil {
+func (d *Store) writeLedger(ctx context.Context) error {
+	if d.cfg.Ledger == nil {
 		return nil
 	}
-	st.ledgerMu.Lock()
-	defer st.ledgerMu.Unlock()
-	st.mu.Lock()
-	l, version := ledger{Writer: st.cfg.Ledger.Self()}, st.version
-	if version == st.recorded {
-		st.mu.Unlock()
+	d.ledgerMu.Lock()
+	defer d.ledgerMu.Unlock()
+	d.mu.Lock()
+	l, version := ledger{Writer: d.cfg.Ledger.Self()}, d.version
+	if version == d.recorded {
+		d.mu.Unlock()
 		return nil
 	}
 	claims := map[replicaKey]*mirror.Holders{}
-	mirrors := maps.Clone(st.mirrors)
+	mirrors := maps.Clone(d.mirrors)
 	for k, m := range mirrors {
 		claims[k] = m.item.Claim()
 	}
-	for k, e := range st.entries {
+	for k, e := range d.entries {
 		recorded := *e
 		if !e.isElsewhere() {
 			recorded.Mirrors = claims[k]
@@ -148,72 +148,72 @@ func (st *Store) writeLedger(ctx context.Context) error {
 		recorded.Whole = stateapi.Definition{}
 		l.Entries = append(l.Entries, &recorded)
 	}
-	st.mu.Unlock()
-	if err := st.cfg.Ledger.Write(ctx, l); err != nil {
+	d.mu.Unlock()
+	if err := d.cfg.Ledger.Write(ctx, l); err != nil {
 		return fmt.Errorf("record which gateway has the remote replicas: %w", err)
 	}
 	for k, m := range mirrors {
 		m.item.Recorded(claims[k])
 	}
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	st.recorded = version
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.recorded = version
 	return nil
 }
 
 // Elsewhere counts, by host, the replicas that lie on other gateways of the site. known is false until the ledger has been
-// read. st may be nil.
-func (st *Store) Elsewhere() (counts map[string]int, known bool) {
-	if st == nil {
+// read. d may be nil.
+func (d *Store) Elsewhere() (counts map[string]int, known bool) {
+	if d == nil {
 		return nil, false
 	}
-	st.mu.Lock()
-	defer st.mu.Unlock()
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	counts = map[string]int{}
-	for _, e := range st.entries {
+	for _, e := range d.entries {
 		if e.isElsewhere() {
 			counts[e.Elsewhere.Host]++
 		}
 	}
-	return counts, st.loaded
+	return counts, d.loaded
 }
 
 // Forget gives up the replicas that lie on the gateway of a host, and returns their number. Where this disk has an older
-// replica of the same state, that one is in force from now on. st may be nil.
-func (st *Store) Forget(ctx context.Context, host string) (count int, err error) {
-	if !st.enter() {
+// replica of the same state, that one is in force from now on. d may be nil.
+func (d *Store) Forget(ctx context.Context, host string) (count int, err error) {
+	if !d.enter() {
 		return 0, errNotRunning
 	}
-	defer st.users.Done()
-	st.mu.Lock()
-	for k, e := range st.entries {
+	defer d.users.Done()
+	d.mu.Lock()
+	for k, e := range d.entries {
 		if e.isElsewhere() && e.Elsewhere.Host == host {
 			e.Elsewhere = sitestore.GatewayID{}
-			st.unseal(k)
+			d.unseal(k)
 			count++
 		}
 	}
-	err = st.writeIndex()
-	st.mu.Unlock()
-	return count, errors.Join(err, st.writeLedger(ctx))
+	err = d.writeIndex()
+	d.mu.Unlock()
+	return count, errors.Join(err, d.writeLedger(ctx))
 }
 
-// enter adds one to st.users and returns true, if the store is running. st may be nil.
-func (st *Store) enter() bool {
-	if st == nil {
+// enter adds one to d.users and returns true, if the store is running. d may be nil.
+func (d *Store) enter() bool {
+	if d == nil {
 		return false
 	}
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	if st.open {
-		st.users.Add(1)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.open {
+		d.users.Add(1)
 	}
-	return st.open
+	return d.open
 }
 
 // unseal makes the next seal cover all states of a task again. The caller holds mu.
-func (st *Store) unseal(k replicaKey) {
-	for other, e := range st.entries {
+func (d *Store) unseal(k replicaKey) {
+	for other, e := range d.entries {
 		if k.sameTask(other) {
 			e.sealed = false
 		}

@@ -34,74 +34,74 @@ func (k replicaKey) mirrorName() string {
 }
 
 // syncMirrors mirrors exactly the complete replicas, for as long as the store is open. The caller holds mu.
-func (st *Store) syncMirrors() {
-	if st.cfg.Mirrors == nil {
+func (d *Store) syncMirrors() {
+	if d.cfg.Mirrors == nil {
 		return
 	}
-	for k, m := range st.mirrors {
-		if e := st.entries[k]; !st.open || e == nil || !e.complete() || e.Whole.Name != m.namespace {
+	for k, m := range d.mirrors {
+		if e := d.entries[k]; !d.open || e == nil || !e.complete() || e.Whole.Name != m.namespace {
 			m.item.Close()
-			delete(st.mirrors, k)
+			delete(d.mirrors, k)
 		}
 	}
-	for k, e := range st.entries {
-		if !st.open || !e.complete() || st.mirrors[k] != nil {
+	for k, e := range d.entries {
+		if !d.open || !e.complete() || d.mirrors[k] != nil {
 			continue
 		}
-		m := &mirrored{store: st, key: k, namespace: e.Whole.Name}
-		m.item = st.cfg.Mirrors.Add(mirror.Ref{Kind: MirrorKind, Name: k.mirrorName(), ID: e.Whole.Owner}, m, st.recordMirrors)
-		st.mirrors[k] = m
+		m := &mirrored{store: d, key: k, namespace: e.Whole.Name}
+		m.item = d.cfg.Mirrors.Add(mirror.Ref{Kind: MirrorKind, Name: k.mirrorName(), ID: e.Whole.Owner}, m, d.recordMirrors)
+		d.mirrors[k] = m
 	}
 }
 
 // recordMirrors returns when the ledger names the standbys that are in sync.
-func (st *Store) recordMirrors(ctx context.Context) error {
-	st.mu.Lock()
-	open := st.open
-	st.version++
-	st.mu.Unlock()
+func (d *Store) recordMirrors(ctx context.Context) error {
+	d.mu.Lock()
+	open := d.open
+	d.version++
+	d.mu.Unlock()
 	if !open {
 		return errNotRunning
 	}
-	return st.writeLedger(ctx)
+	return d.writeLedger(ctx)
 }
 
 // awaitMirrors returns when the standbys have all changes of a replica.
-func (st *Store) awaitMirrors(ctx context.Context, k replicaKey) error {
-	if st.cfg.Mirrors == nil {
+func (d *Store) awaitMirrors(ctx context.Context, k replicaKey) error {
+	if d.cfg.Mirrors == nil {
 		return nil
 	}
-	st.mu.Lock()
-	m := st.mirrors[k]
-	st.mu.Unlock()
+	d.mu.Lock()
+	m := d.mirrors[k]
+	d.mu.Unlock()
 	if m == nil {
 		return errNotRunning
 	}
 	return m.item.Await(ctx)
 }
 
-// Serving reports whether the store has opened its replicas. st may be nil.
-func (st *Store) Serving() bool {
-	if !st.enter() {
+// Serving reports whether the store has opened its replicas. d may be nil.
+func (d *Store) Serving() bool {
+	if !d.enter() {
 		return false
 	}
-	st.users.Done()
+	d.users.Done()
 	return true
 }
 
-// Gone reports whether the site certainly no longer needs the replica with that mirror.Ref.Name. st may be nil.
-func (st *Store) Gone(name string) bool {
-	if st == nil {
+// Gone reports whether the site certainly no longer needs the replica with that mirror.Ref.Name. d may be nil.
+func (d *Store) Gone(name string) bool {
+	if d == nil {
 		return false
 	}
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	for k, e := range st.entries {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for k, e := range d.entries {
 		if !e.Taken && k.mirrorName() == name {
 			return false
 		}
 	}
-	return st.open && st.version == st.recorded
+	return d.open && d.version == d.recorded
 }
 
 // Open implements mirror.Source.

@@ -24,10 +24,10 @@ type taskEpoch struct {
 
 // prefetch starts to fill the states of the tasks that have moved to this supervisor, once for each placement epoch. before is
 // its previous result. It returns the tasks that it has handled, and whether others have no supervisor yet.
-func (r *Replicator) prefetch(ctx context.Context, before map[taskEpoch]bool) (handled map[taskEpoch]bool, more bool) {
-	r.mu.Lock()
-	records := maps.Clone(r.records)
-	r.mu.Unlock()
+func (c *Replicator) prefetch(ctx context.Context, before map[taskEpoch]bool) (handled map[taskEpoch]bool, more bool) {
+	c.mu.Lock()
+	records := maps.Clone(c.records)
+	c.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
 	handled = map[taskEpoch]bool{}
@@ -40,19 +40,19 @@ func (r *Replicator) prefetch(ctx context.Context, before map[taskEpoch]bool) (h
 				continue
 			}
 			component, _ := s.Plan.Holder(task, came.States[0])
-			if s.Plan.Placement.SiteOf(component, task) != r.site {
+			if s.Plan.Placement.SiteOf(component, task) != c.site {
 				continue
 			}
 			if a == nil {
-				a, _ = r.cluster.Assignment(ctx, s.ID) // the next poll tries again
+				a, _ = c.cluster.Assignment(ctx, s.ID) // the next poll tries again
 			}
 			node := nodeOf(a, task)
 			handled[t] = node != ""
 			more = more || node == ""
-			if node == string(r.self) {
-				r.mu.Lock()
-				r.start(func(ctx context.Context) { r.prefetchTask(ctx, s, component, task) })
-				r.mu.Unlock()
+			if node == string(c.self) {
+				c.mu.Lock()
+				c.start(func(ctx context.Context) { c.prefetchTask(ctx, s, component, task) })
+				c.mu.Unlock()
 			}
 		}
 	}
@@ -73,12 +73,12 @@ func nodeOf(a *storm.Assignment, task int32) string {
 }
 
 // prefetchTask fills each state of a task for which the site's Store has a replica.
-func (r *Replicator) prefetchTask(ctx context.Context, s multisite.Record, component multisite.Component, task int32) {
+func (c *Replicator) prefetchTask(ctx context.Context, s multisite.Record, component multisite.Component, task int32) {
 	ctx, cancel := context.WithTimeout(ctx, frameTimeout)
 	defer cancel()
 	came := s.Plan.Placement.Came[task]
 	for _, state := range came.States {
-		h, err := r.probe(ctx, s.Host, Hello{Topology: s.ID, Task: task, State: state, Tenure: came.Version})
+		h, err := c.probe(ctx, s.Host, Hello{Topology: s.ID, Task: task, State: state, Tenure: came.Version})
 		if err != nil {
 			return
 		}
@@ -90,7 +90,7 @@ func (r *Replicator) prefetchTask(ctx context.Context, s multisite.Record, compo
 			Tasks: int32(component.Tasks()), Shards: h.Hello.Shards, Encoder: h.Hello.Encoder,
 		}
 		for {
-			_, err := r.Ready(ctx, def)
+			_, err := c.Ready(ctx, def)
 			if !errors.Is(err, stateapi.ErrNotReady) || clock.Wait(ctx, maxRetryPause/10) != nil {
 				break
 			}

@@ -45,59 +45,59 @@ type stream struct {
 var errNotRunning = errors.New("the gateway's remote replica store is not running")
 
 // Receive stores the replica that the site from sends over conn, until the stream or the task's placement epoch ends. If
-// hello.Restore is set, it sends a replica back instead. It calls acknowledge when it has accepted the hello. st may be nil.
-func (st *Store) Receive(ctx context.Context, from string, hello Hello, conn net.Conn, acknowledge func() error) error {
-	if st == nil {
+// hello.Restore is set, it sends a replica back instead. It calls acknowledge when it has accepted the hello. d may be nil.
+func (d *Store) Receive(ctx context.Context, from string, hello Hello, conn net.Conn, acknowledge func() error) error {
+	if d == nil {
 		return errNotRunning
 	}
 	if hello.Restore != (Origin{}) {
-		return st.serveRestore(ctx, from, hello, conn, acknowledge)
+		return d.serveRestore(ctx, from, hello, conn, acknowledge)
 	}
 	if hello.Resume {
-		hello.Shards = st.entryOf(hello.key()).Hello.Shards
+		hello.Shards = d.entryOf(hello.key()).Hello.Shards
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	mine := &stream{cancel: cancel, done: make(chan struct{})}
-	e, older, err := st.registerStream(from, hello, mine)
+	e, older, err := d.registerStream(from, hello, mine)
 	if err != nil {
 		return err
 	}
-	defer st.users.Done()
+	defer d.users.Done()
 	defer close(mine.done)
 	if older != nil {
 		older.cancel()
 		<-older.done
 	}
-	if err := st.writeLedger(ctx); err != nil { // a gateway that takes over must know that the state exists
-		st.endStream(e, mine, nil)
+	if err := d.writeLedger(ctx); err != nil { // a gateway that takes over must know that the state exists
+		d.endStream(e, mine, nil)
 		return err
 	}
-	in, err := st.takeParked(ctx, e, hello)
+	in, err := d.takeParked(ctx, e, hello)
 	if err != nil {
-		st.endStream(e, mine, nil)
+		d.endStream(e, mine, nil)
 		return err
 	}
 	err = acknowledge()
 	if err == nil && in == nil {
-		in, err = st.beginIntake(hello)
+		in, err = d.beginIntake(hello)
 	}
 	if err == nil {
 		defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-		err = st.storeStream(ctx, from, e, hello, in, newFrameConn(conn))
+		err = d.storeStream(ctx, from, e, hello, in, newFrameConn(conn))
 		in.spoiled = in.spoiled || isFault(err)
 	}
-	err = errors.Join(err, st.park(ctx, e, in))
-	if st.endStream(e, mine, err) {
+	err = errors.Join(err, d.park(ctx, e, in))
+	if d.endStream(e, mine, err) {
 		return err
 	}
 	return nil // the sender tries again
 }
 
 // endStream records that a stream has ended with err, and reports whether that is a fault of this store.
-func (st *Store) endStream(e *entry, mine *stream, err error) (fault bool) {
-	st.mu.Lock()
-	defer st.mu.Unlock()
+func (d *Store) endStream(e *entry, mine *stream, err error) (fault bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	if e.stream == mine {
 		e.stream = nil
 	}
@@ -113,28 +113,28 @@ func isFault(err error) bool {
 }
 
 // registerStream validates a hello, and makes mine the stream that writes its replica. It returns the previous stream, if any.
-// On success it has added one to st.users.
-func (st *Store) registerStream(from string, hello Hello, mine *stream) (_ *entry, older *stream, _ error) {
-	st.mu.Lock()
-	defer st.mu.Unlock()
+// On success it has added one to d.users.
+func (d *Store) registerStream(from string, hello Hello, mine *stream) (_ *entry, older *stream, _ error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	k, siblings := hello.key(), 0
-	for other := range st.entries {
+	for other := range d.entries {
 		if k.sameTask(other) {
 			siblings++
 		}
 	}
-	e := st.entries[k]
-	s := st.roleOf(st.cfg.Spans(), k)
+	e := d.entries[k]
+	s := d.roleOf(d.cfg.Spans(), k)
 	kept := hello
 	kept.Record = nil // the index stores only the stamp
 	kept.Transfer = ""
 	kept.Resume = false
 	switch {
-	case !st.open:
+	case !d.open:
 		return nil, nil, errNotRunning
 	case s.from != from:
 		return nil, nil, fmt.Errorf("the placement in site %s calls for no replica of task %d of topology %.200s from site %s",
-			st.cfg.Site, k.Task, k.Topology, from)
+			d.cfg.Site, k.Task, k.Topology, from)
 	case !validShards(hello.Shards):
 		// A replicator takes this text from an older release as "cannot restore"; see tooOldToRestore.
 		return nil, nil, fmt.Errorf("a state of %d shards", hello.Shards)
@@ -144,16 +144,16 @@ func (st *Store) registerStream(from string, hello Hello, mine *stream) (_ *entr
 	case e == nil:
 		e = &entry{Hello: kept, unstored: true}
 		e.trackPlacement(s, k, time.Now())
-		st.entries[k] = e
+		d.entries[k] = e
 	}
 	if e.unstored { // the entry is stored before the replica is complete, so that the task cannot start without it
-		if err := st.writeIndex(); err != nil {
+		if err := d.writeIndex(); err != nil {
 			e.fault = fmt.Sprintf("%.300s", err)
 			return nil, nil, err
 		}
 		e.unstored = false
 	}
-	if err := st.checkHistory(e, hello); err != nil {
+	if err := d.checkHistory(e, hello); err != nil {
 		return nil, nil, err
 	}
 	if e.fences(hello) {
@@ -163,20 +163,20 @@ func (st *Store) registerStream(from string, hello Hello, mine *stream) (_ *entr
 	e.stream = mine
 	e.Hello, e.Sender = kept, hello.stamp().History
 	e.sealed = false
-	st.users.Add(1)
+	d.users.Add(1)
 	return e, older, nil
 }
 
 func validShards(n int32) bool { return n >= 1 && n <= replica.MaxShards && n&(n-1) == 0 }
 
 // beginIntake creates the namespace of a new transfer.
-func (st *Store) beginIntake(hello Hello) (*intake, error) {
+func (d *Store) beginIntake(hello Hello) (*intake, error) {
 	def := stateapi.Definition{
 		Name:    stateapi.Name{Topology: hello.Topology, Owner: rand.Text(), Component: hello.State, Task: hello.Task},
 		Shards:  hello.Shards,
 		Encoder: hello.Encoder,
 	}
-	adopting, err := st.store.BeginAdoption(def)
+	adopting, err := d.store.BeginAdoption(def)
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +184,7 @@ func (st *Store) beginIntake(hello Hello) (*intake, error) {
 }
 
 // storeStream writes a stream into the namespace of its transfer, which replaces the entry's replica once it is in sync.
-func (st *Store) storeStream(ctx context.Context, from string, e *entry, hello Hello, in *intake, l frameConn) (err error) {
+func (d *Store) storeStream(ctx context.Context, from string, e *entry, hello Hello, in *intake, l frameConn) (err error) {
 	if hello.Resume {
 		err = l.send(frameHeader{Kind: kindDone, Reached: in.reached}, nil)
 	}
@@ -201,14 +201,14 @@ func (st *Store) storeStream(ctx context.Context, from string, e *entry, hello H
 		}
 		if err = in.mirror.Apply(diskCtx, tail); err == nil {
 			in.reached.Changes += uint64(len(tail.Changes))
-			err = st.acceptRound(diskCtx, from, e, hello, in.def, last, &in.complete)
+			err = d.acceptRound(diskCtx, from, e, hello, in.def, last, &in.complete)
 		}
 		in.spoiled = err != nil
 		if err == nil && in.complete {
-			err = st.awaitMirrors(ctx, hello.key())
+			err = d.awaitMirrors(ctx, hello.key())
 		}
 		if err == nil && last.InSync {
-			st.notePromise(e, last.Promise)
+			d.notePromise(e, last.Promise)
 		}
 		if l.sendError(err) == nil {
 			err = l.send(frameHeader{Kind: kindDone}, nil)
@@ -261,54 +261,54 @@ func receiveRound(l frameConn, limit time.Duration) (last frameHeader, changes [
 
 // acceptRound returns an error if a durable round must not be answered. At the first round that is in sync, it makes
 // def the entry's replica, and sets *complete.
-func (st *Store) acceptRound(
+func (d *Store) acceptRound(
 	ctx context.Context, from string, e *entry, hello Hello, def stateapi.Definition, last frameHeader, complete *bool,
 ) (err error) {
-	st.mu.Lock()
+	d.mu.Lock()
 	old := e.Whole
 	switch {
-	case st.roleOf(st.cfg.Spans(), e.Hello.key()).from != from:
-		err = fmt.Errorf("the task has left site %s, or no longer needs a replica in site %s", from, st.cfg.Site)
+	case d.roleOf(d.cfg.Spans(), e.Hello.key()).from != from:
+		err = fmt.Errorf("the task has left site %s, or no longer needs a replica in site %s", from, d.cfg.Site)
 	case last.InSync:
 		e.Step = time.Now()
 		e.fault = ""
 		if !*complete {
-			if err = st.install(e, def, hello.stamp()); err != nil {
+			if err = d.install(e, def, hello.stamp()); err != nil {
 				e.promised, e.fault = "", fmt.Sprintf("%.300s", err)
 				break
 			}
 			*complete = true
-			st.supersedeOrphans(e, hello.Record)
+			d.supersedeOrphans(e, hello.Record)
 		}
 	}
 	replaced := e.Whole != old
-	st.mu.Unlock()
+	d.mu.Unlock()
 	if replaced {
-		return errors.Join(st.writeLedger(ctx), st.store.Evict(ctx, old.Name))
+		return errors.Join(d.writeLedger(ctx), d.store.Evict(ctx, old.Name))
 	}
 	return err
 }
 
 // notePromise records the promise of a round that is in sync. The standby gateways must have that round, because a slide relies on it.
-func (st *Store) notePromise(e *entry, promise string) {
-	st.mu.Lock()
-	defer st.mu.Unlock()
+func (d *Store) notePromise(e *entry, promise string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	e.promised = fmt.Sprintf("%.30s", promise)
 }
 
 // install makes a namespace the entry's replica and writes the index, or changes nothing if that fails. The caller holds mu, and
 // afterwards writes the ledger and deletes the previous namespace.
-func (st *Store) install(e *entry, def stateapi.Definition, stamp replica.Stamp) error {
+func (d *Store) install(e *entry, def stateapi.Definition, stamp replica.Stamp) error {
 	before := *e
 	e.Whole, e.Stamp, e.Elsewhere = def, stamp, sitestore.GatewayID{}
 	e.Continues = ""
-	if err := st.writeIndex(); err != nil {
+	if err := d.writeIndex(); err != nil {
 		e.Continues = before.Continues
 		e.Whole, e.Stamp, e.Elsewhere = before.Whole, before.Stamp, before.Elsewhere
 		return err
 	}
 	if !before.complete() {
-		e.completed = st.version
+		e.completed = d.version
 	}
 	return nil
 }

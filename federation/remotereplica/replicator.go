@@ -96,36 +96,36 @@ func NewReplicator(site string, self replica.Peer, store *shard.Store, inside sh
 }
 
 // Run follows the placements, and runs the senders and fills, until ctx ends.
-func (r *Replicator) Run(ctx context.Context) {
+func (c *Replicator) Run(ctx context.Context) {
 	var jobs sync.WaitGroup
 	defer jobs.Wait()
 	changed := make(chan struct{}, 1)
-	jobs.Go(func() { _ = r.cluster.WatchSpans(ctx, func() { notify(changed) }) }) // whatever ends this also ends the supervisor
-	jobs.Go(func() { r.watchPlacements(ctx, changed) })
+	jobs.Go(func() { _ = c.cluster.WatchSpans(ctx, func() { notify(changed) }) }) // whatever ends this also ends the supervisor
+	jobs.Go(func() { c.watchPlacements(ctx, changed) })
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-r.wake:
+		case <-c.wake:
 		}
-		r.mu.Lock()
-		for _, job := range r.jobs {
+		c.mu.Lock()
+		for _, job := range c.jobs {
 			jobs.Go(func() { job(ctx) })
 		}
-		r.jobs = nil
-		r.mu.Unlock()
+		c.jobs = nil
+		c.mu.Unlock()
 	}
 }
 
 // start queues a job for Run, which owns all goroutines. The caller holds mu.
-func (r *Replicator) start(job func(context.Context)) {
-	r.jobs = append(r.jobs, job)
-	notify(r.wake)
+func (c *Replicator) start(job func(context.Context)) {
+	c.jobs = append(c.jobs, job)
+	notify(c.wake)
 }
 
 // watchPlacements reacts to each change of the multi-site topologies. It also polls, but only while a read has failed, a
 // topology needs remote replicas, or an arriving task has no supervisor yet.
-func (r *Replicator) watchPlacements(ctx context.Context, changed <-chan struct{}) {
+func (c *Replicator) watchPlacements(ctx context.Context, changed <-chan struct{}) {
 	var again <-chan time.Time
 	var handled map[taskEpoch]bool
 	for stale := true; ; {
@@ -137,12 +137,12 @@ func (r *Replicator) watchPlacements(ctx context.Context, changed <-chan struct{
 		case <-again:
 		}
 		if stale {
-			stale = r.refresh(ctx, callTimeout) != nil
+			stale = c.refresh(ctx, callTimeout) != nil
 		}
 		var more bool
-		handled, more = r.prefetch(ctx, handled)
+		handled, more = c.prefetch(ctx, handled)
 		again = nil
-		if stale || r.replicateUnopened(ctx) || more {
+		if stale || c.replicateUnopened(ctx) || more {
 			again = time.After(pollInterval)
 		}
 	}
@@ -150,35 +150,35 @@ func (r *Replicator) watchPlacements(ctx context.Context, changed <-chan struct{
 
 // refresh reads the multi-site topologies, and updates the senders of each state to match. It never goes back to an older
 // placement.
-func (r *Replicator) refresh(ctx context.Context, limit time.Duration) error {
+func (c *Replicator) refresh(ctx context.Context, limit time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	r.mu.Lock()
-	r.readsBegun++
-	mine := r.readsBegun
-	r.mu.Unlock()
-	all, err := r.cluster.Spans(ctx)
+	c.mu.Lock()
+	c.readsBegun++
+	mine := c.readsBegun
+	c.mu.Unlock()
+	all, err := c.cluster.Spans(ctx)
 	if err != nil {
 		return err
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if mine < r.readApplied {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if mine < c.readApplied {
 		return nil
 	}
 	records := map[string]multisite.Record{}
 	for _, s := range all {
-		if old := r.records[s.Name]; old.ID == s.ID && old.Plan.Placement.After(s.Plan.Placement) {
+		if old := c.records[s.Name]; old.ID == s.ID && old.Plan.Placement.After(s.Plan.Placement) {
 			s.Plan = old.Plan
 		}
 		if !s.Ended {
 			records[s.Name] = s
 		}
 	}
-	r.records, r.readApplied = records, mine
-	for name, st := range r.states {
-		if !r.updateSenders(st) {
-			delete(r.states, name)
+	c.records, c.readApplied = records, mine
+	for name, st := range c.states {
+		if !c.updateSenders(st) {
+			delete(c.states, name)
 		}
 	}
 	return nil
@@ -193,8 +193,8 @@ type statePlacement struct {
 }
 
 // placementOf looks up a state. It returns false if the state belongs to no multi-site topology. The caller holds mu.
-func (r *Replicator) placementOf(d stateapi.Definition) (statePlacement, bool) {
-	s := r.records[d.Topology]
+func (c *Replicator) placementOf(d stateapi.Definition) (statePlacement, bool) {
+	s := c.records[d.Topology]
 	if s.ID == "" {
 		return statePlacement{}, false
 	}
@@ -204,25 +204,25 @@ func (r *Replicator) placementOf(d stateapi.Definition) (statePlacement, bool) {
 	}
 	at := s.Plan.Placement
 	hello := Hello{Topology: s.ID, Task: task, State: d.Component, Tenure: at.Came[task].Version, Shards: d.Shards, Encoder: d.Encoder}
-	return statePlacement{s, component, hello, at.SiteOf(component, task) == r.site}, true
+	return statePlacement{s, component, hello, at.SiteOf(component, task) == c.site}, true
 }
 
 // updateSenders starts and stops the senders of a state to match the placement. It returns false if the state's placement epoch
 // has ended. The caller holds mu.
-func (r *Replicator) updateSenders(st *admittedState) bool {
-	p, multiSite := r.placementOf(st.def)
+func (c *Replicator) updateSenders(st *admittedState) bool {
+	p, multiSite := c.placementOf(st.def)
 	current := multiSite && p.here && p.hello == st.hello
 	var wants []multisite.Want
 	if current {
 		wants = p.Wants(p.component, p.hello.Task)
 	}
-	o := senderSource{store: r.store, name: st.def.Name, bulkTurn: r.bulkTurn, backlog: &r.backlog, log: r.log}
+	o := senderSource{store: c.store, name: st.def.Name, bulkTurn: c.bulkTurn, backlog: &c.backlog, log: c.log}
 	o.checkPrimary = func(ctx context.Context) error {
-		_, err := r.primaryRecord(ctx, st.def.Name)
+		_, err := c.primaryRecord(ctx, st.def.Name)
 		return err
 	}
 	o.open = func(ctx context.Context, site string, t *transfer) (net.Conn, error) {
-		w, err := r.primaryRecord(ctx, st.def.Name)
+		w, err := c.primaryRecord(ctx, st.def.Name)
 		if err != nil {
 			return nil, err
 		}
@@ -231,7 +231,7 @@ func (r *Replicator) updateSenders(st *admittedState) bool {
 		}
 		hello := st.hello
 		hello.Site, hello.Epoch, hello.Record = site, w.Config.Epoch, recordSummary(w)
-		return r.dial(ctx, p.Host, hello.forTransfer(t))
+		return c.dial(ctx, p.Host, hello.forTransfer(t))
 	}
 	// If another gateway has taken over, the streams to the previous one may hang, so the senders are replaced. Commits that waited
 	// for the old senders must wait for the new ones.
@@ -239,7 +239,7 @@ func (r *Replicator) updateSenders(st *admittedState) bool {
 	if relocated {
 		st.senders = st.senders.reconcile(nil, senderSource{}, nil)
 	}
-	st.host, st.senders = p.Host, st.senders.reconcile(wants, o, r.start)
+	st.host, st.senders = p.Host, st.senders.reconcile(wants, o, c.start)
 	if relocated {
 		for _, s := range st.senders {
 			s.requireSync()
@@ -252,22 +252,22 @@ var errNotPrimary = fmt.Errorf("this supervisor is not the primary of the state:
 
 // primaryRecord reads a state's replica-set record. It returns the record together with errNotPrimary unless this supervisor is
 // the primary and the state has been opened.
-func (r *Replicator) primaryRecord(ctx context.Context, name stateapi.Name) (replica.SetRecord, error) {
+func (c *Replicator) primaryRecord(ctx context.Context, name stateapi.Name) (replica.SetRecord, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	w, err := r.cluster.StateWord(ctx, name)
-	if err == nil && (w.Config.Owner != r.self || !w.Config.Opened) {
+	w, err := c.cluster.StateWord(ctx, name)
+	if err == nil && (w.Config.Owner != c.self || !w.Config.Opened) {
 		err = errNotPrimary
 	}
 	return w.SetRecord(), err
 }
 
 // dial connects to this site's gateway, authenticates, and returns the stream once the hello has been accepted.
-func (r *Replicator) dial(ctx context.Context, host string, hello Hello) (net.Conn, error) {
+func (c *Replicator) dial(ctx context.Context, host string, hello Hello) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	port, err := r.cluster.DepotPort(ctx)
-	proof, err2 := r.cluster.GatewayProof(ctx)
+	port, err := c.cluster.DepotPort(ctx)
+	proof, err2 := c.cluster.GatewayProof(ctx)
 	if err := errors.Join(err, err2); err != nil {
 		return nil, err
 	}
@@ -277,7 +277,7 @@ func (r *Replicator) dial(ctx context.Context, host string, hello Hello) (net.Co
 	}
 	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
 	defer stop()
-	conn, err := r.TLS.Greet(raw, proof, true)
+	conn, err := c.TLS.Greet(raw, proof, true)
 	if err == nil {
 		err = newFrameConn(conn).roundTrip(frameHeader{Kind: kindHello, Hello: hello})
 	}
@@ -290,27 +290,27 @@ func (r *Replicator) dial(ctx context.Context, host string, hello Hello) (net.Co
 
 // replicateUnopened starts senders for the states on this supervisor that need a remote replica but that no worker has opened.
 // It returns false if no topology needs remote replicas.
-func (r *Replicator) replicateUnopened(ctx context.Context) (needed bool) {
-	r.mu.Lock()
-	for _, s := range r.records {
-		needed = needed || s.Plan.Placement.Bringing != nil || s.Plan.Placement.Standbys[r.site] != ""
+func (c *Replicator) replicateUnopened(ctx context.Context) (needed bool) {
+	c.mu.Lock()
+	for _, s := range c.records {
+		needed = needed || s.Plan.Placement.Bringing != nil || s.Plan.Placement.Standbys[c.site] != ""
 	}
-	r.mu.Unlock()
+	c.mu.Unlock()
 	if !needed {
 		return false
 	}
-	for _, n := range r.store.Namespaces() {
-		r.mu.Lock()
-		p, multiSite := r.placementOf(n.Definition)
-		idle := multiSite && p.here && r.states[n.Name] == nil && len(p.Wants(p.component, p.hello.Task)) > 0
-		r.mu.Unlock()
+	for _, n := range c.store.Namespaces() {
+		c.mu.Lock()
+		p, multiSite := c.placementOf(n.Definition)
+		idle := multiSite && p.here && c.states[n.Name] == nil && len(p.Wants(p.component, p.hello.Task)) > 0
+		c.mu.Unlock()
 		if !idle {
 			continue
 		}
 		stamp := p.Stamp(p.hello.Task)
-		if w, err := r.primaryRecord(ctx, n.Name); err == nil && (stamp == "" || w.Came == stamp) {
+		if w, err := c.primaryRecord(ctx, n.Name); err == nil && (stamp == "" || w.Came == stamp) {
 			openCtx, cancel := context.WithTimeout(ctx, clusterTimeout)
-			_, _ = r.Ready(openCtx, n.Definition) // the next poll tries again
+			_, _ = c.Ready(openCtx, n.Definition) // the next poll tries again
 			cancel()
 		}
 	}

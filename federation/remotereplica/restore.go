@@ -25,16 +25,16 @@ import (
 var ErrNoReplica = errcode.New(errcode.NoReplica, "the gateway has no replica of the state")
 
 // serveRestore sends the newest replica of a task to the site that runs it. It calls acknowledge once it has found one.
-func (st *Store) serveRestore(ctx context.Context, from string, hello Hello, conn net.Conn, acknowledge func() error) error {
-	k, err := st.findReplica(from, hello)
+func (d *Store) serveRestore(ctx context.Context, from string, hello Hello, conn net.Conn, acknowledge func() error) error {
+	k, err := d.findReplica(from, hello)
 	if err != nil {
 		return err
 	}
-	defer st.users.Done()
-	if err := st.seal(ctx, k); err != nil {
+	defer d.users.Done()
+	if err := d.seal(ctx, k); err != nil {
 		return err
 	}
-	e := st.entryOf(k)
+	e := d.entryOf(k)
 	switch {
 	case !e.complete():
 		return errors.New("the replica was just replaced")
@@ -49,19 +49,19 @@ func (st *Store) serveRestore(ctx context.Context, from string, hello Hello, con
 	if err := l.queue(frameHeader{Kind: kindHello, Stamp: e.Stamp}, nil); err != nil {
 		return err
 	}
-	_, err = l.sendBase(ctx, st.store, e.Whole.Name, shard.Finish{})
+	_, err = l.sendBase(ctx, d.store, e.Whole.Name, shard.Finish{})
 	return err
 }
 
-// findReplica picks the newest replica that the site from may restore. On success it has added one to st.users.
-func (st *Store) findReplica(from string, hello Hello) (replicaKey, error) {
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	if !st.open {
+// findReplica picks the newest replica that the site from may restore. On success it has added one to d.users.
+func (d *Store) findReplica(from string, hello Hello) (replicaKey, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.open {
 		return replicaKey{}, errNotRunning
 	}
 	var newest *entry
-	for k, e := range st.entries {
+	for k, e := range d.entries {
 		// Replicas from earlier topologies are stale for a task that has changed sites in this one, unless an operator has chosen
 		// one.
 		earlier := hello.Tenure == "" || hello.Record != nil && hello.Record.Fetched != replica.Stamp{}
@@ -74,7 +74,7 @@ func (st *Store) findReplica(from string, hello Hello) (replicaKey, error) {
 	if newest == nil {
 		return replicaKey{}, ErrNoReplica
 	}
-	st.users.Add(1)
+	d.users.Add(1)
 	return newest.Hello.key(), nil
 }
 
@@ -91,14 +91,14 @@ func (e *entry) mayFill(record *replica.SetRecord) bool {
 }
 
 // restore fills a state from the replica in the site that its record names. It returns that replica's stamp, or nil if there is none.
-func (r *Replicator) restore(
+func (c *Replicator) restore(
 	ctx context.Context, session uint64, p statePlacement, w replica.SetRecord,
 ) (from *replica.Stamp, bytes int, _ error) {
 	hello := p.hello
 	hello.Site, hello.Shards = w.Fetch, 0
 	hello.Record = recordSummary(w)
 	hello.Restore = originOf(p.Record, p.component, p.hello.Task)
-	conn, err := r.dial(ctx, p.Host, hello)
+	conn, err := c.dial(ctx, p.Host, hello)
 	if err != nil {
 		if isNoReplica(err) && w.Fetched == (replica.Stamp{}) {
 			return nil, 0, nil
@@ -112,7 +112,7 @@ func (r *Replicator) restore(
 	if err != nil {
 		return nil, 0, err
 	}
-	bytes, err = r.replaceKeys(ctx, session, l)
+	bytes, err = c.replaceKeys(ctx, session, l)
 	return &h.Stamp, bytes, err
 }
 

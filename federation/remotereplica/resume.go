@@ -162,38 +162,38 @@ func (in *intake) spoil(ctx context.Context, err error) error {
 }
 
 // takeParked returns the intake that a hello resumes, or nil if it begins a new transfer. No other stream may write the entry.
-func (st *Store) takeParked(ctx context.Context, e *entry, hello Hello) (*intake, error) {
-	st.mu.Lock()
+func (d *Store) takeParked(ctx context.Context, e *entry, hello Hello) (*intake, error) {
+	d.mu.Lock()
 	in := e.parked
 	e.parked = nil
 	resumable := in != nil && in.id == hello.Transfer && (!in.complete || e.Whole.Name == in.def.Name)
-	st.mu.Unlock()
+	d.mu.Unlock()
 	if hello.Resume && resumable {
 		return in, nil
 	}
-	if err := st.discard(ctx, in); err != nil || !hello.Resume {
+	if err := d.discard(ctx, in); err != nil || !hello.Resume {
 		return nil, err
 	}
 	return nil, errCannotResume
 }
 
 // park keeps an intake for the next stream, or discards it if it cannot be resumed. in may be nil.
-func (st *Store) park(ctx context.Context, e *entry, in *intake) error {
+func (d *Store) park(ctx context.Context, e *entry, in *intake) error {
 	if in == nil || in.id == "" || in.spoiled {
-		return st.discard(ctx, in)
+		return d.discard(ctx, in)
 	}
-	st.mu.Lock()
-	defer st.mu.Unlock()
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	in.parked = time.Now()
 	e.parked = in
 	return nil
 }
 
 // discard deletes the namespace of an intake, unless that has become a replica. in may be nil.
-func (st *Store) discard(ctx context.Context, in *intake) error {
+func (d *Store) discard(ctx context.Context, in *intake) error {
 	if in == nil || in.complete {
 		return nil
 	}
 	in.adopting.Cancel()
-	return st.store.Evict(context.WithoutCancel(ctx), in.def.Name)
+	return d.store.Evict(context.WithoutCancel(ctx), in.def.Name)
 }

@@ -25,17 +25,17 @@ import (
 )
 
 // deleteUnneeded cancels the streams that no placement calls for, and deletes their replicas where deletable allows it.
-func (st *Store) deleteUnneeded(ctx context.Context) error {
+func (d *Store) deleteUnneeded(ctx context.Context) error {
 	var holdings map[string]Reported
-	if st.cfg.Holdings != nil {
-		holdings = st.cfg.Holdings()
+	if d.cfg.Holdings != nil {
+		holdings = d.cfg.Holdings()
 	}
-	st.mu.Lock()
-	records, changed, now := st.cfg.Spans(), false, time.Now()
+	d.mu.Lock()
+	records, changed, now := d.cfg.Spans(), false, time.Now()
 	var unneeded []stateapi.Name
 	var abandoned []*intake
-	for k, e := range st.entries {
-		s := st.roleOf(records, k)
+	for k, e := range d.entries {
+		s := d.roleOf(records, k)
 		changed = e.trackPlacement(s, k, now) || changed
 		if in := e.parked; in != nil && (s.from == "" || now.Sub(in.parked) > resumeWindow) {
 			abandoned = append(abandoned, in)
@@ -47,23 +47,23 @@ func (st *Store) deleteUnneeded(ctx context.Context) error {
 			e.stream.cancel()
 		case !s.arrives:
 			e.senders = e.senders.reconcile(nil, senderSource{}, nil)
-			if st.deletable(e, s, holdings[e.Of.Site], now) {
-				delete(st.entries, k)
+			if d.deletable(e, s, holdings[e.Of.Site], now) {
+				delete(d.entries, k)
 				unneeded, changed = append(unneeded, e.Whole.Name), true
 			}
 		}
 	}
 	var err error
 	if changed {
-		err = st.writeIndex()
+		err = d.writeIndex()
 	}
-	st.mu.Unlock()
+	d.mu.Unlock()
 	for _, in := range abandoned {
-		err = errors.Join(err, st.discard(ctx, in))
+		err = errors.Join(err, d.discard(ctx, in))
 	}
 	for _, name := range unneeded {
 		if err == nil {
-			err = st.store.Evict(ctx, name)
+			err = d.store.Evict(ctx, name)
 		}
 	}
 	return err
@@ -73,27 +73,27 @@ func (st *Store) deleteUnneeded(ctx context.Context) error {
 // Nimbus has recorded. Until then the replica is the current data, so the store forwards it to every site that needs it. A task
 // can thus slide on, or back, without ever having run here. The forwarding senders run until running ends, while ctx limits
 // only this call.
-func (st *Store) handleArrivals(running, ctx context.Context, records []multisite.Record) error {
+func (d *Store) handleArrivals(running, ctx context.Context, records []multisite.Record) error {
 	waiting := map[replicaKey]*entry{}
-	st.mu.Lock()
-	for k, e := range st.entries {
-		if !e.Taken && e.exists() && st.roleOf(records, k).arrives {
+	d.mu.Lock()
+	for k, e := range d.entries {
+		if !e.Taken && e.exists() && d.roleOf(records, k).arrives {
 			waiting[k] = e
 		}
 	}
-	st.mu.Unlock()
+	d.mu.Unlock()
 	for k, e := range waiting {
-		s := st.roleOf(records, k)
-		err := st.seal(ctx, k)
+		s := d.roleOf(records, k)
+		err := d.seal(ctx, k)
 		elsewhere := errors.Is(err, errElsewhere)
 		if err != nil && !elsewhere {
 			return err
 		}
-		w, err := st.cluster.StateWord(ctx, s.nameOf(k)) // must be read after the placements; see admission.go
+		w, err := d.cluster.StateWord(ctx, s.nameOf(k)) // must be read after the placements; see admission.go
 		if err != nil {
 			return err
 		}
-		st.mu.Lock()
+		d.mu.Lock()
 		namespace := e.Whole.Name
 		hello := Hello{Topology: k.Topology, Task: k.Task, State: k.State, Shards: e.Whole.Shards, Encoder: e.Whole.Encoder}
 		hello.Tenure = s.Plan.Placement.Came[k.Task].Version
@@ -104,17 +104,17 @@ func (st *Store) handleArrivals(running, ctx context.Context, records []multisit
 		}
 		if arrived {
 			e.Taken, e.Whole, e.Elsewhere = true, stateapi.Definition{}, sitestore.GatewayID{}
-			err = st.writeIndex()
+			err = d.writeIndex()
 		}
 		e.senders = e.senders.reconcile(wants, senderSource{
-			store: st.store, name: namespace, bulkTurn: st.bulkTurn, backlog: &st.backlog, log: st.log,
+			store: d.store, name: namespace, bulkTurn: d.bulkTurn, backlog: &d.backlog, log: d.log,
 			open: func(ctx context.Context, site string, t *transfer) (net.Conn, error) {
-				return st.cfg.Open(ctx, site, hello.forTransfer(t))
+				return d.cfg.Open(ctx, site, hello.forTransfer(t))
 			},
-		}, func(job func(context.Context)) { st.users.Go(func() { job(running) }) })
-		st.mu.Unlock()
+		}, func(job func(context.Context)) { d.users.Go(func() { job(running) }) })
+		d.mu.Unlock()
 		if arrived && err == nil {
-			err = st.store.Evict(ctx, namespace)
+			err = d.store.Evict(ctx, namespace)
 		}
 		if err != nil {
 			return err
@@ -153,13 +153,13 @@ const reportLag = time.Minute
 //   - It has been an orphan for longer than Config.Retain.
 //   - The task's site reports that this history was removed, or that it still has the state more than reportLag after the
 //     replica became an orphan.
-func (st *Store) deletable(e *entry, s replicaRole, source Reported, now time.Time) bool {
+func (d *Store) deletable(e *entry, s replicaRole, source Reported, now time.Time) bool {
 	// Only a placement after the last one that called for the replica counts. An older one may have been restored from a backup.
 	placed := s.ID != "" && !s.Plan.Placement.ReachedBy(e.Seen)
 	switch {
-	case placed, !e.exists() && !e.Taken, e.superseded, st.hasRescaled(e):
+	case placed, !e.exists() && !e.Taken, e.superseded, d.hasRescaled(e):
 		return true
-	case st.cfg.Retain > 0 && !e.Orphaned.IsZero() && now.Sub(e.Orphaned) > st.cfg.Retain:
+	case d.cfg.Retain > 0 && !e.Orphaned.IsZero() && now.Sub(e.Orphaned) > d.cfg.Retain:
 		return true
 	}
 	current := source.Time.Sub(e.Orphaned) > reportLag
@@ -171,6 +171,6 @@ func (st *Store) deletable(e *entry, s replicaRole, source Reported, now time.Ti
 		if h.Removed {
 			return same
 		}
-		return current && !h.Unreachable && (e.Taken || e.Of.Site != st.cfg.Site && (same || e.Stamp.History == 0))
+		return current && !h.Unreachable && (e.Taken || e.Of.Site != d.cfg.Site && (same || e.Stamp.History == 0))
 	})
 }

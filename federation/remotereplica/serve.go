@@ -25,13 +25,13 @@ import (
 // maxUnauthenticated limits the connections that have not yet proved that they can read the cluster state.
 const maxUnauthenticated = 256
 
-func (st *Store) serve(ctx context.Context, ln net.Listener) {
+func (d *Store) serve(ctx context.Context, ln net.Listener) {
 	accept.Serve(ctx, ln, maxUnauthenticated, func(raw net.Conn, known func()) {
-		key := st.proof.Load()
+		key := d.proof.Load()
 		if key == nil || raw.SetDeadline(time.Now().Add(callTimeout)) != nil {
 			return
 		}
-		conn, err := st.cfg.TLS.Greet(raw, *key, false)
+		conn, err := d.cfg.TLS.Greet(raw, *key, false)
 		if err != nil {
 			return // the supervisor logs the error
 		}
@@ -41,22 +41,22 @@ func (st *Store) serve(ctx context.Context, ln net.Listener) {
 		switch {
 		case err != nil:
 		case h.Hello.Site == "":
-			err = st.serveArrival(ctx, l, h.Hello)
-		case h.Hello.Site == st.cfg.Site && h.Hello.Restore != (Origin{}):
+			err = d.serveArrival(ctx, l, h.Hello)
+		case h.Hello.Site == d.cfg.Site && h.Hello.Restore != (Origin{}):
 			// The replica is in this store, because its topology ended before the task could run here.
-			err = st.serveRestore(ctx, st.cfg.Site, h.Hello, conn, func() error { return l.send(frameHeader{Kind: kindDone}, nil) })
+			err = d.serveRestore(ctx, d.cfg.Site, h.Hello, conn, func() error { return l.send(frameHeader{Kind: kindDone}, nil) })
 		default:
-			err = st.proxy(ctx, l, h.Hello)
+			err = d.proxy(ctx, l, h.Hello)
 		}
 		if l.sendError(err) != nil {
-			st.log.Debug("refused a supervisor's request", zap.Error(err)) // the supervisor logs the error itself
+			d.log.Debug("refused a supervisor's request", zap.Error(err)) // the supervisor logs the error itself
 		}
 	})
 }
 
 // proxy connects a supervisor to the Store of another site, and copies bytes in both directions until either end closes.
-func (st *Store) proxy(ctx context.Context, l frameConn, hello Hello) error {
-	far, err := st.cfg.Open(ctx, hello.Site, hello)
+func (d *Store) proxy(ctx context.Context, l frameConn, hello Hello) error {
+	far, err := d.cfg.Open(ctx, hello.Site, hello)
 	if err != nil {
 		return err
 	}
@@ -76,17 +76,17 @@ func (st *Store) proxy(ctx context.Context, l frameConn, hello Hello) error {
 
 // serveArrival sends a supervisor the replica from which the state of a task that has moved here starts, or answers a probe for
 // it. A state without a replica starts empty, unless the placement says that it must have one.
-func (st *Store) serveArrival(ctx context.Context, l frameConn, hello Hello) error {
-	records, k := st.cfg.Spans(), hello.key()
-	came := st.roleOf(records, k).Plan.Placement.Came[k.Task]
+func (d *Store) serveArrival(ctx context.Context, l frameConn, hello Hello) error {
+	records, k := d.cfg.Spans(), hello.key()
+	came := d.roleOf(records, k).Plan.Placement.Came[k.Task]
 	k.Tenure = came.Of // the replica is from the previous placement epoch
-	if came.Version != hello.Tenure || !st.roleOf(records, k).arrives {
+	if came.Version != hello.Tenure || !d.roleOf(records, k).arrives {
 		return errors.New("the gateway does not have the placement that moves the task to this site yet")
 	}
-	if err := st.seal(ctx, k); err != nil {
+	if err := d.seal(ctx, k); err != nil {
 		return err
 	}
-	e := st.entryOf(k)
+	e := d.entryOf(k)
 	switch {
 	case hello.Shards == 0:
 		answer := frameHeader{Kind: kindHello, Hello: Hello{Shards: e.Whole.Shards, Encoder: e.Whole.Encoder}, Taken: e.Taken}
@@ -95,7 +95,7 @@ func (st *Store) serveArrival(ctx context.Context, l frameConn, hello Hello) err
 		return fmt.Errorf("the encoder is %q and was %q: %w", hello.Encoder, e.Whole.Encoder, stateapi.ErrEncoder)
 	case !e.complete() && !e.Taken && slices.Contains(came.States, k.State):
 		// A state that has already arrived is requested again only after "gust state rm", and then starts empty.
-		return fmt.Errorf("the replica of the state is missing from %s on the gateway", st.cfg.Dir)
+		return fmt.Errorf("the replica of the state is missing from %s on the gateway", d.cfg.Dir)
 	}
 	if err := l.send(frameHeader{Kind: kindDone}, nil); err != nil {
 		return err
@@ -103,23 +103,23 @@ func (st *Store) serveArrival(ctx context.Context, l frameConn, hello Hello) err
 	if !e.complete() {
 		return l.send(frameHeader{Kind: kindBase}, nil)
 	}
-	_, err := l.sendBase(ctx, st.store, e.Whole.Name, shard.Finish{})
+	_, err := l.sendBase(ctx, d.store, e.Whole.Name, shard.Finish{})
 	return err
 }
 
 // seal prepares the replicas of all states of a task for being read. It ends their streams, and then brings them to the same
 // checkpoint. If the task has moved here, the placement admits no new stream for them. Sealing is not stored, and is repeated
 // after a restart. It fails with errElsewhere while one of the replicas lies on another gateway.
-func (st *Store) seal(ctx context.Context, k replicaKey) error {
-	st.sealMu.Lock()
-	defer st.sealMu.Unlock()
+func (d *Store) seal(ctx context.Context, k replicaKey) error {
+	d.sealMu.Lock()
+	defer d.sealMu.Unlock()
 	var all []*entry
 	var streams []*stream
-	st.mu.Lock()
-	for other, e := range st.entries {
+	d.mu.Lock()
+	for other, e := range d.entries {
 		if k.sameTask(other) && e.isElsewhere() {
 			err := fmt.Errorf("%w, on %s; start that gateway, or see gust site forget --help", errElsewhere, e.Elsewhere.Host)
-			st.mu.Unlock()
+			d.mu.Unlock()
 			return err
 		}
 		if k.sameTask(other) && !e.sealed {
@@ -129,13 +129,13 @@ func (st *Store) seal(ctx context.Context, k replicaKey) error {
 			}
 		}
 	}
-	st.mu.Unlock()
+	d.mu.Unlock()
 	for _, s := range streams {
 		s.cancel()
 		<-s.done
 	}
 	var replicas []stateapi.Definition
-	st.mu.Lock()
+	d.mu.Lock()
 	for _, e := range all {
 		if e.complete() {
 			replicas = append(replicas, e.Whole)
@@ -144,10 +144,10 @@ func (st *Store) seal(ctx context.Context, k replicaKey) error {
 			e.parked = nil
 		}
 	}
-	st.mu.Unlock()
-	err := st.finishCheckpoint(ctx, replicas)
-	st.mu.Lock()
-	defer st.mu.Unlock()
+	d.mu.Unlock()
+	err := d.finishCheckpoint(ctx, replicas)
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	for _, e := range all {
 		e.sealed = err == nil
 	}
@@ -156,10 +156,10 @@ func (st *Store) seal(ctx context.Context, k replicaKey) error {
 
 // finishCheckpoint commits a prepared transaction in each state of a task if another of its states has committed it. A windowed
 // bolt has three states, and its site may have been lost between their commits.
-func (st *Store) finishCheckpoint(ctx context.Context, states []stateapi.Definition) error {
+func (d *Store) finishCheckpoint(ctx context.Context, states []stateapi.Definition) error {
 	var bases []shard.Finish
 	for _, def := range states {
-		feed, base, _, err := st.store.Feed(def.Name, "")
+		feed, base, _, err := d.store.Feed(def.Name, "")
 		if err != nil {
 			return err
 		}
@@ -171,9 +171,9 @@ func (st *Store) finishCheckpoint(ctx context.Context, states []stateapi.Definit
 		if !base.Prepared || !slices.ContainsFunc(bases, committedIt) {
 			continue
 		}
-		opened, err := st.store.OpenAs(ctx, states[i], 0, shard.AnyValues)
+		opened, err := d.store.OpenAs(ctx, states[i], 0, shard.AnyValues)
 		if err == nil {
-			_, err = st.store.Commit(ctx, opened.Session, base.TxID)
+			_, err = d.store.Commit(ctx, opened.Session, base.TxID)
 		}
 		if err != nil {
 			return err

@@ -22,33 +22,33 @@ import (
 
 // StandBy opens the store for Mirrors and Offer, and runs it until ctx ends or the disk fails. It is called instead of Run, and
 // only once.
-func (st *Store) StandBy(ctx context.Context) error {
-	if err := st.readIndex(); err != nil {
+func (d *Store) StandBy(ctx context.Context) error {
+	if err := d.readIndex(); err != nil {
 		return err
 	}
-	return st.withStore(ctx, func(ctx context.Context) error {
-		if err := st.removeLeftovers(ctx); err != nil {
+	return d.withStore(ctx, func(ctx context.Context) error {
+		if err := d.removeLeftovers(ctx); err != nil {
 			return err
 		}
-		st.mu.Lock()
-		st.open = true
-		st.mu.Unlock()
+		d.mu.Lock()
+		d.open = true
+		d.mu.Unlock()
 		<-ctx.Done()
 		return nil
 	})
 }
 
 // Offer is HandOver for a store that stands by. It leaves out the mirrors that came from the active gateway's disk.
-func (st *Store) Offer(ctx context.Context, active string, dial func() (net.Conn, error)) (kept int, _ error) {
-	if !st.enter() {
+func (d *Store) Offer(ctx context.Context, active string, dial func() (net.Conn, error)) (kept int, _ error) {
+	if !d.enter() {
 		return 0, errNotRunning
 	}
-	defer st.users.Done()
-	return st.offerAll(ctx, func(e *entry) bool { return e.MirrorOf != active }, dial)
+	defer d.users.Done()
+	return d.offerAll(ctx, func(e *entry) bool { return e.MirrorOf != active }, dial)
 }
 
 // Mirrors returns the mirror.Store of a store that stands by.
-func (st *Store) Mirrors() mirror.Store { return mirrorStore{st} }
+func (d *Store) Mirrors() mirror.Store { return mirrorStore{d} }
 
 type mirrorStore struct{ *Store }
 
@@ -57,10 +57,10 @@ func (e *entry) ref() mirror.Ref {
 }
 
 // List implements mirror.Store.
-func (m mirrorStore) List(source string) (refs []mirror.Ref) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, e := range m.entries {
+func (d mirrorStore) List(source string) (refs []mirror.Ref) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, e := range d.entries {
 		if e.MirrorOf == source {
 			refs = append(refs, e.ref())
 		}
@@ -69,31 +69,31 @@ func (m mirrorStore) List(source string) (refs []mirror.Ref) {
 }
 
 // Drop implements mirror.Store.
-func (m mirrorStore) Drop(ctx context.Context, ref mirror.Ref) error {
-	if !m.enter() {
+func (d mirrorStore) Drop(ctx context.Context, ref mirror.Ref) error {
+	if !d.enter() {
 		return errNotRunning
 	}
-	defer m.users.Done()
+	defer d.users.Done()
 	var found *entry
-	m.mu.Lock()
-	for _, e := range m.entries {
+	d.mu.Lock()
+	for _, e := range d.entries {
 		if e.MirrorOf != "" && e.ref() == ref {
 			found = e
 		}
 	}
-	m.mu.Unlock()
+	d.mu.Unlock()
 	if found == nil {
 		return nil
 	}
-	return m.remove(ctx, found)
+	return d.remove(ctx, found)
 }
 
 // Receive implements mirror.Store.
-func (m mirrorStore) Receive(ctx context.Context, source string, ref mirror.Ref, conn net.Conn) error {
-	if !m.enter() {
+func (d mirrorStore) Receive(ctx context.Context, source string, ref mirror.Ref, conn net.Conn) error {
+	if !d.enter() {
 		return errNotRunning
 	}
-	defer m.users.Done()
+	defer d.users.Done()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	l := newFrameConn(conn)
 	h, text, err := l.receive(frameTimeout)
@@ -104,21 +104,21 @@ func (m mirrorStore) Receive(ctx context.Context, source string, ref mirror.Ref,
 	if h.Kind != kindOffer || json.Unmarshal(text, e) != nil || !validShards(e.Whole.Shards) || e.Hello.key().mirrorName() != ref.Name {
 		return unexpectedFrame(h)
 	}
-	m.mu.Lock()
-	own := m.entries[e.Hello.key()]
-	m.mu.Unlock()
+	d.mu.Lock()
+	own := d.entries[e.Hello.key()]
+	d.mu.Unlock()
 	if own != nil && own.MirrorOf != source {
 		return errors.New("the standby has not handed over its own replica of that state yet")
 	}
 	e.MirrorOf = source
 	e.Continues = ref.ID
 	e.Whole.Owner = rand.Text()
-	return m.storeMirror(ctx, l, e)
+	return d.storeMirror(ctx, l, e)
 }
 
 // storeMirror fills the namespace of a new entry, installs the entry after the first round, and applies all further rounds.
-func (m mirrorStore) storeMirror(ctx context.Context, l frameConn, e *entry) (err error) {
-	adopting, err := m.store.BeginAdoption(e.Whole)
+func (d mirrorStore) storeMirror(ctx context.Context, l frameConn, e *entry) (err error) {
+	adopting, err := d.store.BeginAdoption(e.Whole)
 	if err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func (m mirrorStore) storeMirror(ctx context.Context, l frameConn, e *entry) (er
 	diskCtx := context.WithoutCancel(ctx)
 	defer func() {
 		if !installed {
-			err = errors.Join(err, m.store.Evict(diskCtx, e.Whole.Name))
+			err = errors.Join(err, d.store.Evict(diskCtx, e.Whole.Name))
 		}
 	}()
 	namespace, err := adopting.Mirror(ctx, base, nil)
@@ -150,12 +150,12 @@ func (m mirrorStore) storeMirror(ctx context.Context, l frameConn, e *entry) (er
 			return err
 		}
 		if !installed {
-			old, err := m.installMirror(e)
+			old, err := d.installMirror(e)
 			if err != nil {
 				return err
 			}
 			installed = true
-			if err := m.store.Evict(diskCtx, old); err != nil {
+			if err := d.store.Evict(diskCtx, old); err != nil {
 				return err
 			}
 		}
@@ -166,18 +166,18 @@ func (m mirrorStore) storeMirror(ctx context.Context, l frameConn, e *entry) (er
 }
 
 // installMirror puts an entry into the index, or changes nothing if that fails. It returns the namespace of the previous one.
-func (m mirrorStore) installMirror(e *entry) (old stateapi.Name, _ error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+func (d mirrorStore) installMirror(e *entry) (old stateapi.Name, _ error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	k := e.Hello.key()
-	before := m.entries[k]
-	m.entries[k] = e
-	err := m.writeIndex()
+	before := d.entries[k]
+	d.entries[k] = e
+	err := d.writeIndex()
 	switch {
 	case err != nil && before == nil:
-		delete(m.entries, k)
+		delete(d.entries, k)
 	case err != nil:
-		m.entries[k] = before
+		d.entries[k] = before
 	case before != nil:
 		old = before.Whole.Name
 	}

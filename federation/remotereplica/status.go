@@ -15,20 +15,20 @@ import (
 )
 
 // Keeping returns the status of a topology's replicas in this store, and the states that are leaving this site. The status of a
-// task is the worst of its states. Keeping does not set Wish. st may be nil.
-func (st *Store) Keeping(s multisite.Record) multisite.Keeping {
-	if st == nil {
+// task is the worst of its states. Keeping does not set Wish. d may be nil.
+func (d *Store) Keeping(s multisite.Record) multisite.Keeping {
+	if d == nil {
 		return multisite.Keeping{}
 	}
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	if !st.open {
-		return multisite.Keeping{Why: st.fault}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.open {
+		return multisite.Keeping{Why: d.fault}
 	}
-	status, records := st.leaving[s.ID], []multisite.Record{s}
+	status, records := d.leaving[s.ID], []multisite.Record{s}
 	status.Copies = map[int32]multisite.Replica{}
-	for k, e := range st.entries {
-		if st.roleOf(records, k).from == "" {
+	for k, e := range d.entries {
+		if d.roleOf(records, k).from == "" {
 			continue
 		}
 		c, seen := status.Copies[k.Task]
@@ -36,7 +36,7 @@ func (st *Store) Keeping(s multisite.Record) multisite.Keeping {
 			c = multisite.Replica{Tenure: k.Tenure, Whole: true, Promised: e.promised}
 		}
 		// Until the ledger names this disk, another gateway that takes over would use its own older replica.
-		recorded := st.cfg.Ledger == nil || e.completed <= st.recorded
+		recorded := d.cfg.Ledger == nil || e.completed <= d.recorded
 		if c.Promised != e.promised || !recorded {
 			c.Promised = ""
 		}
@@ -57,25 +57,25 @@ func (st *Store) Keeping(s multisite.Record) multisite.Keeping {
 // listLeaving lists the states that announced slides will take from this site, once for each placement. The home waits for a
 // promise for each of them. A state that is created after the listing is safe too: in the synchronous phase, its commits wait
 // for the replica from the first one on.
-func (st *Store) listLeaving(ctx context.Context, multiSites []multisite.Record) error {
+func (d *Store) listLeaving(ctx context.Context, multiSites []multisite.Record) error {
 	lists := map[string]multisite.Keeping{}
 	for _, s := range multiSites {
 		at := s.Plan.Placement
 		if at.Bringing == nil {
 			continue
 		}
-		lists[s.ID] = st.leaving[s.ID] // this needs no lock, because only this goroutine writes leaving
+		lists[s.ID] = d.leaving[s.ID] // this needs no lock, because only this goroutine writes leaving
 		if lists[s.ID].Listed == at.Version() {
 			continue
 		}
-		records, _, err := st.cluster.StateWords(ctx)
+		records, _, err := d.cluster.StateWords(ctx)
 		if err != nil {
 			return err
 		}
 		leaving := map[int32][]string{}
 		add := func(task int32, state string) {
 			c, _ := s.Plan.Holder(task, state)
-			if at.SiteOf(c, task) == st.cfg.Site && at.Final().SiteOf(c, task) != st.cfg.Site && !slices.Contains(leaving[task], state) {
+			if at.SiteOf(c, task) == d.cfg.Site && at.Final().SiteOf(c, task) != d.cfg.Site && !slices.Contains(leaving[task], state) {
 				leaving[task] = append(leaving[task], state)
 			}
 		}
@@ -84,45 +84,45 @@ func (st *Store) listLeaving(ctx context.Context, multiSites []multisite.Record)
 				add(task, w.Def.Component)
 			}
 		}
-		st.addPendingArrivals(s, add)
+		d.addPendingArrivals(s, add)
 		lists[s.ID] = multisite.Keeping{Listed: at.Version(), Leaving: leaving}
 	}
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	st.leaving = lists
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.leaving = lists
 	return nil
 }
 
 // addPendingArrivals calls add for each state that has not yet arrived on a supervisor: those whose replicas wait here, and
 // those that the placement names even though their replicas are missing.
-func (st *Store) addPendingArrivals(s multisite.Record, add func(task int32, state string)) {
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	for k, e := range st.entries {
-		if e.exists() && st.roleOf([]multisite.Record{s}, k).arrives {
+func (d *Store) addPendingArrivals(s multisite.Record, add func(task int32, state string)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for k, e := range d.entries {
+		if e.exists() && d.roleOf([]multisite.Record{s}, k).arrives {
 			add(k.Task, k.State)
 		}
 	}
 	for task, came := range s.Plan.Placement.Came {
 		for _, state := range came.States {
-			if e := st.entries[replicaKey{s.ID, task, state, came.Of}]; e == nil || !e.Taken {
+			if e := d.entries[replicaKey{s.ID, task, state, came.Of}]; e == nil || !e.Taken {
 				add(task, state)
 			}
 		}
 	}
 }
 
-// Holdings lists the complete replicas in the store, and those that lie on other gateways of the site. st may be nil.
-func (st *Store) Holdings() []multisite.Holding {
-	if st == nil {
+// Holdings lists the complete replicas in the store, and those that lie on other gateways of the site. d may be nil.
+func (d *Store) Holdings() []multisite.Holding {
+	if d == nil {
 		return nil
 	}
-	st.mu.Lock()
-	defer st.mu.Unlock()
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	all := multisite.Holdings{}
-	for k, e := range st.entries {
+	for k, e := range d.entries {
 		if o := e.Of; e.exists() && o.Site != "" {
-			h := multisite.Holding{Site: st.cfg.Site, For: o.Site, Home: o.Home, Topology: o.Topology, Component: k.State, Tasks: o.Tasks}
+			h := multisite.Holding{Site: d.cfg.Site, For: o.Site, Home: o.Home, Topology: o.Topology, Component: k.State, Tasks: o.Tasks}
 			all.Add(h, o.Task, e.Stamp.History)
 		}
 	}

@@ -128,34 +128,34 @@ func New(cfg Config, state GatewaysCluster, log *zap.Logger) *Store {
 }
 
 // Run serves until ctx ends or the disk fails. It may be called only once.
-func (st *Store) Run(ctx context.Context) (err error) {
+func (d *Store) Run(ctx context.Context) (err error) {
 	defer func() {
-		st.mu.Lock()
-		defer st.mu.Unlock()
+		d.mu.Lock()
+		defer d.mu.Unlock()
 		if err != nil {
-			st.fault = fmt.Sprintf("%.300s", err)
+			d.fault = fmt.Sprintf("%.300s", err)
 		}
 	}()
-	if err := st.readIndex(); err != nil {
+	if err := d.readIndex(); err != nil {
 		return err
 	}
-	if err := st.readLedger(ctx); err != nil {
+	if err := d.readLedger(ctx); err != nil {
 		return err
 	}
-	return st.withStore(ctx, st.serveAndMaintain)
+	return d.withStore(ctx, d.serveAndMaintain)
 }
 
 // withStore runs the store for as long as use runs, and calls use once the store is ready.
-func (st *Store) withStore(ctx context.Context, use func(context.Context) error) error {
+func (d *Store) withStore(ctx context.Context, use func(context.Context) error) error {
 	storeCtx, stopStore := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopStore()
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return st.store.Run(storeCtx) })
+	group.Go(func() error { return d.store.Run(storeCtx) })
 	group.Go(func() error {
 		defer stopStore()
-		defer st.closeStreams()
+		defer d.closeStreams()
 		select {
-		case <-st.store.Ready():
+		case <-d.store.Ready():
 			return use(ctx)
 		case <-ctx.Done():
 			return nil
@@ -165,37 +165,37 @@ func (st *Store) withStore(ctx context.Context, use func(context.Context) error)
 }
 
 // serveAndMaintain cleans up after the previous process, opens the port, and then maintains the replicas until ctx ends.
-func (st *Store) serveAndMaintain(ctx context.Context) error {
-	if err := st.removeLeftovers(ctx); err != nil {
+func (d *Store) serveAndMaintain(ctx context.Context) error {
+	if err := d.removeLeftovers(ctx); err != nil {
 		return err
 	}
-	if err := st.writeLedger(ctx); err != nil {
+	if err := d.writeLedger(ctx); err != nil {
 		return err
 	}
-	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", st.cfg.Listen)
+	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", d.cfg.Listen)
 	if err != nil {
 		return fmt.Errorf("open the port for keyed states: %w", err)
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	st.users.Go(func() { st.serve(ctx, ln) })
-	st.mu.Lock()
-	st.open = true
-	st.syncMirrors()
-	st.mu.Unlock()
+	d.users.Go(func() { d.serve(ctx, ln) })
+	d.mu.Lock()
+	d.open = true
+	d.syncMirrors()
+	d.mu.Unlock()
 	var published time.Time
 	for again := true; again; again = clock.Wait(ctx, maintenanceInterval) == nil {
 		callCtx, cancel := context.WithTimeout(ctx, callTimeout)
 		if at, ok := ln.Addr().(*net.TCPAddr); ok && time.Since(published) > publishInterval {
-			if st.publishPort(callCtx, at.Port) == nil {
+			if d.publishPort(callCtx, at.Port) == nil {
 				published = time.Now()
 			}
 		}
-		records := st.cfg.Spans()
-		err := errors.Join(st.deleteUnneeded(callCtx), st.handleArrivals(ctx, callCtx, records), st.listLeaving(callCtx, records), st.writeLedger(callCtx))
+		records := d.cfg.Spans()
+		err := errors.Join(d.deleteUnneeded(callCtx), d.handleArrivals(ctx, callCtx, records), d.listLeaving(callCtx, records), d.writeLedger(callCtx))
 		cancel()
 		if err != nil && ctx.Err() == nil {
-			st.log.Warn("cannot maintain the remote replicas of keyed state; retrying", zap.Error(err))
+			d.log.Warn("cannot maintain the remote replicas of keyed state; retrying", zap.Error(err))
 			_ = clock.Wait(ctx, callTimeout)
 		}
 	}
@@ -204,18 +204,18 @@ func (st *Store) serveAndMaintain(ctx context.Context) error {
 
 // publishPort writes the port to the cluster state, and reads the supervisors' secret from it. It is called repeatedly, because
 // the cluster state can be wiped or restored.
-func (st *Store) publishPort(ctx context.Context, port int) error {
-	proof, err := st.cluster.GatewayProof(ctx)
+func (d *Store) publishPort(ctx context.Context, port int) error {
+	proof, err := d.cluster.GatewayProof(ctx)
 	if err != nil {
 		return err
 	}
-	st.proof.Store(&proof)
-	if reader, ok := st.cluster.(portReader); ok {
+	d.proof.Store(&proof)
+	if reader, ok := d.cluster.(portReader); ok {
 		if known, _ := reader.DepotPort(ctx); known == port { // if the read fails, the port is written again
 			return nil
 		}
 	}
-	return st.cluster.SetDepotPort(ctx, port)
+	return d.cluster.SetDepotPort(ctx, port)
 }
 
 // portReader is an optional method of a GatewaysCluster. Other programs may implement that interface, so it cannot gain
@@ -225,20 +225,20 @@ type portReader interface {
 }
 
 // closeStreams refuses new streams, cancels the current ones, and waits until nothing uses the store.
-func (st *Store) closeStreams() {
-	st.mu.Lock()
-	st.open = false
-	st.syncMirrors()
-	for _, e := range st.entries {
+func (d *Store) closeStreams() {
+	d.mu.Lock()
+	d.open = false
+	d.syncMirrors()
+	for _, e := range d.entries {
 		if e.stream != nil {
 			e.stream.cancel()
 		}
 	}
-	st.mu.Unlock()
-	st.users.Wait()
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	for _, e := range st.entries {
+	d.mu.Unlock()
+	d.users.Wait()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, e := range d.entries {
 		if e.parked != nil {
 			e.parked.adopting.Cancel() // The next start deletes a namespace that is already on the disk.
 		}

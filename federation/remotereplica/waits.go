@@ -64,8 +64,8 @@ func (l *waitLog) during(state stateapi.Name, site string, await func() error) e
 }
 
 // Waits returns the commits that wait for another site.
-func (r *Replicator) Waits() []Wait {
-	l := &r.waits
+func (c *Replicator) Waits() []Wait {
+	l := &c.waits
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()

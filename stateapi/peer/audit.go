@@ -128,11 +128,11 @@ func (p *Peers) runAudits(ctx context.Context) {
 	}
 }
 
-func (rh *ReplicaHost) disputes() map[stateapi.Name]bool {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
+func (k *ReplicaHost) disputes() map[stateapi.Name]bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
 	names := map[stateapi.Name]bool{}
-	for name := range rh.records.disputed {
+	for name := range k.records.disputed {
 		names[name] = true
 	}
 	return names

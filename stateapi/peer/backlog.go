@@ -65,7 +65,7 @@ func (t *task) sendBacklog(ctx context.Context, primary *replica.Primary, bulk *
 
 // applyBacklog appends changes up to the first that the replica does not take, and gives the answer to the last. A request may be
 // repeated, because a replica ignores the changes that it has.
-func (rh *ReplicaHost) applyBacklog(ctx context.Context, h head, body []byte) (answers []item, err error) {
+func (k *ReplicaHost) applyBacklog(ctx context.Context, h head, body []byte) (answers []item, err error) {
 	items := make([]item, len(h.Backlog))
 	if len(h.Items) != 1 || len(items) == 0 || len(items) > maxBacklogChanges {
 		return nil, fmt.Errorf("a backlog of %d changes for %d shards: %w", len(items), len(h.Items), stateapi.ErrCorrupt)
@@ -79,7 +79,7 @@ func (rh *ReplicaHost) applyBacklog(ctx context.Context, h head, body []byte) (a
 	}
 	var end uint64
 	for i, c := range h.Backlog {
-		answers, end, err = rh.applyUnsynced(head{Kind: kindAppend, Task: h.Task, Record: c.Record, Items: items[i : i+1]}, parts[i], nil)
+		answers, end, err = k.applyUnsynced(head{Kind: kindAppend, Task: h.Task, Record: c.Record, Items: items[i : i+1]}, parts[i], nil)
 		if err != nil {
 			return nil, err
 		}
@@ -87,5 +87,5 @@ func (rh *ReplicaHost) applyBacklog(ctx context.Context, h head, body []byte) (a
 			break
 		}
 	}
-	return rh.answerAfterSync(ctx, answers, end)
+	return k.answerAfterSync(ctx, answers, end)
 }

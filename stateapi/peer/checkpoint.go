@@ -58,8 +58,8 @@ type savedShard struct {
 
 // loadCheckpoint reads the checkpoint, and returns the position from which to replay the journal. It treats a damaged checkpoint as a
 // missing one.
-func (rh *ReplicaHost) loadCheckpoint() (from uint64, err error) {
-	path := filepath.Join(rh.dir, checkpointFile)
+func (k *ReplicaHost) loadCheckpoint() (from uint64, err error) {
+	path := filepath.Join(k.dir, checkpointFile)
 	data, err := regularfile.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
@@ -70,26 +70,26 @@ func (rh *ReplicaHost) loadCheckpoint() (from uint64, err error) {
 	var c checkpoint
 	text, _, summed := bytes.Cut(data, []byte("\n"))
 	if summed && !bytes.Equal(data, withSum(text)) || json.Unmarshal(text, &c) != nil {
-		rh.log.Error("the checkpoint of the replica store is damaged and is ignored", zap.String("file", path))
+		k.log.Error("the checkpoint of the replica store is damaged and is ignored", zap.String("file", path))
 		return 0, nil //nolint:nilerr // the primaries send the replicas again
 	}
 	if c.Version < 1 || c.Version > layout {
 		return 0, fmt.Errorf("%s has layout version %d, but this release reads only up to %d; "+
 			"start the newer release again, or move %s away to have its replicas rebuilt",
-			path, c.Version, layout, rh.dir)
+			path, c.Version, layout, k.dir)
 	}
-	rh.baseFile, rh.saved = c.BaseFile, c.From
+	k.baseFile, k.saved = c.BaseFile, c.From
 	for _, saved := range c.Tasks {
 		t := &hostedTask{def: saved.Task, fence: saved.Fence, shards: map[int]*hostedShard{}}
 		for i, s := range saved.Shards {
 			s.Position.Written = s.LastWrite
 			t.shards[i] = &s.hostedShard
 		}
-		rh.tasks[saved.Task.Name] = t
+		k.tasks[saved.Task.Name] = t
 	}
 	for _, w := range c.Records {
 		if w != nil {
-			rh.records.put(w.Def.Name, w)
+			k.records.put(w.Def.Name, w)
 		}
 	}
 	return c.From, nil
@@ -99,12 +99,12 @@ func (rh *ReplicaHost) loadCheckpoint() (from uint64, err error) {
 func withSum(text []byte) []byte { return fmt.Appendf(nil, "%s\n%08x", text, sum(text)) }
 
 // saveCheckpoint writes the checkpoint, and truncates the journal to the parts that are still needed.
-func (rh *ReplicaHost) saveCheckpoint(ctx context.Context) error {
-	rh.mu.Lock()
-	c := checkpoint{Version: layout, From: rh.journal.End(), BaseFile: rh.baseFile}
-	c.Records = slices.Collect(maps.Values(rh.records.byName))
+func (k *ReplicaHost) saveCheckpoint(ctx context.Context) error {
+	k.mu.Lock()
+	c := checkpoint{Version: layout, From: k.journal.End(), BaseFile: k.baseFile}
+	c.Records = slices.Collect(maps.Values(k.records.byName))
 	keep := c.From
-	for _, t := range rh.tasks {
+	for _, t := range k.tasks {
 		saved := savedTask{Task: t.def, Fence: t.fence, Shards: map[int]savedShard{}}
 		for i, s := range t.shards {
 			saved.Shards[i] = savedShard{*s, s.Position.Written}
@@ -112,28 +112,28 @@ func (rh *ReplicaHost) saveCheckpoint(ctx context.Context) error {
 		}
 		c.Tasks = append(c.Tasks, saved)
 	}
-	rh.mu.Unlock()
+	k.mu.Unlock()
 	// Encoding happens outside mu, because there may be 100,000 parts and commits need the lock. That is safe because tails and pieces are
 	// never changed in place.
 	data, err := json.Marshal(c)
 	if err == nil { // the checkpoint must not refer to journal entries that a power loss could take away
-		err = rh.journal.Sync(ctx, c.From)
+		err = k.journal.Sync(ctx, c.From)
 	}
 	if err != nil {
 		return fmt.Errorf("write the checkpoint of the replica store: %w", err)
 	}
-	path := filepath.Join(rh.dir, checkpointFile)
+	path := filepath.Join(k.dir, checkpointFile)
 	if err := atomicfile.Write(path, path+".new", 0o600, withSum(data)); err != nil {
 		return fmt.Errorf("write the checkpoint of the replica store: %w", err)
 	}
-	rh.mu.Lock()
-	rh.saved = c.From
-	rh.mu.Unlock()
-	if !rh.filesMu.TryLock() { // see removeObsolete; the next checkpoint truncates the journal
+	k.mu.Lock()
+	k.saved = c.From
+	k.mu.Unlock()
+	if !k.filesMu.TryLock() { // see removeObsolete; the next checkpoint truncates the journal
 		return nil
 	}
-	defer rh.filesMu.Unlock()
-	return rh.journal.Truncate(keep)
+	defer k.filesMu.Unlock()
+	return k.journal.Truncate(keep)
 }
 
 // oldest returns the journal position of the oldest part that a shard needs, or none if that is lower.
@@ -148,23 +148,23 @@ func (s *hostedShard) oldest(none uint64) uint64 {
 }
 
 // sweep runs at startup. It removes the files that no replica uses, and tells each replica which of its files are missing.
-func (rh *ReplicaHost) sweep() error {
-	entries, err := os.ReadDir(rh.dir)
+func (k *ReplicaHost) sweep() error {
+	entries, err := os.ReadDir(k.dir)
 	if err != nil {
 		return fmt.Errorf("open the replica store: %w", err)
 	}
-	rh.obsolete = nil // the replay has filled it with past files; the directory shows which exist
+	k.obsolete = nil // the replay has filled it with past files; the directory shows which exist
 	there := map[string]bool{}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), basePrefix) {
 			there[e.Name()] = true
 		}
 	}
-	for name, t := range rh.tasks {
+	for name, t := range k.tasks {
 		for i, s := range t.shards {
 			for _, file := range s.files() {
 				if !there[file] {
-					rh.log.Error("a file of a replica is missing; its primary has to send it again",
+					k.log.Error("a file of a replica is missing; its primary has to send it again",
 						zap.String("file", file), zap.Int("shard", i), zap.Any("state", name))
 					s.lose(file)
 				}
@@ -173,66 +173,66 @@ func (rh *ReplicaHost) sweep() error {
 		}
 	}
 	for name := range there {
-		rh.obsolete = append(rh.obsolete, name)
+		k.obsolete = append(k.obsolete, name)
 	}
-	rh.removeObsolete()
+	k.removeObsolete()
 	return nil
 }
 
 // scheduleRemoval asks Run to remove a file that no replica uses any more. The caller must not hold mu.
-func (rh *ReplicaHost) scheduleRemoval(name string) {
+func (k *ReplicaHost) scheduleRemoval(name string) {
 	if name == "" {
 		return
 	}
-	rh.mu.Lock()
-	rh.obsolete = append(rh.obsolete, name)
-	rh.mu.Unlock()
-	rh.wakeCompactor()
+	k.mu.Lock()
+	k.obsolete = append(k.obsolete, name)
+	k.mu.Unlock()
+	k.wakeCompactor()
 }
 
 // removeIfUnused schedules the removal of a request's new file, unless a replica now uses it.
-func (rh *ReplicaHost) removeIfUnused(h head) {
-	rh.mu.Lock()
-	t := rh.tasks[h.Task.Name]
+func (k *ReplicaHost) removeIfUnused(h head) {
+	k.mu.Lock()
+	t := k.tasks[h.Task.Name]
 	taken := t != nil && slices.ContainsFunc(h.Items, func(it item) bool {
 		return t.shards[it.Shard] != nil && slices.Contains(t.shards[it.Shard].files(), h.Base)
 	})
-	rh.mu.Unlock()
+	k.mu.Unlock()
 	if !taken {
-		rh.scheduleRemoval(h.Base)
+		k.scheduleRemoval(h.Base)
 	}
 }
 
 // removeObsolete deletes the files that are scheduled for removal. It does nothing while files are being read, because waiting for the lock
 // would block all new readers too. A file that is left behind is found at the next start.
-func (rh *ReplicaHost) removeObsolete() {
-	if !rh.filesMu.TryLock() {
+func (k *ReplicaHost) removeObsolete() {
+	if !k.filesMu.TryLock() {
 		return
 	}
-	defer rh.filesMu.Unlock()
-	rh.mu.Lock()
-	names := rh.obsolete
-	rh.obsolete = nil
-	rh.mu.Unlock()
-	if len(names) == 0 || rh.journal.Sync(context.Background(), rh.journal.End()) != nil {
+	defer k.filesMu.Unlock()
+	k.mu.Lock()
+	names := k.obsolete
+	k.obsolete = nil
+	k.mu.Unlock()
+	if len(names) == 0 || k.journal.Sync(context.Background(), k.journal.End()) != nil {
 		return // until the journal entries that replace these files are durable, a restart would need them
 	}
 	for _, name := range names {
 		if name == "" { // a shard without keys has no file
 			continue
 		}
-		if err := os.Remove(filepath.Join(rh.dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			rh.log.Warn("cannot remove an obsolete file of a replica", zap.Error(err))
+		if err := os.Remove(filepath.Join(k.dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			k.log.Warn("cannot remove an obsolete file of a replica", zap.Error(err))
 		}
 	}
 }
 
 // newBase creates a new base file. After a restart it may reuse the number of a file that no journal entry names, but sweep has removed
 // that file by then.
-func (rh *ReplicaHost) newBase() (*os.File, error) {
-	rh.mu.Lock()
-	rh.baseFile++
-	name := fmt.Sprintf("%s%016x", basePrefix, rh.baseFile)
-	rh.mu.Unlock()
-	return os.OpenFile(filepath.Join(rh.dir, name), os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
+func (k *ReplicaHost) newBase() (*os.File, error) {
+	k.mu.Lock()
+	k.baseFile++
+	name := fmt.Sprintf("%s%016x", basePrefix, k.baseFile)
+	k.mu.Unlock()
+	return os.OpenFile(filepath.Join(k.dir, name), os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
 }

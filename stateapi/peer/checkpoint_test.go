@@ -46,9 +46,9 @@ func TestCheckpointNamesOnlyWhatIsDurable(t *testing.T) {
 	}
 }
 
-func (rh *ReplicaHost) bases(t *testing.T) []string {
+func (k *ReplicaHost) bases(t *testing.T) []string {
 	t.Helper()
-	all, err := filepath.Glob(filepath.Join(rh.dir, basePrefix+"*"))
+	all, err := filepath.Glob(filepath.Join(k.dir, basePrefix+"*"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,17 +57,17 @@ const (
 )
 
 // Removed reports whether somebody has removed the journal of an open ReplicaHost.
-func (rh *ReplicaHost) Removed() bool { return rh.journal.Removed() }
+func (k *ReplicaHost) Removed() bool { return k.journal.Removed() }
 
 // Err returns the error that has made the journal unusable until the replicas are opened again, or nil.
-func (rh *ReplicaHost) Err() error { return rh.journal.Err() }
+func (k *ReplicaHost) Err() error { return k.journal.Err() }
 
 // Run merges and indexes tails, writes checkpoints and removes obsolete files, until ctx ends.
-func (rh *ReplicaHost) Run(ctx context.Context, arenaDir string) error {
+func (k *ReplicaHost) Run(ctx context.Context, arenaDir string) error {
 	var helpers sync.WaitGroup
 	defer helpers.Wait()
-	helpers.Go(func() { rh.runIndexer(ctx) })
-	helpers.Go(func() { rh.retestJournal(ctx) })
+	helpers.Go(func() { k.runIndexer(ctx) })
+	helpers.Go(func() { k.retestJournal(ctx) })
 	idle := time.NewTimer(idlePause)
 	defer idle.Stop()
 	var failed time.Time // when a merge last failed
@@ -75,40 +75,40 @@ func (rh *ReplicaHost) Run(ctx context.Context, arenaDir string) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-rh.dirty:
+		case <-k.dirty:
 			idle.Reset(idlePause + idlePause/10)
 		case <-idle.C:
 		}
-		rh.removeObsolete()
+		k.removeObsolete()
 		for {
-			w, ok := rh.nextMerge()
+			w, ok := k.nextMerge()
 			if !ok || ctx.Err() != nil || time.Since(failed) < mergePause {
 				break
 			}
-			if err := rh.signalIfFull(rh.merge(ctx, w, arenaDir)); err != nil {
+			if err := k.signalIfFull(k.merge(ctx, w, arenaDir)); err != nil {
 				failed = time.Now()
 				if ctx.Err() == nil {
-					rh.log.Error("cannot compact a replica", zap.Any("state", w.task.Name), zap.Int("shard", w.shard), zap.Error(err))
+					k.log.Error("cannot compact a replica", zap.Any("state", w.task.Name), zap.Int("shard", w.shard), zap.Error(err))
 				}
 				if errors.Is(err, stateapi.ErrCorrupt) {
-					rh.markIncomplete(w)
+					k.markIncomplete(w)
 				}
 				break
 			}
 		}
-		rh.carry(ctx)
-		rh.mu.Lock()
-		due := rh.journal.End()-rh.saved > checkpointEvery
-		rh.mu.Unlock()
+		k.carry(ctx)
+		k.mu.Lock()
+		due := k.journal.End()-k.saved > checkpointEvery
+		k.mu.Unlock()
 		var err error
-		if rh.deleted.Swap(false) {
-			rh.removeObsolete()
-			err = rh.withReserve(func() error { return rh.saveCheckpoint(ctx) })
+		if k.deleted.Swap(false) {
+			k.removeObsolete()
+			err = k.withReserve(func() error { return k.saveCheckpoint(ctx) })
 		} else if due {
-			err = rh.saveCheckpoint(ctx)
+			err = k.saveCheckpoint(ctx)
 		}
 		if err != nil {
-			rh.log.Warn("cannot write the checkpoint of the replica store, so its journal keeps growing", zap.Error(err))
+			k.log.Warn("cannot write the checkpoint of the replica store, so its journal keeps growing", zap.Error(err))
 		}
 		_ = clock.Wait(ctx, scanPause) // the select above notices the end of ctx
 	}
@@ -123,13 +123,13 @@ type shardView struct {
 
 // nextMerge finds a replica whose tail is too long, or that keeps the journal from being truncated. The first kind waits while a
 // recovery needs the disk.
-func (rh *ReplicaHost) nextMerge() (shardView, bool) {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	recovering := rh.fetches.Load() > 0
-	end := rh.journal.End()
-	idle := time.Since(rh.asked) > idlePause
-	for _, t := range rh.tasks {
+func (k *ReplicaHost) nextMerge() (shardView, bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	recovering := k.fetches.Load() > 0
+	end := k.journal.End()
+	idle := time.Since(k.asked) > idlePause
+	for _, t := range k.tasks {
 		for i, s := range t.shards {
 			maxTail := max(minTailBytes, s.BaseBytes/4)
 			if idle {
@@ -146,16 +146,16 @@ func (rh *ReplicaHost) nextMerge() (shardView, bool) {
 }
 
 // carry appends old undecided parts to the journal again, so that they do not keep it from being truncated.
-func (rh *ReplicaHost) carry(ctx context.Context) {
+func (k *ReplicaHost) carry(ctx context.Context) {
 	type old struct {
 		task  stateapi.Definition
 		shard int
 		undecidedPart
 	}
 	var all []old
-	rh.mu.Lock()
-	end := rh.journal.End()
-	for _, t := range rh.tasks {
+	k.mu.Lock()
+	end := k.journal.End()
+	for _, t := range k.tasks {
 		for i, s := range t.shards {
 			for _, x := range s.undecided() {
 				if end-x.part.Position > maxJournalBytes {
@@ -164,17 +164,17 @@ func (rh *ReplicaHost) carry(ctx context.Context) {
 			}
 		}
 	}
-	rh.mu.Unlock()
+	k.mu.Unlock()
 	for _, w := range all {
-		rh.filesMu.RLock()
-		body, err := rh.readPart(w.part)
-		rh.filesMu.RUnlock()
+		k.filesMu.RLock()
+		body, err := k.readPart(w.part)
+		k.filesMu.RUnlock()
 		if err == nil {
 			h := head{Kind: kindCarry, Task: w.task, Record: w.record, Items: []item{{Shard: w.shard, Size: len(body)}}}
-			_, err = rh.applyDurably(ctx, h, body, nil)
+			_, err = k.applyDurably(ctx, h, body, nil)
 		}
 		if err != nil && ctx.Err() == nil {
-			rh.log.Error("cannot move a replica's uncommitted batch to the end of the journal",
+			k.log.Error("cannot move a replica's uncommitted batch to the end of the journal",
 				zap.Any("state", w.task.Name), zap.Int("shard", w.shard), zap.Error(err))
 		}
 	}
@@ -182,70 +182,70 @@ func (rh *ReplicaHost) carry(ctx context.Context) {
 
 // merge combines a replica's base and tail into a new base file. A piece cannot be merged, so the tail of a coded replica is spilled to a
 // file instead.
-func (rh *ReplicaHost) merge(ctx context.Context, w shardView, arenaDir string) error {
+func (k *ReplicaHost) merge(ctx context.Context, w shardView, arenaDir string) error {
 	if w.held.Stripe.Coded() {
-		return rh.spill(ctx, w)
+		return k.spill(ctx, w)
 	}
-	name, size, err := rh.mergeWhereItFits(ctx, w, arenaDir)
+	name, size, err := k.mergeWhereItFits(ctx, w, arenaDir)
 	if err != nil {
 		return err
 	}
 	it := item{Shard: w.shard, Bytes: size, Parts: len(w.held.Tail)}
 	h := head{Kind: kindCompact, Task: w.task, Base: name, Old: w.held.Base, Items: []item{it}}
-	_, err = rh.applyDurably(ctx, h, nil, nil)
-	rh.removeIfUnused(h)
+	_, err = k.applyDurably(ctx, h, nil, nil)
+	k.removeIfUnused(h)
 	return err
 }
 
 // mergeWhereItFits merges in arenaDir if the states there can spare the memory, and otherwise on the replicas' own disk. A lack of room
 // that it returns is therefore always the disk's.
-func (rh *ReplicaHost) mergeWhereItFits(ctx context.Context, w shardView, arenaDir string) (name string, size int64, err error) {
+func (k *ReplicaHost) mergeWhereItFits(ctx context.Context, w shardView, arenaDir string) (name string, size int64, err error) {
 	needed := uint64(scratchFactor * (w.held.BaseBytes + w.held.tailBytes()))
 	if space, err := room.Of(arenaDir); err == nil && space.Fits(needed) {
-		name, size, err = rh.mergeFiles(ctx, w, arenaDir)
+		name, size, err = k.mergeFiles(ctx, w, arenaDir)
 		if !noRoom(err) {
 			return name, size, err
 		}
 	}
-	return rh.mergeFiles(ctx, w, rh.dir)
+	return k.mergeFiles(ctx, w, k.dir)
 }
 
 // removeScratch removes the scratch tables that a crash has left on the disk.
-func (rh *ReplicaHost) removeScratch() error {
-	entries, err := os.ReadDir(rh.dir)
+func (k *ReplicaHost) removeScratch() error {
+	entries, err := os.ReadDir(k.dir)
 	for _, entry := range entries {
 		if strings.HasPrefix(entry.Name(), "arena-") {
-			err = errors.Join(err, os.Remove(filepath.Join(rh.dir, entry.Name())))
+			err = errors.Join(err, os.Remove(filepath.Join(k.dir, entry.Name())))
 		}
 	}
 	return err
 }
 
 // mergeFiles applies the tail to the base in a scratch table, and writes the result to a new file.
-func (rh *ReplicaHost) mergeFiles(ctx context.Context, w shardView, arenaDir string) (name string, size int64, err error) {
-	rh.filesMu.RLock()
-	defer rh.filesMu.RUnlock()
+func (k *ReplicaHost) mergeFiles(ctx context.Context, w shardView, arenaDir string) (name string, size int64, err error) {
+	k.filesMu.RLock()
+	defer k.filesMu.RUnlock()
 	a, err := arena.Create(arenaDir, scratchCapacity)
 	if err != nil {
 		return "", 0, err
 	}
 	defer func() { err = errors.Join(err, a.Retire(), a.Close()) }()
-	t, err := table.New(a, 1, int(w.task.Shards), &rh.Table)
+	t, err := table.New(a, 1, int(w.task.Shards), &k.Table)
 	if err != nil {
 		return "", 0, err
 	}
-	wait := rh.yieldToRecoveries(ctx, mergeYieldFor)
+	wait := k.yieldToRecoveries(ctx, mergeYieldFor)
 	image := func(image []byte) error { return errors.Join(wait(), installShard(t, w.shard, image)) }
 	part := func(body []byte) error { return errors.Join(wait(), applyPart(t, w.shard, body)) }
-	if err := rh.readShard(ctx, w.held, image, part); err != nil {
+	if err := k.readShard(ctx, w.held, image, part); err != nil {
 		return "", 0, err
 	}
-	return rh.writeBase(t, wait)
+	return k.writeBase(t, wait)
 }
 
 // writeBase writes all images of a table into a new base file, and calls wait after each.
-func (rh *ReplicaHost) writeBase(t *table.Table, wait func() error) (name string, size int64, err error) {
-	f, err := rh.newBase()
+func (k *ReplicaHost) writeBase(t *table.Table, wait func() error) (name string, size int64, err error) {
+	f, err := k.newBase()
 	if err != nil {
 		return "", 0, err
 	}
@@ -270,8 +270,8 @@ func (rh *ReplicaHost) writeBase(t *table.Table, wait func() error) (name string
 			break
 		}
 	}
-	if err = errors.Join(err, out.Flush(), f.Sync(), f.Close(), regularfile.SyncDir(rh.dir)); err != nil {
-		rh.scheduleRemoval(name)
+	if err = errors.Join(err, out.Flush(), f.Sync(), f.Close(), regularfile.SyncDir(k.dir)); err != nil {
+		k.scheduleRemoval(name)
 		return "", 0, err
 	}
 	return name, size, nil

@@ -16,12 +16,12 @@ import (
 const mergeYieldFor = 15 * time.Second
 
 // yieldToRecoveries returns a function that a merge calls between its steps. It waits while replicas are being sent, up to a total time.
-func (rh *ReplicaHost) yieldToRecoveries(ctx context.Context, total time.Duration) (wait func() error) {
-	if rh.fetches.Load() > 0 { // A merge begins during a recovery only to free the journal, which would otherwise fill the disk.
+func (k *ReplicaHost) yieldToRecoveries(ctx context.Context, total time.Duration) (wait func() error) {
+	if k.fetches.Load() > 0 { // A merge begins during a recovery only to free the journal, which would otherwise fill the disk.
 		total = 0
 	}
 	return func() error {
-		for ; total > 0 && rh.fetches.Load() > 0; total -= yieldPause {
+		for ; total > 0 && k.fetches.Load() > 0; total -= yieldPause {
 			if err := clock.Wait(ctx, yieldPause); err != nil {
 				return err
 			}

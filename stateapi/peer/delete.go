@@ -46,45 +46,45 @@ func (t *hostedTask) newest() uint64 {
 // Forget deletes the replicas that their record no longer places on this machine. readRecord must read the current record from the cluster
 // state. Forget skips the tasks for which a peer has made a request within quietFor, because their primary may know a newer record than
 // this machine.
-func (rh *ReplicaHost) Forget(
+func (k *ReplicaHost) Forget(
 	ctx context.Context, self replica.Peer, quietFor time.Duration, readRecord func(context.Context, stateapi.Name) (replica.SetRecord, error),
 ) error {
-	rh.reserve()
+	k.reserve()
 	began := time.Now()
-	rh.mu.Lock()
+	k.mu.Lock()
 	var quiet []stateapi.Definition
-	for _, t := range rh.tasks {
+	for _, t := range k.tasks {
 		if len(t.shards) > 0 && !isStaged(t.def) && began.Sub(t.asked) >= quietFor && began.Sub(t.checked) >= recheckFactor*quietFor {
 			t.checked = began
 			quiet = append(quiet, t.def)
 		}
 	}
-	rh.mu.Unlock()
+	k.mu.Unlock()
 	for _, def := range quiet {
 		w, err := readRecord(ctx, def.Name)
 		if err != nil {
 			return fmt.Errorf("check for obsolete replicas: %w", err)
 		}
-		if !w.Exists() || rh.admit(w) != admitted { // a record that is missing, old or unrelated permits nothing
-			rh.requestAudit(def.Name)
+		if !w.Exists() || k.admit(w) != admitted { // a record that is missing, old or unrelated permits nothing
+			k.requestAudit(def.Name)
 			continue
 		}
-		err = rh.dropShards(ctx, def.Name, func(i int, s *hostedShard) bool {
-			t := rh.tasks[def.Name]
+		err = k.dropShards(ctx, def.Name, func(i int, s *hostedShard) bool {
+			t := k.tasks[def.Name]
 			return t.def == def && !t.asked.After(began) && !w.Config.Names(self, i) && w.Config.Epoch >= s.Epoch
 		})
 		if err != nil {
 			return err
 		}
 	}
-	return rh.saveRecords(ctx)
+	return k.saveRecords(ctx)
 }
 
 // dropShards deletes a task's replicas of the shards for which unneeded returns true. It calls unneeded with mu held.
-func (rh *ReplicaHost) dropShards(ctx context.Context, name stateapi.Name, unneeded func(shard int, s *hostedShard) bool) error {
+func (k *ReplicaHost) dropShards(ctx context.Context, name stateapi.Name, unneeded func(shard int, s *hostedShard) bool) error {
 	h := head{Kind: kindForget}
-	rh.mu.Lock()
-	if t := rh.tasks[name]; t != nil {
+	k.mu.Lock()
+	if t := k.tasks[name]; t != nil {
 		h.Task = t.def
 		for i, s := range t.shards {
 			if unneeded(i, s) {
@@ -92,20 +92,20 @@ func (rh *ReplicaHost) dropShards(ctx context.Context, name stateapi.Name, unnee
 			}
 		}
 	}
-	rh.mu.Unlock()
+	k.mu.Unlock()
 	if len(h.Items) == 0 {
 		return nil
 	}
-	if err := rh.saveRecords(ctx); err != nil { // so that no record rebuilt from this machine's counts on the shards
+	if err := k.saveRecords(ctx); err != nil { // so that no record rebuilt from this machine's counts on the shards
 		return err
 	}
 	// If a primary starts to use the replicas at this very moment, it is told that they are incomplete, and sends them again.
-	if _, err := rh.applyWithReserve(ctx, h, nil); err != nil {
+	if _, err := k.applyWithReserve(ctx, h, nil); err != nil {
 		return err
 	}
-	rh.deleted.Store(true)
-	rh.wakeCompactor()
-	rh.log.Info("deleted obsolete replicas", zap.Any("state", name), zap.Int("shards", len(h.Items)))
+	k.deleted.Store(true)
+	k.wakeCompactor()
+	k.log.Info("deleted obsolete replicas", zap.Any("state", name), zap.Int("shards", len(h.Items)))
 	return nil
 }
 

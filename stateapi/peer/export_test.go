@@ -18,13 +18,13 @@ func (p *Peers) SpilledBytes() (bytes int64) {
 }
 
 // Indexed returns the number of replicas that have an index, and of the parts in those indexes.
-func (rh *ReplicaHost) Indexed() (replicas, parts int) {
-	rh.indexes.mu.Lock()
-	defer rh.indexes.mu.Unlock()
-	for _, x := range rh.indexes.all {
+func (k *ReplicaHost) Indexed() (replicas, parts int) {
+	k.indexes.mu.Lock()
+	defer k.indexes.mu.Unlock()
+	for _, x := range k.indexes.all {
 		x.mu.Lock()
 		parts += x.parts
 		x.mu.Unlock()
 	}
-	return len(rh.indexes.all), parts
+	return len(k.indexes.all), parts
 }

@@ -120,25 +120,25 @@ func NewReplicaHost(dir string, log *zap.Logger) *ReplicaHost {
 }
 
 // Open loads the replicas that an earlier process has left. The caller must keep other processes out of the directory.
-func (rh *ReplicaHost) Open() error {
-	if err := os.MkdirAll(rh.dir, 0o700); err != nil {
+func (k *ReplicaHost) Open() error {
+	if err := os.MkdirAll(k.dir, 0o700); err != nil {
 		return fmt.Errorf("open the replica store: %w", err)
 	}
-	if err := rh.removeScratch(); err != nil {
+	if err := k.removeScratch(); err != nil {
 		return fmt.Errorf("open the replica store: %w", err)
 	}
-	from, err := rh.loadCheckpoint()
+	from, err := k.loadCheckpoint()
 	if err != nil {
 		return err
 	}
-	j, err := journal.Open(filepath.Join(rh.dir, "journal"), journal.Options{Start: from}, rh.log)
+	j, err := journal.Open(filepath.Join(k.dir, "journal"), journal.Options{Start: from}, k.log)
 	if err != nil {
 		return fmt.Errorf("open the replica store: %w", err)
 	}
-	rh.journal = j
+	k.journal = j
 	for r, err := range j.Read(max(from, j.Start())) {
 		if damage, ok := errors.AsType[*journal.DamageError](err); ok {
-			rh.damaged(damage)
+			k.damaged(damage)
 			continue
 		}
 		if err != nil {
@@ -149,31 +149,31 @@ func (rh *ReplicaHost) Open() error {
 			return fmt.Errorf("read the journal of the replica store at %d: %w", r.Position, err)
 		}
 		if n, err := strconv.ParseUint(strings.TrimPrefix(h.Base, basePrefix), 16, 64); err == nil {
-			rh.baseFile = max(rh.baseFile, n)
+			k.baseFile = max(k.baseFile, n)
 		}
-		if _, err := rh.apply(h, body, part{Position: r.Position, Offset: len(r.Body) - len(body)}); err != nil {
+		if _, err := k.apply(h, body, part{Position: r.Position, Offset: len(r.Body) - len(body)}); err != nil {
 			return fmt.Errorf("read the journal of the replica store at %d: %w", r.Position, err)
 		}
 	}
 	if j.Start() > from { // the checkpoint is lost; without a new one, the next start would distrust all replicas again
-		rh.damaged(&journal.DamageError{File: filepath.Join(rh.dir, checkpointFile), End: j.Start()})
-		if err := rh.withReserve(func() error { return rh.saveCheckpoint(context.Background()) }); err != nil {
+		k.damaged(&journal.DamageError{File: filepath.Join(k.dir, checkpointFile), End: j.Start()})
+		if err := k.withReserve(func() error { return k.saveCheckpoint(context.Background()) }); err != nil {
 			return err
 		}
 	}
-	rh.reserve()
-	return rh.sweep()
+	k.reserve()
+	return k.sweep()
 }
 
 // Close makes the replicas and the stored records durable, and closes the journal.
-func (rh *ReplicaHost) Close(ctx context.Context) error {
-	return errors.Join(rh.saveRecords(ctx), rh.journal.Close(ctx))
+func (k *ReplicaHost) Close(ctx context.Context) error {
+	return errors.Join(k.saveRecords(ctx), k.journal.Close(ctx))
 }
 
 // damaged marks as incomplete the replicas that a damaged stretch of the journal may have concerned. Their primaries send them again.
-func (rh *ReplicaHost) damaged(d *journal.DamageError) {
-	rh.log.Error("replicas are damaged; their primaries have to send them again", zap.Error(d))
-	for name, t := range rh.tasks {
+func (k *ReplicaHost) damaged(d *journal.DamageError) {
+	k.log.Error("replicas are damaged; their primaries have to send them again", zap.Error(d))
+	for name, t := range k.tasks {
 		if d.Known && d.Tag != tagOf(name) {
 			continue
 		}
@@ -190,12 +190,12 @@ func tagOf(n stateapi.Name) uint64 {
 
 // apply applies a journaled request to the replicas, both while serving and during the replay at startup. at is the position of the body in
 // the journal. The caller holds mu, or is Open.
-func (rh *ReplicaHost) apply(h head, body []byte, at part) ([]item, error) {
+func (k *ReplicaHost) apply(h head, body []byte, at part) ([]item, error) {
 	if err := h.check(); err != nil {
 		return nil, err
 	}
 	if h.Kind == kindRecord {
-		rh.records.put(h.Task.Name, h.SetRecord)
+		k.records.put(h.Task.Name, h.SetRecord)
 		return nil, nil
 	}
 	own := make([]part, len(h.Items))
@@ -209,7 +209,7 @@ func (rh *ReplicaHost) apply(h head, body []byte, at part) ([]item, error) {
 			at.Offset += len(p)
 		}
 	}
-	t := rh.define(h)
+	t := k.define(h)
 	answers := make([]item, len(h.Items))
 	for i, it := range h.Items {
 		if t.def != h.Task {
@@ -220,7 +220,7 @@ func (rh *ReplicaHost) apply(h head, body []byte, at part) ([]item, error) {
 		if h.Kind == kindForget {
 			if s != nil {
 				t.fence = max(t.fence, s.Epoch)
-				rh.obsolete = append(rh.obsolete, s.files()...)
+				k.obsolete = append(k.obsolete, s.files()...)
 				delete(t.shards, it.Shard)
 			}
 			continue
@@ -235,12 +235,12 @@ func (rh *ReplicaHost) apply(h head, body []byte, at part) ([]item, error) {
 			return nil, err
 		}
 		if h.Load != "" && v == replica.Taken {
-			rh.unstage(h, it.Shard)
+			k.unstage(h, it.Shard)
 		}
 		if h.Kind != kindAppend { // appends are frequent, and never free a file
 			kept := s.files()
 			freed := slices.DeleteFunc(old.files(), func(name string) bool { return slices.Contains(kept, name) })
-			rh.obsolete = append(rh.obsolete, freed...)
+			k.obsolete = append(k.obsolete, freed...)
 		}
 		answers[i] = item{Shard: it.Shard, Epoch: s.Epoch, Verdict: v, Stripe: s.Stripe, Stale: s.stale()}
 	}
@@ -249,8 +249,8 @@ func (rh *ReplicaHost) apply(h head, body []byte, at part) ([]item, error) {
 
 // define finds or creates the task of a request, and gives it the request's definition. It leaves the task unchanged if the request comes
 // from an earlier state with a different number of shards.
-func (rh *ReplicaHost) define(h head) *hostedTask {
-	t := rh.tasks[h.Task.Name]
+func (k *ReplicaHost) define(h head) *hostedTask {
+	t := k.tasks[h.Task.Name]
 	switch {
 	case t == nil:
 		t = &hostedTask{shards: map[int]*hostedShard{}}
@@ -259,11 +259,11 @@ func (rh *ReplicaHost) define(h head) *hostedTask {
 		return t
 	default: // the state was removed, and has begun again with a different number of shards
 		for _, s := range t.shards {
-			rh.obsolete = append(rh.obsolete, s.files()...)
+			k.obsolete = append(k.obsolete, s.files()...)
 		}
 		t = &hostedTask{fence: t.newest(), shards: map[int]*hostedShard{}}
 	}
-	t.def, rh.tasks[h.Task.Name] = h.Task, t
+	t.def, k.tasks[h.Task.Name] = h.Task, t
 	return t
 }
 
@@ -271,16 +271,16 @@ func sum(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Casta
 
 // applyDurably journals and applies a request, and returns when it is on disk. If also is not nil, it runs under mu directly after the
 // request is applied, before any other request.
-func (rh *ReplicaHost) applyDurably(ctx context.Context, h head, body []byte, also func()) ([]item, error) {
-	answers, end, err := rh.applyUnsynced(h, body, also)
+func (k *ReplicaHost) applyDurably(ctx context.Context, h head, body []byte, also func()) ([]item, error) {
+	answers, end, err := k.applyUnsynced(h, body, also)
 	if err != nil {
 		return nil, err
 	}
-	return rh.answerAfterSync(ctx, answers, end)
+	return k.answerAfterSync(ctx, answers, end)
 }
 
 // applyUnsynced journals and applies a request. It also returns the end of its entry in the journal.
-func (rh *ReplicaHost) applyUnsynced(h head, body []byte, also func()) ([]item, uint64, error) {
+func (k *ReplicaHost) applyUnsynced(h head, body []byte, also func()) ([]item, uint64, error) {
 	h.ID = 0
 	encoded, err := json.Marshal(h)
 	if err != nil {
@@ -294,31 +294,31 @@ func (rh *ReplicaHost) applyUnsynced(h head, body []byte, also func()) ([]item, 
 			return nil, 0, err
 		}
 	}
-	rh.mu.Lock()
-	start, end, err := rh.journal.Append(tagOf(h.Task.Name), binary.LittleEndian.AppendUint32(nil, uint32(len(encoded))), encoded, body)
-	rh.noteWrite(err)
+	k.mu.Lock()
+	start, end, err := k.journal.Append(tagOf(h.Task.Name), binary.LittleEndian.AppendUint32(nil, uint32(len(encoded))), encoded, body)
+	k.noteWrite(err)
 	if err != nil {
-		rh.mu.Unlock()
-		return nil, 0, fmt.Errorf("write to the journal of the replica store: %w", rh.signalIfFull(err))
+		k.mu.Unlock()
+		return nil, 0, fmt.Errorf("write to the journal of the replica store: %w", k.signalIfFull(err))
 	}
-	answers, err := rh.apply(h, body, part{Position: start, Offset: 4 + len(encoded)})
-	if t := rh.tasks[h.Task.Name]; t != nil && !h.isOwn() {
+	answers, err := k.apply(h, body, part{Position: start, Offset: 4 + len(encoded)})
+	if t := k.tasks[h.Task.Name]; t != nil && !h.isOwn() {
 		t.asked = time.Now()
-		rh.asked = t.asked
+		k.asked = t.asked
 	}
 	if err == nil && also != nil {
 		also()
 	}
-	rh.mu.Unlock()
+	k.mu.Unlock()
 	return answers, end, err
 }
 
 // answerAfterSync returns answers once the journal is on disk up to end.
-func (rh *ReplicaHost) answerAfterSync(ctx context.Context, answers []item, end uint64) ([]item, error) {
-	if err := rh.journal.Sync(ctx, end); err != nil {
+func (k *ReplicaHost) answerAfterSync(ctx context.Context, answers []item, end uint64) ([]item, error) {
+	if err := k.journal.Sync(ctx, end); err != nil {
 		return nil, fmt.Errorf("sync the journal of the replica store: %w", err)
 	}
-	rh.wakeCompactor()
+	k.wakeCompactor()
 	return answers, nil
 }
 
@@ -339,7 +339,7 @@ func readEntry(entry []byte) (head, []byte, error) {
 }
 
 // wakeCompactor asks Run to check for something to compact or remove.
-func (rh *ReplicaHost) wakeCompactor() {
-	signal(rh.dirty)
-	signal(rh.unindexed)
+func (k *ReplicaHost) wakeCompactor() {
+	signal(k.dirty)
+	signal(k.unindexed)
 }

@@ -21,21 +21,21 @@ type writeFault struct {
 }
 
 // noteWrite records the outcome of a write to the journal. A full disk is reported through Crowded instead. The caller holds mu.
-func (rh *ReplicaHost) noteWrite(err error) {
+func (k *ReplicaHost) noteWrite(err error) {
 	if err == nil || noRoom(err) {
-		rh.fault.Store(nil)
+		k.fault.Store(nil)
 		return
 	}
 	next := &writeFault{first: time.Now(), last: time.Now(), err: err}
-	if before := rh.fault.Load(); before != nil {
+	if before := k.fault.Load(); before != nil {
 		next.first = before.first
 	}
-	rh.fault.Store(next)
+	k.fault.Store(next)
 }
 
 // WriteFault returns for how long all writes to the journal have failed, and the last error. It takes no lock.
-func (rh *ReplicaHost) WriteFault() (time.Duration, error) {
-	fault := rh.fault.Load()
+func (k *ReplicaHost) WriteFault() (time.Duration, error) {
+	fault := k.fault.Load()
 	if fault == nil {
 		return 0, nil
 	}
@@ -43,13 +43,13 @@ func (rh *ReplicaHost) WriteFault() (time.Duration, error) {
 }
 
 // retestJournal finds out when a journal that has failed can be written again, until ctx ends.
-func (rh *ReplicaHost) retestJournal(ctx context.Context) {
+func (k *ReplicaHost) retestJournal(ctx context.Context) {
 	for clock.Wait(ctx, retestPause) == nil {
-		if rh.fault.Load() == nil {
+		if k.fault.Load() == nil {
 			continue
 		}
-		rh.mu.Lock()
-		rh.noteWrite(rh.journal.TryWrite())
-		rh.mu.Unlock()
+		k.mu.Lock()
+		k.noteWrite(k.journal.TryWrite())
+		k.mu.Unlock()
 	}
 }

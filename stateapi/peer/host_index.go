@@ -83,26 +83,26 @@ type imagePlace struct {
 func shortHash(hash uint64) uint32 { return uint32(hash) }
 
 // runIndexer keeps the indexes of large replicas current, until ctx ends.
-func (rh *ReplicaHost) runIndexer(ctx context.Context) {
+func (k *ReplicaHost) runIndexer(ctx context.Context) {
 	for {
-		large := rh.largeReplicas()
-		if rh.fetches.Load() == 0 { // A load also uses the indexes of small replicas.
-			rh.indexes.keepOnly(large)
+		large := k.largeReplicas()
+		if k.fetches.Load() == 0 { // A load also uses the indexes of small replicas.
+			k.indexes.keepOnly(large)
 		}
 		for id := range large {
 			if ctx.Err() != nil {
 				return
 			}
-			if err := rh.refreshIndex(id); err != nil { // The scrub and the look-ups act on damage.
-				rh.log.Debug("cannot index a replica", zap.Any("state", id.task.Name), zap.Int("shard", id.shard), zap.Error(err))
+			if err := k.refreshIndex(id); err != nil { // The scrub and the look-ups act on damage.
+				k.log.Debug("cannot index a replica", zap.Any("state", id.task.Name), zap.Int("shard", id.shard), zap.Error(err))
 			}
 		}
-		rh.removeObsolete()             // the files that could not be removed meanwhile
+		k.removeObsolete()              // the files that could not be removed meanwhile
 		_ = clock.Wait(ctx, indexPause) // the select notices the end of ctx
 		select {
 		case <-ctx.Done():
 			return
-		case <-rh.unindexed:
+		case <-k.unindexed:
 		}
 	}
 }
@@ -112,11 +112,11 @@ func (s *hostedShard) isLarge() bool {
 	return s.Complete && !s.Stripe.Coded() && s.BaseBytes >= largeBaseBytes
 }
 
-func (rh *ReplicaHost) largeReplicas() map[hostedID]bool {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
+func (k *ReplicaHost) largeReplicas() map[hostedID]bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
 	large := map[hostedID]bool{}
-	for _, t := range rh.tasks {
+	for _, t := range k.tasks {
 		for i, s := range t.shards {
 			if s.isLarge() {
 				large[hostedID{t.def, i}] = true
@@ -127,23 +127,23 @@ func (rh *ReplicaHost) largeReplicas() map[hostedID]bool {
 }
 
 // refreshIndex updates the index of a replica that is still large.
-func (rh *ReplicaHost) refreshIndex(id hostedID) error {
-	index := rh.indexes.of(id)
+func (k *ReplicaHost) refreshIndex(id hostedID) error {
+	index := k.indexes.of(id)
 	index.mu.Lock()
 	defer index.mu.Unlock()
-	defer rh.lockFiles()()
-	held := rh.currentOf(id)
+	defer k.lockFiles()()
+	held := k.currentOf(id)
 	if !held.isLarge() {
 		return nil
 	}
-	return rh.updateIndex(index, held)
+	return k.updateIndex(index, held)
 }
 
 // currentOf returns the metadata of a replica, which is zero if the host lacks it.
-func (rh *ReplicaHost) currentOf(id hostedID) hostedShard {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	t := rh.tasks[id.task.Name]
+func (k *ReplicaHost) currentOf(id hostedID) hostedShard {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	t := k.tasks[id.task.Name]
 	if t == nil || t.def != id.task || t.shards[id.shard] == nil {
 		return hostedShard{}
 	}
@@ -160,9 +160,9 @@ func (x *replicaIndex) describes(held hostedShard) bool {
 
 // updateIndex adds the parts that have joined the tail, or begins again if the replica has been merged. The caller holds the index's mu
 // and filesMu.
-func (rh *ReplicaHost) updateIndex(x *replicaIndex, held hostedShard) error {
+func (k *ReplicaHost) updateIndex(x *replicaIndex, held hostedShard) error {
 	if !x.describes(held) {
-		images, err := rh.imagesOf(held)
+		images, err := k.imagesOf(held)
 		if err != nil {
 			return fmt.Errorf("%s: %w", held.Base, err)
 		}
@@ -172,10 +172,10 @@ func (rh *ReplicaHost) updateIndex(x *replicaIndex, held hostedShard) error {
 		x.cleared = 0
 		x.newest = map[uint32]int32{}
 	}
-	parts := rh.journal.Parts()
+	parts := k.journal.Parts()
 	defer parts.Close()
 	for ; x.parts < len(held.Tail); x.parts++ {
-		body, err := rh.readPartFrom(parts, held.Tail[x.parts])
+		body, err := k.readPartFrom(parts, held.Tail[x.parts])
 		if err == nil {
 			err = x.add(body)
 		}
@@ -188,11 +188,11 @@ func (rh *ReplicaHost) updateIndex(x *replicaIndex, held hostedShard) error {
 }
 
 // imagesOf locates the images of a replica's base. The caller holds filesMu.
-func (rh *ReplicaHost) imagesOf(held hostedShard) ([]imagePlace, error) {
+func (k *ReplicaHost) imagesOf(held hostedShard) ([]imagePlace, error) {
 	if held.Base == "" {
 		return nil, nil
 	}
-	base, err := os.Open(filepath.Join(rh.dir, held.Base))
+	base, err := os.Open(filepath.Join(k.dir, held.Base))
 	if err != nil {
 		return nil, err
 	}

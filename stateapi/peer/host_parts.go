@@ -12,15 +12,15 @@ import (
 )
 
 // readPart reads a part and verifies its checksum. The caller holds filesMu.
-func (rh *ReplicaHost) readPart(p part) ([]byte, error) {
-	parts := rh.journal.Parts()
+func (k *ReplicaHost) readPart(p part) ([]byte, error) {
+	parts := k.journal.Parts()
 	defer parts.Close()
-	return rh.readPartFrom(parts, p)
+	return k.readPartFrom(parts, p)
 }
 
-func (rh *ReplicaHost) readPartFrom(parts *journal.PartReader, p part) (body []byte, err error) {
+func (k *ReplicaHost) readPartFrom(parts *journal.PartReader, p part) (body []byte, err error) {
 	if p.File != "" {
-		body, err = rh.readAt(p.File, int64(p.Offset), p.Size)
+		body, err = k.readAt(p.File, int64(p.Offset), p.Size)
 	} else {
 		body, err = parts.Read(p.Position, p.Offset, p.Size)
 	}
@@ -35,8 +35,8 @@ func (rh *ReplicaHost) readPartFrom(parts *journal.PartReader, p part) (body []b
 
 // readTail passes on the parts of a tail in their order. It joins small ones, of which a tail can have very many, into batches of about a
 // chunk. do must not keep a body. The caller holds filesMu.
-func (rh *ReplicaHost) readTail(tail []part, do func(body []byte) error) error {
-	parts := rh.journal.Parts()
+func (k *ReplicaHost) readTail(tail []part, do func(body []byte) error) error {
+	parts := k.journal.Parts()
 	defer parts.Close()
 	var joined stateapi.Batch
 	flush := func() error {
@@ -47,7 +47,7 @@ func (rh *ReplicaHost) readTail(tail []part, do func(body []byte) error) error {
 		return do(joined.Bytes())
 	}
 	for _, p := range tail {
-		body, err := rh.readPartFrom(parts, p)
+		body, err := k.readPartFrom(parts, p)
 		if err != nil {
 			return err
 		}

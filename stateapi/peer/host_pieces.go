@@ -119,33 +119,33 @@ func (s *hostedShard) spill(file string, it item) replica.Verdict {
 
 // spill moves the tail of a coded replica from the journal to a file. It need not hold filesMu, because it runs in Run, which is also what
 // removes files.
-func (rh *ReplicaHost) spill(ctx context.Context, w shardView) error {
-	f, err := rh.newBase()
+func (k *ReplicaHost) spill(ctx context.Context, w shardView) error {
+	f, err := k.newBase()
 	if err != nil {
 		return err
 	}
 	it := item{Shard: w.shard, Stripe: w.held.Stripe, Parts: len(w.held.Tail)}
 	h := head{Kind: kindSpill, Task: w.task, Base: filepath.Base(f.Name()), Items: []item{it}}
-	defer rh.removeIfUnused(h)
+	defer k.removeIfUnused(h)
 	out := bufio.NewWriterSize(f, chunk)
 	for _, p := range w.held.Tail[w.held.spilled():] {
 		var body []byte
-		if body, err = rh.readPart(p); err != nil {
+		if body, err = k.readPart(p); err != nil {
 			break
 		}
 		_, _ = out.Write(body) // Flush reports any error
 	}
-	if err := errors.Join(err, out.Flush(), f.Sync(), f.Close(), regularfile.SyncDir(rh.dir)); err != nil {
+	if err := errors.Join(err, out.Flush(), f.Sync(), f.Close(), regularfile.SyncDir(k.dir)); err != nil {
 		return err
 	}
-	_, err = rh.applyDurably(ctx, h, nil, nil)
+	_, err = k.applyDurably(ctx, h, nil, nil)
 	return err
 }
 
 // readAt reads a range of one of the ReplicaHost's files. A missing, truncated or unreadable file gives stateapi.ErrCorrupt.
-func (rh *ReplicaHost) readAt(file string, offset int64, size int) ([]byte, error) {
+func (k *ReplicaHost) readAt(file string, offset int64, size int) ([]byte, error) {
 	b := make([]byte, size)
-	f, err := os.Open(filepath.Join(rh.dir, file))
+	f, err := os.Open(filepath.Join(k.dir, file))
 	if err == nil {
 		_, err = f.ReadAt(b, offset)
 		_ = f.Close() // only read from
@@ -154,53 +154,53 @@ func (rh *ReplicaHost) readAt(file string, offset int64, size int) ([]byte, erro
 }
 
 // shard returns the replica of a shard, or nil. The caller holds mu.
-func (rh *ReplicaHost) shard(name stateapi.Name, shard int) *hostedShard {
-	if t := rh.tasks[name]; t != nil {
+func (k *ReplicaHost) shard(name stateapi.Name, shard int) *hostedShard {
+	if t := k.tasks[name]; t != nil {
 		return t.shards[shard]
 	}
 	return nil
 }
 
 // block answers kindBlock. A piece with a bad block is kept, since the recovery may need its other rows.
-func (rh *ReplicaHost) block(h head) ([]byte, error) {
+func (k *ReplicaHost) block(h head) ([]byte, error) {
 	if len(h.Items) != 1 {
 		return nil, fmt.Errorf("a block of %d shards: %w", len(h.Items), stateapi.ErrCorrupt)
 	}
 	it := h.Items[0]
 	var p replica.Piece
-	rh.mu.Lock()
-	if s := rh.shard(h.Task.Name, it.Shard); s != nil {
+	k.mu.Lock()
+	if s := k.shard(h.Task.Name, it.Shard); s != nil {
 		p, _ = s.Piece(it.Stripe.ID)
 	}
-	rh.mu.Unlock()
+	k.mu.Unlock()
 	if !p.Coded() || it.Row < 0 || it.Row >= rowsOf(p.Stripe) {
 		return nil, fmt.Errorf("row %d of stripe %x of shard %d is not here", it.Row, it.Stripe.ID, it.Shard)
 	}
-	return rh.readBlock(h.Task.Name, it.Shard, p, it.Row)
+	return k.readBlock(h.Task.Name, it.Shard, p, it.Row)
 }
 
 // readBlock reads a block with its checksum. It logs and remembers damage, so that the primary is asked for a new piece.
-func (rh *ReplicaHost) readBlock(name stateapi.Name, shard int, p replica.Piece, row int64) ([]byte, error) {
+func (k *ReplicaHost) readBlock(name stateapi.Name, shard int, p replica.Piece, row int64) ([]byte, error) {
 	offset, size := blockAt(p.Stripe, row)
-	stored, err := rh.readAt(p.File, offset, size)
+	stored, err := k.readAt(p.File, offset, size)
 	if err == nil {
 		if _, err = checkBlock(p.Stripe, p.Index, row, stored); err == nil {
 			return stored, nil
 		}
 	}
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	if s := rh.shard(name, shard); errors.Is(err, stateapi.ErrCorrupt) && s != nil && s.Stripe == p.Stripe && s.damaged != p.ID {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if s := k.shard(name, shard); errors.Is(err, stateapi.ErrCorrupt) && s != nil && s.Stripe == p.Stripe && s.damaged != p.ID {
 		s.damaged = p.ID
-		rh.log.Error("an erasure-coded piece of a replica is damaged; its primary has to send a new one",
+		k.log.Error("an erasure-coded piece of a replica is damaged; its primary has to send a new one",
 			zap.Any("state", name), zap.Int("shard", shard), zap.String("file", p.File), zap.Error(err))
 	}
 	return nil, err
 }
 
 // survey answers kindSurvey.
-func (rh *ReplicaHost) survey(ctx context.Context, h head) ([]item, error) {
-	items, held, err := rh.seal(ctx, h)
+func (k *ReplicaHost) survey(ctx context.Context, h head) ([]item, error) {
+	items, held, err := k.seal(ctx, h)
 	for i := range items {
 		items[i].Replica, items[i].Pieces = held[i].Replica, held[i].Pieces
 		items[i].Bytes = held[i].BaseBytes + held[i].tailBytes()

@@ -31,26 +31,26 @@ func (p *Peers) AtRest(def stateapi.Definition) bool {
 }
 
 // TailBytes returns the total size of all tails.
-func (rh *ReplicaHost) TailBytes() (n int64) {
-	for _, w := range rh.allShards() {
+func (k *ReplicaHost) TailBytes() (n int64) {
+	for _, w := range k.allShards() {
 		n += w.held.tailBytes()
 	}
 	return n
 }
 
 // LeaveJournal spills the tails of coded replicas, as Run does once the journal is long.
-func (rh *ReplicaHost) LeaveJournal(ctx context.Context) error {
-	for _, w := range rh.allShards() {
-		if err := rh.merge(ctx, w, ""); err != nil {
+func (k *ReplicaHost) LeaveJournal(ctx context.Context) error {
+	for _, w := range k.allShards() {
+		if err := k.merge(ctx, w, ""); err != nil {
 			return err
 		}
 	}
-	for _, w := range rh.allShards() {
-		if len(w.held.Tail) == 0 || w.held.oldest(rh.journal.End()) < rh.journal.End() {
+	for _, w := range k.allShards() {
+		if len(w.held.Tail) == 0 || w.held.oldest(k.journal.End()) < k.journal.End() {
 			return errors.New("a shard has no batches, or needs the journal for them")
 		}
 	}
-	return rh.saveCheckpoint(ctx)
+	return k.saveCheckpoint(ctx)
 }
 
 func noError(t *testing.T, err error) {

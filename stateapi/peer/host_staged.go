@@ -21,10 +21,10 @@ import (
 )
 
 // Staged lists the staged states of which this host has replicas.
-func (rh *ReplicaHost) Staged() (all []shard.Staged) {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	for _, t := range rh.tasks {
+func (k *ReplicaHost) Staged() (all []shard.Staged) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, t := range k.tasks {
 		one, staged := shard.ParseStaged(t.def)
 		if !staged || len(t.shards) == 0 {
 			continue
@@ -39,20 +39,20 @@ func (rh *ReplicaHost) Staged() (all []shard.Staged) {
 }
 
 // KeepStaged records a sign of life of a staged state's client.
-func (rh *ReplicaHost) KeepStaged(one shard.Staged) {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	if t := rh.tasks[shard.StagedAs(one.Load, one.Definition).Name]; t != nil {
+func (k *ReplicaHost) KeepStaged(one shard.Staged) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if t := k.tasks[shard.StagedAs(one.Load, one.Definition).Name]; t != nil {
 		t.asked = time.Now()
 	}
 }
 
 // DropStaged deletes the replicas of staged states.
-func (rh *ReplicaHost) DropStaged(ctx context.Context, all []shard.Staged) (err error) {
-	rh.activating.Lock()
-	defer rh.activating.Unlock()
+func (k *ReplicaHost) DropStaged(ctx context.Context, all []shard.Staged) (err error) {
+	k.activating.Lock()
+	defer k.activating.Unlock()
 	for _, one := range all {
-		err = errors.Join(err, rh.dropShards(ctx, shard.StagedAs(one.Load, one.Definition).Name, everyShard))
+		err = errors.Join(err, k.dropShards(ctx, shard.StagedAs(one.Load, one.Definition).Name, everyShard))
 	}
 	return err
 }
@@ -65,10 +65,10 @@ func isStaged(def stateapi.Definition) bool {
 }
 
 // stagedShards returns the metadata of the replicas that the load of a record has staged here.
-func (rh *ReplicaHost) stagedShards(w *replica.SetRecord) map[int]hostedShard {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	t := rh.tasks[shard.StagedAs(w.Config.Load, w.Def).Name]
+func (k *ReplicaHost) stagedShards(w *replica.SetRecord) map[int]hostedShard {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	t := k.tasks[shard.StagedAs(w.Config.Load, w.Def).Name]
 	if t == nil {
 		return nil
 	}
@@ -81,38 +81,38 @@ func (rh *ReplicaHost) stagedShards(w *replica.SetRecord) map[int]hostedShard {
 
 // activate gives the staged replicas of a task their real name, if its stored record names their load. Each is renamed by one journal entry,
 // so the call can be repeated after a crash.
-func (rh *ReplicaHost) activate(ctx context.Context, name stateapi.Name) error {
-	w := rh.stored(name)
-	if w == nil || w.Config.Load == "" || len(rh.stagedShards(w)) == 0 {
+func (k *ReplicaHost) activate(ctx context.Context, name stateapi.Name) error {
+	w := k.stored(name)
+	if w == nil || w.Config.Load == "" || len(k.stagedShards(w)) == 0 {
 		return nil
 	}
-	rh.activating.Lock()
-	defer rh.activating.Unlock()
-	for _, i := range slices.Sorted(maps.Keys(rh.stagedShards(w))) {
-		err := rh.withReserve(func() error { return rh.activateShard(w, i) })
+	k.activating.Lock()
+	defer k.activating.Unlock()
+	for _, i := range slices.Sorted(maps.Keys(k.stagedShards(w))) {
+		err := k.withReserve(func() error { return k.activateShard(w, i) })
 		if err != nil {
 			return fmt.Errorf("open the replica of an imported state: %w", err)
 		}
 	}
-	if _, err := rh.answerAfterSync(ctx, nil, rh.journal.End()); err != nil {
+	if _, err := k.answerAfterSync(ctx, nil, k.journal.End()); err != nil {
 		return err
 	}
-	return rh.dropShards(ctx, shard.StagedAs(w.Config.Load, w.Def).Name, everyShard) // those that were damaged or are outdated
+	return k.dropShards(ctx, shard.StagedAs(w.Config.Load, w.Def).Name, everyShard) // those that were damaged or are outdated
 }
 
 // activateShard installs a staged replica at the position with which the primary opens the state. It uses the first epoch of the history, so
 // a replica that has had any request since then refuses it.
-func (rh *ReplicaHost) activateShard(w *replica.SetRecord, i int) error {
-	rh.filesMu.RLock()
-	defer rh.filesMu.RUnlock()
-	s := rh.stagedShards(w)[i]
+func (k *ReplicaHost) activateShard(w *replica.SetRecord, i int) error {
+	k.filesMu.RLock()
+	defer k.filesMu.RUnlock()
+	s := k.stagedShards(w)[i]
 	if !s.Complete {
 		return nil
 	}
 	var pending []byte
 	if s.Pending.Number != 0 {
 		var err error
-		pending, err = rh.readPart(s.Prepared)
+		pending, err = k.readPart(s.Prepared)
 		if errors.Is(err, stateapi.ErrCorrupt) {
 			return nil // The primary sends the replica again.
 		}
@@ -123,19 +123,19 @@ func (rh *ReplicaHost) activateShard(w *replica.SetRecord, i int) error {
 	f := shard.Finish{HasCommitted: s.Committed != 0, CommittedTx: s.CommittedTx, Prepared: s.Pending.Number != 0, TxID: s.Pending.TxID}
 	position := loadedMark(w.Config.Begun, int(w.Def.Shards), f).At[i]
 	it := item{Shard: i, Epoch: w.Config.Begun, Position: position, Size: len(pending), Bytes: s.BaseBytes}
-	_, _, err := rh.applyUnsynced(head{Kind: kindInstall, Task: w.Def, Items: []item{it}, Base: s.Base, Load: w.Config.Load}, pending, nil)
+	_, _, err := k.applyUnsynced(head{Kind: kindInstall, Task: w.Def, Items: []item{it}, Base: s.Base, Load: w.Config.Load}, pending, nil)
 	return err
 }
 
 // unstage forgets a staged replica whose file now belongs to the replica that a request has installed. The caller holds mu.
-func (rh *ReplicaHost) unstage(h head, i int) {
+func (k *ReplicaHost) unstage(h head, i int) {
 	name := shard.StagedAs(h.Load, h.Task).Name
-	t := rh.tasks[name]
+	t := k.tasks[name]
 	if t == nil {
 		return
 	}
 	delete(t.shards, i)
 	if len(t.shards) == 0 {
-		delete(rh.tasks, name)
+		delete(k.tasks, name)
 	}
 }

@@ -17,18 +17,18 @@ import (
 )
 
 // FilesBegun counts the base files that were ever created.
-func (rh *ReplicaHost) FilesBegun() int {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	return int(rh.baseFile)
+func (k *ReplicaHost) FilesBegun() int {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return int(k.baseFile)
 }
 
 // replaceBase installs shard 0 with a new file.
-func (rh *ReplicaHost) replaceBase(t *testing.T) {
+func (k *ReplicaHost) replaceBase(t *testing.T) {
 	t.Helper()
-	f, err := rh.newBase()
+	f, err := k.newBase()
 	noError(t, err)
-	_, err = rh.install(t.Context(), head{Kind: kindInstall, Task: task1(), Items: []item{{Epoch: 5}}}, nil, &incoming{file: f})
+	_, err = k.install(t.Context(), head{Kind: kindInstall, Task: task1(), Items: []item{{Epoch: 5}}}, nil, &incoming{file: f})
 	noError(t, err)
 }
 

@@ -48,7 +48,7 @@ type migrationHead struct {
 
 // FeedFrom connects the ReplicaHost with the Peers of the same machine. The ReplicaHost then serves migrations of the states for which p is the
 // primary, and stores p's replica-set records. It must be called before Serve.
-func (rh *ReplicaHost) FeedFrom(p *Peers) { rh.local, p.host = p, rh }
+func (k *ReplicaHost) FeedFrom(p *Peers) { k.local, p.host = p, k }
 
 // migrationSource is the state of the migration that one connection serves.
 type migrationSource struct {
@@ -59,9 +59,9 @@ type migrationSource struct {
 }
 
 // close must be called only after all requests have ended.
-func (m *migrationSource) close() {
-	if m.feed != nil {
-		m.feed.Close()
+func (f *migrationSource) close() {
+	if f.feed != nil {
+		f.feed.Close()
 	}
 }
 
@@ -92,25 +92,25 @@ func (v *serverConn) serveMigration(ctx context.Context, h head) error {
 var errNoMigration = errors.New("this supervisor is not the source of an active migration of the state")
 
 // begin answers kindFollow. It starts to collect changes before it exports the images, so that no change falls between the two.
-func (m *migrationSource) begin(ctx context.Context, p *Peers, h head, send func(head, []byte) error) error {
+func (f *migrationSource) begin(ctx context.Context, p *Peers, h head, send func(head, []byte) error) error {
 	t := p.find(h.Task.Name)
 	if t == nil || t.def != h.Task {
 		return errNoMigration
 	}
-	m.task, m.since = t, h.Migration.Since
+	f.task, f.since = t, h.Migration.Since
 	waiting, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	// The target may have received its notification before this machine did.
-	t.await(waiting, func() bool { return t.config.Epoch >= m.since && t.primary != nil })
-	if _, _, err := m.stage(); err != nil {
+	t.await(waiting, func() bool { return t.config.Epoch >= f.since && t.primary != nil })
+	if _, _, err := f.stage(); err != nil {
 		return err
 	}
 	feed, base, unmarked, err := p.Store.Feed(t.def.Name, "target")
 	if err != nil {
 		return err
 	}
-	m.feed = feed
-	image := func(shard int, image []byte) error { return m.sendImage(ctx, shard, image, send) }
+	f.feed = feed
+	image := func(shard int, image []byte) error { return f.sendImage(ctx, shard, image, send) }
 	if h.Migration.Interleave {
 		feed.Pace()
 		base, unmarked, err = p.Store.Transfer(ctx, feed, base, shard.Receiver{
@@ -136,9 +136,9 @@ func (m *migrationSource) begin(ctx context.Context, p *Peers, h head, send func
 
 // sendImage sends an image in chunks. It keeps to the bandwidth limit for new replicas unless so many changes wait behind it
 // that commits would have to wait.
-func (m *migrationSource) sendImage(ctx context.Context, index int, image []byte, send func(head, []byte) error) error {
+func (f *migrationSource) sendImage(ctx context.Context, index int, image []byte, send func(head, []byte) error) error {
 	left := len(image)
-	out := chunkWriter{ctx: ctx, peers: m.task.peers, urgent: m.feed.Crowded, send: func(piece []byte) error {
+	out := chunkWriter{ctx: ctx, peers: f.task.peers, urgent: f.feed.Crowded, send: func(piece []byte) error {
 		left -= len(piece)
 		return send(head{Migration: migrationHead{Shard: index, Whole: left == 0}}, piece)
 	}}
@@ -162,35 +162,35 @@ func feedChanges(changes []shard.Change, send func(head, []byte) error) error {
 }
 
 // stage reports whether the source has stopped accepting changes. The channel is closed when that may have changed.
-func (m *migrationSource) stage() (yielded bool, changed <-chan struct{}, err error) {
-	t := m.task
+func (f *migrationSource) stage() (yielded bool, changed <-chan struct{}, err error) {
+	t := f.task
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	h := t.config.Heir
-	if t.primary == nil || t.config.Owner != t.peers.Self || !h.Active() || h.Since != m.since {
+	if t.primary == nil || t.config.Owner != t.peers.Self || !h.Active() || h.Since != f.since {
 		return false, nil, errNoMigration
 	}
 	return h.Stage == replica.Yielding, t.changed, nil
 }
 
 // tail answers kindTail as soon as there is a new change, the source yields, or tailWait has passed.
-func (m *migrationSource) tail(ctx context.Context, send func(head, []byte) error) error {
-	yielded, changed, err := m.stage()
+func (f *migrationSource) tail(ctx context.Context, send func(head, []byte) error) error {
+	yielded, changed, err := f.stage()
 	if err == nil && !yielded {
 		select {
-		case <-m.feed.More():
+		case <-f.feed.More():
 		case <-changed:
 		case <-time.After(tailWait):
 		case <-ctx.Done():
 		}
-		yielded, _, err = m.stage()
+		yielded, _, err = f.stage()
 	}
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	tail, err := m.feed.Take(ctx, yielded)
+	tail, err := f.feed.Take(ctx, yielded)
 	if err == nil {
 		err = feedChanges(tail.Changes, send)
 	}

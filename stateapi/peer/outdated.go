@@ -17,18 +17,18 @@ import (
 
 // sync applies a Sync, unless a replica is ahead of its sender. Such a request is not journaled, because a release that replays the
 // journal after a rollback would apply it.
-func (rh *ReplicaHost) sync(ctx context.Context, h head, body []byte) ([]item, error) {
-	if answers := rh.objections(h); answers != nil {
+func (k *ReplicaHost) sync(ctx context.Context, h head, body []byte) ([]item, error) {
+	if answers := k.objections(h); answers != nil {
 		return answers, nil
 	}
-	return rh.applyDurably(ctx, h, body, nil)
+	return k.applyDurably(ctx, h, body, nil)
 }
 
 // objections returns the answers to a Sync of which at least one is Ahead, or nil.
-func (rh *ReplicaHost) objections(h head) []item {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	t := rh.tasks[h.Task.Name]
+func (k *ReplicaHost) objections(h head) []item {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	t := k.tasks[h.Task.Name]
 	if t == nil || t.def != h.Task {
 		return nil
 	}

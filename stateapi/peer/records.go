@@ -56,85 +56,85 @@ const (
 var errOtherHistory = errors.New("this supervisor may hold another history of the state")
 
 // stored returns the last record that this machine acted on for a task, or nil.
-func (rh *ReplicaHost) stored(name stateapi.Name) *replica.SetRecord {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	return rh.records.byName[name]
+func (k *ReplicaHost) stored(name stateapi.Name) *replica.SetRecord {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.records.byName[name]
 }
 
 // admit stores a record if it covers the data here. It neither waits nor deletes, and leaves whatever needs either to an audit. The record
 // becomes durable with the next saveRecords.
-func (rh *ReplicaHost) admit(w replica.SetRecord) admission {
+func (k *ReplicaHost) admit(w replica.SetRecord) admission {
 	for {
-		stored := rh.stored(w.Def.Name)
+		stored := k.stored(w.Def.Name)
 		switch {
 		case stored != nil && stored.Config.Stamp() == w.Config.Stamp():
 			return admitted
 		case stored != nil && stored.Supersedes(w):
 			return outdated
-		case stored != nil && w.Classify(stored.Config.Stamp()) != replica.Covered, stored == nil && !rh.coversUnlabelled(w):
-			rh.requestAudit(w.Def.Name)
+		case stored != nil && w.Classify(stored.Config.Stamp()) != replica.Covered, stored == nil && !k.coversUnlabelled(w):
+			k.requestAudit(w.Def.Name)
 			return unsettled
 		}
-		if rh.replaceRecord(w.Def, stored, &w) {
-			rh.undispute(w.Def.Name)
+		if k.replaceRecord(w.Def, stored, &w) {
+			k.undispute(w.Def.Name)
 			return admitted
 		}
 	}
 }
 
 // coversUnlabelled reports whether a record covers the local data of a task that has no stored record.
-func (rh *ReplicaHost) coversUnlabelled(w replica.SetRecord) bool {
-	held, known := rh.holding(w.Def.Name)
+func (k *ReplicaHost) coversUnlabelled(w replica.SetRecord) bool {
+	held, known := k.holding(w.Def.Name)
 	switch {
 	case !known || !w.Exists():
 		return false
 	case !held.HasData():
 		return true
-	case held.Primary && rh.local.Self == w.Config.Owner && w.Config.Opened:
+	case held.Primary && k.local.Self == w.Config.Owner && w.Config.Opened:
 		return true // only the stored record was lost, since Nimbus makes no holder of unaccounted data the primary
 	}
 	return w.Classify(held.Stamp) == replica.Covered
 }
 
 // replaceRecord stores next, or removes the record if next is nil, unless the stored record is no longer old.
-func (rh *ReplicaHost) replaceRecord(def stateapi.Definition, old, next *replica.SetRecord) bool {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	if rh.records.byName[def.Name] != old {
+func (k *ReplicaHost) replaceRecord(def stateapi.Definition, old, next *replica.SetRecord) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.records.byName[def.Name] != old {
 		return false
 	}
 	if old != next {
-		rh.records.put(def.Name, next)
-		rh.records.unsaved[def.Name] = def
-		rh.records.changes.Add(1)
+		k.records.put(def.Name, next)
+		k.records.unsaved[def.Name] = def
+		k.records.changes.Add(1)
 	}
 	return true
 }
 
-func (rh *ReplicaHost) isDisputed(name stateapi.Name) bool {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	_, disputed := rh.records.disputed[name]
+func (k *ReplicaHost) isDisputed(name stateapi.Name) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	_, disputed := k.records.disputed[name]
 	return disputed
 }
 
-func (rh *ReplicaHost) undispute(name stateapi.Name) {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	delete(rh.records.disputed, name)
+func (k *ReplicaHost) undispute(name stateapi.Name) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	delete(k.records.disputed, name)
 }
 
 // requestAudit asks for an audit of a task.
-func (rh *ReplicaHost) requestAudit(name stateapi.Name) {
-	if rh.local != nil {
-		rh.local.requestAudit(name)
+func (k *ReplicaHost) requestAudit(name stateapi.Name) {
+	if k.local != nil {
+		k.local.requestAudit(name)
 	}
 }
 
 // saveRecords returns when all stored records are durable. On a full disk they stay in memory, and the next call tries again.
-func (rh *ReplicaHost) saveRecords(ctx context.Context) error {
-	r := rh.records
+func (k *ReplicaHost) saveRecords(ctx context.Context) error {
+	r := k.records
 	wanted := r.changes.Load()
 	if r.saved.Load() >= wanted {
 		return nil
@@ -144,9 +144,9 @@ func (rh *ReplicaHost) saveRecords(ctx context.Context) error {
 	if r.saved.Load() >= wanted {
 		return nil
 	}
-	changes, end, err := rh.journalRecords()
+	changes, end, err := k.journalRecords()
 	if err == nil {
-		err = rh.journal.Sync(ctx, end)
+		err = k.journal.Sync(ctx, end)
 	}
 	switch {
 	case noRoom(err):
@@ -159,25 +159,25 @@ func (rh *ReplicaHost) saveRecords(ctx context.Context) error {
 }
 
 // journalRecords appends the unsaved records to the journal. It returns the count of changes that this covers, and the position to sync.
-func (rh *ReplicaHost) journalRecords() (changes, end uint64, _ error) {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	for name, def := range rh.records.unsaved {
-		encoded, err := json.Marshal(head{Kind: kindRecord, Task: def, SetRecord: rh.records.byName[name]})
+func (k *ReplicaHost) journalRecords() (changes, end uint64, _ error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for name, def := range k.records.unsaved {
+		encoded, err := json.Marshal(head{Kind: kindRecord, Task: def, SetRecord: k.records.byName[name]})
 		if err != nil {
 			return 0, 0, err
 		}
-		if _, _, err := rh.journal.Append(tagOf(name), binary.LittleEndian.AppendUint32(nil, uint32(len(encoded))), encoded); err != nil {
+		if _, _, err := k.journal.Append(tagOf(name), binary.LittleEndian.AppendUint32(nil, uint32(len(encoded))), encoded); err != nil {
 			return 0, 0, err
 		}
-		delete(rh.records.unsaved, name)
+		delete(k.records.unsaved, name)
 	}
-	return rh.records.changes.Load(), rh.journal.End(), nil
+	return k.records.changes.Load(), k.journal.End(), nil
 }
 
 // admitRequest checks and stores the record that a peer sends with the first request of an epoch, and removes it from the request. A peer
 // of a release without identities sends none, and is judged by its epoch alone unless the data here is disputed.
-func (rh *ReplicaHost) admitRequest(ctx context.Context, h *head) error {
+func (k *ReplicaHost) admitRequest(ctx context.Context, h *head) error {
 	w := h.SetRecord
 	h.SetRecord = nil
 	if !h.beginsEpoch() {
@@ -187,7 +187,7 @@ func (rh *ReplicaHost) admitRequest(ctx context.Context, h *head) error {
 		return err
 	}
 	if w == nil {
-		if rh.isDisputed(h.Task.Name) {
+		if k.isDisputed(h.Task.Name) {
 			return errOtherHistory
 		}
 		return nil
@@ -195,24 +195,24 @@ func (rh *ReplicaHost) admitRequest(ctx context.Context, h *head) error {
 	if w.Def != h.Task || !w.Exists() {
 		return fmt.Errorf("the record is not that of the request's state: %w", stateapi.ErrCorrupt)
 	}
-	switch rh.admit(*w) {
+	switch k.admit(*w) {
 	case unsettled:
 		return errOtherHistory
 	case outdated: // the epochs of the shards fence a former primary, but only within one history
-		if stored := rh.stored(w.Def.Name); stored == nil || stored.Classify(w.Config.Stamp()) != replica.Covered {
+		if stored := k.stored(w.Def.Name); stored == nil || stored.Classify(w.Config.Stamp()) != replica.Covered {
 			return errOtherHistory
 		}
 	case admitted:
 	}
-	if err := rh.saveRecords(ctx); err != nil {
+	if err := k.saveRecords(ctx); err != nil {
 		return err
 	}
-	return rh.activate(ctx, w.Def.Name)
+	return k.activate(ctx, w.Def.Name)
 }
 
 // holding describes what this machine has of a task, as primary and as replica host. It returns false while the store is still loading.
-func (rh *ReplicaHost) holding(name stateapi.Name) (c replica.Claim, known bool) {
-	if p := rh.local; p != nil {
+func (k *ReplicaHost) holding(name stateapi.Name) (c replica.Claim, known bool) {
+	if p := k.local; p != nil {
 		select {
 		case <-p.Store.Ready():
 			c = p.primaryHolding(name)
@@ -220,9 +220,9 @@ func (rh *ReplicaHost) holding(name stateapi.Name) (c replica.Claim, known bool)
 			return c, false
 		}
 	}
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	if t := rh.tasks[name]; t != nil {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if t := k.tasks[name]; t != nil {
 		for _, s := range t.shards {
 			if s.Complete && (s.Last > 0 || len(s.files()) > 0) {
 				c.Replica, c.Epoch, c.Last = true, max(c.Epoch, s.Epoch), max(c.Last, s.Last)
@@ -233,7 +233,7 @@ func (rh *ReplicaHost) holding(name stateapi.Name) (c replica.Claim, known bool)
 		}
 	}
 	c.Stamp = replica.UnlabelledAt(c.Epoch)
-	c.Record = rh.records.byName[name]
+	c.Record = k.records.byName[name]
 	if c.Record != nil {
 		c.Def, c.Stamp = c.Record.Def, c.Record.Config.Stamp()
 	}

@@ -24,16 +24,16 @@ const (
 )
 
 // reserve refills the reserve. If there is no space for that, the next call tries again.
-func (rh *ReplicaHost) reserve() {
-	if f, err := os.OpenFile(filepath.Join(rh.dir, reserveFile), os.O_CREATE|os.O_WRONLY, 0o600); err == nil {
+func (k *ReplicaHost) reserve() {
+	if f, err := os.OpenFile(filepath.Join(k.dir, reserveFile), os.O_CREATE|os.O_WRONLY, 0o600); err == nil {
 		_ = platform.Allocate(f, reserveBytes)
 		_ = f.Close()
 	}
 }
 
 // withReserve runs a write. As long as that fails for lack of space, it releases more of the reserve and tries again.
-func (rh *ReplicaHost) withReserve(write func() error) error {
-	path := filepath.Join(rh.dir, reserveFile)
+func (k *ReplicaHost) withReserve(write func() error) error {
+	path := filepath.Join(k.dir, reserveFile)
 	for {
 		err := write()
 		if !noRoom(err) {
@@ -47,9 +47,9 @@ func (rh *ReplicaHost) withReserve(write func() error) error {
 }
 
 // applyWithReserve is applyDurably for a request without a body that may use the reserve.
-func (rh *ReplicaHost) applyWithReserve(ctx context.Context, h head, also func()) (items []item, err error) {
-	err = rh.withReserve(func() (err error) {
-		items, err = rh.applyDurably(ctx, h, nil, also)
+func (k *ReplicaHost) applyWithReserve(ctx context.Context, h head, also func()) (items []item, err error) {
+	err = k.withReserve(func() (err error) {
+		items, err = k.applyDurably(ctx, h, nil, also)
 		return err
 	})
 	return items, err
@@ -60,10 +60,10 @@ func noRoom(err error) bool {
 }
 
 // signalIfFull signals Crowded if err means that the disk is full. It returns err.
-func (rh *ReplicaHost) signalIfFull(err error) error {
+func (k *ReplicaHost) signalIfFull(err error) error {
 	if noRoom(err) {
 		select {
-		case rh.crowded <- struct{}{}:
+		case k.crowded <- struct{}{}:
 		default:
 		}
 	}
@@ -71,4 +71,4 @@ func (rh *ReplicaHost) signalIfFull(err error) error {
 }
 
 // Crowded receives a value when a replica could not be written because the disk is full.
-func (rh *ReplicaHost) Crowded() <-chan struct{} { return rh.crowded }
+func (k *ReplicaHost) Crowded() <-chan struct{} { return k.crowded }

@@ -22,21 +22,21 @@ import (
 )
 
 // Scrub reads and verifies all replicas. A primary learns of damage from the next answer about that shard.
-func (rh *ReplicaHost) Scrub(ctx context.Context) {
-	for _, w := range rh.allShards() {
-		rh.scrub(ctx, w.task, w.shard)
+func (k *ReplicaHost) Scrub(ctx context.Context) {
+	for _, w := range k.allShards() {
+		k.scrub(ctx, w.task, w.shard)
 	}
 }
 
 // check answers kindCheck. It goes on if the new primary disconnects, because serveConn waits for its requests and does not cancel them.
-func (rh *ReplicaHost) check(ctx context.Context, h head) ([]item, error) {
+func (k *ReplicaHost) check(ctx context.Context, h head) ([]item, error) {
 	if err := h.check(); err != nil {
 		return nil, err
 	}
 	for _, it := range h.Items {
-		rh.scrub(ctx, h.Task, it.Shard)
+		k.scrub(ctx, h.Task, it.Shard)
 	}
-	items, held, err := rh.seal(ctx, h)
+	items, held, err := k.seal(ctx, h)
 	for i := range items {
 		items[i].Replica.Complete = held[i].Complete && !held[i].lacksPiece()
 	}
@@ -44,10 +44,10 @@ func (rh *ReplicaHost) check(ctx context.Context, h head) ([]item, error) {
 }
 
 // allShards returns the current metadata of all replicas.
-func (rh *ReplicaHost) allShards() (all []shardView) {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	for _, t := range rh.tasks {
+func (k *ReplicaHost) allShards() (all []shardView) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, t := range k.tasks {
 		for i, s := range t.shards {
 			all = append(all, shardView{t.def, i, *s})
 		}
@@ -56,45 +56,45 @@ func (rh *ReplicaHost) allShards() (all []shardView) {
 }
 
 // scrub verifies everything that a recovery would read of one replica.
-func (rh *ReplicaHost) scrub(ctx context.Context, task stateapi.Definition, shard int) {
-	rh.filesMu.RLock()
+func (k *ReplicaHost) scrub(ctx context.Context, task stateapi.Definition, shard int) {
+	k.filesMu.RLock()
 	defer func() {
-		rh.filesMu.RUnlock()
-		rh.wakeCompactor() // to remove the files that could not be removed meanwhile
+		k.filesMu.RUnlock()
+		k.wakeCompactor() // to remove the files that could not be removed meanwhile
 	}()
 	w := shardView{task: task, shard: shard}
-	rh.mu.Lock()
-	if s := rh.shard(task.Name, shard); s != nil && s.Complete && ctx.Err() == nil {
+	k.mu.Lock()
+	if s := k.shard(task.Name, shard); s != nil && s.Complete && ctx.Err() == nil {
 		w.held = *s
 	}
-	rh.mu.Unlock()
+	k.mu.Unlock()
 	if p, ok := w.held.Piece(w.held.Stripe.ID); ok {
 		for row := range rowsOf(p.Stripe) {
-			if _, err := rh.readBlock(task.Name, shard, p, row); err != nil {
+			if _, err := k.readBlock(task.Name, shard, p, row); err != nil {
 				break
 			}
 		}
 	}
-	err := rh.readShard(ctx, w.held, func(image []byte) error {
+	err := k.readShard(ctx, w.held, func(image []byte) error {
 		_, err := table.CheckImage(image)
 		return err
 	}, func([]byte) error { return nil })
 	for _, x := range w.held.undecided() {
 		if err == nil {
-			_, err = rh.readPart(x.part)
+			_, err = k.readPart(x.part)
 		}
 	}
 	if errors.Is(err, stateapi.ErrCorrupt) {
-		rh.log.Error("a replica is damaged; its primary has to send it again",
+		k.log.Error("a replica is damaged; its primary has to send it again",
 			zap.Any("state", task.Name), zap.Int("shard", shard), zap.Error(err))
-		rh.markIncomplete(w)
+		k.markIncomplete(w)
 	}
 }
 
 // readShard passes on the images of a replica's base, and then the parts of its tail. The caller holds filesMu.
-func (rh *ReplicaHost) readShard(ctx context.Context, s hostedShard, image, part func([]byte) error) error {
+func (k *ReplicaHost) readShard(ctx context.Context, s hostedShard, image, part func([]byte) error) error {
 	if s.Base != "" {
-		f, err := os.Open(filepath.Join(rh.dir, s.Base))
+		f, err := os.Open(filepath.Join(k.dir, s.Base))
 		if err == nil {
 			err = errors.Join(eachImage(&io.LimitedReader{R: bufio.NewReader(f), N: s.BaseBytes}, image), f.Close())
 		}
@@ -102,7 +102,7 @@ func (rh *ReplicaHost) readShard(ctx context.Context, s hostedShard, image, part
 			return fmt.Errorf("%s: %w", s.Base, asDamage(err))
 		}
 	}
-	return rh.readTail(s.Tail, func(body []byte) error { return errors.Join(part(body), ctx.Err()) })
+	return k.readTail(s.Tail, func(body []byte) error { return errors.Join(part(body), ctx.Err()) })
 }
 
 // asDamage turns the error for a missing, truncated or unreadable file into stateapi.ErrCorrupt.
@@ -115,10 +115,10 @@ func asDamage(err error) error {
 
 // markIncomplete marks an unreadable replica, unless its snapshot has been replaced meanwhile. It then answers the next change with Gap,
 // and its primary sends it again.
-func (rh *ReplicaHost) markIncomplete(w shardView) {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	if s := rh.shard(w.task.Name, w.shard); s != nil && s.Base == w.held.Base && s.Stripe == w.held.Stripe {
+func (k *ReplicaHost) markIncomplete(w shardView) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if s := k.shard(w.task.Name, w.shard); s != nil && s.Base == w.held.Base && s.Stripe == w.held.Stripe {
 		s.Complete = false
 	}
 }

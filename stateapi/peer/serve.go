@@ -37,15 +37,15 @@ const (
 )
 
 // Serve answers the peers that connect to l and know key, until ctx ends. It closes l.
-func (rh *ReplicaHost) Serve(ctx context.Context, l net.Listener, key []byte) error {
+func (k *ReplicaHost) Serve(ctx context.Context, l net.Listener, key []byte) error {
 	places := make(chan struct{}, maxConns)
 	mismatches := rate.Sometimes{Interval: time.Minute}
 	accept.Serve(ctx, l, maxConns, func(raw net.Conn, known func()) {
 		_ = raw.SetDeadline(time.Now().Add(greetTimeout)) // if the connection is closed, Greet reports it
-		c, err := rh.TLS.Greet(raw, key, false)
+		c, err := k.TLS.Greet(raw, key, false)
 		if errors.Is(err, ErrTLSMismatch) {
 			mismatches.Do(func() {
-				rh.log.Error("refused a peer, whose commits and recoveries wait until the settings agree", zap.Stringer("from", raw.RemoteAddr()), zap.Error(err))
+				k.log.Error("refused a peer, whose commits and recoveries wait until the settings agree", zap.Stringer("from", raw.RemoteAddr()), zap.Error(err))
 			})
 			return
 		}
@@ -53,14 +53,14 @@ func (rh *ReplicaHost) Serve(ctx context.Context, l net.Listener, key []byte) er
 			known()
 			select {
 			case places <- struct{}{}:
-				err = rh.serveConn(ctx, c)
+				err = k.serveConn(ctx, c)
 				<-places
 			default:
 				err = errors.New("too many peers")
 			}
 		}
 		if err != nil && ctx.Err() == nil && !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
-			rh.log.Info("connection of a peer ended", zap.Stringer("from", raw.RemoteAddr()), zap.Error(err))
+			k.log.Info("connection of a peer ended", zap.Stringer("from", raw.RemoteAddr()), zap.Error(err))
 		}
 	})
 	if ctx.Err() == nil {
@@ -88,7 +88,7 @@ type incoming struct {
 }
 
 // serveConn serves an authenticated peer. The handshake's deadline applies until the peer's hello has arrived.
-func (rh *ReplicaHost) serveConn(ctx context.Context, c net.Conn) error {
+func (k *ReplicaHost) serveConn(ctx context.Context, c net.Conn) error {
 	in := bufio.NewReaderSize(c, 64<<10)
 	hello, _, err := ReadFrame[head](in, nil)
 	if err == nil && hello.Kind != kindHello {
@@ -97,12 +97,12 @@ func (rh *ReplicaHost) serveConn(ctx context.Context, c net.Conn) error {
 	if err := errors.Join(err, c.SetDeadline(time.Time{})); err != nil {
 		return err
 	}
-	leave, err := rh.enter(ctx, hello, c)
+	leave, err := k.enter(ctx, hello, c)
 	if err != nil {
 		return err
 	}
 	defer leave()
-	v := &serverConn{host: rh, conn: c, out: bufio.NewWriterSize(c, 64<<10), incoming: map[uint64]*incoming{}}
+	v := &serverConn{host: k, conn: c, out: bufio.NewWriterSize(c, 64<<10), incoming: map[uint64]*incoming{}}
 	defer v.discard()
 	defer v.source.close()
 	group, ctx := errgroup.WithContext(ctx)
@@ -144,20 +144,20 @@ type session struct {
 
 // enter registers a connection. It closes the peer's connections of older generations and waits for their requests to end, so that no
 // request is served after a later one.
-func (rh *ReplicaHost) enter(ctx context.Context, hello head, c net.Conn) (leave func(), err error) {
+func (k *ReplicaHost) enter(ctx context.Context, hello head, c net.Conn) (leave func(), err error) {
 	s := &session{generation: hello.Generation, conn: c, done: make(chan struct{})}
 	leave = func() {
-		rh.mu.Lock()
-		defer rh.mu.Unlock()
-		rh.sessions[hello.From] = slices.DeleteFunc(rh.sessions[hello.From], func(o *session) bool { return o == s })
-		if len(rh.sessions[hello.From]) == 0 {
-			delete(rh.sessions, hello.From)
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		k.sessions[hello.From] = slices.DeleteFunc(k.sessions[hello.From], func(o *session) bool { return o == s })
+		if len(k.sessions[hello.From]) == 0 {
+			delete(k.sessions, hello.From)
 		}
 		close(s.done)
 	}
 	var older []*session
-	rh.mu.Lock()
-	for _, o := range rh.sessions[hello.From] {
+	k.mu.Lock()
+	for _, o := range k.sessions[hello.From] {
 		if o.generation > s.generation {
 			err = errors.New("a newer connection of the same peer is open")
 		}
@@ -165,8 +165,8 @@ func (rh *ReplicaHost) enter(ctx context.Context, hello head, c net.Conn) (leave
 			older = append(older, o)
 		}
 	}
-	rh.sessions[hello.From] = append(rh.sessions[hello.From], s)
-	rh.mu.Unlock()
+	k.sessions[hello.From] = append(k.sessions[hello.From], s)
+	k.mu.Unlock()
 	for _, o := range older {
 		if err != nil {
 			break
@@ -280,13 +280,13 @@ func (v *serverConn) discard() {
 
 // install makes a fully received snapshot the replica's base, or stages a piece. The file is synced before the journal entry that names it,
 // so a crash leaves either the old replica or the new one.
-func (rh *ReplicaHost) install(ctx context.Context, h head, body []byte, in *incoming) ([]item, error) {
+func (k *ReplicaHost) install(ctx context.Context, h head, body []byte, in *incoming) ([]item, error) {
 	if in != nil {
 		h.Base = filepath.Base(in.file.Name())
-		defer func() { rh.removeIfUnused(h) }()
+		defer func() { k.removeIfUnused(h) }()
 		err := in.fault
 		if err == nil {
-			err = rh.signalIfFull(errors.Join(in.file.Sync(), regularfile.SyncDir(rh.dir)))
+			err = k.signalIfFull(errors.Join(in.file.Sync(), regularfile.SyncDir(k.dir)))
 		}
 		if err = errors.Join(err, in.file.Close()); err != nil {
 			return nil, fmt.Errorf("receive a replica: %w", err)
@@ -299,5 +299,5 @@ func (rh *ReplicaHost) install(ctx context.Context, h head, body []byte, in *inc
 	if in != nil {
 		h.Items[0].Bytes = in.bytes
 	}
-	return rh.applyDurably(ctx, h, body, nil)
+	return k.applyDurably(ctx, h, body, nil)
 }

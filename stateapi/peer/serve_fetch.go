@@ -61,17 +61,17 @@ func (v *serverConn) fetch(ctx context.Context, h head) error {
 
 // seal durably fences the replicas in a request against older epochs, and returns their metadata as of that moment. It works even on a full
 // disk.
-func (rh *ReplicaHost) seal(ctx context.Context, h head) (items []item, held []hostedShard, err error) {
+func (k *ReplicaHost) seal(ctx context.Context, h head) (items []item, held []hostedShard, err error) {
 	h.Kind = kindFetch
-	items, err = rh.applyWithReserve(ctx, h, func() { held = rh.seen(h) })
+	items, err = k.applyWithReserve(ctx, h, func() { held = k.seen(h) })
 	return items, held, err
 }
 
 // seen copies the metadata of the replicas in a request. The caller holds mu.
-func (rh *ReplicaHost) seen(h head) []hostedShard {
+func (k *ReplicaHost) seen(h head) []hostedShard {
 	held := make([]hostedShard, len(h.Items))
 	for i, it := range h.Items {
-		if s := rh.shard(h.Task.Name, it.Shard); s != nil {
+		if s := k.shard(h.Task.Name, it.Shard); s != nil {
 			held[i] = *s
 		}
 	}

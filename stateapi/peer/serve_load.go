@@ -22,10 +22,10 @@ import (
 )
 
 // readable returns the metadata of the replica that an item of a request names, if that request may read it. The caller holds filesMu.
-func (rh *ReplicaHost) readable(h head, it item) (hostedShard, replica.Verdict) {
-	rh.mu.Lock()
-	defer rh.mu.Unlock()
-	t := rh.tasks[h.Task.Name]
+func (k *ReplicaHost) readable(h head, it item) (hostedShard, replica.Verdict) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	t := k.tasks[h.Task.Name]
 	if t == nil || t.def != h.Task || t.shards[it.Shard] == nil {
 		return hostedShard{}, replica.Gap
 	}
@@ -63,13 +63,13 @@ func (v *serverConn) sendUndecided(h head) error {
 	return v.write(head{ID: h.ID, Last: true}, nil)
 }
 
-func (rh *ReplicaHost) readUndecided(h head) (frames []frame, _ error) {
+func (k *ReplicaHost) readUndecided(h head) (frames []frame, _ error) {
 	if err := h.check(); err != nil {
 		return nil, err
 	}
-	defer rh.lockFiles()()
+	defer k.lockFiles()()
 	for _, it := range h.Items {
-		s, verdict := rh.readable(h, it)
+		s, verdict := k.readable(h, it)
 		if verdict != replica.Taken || s.Position != it.Position {
 			return nil, fmt.Errorf("the replica of shard %d has changed since it was sealed", it.Shard)
 		}
@@ -77,7 +77,7 @@ func (rh *ReplicaHost) readUndecided(h head) (frames []frame, _ error) {
 			if x.record.Number == 0 {
 				continue
 			}
-			body, err := rh.readPart(x.part)
+			body, err := k.readPart(x.part)
 			if err != nil {
 				return nil, err
 			}
@@ -88,9 +88,9 @@ func (rh *ReplicaHost) readUndecided(h head) (frames []frame, _ error) {
 }
 
 // lockFiles keeps the files of the replicas from being removed, until unlock is called.
-func (rh *ReplicaHost) lockFiles() (unlock func()) {
-	rh.filesMu.RLock()
-	return rh.filesMu.RUnlock
+func (k *ReplicaHost) lockFiles() (unlock func()) {
+	k.filesMu.RLock()
+	return k.filesMu.RUnlock
 }
 
 // replicaView is what a replica had at one moment. It stays valid while the host merges the replica and removes its files.
@@ -102,20 +102,20 @@ type replicaView struct {
 
 // openView opens the replica of a request. It reads the tail into memory, because holding filesMu for a whole transfer would let obsolete
 // files fill the disk.
-func (rh *ReplicaHost) openView(h head) (view replicaView, _ replica.Verdict, _ error) {
-	defer rh.wakeCompactor() // to remove the files that could not be removed meanwhile
-	defer rh.lockFiles()()
-	s, verdict := rh.readable(h, h.Items[0])
+func (k *ReplicaHost) openView(h head) (view replicaView, _ replica.Verdict, _ error) {
+	defer k.wakeCompactor() // to remove the files that could not be removed meanwhile
+	defer k.lockFiles()()
+	s, verdict := k.readable(h, h.Items[0])
 	if verdict != replica.Taken {
 		return view, verdict, nil
 	}
-	err := rh.readTail(s.Tail, func(body []byte) error {
+	err := k.readTail(s.Tail, func(body []byte) error {
 		view.tail = append(view.tail, slices.Clone(body))
 		return nil
 	})
 	if err == nil && s.Base != "" {
 		view.baseBytes = s.BaseBytes
-		view.base, err = os.Open(filepath.Join(rh.dir, s.Base))
+		view.base, err = os.Open(filepath.Join(k.dir, s.Base))
 	}
 	return view, verdict, asDamage(err)
 }

@@ -59,35 +59,35 @@ func (c Claim) history() History {
 
 // Accounts reports whether the record has settled a claim. A replica in another site does not block a state that has yet to begin, because
 // that state will fetch it.
-func (rec SetRecord) Accounts(c Claim) bool {
-	return rec.Classify(c.Stamp) != Unaccounted || c.Site != "" && (!rec.Exists() || rec.Fetch != "" || rec.Fetched == c.Stamp)
+func (w SetRecord) Accounts(c Claim) bool {
+	return w.Classify(c.Stamp) != Unaccounted || c.Site != "" && (!w.Exists() || w.Fetch != "" || w.Fetched == c.Stamp)
 }
 
 // Rivals returns the claims on data that the record does not account for.
-func (rec SetRecord) Rivals(claims []Claim) []Claim {
-	return slices.DeleteFunc(slices.Clone(claims), func(c Claim) bool { return !c.HasData() || rec.Accounts(c) })
+func (w SetRecord) Rivals(claims []Claim) []Claim {
+	return slices.DeleteFunc(slices.Clone(claims), func(c Claim) bool { return !c.HasData() || w.Accounts(c) })
 }
 
 // rebuilt replaces a missing or outdated record with the newest one that accounts for all claimed data. Without such a record it changes
 // nothing, and the claims stay a conflict.
-func (rec SetRecord) rebuilt(v View) SetRecord {
-	rivals := slices.DeleteFunc(rec.Rivals(v.Claims), func(c Claim) bool { return c.Site != "" })
-	if !rec.Exists() && len(rivals) == 0 {
-		return rec
+func (w SetRecord) rebuilt(v View) SetRecord {
+	rivals := slices.DeleteFunc(w.Rivals(v.Claims), func(c Claim) bool { return c.Site != "" })
+	if !w.Exists() && len(rivals) == 0 {
+		return w
 	}
 	base, ok := newestRecord(v.Claims, func(r SetRecord) bool {
-		return rec.Classify(r.Config.Stamp()) == Unaccounted && (!rec.Exists() || r.Supersedes(rec)) && len(r.Rivals(rivals)) == 0
+		return w.Classify(r.Config.Stamp()) == Unaccounted && (!w.Exists() || r.Supersedes(w)) && len(r.Rivals(rivals)) == 0
 	})
 	primaries := slices.DeleteFunc(slices.Clone(rivals), func(c Claim) bool { return !c.Primary })
-	if !ok && !rec.Exists() && len(primaries) == 1 {
+	if !ok && !w.Exists() && len(primaries) == 1 {
 		p := primaries[0]
 		base = recordOf(p, rivals)
 		ok = base.usable() && !slices.ContainsFunc(rivals, func(c Claim) bool { return c.Stamp.History != 0 || c.Last > p.Last })
 	}
 	if !ok {
-		return rec
+		return w
 	}
-	return rec.replacedBy(base, v)
+	return w.replacedBy(base, v)
 }
 
 // newestRecord finds the newest of the claimed records that fit.
@@ -105,17 +105,15 @@ func newestRecord(claims []Claim, fits func(SetRecord) bool) (newest SetRecord, 
 }
 
 // usable reports whether a record that comes from a claim can be that of a state.
-func (rec SetRecord) usable() bool {
-	return rec.Exists() && rec.Def.Shards > 0 && rec.Def.Shards <= MaxShards
-}
+func (w SetRecord) usable() bool { return w.Exists() && w.Def.Shards > 0 && w.Def.Shards <= MaxShards }
 
 // current reports whether the record's lists can be trusted. A primary of a release without identities sends no records, so its replicas
 // may be ahead of the record that their hosts have stored.
-func (rec SetRecord) current(claims []Claim) bool {
+func (w SetRecord) current(claims []Claim) bool {
 	ahead := slices.ContainsFunc(claims, func(c Claim) bool {
-		return c.Replica && c.Epoch > rec.Config.Epoch && rec.Classify(c.Stamp) == Covered
+		return c.Replica && c.Epoch > w.Config.Epoch && w.Classify(c.Stamp) == Covered
 	})
-	return !ahead || slices.ContainsFunc(claims, func(c Claim) bool { return c.Primary && c.From == rec.Config.Owner })
+	return !ahead || slices.ContainsFunc(claims, func(c Claim) bool { return c.Primary && c.From == w.Config.Owner })
 }
 
 // recordOf makes a record for a primary that has stored none.
@@ -128,18 +126,18 @@ func recordOf(primary Claim, claims []Claim) SetRecord {
 }
 
 // replacedBy continues from a claimed record, in an epoch that no holder has seen. A migration that was in progress is abandoned.
-func (rec SetRecord) replacedBy(base SetRecord, v View) SetRecord {
-	next := base.discarding(rec.Discarded...)
-	next.Copies, next.Data = rec.Copies, rec.Data
+func (w SetRecord) replacedBy(base SetRecord, v View) SetRecord {
+	next := base.discarding(w.Discarded...)
+	next.Copies, next.Data = w.Copies, w.Data
 	next.Config = base.Config.sized(int(base.Def.Shards))
-	next.Config.Epoch = max(rec.newestEpoch(v), base.Config.Epoch) + 1
+	next.Config.Epoch = max(w.newestEpoch(v), base.Config.Epoch) + 1
 	next.Config.Heir = MigrationTarget{}
 	next.Config.Unwritten = false // A holder's record may be older than its data.
 	return next.labelled(base, v)
 }
 
-func (rec SetRecord) newestEpoch(v View) uint64 {
-	epoch := max(rec.Config.Epoch, v.After)
+func (w SetRecord) newestEpoch(v View) uint64 {
+	epoch := max(w.Config.Epoch, v.After)
 	for _, c := range v.Claims {
 		epoch = max(epoch, c.Epoch, c.Stamp.Step/2)
 	}
@@ -147,42 +145,42 @@ func (rec SetRecord) newestEpoch(v View) uint64 {
 }
 
 // continues reports whether the record is still of the history that an operator saw. The zero stamp stands for no record.
-func (rec SetRecord) continues(seen Stamp) bool {
-	if seen == (Stamp{}) || !rec.Exists() {
-		return seen == Stamp{} && !rec.Exists()
+func (w SetRecord) continues(seen Stamp) bool {
+	if seen == (Stamp{}) || !w.Exists() {
+		return seen == Stamp{} && !w.Exists()
 	}
-	return rec.Classify(seen) == Covered
+	return w.Classify(seen) == Covered
 }
 
 // resolved keeps the history that an operator chose, and discards the others. It changes nothing if that history cannot be used.
-func (rec SetRecord) resolved(v View, keep Peer) SetRecord {
-	rivals := rec.Rivals(v.Claims)
+func (w SetRecord) resolved(v View, keep Peer) SetRecord {
+	rivals := w.Rivals(v.Claims)
 	i := slices.IndexFunc(rivals, func(c Claim) bool { return c.From == keep })
 	var next SetRecord
 	switch {
-	case keep == KeepNone && !rec.Exists():
-		next = rec
-	case len(rivals) == 0, i < 0 && (keep != KeepCurrent || !rec.Exists()):
-		return rec
+	case keep == KeepNone && !w.Exists():
+		next = w
+	case len(rivals) == 0, i < 0 && (keep != KeepCurrent || !w.Exists()):
+		return w
 	// The operator keeps the current history.
 	case i < 0:
-		next = rec
-		next.Config.Epoch = rec.newestEpoch(v) + 1
-		next = next.labelled(rec, v)
+		next = w
+		next.Config.Epoch = w.newestEpoch(v) + 1
+		next = next.labelled(w, v)
 	// The operator keeps the replica in another site, from which a new history is filled.
 	case rivals[i].Site != "":
-		next = SetRecord{Def: rec.Def, Copies: rec.Copies, Data: rec.Data, Discarded: rec.Discarded, Fetch: rivals[i].Site, Fetched: rivals[i].Stamp}
-		next.Config = First(next.site(View{Live: v.Live}), rec.newestEpoch(v), rec.Config.Owner)
+		next = SetRecord{Def: w.Def, Copies: w.Copies, Data: w.Data, Discarded: w.Discarded, Fetch: rivals[i].Site, Fetched: rivals[i].Stamp}
+		next.Config = First(next.site(View{Live: v.Live}), w.newestEpoch(v), w.Config.Owner)
 		next = next.labelled(SetRecord{}, v)
 	default:
 		base, ok := RecordFor(rivals[i], rivals)
 		if !ok {
-			return rec
+			return w
 		}
-		next = rec.replacedBy(base, v)
+		next = w.replacedBy(base, v)
 	}
-	if i >= 0 && rec.Exists() {
-		next = next.discarding(rec.Config.fullHistory())
+	if i >= 0 && w.Exists() {
+		next = next.discarding(w.Config.fullHistory())
 	}
 	return next.discardingClaims(rivals)
 }
@@ -200,15 +198,15 @@ func RecordFor(chosen Claim, claims []Claim) (SetRecord, bool) {
 }
 
 // discardingClaims discards the claimed data that the record does not account for.
-func (rec SetRecord) discardingClaims(claims []Claim) SetRecord {
-	rivals := rec.Rivals(claims)
+func (w SetRecord) discardingClaims(claims []Claim) SetRecord {
+	rivals := w.Rivals(claims)
 	slices.SortFunc(rivals, func(a, b Claim) int { return b.Stamp.Compare(a.Stamp) }) // the newest of a history covers the others
 	for _, c := range rivals {
-		if !rec.Accounts(c) {
-			rec = rec.discarding(c.history())
+		if !w.Accounts(c) {
+			w = w.discarding(c.history())
 		}
 	}
-	return rec
+	return w
 }
 
 // withoutRivals marks the holders of other histories as unable to take replicas of this one.

@@ -15,63 +15,63 @@ import (
 //
 // It first rebuilds a lost or outdated record from the holders' claims, and applies an operator's choice between histories. It then applies
 // the other reports, follows the assignment and the live supervisors, and enters the result in the record's history.
-func (rec SetRecord) Decide(v View, reports []Report) SetRecord {
-	rec.Copies, rec.Data = v.Copies, v.Data
-	rec = rec.rebuilt(v)
+func (w SetRecord) Decide(v View, reports []Report) SetRecord {
+	w.Copies, w.Data = v.Copies, v.Data
+	w = w.rebuilt(v)
 	for _, r := range reports {
-		if r.Keep != "" && rec.continues(r.Seen) {
-			rec = rec.resolved(v, r.Keep)
+		if r.Keep != "" && w.continues(r.Seen) {
+			w = w.resolved(v, r.Keep)
 		}
 	}
-	return rec.advanced(v.withoutRivals(rec.Rivals(v.Claims)), reports).labelled(rec, v)
+	return w.advanced(v.withoutRivals(w.Rivals(v.Claims)), reports).labelled(w, v)
 }
 
 // advanced applies the reports, and lets the primary and the replicas follow the task and the supervisors.
-func (rec SetRecord) advanced(v View, reports []Report) SetRecord {
+func (w SetRecord) advanced(v View, reports []Report) SetRecord {
 	for _, r := range reports {
 		if r.Wanted && v.Home == "" {
 			v.Home = r.From // the task has no known assignment, so only the sender can be meant
 		}
 	}
-	if v.Home == "" && (Site{Live: v.Live}).alive(rec.Config.Next) {
-		v.Home = rec.Config.Next // A move that has begun ends, although the report that asked for it was answered.
+	if v.Home == "" && (Site{Live: v.Live}).alive(w.Config.Next) {
+		v.Home = w.Config.Next // A move that has begun ends, although the report that asked for it was answered.
 	}
-	if rec.site(v).isLegacy(rec.Config.Owner) {
-		rec.Config = rec.Config.written()
+	if w.site(v).isLegacy(w.Config.Owner) {
+		w.Config = w.Config.written()
 	}
 	for _, r := range reports {
-		rec = rec.applyReport(v, r)
-		if rec.Config.showsData(r) {
-			rec.Config = rec.Config.written()
+		w = w.applyReport(v, r)
+		if w.Config.showsData(r) {
+			w.Config = w.Config.written()
 		}
 	}
-	rec.Missing = nil
-	if rec.Config.Epoch == 0 || rec.Config.Owner == "" {
-		return rec
+	w.Missing = nil
+	if w.Config.Epoch == 0 || w.Config.Owner == "" {
+		return w
 	}
-	if next, ok := rec.Config.revertToFormer(rec.site(v), v.Home, nil); ok {
-		rec.Config = next
+	if next, ok := w.Config.revertToFormer(w.site(v), v.Home, nil); ok {
+		w.Config = next
 	}
-	rec.Config = rec.Config.advanceMigration(v)
-	s := rec.site(v)
-	rec.Config = rec.Config.withNext(s, v.Home, rec.Copies)
-	if s.alive(rec.Config.Owner) {
-		if next, ok := rec.Config.Repair(s); ok {
-			rec.Config = next
+	w.Config = w.Config.advanceMigration(v)
+	s := w.site(v)
+	w.Config = w.Config.withNext(s, v.Home, w.Copies)
+	if s.alive(w.Config.Owner) {
+		if next, ok := w.Config.Repair(s); ok {
+			w.Config = next
 		}
-		rec.Config = rec.Config.withoutLostSources(s)
+		w.Config = w.Config.withoutLostSources(s)
 	}
-	if rec.Config.needsRecoveryAt(v.Home) && !rec.Config.preparesMove(s) {
-		rec = rec.move(s, v)
+	if w.Config.needsRecoveryAt(v.Home) && !w.Config.preparesMove(s) {
+		w = w.move(s, v)
 	}
-	rec.Missing = rec.missing(s, v.Home)
-	return rec
+	w.Missing = w.missing(s, v.Home)
+	return w
 }
 
 // site returns the input for placing this task's replicas.
-func (rec SetRecord) site(v View) Site {
-	s := Site{Task: rec.Def.Key(), Shards: int(rec.Def.Shards), Copies: rec.Copies, Data: rec.Data, Live: v.Live}
-	if rec.Config.needsRecoveryAt(v.Home) {
+func (w SetRecord) site(v View) Site {
+	s := Site{Task: w.Def.Key(), Shards: int(w.Def.Shards), Copies: w.Copies, Data: w.Data, Live: v.Live}
+	if w.Config.needsRecoveryAt(v.Home) {
 		s.Copies = max(s.Copies, 1) // the state needs a replica to reach the task's supervisor
 	}
 	return s
@@ -79,99 +79,99 @@ func (rec SetRecord) site(v View) Site {
 
 // applyReport applies one report. Apart from removals and a migration target's reports, it ignores those that do not come from the primary
 // in the current epoch.
-func (rec SetRecord) applyReport(v View, r Report) SetRecord {
-	c := rec.Config
+func (w SetRecord) applyReport(v View, r Report) SetRecord {
+	c := w.Config
 	if c.Epoch == 0 || c.Owner == "" {
 		if r.Wanted && !v.disputed && r.From == v.Home && r.Def.Shards > 0 && r.Def.Shards <= MaxShards {
-			rec.Def = r.Def
-			rec = rec.withNewHistory(rec.site(View{Live: v.Live}), v, r.From)
+			w.Def = r.Def
+			w = w.withNewHistory(w.site(View{Live: v.Live}), v, r.From)
 		}
-		return rec
+		return w
 	}
 	next, ok := c, false
 	switch {
-	case r.Gone && r.Epoch == c.Epoch && r.From != c.Owner && v.Fetch != "" && v.Home != "" && len(rec.Missing) > 0:
-		return rec.withNewHistory(rec.site(v), v, v.Home) // an operator gives up the lost supervisors, but not the replica in the standby site
+	case r.Gone && r.Epoch == c.Epoch && r.From != c.Owner && v.Fetch != "" && v.Home != "" && len(w.Missing) > 0:
+		return w.withNewHistory(w.site(v), v, v.Home) // an operator gives up the lost supervisors, but not the replica in the standby site
 	case r.Gone:
-		if rec.Fetched != (Stamp{}) {
-			rec = rec.discarding(upTo(rec.Fetched))
+		if w.Fetched != (Stamp{}) {
+			w = w.discarding(upTo(w.Fetched))
 		}
-		rec = rec.discarding(c.fullHistory())
+		w = w.discarding(c.fullHistory())
 		next, ok = Config{Epoch: c.Epoch + 1}, true
-	case r.Heir.Stage == Complete && c.wouldReplace(rec.site(v), r.From): // The target repeats its report.
-	case r.Heir.Stage == Complete && c.lacksRoomToMove(rec.site(v), r.From):
-	case r.Heir.Stage == Complete && !rec.site(v).alive(r.From) && rec.site(v).works(c.Owner): // The source would give up its copy for a lost one.
+	case r.Heir.Stage == Complete && c.wouldReplace(w.site(v), r.From): // The target repeats its report.
+	case r.Heir.Stage == Complete && c.lacksRoomToMove(w.site(v), r.From):
+	case r.Heir.Stage == Complete && !w.site(v).alive(r.From) && w.site(v).works(c.Owner): // The source would give up its copy for a lost one.
 	case r.Heir.Stage != 0:
 		next, ok = c.applyMigrationReport(r.From, r.Heir)
 	case r.Epoch != c.Epoch || r.From != c.Owner: // the report is out of date
 	case (r.Came != "" || r.Fetched != nil) && c.Opened:
-		if r.bringsKeys() && c.awaitsReplicas(rec.Copies) { // The other site gives up its copies once the arrival is recorded.
-			return rec
+		if r.bringsKeys() && c.awaitsReplicas(w.Copies) { // The other site gives up its copies once the arrival is recorded.
+			return w
 		}
-		return rec.filled(r)
+		return w.filled(r)
 	case r.HasState:
 		next, ok = c.HasState(r.Epoch)
 	case r.InMemory:
-		next, ok = c.serve(rec.site(v), r.Loading)
+		next, ok = c.serve(w.site(v), r.Loading)
 	case r.Newer > c.Epoch:
 		next.Epoch, ok = r.Newer+1, true
 	case r.Recoded:
 		next, ok = c.Recoded(r.Epoch)
-	case r.Lost && rec.Def.Encoder == stateapi.DataflowEncoder && !c.Unwritten && !c.hasReplicas() && v.Fetch == "":
+	case r.Lost && w.Def.Encoder == stateapi.DataflowEncoder && !c.Unwritten && !c.hasReplicas() && v.Fetch == "":
 		next, ok = c.withLoss()
 	case r.Lost:
-		s := rec.site(v)
+		s := w.site(v)
 		if next, ok = c.Succeed(s, r.From); !ok && !c.hasReplicas() && !v.disputed {
-			rec = rec.withNewHistory(s, v, r.From) // no supervisor of this site has the state, or ever will
+			w = w.withNewHistory(s, v, r.From) // no supervisor of this site has the state, or ever will
 			// Another attempt at the migration would end the first epoch before the primary has opened the state.
-			rec.Config.Heir = c.Heir.failed("the source has lost the state")
-			return rec
+			w.Config.Heir = c.Heir.failed("the source has lost the state")
+			return w
 		}
 	case len(r.Unsound) > 0:
-		next, ok = c.revertToFormer(rec.site(v), v.Home, r.Unsound)
+		next, ok = c.revertToFormer(w.site(v), v.Home, r.Unsound)
 	case r.Succession != nil:
-		next, ok = c.withSuccessors(rec.site(v), *r.Succession)
+		next, ok = c.withSuccessors(w.site(v), *r.Succession)
 	case len(r.Ready) > 0:
 		next, ok = c.Reported(r.From, r.Ready)
 	}
 	if ok {
-		rec.Config = next
+		w.Config = next
 	}
-	return rec
+	return w
 }
 
 // withNewHistory starts an empty state. That does not discard an earlier history: if its data turns up again, it is a conflict.
-func (rec SetRecord) withNewHistory(s Site, v View, primary Peer) SetRecord {
-	rec.Config = First(s, rec.newestEpoch(v), primary)
-	rec.Config.Unwritten = rec.Def.Encoder == stateapi.DataflowEncoder && !s.isLegacy(primary)
-	rec.Fetch, rec.Fetched = v.Fetch, Stamp{}
-	return rec
+func (w SetRecord) withNewHistory(s Site, v View, primary Peer) SetRecord {
+	w.Config = First(s, w.newestEpoch(v), primary)
+	w.Config.Unwritten = w.Def.Encoder == stateapi.DataflowEncoder && !s.isLegacy(primary)
+	w.Fetch, w.Fetched = v.Fetch, Stamp{}
+	return w
 }
 
 // bringsKeys reports whether the primary has filled the state from another site. It repeats that report until it is recorded.
 func (r Report) bringsKeys() bool { return r.Came != "" || r.Fetched != nil && *r.Fetched != Stamp{} }
 
 // filled notes that the state has all keys that came from another site. The epoch rises, so that the holders store the note.
-func (rec SetRecord) filled(r Report) SetRecord {
+func (w SetRecord) filled(r Report) SetRecord {
 	if r.Came != "" {
-		rec.Came = r.Came
+		w.Came = r.Came
 	}
 	if r.Fetched != nil {
-		rec.Fetched = *r.Fetched
+		w.Fetched = *r.Fetched
 	}
-	rec.Fetch = ""
-	rec.Config.Epoch++
-	return rec
+	w.Fetch = ""
+	w.Config.Epoch++
+	return w
 }
 
 // WithLeft notes the site to which the task has gone. The epoch rises where that costs no recovery, so that the holders store the note.
-func (rec SetRecord) WithLeft(site string, v View) SetRecord {
-	next := rec
+func (w SetRecord) WithLeft(site string, v View) SetRecord {
+	next := w
 	next.Left = site
-	if site != rec.Left && rec.Config.Opened {
+	if site != w.Left && w.Config.Opened {
 		next.Config.Epoch++
 	}
-	return next.labelled(rec, v)
+	return next.labelled(w, v)
 }
 
 // hasReplicas reports whether any shard has a replica that a recovery could use.
@@ -182,20 +182,20 @@ func (c Config) hasReplicas() bool {
 // move makes the task's supervisor the primary, if the state can be recovered there. A state that was configured without replicas and has
 // lost its primary begins empty, as Redundancy.Warning told its submitter. That of a dataflow waits, because the job would take the
 // loss of all its states for a first start and repeat its output.
-func (rec SetRecord) move(s Site, v View) SetRecord {
-	next, ok := rec.Config.Succeed(s, v.Home)
-	if !ok && rec.Copies == 0 && !rec.Config.hasReplicas() && !s.alive(rec.Config.Owner) && !v.disputed && !v.StandIn && rec.Def.Encoder != stateapi.DataflowEncoder {
-		return rec.withNewHistory(s, v, v.Home)
+func (w SetRecord) move(s Site, v View) SetRecord {
+	next, ok := w.Config.Succeed(s, v.Home)
+	if !ok && w.Copies == 0 && !w.Config.hasReplicas() && !s.alive(w.Config.Owner) && !v.disputed && !v.StandIn && w.Def.Encoder != stateapi.DataflowEncoder {
+		return w.withNewHistory(s, v, v.Home)
 	}
 	if ok {
-		rec.Config = next
+		w.Config = next
 	}
-	return rec
+	return w
 }
 
 // missing lists the unreachable supervisors that have data which the task needs.
-func (rec SetRecord) missing(s Site, home Peer) []Peer {
-	c := rec.Config
+func (w SetRecord) missing(s Site, home Peer) []Peer {
+	c := w.Config
 	var unreachable []Peer
 	switch {
 	case c.Lost:

@@ -29,14 +29,14 @@ type Succession struct {
 
 // stalled returns, by shard, the awaited hosts that lack the change in progress. It returns nil unless the last request to each of them
 // has failed.
-func (p *Primary) stalled() map[int][]Peer {
+func (o *Primary) stalled() map[int][]Peer {
 	var behind map[int][]Peer
 	moving := false
-	p.each("", func(shard int, _ *primaryShard, m *member) {
-		if !m.awaited || !p.current.Touches(shard) || m.taken >= p.current.Number {
+	o.each("", func(shard int, _ *primaryShard, m *member) {
+		if !m.awaited || !o.current.Touches(shard) || m.taken >= o.current.Number {
 			return
 		}
-		if m.lacks && !slices.Contains(p.full, m.peer) { // It gets the change with its snapshot, as for Certain.
+		if m.lacks && !slices.Contains(o.full, m.peer) { // It gets the change with its snapshot, as for Certain.
 			return
 		}
 		moving = moving || m.synced
@@ -52,22 +52,22 @@ func (p *Primary) stalled() map[int][]Peer {
 }
 
 // MayOvertake reports whether a snapshot that began at a position may go to a learner although the change in progress is not Certain.
-func (p *Primary) MayOvertake(shard int, at Position, to Peer) bool {
-	m := p.shards[shard].member(to)
-	return m != nil && !m.awaited && at.Last == p.current.Number && p.stalled() != nil
+func (o *Primary) MayOvertake(shard int, at Position, to Peer) bool {
+	m := o.shards[shard].member(to)
+	return m != nil && !m.awaited && at.Last == o.current.Number && o.stalled() != nil
 }
 
 // Succession returns the exchange of replicas that would complete a stalled change, or nil if there is none.
-func (p *Primary) Succession() *Succession {
-	behind := p.stalled()
+func (o *Primary) Succession() *Succession {
+	behind := o.stalled()
 	if behind == nil {
 		return nil
 	}
 	successors := map[int][]Peer{}
 	for shard, hosts := range behind {
-		s := &p.shards[shard]
+		s := &o.shards[shard]
 		for _, m := range s.members {
-			if m.learner && m.synced && m.taken >= p.current.Number && s.fits(m, p.data) {
+			if m.learner && m.synced && m.taken >= o.current.Number && s.fits(m, o.data) {
 				successors[shard] = append(successors[shard], m.peer)
 			}
 		}

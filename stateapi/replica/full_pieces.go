@@ -8,27 +8,27 @@ import "slices"
 
 // SetFull sets the replica hosts that cannot take part in a round, which are Config.Full.
 // The caller calls it before Configure.
-func (p *Primary) SetFull(full []Peer) { p.full = full }
+func (o *Primary) SetFull(full []Peer) { o.full = full }
 
 // blocked reports whether a shard has a replica host that cannot take part in a round.
-func (p *Primary) blocked(shard int) bool {
-	return slices.ContainsFunc(p.shards[shard].members, func(m *member) bool { return !m.learner && slices.Contains(p.full, m.peer) })
+func (o *Primary) blocked(shard int) bool {
+	return slices.ContainsFunc(o.shards[shard].members, func(m *member) bool { return !m.learner && slices.Contains(o.full, m.peer) })
 }
 
 // awaitsSuccessor reports whether a blocked shard has a learner. Its rounds would only delay that learner.
-func (p *Primary) awaitsSuccessor(shard int) bool {
-	return p.blocked(shard) && slices.ContainsFunc(p.shards[shard].members, func(m *member) bool { return m.learner })
+func (o *Primary) awaitsSuccessor(shard int) bool {
+	return o.blocked(shard) && slices.ContainsFunc(o.shards[shard].members, func(m *member) bool { return m.learner })
 }
 
 // unblock lets the members of a blocked shard do without a round, at the beginning of an epoch. Commits stop waiting for any learner, since
 // it may need a snapshot that a stalled change delays. That is safe, because Nimbus ignores the reports of earlier epochs.
-func (p *Primary) unblock(shard int) {
-	if len(p.full) == 0 {
+func (o *Primary) unblock(shard int) {
+	if len(o.full) == 0 {
 		return
 	}
-	for _, m := range p.shards[shard].members {
+	for _, m := range o.shards[shard].members {
 		m.awaited = !m.learner
-		if m.gap && p.blocked(shard) {
+		if m.gap && o.blocked(shard) {
 			m.holding = holding{}
 		}
 	}
@@ -36,10 +36,10 @@ func (p *Primary) unblock(shard int) {
 
 // Verdict returns how the primary takes a replica's verdict on a Sync. A learner whose piece only a round could replace counts as a Gap
 // while its shard is blocked.
-func (p *Primary) Verdict(from Peer, shard int, v Verdict, holds Stripe) Verdict {
-	s := &p.shards[shard]
+func (o *Primary) Verdict(from Peer, shard int, v Verdict, holds Stripe) Verdict {
+	s := &o.shards[shard]
 	m := s.member(from)
-	if v == Taken && m != nil && m.learner && p.blocked(shard) && !s.fits(&member{holding: holding{stripe: holds}}, p.data) {
+	if v == Taken && m != nil && m.learner && o.blocked(shard) && !s.fits(&member{holding: holding{stripe: holds}}, o.data) {
 		return Gap
 	}
 	return v

@@ -121,41 +121,41 @@ const (
 )
 
 // Exists reports whether the record is that of a state, as opposed to no record or the record of a removal.
-func (rec SetRecord) Exists() bool { return rec.Config.Epoch != 0 && rec.Config.Owner != "" }
+func (w SetRecord) Exists() bool { return w.Config.Epoch != 0 && w.Config.Owner != "" }
 
 // Classify classifies data with the given stamp against this record. A holder consults it before it uses or deletes the data.
-func (rec SetRecord) Classify(s Stamp) Standing {
-	c := rec.Config
+func (w SetRecord) Classify(s Stamp) Standing {
+	c := w.Config
 	switch {
-	case rec.Exists() && c.History.ID == 0 && s.Step <= c.Stamp().Step: // a Nimbus without identities knows only epochs
+	case w.Exists() && c.History.ID == 0 && s.Step <= c.Stamp().Step: // a Nimbus without identities knows only epochs
 		return Covered
-	case rec.Exists() && c.History.covers(s):
+	case w.Exists() && c.History.covers(s):
 		return Covered
-	case slices.ContainsFunc(rec.Discarded, func(h History) bool { return h.covers(s) }):
+	case slices.ContainsFunc(w.Discarded, func(h History) bool { return h.covers(s) }):
 		return Discarded
 	}
 	return Unaccounted
 }
 
 // Supersedes reports whether this record was written after another one, by a Nimbus that knew the other one.
-func (rec SetRecord) Supersedes(o SetRecord) bool {
-	mine, theirs := rec.Config.Stamp(), o.Config.Stamp()
+func (w SetRecord) Supersedes(o SetRecord) bool {
+	mine, theirs := w.Config.Stamp(), o.Config.Stamp()
 	if mine == theirs || mine.History == 0 && theirs.History != 0 {
 		return false
 	}
-	return rec.Classify(theirs) != Unaccounted
+	return w.Classify(theirs) != Unaccounted
 }
 
 // discarding adds histories to those that the record lists as removed.
-func (rec SetRecord) discarding(histories ...History) SetRecord {
-	all := slices.Clone(rec.Discarded)
+func (w SetRecord) discarding(histories ...History) SetRecord {
+	all := slices.Clone(w.Discarded)
 	for _, h := range histories {
 		if !slices.ContainsFunc(all, h.equal) {
 			all = append(all, h)
 		}
 	}
-	rec.Discarded = all[max(len(all)-maxDiscarded, 0):]
-	return rec
+	w.Discarded = all[max(len(all)-maxDiscarded, 0):]
+	return w
 }
 
 func (h History) equal(o History) bool {
@@ -164,21 +164,21 @@ func (h History) equal(o History) bool {
 
 // labelled enters a changed record in its history under Nimbus's term, and gives it an identity if it has none. old is the record that it
 // was made from.
-func (rec SetRecord) labelled(old SetRecord, v View) SetRecord {
-	c := &rec.Config
-	if v.Term == 0 || !rec.Exists() {
-		return rec
+func (w SetRecord) labelled(old SetRecord, v View) SetRecord {
+	c := &w.Config
+	if v.Term == 0 || !w.Exists() {
+		return w
 	}
 	if c.History.ID == 0 && c.Opened && c.Epoch == old.Config.Epoch {
 		c.Epoch++ // holders act on a record only when its step is new
 	}
 	step := c.Stamp().Step
 	if step == old.Config.Stamp().Step {
-		return rec
+		return w
 	}
 	h := &c.History
 	if h.ID == 0 {
-		h.ID = xxhash.Sum64String(fmt.Sprintf("%d %d %s", v.Term, c.Epoch, rec.Def.Key())) | 1
+		h.ID = xxhash.Sum64String(fmt.Sprintf("%d %d %s", v.Term, c.Epoch, w.Def.Key())) | 1
 		if old.Exists() && old.Config.Begun == c.Begun {
 			h.Unlabelled = step
 		}
@@ -189,5 +189,5 @@ func (rec SetRecord) labelled(old SetRecord, v View) SetRecord {
 	terms := slices.DeleteFunc(slices.Clone(h.Terms), func(t Term) bool { return t.ID == v.Term })
 	terms = append(terms, Term{ID: v.Term, Last: step})
 	h.Terms = terms[max(len(terms)-maxTerms, 0):]
-	return rec
+	return w
 }

@@ -12,31 +12,31 @@ import (
 
 // Loaded returns the record with which a staged state begins a new history. With discard, it discards the current history and all claimed
 // ones. Otherwise their data, if there is any, becomes a conflict.
-func (rec SetRecord) Loaded(v View, load string, def stateapi.Definition, primary Peer, discard bool) SetRecord {
-	next := SetRecord{Def: def, Copies: rec.Copies, Data: rec.Data, Discarded: rec.Discarded}
-	next.Config = First(next.site(View{Live: v.Live}), rec.newestEpoch(v), primary)
+func (w SetRecord) Loaded(v View, load string, def stateapi.Definition, primary Peer, discard bool) SetRecord {
+	next := SetRecord{Def: def, Copies: w.Copies, Data: w.Data, Discarded: w.Discarded}
+	next.Config = First(next.site(View{Live: v.Live}), w.newestEpoch(v), primary)
 	next.Config.Load = load
 	next.Config.Epoch++ // Above Begun, a primary that lacks the state reports its loss instead of beginning empty.
 	next = next.labelled(SetRecord{}, v)
 	if !discard {
 		return next
 	}
-	if rec.Fetched != (Stamp{}) {
-		next = next.discarding(upTo(rec.Fetched))
+	if w.Fetched != (Stamp{}) {
+		next = next.discarding(upTo(w.Fetched))
 	}
-	if rec.Exists() {
-		next = next.discarding(rec.Config.fullHistory())
+	if w.Exists() {
+		next = next.discarding(w.Config.fullHistory())
 	}
 	return next.discardingClaims(v.Claims)
 }
 
 // WithStagedReplicas completes a record from Loaded with the hosts, by shard, on which the load has staged replicas. Those are full
 // replicas, which the primary converts if an erasure code is wanted.
-func (rec SetRecord) WithStagedReplicas(hosts [][]Peer) SetRecord {
-	rec.Config.Copies = hosts
-	rec.Config.Learners = nil
-	rec.Config = rec.Config.sized(int(rec.Def.Shards))
-	return rec
+func (w SetRecord) WithStagedReplicas(hosts [][]Peer) SetRecord {
+	w.Config.Copies = hosts
+	w.Config.Learners = nil
+	w.Config = w.Config.sized(int(w.Def.Shards))
+	return w
 }
 
 // NeedsStaged reports whether a supervisor must keep what a load has staged on it for this state.

@@ -37,10 +37,10 @@ func (c Config) lacksRoomToMove(s Site, p Peer) bool {
 }
 
 // AwaitsRoom reports whether the state stays on a full disk, although its task is to leave, because moving it would cost a copy.
-func (rec SetRecord) AwaitsRoom(live []Candidate) bool {
-	c := rec.Config
+func (w SetRecord) AwaitsRoom(live []Candidate) bool {
+	c := w.Config
 	target := c.excludedHost()
-	return target != c.Owner && !c.replacing(target) && c.lacksRoomToMove(Site{Copies: rec.Copies, Live: live}, target)
+	return target != c.Owner && !c.replacing(target) && c.lacksRoomToMove(Site{Copies: w.Copies, Live: live}, target)
 }
 
 // movedOnToSource reports whether the task has left a primary that is still recovering, for a host of the replicas that it recovers from.

@@ -25,36 +25,36 @@ type Knowledge struct {
 }
 
 // IsAheadOf reports whether the replica has a change that the primary of an epoch lacks, and may have acknowledged.
-func (rep *Replica) IsAheadOf(epoch uint64, k Knowledge) bool {
-	if k.Below == 0 || epoch < rep.Epoch || !rep.Complete {
+func (c *Replica) IsAheadOf(epoch uint64, k Knowledge) bool {
+	if k.Below == 0 || epoch < c.Epoch || !c.Complete {
 		return false
 	}
-	if k.Restarted && rep.Last == k.Below {
-		return rep.Writing.Number != rep.Last || rep.Writing.Kind != Write
+	if k.Restarted && c.Last == k.Below {
+		return c.Writing.Number != c.Last || c.Writing.Kind != Write
 	}
-	return rep.Last >= k.Below
+	return c.Last >= k.Below
 }
 
 // Doubt lets the primary contact only the replicas of shard 0, until those have answered. newest is the number of the newest change in its
 // data, or 0.
-func (p *Primary) Doubt(newest uint64) {
-	p.doubting = true
-	p.knows = Knowledge{Below: newest + 1, Restarted: true}
+func (o *Primary) Doubt(newest uint64) {
+	o.doubting = true
+	o.knows = Knowledge{Below: newest + 1, Restarted: true}
 }
 
 // Compared records that a replica has answered a Sync with Taken or Gap, and so is not ahead.
-func (p *Primary) Compared(from Peer, shard int) {
-	if m := p.shards[shard].member(from); m != nil {
+func (o *Primary) Compared(from Peer, shard int) {
+	if m := o.shards[shard].member(from); m != nil {
 		m.compared = true
 	}
 }
 
 // Doubting reports whether the primary's data may still turn out to be outdated, so that it must be neither read nor sent. It does not wait
 // for a host that is full or sick, which only this primary's snapshots can replace.
-func (p *Primary) Doubting() bool {
-	owesAnswer := func(m *member) bool { return !m.learner && !m.compared && !slices.Contains(p.full, m.peer) }
-	p.doubting = p.doubting && slices.ContainsFunc(p.shards[0].members, owesAnswer)
-	return p.doubting
+func (o *Primary) Doubting() bool {
+	owesAnswer := func(m *member) bool { return !m.learner && !m.compared && !slices.Contains(o.full, m.peer) }
+	o.doubting = o.doubting && slices.ContainsFunc(o.shards[0].members, owesAnswer)
+	return o.doubting
 }
 
 // withoutOutdated removes the replicas that lack a change which is final in another. Such a change has been on all replicas.

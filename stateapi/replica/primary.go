@@ -103,8 +103,8 @@ func NewPrimary(at []Position, number uint64, current Change) *Primary {
 
 // Configure sets a shard's epoch and replica hosts from the replica-set record. It ignores an epoch that is not newer. Afterwards every
 // host needs a Sync; see Syncs.
-func (p *Primary) Configure(shard int, epoch uint64, replicas, joining, learners []Peer) {
-	s := &p.shards[shard]
+func (o *Primary) Configure(shard int, epoch uint64, replicas, joining, learners []Peer) {
+	s := &o.shards[shard]
 	if epoch <= s.epoch {
 		return
 	}
@@ -128,25 +128,25 @@ func (p *Primary) Configure(shard int, epoch uint64, replicas, joining, learners
 	add(replicas, false)
 	add(joining, false)
 	add(learners, true)
-	p.unblock(shard)
+	o.unblock(shard)
 }
 
 // Syncs lists the replicas on a host that must be brought in sync. An empty name stands for all hosts.
-func (p *Primary) Syncs(to Peer) []Sync {
+func (o *Primary) Syncs(to Peer) []Sync {
 	var out []Sync
-	doubting := p.Doubting()
-	p.each(to, func(shard int, s *primaryShard, m *member) {
+	doubting := o.Doubting()
+	o.each(to, func(shard int, s *primaryShard, m *member) {
 		isWitness := shard == 0 && !m.learner
 		if doubting && !isWitness {
 			return
 		}
 		if !m.synced && !m.gap {
 			y := Sync{To: m.peer, Shard: shard, Epoch: s.epoch, Position: s.at}
-			if p.current.Touches(shard) {
-				y.Current = p.current.Number
+			if o.current.Touches(shard) {
+				y.Current = o.current.Number
 			}
 			if !m.learner {
-				y.Knows = p.knows
+				y.Knows = o.knows
 			}
 			out = append(out, y)
 		}
@@ -155,40 +155,40 @@ func (p *Primary) Syncs(to Peer) []Sync {
 }
 
 // Synced records that a replica has reached position at through a Sync or a snapshot. From now on, commits wait for it.
-func (p *Primary) Synced(from Peer, shard int, epoch uint64, at Position) {
-	s := &p.shards[shard]
+func (o *Primary) Synced(from Peer, shard int, epoch uint64, at Position) {
+	s := &o.shards[shard]
 	if epoch != s.epoch || at.Last != s.at.Last {
 		return // the shard has advanced in the meantime, so another Sync is needed
 	}
 	if m := s.member(from); m != nil {
 		m.synced, m.awaited, m.lacks = true, true, false
-		m.taken, m.due = at.Last, p.current.Number
+		m.taken, m.due = at.Last, o.current.Number
 	}
 }
 
 // Lost records that the connection to a host is gone, so that its replicas need a Sync. An empty name stands for all hosts.
-func (p *Primary) Lost(peer Peer) {
-	p.each(peer, func(_ int, _ *primaryShard, m *member) { m.synced, m.heard, m.gap = false, false, false })
+func (o *Primary) Lost(peer Peer) {
+	o.each(peer, func(_ int, _ *primaryShard, m *member) { m.synced, m.heard, m.gap = false, false, false })
 }
 
 // Idle reports whether a change may begin: none is in progress, and every awaited replica has been in sync once. Until then, replicas may
 // differ in a change that an earlier primary left unacknowledged. A new change would settle that difference wrongly, because a recovery
 // takes it as proof that every earlier Write is final.
-func (p *Primary) Idle() bool {
-	if p.current.Number != 0 {
+func (o *Primary) Idle() bool {
+	if o.current.Number != 0 {
 		return false
 	}
-	p.syncedOnce = p.syncedOnce || len(p.Waiting()) == 0
-	return p.syncedOnce
+	o.syncedOnce = o.syncedOnce || len(o.Waiting()) == 0
+	return o.syncedOnce
 }
 
 // Propose numbers a new change for the shards that its keys touch, and for shard 0. The primary must be Idle. The caller writes the change
 // to its own disk before it sends what Sends lists.
-func (p *Primary) Propose(kind Kind, txid int64, shards, prepares uint64) Change {
-	p.number++
-	p.knows = Knowledge{Below: p.number + 1}
-	p.current = Change{Number: p.number, Kind: kind, TxID: txid, Shards: shards | 1, Prepares: prepares}
-	return p.current
+func (o *Primary) Propose(kind Kind, txid int64, shards, prepares uint64) Change {
+	o.number++
+	o.knows = Knowledge{Below: o.number + 1}
+	o.current = Change{Number: o.number, Kind: kind, TxID: txid, Shards: shards | 1, Prepares: prepares}
+	return o.current
 }
 
 // MaySendEarly reports whether the change in progress may be sent before it is on the primary's disk. A power loss then leaves replicas with
@@ -197,20 +197,20 @@ func (p *Primary) Propose(kind Kind, txid int64, shards, prepares uint64) Change
 //   - A Sync can take it back. That holds for a Write, which is not final until the next change. The change before it must be a Write too,
 //     because the restarted primary may send that one again, and a replica that is past it recognizes only a Write.
 //   - Its number is never used again. It must therefore follow directly on one that is on the disk; see NewPrimary.
-func (p *Primary) MaySendEarly() bool {
-	return p.current.Kind == Write && p.lastDone.Kind == Write && p.current.Number == p.lastDone.Number+1
+func (o *Primary) MaySendEarly() bool {
+	return o.current.Kind == Write && o.lastDone.Kind == Write && o.current.Number == o.lastDone.Number+1
 }
 
 // Abandon forgets the change in progress, which is not on the primary's disk. If a part of it was sent, the primary must begin no other.
-func (p *Primary) Abandon() { p.current = Change{} }
+func (o *Primary) Abandon() { o.current = Change{} }
 
 // Sends lists the parts of the change in progress that a host has not confirmed, for its replicas that are in sync. An empty name stands
 // for all hosts.
-func (p *Primary) Sends(to Peer) []Send {
+func (o *Primary) Sends(to Peer) []Send {
 	var out []Send
-	p.each(to, func(shard int, s *primaryShard, m *member) {
-		if m.synced && p.current.Touches(shard) && m.taken < p.current.Number {
-			out = append(out, Send{To: m.peer, Shard: shard, Epoch: s.epoch, Record: p.current, Previous: s.at.Last})
+	o.each(to, func(shard int, s *primaryShard, m *member) {
+		if m.synced && o.current.Touches(shard) && m.taken < o.current.Number {
+			out = append(out, Send{To: m.peer, Shard: shard, Epoch: s.epoch, Record: o.current, Previous: s.at.Last})
 		}
 	})
 	return out
@@ -218,12 +218,12 @@ func (p *Primary) Sends(to Peer) []Send {
 
 // Answered records a replica's verdict on a change. A refusal in the current epoch fences this Primary permanently, because a newer epoch has
 // begun.
-func (p *Primary) Answered(from Peer, shard int, epoch, number uint64, v Verdict) {
+func (o *Primary) Answered(from Peer, shard int, epoch, number uint64, v Verdict) {
 	if v == Refused {
-		p.fenced = p.fenced || epoch == p.shards[shard].epoch
+		o.fenced = o.fenced || epoch == o.shards[shard].epoch
 		return
 	}
-	p.each(from, func(i int, s *primaryShard, m *member) {
+	o.each(from, func(i int, s *primaryShard, m *member) {
 		switch {
 		case i != shard || epoch != s.epoch:
 		case v == Gap:
@@ -236,27 +236,27 @@ func (p *Primary) Answered(from Peer, shard int, epoch, number uint64, v Verdict
 
 // Done reports whether the change in progress is on every awaited replica, and so may be acknowledged. If it is, Done advances the shards'
 // positions and ends the change. It returns false for a fenced primary, and until Configure has been called for every shard.
-func (p *Primary) Done() bool {
-	unnamed := slices.ContainsFunc(p.shards, func(s primaryShard) bool { return s.epoch == 0 })
-	if p.fenced || unnamed || p.current.Number == 0 || len(p.Waiting()) > 0 {
+func (o *Primary) Done() bool {
+	unnamed := slices.ContainsFunc(o.shards, func(s primaryShard) bool { return s.epoch == 0 })
+	if o.fenced || unnamed || o.current.Number == 0 || len(o.Waiting()) > 0 {
 		return false
 	}
-	p.syncedOnce = true
-	for i := range p.shards {
-		p.shards[i].at = p.Ahead(i)
+	o.syncedOnce = true
+	for i := range o.shards {
+		o.shards[i].at = o.Ahead(i)
 	}
-	p.lastDone = p.current
-	p.current = Change{}
+	o.lastDone = o.current
+	o.current = Change{}
 	return true
 }
 
 // Waiting returns the sorted hosts for which the change in progress is waiting. Before the first change, it also returns the awaited hosts
 // that are not in sync.
-func (p *Primary) Waiting() []Peer {
+func (o *Primary) Waiting() []Peer {
 	var names []Peer
-	p.each("", func(shard int, _ *primaryShard, m *member) {
-		lacks := p.current.Touches(shard) && m.taken < p.current.Number
-		if m.awaited && (lacks || !p.syncedOnce && !m.synced) {
+	o.each("", func(shard int, _ *primaryShard, m *member) {
+		lacks := o.current.Touches(shard) && m.taken < o.current.Number
+		if m.awaited && (lacks || !o.syncedOnce && !m.synced) {
 			names = append(names, m.peer)
 		}
 	})
@@ -265,12 +265,12 @@ func (p *Primary) Waiting() []Peer {
 }
 
 // Ready lists, by shard, the learners that have everything that a recovery needs. The caller reports them to Nimbus under the newest epoch.
-func (p *Primary) Ready() map[int][]Peer {
+func (o *Primary) Ready() map[int][]Peer {
 	ready := map[int][]Peer{}
-	p.each("", func(shard int, s *primaryShard, m *member) {
-		ahead := p.current.Number == p.overtaken && !p.Certain(shard, p.current)
-		behind := p.current.Touches(shard) && p.current.Number == m.due && m.taken < m.due
-		if m.learner && m.synced && !behind && !ahead && s.fits(m, p.data) {
+	o.each("", func(shard int, s *primaryShard, m *member) {
+		ahead := o.current.Number == o.overtaken && !o.Certain(shard, o.current)
+		behind := o.current.Touches(shard) && o.current.Number == m.due && m.taken < m.due
+		if m.learner && m.synced && !behind && !ahead && s.fits(m, o.data) {
 			ready[shard] = append(ready[shard], m.peer)
 		}
 	})
@@ -278,21 +278,21 @@ func (p *Primary) Ready() map[int][]Peer {
 }
 
 // Fenced reports whether a replica has refused this primary.
-func (p *Primary) Fenced() bool { return p.fenced }
+func (o *Primary) Fenced() bool { return o.fenced }
 
 // Current returns the change in progress. Its Number is 0 if there is none.
-func (p *Primary) Current() Change { return p.current }
+func (o *Primary) Current() Change { return o.current }
 
 // Number returns the number after which the next change is numbered.
-func (p *Primary) Number() uint64 { return p.number }
+func (o *Primary) Number() uint64 { return o.number }
 
 // Position returns a shard's position before the change in progress.
-func (p *Primary) Position(shard int) Position { return p.shards[shard].at }
+func (o *Primary) Position(shard int) Position { return o.shards[shard].at }
 
 // each calls do for every replica on a host. An empty name stands for all hosts.
-func (p *Primary) each(peer Peer, do func(shard int, s *primaryShard, m *member)) {
-	for i := range p.shards {
-		s := &p.shards[i]
+func (o *Primary) each(peer Peer, do func(shard int, s *primaryShard, m *member)) {
+	for i := range o.shards {
+		s := &o.shards[i]
 		for _, m := range s.members {
 			if cmp.Or(peer, m.peer) == m.peer {
 				do(i, s, m)

@@ -39,11 +39,11 @@ type SetRecord struct {
 
 // Same reports whether two records of one task are equivalent. It need not compare the lists, because an epoch has only one Config, apart
 // from what HasState changes.
-func (rec SetRecord) Same(o SetRecord) bool {
-	return rec.Def == o.Def && rec.Bolt == o.Bolt && rec.Routing == o.Routing && rec.Copies == o.Copies && rec.Data == o.Data &&
-		rec.Config.Epoch == o.Config.Epoch && rec.Config.Opened == o.Config.Opened && rec.Orphaned == o.Orphaned &&
-		rec.Came == o.Came && rec.Left == o.Left && rec.Fetch == o.Fetch && slices.Equal(rec.Missing, o.Missing) &&
-		slices.EqualFunc(rec.Discarded, o.Discarded, History.equal)
+func (w SetRecord) Same(o SetRecord) bool {
+	return w.Def == o.Def && w.Bolt == o.Bolt && w.Routing == o.Routing && w.Copies == o.Copies && w.Data == o.Data &&
+		w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened && w.Orphaned == o.Orphaned &&
+		w.Came == o.Came && w.Left == o.Left && w.Fetch == o.Fetch && slices.Equal(w.Missing, o.Missing) &&
+		slices.EqualFunc(w.Discarded, o.Discarded, History.equal)
 }
 
 // Report is a message to Nimbus about one state. It comes from the primary, from a supervisor that is to become the primary, or from an
@@ -103,9 +103,9 @@ func (v View) Equal(o View) bool {
 }
 
 // Concerns returns the supervisors to notify when this record replaces old: the primary and the migration target of both records.
-func (rec SetRecord) Concerns(old SetRecord) []Peer {
+func (w SetRecord) Concerns(old SetRecord) []Peer {
 	var all []Peer
-	for _, p := range []Peer{rec.Config.Owner, old.Config.Owner, rec.Config.Heir.Peer, old.Config.Heir.Peer} {
+	for _, p := range []Peer{w.Config.Owner, old.Config.Owner, w.Config.Heir.Peer, old.Config.Heir.Peer} {
 		if p != "" && !slices.Contains(all, p) {
 			all = append(all, p)
 		}

@@ -89,18 +89,18 @@ const (
 
 // Append applies a change from the primary of an epoch, if the replica can accept it. previous is the number of the shard's preceding
 // change, by which a gap is detected. A duplicate is answered with Taken and has no effect.
-func (rep *Replica) Append(epoch uint64, r Change, previous uint64) (Verdict, Effect) {
-	if epoch < rep.Epoch {
+func (c *Replica) Append(epoch uint64, r Change, previous uint64) (Verdict, Effect) {
+	if epoch < c.Epoch {
 		return Refused, Effect{}
 	}
-	rep.Epoch = epoch
+	c.Epoch = epoch
 	switch {
-	case !rep.Complete, previous > rep.Last:
+	case !c.Complete, previous > c.Last:
 		return Gap, Effect{}
-	case r.Number <= rep.Last:
+	case r.Number <= c.Last:
 		return Taken, Effect{}
 	}
-	return Taken, rep.Advance(r)
+	return Taken, c.Advance(r)
 }
 
 // Advance moves a position past a change. Both replicas and primaries use it.
@@ -150,35 +150,35 @@ func (p *Position) end(s Step) Step {
 }
 
 // Seal fences all epochs below the given one. It returns false if the replica has already seen a newer one.
-func (rep *Replica) Seal(epoch uint64) bool {
-	if epoch < rep.Epoch {
+func (c *Replica) Seal(epoch uint64) bool {
+	if epoch < c.Epoch {
 		return false
 	}
-	rep.Epoch = epoch
+	c.Epoch = epoch
 	return true
 }
 
 // Sync brings a replica in sync with its primary, if that is possible without sending it keys. p is the primary's position before the
 // change in progress, and current is that change's number, or 0. The verdict Gap asks for a snapshot.
-func (rep *Replica) Sync(epoch uint64, p Position, current uint64) (Verdict, Effect) {
-	if epoch < rep.Epoch {
+func (c *Replica) Sync(epoch uint64, p Position, current uint64) (Verdict, Effect) {
+	if epoch < c.Epoch {
 		return Refused, Effect{}
 	}
-	rep.Epoch = epoch
-	if !rep.Complete {
+	c.Epoch = epoch
+	if !c.Complete {
 		return Gap, Effect{}
 	}
-	if current != 0 && rep.Last == current {
+	if current != 0 && c.Last == current {
 		return Taken, Effect{} // it accepted that change while in sync, and numbers are never reused
 	}
-	if current != 0 && rep.Written == current { // a new primary is resending a Write that is already final here
+	if current != 0 && c.Written == current { // a new primary is resending a Write that is already final here
 		p.Last, p.Written = current, current
 	}
-	e, ok := rep.toward(p)
+	e, ok := c.toward(p)
 	if !ok {
 		return Gap, Effect{}
 	}
-	rep.Position = p
+	c.Position = p
 	return Taken, e
 }
 
@@ -208,10 +208,10 @@ func (p Position) toward(to Position) (Effect, bool) {
 }
 
 // Install replaces the replica with a snapshot at position p. It returns false if the replica has seen a newer epoch.
-func (rep *Replica) Install(epoch uint64, p Position) bool {
-	if epoch < rep.Epoch {
+func (c *Replica) Install(epoch uint64, p Position) bool {
+	if epoch < c.Epoch {
 		return false
 	}
-	*rep = Replica{Epoch: epoch, Complete: true, Position: p}
+	*c = Replica{Epoch: epoch, Complete: true, Position: p}
 	return true
 }

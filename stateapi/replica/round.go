@@ -43,9 +43,9 @@ type Round struct {
 func (r Round) Piece(i int) Piece { return Piece{Stripe: r.Stripe, Index: i, Series: r.Series} }
 
 // Code sets the k with which snapshots are coded, which is Config.Data.
-func (p *Primary) Code(data int) {
-	p.data = data
-	p.each("", func(_ int, _ *primaryShard, m *member) {
+func (o *Primary) Code(data int) {
+	o.data = data
+	o.each("", func(_ int, _ *primaryShard, m *member) {
 		if m.gap && data == 0 {
 			m.holding = holding{}
 		}
@@ -53,47 +53,47 @@ func (p *Primary) Code(data int) {
 }
 
 // Holds records the stripe in which a replica of this primary is anchored.
-func (p *Primary) Holds(from Peer, shard int, s Stripe) {
-	if m := p.shards[shard].member(from); m != nil {
+func (o *Primary) Holds(from Peer, shard int, s Stripe) {
+	if m := o.shards[shard].member(from); m != nil {
 		m.holding = holding{heard: true, stripe: s}
 	}
 }
 
 // Lacks records that a replica has answered a Sync with Gap. It returns true if a round will bring it the shard, and false if the caller
 // must send a full snapshot.
-func (p *Primary) Lacks(from Peer, shard int) bool {
-	coded := p.data > 0 && !p.blocked(shard)
-	if m := p.shards[shard].member(from); m != nil {
+func (o *Primary) Lacks(from Peer, shard int) bool {
+	coded := o.data > 0 && !o.blocked(shard)
+	if m := o.shards[shard].member(from); m != nil {
 		m.lacks, m.holding = true, holding{heard: coded, gap: coded}
 	}
 	return coded
 }
 
 // Renew asks for a round on behalf of a replica whose piece of a stripe is damaged, or is followed by too many batches.
-func (p *Primary) Renew(from Peer, shard int, of Stripe) {
-	s := &p.shards[shard]
+func (o *Primary) Renew(from Peer, shard int, of Stripe) {
+	s := &o.shards[shard]
 	if m := s.member(from); m != nil && m.stripe == of && !s.running {
 		s.renew = true
 	}
 }
 
 // Due reports whether a shard needs a round and can have one now.
-func (p *Primary) Due(shard int) bool {
-	s := &p.shards[shard]
-	return s.known() && len(s.members) >= max(p.data, 1) && (s.renew || !s.uniform(p.data)) && !p.awaitsSuccessor(shard)
+func (o *Primary) Due(shard int) bool {
+	s := &o.shards[shard]
+	return s.known() && len(s.members) >= max(o.data, 1) && (s.renew || !s.uniform(o.data)) && !o.awaitsSuccessor(shard)
 }
 
 // Coded reports whether all replicas are known to use the code that was last passed to Code.
-func (p *Primary) Coded() bool {
-	return !slices.ContainsFunc(p.shards, func(s primaryShard) bool { return !s.known() || !s.uniform(p.data) })
+func (o *Primary) Coded() bool {
+	return !slices.ContainsFunc(o.shards, func(s primaryShard) bool { return !s.known() || !s.uniform(o.data) })
 }
 
 // BeginRound begins a round that is Due, with a snapshot at a position (see Ahead). id must be random and not 0. The caller must call
 // EndRound afterwards.
-func (p *Primary) BeginRound(shard int, id uint64, at Position) Round {
-	s := &p.shards[shard]
+func (o *Primary) BeginRound(shard int, id uint64, at Position) Round {
+	s := &o.shards[shard]
 	s.running, s.series = true, cmp.Or(s.series, id)
-	stripe := Stripe{ID: id, Data: max(p.data, 1), Pieces: len(s.members)}
+	stripe := Stripe{ID: id, Data: max(o.data, 1), Pieces: len(s.members)}
 	r := Round{Shard: shard, Epoch: s.epoch, Stripe: stripe, Series: s.series, At: at}
 	for _, m := range s.members {
 		r.Peers = append(r.Peers, m.peer)
@@ -105,23 +105,23 @@ func (p *Primary) BeginRound(shard int, id uint64, at Position) Round {
 }
 
 // Outdated reports whether Nimbus has changed the code, or added a host that gets no piece, since the round began.
-func (p *Primary) Outdated(r Round) bool {
-	return r.Stripe.Data != max(p.data, 1) ||
-		slices.ContainsFunc(p.shards[r.Shard].members, func(m *member) bool { return !slices.Contains(r.Peers, m.peer) })
+func (o *Primary) Outdated(r Round) bool {
+	return r.Stripe.Data != max(o.data, 1) ||
+		slices.ContainsFunc(o.shards[r.Shard].members, func(m *member) bool { return !slices.Contains(r.Peers, m.peer) })
 }
 
 // Staged records that all hosts of a round have their pieces on disk, and reports whether the replicas may be anchored in them. The caller
 // has waited for Certain.
-func (p *Primary) Staged(r Round) bool {
-	if p.Outdated(r) || !p.Release(r.Shard, r.At, r.Gaps...) {
+func (o *Primary) Staged(r Round) bool {
+	if o.Outdated(r) || !o.Release(r.Shard, r.At, r.Gaps...) {
 		return false
 	}
-	p.shards[r.Shard].coding = coding{stripe: r.Stripe.Kept(), running: true}
+	o.shards[r.Shard].coding = coding{stripe: r.Stripe.Kept(), running: true}
 	return true
 }
 
 // EndRound ends a round, whether or not it succeeded. The caller has called Holds or Lost for each host that it tried to anchor.
-func (p *Primary) EndRound(r Round) { p.shards[r.Shard].running = false }
+func (o *Primary) EndRound(r Round) { o.shards[r.Shard].running = false }
 
 // known reports whether the primary knows which stripe each member has.
 func (s *primaryShard) known() bool {

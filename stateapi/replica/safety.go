@@ -16,15 +16,15 @@ import (
 const SafetyBreach = "a keyed state has lost a complete copy without a failure, and is less safe until its replicas are rebuilt"
 
 // CheckSafety returns an error if a decision has given up a copy that the rule protects. v and reports are the inputs from which it has
-// made next out of rec.
-func (rec SetRecord) CheckSafety(next SetRecord, v View, reports []Report) error {
-	if !rec.Exists() || len(v.Claims) > 0 || slices.ContainsFunc(reports, func(r Report) bool { return r.Gone || r.Keep != "" }) {
+// made next out of w.
+func (w SetRecord) CheckSafety(next SetRecord, v View, reports []Report) error {
+	if !w.Exists() || len(v.Claims) > 0 || slices.ContainsFunc(reports, func(r Report) bool { return r.Gone || r.Keep != "" }) {
 		return nil // An operator removes the state, or its holders contradict the record.
 	}
-	for shard := range int(rec.Def.Shards) {
-		had := countWorking(rec.Config.complete(shard), shard, v.Live, reports)
+	for shard := range int(w.Def.Shards) {
+		had := countWorking(w.Config.complete(shard), shard, v.Live, reports)
 		has := len(next.Config.promised(shard))
-		if next.Config.Begun != rec.Config.Begun {
+		if next.Config.Begun != w.Config.Begun {
 			has = 0
 		}
 		if has < min(had, 1+next.Copies) {
@@ -35,10 +35,10 @@ func (rec SetRecord) CheckSafety(next SetRecord, v View, reports []Report) error
 }
 
 // FewestReplicas returns the number of complete copies that every shard has on live supervisors, but no more than are configured.
-func (rec SetRecord) FewestReplicas(live []Candidate) int {
-	fewest := 1 + rec.Copies
-	for shard := range int(rec.Def.Shards) {
-		fewest = min(fewest, countWorking(rec.Config.complete(shard), shard, live, nil))
+func (w SetRecord) FewestReplicas(live []Candidate) int {
+	fewest := 1 + w.Copies
+	for shard := range int(w.Def.Shards) {
+		fewest = min(fewest, countWorking(w.Config.complete(shard), shard, live, nil))
 	}
 	return fewest
 }

@@ -12,10 +12,10 @@ import "slices"
 
 // Ahead returns a shard's position after the change in progress. Once that change is on the primary's disk, snapshots begin here, because
 // after a restart it may be a change that was already acknowledged.
-func (p *Primary) Ahead(shard int) Position {
-	at := p.shards[shard].at
-	if p.current.Touches(shard) {
-		at.Advance(p.current)
+func (o *Primary) Ahead(shard int) Position {
+	at := o.shards[shard].at
+	if o.current.Touches(shard) {
+		at.Advance(o.current)
 		at.Settle()
 	}
 	return at
@@ -24,10 +24,10 @@ func (p *Primary) Ahead(shard int) Position {
 // Certain reports whether a change, if it touches the shard, will be found by any recovery. A snapshot waits until this holds for the
 // change that was in progress when its export ended, because it may contain that change's keys. Replicas that are waiting for a snapshot
 // themselves are not counted, since they get the change with it.
-func (p *Primary) Certain(shard int, r Change) bool {
+func (o *Primary) Certain(shard int, r Change) bool {
 	certain := true
-	if r.Touches(shard) && r.Number == p.current.Number {
-		p.each("", func(i int, _ *primaryShard, m *member) {
+	if r.Touches(shard) && r.Number == o.current.Number {
+		o.each("", func(i int, _ *primaryShard, m *member) {
 			certain = certain && (!m.awaited || m.lacks || !r.Touches(i) || m.taken >= r.Number)
 		})
 	}
@@ -37,13 +37,13 @@ func (p *Primary) Certain(shard int, r Change) bool {
 // Release reports whether a snapshot that began at a position may replace the replicas on some hosts, and if so records that it will. A
 // recovery may read an awaited replica at any moment, so such a replica gets no snapshot during which keys have changed. The change in
 // progress waits for that replica, so the next snapshot will succeed.
-func (p *Primary) Release(shard int, at Position, to ...Peer) bool {
-	members := slices.DeleteFunc(slices.Clone(p.shards[shard].members), func(m *member) bool { return !slices.Contains(to, m.peer) })
-	if at.Level() != p.Ahead(shard).Level() && slices.ContainsFunc(members, func(m *member) bool { return m.awaited }) {
+func (o *Primary) Release(shard int, at Position, to ...Peer) bool {
+	members := slices.DeleteFunc(slices.Clone(o.shards[shard].members), func(m *member) bool { return !slices.Contains(to, m.peer) })
+	if at.Level() != o.Ahead(shard).Level() && slices.ContainsFunc(members, func(m *member) bool { return m.awaited }) {
 		return false
 	}
-	if at.Last == p.current.Number && !p.Certain(shard, p.current) {
-		p.overtaken = p.current.Number
+	if at.Last == o.current.Number && !o.Certain(shard, o.current) {
+		o.overtaken = o.current.Number
 	}
 	for _, m := range members {
 		m.lacks = false

@@ -103,11 +103,11 @@ func (l *Launcher) prepare(cmd Command) (*StandbyJVM, error) {
 	return t, nil
 }
 
-func (j *StandbyJVM) start(path string, invocation *Invocation) error {
-	if err := j.w.giveDirs(j.cmd); err != nil {
+func (t *StandbyJVM) start(path string, invocation *Invocation) error {
+	if err := t.w.giveDirs(t.cmd); err != nil {
 		return err
 	}
-	if err := j.w.user.Do(j.fillWorkerDir); err != nil {
+	if err := t.w.user.Do(t.fillWorkerDir); err != nil {
 		return err
 	}
 	ours, theirs, err := socketPair()
@@ -115,15 +115,15 @@ func (j *StandbyJVM) start(path string, invocation *Invocation) error {
 		return err
 	}
 	defer theirs.Close() //nolint:errcheck // the child has its own
-	artifacts := j.l.cfg.Layout.WorkerArtifacts(j.cmd.Topology.ID, j.cmd.Port)
-	request := j.cmd.request()
-	request.Standby = !j.cmd.Awaited
-	j.w.group = j.l.cfg.Groups.Create(j.w.id, request)
-	if err := j.w.start(path, invocation, j.l.cfg.Environ, artifacts, theirs); err != nil {
+	artifacts := t.l.cfg.Layout.WorkerArtifacts(t.cmd.Topology.ID, t.cmd.Port)
+	request := t.cmd.request()
+	request.Standby = !t.cmd.Awaited
+	t.w.group = t.l.cfg.Groups.Create(t.w.id, request)
+	if err := t.w.start(path, invocation, t.l.cfg.Environ, artifacts, theirs); err != nil {
 		return errors.Join(err, ours.Close())
 	}
-	j.conn = ours
-	j.slow = !j.cmd.Awaited && slowDown(j.w.main.pid)
+	t.conn = ours
+	t.slow = !t.cmd.Awaited && slowDown(t.w.main.pid)
 	return nil
 }
 
@@ -142,34 +142,34 @@ func socketPair() (net.Conn, *os.File, error) {
 }
 
 // ID is the id of the worker that the standby JVM may become.
-func (j *StandbyJVM) ID() string { return j.w.id }
+func (t *StandbyJVM) ID() string { return t.w.id }
 
 // Pid returns the process id.
-func (j *StandbyJVM) Pid() int { return j.w.main.pid }
+func (t *StandbyJVM) Pid() int { return t.w.main.pid }
 
 // Listen calls reached for each stage that the JVM reaches. It returns true if the JVM has exited, and false if it was
 // released or ctx ended. It must be called exactly once.
-func (j *StandbyJVM) Listen(ctx context.Context, reached func(Stage)) (ended bool) {
-	defer j.quietOnce.Do(func() { close(j.quiet) })
-	stop := context.AfterFunc(ctx, j.interrupt)
+func (t *StandbyJVM) Listen(ctx context.Context, reached func(Stage)) (ended bool) {
+	defer t.quietOnce.Do(func() { close(t.quiet) })
+	stop := context.AfterFunc(ctx, t.interrupt)
 	defer stop()
 	heard := make(chan struct{})
 	defer close(heard)
 	go func() { // a child that outlives the standby JVM may hold its end of the socket open, so the end of the process counts too
 		select {
-		case <-j.w.Done():
-			j.interrupt()
+		case <-t.w.Done():
+			t.interrupt()
 		case <-heard:
 		}
 	}()
 	for {
-		message, err := j.read()
+		message, err := t.read()
 		switch {
 		case errors.Is(err, net.ErrClosed):
 			return false
 		case errors.Is(err, os.ErrDeadlineExceeded):
 			select {
-			case <-j.w.Done():
+			case <-t.w.Done():
 				return true
 			default:
 				return false
@@ -184,22 +184,22 @@ func (j *StandbyJVM) Listen(ctx context.Context, reached func(Stage)) (ended boo
 	}
 }
 
-func (j *StandbyJVM) read() (byte, error) {
+func (t *StandbyJVM) read() (byte, error) {
 	var message [1]byte
-	_, err := io.ReadFull(j.conn, message[:])
+	_, err := io.ReadFull(t.conn, message[:])
 	return message[0], err
 }
 
 // interrupt makes a Listen return.
-func (j *StandbyJVM) interrupt() { _ = j.conn.SetReadDeadline(time.Unix(1, 0)) }
+func (t *StandbyJVM) interrupt() { _ = t.conn.SetReadDeadline(time.Unix(1, 0)) }
 
 // Exit waits until the process of a standby JVM that has ended is gone, or ctx ends, and says how it ended.
-func (j *StandbyJVM) Exit(ctx context.Context) string {
+func (t *StandbyJVM) Exit(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, standbyGrace)
 	defer cancel()
 	select {
-	case <-j.w.Done():
-		return j.w.Exit().String()
+	case <-t.w.Done():
+		return t.w.Exit().String()
 	case <-ctx.Done():
 		return "closed its input"
 	}
@@ -208,56 +208,56 @@ func (j *StandbyJVM) Exit(ctx context.Context) string {
 // Release turns the standby JVM into the slot's worker, and returns when the JVM has confirmed that. The slot must
 // have no worker, and the id must be approved already. After an error the JVM may or may not be running as the
 // worker, so the caller must Discard it before starting another.
-func (j *StandbyJVM) Release() (*Worker, error) {
-	if err := j.release(); err != nil {
-		return nil, fmt.Errorf("activate warm standby JVM %s: %w", j.w.id, err)
+func (t *StandbyJVM) Release() (*Worker, error) {
+	if err := t.release(); err != nil {
+		return nil, fmt.Errorf("activate warm standby JVM %s: %w", t.w.id, err)
 	}
-	j.l.log.Info("worker started from its warm standby JVM", zap.String("worker_id", j.w.id), zap.String("topology_id", j.cmd.Topology.ID),
-		zap.Int("port", j.cmd.Port), zap.Int("pid", j.w.main.pid))
-	return j.w, nil
+	t.l.log.Info("worker started from its warm standby JVM", zap.String("worker_id", t.w.id), zap.String("topology_id", t.cmd.Topology.ID),
+		zap.Int("port", t.cmd.Port), zap.Int("pid", t.w.main.pid))
+	return t.w, nil
 }
 
-func (j *StandbyJVM) release() error {
-	if err := sameStamps(j.state, stamps(j.host)); err != nil {
+func (t *StandbyJVM) release() error {
+	if err := sameStamps(t.state, stamps(t.host)); err != nil {
 		return err
 	}
-	if err := j.w.takeSlot(j.cmd); err != nil {
+	if err := t.w.takeSlot(t.cmd); err != nil {
 		return err
 	}
-	if err := j.w.user.Do(j.takeArtifacts); err != nil {
+	if err := t.w.user.Do(t.takeArtifacts); err != nil {
 		return err
 	}
-	j.w.markLogs(true)
-	if j.slow {
-		if err := speedUp(j.w.main.pid); err != nil {
+	t.w.markLogs(true)
+	if t.slow {
+		if err := speedUp(t.w.main.pid); err != nil {
 			return err
 		}
 	}
-	j.w.group.Limit(j.cmd.request())
-	j.interrupt()
-	<-j.quiet
-	if err := j.conn.SetDeadline(time.Now().Add(releaseLimit)); err != nil {
+	t.w.group.Limit(t.cmd.request())
+	t.interrupt()
+	<-t.quiet
+	if err := t.conn.SetDeadline(time.Now().Add(releaseLimit)); err != nil {
 		return err
 	}
-	if _, err := j.conn.Write([]byte{messageGo}); err != nil {
+	if _, err := t.conn.Write([]byte{messageGo}); err != nil {
 		return err
 	}
 	for {
-		message, err := j.read()
+		message, err := t.read()
 		if err != nil {
 			return err
 		}
 		if message == messageBegun {
-			return j.conn.Close() // From now on its input is empty, like that of any worker.
+			return t.conn.Close() // From now on its input is empty, like that of any worker.
 		}
 	}
 }
 
 // Discard ends the standby JVM and removes its directory. It may be called again after an error.
-func (j *StandbyJVM) Discard(ctx context.Context) error {
-	_ = j.conn.Close() // this makes the JVM exit; closing twice is harmless
-	if err := j.w.Kill(ctx, standbyGrace); err != nil {
+func (t *StandbyJVM) Discard(ctx context.Context) error {
+	_ = t.conn.Close() // this makes the JVM exit; closing twice is harmless
+	if err := t.w.Kill(ctx, standbyGrace); err != nil {
 		return err
 	}
-	return j.w.CleanUp()
+	return t.w.CleanUp()
 }

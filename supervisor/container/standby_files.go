@@ -26,21 +26,21 @@ func standbyArtifacts(layout localstate.Layout, cmd Command) string {
 	return filepath.Join(layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port), standbyPrefix+cmd.WorkerID)
 }
 
-func (j *StandbyJVM) fillWorkerDir() error {
-	artifacts := standbyArtifacts(j.l.cfg.Layout, j.cmd)
+func (t *StandbyJVM) fillWorkerDir() error {
+	artifacts := standbyArtifacts(t.l.cfg.Layout, t.cmd)
 	if err := os.MkdirAll(artifacts, 0o755); err != nil {
 		return err
 	}
-	return fillWorkerDir(j.l.cfg.Layout, j.cmd, artifacts)
+	return fillWorkerDir(t.l.cfg.Layout, t.cmd, artifacts)
 }
 
 // takeArtifacts moves the standby JVM's files into the slot's artifacts directory, and points its link there. An existing
 // file of the same name is kept as <name>.old.
-func (j *StandbyJVM) takeArtifacts() error {
-	layout := j.l.cfg.Layout
-	from, to := standbyArtifacts(layout, j.cmd), layout.WorkerArtifacts(j.cmd.Topology.ID, j.cmd.Port)
-	link := filepath.Join(layout.Worker(j.w.id), "artifacts")
-	fresh := localstate.TempName(layout.Worker(j.w.id), "artifacts")
+func (t *StandbyJVM) takeArtifacts() error {
+	layout := t.l.cfg.Layout
+	from, to := standbyArtifacts(layout, t.cmd), layout.WorkerArtifacts(t.cmd.Topology.ID, t.cmd.Port)
+	link := filepath.Join(layout.Worker(t.w.id), "artifacts")
+	fresh := localstate.TempName(layout.Worker(t.w.id), "artifacts")
 	// The link changes first, so that files that the JVM opens from now on are in the right place.
 	if err := atomicfile.Symlink(link, fresh, to); err != nil {
 		return err

@@ -50,12 +50,12 @@ func (c claims) Withdraw(ctx context.Context, name stateapi.Name) error {
 //
 // It sends the survey's term to answered only after all claims are in the cluster state, so Nimbus never sees an answer
 // without its claims. If the supervisor crashes in between, the survey is unanswered and the next process repeats it.
-func (r *replication) answerSurveys(ctx context.Context, store claimStore, answered chan<- uint64) {
+func (c *replication) answerSurveys(ctx context.Context, store claimStore, answered chan<- uint64) {
 	retry(ctx, func(ctx context.Context) error {
 		return store.WatchStateSurvey(ctx, func(term uint64) {
 			surveyed := false
 			retry(ctx, func(ctx context.Context) error {
-				err := r.Survey(ctx)
+				err := c.Survey(ctx)
 				// A damaged record or a failing disk concerns one state, and must not hold up Nimbus's decisions about all others.
 				surveyed = err == nil || cluster.Damaged(err)
 				if surveyed {

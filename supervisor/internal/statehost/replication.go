@@ -117,36 +117,36 @@ func (h *Host) newReplication(node string, key []byte, m *server.Machine) server
 //     a record that the new process has acted on.
 //
 // After a crash at any step, the next process starts again at step 1.
-func (r *replication) Run(ctx context.Context) (err error) {
-	if err := os.RemoveAll(r.merge); err != nil {
+func (c *replication) Run(ctx context.Context) (err error) {
+	if err := os.RemoveAll(c.merge); err != nil {
 		return fmt.Errorf("clear the directory in which replicas are merged: %w", err)
 	}
-	if err := os.Mkdir(r.merge, 0o700); err != nil {
+	if err := os.Mkdir(c.merge, 0o700); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(r.merge)) }()
-	if err := r.replicas.Open(); err != nil {
+	defer func() { err = errors.Join(err, os.RemoveAll(c.merge)) }()
+	if err := c.replicas.Open(); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, r.replicas.Close(context.WithoutCancel(ctx))) }()
-	r.current.Store(r)
-	defer r.current.Store(nil)
-	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", r.listen)
+	defer func() { err = errors.Join(err, c.replicas.Close(context.WithoutCancel(ctx))) }()
+	c.current.Store(c)
+	defer c.current.Store(nil)
+	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", c.listen)
 	if err != nil {
 		return fmt.Errorf("open %s: %w", config.GustStatePeersPort, err)
 	}
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return r.replicas.Serve(ctx, l, r.key) })
-	group.Go(func() error { return r.replicas.Run(ctx, r.merge) })
-	group.Go(func() error { return r.failIfBroken(ctx) })
+	group.Go(func() error { return c.replicas.Serve(ctx, l, c.key) })
+	group.Go(func() error { return c.replicas.Run(ctx, c.merge) })
+	group.Go(func() error { return c.failIfBroken(ctx) })
 	group.Go(func() error {
-		r.control.withdraw(ctx)
-		group.Go(func() error { return r.Peers.Run(ctx) })
+		c.control.withdraw(ctx)
+		group.Go(func() error { return c.Peers.Run(ctx) })
 		group.Go(func() error {
-			r.control.follow(ctx, r.Configure)
+			c.control.follow(ctx, c.Configure)
 			return nil
 		})
-		r.register(ctx, tcpPort(l))
+		c.register(ctx, tcpPort(l))
 		return nil
 	})
 	return group.Wait()
@@ -154,12 +154,12 @@ func (r *replication) Run(ctx context.Context) (err error) {
 
 // failIfBroken returns an error once the replicas' files have been removed, or a sync of their journal has failed. The state server then
 // restarts, and the primaries send again whatever is missing.
-func (r *replication) failIfBroken(ctx context.Context) error {
+func (c *replication) failIfBroken(ctx context.Context) error {
 	for clock.Wait(ctx, time.Second) == nil {
-		if r.replicas.Removed() {
-			return fmt.Errorf("%s was %w", r.dir, server.ErrVanished)
+		if c.replicas.Removed() {
+			return fmt.Errorf("%s was %w", c.dir, server.ErrVanished)
 		}
-		if err := r.replicas.Err(); err != nil {
+		if err := c.replicas.Err(); err != nil {
 			return fmt.Errorf("journal of the replicas: %w", err)
 		}
 	}
@@ -174,50 +174,50 @@ func tcpPort(l net.Listener) int {
 }
 
 // register announces this supervisor as a replica host, and runs the loops that maintain its replicas.
-func (r *replication) register(ctx context.Context, port int) {
-	me := statestore.Host{Addr: net.JoinHostPort(r.host, strconv.Itoa(port)), Domain: r.domain, Version: peer.Version, Stages: true}
-	r.log.Info("accepting replicas of other supervisors' states", zap.String("address", me.Addr))
+func (c *replication) register(ctx context.Context, port int) {
+	me := statestore.Host{Addr: net.JoinHostPort(c.host, strconv.Itoa(port)), Domain: c.domain, Version: peer.Version, Stages: true}
+	c.log.Info("accepting replicas of other supervisors' states", zap.String("address", me.Addr))
 	full, answered := make(chan bool), make(chan uint64)
 	var group sync.WaitGroup
-	if own, ok := r.Claims.(claims); ok {
+	if own, ok := c.Claims.(claims); ok {
 		me.Surveys = true
-		group.Go(func() { r.answerSurveys(ctx, own.store, answered) })
+		group.Go(func() { c.answerSurveys(ctx, own.store, answered) })
 	}
-	group.Go(func() { r.control.register(ctx, me, full, answered, r.Reread) })
-	group.Go(func() { r.check(ctx) })
-	group.Go(func() { r.clean(ctx, full) })
+	group.Go(func() { c.control.register(ctx, me, full, answered, c.Reread) })
+	group.Go(func() { c.check(ctx) })
+	group.Go(func() { c.clean(ctx, full) })
 	group.Wait()
 }
 
 // clean removes replicas that are no longer needed. It sends true to full when the disk fills up, and false when it has space again.
-func (r *replication) clean(ctx context.Context, full chan<- bool) {
+func (c *replication) clean(ctx context.Context, full chan<- bool) {
 	cleaning := time.NewTicker(cleanInterval)
 	defer cleaning.Stop()
 	measuring := time.NewTicker(diskInterval)
 	defer measuring.Stop()
-	r.forgetUnneeded(ctx)
+	c.forgetUnneeded(ctx)
 	reported := false
 	var refused time.Time // A quota or a lack of inodes does not show in the free space.
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-r.replicas.Crowded():
+		case <-c.replicas.Crowded():
 			refused = time.Now()
-			r.forgetUnneeded(ctx)
+			c.forgetUnneeded(ctx)
 		case <-cleaning.C:
-			r.forgetUnneeded(ctx)
+			c.forgetUnneeded(ctx)
 		case <-measuring.C:
 		}
-		disk, err := room.OfFileSystem(r.dir)
+		disk, err := room.OfFileSystem(c.dir)
 		isFull := time.Since(refused) < cleanInterval || err == nil && diskIsFull(disk, reported)
 		if isFull == reported {
 			continue
 		}
 		if isFull {
-			r.log.Error("the disk is too full for replicas of other supervisors' states; they are placed on other machines", zap.String("dir", r.dir))
+			c.log.Error("the disk is too full for replicas of other supervisors' states; they are placed on other machines", zap.String("dir", c.dir))
 		} else {
-			r.log.Info("the disk has space for replicas again")
+			c.log.Info("the disk has space for replicas again")
 		}
 		select {
 		case full <- isFull:
@@ -227,18 +227,18 @@ func (r *replication) clean(ctx context.Context, full chan<- bool) {
 	}
 }
 
-func (r *replication) forgetUnneeded(ctx context.Context) {
-	if err := r.replicas.Forget(ctx, r.Self, cleanInterval, r.control.Word); err != nil && ctx.Err() == nil {
-		r.log.Warn("cannot remove replicas that are no longer needed", zap.Error(err))
+func (c *replication) forgetUnneeded(ctx context.Context) {
+	if err := c.replicas.Forget(ctx, c.Self, cleanInterval, c.control.Word); err != nil && ctx.Err() == nil {
+		c.log.Warn("cannot remove replicas that are no longer needed", zap.Error(err))
 	}
 }
 
 // check searches for damaged replicas until ctx ends.
-func (r *replication) check(ctx context.Context) {
+func (c *replication) check(ctx context.Context) {
 	for passed := time.Duration(0); clock.Wait(ctx, replicaCheckInterval) == nil; passed += replicaCheckInterval {
 		if passed%scrubInterval == 0 {
-			r.replicas.Scrub(ctx)
+			c.replicas.Scrub(ctx)
 		}
-		r.Audit()
+		c.Audit()
 	}
 }
