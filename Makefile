@@ -29,11 +29,14 @@ LIVE_PARTS := $(if $(filter checks fuzz kubernetes,$(AREA)),,storm-older storm-r
 # The benchmarks on Kubernetes need root, and so do their parts.
 KUBERNETES_BENCH_PARTS := $(if $(filter 0,$(shell id -u)),debian-root test-dist kubernetes)
 
+# Go's compiler and linker take a twelfth less processor time if they collect garbage only at this limit.
+RARE_GC := GOGC=off GOMEMLIMIT=1GiB
+
 # The option of scripts/setup. "make test" needs fewer packages than the other targets.
 SETUP :=
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table oracles connector-parts spark topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root helm kubernetes check test test-rest ci test-all test-binary test-parts ci-packages ci-go-parts ci-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table oracles connector-parts spark topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root helm kubernetes check test test-rest ci test-all test-libraries test-binary test-parts ci-packages ci-go-parts ci-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -153,17 +156,21 @@ kubernetes: ## unpack Kubernetes and a container runtime into build/kubernetes, 
 	@scripts/kubernetes/parts
 
 # What the tests need is made in lanes that run side by side: one compiles, and the others wait for downloads.
-test-binary:
-	@. scripts/go-settings && GOGC=400 go build -buildvcs=false -o build/test/bin/gust ./cmd/gust
+# The packages that both lanes need are compiled first, because each lane would otherwise compile them.
+test-libraries:
+	@. scripts/go-settings && $(RARE_GC) go list -buildvcs=false -export ./scripts/stormhome >/dev/null
 
-test-parts:
+test-binary: test-libraries
+	@. scripts/go-settings && $(RARE_GC) go build -buildvcs=false -o build/test/bin/gust ./cmd/gust
+
+test-parts: test-libraries
 	@. scripts/go-settings && $(MAKE) -s -j1 storm-home topologies multilang-children SETUP=--test
 
 ci-packages: setup
 	@scripts/setup --shellcheck
 
 ci-go-parts:
-	@. scripts/go-settings && GOGC=400 $(MAKE) -s -j1 build released
+	@. scripts/go-settings && $(RARE_GC) $(MAKE) -s -j1 build released
 	@scripts/lint --tools
 
 ci-other-parts: ci-packages

@@ -86,7 +86,7 @@ func (j job) build(ctx context.Context, log io.Writer) (cpu time.Duration, err e
 		b.building.Lock()
 		defer b.building.Unlock()
 		var alone time.Duration
-		alone, b.err = compile(ctx, j.dir, &b.out, slices.Concat([]string{"-o", b.path}, j.flags))
+		alone, b.err = compile(ctx, j.dir, &b.out, proportionalGC(), slices.Concat([]string{"-o", b.path}, j.flags))
 		cpu += alone
 	})
 	fmt.Fprintf(log, "built with: %s\n%s", strings.Join(j.flags, " "), &b.out)
@@ -100,7 +100,7 @@ func (b *batch) take(ctx context.Context, dir, to string) (cpu time.Duration, er
 		for _, member := range b.packages {
 			args = append(args, "./"+member)
 		}
-		cpu, b.err = compile(ctx, ".", io.Discard, args)
+		cpu, b.err = compile(ctx, ".", io.Discard, rareGC(), args)
 	})
 	if b.err != nil {
 		return cpu, b.err
@@ -111,12 +111,18 @@ func (b *batch) take(ctx context.Context, dir, to string) (cpu time.Duration, er
 	return cpu, os.Rename(filepath.Join(b.dir, binaryName(dir)), to)
 }
 
-func compile(ctx context.Context, dir string, out io.Writer, args []string) (cpu time.Duration, err error) {
-	// Debug information takes a third of the linker's time, and stack traces do not need it. GOGC trades memory for speed.
+// rareGC is the environment in which the compiler and the linker are fastest. It suits the packages of batches, which fit within its limit.
+func rareGC() []string { return []string{"GOGC=off", "GOMEMLIMIT=1GiB"} }
+
+// proportionalGC also trades memory for speed, but suits a package of any size.
+func proportionalGC() []string { return []string{"GOGC=400"} }
+
+func compile(ctx context.Context, dir string, out io.Writer, env, args []string) (cpu time.Duration, err error) {
+	// Debug information takes a third of the linker's time, and stack traces do not need it.
 	cmd := command(ctx, dir, append([]string{"go", "test", "-c", "-mod=readonly", "-vet=off", "-ldflags=-w"}, args...)...)
 	cmd.Stdout = out
 	cmd.Stderr = out
-	cmd.Env = append(cmd.Environ(), "GOGC=400")
+	cmd.Env = append(cmd.Environ(), env...)
 	if inOtherModule(dir) {
 		workspace, err := filepath.Abs(testbed.Workspace)
 		if err != nil {
