@@ -24,9 +24,6 @@ import (
 // Some flaws show only in one of dozens of runs, so the check takes as many as the proof that it can fail.
 var seeds = flag.Int("seeds", 64, "the number of runs of the simulation")
 
-// shortSeeds limits the runs with -short.
-const shortSeeds = 6
-
 const attacker = "the attacker"
 
 // The first four names belong to honest sites.
@@ -341,13 +338,10 @@ func simulate(keys keyring, seed int, f flaw) (served int, _ error) {
 }
 
 func TestNoSiteObtainsWhatNoOperatorGaveIt(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	keys := newKeyring(t)
-	runs := *seeds
-	if testing.Short() {
-		runs = min(runs, shortSeeds)
-	}
-	for seed := range runs {
+	for seed := range *seeds {
 		if served, err := simulate(keys, seed, ""); err != nil || served == 0 {
 			t.Errorf("after %d rights: %v", served, err)
 		}

@@ -79,13 +79,14 @@ func (p goPackage) testsOf(t tier) []string {
 }
 
 // slowToCompile reports whether the tests of a package count as long because of their build. They instantiate the generic operators of
-// dataflows with dozens of types, need a large library that gust itself does not link, or each link most of Nimbus, whose own tests
-// are short.
+// dataflows with dozens of types, need a large library that gust itself does not link, or each link most of Nimbus or of the
+// command line, whose own tests are short.
 func slowToCompile(dir string) bool {
 	return slices.ContainsFunc([]string{
 		"dataflow", "dataflow/bridge", "dataflow/dataflowtest", "dataflow/files/...", "dataflow/internal/codec", "dataflow/internal/conformtest",
 		"dataflow/internal/keyed", "dataflow/internal/sim", "dataflow/kafka/...", "dataflow/postgres", "dataflow/redis", "examples/nexmark",
-		"examples/ysb", "federation/gateway", "nimbus/internal/...",
+		"examples/ysb", "federation/gateway", "nimbus/internal/...", "cmd/gust/internal/daemoncmd", "cmd/gust/internal/setupcmd",
+		"cmd/gust/internal/statecmd", "cmd/gust/internal/stormcmd", "cmd/gust/internal/topologycmd",
 	}, func(pattern string) bool { return matches(pattern, dir) })
 }
 

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // hashed is a table without what makes one safe: segments in shared memory, found by the hash's top bits.
@@ -312,6 +314,7 @@ func benchMap(b *testing.B, m map[uint64]uint64, key func(uint64) uint64, insert
 
 // TestSizes checks the bytes per entry at each sixteenth of a table's growth.
 func TestSizes(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	for kind, most := range map[string]float64{"Numbers": 22, "Strings16": 32, "Strings16Packed": 31.9, "Words": 13.5} {
 		t.Run(kind, func(t *testing.T) {

@@ -156,6 +156,7 @@ func beginLoadOf(m *modelled, into *Store) (*Adopting, *Load) {
 }
 
 func TestALoadedStateEqualsItsModel(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	for seed := range uint64(3) {
 		from := start(t, folders(t))

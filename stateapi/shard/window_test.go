@@ -222,6 +222,7 @@ func TestRemovingKeysEndsAShortage(t *testing.T) {
 }
 
 func TestExpiryEndsAShortage(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	c := folders(t)
 	c.MemoryMax = 3 << 20

@@ -17,6 +17,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/worker/local"
 )
@@ -426,6 +427,7 @@ func TestMaxSpoutPending(t *testing.T) {
 }
 
 func TestASpoutWithoutALimitHasOneDuringALoad(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	const n = 3 * 1000
 	var begun atomic.Bool

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/worker/local"
 )
@@ -116,6 +117,7 @@ func TestCircle(t *testing.T) {
 
 // TestMultiplyingCircle makes three tuples of each that goes round. That cannot go well, but it must end in errors and not in all memory.
 func TestMultiplyingCircle(t *testing.T) {
+	testbed.Long(t)
 	t.Parallel()
 	top := small("multiply").Set("topology.executor.overflow.limit", 5000)
 	top.Spout("spout", numbers(1, func(int) {})).Output("n")

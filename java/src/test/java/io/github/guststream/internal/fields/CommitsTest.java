@@ -19,6 +19,7 @@ import org.apache.storm.Config;
 import org.apache.storm.policy.IWaitStrategy;
 import org.apache.storm.utils.ReflectionUtils;
 import org.apache.storm.utils.Utils;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class CommitsTest {
@@ -168,6 +169,7 @@ class CommitsTest {
     }
 
     @Test
+    @Tag("long")
     void aGrowingSnapshotIsAnnouncedAndThenRefused() {
         task.conf = Map.of(Config.TOPOLOGY_MESSAGE_TIMEOUT_SECS, 0);
         Counter slow = task.start(new Counter());

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class LargeSnapshotTest {
@@ -52,6 +53,7 @@ class LargeSnapshotTest {
     }
 
     @Test
+    @Tag("long")
     void aCommitWritesWhatHasChanged() {
         Sketch bolt = start(true);
         task.commit(() -> random.ints(50_000).forEach(key -> bolt.sorted.put(key, "value " + key)));

@@ -199,6 +199,7 @@ class StoredMapTest {
     }
 
     @Test
+    @Tag("long")
     void aSnapshotIsConvertedWholeOnlyWhenNoOlderWorkerCanGetIt() {
         Task task = others(2);
         Others plain = new Others();

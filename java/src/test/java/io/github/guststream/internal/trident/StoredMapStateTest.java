@@ -24,6 +24,7 @@ import org.apache.storm.topology.FailedException;
 import org.apache.storm.trident.state.ValueUpdater;
 import org.apache.storm.trident.testing.MemoryMapState;
 import org.apache.storm.tuple.Values;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the state with Storm's, and checks what it keeps through crashes, replays and restarted txids. */
@@ -128,6 +129,7 @@ class StoredMapStateTest {
     }
 
     @Test
+    @Tag("long")
     void equalsStormsStateWhenReplaysDiffer() {
         for (int seed = 0; seed < 150; seed++) {
             Random random = new Random(seed);
