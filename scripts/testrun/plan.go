@@ -108,18 +108,23 @@ func (j job) compilesLibraries() bool {
 }
 
 func (p goPackage) testJobs(t tier, binaries string) []job {
-	tests := p.testsOf(t)
-	if len(tests) == 0 {
-		return nil
-	}
 	flags := t.tags()
 	if p.sharesLintersBuild(t) {
 		flags = tierAll.tags()
 	}
-	if p.raced(t) {
-		flags = append(flags, "-race")
+	plain := p.compiled(filepath.Join(binaries, "tests"), flags)
+	raced := p.compiled(filepath.Join(binaries, "race"), append(t.tags(), "-race"))
+	if t == tierRest {
+		raced = raced.part("race") // The long tests are a job with the package's own name.
 	}
-	j := p.compiled(filepath.Join(binaries, "tests"), flags)
+	return slices.Concat(p.jobsFor(p.plainTestsOf(t), plain, t, binaries), p.jobsFor(p.racedTestsOf(t), raced, t, binaries))
+}
+
+// jobsFor returns the jobs that run some tests of the package with the binary of j.
+func (p goPackage) jobsFor(tests []string, j job, t tier, binaries string) []job {
+	if len(tests) == 0 {
+		return nil
+	}
 	j.argv = []string{"-test.v", "-test.paniconexit0"}
 	j.clusters = p.module != "."
 	if j.clusters {

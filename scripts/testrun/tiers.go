@@ -30,13 +30,13 @@ func (t tier) tags() []string {
 	return nil
 }
 
-// racedInCI returns the packages in which many goroutines share memory. "make ci" runs them under the race detector, which makes tests
-// several times slower. "x/..." stands for x and all below it.
+// racedInCI returns the packages in which many goroutines share memory. "make ci" runs their short tests under the race detector,
+// which makes tests several times slower. "x/..." stands for x and all below it.
 func racedInCI() []string {
 	return []string{
-		"cluster", "zookeeper/server", "thrift/rpc", "nimbus", "nimbus/internal/...", "supervisor", "worker", "worker/executor",
-		"worker/transfer", "messaging/link", "stateapi/peer", "stateapi/server", "federation/border", "federation/gateway",
-		"federation/sites/mux", "federation/internal/mirror", "internal/drpc", "dataflow/internal/engine",
+		"cluster", "zookeeper/server", "thrift/rpc", "nimbus", "supervisor", "worker", "worker/executor", "worker/transfer", "messaging/link",
+		"stateapi/peer", "stateapi/server", "federation/border", "federation/gateway", "federation/sites/mux", "federation/internal/mirror",
+		"internal/drpc", "dataflow/internal/engine",
 	}
 }
 
@@ -58,21 +58,28 @@ func (all packages) checkPatterns(patterns []string) error {
 	return nil
 }
 
-// raced reports whether a tier runs the package under the race detector.
-func (p goPackage) raced(t tier) bool {
+// racedTestsOf returns the names of the package's tests that a tier runs under the race detector.
+func (p goPackage) racedTestsOf(t tier) []string {
 	if p.module != "." || t == tierQuick {
-		return false
+		return nil
 	}
-	return t == tierAll || slices.ContainsFunc(racedInCI(), func(pattern string) bool { return matches(pattern, p.dir) })
-}
-
-// testsOf returns the names of the package's tests that a tier runs. Without the race detector, each test is in exactly one of the
-// first two tiers.
-func (p goPackage) testsOf(t tier) []string {
-	if t == tierAll || p.raced(t) {
+	if t == tierAll {
 		return p.tests
 	}
-	return slices.DeleteFunc(slices.Clone(p.tests), func(name string) bool {
+	if !slices.ContainsFunc(racedInCI(), func(pattern string) bool { return matches(pattern, p.dir) }) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(p.tests), func(name string) bool { return !p.quick[name] })
+}
+
+// plainTestsOf returns the names of the package's other tests that a tier runs. No test is among those of both of the first two tiers.
+func (p goPackage) plainTestsOf(t tier) []string {
+	raced := p.racedTestsOf(t)
+	tests := slices.DeleteFunc(slices.Clone(p.tests), func(name string) bool { return slices.Contains(raced, name) })
+	if t == tierAll {
+		return tests
+	}
+	return slices.DeleteFunc(tests, func(name string) bool {
 		quick := p.quick[name] && !slowToCompile(p.dir)
 		return quick != (t == tierQuick)
 	})

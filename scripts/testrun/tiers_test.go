@@ -18,18 +18,22 @@ func TestWhichTestsAreQuick(t *testing.T) {
 		"package p", "func TestMain(m *testing.M) {}", "func TestPlain(t *testing.T) {\n}", "func TestLong(t *testing.T) {\n\ttestbed." + "Long(t)\n}",
 		"// TestChosen has a comment.\n//" + quickDirective, "func TestChosen(t *testing.T) {\n}", "func FuzzIt(f *testing.F) {\n}",
 	}, "\n")
-	for _, c := range []struct{ module, dir, quick, rest string }{
-		{".", "tuple", "TestPlain TestChosen FuzzIt", "TestLong"},
-		{".", "supervisor", "TestPlain TestChosen FuzzIt", "TestPlain TestLong TestChosen FuzzIt"},
-		{".", "dataflow/kafka/avro", "", "TestPlain TestLong TestChosen FuzzIt"},
-		{"compat-tests", "compat-tests/e2e", "TestChosen", "TestPlain TestLong FuzzIt"},
+	for _, c := range []struct{ module, dir, quick, rest, raced string }{
+		{".", "tuple", "TestPlain TestChosen FuzzIt", "TestLong", ""},
+		{".", "supervisor", "TestPlain TestChosen FuzzIt", "TestLong", "TestPlain TestChosen FuzzIt"},
+		{".", "federation/gateway", "", "TestLong", "TestPlain TestChosen FuzzIt"},
+		{".", "dataflow/kafka/avro", "", "TestPlain TestLong TestChosen FuzzIt", ""},
+		{"compat-tests", "compat-tests/e2e", "TestChosen", "TestPlain TestLong FuzzIt", ""},
 	} {
 		p := goPackage{module: c.module, dir: c.dir, quick: map[string]bool{}}
 		p.addTests(source)
 		for tier, want := range map[tier]string{tierQuick: c.quick, tierRest: c.rest} {
-			if got := strings.Join(p.testsOf(tier), " "); got != want {
+			if got := strings.Join(p.plainTestsOf(tier), " "); got != want {
 				t.Errorf("the tier %s of %s has %q, want %q", tier, c.dir, got, want)
 			}
+		}
+		if got := strings.Join(p.racedTestsOf(tierRest), " "); got != c.raced {
+			t.Errorf("make ci runs %q of %s under the race detector, want %q", got, c.dir, c.raced)
 		}
 	}
 }
