@@ -156,7 +156,7 @@ kubernetes: ## unpack Kubernetes and a container runtime into build/kubernetes, 
 	@scripts/kubernetes/parts
 
 # What the tests need is made in lanes that run side by side: one compiles, and the others wait for downloads.
-# The packages that both lanes need are compiled first, because each lane would otherwise compile them.
+# "make test" first compiles the packages that both of its lanes need, because each would otherwise compile them.
 test-libraries:
 	@. scripts/go-settings && $(RARE_GC) go list -buildvcs=false -export ./scripts/stormhome >/dev/null
 

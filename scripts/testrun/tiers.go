@@ -36,7 +36,7 @@ func racedInCI() []string {
 	return []string{
 		"cluster", "zookeeper/server", "thrift/rpc", "nimbus", "supervisor", "worker", "worker/executor", "worker/transfer", "messaging/link",
 		"stateapi/peer", "stateapi/server", "federation/border", "federation/gateway", "federation/sites/mux", "federation/internal/mirror",
-		"internal/drpc", "dataflow/internal/engine",
+		"internal/drpc", "dataflow/internal/engine", "nimbus/internal/model",
 	}
 }
 

@@ -56,7 +56,13 @@ func planned(t *testing.T, tier tier) map[string]int {
 	listed, err := listPackages(t.Context(), tier.tags())
 	must(t, err, listed.checkPatterns(racedInCI()))
 	runs := map[string]int{}
+	logs := map[string]bool{}
 	for _, j := range plan(listed, tier, t.TempDir()) {
+		log := j.file("", ".log")
+		if logs[log] {
+			t.Errorf("two jobs of the tier %s write %s", tier, log)
+		}
+		logs[log] = true
 		if !slices.Contains(areas(), j.area) {
 			t.Errorf("%s is in the unknown area %q", j.name, j.area)
 		}
@@ -102,7 +108,8 @@ func TestTiers(t *testing.T) {
 		"compat-tests/e2e/federation TestStateSlidesAndFailsOver", "compat-tests/e2e/dataflow TestExactAfterAWorkerDiesInACheckpoint")
 	expect("make ci", rest, "Java library, long", "lint", "Checkstyle", "Go API of the releases", "web page in Chromium", "compat-tests/takeover/versions TestTakeOver",
 		"compat-tests/takeover/upgrade TestRollingUpgrade", "compat-tests/e2e/dataflow/kafka TestExactAfterAWorkerDiesBeforeACommit")
-	expect("make test-all", all, "compat-tests/e2e/faults TestDaemons", "compat-tests/e2e/federation TestWordCountOverThreeSites")
+	expect("make ci", rest, "stateapi/peer TestALoadSurvivesTheLossOfASource -race")
+	expect("make test-all", all, "stateapi/peer TestMoveWhileWriting -race", "compat-tests/e2e/faults TestDaemons", "compat-tests/e2e/federation TestWordCountOverThreeSites")
 
 	ci := maps.Clone(quick)
 	for name, n := range rest {
