@@ -126,8 +126,15 @@ func (g *Gateway) recordHoldings(peer string, theirs multisite.View) {
 // allHoldings returns, by site, the states on each site's supervisors and the replicas in the peers' gateways.
 func (g *Gateway) allHoldings() map[string]remotereplica.Reported {
 	g.mu.Lock()
-	defer g.mu.Unlock()
-	return maps.Clone(g.holdings)
+	all := maps.Clone(g.holdings)
+	g.mu.Unlock()
+	for _, link := range g.mesh.Status() {
+		if reported, ok := all[link.Name]; ok {
+			reported.Linked = time.UnixMilli(link.Since)
+			all[link.Name] = reported
+		}
+	}
+	return all
 }
 
 // reportedHoldings returns the holdings that Nimbus can learn only from the gateway: those of the remote replica store and

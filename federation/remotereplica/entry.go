@@ -46,6 +46,8 @@ type entry struct {
 	// Stamp identifies the history and version of the data in Whole. Sender is the history of the last stream.
 	Stamp  replica.Stamp `json:",omitzero"`
 	Sender uint64        `json:",omitempty"`
+	// Progress is how far the primary had come with the newest round in Whole; see progress.go.
+	Progress replica.Progress `json:",omitzero"`
 	// Of is the task, and Seen the version, of the last placement that called for the replica. Orphaned is the time since
 	// which no placement does.
 	Of       Origin    `json:",omitzero"`

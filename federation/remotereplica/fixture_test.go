@@ -73,6 +73,7 @@ type site struct {
 	port       int
 	fetch      string   // the site that a new state asks for its replica
 	holdings   Reported // what eu has reported
+	progress   replica.Progress
 	assignment *storm.Assignment
 	records    map[stateapi.Name]replica.SetRecord
 }

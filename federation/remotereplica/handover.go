@@ -27,6 +27,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
 )
 
 // These are the kinds of frames in a handover, besides keys and base.
@@ -247,13 +248,21 @@ func (d *Store) installOffered(offered *entry, def stateapi.Definition, from sit
 	}
 	old, step := e.Whole.Name, e.Step
 	e.Step = offered.Step
-	if err := d.install(e, def, offered.Stamp, offered.Sent); err != nil {
+	if err := d.install(e, def, offered.Stamp, offered.Sent, newerProgress(e, offered)); err != nil {
 		e.Step = step
 		return kindKeep, def.Name, err
 	}
 	e.Continues = continues // The next write of the index stores it. Without it, an outdated replica is only kept longer.
 	d.unseal(k)
 	return kindDrop, old, nil
+}
+
+// newerProgress returns the progress of an offered replica. A mirror does not follow its source's progress, but the ledger does.
+func newerProgress(own, offered *entry) replica.Progress {
+	if own.Sent.Equal(offered.Sent) && own.Progress.Done > offered.Progress.Done {
+		return own.Progress
+	}
+	return offered.Progress
 }
 
 // keepUnconfirmed stores a mirror of which the ledger says nothing, without using it. The standby keeps its own too, because only

@@ -11,7 +11,7 @@
 // and reports the stamp in its view. The sender's gateway then writes a claim, which an operator settles with "gust state
 // resolve".
 //
-// A refusal changes no replica. The conflict is kept only in memory, and is found again at the sender's next attempt after a
+// A refusal changes no keys. The conflict is kept only in memory, and is found again at the sender's next attempt after a
 // crash. Senders without a record, which are forwarding stores and releases without history identities, are not checked.
 
 package remotereplica
@@ -67,12 +67,13 @@ func (d *Store) orphansOf(e *entry) map[replicaKey]*entry {
 // checkHistory refuses a stream that would replace data of another history, and records the conflict for the sender's site. The
 // caller holds mu.
 func (d *Store) checkHistory(e *entry, hello Hello) error {
-	var unstored bool
+	unstored := e.forkIfAhead(hello.Record)
 	e.conflict = replica.Stamp{}
 	if e.conflictsWith(hello.Record) {
 		e.conflict = e.Stamp
 	}
 	for _, orphan := range d.orphansOf(e) {
+		unstored = orphan.forkIfAhead(hello.Record) || unstored
 		if orphan.conflictsWith(hello.Record) {
 			e.conflict = orphan.Stamp
 			unstored = orphan.postponeExpiry(time.Now()) || unstored

@@ -16,6 +16,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -89,6 +90,7 @@ func (d *Store) writeIndex() error {
 	if err := localstate.WriteFile(filepath.Join(d.cfg.Dir, indexFile), slices.Concat(text, []byte("\n"), checksum(text)), 0o600); err != nil {
 		return err
 	}
+	d.progressed = time.Time{}
 	d.syncMirrors()
 	return nil
 }

@@ -269,17 +269,22 @@ func (d *Store) acceptRound(
 	switch {
 	case d.roleOf(d.cfg.Spans(), e.Hello.key()).from != from:
 		err = fmt.Errorf("the task has left site %s, or no longer needs a replica in site %s", from, d.cfg.Site)
+	case !*complete && !hello.lists(last.Progress):
+		err = errReopened
 	case last.InSync:
 		e.Step = time.Now()
 		e.fault = ""
 		if !*complete {
-			if err = d.install(e, def, hello.stamp(), e.Step); err != nil {
+			if err = d.install(e, def, hello.stamp(), e.Step, last.Progress); err != nil {
 				e.promised, e.fault = "", fmt.Sprintf("%.300s", err)
 				break
 			}
 			*complete = true
 			d.supersedeOrphans(e, hello.Record)
 		}
+	}
+	if *complete {
+		d.noteProgress(e, last.Progress)
 	}
 	replaced := e.Whole != old
 	d.mu.Unlock()
@@ -298,14 +303,16 @@ func (d *Store) notePromise(e *entry, promise string) {
 
 // install makes a namespace the entry's replica and writes the index, or changes nothing if that fails. The caller holds mu, and
 // afterwards writes the ledger and deletes the previous namespace.
-func (d *Store) install(e *entry, def stateapi.Definition, stamp replica.Stamp, sent time.Time) error {
+func (d *Store) install(e *entry, def stateapi.Definition, stamp replica.Stamp, sent time.Time, progress replica.Progress) error {
 	before := *e
 	e.Whole, e.Stamp, e.Elsewhere = def, stamp, sitestore.GatewayID{}
 	e.Continues = ""
 	e.Sent = sent
+	e.Progress = progress
 	if err := d.writeIndex(); err != nil {
 		e.Continues = before.Continues
 		e.Sent = before.Sent
+		e.Progress = before.Progress
 		e.Whole, e.Stamp, e.Elsewhere = before.Whole, before.Stamp, before.Elsewhere
 		return err
 	}

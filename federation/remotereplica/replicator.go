@@ -221,6 +221,7 @@ func (c *Replicator) updateSenders(st *admittedState) bool {
 		_, err := c.primaryRecord(ctx, st.def.Name)
 		return err
 	}
+	o.progress = func() replica.Progress { return c.progressOf(st.def.Name) }
 	o.open = func(ctx context.Context, site string, t *transfer) (net.Conn, error) {
 		w, err := c.primaryRecord(ctx, st.def.Name)
 		if err != nil {
@@ -228,6 +229,9 @@ func (c *Replicator) updateSenders(st *admittedState) bool {
 		}
 		if w.Fetch != "" { // the state is still to be restored from a remote replica, and must not overwrite it
 			return nil, errNotPrimary
+		}
+		if w, err = c.withOwnStart(ctx, w); err != nil {
+			return nil, err
 		}
 		hello := st.hello
 		hello.Site, hello.Epoch, hello.Record = site, w.Config.Epoch, recordSummary(w)

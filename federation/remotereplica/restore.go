@@ -134,6 +134,7 @@ func recordSummary(w replica.SetRecord) *replica.SetRecord {
 	s := &replica.SetRecord{
 		Config:  replica.Config{Epoch: c.Epoch, Owner: c.Owner, Opened: c.Opened, History: newest(c.History, terms)},
 		Fetched: w.Fetched,
+		Starts:  w.Starts,
 	}
 	for _, h := range w.Discarded[max(len(w.Discarded)-removals, 0):] {
 		s.Discarded = append(s.Discarded, newest(h, 1))

@@ -105,7 +105,7 @@ func TestAReplicaOutlivesItsTopology(t *testing.T) {
 func TestAnOrphanGoesOnlyWhenItsSiteAccountsForIt(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		other, removed, old, unreachable, goes bool
+		other, removed, old, unreachable, relinked, goes bool
 	}{
 		"the site has the state":     {goes: true},
 		"it has removed the state":   {removed: true, old: true, goes: true},
@@ -113,6 +113,7 @@ func TestAnOrphanGoesOnlyWhenItsSiteAccountsForIt(t *testing.T) {
 		"it has removed another one": {other: true, removed: true},
 		"it has only a record":       {unreachable: true},
 		"it had the state before":    {old: true},
+		"it may have been restored":  {relinked: true},
 	} {
 		eu, us := replicated(t, multisite.Wait)
 		w, _ := eu.StateWord(t.Context(), definition("count").Name)
@@ -131,6 +132,9 @@ func TestAnOrphanGoesOnlyWhenItsSiteAccountsForIt(t *testing.T) {
 		})
 		if !c.old {
 			reported.Time = time.Now().Add(reportLag)
+		}
+		if c.relinked {
+			reported.Linked = time.Now()
 		}
 		us.change(func() { us.holdings = reported })
 		if must(t, d.deleteUnneeded(t.Context())); (us.orphans() == 0) != c.goes {

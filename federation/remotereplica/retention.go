@@ -31,7 +31,9 @@ func (d *Store) deleteUnneeded(ctx context.Context) error {
 		holdings = d.cfg.Holdings()
 	}
 	d.mu.Lock()
-	records, changed, now := d.cfg.Spans(), false, time.Now()
+	records := d.cfg.Spans()
+	changed := d.hasProgressToStore(progressInterval)
+	now := time.Now()
 	var unneeded []stateapi.Name
 	var abandoned []*intake
 	for k, e := range d.entries {
@@ -139,6 +141,8 @@ func (e *entry) trackPlacement(s replicaRole, k replicaKey, now time.Time) (chan
 type Reported struct {
 	Holdings []multisite.Holding
 	Time     time.Time
+	// Linked is the time since which the link to that site has been up. A site that is restored from a backup breaks the link.
+	Linked time.Time
 }
 
 // reportLag is how long after the end of a topology its site may still report holdings from before that end. Those are false if
@@ -152,7 +156,7 @@ const reportLag = time.Minute
 //   - The replica was never complete, or a newer replica supersedes it. After a rescale, that takes those of all new tasks.
 //   - It has been an orphan for longer than Config.Retain, and in no conflict during that time.
 //   - The task's site reports that this history was removed, or that it still has the state more than reportLag after the
-//     replica became an orphan.
+//     replica became an orphan. The second report counts only if the link has been up since the replica was last in sync.
 func (d *Store) deletable(e *entry, s replicaRole, source Reported, now time.Time) bool {
 	// Only a placement after the last one that called for the replica counts. An older one may have been restored from a backup.
 	placed := s.ID != "" && !s.Plan.Placement.ReachedBy(e.Seen)
@@ -162,7 +166,7 @@ func (d *Store) deletable(e *entry, s replicaRole, source Reported, now time.Tim
 	case d.cfg.Retain > 0 && !e.Orphaned.IsZero() && now.Sub(e.Orphaned) > d.cfg.Retain:
 		return true
 	}
-	current := source.Time.Sub(e.Orphaned) > reportLag
+	current := source.Time.Sub(e.Orphaned) > reportLag && !source.Linked.After(e.Step)
 	return slices.ContainsFunc(source.Holdings, func(h multisite.Holding) bool {
 		if h.For != "" || !h.Has(e.Of.Home, e.Of.definition(e.Hello.State)) {
 			return false

@@ -42,6 +42,7 @@ import (
 	"github.com/gust-stream/gust/internal/sys/backoff"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
@@ -70,6 +71,8 @@ type senderSource struct {
 	open func(ctx context.Context, site string, t *transfer) (net.Conn, error)
 	// checkPrimary fails if this store is no longer the state's primary. It is nil in a Store.
 	checkPrimary func(ctx context.Context) error
+	// progress returns how far the primary has come. It is nil in a Store.
+	progress func() replica.Progress
 	// bulkTurn is a semaphore that is held while keys are sent. Streams take turns on a connection, so a hundred concurrent
 	// transfers would leave little bandwidth for tuples.
 	bulkTurn chan struct{}
@@ -291,6 +294,9 @@ func (s *sender) round(ctx context.Context, l frameConn, t *transfer, p *progres
 	last := frameHeader{Kind: kindSync, InSync: s.waits, Promise: s.want.Promise}
 	requested := s.requested
 	s.mu.Unlock()
+	if s.progress != nil {
+		last.Progress = s.progress()
+	}
 	// Only the current primary may make a new promise. Any later primary then sees the same placement, and keeps the promise.
 	if last.Promise != p.promise && s.checkPrimary != nil {
 		if err := s.checkPrimary(ctx); err != nil {

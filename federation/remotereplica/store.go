@@ -103,6 +103,8 @@ type Store struct {
 	// version that the ledger has.
 	loaded            bool
 	version, recorded uint64
+	// progressed is the time since which the index lacks an entry's Progress, or zero.
+	progressed time.Time
 }
 
 // New returns a Store. It opens and starts nothing.
@@ -240,6 +242,11 @@ func (d *Store) closeStreams() {
 	d.users.Wait()
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.hasProgressToStore(0) {
+		if err := d.writeIndex(); err != nil {
+			d.log.Warn("cannot store the progress of the remote replicas", zap.Error(err))
+		}
+	}
 	for _, e := range d.entries {
 		if e.parked != nil {
 			e.parked.adopting.Cancel() // The next start deletes a namespace that is already on the disk.

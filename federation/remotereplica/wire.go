@@ -83,6 +83,8 @@ type frameHeader struct {
 	// multisite.Want.Promise under which the round was sent.
 	InSync  bool   `json:"step,omitempty"`
 	Promise string `json:"promise,omitempty"`
+	// Progress, on a primary's sync, names a change that the receiver has with this round.
+	Progress replica.Progress `json:"progress,omitzero"`
 	// In a Store's hello, Stamp is that of the replica that follows, and Taken reports that the state has already arrived.
 	Stamp replica.Stamp `json:"stamp,omitzero"`
 	Taken bool          `json:"taken,omitempty"`

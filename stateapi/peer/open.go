@@ -14,6 +14,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -137,6 +138,7 @@ func (t *task) open(c replica.Config, r shard.Resumed) error {
 		return err
 	}
 	t.primary = replica.NewPrimary(m.At, max(m.Number, replica.FirstNumber(c.Rewound)), last.Record)
+	t.start = replica.Start{At: time.Now().UnixMicro(), Found: max(t.primary.Newest(), last.Record.Number)}
 	if t.mayBeOutdated(c) {
 		t.primary.Doubt(max(newest, last.Record.Number))
 	}
@@ -145,6 +147,20 @@ func (t *task) open(c replica.Config, r shard.Resumed) error {
 	t.apply()
 	t.sendDue()
 	return nil
+}
+
+// Progress returns how far this supervisor has come as the primary of a state. It is zero unless the state is open here.
+func (p *Peers) Progress(name stateapi.Name) replica.Progress {
+	t := p.find(name)
+	if t == nil {
+		return replica.Progress{}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.primary == nil {
+		return replica.Progress{}
+	}
+	return replica.Progress{Start: t.start, Done: t.primary.Newest()}
 }
 
 // advance moves the shards' positions past a change that is known to be on all replicas.

@@ -39,6 +39,7 @@ type task struct {
 	changed    chan struct{}      // closed and replaced whenever a waiter may be able to continue
 	fault      error              // why the last step failed, or nil
 	primary    *replica.Primary   // nil unless the state is open here
+	start      replica.Start      // of the newest primary in this process
 	adopted    uint64             // the epoch for which a recovery has brought the state into memory
 	saving     *saving            // the writing of that state to disk
 	loading    *loading           // the transfer of its keys, until that has ended

@@ -132,6 +132,8 @@ func (w SetRecord) applyPrimaryReport(v View, r Report) SetRecord {
 			return w
 		}
 		return w.filled(r)
+	case r.Start != Start{}:
+		return w.WithStart(r.Start)
 	case r.HasState:
 		next, ok = c.HasState(r.Epoch)
 		next = next.forOpenedPrimary(w.site(v))

@@ -36,6 +36,8 @@ type SetRecord struct {
 	// Fetched is the stamp of the replica that it was filled from, which it may therefore replace. While Fetch is set, it is
 	// the replica that an operator has chosen, if any.
 	Fetched Stamp `json:"fetched,omitzero"`
+	// Starts lists the latest primaries that have replicated the state to another site, oldest first.
+	Starts []Start `json:"starts,omitempty"`
 }
 
 // Same reports whether two records of one task are equivalent. It need not compare the lists, because an epoch has only one Config, apart
@@ -44,7 +46,7 @@ func (w SetRecord) Same(o SetRecord) bool {
 	return w.Def == o.Def && w.Bolt == o.Bolt && w.Routing == o.Routing && w.Copies == o.Copies && w.Data == o.Data &&
 		w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened && w.Orphaned == o.Orphaned &&
 		w.Came == o.Came && w.Left == o.Left && w.Fetch == o.Fetch && slices.Equal(w.Missing, o.Missing) &&
-		slices.EqualFunc(w.Discarded, o.Discarded, History.equal)
+		slices.Equal(w.Starts, o.Starts) && slices.EqualFunc(w.Discarded, o.Discarded, History.equal)
 }
 
 // Report is a message to Nimbus about one state. It comes from the primary, from a supervisor that is to become the primary, or from an
@@ -69,6 +71,7 @@ type Report struct {
 	Came     string              `json:"came,omitempty"`     // the primary has imported the keys of this arrival from another site
 	Fetched  *Stamp              `json:"fetched,omitempty"`  // the primary has asked the site in SetRecord.Fetch, and imported this replica
 	Keep     Peer                `json:"keep,omitempty"`     // an operator keeps the history that this holder claims, KeepCurrent or KeepStale
+	Start    Start               `json:"start,omitzero"`     // the primary replicates the state to another site
 	Seen     Stamp               `json:"seen,omitzero"`      // the record that the operator looked at
 
 	Heir MigrationTarget `json:"heir,omitzero"` // the sender's progress as a migration target

@@ -9,6 +9,7 @@ package federation
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -184,4 +185,38 @@ func TestAnOutdatedMirrorIsUsedOnlyOnRequest(t *testing.T) {
 	})
 	command(t, asia, advised(t, asia, "events", "it is not used until", "site forget"))
 	r.beginsWith("30")
+}
+
+// TestASiteFromABackupDoesNotReplaceItsNewerReplica follows the manual's restore of a whole cluster.
+func TestASiteFromABackupDoesNotReplaceItsNewerReplica(t *testing.T) {
+	all := startWithoutJava(t, "gust.site.failover.secs: 3600", "us", "asia")
+	us := all[0]
+	configure(t, us, "gust.site.standby: asia")
+	r := submitKeeper(t, us, "testdata/once.py")
+	r.countsTo(20)
+	awaitText(t, us, "site ls", replicatedOnce)
+	backup := t.TempDir()
+	must(t, us.Crash())
+	for _, daemon := range everything {
+		must(t, exec.CommandContext(t.Context(), "cp", "-a", us.LocalDir(daemon), filepath.Join(backup, daemon)).Run())
+	}
+	comeBackEmpty(t, us)
+	awaitText(t, us, "site ls", replicatedOnce)
+	r.countsTo(40)
+	if said := command(t, us, "state conflicts"); said != "no conflicts\n" {
+		t.Fatal("after a mere restart:", said)
+	}
+
+	must(t, us.Crash())
+	for _, daemon := range everything {
+		must(t, os.RemoveAll(us.LocalDir(daemon)))
+		must(t, os.Rename(filepath.Join(backup, daemon), us.LocalDir(daemon)))
+	}
+	comeBackEmpty(t, us)
+	awaitText(t, us, "state conflicts", "site:asia")
+	command(t, us, "state resolve rows --keep other")
+	r.countsTo(45)
+	if notes := r.notes(); !strings.Contains(notes, "\n45 40") {
+		t.Errorf("the rows that were counted after the backup were not found again:%s", notes)
+	}
 }

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file shows whether a state has lost changes that its replica in another site still has.
+//
+// A stamp names a replica-set record, under which any number of changes are made. If a whole site is restored from a backup, its record
+// may therefore cover the stamp of a replica that has newer data. The numbers of changes do not show that for long, because the restored
+// primary uses them again.
+//
+// Every primary therefore notes the newest change that it found at its start, and the record lists the latest starts. The invariant is
+// that the primary that follows another one finds every change that the other one has acknowledged. If it found less than a replica has
+// received from its predecessor, the state has gone back in time.
+
+package replica
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+)
+
+// maxStarts bounds the starts that a record lists. They are needed only until the remote replica is in sync again.
+const maxStarts = 8
+
+// Start is one opening of a state by a primary.
+type Start struct {
+	// At identifies the start, and is its time in microseconds since 1970.
+	At int64 `json:"at"`
+	// Found is the number of the newest change that the state had.
+	Found uint64 `json:"found,omitempty"`
+}
+
+// Progress says how far a primary has come. Its zero value says nothing.
+type Progress struct {
+	Start Start `json:"start"`
+	// Done is the number of the newest change that is on all replicas in the primary's site.
+	Done uint64 `json:"done,omitempty"`
+}
+
+// Newest returns the number of the newest change that is on all replicas.
+func (o *Primary) Newest() (number uint64) {
+	for _, s := range o.shards {
+		number = max(number, s.at.Last)
+	}
+	return number
+}
+
+// WithStart returns the record with a start added to its list, unless that is zero or already listed.
+func (w SetRecord) WithStart(s Start) SetRecord {
+	if s == (Start{}) || slices.Contains(w.Starts, s) {
+		return w
+	}
+	all := append(slices.Clone(w.Starts), s)
+	w.Starts = all[max(len(all)-maxStarts, 0):]
+	return w
+}
+
+// Lacks reports whether the state has gone on without changes that one of its earlier primaries had completed. It compares clocks only if
+// the record does not list that primary.
+func (w SetRecord) Lacks(p Progress) bool {
+	if p == (Progress{}) {
+		return false
+	}
+	next := slices.Index(w.Starts, p.Start) + 1
+	if next == 0 {
+		next = slices.IndexFunc(w.Starts, func(s Start) bool { return s.At > p.Start.At })
+	}
+	return next >= 0 && next < len(w.Starts) && w.Starts[next].Found < p.Done
+}
+
+// Forked returns the stamp as that of another history, which a primary that began at start has made.
+func (s Stamp) Forked(start Start) Stamp {
+	s.History = xxhash.Sum64String(fmt.Sprintf("fork of %d at %d", s.History, start.At)) | 1
+	return s
+}
