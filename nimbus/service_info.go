@@ -95,6 +95,8 @@ func (n *Nimbus) GetUserTopology(ctx context.Context, id string) (*storm.StormTo
 	user := *t.Code.User
 	user.Spouts = maps.Clone(user.Spouts)
 	delete(user.Spouts, topology.BorderID)
+	user.Bolts = maps.Clone(user.Bolts)
+	maps.DeleteFunc(user.Bolts, func(id string, _ *storm.Bolt) bool { return topology.AtGateway(id) })
 	return &user, nil
 }
 

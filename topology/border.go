@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -17,6 +18,10 @@ import (
 // only spouts. Workers refuse a stored component whose id begins with two underscores.
 const BorderID = "$border"
 
+// AtGateway reports whether a component is one that no worker runs, because the gateways act in its name. Those are the spout BorderID,
+// and the bolts whose ids begin with BorderID and a dot.
+func AtGateway(id string) bool { return id == BorderID || strings.HasPrefix(id, BorderID+".") }
+
 // CheckpointID is the spout that Storm's client adds to a topology with stateful bolts, and checkpointStream what it emits on.
 const (
 	CheckpointID     = "$checkpointspout"
@@ -25,8 +30,10 @@ const (
 
 // WithBorder gives a submitted topology with that spout, or a *storm.InvalidTopologyException if its id is taken.
 func WithBorder(user *storm.StormTopology) (*storm.StormTopology, error) {
-	if user.Spouts[BorderID] != nil || user.Bolts[BorderID] != nil {
-		return nil, invalid("%s is not a valid component id in a topology that spans sites.", BorderID)
+	for _, id := range slices.AppendSeq(slices.Collect(maps.Keys(user.Spouts)), maps.Keys(user.Bolts)) {
+		if AtGateway(id) {
+			return nil, invalid("%s is not a valid component id in a topology that spans sites.", id)
+		}
 	}
 	t := *user
 	t.Spouts = map[string]*storm.SpoutSpec{BorderID: {

@@ -66,7 +66,7 @@ func estimateWorkers(conf config.Conf, submitted *storm.StormTopology) (int64, e
 	for _, id := range tasks {
 		if id == AckerID {
 			ackers++
-		} else if !isSystem(id) && id != BorderID {
+		} else if !isSystem(id) && !AtGateway(id) {
 			heap += requests[id].OnHeap
 		}
 	}
@@ -88,7 +88,7 @@ func CheckRequests(conf config.Conf, user *storm.StormTopology) error {
 	if conf.Int(config.TopologyAckerExecutors, conf.Int(config.TopologyRasAckerExecutorsPerWorker, 1)) > 0 {
 		requests[AckerID] = toRequest(defaultRequest(conf, AckerID))
 	}
-	delete(requests, BorderID) // It never runs.
+	maps.DeleteFunc(requests, func(id string, _ Request) bool { return AtGateway(id) }) // Those never run.
 	for _, name := range slices.Sorted(maps.Keys(user.SharedMemory)) {
 		if m := user.SharedMemory[name]; m == nil || !isAmount(m.GetOnHeap()) || !isAmount(m.GetOffHeapWorker()) || !isAmount(m.GetOffHeapNode()) {
 			return invalid("The sizes of shared memory %s must be numbers that are not negative", name)

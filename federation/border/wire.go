@@ -35,7 +35,8 @@ const (
 
 // task describes one task of the topology.
 type task struct {
-	site    string // empty for system tasks, which run in every site
+	at      multisite.Location
+	site    string // empty for system tasks and regional ones, which run in several sites
 	first   int32  // first task of its component
 	streams []string
 	// shed holds the value of channel.Shed for each entry of streams.
@@ -67,6 +68,7 @@ func tasksOf(p multisite.Plan) *tasks {
 			one.shed = append(one.shed, 1+rule)
 		}
 		for id := c.First; id <= c.Last; id++ {
+			one.at = p.Placement.Locate(c, id)
 			one.site = p.Placement.SiteOf(c, id)
 			t.all = append(t.all, one)
 			switch c.ID {
@@ -84,7 +86,7 @@ func tasksOf(p multisite.Plan) *tasks {
 
 // isBolt reports whether a task belongs to one of the user's bolts.
 func (t *tasks) isBolt(id uint64) bool {
-	return id < uint64(len(t.all)) && t.all[id].site != "" && t.all[id].ack != 0
+	return id < uint64(len(t.all)) && t.all[id].at.Sites != nil && t.all[id].ack != 0
 }
 
 // streamOf returns the name of a tuple's stream, or "" if its source has no stream with that id.
@@ -100,8 +102,12 @@ func (t *tasks) streamOf(c *wireTuple) string {
 func (t *tasks) channelOf(c *wireTuple, from string) (channel, error) {
 	if stream := t.streamOf(c); stream != "" && !strings.HasPrefix(stream, "__") && t.isBolt(c.task) {
 		source, to := &t.all[c.source], &t.all[c.task]
-		if source.site == from && to.site != from || t.slid && source.site != "" {
-			return channel{site: to.site, Bolt: to.first, Shed: source.shed[c.stream-1]}, nil
+		site := to.site
+		leaves := source.at.Has(from) && site != from
+		rerouted := t.slid && source.at.Sites != nil
+		allowed := leaves || rerouted
+		if allowed && site != "" {
+			return channel{site: site, Bolt: to.first, Shed: source.shed[c.stream-1]}, nil
 		}
 	}
 	return channel{}, fmt.Errorf("%w: no channel leads from task %d, stream %d in site %s to task %d",
@@ -110,7 +116,7 @@ func (t *tasks) channelOf(c *wireTuple, from string) (channel, error) {
 
 // runsOrRanIn reports whether a task runs in a site or did so earlier. The task id must have passed channelOf.
 func (t *tasks) runsOrRanIn(site string, task uint64) bool {
-	return t.all[task].site == site || t.at.Ran(site, task)
+	return t.all[task].at.Has(site) || t.at.Ran(site, task)
 }
 
 // wireTuple is a tuple without its anchors. In a batch it is encoded as four varints (task, source, stream and the length

@@ -75,10 +75,6 @@ func reachable(next map[string][]string, from string) map[string]bool {
 // CrossingCycles returns the cycles whose bolts are not all in one site.
 func (s Record) CrossingCycles() []Cycle {
 	return slices.DeleteFunc(slices.Clone(s.Cycles), func(c Cycle) bool {
-		var sites []string
-		for _, id := range c.Bolts {
-			sites = joined(sites, s.Plan.Placement.Sites[id]...)
-		}
-		return len(sites) < 2
+		return !slices.ContainsFunc(c.Bolts, func(id string) bool { return s.Plan.Placement.Crosses(c.Bolts[0], id) })
 	})
 }

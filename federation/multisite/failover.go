@@ -75,7 +75,8 @@ func (s Record) failover(here, site string, peers map[string]Seen) (Slide, bool)
 	}
 	decides := here == s.Home || here == at.Deputy && site == s.Home
 	takes := standby == here || peers[standby].Away == 0 && peers[standby].Terms.Run
-	missed := at.Runs(site) || site == s.Home && at.InLastStep()
+	endsSlide := site == s.Home && at.InLastStep()
+	missed := at.hasMovable(site) || endsSlide
 	if !decides || !takes || peers[site].Away == 0 || !missed || s.Order.Kill != nil || s.Plan.Dataflow {
 		return Slide{}, false
 	}

@@ -16,6 +16,9 @@ import (
 func ReceiversOf(user *storm.StormTopology) map[string][]string {
 	receivers := map[string][]string{}
 	for id, bolt := range user.Bolts {
+		if topology.AtGateway(id) {
+			continue
+		}
 		for input := range bolt.Common.Inputs {
 			if !topology.IsHelperStream(input.StreamId) && input.ComponentId != topology.CheckpointID {
 				receivers[input.ComponentId] = append(receivers[input.ComponentId], id)

@@ -31,9 +31,12 @@ type Placement struct {
 	// changes of a home that was cut off.
 	Term   uint32 `json:"term"`
 	Number uint32 `json:"number"`
-	// Sites lists, by user component, the sites among which its tasks are divided in consecutive ranges of nearly equal length. A site may
-	// appear more than once.
+	// Sites lists, by divided component, the sites among which its tasks are divided in consecutive ranges of nearly equal length. A site
+	// may appear more than once.
 	Sites map[string][]string `json:"sites"`
+	// Regions has the sorted sites of each regional component, and never changes. Such a component is not in Sites, so nothing that moves
+	// tasks sees it, and a release up to gust 0.5.0 refuses the plan instead of dividing it.
+	Regions map[string][]string `json:"regions,omitempty"`
 	// Members is the sorted list of the home, its standby, and all sites that ever had a task. A site stays a member because it may still
 	// have buffered tuples.
 	Members []string `json:"members"`
@@ -80,7 +83,7 @@ func (p Placement) ReachedBy(version string) bool {
 	return err == nil && !p.After(other)
 }
 
-// SiteOf returns the site of one of a component's tasks. It returns "" for a system component, which runs in every site.
+// SiteOf returns the site of a task that can change sites. It returns "" for a system component or a regional one; see Locate.
 func (p Placement) SiteOf(c Component, task int32) string {
 	sites := p.Sites[c.ID]
 	if len(sites) == 0 {
@@ -100,9 +103,9 @@ func (p Plan) hadWith(next Placement) map[string][]byte {
 	had := map[string][]byte{}
 	for _, c := range p.Components {
 		for task := c.First; task <= c.Last; task++ {
-			before, after := p.Placement.SiteOf(c, task), next.SiteOf(c, task)
+			before, after := p.Placement.Locate(c, task), next.Locate(c, task)
 			for _, site := range next.Members {
-				if site == before || site == after || p.Placement.Ran(site, uint64(task)) || next.Ran(site, uint64(task)) {
+				if before.Has(site) || after.Has(site) || p.Placement.Ran(site, uint64(task)) || next.Ran(site, uint64(task)) {
 					had[site] = append(had[site], make([]byte, int(task/8)+1-len(had[site]))...)
 					had[site][task/8] |= 1 << (task % 8)
 				}
@@ -116,8 +119,13 @@ func (p Plan) hadWith(next Placement) map[string][]byte {
 func (p Placement) Has(site string) bool { return slices.Contains(p.Members, site) }
 
 // Runs reports whether a site has a task.
-func (p Placement) Runs(site string) bool {
-	for _, sites := range p.Sites {
+func (p Placement) Runs(site string) bool { return p.hasMovable(site) || lists(p.Regions, site) }
+
+// hasMovable reports whether a site has a task that can change sites.
+func (p Placement) hasMovable(site string) bool { return lists(p.Sites, site) }
+
+func lists(byComponent map[string][]string, site string) bool {
+	for _, sites := range byComponent {
 		if slices.Contains(sites, site) {
 			return true
 		}

@@ -53,7 +53,7 @@ func (c Component) Tasks() int { return int(c.Last - c.First + 1) }
 
 // placeable is false for system components, all of whose tasks run in every site.
 func (c Component) placeable() bool {
-	return !strings.HasPrefix(c.ID, "__") && c.ID != topology.BorderID && c.ID != topology.CheckpointID
+	return !strings.HasPrefix(c.ID, "__") && !topology.AtGateway(c.ID) && c.ID != topology.CheckpointID
 }
 
 // Wanted reports whether a topology's conf asks for several sites.
@@ -120,7 +120,7 @@ func (p Plan) TasksIn(site string) map[string]int {
 	count := map[string]int{}
 	for _, c := range p.Components {
 		for task := c.First; task <= c.Last; task++ {
-			if p.Placement.SiteOf(c, task) == site {
+			if p.Placement.Locate(c, task).Has(site) {
 				count[c.ID]++
 			}
 		}
@@ -129,7 +129,7 @@ func (p Plan) TasksIn(site string) map[string]int {
 }
 
 // Divide splits executors where their tasks change sites, and groups them by site, for the assignment of the site here. System executors
-// run here, except that the border's spout is assigned to the first other member. The result is empty if this site runs no user task.
+// run here, except that those of the gateway are assigned to the first other member. The result is empty if this site runs no user task.
 func (p Plan) Divide(here string, executors []topology.Executor) map[string][]topology.Executor {
 	by, at := map[string][]topology.Executor{}, p.Placement
 	if !at.Runs(here) {
@@ -140,7 +140,7 @@ func (p Plan) Divide(here string, executors []topology.Executor) map[string][]to
 			return int(min(max(task, c.First), c.Last) - task)
 		})
 		switch {
-		case e.Component == topology.BorderID:
+		case topology.AtGateway(e.Component):
 			if others := at.Neighbours(here); len(others) > 0 {
 				by[others[0]] = append(by[others[0]], e)
 			}
@@ -149,7 +149,7 @@ func (p Plan) Divide(here string, executors []topology.Executor) map[string][]to
 		default:
 			c := p.Components[i]
 			for start, task := e.Start, e.Start; task <= e.End; task++ {
-				if site := at.SiteOf(c, task); task == e.End || at.SiteOf(c, task+1) != site {
+				if site := at.Locate(c, task).From(here); task == e.End || at.Locate(c, task+1).From(here) != site {
 					by[site] = append(by[site], topology.Executor{Start: start, End: task, Component: e.Component})
 					start = task + 1
 				}
@@ -171,16 +171,12 @@ func (p Plan) Check(checkName func(string) error) error {
 		if !c.placeable() {
 			continue
 		}
-		sites := at.Sites[c.ID]
 		placed++
-		if len(sites) == 0 || len(sites) > c.Tasks() {
-			return fmt.Errorf("component %s has %d tasks for %d sites; give it one for each", c.ID, c.Tasks(), len(sites))
-		}
-		if slices.ContainsFunc(sites, func(site string) bool { return !at.Has(site) }) {
-			return fmt.Errorf("component %s runs in a site that is not a member", c.ID)
+		if err := at.checkSitesOf(c); err != nil {
+			return err
 		}
 	}
-	if placed != len(at.Sites) || len(at.Members) > maxMembers || !slices.Equal(at.Members, joined(at.Members)) || len(at.Why) > maxWhy {
+	if placed != len(at.Sites)+len(at.Regions) || len(at.Members) > maxMembers || !slices.Equal(at.Members, joined(at.Members)) || len(at.Why) > maxWhy {
 		return fmt.Errorf("placement of %d components on %d sites is malformed", len(at.Sites), len(at.Members))
 	}
 	for site, bits := range at.Had {
@@ -194,4 +190,19 @@ func (p Plan) Check(checkName func(string) error) error {
 		}
 	}
 	return p.checkStates(checkName)
+}
+
+// checkSitesOf is the part of Check that covers the sites of one of the user's components.
+func (p Placement) checkSitesOf(c Component) error {
+	divided := len(p.Sites[c.ID])
+	switch {
+	case slices.ContainsFunc(p.SitesOf(c.ID), func(site string) bool { return !p.Has(site) }):
+		return fmt.Errorf("component %s runs in a site that is not a member", c.ID)
+	case p.IsRegional(c.ID) && !slices.Equal(p.Regions[c.ID], p.SitesOf(c.ID)):
+		return fmt.Errorf("the regions of component %s are malformed", c.ID)
+	case p.IsRegional(c.ID):
+	case divided == 0 || divided > c.Tasks():
+		return fmt.Errorf("component %s has %d tasks for %d sites; give it one for each", c.ID, c.Tasks(), divided)
+	}
+	return nil
 }

@@ -152,8 +152,8 @@ func (p Plan) Believe(site string, reported Stats) Stats {
 func (p Plan) tasksOf(site string) map[int32]string {
 	tasks := map[int32]string{}
 	for _, c := range p.Components {
-		for task := c.First; task <= c.Last && c.ID != topology.BorderID; task++ {
-			if !c.placeable() || p.Placement.SiteOf(c, task) == site {
+		for task := c.First; task <= c.Last && !topology.AtGateway(c.ID); task++ {
+			if !c.placeable() || p.Placement.Locate(c, task).Has(site) {
 				tasks[task] = c.ID
 			}
 		}

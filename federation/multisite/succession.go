@@ -161,8 +161,8 @@ func (w Wiring) Continuation(old Edge) (next Edge, regroup bool, _ error) {
 // the names that its components have in w.
 func (w Wiring) Misfit(old Wiring, at Placement, renamed map[string]string) error {
 	for i, e := range old.Renamed(renamed).Edges {
-		sites := joined(at.Sites[old.Edges[i].From.ID], at.Sites[old.Edges[i].To.ID]...)
-		if _, _, err := w.Continuation(e); err != nil && (len(sites) > 1 || at.After(Placement{})) {
+		buffered := at.Crosses(old.Edges[i].From.ID, old.Edges[i].To.ID) || at.After(Placement{})
+		if _, _, err := w.Continuation(e); err != nil && buffered {
 			return err
 		}
 	}
@@ -234,7 +234,7 @@ func (p Plan) Inheriting(old Plan, members []string, renamed map[string]string) 
 func (p Plan) ComponentsOf(site string) (ids []string) {
 	for _, c := range p.Components {
 		for task := c.First; task <= c.Last; task++ {
-			if p.Placement.SiteOf(c, task) == site || p.Placement.Ran(site, uint64(task)) {
+			if p.Placement.Locate(c, task).Has(site) || p.Placement.Ran(site, uint64(task)) {
 				ids = append(ids, c.ID)
 				break
 			}

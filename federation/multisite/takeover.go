@@ -69,7 +69,7 @@ func (p Plan) keepStates(theirs Placement) (next Placement, changed bool) {
 // caller must have found the home unreachable.
 func (s Record) WithoutLostHome(here, wished string) (Placement, bool) {
 	at := s.Plan.Placement
-	tookOver := here == at.Deputy && at.Term > 0 && at.Bringing == nil && !at.Runs(s.Home)
+	tookOver := here == at.Deputy && at.Term > 0 && at.Bringing == nil && !at.hasMovable(s.Home)
 	if !tookOver || at.Standbys[here] != s.Home || wished == s.Home || s.Order.Kill != nil {
 		return at, false
 	}

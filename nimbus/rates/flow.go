@@ -20,7 +20,7 @@ import (
 
 // hidden reports whether a component or stream is internal: a system one, a checkpoint one, or the border.
 func hidden(id string) bool {
-	return stats.IsSystem(id) || strings.HasPrefix(id, "$checkpoint") || id == topology.BorderID
+	return stats.IsSystem(id) || strings.HasPrefix(id, "$checkpoint") || topology.AtGateway(id)
 }
 
 // Graph returns the components and edges of a topology, without sizes and rates.

@@ -78,7 +78,9 @@ func (d *decision) gather() error {
 		}
 	}
 	for id, b := range d.in.Topology.Bolts {
-		d.all = append(d.all, &component{id: id, object: b.BoltObject, common: b.Common})
+		if !topology.AtGateway(id) {
+			d.all = append(d.all, &component{id: id, object: b.BoltObject, common: b.Common})
+		}
 	}
 	for id, s := range d.in.Topology.StateSpouts {
 		d.all = append(d.all, &component{id: id, object: s.StateSpoutObject, common: s.Common, state: true})

@@ -212,7 +212,7 @@ func ComponentSizes(t *Topology) map[string]*ComponentSize {
 	for _, e := range t.allExecutors() {
 		sizes[e.Component].Executors++
 	}
-	delete(sizes, topology.BorderID)
+	maps.DeleteFunc(sizes, func(id string, _ *ComponentSize) bool { return topology.AtGateway(id) })
 	return sizes
 }
 

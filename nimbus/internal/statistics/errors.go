@@ -21,7 +21,7 @@ func (st *Cache) Errors(ctx context.Context, t *model.Topology, now *model.Combi
 	}
 	out := map[string][]*storm.ErrorInfo{}
 	for _, component := range t.Code.Tasks {
-		if _, done := out[component]; done || component == topology.BorderID {
+		if _, done := out[component]; done || topology.AtGateway(component) {
 			continue
 		}
 		var list []*storm.ErrorInfo
