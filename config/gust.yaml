@@ -311,6 +311,12 @@ keys:
   - key: gust.topology.border.failures
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
     doc: Number of times (up to 65535) that bolts may fail a tuple from another site before it is discarded and counted. If unset, it is redelivered indefinitely.
+  - key: gust.topology.border.wait.secs
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}]
+    doc: Seconds for which an event-time window waits for a site from which nothing arrives. It then goes on, and that site's tuples become late. If unset, there is no limit. See docs/multi-site/event-time.md.
+  - key: gust.gateway.detours
+    checks: [{is: IsString}]
+    doc: Nimbus lists in a topology's conf the streams within its site that pass through the gateway, because they lead to an event-time window. Do not set it.
   - key: gust.topology.trusted.sites
     checks: [{is: IsListEntryType, type: java.lang.String}]
     doc: The other sites that receive a topology's credentials. A multi-site topology with credentials is refused if this is unset.

@@ -105,6 +105,8 @@ const (
 	GustFederationPort = "gust.federation.port"
 	// GustGatewayBufferMb: Size in MB of the gateway's disk buffer for each bolt and remote site. A full buffer applies back-pressure to the senders.
 	GustGatewayBufferMb = "gust.gateway.buffer.mb"
+	// GustGatewayDetours: Nimbus lists in a topology's conf the streams within its site that pass through the gateway, because they lead to an event-time window. Do not set it.
+	GustGatewayDetours = "gust.gateway.detours"
 	// GustGatewayFailoverSecs: Seconds, from 4 to 40, for which the active gateway may be silent before a standby replaces it. With gust.gateway.hosts, this is the timeout of each gateway's ZooKeeper session.
 	GustGatewayFailoverSecs = "gust.gateway.failover.secs"
 	// GustGatewayHost: Host at which this site's workers reach its gateway; unset means the host of Nimbus or, with several nimbus.seeds, the gateway's own host name. A topology keeps the value that applied when it was submitted.
@@ -273,6 +275,8 @@ const (
 	GustTopologyBorderFailures = "gust.topology.border.failures"
 	// GustTopologyBorderPending: Maximum number of unacked tuples from other sites for each task. If unset, the limit starts at 256 and adapts to the bolt.
 	GustTopologyBorderPending = "gust.topology.border.pending"
+	// GustTopologyBorderWaitSecs: Seconds for which an event-time window waits for a site from which nothing arrives. It then goes on, and that site's tuples become late. If unset, there is no limit. See docs/multi-site/event-time.md.
+	GustTopologyBorderWaitSecs = "gust.topology.border.wait.secs"
 	// GustTopologyCopies: Bolts on Go workers that may scale out to helper instances, as in {count: {merge: sum, key: [word], value: total, most: 3, auto: true}}. See docs/develop/hot-keys.md.
 	GustTopologyCopies = "gust.topology.copies"
 	// GustTopologyEngines: The components that run on Go workers, as a map from component id to "go". Nimbus sets it when a topology is submitted, and ignores the submitter's value.
@@ -1551,6 +1555,8 @@ var keyTable = [...]keySpec{
 	{key: GustTopologySiteWorkers, field: "GUST_TOPOLOGY_SITE_WORKERS", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.lang.Number"}}}},
 	{key: GustTopologyBorderPending, field: "GUST_TOPOLOGY_BORDER_PENDING", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
 	{key: GustTopologyBorderFailures, field: "GUST_TOPOLOGY_BORDER_FAILURES", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
+	{key: GustTopologyBorderWaitSecs, field: "GUST_TOPOLOGY_BORDER_WAIT_SECS", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
+	{key: GustGatewayDetours, field: "GUST_GATEWAY_DETOURS", class: classGust, def: "", checks: []check{{is: "IsString"}}},
 	{key: GustTopologyTrustedSites, field: "GUST_TOPOLOGY_TRUSTED_SITES", class: classGust, def: "", checks: []check{{is: "IsListEntryType", a: []string{"java.lang.String"}}}},
 	{key: GustTopologyLeaseSecs, field: "GUST_TOPOLOGY_LEASE_SECS", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
 	{key: GustTopologySplitHeadroom, field: "GUST_TOPOLOGY_SPLIT_HEADROOM", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
@@ -1618,37 +1624,38 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 544, 543, 545, 546, 609, 608, 607, 547, 590, 592, 588, 591, 589, 587, 555,
-	604, 554, 556, 594, 559, 557, 558, 593, 560, 564, 563, 561, 562, 542, 566, 569, 581, 578, 565, 580,
-	576, 567, 577, 568, 579, 575, 621, 619, 620, 622, 616, 623, 618, 617, 535, 536, 537, 538, 614, 615,
-	516, 603, 552, 606, 553, 551, 605, 627, 630, 634, 625, 653, 624, 633, 636, 643, 644, 646, 647, 626,
-	649, 637, 652, 650, 640, 628, 629, 635, 631, 632, 651, 638, 639, 645, 642, 641, 648, 539, 549, 550,
-	586, 548, 583, 582, 585, 584, 598, 597, 602, 610, 613, 612, 600, 596, 595, 601, 599, 517, 611, 540,
-	541, 513, 527, 525, 523, 524, 520, 522, 521, 518, 519, 526, 533, 534, 515, 528, 530, 531, 529, 532,
-	514, 573, 570, 574, 572, 571, 435, 433, 658, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363,
-	361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416,
-	417, 325, 328, 446, 267, 337, 324, 270, 510, 511, 512, 421, 332, 218, 277, 336, 329, 144, 327, 143,
-	278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148,
-	152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390,
-	131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212,
-	472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 495, 496, 497, 309, 308, 307, 304, 302,
-	303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 659, 310, 239, 241,
-	242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 498, 255, 254, 250, 260,
-	253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477,
-	478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164,
-	187, 432, 205, 276, 654, 655, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192,
-	287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411,
-	412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173,
-	172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295,
-	26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117,
-	78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30,
-	73, 93, 49, 50, 499, 500, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129,
-	62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 501, 88, 48, 41, 44, 39, 43,
-	42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56,
-	33, 34, 64, 502, 503, 65, 99, 100, 103, 19, 4, 87, 504, 82, 86, 85, 95, 96, 505, 506,
-	507, 0, 656, 508, 509, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107,
-	108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384,
-	386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428, 657,
+	405, 136, 179, 182, 293, 544, 543, 545, 546, 611, 610, 609, 547, 590, 592, 588, 591, 589, 587, 555,
+	606, 554, 556, 594, 600, 559, 557, 558, 593, 560, 564, 563, 561, 562, 542, 566, 569, 581, 578, 565,
+	580, 576, 567, 577, 568, 579, 575, 623, 621, 622, 624, 618, 625, 620, 619, 535, 536, 537, 538, 616,
+	617, 516, 605, 552, 608, 553, 551, 607, 629, 632, 636, 627, 655, 626, 635, 638, 645, 646, 648, 649,
+	628, 651, 639, 654, 652, 642, 630, 631, 637, 633, 634, 653, 640, 641, 647, 644, 643, 650, 539, 549,
+	550, 586, 548, 583, 582, 585, 584, 598, 597, 599, 604, 612, 615, 614, 602, 596, 595, 603, 601, 517,
+	613, 540, 541, 513, 527, 525, 523, 524, 520, 522, 521, 518, 519, 526, 533, 534, 515, 528, 530, 531,
+	529, 532, 514, 573, 570, 574, 572, 571, 435, 433, 660, 371, 370, 372, 354, 356, 355, 348, 373, 374,
+	369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334,
+	268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 510, 511, 512, 421, 332, 218, 277, 336, 329, 144,
+	327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160,
+	163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132,
+	469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275,
+	274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 495, 496, 497, 309, 308, 307,
+	304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 661, 310,
+	239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 498, 255, 254,
+	250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458,
+	459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486,
+	147, 164, 187, 432, 205, 276, 656, 657, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290,
+	220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425,
+	410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177,
+	176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7,
+	294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120,
+	121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13,
+	32, 30, 73, 93, 49, 50, 499, 500, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104,
+	94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 501, 88, 48, 41, 44,
+	39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40,
+	35, 56, 33, 34, 64, 502, 503, 65, 99, 100, 103, 19, 4, 87, 504, 82, 86, 85, 95, 96,
+	505, 506, 507, 0, 658, 508, 509, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18,
+	109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379,
+	385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428,
+	659,
 }
 
 // idleGroups are the keys that have no effect in gust.

@@ -10,9 +10,11 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/federation/gateway"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/internal/telemetry/reporters"
 	"github.com/gust-stream/gust/stateapi/shard"
@@ -157,6 +159,29 @@ func addGateway(out *scrape, f gateway.MetricsSnapshot) {
 		names := componentNames{}
 		for _, stream := range slices.Sorted(maps.Keys(flow.Shed)) {
 			out.add("gust_border_shed_tuples_total", float64(flow.Shed[stream]), flow.Topology, flow.Site, names.of("", stream))
+		}
+	}
+	for topology, c := range f.Conditions {
+		addCondition(out, topology, c)
+	}
+}
+
+func addCondition(out *scrape, topology string, c multisite.Condition) {
+	secsSince := func(millis int64) float64 {
+		if millis == 0 {
+			return 0
+		}
+		return max(time.Since(time.UnixMilli(millis)).Seconds(), 0)
+	}
+	for _, s := range c.Streams {
+		labels := []string{topology, s.Site, s.From + "/" + s.Stream, s.To}
+		out.add("gust_border_stream_tuples_total", float64(s.Tuples), labels...)
+		out.add("gust_border_stream_bytes_total", float64(s.Bytes), labels...)
+		out.add("gust_border_stream_oldest_seconds", secsSince(s.Oldest), labels...)
+	}
+	for _, s := range c.Sources {
+		if s.SilentSince != 0 {
+			out.add("gust_border_window_silence_seconds", secsSince(s.SilentSince), topology, s.Site, s.Window)
 		}
 	}
 }

@@ -66,6 +66,7 @@ func families() []family {
 		{"gust_bolt_capacity_ratio", component, "Fraction of the last ten minutes that the busiest executor spent in execute: Storm's capacity. " +
 			"For a shell bolt on a Go worker and on the Java fast path, the busy fraction since the worker's previous report."},
 		{"gust_bolt_queued_tuples", component, "Tuples that wait for the executors. Only Go workers and the Java fast path report it."},
+		{"gust_bolt_late_tuples_total", component, "Tuples that an event-time window has dropped as late. The series appears with the first one."},
 		{"gust_bolt_full_queues", component, "Back-pressure: executors whose queue is full, or 90 % full on the Java fast path."},
 		{"gust_state_wanted_copies", component, "Replicas that each shard of a keyed state should have in addition to its primary."},
 		{"gust_state_incomplete_tasks", component, "Tasks whose keyed state lacks a configured replica, or is being recovered or re-encoded."},
@@ -104,5 +105,9 @@ func gatewayFamilies() []family {
 		{"gust_border_shed_tuples_total", border + " stream", "Tuples acked and discarded, as gust.shed allows; stream is component/stream."},
 		{"gust_border_waiting_bytes", border, "Lag: bytes in the buffer that the other site has not processed."},
 		{"gust_border_blocked", border, "1 while a buffer applies back-pressure to workers, else 0."},
+		{"gust_border_stream_tuples_total", border + " stream component", "Tuples of a stream written to the buffer for a bolt in the peer site; stream is component/stream, and component is the bolt."},
+		{"gust_border_stream_bytes_total", border + " stream component", "Size of those tuples, before compression."},
+		{"gust_border_stream_oldest_seconds", border + " stream component", "Age of the oldest of those tuples that has not been delivered to the bolt, or 0."},
+		{"gust_border_window_silence_seconds", border + " component", "Time for which an event-time window has had nothing from the peer site. The series exists from 5 s on."},
 	}
 }

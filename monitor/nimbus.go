@@ -160,6 +160,9 @@ func addComponent(out *scrape, c *component, labels ...string) {
 		out.add("gust_bolt_execute_seconds_total", s.ExecuteMillis/1000, labels...)
 		out.add("gust_bolt_process_seconds_total", s.ProcessMillis/1000, labels...)
 	}
+	if c.late > 0 {
+		out.add("gust_bolt_late_tuples_total", float64(c.late), labels...)
+	}
 	if c.queues.measured > 0 {
 		out.add("gust_bolt_queued_tuples", c.queues.tuples, labels...)
 		out.add("gust_bolt_full_queues", c.queues.full, labels...)

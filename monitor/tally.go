@@ -15,8 +15,15 @@ import (
 // several restarts; Prometheus would take that for a reset, and all that the others ever counted for a rise. The zero value is ready.
 type tally struct {
 	executors  map[int32]seen // by first task
+	late       map[lateCounter]int64
 	components map[string]*component
 	stages     stageTally
+}
+
+// lateCounter identifies an executor's count of late tuples.
+type lateCounter struct {
+	site string
+	task int32
 }
 
 // seen is an executor at the last look.
@@ -35,6 +42,7 @@ type component struct {
 	// measured is false while no executor of a bolt reports, so that capacity is unknown.
 	measured bool
 	queues   queues
+	late     int64
 }
 
 // queues sums up the queues of the executors whose workers measure them.
@@ -94,9 +102,28 @@ func (t *tally) take(now *stats.Topology, room int) map[string]*component {
 			c.bolt, c.measured, c.capacity = true, true, max(c.capacity, e.Capacity())
 			c.ofBolts.Add(t.rise(e))
 			c.queues.add(e)
+			c.late += t.lateRise(e)
 		}
 	}
 	return shown
+}
+
+// lateRise is the number of tuples that an executor's windows have dropped since it was last seen.
+func (t *tally) lateRise(e *stats.Executor) int64 {
+	g := e.Counts.Gauge()
+	if g == nil {
+		return 0
+	}
+	if t.late == nil {
+		t.late = map[lateCounter]int64{}
+	}
+	key := lateCounter{e.Worker.Site, e.First}
+	before := t.late[key]
+	t.late[key] = g.Late
+	if g.Late < before { // Its worker has restarted.
+		return g.Late
+	}
+	return g.Late - before
 }
 
 // rise is what an executor has counted since it was last seen.

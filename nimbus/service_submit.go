@@ -177,6 +177,7 @@ func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c
 	if err := model.CheckBase(ctx, t.Base); err != nil {
 		return nil, err
 	}
+	topology.SetDetours(c.Conf, nil) // Only this site's plan may set them.
 	if multisite.Wanted(c.Conf) {
 		if t.MultiSite, err = n.multisite.Plan(sub.id, sub.name, home, sub.placement, c, status == storm.TopologyStatus_ACTIVE); err != nil {
 			return nil, err

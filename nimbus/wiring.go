@@ -150,7 +150,7 @@ func (n *Nimbus) connectParts() {
 	n.multisite.Deps = sitecoord.Deps{
 		Model: n.model, Store: n.cluster, Blobs: n.blobs, Catalog: n.catalog, Events: n.events, Leader: n.election,
 		Replication: n.replication, Scheduling: n.scheduling, Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now,
-		Intake: siteIntake{n},
+		Intake: siteIntake{n}, Health: n.health,
 	}
 	n.scaleout.Deps = scaleout.Deps{
 		Model: n.model, Store: n.cluster, Events: n.events, Leader: n.election, Replication: n.replication, Log: n.log, Now: n.now,

@@ -49,6 +49,9 @@ func readPlan(ctx context.Context, dir string, local localstate.GoWorker) (*plan
 	if err != nil {
 		return nil, err
 	}
+	if user, err = topology.WithDetours(conf, user); err != nil {
+		return nil, err
+	}
 	machine := maps.Clone(local.Conf)
 	for _, key := range local.Private {
 		delete(machine, key)

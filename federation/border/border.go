@@ -62,6 +62,8 @@ type Config struct {
 	Open func(ctx context.Context, site string, hello Hello) (conn net.Conn, from uint64, err error)
 	// Congested reports whether a reachable member has a multisite.Flow that is congested. It may be nil.
 	Congested func() bool
+	// LacksClocks reports whether a member is known to send no clocks for this topology, as gust 0.5.0 and earlier do. It may be nil.
+	LacksClocks func(site string) bool
 	// Guard returns the functions that authenticate or encrypt the connections to and from workers. Run calls it before it
 	// opens a port. Guard and both functions may be nil.
 	Guard func(ctx context.Context) (client, server func(net.Conn) (net.Conn, error), err error)
@@ -80,6 +82,7 @@ type Border struct {
 	began      time.Time
 	pressure   pressure
 	cycleRoles map[int32]cycleRole
+	ordering   *ordering   // mu guards its merges
 	congested  atomic.Bool // the last result of checkCongestion
 	assigned   signal
 	ended      chan struct{}
@@ -123,6 +126,7 @@ func New(cfg Config, log *zap.Logger) *Border {
 		tasks:      tasksOf(plan),
 		began:      time.Now(),
 		cycleRoles: cycleRolesOf(cfg.Span),
+		ordering:   orderingOf(cfg.Span, cfg.Site),
 		budget:     frame.NewBudget(8 * maxTuple),
 		budgets:    map[string]*frame.Budget{},
 		assigned:   newSignal(),
@@ -138,6 +142,8 @@ func New(cfg Config, log *zap.Logger) *Border {
 	b.earlier = earlierVersionsOf(b)
 	b.routes = make([]route, len(b.tasks.all))
 	b.trees = newTrees(len(b.tasks.all), time.Duration(plan.TimeoutSecs)*time.Second, plan.Pending)
+	b.tasks.addDetours(cfg.Site, cfg.Span.Windows.Detours)
+	b.ordering.raiseLimits(b.tasks.all, b.trees.lanes)
 	b.queueReports = newQueueReports(cfg.Span)
 	b.trees.failures = uint16(min(plan.Failures, math.MaxUint16))
 	for _, site := range plan.Placement.Members {
@@ -168,6 +174,7 @@ func (b *Border) Run(ctx context.Context) error {
 		return c.Stateful && here[c.ID] > 0
 	})
 	for ticks := 1; clock.Wait(ctx, tick) == nil; ticks++ {
+		b.findClockless()
 		b.poll()
 		b.retryBuffers()
 		b.checkCongestion()
@@ -200,6 +207,7 @@ func (b *Border) open(ctx context.Context) error {
 		return err
 	}
 	b.resumed.Store(true)
+	b.parts.Go(func() { b.keepClocks(ctx) })
 	b.serveInherited(ctx)
 	opened := map[int]bool{}
 	for site, number := range b.cfg.Span.Ports {

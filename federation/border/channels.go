@@ -66,6 +66,8 @@ func (b *Border) queueFor(ctx context.Context, ch channel) (*outboundQueue, erro
 		return nil, errors.Join(err, buffer.close(ctx))
 	}
 	q := &outboundQueue{Border: b, channel: ch, buffer: buffer, toSync: newSignal(), toSend: newSignal()}
+	q.isOrdered = b.ordering.ordered[channel{site: ch.site, Bolt: ch.Bolt}]
+	q.noteBacklog()
 	if q.syncSoon, err = lowlatency.NewAlarm(); err != nil {
 		return nil, errors.Join(err, buffer.close(ctx))
 	}
@@ -75,6 +77,18 @@ func (b *Border) queueFor(ctx context.Context, ch channel) (*outboundQueue, erro
 	b.parts.Go(func() { q.syncSoon.Run(ctx, q.toSync.raise) })
 	b.parts.Go(func() { q.keepSending(ctx) })
 	return q, nil
+}
+
+// noteBacklog enters the streams at the start of a reopened buffer in the ledger.
+func (q *outboundQueue) noteBacklog() {
+	start, end := q.buffer.extent()
+	if start == end {
+		return
+	}
+	batches, _ := q.buffer.read(nil, start, min(end, start+maxRead)) // The sender reports a buffer that cannot be read.
+	for _, batch := range batches {
+		q.ledger.noteOld(q.tasks, batch.Body, end)
+	}
 }
 
 func (b *Border) allQueues() []*outboundQueue {

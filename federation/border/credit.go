@@ -17,11 +17,16 @@ import (
 // A receiver sends its sender big-endian u64s. The top two bits say what the position in the other bits means. A sender that has not set
 // Hello.Refetches gets only releases. The answer to a fetchMessage is a batch that has the message in place of its end position, and is
 // empty if the sender has shed or lost it.
+//
+// Only a sender that has set Hello.Stamps gets a deliveredMessage, which then comes first and says that the receiver understands stamps. Such a
+// sender sends its clock as an empty batch that has a clockMessage with the stamp in place of its end position.
 const (
-	releaseMessage = iota << 62 // all batches before the position are done
-	creditMessage               // batches that begin before the position may be sent
-	fetchMessage                // the batch that begins at the position is to be sent again
+	releaseMessage   = iota << 62 // all batches before the position are done
+	creditMessage                 // batches that begin before the position may be sent
+	fetchMessage                  // the batch that begins at the position is to be sent again
+	deliveredMessage              // all tuples before the position have been delivered once
 
+	clockMessage = deliveredMessage
 	positionMask = 1<<62 - 1
 )
 
@@ -91,6 +96,9 @@ func (in *receiver) evict() {
 
 // appendMessages appends what the sender has to know now.
 func (in *receiver) appendMessages(out []byte) []byte {
+	if in.takesStamps {
+		out = binary.BigEndian.AppendUint64(out, deliveredMessage|in.delivered)
+	}
 	out = binary.BigEndian.AppendUint64(out, releaseMessage|in.released)
 	if !in.refetches {
 		return out

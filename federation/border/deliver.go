@@ -57,7 +57,12 @@ func (b *Border) ackLocked(anchors []anchor) []anchor {
 // deliver sends the workers as many queued tuples as they can accept, unless a probe is unanswered. The caller holds mu.
 func (b *Border) deliver() {
 	if len(b.unconfirmed) == 0 {
-		b.trees.deliver(b.now(), b.give)
+		now := b.now()
+		b.ordering.release(b.trees, now)
+		b.trees.deliver(now, b.give)
+		for b.ordering.release(b.trees, now) { // A paced merge has waited for its lanes.
+			b.trees.deliver(now, b.give)
+		}
 	}
 	b.flush()
 }
@@ -119,7 +124,7 @@ func (b *Border) handleAnswers(answers []answer) (awaited bool) {
 }
 
 // poll runs once a tick. It retries deferred acks and unanswered probes, repeats tuples that failed or timed out, and adapts
-// the credits and the limits.
+// the merges, the credits and the limits.
 func (b *Border) poll() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -128,6 +133,13 @@ func (b *Border) poll() {
 		if w := b.toAcker(task); w != nil {
 			w.out = b.tasks.appendInit(w.out, task, b.probe, 0)
 		}
+	}
+	for _, in := range b.receivers {
+		in.noteDelivered()
+	}
+	for _, m := range b.ordering.merges {
+		m.poll(b.trees.timeout, b.now())
+		b.renew(m)
 	}
 	for _, in := range b.receivers {
 		b.trees.expire(in, b.now(), false)

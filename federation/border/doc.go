@@ -35,6 +35,11 @@
 // Delivery is therefore at least once. A tuple that had no anchor gets no tree, because a bolt need not ack it. It counts
 // as processed as soon as it is queued for its worker's connection.
 //
+// # Event time
+//
+// The batches that lead to an event-time window carry the time at which they entered their gateway (stamps.go). The receiving
+// gateway delivers them in that order, and waits for a site that is delayed (merge.go, ordering.go).
+//
 // # Overload and slides
 //
 // A full buffer causes back-pressure (pressure.go), or shedding if the topology allows it (shed.go). full.go handles a full

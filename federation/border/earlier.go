@@ -187,7 +187,8 @@ func (v *earlierVersion) translating(take takeFunc) takeFunc {
 	}
 }
 
-func (v *earlierVersion) translateBatch(rest []byte) (fitting, leftovers []byte, err error) {
+func (v *earlierVersion) translateBatch(batch []byte) (fitting, leftovers []byte, err error) {
+	at, rest := cutStamp(batch)
 	for len(rest) > 0 {
 		var old wireTuple
 		if rest, err = old.fromBatch(rest); err != nil {
@@ -199,7 +200,7 @@ func (v *earlierVersion) translateBatch(rest []byte) (fitting, leftovers []byte,
 			leftovers = old.appendToBatch(leftovers)
 		}
 	}
-	return fitting, leftovers, nil
+	return withStamp(at, fitting), leftovers, nil
 }
 
 // translate returns an old tuple as one of the current version. It decodes the values only if it must, and a value of the user's own

@@ -126,7 +126,7 @@ func (b *Border) sendBatchesDirect(ctx context.Context, batches []journal.Record
 	wires := map[channel][]byte{}
 	for _, batch := range batches {
 		parts := map[channel][]byte{}
-		for rest := batch.Body; len(rest) > 0; {
+		for _, rest := cutStamp(batch.Body); len(rest) > 0; {
 			var c wireTuple
 			var err error
 			if rest, err = c.fromBatch(rest); err != nil {

@@ -68,6 +68,12 @@ func newLimit(timeout time.Duration, fixed int) limit {
 	return limit{tuples: initialPending, timeout: timeout, peak: initialPending}
 }
 
+// begin replaces the initial value.
+func (l *limit) begin(tuples int) {
+	l.set(tuples)
+	l.peak = l.tuples
+}
+
 func (l *limit) set(tuples int) {
 	if !l.fixed {
 		l.tuples = min(max(tuples, minPending), maxPending)

@@ -46,14 +46,18 @@ type Hello struct {
 	Incarnation uint64 `json:"incarnation"`
 	// Base is the first position that the sender still has.
 	Base uint64 `json:"base"`
-	// Refetches says that the sender understands all messages of credit.go.
+	// Refetches says that the sender understands the messages of credit.go for credit and fetches, and Stamps that it understands the others too.
 	Refetches bool `json:"refetches,omitempty"`
+	Stamps    bool `json:"stamps,omitempty"`
+	// Clocks says that the sender sends its clock while the channel is idle.
+	Clocks bool `json:"clocks,omitempty"`
 }
 
 // outboundQueue is the sending end of one channel.
 type outboundQueue struct {
 	*Border
 	channel        channel
+	isOrdered      bool // its batches are stamped
 	buffer         *buffer
 	toSync, toSend signal
 	syncSoon       *lowlatency.Alarm      // raises toSync
@@ -65,6 +69,9 @@ type outboundQueue struct {
 	flow    multisite.Flow
 	shed    shedding
 	refused time.Time // when a batch was last dropped
+
+	lastStamp stamp
+	ledger    ledger
 }
 
 // take moves the builder's batch into the buffer and resets the builder. It never waits for space, because the ackers'
@@ -80,7 +87,7 @@ func (q *outboundQueue) take(h *batchBuilder) {
 	if h.tuples > 0 && q.flow.Waiting > q.cfg.Buffer+q.headroom()+slack || len(q.anchors) > maxAnchors {
 		err = errors.New("buffer limit exceeded despite back-pressure")
 	} else if err == nil && h.tuples > 0 {
-		err = q.buffer.add(h.batch)
+		err = q.store(q.nextStamp(), h.batch)
 	}
 	if err != nil {
 		if time.Since(q.refused) > diskBackoff {
@@ -143,6 +150,9 @@ func (q *outboundQueue) syncAndAck(ctx context.Context) error {
 			if err := q.buffer.trim(); err != nil {
 				q.warnLimited("cannot free the disk space of delivered tuples in the upstream buffer", zap.Error(err))
 			}
+			q.mu.Lock()
+			q.forgetDelivered()
+			q.mu.Unlock()
 		}
 		q.mu.Lock()
 		// If an acker is unreachable, the anchors stay in the queue, where they cause back-pressure.
@@ -170,11 +180,12 @@ func (q *outboundQueue) syncAndAck(ctx context.Context) error {
 	}
 }
 
-// keepSending opens a stream to the receiver whenever the buffer holds unreleased batches and there is no stream.
+// keepSending opens a stream to the receiver whenever there is none, and the buffer holds unreleased batches or the
+// receiver awaits the clock.
 func (q *outboundQueue) keepSending(ctx context.Context) {
 	for again := true; again; again = clock.Wait(ctx, retryPause) == nil {
 		start, end := q.buffer.extent()
-		for ; start == end; start, end = q.buffer.extent() {
+		for ; start == end && !q.ordering.awaited[q.channel]; start, end = q.buffer.extent() {
 			if !q.toSend.wait(ctx) {
 				return
 			}
@@ -202,6 +213,8 @@ func (q *outboundQueue) stream(ctx context.Context, base uint64) error {
 		Incarnation: q.buffer.incarnation,
 		Base:        base,
 		Refetches:   true,
+		Stamps:      true,
+		Clocks:      q.ordering.awaited[q.channel],
 	})
 	if err != nil {
 		return err

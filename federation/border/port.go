@@ -130,6 +130,7 @@ func (r *workerReader) add(ctx context.Context, f frame.Frame) error {
 		r.ackOrDefer(tasks.appendAnchors(nil, anchors, int32(f.Code)))
 		return nil
 	}
+	c.task = tasks.behind(c.task)
 	h, err := r.sort(ctx, &c)
 	if err != nil {
 		if noRoom(err) {
@@ -138,7 +139,7 @@ func (r *workerReader) add(ctx context.Context, f frame.Frame) error {
 		}
 		return err
 	}
-	h.anchors = tasks.appendAnchors(h.anchors, anchors, int32(f.Code))
+	h.anchors = tasks.appendAnchors(h.anchors, anchors, int32(c.task))
 	if len(h.batch) >= batchBytes || h.tuples == batchTuples {
 		h.to.take(h)
 	}

@@ -75,6 +75,16 @@ func (p *pressure) status(t *tasks, ports map[string]int, site string) (s kryo.S
 			s.Free = append(s.Free, int32(id))
 		}
 	}
+	for i, d := range t.detours {
+		id := int32(len(t.all) + i)
+		switch task := t.all[d.task]; {
+		case ports[d.port] != ports[site]:
+		case p.full[channel{site: task.site, Bolt: task.first}] > 0 && !p.paused:
+			s.Blocked = append(s.Blocked, id)
+		default:
+			s.Free = append(s.Free, id)
+		}
+	}
 	return s, p.changed
 }
 

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -30,6 +31,10 @@ type receiver struct {
 	batches                    []*batch
 	bytes                      int
 	tuples, repeats, abandoned int64
+
+	source      *source // nil unless the channel is merged
+	takesStamps bool    // the sender has set Hello.Stamps
+	delivered   uint64  // all tuples before this position had been delivered once at the last tick
 
 	// These belong to credit.go.
 	refetches bool   // the sender can send a batch again
@@ -57,6 +62,21 @@ func (in *receiver) advance() {
 	}
 }
 
+// noteDelivered runs once a tick, and advances delivered.
+func (in *receiver) noteDelivered() {
+	position := max(in.delivered, in.released)
+	for _, b := range in.batches[in.indexOf(position):] {
+		if b.fresh > 0 {
+			break
+		}
+		position = b.end
+	}
+	if position != in.delivered {
+		in.delivered = position
+		in.toReport.raise()
+	}
+}
+
 // Receive reads batches from a site until the stream, ctx or the Border ends. It first calls begin with the position from
 // which it wants batches. It returns an error instead if the topology has no such channel, or if the site uses another
 // placement. A later stream for the same channel supersedes this one.
@@ -71,17 +91,23 @@ func (b *Border) Receive(ctx context.Context, site string, hello Hello, conn net
 	b.mu.Lock()
 	in, toReport := b.receivers[hello.channel], newSignal()
 	if in == nil {
-		in = &receiver{channel: hello.channel}
+		in = &receiver{channel: hello.channel, source: b.ordering.sourceOf(hello.channel)}
 		b.receivers[hello.channel] = in
+	}
+	if in.source != nil {
+		in.source.in = in
+		in.source.isClockless = !hello.Clocks
 	}
 	if in.incarnation != hello.Incarnation {
 		b.trees.drop(in) // The sender has reopened its buffer, and sends all unreleased batches again.
 		in.incarnation, in.received, in.released = hello.Incarnation, hello.Base, hello.Base
 		in.evictedTo = 0
+		in.delivered = hello.Base
 	}
 	in.toReport.raise()
 	in.stream, in.toReport = conn, toReport
 	in.refetches = hello.Refetches
+	in.takesStamps = hello.Stamps
 	in.connected = true
 	in.fetchAgain(requested)
 	b.trees.unpark(in)
@@ -145,15 +171,17 @@ func (b *Border) takeBatches(in *receiver, conn net.Conn) error {
 	defer input.Close()
 	var tuples []held
 	take := func(whole []byte) (err error) {
-		if tuples, err = b.tasks.index(tuples[:0], whole[batchHead:], in.channel, b.cfg.Site); err != nil {
+		at, body := cutStamp(whole[batchHead:])
+		if tuples, err = b.tasks.index(tuples[:0], body, in.channel, b.cfg.Site); err != nil {
 			return err
 		}
 		return b.admit(conn, &batch{
 			from:   in,
 			end:    binary.BigEndian.Uint64(whole),
-			body:   slices.Clone(whole[batchHead:]),
+			stamp:  at,
+			body:   slices.Clone(body),
 			tuples: slices.Clone(tuples),
-			size:   costOf(whole[batchHead:]),
+			size:   costOf(body),
 		})
 	}
 	// takeSingle is the fast path. It admits a frame that holds exactly one batch, on the multiplexer's goroutine. If that
@@ -221,6 +249,9 @@ func (b *Border) admit(conn net.Conn, next *batch) error {
 		return errSuperseded
 	case next.end&^positionMask == fetchMessage:
 		return b.refill(in.requestedBatch(next.end&positionMask), next)
+	case next.end&^positionMask == clockMessage:
+		b.hearClock(in, stamp(next.end&positionMask))
+		return nil
 	case next.end > positionMask:
 		return fmt.Errorf("%w: batch ends at %d", frame.ErrMalformed, next.end)
 	case next.end <= in.received: // a duplicate
@@ -235,8 +266,21 @@ func (b *Border) admit(conn net.Conn, next *batch) error {
 	in.tuples += int64(len(next.tuples))
 	in.batches = append(in.batches, next)
 	b.trees.add(next)
+	if in.source != nil {
+		in.source.stage(next, b.now())
+	}
 	b.deliver()
 	return nil
+}
+
+// hearClock applies the clock of an idle channel. The caller holds mu.
+func (b *Border) hearClock(in *receiver, at stamp) {
+	if in.source == nil {
+		return
+	}
+	in.source.hear(at, b.now())
+	in.source.skew.note(at.sub(stampOf(time.Now())), b.now())
+	b.deliver()
 }
 
 // refill gives an evicted batch the body of the sender's answer. old is nil if the batch is no longer needed. The caller holds mu.

@@ -132,7 +132,8 @@ func (b *Border) rerouteBatches(ctx context.Context, batches []journal.Record) (
 	return done, err
 }
 
-func (s *sorter) rerouteBatch(ctx context.Context, rest []byte) (err error) {
+func (s *sorter) rerouteBatch(ctx context.Context, batch []byte) (err error) {
+	at, rest := cutStamp(batch)
 	for len(rest) > 0 {
 		var c wireTuple
 		if rest, err = c.fromBatch(rest); err != nil {
@@ -146,7 +147,10 @@ func (s *sorter) rerouteBatch(ctx context.Context, rest []byte) (err error) {
 		if h.tuples == 0 {
 			continue
 		}
-		if err := h.to.buffer.add(h.batch); err != nil {
+		h.to.mu.Lock()
+		err := h.to.store(at, h.batch)
+		h.to.mu.Unlock()
+		if err != nil {
 			return err
 		}
 		h.reset()

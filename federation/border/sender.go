@@ -20,6 +20,10 @@ type sender struct {
 	buffer *buffer
 	conn   net.Conn
 	credit atomic.Uint64 // only batches that begin before this position may be sent
+	// takesStamps is set before the first credit if the receiver understands stamps. delivered is the position of its last deliveredMessage.
+	takesStamps atomic.Bool
+	delivered   atomic.Uint64
+	promise     atomic.Pointer[promise] // the clock to send next, or nil
 
 	mu      sync.Mutex // guards the fields below, and is held while sending
 	from    uint64     // position of the next batch to send
@@ -52,7 +56,17 @@ func (s *sender) handle(message uint64) error {
 	case fetchMessage:
 		return s.sendAgain(position)
 	}
-	return fmt.Errorf("receiver sent the unknown message %#x", message)
+	s.takesStamps.Store(true)
+	s.delivered.Store(position)
+	return nil
+}
+
+// forReceiver returns a stored batch in the form that the receiver understands.
+func (s *sender) forReceiver(batch []byte) []byte {
+	if !s.takesStamps.Load() {
+		_, batch = cutStamp(batch)
+	}
+	return batch
 }
 
 // sendAgain answers a fetchMessage.
@@ -68,7 +82,7 @@ func (s *sender) sendAgain(position uint64) error {
 		if err != nil {
 			return err
 		}
-		body = batches[0].Body
+		body = s.forReceiver(batches[0].Body)
 	}
 	s.out = appendBatch(recycled(s.out), fetchMessage|position, body)
 	if _, err := s.conn.Write(s.out); err != nil {
@@ -81,8 +95,15 @@ func (s *sender) sendNext() (sent bool, _ error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	to, err := s.gather()
-	if err != nil || to == s.from {
+	if err != nil {
 		return false, err
+	}
+	if p := s.promise.Load(); p != nil && to >= p.position && s.takesStamps.Load() {
+		s.promise.Store(nil)
+		s.out = appendBatch(s.out, clockMessage|uint64(p.at), nil)
+	}
+	if len(s.out) == 0 {
+		return false, nil
 	}
 	if _, err := s.conn.Write(s.out); err != nil {
 		return false, fmt.Errorf("stream ended: %w", err)
@@ -123,7 +144,7 @@ func (s *sender) gather() (to uint64, err error) {
 		return to, err
 	}
 	for _, b := range s.batches {
-		s.out = appendBatch(s.out, b.End, b.Body)
+		s.out = appendBatch(s.out, b.End, s.forReceiver(b.Body))
 		to = b.End
 	}
 	clear(s.batches)

@@ -56,7 +56,8 @@ func (q *outboundQueue) shedOldest(start, before uint64) error {
 		return err
 	}
 	for _, b := range batches {
-		old := batchBuilder{batch: b.Body}
+		_, tuples := cutStamp(b.Body)
+		old := batchBuilder{batch: tuples}
 		old.keep(func() bool { q.shed.tuples++; return false })
 	}
 	return q.buffer.release(batches[len(batches)-1].End)

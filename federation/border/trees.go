@@ -48,6 +48,8 @@ type held struct {
 	untracked bool
 	// isFirst is set if it is among the first tuples of its lane; see limit.firstOpen.
 	isFirst bool
+	// hasLeft is set once it has been delivered or given up.
+	hasLeft bool
 }
 
 // batch is a batch that was received and has not been released.
@@ -56,6 +58,7 @@ type batch struct {
 	id     uint64
 	start  uint64 // the end of the batch before it
 	end    uint64
+	stamp  stamp
 	body   []byte // nil unless hasBody
 	tuples []held
 	open   int           // number of tuples that are not done
@@ -63,6 +66,7 @@ type batch struct {
 
 	size        int // see costOf
 	undelivered int // number of tuples that are neither pending nor done
+	fresh       int // number of tuples that have never been delivered
 	residence   residence
 }
 
@@ -143,10 +147,11 @@ func (t *trees) adapt(now time.Duration, queues *queueReports) {
 	}
 }
 
-// add queues the tuples of a batch.
+// add takes a batch, and queues its tuples unless a merge decides when they are due.
 func (t *trees) add(b *batch) {
 	b.open = len(b.tuples)
 	b.undelivered = b.open
+	b.fresh = b.open
 	if b.open == 0 {
 		b.from.advance()
 		return
@@ -154,6 +159,13 @@ func (t *trees) add(b *batch) {
 	t.lastID = (t.lastID + 1) & idMask
 	b.id, b.due = t.lastID, math.MaxInt64
 	t.batches[b.id] = b
+	if b.from.source == nil {
+		t.enqueue(b)
+	}
+}
+
+// enqueue puts the tuples of a batch at the end of their lanes.
+func (t *trees) enqueue(b *batch) {
 	for i := range b.tuples {
 		l := t.wake(b.tuples[i].task)
 		l.queue = append(l.queue, ref{b, i})
@@ -181,6 +193,10 @@ func (t *trees) move(r ref, to stage, due time.Duration) {
 	if to != pending && to != done {
 		b.undelivered++
 		b.want()
+	}
+	if !h.hasLeft && to != queued {
+		h.hasLeft = true
+		b.fresh--
 	}
 	h.stage, h.due = to, due
 	switch to {
@@ -234,7 +250,7 @@ func (l *lane) offer(r ref, now time.Duration, give func(r ref) stage) stage {
 		return queued
 	case r.batch.hasBody():
 		return give(r)
-	case r.batch.from.connected:
+	case r.batch.from.connected, r.batch.from.source.isAwaitedForever():
 		r.batch.demand()
 		return queued
 	}
@@ -336,11 +352,17 @@ func (t *trees) prepend(again map[uint16][]ref) {
 	for task, refs := range again {
 		l := t.wake(task)
 		l.queue = slices.Insert(l.queue, l.head, refs...)
+		if refs[0].batch.from.source != nil {
+			restoreOrder(l.queue[l.head:], len(refs))
+		}
 	}
 }
 
 // drop discards all tuples that a receiver holds.
 func (t *trees) drop(in *receiver) {
+	if in.source != nil {
+		in.source.restart()
+	}
 	for _, b := range slices.Clone(in.batches) {
 		for i := range b.tuples {
 			if b.tuples[i].stage != done {

@@ -35,10 +35,11 @@ const (
 
 // task describes one task of the topology.
 type task struct {
-	at      multisite.Location
-	site    string // empty for system tasks and regional ones, which run in several sites
-	first   int32  // first task of its component
-	streams []string
+	component string
+	at        multisite.Location
+	site      string // empty for system tasks and regional ones, which run in several sites
+	first     int32  // first task of its component
+	streams   []string
 	// shed holds the value of channel.Shed for each entry of streams.
 	shed []int
 	// ack is the id of the task's stream __ack_ack, or 0 for a spout.
@@ -49,6 +50,9 @@ type task struct {
 type tasks struct {
 	all    []task
 	ackers []int32
+	// detours has the tasks that this site's workers add after all others. detourSite is this site if there are any, and otherwise "".
+	detours    []detourTask
+	detourSite string
 	// spout is the task of topology.BorderID, and init the id of its stream __ack_init.
 	spout int32
 	init  uint64
@@ -62,7 +66,7 @@ type tasks struct {
 func tasksOf(p multisite.Plan) *tasks {
 	t := &tasks{all: make([]task, 1), at: p.Placement, slid: p.Placement.After(multisite.Placement{})}
 	for _, c := range p.Components {
-		one := task{first: c.First, streams: c.Streams, ack: uint64(slices.Index(c.Streams, tuple.AckStream) + 1)}
+		one := task{component: c.ID, first: c.First, streams: c.Streams, ack: uint64(slices.Index(c.Streams, tuple.AckStream) + 1)}
 		for _, stream := range c.Streams {
 			rule := slices.IndexFunc(p.Shed, func(s multisite.Shed) bool { return s.Component == c.ID && s.Stream == stream })
 			one.shed = append(one.shed, 1+rule)
@@ -84,6 +88,29 @@ func tasksOf(p multisite.Plan) *tasks {
 	return t
 }
 
+// detourTask stands for a bolt's task on the gateway's port for a member; see topology.Detour.
+type detourTask struct {
+	task int32
+	port string
+}
+
+func (t *tasks) addDetours(here string, detours []topology.Detour) {
+	for _, d := range detours {
+		t.detourSite = here
+		for _, task := range d.Tasks {
+			t.detours = append(t.detours, detourTask{min(max(task, 0), int32(len(t.all)-1)), d.Port})
+		}
+	}
+}
+
+// behind returns the task for which a task of a detour stands, and any other task unchanged.
+func (t *tasks) behind(task uint64) uint64 {
+	if i := task - uint64(len(t.all)); i < uint64(len(t.detours)) {
+		return uint64(t.detours[i].task)
+	}
+	return task
+}
+
 // isBolt reports whether a task belongs to one of the user's bolts.
 func (t *tasks) isBolt(id uint64) bool {
 	return id < uint64(len(t.all)) && t.all[id].at.Sites != nil && t.all[id].ack != 0
@@ -103,7 +130,11 @@ func (t *tasks) channelOf(c *wireTuple, from string) (channel, error) {
 	if stream := t.streamOf(c); stream != "" && !strings.HasPrefix(stream, "__") && t.isBolt(c.task) {
 		source, to := &t.all[c.source], &t.all[c.task]
 		site := to.site
-		leaves := source.at.Has(from) && site != from
+		if to.at.Has(t.detourSite) {
+			site = t.detourSite
+		}
+		usesGateway := site != from || site == t.detourSite
+		leaves := source.at.Has(from) && usesGateway
 		rerouted := t.slid && source.at.Sites != nil
 		allowed := leaves || rerouted
 		if allowed && site != "" {
@@ -217,6 +248,14 @@ func (t *tasks) appendInit(b []byte, acker int32, root, edge int64) []byte {
 func (t *tasks) appendAck(b []byte, acker int32, a anchor) []byte {
 	var space [40]byte
 	c := wireTuple{task: uint64(acker), source: uint64(a.bolt), stream: t.all[a.bolt].ack, values: kryo.AppendTree(space[:0], a.root, a.edge, 0, 2)}
+	return c.appendFrame(b, 0, 0)
+}
+
+// appendReset appends the frame by which a bolt resets the timeout of a tuple.
+func (t *tasks) appendReset(b []byte, acker, bolt int32, root int64) []byte {
+	var space [40]byte
+	stream := uint64(slices.Index(t.all[bolt].streams, tuple.ResetStream) + 1)
+	c := wireTuple{task: uint64(acker), source: uint64(bolt), stream: stream, values: kryo.AppendTree(space[:0], root, 0, 0, 1)}
 	return c.appendFrame(b, 0, 0)
 }
 

@@ -39,9 +39,11 @@ const retryPause = 2 * time.Second
 
 // borderRunner runs a topology's border for one version of the routes, and outlives the restarts of that border.
 type borderRunner struct {
-	version string // Placement.Routes
+	version string // Placement.Routes, and Record.Described
 	stop    context.CancelFunc
 	ended   chan struct{} // closed when the runner has stopped and released the ports and buffers
+	// disorders is the record's MissingDetours.
+	disorders []multisite.Disorder
 
 	// Gateway.mu guards the fields below.
 	border *border.Border // replaced at each restart
@@ -74,13 +76,14 @@ func (g *Gateway) syncBorders(ctx context.Context, parts *sync.WaitGroup) {
 		if s.Ended || s.Plan.Dataflow {
 			continue
 		}
-		old, version := g.borders[s.ID], s.Plan.Placement.Routes()
+		old, version := g.borders[s.ID], fmt.Sprint(s.Plan.Placement.Routes(), "/", s.Described)
 		delete(obsolete, s.ID)
 		if old != nil && old.version == version {
 			continue
 		}
 		running, stop := context.WithCancel(ctx)
 		p := &borderRunner{version: version, stop: stop, ended: make(chan struct{}), border: g.newBorder(s)}
+		p.disorders = s.MissingDetours(g.cfg.Site.Name)
 		g.borders[s.ID] = p
 		earlier := g.runnersOf(s.Succession.IDs())
 		parts.Go(func() {
@@ -193,8 +196,9 @@ func (g *Gateway) newBorder(s multisite.Record) *border.Border {
 			conn, err = g.mesh.Open(ctx, site, tuplesKind, hello, &from)
 			return conn, from, err
 		},
-		Congested: func() bool { return g.congestedElsewhere(s) },
-		Guard:     func(ctx context.Context) (client, server workerauth.Secure, _ error) { return g.workerGuard(ctx, s) },
+		LacksClocks: func(site string) bool { return g.lacksClocks(s.ID, site) },
+		Congested:   func() bool { return g.congestedElsewhere(s) },
+		Guard:       func(ctx context.Context) (client, server workerauth.Secure, _ error) { return g.workerGuard(ctx, s) },
 	}, g.Log)
 }
 

@@ -18,6 +18,8 @@ type MetricsSnapshot struct {
 	Peers   []sites.Status
 	// Flows describe the tuple traffic to each site. Their Topology is the topology's name in this site, not its id.
 	Flows []multisite.Flow
+	// Conditions has the streams and the windows of each topology, by its name.
+	Conditions map[string]multisite.Condition
 }
 
 // Started reports whether the gateway is listening and has read the site's multi-site topologies, or is a standby that is ready
@@ -38,13 +40,14 @@ func (g *Gateway) MetricsSnapshot() MetricsSnapshot {
 		}
 		return MetricsSnapshot{Standby: true}
 	}
-	f := MetricsSnapshot{Peers: g.mesh.Status()}
+	f := MetricsSnapshot{Peers: g.mesh.Status(), Conditions: map[string]multisite.Condition{}}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, s := range g.topologies() {
 		if s.Ended {
 			continue
 		}
+		f.Conditions[cmp.Or(s.Name, s.ID)] = g.condition(s)
 		for _, flow := range g.flows(s) {
 			flow.Topology = cmp.Or(s.Name, s.ID)
 			for _, rule := range s.Plan.Shed {

@@ -95,9 +95,11 @@ func (g *Gateway) report() sitestore.Report {
 			part := multisite.Part{
 				Topology: s.ID, Home: s.Home, Site: site, Tasks: s.Plan.TasksIn(site),
 				Flows: view.Flows[s.ID], Stale: !up, Refused: view.Refused[s.ID], Trouble: view.Troubles[s.ID],
+				Condition: view.Conditions[s.ID],
 			}
 			if site == r.Site {
 				part.Placement, part.Flows, part.Stale = s.Plan.Placement.Version(), flows, false
+				part.Condition = g.condition(s)
 			} else if view.Held[s.ID].Kill != nil && s.Order.Kill == nil {
 				part.Refused = cmp.Or(part.Refused, killedThere)
 			} else if theirs, held := view.Placements[s.ID]; held {
@@ -144,7 +146,9 @@ func truncateView(v multisite.View, records []multisite.Record) multisite.View {
 	v.Terms.Standby = short(v.Terms.Standby)
 	original := v
 	v.Refused, v.Flows, v.Troubles = map[string]string{}, map[string][]multisite.Flow{}, map[string]multisite.Trouble{}
+	v.Conditions = map[string]multisite.Condition{}
 	for _, s := range records {
+		v.Conditions[s.ID] = original.Conditions[s.ID].Limited()
 		trouble := original.Troubles[s.ID]
 		trouble.Why = short(trouble.Why)
 		v.Troubles[s.ID] = trouble

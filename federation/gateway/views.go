@@ -53,9 +53,11 @@ func (g *Gateway) viewFor(peer string) (multisite.View, []multisite.Record, erro
 	view := multisite.ViewFor(g.cfg.Site.Name, peer, records)
 	view.Refused, view.Flows = g.refused[peer], map[string][]multisite.Flow{}
 	view.Keeping = map[string]multisite.Keeping{}
+	view.Conditions = map[string]multisite.Condition{}
 	for _, s := range records {
 		if _, shared := view.Placements[s.ID]; shared {
 			view.Flows[s.ID], view.Keeping[s.ID] = g.flows(s), g.replicaStatus(s)
+			view.Conditions[s.ID] = g.condition(s)
 		}
 	}
 	g.addHoldings(&view, peer)

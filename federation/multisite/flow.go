@@ -51,6 +51,8 @@ type Part struct {
 	Placement string `json:"placement"`
 	Flows     []Flow `json:"flows"`
 	Stale     bool   `json:"stale"`
+	// Condition is as the member reports it, and is out of date like Flows.
+	Condition Condition `json:"condition,omitzero"`
 	// Stats says how current this site's statistics of the member are. It is zero in this site's own part.
 	Stats Heard `json:"stats,omitzero"`
 	// Refused is the reason why the member refuses its site part or a change to it.

@@ -35,6 +35,8 @@ type View struct {
 	Keyed      map[string][]string  `json:"keyed,omitempty"`
 	Keeping    map[string]Keeping   `json:"keeping,omitempty"`
 	Terms      Terms                `json:"terms"`
+	// Conditions covers the same topologies as Flows.
+	Conditions map[string]Condition `json:"conditions,omitempty"`
 	// Holdings are the keyed states that concern the other site; see HoldingsFor. Without HoldingsKnown, an empty list says nothing.
 	Holdings      []Holding `json:"holdings,omitempty"`
 	HoldingsKnown bool      `json:"holdings_known,omitempty"`

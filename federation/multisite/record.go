@@ -20,6 +20,9 @@ const NodePrefix = "site:"
 // IsSiteNode reports whether a node of an assignment stands for another site instead of a supervisor.
 func IsSiteNode(node string) bool { return strings.HasPrefix(node, NodePrefix) }
 
+// Description counts the releases that have added to what a Record says of its topology's code.
+const Description = 1
+
 // Record is one site's record of a multi-site topology.
 type Record struct {
 	ID    string `json:"id"`
@@ -60,6 +63,11 @@ type Record struct {
 	Cycles []Cycle `json:"cycles,omitempty"`
 	// Receivers has the bolts that subscribe to each of the user's components. A Nimbus up to gust 0.5.0 leaves it empty.
 	Receivers map[string][]string `json:"receivers,omitempty"`
+	// Windows has the topology's time windows. Described is the value of Description in the Nimbus that has filled in these three fields.
+	Windows   Windows `json:"windows,omitzero"`
+	Described int     `json:"described,omitempty"`
+	// Faults is set in a member, and has the problems that keep its workers from running.
+	Faults []Fault `json:"faults,omitempty"`
 	// Succession is set if the topology has replaced an earlier version. Conversion is set in a member until it has fitted its keyed states
 	// to this one. Inherits says that this site's Nimbus knows both, which those up to gust 0.3.0 do not.
 	Succession *Succession `json:"succession,omitempty"`

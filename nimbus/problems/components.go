@@ -66,6 +66,7 @@ func (l check) components(t *Topology) {
 		if !crashes {
 			l.recentError(t, c, c.Kind)
 		}
+		l.lateTuples(t, c)
 	}
 	for _, s := range t.Stalls {
 		l.stalled(t, s)

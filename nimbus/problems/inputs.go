@@ -7,6 +7,7 @@ package problems
 import (
 	"time"
 
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -154,6 +155,9 @@ type Topology struct {
 	Stragglers []Straggler
 	Borders    []Border
 	States     []State
+	// Members and Disorders are empty unless it runs in several sites.
+	Members   []MemberSite
+	Disorders []multisite.Disorder
 
 	FieldNotices []FieldNotice
 	// CommitBound has, by bolt, the share of the time in which a good part of all pending tuples waits for a commit of its fields.

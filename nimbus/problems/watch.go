@@ -57,6 +57,7 @@ func (w *Watch) Poll(site *Site) []monitor.Problem {
 		t := &site.Topologies[i]
 		running[t.Flow.ID] = true
 		l.topology(t)
+		l.members(t)
 		l.versions(t)
 		l.topologyBlobs(t)
 		for _, b := range t.Borders {

@@ -109,6 +109,7 @@ func (m *Meter) Fill(f *monitor.Flow, snapshot Inputs) {
 		}
 		if c.Kind == monitor.Bolt {
 			rate.addLoad(e, c, strains[c.ID], snapshot.Shell)
+			addLate(c, e.Counts.Gauge())
 		}
 		for _, in := range rate.inputs {
 			if edge := edges[[3]string{in.Source, in.Stream, c.ID}]; edge != nil {
@@ -130,6 +131,17 @@ func (m *Meter) Fill(f *monitor.Flow, snapshot Inputs) {
 			finishEdge(e, components[e.From], components[e.To], snapshot)
 		}
 	}
+}
+
+// addLate adds the late tuples of an executor to its bolt. g may be nil.
+func addLate(c *monitor.Component, g *monitor.Gauge) {
+	if g == nil || g.Late == 0 {
+		return
+	}
+	if c.Late == 0 || g.LateAgoSecs < c.LateAgoSecs {
+		c.LateAgoSecs = g.LateAgoSecs
+	}
+	c.Late += g.Late
 }
 
 // fillDataflow adds the statistics of a dataflow. Its workers measure back-pressure, so none is inferred.

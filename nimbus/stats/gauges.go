@@ -58,6 +58,8 @@ func (b *Beat) addGauges(text []byte, limit int) {
 			}
 		}
 		g.Queued = min(max(g.Queued, 0), maxQueued)
+		g.Late = min(max(g.Late, 0), maxQueued)
+		g.LateAgoSecs = min(max(g.LateAgoSecs, 0), maxEverySecs)
 		g.Why = rootcause.Abridged(g.Why, monitor.LongestWhy)
 		counts.gauge = &g
 	}

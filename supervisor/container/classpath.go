@@ -13,6 +13,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/localstate"
+	"github.com/gust-stream/gust/topology"
 )
 
 // classPath builds the class path, and the JVM options for a class-data archive if one can be used: the archive's own class
@@ -88,6 +89,9 @@ func (c Command) launcherArgs(release string) []string {
 		options = append(options, "--extend")
 	} else if (c.Topology.Conf.Bool(config.GustWorkerJavaFast, false) || c.drainsExactly()) && stormversion.HasFastPath(release) {
 		options = append(options, "--try-extend")
+	}
+	if len(topology.DetoursOf(c.Topology.Conf)) > 0 {
+		options = append(options, "--detours")
 	}
 	taps := c.Topology.Conf.Bool(config.GustWorkerJavaTap, c.Host.Conf.Bool(config.GustWorkerJavaTap, false))
 	if options == nil && (!taps || stormversion.Parse(release).Before(2, 0)) {

@@ -47,6 +47,9 @@ type Gauge struct {
 	Full   bool  `json:"full,omitempty"`
 	// CommitBound is the share of the time since the last report in which a good part of all pending tuples waited for a commit of its fields.
 	CommitBound float64 `json:"commit_bound,omitempty"`
+	// Late is the number of tuples that its event-time windows have dropped since the worker's start, and LateAgoSecs the age of the last drop.
+	Late        int64 `json:"late,omitempty"`
+	LateAgoSecs int64 `json:"late_ago_secs,omitempty"`
 	// Pending is the number of a spout's tuples that are neither acked nor failed.
 	Pending int64 `json:"pending,omitempty"`
 	// Restarts counts the children of one of its tasks that ended in quick succession, and Why says why the last one did.

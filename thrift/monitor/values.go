@@ -56,6 +56,8 @@ type Flow struct {
 	Edges      []Edge      `json:"edges"`
 	Slots      []Slot      `json:"slots"`
 	Problems   []Problem   `json:"problems"`
+	// Borders lists the streams between sites, unless the topology is a dataflow.
+	Borders []BorderStream `json:"borders,omitempty"`
 	// Dataflow is nil unless the topology is a dataflow.
 	Dataflow *Dataflow `json:"dataflow,omitempty"`
 	// Scaling has an entry for each bolt, unless the topology is a dataflow.
@@ -84,6 +86,9 @@ type Component struct {
 	Work float64 `json:"-"`
 	// Queued is the number of tuples that wait for a bolt. Go workers measure it; on Java workers it is estimated, and only for shell bolts.
 	Queued int64 `json:"queued,omitempty"`
+	// Late is the number of tuples that an event-time window has dropped since its workers started, and LateAgoSecs the age of the last drop.
+	Late        int64 `json:"late,omitempty"`
+	LateAgoSecs int64 `json:"late_ago_secs,omitempty"`
 	// BackPressure says that the queue of an executor is full, or that one is busy nearly all the time and the spouts' latencies do not
 	// show that it keeps up.
 	BackPressure bool   `json:"back_pressure"`

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 // Grouping chooses the tasks of one component that get a tuple.
@@ -85,6 +86,8 @@ func choose(spec *storm.Grouping, c *Context, tasks []int32) (Grouping, error) {
 		return &none{tasks: tasks, random: newRandom(c.Seed)}, nil
 	case spec.Direct != nil:
 		return direct{}, nil
+	case spec.CustomObject != nil && spec.CustomObject.FullClassName == topology.NoTaskGrouping:
+		return all(nil), nil
 	case spec.CustomObject != nil:
 		return nil, fmt.Errorf("custom grouping %s: %w", spec.CustomObject.FullClassName, ErrCustom)
 	case spec.CustomSerialized != nil:

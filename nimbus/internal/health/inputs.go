@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/telemetry/rootcause"
@@ -47,6 +48,7 @@ type clusterInputs struct {
 	problems.Site
 	lost       map[string]bool
 	borders    map[string][]problems.Border
+	parts      map[string][]multisite.Part
 	stragglers map[string][]problems.Straggler
 }
 
@@ -130,6 +132,10 @@ func (s *clusterInputs) takeReport(report *sitestore.Report, hasPeers bool) {
 			s.Standbys = append(s.Standbys, problems.Standby{Host: g.Host, Why: g.Behind})
 		}
 	}
+	s.parts = map[string][]multisite.Part{}
+	for i := range report.Parts {
+		s.parts[report.Parts[i].Topology] = append(s.parts[report.Parts[i].Topology], report.Parts[i])
+	}
 	for _, f := range report.Flows {
 		b := problems.Border{Site: f.Site, Why: f.Why, Blocked: f.Blocked, Waiting: f.Waiting, GivenUp: f.Abandoned, Leftovers: f.Leftovers()}
 		for _, shed := range f.Shed {
@@ -196,6 +202,7 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 	}
 	snapshot.BlobReplicas, snapshot.MinBlobReplicas = hm.Blobs.Replicas(model.TopologyKeys(t.ID)), t.MinReplicas(hm.cfg.Conf)
 	snapshot.Unsupported = t.Code.Unsupported()
+	addMembers(&snapshot, t, k, around.parts[t.ID], around.Now)
 	now, err := hm.statisticsOf(ctx, t, k)
 	if now == nil {
 		snapshot.Flow.Unknown = monitor.UnknownRates{Emitted: true, Acked: true, Failed: true, Latency: true, Capacity: true}

@@ -54,6 +54,7 @@ type tracked struct {
 	faults     map[string]*monitor.Fault
 	faultsRead time.Time
 	notices    []problems.FieldNotice
+	crossing   crossing
 	// shells caches the results of isShell.
 	shells map[string]bool
 	// rebalanced has, for each slot, when its worker last had to restart for a change of the topology.

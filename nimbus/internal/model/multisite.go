@@ -6,6 +6,7 @@ package model
 
 import (
 	"maps"
+	"slices"
 
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/stateapi"
@@ -41,7 +42,7 @@ func (t *Topology) WithOtherSites(own *storm.Assignment) *storm.Assignment {
 	for site, port := range t.MultiSite.Ports {
 		at := Slot{Node: t.MultiSite.NodeOf(site), Port: int64(port)}.NodeInfo()
 		whole.NodeHost[at.Node] = t.MultiSite.Host
-		for _, e := range by[site] {
+		for _, e := range slices.Concat(by[site], t.MultiSite.DetourExecutors(site)) {
 			whole.ExecutorNodePort[storm.ExecutorID{int64(e.Start), int64(e.End)}] = at
 		}
 	}

@@ -40,6 +40,7 @@ type Deps struct {
 	Blobs       Blobs
 	Catalog     Catalog
 	Events      Events
+	Health      Health
 	Leader      Leader
 	Replication Replication
 	Scheduling  Scheduling

@@ -31,6 +31,7 @@ func (co *Coordinator) Run(ctx context.Context) error {
 	var watches sync.WaitGroup
 	defer watches.Wait()
 	co.watchGateway(ctx, &watches)
+	watches.Go(func() { co.recordFaults(ctx) })
 	for clock.Wait(ctx, statefulEvery) == nil {
 		co.followGateway(ctx)
 		stateful := co.Replication.StatefulComponents()

@@ -54,6 +54,7 @@ func (co *Coordinator) Plan(id, name, home string, placement multisite.Placement
 	s := &model.MultiSite{Record: multisite.Record{ID: id, Home: home, Plan: plan, Host: host, Order: multisite.Order{Active: active}}, Here: site.Name}
 	nameStates(&s.Record, c.Conf)
 	describeCode(&s.Record, c)
+	planWindows(s, c)
 	if home == site.Name {
 		s.Trusted = c.Conf.Strings(config.GustTopologyTrustedSites)
 	}
@@ -70,6 +71,8 @@ func describeCode(s *multisite.Record, c *model.Code) {
 	s.Inherits = true
 	s.Cycles = multisite.CyclesOf(c.Conf, c.User)
 	s.Receivers = multisite.ReceiversOf(c.User)
+	s.Windows = multisite.WindowsOf(c.Conf, c.User)
+	s.Described = multisite.Description
 }
 
 // CheckOwner refuses a topology that would belong to the user of a peer other than its home, because the two could open each other's

@@ -56,7 +56,7 @@ func (co *Coordinator) ReportTrouble(ctx context.Context, id string, trouble mul
 
 // upgradeRecord completes a record that a Nimbus of an earlier release has written.
 func (co *Coordinator) upgradeRecord(ctx context.Context, t *model.Topology) {
-	if t.MultiSite.Inherits {
+	if t.MultiSite.Described >= multisite.Description {
 		return
 	}
 	err := co.Exclusive(func() error { return co.changeRecord(ctx, t.ID, func(s *multisite.Record) { describeCode(s, t.Code) }) })

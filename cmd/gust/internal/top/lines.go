@@ -191,6 +191,6 @@ func PrintTopology(out io.Writer, f *monitor.Flow) error {
 	}
 	return termtext.PrintLines(out, termtext.Paragraphs(
 		topologyLines(&f.Topology), problemLines(f.Problems), componentTable(f.Components), adviceTable(f.Scaling),
-		edgeTable(f.Edges), slotTable(f.Slots), faultLines(f.Components),
+		edgeTable(f.Edges), borderTable(f.Borders), slotTable(f.Slots), faultLines(f.Components),
 	))
 }

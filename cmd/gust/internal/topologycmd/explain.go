@@ -47,6 +47,8 @@ type explained struct {
 	State *explainedState `json:"state,omitempty"`
 	// FastPath is set for the same components.
 	FastPath *explainedFastPath `json:"fast_path,omitempty"`
+	// Leaving has the component's streams that leave their site.
+	Leaving []leavingStream `json:"leaving,omitempty"`
 }
 
 // NewExplain returns the command "explain".
@@ -67,6 +69,8 @@ For a running Java topology, it also lists the fields that a crash would erase, 
 each or why it cannot, and the configuration that keeps them. This needs Java 17, Storm's libraries
 and the right to download the topology's JAR. None of the topology's code runs. It says
 whether the fast path is on, and why any workers run without it.
+
+For a topology in several sites, it lists the streams that leave each site.
 
 For a dataflow, it shows each stage with its tasks and operators, and whether its results are exactly
 once or at least once.`,
@@ -113,7 +117,11 @@ func explainFile(s *command.Settings, cmd *cobra.Command, d *submit.Topology) er
 	if err != nil {
 		return stormcli.Explain(err)
 	}
-	return printPlan(s, cmd.OutOrStdout(), plan, system, discovery.Report{}, nil)
+	leaving, err := leavingPlanned(conf, user, system)
+	if err != nil {
+		return err
+	}
+	return printPlan(s, cmd.OutOrStdout(), plan, system, findings{leaving: leaving})
 }
 
 // explainRunning asks Nimbus for what it decided and gives the reasons for it.
@@ -170,7 +178,18 @@ func explainRunning(s *command.Settings, cmd *cobra.Command, nimbus *leader.Nimb
 			return err
 		}
 	}
-	return printPlan(s, cmd.OutOrStdout(), plan, system, fields, fastPathOf(conf))
+	leaving, err := leavingNow(ctx, nimbus, id, system)
+	if err != nil {
+		return err
+	}
+	return printPlan(s, cmd.OutOrStdout(), plan, system, findings{fields: fields, fast: fastPathOf(conf), leaving: leaving})
+}
+
+// findings is what the command says of a topology apart from its engines.
+type findings struct {
+	fields  discovery.Report
+	fast    *explainedFastPath
+	leaving []leavingStream
 }
 
 // needsJar says whether the reasons lie in the JAR.
@@ -218,7 +237,7 @@ func downloadJar(ctx context.Context, nimbus *leader.Nimbus, id string) (*zip.Re
 }
 
 // printPlan prints the user's components, then the system's. The text for a dataflow has its stages instead.
-func printPlan(s *command.Settings, out io.Writer, plan engine.Plan, t *storm.StormTopology, fields discovery.Report, fast *explainedFastPath) error {
+func printPlan(s *command.Settings, out io.Writer, plan engine.Plan, t *storm.StormTopology, found findings) error {
 	stages, order := explainStages(t)
 	if len(order) > 0 && !s.JSON {
 		return printStages(out, stages, order, plan.Components[order[0]].Reason)
@@ -234,15 +253,15 @@ func printPlan(s *command.Settings, out io.Writer, plan engine.Plan, t *storm.St
 		return strings.Compare(a, b)
 	}) {
 		c := plan.Components[id]
-		row := explained{Component: id, Engine: c.Engine, Kind: c.Kind, Reason: c.Reason, Stage: stages[id]}
+		row := explained{Component: id, Engine: c.Engine, Kind: c.Kind, Reason: c.Reason, Stage: stages[id], Leaving: leavingFrom(found.leaving, id)}
 		if c.Child != nil {
 			row.Command = c.Child.Command
 		}
 		if c.Engine == engine.Java {
-			row.FastPath = fast
+			row.FastPath = found.fast
 		}
-		if state := fields.Components[id]; state != nil {
-			row.State = &explainedState{state, fields.Configuration}
+		if state := found.fields.Components[id]; state != nil {
+			row.State = &explainedState{state, found.fields.Configuration}
 		}
 		rows = append(rows, row)
 	}
@@ -254,7 +273,7 @@ func printPlan(s *command.Settings, out io.Writer, plan engine.Plan, t *storm.St
 	for _, r := range rows {
 		fmt.Fprintf(table, "%s\t%s\t%s\n", r.Component, r.Engine, withUserClass(r.Reason, t.Bolts[r.Component]))
 	}
-	return errors.Join(table.Flush(), printFastPath(out, rows), printFields(out, fields))
+	return errors.Join(table.Flush(), printLeaving(out, found.leaving), printFastPath(out, rows), printFields(out, found.fields))
 }
 
 // isPath tells a file or directory from the name of a topology, which has no dot, and a slash only behind its site.

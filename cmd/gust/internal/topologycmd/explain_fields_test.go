@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/cmd/gust/internal/discovery"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology/engine"
 )
@@ -20,7 +19,7 @@ func TestExplainNamesTheBoltInsideAnExecutor(t *testing.T) {
 	plan := engine.Plan{Components: map[string]engine.Choice{"count": {Engine: engine.Java, Reason: "Java class " + executor}}}
 	for asJSON, want := range map[bool]string{false: "Java class Shop$Count\n", true: `"Java class ` + executor + `"`} {
 		var out strings.Builder
-		if err := printPlan(&command.Settings{JSON: asJSON}, &out, plan, topology, discovery.Report{}, nil); err != nil || !strings.Contains(out.String(), want) {
+		if err := printPlan(&command.Settings{JSON: asJSON}, &out, plan, topology, findings{}); err != nil || !strings.Contains(out.String(), want) {
 			t.Errorf("want %q in %q: %v", want, out.String(), err)
 		}
 	}

@@ -38,6 +38,9 @@ fraction of time for which a bolt's busiest executor is working. CPU and MEMORY 
 and its child processes use; 100% is one core. ADVISED is the number of executors that would suit
 a bolt's present load; "gust autoscale" lets Nimbus follow it.
 
+For a topology in several sites, it lists each stream that leaves a site, with its tuples, its bytes
+and the age of the oldest tuple that has not reached the bolt.
+
 With --lag, the command prints how far the topology's Kafka spouts are behind. For that, this
 machine connects to the brokers that the topology names.
 

@@ -9,9 +9,10 @@ import org.gust.launcher.Twin;
 /**
  * Prepares a JVM and then runs the worker's own main class in it.
  *
- * <p>Usage: {@code Launcher [--standby] [--extend | --try-extend] MAIN_CLASS ARGUMENT...}. With {@code --standby}, the JVM loads a worker's classes and waits
+ * <p>Usage: {@code Launcher [--standby] [--extend | --try-extend] [--detours] MAIN_CLASS ARGUMENT...}. With {@code --standby}, the JVM loads a worker's classes and waits
  * until its supervisor releases it. With {@code --extend}, the worker gets the extensions that its topology's configuration asks for.
- * With {@code --try-extend}, it runs without them if its Java is too old. Every worker that starts here can be tapped.
+ * With {@code --try-extend}, it runs without them if its Java is too old. With {@code --detours}, it gets its {@link Detours}.
+ * Every worker that starts here can be tapped.
  */
 public final class Launcher {
     private static final int OLDEST_JAVA = 17;
@@ -43,13 +44,21 @@ public final class Launcher {
                             + " or later. So does the exact drain in an update.");
                 }
                 main(rest);
+            } else if (args[0].equals("--detours")) {
+                allowTaps();
+                Detours.install();
+                run(rest);
             } else {
                 allowTaps();
-                Class.forName(args[0]).getMethod("main", String[].class).invoke(null, (Object) rest);
+                run(args);
             }
         } catch (InvocationTargetException e) {
             throw e.getCause();
         }
+    }
+
+    private static void run(String[] command) throws ReflectiveOperationException {
+        Class.forName(command[0]).getMethod("main", String[].class).invoke(null, (Object) Arrays.copyOfRange(command, 1, command.length));
     }
 
     private static void rehearse() {

@@ -7,6 +7,7 @@ import java.io.Serializable;
 import java.util.Map;
 import org.apache.storm.ICredentialsListener;
 import org.apache.storm.Thrift;
+import org.apache.storm.executor.bolt.BoltExecutor;
 import org.apache.storm.generated.ComponentObject;
 import org.apache.storm.generated.JavaObject;
 import org.apache.storm.generated.ShellComponent;
@@ -55,6 +56,8 @@ final class Components {
         @Override
         public void prepare(Map<String, Object> conf, TopologyContext context, OutputCollector collector) {
             bolt.prepare(conf, context, BoltReceiver.attach(bolt, collector));
+            BoltExecutor executor = Seam.BOLT_EXECUTOR.get(Seam.BOLT_COLLECTOR.get(collector));
+            ((ExecutorQueue) executor.getReceiveQueue()).late.watch(bolt, conf, context);
         }
     }
 

@@ -22,6 +22,7 @@ final class ExecutorQueue extends WakingQueue {
     final Stalls.Member stalls = new Stalls.Member(this);
     /** The nanoseconds since the last report that have gone into commits for which a good part of all pending tuples has waited. */
     final AtomicLong commitBound = new AtomicLong();
+    final LateTuples late = new LateTuples();
     /** It is null unless the executor has opened a spout. */
     volatile PendingTuples pending;
     private Receiver receiver;

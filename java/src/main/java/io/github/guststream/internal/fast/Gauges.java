@@ -70,7 +70,7 @@ final class Gauges {
             long busy = queue.utilization.total(Utilization.Activity.BUSY, now);
             text.add("{\"task\":" + queue.firstTask + ",\"thread_busy\":" + (float) (busy - busyBefore[i]) / Math.max(now - reported, 1)
                     + ",\"queued\":" + queue.size() + ",\"full\":" + (queue.getQueueLoad() >= FULL)
-                    + ",\"commit_bound\":" + (float) queue.commitBound.getAndSet(0) / Math.max(now - reported, 1) + "}");
+                    + ",\"commit_bound\":" + (float) queue.commitBound.getAndSet(0) / Math.max(now - reported, 1) + queue.late.json(now) + "}");
             busyBefore[i] = busy;
         }
         all.stream().filter(queue -> queue.pending != null)

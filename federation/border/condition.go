@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file reports the streams that leave a site, and the sites for which its windows wait.
+
+package border
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/gust-stream/gust/federation/multisite"
+)
+
+const (
+	// silentAfter is the silence from which a source is reported. unstampedKept is how long a batch without a stamp is reported.
+	silentAfter   = 5 * time.Second
+	unstampedKept = time.Minute
+	// maxSkew is the difference from which a clock is reported.
+	maxSkew = time.Second
+)
+
+// Streams returns the traffic of each stream that has left this site, in a stable order.
+func (b *Border) Streams() (all []multisite.StreamFlow) {
+	for _, q := range b.allQueues() {
+		if q.channel.site != b.cfg.Site {
+			all = q.appendStreams(all)
+		}
+	}
+	slices.SortFunc(all, func(x, y multisite.StreamFlow) int {
+		return cmp.Or(cmp.Compare(x.From, y.From), cmp.Compare(x.Stream, y.Stream), cmp.Compare(x.To, y.To), cmp.Compare(x.Site, y.Site))
+	})
+	return all
+}
+
+func (q *outboundQueue) appendStreams(all []multisite.StreamFlow) []multisite.StreamFlow {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.forgetDelivered()
+	for _, a := range q.ledger.accounts {
+		from := &q.tasks.all[a.source]
+		all = append(all, multisite.StreamFlow{
+			From: from.component, Stream: from.streams[a.stream-1], To: q.tasks.all[q.channel.Bolt].component, Site: q.channel.site,
+			Tuples: a.tuples, Bytes: a.bytes, Oldest: int64(a.oldest()),
+		})
+	}
+	return all
+}
+
+// forgetDelivered removes the batches that no longer wait from the ledger. An older receiver reports only releases. The caller holds mu.
+func (q *outboundQueue) forgetDelivered() {
+	position, _ := q.buffer.extent()
+	if s := q.sender.Load(); s != nil {
+		position = max(position, s.delivered.Load())
+	}
+	q.ledger.forget(position)
+}
+
+// Sources returns an entry for each window in this site and each site that feeds it, if something is wrong with that site.
+func (b *Border) Sources() (all []multisite.Source) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, m := range b.ordering.merges {
+		for _, site := range b.cfg.Span.Plan.Placement.Members {
+			found := m.describe(site, b.began, b.now())
+			if found == (multisite.Source{Site: site}) {
+				continue
+			}
+			for _, found.Window = range m.windows {
+				all = append(all, found)
+			}
+		}
+	}
+	return all
+}
+
+// describe sums up the channels from one site. began is the origin of now.
+func (m *merge) describe(site string, began time.Time, now time.Duration) multisite.Source {
+	found := multisite.Source{Site: site}
+	for _, s := range m.sources {
+		if s.site != site {
+			continue
+		}
+		isSilent := now-s.heardAt >= silentAfter || s.isGivenUp(now)
+		if s.isExpected() && isSilent {
+			found.SilentSince = began.Add(s.heardAt).UnixMilli()
+			found.GivenUp = s.isGivenUp(now)
+		}
+		lacksClock := s.isPlaced && s.isClockless
+		lacksStamps := s.unstampedAt > 0 && now-s.unstampedAt < unstampedKept
+		found.Unordered = found.Unordered || lacksClock || lacksStamps
+		if s.skew.ahead.Abs() > maxSkew {
+			found.AheadSecs = int64(s.skew.ahead.Round(time.Second) / time.Second)
+		}
+	}
+	return found
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file counts the tuples of each stream on a channel, and knows how long the oldest has waited. It performs no I/O.
+
+package border
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// ledger has an account for each stream that a channel has carried. Its outbound queue's mu guards it.
+type ledger struct {
+	accounts []*account
+}
+
+type account struct {
+	source        int32 // the first task of the component
+	stream        uint64
+	tuples, bytes int64
+	// arrivals covers the tuples that may still wait, the oldest first.
+	arrivals []arrival
+}
+
+// arrival stands for the tuples that arrived at about one time, the last of which ends at a position.
+type arrival struct {
+	at  stamp
+	end uint64
+}
+
+// note counts the tuples of a batch that ends at a position. at is when they entered the gateway, or 0 for now.
+func (l *ledger) note(t *tasks, tuples []byte, end uint64, at stamp) {
+	if at == 0 {
+		at = stampOf(time.Now())
+	}
+	var a *account
+	for len(tuples) > 0 {
+		var c wireTuple
+		rest, err := c.fromBatch(tuples)
+		if err != nil || t.streamOf(&c) == "" { // Only a damaged buffer has such a tuple, and its receiver reports that.
+			return
+		}
+		if source := t.all[c.source].first; a == nil || a.source != source || a.stream != c.stream {
+			a = l.accountOf(source, c.stream)
+			a.arrive(at, end)
+		}
+		a.tuples++
+		a.bytes += int64(len(tuples) - len(rest))
+		tuples = rest
+	}
+}
+
+// noteOld is note for the first batches of a reopened buffer. It counts nothing, and assumes that their streams wait until the buffer's end.
+func (l *ledger) noteOld(t *tasks, batch []byte, end uint64) {
+	at, tuples := cutStamp(batch)
+	l.note(t, tuples, end, at)
+	for _, a := range l.accounts {
+		a.tuples = 0
+		a.bytes = 0
+	}
+}
+
+func (l *ledger) accountOf(source int32, stream uint64) *account {
+	for _, a := range l.accounts {
+		if a.source == source && a.stream == stream {
+			return a
+		}
+	}
+	a := &account{source: source, stream: stream}
+	l.accounts = append(l.accounts, a)
+	return a
+}
+
+// arrive notes an arrival. Arrivals get coarser as a backlog grows older, so that a day's backlog has a few thousand of them.
+func (a *account) arrive(at stamp, end uint64) {
+	if n := len(a.arrivals); n > 0 && at.sub(a.arrivals[n-1].at) < max(tick, at.sub(a.arrivals[0].at)/256) {
+		a.arrivals[n-1].end = end
+		return
+	}
+	a.arrivals = append(a.arrivals, arrival{at, end})
+}
+
+// forget removes the arrivals of the batches before a position.
+func (l *ledger) forget(position uint64) {
+	for _, a := range l.accounts {
+		n, _ := slices.BinarySearchFunc(a.arrivals, position+1, func(x arrival, end uint64) int { return cmp.Compare(x.end, end) })
+		a.arrivals = slices.Delete(a.arrivals, 0, n)
+	}
+}
+
+// oldest returns when the oldest waiting tuple arrived, or 0.
+func (a *account) oldest() stamp {
+	if len(a.arrivals) == 0 {
+		return 0
+	}
+	return a.arrivals[0].at
+}

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file sets up a border's merges from the placement, and connects them to its receivers and ackers.
+
+package border
+
+import (
+	"slices"
+	"time"
+
+	"github.com/gust-stream/gust/federation/multisite"
+)
+
+// A window holds its tuples by design, so the lanes of a merge begin with higher limits than initialPending. A window only stores a tuple,
+// whereas a bolt in front of it may be slow.
+const (
+	initialWindowPending = 64 << 10
+	initialPacedPending  = 4 << 10
+)
+
+// ordering says which channels are delivered in order.
+type ordering struct {
+	// merges are those of this site, and mergeOf has them by the first tasks of their bolts.
+	merges  []*merge
+	mergeOf map[int32]*merge
+	// ordered has the bolts of all sites' merges, as channels without Shed. awaited has the channels on which this site sends its clock.
+	ordered, awaited map[channel]bool
+}
+
+func orderingOf(s multisite.Record, here string) *ordering {
+	o := &ordering{mergeOf: map[int32]*merge{}, ordered: map[channel]bool{}, awaited: map[channel]bool{}}
+	for _, site := range s.Plan.Placement.Members {
+		for _, planned := range s.Merges(site) {
+			m := &merge{windows: planned.Windows, isPaced: len(planned.Inner) > 0, patience: time.Duration(s.Windows.WaitSecs) * time.Second}
+			if site == here {
+				o.merges = append(o.merges, m)
+			}
+			for _, id := range planned.Bolts {
+				c, _ := s.Plan.Component(id) // A merge has only the plan's components.
+				o.ordered[channel{site: site, Bolt: c.First}] = true
+				if site == here {
+					o.mergeOf[c.First] = m
+				}
+			}
+			for _, h := range slices.Concat(planned.Entries, planned.Inner) {
+				o.await(s, h, here)
+			}
+		}
+	}
+	return o
+}
+
+// await notes this site's ends of a hop into a merge, if its tuples pass through gateways.
+func (o *ordering) await(s multisite.Record, h multisite.Hop, here string) {
+	if !h.Crosses() && !s.HasDetour(h.Input) {
+		return
+	}
+	bolt, _ := s.Plan.Component(h.To)
+	shed := 1 + slices.IndexFunc(s.Plan.Shed, func(rule multisite.Shed) bool { return rule.Component == h.From && rule.Stream == h.Stream })
+	if h.FromSite == here {
+		o.awaited[channel{site: h.ToSite, Bolt: bolt.First, Shed: shed}] = true
+	}
+	if h.ToSite == here {
+		o.sourceOf(channel{site: h.FromSite, Bolt: bolt.First, Shed: shed}).isPlaced = true
+	}
+}
+
+// sourceOf returns the source for an incoming channel, which it adds on first use, or nil if the channel is not merged.
+func (o *ordering) sourceOf(ch channel) *source {
+	m := o.mergeOf[ch.Bolt]
+	if m == nil {
+		return nil
+	}
+	if i := slices.IndexFunc(m.sources, func(s *source) bool { return s.channel == ch }); i >= 0 {
+		return m.sources[i]
+	}
+	s := &source{channel: ch, merge: m}
+	m.sources = append(m.sources, s)
+	return s
+}
+
+// raiseLimits gives the lanes of the merges their initial limits.
+func (o *ordering) raiseLimits(all []task, lanes []lane) {
+	for id, task := range all {
+		if m := o.mergeOf[task.first]; m != nil && m.isPaced {
+			lanes[id].limit.begin(initialPacedPending)
+		} else if m != nil {
+			lanes[id].limit.begin(initialWindowPending)
+		}
+	}
+}
+
+// release lets each merge queue its next batches, and reports whether any did.
+func (o *ordering) release(t *trees, now time.Duration) (released bool) {
+	for _, m := range o.merges {
+		released = m.release(t, now) || released
+	}
+	return released
+}
+
+// findClockless asks about the sites that have not opened their channels, because an older gateway does that only when it has tuples.
+func (b *Border) findClockless() {
+	if len(b.ordering.merges) == 0 || b.cfg.LacksClocks == nil {
+		return
+	}
+	lacks := map[string]bool{}
+	for _, site := range b.cfg.Span.Plan.Placement.Neighbours(b.cfg.Site) {
+		lacks[site] = b.cfg.LacksClocks(site)
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, m := range b.ordering.merges {
+		for _, s := range m.sources {
+			if s.in == nil {
+				s.isClockless = lacks[s.site]
+			}
+		}
+	}
+}
+
+// renew tells the ackers to keep the trees of a merge's renewals, as far as their workers accept messages. The caller holds mu.
+func (b *Border) renew(m *merge) {
+	m.renewals = slices.DeleteFunc(m.renewals, func(r ref) bool {
+		if r.held().stage != pending {
+			return true
+		}
+		task := b.tasks.ackerOf(r.root())
+		w := b.toAcker(task)
+		if w != nil {
+			w.out = b.tasks.appendReset(w.out, task, int32(r.held().task), r.root())
+		}
+		return w != nil
+	})
+	if len(m.renewals) == 0 {
+		m.renewals = nil
+	}
+}

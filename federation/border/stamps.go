@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is the sending side of the ordered delivery (merge.go). It stamps the batches that lead to an event-time window, and sends the
+// gateway's clock while their channel is idle.
+//
+// The clock goes on while workers are under back-pressure. If it stood still, two sites that share a window could wait for each other forever:
+// each would have a full buffer for the other, and no clock for its own tuples.
+
+package border
+
+import (
+	"context"
+	"encoding/binary"
+	"time"
+
+	"github.com/gust-stream/gust/internal/sys/clock"
+)
+
+// stamp is a time by a sending gateway's clock, in milliseconds since 1970. Zero means none.
+type stamp int64
+
+func stampOf(t time.Time) stamp { return stamp(t.UnixMilli()) }
+
+func (s stamp) add(d time.Duration) stamp { return s + stamp(d.Milliseconds()) }
+
+// sub saturates, because a peer can send any stamp.
+func (s stamp) sub(earlier stamp) time.Duration {
+	return time.UnixMilli(int64(s)).Sub(time.UnixMilli(int64(earlier)))
+}
+
+// A stamped batch begins with a zero byte, which is no task, and a big-endian u64. A receiver of gust 0.5.0 or earlier gets it without them.
+const stampSize = 9
+
+// withStamp returns a copy of a batch that has a stamp, or the batch itself if there is no stamp.
+func withStamp(at stamp, tuples []byte) []byte {
+	if at == 0 {
+		return tuples
+	}
+	return append(binary.BigEndian.AppendUint64(make([]byte, 1, stampSize+len(tuples)), uint64(at)), tuples...)
+}
+
+// cutStamp separates a batch's stamp, if it has one, from its tuples.
+func cutStamp(batch []byte) (_ stamp, tuples []byte) {
+	if len(batch) < stampSize || batch[0] != 0 {
+		return 0, batch
+	}
+	return stamp(binary.BigEndian.Uint64(batch[1:]) & positionMask), batch[stampSize:]
+}
+
+// promise says that no batch at or after a position has an earlier stamp.
+type promise struct {
+	at       stamp
+	position uint64
+}
+
+// nextStamp returns the present time, or the last stamp if the machine's clock has gone back. The caller holds mu.
+func (q *outboundQueue) nextStamp() stamp {
+	q.lastStamp = max(q.lastStamp, stampOf(time.Now()))
+	return q.lastStamp
+}
+
+// store appends a batch to the buffer. at is when its tuples entered the gateway, or 0 if that is unknown. The caller holds mu.
+func (q *outboundQueue) store(at stamp, tuples []byte) error {
+	batch := tuples
+	if q.isOrdered {
+		batch = withStamp(at, tuples)
+	}
+	if err := q.buffer.add(batch); err != nil {
+		return err
+	}
+	_, end := q.buffer.extent()
+	q.ledger.note(q.tasks, tuples, end, at)
+	return nil
+}
+
+// keepClocks sends the clock on every awaited channel until ctx ends. It must start only after the older buffers have been re-routed.
+func (b *Border) keepClocks(ctx context.Context) {
+	for again := len(b.ordering.awaited) > 0; again; again = clock.Wait(ctx, tick) == nil {
+		for ch := range b.ordering.awaited {
+			if q, err := b.queueFor(ctx, ch); err == nil { // The channel's first tuple reports the error, and the window reports its wait.
+				q.sendClock()
+			}
+		}
+	}
+}
+
+func (q *outboundQueue) sendClock() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	p := promise{at: q.nextStamp()}
+	_, p.position = q.buffer.extent()
+	if s := q.sender.Load(); s != nil {
+		s.promise.CompareAndSwap(nil, &p) // An earlier one that still waits for its batches is reached sooner.
+	}
+	q.toSend.raise()
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file defines what a member reports of its streams, its windows and its workers, and limits such a report of a peer.
+
+package multisite
+
+import (
+	"fmt"
+	"slices"
+)
+
+// These limits keep the site report small. They apply to one member of one topology.
+const (
+	maxStreams    = 200
+	maxFindings   = 20
+	maxCharacters = 500 // characters of a text
+)
+
+// Condition is the state of one member's part of a topology. It is zero for a member that runs gust 0.5.0 or older.
+type Condition struct {
+	// Measured means that the member reports a condition.
+	Measured bool `json:"measured,omitempty"`
+	// Clocks means that the member sends its clock on the channels that lead to event-time windows.
+	Clocks bool `json:"clocks,omitempty"`
+	// Streams are those that have left the member since its border started.
+	Streams []StreamFlow `json:"streams,omitempty"`
+	// Sources has the sites that feed the member's event-time windows, if something is wrong with them.
+	Sources []Source `json:"sources,omitempty"`
+	// Disorders is the member's Record.MissingDetours, and Faults its Record.Faults.
+	Disorders []Disorder `json:"disorders,omitempty"`
+	Faults    []Fault    `json:"faults,omitempty"`
+}
+
+// StreamFlow is the traffic of a stream to one bolt in another site.
+type StreamFlow struct {
+	From   string `json:"from"`
+	Stream string `json:"stream"`
+	To     string `json:"to"`
+	Site   string `json:"site"`
+	Tuples int64  `json:"tuples"`
+	Bytes  int64  `json:"bytes"`
+	// Oldest is when the oldest tuple that has not been delivered entered the gateway, in milliseconds since 1970, or 0 if there is none.
+	Oldest int64 `json:"oldest,omitempty"`
+}
+
+// Source is a site that feeds an event-time window.
+type Source struct {
+	Window string `json:"window"`
+	Site   string `json:"site"`
+	// SilentSince is when the window began to wait for it, in milliseconds since 1970, or 0. GivenUp means that the wait has passed its limit.
+	SilentSince int64 `json:"silent_since,omitempty"`
+	GivenUp     bool  `json:"given_up,omitempty"`
+	// Unordered means that its tuples are delivered at once, because an older release sends or has buffered them.
+	Unordered bool `json:"unordered,omitempty"`
+	// AheadSecs is how far its clock is ahead of that of the window's site, if that is more than a second in either direction.
+	AheadSecs int64 `json:"ahead_secs,omitempty"`
+}
+
+// Fault is a problem of a member's workers, as its own Nimbus lists it.
+type Fault struct {
+	Kind   string `json:"kind"`
+	Host   string `json:"host,omitempty"`
+	Port   int32  `json:"port,omitempty"`
+	What   string `json:"what"`
+	Why    string `json:"why"`
+	Advice string `json:"advice"`
+}
+
+// Limited returns a copy of a size that is safe to store.
+func (c Condition) Limited() Condition {
+	c.Streams = limited(c.Streams, maxStreams, func(s *StreamFlow) []*string { return []*string{&s.From, &s.Stream, &s.To, &s.Site} })
+	c.Sources = limited(c.Sources, maxFindings, func(s *Source) []*string { return []*string{&s.Window, &s.Site} })
+	c.Disorders = limited(c.Disorders, maxFindings, func(d *Disorder) []*string { return []*string{&d.Window, &d.Cause, &d.Why, &d.Advice} })
+	c.Faults = limited(c.Faults, maxFindings, func(f *Fault) []*string { return []*string{&f.Kind, &f.Host, &f.What, &f.Why, &f.Advice} })
+	return c
+}
+
+// limited returns a copy of the first entries of a list, whose texts are truncated and together have at most 32 KiB.
+func limited[T any](list []T, entries int, texts func(*T) []*string) []T {
+	list = slices.Clone(list[:min(len(list), entries)])
+	room := 32 << 10
+	for i := range list {
+		for _, text := range texts(&list[i]) {
+			*text = fmt.Sprintf("%.*s", maxCharacters, *text)
+			room -= len(*text)
+		}
+		if room < 0 {
+			return list[:i]
+		}
+	}
+	return list
+}

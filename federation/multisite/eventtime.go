@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file decides which tuples a gateway delivers in order, so that event-time windows wait for a delayed site.
+//
+// A bolt belongs to a merge of its site if it can get tuples from another site, and its tuples can reach an event-time window without leaving
+// the site. Everything that enters a merge passes through the gateway, which delivers it in the order of its stamps (federation/border/merge.go).
+// Tuples from the site's own components take a detour for that (topology/detours.go).
+
+package multisite
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
+	"github.com/gust-stream/gust/topology/engine"
+)
+
+// Windows describes a topology's time windows. It is zero if there are none.
+type Windows struct {
+	// EventTime and ProcessingTime list the windowed bolts, which include joins.
+	EventTime      []string `json:"event_time,omitempty"`
+	ProcessingTime []string `json:"processing_time,omitempty"`
+	Inputs         []Input  `json:"inputs,omitempty"`
+	// WaitSecs is gust.topology.border.wait.secs, or 0.
+	WaitSecs int64 `json:"wait_secs,omitempty"`
+	// Detours are those of this site. They were chosen for the placement with which its workers' code was stored.
+	Detours []topology.Detour `json:"detours,omitempty"`
+}
+
+// WindowsOf finds the time windows of a stored topology.
+func WindowsOf(conf config.Conf, user *storm.StormTopology) (w Windows) {
+	for id := range user.Bolts {
+		switch engine.WindowOf(user, id) {
+		case engine.EventTime:
+			w.EventTime = joined(w.EventTime, id)
+		case engine.ProcessingTime:
+			w.ProcessingTime = joined(w.ProcessingTime, id)
+		case engine.NoTime:
+		}
+	}
+	if w.EventTime == nil && w.ProcessingTime == nil {
+		return w
+	}
+	w.Inputs = InputsOf(user)
+	w.WaitSecs = conf.Int(config.GustTopologyBorderWaitSecs, 0)
+	w.Detours = topology.DetoursOf(conf)
+	return w
+}
+
+// Merge is a connected set of bolts in one site whose input is delivered in order.
+type Merge struct {
+	// Bolts includes the Windows.
+	Bolts, Windows []string
+	// Entries are the hops by which tuples enter it, and Inner those between its bolts.
+	Entries, Inner []Hop
+}
+
+// Merges returns the merges of a site.
+func (s Record) Merges(site string) (merges []Merge) {
+	if len(s.Windows.EventTime) == 0 {
+		return nil
+	}
+	hops := s.hopsInto(site)
+	fed := fedFromAbroad(hops)
+	leading := follow(hops, s.Windows.EventTime, func(h Hop) (string, string) { return h.To, h.From })
+	neighbours := map[string][]string{}
+	isMerged := func(id string) bool { return fed[id] && leading[id] }
+	isInner := func(h Hop) bool { return !h.Crosses() && isMerged(h.From) && isMerged(h.To) }
+	for _, h := range hops {
+		if isInner(h) {
+			neighbours[h.From] = append(neighbours[h.From], h.To)
+			neighbours[h.To] = append(neighbours[h.To], h.From)
+		}
+	}
+	taken := map[string]bool{}
+	for _, window := range s.Windows.EventTime {
+		if taken[window] || !isMerged(window) {
+			continue
+		}
+		bolts := reachable(neighbours, window)
+		bolts[window] = true
+		m := Merge{Bolts: s.Plan.Those(func(id string) bool { return bolts[id] })}
+		for _, id := range s.Windows.EventTime {
+			if bolts[id] {
+				taken[id] = true
+				m.Windows = append(m.Windows, id)
+			}
+		}
+		for _, h := range hops {
+			if bolts[h.To] && isInner(h) {
+				m.Inner = append(m.Inner, h)
+			} else if bolts[h.To] {
+				m.Entries = append(m.Entries, h)
+			}
+		}
+		merges = append(merges, m)
+	}
+	return merges
+}
+
+func (s Record) hopsInto(site string) []Hop {
+	return slices.DeleteFunc(s.Plan.Hops(s.Windows.Inputs), func(h Hop) bool { return h.ToSite != site })
+}
+
+// fedFromAbroad returns the bolts that can get tuples of another site, given the hops into their own.
+func fedFromAbroad(hops []Hop) map[string]bool {
+	var first []string
+	for _, h := range hops {
+		if h.Crosses() {
+			first = append(first, h.To)
+		}
+	}
+	return follow(hops, first, func(h Hop) (string, string) { return h.From, h.To })
+}
+
+// follow returns some components with all that they lead to within a site. direction returns the start and the end of a hop.
+func follow(hops []Hop, first []string, direction func(Hop) (from, to string)) map[string]bool {
+	const root = "" // No component has this id.
+	next := map[string][]string{root: first}
+	for _, h := range hops {
+		if !h.Crosses() {
+			from, to := direction(h)
+			next[from] = append(next[from], to)
+		}
+	}
+	return reachable(next, root)
+}
+
+// HasDetour reports whether this site's workers send the tuples of an input to their gateway, even those for a task in this site.
+func (s Record) HasDetour(in Input) bool {
+	return slices.ContainsFunc(s.Windows.Detours, func(d topology.Detour) bool {
+		return d.From == in.From && d.Stream == in.Stream && d.To == in.To
+	})
+}
+
+// PlanDetours returns the detours that the merges of a site need. The sender of a direct stream names the task itself, so that can take none.
+func (s Record) PlanDetours(site string) (detours []topology.Detour) {
+	last := s.Plan.Components[len(s.Plan.Components)-1]
+	prefix := "~gateway"
+	if last.ID >= "~" { // The added bolts must sort after all others.
+		prefix = last.ID + prefix
+	}
+	tasks := int(last.Last)
+	for _, m := range s.Merges(site) {
+		for _, h := range m.Entries {
+			if h.Crosses() || h.Grouping == "direct" {
+				continue
+			}
+			d := topology.Detour{
+				ID: fmt.Sprintf("%s-%05d", prefix, len(detours)), From: h.From, Stream: h.Stream, To: h.To,
+				Tasks: s.Plan.detourTasks(h), Port: s.Plan.Placement.Neighbours(site)[0],
+			}
+			if tasks+len(d.Tasks) <= maxTasks {
+				tasks += len(d.Tasks)
+				detours = append(detours, d)
+			}
+		}
+	}
+	return detours
+}
+
+// detourTasks returns the tasks among which a detour's grouping chooses. A worker's shuffle prefers the tasks of its own site, but cannot tell
+// which of the added tasks stand for those.
+func (p Plan) detourTasks(h Hop) (tasks []int32) {
+	c, _ := p.Component(h.To) // The placement has the bolt, so the plan has it too.
+	staysLocal := h.Grouping == "shuffle" || h.Grouping == "local_or_shuffle"
+	for task := c.First; task <= c.Last; task++ {
+		if !staysLocal || p.Placement.Locate(c, task).Has(h.ToSite) {
+			tasks = append(tasks, task)
+		}
+	}
+	return tasks
+}
+
+// DetourExecutors returns an executor for the added bolt of each detour whose tasks are on the gateway's port for a member.
+func (s Record) DetourExecutors(port string) (executors []topology.Executor) {
+	last := s.Plan.Components[len(s.Plan.Components)-1].Last
+	for _, d := range s.Windows.Detours {
+		e := topology.Executor{Start: last + 1, End: last + int32(len(d.Tasks)), Component: d.ID}
+		last = e.End
+		if d.Port == port {
+			executors = append(executors, e)
+		}
+	}
+	return executors
+}

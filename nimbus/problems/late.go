@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file detects event-time windows that drop tuples.
+
+package problems
+
+import (
+	"time"
+
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+func (l check) lateTuples(t *Topology, c *monitor.Component) {
+	if c.Late == 0 || time.Duration(c.LateAgoSecs)*time.Second >= recent {
+		return
+	}
+	l.add(t, monitor.Problem{
+		Kind: "late-tuples", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID},
+		What: "the window " + quoted(c.ID) + " drops late tuples",
+		Why:  "it has acked and left out " + count(int(c.Late), "tuple") + " whose timestamps were older than its watermark",
+		Advice: "raise its lag (withLag), or let a bolt read its late tuples (withLateTupleStream); " +
+			"a source that catches up after an outage also causes them",
+	})
+}

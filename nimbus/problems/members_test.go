@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package problems_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+func TestTheHomeListsWhatIsWrongInOtherSites(t *testing.T) {
+	t.Parallel()
+	now := time.Unix(1000, 0)
+	inHQ := func(s multisite.Source) []problems.MemberSite {
+		s.Window = "w"
+		s.Site = "us"
+		return []problems.MemberSite{{Site: "hq", Condition: multisite.Condition{Sources: []multisite.Source{s}}}}
+	}
+	crash := multisite.Condition{Faults: []multisite.Fault{{Kind: "worker-restarting", Host: "h", Port: 1, Why: "exit code 13"}}}
+	backlog := func(millis int64) []monitor.BorderStream {
+		return []monitor.BorderStream{{FromSite: "eu", ToSite: "hq", From: "s", Stream: "default", To: "w", OldestMillis: millis}}
+	}
+	for name, c := range map[string]struct {
+		members []problems.MemberSite
+		borders []monitor.BorderStream
+		bolt    monitor.Component
+		kinds   []string
+		why     string
+	}{
+		"Unreachable":     {members: []problems.MemberSite{{Site: "mars", Runs: true}}, kinds: []string{"member-away"}},
+		"WithoutTasks":    {members: []problems.MemberSite{{Site: "mars"}}},
+		"Crash":           {members: []problems.MemberSite{{Site: "us", Condition: crash}}, kinds: []string{"member-worker"}, why: "exit code 13"},
+		"OwnCrash":        {members: []problems.MemberSite{{Site: "eu", Here: true, Condition: crash}}},
+		"ShortWait":       {members: inHQ(multisite.Source{SilentSince: 994_000})},
+		"GivenUp":         {members: inHQ(multisite.Source{SilentSince: 994_000, GivenUp: true}), kinds: []string{"window-incomplete"}},
+		"OlderRelease":    {members: inHQ(multisite.Source{Unordered: true}), kinds: []string{"window-unordered"}},
+		"Clock":           {members: inHQ(multisite.Source{AheadSecs: -4}), kinds: []string{"site-clock"}, why: "by 4 s"},
+		"YoungBacklog":    {borders: backlog(5000)},
+		"OldBacklog":      {borders: backlog(45_000), kinds: []string{"border-backlog"}, why: "45s"},
+		"LateTuples":      {bolt: monitor.Component{ID: "w", Late: 3, LateAgoSecs: 5}, kinds: []string{"late-tuples"}, why: "3 tuples"},
+		"EarlyLateTuples": {bolt: monitor.Component{ID: "w", Late: 3, LateAgoSecs: 3600}},
+		"BacklogOfAWait": {
+			members: inHQ(multisite.Source{SilentSince: 950_000}), borders: backlog(50_000),
+			kinds: []string{"border-backlog", "window-waiting"}, why: "a window waits for site us",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			flow := &monitor.Flow{Topology: monitor.Topology{ID: "t"}, Borders: c.borders, Components: []monitor.Component{c.bolt}}
+			site := problems.Site{Now: now, Away: []problems.UnreachableSite{{Site: "mars"}}, Topologies: []problems.Topology{{Flow: flow, Members: c.members}}}
+			var kinds, causes []string
+			for _, p := range new(problems.Watch).Poll(&site) {
+				if p.Topology == "t" {
+					kinds = append(kinds, p.Kind)
+					causes = append(causes, p.Why)
+				}
+			}
+			if !slices.Equal(kinds, c.kinds) {
+				t.Errorf("got %q, want %q", kinds, c.kinds)
+			}
+			if !strings.Contains(strings.Join(causes, "\n"), c.why) {
+				t.Errorf("got the causes %q, want %q", causes, c.why)
+			}
+		})
+	}
+}
