@@ -180,6 +180,7 @@ export interface FlowNode extends Rates, Numbers<"executors" | "silent">, Measur
   kind: "spout" | "bolt";
   sites?: string[];
   queued?: number;
+  late?: number;
   back_pressure: boolean;
   error?: { time: number; text: string };
 }
@@ -213,7 +214,17 @@ export interface Trial {
   update?: string;
 }
 
+export interface BorderStream extends Numbers<"tuples" | "bytes" | "oldest_ms"> {
+  from_site: string;
+  to_site: string;
+  from: string;
+  stream: string;
+  to: string;
+  unknown?: boolean;
+}
+
 export interface Flow extends Rates, Graph, Trial {
+  borders?: BorderStream[];
   scaling?: Scaling[];
   time: number;
   problems: Problem[];

@@ -139,6 +139,15 @@ test("the dataflow shows capacity, back-pressure and failures; Kafka's lag is be
   await audit("executor");
 });
 
+test("the graph is grouped by site, and the streams between sites have their figures", async () => {
+  await open(`topology?id=${ids.views}`);
+  await card("Graph").locator(".frame text", { hasText: /^us$/ }).waitFor();
+  await card("Streams between sites")
+    .getByRole("row", { name: /^us eu relay default \S+ [1-9]/ })
+    .waitFor();
+  await audit("topology-sites");
+});
+
 test("every other page shows its facts", async () => {
   const topology = `topology?id=${ids.orders}&tab=`;
   for (const [name, address, where, text] of [

@@ -18,6 +18,7 @@ import { Problems } from "../parts/problems";
 import { ScalingTable } from "../parts/scaling";
 import { Checkpoints, DataflowTiles, Phases, Splits, Stages } from "../parts/stages";
 import { measured, ErrorAt, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
+import { BorderStreams } from "../parts/streams";
 import { linked, number, Table, text } from "../parts/table";
 import { TopologyStatus, VersionTable } from "../parts/versions";
 import { here, link, route, to } from "../route";
@@ -122,6 +123,7 @@ function OverviewTab({ t, flow }: { t: TopologyPage; flow: Answer<Flow> }) {
         </>
       ) : (
         <>
+          {flow.data?.borders && <BorderStreams topology={t.id} rows={flow.data.borders} />}
           {flow.data && <Charts topology={t.id} />}
           <WindowBar />
           <Components title="Spouts" topology={t.id} rows={t.spouts} />

@@ -16,6 +16,7 @@ export function Dataflow({ topology, graph: { components, edges, dataflow } }: {
   const stages = new Map(dataflow?.stages.map((s) => [s.id, s]));
   const boxes = components.map((c) => ({
     id: c.id,
+    group: c.sites?.join(", "),
     draw: (transform: string) => <Node key={c.id} c={c} stage={stages.get(c.id)} transform={transform} href={to.component(topology, c.id)} />,
   }));
   const lines = edges.map((e): Line => ({
@@ -64,7 +65,13 @@ function Node({ c, stage, transform, href }: { c: FlowNode; stage?: Stage; trans
   const bolt = c.kind === "bolt" || !!stage;
   const capacity = stage?.busy ?? c.capacity;
   const erred = c.error && Date.now() - c.error.time < errorShown;
-  const flags = [c.silent > 0 && `${c.silent} not reporting`, c.back_pressure && "back-pressure", !!c.failed && `${f.rate(c.failed)} fail`, erred && "errors"];
+  const flags = [
+    c.silent > 0 && `${c.silent} not reporting`,
+    c.back_pressure && "back-pressure",
+    !!c.failed && `${f.rate(c.failed)} fail`,
+    !!c.late && `${f.compact(c.late)} late`,
+    erred && "errors",
+  ];
   const flag = f.clip(flags.filter(Boolean).join(" · "), 28);
   const tone = c.silent >= c.executors || (bolt && capacity === null) ? "plain" : bolt ? f.capacityTone(capacity ?? 0) : "accent";
   const time = !stage ? f.latency(c.latency_ms) : stage.ended ? "ended" : `lag ${f.lag(stage.lag_ms)}`;

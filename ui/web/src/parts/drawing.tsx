@@ -3,12 +3,15 @@
 // Boxes and the streams between them, for a running topology and for a Flux file. They are placed anew only when the graph's shape changes.
 
 import { useMemo, useState } from "preact/hooks";
+import { clip } from "../format";
 import type { Children } from "./basics";
 import { box, label, place, type Ends } from "./layout";
 import { Viewport } from "./viewport";
 
 export interface Box {
   id: string;
+  /** Boxes with the same group are drawn within one frame, which has it as its title. */
+  group?: string;
   /** draw gets the transform that leads to the box's top left corner. */
   draw: (transform: string) => Children;
 }
@@ -30,7 +33,9 @@ export function Drawing({ boxes, legend, ...p }: { boxes: Box[]; lines: Line[]; 
   const lines = p.lines.filter((l) => index.has(l.from) && index.has(l.to));
   const ends = lines.map((l): Ends => [index.get(l.from)!, index.get(l.to)!]);
   const down = innerWidth < 700;
-  const layout = useMemo(() => place(boxes.length, ends, down), [JSON.stringify([boxes.length, ends, down])]);
+  const titles = [...new Set(boxes.flatMap((b) => b.group ?? []))];
+  const groups = titles.map((title) => boxes.flatMap((b, i) => (b.group === title ? [i] : [])));
+  const layout = useMemo(() => place(boxes.length, ends, down, groups), [JSON.stringify([boxes.length, ends, down, groups])]);
   const streams = [...new Set(lines.map((l) => l.stream))].sort();
   const [chosen, choose] = useState("");
   const shown = lines.map((l, i) => ({ ...l, ...layout.edges[i] })).filter((l) => l.stream === chosen || !streams.includes(chosen));
@@ -53,6 +58,15 @@ export function Drawing({ boxes, legend, ...p }: { boxes: Box[]; lines: Line[]; 
   );
   return (
     <Viewport width={layout.width} height={layout.height} start={start} tools={tools}>
+      {layout.frames.map((frame, i) => (
+        <g class="frame" transform={`translate(${frame.x - frame.width / 2},${frame.y - frame.height / 2})`}>
+          <title>{titles[i]}</title>
+          <rect width={frame.width} height={frame.height} rx={14} />
+          <text x={12} y={15} class="minor">
+            {clip(titles[i], Math.floor(frame.width / 8))}
+          </text>
+        </g>
+      ))}
       {shown.map((l) => (
         <path class={`edge ${l.look}`} d={l.path} stroke-width={l.width}>
           <title>{l.title}</title>

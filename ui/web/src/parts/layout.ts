@@ -17,34 +17,43 @@ export interface Point {
 
 export type Ends = [from: number, to: number];
 
+type Frame = Point & { width: number; height: number };
+
 export interface Layout {
   width: number;
   height: number;
   /** nodes are the middles of boxes. */
   nodes: Point[];
+  /** frames has the middle and the size of each group. It is empty for a large graph. */
+  frames: Frame[];
   /** An edge is the middle of its label, and the path of SVG. */
   edges: (Point & { path: string })[];
 }
 
 type Placed = Omit<Layout, "edges"> & { edges: (Point & { points: Point[] })[] };
 
-/** place lets the flow run to the right, or `down`. */
-export function place(nodes: number, ends: Ends[], down: boolean): Layout {
-  const placed = (nodes + ends.length > mostForDagre ? inRanks : byDagre)(nodes, ends, down);
+/** place lets the flow run to the right, or `down`. It keeps the nodes of each group together. */
+export function place(nodes: number, ends: Ends[], down: boolean, groups: number[][]): Layout {
+  const placed = nodes + ends.length > mostForDagre ? inRanks(nodes, ends, down) : byDagre(nodes, ends, down, groups);
   const edges = placed.edges.map(({ x, y, points }, i) => ({ x, y, path: curve(placed.nodes[ends[i][0]], points, placed.nodes[ends[i][1]], down) }));
   return { ...placed, edges };
 }
 
-function byDagre(nodes: number, ends: Ends[], down: boolean): Placed {
-  const g = new dagre.graphlib.Graph({ multigraph: true });
+function byDagre(nodes: number, ends: Ends[], down: boolean, groups: number[][]): Placed {
+  const g = new dagre.graphlib.Graph({ multigraph: true, compound: groups.length > 0 });
   g.setGraph({ rankdir: down ? "TB" : "LR", nodesep: gap.node, ranksep: gap.rank, edgesep: 14, marginx: 16, marginy: gap.margin });
   const keys = Array.from({ length: nodes }, (_, i) => `n${i}`);
   keys.forEach((key) => g.setNode(key, { ...box }));
+  groups.forEach((members, i) => {
+    g.setNode(`g${i}`, {});
+    members.forEach((node) => g.setParent(keys[node], `g${i}`));
+  });
   const edges = ends.map(([from, to], i) => ({ v: keys[from], w: keys[to], name: `e${i}` }));
   edges.forEach((edge) => g.setEdge(edge, { ...label, labelpos: "c" }));
   dagre.layout(g);
   const { width, height } = g.graph() as Placed;
-  return { width, height, nodes: keys.map((key) => g.node(key) as Point), edges: edges.map((edge) => g.edge(edge) as Placed["edges"][number]) };
+  const frames = groups.map((_, i) => g.node(`g${i}`) as Frame);
+  return { width, height, frames, nodes: keys.map((key) => g.node(key) as Point), edges: edges.map((edge) => g.edge(edge) as Placed["edges"][number]) };
 }
 
 /** ranksOf puts each node behind all that feed it. Where all that are left wait for a circle, one goes ahead that a placed one feeds. */
@@ -91,7 +100,13 @@ function inRanks(count: number, ends: Ends[], down: boolean): Placed {
     }
   });
   const size = point(lead + (ranks.length - 1) * step + box[along] / 2 + gap.margin, breadth);
-  return { width: size.x, height: size.y, nodes, edges: ends.map(([from, to], i) => ({ ...labels[i], points: [nodes[from], labels[i], nodes[to]] })) };
+  return {
+    width: size.x,
+    height: size.y,
+    frames: [],
+    nodes,
+    edges: ends.map(([from, to], i) => ({ ...labels[i], points: [nodes[from], labels[i], nodes[to]] })),
+  };
 }
 
 /** curve leaves and enters boxes at the sides that face the flow. An edge that runs backwards keeps the points that it was given. */
