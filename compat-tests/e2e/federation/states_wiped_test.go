@@ -212,11 +212,10 @@ func TestASiteFromABackupDoesNotReplaceItsNewerReplica(t *testing.T) {
 		must(t, os.RemoveAll(us.LocalDir(daemon)))
 		must(t, os.Rename(filepath.Join(backup, daemon), us.LocalDir(daemon)))
 	}
+	must(t, os.Truncate(filepath.Join(r.dir, "limit"), 0), os.Remove(filepath.Join(r.dir, "once")))
 	comeBackEmpty(t, us)
 	awaitText(t, us, "state conflicts", "site:asia")
 	command(t, us, "state resolve rows --keep other")
+	poll().Check(t, "the count from before the restore", func() (bool, error) { return strings.Contains(r.notes(), "\n40 "), nil })
 	r.countsTo(45)
-	if notes := r.notes(); !strings.Contains(notes, "\n45 40") {
-		t.Errorf("the rows that were counted after the backup were not found again:%s", notes)
-	}
 }
