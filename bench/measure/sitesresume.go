@@ -37,7 +37,7 @@ func resumeRow() report.Row {
 type resumption struct {
 	*Run
 	near, far *rig.Cluster
-	link      *rig.Forwarder
+	link      *testbed.Forwarder
 	reports   *sitestore.Store // those of far
 }
 
@@ -71,7 +71,7 @@ func (s *resumption) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if s.link, err = rig.NewForwarder(ctx, fmt.Sprint("127.0.0.1:", ports[1])); err != nil {
+	if s.link, err = testbed.NewForwarder(ctx, fmt.Sprint("127.0.0.1:", ports[1])); err != nil {
 		return err
 	}
 	near, nearErr := s.Site.SiteConf("near", ports[0], "far", s.link.Addr())

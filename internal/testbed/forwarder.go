@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is a TCP link on loopback that can be broken, and counts its bytes.
+// This file is a TCP link on loopback that can be broken or delayed, and counts its bytes. Unlike package netem, it needs no root.
 
-package rig
+package testbed
 
 import (
 	"context"
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // Forwarder passes connections on to a target. It is safe for concurrent use.
@@ -18,6 +20,7 @@ type Forwarder struct {
 	listener  net.Listener
 	running   sync.WaitGroup
 	forwarded atomic.Int64
+	delay     atomic.Int64
 
 	mu     sync.Mutex // guards broken and open
 	broken bool
@@ -45,6 +48,9 @@ func (f *Forwarder) Addr() string { return f.listener.Addr().String() }
 // Forwarded returns the bytes that have gone to the target.
 func (f *Forwarder) Forwarded() int64 { return f.forwarded.Load() }
 
+// SetRoundTrip delays all bytes that are read from now on by half of trip.
+func (f *Forwarder) SetRoundTrip(trip time.Duration) { f.delay.Store(int64(trip / 2)) }
+
 // admit reports whether a connection may pass.
 func (f *Forwarder) admit(conn net.Conn) bool {
 	f.mu.Lock()
@@ -63,11 +69,39 @@ func (f *Forwarder) serve(ctx context.Context, caller net.Conn, target string) {
 		return // The caller sees the connection end.
 	}
 	pipe := func(to io.Writer, from io.Reader) {
-		_, _ = io.Copy(to, from) // The two ends report what goes wrong.
+		underWay := make(chan segment, maxSegments)
+		f.running.Go(func() { f.read(from, underWay) })
+		for s := range underWay {
+			time.Sleep(time.Until(s.due))
+			if _, err := to.Write(s.bytes); err != nil { // The two ends report what goes wrong.
+				_ = errors.Join(caller.Close(), callee.Close())
+			}
+		}
 		_ = errors.Join(caller.Close(), callee.Close())
 	}
 	f.running.Go(func() { pipe(caller, callee) })
 	pipe(countedWriter{callee, &f.forwarded}, caller)
+}
+
+// maxSegments bounds the reads that are under way in one direction.
+const maxSegments = 256
+
+// segment is the result of one read, with the time at which it arrives.
+type segment struct {
+	bytes []byte
+	due   time.Time
+}
+
+func (f *Forwarder) read(from io.Reader, underWay chan<- segment) {
+	defer close(underWay)
+	buffer := make([]byte, 32<<10)
+	for {
+		n, err := from.Read(buffer)
+		if err != nil {
+			return
+		}
+		underWay <- segment{slices.Clone(buffer[:n]), time.Now().Add(time.Duration(f.delay.Load()))}
+	}
 }
 
 type countedWriter struct {
