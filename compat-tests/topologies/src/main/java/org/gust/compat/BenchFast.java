@@ -26,7 +26,7 @@ public final class BenchFast {
     }
 
     /** This JAR is compiled without storm-kafka-client. */
-    private static IRichSpout kafka(String broker, String group) throws ReflectiveOperationException {
+    static IRichSpout kafka(String broker, String group) throws ReflectiveOperationException {
         Class<?> config = Class.forName("org.apache.storm.kafka.spout.KafkaSpoutConfig");
         Object builder = config.getMethod("builder", String.class, String[].class).invoke(null, broker, new String[] {"sentences"});
         builder.getClass().getMethod("setProp", String.class, Object.class).invoke(builder, "group.id", group);

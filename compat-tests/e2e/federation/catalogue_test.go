@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file runs what public topologies do on Storm's worker in one site, and then across a border, and compares the results.
+
+package federation
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/compat-tests/internal/harness"
+	"github.com/gust-stream/gust/compat-tests/internal/ledger"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/internal/testbed/kafkatest"
+)
+
+// These are the sizes of the class StepSpout, for both of its tasks, and of the topic.
+const (
+	catalogueSteps   = 12
+	rowsPerStep      = 100
+	catalogueRows    = catalogueSteps * rowsPerStep
+	catalogueRecords = 600
+)
+
+// catalogueLines returns the number of lines that each bolt of the class Catalogue writes.
+func catalogueLines() map[string]int {
+	lines := map[string]int{
+		"all": 3 * catalogueRows, "event-sliding": 2 * catalogueRows, "words": 2 * catalogueRows,
+		"count-tumbling": catalogueRows / 400, "count-sliding": catalogueRows / 100, "records": catalogueRecords,
+	}
+	for bolt := range strings.FieldsSeq(`shuffle local none fields partial global custom direct relay unanchored untracked failing batch thread
+		tick stateful clock-tumbling clock-sliding event-tumbling joined`) {
+		lines[bolt] = catalogueRows
+	}
+	return lines
+}
+
+// catalogue is one run of that class.
+type catalogue struct {
+	*testing.T
+	dir   string
+	steps int
+}
+
+func submitCatalogue(t *testing.T, s *gustcluster.Site, broker *kafkatest.Broker, name string, conf map[string]string) *catalogue {
+	t.Helper()
+	c := &catalogue{T: t, dir: t.TempDir()}
+	must(t, os.WriteFile(filepath.Join(c.dir, "steps"), nil, 0o600))
+	spout := broker.Jars + "/spout/*"
+	args := []string{name, c.dir, "compat.kafka=" + broker.Plain, "topology.classpath=" + spout}
+	path := testbed.Need(t, harness.Jar) + ":" + spout
+	_, err := harness.Submit(t.Context(), s.Dir, harness.Submission{Path: path, Main: "org.gust.compat.Catalogue", Args: args, Conf: conf})
+	must(t, err)
+	return c
+}
+
+// advanceTo lets the spouts emit one step after another, so that neither gets further ahead of the other than the windows' lag allows.
+func (c *catalogue) advanceTo(step int) {
+	c.Helper()
+	for c.steps < step {
+		c.steps++
+		must(c.T, os.Truncate(filepath.Join(c.dir, "steps"), int64(c.steps)))
+		poll().Check(c.T, fmt.Sprint("the acks of step ", c.steps), func() (bool, error) {
+			book, err := ledger.Read(c.dir)
+			return len(book.Verb("rows", "acked")) >= min(c.steps, catalogueSteps)*rowsPerStep, err
+		})
+	}
+}
+
+// results closes the last windows, and returns the sorted lines of each bolt once none has too few.
+func (c *catalogue) results() map[string][]string {
+	c.Helper()
+	c.advanceTo(catalogueSteps + 1)
+	var book ledger.Book
+	lacking := map[string]int{}
+	waiting := poll()
+	waiting.Explain = func() string { return fmt.Sprint("missing lines: ", lacking) }
+	waiting.Check(c.T, "the lines of all bolts", func() (_ bool, err error) {
+		book, err = ledger.Read(c.dir)
+		clear(lacking)
+		for bolt, want := range catalogueLines() {
+			if have := len(book[bolt]); have < want {
+				lacking[bolt] = want - have
+			}
+		}
+		return len(lacking) == 0, err
+	})
+	all := map[string][]string{}
+	for bolt := range catalogueLines() {
+		for _, line := range book[bolt] {
+			all[bolt] = append(all[bolt], strings.Join(line.Cells, " "))
+		}
+		slices.Sort(all[bolt])
+	}
+	return all
+}
+
+// startLinked starts the sites eu and us. Only eu dials, through the link that is returned.
+func startLinked(t *testing.T) (eu *gustcluster.Site, link *testbed.Forwarder) {
+	t.Helper()
+	dir := t.TempDir()
+	ports, err := testbed.Ports(2)
+	must(t, err)
+	inner, err := testbed.PortRanges(2, 10)
+	must(t, err)
+	link, err = testbed.NewForwarder(t.Context(), fmt.Sprint("127.0.0.1:", ports[0]))
+	must(t, err, sites.NewIdentity(dir, "eu"), sites.NewIdentity(dir, "us"))
+	t.Cleanup(link.Close)
+	for i, side := range []struct{ name, peer, address string }{{"us", "eu", ""}, {"eu", "us", link.Addr()}} {
+		certificate, key := sites.Files(dir, side.name)
+		other, _ := sites.Files(dir, side.peer)
+		eu = gustcluster.Prepare(t, gustcluster.Options{
+			Dir: filepath.Join(dir, side.name), Supervisors: map[string]string{"one": "localhost"}, Slots: 2,
+			More: []string{
+				`worker.childopts: "-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"`,
+				"gust.site.name: " + side.name, "gust.site.certificate: " + certificate, "gust.site.key: " + key,
+				fmt.Sprintf("gust.gateway.ports: [%d, %d]", inner[i], inner[i]+9), fmt.Sprint("gust.federation.port: ", ports[i]),
+				fmt.Sprintf("gust.federation.peers: [{name: %s, address: %q, certificate: %q, may: [run]}]", side.peer, side.address, other),
+			},
+		})
+		must(t, eu.Start(t.Context()), eu.StartDaemon(t.Context(), gustcluster.Gateway))
+	}
+	return eu, link
+}
+
+func startCatalogueBroker(t *testing.T) *kafkatest.Broker {
+	t.Helper()
+	broker, err := kafkatest.Start(t.Context(), kafkatest.Options{Dir: t.TempDir()})
+	must(t, err)
+	t.Cleanup(broker.Close)
+	var values []string
+	for i := range catalogueRecords / 2 {
+		values = append(values, strconv.Itoa(i))
+	}
+	must(t, broker.CreateTopic(t.Context(), "sentences", 2))
+	must(t, broker.Produce(t.Context(), "sentences", 0, values...), broker.Produce(t.Context(), "sentences", 1, values...))
+	return broker
+}
+
+// TestACatalogueComputesTheSameAcrossABorder has one spout task on either side of the border, and the bolts beside the second. The first
+// half of the rows crosses a healthy link. For most of the rest the link is cut, for longer than the windows' lag.
+func TestACatalogueComputesTheSameAcrossABorder(t *testing.T) {
+	kafkatest.Need(t)
+	gustcluster.Need(t, 3)
+	broker := startCatalogueBroker(t)
+	eu, link := startLinked(t)
+	want := submitCatalogue(t, eu, broker, "whole", map[string]string{"gust.worker.java.fast": "false"}).results()
+	must(t, eu.KillTopology(t.Context(), "whole"))
+
+	placement := `{"*": "us", "rows": ["eu", "us"], "relay": ["eu", "us"], "kafka": "eu"}`
+	run := submitCatalogue(t, eu, broker, "divided", map[string]string{"gust.topology.sites": placement})
+	run.advanceTo(catalogueSteps / 2)
+	link.Break()
+	run.advanceTo(catalogueSteps)
+	link.Restore()
+	got := run.results()
+
+	for _, bolt := range slices.Sorted(maps.Keys(want)) {
+		if len(want[bolt]) != catalogueLines()[bolt] {
+			t.Errorf("%s has written %d lines in one site, want %d", bolt, len(want[bolt]), catalogueLines()[bolt])
+		}
+		if difference := cmp.Diff(want[bolt], got[bolt]); difference != "" {
+			t.Errorf("%s computes something else across the border:\n%.1000s", bolt, difference)
+		}
+	}
+}
