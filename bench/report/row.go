@@ -22,6 +22,7 @@ const (
 	Cores     Unit = "cores"
 	Hosts     Unit = "hosts"
 	Workers   Unit = "workers"
+	Tuples    Unit = "tuples"
 )
 
 // Row is one line of the table.
@@ -120,7 +121,7 @@ func amount(unit Unit, v float64) string {
 		return fmt.Sprintf("%.0f kB", v/1e3)
 	case unit == Bytes:
 		return fmt.Sprintf("%.1f MB", v/1e6)
-	case unit == Hosts, unit == Workers:
+	case unit == Hosts, unit == Workers, unit == Tuples:
 		return fmt.Sprintf("%.0f %s", v, unit)
 	case unit == Cores:
 		if v >= 0.995 {

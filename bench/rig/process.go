@@ -98,6 +98,18 @@ func Anonymous(pid int) (int64, error) {
 	return (resident - shared) * int64(os.Getpagesize()), nil
 }
 
+// PeakResident returns the most memory that a process has had, including its binary and mapped files.
+func PeakResident(pid int) (int64, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	if err != nil {
+		return 0, fmt.Errorf("look at process %d: %w", pid, err)
+	}
+	var kilobytes int64
+	_, rest, _ := strings.Cut(string(text), "VmHWM:")
+	_, err = fmt.Sscan(rest, &kilobytes)
+	return kilobytes << 10, err
+}
+
 // StartedAt is when a process was forked, at most 10 ms too early.
 func StartedAt(pid int) (time.Time, error) {
 	since, err := stat(pid, 22)
