@@ -65,7 +65,22 @@ func (p *topologyPlace) suspect() bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(p.shipped, func(name string) bool { return !hasContent(filepath.Join(p.resources(), name)) })
+	return slices.ContainsFunc(p.shipped, func(name string) bool { return !exists(filepath.Join(p.resources(), name)) })
+}
+
+// restoreResources repairs the resources in place. The version file is as old as their unpacking.
+func (p *topologyPlace) restoreResources(log *zap.Logger) error {
+	info, err := os.Stat(p.versionFile())
+	if err != nil {
+		return err
+	}
+	return restoreResources(p.id(), p.resources(), info.ModTime(), p.limits, log)
+}
+
+// hasResourcesOf reports whether the resources are those of a version of the jar, which is fetched again only because it is damaged.
+func (p *topologyPlace) hasResourcesOf(version int64) bool {
+	known, ok := readVersionFile(p.versionFile())
+	return ok && known == version && p.name == localstate.TopologyJar && exists(p.resources())
 }
 
 func (p *topologyPlace) verify(ctx context.Context, want expected, log *zap.Logger) error {
@@ -73,7 +88,7 @@ func (p *topologyPlace) verify(ctx context.Context, want expected, log *zap.Logg
 	switch {
 	case err != nil:
 	case p.name == localstate.TopologyJar:
-		err = restoreResources(p.id(), p.resources(), p.limits, log)
+		err = p.restoreResources(log)
 	case want.isChecksum:
 	case p.name == localstate.TopologyConf: // gzip has a checksum of its own
 		_, err = localstate.ReadConf(p.dir)
@@ -100,6 +115,12 @@ func (p *topologyPlace) commit(s *staged) error {
 	if err := os.MkdirAll(p.dir, 0o750); err != nil {
 		return err
 	}
+	if p.hasResourcesOf(s.version) {
+		if err := p.install(s); err != nil {
+			return err
+		}
+		return p.restoreResources(zap.NewNop()) // The damage of the jar has been logged.
+	}
 	if err := os.Remove(p.versionFile()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -109,6 +130,14 @@ func (p *topologyPlace) commit(s *staged) error {
 		}
 		s.dir = ""
 	}
+	if err := p.install(s); err != nil {
+		return err
+	}
+	return localstate.WriteFile(p.versionFile(), strconv.AppendInt(nil, s.version, 10), 0o640)
+}
+
+// install moves the downloaded file into its place.
+func (p *topologyPlace) install(s *staged) error {
 	// The conf holds the topology's ZooKeeper password; code may hold whatever its author put into it.
 	mode := fs.FileMode(0o600)
 	if p.name == localstate.TopologyJar {
@@ -121,10 +150,7 @@ func (p *topologyPlace) commit(s *staged) error {
 		return err
 	}
 	s.file = ""
-	if err := regularfile.SyncDir(p.dir); err != nil {
-		return err
-	}
-	return localstate.WriteFile(p.versionFile(), strconv.AppendInt(nil, s.version, 10), 0o640)
+	return regularfile.SyncDir(p.dir)
 }
 
 // replaceDir puts the directory from in the place of to. The old directory is moved away first, as directories cannot be

@@ -3,6 +3,9 @@
 package localizer
 
 // This file compares a topology's unpacked resources with its jar.
+//
+// The resources are the working directory of components, which may keep data in a file that the jar has brought. A write sets a file's
+// modification time, and damage does not. A file that is newer than the unpacking is therefore never replaced.
 
 import (
 	"archive/zip"
@@ -11,6 +14,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -44,9 +48,9 @@ func resourceNames(jar string) ([]string, error) {
 	return names, nil
 }
 
-// restoreResources unpacks those resources of a jar again that are missing in dir or differ there. It changes dir in place, so
-// running workers keep their working directory and the files that they have added.
-func restoreResources(jar, dir string, limits limits, log *zap.Logger) error {
+// restoreResources unpacks those resources of a jar again that are missing in dir, or differ there although nobody has written to
+// them since unpacked. It changes dir in place, so running workers keep their working directory and the files that they have added.
+func restoreResources(jar, dir string, unpacked time.Time, limits limits, log *zap.Logger) error {
 	z, err := zip.OpenReader(jar)
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // the sink checks names
 		return fmt.Errorf("%s: %w", jar, err)
@@ -59,6 +63,9 @@ func restoreResources(jar, dir string, limits limits, log *zap.Logger) error {
 	s, restored := &sink{root: root, limits: limits}, 0
 	var first error
 	for name, entry := range resourceFiles(&z.Reader) {
+		if info, err := root.Lstat(name); err == nil && info.ModTime().After(unpacked) {
+			continue
+		}
 		damage := item{name: name, size: int64(entry.UncompressedSize64), sum: entry.CRC32}.check(root)
 		if damage == nil {
 			continue
@@ -66,10 +73,14 @@ func restoreResources(jar, dir string, limits limits, log *zap.Logger) error {
 		if err := s.zipEntry(name, entry); err != nil {
 			return s.close(err)
 		}
+		if err := root.Chtimes(name, unpacked, unpacked); err != nil {
+			return s.close(err)
+		}
 		first, restored = cmp.Or(first, damage), restored+1
 	}
-	if restored > 0 { // they need no sync: what a power loss damages is restored again before the next use
-		log.Warn("damaged resources were unpacked again", zap.Int("files", restored), zap.NamedError("example", first))
+	if restored == 0 {
+		return s.close(nil)
 	}
-	return s.close(nil)
+	log.Warn("damaged resources were unpacked again", zap.Int("files", restored), zap.NamedError("example", first))
+	return s.close(syncTree(dir)) // After a power loss, a file with a later time would pass for a component's.
 }

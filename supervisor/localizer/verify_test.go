@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -75,7 +76,11 @@ func TestDamagedFilesAreFetchedAgain(t *testing.T) {
 				} {
 					path, err := filepath.EvalSymlinks(filepath.Join(dir, name))
 					must(t, err)
-					must(t, damage(path))
+					before, err := os.Stat(path)
+					must(t, errors.Join(err, damage(path)))
+					if exists(path) { // Unlike a write, damage leaves the time as it is.
+						must(t, os.Chtimes(path, before.ModTime(), before.ModTime()))
+					}
 					repair()
 					if diff := cmp.Diff(want, contents(t, dir)); diff != "" {
 						t.Fatalf("%s %s: %s", name, when, diff)
@@ -93,7 +98,7 @@ func TestThePeriodicCheckRestoresWhatHasVanished(t *testing.T) {
 	dir := s.localize(t, 6700, nil).Dir
 	want := contents(t, dir)
 	words, err := filepath.EvalSymlinks(filepath.Join(dir, "words"))
-	must(t, errors.Join(err, os.Remove(words), os.Truncate(filepath.Join(dir, "stormconf.ser"), 0), os.Truncate(filepath.Join(dir, "resources/split.py"), 0)))
+	must(t, errors.Join(err, os.Remove(words), os.Truncate(filepath.Join(dir, "stormconf.ser"), 0), os.Remove(filepath.Join(dir, "resources/split.py"))))
 	s.nimbus.set(true)
 	s.Check(t.Context())
 	s.nimbus.set(false)
@@ -105,6 +110,33 @@ func TestThePeriodicCheckRestoresWhatHasVanished(t *testing.T) {
 	s.Check(t.Context())
 	if got := content(t, dir, "resources/split.py"); got != "by a worker" {
 		t.Errorf("a file that a running worker has changed holds %q", got)
+	}
+}
+
+func TestNoRepairUndoesWhatAComponentHasWritten(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, withChecksums)
+	s.submitWithBlobs(t)
+	dir := s.localize(t, 6700, nil).Dir
+	path := filepath.Join(dir, "resources/split.py")
+	other := content(t, dir, "resources/deep/x")
+	for _, written := range []string{"seven rows", ""} {
+		for when, damage := range map[string]func() error{
+			"a restart":       func() error { s = s.again(t); s.localize(t, 6700, nil); return nil },
+			"a missing file":  func() error { return os.Remove(filepath.Join(dir, "resources/deep/x")) },
+			"a truncated jar": func() error { return os.Truncate(filepath.Join(dir, "stormjar.jar"), 0) },
+		} {
+			later := time.Now().Add(time.Second) // The file system's clock is coarse.
+			must(t, errors.Join(os.WriteFile(path, []byte(written), 0o600), os.Chtimes(path, later, later), damage()))
+			s.Check(t.Context())
+			must(t, s.Repair(t.Context(), topologyID, 6700))
+			if got := content(t, path); got != written {
+				t.Errorf("after %s, the file holds %q, want %q", when, got, written)
+			}
+			if got := content(t, dir, "resources/deep/x"); got != other {
+				t.Errorf("after %s, another resource holds %q, want %q", when, got, other)
+			}
+		}
 	}
 }
 
