@@ -171,13 +171,17 @@ func (b *Bolt) Sync() {
 	b.out = chunk{text: b.child.out.put(b.out)}
 }
 
-// FinishBatch is like Sync, but its heartbeat has the value "flush", at which gust's batching bolts process what they have collected.
-// Other children take it for an ordinary one. It does nothing unless a tuple has been delivered since its last call.
+// FinishBatch is like Sync, but for gust's Python package its heartbeat has the value "flush", at which batching bolts process what they
+// have collected. It does nothing unless a tuple has been delivered since its last call.
 func (b *Bolt) FinishBatch() {
 	if b.finished == b.delivered {
 		return
 	}
 	b.finished = b.delivered
+	if !b.Up() || !b.child.decode.batches {
+		b.Sync()
+		return
+	}
 	b.addHeartbeat("flush")
 	b.out = chunk{text: b.child.out.put(b.out)}
 }

@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -45,8 +46,13 @@ func (c *child) greetFramed(raw []byte) bool {
 	}
 	c.stray(raw[:last])
 	c.decode.framed = true
+	c.decode.batches = true
+	c.out.allowCuts()
 	return c.greet(raw[last:])
 }
+
+// packageAnswer is how all releases of gust's Python package answer the handshake if they cannot accept batches.
+var packageAnswer = regexp.MustCompile(`^\n\{"pid":\d+\}\s*$`)
 
 // frameReader continues where the reader of the handshake's answer has stopped.
 func (c *child) frameReader(r *codec.Reader, stdout io.Reader) *codec.Reader {

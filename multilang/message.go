@@ -73,6 +73,7 @@ type decoder struct {
 	streams []*component.Stream
 	bolt    bool
 	framed  bool  // the child has accepted binary batches; it is set before the first batch is handed over
+	batches bool  // the child is gust's Python package, whose bolts may collect tuples; it is set like framed
 	stormPy bool  // the child may use it
 	free    []any // where values of tuples are cut from
 	values  []any // scratch
@@ -270,7 +271,7 @@ func (d *decoder) tuple(m *message) error {
 		}
 		values = append(values, v)
 	}
-	if len(d.free) < len(values) {
+	if d.free == nil || len(d.free) < len(values) { // The values of an empty tuple must not be nil.
 		d.free = make([]any, max(slabSize, len(values)))
 	}
 	m.values = d.free[:len(values):len(values)]
@@ -290,17 +291,9 @@ func (d *decoder) id(m *message) error {
 		}
 		return err
 	}
-	v, err := d.walker.Value()
-	if err != nil {
-		return err
-	}
-	switch v.(type) {
-	case nil, string, int64, float64, bool:
-		m.id = v
-		return nil
-	default:
-		return fmt.Errorf("id is not a string and not a number but %s", brief(v))
-	}
+	var err error
+	m.id, err = d.walker.Value()
+	return err
 }
 
 // ref reads a tuple's id, also as a number, which some languages make of it. What is none is given as text.

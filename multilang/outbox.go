@@ -5,6 +5,7 @@ package multilang
 // This file holds what waits to be written to a child, and the goroutine that writes it.
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -20,6 +21,52 @@ import (
 // chunkSize is about how much is written at a time: task ids can overtake what is not written yet.
 const chunkSize = 16 << 10
 
+// atomicWrite is the size up to which Linux puts a write into a pipe whole or not at all.
+const atomicWrite = 4096
+
+// messageEnd follows each JSON message, and cannot be a part of one.
+const messageEnd = "\nend\n"
+
+// firstWrite returns the length of the whole messages at the start of a text that fit one atomic write, or else of the first message.
+func firstWrite(text []byte) int {
+	if len(text) <= atomicWrite {
+		return len(text)
+	}
+	end := bytes.LastIndex(text[:atomicWrite], []byte(messageEnd))
+	if end < 0 {
+		end = bytes.Index(text, []byte(messageEnd))
+	}
+	if end < 0 {
+		return len(text)
+	}
+	return end + len(messageEnd)
+}
+
+// nextWrite returns how much of a text to write at once. Storm writes each JSON message by itself, and some libraries drop a small message
+// that one read has cut.
+func (o *outbox) nextWrite(text []byte) int {
+	if o.format != codec.JSON || o.mayCut.Load() {
+		return len(text)
+	}
+	return firstWrite(text)
+}
+
+// allowCuts is for a child that is known to join the pieces of a message.
+func (o *outbox) allowCuts() { o.mayCut.Store(true) }
+
+// writeAvailable writes what the pipe takes now, and returns its length. The caller holds mu.
+func (o *outbox) writeAvailable(text []byte) (written int) {
+	for written < len(text) {
+		size := o.nextWrite(text[written:])
+		n := tryWrite(o.pipe, text[written:written+size])
+		written += n
+		if n < size {
+			break
+		}
+	}
+	return written
+}
+
 // chunk is a row of whole messages.
 type chunk struct {
 	text   []byte
@@ -33,6 +80,7 @@ type outbox struct {
 	wake   chan struct{}
 	// unsent counts tuples that were delivered and not yet written.
 	unsent atomic.Int64
+	mayCut atomic.Bool // see allowCuts
 
 	mu     sync.Mutex      // guards what follows
 	pipe   syscall.RawConn // nil until the handshake was written
@@ -84,7 +132,7 @@ func (o *outbox) write(c chunk) chunk {
 	if o.pipe == nil || o.busy || len(o.rest.text) > 0 || len(o.ids) > 0 || len(o.queue) > 0 {
 		return c
 	}
-	n := tryWrite(o.pipe, c.text)
+	n := o.writeAvailable(c.text)
 	if n == 0 { // full, or closed, which the writer will find out
 		return c
 	}
@@ -188,8 +236,12 @@ func (c *child) empty(stdin io.Writer) error {
 		if !some {
 			return nil
 		}
-		if _, err := stdin.Write(next.text); err != nil {
-			return err
+		for text := next.text; len(text) > 0; {
+			n, err := stdin.Write(text[:c.out.nextWrite(text)])
+			if err != nil {
+				return err
+			}
+			text = text[n:]
 		}
 		written = next.text
 		c.out.unsent.Add(-int64(next.tuples))

@@ -168,6 +168,7 @@ func (c *child) take(raw, rest []byte, b *Batch, greeted *bool) error {
 	if !*greeted {
 		*greeted = true
 		b.up = true
+		c.decode.batches = packageAnswer.Match(raw)
 		if c.greetFramed(raw) || c.greet(raw) {
 			return nil
 		}
