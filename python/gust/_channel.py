@@ -29,7 +29,15 @@ _HEADER = 5
 _END = b"\nend\n"
 _MARSHAL_VERSION = 2
 
-_to_json = json.JSONEncoder(separators=(",", ":")).encode
+
+def _plain(value: Any) -> Any:
+    """Converts a number or an array of NumPy, or of a library that follows it."""
+    if not callable(getattr(value, "tolist", None)):
+        raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
+    return value.tolist()
+
+
+_to_json = json.JSONEncoder(separators=(",", ":"), default=_plain).encode
 
 
 def encode(message: dict[str, Any]) -> bytes:

@@ -92,4 +92,23 @@ def _exit_on_sigterm(task: Task) -> None:
     """Lets the task stop when the worker ends the process. If that has no effect, the signal's default action is quicker."""
     if task.needs_stop() and threading.current_thread() is threading.main_thread():
         if signal.getsignal(signal.SIGTERM) == signal.SIG_DFL:
-            signal.signal(signal.SIGTERM, lambda *_: task.terminate())
+            _handle_sigterm(task.terminate)
+
+
+def _handle_sigterm(terminate: Callable[[], None]) -> None:
+    """Installs a handler for this process alone. A forked process must end at the signal, which is how a pool stops its workers."""
+    owner = os.getpid()
+
+    def handler(*_: object) -> None:
+        if os.getpid() == owner:
+            terminate()
+        else:  # The signal has arrived before restore() has run.
+            restore()
+            os.kill(os.getpid(), signal.SIGTERM)
+
+    def restore() -> None:
+        if signal.getsignal(signal.SIGTERM) is handler:
+            signal.signal(signal.SIGTERM, signal.SIG_DFL)
+
+    signal.signal(signal.SIGTERM, handler)
+    os.register_at_fork(after_in_child=restore)

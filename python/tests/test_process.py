@@ -149,3 +149,42 @@ def test_the_last_batch_is_processed(start, end):
     assert child.until("emit")[-1]["tuple"] == [2]
     if end != "flush":
         assert child.process.wait() == 0
+
+
+def test_a_forked_process_ends_at_sigterm(start):
+    source = """
+        import multiprocessing, time, gust
+
+        def sleep(started):
+            started.set()
+            time.sleep(600)
+
+        class It(gust.BatchBolt):
+            batch_size = 1
+
+            def process_batch(self, tuples):
+                fork = multiprocessing.get_context("fork")
+                started = fork.Event()
+                forked = fork.Process(target=sleep, args=[started])
+                forked.start()
+                started.wait()
+                forked.terminate()
+                forked.join()
+                self.emit(forked.exitcode)
+    """
+    child = start(source)
+    child.send("a")
+    assert child.until("emit")[-1]["tuple"] == [-signal.SIGTERM]
+
+
+def test_an_array_is_emitted_as_a_list(start):
+    source = """
+        import array, gust
+
+        class It(gust.Bolt):
+            def process(self, tup):
+                self.emit({"scores": array.array("f", [0.5, 2])})
+    """
+    child = start(source)
+    child.send("a")
+    assert child.until("emit")[-1]["tuple"] == [{"scores": [0.5, 2.0]}]
