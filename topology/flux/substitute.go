@@ -22,6 +22,7 @@ var variable = regexp.MustCompile(`\$\{([^}\n]+)\}`)
 // use is a place where a file has a variable.
 type use struct {
 	line        int
+	lineAfter   int // the line after all substitutions, which may add lines
 	name, value string
 	found       bool
 	// isText says that the value is meant as a scalar or as a part of one, and not as YAML or as a comment.
@@ -35,14 +36,16 @@ func substitute(text string, o Options) (string, []use) {
 	}
 	var uses []use
 	lines := strings.Split(text, "\n")
+	added := 0
 	for i, line := range lines {
 		lines[i] = variable.ReplaceAllStringFunc(line, func(written string) string {
-			u := use{line: i + 1, name: written[2 : len(written)-1]}
+			u := use{line: i + 1, lineAfter: i + 1 + added, name: written[2 : len(written)-1]}
 			u.value, u.found = lookup(u.name, o)
 			before, _, _ := strings.Cut(line, written)
 			u.isText = strings.TrimSpace(before) != "" && !strings.Contains(before, "#") && !isYAML(u.value)
 			uses = append(uses, u)
 			if u.found {
+				added += strings.Count(u.value, "\n")
 				return u.value
 			}
 			return written
@@ -63,11 +66,13 @@ func isYAML(value string) bool {
 
 // checkUses warns of variables without a value, and refuses a value that YAML has changed, such as a password with " #" in it.
 func (l *loader) checkUses(file string, root *yaml.Node, uses []use) error {
+	wanted := map[use]int{} // how often a value must occur on a line
 	for _, u := range uses {
+		wanted[u]++
 		switch {
 		case !u.found:
 			l.warnings = append(l.warnings, fmt.Sprintf("%s:%d: no value to substitute for ${%s}", file, u.line, u.name))
-		case u.isText && !hasText(root, strings.TrimSpace(u.value)):
+		case u.isText && countOnLine(root, u.lineAfter, strings.TrimSpace(u.value)) < wanted[u]:
 			return fmt.Errorf("%s:%d: YAML gives a part of the value of ${%s} another meaning; put the variable in single quotes", file, u.line, u.name)
 		}
 	}

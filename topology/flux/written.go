@@ -174,7 +174,26 @@ func (l *loader) warnOfScalars(a at) {
 	}
 }
 
-// hasText reports whether a scalar within a node contains a text.
-func hasText(n *yaml.Node, text string) bool {
-	return strings.Contains(n.Value, text) || slices.ContainsFunc(n.Content, func(inner *yaml.Node) bool { return hasText(inner, text) })
+// countOnLine counts a text in the scalars that begin on a line. Without such a scalar, it counts in the one that continues there.
+func countOnLine(root *yaml.Node, line int, text string) int {
+	var before, on int
+	begins := false
+	var visit func(n *yaml.Node)
+	visit = func(n *yaml.Node) {
+		if n.Kind == yaml.ScalarNode && n.Line < line {
+			before = strings.Count(n.Value, text)
+		}
+		if n.Line == line {
+			begins = true
+			on += strings.Count(n.Value, text)
+		}
+		for _, inner := range n.Content {
+			visit(inner)
+		}
+	}
+	visit(root)
+	if begins {
+		return on
+	}
+	return before
 }

@@ -73,12 +73,14 @@ func TestTextThatWouldChangeIsNamed(t *testing.T) {
 	values := map[string]string{"CUT": "a,b #c", "ESCAPE": `a,b\tc`, "LIST": "a, b"}
 	options := flux.Options{Env: func(name string) (string, bool) { return values[name], true }}
 	for text, want := range map[string]string{
-		"./s\n  env:\n    A: !abc def":        "f.yaml:5: YAML takes a word that begins with ! for a tag, and drops it; put the value of A in quotes",
-		"./s\n  env:\n    A: !abc":            "put the value of A in quotes",
-		"./s\n  env:\n    A: null":            "put the value of A in quotes",
-		"./s\n  env: {A=B: c}":                `"A=B" cannot be the name`,
-		"./s\n  env:\n    A: ${ENV-CUT}":      "YAML gives a part of the value of ${ENV-CUT}",
-		"./s\n  env: {A: \"${ENV-ESCAPE}\"}":  "YAML gives a part of the value of ${ENV-ESCAPE}",
+		"./s\n  env:\n    A: !abc def":                        "f.yaml:5: YAML takes a word that begins with ! for a tag, and drops it; put the value of A in quotes",
+		"./s\n  env:\n    A: !abc":                            "put the value of A in quotes",
+		"./s\n  env:\n    A: null":                            "put the value of A in quotes",
+		"./s\n  env: {A=B: c}":                                `"A=B" cannot be the name`,
+		"./s\n  env:\n    A: ${ENV-CUT}":                      "YAML gives a part of the value of ${ENV-CUT}",
+		"./s\n  env: {A: \"${ENV-ESCAPE}\"}":                  "YAML gives a part of the value of ${ENV-ESCAPE}",
+		"./s\n  env:\n    A: '${ENV-CUT}'\n    B: ${ENV-CUT}": "f.yaml:6: YAML gives a part of the value of ${ENV-CUT}",
+		"./s\n  env:\n    A: |\n      x ${ENV-CUT}":           "",
 		"[./s, ~]":                            "want a string, have nothing",
 		`./s New\ York`:                       "a backslash in the command escapes nothing",
 		"[./s, ${ENV-LIST}]":                  "",
