@@ -238,3 +238,13 @@ func (c *Class) readMembers(r *reader, add func(member Field, code []byte)) {
 		add(member, code)
 	}
 }
+
+// Strings returns the string literals of a class.
+func (c *Class) Strings() (texts []string) {
+	for _, entry := range c.pool {
+		if text, ok := c.at(entry.a, utf8Constant); ok && entry.kind == stringConstant {
+			texts = append(texts, text.text)
+		}
+	}
+	return texts
+}

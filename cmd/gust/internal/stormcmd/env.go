@@ -97,7 +97,12 @@ func NewVersion() *cobra.Command {
 			if err := command.NeedHome(sources); err != nil {
 				storm = fmt.Sprintf("Storm %s by gust's own table; %v", sources.StormVersion, err)
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "gust %s\n%s\n", gust, storm)
+			about := fmt.Sprintf("gust %s\n%s\n", gust, storm)
+			if cmd.Parent().Name() == "storm" {
+				fmt.Fprint(cmd.ErrOrStderr(), about)
+				return printStormVersion(cmd.OutOrStdout(), sources)
+			}
+			_, err = fmt.Fprint(cmd.OutOrStdout(), about)
 			return err
 		},
 	}

@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -70,7 +71,7 @@ func newJar() *cobra.Command {
 	}
 	line.register(cmd)
 	cmd.Flags().BoolVar(&line.server, "storm-server-classpath", false, "run the main class with storm-server too, which workers do not have")
-	cmd.Flags().BoolVar(&line.ifChanged, "if-changed", false, "update the topology, but do nothing if one with the same JARs, class, arguments and -c values runs")
+	cmd.Flags().BoolVar(&line.ifChanged, "if-changed", false, "update the topology, but do nothing if one runs that was made from the same JARs, command line and settings files")
 	return cmd
 }
 
@@ -179,11 +180,31 @@ func (l *JarLine) runMain(ctx context.Context, conf config.Conf, sources config.
 		l.warnOfLinkage(argv[len(argv)-len(l.Args)-2], sources)
 	}
 	began := time.Now()
-	if err := runProgram(ctx, argv, l.Quiet); err != nil || l.Class == localCluster {
-		return err
+	if l.Class == localCluster {
+		return runProgram(ctx, argv, os.Stdout, os.Stderr)
 	}
-	l.warnOfSubmits(ctx, conf, sources, began)
-	return nil
+	submitted, err := l.runSubmitter(ctx, argv)
+	if err == nil {
+		l.warnOfSubmits(ctx, conf, sources, began, submitted)
+	}
+	return err
+}
+
+// runSubmitter runs the JVM, and returns the names of the topologies that it has logged as submitted.
+func (l *JarLine) runSubmitter(ctx context.Context, argv []string) (submitted []string, _ error) {
+	var said bytes.Buffer
+	stdout, stderr := newSubmitLogs()
+	if l.Quiet {
+		stdout = &submitLog{to: &said}
+		stderr = stdout
+	}
+	err := runProgram(ctx, argv, stdout, stderr)
+	stdout.flush()
+	stderr.flush()
+	if err != nil {
+		fmt.Fprint(os.Stderr, said.String()) // the program has said why
+	}
+	return slices.Concat(stdout.submitted, stderr.submitted), err
 }
 
 // warnOfLinkage names what the main class and its components use of Storm, and what is not on their class path.
@@ -210,7 +231,7 @@ func (l *JarLine) runUpdate(ctx context.Context, conf config.Conf, sources confi
 	dial := func(ctx context.Context) (*leader.Nimbus, error) { return command.AwaitNimbus(ctx, conf, time.Minute) }
 	client := "storm-jar-" + rand.Text()
 	if l.ifChanged {
-		build, err := l.build()
+		build, err := l.build(sources.ConfDir)
 		if err != nil {
 			return err
 		}
@@ -235,24 +256,18 @@ func (l *JarLine) runUpdate(ctx context.Context, conf config.Conf, sources confi
 	return versions.FollowClient(ctx, dial, client, began, os.Stderr)
 }
 
-// runProgram runs a program of the user's on this process's standard streams. Its exit status becomes that of the command. If quiet is
-// set, its output is shown only when it fails.
-func runProgram(ctx context.Context, argv []string, quiet bool) error {
+// runProgram runs a program of the user's on this process's standard input. Its exit status becomes that of the command.
+func runProgram(ctx context.Context, argv []string, stdout, stderr io.Writer) error {
 	child := exec.CommandContext(ctx, argv[0], argv[1:]...)
-	var said bytes.Buffer
-	child.Stdin, child.Stdout, child.Stderr = os.Stdin, os.Stdout, os.Stderr
-	if quiet {
-		child.Stdout, child.Stderr = &said, &said
-	}
+	child.Stdin = os.Stdin
+	child.Stdout = stdout
+	child.Stderr = stderr
 	child.Cancel = func() error { return child.Process.Signal(os.Interrupt) }
-	if err := child.Run(); err != nil {
-		if _, exited := errors.AsType[*exec.ExitError](err); exited {
-			fmt.Fprint(os.Stderr, said.String()) // the program has said why
-			return err
-		}
-		return fmt.Errorf("run %s: %w", argv[0], err)
+	err := child.Run()
+	if _, exited := errors.AsType[*exec.ExitError](err); err == nil || exited {
+		return err
 	}
-	return nil
+	return fmt.Errorf("run %s: %w", argv[0], err)
 }
 
 // command is the JVM's command line, in the form that Storm's own script gives it.

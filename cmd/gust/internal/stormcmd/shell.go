@@ -51,7 +51,7 @@ func newShell() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return runProgram(cmd.Context(), slices.Concat(args[1:], []string{summary.Host, strconv.Itoa(int(summary.Port)), location}), false)
+			return runProgram(cmd.Context(), slices.Concat(args[1:], []string{summary.Host, strconv.Itoa(int(summary.Port)), location}), os.Stdout, os.Stderr)
 		},
 	}
 	s.Register(cmd)

@@ -7,6 +7,7 @@ package stormcmd
 import (
 	"context"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
@@ -17,8 +18,12 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// warnOfSubmits does not wait long for Nimbus, because a main class need not have submitted anything.
-func (l *JarLine) warnOfSubmits(ctx context.Context, conf config.Conf, sources config.Sources, since time.Time) {
+// warnOfSubmits does not wait long for Nimbus, because a main class need not have submitted anything. names are the topologies that
+// it has logged. If it logs none, its arguments may name one.
+func (l *JarLine) warnOfSubmits(ctx context.Context, conf config.Conf, sources config.Sources, since time.Time, names []string) {
+	if len(names) == 0 {
+		names = l.Args
+	}
 	brief, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	nimbus, err := command.DialNimbus(brief, conf)
@@ -27,6 +32,9 @@ func (l *JarLine) warnOfSubmits(ctx context.Context, conf config.Conf, sources c
 	}
 	defer nimbus.Close() //nolint:errcheck // the answers have been read
 	for _, t := range stormcli.SubmittedSince(brief, nimbus, since) {
+		if !slices.Contains(names, t.Name) {
+			continue
+		}
 		for _, warning := range l.warningsOf(ctx, nimbus, t, sources) {
 			termtext.PrintWarnings(os.Stderr, []string{"topology " + t.Name + ": " + warning})
 		}

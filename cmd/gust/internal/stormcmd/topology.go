@@ -7,11 +7,11 @@ package stormcmd
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -46,12 +46,7 @@ func newList() *cobra.Command {
 				_, err := fmt.Fprintln(cmd.OutOrStdout(), "No topologies running.")
 				return err
 			}
-			table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
-			fmt.Fprintln(table, "Topology_name\tStatus\tNum_tasks\tNum_workers\tUptime_secs\tTopology_Id\tOwner")
-			for _, t := range topologies {
-				fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%d\t%s\t%s\n", t.Name, t.Status, t.NumTasks, t.NumWorkers, t.UptimeSecs, t.ID, t.GetOwner())
-			}
-			if err := table.Flush(); err != nil {
+			if _, err := fmt.Fprint(cmd.OutOrStdout(), listOf(topologies)); err != nil {
 				return err
 			}
 			for _, t := range topologies {
@@ -62,6 +57,40 @@ func newList() *cobra.Command {
 	}
 	s.RegisterWithJSON(cmd)
 	return cmd
+}
+
+// listOf returns the table in Storm's layout, which scripts read.
+func listOf(topologies []*storm.TopologySummary) string {
+	const row = "%-20v %-10v %-10v %-12v %-12v %-20v %-20v\n"
+	var table strings.Builder
+	fmt.Fprintf(&table, row, "Topology_name", "Status", "Num_tasks", "Num_workers", "Uptime_secs", "Topology_Id", "Owner")
+	table.WriteString(strings.Repeat("-", 88) + "\n")
+	for _, t := range topologies {
+		fmt.Fprintf(&table, row, t.Name, t.Status, t.NumTasks, t.NumWorkers, t.UptimeSecs, t.ID, t.GetOwner())
+	}
+	return table.String()
+}
+
+// printLikeStorm prints a value on one line, with the escapes of Storm's JSON library.
+func printLikeStorm(out io.Writer, value any) error {
+	var plain, line strings.Builder
+	encoder := json.NewEncoder(&plain)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(value); err != nil {
+		return err
+	}
+	for _, r := range plain.String() {
+		switch {
+		case r == '/':
+			line.WriteString(`\/`)
+		case r >= 0x7f && r <= 0x9f, r >= 0x2000 && r <= 0x20ff:
+			fmt.Fprintf(&line, `\u%04X`, r)
+		default:
+			line.WriteRune(r)
+		}
+	}
+	_, err := io.WriteString(out, line.String())
+	return err
 }
 
 // SayUnscheduled tells what keeps a topology from running as it should. It goes to stderr: what prints lists has readers that are programs.
@@ -177,16 +206,25 @@ func newGetErrors() *cobra.Command {
 			switch {
 			case err != nil:
 				return err
+			case info == nil && !s.JSON:
+				return printLikeStorm(cmd.OutOrStdout(), map[string]string{"Failure": "No topologies running with name " + args[0]})
 			case info == nil:
 				return termtext.PrintJSON(cmd.OutOrStdout(), map[string]string{"Failure": "no topology of the name " + args[0] + " is alive"})
 			}
 			found := map[string]string{}
 			for component, errs := range info.Errors {
 				if len(errs) > 0 {
-					found[component] = strings.TrimSpace(errs[0].Error)
+					found[component] = errs[0].Error
 				}
 			}
-			return termtext.PrintJSON(cmd.OutOrStdout(), map[string]any{"Topology Name": info.Name, "Comp-Errors": found})
+			result := map[string]any{"Topology Name": info.Name, "Comp-Errors": found}
+			if !s.JSON {
+				return printLikeStorm(cmd.OutOrStdout(), result)
+			}
+			for component, text := range found {
+				found[component] = strings.TrimSpace(text)
+			}
+			return termtext.PrintJSON(cmd.OutOrStdout(), result)
 		},
 	}
 	s.RegisterWithJSON(cmd)
