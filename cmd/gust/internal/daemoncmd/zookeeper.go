@@ -39,7 +39,7 @@ cluster's topologies if gust.zookeeper.login.required is true.`,
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: d.RunE(config.GustMetricsZookeeperPort, func(ctx context.Context, p Process) error {
 			files := cmp.Or(dir, filepath.Join(p.local(), "zookeeper"))
-			if len(p.Conf.Strings(config.StormZookeeperServers)) > 1 {
+			if ensemble.IsWanted(ctx, p.Conf.Strings(config.StormZookeeperServers), d.Bind, files) {
 				return serveMember(ctx, p, d.Bind, files)
 			}
 			if err := ensemble.CheckSingle(files); err != nil {
@@ -55,11 +55,14 @@ cluster's topologies if gust.zookeeper.login.required is true.`,
 
 func serveMember(ctx context.Context, p Process, bind, dir string) error {
 	member, err := ensemble.New(ctx, p.Conf, bind, dir, p.log)
-	if err != nil {
-		return err
+	if err == nil {
+		p.monitor.ZookeeperMember(member.Ready, dir)
+		err = p.serve(ctx, member.Run)
 	}
-	p.monitor.ZookeeperMember(member.Ready, dir)
-	return p.serve(ctx, member.Run)
+	if err != nil && ensemble.CheckSingle(dir) == nil {
+		return fmt.Errorf("%w; %s", err, ensemble.StaySingle)
+	}
+	return err
 }
 
 // ServeZookeeper runs the server with its files in dir until ctx ends.

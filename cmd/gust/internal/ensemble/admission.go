@@ -100,11 +100,11 @@ func (m *Member) awaitAdmission(ctx context.Context, converted bool) error {
 
 func (m *Member) reportWait(silent []string) {
 	if len(silent) == 0 {
-		m.log.Info("this member has never been in a quorum, and waits for others to form one")
+		m.log.Info("this member has never been in a quorum, and waits for others to form one; " + StaySingle)
 		return
 	}
 	m.log.Warn("this member has never been in a quorum, and waits for others that may have the only copy of the cluster state; "+
-		"start them with their disks, because an empty replacement gives up what its predecessor has stored", zap.Strings("hosts", silent))
+		"start them with their disks, because an empty replacement gives up what its predecessor has stored; "+StaySingle, zap.Strings("hosts", silent))
 }
 
 // answerProbe answers srvr, and nothing else. A client then tries another member.

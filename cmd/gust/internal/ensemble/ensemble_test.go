@@ -156,3 +156,22 @@ func TestAMemberWithDataRefusesAnotherList(t *testing.T) {
 	wantError(t, member("127.9.0.2", "127.9.0.4").prepareData(t.Context()), "restore that list")
 	wantError(t, member("127.9.0.2", "127.9.0.3", "127.9.0.4", "127.9.0.5").prepareData(t.Context()), "restore that list")
 }
+
+func TestEntriesThatAllNameThisMachineCountOnce(t *testing.T) {
+	t.Parallel()
+	machine, _ := os.Hostname()
+	for _, c := range []struct {
+		hosts  []string
+		bind   string
+		wanted bool
+	}{
+		{[]string{"localhost", "localhost"}, "localhost", false},
+		{[]string{"localhost", "127.0.0.1", machine}, "", false},
+		{[]string{"localhost", "127.0.0.1", machine}, "127.0.0.1", true},
+		{[]string{"localhost", "192.0.2.1", "192.0.2.2"}, "", true},
+	} {
+		if got := IsWanted(t.Context(), c.hosts, c.bind, t.TempDir()); got != c.wanted {
+			t.Errorf("for %q with the address %q, an ensemble is wanted: %t, want %t", c.hosts, c.bind, got, c.wanted)
+		}
+	}
+}

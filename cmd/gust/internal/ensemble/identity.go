@@ -15,6 +15,24 @@ import (
 	"github.com/gust-stream/gust/config"
 )
 
+// StaySingle says how to avoid an ensemble, for an operator whose list is older than gust's support for one.
+const StaySingle = "to run a single server instead, list only this host in " + config.StormZookeeperServers
+
+// IsWanted reports whether the list of servers calls for a member of an ensemble. Entries that all name this machine count as one, unless
+// dir has a member's data or bind picks one of them.
+func IsWanted(ctx context.Context, hosts []string, bind, dir string) bool {
+	if len(hosts) <= 1 {
+		return false
+	}
+	isPicked := slices.Contains(hosts, bind) && checkHosts(hosts) == nil
+	if isPicked || CheckSingle(dir) != nil {
+		return true
+	}
+	machine, _ := os.Hostname()    // Without a name, the addresses decide.
+	own, _ := net.InterfaceAddrs() // Without addresses, the name decides.
+	return slices.ContainsFunc(hosts, func(host string) bool { return !strings.EqualFold(host, machine) && !resolvesTo(ctx, host, own) })
+}
+
 func checkHosts(hosts []string) error {
 	for i, host := range hosts {
 		if slices.Contains(hosts[:i], host) {
