@@ -38,6 +38,8 @@ type acquaintance struct {
 	fault string
 	// toJoined has the introductions for the peers that have joined, and toListed those for the others.
 	toJoined, toListed digested[roster.Introductions]
+	// toUnaccepted has only this site's own addresses and certificate.
+	toUnaccepted digested[roster.Introductions]
 }
 
 // digested is a value with a hash of its JSON.
@@ -58,7 +60,10 @@ func newAcquaintance(s *roster.Snapshot, id *sites.Identity, cfg Config) *acquai
 	for name := range s.Listed.Peers {
 		listedKeys[name] = roster.FingerprintOf(id.Of(name))
 	}
-	return &acquaintance{Snapshot: s, identity: id, peers: s.All.Peers, listedKeys: listedKeys, toJoined: introduce(true), toListed: introduce(false)}
+	a := &acquaintance{Snapshot: s, identity: id, peers: s.All.Peers, listedKeys: listedKeys, toJoined: introduce(true), toListed: introduce(false)}
+	own := roster.Introductions{Self: a.toListed.value.Self, HasVia: true}
+	a.toUnaccepted = digested[roster.Introductions]{own, digestOf(own)}
+	return a
 }
 
 // withOldCertificates returns the peers that can be served with a's certificates. A name whose holder has changed or been accepted
@@ -90,6 +95,9 @@ func isSameHolder(a, b sites.Peer) bool {
 }
 
 func (a *acquaintance) introductionsFor(peer string) digested[roster.Introductions] {
+	if a.peers[peer].Unaccepted {
+		return a.toUnaccepted
+	}
 	if a.Roster.Members[peer].Joined != 0 {
 		return a.toJoined
 	}

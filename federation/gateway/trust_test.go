@@ -366,3 +366,14 @@ func TestAMemberIsKeptWhileTheTopologiesAreUnread(t *testing.T) {
 	must(t, nodes.Multi(&zk.DeleteRequest{Path: nodes.Root() + damaged, Version: -1}))
 	f.eu.awaitRefusal(t, isReplaced, "site mal", "asia", "another certificate")
 }
+
+func TestAnUnacceptedSiteGetsNoListOfPeers(t *testing.T) {
+	t.Parallel()
+	listed := digested[roster.Introductions]{value: roster.Introductions{Members: []roster.Member{{Name: "us"}}}}
+	a := acquaintance{Snapshot: &roster.Snapshot{}, peers: map[string]sites.Peer{"mal": {Unaccepted: true}, "asia": {}}, toListed: listed}
+	for peer, want := range map[string]int{"mal": 0, "asia": 1} {
+		if got := len(a.introductionsFor(peer).value.Members); got != want {
+			t.Errorf("%s learns of %d sites, want %d", peer, got, want)
+		}
+	}
+}

@@ -120,6 +120,10 @@ func (r *Roster) Accept(listed sites.Config, name, fingerprint string) error {
 	if !strings.HasPrefix(FingerprintOf(m.Certificate), digits) {
 		return &MismatchError{Site: name, Introducer: m.Introducer}
 	}
+	if r.isUnaccepted(name) { // An unaccepted member may have named another's certificate as its own, and must not stay its holder.
+		m.FirstKey = ""
+		r.Members[name] = m
+	}
 	r.accept(name)
 	return nil
 }

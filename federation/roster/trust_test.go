@@ -34,3 +34,19 @@ func TestAPastedFingerprint(t *testing.T) {
 		t.Error("another fingerprint is no mismatch")
 	}
 }
+
+func TestAMemberThatClaimsAnothersCertificateDoesNotStayTheHolderOfItsName(t *testing.T) {
+	t.Parallel()
+	genuine := newMember(t, "asia")
+	impostor := newMember(t, "asia")
+	claimed := genuine
+	claimed.Introducer = "mal"
+	claimed.FirstKey = impostor.key()
+	r := Roster{Self: Member{Name: "eu"}, Members: map[string]Member{"asia": claimed}}
+	if err := r.Accept(eu(), "asia", FingerprintOf(genuine.Certificate)); err != nil {
+		t.Fatal(err)
+	}
+	if got := r.Members["asia"].key(); got != genuine.key() {
+		t.Errorf("the accepted holder has the key %s, want that of the accepted certificate, %s", got, genuine.key())
+	}
+}
