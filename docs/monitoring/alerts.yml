@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Alert rules for Prometheus; see metrics.md. GustDaemonDown expects the job to be called gust. The thresholds are a start: change them.
+# Alert rules for Prometheus; see metrics.md. GustDaemonDown expects the chart's ServiceMonitor, or a job that is called gust.
+# The thresholds are a start: change them.
 groups:
   - name: gust
     rules:
       - alert: GustDaemonDown
-        expr: up{job="gust"} == 0
+        expr: up{job="gust"} == 0 or up{app_kubernetes_io_name="gust"} == 0
         for: 2m
         labels: {severity: critical}
         annotations:

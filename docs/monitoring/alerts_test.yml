@@ -7,11 +7,14 @@ tests:
     input_series:
       - {series: 'up{job="gust",instance="bad"}', values: '1 0x20'}
       - {series: 'up{job="gust",instance="good"}', values: '1x21'}
+      - {series: 'up{job="words-metrics",app_kubernetes_io_name="gust",instance="bad"}', values: '1 0x20'}
     alert_rule_test:
       - eval_time: 20m
         alertname: GustDaemonDown
         exp_alerts:
           - exp_labels: {job: gust, instance: bad, severity: critical}
+            exp_annotations: {summary: "bad does not answer a scrape."}
+          - exp_labels: {job: words-metrics, app_kubernetes_io_name: gust, instance: bad, severity: critical}
             exp_annotations: {summary: "bad does not answer a scrape."}
   - interval: 1m
     input_series:

@@ -198,6 +198,17 @@ func TestAChangeRestartsOnlyTheDaemonsThatItConcerns(t *testing.T) {
 	}
 }
 
+func TestAChangedTopologyChangesAnObjectThatIsNoHook(t *testing.T) {
+	t.Parallel()
+	digest := func(image string) string {
+		objects := render(t, "topologies: [{name: words, image: "+image+", path: /words.yaml}]")
+		return objects["ConfigMap/gust"].Metadata.Annotations["checksum/topologies"]
+	}
+	if first := digest("one"); first == digest("two") {
+		t.Errorf("two images of a topology both give the digest %q", first)
+	}
+}
+
 func TestBadValuesAreNamed(t *testing.T) {
 	t.Parallel()
 	const flow = "{name: a, image: a, path: /a}"

@@ -47,6 +47,8 @@ spec:
   selector:
     matchLabels:
       {{- include "gust.selector" (list . "metrics") | nindent 6 }}
+  {{- /* The job is named after the Service, so the alert GustDaemonDown looks for this label. */}}
+  targetLabels: [app.kubernetes.io/name]
   endpoints:
     - port: metrics
       {{- with .Values.secureSecret }}
