@@ -7,6 +7,7 @@ package room
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -91,9 +92,11 @@ func memoryOf(dir string, v2 bool) (limit, used uint64) {
 		return 0, 0
 	}
 	used = number(read(files.usage))
+	// Only cgroup v2 reports the kernel's caches of directory entries and inodes.
+	reclaimable := []string{files.statPrefix + "active_file", files.statPrefix + "inactive_file", "slab_reclaimable"}
 	for line := range strings.Lines(read("memory.stat")) {
 		name, value, _ := strings.Cut(line, " ")
-		if name == files.statPrefix+"active_file" || name == files.statPrefix+"inactive_file" {
+		if slices.Contains(reclaimable, name) {
 			used -= min(used, number(value))
 		}
 	}
