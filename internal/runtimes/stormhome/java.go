@@ -36,6 +36,12 @@ func MinJava(stormVersion string) int {
 	return 8
 }
 
+// CanLogIn reports whether the Thrift clients of a Storm release can authenticate on a major version of Java. Before 2.8.6 they call
+// Subject.getSubject, which Java 24 and later refuse.
+func CanLogIn(stormVersion string, java int) bool {
+	return java < 24 || slices.Compare(numbers(stormVersion), []int{2, 8, 6}) >= 0
+}
+
 // FindJava returns the Java of $JAVA_HOME, or else of the PATH, as Storm chooses it. The error says why that one cannot
 // run a Storm release, and what to do.
 func FindJava(ctx context.Context, stormVersion string) (Java, error) {

@@ -20,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/runtimes/stormhome"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/internal/sys/room"
 )
 
@@ -55,6 +56,10 @@ func checkRuntime(in Input, java stormhome.Java, noJava error, needsJava bool) [
 	runs := Finding{Area: Local, Subject: "Java", Verdict: Works, Detail: fmt.Sprintf("Java %d at %s", java.Major, java.Path)}
 	if java.Major < 17 && in.Conf.String(config.TopologyStateProvider, "") == stormcli.GustProvider {
 		runs.note(Blocks, "gust's state provider needs Java 17", "Install Java 17 or newer, or set JAVA_HOME to one.")
+	}
+	if thriftauth.Authenticates(in.Conf, thriftauth.Nimbus) && !stormhome.CanLogIn(in.Sources.StormVersion, java.Major) {
+		runs.note(Blocks, "on this Java, the workers of a Storm before 2.8.6 cannot log in, so their heartbeats fail",
+			"Use Storm 2.8.6 or newer, or set JAVA_HOME to Java 21.")
 	}
 	return []Finding{home, runs}
 }
