@@ -121,7 +121,7 @@ import "embed"
 //go:embed stateapi/arena/*[^t].go stateapi/arena/adopt.go stateapi/arena/fault.go stateapi/arena/layout.go
 //go:embed stateapi/client/*[^t].go
 //go:embed stateapi/journal/*[^t].go stateapi/journal/format.go
-//go:embed stateapi/replica/*[^t].go stateapi/replica/snapshot.go
+//go:embed stateapi/replica/*[^t].go stateapi/replica/snapshot.go stateapi/replica/start.go
 //go:embed stateapi/segment/*[^t].go stateapi/segment/segment.go
 //go:embed stateapi/server/*[^t].go stateapi/server/budget.go stateapi/server/client.go
 //go:embed stateapi/shard/*[^t].go stateapi/shard/cut.go stateapi/shard/manifest.go stateapi/shard/snapshot.go stateapi/shard/start.go stateapi/shard/ttl_convert.go
