@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import org.apache.storm.Constants;
+import org.apache.storm.tuple.AddressedTuple;
 import org.apache.storm.utils.JCQueue;
 
 /** Takes the place of Storm's queue. What Storm calls the overflow is the part of the one queue that lies beyond its capacity. */
@@ -75,6 +77,26 @@ class WakingQueue extends JCQueue {
     @Override
     public final boolean tryPublishDirect(Object flushTuple) {
         return true;
+    }
+
+    /**
+     * Overrides a method of Storm 3, whose queue may have a separate lane for ticks and other control tuples. Here they share the one queue, and may
+     * exceed its capacity like those of {@link #publish}.
+     */
+    public final boolean tryPublishControl(Object entry) {
+        if (isFlush(entry)) {
+            return true;
+        }
+        if (getOverflowCount() >= entries.capacity()) {
+            return false;
+        }
+        entries.add(entry);
+        signal.wakeNow();
+        return true;
+    }
+
+    private static boolean isFlush(Object entry) {
+        return entry instanceof AddressedTuple && Constants.SYSTEM_FLUSH_STREAM_ID.equals(((AddressedTuple) entry).getTuple().getSourceStreamId());
     }
 
     @Override

@@ -3,6 +3,7 @@
 package io.github.guststream.internal.fast;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** The subclasses stand for releases of Storm that have added methods. Every test of a fast worker runs the whole self-test. */
 class SelfTestTest {
-    /** A queue with a lane for control messages, which is off unless {@code kept}. */
+    /** A queue with a lane for urgent messages, which is off unless {@code kept}. */
     static final class WithLane extends WakingQueue {
         private final boolean kept;
 
@@ -21,7 +22,7 @@ class SelfTestTest {
             this.kept = kept;
         }
 
-        public boolean tryPublishControl(Object message) {
+        public boolean tryPublishUrgent(Object message) {
             return kept || tryPublishToOverflow(message);
         }
     }
@@ -34,7 +35,17 @@ class SelfTestTest {
     void aLaneThatTheExecutorWouldNotReadIsFound() {
         assertDoesNotThrow(() -> SelfTest.checkQueue(new WithLane(false)));
         String why = assertThrows(IllegalStateException.class, () -> SelfTest.checkQueue(new WithLane(true))).getMessage();
-        assertTrue(why.contains("tryPublishControl"), why);
+        assertTrue(why.contains("tryPublishUrgent"), why);
+    }
+
+    @Test
+    void aControlTupleOfStorm3PassesAFullQueue() {
+        WakingQueue queue = new WakingQueue("test", 64, 0, new Waker());
+        for (int i = 0; i < 64; i++) {
+            assertTrue(queue.tryPublish("data"));
+        }
+        assertTrue(queue.tryPublishControl("tick"));
+        assertEquals(65, queue.size());
     }
 
     @Test
