@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# Runs the parity tests with the newest release of each line of Storm, every week and on request.
+name: newest-storm
+
+on:
+  schedule:
+    - cron: "29 5 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  parity:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container:
+      image: golang:1.26-bookworm
+      options: --privileged --init --shm-size=4g --volume /dev:/dev --volume /tmp
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {line: "2.8", java: "17"}
+          - {line: "3", java: "25"}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the releases are built from the history
+          persist-credentials: false
+      - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: ${{ matrix.java }}
+      - name: Find the newest release
+        shell: bash
+        env:
+          LINE: ${{ matrix.line }}
+        run: |
+          version=$(git ls-remote --tags --refs https://github.com/apache/storm "v$LINE.*" | grep -oE '[0-9]+\.[0-9]+\.[0-9]+$' | sort -V | tail -n 1)
+          echo "NEWEST=$version" >>"$GITHUB_ENV"
+      - run: make compat STORM_VERSION="$NEWEST"
