@@ -266,6 +266,8 @@ func TestARemovedSiteDoesNotStayUnderAnotherName(t *testing.T) {
 	f := startFourSites(t, "")
 	// Site us goes on introducing both names, because it keeps mal for its grant.
 	f.us.accept(t, f.mal)
+	f.mal.awaitPeers(t, "asia", "eu", "us")
+	f.mal.accept(t, f.us)
 	_, err := roster.GrantCall().Ask(t.Context(), f.us.Client(t), roster.GrantChange{Site: "mal", Add: []sites.Grant{sites.Relay}})
 	must(t, err)
 	f.eu.accept(t, f.asia)
