@@ -19,7 +19,7 @@ import (
 // empty if the sender has shed or lost it.
 //
 // Only a sender that has set Hello.Stamps gets a deliveredMessage, which then comes first and says that the receiver understands stamps. Such a
-// sender sends its clock as an empty batch that has a clockMessage with the stamp in place of its end position.
+// sender sends its clock as an empty batch that has a clockMessage with the stamp in place of its end position. requeue.go adds a request for it.
 const (
 	releaseMessage   = iota << 62 // all batches before the position are done
 	creditMessage                 // batches that begin before the position may be sent
@@ -103,7 +103,7 @@ func (in *receiver) appendMessages(out []byte) []byte {
 	if !in.refetches {
 		return out
 	}
-	out = in.appendFetches(out)
+	out = in.requeues.appendRequest(in.appendFetches(out))
 	hasRoom := in.records < maxRecords && in.bytes < window
 	// New tuples wait for the tuples that are delivered again, which are older.
 	if in.evictedTo > in.released && hasRoom && !in.wants {

@@ -23,7 +23,8 @@
 //     delivers the tuple, and repeats it after a failure or a timeout (trees.go, deliver.go). limit.go and credit.go let a
 //     bolt hold as many tuples as it needs.
 //  5. When the trees of a batch and of all earlier batches are complete, the receiver releases the batch by reporting its
-//     end position. Only then does the sender free that part of its buffer.
+//     end position. Only then does the sender free that part of its buffer. A tuple that keeps failing is moved to the
+//     end of the buffer (requeue.go).
 //
 // # Crashes
 //

@@ -233,7 +233,13 @@ func (q *outboundQueue) stream(ctx context.Context, base uint64) error {
 			if _, err := io.ReadFull(conn, raw[:]); err != nil {
 				return fmt.Errorf("stream ended: %w", err)
 			}
-			if err := s.handle(binary.BigEndian.Uint64(raw[:])); err != nil {
+			var err error
+			if message := binary.BigEndian.Uint64(raw[:]); message >= requeueMessage {
+				err = q.serveRequeues(ctx, s, message)
+			} else {
+				err = s.handle(message)
+			}
+			if err != nil {
 				return err
 			}
 			q.toSend.raise()

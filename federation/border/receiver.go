@@ -36,6 +36,10 @@ type receiver struct {
 	takesStamps bool    // the sender has set Hello.Stamps
 	delivered   uint64  // all tuples before this position had been delivered once at the last tick
 
+	// These belong to requeue.go.
+	completed int // the size of the batches that are complete and not released
+	requeues  requeues
+
 	// These belong to credit.go.
 	refetches bool   // the sender can send a batch again
 	records   int    // the memory of the batches' delivery records
@@ -55,6 +59,7 @@ func (in *receiver) advance() {
 	for len(in.batches) > 0 && in.batches[0].open == 0 {
 		in.released = in.batches[0].end
 		in.records -= in.batches[0].recordBytes()
+		in.completed -= in.batches[0].size
 		in.batches[0].dropBody()
 		in.batches[0] = nil
 		in.batches = in.batches[1:]
@@ -251,6 +256,9 @@ func (b *Border) admit(conn net.Conn, next *batch) error {
 		return b.refill(in.requestedBatch(next.end&positionMask), next)
 	case next.end&^positionMask == clockMessage:
 		b.hearClock(in, stamp(next.end&positionMask))
+		return nil
+	case next.end == requeuedMessage:
+		b.trees.confirmRequeues(in)
 		return nil
 	case next.end > positionMask:
 		return fmt.Errorf("%w: batch ends at %d", frame.ErrMalformed, next.end)

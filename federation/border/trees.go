@@ -32,7 +32,7 @@ const (
 	queued     stage = iota // waiting in its lane
 	pending                 // delivered; times out when due
 	backingOff              // failed; queued again when due
-	parked                  // its batch has to be fetched from a site that is unreachable
+	parked                  // its batch has to be fetched from a site that is unreachable, or it is being requeued
 	done
 )
 
@@ -153,6 +153,7 @@ func (t *trees) add(b *batch) {
 	b.undelivered = b.open
 	b.fresh = b.open
 	if b.open == 0 {
+		b.from.completed += b.size
 		b.from.advance()
 		return
 	}
@@ -214,6 +215,7 @@ func (t *trees) move(r ref, to stage, due time.Duration) {
 		b.open--
 		if b.open == 0 {
 			delete(t.batches, b.id)
+			b.from.completed += b.size
 			b.from.advance()
 		}
 	}
@@ -315,6 +317,10 @@ func (t *trees) expire(in *receiver, now time.Duration, all bool) {
 				}
 				h.attempt++
 				in.repeats++
+				if !all && t.shouldRequeue(ref{b, i}) {
+					t.requeue(ref{b, i})
+					continue
+				}
 				t.move(ref{b, i}, queued, 0)
 				again[h.task] = append(again[h.task], ref{b, i})
 			}
@@ -325,6 +331,7 @@ func (t *trees) expire(in *receiver, now time.Duration, all bool) {
 
 // unpark puts the receiver's parked tuples back at the front of their lanes.
 func (t *trees) unpark(in *receiver) {
+	in.requeues = requeues{}
 	again := map[uint16][]ref{}
 	for _, b := range in.batches {
 		for i := 0; b.undelivered > 0 && i < len(b.tuples); i++ {
