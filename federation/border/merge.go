@@ -128,7 +128,9 @@ func (s *source) isAwaited(now time.Duration) bool { return s.isExpected() && !s
 func (s *source) isAwaitedForever() bool { return s != nil && s.isExpected() && s.merge.patience == 0 }
 
 // isDry reports whether a source has no stream, or everything that it has sent has been delivered. Otherwise it may only be out of credit.
-func (s *source) isDry() bool { return s.in == nil || !s.in.connected || s.in.delivered >= s.in.received }
+func (s *source) isDry() bool {
+	return s.in == nil || !s.in.connected || s.in.delivered >= s.in.received
+}
 
 // earliest returns the source of the staged batch with the earliest stamp, if no awaited source can still send an earlier one.
 func (m *merge) earliest(now time.Duration) (first *source) {

@@ -115,7 +115,8 @@ func TestAWindowGetsTheRegionsInTheOrderOfTheirStamps(t *testing.T) {
 	m.expect("when asia is ahead", "a45", "e50")
 	m.reprobe() // as when the window's worker dies
 	m.handleAnswers([]answer{{root: m.probe, acker: 2}})
-	if got, want := slices.DeleteFunc(m.delivered(), func(name string) bool { return name == "plain" }), "e10 a20 e30 a45 e50"; strings.Join(got, " ") != want {
+	got := slices.DeleteFunc(m.delivered(), func(name string) bool { return name == "plain" })
+	if want := "e10 a20 e30 a45 e50"; strings.Join(got, " ") != want {
 		t.Errorf("got the tuples %q again, want %s", got, want)
 	}
 }
@@ -230,7 +231,8 @@ func stampsIn(t *testing.T, b *Border, count int) (stamps []stamp) {
 }
 
 func TestStampsAndAgesOutlastARestartAndASlide(t *testing.T) {
-	dir, s := t.TempDir(), windowed()
+	dir := t.TempDir()
+	s := windowed()
 	eu := runEU(t, dir, s)
 	before := stampOf(time.Now())
 	eu.emit(t, 3, 0, 1)

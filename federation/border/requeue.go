@@ -40,7 +40,8 @@ type requeues struct {
 
 // shouldRequeue reports whether a tuple that is due again is to be requeued. A copy would lose the count of its failures.
 func (t *trees) shouldRequeue(r ref) bool {
-	in, h := r.batch.from, r.held()
+	in := r.batch.from
+	h := r.held()
 	canAsk := in.takesStamps && in.connected && !in.requeues.isSent && len(in.requeues.tuples) < maxRequeues
 	holdsBack := in.completed >= requeueBehind && in.received-r.batch.end >= requeueBehind
 	isCounted := t.failures > 0 && h.failures > 0

@@ -17,9 +17,11 @@ import (
 
 func TestATupleThatAlwaysFailsKeepsNoOthersInTheBuffer(t *testing.T) {
 	t.Parallel()
-	const all, stuck = 1000, 7
+	const all = 1000
+	const stuck = 7
 	dir := t.TempDir()
-	eu, us := runEU(t, dir, words()), New(Config{Site: "us", Span: words()}, zap.NewNop())
+	eu := runEU(t, dir, words())
+	us := New(Config{Site: "us", Span: words()}, zap.NewNop())
 	eu.far.Store(us)
 	eu.emit(t, 3, 0, all)
 	var now time.Duration
@@ -53,7 +55,8 @@ func TestATupleThatAlwaysFailsKeepsNoOthersInTheBuffer(t *testing.T) {
 	}
 
 	eu.end()
-	eu, us = runEU(t, dir, words()), New(Config{Site: "us", Span: words()}, zap.NewNop())
+	eu = runEU(t, dir, words())
+	us = New(Config{Site: "us", Span: words()}, zap.NewNop())
 	eu.far.Store(us)
 	var again []int
 	often.Until(t, "the failing tuple to come again after a restart", func() bool {

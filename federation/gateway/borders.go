@@ -76,7 +76,8 @@ func (g *Gateway) syncBorders(ctx context.Context, parts *sync.WaitGroup) {
 		if s.Ended || s.Plan.Dataflow {
 			continue
 		}
-		old, version := g.borders[s.ID], fmt.Sprint(s.Plan.Placement.Routes(), "/", s.Described)
+		old := g.borders[s.ID]
+		version := fmt.Sprint(s.Plan.Placement.Routes(), "/", s.Described)
 		delete(obsolete, s.ID)
 		if old != nil && old.version == version {
 			continue

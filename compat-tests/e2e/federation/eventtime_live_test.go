@@ -47,7 +47,8 @@ func submitEventTime(t *testing.T, s *gustcluster.Site, out eventLog) (output st
 	t.Helper()
 	home, err := testbed.Home()
 	must(t, err)
-	classes, jar := t.TempDir(), filepath.Join(t.TempDir(), "events.jar")
+	classes := t.TempDir()
+	jar := filepath.Join(t.TempDir(), "events.jar")
 	for _, argv := range [][]string{
 		{"javac", "-proc:none", "-cp", home + "/lib-worker/*", "-d", classes, "testdata/EventTime.java"},
 		{"jar", "cf", jar, "-C", classes, "."},
@@ -80,7 +81,8 @@ func hasProblem(kind, site, component string) func(f *monitor.Flow) bool {
 }
 
 func TestEventTimeWindowsWaitForASiteThatIsCutOff(t *testing.T) {
-	network, dir := netns.NewSites(t, 80*time.Millisecond, "eu", "us"), t.TempDir()
+	network := netns.NewSites(t, 80*time.Millisecond, "eu", "us")
+	dir := t.TempDir()
 	var eu *gustcluster.Site
 	for _, name := range []string{"us", "eu"} {
 		options := gustcluster.Options{
@@ -112,11 +114,14 @@ func TestEventTimeWindowsWaitForASiteThatIsCutOff(t *testing.T) {
 		return slices.ContainsFunc(f.Borders, func(s monitor.BorderStream) bool { return s.To == "divided" && s.OldestMillis > 65_000 })
 	})
 	awaitFlow(t, eu, "the problem of the backlog", hasProblem("border-backlog", "us", "divided"))
-	t.Log(command(t, eu, "topology events"))
+	if text := command(t, eu, "topology events"); !strings.Contains(strings.Join(strings.Fields(text), " "), "us eu far default join ? ? ?") {
+		t.Errorf("gust topology does not say that the figures of us are unknown:\n%s", text)
+	}
 	if len(out.of("plain")) == plain {
 		t.Error("a bolt without a window has stopped during the cut")
 	}
-	both, far := out.of("both"), out.of("far")
+	both := out.of("both")
+	far := out.of("far")
 	heal()
 
 	for _, bolt := range []string{"window", "divided", "relayed", "kept"} {

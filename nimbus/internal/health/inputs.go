@@ -200,8 +200,7 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 		snapshot.Broken = t.Broken.Error()
 		return snapshot, nil
 	}
-	snapshot.BlobReplicas, snapshot.MinBlobReplicas = hm.Blobs.Replicas(model.TopologyKeys(t.ID)), t.MinReplicas(hm.cfg.Conf)
-	snapshot.Unsupported = t.Code.Unsupported()
+	hm.addCode(&snapshot, t)
 	addMembers(&snapshot, t, k, around.parts[t.ID], around.Now)
 	now, err := hm.statisticsOf(ctx, t, k)
 	if now == nil {
@@ -253,6 +252,13 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 		snapshot.Stalls = append(snapshot.Stalls, problems.Stall(s))
 	}
 	return snapshot, nil
+}
+
+// addCode completes the snapshot of a readable topology with what follows from its blobs.
+func (hm *Monitor) addCode(snapshot *problems.Topology, t *model.Topology) {
+	snapshot.BlobReplicas = hm.Blobs.Replicas(model.TopologyKeys(t.ID))
+	snapshot.MinBlobReplicas = t.MinReplicas(hm.cfg.Conf)
+	snapshot.Unsupported = t.Code.Unsupported()
 }
 
 func (k *tracked) crashes(known rates.Inputs) (crashes []problems.Crash) {

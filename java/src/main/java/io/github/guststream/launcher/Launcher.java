@@ -9,7 +9,8 @@ import org.gust.launcher.Twin;
 /**
  * Prepares a JVM and then runs the worker's own main class in it.
  *
- * <p>Usage: {@code Launcher [--standby] [--extend | --try-extend] [--detours] MAIN_CLASS ARGUMENT...}. With {@code --standby}, the JVM loads a worker's classes and waits
+ * <p>Usage: {@code Launcher [--standby] [--extend | --try-extend] [--detours] MAIN_CLASS ARGUMENT...}.
+ * With {@code --standby}, the JVM loads a worker's classes and waits
  * until its supervisor releases it. With {@code --extend}, the worker gets the extensions that its topology's configuration asks for.
  * With {@code --try-extend}, it runs without them if its Java is too old. With {@code --detours}, it gets its {@link Detours}.
  * Every worker that starts here can be tapped.
