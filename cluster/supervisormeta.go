@@ -24,6 +24,7 @@ const (
 	javaMeta          = "gust.java"
 	limitsMeta        = "gust.limits.fault"
 	versionMeta       = "gust.version"
+	regionsMeta       = "gust.regions"
 	fieldsMeta        = "gust.state.fields.java"
 	fieldsVersionMeta = "gust.state.fields.version"
 )
@@ -143,3 +144,9 @@ func SetGustVersion(info *storm.SupervisorInfo, version string) { setMeta(info, 
 
 // GustVersion returns what SetGustVersion has noted. It is "" for Storm's supervisors, and for gust's up to 0.2.0.
 func GustVersion(info *storm.SupervisorInfo) string { return info.SchedulerMeta[versionMeta] }
+
+// SetKnowsRegions notes in a supervisor's entry that its release has regional components and the settings of Kafka spouts.
+func SetKnowsRegions(info *storm.SupervisorInfo) { setMeta(info, regionsMeta, "true") }
+
+// KnowsRegions reports whether SetKnowsRegions was called.
+func KnowsRegions(info *storm.SupervisorInfo) bool { return info.SchedulerMeta[regionsMeta] != "" }

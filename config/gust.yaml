@@ -302,6 +302,9 @@ keys:
   - key: gust.topology.sites
     checks: [{is: IsType, type: java.util.Map}]
     doc: Where components run, as a map from a component id, or "*" for all others, to a site or a list of sites. Components that are not listed run in the home site.
+  - key: gust.topology.regional
+    checks: [{is: IsListEntryType, type: java.lang.String}]
+    doc: The components that run all their tasks in each of their sites, instead of dividing them. See docs/multi-site/regions.md.
   - key: gust.topology.site.workers
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.Number}]
     doc: Number of workers of a topology in each site; a site that is not listed gets topology.workers.

@@ -5,6 +5,7 @@
 package nimbus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -107,6 +108,7 @@ func (n *Nimbus) prepare(ctx context.Context, r rollout.Submit) (*model.Submissi
 		if topo, err = topology.WithBorder(topo); err != nil {
 			return nil, err
 		}
+		topo = topology.WithBroadcasts(topo, multisite.BroadcastStreams(config.Merge(n.cfg.Conf, submitted), n.cfg.Conf, topo))
 		stem += "-" + n.cfg.Site.Name // The id must be unique across sites.
 	}
 	sub := submission{id: n.newID(stem), name: name, replaces: r.Replaces}
@@ -185,6 +187,9 @@ func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c
 		t.Base.NumWorkers = multisite.Workers(c.Conf, t.MultiSite.Here)
 	}
 	t.SetCode(c)
+	if err := cmp.Or(sitecoord.CheckSiteKeys(t), n.multisite.CheckReleases(ctx, t)); err != nil {
+		return nil, err
+	}
 	return t, n.replication.CheckOtherSites(ctx, t)
 }
 

@@ -106,6 +106,7 @@ func (s *Supervisor) info() *storm.SupervisorInfo {
 	}
 	cluster.SetMaxFrame(info, maxFrame)
 	cluster.SetGustVersion(info, cmp.Or(s.cfg.GustVersion, "unknown"))
+	cluster.SetKnowsRegions(info)
 	if secs := s.cfg.Conf.Int(config.WorkerHeartbeatFrequencySecs, 1); secs > 1 {
 		cluster.SetWorkerBeatPeriod(info, secs)
 	}

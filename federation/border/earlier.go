@@ -45,6 +45,8 @@ type hop struct {
 	edge         multisite.Edge
 	task, source uint64
 	regroup      bool
+	// regions has those of the old task.
+	regions []string
 }
 
 func earlierVersionsOf(b *Border) (all []*earlierVersion) {
@@ -194,17 +196,18 @@ func (v *earlierVersion) translateBatch(batch []byte) (fitting, leftovers []byte
 		if rest, err = old.fromBatch(rest); err != nil {
 			return nil, nil, err
 		}
-		if next, fits := v.translate(old); fits {
-			fitting = next.appendToBatch(fitting)
-		} else {
+		switch next, fits := v.translate(old); {
+		case !fits:
 			leftovers = old.appendToBatch(leftovers)
+		case next.task != 0:
+			fitting = next.appendToBatch(fitting)
 		}
 	}
 	return withStamp(at, fitting), leftovers, nil
 }
 
 // translate returns an old tuple as one of the current version. It decodes the values only if it must, and a value of the user's own
-// class then makes the tuple a leftover.
+// class then makes the tuple a leftover. The task is 0 if nothing needs the tuple any more.
 func (v *earlierVersion) translate(old wireTuple) (next wireTuple, fits bool) {
 	key := [3]uint64{old.task, old.source, old.stream}
 	h, known := v.hops[key]
@@ -215,7 +218,11 @@ func (v *earlierVersion) translate(old wireTuple) (next wireTuple, fits bool) {
 	if h == nil {
 		return next, false
 	}
-	next = wireTuple{h.task, h.source, h.edge.StreamID, old.values, old.untracked}
+	region, kept := h.regionIn(v.tasks, old.region, v.cfg.Site)
+	if !kept {
+		return next, true
+	}
+	next = wireTuple{task: h.task, source: h.source, stream: h.edge.StreamID, values: old.values, untracked: old.untracked, region: region}
 	var keys []any
 	if h.regroup && len(h.edge.Keys) > 0 || v.wiring.Kryo != v.cfg.Span.Succession.Current.Kryo {
 		v.decoder.Reset(old.values)
@@ -247,14 +254,14 @@ func (v *earlierVersion) findHop(old wireTuple) *hop {
 	}
 	was := v.wiring.Edges[i]
 	edge, regroup, err := v.cfg.Span.Succession.Current.Continuation(was)
-	if err != nil || int(edge.From.Last) >= len(v.tasks.all) {
+	if err != nil || int(max(edge.From.Last, edge.To.Last)) >= len(v.tasks.all) {
 		return nil
 	}
 	task := edge.To.First + (int32(old.task)-was.To.First)%edge.To.Tasks()
 	for step := range edge.From.Tasks() {
 		source := uint64(edge.From.First + (int32(old.source)-was.From.First+step)%edge.From.Tasks())
 		if v.tasks.runsOrRanIn(v.cfg.Site, source) {
-			return &hop{edge: edge, task: uint64(task), source: source, regroup: regroup}
+			return &hop{edge: edge, task: uint64(task), source: source, regroup: regroup, regions: was.Regions}
 		}
 	}
 	return nil

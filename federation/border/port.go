@@ -131,15 +131,23 @@ func (r *workerReader) add(ctx context.Context, f frame.Frame) error {
 		return nil
 	}
 	c.task = tasks.behind(c.task)
-	h, err := r.sort(ctx, &c)
+	if tasks.isForRegions(c.task) {
+		return r.addCopies(ctx, &c, anchors)
+	}
+	return r.enqueue(ctx, &c, anchors, int32(c.task))
+}
+
+// enqueue adds a tuple to the next batch of its channel. Its anchors are acked in the name of the task bolt.
+func (r *workerReader) enqueue(ctx context.Context, c *wireTuple, anchors []byte, bolt int32) error {
+	h, err := r.sort(ctx, c)
 	if err != nil {
 		if noRoom(err) {
-			r.drop(&c)
+			r.drop(c)
 			return nil
 		}
 		return err
 	}
-	h.anchors = tasks.appendAnchors(h.anchors, anchors, int32(c.task))
+	h.anchors = r.tasks.appendAnchors(h.anchors, anchors, bolt)
 	if len(h.batch) >= batchBytes || h.tuples == batchTuples {
 		h.to.take(h)
 	}

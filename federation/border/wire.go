@@ -61,10 +61,13 @@ type tasks struct {
 	// slid is set if tasks may have changed sites. A buffered tuple may then come from a task that now runs elsewhere.
 	slid bool
 	at   multisite.Placement
+
+	broadcasts broadcasts
 }
 
 func tasksOf(p multisite.Plan) *tasks {
 	t := &tasks{all: make([]task, 1), at: p.Placement, slid: p.Placement.After(multisite.Placement{})}
+	t.broadcasts = broadcastsOf(p)
 	for _, c := range p.Components {
 		one := task{component: c.ID, first: c.First, streams: c.Streams, ack: uint64(slices.Index(c.Streams, tuple.AckStream) + 1)}
 		for _, stream := range c.Streams {
@@ -129,10 +132,7 @@ func (t *tasks) streamOf(c *wireTuple) string {
 func (t *tasks) channelOf(c *wireTuple, from string) (channel, error) {
 	if stream := t.streamOf(c); stream != "" && !strings.HasPrefix(stream, "__") && t.isBolt(c.task) {
 		source, to := &t.all[c.source], &t.all[c.task]
-		site := to.site
-		if to.at.Has(t.detourSite) {
-			site = t.detourSite
-		}
+		site := to.destination(c.region)
 		usesGateway := site != from || site == t.detourSite
 		leaves := source.at.Has(from) && usesGateway
 		rerouted := t.slid && source.at.Sites != nil
@@ -159,6 +159,8 @@ type wireTuple struct {
 	task, source, stream uint64
 	values               []byte
 	untracked            bool // it had no anchor
+	// region is 0 unless task is regional, and otherwise 1 plus the index of the region. It is encoded above the bits of task.
+	region uint64
 }
 
 // uvarint decodes a number from the start of b. If there is none, rest is nil, and so it is for every later call. The
@@ -194,6 +196,8 @@ func (c *wireTuple) fromBatch(b []byte) (rest []byte, err error) {
 	whole := b
 	c.task, b = uvarint(b)
 	size := len(whole) - len(b)
+	c.region = c.task >> regionShift
+	c.task -= c.region << regionShift
 	c.untracked = size > 1 && whole[size-1] == 0
 	c.source, b = uvarint(b)
 	c.stream, b = uvarint(b)
@@ -206,7 +210,7 @@ func (c *wireTuple) fromBatch(b []byte) (rest []byte, err error) {
 }
 
 func (c *wireTuple) appendToBatch(b []byte) []byte {
-	b = binary.AppendUvarint(b, c.task)
+	b = binary.AppendUvarint(b, c.task|c.region<<regionShift)
 	if c.untracked {
 		b[len(b)-1] |= 0x80
 		b = append(b, 0)

@@ -21,6 +21,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
@@ -276,6 +277,7 @@ func (g *Gateway) describeSite(r *sitestore.Report) {
 	}
 	r.ConfFault = cmp.Or(g.directory.Fault(), known.fault)
 	r.Addresses = g.cfg.ownAddresses()
+	r.Protocol = multisite.Protocol
 	r.Grants = map[string][]sites.Grant{}
 	for name, p := range known.All.Peers {
 		if len(p.Grants) > 0 {

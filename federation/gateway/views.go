@@ -63,10 +63,11 @@ func (g *Gateway) viewFor(peer string) (multisite.View, []multisite.Record, erro
 	g.addHoldings(&view, peer)
 	granted := g.directory.Peers()[peer]
 	view.Terms = multisite.Terms{
-		Run:     granted.May(sites.Run),
-		Workers: granted.Workers,
-		Standby: g.cfg.Standby,
-		Price:   g.cfg.Balance.Contracts[peer].Price,
+		Protocol: multisite.Protocol,
+		Run:      granted.May(sites.Run),
+		Workers:  granted.Workers,
+		Standby:  g.cfg.Standby,
+		Price:    g.cfg.Balance.Contracts[peer].Price,
 	}
 	if g.term != nil {
 		view.Terms.TakeoverSecs = int((g.cfg.Election.Timeout + takeoverMargin) / time.Second)

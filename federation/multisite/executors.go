@@ -5,6 +5,7 @@
 package multisite
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -18,6 +19,22 @@ func (p Plan) SiteAndComponent(text string) (site, id string) {
 		return "", text
 	}
 	return site, id
+}
+
+// ExecutorsIn is Executors as one site sees them. Each region may have its own count for a regional component.
+func (p Plan) ExecutorsIn(here string, tasks topology.Tasks, counts map[string]int32) []topology.Executor {
+	own := maps.Clone(counts)
+	for key, count := range counts {
+		site, id := p.SiteAndComponent(key)
+		if site == "" || !p.Placement.IsRegional(id) {
+			continue
+		}
+		delete(own, key)
+		if site == here && count > 0 {
+			own[id] = count
+		}
+	}
+	return p.Executors(tasks, own)
 }
 
 // Executors is topology.Executors with the counts of individual sites, in which 0 means unset. An executor's tasks are consecutive, so a

@@ -27,6 +27,8 @@ type Holding struct {
 	Tasks     int32  `json:"tasks"`
 	// Histories has the identity of each state, by the task's place in the component.
 	Histories map[int32]uint64 `json:"histories"`
+	// Regional reports that a regional component has written them, so that they have only the tuples of one region.
+	Regional bool `json:"regional,omitempty"`
 	// Removed reports that the site does not have these states, because they were explicitly removed.
 	Removed bool `json:"removed,omitempty"`
 	// Unreachable reports that the site has only records of these states, and cannot vouch for their data.
@@ -53,12 +55,12 @@ type Holdings map[holdingKey]map[int32]uint64
 type holdingKey struct {
 	site, forSite, home, topology, component string
 	tasks                                    int32
-	removed, unreachable                     bool
+	removed, unreachable, regional           bool
 }
 
 // Add adds one task to the holding that h names.
 func (all Holdings) Add(h Holding, task int32, history uint64) {
-	k := holdingKey{h.Site, h.For, h.Home, h.Topology, h.Component, h.Tasks, h.Removed, h.Unreachable}
+	k := holdingKey{h.Site, h.For, h.Home, h.Topology, h.Component, h.Tasks, h.Removed, h.Unreachable, h.Regional}
 	if all[k] == nil {
 		all[k] = map[int32]uint64{}
 	}
@@ -71,7 +73,7 @@ func (all Holdings) List() []Holding {
 	for k, histories := range all {
 		list = append(list, Holding{
 			Site: k.site, For: k.forSite, Home: k.home, Topology: k.topology, Component: k.component, Tasks: k.tasks, Histories: histories,
-			Removed: k.removed, Unreachable: k.unreachable,
+			Removed: k.removed, Unreachable: k.unreachable, Regional: k.regional,
 		})
 	}
 	slices.SortFunc(list, func(a, b Holding) int { return strings.Compare(a.key(), b.key()) })
@@ -79,7 +81,7 @@ func (all Holdings) List() []Holding {
 }
 
 func (h Holding) key() string {
-	return fmt.Sprintf("%q %q %q %q %q %d %t %t", h.Site, h.For, h.Home, h.Topology, h.Component, h.Tasks, h.Removed, h.Unreachable)
+	return fmt.Sprintf("%q %q %q %q %q %d %t %t %t", h.Site, h.For, h.Home, h.Topology, h.Component, h.Tasks, h.Removed, h.Unreachable, h.Regional)
 }
 
 // Has reports whether the holding includes a state of a topology from the given home.
@@ -106,6 +108,8 @@ type Submission struct {
 	DropsChanged bool
 	// Sites returns the site of each task of a component, and nothing for a component that the topology lacks.
 	Sites func(component string) []string
+	// Regions is Placement.Regions. For those components, only the length of the result of Sites counts.
+	Regions map[string][]string
 }
 
 // Check refuses a submission that would start a task empty while its state lies in another site. The error is for the submitter.
@@ -115,6 +119,14 @@ func (s Submission) Check(all []Holding) error {
 	for _, h := range all {
 		id := stateapi.ComponentOf(h.Component, func(id string) bool { return len(s.Sites(id)) > 0 })
 		sites := s.Sites(id)
+		regional := len(s.Regions[id]) > 0
+		dropped := s.DropsChanged && int(h.Tasks) != len(sites)
+		if regional != h.Regional && len(sites) > 0 && !dropped {
+			return h.errOtherKind()
+		}
+		if regional { // A new region begins empty, and one that is removed keeps its states.
+			continue
+		}
 		for i, site := range sites {
 			d := stateapi.Definition{Name: stateapi.Name{Topology: h.Topology, Component: h.Component, Task: int32(i)}, Tasks: h.Tasks}
 			same := int(h.Tasks) == len(sites)
@@ -131,6 +143,17 @@ func (s Submission) Check(all []Holding) error {
 		}
 	}
 	return nil
+}
+
+// errOtherKind refuses to run a component as a regional one on the states of a divided one, or the other way round.
+func (h Holding) errOtherKind() error {
+	was, remedy := "all sites", "Remove it from"
+	if h.Regional {
+		was, remedy = "that region only", "List it in"
+	}
+	found := fmt.Errorf("the keyed state of %s in site %s is that of the tuples of %s", h.Component, h.Site, was)
+	return fmt.Errorf("%w. %s %s; or give it another name, so that it begins empty; or set %s to continue from the states that each site has",
+		found, remedy, config.GustTopologyRegional, config.GustStateTakeStale)
 }
 
 // finds reports whether a task finds a state in the site where it is to run. A replica counts only if no site has a primary, which is newer.

@@ -149,33 +149,51 @@ func (p Plan) FirstPlacement(conf, site config.Conf) (Placement, error) {
 	home := site.String(config.GustSiteName, "")
 	first := Placement{Sites: map[string][]string{}, Deputy: site.String(config.GustSiteStandby, "")}
 	first.Members = joined(nil, home, cmp.Or(first.Deputy, home))
-	given, wishes := config.Conf(conf.Map(config.GustTopologySites)), map[string][]string{rest: {home}}
-	for _, id := range given.Keys() {
-		_, err := p.Component(id)
-		if err == nil || id == rest {
-			wishes[id], err = sitesOf(given[id], site.Map(config.GustFederationLabels))
-		}
-		if err != nil {
+	for _, id := range config.Conf(conf.Map(config.GustTopologySites)).Keys() {
+		if _, err := p.Component(id); err != nil && id != rest {
 			return first, fmt.Errorf("%s, %s: %w", config.GustTopologySites, id, err)
 		}
 	}
+	wishes, err := wishesOf(conf, site)
+	if err != nil {
+		return first, err
+	}
 	for _, c := range p.Components {
-		if !c.placeable() {
-			continue
+		if c.placeable() {
+			first.Sites[c.ID] = wishes.of(c.ID)
+			first.Members = joined(first.Members, first.Sites[c.ID]...)
 		}
-		for _, id := range []string{rest, strings.TrimSuffix(c.ID, topology.HelpersSuffix), c.ID} { // helper instances start in the sites of their bolt
-			if wishes[id] != nil {
-				first.Sites[c.ID] = wishes[id]
-			}
-		}
-		first.Members = joined(first.Members, first.Sites[c.ID]...)
 	}
 	for _, name := range config.Conf(conf.Map(config.GustTopologySiteWorkers)).Keys() {
 		if !first.Has(name) || Workers(conf, name) < 1 {
 			return first, fmt.Errorf("%s names site %s: it takes sites that run a component, each with at least 1", config.GustTopologySiteWorkers, name)
 		}
 	}
-	return first, nil
+	return p.withRegions(first, conf)
+}
+
+// wishes has the sites of each key of gust.topology.sites.
+type wishes map[string][]string
+
+func wishesOf(conf, site config.Conf) (all wishes, err error) {
+	given := config.Conf(conf.Map(config.GustTopologySites))
+	all = wishes{rest: {site.String(config.GustSiteName, "")}}
+	for _, id := range given.Keys() {
+		if all[id], err = sitesOf(given[id], site.Map(config.GustFederationLabels)); err != nil {
+			return nil, fmt.Errorf("%s, %s: %w", config.GustTopologySites, id, err)
+		}
+	}
+	return all, nil
+}
+
+// of returns the sites of a component. Helper instances start in the sites of their bolt.
+func (w wishes) of(id string) []string {
+	for _, key := range []string{id, strings.TrimSuffix(id, topology.HelpersSuffix)} {
+		if w[key] != nil {
+			return w[key]
+		}
+	}
+	return w[rest]
 }
 
 // Pinned returns a copy of conf whose first placement has components in the given sites, as far as the plan has them and enough of their
@@ -183,11 +201,17 @@ func (p Plan) FirstPlacement(conf, site config.Conf) (Placement, error) {
 func (p Plan) Pinned(conf, site config.Conf, sites map[string][]string) (config.Conf, error) {
 	wishes := maps.Clone(conf.Map(config.GustTopologySites))
 	for _, c := range p.Components {
-		if n := len(sites[c.ID]); n > 0 && n <= c.Tasks() {
-			list := make([]any, n)
-			for i, name := range sites[c.ID] {
-				list[i] = name
-			}
+		names := sites[c.ID]
+		if isListedRegional(conf, c.ID) {
+			names = joined(names)
+		} else if len(names) > c.Tasks() {
+			continue
+		}
+		list := make([]any, len(names))
+		for i, name := range names {
+			list[i] = name
+		}
+		if len(list) > 0 {
 			wishes[c.ID] = list
 		}
 	}

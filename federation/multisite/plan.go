@@ -21,6 +21,7 @@ type Plan struct {
 	Components []Component `json:"components"`
 	Placement  Placement   `json:"placement"`
 	Shed       []Shed      `json:"shed,omitempty"`
+	Broadcasts []Broadcast `json:"broadcasts,omitempty"`
 	// TimeoutSecs is topology.message.timeout.secs, LeaseSecs gust.topology.lease.secs or 0.
 	TimeoutSecs int64 `json:"timeout_secs"`
 	LeaseSecs   int64 `json:"lease_secs,omitempty"`
@@ -52,8 +53,10 @@ type Component struct {
 func (c Component) Tasks() int { return int(c.Last - c.First + 1) }
 
 // placeable is false for system components, all of whose tasks run in every site.
-func (c Component) placeable() bool {
-	return !strings.HasPrefix(c.ID, "__") && !topology.AtGateway(c.ID) && c.ID != topology.CheckpointID
+func (c Component) placeable() bool { return isPlaceable(c.ID) }
+
+func isPlaceable(id string) bool {
+	return !strings.HasPrefix(id, "__") && !topology.AtGateway(id) && id != topology.CheckpointID
 }
 
 // Wanted reports whether a topology's conf asks for several sites.
@@ -81,6 +84,7 @@ func NewPlan(conf config.Conf, system *storm.StormTopology, tasks topology.Tasks
 		}
 		p.Components[len(p.Components)-1].Last = int32(i + 1)
 	}
+	p.Broadcasts = broadcastsOf(system)
 	p.Shed, err = p.shedOf(conf.Map(config.GustShed))
 	return p, err
 }
@@ -202,7 +206,8 @@ func (p Placement) checkSitesOf(c Component) error {
 		return fmt.Errorf("the regions of component %s are malformed", c.ID)
 	case p.IsRegional(c.ID):
 	case divided == 0 || divided > c.Tasks():
-		return fmt.Errorf("component %s has %d tasks for %d sites; give it one for each", c.ID, c.Tasks(), divided)
+		return fmt.Errorf("component %s has %d tasks for %d sites; give it one for each, or list it in %s to run all its tasks in each site",
+			c.ID, c.Tasks(), divided, config.GustTopologyRegional)
 	}
 	return nil
 }

@@ -42,8 +42,17 @@ type View struct {
 	HoldingsKnown bool      `json:"holdings_known,omitempty"`
 }
 
+// Protocol numbers what this release can do for multi-site topologies. RegionsProtocol has brought regional components, the settings of
+// Kafka spouts, and the transfer of a version's files before its switch.
+const (
+	RegionsProtocol = 1
+	Protocol        = RegionsProtocol
+)
+
 // Terms are what a site offers to one peer.
 type Terms struct {
+	// Protocol is that of the site's gateway. It is 0 if that or the gateway which has passed the terms on runs gust 0.5.0 or older.
+	Protocol int `json:"protocol,omitempty"`
 	// Run means that the site runs the peer's topologies. Standby is the site's gust.site.standby.
 	Run     bool   `json:"run"`
 	Standby string `json:"standby,omitempty"`

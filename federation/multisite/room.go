@@ -26,7 +26,7 @@ func (r *Room) Lacks(p Plan, s Slide, requests topology.Requests, executors map[
 	var need Room
 	from, there := p.TasksIn(s.From), p.TasksIn(s.To)
 	for _, c := range p.Components {
-		if !c.placeable() || s.Component != "" && s.Component != c.ID {
+		if !s.concerns(p.Placement, c) {
 			continue
 		}
 		tasks := c.Tasks() - there[c.ID]

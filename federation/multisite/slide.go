@@ -12,6 +12,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/gust-stream/gust/config"
 )
 
 // Slide is a request to transfer tasks to another site.
@@ -75,10 +77,14 @@ func (s Record) Slide(here string, r Slide) (Placement, error) {
 	if _, err := s.Plan.Component(r.Component); err != nil && r.Component != "" {
 		return next, err
 	}
+	if next.IsRegional(r.Component) {
+		return next, fmt.Errorf("%s is regional, so its tasks stay in their sites; to add or remove a region, update the topology with another %s",
+			r.Component, config.GustTopologySites)
+	}
 	next.Sites, next.Members = maps.Clone(next.Sites), joined(next.Members, r.To)
 	var what []string
 	for _, c := range s.Plan.Components {
-		if !c.placeable() || r.Component != "" && r.Component != c.ID {
+		if !r.concerns(next, c) {
 			continue
 		}
 		sites, moved := r.apply(s.Plan.Placement, c)
@@ -90,7 +96,7 @@ func (s Record) Slide(here string, r Slide) (Placement, error) {
 		}
 	}
 	if what == nil {
-		return next, fmt.Errorf("no such task runs outside of site %s", r.To)
+		return next, r.errNoTask(next)
 	}
 	next.Why = fmt.Sprintf("%.200s go to site %s: %.250s", strings.Join(what, ", "), r.To, cmp.Or(r.Why, "an operator asked for it"))
 	next, err := s.withStates(here, next, r)
@@ -98,6 +104,20 @@ func (s Record) Slide(here string, r Slide) (Placement, error) {
 		return s.Plan.carryDecision(next)
 	}
 	return next, err
+}
+
+// concerns reports whether the slide may move tasks of a component.
+func (r Slide) concerns(at Placement, c Component) bool {
+	named := r.Component == "" || r.Component == c.ID
+	return named && c.placeable() && !at.IsRegional(c.ID)
+}
+
+func (r Slide) errNoTask(at Placement) error {
+	if r.Component == "" && lists(at.Regions, r.From) {
+		return fmt.Errorf("site %s has only regional components, which never slide; to remove a region, update the topology with another %s",
+			r.From, config.GustTopologySites)
+	}
+	return fmt.Errorf("no such task runs outside of site %s", r.To)
 }
 
 // apply returns a component's sites after the slide, and the number of tasks that move.
@@ -136,6 +156,9 @@ func (s Record) Follow(here, peer string, theirs Placement) (Placement, bool) {
 	}
 	ours := s.Plan.Placement
 	if s.Ended || s.Plan.Dataflow || !theirs.After(ours) || peer != s.Home && peer != ours.Deputy || !theirs.Has(here) || theirs.Deputy != ours.Deputy {
+		return ours, false
+	}
+	if !maps.EqualFunc(theirs.Regions, ours.Regions, slices.Equal) {
 		return ours, false
 	}
 	if peer != s.Home && !s.Plan.isPlausibleTakeover(theirs) {

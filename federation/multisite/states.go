@@ -118,19 +118,25 @@ func (p Placement) InLastStep() bool { return p.Bringing != nil && p.Bringing.Co
 func (p Placement) MovesStates() bool { return p.Bringing != nil || len(p.Came)+len(p.Standbys) > 0 }
 
 // Holder returns the user component of a state, given its stateapi.Name.Component, and whether the task belongs to that component.
+// The result is false for a regional component, whose states have no replicas in other sites.
 func (p Plan) Holder(task int32, state string) (Component, bool) {
 	c, err := p.componentOf(state)
 	return c, err == nil && task >= c.First && task <= c.Last
 }
 
-// componentOf returns the user component to which a stateapi.Name.Component belongs.
+// componentOf returns the divided component to which a stateapi.Name.Component belongs.
 func (p Plan) componentOf(state string) (Component, error) {
-	return p.Component(stateapi.ComponentOf(state, func(id string) bool {
+	id := stateapi.ComponentOf(state, func(id string) bool {
 		return slices.ContainsFunc(p.Components, func(c Component) bool { return c.ID == id })
-	}))
+	})
+	if p.Placement.IsRegional(id) {
+		return Component{}, fmt.Errorf("%s is regional", id)
+	}
+	return p.Component(id)
 }
 
-// TaskOf returns the component and the task id of a state in this site, and whether the state belongs to this topology.
+// TaskOf returns the component and the task id of a state in this site, and whether the state belongs to a divided component of
+// this topology.
 func (s Record) TaskOf(d stateapi.Definition) (Component, int32, bool) {
 	c, err := s.Plan.componentOf(d.Component)
 	return c, c.First + d.Task, err == nil && d.Topology == s.Name && d.Owner == s.Owner && int(d.Tasks) == c.Tasks() && d.Task >= 0 && d.Task < d.Tasks

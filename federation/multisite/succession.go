@@ -61,6 +61,8 @@ type Edge struct {
 	// Grouping is a topology.GroupingName. Keys has the positions of the fields of a fields grouping.
 	Grouping string `json:"grouping"`
 	Keys     []int  `json:"keys,omitempty"`
+	// Regions has those of To. A buffered tuple names its region by an index into them.
+	Regions []string `json:"regions,omitempty"`
 }
 
 // Conversion tells a member how to fit its keyed states to a new version.
@@ -99,7 +101,7 @@ func WiringOf(s Record, conf config.Conf, system *storm.StormTopology) Wiring {
 			e := Edge{
 				From: TaskRange{from.ID, from.First, from.Last}, To: TaskRange{id, to.First, to.Last},
 				Stream: input.StreamId, StreamID: uint64(slices.Index(from.Streams, input.StreamId) + 1), Fields: digest(fields),
-				Grouping: topology.GroupingName(grouping),
+				Grouping: topology.GroupingName(grouping), Regions: s.Plan.Placement.Regions[id],
 			}
 			for _, key := range grouping.Fields {
 				e.Keys = append(e.Keys, slices.Index(fields, key))

@@ -23,6 +23,8 @@ type SetRecord struct {
 	Bolt string `json:"bolt,omitempty"`
 	// Routing describes how the bolt's input was grouped when the state was last used. Only Nimbus reads it, with package routing.
 	Routing string `json:"routing,omitempty"`
+	// Regional is set if the state was last used by a regional component, and so has only the tuples of this site.
+	Regional bool `json:"regional,omitempty"`
 	// Orphaned is set from the rebuilding of a lost record until a topology of that name runs again. The state does not expire meanwhile.
 	Orphaned bool `json:"orphaned,omitempty"`
 	// Came names the last arrival from another site whose keys are all in the state.
@@ -44,7 +46,7 @@ type SetRecord struct {
 // from what HasState changes.
 func (w SetRecord) Same(o SetRecord) bool {
 	return w.Def == o.Def && w.Bolt == o.Bolt && w.Routing == o.Routing && w.Copies == o.Copies && w.Data == o.Data &&
-		w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened && w.Orphaned == o.Orphaned &&
+		w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened && w.Orphaned == o.Orphaned && w.Regional == o.Regional &&
 		w.Came == o.Came && w.Left == o.Left && w.Fetch == o.Fetch && slices.Equal(w.Missing, o.Missing) &&
 		slices.Equal(w.Starts, o.Starts) && slices.EqualFunc(w.Discarded, o.Discarded, History.equal)
 }

@@ -61,7 +61,7 @@ func (t *Topology) allExecutors() []topology.Executor {
 	if t.MultiSite == nil {
 		return topology.Executors(t.Code.Tasks, t.Base.ComponentExecutors)
 	}
-	return t.MultiSite.Plan.Executors(t.Code.Tasks, t.Base.ComponentExecutors)
+	return t.MultiSite.Plan.ExecutorsIn(t.MultiSite.Here, t.Code.Tasks, t.Base.ComponentExecutors)
 }
 
 // SiteAndComponent is multisite.Plan.SiteAndComponent for any topology.
@@ -80,13 +80,18 @@ func (t *Topology) CompareWithPlacement() {
 	}
 }
 
+// IsRegionalState reports whether a keyed state has the name of one of a regional component.
+func (t *Topology) IsRegionalState(name stateapi.Name) bool {
+	return t.MultiSite != nil && t.MultiSite.Plan.Placement.IsRegional(t.ComponentOfState(name.Component))
+}
+
 // SiteOfState returns where the task of a keyed state runs. abroad names the site, or is "" for this one, and stamp identifies the
 // task's placement epoch (see multisite.Record.Stamp). ok is false if t is nil or the state belongs to none of its tasks.
 func (t *Topology) SiteOfState(d stateapi.Definition) (abroad, stamp string, ok bool) {
 	if t == nil || !t.Readable() || t.Name() != d.Topology || t.Code.Submitter() != d.Owner {
 		return "", "", false
 	}
-	if t.MultiSite == nil {
+	if t.MultiSite == nil || t.IsRegionalState(d.Name) {
 		_, ok = t.ExecutorOfState(d.Name)
 		return "", "", ok
 	}

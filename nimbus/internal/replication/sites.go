@@ -34,7 +34,8 @@ func (s *recordSet) holdings(here string) []multisite.Holding {
 		if k.Exists() && k.Left == "" && k.Fetch == "" {
 			_, registered := s.peers[string(k.Config.Owner)]
 			_, live := s.until[string(k.Config.Owner)]
-			add(k.Def, k.Config.History.ID, multisite.Holding{Unreachable: !registered || !live || !k.Config.Opened || s.heldBack[name] || s.parked[name]})
+			unreachable := !registered || !live || !k.Config.Opened || s.heldBack[name] || s.parked[name]
+			add(k.Def, k.Config.History.ID, multisite.Holding{Unreachable: unreachable, Regional: k.Regional})
 		}
 	}
 	for name, claims := range s.claims {
@@ -48,6 +49,21 @@ func (s *recordSet) holdings(here string) []multisite.Holding {
 		}
 	}
 	return all.List()
+}
+
+// isRegional returns the SetRecord.Regional of a state. It stays as it is unless a task of a running topology uses the state.
+func (s *recordSet) isRegional(w replica.SetRecord) bool {
+	if s.sides == nil || !w.Exists() {
+		return w.Regional
+	}
+	t := s.sides.find(w.Def.Topology)
+	if t == nil || t.Held || t.IsRegionalState(w.Def.Name) == w.Regional {
+		return w.Regional
+	}
+	if abroad, _, ok := t.SiteOfState(w.Def); !ok || abroad != "" {
+		return w.Regional
+	}
+	return !w.Regional
 }
 
 // publishHoldings stores the list of this site's states for the gateway, if it has changed.
@@ -66,7 +82,7 @@ func (rc *Controller) publishHoldings(ctx context.Context, s *recordSet) error {
 // replicaSite names the site whose gateway may hold a replica of a state that is about to begin here, or "".
 func (rc *Controller) replicaSite(d stateapi.Definition, elsewhere []multisite.Holding) string {
 	t := rc.Model.ByName(d.Topology)
-	if abroad, _, ok := t.SiteOfState(d); !ok || abroad != "" || t.MultiSite == nil {
+	if abroad, _, ok := t.SiteOfState(d); !ok || abroad != "" || t.MultiSite == nil || t.IsRegionalState(d.Name) {
 		return ""
 	}
 	if standby := t.MultiSite.Plan.Placement.Standbys[t.MultiSite.Here]; standby != "" {
@@ -108,6 +124,9 @@ func (rc *Controller) CheckOtherSites(ctx context.Context, t *model.Topology) er
 	s := multisite.Submission{
 		Home: here, Topology: t.Name(), Spans: t.MultiSite != nil, Sites: func(id string) []string { return sitesOf(t, id, here) },
 		DropsChanged: t.Code.Conf.String(config.GustStateOnChange, refuseChange) == dropChanged,
+	}
+	if t.MultiSite != nil {
+		s.Regions = t.MultiSite.Plan.Placement.Regions
 	}
 	if err := s.Check(slices.Concat(rc.currentSnapshot().holdings, report.Holdings)); err != nil {
 		return refuseMove(t.Name(), t.IsDataflow() && t.MultiSite != nil, err)

@@ -150,6 +150,6 @@ func mayHaveMore(p multisite.Part, s multisite.Record) bool {
 // losesComponent reports whether a component that runs or ran in a site under the plan old does not run there under next.
 func losesComponent(site string, old, next multisite.Plan, renamed map[string]string) bool {
 	return slices.ContainsFunc(old.ComponentsOf(site), func(id string) bool {
-		return !slices.Contains(next.Placement.Sites[cmp.Or(renamed[id], id)], site)
+		return !slices.Contains(next.Placement.SitesOf(cmp.Or(renamed[id], id)), site)
 	})
 }

@@ -44,6 +44,12 @@ func checkSiteConversions(t, next *model.Topology, x *model.Version, parts []mul
 		if !keyedInAnySite(t, id) {
 			continue
 		}
+		if t.MultiSite.Plan.Placement.IsRegional(id) {
+			if err := checkRegionalConversion(t, next, x, change); err != nil {
+				return err
+			}
+			continue
+		}
 		site := t.MultiSite.Plan.Placement.OnlySite(id)
 		older := func(p multisite.Part) bool { return p.Site == site && p.Placement != "" && !p.Inherits }
 		switch {
@@ -64,9 +70,24 @@ func checkSiteConversions(t, next *model.Topology, x *model.Version, parts []mul
 	return nil
 }
 
+// checkRegionalConversion is checkSiteConversions for a regional component, each of whose regions converts its own states.
+func checkRegionalConversion(t, next *model.Topology, x *model.Version, change rescale.Component) error {
+	regions := t.MultiSite.Plan.Placement.Regions[change.Component]
+	if !slices.Equal(regions, next.MultiSite.Plan.Placement.Regions[cmp.Or(change.Renamed, change.Component)]) {
+		return fmt.Errorf("%s has keyed state, which an update can rescale or rename only if its regions stay the same; make that two updates",
+			change.Component)
+	}
+	if len(x.Changes) < 2*maxChanges {
+		x.Changes = slices.Insert(x.Changes, 0, fmt.Sprintf("%.*s", maxChangeBytes, describeChange(change)+", in each region"))
+	}
+	return nil
+}
+
 // conversionInSite is conversionOf for the components whose states are all in this site.
 func conversionInSite(t *model.Topology, x *model.Version) rescale.Options {
-	elsewhere := func(component string) bool { return t.MultiSite.Plan.Placement.OnlySite(component) != t.MultiSite.Here }
+	elsewhere := func(component string) bool {
+		return !slices.Contains(t.MultiSite.Plan.Placement.WholeIn(component), t.MultiSite.Here)
+	}
 	o := conversionOf(t, x)
 	for component := range o.Target.Tasks {
 		if elsewhere(component) {

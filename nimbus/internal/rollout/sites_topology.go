@@ -42,6 +42,9 @@ func (multiSiteTopologySteps) readmit(ctx context.Context, c *Controller, r rest
 			sites[cmp.Or(r.renamed[id], id)] = []string{site}
 		}
 	}
+	for id, regions := range t.MultiSite.Plan.Placement.Regions {
+		sites[cmp.Or(r.renamed[id], id)] = regions
+	}
 	plan, err := multisite.NewPlan(code.Conf, code.System, code.Tasks)
 	if err == nil {
 		code.Conf, err = plan.Pinned(code.Conf, c.cfg.Conf, sites)
@@ -55,7 +58,7 @@ func (multiSiteTopologySteps) readmit(ctx context.Context, c *Controller, r rest
 // renamesInPlace reports whether each component that gets another name in next stays in its site.
 func renamesInPlace(t, next *model.Topology, renamed map[string]string) bool {
 	for from, to := range renamed {
-		if t.MultiSite.Plan.Placement.OnlySite(from) != next.MultiSite.Plan.Placement.OnlySite(to) {
+		if !slices.Equal(t.MultiSite.Plan.Placement.WholeIn(from), next.MultiSite.Plan.Placement.WholeIn(to)) {
 			return false
 		}
 	}

@@ -93,6 +93,9 @@ func (co *Coordinator) checkTarget(ctx context.Context, t *model.Topology, site 
 	case !terms.Run:
 		return apierr.Invalid("Site %s does not let site %s run topologies; its operator can allow that with gust site grant", site, t.MultiSite.Here)
 	}
+	if err := co.checkMemberRelease(t, site, &report); err != nil {
+		return err
+	}
 	parts := map[string]multisite.Part{}
 	for _, part := range report.Parts {
 		if part.Site == site {

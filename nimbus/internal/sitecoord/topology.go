@@ -33,7 +33,7 @@ func (co *Coordinator) Plan(id, name, home string, placement multisite.Placement
 	if err == nil && home == site.Name {
 		plan.Placement, err = plan.FirstPlacement(c.Conf, co.cfg.Conf)
 	}
-	if err := cmp.Or(err, plan.Check(sites.CheckName)); err != nil {
+	if err := cmp.Or(err, plan.Check(sites.CheckName), plan.CheckRegions(c.Conf, c.User)); err != nil {
 		return nil, apierr.Invalid("Topology %s cannot span sites: %v", name, err)
 	}
 	for _, other := range plan.Placement.Neighbours(site.Name) {
@@ -64,6 +64,14 @@ func (co *Coordinator) Plan(id, name, home string, placement multisite.Placement
 			"from which the gateways take them", name, config.StormMessagingNettyTlsEnable)
 	}
 	return s, nil
+}
+
+// CheckSiteKeys refuses a topology in one site with keys that have an effect only in several.
+func CheckSiteKeys(t *model.Topology) error {
+	if t.MultiSite == nil && len(t.Code.Conf.Strings(config.GustTopologyRegional)) > 0 {
+		return apierr.Invalid("Topology %s sets %s, but names no sites; set %s too", t.Name(), config.GustTopologyRegional, config.GustTopologySites)
+	}
+	return nil
 }
 
 // describeCode sets the fields of a record that Nimbuses of older releases lack. They are not in the plan, which all sites must agree on.

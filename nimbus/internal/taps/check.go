@@ -85,5 +85,5 @@ func otherSites(t *model.Topology, component string) []string {
 	if t.MultiSite == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(t.MultiSite.Plan.Placement.Sites[component]), func(site string) bool { return site == t.MultiSite.Here })
+	return slices.DeleteFunc(t.MultiSite.Plan.Placement.SitesOf(component), func(site string) bool { return site == t.MultiSite.Here })
 }
