@@ -305,6 +305,15 @@ keys:
   - key: gust.topology.regional
     checks: [{is: IsListEntryType, type: java.lang.String}]
     doc: The components that run all their tasks in each of their sites, instead of dividing them. See docs/multi-site/regions.md.
+  - key: gust.topology.site.conf
+    checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.util.Map}]
+    doc: Conf keys that differ between the sites of a topology, as a map from a site to its keys. Each site gets only its own. See docs/multi-site/regions.md.
+  - key: gust.topology.site.conf.replaced
+    checks: [{is: IsType, type: java.util.Map}]
+    doc: Nimbus keeps here the submitted values that its own site has replaced, which the other sites get. Do not set it.
+  - key: gust.kafka.spouts
+    checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.util.Map}]
+    doc: Consumer properties that replace those of Storm's Kafka spout, as a map from a spout's id, or "*" for all, to properties. A topology's properties add to those in storm.yaml. See docs/multi-site/regions.md.
   - key: gust.topology.site.workers
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.Number}]
     doc: Number of workers of a topology in each site; a site that is not listed gets topology.workers.

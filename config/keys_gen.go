@@ -125,6 +125,8 @@ const (
 	GustGatewayStreamsPort = "gust.gateway.streams.port"
 	// GustGatewayStreamsTls: Whether the gateway encrypts the connections to its port for named streams. Clients find the hash of its certificate in the cluster state, and need no setting.
 	GustGatewayStreamsTls = "gust.gateway.streams.tls"
+	// GustKafkaSpouts: Consumer properties that replace those of Storm's Kafka spout, as a map from a spout's id, or "*" for all, to properties. A topology's properties add to those in storm.yaml. See docs/multi-site/regions.md.
+	GustKafkaSpouts = "gust.kafka.spouts"
 	// GustLogviewerSecret: A secret of at least 16 characters that the UI and all logviewers share. If logins are required, the UI needs it to fetch logs on behalf of its caller. See docs/operate/logs.md.
 	GustLogviewerSecret = "gust.logviewer.secret"
 	// GustMetricsBearerFile: File with the bearer token that /metrics requires. It is read at each scrape.
@@ -289,6 +291,10 @@ const (
 	GustTopologyLeaseSecs = "gust.topology.lease.secs"
 	// GustTopologyRegional: The components that run all their tasks in each of their sites, instead of dividing them. See docs/multi-site/regions.md.
 	GustTopologyRegional = "gust.topology.regional"
+	// GustTopologySiteConf: Conf keys that differ between the sites of a topology, as a map from a site to its keys. Each site gets only its own. See docs/multi-site/regions.md.
+	GustTopologySiteConf = "gust.topology.site.conf"
+	// GustTopologySiteConfReplaced: Nimbus keeps here the submitted values that its own site has replaced, which the other sites get. Do not set it.
+	GustTopologySiteConfReplaced = "gust.topology.site.conf.replaced"
 	// GustTopologySiteWorkers: Number of workers of a topology in each site; a site that is not listed gets topology.workers.
 	GustTopologySiteWorkers = "gust.topology.site.workers"
 	// GustTopologySites: Where components run, as a map from a component id, or "*" for all others, to a site or a list of sites. Components that are not listed run in the home site.
@@ -1555,6 +1561,9 @@ var keyTable = [...]keySpec{
 	{key: GustGatewayBufferMb, field: "GUST_GATEWAY_BUFFER_MB", class: classGust, def: "1024", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustTopologySites, field: "GUST_TOPOLOGY_SITES", class: classGust, def: "", checks: []check{{is: "IsType", a: []string{"java.util.Map"}}}},
 	{key: GustTopologyRegional, field: "GUST_TOPOLOGY_REGIONAL", class: classGust, def: "", checks: []check{{is: "IsListEntryType", a: []string{"java.lang.String"}}}},
+	{key: GustTopologySiteConf, field: "GUST_TOPOLOGY_SITE_CONF", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.util.Map"}}}},
+	{key: GustTopologySiteConfReplaced, field: "GUST_TOPOLOGY_SITE_CONF_REPLACED", class: classGust, def: "", checks: []check{{is: "IsType", a: []string{"java.util.Map"}}}},
+	{key: GustKafkaSpouts, field: "GUST_KAFKA_SPOUTS", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.util.Map"}}}},
 	{key: GustTopologySiteWorkers, field: "GUST_TOPOLOGY_SITE_WORKERS", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.lang.Number"}}}},
 	{key: GustTopologyBorderPending, field: "GUST_TOPOLOGY_BORDER_PENDING", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
 	{key: GustTopologyBorderFailures, field: "GUST_TOPOLOGY_BORDER_FAILURES", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
@@ -1627,38 +1636,38 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 544, 543, 545, 546, 612, 611, 610, 547, 590, 592, 588, 591, 589, 587, 555,
-	607, 554, 556, 594, 601, 559, 557, 558, 593, 560, 564, 563, 561, 562, 542, 566, 569, 581, 578, 565,
-	580, 576, 567, 577, 568, 579, 575, 624, 622, 623, 625, 619, 626, 621, 620, 535, 536, 537, 538, 617,
-	618, 516, 606, 552, 609, 553, 551, 608, 630, 633, 637, 628, 656, 627, 636, 639, 646, 647, 649, 650,
-	629, 652, 640, 655, 653, 643, 631, 632, 638, 634, 635, 654, 641, 642, 648, 645, 644, 651, 539, 549,
-	550, 586, 548, 583, 582, 585, 584, 599, 598, 600, 605, 613, 616, 615, 603, 596, 597, 595, 604, 602,
-	517, 614, 540, 541, 513, 527, 525, 523, 524, 520, 522, 521, 518, 519, 526, 533, 534, 515, 528, 530,
-	531, 529, 532, 514, 573, 570, 574, 572, 571, 435, 433, 661, 371, 370, 372, 354, 356, 355, 348, 373,
-	374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339,
-	334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 510, 511, 512, 421, 332, 218, 277, 336, 329,
-	144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161,
-	160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391,
-	132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273,
-	275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 495, 496, 497, 309, 308,
-	307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 662,
-	310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 498, 255,
-	254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138,
-	458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485,
-	486, 147, 164, 187, 432, 205, 276, 657, 658, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289,
-	290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424,
-	425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167,
-	177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281,
-	7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119,
-	120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1,
-	13, 32, 30, 73, 93, 49, 50, 499, 500, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105,
-	104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 501, 88, 48, 41,
-	44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112,
-	40, 35, 56, 33, 34, 64, 502, 503, 65, 99, 100, 103, 19, 4, 87, 504, 82, 86, 85, 95,
-	96, 505, 506, 507, 0, 659, 508, 509, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190,
-	18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388,
-	379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429,
-	428, 660,
+	405, 136, 179, 182, 293, 544, 543, 545, 546, 615, 614, 613, 547, 590, 592, 588, 591, 589, 587, 555,
+	610, 554, 556, 594, 604, 559, 557, 558, 593, 560, 564, 563, 561, 562, 599, 542, 566, 569, 581, 578,
+	565, 580, 576, 567, 577, 568, 579, 575, 627, 625, 626, 628, 622, 629, 624, 623, 535, 536, 537, 538,
+	620, 621, 516, 609, 552, 612, 553, 551, 611, 633, 636, 640, 631, 659, 630, 639, 642, 649, 650, 652,
+	653, 632, 655, 643, 658, 656, 646, 634, 635, 641, 637, 638, 657, 644, 645, 651, 648, 647, 654, 539,
+	549, 550, 586, 548, 583, 582, 585, 584, 602, 601, 603, 608, 616, 619, 618, 606, 596, 597, 598, 600,
+	595, 607, 605, 517, 617, 540, 541, 513, 527, 525, 523, 524, 520, 522, 521, 518, 519, 526, 533, 534,
+	515, 528, 530, 531, 529, 532, 514, 573, 570, 574, 572, 571, 435, 433, 664, 371, 370, 372, 354, 356,
+	355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271,
+	272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 510, 511, 512, 421, 332, 218,
+	277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158,
+	157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300,
+	133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320,
+	312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 495, 496,
+	497, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284,
+	215, 237, 665, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256,
+	249, 498, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224,
+	139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482,
+	483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 660, 661, 487, 285, 488, 223, 222, 489, 286, 195,
+	193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413,
+	422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230,
+	235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188,
+	280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91,
+	5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22,
+	21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 499, 500, 89, 84, 67, 10, 111, 53, 54, 52,
+	2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 501,
+	88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114,
+	115, 116, 112, 40, 35, 56, 33, 34, 64, 502, 503, 65, 99, 100, 103, 19, 4, 87, 504, 82,
+	86, 85, 95, 96, 505, 506, 507, 0, 662, 508, 509, 9, 31, 15, 68, 69, 70, 36, 59, 165,
+	492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381,
+	380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189,
+	60, 427, 429, 428, 663,
 }
 
 // idleGroups are the keys that have no effect in gust.

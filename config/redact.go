@@ -50,7 +50,7 @@ func Redact(conf Conf) Conf {
 
 // ForWorkers returns a daemon's conf without the keys that hold a secret, but for those that are set for workers' sake.
 func ForWorkers(conf Conf) Conf {
-	theirs := []string{"topology.", "worker.", "storm.messaging.", "storm.zookeeper.topology.", "storm.zookeeper.ssl."}
+	theirs := []string{"topology.", "worker.", "storm.messaging.", "storm.zookeeper.topology.", "storm.zookeeper.ssl.", "gust.kafka.spouts"}
 	out := Conf{}
 	for key, shown := range Redact(conf) {
 		if reflect.DeepEqual(shown, conf[key]) || slices.ContainsFunc(theirs, func(prefix string) bool { return strings.HasPrefix(key, prefix) }) {

@@ -5,7 +5,6 @@
 package nimbus
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/kafkaspout"
 	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
@@ -88,19 +88,14 @@ func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf
 
 // prepare checks a submission in Storm's order and makes everything that will be stored.
 func (n *Nimbus) prepare(ctx context.Context, r rollout.Submit) (*model.Submission, error) {
-	name, topo, options := r.Name, r.Topology, r.Options
+	name := r.Name
+	options := r.Options
 	status, err := admission.InitialStatus(options.InitialStatus)
 	if err != nil {
 		return nil, err
 	}
-	submitted, err := config.ParseJSON([]byte(r.Conf))
+	submitted, topo, err := intake{n}.validated(ctx, r)
 	if err != nil {
-		return nil, apierr.Invalid("The conf of topology %s is not valid: %v", name, err)
-	}
-	if submitted, topo, err = n.admission.Validated(ctx, name, submitted, topo, n.blobs.Has); err != nil {
-		return nil, err
-	}
-	if err := n.checkNamedBlobs(ctx, submitted, topo); err != nil {
 		return nil, err
 	}
 	stem := name
@@ -125,6 +120,7 @@ func (n *Nimbus) prepare(ctx context.Context, r rollout.Submit) (*model.Submissi
 		return nil, apierr.AsInvalid(err)
 	}
 	multisite.NoteSubmitted(saved, submitted)
+	multisite.SetKafkaSettings(saved, n.cfg.Conf, submitted, kafkaspout.In(topo))
 	if err := replication.CompleteConf(n.cfg.Conf, saved, topo); err != nil {
 		return nil, err
 	}
@@ -158,6 +154,25 @@ func (n *Nimbus) prepare(ctx context.Context, r rollout.Submit) (*model.Submissi
 	return s, ctx.Err()
 }
 
+// validated returns the conf and the topology of a submit as this site is to run them.
+func (i intake) validated(ctx context.Context, r rollout.Submit) (config.Conf, *storm.StormTopology, error) {
+	n := i.n
+	given, err := config.ParseJSON([]byte(r.Conf))
+	if err != nil {
+		return nil, nil, apierr.Invalid("The conf of topology %s is not valid: %v", r.Name, err)
+	}
+	if r.Topology != nil { // Storm's checks refuse a missing one.
+		if err := n.multisite.CheckSettings(r.Name, given, r.Topology); err != nil {
+			return nil, nil, err
+		}
+	}
+	submitted, topo, err := n.admission.Validated(ctx, r.Name, multisite.ConfAtHome(given, n.cfg.Conf), r.Topology, n.blobs.Has)
+	if err != nil {
+		return nil, nil, err
+	}
+	return submitted, topo, n.checkNamedBlobs(ctx, submitted, topo)
+}
+
 // newTopology builds a new topology and checks it against the existing keyed states. home is the site to which it was submitted.
 func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c *model.Code, status storm.TopologyStatus) (t *model.Topology, err error) {
 	if err := n.multisite.CheckOwner(home, sub.owner); err != nil {
@@ -187,7 +202,7 @@ func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c
 		t.Base.NumWorkers = multisite.Workers(c.Conf, t.MultiSite.Here)
 	}
 	t.SetCode(c)
-	if err := cmp.Or(sitecoord.CheckSiteKeys(t), n.multisite.CheckReleases(ctx, t)); err != nil {
+	if err := n.multisite.CheckReleases(ctx, t); err != nil {
 		return nil, err
 	}
 	return t, n.replication.CheckOtherSites(ctx, t)

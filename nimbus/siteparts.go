@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/kafkaspout"
 	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
@@ -81,6 +82,11 @@ func (s siteIntake) Topology(ctx context.Context, d multisite.Delivery, part mul
 	workerauth.AcceptNamelessCertificate(n.cfg.Conf, shipped)
 	conf := withSite(n.cfg.Conf, shipped, sub)
 	conf[config.TopologySubmitterUser] = stateapi.SiteOwner(d.Peer, sub.owner) // Keyed states are named by owner, and outlive the id.
+	spouts := kafkaspout.In(user)
+	multisite.SetKafkaSettings(conf, n.cfg.Conf, shipped, spouts)
+	if err := kafkaspout.Check(conf.Map(config.GustKafkaSpouts), spouts); err != nil {
+		return nil, apierr.AsInvalid(err)
+	}
 	c, err := model.NewCode(conf, user)
 	if err != nil {
 		return nil, apierr.AsInvalid(err)

@@ -146,7 +146,7 @@ func Shipped(stored, site config.Conf) config.Conf {
 		switch {
 		case under(key, "storm.zookeeper.", "storm.local.", "storm.log", "storm.home", "storm.workers.", "storm.cgroup.", "storm.thrift.",
 			"nimbus.", "supervisor.", "topology.submitter.", "gust.site.", "gust.federation.", "gust.gateway.", "gust.balance.", "storm.messaging.netty.tls."):
-		case key == config.GustStateStandbySubmitted:
+		case key == config.GustStateStandbySubmitted, under(key, config.GustTopologySiteConf):
 		case key == config.GustStateStandby && stored.Bool(config.GustStateStandbySubmitted, false):
 			shipped[key] = value
 		case isOwn && config.IsSecret(key): // even if the site has changed the secret since the submit

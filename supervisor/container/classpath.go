@@ -85,9 +85,9 @@ func (c Command) launcherArgs(release string) []string {
 	if c.TwinJar != "" {
 		options = append(options, "--standby")
 	}
-	if c.Topology.Conf[config.GustStateFields] != nil || c.Topology.Conf.Bool(config.GustStateTrident, false) {
+	if c.needsExtensions() {
 		options = append(options, "--extend")
-	} else if (c.Topology.Conf.Bool(config.GustWorkerJavaFast, false) || c.drainsExactly()) && stormversion.HasFastPath(release) {
+	} else if c.wantsExtensions() && stormversion.HasFastPath(release) {
 		options = append(options, "--try-extend")
 	}
 	if len(topology.DetoursOf(c.Topology.Conf)) > 0 {
@@ -98,6 +98,18 @@ func (c Command) launcherArgs(release string) []string {
 		return nil
 	}
 	return slices.Insert(options, 0, launcherClass)
+}
+
+// needsExtensions reports whether the worker would compute something else without gust's extensions.
+func (c Command) needsExtensions() bool {
+	conf := c.Topology.Conf
+	return conf[config.GustStateFields] != nil || conf.Bool(config.GustStateTrident, false) || len(conf.Map(config.GustKafkaSpouts)) > 0
+}
+
+// wantsExtensions reports whether the worker should have them if its Java allows that.
+func (c Command) wantsExtensions() bool {
+	hasKafkaSettings := c.StateJar != "" && len(c.Host.Conf.Map(config.GustKafkaSpouts)) > 0
+	return c.Topology.Conf.Bool(config.GustWorkerJavaFast, false) || c.drainsExactly() || hasKafkaSettings
 }
 
 // drainsExactly reports whether the worker should tell Nimbus when its tuples are done in an update. Its topology must have asked for

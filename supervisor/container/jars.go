@@ -32,7 +32,9 @@ func stateJar(layout localstate.Layout) (string, error) {
 func maskingJar(layout localstate.Layout, cmd *Command) (string, error) {
 	for _, conf := range []config.Conf{cmd.Host.Conf, cmd.Topology.Conf} {
 		for key, value := range conf {
-			if value == nil || !slices.Contains([]string{".password", ".secret", ".payload"}, filepath.Ext(key)) {
+			nested := key == config.GustKafkaSpouts || key == config.GustTopologySiteConf
+			secret := nested || slices.Contains([]string{".password", ".secret", ".payload"}, filepath.Ext(key))
+			if value == nil || !secret {
 				continue
 			}
 			path, err := placeJar(layout, "gust-masking", jars.Masking())

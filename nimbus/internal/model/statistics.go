@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/gust-stream/gust/internal/kafkaspout"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -19,6 +20,14 @@ type CombinedStats struct {
 	Local *stats.Topology
 	// Errors are those of other sites, by component.
 	Errors map[string][]*storm.ErrorInfo
+	// Sources are those of the regional spouts in other sites.
+	Sources []SpoutSource
+}
+
+// SpoutSource is what a regional Kafka spout reads in one site.
+type SpoutSource struct {
+	Site, Spout string
+	kafkaspout.Source
 }
 
 // WithErrors merges the other sites' errors into a component's own, newest first, and keeps as many as choice asks for.

@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/kafkaspout"
 	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -140,7 +141,12 @@ func (d *driver) idleErrors(ctx context.Context, t *model.Topology, now *stats.T
 func (d *driver) reportedCause(ctx context.Context, t *model.Topology) string {
 	faulty, _ := d.Store.Faulty(ctx, t.ID) // The rollback must not wait for an explanation.
 	for _, id := range slices.Sorted(maps.Keys(faulty)) {
-		if reported, _ := d.Store.Errors(ctx, t.ID, id); len(reported) > 0 {
+		reported, _ := d.Store.Errors(ctx, t.ID, id)
+		reported = slices.DeleteFunc(reported, func(e *storm.ErrorInfo) bool {
+			_, isNotice := kafkaspout.ParseSource(e.Error)
+			return isNotice
+		})
+		if len(reported) > 0 {
 			return fmt.Sprintf("; %s reports: %s", id, rootcause.Abridged(rootcause.Of(reported[0].Error), monitor.LongestWhy))
 		}
 	}

@@ -72,7 +72,7 @@ func (co *Coordinator) PackPart(ctx context.Context, asked multisite.Proved[mult
 			})
 		}
 	}
-	if part.Conf, err = multisite.Shipped(t.Code.Conf, co.cfg.Conf).JSON(); err != nil {
+	if part.Conf, err = co.confFor(ctx, t, asked.Request.Site); err != nil {
 		return none, err
 	}
 	for _, key := range partKeys(t) {

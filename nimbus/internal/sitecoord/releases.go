@@ -22,6 +22,13 @@ func (co *Coordinator) newKeyIn(t *model.Topology, site string) string {
 	if t.MultiSite != nil && len(t.MultiSite.Plan.Placement.Regions) > 0 {
 		return config.GustTopologyRegional
 	}
+	conf := t.Code.Conf
+	if site != co.cfg.Site.Name {
+		conf = multisite.ShippedTo(site, conf, co.cfg.Conf)
+	}
+	if len(conf.Map(config.GustKafkaSpouts)) > 0 {
+		return config.GustKafkaSpouts
+	}
 	return ""
 }
 
@@ -46,7 +53,7 @@ func (co *Coordinator) CheckReleases(ctx context.Context, t *model.Topology) err
 	if err != nil || report.Stale {
 		return nil //nolint:nilerr // a submit needs no gateway
 	}
-	if key != "" && report.Protocol < multisite.RegionsProtocol {
+	if key == config.GustTopologyRegional && report.Protocol < multisite.RegionsProtocol {
 		return errOlder(t, key, "the gateway of site "+co.cfg.Site.Name)
 	}
 	if !t.AtHome() {

@@ -66,14 +66,6 @@ func (co *Coordinator) Plan(id, name, home string, placement multisite.Placement
 	return s, nil
 }
 
-// CheckSiteKeys refuses a topology in one site with keys that have an effect only in several.
-func CheckSiteKeys(t *model.Topology) error {
-	if t.MultiSite == nil && len(t.Code.Conf.Strings(config.GustTopologyRegional)) > 0 {
-		return apierr.Invalid("Topology %s sets %s, but names no sites; set %s too", t.Name(), config.GustTopologyRegional, config.GustTopologySites)
-	}
-	return nil
-}
-
 // describeCode sets the fields of a record that Nimbuses of older releases lack. They are not in the plan, which all sites must agree on.
 func describeCode(s *multisite.Record, c *model.Code) {
 	s.Inherits = true

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
+	"github.com/gust-stream/gust/internal/kafkaspout"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
@@ -20,7 +21,8 @@ import (
 
 func isNotice(e *storm.ErrorInfo) bool {
 	_, is := fieldstate.ParseNotice(e.Error)
-	return is
+	_, isSource := kafkaspout.ParseSource(e.Error)
+	return is || isSource
 }
 
 // WithoutNotices returns the true errors in a list.

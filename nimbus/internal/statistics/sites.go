@@ -28,7 +28,8 @@ const (
 type sitePart struct {
 	version int64
 	stats.Topology
-	errors map[string][]*storm.ErrorInfo
+	errors  map[string][]*storm.ErrorInfo
+	sources []model.SpoutSource
 }
 
 // AllSites is like Local, but adds the executors and workers of the other sites. For an unreachable site, it uses the last
@@ -64,7 +65,8 @@ func (st *Cache) AllSites(ctx context.Context, t *model.Topology) (*model.Combin
 // partOf decodes a site's statistics. It validates them again, because tasks may have changed sites since the gateway stored them.
 func partOf(t *model.Topology, site string, stored multisite.Stats) *sitePart {
 	stored = t.MultiSite.Plan.Believe(site, stored)
-	part := &sitePart{errors: stored.Errors}
+	part := &sitePart{}
+	part.errors, part.sources = splitSources(site, stored.Errors)
 	declared := map[string][]string{topology.SystemID: topology.Streams(t.Code.System, topology.SystemID)}
 	for _, c := range t.MultiSite.Plan.Components {
 		declared[c.ID] = c.Streams
@@ -103,6 +105,7 @@ func joinSites(own *stats.Topology, parts map[string]*sitePart) *model.CombinedS
 	for _, site := range slices.Sorted(maps.Keys(parts)) {
 		all.Workers = append(all.Workers, parts[site].Workers...)
 		all.Executors = append(all.Executors, parts[site].Executors...)
+		whole.Sources = append(whole.Sources, parts[site].sources...)
 		for component, list := range parts[site].errors {
 			whole.Errors[component] = append(whole.Errors[component], list...)
 		}

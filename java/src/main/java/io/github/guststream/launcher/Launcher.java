@@ -80,8 +80,9 @@ public final class Launcher {
 
     private static void extend() throws ReflectiveOperationException {
         if (Runtime.version().feature() < OLDEST_JAVA) {
-            throw new IllegalStateException("gust.state.fields and gust.state.trident need Java " + OLDEST_JAVA + " or later, and this worker runs on Java "
-                    + Runtime.version().feature() + ". Set JAVA_HOME or gust.worker.java.home.map for the supervisor.");
+            throw new IllegalStateException("gust.state.fields, gust.state.trident and gust.kafka.spouts need Java " + OLDEST_JAVA
+                    + " or later, and this worker runs on Java " + Runtime.version().feature()
+                    + ". Set JAVA_HOME or gust.worker.java.home.map for the supervisor.");
         }
         Class.forName("io.github.guststream.internal.worker.Extensions").getMethod("install").invoke(null);
     }

@@ -24,6 +24,11 @@ final class Notice extends RuntimeException {
         return new Notice("restored", message);
     }
 
+    /** Names what a regional spout reads. Go's package kafkaspout has the form of the text. */
+    static Notice ofSource(String message) {
+        return new Notice("source", message);
+    }
+
     @Override
     public String toString() {
         return "gust " + kind + ": " + getMessage();

@@ -21,6 +21,15 @@ public final class Notices {
         cluster = report;
     }
 
+    /** Reports what a regional spout reads, and returns false if the worker cannot do that yet. */
+    public static boolean sendSource(String component, String text) {
+        BiConsumer<String, Throwable> report = cluster;
+        if (report != null) {
+            report.accept(component, Notice.ofSource(text));
+        }
+        return report != null;
+    }
+
     static void send(String component, Notice notice, IErrorReporter collector) {
         BiConsumer<String, Throwable> report = cluster;
         if (report == null) {

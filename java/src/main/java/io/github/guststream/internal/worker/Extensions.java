@@ -10,6 +10,7 @@ import io.github.guststream.internal.fields.CommitWhenIdle;
 import io.github.guststream.internal.fields.FieldBolt;
 import io.github.guststream.internal.fields.FieldSettings;
 import io.github.guststream.internal.fields.Preloading;
+import io.github.guststream.internal.kafka.KafkaSpouts;
 import io.github.guststream.internal.trident.TridentBolt;
 import java.io.IOException;
 import java.io.Serializable;
@@ -58,7 +59,9 @@ public final class Extensions {
         StormCommon.setInstance(new StormCommon() {
             @Override
             protected StormTopology systemTopologyImpl(Map<String, Object> conf, StormTopology topology) throws InvalidTopologyException {
-                StormTopology system = wrap(conf, super.systemTopologyImpl(conf, topology), TridentBolt.components(conf, topology));
+                StormTopology system = super.systemTopologyImpl(conf, topology);
+                KafkaSpouts.configure(conf, system);
+                wrap(conf, system, TridentBolt.components(conf, topology));
                 if (missingForDrain.isEmpty()) {
                     Spouts.wrap(system);
                 }

@@ -18,11 +18,17 @@ public final class SecretKeys implements Validated {
     @Password(validatorClass = AnyValue.class)
     public static final String DRPC_HTTPS_TRUSTSTORE_PASSWORD = "drpc.https.truststore.password";
     @Password(validatorClass = AnyValue.class)
+    public static final String GUST_KAFKA_SPOUTS = "gust.kafka.spouts";
+    @Password(validatorClass = AnyValue.class)
     public static final String GUST_LOGVIEWER_SECRET = "gust.logviewer.secret";
     @Password(validatorClass = AnyValue.class)
     public static final String GUST_TLS_KEYSTORE_PASSWORD = "gust.tls.keystore.password";
     @Password(validatorClass = AnyValue.class)
     public static final String GUST_TLS_TRUSTSTORE_PASSWORD = "gust.tls.truststore.password";
+    @Password(validatorClass = AnyValue.class)
+    public static final String GUST_TOPOLOGY_SITE_CONF = "gust.topology.site.conf";
+    @Password(validatorClass = AnyValue.class)
+    public static final String GUST_TOPOLOGY_SITE_CONF_REPLACED = "gust.topology.site.conf.replaced";
     @Password(validatorClass = AnyValue.class)
     public static final String LOGVIEWER_HTTPS_KEY_PASSWORD = "logviewer.https.key.password";
     @Password(validatorClass = AnyValue.class)
