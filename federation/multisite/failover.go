@@ -81,7 +81,8 @@ func (s Record) failover(here, site string, peers map[string]Seen) (Slide, bool)
 		return Slide{}, false
 	}
 	witness := witnessOf(site, peers, joined(at.Members, standby))
-	return Slide{Topology: s.ID, From: site, To: standby, Why: fmt.Sprintf("sites %s and %s both miss site %s", here, witness, site)}, witness != ""
+	why := fmt.Sprintf("sites %s and %s both miss site %s", here, witness, site)
+	return Slide{Topology: s.ID, From: site, To: standby, Why: why, Failover: true}, witness != ""
 }
 
 // witnessOf returns a reachable candidate. It returns "" if there is none, or if any reachable peer still sees the site.

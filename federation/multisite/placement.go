@@ -43,6 +43,8 @@ type Placement struct {
 	// Had has, by member, a bit for each task that runs or ran there, and whose tuples the member may therefore have buffered. It is empty
 	// in the first placement.
 	Had map[string][]byte `json:"had,omitempty"`
+	// Displaced has the tasks that have failed over, in ascending order.
+	Displaced []Displacement `json:"displaced,omitempty"`
 	// Deputy is the standby of the home site, or empty.
 	Deputy string `json:"deputy,omitempty"`
 	// Came records, by task, its last arrival in a site with keyed state. Standbys names, by member, the site that stores replicas of the

@@ -5,6 +5,7 @@
 package multisite
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -193,7 +194,7 @@ func (p Plan) Check(checkName func(string) error) error {
 			return err
 		}
 	}
-	return p.checkStates(checkName)
+	return cmp.Or(at.checkDisplaced(), p.checkStates(checkName))
 }
 
 // checkSitesOf is the part of Check that covers the sites of one of the user's components.

@@ -24,10 +24,13 @@ type Slide struct {
 	Component string `json:"component,omitempty"`
 	From      string `json:"from,omitempty"`
 	To        string `json:"to"`
-	// If Tasks is above 0, the slide is a split: only this many tasks move, those with the highest ids.
+	// If Tasks is above 0, the slide is a split: only this many tasks move. Those that a failover has taken from To come first, and
+	// then those with the highest ids.
 	Tasks int `json:"tasks,omitempty"`
 	// Why is the reason that gust events shows, as a clause.
 	Why string `json:"why,omitempty"`
+	// Failover is set by a gateway that has found From lost. A slide from a site that Nimbus knows to be unreachable is one too.
+	Failover bool `json:"failover,omitempty"`
 	// DryRun computes the result without storing it.
 	DryRun bool `json:"dry_run,omitempty"`
 	// Request, if set, identifies the request. Nimbus answers a repetition of the last request that it has stored with the same result, so
@@ -99,6 +102,7 @@ func (s Record) Slide(here string, r Slide) (Placement, error) {
 		return next, r.errNoTask(next)
 	}
 	next.Why = fmt.Sprintf("%.200s go to site %s: %.250s", strings.Join(what, ", "), r.To, cmp.Or(r.Why, "an operator asked for it"))
+	next.Displaced = s.Plan.displacedAfter(next, r.Failover || slices.Contains(r.Away, r.From))
 	next, err := s.withStates(here, next, r)
 	if err == nil && s.Plan.Placement.Decided() {
 		return s.Plan.carryDecision(next)
@@ -123,8 +127,19 @@ func (r Slide) errNoTask(at Placement) error {
 // apply returns a component's sites after the slide, and the number of tasks that move.
 func (r Slide) apply(old Placement, c Component) (sites []string, moved int) {
 	sites = old.byTask(c)
-	for i := range slices.Backward(sites) {
-		if sites[i] != r.To && (r.From == "" || sites[i] == r.From) && (r.Tasks == 0 || moved < r.Tasks) {
+	var returning, others []int
+	for i, site := range slices.Backward(sites) {
+		chosen := r.From == "" || site == r.From
+		switch {
+		case site == r.To || !chosen:
+		case old.displacedFrom(c, c.First+int32(i)) == r.To:
+			returning = append(returning, i)
+		default:
+			others = append(others, i)
+		}
+	}
+	for _, i := range slices.Concat(returning, others) {
+		if r.Tasks == 0 || moved < r.Tasks {
 			sites[i] = r.To
 			moved++
 		}

@@ -159,6 +159,7 @@ type Topology struct {
 	Members   []MemberSite
 	Disorders []multisite.Disorder
 
+	Placement    Placement
 	FieldNotices []FieldNotice
 	// CommitBound has, by bolt, the share of the time in which a good part of all pending tuples waits for a commit of its fields.
 	CommitBound map[string]float64

@@ -60,6 +60,7 @@ func (w *Watch) Poll(site *Site) []monitor.Problem {
 		l.members(t)
 		l.versions(t)
 		l.topologyBlobs(t)
+		l.placement(t)
 		for _, b := range t.Borders {
 			key := [2]string{t.Flow.ID, b.Site}
 			if before, known := w.givenUp[key]; known && b.GivenUp > before {

@@ -219,6 +219,7 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 		k.faultsRead = around.Now
 	}
 	snapshot.FieldNotices = k.notices
+	snapshot.Placement = placementOf(t, k.sources)
 	for i := range snapshot.Flow.Components {
 		snapshot.Flow.Components[i].Error = k.faults[snapshot.Flow.Components[i].ID]
 	}
@@ -306,6 +307,9 @@ func (hm *Monitor) readFaults(ctx context.Context, t *model.Topology, k *tracked
 		return err
 	}
 	k.faults = quoted(faults)
+	if k.sources, err = hm.Statistics.SpoutSources(ctx, t, now); err != nil {
+		return err
+	}
 	k.notices, err = hm.Statistics.FieldNotices(ctx, t)
 	return err
 }

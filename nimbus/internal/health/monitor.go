@@ -127,6 +127,7 @@ type Statistics interface {
 	AllSites(ctx context.Context, t *model.Topology) (*model.CombinedStats, error)
 	Errors(ctx context.Context, t *model.Topology, now *model.CombinedStats, choice storm.NumErrorsChoice) (map[string][]*storm.ErrorInfo, error)
 	FieldNotices(ctx context.Context, t *model.Topology) ([]problems.FieldNotice, error)
+	SpoutSources(ctx context.Context, t *model.Topology, now *model.CombinedStats) ([]model.SpoutSource, error)
 }
 
 // Monitor computes the rates, history and problems of all topologies. It is safe for concurrent use.

@@ -55,6 +55,7 @@ type tracked struct {
 	faultsRead time.Time
 	notices    []problems.FieldNotice
 	crossing   crossing
+	sources    []model.SpoutSource
 	// shells caches the results of isShell.
 	shells map[string]bool
 	// rebalanced has, for each slot, when its worker last had to restart for a change of the topology.
