@@ -58,8 +58,9 @@ type drain struct {
 	idleAt      *int64
 	// traffic is the number of tuples that had crossed between sites at the time of the report in which no buffer had any, or else 0.
 	traffic, trafficAt int64
-	// parts is the last report on the members, and backlog is true if it has shown buffered tuples.
+	// parts and lost are those of the last report on the members, and backlog is true if it has shown buffered tuples.
 	parts   []multisite.Part
+	lost    []string
 	backlog bool
 	// counted holds the last statistics of the workers that do not report.
 	counted map[model.Slot]count

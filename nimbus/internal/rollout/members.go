@@ -24,14 +24,14 @@ import (
 // reportFor is how long a member reports a death or a rollback at least, so that one of the home's site reports has it.
 const reportFor = 2 * sitestore.ReportInterval
 
-// membersTrouble is the home's look at the members. reachable is false if it cannot hear all of them.
+// membersTrouble is the home's look at the members. reachable is false if it cannot hear all that have tasks.
 func (c *Controller) membersTrouble(ctx context.Context, t *model.Topology) (found trouble, reachable bool) {
-	parts, _, err := c.partsOf(ctx, t)
+	m, err := c.membersOf(ctx, t, t)
 	if err != nil {
 		return trouble{why: err.Error()}, false
 	}
-	found = trouble{why: absentAmong(parts)}
-	for _, p := range parts {
+	found = trouble{why: absentAmong(m.parts)}
+	for _, p := range m.parts {
 		if p.Trouble.Why != "" {
 			found = worse(found, trouble{why: fmt.Sprintf("in site %s, %s", p.Site, p.Trouble.Why), fatal: p.Trouble.Fatal})
 		}

@@ -9,8 +9,11 @@
 //     converted its keyed states (sites_convert.go).
 //   - In step 6, each member watches its own workers and reports their trouble (members.go).
 //
-// sites_topology.go has those steps. A dataflow needs neither wait, because what is under way stays in its outboxes
-// (sites_dataflow.go).
+// A member that is unreachable holds up no step unless the new version has tasks there. It stays a member, so that it delivers its buffers
+// when it returns.
+//
+// sites_topology.go has those steps. A dataflow does not wait in steps 3 and 5, because what is under way stays in its
+// outboxes (sites_dataflow.go).
 
 package rollout
 
@@ -22,6 +25,8 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -41,21 +46,60 @@ func keyedInAnySite(t *model.Topology, id string) bool {
 	return false
 }
 
-// partsOf returns what the gateway reported of the members of a topology, and when. It fails if one of them, or of more, is unreachable.
-func (c *Controller) partsOf(ctx context.Context, t *model.Topology, more ...string) (parts []multisite.Part, at int64, _ error) {
+// members is what the gateway has reported of the members of a topology.
+type members struct {
+	// parts has those that are reachable, and lost names the other ones that are still peers.
+	parts []multisite.Part
+	lost  []string
+	// at is the time of the report.
+	at int64
+}
+
+// membersOf reads the report on t, which is to be replaced by next or is next itself. It fails if a site with tasks of next is unreachable.
+func (c *Controller) membersOf(ctx context.Context, t, next *model.Topology) (members, error) {
 	report, err := c.Sites.Report(ctx)
 	if err != nil {
-		return nil, 0, err
+		return members{}, err
 	}
+	return membersIn(&report, t.MultiSite, next.MultiSite.Plan.Placement)
+}
+
+func membersIn(report *sitestore.Report, s *model.MultiSite, next multisite.Placement) (members, error) {
 	if report.Stale {
-		return nil, 0, unreachableError("this site's gateway")
+		return members{}, unreachableError("this site's gateway")
 	}
-	for _, site := range slices.Concat(t.MultiSite.Plan.Placement.Members, more) {
-		if _, heard := report.Terms[site]; !heard && site != t.MultiSite.Here {
-			return nil, 0, unreachableError("site " + site)
+	reachable := func(site string) bool {
+		_, heard := report.Terms[site]
+		return heard || site == s.Here
+	}
+	for _, site := range next.Members {
+		if !reachable(site) && next.Runs(site) {
+			return members{}, fmt.Errorf("%w; wait for it, or update to a version that places nothing there", unreachableError("site "+site))
 		}
 	}
-	return slices.DeleteFunc(report.Parts, func(p multisite.Part) bool { return p.Topology != t.ID }), report.Time, nil
+	m := members{at: report.Time}
+	for _, site := range s.Plan.Placement.Members {
+		if !reachable(site) && slices.ContainsFunc(report.Peers, func(p sites.Status) bool { return p.Name == site }) {
+			m.lost = append(m.lost, site)
+		}
+	}
+	for _, p := range report.Parts {
+		if p.Topology == s.ID && reachable(p.Site) {
+			m.parts = append(m.parts, p)
+		}
+	}
+	return m, nil
+}
+
+// checkMembers is membersOf for step 1. It warns of the sites that the update leaves behind.
+func (c *Controller) checkMembers(ctx context.Context, p *proposal) (members, error) {
+	m, err := c.membersOf(ctx, p.running, p.next)
+	for _, site := range m.lost {
+		if p.running.MultiSite.Plan.Placement.Runs(site) {
+			p.warnings = append(p.warnings, "site "+site+" is unreachable, and may go on running the old version until it is back")
+		}
+	}
+	return m, err
 }
 
 // planInSites is planSites for both multi-site kinds.

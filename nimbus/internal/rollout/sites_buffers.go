@@ -5,8 +5,8 @@
 // Those tuples have been acked, so the invariant is that the switch happens only if the buffers are empty or pass to the next version. It
 // prefers empty buffers: the home waits until the members have drained, and until two of its gateway's reports in a row show nothing
 // waiting and the same counts. After the limit of the drain, the buffers pass on instead (federation/border/earlier.go). The update is
-// given up if a member is unreachable or runs a release that would delete its buffers. It is also given up if some tuples would fit no
-// input of the next version, unless that is the way out of a bad one. Such tuples then stay on the gateway's disk.
+// given up if a site of the next version is unreachable, or if a member runs a release that would delete its buffers. It is also given up if
+// some tuples would fit no input of the next version, unless that is the way out of a bad one. Such tuples then stay on the gateway's disk.
 
 package rollout
 
@@ -34,13 +34,15 @@ func (d *driver) awaitBuffers(ctx context.Context, t *model.Topology, v *model.V
 	w := d.drain
 	waited := d.Now().Sub(w.began)
 	late := waited > w.limit+buffersWithin
-	parts, at, err := d.partsOf(ctx, t)
+	m, err := d.membersOf(ctx, t, d.next)
+	parts := m.parts
 	// Even a version that is broken needs some reports to finish what it can.
 	if t.MultiSite.Order.Draining && waited < max(w.limit, buffersWithin/2) {
 		err = cmp.Or(err, undrained(parts, t.MultiSite.Here))
 	}
 	backlog, traffic := backlogOf(parts)
 	w.parts = parts
+	w.lost = m.lost
 	w.backlog = backlog != ""
 	if err == nil && w.backlog {
 		misfit := wiringOf(d.next).Misfit(wiringOf(t), t.MultiSite.Plan.Placement, v.Next.Renamed)
@@ -57,11 +59,11 @@ func (d *driver) awaitBuffers(ctx context.Context, t *model.Topology, v *model.V
 		return err.Error(), nil //nolint:nilerr // it may pass before the limit
 	case w.backlog:
 		w.trafficAt = 0
-	case w.trafficAt != 0 && at > w.trafficAt && traffic == w.traffic:
+	case w.trafficAt != 0 && m.at > w.trafficAt && traffic == w.traffic:
 		return "", nil
-	case len(parts) > 0 && at > w.began.UnixMilli():
+	case len(parts) > 0 && m.at > w.began.UnixMilli():
 		w.traffic = traffic
-		w.trafficAt = at
+		w.trafficAt = m.at
 	}
 	return "waiting for the tuples between the sites", nil
 }
@@ -110,9 +112,9 @@ func wiringOf(t *model.Topology) multisite.Wiring {
 // because a bolt may still emit, for example on a tick.
 func (w *drain) inherit(t, next *model.Topology, renamed map[string]string) {
 	remaining := map[string]bool{}
-	unknown := false
-	stays := w.backlog
-	var members []string
+	unknown := len(w.lost) > 0
+	stays := w.backlog || slices.ContainsFunc(w.lost, func(site string) bool { return len(t.MultiSite.Plan.ComponentsOf(site)) > 0 })
+	members := slices.Clone(w.lost)
 	for _, p := range w.parts {
 		// A member without this version has not said what it has of earlier ones, and neither has a gateway that is away.
 		unknown = unknown || p.Placement == "" || p.Unsynced

@@ -44,7 +44,7 @@ func (multiSiteDataflowSteps) check(ctx context.Context, c *Controller, p *propo
 	if changes := changedComponents(p.running, p.next, p.version); len(changes) > 0 {
 		return fmt.Errorf("%s has keyed state, which an update can neither rescale nor rename in a dataflow that spans sites", changes[0].Component)
 	}
-	_, _, err := c.partsOf(ctx, p.running, p.next.MultiSite.Plan.Placement.Members...)
+	_, err := c.checkMembers(ctx, p)
 	return err
 }
 
@@ -52,9 +52,9 @@ func (multiSiteDataflowSteps) planSites(c *Controller, t *model.Topology, id str
 	return c.planInSites(t, id, code)
 }
 
-// switchOver gives up if a member is unreachable. That would go on with the old version, whose edges lead nowhere.
+// switchOver gives up if a site of the next version is unreachable. That would go on with the old version, whose edges lead nowhere.
 func (multiSiteDataflowSteps) switchOver(ctx context.Context, d *driver, t *model.Topology, v *model.Versions) (waiting string, _ error) {
-	if _, _, err := d.partsOf(ctx, t); err != nil {
+	if _, err := d.membersOf(ctx, t, d.next); err != nil {
 		return "", d.giveUp(ctx, t, v, err)
 	}
 	return "", d.switchInSites(ctx, t, v, func(_, _ *model.Topology) {})

@@ -65,13 +65,13 @@ func renamesInPlace(t, next *model.Topology, renamed map[string]string) bool {
 	return true
 }
 
-// check also refuses a version while a member is unreachable, and if a site cannot convert its keyed states.
+// check also refuses a version while one of its sites is unreachable, and if a site cannot convert its keyed states.
 func (s multiSiteTopologySteps) check(ctx context.Context, c *Controller, p *proposal) error {
 	if err := c.checkContent(ctx, p, discardedComponents); err != nil {
 		return err
 	}
-	parts, _, err := c.partsOf(ctx, p.running, p.next.MultiSite.Plan.Placement.Members...)
-	if err := cmp.Or(checkSiteConversions(p.running, p.next, p.version, parts), err); err != nil {
+	m, err := c.checkMembers(ctx, p)
+	if err := cmp.Or(checkSiteConversions(p.running, p.next, p.version, m.parts), err); err != nil {
 		return err
 	}
 	return c.checkRescale(ctx, p, s.conversion(c, p.next, p.version))
@@ -125,8 +125,8 @@ func (s multiSiteTopologySteps) convert(ctx context.Context, d *driver, t *model
 
 // awaitMembers is their part of step 5. It returns what the held version t is waiting for, or why it cannot start.
 func (d *driver) awaitMembers(ctx context.Context, t *model.Topology) (waiting, failure string) {
-	parts, _, err := d.partsOf(ctx, t)
-	absent := absentAmong(parts)
+	m, err := d.membersOf(ctx, t, t)
+	absent := absentAmong(m.parts)
 	if err != nil {
 		absent = err.Error()
 	}
@@ -136,7 +136,7 @@ func (d *driver) awaitMembers(ctx context.Context, t *model.Topology) (waiting, 
 	case absent != "":
 		return absent, ""
 	}
-	return conversionAmong(parts)
+	return conversionAmong(m.parts)
 }
 
 func (multiSiteTopologySteps) conversion(_ *Controller, t *model.Topology, x *model.Version) rescale.Options {
