@@ -116,8 +116,9 @@ func (c Command) wantsExtensions() bool {
 // something of gust's.
 func (c Command) drainsExactly() bool {
 	conf := c.Topology.Conf
-	return c.StateJar != "" &&
-		(conf.Bool(config.GustTopologyUpdate, false) || strings.HasPrefix(conf.String(config.TopologyStateProvider, ""), "io.github.guststream."))
+	hasKeyedState := strings.HasPrefix(conf.String(config.TopologyStateProvider, ""), "io.github.guststream.")
+	asked := conf.Bool(config.GustTopologyUpdate, false) || hasKeyedState || len(conf.Map(config.GustTopologySites)) > 0
+	return c.StateJar != "" && asked
 }
 
 // mainClass returns the class from supervisor.worker.version.main.map, or else the default of that major version.

@@ -62,21 +62,16 @@ type drain struct {
 	parts   []multisite.Part
 	lost    []string
 	backlog bool
-	// counted holds the last statistics of the workers that do not report.
-	counted map[model.Slot]count
-}
-
-// count is what a worker had handled at an uptime. still is true if that was no more than in its previous statistics.
-type count struct {
-	uptime  int32
-	handled int64
-	still   bool
+	// unfinished says which member had not finished its tuples in that report, or is nil.
+	unfinished error
+	// stillness follows the workers that do not report.
+	stillness model.Stillness
 }
 
 // newDrain returns a wait that suits the statistics of the running version.
 func (d *driver) newDrain(t *model.Topology, v *model.Versions, now *stats.Topology) *drain {
 	spouts := spoutTotals(t, now, stats.TenMinutes)
-	w := &drain{emitted: spouts.Emitted > 0, acked: spouts.Acked > 0, counted: map[model.Slot]count{}}
+	w := &drain{emitted: spouts.Emitted > 0, acked: spouts.Acked > 0}
 	if w.acked && t.TaskCount(tuple.AckerComponent) > 0 {
 		w.estimate = shortestWait + time.Duration(latencies*spouts.CompleteMillis/float64(spouts.Acked)*float64(time.Millisecond))
 	}
@@ -128,11 +123,14 @@ func (d *driver) awaitDrain(ctx context.Context, t *model.Topology) (waiting str
 
 // shortfall returns what the event of the switch adds about a wait that has not seen the tuples finish, or "".
 func (w *drain) shortfall() string {
-	if !w.busy || w.fixed {
-		return ""
+	const consequence = "so some may be replayed, or lost if no spout tracks them"
+	switch {
+	case w.busy && !w.fixed:
+		return fmt.Sprintf("; the drain ended after %v without all workers reporting their tuples done, %s", w.limit, consequence)
+	case w.unfinished != nil:
+		return fmt.Sprintf("; the drain has ended although %v, %s", w.unfinished, consequence)
 	}
-	return fmt.Sprintf("; the drain ended after %v without all workers reporting their tuples done, so some may be replayed, "+
-		"or lost if no spout tracks them", w.limit)
+	return ""
 }
 
 // flushed reports whether a checkpoint has been taken since the workers have become idle, or none is needed.
@@ -148,28 +146,16 @@ func (w *drain) flushed(now *stats.Topology, idle bool) bool {
 
 // done reports whether the statistics, read after waiting for some time, say that no tuple is left.
 func (w *drain) done(now *stats.Topology, waited time.Duration) bool {
-	handled := map[*stats.Worker]int64{}
-	for _, e := range now.Executors {
-		if e.Counts != nil && !stats.IsSystem(e.Component) {
-			sum := e.Counts.Sum(stats.AllTime, false)
-			handled[e.Worker] += sum.Emitted + sum.Executed
-		}
-	}
+	still := w.stillness.Observe(now)
 	done := true
 	for _, worker := range now.Workers {
-		slot := model.Slot{Node: worker.Supervisor, Port: int64(worker.Port)}
-		last, seen := w.counted[slot]
-		if !seen || last.uptime != worker.Uptime {
-			last = count{uptime: worker.Uptime, handled: handled[worker], still: seen && last.handled == handled[worker]}
-			w.counted[slot] = last
-		}
 		switch {
 		case worker.Drained != nil:
 			done = done && *worker.Drained
 		case w.estimate > 0:
 			done = done && waited >= w.estimate
 		default:
-			done = done && last.still
+			done = done && still[worker]
 		}
 	}
 	return done

@@ -36,9 +36,12 @@ func (d *driver) awaitBuffers(ctx context.Context, t *model.Topology, v *model.V
 	late := waited > w.limit+buffersWithin
 	m, err := d.membersOf(ctx, t, d.next)
 	parts := m.parts
+	if t.MultiSite.Order.Draining {
+		w.unfinished = undrained(parts, t.MultiSite.Here)
+	}
 	// Even a version that is broken needs some reports to finish what it can.
-	if t.MultiSite.Order.Draining && waited < max(w.limit, buffersWithin/2) {
-		err = cmp.Or(err, undrained(parts, t.MultiSite.Here))
+	if waited < max(w.limit, buffersWithin/2) {
+		err = cmp.Or(err, w.unfinished)
 	}
 	backlog, traffic := backlogOf(parts)
 	w.parts = parts

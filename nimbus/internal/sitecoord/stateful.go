@@ -32,7 +32,9 @@ func (co *Coordinator) Run(ctx context.Context) error {
 	defer watches.Wait()
 	co.watchGateway(ctx, &watches)
 	watches.Go(func() { co.recordFaults(ctx) })
+	draining := drains{}
 	for clock.Wait(ctx, statefulEvery) == nil {
+		draining.forgetEnded(co.Model)
 		co.followGateway(ctx)
 		stateful := co.Replication.StatefulComponents()
 		if stateful == nil || !co.Leader.Ready() {
@@ -42,7 +44,7 @@ func (co *Coordinator) Run(ctx context.Context) error {
 			if t.MultiSite == nil || !t.Readable() {
 				continue
 			}
-			co.reportDrain(ctx, t)
+			co.reportDrain(ctx, t, draining)
 			co.upgradeRecord(ctx, t)
 			keyed := t.MultiSite.Plan.Those(func(id string) bool { return stateful(t, id) })
 			if slices.Equal(keyed, t.MultiSite.Keyed[t.MultiSite.Here]) {

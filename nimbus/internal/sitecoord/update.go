@@ -7,6 +7,7 @@ package sitecoord
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"go.uber.org/zap"
@@ -29,14 +30,40 @@ func (co *Coordinator) beginDrain(ctx context.Context, id string) error {
 	})
 }
 
-// reportDrain stores whether the workers of a draining site part are done. Those that cannot tell count as done.
-func (co *Coordinator) reportDrain(ctx context.Context, t *model.Topology) {
+// drains follows the workers of the site parts that are draining, by topology id.
+type drains map[string]*model.Stillness
+
+// forgetEnded keeps only the drains that go on.
+func (all drains) forgetEnded(m *model.Model) {
+	maps.DeleteFunc(all, func(id string, _ *model.Stillness) bool {
+		t := m.ByID(id)
+		return t == nil || !t.MultiSite.Order.Draining
+	})
+}
+
+// isDone reports whether a site part's workers have no tuple left. One that cannot tell is done when its counters stand still, because
+// nothing would deliver the untracked tuples in its queues again.
+func (all drains) isDone(id string, now *stats.Topology) bool {
+	if all[id] == nil {
+		all[id] = &model.Stillness{}
+	}
+	still := all[id].Observe(now)
+	return !slices.ContainsFunc(now.Workers, func(w *stats.Worker) bool {
+		if w.Drained != nil {
+			return !*w.Drained
+		}
+		return w.HasBeat && !still[w]
+	})
+}
+
+// reportDrain stores whether the workers of a draining site part are done.
+func (co *Coordinator) reportDrain(ctx context.Context, t *model.Topology, draining drains) {
 	if t.AtHome() || !t.MultiSite.Order.Draining {
 		return
 	}
 	now, err := co.Statistics.Local(ctx, t)
 	var drained int64
-	if err == nil && !slices.ContainsFunc(now.Workers, func(w *stats.Worker) bool { return w.Drained != nil && !*w.Drained }) {
+	if err == nil && draining.isDone(t.ID, now) {
 		drained = t.MultiSite.Order.Number
 	}
 	if drained != t.MultiSite.Drained {
