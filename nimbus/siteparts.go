@@ -9,6 +9,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"io"
 	"maps"
 	"os"
 	"reflect"
@@ -34,6 +36,23 @@ import (
 type siteIntake struct{ n *Nimbus }
 
 func (s siteIntake) InboxPath(location string) (string, error) { return s.n.inbox.jar(location) }
+
+func (s siteIntake) CopyToInbox(path string) (string, error) {
+	original, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = original.Close() }() // It is only read.
+	file, err := s.n.inbox.create("")
+	if err != nil {
+		return "", err
+	}
+	if _, err := io.Copy(file, original); err != nil {
+		dropUpload(file)
+		return "", fmt.Errorf("copy a file to the inbox: %w", err)
+	}
+	return file.Name(), file.Close()
+}
 
 func (s siteIntake) Reserve(ctx context.Context, name string) (free func(), err error) {
 	return s.n.reserve(ctx, name)

@@ -139,6 +139,8 @@ type Gateway struct {
 	secrets    secretCache
 	// transfers has a semaphore, a chan struct{}, for each peer's name, so that a peer fetches only one site part at a time.
 	transfers sync.Map
+	// staged has the result of stagedOf for each peer's name.
+	staged sync.Map
 	// stateCalls has one for each peer's streams with requests about keyed state.
 	stateCalls sync.Map
 	// reliedOn has the last result of relations, and is nil until there is one.

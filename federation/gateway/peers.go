@@ -278,6 +278,7 @@ func (g *Gateway) describeSite(r *sitestore.Report) {
 	r.ConfFault = cmp.Or(g.directory.Fault(), known.fault)
 	r.Addresses = g.cfg.ownAddresses()
 	r.Protocol = multisite.Protocol
+	r.Staging = g.staging()
 	r.Grants = map[string][]sites.Grant{}
 	for name, p := range known.All.Peers {
 		if len(p.Grants) > 0 {

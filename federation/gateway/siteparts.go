@@ -3,7 +3,8 @@
 // This file transfers a site part, which is what a member stores of a multi-site topology, from the home's Nimbus to the
 // member's Nimbus.
 //
-// The member starts the transfer when the home's view offers a topology that it lacks, or a newer revision of its files:
+// The member starts the transfer when the home's view offers a topology that it lacks, a newer revision of its files, or an upcoming
+// version (staging.go):
 //
 //  1. The member opens a stream and sends the topology id. The home checks that it offers the topology to that site.
 //  2. The home sends the site part's description (multisite.SitePart) as JSON. The member's gateway uploads it to its Nimbus's inbox.
@@ -25,6 +26,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/federation/multisite"
@@ -45,7 +47,9 @@ func (g *Gateway) serveSitePart(ctx context.Context, c *sites.Call) error {
 		return err
 	}
 	view, _, err := g.viewFor(to.Site)
-	if _, offered := view.Offered[to.ID]; err != nil || !offered {
+	_, running := view.Offered[to.ID]
+	offered := running || slices.Contains(view.Upcoming, to.ID)
+	if err != nil || !offered {
 		return fmt.Errorf("site %s does not offer topology %s to site %s", g.cfg.Site.Name, to.ID, to.Site)
 	}
 	// Each transfer takes a connection to Nimbus, so a peer gets one at a time. Its previous one may be just about to end.
@@ -114,7 +118,11 @@ func (g *Gateway) fetchSitePart(ctx context.Context, nimbus localNimbus, step mu
 		d.Over = true
 		_, _ = deliver() // if this fails, the inbox cleaner deletes the uploads later
 	}()
-	if d.Share, err = nimbus.fetchFile(ctx, stream, multisite.MaxText); err != nil {
+	description := &d.Share
+	if step.Do == multisite.Stage {
+		description = &d.Staged
+	}
+	if *description, err = nimbus.fetchFile(ctx, stream, multisite.MaxText); err != nil {
 		return fmt.Errorf("fetch the topology from its home site: %w", err)
 	}
 	for {

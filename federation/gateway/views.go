@@ -60,6 +60,7 @@ func (g *Gateway) viewFor(peer string) (multisite.View, []multisite.Record, erro
 			view.Conditions[s.ID] = g.condition(s)
 		}
 	}
+	view.Staged = g.stagedOf(peer)
 	g.addHoldings(&view, peer)
 	granted := g.directory.Peers()[peer]
 	view.Terms = multisite.Terms{
@@ -105,13 +106,9 @@ func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs multisi
 		theirs.Offered = nil
 	}
 	steps := multisite.Reconcile(g.cfg.Site.Name, peer.Name, records, theirs, peer.May(sites.Steer))
+	steps = append(steps, multisite.StagingSteps(peer.Name, theirs, ours.Staged)...)
 	for _, step := range steps {
-		err := g.withNimbus(ctx, func(nimbus localNimbus) error {
-			if step.Do == multisite.Admit || step.Do == multisite.Renew {
-				return g.fetchSitePart(ctx, nimbus, step)
-			}
-			return nimbus.applyStep(ctx, step)
-		})
+		err := g.take(ctx, step, theirs)
 		if err == nil || ctx.Err() != nil {
 			continue
 		}
@@ -129,6 +126,21 @@ func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs multisi
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.peerViews[peer.Name], g.refused[peer.Name] = truncateView(theirs, records), refused
+	g.peerViews[peer.Name] = keepStagingRefusals(truncateView(theirs, records), theirs, records)
+	g.refused[peer.Name] = refused
 	return len(steps), len(refused) == 0
+}
+
+// take has Nimbus carry out one step that a peer's view calls for.
+func (g *Gateway) take(ctx context.Context, step multisite.Step, theirs multisite.View) error {
+	err := g.withNimbus(ctx, func(nimbus localNimbus) error {
+		if step.Do == multisite.Admit || step.Do == multisite.Renew || step.Do == multisite.Stage {
+			return g.fetchSitePart(ctx, nimbus, step)
+		}
+		return nimbus.applyStep(ctx, step)
+	})
+	if err == nil && step.Do == multisite.Stage {
+		g.noteStaged(step, theirs)
+	}
+	return err
 }

@@ -19,6 +19,10 @@ type View struct {
 	Revisions map[string]int64 `json:"revisions,omitempty"`
 	// Replaced lists the earlier versions whose buffers the offered topologies take over.
 	Replaced []string `json:"replaced,omitempty"`
+	// Upcoming lists the next versions of this home's topologies that the peer is to stage. Staged lists those of the peer that this site
+	// has staged.
+	Upcoming []string `json:"upcoming,omitempty"`
+	Staged   []string `json:"staged,omitempty"`
 	// Held has the peer's topologies that this site has admitted, and Refused the reasons for those that it has refused.
 	Held    map[string]Order  `json:"held,omitempty"`
 	Refused map[string]string `json:"refused,omitempty"`
@@ -82,6 +86,9 @@ func ViewFor(here, peer string, records []Record) View {
 		if s.Plan.Placement.Has(peer) && !s.Ended {
 			v.Placements[s.ID], v.Keyed[s.ID] = s.Plan.Placement, s.Keyed[here]
 		}
+		if s.Upcoming.Includes(peer) {
+			v.Upcoming = append(v.Upcoming, s.Upcoming.ID)
+		}
 		switch {
 		case s.Home == peer:
 			v.Held[s.ID] = s.Order
@@ -118,6 +125,7 @@ type Verb string
 const (
 	Admit  Verb = "admit"  // fetch the site part and run it
 	Renew  Verb = "renew"  // fetch the blobs and credentials that have changed
+	Stage  Verb = "stage"  // fetch the files of an upcoming version
 	Obey   Verb = "obey"   // adopt the order
 	Follow Verb = "follow" // adopt the placement
 	Note   Verb = "note"   // remember which components have keyed state at the peer

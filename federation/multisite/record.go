@@ -73,6 +73,8 @@ type Record struct {
 	Succession *Succession `json:"succession,omitempty"`
 	Conversion *Conversion `json:"conversion,omitempty"`
 	Inherits   bool        `json:"inherits,omitempty"`
+	// Upcoming is set in the home while an update is being prepared.
+	Upcoming *Upcoming `json:"upcoming,omitempty"`
 	// Ended means that the topology was removed from this site. The record stays while the home still offers the topology, which would
 	// otherwise be admitted again.
 	Ended bool `json:"ended,omitempty"`

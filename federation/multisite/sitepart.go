@@ -45,6 +45,8 @@ type SitePart struct {
 	// Revision is the home's Record.Revision. Files and Credentials are at least as new as it.
 	Revision int64  `json:"revision"`
 	Files    []File `json:"files"`
+	// Digests has the SHA-256 of each file, in hexadecimal. It is empty if the home runs gust 0.5.0 or older.
+	Digests []string `json:"digests,omitempty"`
 	// User is the topology's owner in its home. It is "" if the submitter was not authenticated, or if the home runs gust 0.2.0 or older.
 	User string `json:"user,omitempty"`
 	// Credentials are sent only to a site that the submitter trusts.
@@ -103,6 +105,8 @@ type Delivery struct {
 	ID    string         `json:"id"`
 	Share string         `json:"share"`
 	Files map[int]string `json:"files"`
+	// Staged takes the place of Share for an upcoming version, which an older Nimbus therefore refuses instead of running it.
+	Staged string `json:"staged,omitempty"`
 	// Over ends the delivery, and only removes these files.
 	Over bool `json:"over,omitempty"`
 }

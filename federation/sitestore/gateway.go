@@ -60,6 +60,8 @@ type Report struct {
 	Grants map[string][]sites.Grant `json:"grants,omitempty"`
 	// Unaccepted has, for each site on which this one relies without having accepted its key, what it relies on it for.
 	Unaccepted map[string]string `json:"unaccepted,omitempty"`
+	// Staging covers the upcoming versions of this home's topologies.
+	Staging []multisite.Staging `json:"staging,omitempty"`
 	// Protocol is the gateway's multisite.Protocol.
 	Protocol int `json:"protocol,omitempty"`
 	// ConfFault says why the active gateway does not follow the last change of its configuration.

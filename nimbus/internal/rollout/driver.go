@@ -222,6 +222,10 @@ func (d *driver) prepare(ctx context.Context, t *model.Topology, v *model.Versio
 			return "", err
 		}
 	}
+	staging, err := d.awaitStaging(ctx, t, v)
+	if err != nil {
+		return "", err
+	}
 	var fetching, warming []string
 	for node, l := range d.links.byNode {
 		a, host := l.answer(), d.Model.HostOf(node)
@@ -243,7 +247,7 @@ func (d *driver) prepare(ctx context.Context, t *model.Topology, v *model.Versio
 	if len(warming) > 0 && d.lasted("warming", true) < warmWithin && !cluster.IsDraining(t.Base) && v.Next.Kind != update.Reverted {
 		return "starting its JVMs on " + listOf(warming), nil
 	}
-	return "", nil
+	return staging, nil
 }
 
 // plan places the pending version, and tells the supervisors.

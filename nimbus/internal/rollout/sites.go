@@ -4,6 +4,7 @@
 //
 // To the members, the new version is a new topology, and the old one has ended. The home adds these to the steps:
 //
+//   - In step 2, it waits until the members have checked the new version and have its files (sites_staging.go).
 //   - In step 3, it orders the members to drain too, and waits until the switch would lose no buffered tuple (sites_buffers.go).
 //   - In step 5, it waits until each member has admitted the new version, which it can only after it has removed the old one, and has
 //     converted its keyed states (sites_convert.go).

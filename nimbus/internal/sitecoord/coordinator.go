@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/lifecycle"
 	"github.com/gust-stream/gust/nimbus/stats"
@@ -60,12 +61,15 @@ type Store interface {
 
 // Blobs is the part of the blob store that this package uses.
 type Blobs interface {
+	Keys() []string
+	Open(key string) (*blobstore.Blob, error)
 	Stat(key string) (size, version int64, err error)
 }
 
 // Catalog is what this package needs from package catalog.
 type Catalog interface {
 	Discard(id string)
+	ReadCode(ctx context.Context, id string) (*model.Code, error)
 	Replace(ctx context.Context, key, path string) error
 }
 
@@ -121,6 +125,8 @@ type Coordinator struct {
 
 	// gateway is where the cluster state says that the site's gateway runs.
 	gateway gatewayLocation
+	staged  stagedFiles
+	digests digests
 }
 
 // New returns a Coordinator. It starts nothing.
@@ -132,6 +138,8 @@ type Intake interface {
 	Offer(part multisite.SitePart) (session string, size int64, err error)
 	// InboxPath resolves the location of an upload, and refuses anything but a regular file in the inbox.
 	InboxPath(location string) (string, error)
+	// CopyToInbox copies a file into the inbox, and returns the path of the copy.
+	CopyToInbox(path string) (string, error)
 	// Topology validates a site part and builds its topology, without storing anything.
 	Topology(ctx context.Context, d multisite.Delivery, part multisite.SitePart) (*model.Topology, error)
 	// Reserve holds a topology's name until free is called.

@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -56,31 +57,20 @@ func (co *Coordinator) PackPart(ctx context.Context, asked multisite.Proved[mult
 	if err := co.fromGateway(ctx, asked.Proof); err != nil {
 		return none, err
 	}
-	t := co.Model.ByID(asked.Request.ID)
-	if t == nil || !t.AtHome() || !t.Readable() {
-		return none, apierr.UnknownID(asked.Request.ID)
-	}
-	part := multisite.SitePart{Plan: t.MultiSite.Plan, Active: t.MultiSite.Order.Active, Revision: t.MultiSite.Revision, User: t.AuthenticatedOwner()}
-	if _, v := co.Model.WithVersions(t.Name()); v != nil {
-		part.Judged = !v.Current().Status.Settled()
-		part.Succession = t.MultiSite.Succession
-		part.Conversion = conversionOf(v.Current())
-		for i := range v.List {
-			x := &v.List[i]
-			part.Versions = append(part.Versions, multisite.Version{
-				Number: x.Number, Kind: string(x.Kind), Restores: x.Restores, Time: x.Time, Status: string(x.Status),
-			})
-		}
+	t, part, err := co.partOf(ctx, asked.Request.ID)
+	if err != nil {
+		return none, err
 	}
 	if part.Conf, err = co.confFor(ctx, t, asked.Request.Site); err != nil {
 		return none, err
 	}
 	for _, key := range partKeys(t) {
-		size, version, err := co.Blobs.Stat(key)
+		file, digest, _, err := co.describe(key)
 		if err != nil {
 			return none, err
 		}
-		part.Files = append(part.Files, multisite.File{Size: size, Version: version})
+		part.Files = append(part.Files, file)
+		part.Digests = append(part.Digests, digest)
 	}
 	if slices.Contains(t.Code.Conf.Strings(config.GustTopologyTrustedSites), asked.Request.Site) {
 		creds, err := co.Store.Credentials(ctx, t.ID)
@@ -94,6 +84,34 @@ func (co *Coordinator) PackPart(ctx context.Context, asked multisite.Proved[mult
 	parcel := multisite.Parcel{Keys: partKeys(t)}
 	parcel.Session, parcel.Size, err = co.Intake.Offer(part)
 	return parcel, err
+}
+
+// partOf returns a running or an upcoming version of a topology of this home, and what its site part says to all members alike.
+func (co *Coordinator) partOf(ctx context.Context, id string) (*model.Topology, multisite.SitePart, error) {
+	t := co.Model.ByID(id)
+	if t == nil {
+		next, x, err := co.upcoming(ctx, id)
+		if err != nil {
+			return nil, multisite.SitePart{}, err
+		}
+		return next, multisite.SitePart{Plan: next.MultiSite.Plan, User: next.AuthenticatedOwner(), Conversion: conversionOf(x)}, nil
+	}
+	if !t.AtHome() || !t.Readable() {
+		return nil, multisite.SitePart{}, apierr.UnknownID(id)
+	}
+	part := multisite.SitePart{Plan: t.MultiSite.Plan, Active: t.MultiSite.Order.Active, Revision: t.MultiSite.Revision, User: t.AuthenticatedOwner()}
+	if _, v := co.Model.WithVersions(t.Name()); v != nil {
+		part.Judged = !v.Current().Status.Settled()
+		part.Succession = t.MultiSite.Succession
+		part.Conversion = conversionOf(v.Current())
+		for i := range v.List {
+			x := &v.List[i]
+			part.Versions = append(part.Versions, multisite.Version{
+				Number: x.Number, Kind: string(x.Kind), Restores: x.Restores, Time: x.Time, Status: string(x.Status),
+			})
+		}
+	}
+	return t, part, nil
 }
 
 // Revise raises the revision of the topologies of this home site for which changed returns true, so that the members fetch their
@@ -128,7 +146,7 @@ func (co *Coordinator) DeliverPart(ctx context.Context, asked multisite.Proved[m
 	}
 	d := &delivery{Delivery: asked.Request}
 	if d.Over {
-		for _, location := range slices.AppendSeq([]string{d.Share}, maps.Values(d.Files)) {
+		for _, location := range slices.AppendSeq([]string{d.Share, d.Staged}, maps.Values(d.Files)) {
 			if path, err := co.Intake.InboxPath(location); err == nil {
 				_ = os.Remove(path) // If this fails, the cleaner removes it.
 			}
@@ -141,6 +159,9 @@ func (co *Coordinator) DeliverPart(ctx context.Context, asked multisite.Proved[m
 	if err := co.unpack(d); err != nil {
 		return nil, apierr.Invalid("The site part of topology %s is refused: %v", d.ID, err)
 	}
+	if d.Staged != "" {
+		return co.stage(ctx, d)
+	}
 	if t := co.Model.ByID(d.ID); t != nil && t.MultiSite != nil && t.MultiSite.Home == d.Peer && t.Readable() {
 		return co.renew(ctx, t, d)
 	}
@@ -152,7 +173,7 @@ func (co *Coordinator) DeliverPart(ctx context.Context, asked multisite.Proved[m
 
 // unpack reads the site part, checks its size against the quota and the uploaded files, and resolves the files' locations to paths.
 func (co *Coordinator) unpack(d *delivery) error {
-	path, err := co.Intake.InboxPath(d.Share)
+	path, err := co.Intake.InboxPath(cmp.Or(d.Staged, d.Share))
 	if err != nil {
 		return err
 	}
@@ -163,6 +184,9 @@ func (co *Coordinator) unpack(d *delivery) error {
 	d.part.Credentials = withoutTokens(d.part.Credentials)
 	if d.bytes, err = d.part.Bytes(); err != nil {
 		return err
+	}
+	if len(d.part.Digests) > len(d.part.Files) {
+		return fmt.Errorf("it has %d digests for %d files", len(d.part.Digests), len(d.part.Files))
 	}
 	if err := co.checkBytes(d); err != nil {
 		return err
@@ -178,12 +202,16 @@ func (co *Coordinator) unpack(d *delivery) error {
 	return nil
 }
 
-// checkBytes checks a delivery against its home site's storage quota.
+// checkBytes checks a delivery against its home site's storage quota. An upcoming version counts in place of the running one.
 func (co *Coordinator) checkBytes(d *delivery) error {
 	all := d.bytes
 	limit := co.cfg.Directory.Peers()[d.Peer].MB // A peer's site parts are delivered one at a time.
+	if d.Staged != "" {
+		all += co.staged.bytesBeside(d.Peer, d.ID)
+	}
 	for _, other := range co.Model.All() {
-		if other.MultiSite != nil && other.MultiSite.Home == d.Peer && other.ID != d.ID {
+		replaced := d.Staged != "" && update.NameOf(other.ID) == update.NameOf(d.ID)
+		if other.MultiSite != nil && other.MultiSite.Home == d.Peer && other.ID != d.ID && !replaced {
 			all += other.MultiSite.Bytes
 		}
 	}
@@ -219,6 +247,7 @@ func (co *Coordinator) admit(ctx context.Context, d *delivery) (wanted map[int]i
 		return nil, err
 	}
 	defer free()
+	co.addLocalFiles(d)
 	if wanted = d.lacks(func(int) bool { return true }); len(wanted) > 0 {
 		co.mu.Lock()
 		defer co.mu.Unlock()
@@ -234,7 +263,11 @@ func (co *Coordinator) admit(ctx context.Context, d *delivery) (wanted map[int]i
 		s.Creds = &storm.Credentials{Creds: d.part.Credentials}
 	}
 	co.Catalog.Discard(t.ID) // These are left if an earlier admission of this part expired.
-	return nil, co.Intake.Store(ctx, s)
+	if err := co.Intake.Store(ctx, s); err != nil {
+		return nil, err
+	}
+	co.staged.replace(d.Peer, d.ID, nil)
+	return nil, nil
 }
 
 // renew stores the blobs and credentials that have changed in the home site. It stores the revision last, so that an interrupted

@@ -46,6 +46,7 @@ func (co *Coordinator) Run(ctx context.Context) error {
 			}
 			co.reportDrain(ctx, t, draining)
 			co.upgradeRecord(ctx, t)
+			co.withdrawAbandoned(ctx, t)
 			keyed := t.MultiSite.Plan.Those(func(id string) bool { return stateful(t, id) })
 			if slices.Equal(keyed, t.MultiSite.Keyed[t.MultiSite.Here]) {
 				continue

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The members' part of step 2: they check the next version and fetch its files while the old workers still run.
+
+package rollout
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+)
+
+// refusalFor is how long a site may refuse the next version. It tries again every two seconds, and a broken transfer is a refusal too.
+const refusalFor = 10 * time.Second
+
+// awaitStaging announces the pending version to its sites. It returns "" once they have its files, and an error if one refuses it. An
+// automatic rollback does not wait, because its pause has already begun.
+func (d *driver) awaitStaging(ctx context.Context, t *model.Topology, v *model.Versions) (waiting string, _ error) {
+	if t.MultiSite == nil || v.Next.Kind == update.Reverted {
+		return "", nil
+	}
+	if err := d.MultiSite.Announce(ctx, t.ID, d.next); err != nil {
+		return err.Error(), nil //nolint:nilerr // it is repeated
+	}
+	report, err := d.Sites.Report(ctx)
+	if err != nil {
+		return err.Error(), nil //nolint:nilerr // it is repeated
+	}
+	fetching, refusal := stagingIn(&report, d.next.MultiSite)
+	if d.lasted("refused", refusal != "") >= refusalFor {
+		return "", errors.New(refusal)
+	}
+	if len(fetching) > 0 {
+		return "sending its files to " + listOf(fetching), nil
+	}
+	return "", nil
+}
+
+// stagingIn returns the sites that are yet to stage a version, and the refusal of one that would run tasks. Nothing waits for a site that
+// is unreachable, which the switch deals with, or for one of an older release, which fetches the files after the switch.
+func stagingIn(report *sitestore.Report, next *model.MultiSite) (fetching []string, refusal string) {
+	status := map[string]multisite.Staging{}
+	for _, s := range report.Staging {
+		if s.ID == next.ID {
+			status[s.Site] = s
+		}
+	}
+	for _, site := range next.Plan.Placement.Neighbours(next.Here) {
+		s := status[site]
+		switch {
+		case report.Stale, report.Terms[site].Protocol < multisite.RegionsProtocol, s.Done:
+		case s.Refused == "":
+			fetching = append(fetching, "site "+site)
+		case next.Plan.Placement.Runs(site):
+			fetching = append(fetching, "site "+site)
+			refusal = fmt.Sprintf("site %s refuses it: %s", site, s.Refused)
+		}
+	}
+	return fetching, refusal
+}
