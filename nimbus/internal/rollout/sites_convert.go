@@ -77,8 +77,10 @@ func checkRegionalConversion(t, next *model.Topology, x *model.Version, change r
 		return fmt.Errorf("%s has keyed state, which an update can rescale or rename only if its regions stay the same; make that two updates",
 			change.Component)
 	}
-	if len(x.Changes) < 2*maxChanges {
-		x.Changes = slices.Insert(x.Changes, 0, fmt.Sprintf("%.*s", maxChangeBytes, describeChange(change)+", in each region"))
+	for _, site := range regions {
+		if site != t.MultiSite.Here && len(x.Changes) < 2*maxChanges {
+			x.Changes = slices.Insert(x.Changes, 0, fmt.Sprintf("%.*s", maxChangeBytes, describeChange(change)+", in site "+site))
+		}
 	}
 	return nil
 }
