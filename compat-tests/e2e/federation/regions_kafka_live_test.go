@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+// This file runs the topology of docs/multi-site/regions.md on two Kafka clusters.
+
+package federation
+
+import (
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/internal/testbed/kafkatest"
+)
+
+func startRegionalKafka(t *testing.T, host string) *kafkatest.Broker {
+	t.Helper()
+	broker, err := kafkatest.Start(t.Context(), kafkatest.Options{Dir: t.TempDir(), Host: host})
+	must(t, err)
+	t.Cleanup(broker.Close)
+	must(t, broker.CreateTopic(t.Context(), "clicks", 4), broker.CreateTopic(t.Context(), "orders", 1))
+	return broker
+}
+
+// buildShop returns the arguments that submit the example, without its conf.
+func buildShop(t *testing.T, kafka *kafkatest.Broker, results string) string {
+	t.Helper()
+	const source = "../../../examples/regions/Shop.java"
+	testbed.Input(source)
+	home, err := testbed.Home()
+	libs, err2 := filepath.Glob(filepath.Join(kafka.Jars, "spout", "*.jar"))
+	must(t, err, err2)
+	t.Setenv("STORM_HOME", home)
+	classes := t.TempDir()
+	jar := filepath.Join(t.TempDir(), "shop.jar")
+	for _, argv := range [][]string{
+		{"javac", "-proc:none", "-cp", home + "/lib-worker/*:" + strings.Join(libs, ":"), "-d", classes, source},
+		{"jar", "cf", jar, "-C", classes, "."},
+	} {
+		if out, err := exec.CommandContext(t.Context(), argv[0], argv[1:]...).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %v\n%s", argv, err, out)
+		}
+	}
+	return fmt.Sprintf("storm jar %s Shop %s --jars %s", jar, results, strings.Join(libs, ","))
+}
+
+func TestEachRegionReadsItsOwnKafka(t *testing.T) {
+	kafkatest.Need(t)
+	all := startSites(t, 4, map[string]string{"one": "localhost"}, "gust.update.healthy.secs: 1", "hq", "eu", "us")
+	hq := all[0]
+	us := all[2]
+	brokers := map[string]*kafkatest.Broker{"eu": startRegionalKafka(t, "127.0.0.2"), "us": startRegionalKafka(t, "127.0.0.3")}
+	configure(t, us, fmt.Sprintf(`gust.kafka.spouts: {"*": {sasl.mechanism: PLAIN, ssl.truststore.type: PEM, ssl.truststore.location: %s/trust.pem, `+
+		`sasl.jaas.config: 'org.apache.kafka.common.security.plain.PlainLoginModule required username="%s" password="%s";'}}`,
+		brokers["us"].Dir, kafkatest.User, kafkatest.Password))
+	results := filepath.Join(t.TempDir(), "results")
+	submit := buildShop(t, brokers["eu"], results) + ` -c gust.topology.update=true` +
+		` -c gust.topology.sites={"*":["eu","us"],"count":"hq","join":"hq","write":"hq"}` +
+		` -c gust.topology.regional=["clicks","orders","parse-clicks","parse-orders"]` +
+		` -c gust.topology.site.conf={"eu":{"gust.kafka.spouts":{"*":{"bootstrap.servers":"` + brokers["eu"].Plain + `","max.poll.records":100}}},` +
+		`"us":{"gust.kafka.spouts":{"*":{"bootstrap.servers":%q,"security.protocol":%q}}}}`
+
+	// All records are in one window, so no order among the partitions makes one late. Records of the next minute then close that window.
+	begin := time.Now().Truncate(time.Minute).UnixMilli()
+	produce := func(at int64) {
+		for site, broker := range brokers {
+			for partition := range int32(4) {
+				record := fmt.Sprintf("%s%d,%d", site, partition, at)
+				must(t, broker.Produce(t.Context(), "clicks", partition, record), broker.Produce(t.Context(), "orders", 0, record))
+			}
+		}
+	}
+	produce(begin + 1)
+	command(t, hq, fmt.Sprintf(submit, brokers["us"].SASL, "SASL_SSL"))
+	poll().Check(t, "all 8 clicks and 8 orders to reach hq", func() (bool, error) { return receivedIn(t, hq) >= 24, nil })
+	produce(begin + 60_000)
+	want := []string{fmt.Sprintf("count %d 8", begin+10_000)}
+	for _, user := range []string{"eu0", "eu1", "eu2", "eu3", "us0", "us1", "us2", "us3"} {
+		want = append(want, fmt.Sprintf("join %s %d", user, begin+1))
+	}
+	var got []string
+	p := poll()
+	p.Explain = func() string { return fmt.Sprint(got) }
+	p.Until(t, "the results of one site", func() bool {
+		text, _ := os.ReadFile(results) // It is absent at first.
+		got = slices.Sorted(slices.Values(strings.Split(strings.TrimSpace(string(text)), "\n")))
+		return slices.Equal(got, want)
+	})
+	if said := command(t, hq, "topology shop"); strings.Contains(said, "read the same records") || strings.Contains(said, "gust source") {
+		t.Errorf("two clusters are reported as: %s", said)
+	}
+	if log := workerLogsOf(t, us); !strings.Contains(log, "Kafka Spout opened") {
+		t.Error("no worker.log in us has the spout's configuration")
+	} else if strings.Contains(log, kafkatest.Password) {
+		t.Error("a worker.log in us has the password")
+	}
+
+	command(t, hq, fmt.Sprintf(submit, brokers["eu"].Plain, "PLAINTEXT")+" -c gust.update.drain.secs=1")
+	awaitText(t, hq, "topology shop", `the sites eu, us read "clicks" of the same Kafka cluster`)
+}
+
+func workerLogsOf(t *testing.T, s *gustcluster.Site) string {
+	t.Helper()
+	var all strings.Builder
+	must(t, filepath.WalkDir(s.Dir, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Name() == "worker.log" {
+			text, _ := os.ReadFile(path) // The caller notices a log that is missing.
+			all.Write(text)
+		}
+		return nil
+	}))
+	return all.String()
+}
+
+// receivedIn returns the number of tuples that have arrived in a site from the others.
+func receivedIn(t *testing.T, s *gustcluster.Site) (tuples int64) {
+	t.Helper()
+	var report sitestore.Report
+	must(t, json.Unmarshal([]byte(command(t, s, "site ls --json")), &report))
+	for _, f := range report.Flows {
+		tuples += f.Received
+	}
+	return tuples
+}
