@@ -142,6 +142,7 @@ func New(cfg Config, log *zap.Logger) *Border {
 	b.earlier = earlierVersionsOf(b)
 	b.routes = make([]route, len(b.tasks.all))
 	b.trees = newTrees(len(b.tasks.all), time.Duration(plan.TimeoutSecs)*time.Second, plan.Pending)
+	b.tasks.here = cfg.Site
 	b.tasks.addDetours(cfg.Site, cfg.Span.Windows.Detours)
 	b.ordering.raiseLimits(b.tasks.all, b.trees.lanes)
 	b.queueReports = newQueueReports(cfg.Span)

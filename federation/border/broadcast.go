@@ -139,11 +139,12 @@ func (p *pressure) blocksRegions(t *tasks) bool {
 }
 
 // regionIn returns the region that a tuple of an earlier version has in this one. kept is false if the tuple is the copy for a region that
-// has been removed.
+// has been removed. A bolt that is no longer regional gets only the copy for the first region other than here.
 func (h *hop) regionIn(t *tasks, old uint64, here string) (region uint64, kept bool) {
 	to := &t.all[h.task]
 	if !to.at.Regional {
-		return 0, true
+		first := slices.IndexFunc(h.regions, func(site string) bool { return site != here })
+		return 0, old == 0 || first < 0 || old == uint64(first+1)
 	}
 	site := to.at.From(here)
 	if old > 0 && old <= uint64(len(h.regions)) {

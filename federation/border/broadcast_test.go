@@ -118,3 +118,17 @@ func TestATupleNeedsARegionOfItsBolt(t *testing.T) {
 		}
 	}
 }
+
+func TestAFullChannelToARegionHoldsItsSendersBack(t *testing.T) {
+	for _, c := range []struct {
+		regions []string
+		want    []int32
+	}{{[]string{"us"}, []int32{2, 4, 5}}, {[]string{"eu", "us"}, []int32{2}}} {
+		b := New(Config{Site: "eu", Span: ruled(c.regions...)}, zap.NewNop())
+		b.pressure.set(channel{site: "us", Bolt: 4}, true)
+		status, _ := b.pressure.status(b.tasks, map[string]int{"us": 1}, "us")
+		if diff := cmp.Diff(c.want, status.Blocked); diff != "" {
+			t.Errorf("the blocked tasks with the regions %v: %s", c.regions, diff)
+		}
+	}
+}

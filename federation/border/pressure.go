@@ -67,11 +67,12 @@ func (p *pressure) status(t *tasks, ports map[string]int, site string) (s kryo.S
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for id, task := range t.all {
+		there := task.at.From(t.here)
 		switch copier := id != 0 && uint64(id) == t.broadcasts.copier; {
 		case copier && p.blocksRegions(t):
 			s.Blocked = append(s.Blocked, int32(id))
-		case !copier && ports[task.site] != ports[site]:
-		case p.full[channel{site: task.site, Bolt: task.first}] > 0 && !p.paused:
+		case !copier && ports[there] != ports[site]:
+		case p.full[channel{site: there, Bolt: task.first}] > 0 && !p.paused:
 			s.Blocked = append(s.Blocked, int32(id))
 		default:
 			s.Free = append(s.Free, int32(id))
@@ -81,7 +82,7 @@ func (p *pressure) status(t *tasks, ports map[string]int, site string) (s kryo.S
 		id := int32(len(t.all) + i)
 		switch task := t.all[d.task]; {
 		case ports[d.port] != ports[site]:
-		case p.full[channel{site: task.at.From(t.detourSite), Bolt: task.first}] > 0 && !p.paused:
+		case p.full[channel{site: task.at.From(t.here), Bolt: task.first}] > 0 && !p.paused:
 			s.Blocked = append(s.Blocked, id)
 		default:
 			s.Free = append(s.Free, id)

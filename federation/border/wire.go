@@ -63,6 +63,8 @@ type tasks struct {
 	at   multisite.Placement
 
 	broadcasts broadcasts
+	// here is the site of the border.
+	here string
 }
 
 func tasksOf(p multisite.Plan) *tasks {
