@@ -121,10 +121,10 @@ func (s Submission) Check(all []Holding) error {
 		sites := s.Sites(id)
 		regional := len(s.Regions[id]) > 0
 		dropped := s.DropsChanged && int(h.Tasks) != len(sites)
-		if regional != h.Regional && len(sites) > 0 && !dropped {
+		if regional != h.Regional && len(sites) > 0 && !dropped && !h.isSupersededIn(all) {
 			return h.errOtherKind()
 		}
-		if regional { // A new region begins empty, and one that is removed keeps its states.
+		if regional || h.Regional { // A new region begins empty, and one that is removed keeps its states.
 			continue
 		}
 		for i, site := range sites {
@@ -145,11 +145,19 @@ func (s Submission) Check(all []Holding) error {
 	return nil
 }
 
+// isSupersededIn reports whether the component also has states of the other kind. It has then run as that kind since, or h has lost its
+// mark in a restore.
+func (h Holding) isSupersededIn(all []Holding) bool {
+	return slices.ContainsFunc(all, func(other Holding) bool { return other.Component == h.Component && other.Regional != h.Regional })
+}
+
 // errOtherKind refuses to run a component as a regional one on the states of a divided one, or the other way round.
 func (h Holding) errOtherKind() error {
-	was, remedy := "all sites", "Remove it from"
+	was := "all sites, or has been imported"
+	remedy := "Remove it from"
 	if h.Regional {
-		was, remedy = "that region only", "List it in"
+		was = "that region only"
+		remedy = "List it in"
 	}
 	found := fmt.Errorf("the keyed state of %s in site %s is that of the tuples of %s", h.Component, h.Site, was)
 	return fmt.Errorf("%w. %s %s; or give it another name, so that it begins empty; or set %s to continue from the states that each site has",

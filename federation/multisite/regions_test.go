@@ -197,5 +197,11 @@ func TestStoredStateKeepsItsKind(t *testing.T) {
 		if err := s.Check([]Holding{h}); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%+v: got %v", c, err)
 		}
+		current := h
+		current.Regional = c.is
+		h.Site = "hq"
+		if err := s.Check([]Holding{h, current}); err != nil {
+			t.Errorf("%+v, after it has run as the new kind: %v", c, err)
+		}
 	}
 }

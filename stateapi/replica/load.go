@@ -13,7 +13,7 @@ import (
 // Loaded returns the record with which a staged state begins a new history. With discard, it discards the current history and all claimed
 // ones. Otherwise their data, if there is any, becomes a conflict.
 func (w SetRecord) Loaded(v View, load string, def stateapi.Definition, primary Peer, discard bool) SetRecord {
-	next := SetRecord{Def: def, Copies: w.Copies, Data: w.Data, Discarded: w.Discarded}
+	next := SetRecord{Def: def, Copies: w.Copies, Data: w.Data, Discarded: w.Discarded, Regional: w.Regional}
 	next.Config = First(next.site(View{Live: v.Live}), w.newestEpoch(v), primary)
 	next.Config.Load = load
 	next.Config.Epoch++ // Above Begun, a primary that lacks the state reports its loss instead of beginning empty.
