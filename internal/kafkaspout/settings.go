@@ -63,10 +63,14 @@ func checkProperties(value any) error {
 	return nil
 }
 
-// Merge combines settings property by property. Later ones win, and the arguments stay unchanged.
+// Merge combines settings property by property. Later ones win, also those for all spouts over earlier ones for a single spout. The
+// arguments stay unchanged.
 func Merge(levels ...config.Conf) map[string]any {
 	merged := config.Conf{}
 	for _, settings := range levels {
+		for id := range merged {
+			merged[id] = map[string]any(config.Merge(merged.Map(id), settings.Map(all)))
+		}
 		for id := range settings {
 			merged[id] = map[string]any(config.Merge(merged.Map(id), settings.Map(id)))
 		}
