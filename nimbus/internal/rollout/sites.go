@@ -25,6 +25,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
@@ -52,6 +53,8 @@ type members struct {
 	// parts has those that are reachable, and lost names the other ones that are still peers.
 	parts []multisite.Part
 	lost  []string
+	// older names the reachable ones that do not know regional components.
+	older []string
 	// at is the time of the report.
 	at int64
 }
@@ -83,6 +86,9 @@ func membersIn(report *sitestore.Report, s *model.MultiSite, next multisite.Plac
 		if !reachable(site) && slices.ContainsFunc(report.Peers, func(p sites.Status) bool { return p.Name == site }) {
 			m.lost = append(m.lost, site)
 		}
+		if terms := report.Terms[site]; terms.Run && terms.Protocol < multisite.RegionsProtocol {
+			m.older = append(m.older, site)
+		}
 	}
 	for _, p := range report.Parts {
 		if p.Topology == s.ID && reachable(p.Site) {
@@ -95,12 +101,27 @@ func membersIn(report *sitestore.Report, s *model.MultiSite, next multisite.Plac
 // checkMembers is membersOf for step 1. It warns of the sites that the update leaves behind.
 func (c *Controller) checkMembers(ctx context.Context, p *proposal) (members, error) {
 	m, err := c.membersOf(ctx, p.running, p.next)
+	if len(m.older) > 0 && len(p.next.MultiSite.Plan.Placement.Regions) > 0 { // It may stay a member, to deliver its buffers.
+		return m, fmt.Errorf("site %s runs gust 0.5.0 or older, and could not deliver its buffered tuples to a version with %s; "+
+			"upgrade it, or remove it with an update of its own first", m.older[0], config.GustTopologyRegional)
+	}
 	for _, site := range m.lost {
-		if p.running.MultiSite.Plan.Placement.Runs(site) {
-			p.warnings = append(p.warnings, "site "+site+" is unreachable, and may go on running the old version until it is back")
+		if len(p.running.MultiSite.Plan.ComponentsOf(site)) > 0 {
+			p.warnings = append(p.warnings, lostWarning(site, p))
 		}
 	}
 	return m, err
+}
+
+func lostWarning(site string, p *proposal) string {
+	text := "site " + site + " is unreachable, and may go on running an old version until it is back"
+	if p.running.IsDataflow() {
+		return text
+	}
+	if misfit := wiringOf(p.next).Misfit(wiringOf(p.running), p.running.MultiSite.Plan.Placement, p.version.Renamed); misfit != nil {
+		text += "; some tuples that it has acked may then stay on its disk, because " + misfit.Error()
+	}
+	return text
 }
 
 // planInSites is planSites for both multi-site kinds.
