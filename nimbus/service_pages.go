@@ -52,7 +52,7 @@ func (n *Nimbus) GetTopologyPageInfo(ctx context.Context, id, window string, sys
 			*page.NumTasks += e.Tasks()
 		}
 	}
-	for component, of := range model.ComponentSizes(t) {
+	for component, of := range model.RunningSizes(t) {
 		*page.NumTasks += of.Tasks
 		if !sys && stats.IsSystem(component) {
 			continue

@@ -307,9 +307,11 @@ func (hm *Monitor) readFaults(ctx context.Context, t *model.Topology, k *tracked
 		return err
 	}
 	k.faults = quoted(faults)
-	if k.sources, err = hm.Statistics.SpoutSources(ctx, t, now); err != nil {
+	sources, err := hm.Statistics.SpoutSources(ctx, t, now)
+	if err != nil {
 		return err
 	}
+	k.sources = withEarlierSources(sources, k.sources)
 	k.notices, err = hm.Statistics.FieldNotices(ctx, t)
 	return err
 }
@@ -342,7 +344,7 @@ func shortened(text string) string {
 func (hm *Monitor) graphOf(t *model.Topology) *monitor.Flow {
 	f := rates.Graph(t.Code.User)
 	f.Topology, f.Problems = monitor.Topology{ID: t.ID, Name: t.Name(), Status: t.Base.Status.String(), Uptime: t.Uptime(hm.Now())}, []monitor.Problem{}
-	sizes := model.ComponentSizes(t)
+	sizes := model.RunningSizes(t)
 	for i := range f.Components {
 		if c := &f.Components[i]; sizes[c.ID] != nil {
 			c.Executors, c.Tasks = int(sizes[c.ID].Executors), int(sizes[c.ID].Tasks)

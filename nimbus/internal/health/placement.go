@@ -59,6 +59,17 @@ func crossingShuffles(at multisite.Placement, user *storm.StormTopology) (all []
 	return all
 }
 
+// withEarlierSources keeps what a spout has last said in a site where its notice is gone, because newer errors push that out.
+func withEarlierSources(current, earlier []model.SpoutSource) []model.SpoutSource {
+	all := slices.Clone(current)
+	for _, old := range earlier {
+		if !slices.ContainsFunc(current, func(s model.SpoutSource) bool { return s.Site == old.Site && s.Spout == old.Spout }) {
+			all = append(all, old)
+		}
+	}
+	return all
+}
+
 // sharedSources returns the regional spouts that read a topic in more than one of their sites.
 func sharedSources(at multisite.Placement, sources []model.SpoutSource) (all []problems.SharedSource) {
 	for _, id := range slices.Sorted(maps.Keys(at.Regions)) {

@@ -64,6 +64,27 @@ func (t *Topology) allExecutors() []topology.Executor {
 	return t.MultiSite.Plan.ExecutorsIn(t.MultiSite.Here, t.Code.Tasks, t.Base.ComponentExecutors)
 }
 
+// RunningSizes is ComponentSizes with the tasks and executors of a regional component counted in each of its regions.
+func RunningSizes(t *Topology) map[string]*ComponentSize {
+	sizes := ComponentSizes(t)
+	if t.MultiSite == nil {
+		return sizes
+	}
+	for id, regions := range t.MultiSite.Plan.Placement.Regions {
+		size := &ComponentSize{}
+		for _, site := range regions {
+			for _, e := range t.MultiSite.Plan.ExecutorsIn(site, t.Code.Tasks, t.Base.ComponentExecutors) {
+				if e.Component == id {
+					size.Executors++
+					size.Tasks += e.End - e.Start + 1
+				}
+			}
+		}
+		sizes[id] = size
+	}
+	return sizes
+}
+
 // SiteAndComponent is multisite.Plan.SiteAndComponent for any topology.
 func (t *Topology) SiteAndComponent(text string) (site, id string) {
 	if t.MultiSite == nil {
