@@ -178,9 +178,17 @@ func (s *Server) lag(ctx context.Context, r *http.Request) (any, error) {
 	if err != nil || s.cfg.conf.Bool(config.UiDisableSpoutLagMonitoring, true) {
 		return object{}, err
 	}
+	text, err := s.nimbus().GetTopologyConf(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	conf, err := config.ParseJSON([]byte(text))
+	if err != nil {
+		return nil, err
+	}
 	return s.shared(ctx, "lag of "+id, func() (any, error) {
 		asking, cancel := context.WithTimeout(ctx, s.cfg.HTTP.Timeout/2)
 		defer cancel()
-		return s.kafka.Lags(asking, t), ctx.Err()
+		return s.kafka.LagsWith(asking, t, conf), ctx.Err()
 	})
 }

@@ -81,6 +81,24 @@ func (m *Monitor) Lags(ctx context.Context, t *storm.StormTopology) map[string]*
 	return lags
 }
 
+// LagsWith is Lags for a topology with a conf. It asks no broker for a spout whose properties gust.kafka.spouts replaces, because the spout's
+// own conf then names the wrong ones.
+func (m *Monitor) LagsWith(ctx context.Context, t *storm.StormTopology, conf config.Conf) map[string]*Lag {
+	settings := config.Conf(conf.Map(config.GustKafkaSpouts))
+	isReplaced := func(id string, spout *storm.SpoutSpec) bool {
+		return propertiesOf(spout) != nil && len(settings.Map("*"))+len(settings.Map(id)) > 0
+	}
+	others := storm.StormTopology{Spouts: maps.Clone(t.Spouts)}
+	maps.DeleteFunc(others.Spouts, isReplaced)
+	lags := m.Lags(ctx, &others)
+	for id, spout := range t.Spouts {
+		if isReplaced(id, spout) {
+			lags[id] = &Lag{Spout: id, Type: "KAFKA", Error: unable + config.GustKafkaSpouts + " replaces its properties; read the lag with Kafka's tools"}
+		}
+	}
+	return lags
+}
+
 // unable is how an errorInfo of Storm's begins, which scripts look for.
 const unable = "Unable to get offset lags for kafka. Reason: "
 
