@@ -84,6 +84,7 @@ type Border struct {
 	cycleRoles map[int32]cycleRole
 	ordering   *ordering   // mu guards its merges
 	congested  atomic.Bool // the last result of checkCongestion
+	inactive   atomic.Bool // see SetActive
 	assigned   signal
 	ended      chan struct{}
 	parts      sync.WaitGroup          // the goroutines that Run waits for
@@ -201,6 +202,7 @@ func (b *Border) loadGuard(ctx context.Context) (err error) {
 
 // open resumes the buffers on disk and only then accepts workers, so that new tuples queue up behind the old ones.
 func (b *Border) open(ctx context.Context) error {
+	isFirstStart := b.isFirstStart()
 	if err := b.resume(ctx); err != nil {
 		return err
 	}
@@ -208,7 +210,7 @@ func (b *Border) open(ctx context.Context) error {
 		return err
 	}
 	b.resumed.Store(true)
-	b.parts.Go(func() { b.keepClocks(ctx) })
+	b.parts.Go(func() { b.keepClocks(ctx, isFirstStart) })
 	b.serveInherited(ctx)
 	opened := map[int]bool{}
 	for site, number := range b.cfg.Span.Ports {
@@ -230,6 +232,9 @@ func (b *Border) open(ctx context.Context) error {
 	}
 	return b.drainStranded(ctx)
 }
+
+// SetActive says whether the topology's spouts run, which a new Border assumes.
+func (b *Border) SetActive(active bool) { b.inactive.Store(!active) }
 
 // Resumed reports whether Run has opened the buffers that it found on the disk.
 func (b *Border) Resumed() bool { return b.resumed.Load() }

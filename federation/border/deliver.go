@@ -138,7 +138,7 @@ func (b *Border) poll() {
 		in.noteDelivered()
 	}
 	for _, m := range b.ordering.merges {
-		m.poll(b.trees.timeout, b.now())
+		m.poll(b.trees.timeout, b.now(), b.inactive.Load())
 		b.renew(m)
 	}
 	for _, in := range b.receivers {

@@ -7,7 +7,8 @@
 // have seen in one site, whatever its timestamps are. multisite.Merge says which channels belong together.
 //
 // While a merge waits, the window cannot ack what it holds. The timeouts of those tuples are extended by the time that was lost, or they would be
-// delivered again and count twice.
+// delivered again and count twice. The same holds while the topology is inactive, when no spout would replay them in one site. An update would
+// otherwise lose them: the old window acks a second copy as late, and is stopped before it has emitted the first.
 
 package border
 
@@ -38,6 +39,8 @@ type merge struct {
 	patience time.Duration
 	// isPaced is set if tuples pass from one of its bolts to another.
 	isPaced bool
+	// mayHaveFormer is set after a slide or an update, when sites without a sender may have tuples for it.
+	mayHaveFormer bool
 
 	lastStamp stamp         // of the last batch that was passed on
 	budget    time.Duration // how far the stamps may advance now, if isPaced
@@ -57,6 +60,8 @@ type source struct {
 	isPlaced bool
 	// isClockless is set if its gateway sends no clock on it.
 	isClockless bool
+	// started is set by its first clock; see start.go.
+	started bool
 
 	staged  []*batch // the batches that have not been passed on
 	passed  stamp    // no later batch has an earlier stamp
@@ -152,6 +157,9 @@ func (m *merge) earliest(now time.Duration) (first *source) {
 
 // release queues the batches whose turn has come in their lanes, and reports whether there were any.
 func (m *merge) release(t *trees, now time.Duration) (released bool) {
+	if m.isStarting(now) {
+		return false
+	}
 	oldest := m.oldestQueued(t)
 	for s := m.earliest(now); s != nil; s = m.earliest(now) {
 		b := s.staged[0]
@@ -201,7 +209,7 @@ func restoreOrder(queue []ref, first int) {
 }
 
 // poll runs once a tick. It refills the budget, and extends the timeouts by the time that the merge has waited.
-func (m *merge) poll(timeout, now time.Duration) {
+func (m *merge) poll(timeout, now time.Duration, isInactive bool) {
 	elapsed := now - m.polledAt
 	m.polledAt = now
 	m.budget = min(m.budget+maxSpeed*elapsed, maxBurst)
@@ -215,10 +223,11 @@ func (m *merge) poll(timeout, now time.Duration) {
 	}
 	before := m.frontier
 	m.frontier = frontier
-	if max(frontier, before) == math.MaxInt64 { // The merge does not wait, or has just begun to.
-		return
+	if isInactive {
+		m.lost += elapsed
+	} else if max(frontier, before) < math.MaxInt64 { // Otherwise the merge does not wait, or has just begun to.
+		m.lost = max(m.lost+elapsed-max(frontier.sub(before), 0), 0)
 	}
-	m.lost = max(m.lost+elapsed-max(frontier.sub(before), 0), 0)
 	if m.lost < extendEvery {
 		return
 	}

@@ -9,6 +9,7 @@ import (
 	"encoding/binary"
 	"io"
 	"net"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -103,11 +104,11 @@ func (m *merging) expect(when string, want ...string) {
 
 func TestAWindowGetsTheRegionsInTheOrderOfTheirStamps(t *testing.T) {
 	m := newMerging(t, twoRegions())
-	m.send("eu", 3, stamped(10, 3, "e10"), stamped(30, 3, "e30"), stamped(50, 3, "e50"))
+	m.send("eu", 3, clockAt(1), stamped(10, 3, "e10"), stamped(30, 3, "e30"), stamped(50, 3, "e50"))
 	m.expect("before asia has sent anything")
 	m.send("eu", 5, stamped(10, 5, "plain"))
 	m.expect("for a bolt without a window", "plain")
-	m.send("asia", 3, stamped(20, 3, "a20"))
+	m.send("asia", 3, clockAt(1), stamped(20, 3, "a20"))
 	m.expect("after asia's batch", "e10", "a20")
 	m.send("asia", 3, clockAt(40))
 	m.expect("after asia's clock", "e30")
@@ -121,10 +122,36 @@ func TestAWindowGetsTheRegionsInTheOrderOfTheirStamps(t *testing.T) {
 	}
 }
 
+func TestAWindowGetsTheFirstTuplesOfAllRegionsAtOnce(t *testing.T) {
+	m := newMerging(t, twoRegions())
+	m.send("eu", 3, stamped(10, 3, "e10"), clockAt(90))
+	m.send("asia", 3, stamped(50, 3, "a50"))
+	m.expect("while asia reads its backlog")
+	m.send("asia", 3, stamped(60, 3, "a60"), clockAt(80))
+	m.expect("after asia's first clock", "e10", "a50", "a60")
+}
+
+func TestTheClockOfANewVersionStartsAfterItsFirstTuples(t *testing.T) {
+	t.Parallel()
+	eu := runEU(t, filepath.Join(t.TempDir(), "new"), windowed())
+	us := New(Config{Site: "us", Span: windowed()}, zap.NewNop())
+	eu.far.Store(us)
+	began := time.Now()
+	eu.emit(t, 3, 0, 1)
+	often.Until(t, "the first clock", func() bool {
+		us.mu.Lock()
+		defer us.mu.Unlock()
+		return us.ordering.sourceOf(fromEU).started
+	})
+	if took := time.Since(began); took < settleTime {
+		t.Errorf("the clock came %v after the first tuple", took)
+	}
+}
+
 func TestHeldTuplesDoNotTimeOutWhileAWindowWaits(t *testing.T) {
 	m := newMerging(t, twoRegions())
 	m.send("asia", 3, clockAt(20))
-	m.send("eu", 3, stamped(10, 3, "held"))
+	m.send("eu", 3, clockAt(1), stamped(10, 3, "held"))
 	m.expect("at first", "held")
 	root := ref{m.receivers[fromEU].batches[0], 0}.root()
 	for range 10 {
@@ -145,6 +172,18 @@ func TestHeldTuplesDoNotTimeOutWhileAWindowWaits(t *testing.T) {
 	m.expect("a timeout after the wait", "held")
 }
 
+func TestHeldTuplesDoNotTimeOutWhileTheTopologyIsInactive(t *testing.T) {
+	m := newMerging(t, windowed())
+	m.send("eu", 3, stamped(10, 3, "held"))
+	m.expect("at first", "held")
+	m.SetActive(false)
+	for at := stamp(1000); at < 70_000; at += 100 {
+		m.send("eu", 3, clockAt(at))
+		m.wait(tick)
+	}
+	m.expect("after two timeouts")
+}
+
 func TestAWaitEndsAtItsLimitAndBeginsAgainWithTheSite(t *testing.T) {
 	s := twoRegions()
 	s.Windows.WaitSecs = 20
@@ -158,7 +197,7 @@ func TestAWaitEndsAtItsLimitAndBeginsAgainWithTheSite(t *testing.T) {
 		t.Errorf("got the sources %+v, want asia given up", sources)
 	}
 	m.send("asia", 3, clockAt(15))
-	m.send("eu", 3, stamped(20, 3, "second"))
+	m.send("eu", 3, clockAt(15), stamped(20, 3, "second"))
 	m.expect("after asia's return")
 }
 

@@ -32,6 +32,7 @@ func orderingOf(s multisite.Record, here string) *ordering {
 	for _, site := range s.Plan.Placement.Members {
 		for _, planned := range s.Merges(site) {
 			m := &merge{windows: planned.Windows, isPaced: len(planned.Inner) > 0, patience: time.Duration(s.Windows.WaitSecs) * time.Second}
+			m.mayHaveFormer = s.Plan.Placement.After(multisite.Placement{})
 			if site == here {
 				o.merges = append(o.merges, m)
 			}

@@ -70,8 +70,9 @@ type outboundQueue struct {
 	shed    shedding
 	refused time.Time // when a batch was last dropped
 
-	lastStamp stamp
-	ledger    ledger
+	lastStamp    stamp
+	firstTupleAt time.Time // when a worker first sent one
+	ledger       ledger
 }
 
 // take moves the builder's batch into the buffer and resets the builder. It never waits for space, because the ackers'
@@ -96,6 +97,9 @@ func (q *outboundQueue) take(h *batchBuilder) {
 		q.refused = time.Now()
 		q.flow.Dropped += int64(h.tuples)
 	} else {
+		if q.firstTupleAt.IsZero() {
+			q.firstTupleAt = time.Now()
+		}
 		q.flow.Sent += int64(h.tuples)
 		q.flow.SentBytes += int64(len(h.batch))
 		q.anchors = append(q.anchors, h.anchors...)

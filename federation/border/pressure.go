@@ -80,7 +80,8 @@ func (p *pressure) status(t *tasks, ports map[string]int, site string) (s kryo.S
 	}
 	for i, d := range t.detours {
 		id := int32(len(t.all) + i)
-		switch task := t.all[d.task]; {
+		task := t.all[d.task]
+		switch {
 		case ports[d.port] != ports[site]:
 		case p.full[channel{site: task.at.From(t.here), Bolt: task.first}] > 0 && !p.paused:
 			s.Blocked = append(s.Blocked, id)

@@ -175,12 +175,12 @@ func (b *Border) takeBatches(in *receiver, conn net.Conn) error {
 	input := frame.NewInput(conn, b.budgets[in.site], ioTimeout)
 	defer input.Close()
 	var tuples []held
-	take := func(whole []byte) (err error) {
+	take := func(whole []byte, isLast bool) (err error) {
 		at, body := cutStamp(whole[batchHead:])
 		if tuples, err = b.tasks.index(tuples[:0], body, in.channel, b.cfg.Site); err != nil {
 			return err
 		}
-		return b.admit(conn, &batch{
+		return b.admit(conn, isLast, &batch{
 			from:   in,
 			end:    binary.BigEndian.Uint64(whole),
 			stamp:  at,
@@ -194,7 +194,7 @@ func (b *Border) takeBatches(in *receiver, conn net.Conn) error {
 	takeSingle := func(piece []byte) bool {
 		return len(piece) >= batchHead &&
 			int64(binary.BigEndian.Uint32(piece[8:])) == int64(len(piece)-batchHead) &&
-			take(piece) == nil
+			take(piece, true) == nil
 	}
 	for stream, _ := conn.(mux.Stream); ; {
 		if stream != nil && len(input.Buffered()) == 0 {
@@ -212,7 +212,7 @@ func (b *Border) takeBatches(in *receiver, conn net.Conn) error {
 		if err != nil {
 			return err
 		}
-		if err := take(whole); err != nil {
+		if err := take(whole, len(input.Buffered()) == len(whole)); err != nil {
 			return err
 		}
 		input.Discard(len(whole))
@@ -244,10 +244,14 @@ func (t *tasks) index(tuples []held, body []byte, from channel, to string) (_ []
 	return tuples, nil
 }
 
-// admit queues a batch for delivery. It ignores a batch that it already has, and refuses one beyond the credit.
-func (b *Border) admit(conn net.Conn, next *batch) error {
+// admit queues a batch for delivery. It ignores a batch that it already has, and refuses one beyond the credit. Only the last of the
+// batches that have arrived together starts the delivery, because a backlog of single tuples would otherwise need writes for each.
+func (b *Border) admit(conn net.Conn, isLast bool, next *batch) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if isLast {
+		defer b.deliver()
+	}
 	in := next.from
 	switch {
 	case in.stream != conn:
@@ -277,7 +281,6 @@ func (b *Border) admit(conn net.Conn, next *batch) error {
 	if in.source != nil {
 		in.source.stage(next, b.now())
 	}
-	b.deliver()
 	return nil
 }
 
@@ -286,9 +289,9 @@ func (b *Border) hearClock(in *receiver, at stamp) {
 	if in.source == nil {
 		return
 	}
+	in.source.started = true
 	in.source.hear(at, b.now())
 	in.source.skew.note(at.sub(stampOf(time.Now())), b.now())
-	b.deliver()
 }
 
 // refill gives an evicted batch the body of the sender's answer. old is nil if the batch is no longer needed. The caller holds mu.

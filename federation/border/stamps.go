@@ -74,10 +74,21 @@ func (q *outboundQueue) store(at stamp, tuples []byte) error {
 }
 
 // keepClocks sends the clock on every awaited channel until ctx ends. It must start only after the older buffers have been re-routed.
-func (b *Border) keepClocks(ctx context.Context) {
+// start.go explains isFirstStart.
+func (b *Border) keepClocks(ctx context.Context, isFirstStart bool) {
+	var workersAt time.Time
+	running := map[channel]bool{}
 	for again := len(b.ordering.awaited) > 0; again; again = clock.Wait(ctx, tick) == nil {
+		if isFirstStart && workersAt.IsZero() && b.hasAllWorkers() {
+			workersAt = time.Now()
+		}
 		for ch := range b.ordering.awaited {
-			if q, err := b.queueFor(ctx, ch); err == nil { // The channel's first tuple reports the error, and the window reports its wait.
+			q, err := b.queueFor(ctx, ch)
+			if err != nil { // The channel's first tuple reports the error, and the window reports its wait.
+				continue
+			}
+			running[ch] = running[ch] || q.hasSettled(isFirstStart, workersAt)
+			if running[ch] {
 				q.sendClock()
 			}
 		}

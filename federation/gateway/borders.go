@@ -46,8 +46,9 @@ type borderRunner struct {
 	disorders []multisite.Disorder
 
 	// Gateway.mu guards the fields below.
-	border *border.Border // replaced at each restart
-	fault  string         // why the border has failed, until it is restarted
+	border   *border.Border // replaced at each restart
+	isActive bool           // the record's Order.Active
+	fault    string         // why the border has failed, until it is restarted
 }
 
 // topologies returns the site's multi-site topologies, or nil until they have been read.
@@ -80,10 +81,14 @@ func (g *Gateway) syncBorders(ctx context.Context, parts *sync.WaitGroup) {
 		version := fmt.Sprint(s.Plan.Placement.Routes(), "/", s.Described)
 		delete(obsolete, s.ID)
 		if old != nil && old.version == version {
+			old.isActive = s.Order.Active
+			old.border.SetActive(old.isActive)
 			continue
 		}
 		running, stop := context.WithCancel(ctx)
 		p := &borderRunner{version: version, stop: stop, ended: make(chan struct{}), border: g.newBorder(s)}
+		p.isActive = s.Order.Active
+		p.border.SetActive(p.isActive)
 		p.disorders = s.MissingDetours(g.cfg.Site.Name)
 		g.borders[s.ID] = p
 		earlier := g.runnersOf(s.Succession.IDs())
@@ -251,6 +256,7 @@ func (g *Gateway) superviseBorder(ctx context.Context, s multisite.Record, p *bo
 		}
 		g.mu.Lock()
 		p.border, p.fault = g.newBorder(s), ""
+		p.border.SetActive(p.isActive)
 		g.mu.Unlock()
 	}
 }

@@ -30,7 +30,7 @@ func (s Record) Disorders() (all []Disorder) {
 		return nil
 	}
 	for _, site := range s.Plan.Placement.Members {
-		fed := fedFromAbroad(s.hopsInto(site))
+		fed := fedFromAbroad(slices.DeleteFunc(s.hopsInto(site), s.carriesRules))
 		for _, id := range s.Windows.ProcessingTime {
 			if fed[id] {
 				all = append(all, Disorder{
@@ -62,10 +62,10 @@ func (m Merge) forEachWindow(d Disorder) (all []Disorder) {
 	return all
 }
 
-// secondBorder finds tuples that get a new stamp on their way. It takes a broadcast for rules, which do not travel on to the window.
+// secondBorder finds tuples that get a new stamp on their way.
 func (s Record) secondBorder(m Merge) []Disorder {
 	for _, h := range m.Entries {
-		before := slices.DeleteFunc(s.hopsInto(h.FromSite), func(o Hop) bool { return o.Crosses() && o.Grouping == "all" })
+		before := slices.DeleteFunc(s.hopsInto(h.FromSite), s.carriesRules)
 		if h.Crosses() && fedFromAbroad(before)[h.From] {
 			return []Disorder{{
 				Cause: "second-border",
@@ -112,6 +112,18 @@ func directStream(m Merge) []Disorder {
 		}
 	}
 	return nil
+}
+
+// WithoutMerges returns the disorders of the windows in a site whose release does not order their input.
+func (s Record) WithoutMerges(site string) (all []Disorder) {
+	for _, m := range s.Merges(site) {
+		all = append(all, m.forEachWindow(Disorder{
+			Cause:  "release-" + site,
+			Why:    "site " + site + " runs an older release of gust, which delivers the tuples of other sites as they arrive",
+			Advice: "upgrade the gateway and Nimbus of site " + site,
+		})...)
+	}
+	return all
 }
 
 // MissingDetours returns the disorders that only a site itself knows, which is the one that stores the record.

@@ -64,7 +64,7 @@ func (s Record) Merges(site string) (merges []Merge) {
 		return nil
 	}
 	hops := s.hopsInto(site)
-	fed := fedFromAbroad(hops)
+	fed := fedFromAbroad(slices.DeleteFunc(slices.Clone(hops), s.carriesRules))
 	leading := follow(hops, s.Windows.EventTime, func(h Hop) (string, string) { return h.To, h.From })
 	neighbours := map[string][]string{}
 	isMerged := func(id string) bool { return fed[id] && leading[id] }
@@ -99,6 +99,12 @@ func (s Record) Merges(site string) (merges []Merge) {
 		merges = append(merges, m)
 	}
 	return merges
+}
+
+// carriesRules reports whether a hop is a broadcast to a regional bolt that is no window. Such a bolt must go on with its own region's tuples
+// while the sender is cut off.
+func (s Record) carriesRules(h Hop) bool {
+	return h.Crosses() && h.Grouping == "all" && s.Plan.Placement.IsRegional(h.To) && !slices.Contains(s.Windows.EventTime, h.To)
 }
 
 func (s Record) hopsInto(site string) []Hop {

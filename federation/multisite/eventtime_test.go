@@ -60,6 +60,7 @@ func TestMergesDetoursAndDisordersFollowFromThePlacement(t *testing.T) {
 		}},
 		"TwoBorders":     {"s>b:shuffle b>w:fields", "s=asia b=us w=eu", []string{"merge [w] from [b@us]", "w: second-border"}},
 		"Rules":          {"s>r:all r>w:fields", "s=eu r=asia,us w=eu", []string{"merge [w] from [r@asia r@us]"}},
+		"RegionalRules":  {"s>r:all r1>r:shuffle r>w:fields", "s=us r1=eu r=eu w=eu", nil},
 		"DirectStream":   {"s>w:direct", "s=eu,us w=eu", []string{"merge [w] from [s@eu s@us]", "w: direct"}},
 		"ProcessingTime": {"s>b:shuffle b>p:fields", "s=us b=eu p=eu", []string{"p: processing-time"}},
 	} {

@@ -16,7 +16,7 @@ import (
 
 const (
 	// waitPatience is how long a window may wait for a site, so that a usual start is no problem.
-	waitPatience = 15 * time.Second
+	waitPatience = 20 * time.Second
 	// backlogPatience is the age from which a backlog is a problem.
 	backlogPatience = 30 * time.Second
 )
@@ -94,7 +94,7 @@ func (l check) source(t *Topology, m *MemberSite, s multisite.Source) {
 	case s.SilentSince != 0 && l.Now.Sub(time.UnixMilli(s.SilentSince)) >= waitPatience:
 		add(monitor.Problem{
 			Kind: "window-waiting", Severity: monitor.Warning, Since: s.SilentSince, What: window + " waits for site " + s.Site,
-			Why: "neither tuples nor a clock arrive from there, so the tuples of all sites wait in their gateways",
+			Why: "that site is unreachable or its workers have not started, so the tuples of all sites wait in their gateways",
 			Advice: "check the link between the two sites with gust site ls; if the site is lost, update the topology with a placement " +
 				"that does not name it; gust.topology.border.wait.secs limits such a wait",
 		})

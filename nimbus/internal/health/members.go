@@ -26,6 +26,9 @@ func addMembers(snapshot *problems.Topology, t *model.Topology, k *tracked, part
 		if !part.Stale {
 			m.Condition = part.Condition
 		}
+		if isRunning := !part.Stale && part.Placement != ""; isRunning && !m.Clocks {
+			m.Disorders = s.WithoutMerges(part.Site)
+		}
 		snapshot.Members = append(snapshot.Members, m)
 	}
 	if s.Plan.Dataflow {
