@@ -41,6 +41,8 @@ type merge struct {
 	isPaced bool
 	// mayHaveFormer is set after a slide or an update, when sites without a sender may have tuples for it.
 	mayHaveFormer bool
+	// versionBegan is when a new version has started in this gateway. It is zero otherwise, and once the merge has started.
+	versionBegan stamp
 
 	lastStamp stamp         // of the last batch that was passed on
 	budget    time.Duration // how far the stamps may advance now, if isPaced
@@ -159,6 +161,10 @@ func (m *merge) earliest(now time.Duration) (first *source) {
 func (m *merge) release(t *trees, now time.Duration) (released bool) {
 	if m.isStarting(now) {
 		return false
+	}
+	if m.versionBegan != 0 && !m.isPaced {
+		defer m.interleave(t, m.stagedTimes(m.versionBegan))
+		m.versionBegan = 0
 	}
 	oldest := m.oldestQueued(t)
 	for s := m.earliest(now); s != nil; s = m.earliest(now) {

@@ -11,6 +11,7 @@ import (
 	"net"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -129,6 +130,26 @@ func TestAWindowGetsTheFirstTuplesOfAllRegionsAtOnce(t *testing.T) {
 	m.expect("while asia reads its backlog")
 	m.send("asia", 3, stamped(60, 3, "a60"), clockAt(80))
 	m.expect("after asia's first clock", "e10", "a50", "a60")
+}
+
+func TestTheBacklogsAfterAnUpdateAreInterleaved(t *testing.T) {
+	m := newMerging(t, twoRegions())
+	m.ordering.merges[0].versionBegan = 50_000
+	// Each region has an event a second. The old version has read three, and the new one reads the others at once.
+	for site, start := range map[string]stamp{"asia": 52_000, "eu": 60_000} {
+		var batches [][]byte
+		for second := stamp(40); second <= 62; second++ {
+			at := 1000 * second
+			if second > 42 {
+				at = max(at, start+second)
+			}
+			batches = append(batches, stamped(at, 3, strconv.Itoa(int(second))))
+		}
+		m.send(site, 3, append(batches, clockAt(63_000))...)
+	}
+	if got := m.delivered(); len(got) != 46 || !slices.IsSorted(got) {
+		t.Errorf("got the events of the seconds %q, want 46 in order", got)
+	}
 }
 
 func TestTheClockOfANewVersionStartsAfterItsFirstTuples(t *testing.T) {

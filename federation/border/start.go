@@ -5,7 +5,7 @@
 // The workers of a new version start seconds apart in different sites, and each spout then reads the records that its source has collected. By
 // their stamps, those of the last site would come after the others had advanced the watermark. A gateway therefore sends its first clock only
 // when its senders have had time to read them, and a merge of several channels passes nothing on before that (source.hasStarted). The window
-// then gets the backlogs of all sites at once. After a slide, the same pause lets a site that has lost its senders deliver its buffer in order.
+// then gets the backlogs of all sites at once (backdate.go). After a slide, the same pause lets a site that has lost its senders deliver its buffer in order.
 
 package border
 
@@ -20,13 +20,22 @@ const (
 	// settleTime is how long after a channel's first tuple its clock starts.
 	settleTime = 3 * time.Second
 	// idleStart is how long after the start of the site's workers the clock of a channel without tuples starts.
+	// It is twice as long after an update, when a source is likely to have collected records.
 	idleStart = 10 * time.Second
 )
 
-// isFirstStart reports whether this version of the topology has not run in this gateway before. It must be called before resume.
-func (b *Border) isFirstStart() bool {
-	_, err := os.Lstat(b.cfg.Dir)
-	return errors.Is(err, fs.ErrNotExist)
+// noteFirstStart reports whether this version of the topology has not run in this gateway before, and then tells the merges. It must be called
+// before resume.
+func (b *Border) noteFirstStart() bool {
+	if _, err := os.Lstat(b.cfg.Dir); !errors.Is(err, fs.ErrNotExist) {
+		return false
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, m := range b.ordering.merges {
+		m.versionBegan = stampOf(b.began)
+	}
+	return true
 }
 
 // hasAllWorkers reports whether every worker of the assignment has reported its tasks.
@@ -49,7 +58,11 @@ func (q *outboundQueue) hasSettled(isFirstStart bool, workersAt time.Time) bool 
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.firstTupleAt.IsZero() {
-		return !workersAt.IsZero() && time.Since(workersAt) >= idleStart
+		wait := idleStart
+		if len(q.earlier) > 0 {
+			wait *= 2
+		}
+		return !workersAt.IsZero() && time.Since(workersAt) >= wait
 	}
 	return time.Since(q.firstTupleAt) >= settleTime
 }
