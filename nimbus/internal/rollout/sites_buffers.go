@@ -60,7 +60,7 @@ func (d *driver) awaitBuffers(ctx context.Context, t *model.Topology, v *model.V
 	case err != nil:
 		w.trafficAt = 0
 		return err.Error(), nil //nolint:nilerr // it may pass before the limit
-	case w.backlog:
+	case w.backlog && len(t.MultiSite.Windows.EventTime) == 0: // An open window of event time keeps its tuples, so only the counts can settle.
 		w.trafficAt = 0
 	case w.trafficAt != 0 && m.at > w.trafficAt && traffic == w.traffic:
 		return "", nil
