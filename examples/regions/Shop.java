@@ -33,6 +33,7 @@ import org.apache.storm.windowing.TupleWindow;
  * user's orders. Its argument is the file to which it appends the results.
  */
 public class Shop {
+    /** Splits a record into its user and its time. */
     public static class Parse extends BaseBasicBolt {
         @Override
         public void execute(Tuple record, BasicOutputCollector out) {
@@ -46,6 +47,7 @@ public class Shop {
         }
     }
 
+    /** Emits the number of clicks in each window. */
     public static class Count extends BaseWindowedBolt {
         private OutputCollector out;
 
@@ -65,6 +67,7 @@ public class Shop {
         }
     }
 
+    /** Appends each result to a file. */
     public static class Write extends BaseBasicBolt {
         private final String file;
 

@@ -105,7 +105,8 @@ func (p Plan) hadWith(next Placement) map[string][]byte {
 	had := map[string][]byte{}
 	for _, c := range p.Components {
 		for task := c.First; task <= c.Last; task++ {
-			before, after := p.Placement.Locate(c, task), next.Locate(c, task)
+			before := p.Placement.Locate(c, task)
+			after := next.Locate(c, task)
 			for _, site := range next.Members {
 				if before.Has(site) || after.Has(site) || p.Placement.Ran(site, uint64(task)) || next.Ran(site, uint64(task)) {
 					had[site] = append(had[site], make([]byte, int(task/8)+1-len(had[site]))...)

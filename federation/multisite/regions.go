@@ -118,7 +118,9 @@ func (p Plan) CheckRegions(conf config.Conf, user *storm.StormTopology) error {
 
 func (p Plan) checkInput(in Input, bolt *storm.Bolt) error {
 	at := p.Placement
-	switch fromRegions, toRegions := at.IsRegional(in.From), at.IsRegional(in.To); {
+	fromRegions := at.IsRegional(in.From)
+	toRegions := at.IsRegional(in.To)
+	switch {
 	case fromRegions && toRegions:
 		return at.checkLocalInput(in)
 	case fromRegions:

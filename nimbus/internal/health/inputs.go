@@ -218,11 +218,7 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 		}
 		k.faultsRead = around.Now
 	}
-	snapshot.FieldNotices = k.notices
-	snapshot.Placement = placementOf(t, k.sources)
-	for i := range snapshot.Flow.Components {
-		snapshot.Flow.Components[i].Error = k.faults[snapshot.Flow.Components[i].ID]
-	}
+	k.addReported(t, &snapshot)
 	known := rates.Inputs{
 		Now: around.Now, Blocked: map[string]bool{},
 		Limits: func(id string) rates.Limits { return componentLimits(t.Code, id) },
@@ -260,6 +256,15 @@ func (hm *Monitor) addCode(snapshot *problems.Topology, t *model.Topology) {
 	snapshot.BlobReplicas = hm.Blobs.Replicas(model.TopologyKeys(t.ID))
 	snapshot.MinBlobReplicas = t.MinReplicas(hm.cfg.Conf)
 	snapshot.Unsupported = t.Code.Unsupported()
+}
+
+// addReported adds what follows from the errors and the notices of a topology's components.
+func (k *tracked) addReported(t *model.Topology, snapshot *problems.Topology) {
+	snapshot.FieldNotices = k.notices
+	snapshot.Placement = placementOf(t, k.sources)
+	for i := range snapshot.Flow.Components {
+		snapshot.Flow.Components[i].Error = k.faults[snapshot.Flow.Components[i].ID]
+	}
 }
 
 func (k *tracked) crashes(known rates.Inputs) (crashes []problems.Crash) {

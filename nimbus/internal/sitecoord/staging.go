@@ -129,15 +129,15 @@ func (s *stagedFiles) bytesBeside(home, id string) (bytes int64) {
 
 // stage is admit for an upcoming version. It copies the files that this site already has too, because the blobs of the running version
 // may be deleted before the admission.
-func (co *Coordinator) stage(ctx context.Context, d *delivery) (wanted map[int]int64, err error) {
-	if wanted = d.lacks(func(i int) bool { return i == multisite.CodeFile }); len(wanted) > 0 {
+func (co *Coordinator) stage(ctx context.Context, d *delivery) (_ map[int]int64, err error) {
+	if wanted := d.lacks(func(i int) bool { return i == multisite.CodeFile }); len(wanted) > 0 {
 		return wanted, nil
 	}
 	if _, err := co.Intake.Topology(ctx, d.Delivery, d.part); err != nil {
 		return nil, err
 	}
 	co.addLocalFiles(d)
-	if wanted = d.lacks(func(int) bool { return true }); len(wanted) > 0 {
+	if wanted := d.lacks(func(int) bool { return true }); len(wanted) > 0 {
 		return wanted, nil
 	}
 	paths := map[string]string{}
