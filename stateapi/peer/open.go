@@ -157,7 +157,7 @@ func (p *Peers) Progress(name stateapi.Name) replica.Progress {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.primary == nil {
+	if t.primary == nil || t.primary.Doubting() { // Outdated data is recovered from the replicas in this site.
 		return replica.Progress{}
 	}
 	return replica.Progress{Start: t.start, Done: t.primary.Newest()}
