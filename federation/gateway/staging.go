@@ -7,10 +7,16 @@
 package gateway
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 
+	"go.uber.org/zap"
+
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/thrift/extension"
 )
 
 // stagedOf returns the upcoming versions of a peer that this site has staged.
@@ -24,6 +30,20 @@ func (g *Gateway) stagedOf(peer string) []string {
 func (g *Gateway) noteStaged(step multisite.Step, theirs multisite.View) {
 	kept := slices.DeleteFunc(slices.Clone(g.stagedOf(step.Peer)), func(id string) bool { return !slices.Contains(theirs.Upcoming, id) })
 	g.staged.Store(step.Peer, append(kept, step.ID))
+}
+
+// endStaging takes the result of a Stage step, and returns it if it is Nimbus's refusal. A transfer that has failed is only repeated, because
+// the home gives an update up for a refusal.
+func (g *Gateway) endStaging(ctx context.Context, step multisite.Step, theirs multisite.View, err error) error {
+	if err == nil {
+		g.noteStaged(step, theirs)
+		return nil
+	}
+	if _, answered := errors.AsType[*extension.Error](err); answered || ctx.Err() != nil {
+		return err
+	}
+	g.Log.Warn("cannot fetch the next version of a topology; retrying", zap.String("topology_id", step.ID), zap.Error(err))
+	return clock.Wait(ctx, retryPause)
 }
 
 // keepStagingRefusals adds to a truncated view why the peer has not staged the upcoming versions.

@@ -139,8 +139,8 @@ func (g *Gateway) take(ctx context.Context, step multisite.Step, theirs multisit
 		}
 		return nimbus.applyStep(ctx, step)
 	})
-	if err == nil && step.Do == multisite.Stage {
-		g.noteStaged(step, theirs)
+	if step.Do == multisite.Stage {
+		return g.endStaging(ctx, step, theirs, err)
 	}
 	return err
 }

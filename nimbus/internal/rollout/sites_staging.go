@@ -16,7 +16,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
-// refusalFor is how long a site may refuse the next version. It tries again every two seconds, and a broken transfer is a refusal too.
+// refusalFor is how long a site may refuse the next version. It tries again every two seconds.
 const refusalFor = 10 * time.Second
 
 // awaitStaging announces the pending version to its sites. It returns "" once they have its files, and an error if one refuses it. An
