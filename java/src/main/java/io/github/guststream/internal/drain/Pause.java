@@ -41,7 +41,11 @@ record Pause(TopologyStatus status, long began, long waitMillis) {
             return current;
         }
         long wait = status == TopologyStatus.INACTIVE ? deactivationMillis : waitMillis(base);
-        return running && wait > 0 ? new Pause(status, now, wait) : null;
+        if (running && wait > 0) {
+            return new Pause(status, now, wait);
+        }
+        // An update kills a site part without a wait. Its spouts would read their backlog in the moment that is left.
+        return status == TopologyStatus.KILLED ? current : null;
     }
 
     private boolean isDeactivation() {

@@ -39,6 +39,14 @@ class PauseTest {
     }
 
     @Test
+    void thePauseOfAnUpdateOutlastsAKillWithoutAWait() {
+        StormBase draining = new StormBase("t", TopologyStatus.INACTIVE, 1);
+        draining.set_prev_status(TopologyStatus.ACTIVE);
+        Pause pause = Pause.of(draining, null, true, 0, 0);
+        assertSame(pause, Pause.of(killed(0), pause, true, 0, 1));
+    }
+
+    @Test
     void aDeactivationDrainsForItsWait() {
         StormBase inactive = new StormBase("t", TopologyStatus.INACTIVE, 1);
         assertNull(Pause.of(inactive, null, false, 30_000, 0));
