@@ -23,7 +23,7 @@ func TestFilesAreRepairedWhenAWorkerKeepsDying(t *testing.T) {
 	site.push(sup)
 	_, pid := site.oneWorker(true)
 	resource := filepath.Join(site.layout().Topology(topology), "resources", "hello.txt")
-	site.ok(os.WriteFile(resource, []byte("jello"), 0o600))
+	site.ok(os.Remove(resource))
 	for range 2 {
 		site.ok(testbed.Kill(pid))
 		_, pid = site.oneWorker(true, pid)

@@ -109,7 +109,7 @@ func TestSupervisorInfo(t *testing.T) {
 		Hostname: "127.0.0.1", AssignmentID: &id, UsedPorts: []int64{}, Meta: meta,
 		SchedulerMeta: map[string]string{
 			"rack": "r1", "gust.thrift.max_buffer_size": "16777216", "gust.state.fields.java": "", "gust.state.fields.version": "3",
-			"gust.version": "unknown", "gust.storm.releases": "",
+			"gust.version": "unknown", "gust.storm.releases": "", "gust.regions": "true",
 		},
 		Version: &version, ServerPort: &serverPort,
 		ResourcesMap: map[string]float64{"memory.mb": 4096, "cpu.pcore.percent": 400, "gpu.count": 2},
