@@ -95,8 +95,8 @@ func TestEventTimeWindowsWaitForASiteThatIsCutOff(t *testing.T) {
 		eu = s
 	}
 	out := eventLog(t.TempDir())
-	if text := submitEventTime(t, eu, out); !strings.Contains(text, "in parallel through relay") {
-		t.Errorf("the submit does not warn of the parallel bolt in front of a window:\n%s", text)
+	if text := submitEventTime(t, eu, out); !strings.Contains(text, "by processing time") {
+		t.Errorf("the submit does not warn of the window by processing time:\n%s", text)
 	}
 	const tasks = 16 // The join notes nothing.
 	poll().Check(t, "all tasks to start", func() (bool, error) { return len(out.of("started")) >= tasks, nil })

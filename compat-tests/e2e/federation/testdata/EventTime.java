@@ -155,7 +155,8 @@ public class EventTime {
         builder.setBolt("plain", new Pass()).shuffleGrouping("both");
         builder.setBolt("window", timed(new Window()), 2).fieldsGrouping("both", new Fields("id"));
         builder.setBolt("divided", timed(new Window()), 2).fieldsGrouping("both", new Fields("id"));
-        builder.setBolt("relay", new Pass(), 2).shuffleGrouping("both");
+        builder.setBolt("relay", new Pass()).shuffleGrouping("both");
+        builder.setBolt("clock", new Window().withTumblingWindow(LENGTH)).globalGrouping("far");
         builder.setBolt("relayed", timed(new Window())).globalGrouping("relay");
         builder.setBolt("remote", timed(new Window())).globalGrouping("far");
         builder.setBolt("kept", (KeptWindow) timed(new KeptWindow().withMessageIdField("time"))).globalGrouping("both");
