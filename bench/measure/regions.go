@@ -226,7 +226,9 @@ func (s *regionsRun) awaitWindow(ctx context.Context, after time.Time) (size int
 			return false, err
 		}
 		size = wholeNumber(lines[i][1])
-		if twice, missing := lines[i][2], lines[i][3]; twice != "0" || missing != "0" {
+		twice := lines[i][2]
+		missing := lines[i][3]
+		if twice != "0" || missing != "0" {
 			return false, fmt.Errorf("%s events have come twice, and %s are in no window", twice, missing)
 		}
 		return true, err
