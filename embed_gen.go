@@ -81,6 +81,7 @@ import "embed"
 //go:embed internal/identity/keystore/*[^t].go internal/identity/keystore/client.go
 //go:embed internal/identity/sasl/*[^t].go internal/identity/sasl/digest.go
 //go:embed internal/kafkaclient/*[^t].go
+//go:embed internal/kafkaspout/*[^t].go
 //go:embed internal/netio/accept/*[^t].go internal/netio/accept/accept.go
 //go:embed internal/netio/framing/*[^t].go
 //go:embed internal/netio/lowlatency/*[^t].go
