@@ -9,11 +9,13 @@ package replica
 
 import "slices"
 
-// withNext names home as the next primary if it hosts replicas that must be rebuilt first. Otherwise it names none.
+// withNext names home as the next primary if it hosts replicas that must be rebuilt first. Otherwise it names none. The name stays until
+// the move, because home could otherwise become a learner again, and the learners would change with every decision.
 func (c Config) withNext(s Site, home Peer, wanted int) Config {
 	hosts := slices.Contains(slices.Concat(slices.Concat(c.Copies, c.Joining, c.Learners)...), home)
+	mustWait := hosts || c.Next == home
 	var next Peer
-	if c.Opened && s.alive(c.Owner) && wanted > 0 && c.needsRecoveryAt(home) && hosts && s.alive(home) {
+	if c.Opened && s.alive(c.Owner) && wanted > 0 && c.needsRecoveryAt(home) && mustWait && s.alive(home) {
 		next = home
 	}
 	if next != c.Next {
