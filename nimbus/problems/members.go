@@ -61,8 +61,8 @@ func (l check) unreachableMember(t *Topology, m *MemberSite) {
 		Kind: "member-away", Severity: monitor.Warning, Where: monitor.Where{Site: m.Site}, Since: l.Away[i].Since.UnixMilli(),
 		What: "site " + m.Site + ", which runs a part of the topology, is unreachable",
 		Why:  cmp.Or(l.Away[i].Why, "it does not answer") + "; the state of its workers is unknown",
-		Advice: "check its gateway and the network path to it (gust site ls); if it is lost, take its tasks elsewhere with gust slide, " +
-			"or update the topology with a placement that does not name it",
+		Advice: "check its gateway and the network path to it (gust site ls); if it is lost, " +
+			"update the topology with a placement that does not name it",
 	})
 }
 

@@ -48,9 +48,12 @@ func helm(t *testing.T, values string, args ...string) (string, error) {
 // object has the parts of a manifest that the tests look at.
 type object struct {
 	Kind     string
-	Metadata struct{ Name string }
-	Data     map[string]string
-	Spec     struct {
+	Metadata struct {
+		Name        string
+		Annotations map[string]string
+	}
+	Data map[string]string
+	Spec struct {
 		Template struct {
 			Metadata struct{ Annotations map[string]string }
 			Spec     struct {
