@@ -303,6 +303,8 @@ func TestANewSiteDropsOneThatWasTakenOutBefore(t *testing.T) {
 	must(t, asia.join(t, eu.invite(t, time.Hour)))
 	asia.awaitPeers(t, "eu", "us")
 	asia.accept(t, us)
+	us.awaitPeers(t, "asia", "eu", "gone")
+	us.accept(t, asia)
 	nimbustest.Until(t, "the removal", func() bool { return len(asia.gateway.directory.Current().Roster.Removed) == 1 })
 	asia.awaitPeers(t, "eu", "us")
 }
