@@ -72,7 +72,7 @@ func (f *Forwarder) serve(ctx context.Context, caller net.Conn, target string) {
 		underWay := make(chan segment, maxSegments)
 		f.running.Go(func() { f.read(from, underWay) })
 		for s := range underWay {
-			time.Sleep(time.Until(s.due))
+			<-time.After(time.Until(s.due))
 			if _, err := to.Write(s.bytes); err != nil { // The two ends report what goes wrong.
 				_ = errors.Join(caller.Close(), callee.Close())
 			}
