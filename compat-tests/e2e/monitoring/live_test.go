@@ -191,6 +191,9 @@ func everyNameIsExported(t *testing.T, text string) {
 		if strings.HasPrefix(row[1], "gust_dataflow_") {
 			continue // this cluster runs no dataflow; TestDataflowTutorial in ../../install/manual checks these
 		}
+		if slices.Contains([]string{"gust_bolt_late_tuples_total", "gust_border_window_silence_seconds"}, row[1]) {
+			continue // They exist only for an event-time window that has late tuples or waits, which this cluster lacks.
+		}
 		labels := append(strings.Fields(strings.ReplaceAll(row[2], ",", "")), "site")
 		slices.Sort(labels)
 		if value(text, row[1]+`(?:_count)?{`+strings.Join(labels, `="[^"]+",`)+`="[^"]+"}`) < 0 {
