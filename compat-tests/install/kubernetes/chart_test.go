@@ -204,7 +204,7 @@ func TestAChangeRestartsOnlyTheDaemonsThatItConcerns(t *testing.T) {
 func TestAChangedTopologyChangesAnObjectThatIsNoHook(t *testing.T) {
 	t.Parallel()
 	digest := func(image string) string {
-		objects := render(t, "topologies: [{name: words, image: "+image+", path: /words.yaml}]")
+		objects := render(t, "topologies: [{name: words, image: "+image+", path: /words/words.yaml}]")
 		return objects["ConfigMap/gust"].Metadata.Annotations["checksum/topologies"]
 	}
 	if first := digest("one"); first == digest("two") {
