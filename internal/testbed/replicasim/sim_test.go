@@ -89,7 +89,7 @@ func play(seed uint64, telling bool, decide decision) *world {
 			w.sickenOrCure()
 		}
 		if moves && b.view.Heir == "" {
-			b.view.Heir = w.anyNode().name
+			b.view.Heir = w.anyNodeBut(b.Config.Owner).name
 		}
 		if w.filling {
 			w.fillOrFree()
@@ -120,6 +120,15 @@ func play(seed uint64, telling bool, decide decision) *world {
 	}
 	w.heal()
 	return w
+}
+
+// anyNodeBut returns a random machine with another name. A migration to the primary's own machine would do nothing.
+func (w *world) anyNodeBut(name replica.Peer) *node {
+	for {
+		if n := w.anyNode(); n.name != name {
+			return n
+		}
+	}
 }
 
 // calm is one step in which nothing breaks.
