@@ -3,8 +3,8 @@
 // This file interleaves the backlogs that the spouts of a new version read first. It performs no I/O.
 //
 // Such a backlog enters its gateway within a moment, so its stamps say nothing about its order. Storm's window also skips a tuple that is not yet
-// late, if it stands behind one that is newer by more than the lag. The first tuples of each source are therefore dated back as if they had
-// arrived at that source's usual rate. Tuples that did arrive at that rate keep their stamps.
+// late, if it stands behind a tuple that is newer by more than the lag. The first tuples of each stream and site are therefore dated back, as if
+// they had arrived evenly since the earlier version's last tuple. Without such a tuple, the stream's present rate gives their distance.
 
 package border
 
@@ -24,19 +24,32 @@ func backdated(stamps []stamp, began stamp) []float64 {
 		times[i] = float64(at)
 	}
 	old, _ := slices.BinarySearch(stamps, began)
-	interval := meanInterval(stamps[:old])
-	if interval == 0 && old < len(stamps) {
-		recent, _ := slices.BinarySearch(stamps, stamps[len(stamps)-1].add(-rateSpan))
-		interval = meanInterval(stamps[max(recent-1, old):])
-	}
+	interval := backlogInterval(stamps, old)
 	var floor float64
 	if old > 0 {
-		floor = times[0]
+		floor = times[old-1]
 	}
-	for i := len(times) - 2; i >= 0; i-- {
+	for i := len(times) - 2; i >= old; i-- {
 		times[i] = max(min(times[i], times[i+1]-interval), floor)
 	}
 	return times
+}
+
+// backlogInterval estimates the milliseconds between the records of a backlog. The first stamps, up to the index old, are from an earlier version.
+func backlogInterval(stamps []stamp, old int) float64 {
+	if old == len(stamps) {
+		return 0
+	}
+	last := stamps[len(stamps)-1]
+	if old == 0 {
+		recent, _ := slices.BinarySearch(stamps, last.add(-rateSpan))
+		return meanInterval(stamps[max(recent-1, 0):])
+	}
+	even := float64(last-stamps[old-1]) / float64(len(stamps)-old)
+	if usual := meanInterval(stamps[:old]); usual > 0 && even > 2*usual { // The producers have paused too.
+		return usual
+	}
+	return even
 }
 
 // meanInterval returns the mean milliseconds between some tuples, or 0 if they span too little time.
@@ -48,22 +61,37 @@ func meanInterval(stamps []stamp) float64 {
 }
 
 // stagedTimes returns the estimated time of each staged tuple.
-func (m *merge) stagedTimes(began stamp) map[ref]float64 {
+func (m *merge) stagedTimes(all *tasks, began stamp) map[ref]float64 {
 	times := map[ref]float64{}
 	for _, s := range m.sources {
-		var refs []ref
-		var stamps []stamp
-		for _, b := range s.staged {
-			for i := 0; b.stamp != 0 && i < len(b.tuples); i++ {
-				refs = append(refs, ref{b, i})
-				stamps = append(stamps, b.stamp)
+		for _, refs := range s.stagedByStream(all) {
+			stamps := make([]stamp, len(refs))
+			for i, r := range refs {
+				stamps[i] = r.batch.stamp
 			}
-		}
-		for i, at := range backdated(stamps, began) {
-			times[refs[i]] = at
+			for i, at := range backdated(stamps, began) {
+				times[refs[i]] = at
+			}
 		}
 	}
 	return times
+}
+
+// stagedByStream returns the staged tuples that have a stamp. The streams are kept apart, because their spouts start at different times.
+func (s *source) stagedByStream(all *tasks) map[streamID][]ref {
+	streams := map[streamID][]ref{}
+	for _, b := range s.staged {
+		if b.stamp == 0 || !b.hasBody() {
+			continue
+		}
+		for i, h := range b.tuples {
+			var c wireTuple
+			_, _ = c.fromBatch(b.body[h.at:]) // The batch was checked on arrival.
+			id := all.streamIDOf(&c)
+			streams[id] = append(streams[id], ref{b, i})
+		}
+	}
+	return streams
 }
 
 // interleave sorts a merge's lanes by the times of their tuples.

@@ -67,6 +67,7 @@ func (b *Border) queueFor(ctx context.Context, ch channel) (*outboundQueue, erro
 	}
 	q := &outboundQueue{Border: b, channel: ch, buffer: buffer, toSync: newSignal(), toSend: newSignal()}
 	q.isOrdered = b.ordering.ordered[channel{site: ch.site, Bolt: ch.Bolt}]
+	q.ledger.began = stampOf(b.began)
 	q.noteBacklog()
 	if q.syncSoon, err = lowlatency.NewAlarm(); err != nil {
 		return nil, errors.Join(err, buffer.close(ctx))

@@ -58,9 +58,9 @@ func (b *Border) ackLocked(anchors []anchor) []anchor {
 func (b *Border) deliver() {
 	if len(b.unconfirmed) == 0 {
 		now := b.now()
-		b.ordering.release(b.trees, now)
+		b.ordering.release(b.tasks, b.trees, now)
 		b.trees.deliver(now, b.give)
-		for b.ordering.release(b.trees, now) { // A paced merge has waited for its lanes.
+		for b.ordering.release(b.tasks, b.trees, now) { // A paced merge has waited for its lanes.
 			b.trees.deliver(now, b.give)
 		}
 	}

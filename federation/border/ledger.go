@@ -13,12 +13,24 @@ import (
 // ledger has an account for each stream that a channel has carried. Its outbound queue's mu guards it.
 type ledger struct {
 	accounts []*account
+	// began is when the Border started.
+	began stamp
 }
 
+// streamID identifies an output stream of a component.
+type streamID struct {
+	source int32 // the first task of the component
+	stream uint64
+}
+
+func (t *tasks) streamIDOf(c *wireTuple) streamID { return streamID{t.all[c.source].first, c.stream} }
+
+// account has the counts of one stream.
 type account struct {
-	source        int32 // the first task of the component
-	stream        uint64
+	streamID
 	tuples, bytes int64
+	// startedAt is when the first tuple entered that is newer than the ledger, or 0 if the stream has only had re-routed tuples.
+	startedAt stamp
 	// arrivals covers the tuples that may still wait, the oldest first.
 	arrivals []arrival
 }
@@ -31,6 +43,7 @@ type arrival struct {
 
 // note counts the tuples of a batch that ends at a position. at is when they entered the gateway, or 0 for now.
 func (l *ledger) note(t *tasks, tuples []byte, end uint64, at stamp) {
+	isNew := at >= l.began
 	if at == 0 {
 		at = stampOf(time.Now())
 	}
@@ -41,9 +54,12 @@ func (l *ledger) note(t *tasks, tuples []byte, end uint64, at stamp) {
 		if err != nil || t.streamOf(&c) == "" { // Only a damaged buffer has such a tuple, and its receiver reports that.
 			return
 		}
-		if source := t.all[c.source].first; a == nil || a.source != source || a.stream != c.stream {
-			a = l.accountOf(source, c.stream)
+		if id := t.streamIDOf(&c); a == nil || a.streamID != id {
+			a = l.accountOf(id)
 			a.arrive(at, end)
+		}
+		if isNew && a.startedAt == 0 {
+			a.startedAt = at
 		}
 		a.tuples++
 		a.bytes += int64(len(tuples) - len(rest))
@@ -61,14 +77,23 @@ func (l *ledger) noteOld(t *tasks, batch []byte, end uint64) {
 	}
 }
 
-func (l *ledger) accountOf(source int32, stream uint64) *account {
+// find returns the account of a stream, or nil if the channel has not carried the stream.
+func (l *ledger) find(id streamID) *account {
 	for _, a := range l.accounts {
-		if a.source == source && a.stream == stream {
+		if a.streamID == id {
 			return a
 		}
 	}
-	a := &account{source: source, stream: stream}
-	l.accounts = append(l.accounts, a)
+	return nil
+}
+
+// accountOf returns the account of a stream, which it opens on first use.
+func (l *ledger) accountOf(id streamID) *account {
+	a := l.find(id)
+	if a == nil {
+		a = &account{streamID: id}
+		l.accounts = append(l.accounts, a)
+	}
 	return a
 }
 

@@ -158,12 +158,12 @@ func (m *merge) earliest(now time.Duration) (first *source) {
 }
 
 // release queues the batches whose turn has come in their lanes, and reports whether there were any.
-func (m *merge) release(t *trees, now time.Duration) (released bool) {
+func (m *merge) release(all *tasks, t *trees, now time.Duration) (released bool) {
 	if m.isStarting(now) {
 		return false
 	}
 	if m.versionBegan != 0 && !m.isPaced {
-		defer m.interleave(t, m.stagedTimes(m.versionBegan))
+		defer m.interleave(t, m.stagedTimes(all, m.versionBegan))
 		m.versionBegan = 0
 	}
 	oldest := m.oldestQueued(t)

@@ -6,7 +6,9 @@ package border
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
+	"fmt"
 	"io"
 	"net"
 	"path/filepath"
@@ -150,6 +152,71 @@ func TestTheBacklogsAfterAnUpdateAreInterleaved(t *testing.T) {
 	if got := m.delivered(); len(got) != 46 || !slices.IsSorted(got) {
 		t.Errorf("got the events of the seconds %q, want 46 in order", got)
 	}
+}
+
+func TestTheBacklogsOfSpoutsThatStartApartAreInterleaved(t *testing.T) {
+	s := twoRegions()
+	s.Plan.Components[3].Streams = []string{tuple.InitStream, "default", "orders"}
+	m := newMerging(t, s)
+	m.ordering.merges[0].versionBegan = 95_000
+	// Each stream has an event a second. The old version has read the events up to second 42, and each spout reads the rest at its start.
+	starts := map[string][]stamp{"asia": {96_000, 104_000}, "eu": {110_000, 99_000}}
+	for site, start := range starts {
+		type event struct {
+			at    stamp
+			tuple wireTuple
+		}
+		var events []event
+		for second := stamp(41); second <= 114; second++ {
+			for i := range start {
+				at := 1000 * second
+				if second > 42 {
+					at = max(at, start[i])
+				}
+				events = append(events, event{at, wireTuple{task: 3, source: 4, stream: uint64(2 + i), values: fmt.Appendf(nil, "<tuple %03d>", second)}})
+			}
+		}
+		slices.SortStableFunc(events, func(a, b event) int { return cmp.Compare(a.at, b.at) })
+		var batches [][]byte
+		for i, e := range events {
+			batches = append(batches, appendBatch(nil, uint64(i+1), withStamp(e.at, e.tuple.appendToBatch(nil))))
+		}
+		m.send(site, 3, append(batches, clockAt(115_000))...)
+	}
+	got := m.delivered()
+	if len(got) != 4*74 {
+		t.Errorf("got %d events, want %d", len(got), 4*74)
+	}
+	if !slices.IsSorted(got) {
+		t.Errorf("got the events of the seconds %q, want them in order", got)
+	}
+}
+
+func TestAChannelStartsWithItsLastStream(t *testing.T) {
+	s := twoRegions()
+	s.Plan.Components[3].Streams = []string{tuple.InitStream, "default", "orders"}
+	s.Windows.Inputs = append(s.Windows.Inputs, multisite.Input{From: "spout", Stream: "orders", To: "bolt", Grouping: "global"})
+	q := &outboundQueue{Border: New(Config{Site: "eu", Span: s}, zap.NewNop()), channel: channel{site: "us", Bolt: 3}}
+	now := time.Now()
+	q.ledger.began = stampOf(now.Add(-time.Hour))
+	send := func(stream uint64, age time.Duration) {
+		c := wireTuple{task: 3, source: 4, stream: stream}
+		q.ledger.note(q.tasks, c.appendToBatch(nil), 1, stampOf(now.Add(-age)))
+	}
+	expect := func(when string, workersAt time.Time, want bool) {
+		t.Helper()
+		if got := q.hasSettled(true, workersAt); got != want {
+			t.Errorf("%s: the channel has settled: %v, want %v", when, got, want)
+		}
+	}
+	send(2, settleTime)
+	expect("while a worker has not started", time.Time{}, false)
+	expect("when the second stream is idle", now.Add(-idleStart), true)
+	send(3, 2*time.Hour)
+	expect("when the second stream had tuples before the update", now.Add(-idleStart), false)
+	expect("long after the update", now.Add(-busyStart), true)
+	send(3, settleTime)
+	expect("when both streams have sent their backlog", time.Time{}, true)
 }
 
 func TestTheClockOfANewVersionStartsAfterItsFirstTuples(t *testing.T) {
@@ -322,7 +389,7 @@ func TestStampsAndAgesOutlastARestartAndASlide(t *testing.T) {
 		return us.receivers[fromEU].source.passed > stamp(got.Oldest)
 	})
 	us.mu.Lock()
-	us.ordering.release(us.trees, 0)
+	us.ordering.release(us.tasks, us.trees, 0)
 	us.mu.Unlock()
 	hold(t, us, 1)
 	often.Until(t, "a tuple that the window holds to count as delivered", func() bool {

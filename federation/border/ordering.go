@@ -23,12 +23,14 @@ type ordering struct {
 	// merges are those of this site, and mergeOf has them by the first tasks of their bolts.
 	merges  []*merge
 	mergeOf map[int32]*merge
-	// ordered has the bolts of all sites' merges, as channels without Shed. awaited has the channels on which this site sends its clock.
-	ordered, awaited map[channel]bool
+	// ordered has the bolts of all sites' merges, as channels without Shed.
+	ordered map[channel]bool
+	// awaited has the channels on which this site sends its clock, with the streams that each channel carries.
+	awaited map[channel][]streamID
 }
 
 func orderingOf(s multisite.Record, here string) *ordering {
-	o := &ordering{mergeOf: map[int32]*merge{}, ordered: map[channel]bool{}, awaited: map[channel]bool{}}
+	o := &ordering{mergeOf: map[int32]*merge{}, ordered: map[channel]bool{}, awaited: map[channel][]streamID{}}
 	for _, site := range s.Plan.Placement.Members {
 		for _, planned := range s.Merges(site) {
 			m := &merge{windows: planned.Windows, isPaced: len(planned.Inner) > 0, patience: time.Duration(s.Windows.WaitSecs) * time.Second}
@@ -59,12 +61,17 @@ func (o *ordering) await(s multisite.Record, h multisite.Hop, here string) {
 	bolt, _ := s.Plan.Component(h.To)
 	shed := 1 + slices.IndexFunc(s.Plan.Shed, func(rule multisite.Shed) bool { return rule.Component == h.From && rule.Stream == h.Stream })
 	if h.FromSite == here {
-		o.awaited[channel{site: h.ToSite, Bolt: bolt.First, Shed: shed}] = true
+		sender, _ := s.Plan.Component(h.From)
+		ch := channel{site: h.ToSite, Bolt: bolt.First, Shed: shed}
+		o.awaited[ch] = append(o.awaited[ch], streamID{sender.First, uint64(slices.Index(sender.Streams, h.Stream) + 1)})
 	}
 	if h.ToSite == here {
 		o.sourceOf(channel{site: h.FromSite, Bolt: bolt.First, Shed: shed}).isPlaced = true
 	}
 }
+
+// sendsClock reports whether this site sends its clock on an outgoing channel.
+func (o *ordering) sendsClock(ch channel) bool { return len(o.awaited[ch]) > 0 }
 
 // sourceOf returns the source for an incoming channel, which it adds on first use, or nil if the channel is not merged.
 func (o *ordering) sourceOf(ch channel) *source {
@@ -92,9 +99,9 @@ func (o *ordering) raiseLimits(all []task, lanes []lane) {
 }
 
 // release lets each merge queue its next batches, and reports whether any did.
-func (o *ordering) release(t *trees, now time.Duration) (released bool) {
+func (o *ordering) release(all *tasks, t *trees, now time.Duration) (released bool) {
 	for _, m := range o.merges {
-		released = m.release(t, now) || released
+		released = m.release(all, t, now) || released
 	}
 	return released
 }

@@ -70,9 +70,8 @@ type outboundQueue struct {
 	shed    shedding
 	refused time.Time // when a batch was last dropped
 
-	lastStamp    stamp
-	firstTupleAt time.Time // when a worker first sent one
-	ledger       ledger
+	lastStamp stamp
+	ledger    ledger
 }
 
 // take moves the builder's batch into the buffer and resets the builder. It never waits for space, because the ackers'
@@ -97,9 +96,6 @@ func (q *outboundQueue) take(h *batchBuilder) {
 		q.refused = time.Now()
 		q.flow.Dropped += int64(h.tuples)
 	} else {
-		if q.firstTupleAt.IsZero() {
-			q.firstTupleAt = time.Now()
-		}
 		q.flow.Sent += int64(h.tuples)
 		q.flow.SentBytes += int64(len(h.batch))
 		q.anchors = append(q.anchors, h.anchors...)
@@ -189,7 +185,7 @@ func (q *outboundQueue) syncAndAck(ctx context.Context) error {
 func (q *outboundQueue) keepSending(ctx context.Context) {
 	for again := true; again; again = clock.Wait(ctx, retryPause) == nil {
 		start, end := q.buffer.extent()
-		for ; start == end && !q.ordering.awaited[q.channel]; start, end = q.buffer.extent() {
+		for ; start == end && !q.ordering.sendsClock(q.channel); start, end = q.buffer.extent() {
 			if !q.toSend.wait(ctx) {
 				return
 			}
@@ -218,7 +214,7 @@ func (q *outboundQueue) stream(ctx context.Context, base uint64) error {
 		Base:        base,
 		Refetches:   true,
 		Stamps:      true,
-		Clocks:      q.ordering.awaited[q.channel],
+		Clocks:      q.ordering.sendsClock(q.channel),
 	})
 	if err != nil {
 		return err

@@ -3,9 +3,10 @@
 // This file lets the sites that feed a window start together, as spouts do in one site.
 //
 // The workers of a new version start seconds apart in different sites, and each spout then reads the records that its source has collected. By
-// their stamps, those of the last site would come after the others had advanced the watermark. A gateway therefore sends its first clock only
-// when its senders have had time to read them, and a merge of several channels passes nothing on before that (source.hasStarted). The window
-// then gets the backlogs of all sites at once (backdate.go). After a slide, the same pause lets a site that has lost its senders deliver its buffer in order.
+// their stamps, the records of the last spout would come after the others had advanced the watermark. A gateway therefore sends a channel's first
+// clock only when the senders of all its streams have had time to read their records, and a merge of several channels passes nothing on before
+// that (source.hasStarted). The window then gets the backlogs of all sites at once (backdate.go). After a slide, the same pause lets a site that
+// has lost its senders deliver its buffer in order.
 
 package border
 
@@ -13,15 +14,19 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
 	"time"
 )
 
 const (
-	// settleTime is how long after a channel's first tuple its clock starts.
+	// settleTime is how long a stream gets for its backlog, from its first tuple.
 	settleTime = 3 * time.Second
-	// idleStart is how long after the start of the site's workers the clock of a channel without tuples starts.
+	// idleStart is how long after the start of the site's workers a stream without tuples counts as idle.
 	// It is twice as long after an update, when a source is likely to have collected records.
 	idleStart = 10 * time.Second
+	// busyStart replaces idleStart for a stream that had tuples in an open window of the earlier version. Its spout is more likely to be slow
+	// to start than to have become idle.
+	busyStart = time.Minute
 )
 
 // noteFirstStart reports whether this version of the topology has not run in this gateway before, and then tells the merges. It must be called
@@ -57,14 +62,27 @@ func (q *outboundQueue) hasSettled(isFirstStart bool, workersAt time.Time) bool 
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.firstTupleAt.IsZero() {
-		wait := idleStart
-		if len(q.earlier) > 0 {
-			wait *= 2
-		}
-		return !workersAt.IsZero() && time.Since(workersAt) >= wait
+	now := stampOf(time.Now())
+	var sinceWorkers time.Duration
+	if !workersAt.IsZero() {
+		sinceWorkers = time.Since(workersAt)
 	}
-	return time.Since(q.firstTupleAt) >= settleTime
+	return !slices.ContainsFunc(q.ordering.awaited[q.channel], func(id streamID) bool {
+		return !streamHasSettled(q.ledger.find(id), len(q.earlier) > 0, sinceWorkers, now)
+	})
+}
+
+// streamHasSettled reports whether a stream of a new version has sent its backlog or is idle. a is nil if the stream has had no tuples.
+func streamHasSettled(a *account, isUpdate bool, sinceWorkers time.Duration, now stamp) bool {
+	switch {
+	case a == nil && isUpdate:
+		return sinceWorkers >= 2*idleStart
+	case a == nil:
+		return sinceWorkers >= idleStart
+	case a.startedAt == 0:
+		return sinceWorkers >= busyStart
+	}
+	return now.sub(a.startedAt) >= settleTime
 }
 
 // hasStarted reports whether a source's senders have started. Its clock cannot arrive once its batches have used up the credit.

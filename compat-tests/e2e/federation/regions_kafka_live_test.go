@@ -7,7 +7,9 @@
 package federation
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -15,11 +17,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/kafkatest"
 )
@@ -108,6 +112,78 @@ func TestEachRegionReadsItsOwnKafka(t *testing.T) {
 
 	command(t, hq, fmt.Sprintf(submit, brokers["eu"].Plain, "PLAINTEXT")+" -c gust.update.drain.secs=1")
 	awaitText(t, hq, "topology shop", `the sites eu, us read "clicks" of the same Kafka cluster`)
+}
+
+// TestAnUpdateOfRegionsLosesNoRecord updates the example under steady input. The pause is longer than the lag of its windows.
+func TestAnUpdateOfRegionsLosesNoRecord(t *testing.T) {
+	kafkatest.Need(t)
+	hq := startSites(t, 4, map[string]string{"one": "localhost"}, "gust.update.healthy.secs: 1", "hq", "eu", "us")[0]
+	brokers := map[string]*kafkatest.Broker{"eu": startRegionalKafka(t, "127.0.0.2"), "us": startRegionalKafka(t, "127.0.0.3")}
+	results := filepath.Join(t.TempDir(), "results")
+	submit := buildShop(t, brokers["eu"], results) + ` -c gust.topology.update=true` +
+		` -c gust.topology.sites={"*":["eu","us"],"count":"hq","join":"hq","write":"hq"}` +
+		` -c gust.topology.regional=["clicks","orders","parse-clicks","parse-orders"]` +
+		` -c gust.topology.site.conf={"eu":{"gust.kafka.spouts":{"*":{"bootstrap.servers":"` + brokers["eu"].Plain + `"}}},` +
+		`"us":{"gust.kafka.spouts":{"*":{"bootstrap.servers":"` + brokers["us"].Plain + `"}}}}`
+	command(t, hq, submit)
+	shop := &shopRecords{results: results}
+	var producing sync.WaitGroup
+	ctx, stop := context.WithCancel(t.Context())
+	producing.Go(func() { shop.produce(ctx, t, brokers) })
+	defer producing.Wait()
+	defer stop()
+	shop.awaitJoins(t, hq)
+	command(t, hq, submit+" -c shop.version=2")
+	awaitText(t, hq, "topology shop", "ACTIVE")
+	shop.awaitJoins(t, hq)
+}
+
+// shopRecords produces the input of the example, and compares it with the file of results. Every user clicks and orders once.
+type shopRecords struct {
+	results string
+	mu      sync.Mutex
+	joins   []string
+}
+
+// produce writes four records a second to each topic of each region, until ctx ends.
+func (s *shopRecords) produce(ctx context.Context, t *testing.T, brokers map[string]*kafkatest.Broker) {
+	for user := 0; clock.Wait(ctx, 250*time.Millisecond) == nil; user++ {
+		for site, broker := range brokers {
+			record := fmt.Sprintf("%s%d,%d", site, user, time.Now().UnixMilli())
+			if err := errors.Join(broker.Produce(t.Context(), "clicks", 0, record), broker.Produce(t.Context(), "orders", 0, record)); err != nil {
+				t.Error(err)
+				return
+			}
+			s.mu.Lock()
+			s.joins = append(s.joins, "join "+strings.ReplaceAll(record, ",", " "))
+			s.mu.Unlock()
+		}
+	}
+}
+
+// awaitJoins waits until a window that begins from now on has been joined, and then reports the earlier records that have no result.
+func (s *shopRecords) awaitJoins(t *testing.T, hq *gustcluster.Site) {
+	t.Helper()
+	const windowRecords = 80
+	produced := func() []string {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return slices.Clone(s.joins)
+	}
+	want := produced()
+	var got []string
+	p := poll()
+	p.Limit = 5 * time.Minute
+	p.Until(t, "the join of a later window", func() bool {
+		text, _ := os.ReadFile(s.results) // It is absent at first.
+		got = strings.Split(string(text), "\n")
+		all := produced()
+		return slices.ContainsFunc(all[min(len(want)+windowRecords, len(all)):], func(join string) bool { return slices.Contains(got, join) })
+	})
+	missing := slices.DeleteFunc(slices.Clone(want), func(join string) bool { return slices.Contains(got, join) })
+	if len(missing) > 0 {
+		t.Errorf("%d of %d joins are missing: %q\n%s", len(missing), len(want), missing, command(t, hq, "topology shop"))
+	}
 }
 
 func workerLogsOf(t *testing.T, s *gustcluster.Site) string {
