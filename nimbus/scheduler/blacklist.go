@@ -134,8 +134,8 @@ func (b Blacklist) release(p *pass) (Blacklist, []string) {
 	for _, id := range barred {
 		lacking += int(p.nodes[p.index[id]].free)
 	}
-	for i := range p.topologies {
-		lacking += p.topologies[i].lacking()
+	for i := range p.plans {
+		lacking += p.plans[i].lacking()
 	}
 	slices.SortStableFunc(barred, func(x, y string) int { return cmp.Compare(b[x].Until, b[y].Until) })
 	var released []string

@@ -47,7 +47,7 @@ type flow struct {
 }
 
 // addDataflow is addTopology for a dataflow. Both replicas are one wish, and live executors keep their slots even in a rebalance.
-func (p *pass) addDataflow(a *asked, t *Topology, executors []Executor) {
+func (p *pass) addDataflow(a *inputTopology, t *Topology, executors []Executor) {
 	f := &flow{Dataflow: t.Dataflow, stages: make([]Stage, len(executors)), replicas: 1, rebalance: t.Rebalance}
 	for k, e := range executors {
 		f.stages[k] = f.Stages[e]
@@ -62,70 +62,74 @@ func (p *pass) addDataflow(a *asked, t *Topology, executors []Executor) {
 	for _, c := range a.current {
 		f.assigned[f.Stages[c.Executor].Replica][c.Slot] = true
 	}
-	a.first = int32(len(p.topologies))
+	a.first = int32(len(p.plans))
 	a.last = a.first + 1
-	p.topologies = append(p.topologies, wish{
+	p.plans = append(p.plans, topologyPlan{
 		executors: executors, place: slices.Repeat([]slotRef{none}, len(executors)), unplaced: len(executors), last: a.last, states: t.States, flow: f,
 		spread: Spread{Most: t.Spread.Most},
 	})
 	p.keepPlaced(a.first, a.current)
-	w := &p.topologies[a.first]
-	if p.releaseMisfits(w); w.waits() {
-		w.workers = max(f.Workers, len(f.assigned[0])+len(f.assigned[1]))
+	plan := &p.plans[a.first]
+	p.releaseMisfits(plan)
+	if plan.waits() {
+		plan.workers = max(f.Workers, len(f.assigned[0])+len(f.assigned[1]))
 	}
 }
 
 // waits reports whether a topology has an executor without a slot, or is a dataflow that has yet to be rebalanced.
-func (w *wish) waits() bool { return w.unplaced > 0 || w.flow != nil && w.flow.rebalance }
+func (plan *topologyPlan) waits() bool {
+	rebalancing := plan.flow != nil && plan.flow.rebalance
+	return plan.unplaced > 0 || rebalancing
+}
 
 // placeDataflow gives wish i its turn in the default scheduler, if it is a dataflow that needs one.
 func (p *pass) placeDataflow(i int32) {
-	if w := &p.topologies[i]; w.flow != nil && !w.flow.tried && w.waits() {
-		w.flow.tried = true
-		arrange(p, w, slotAccount{p, i})
+	if plan := &p.plans[i]; plan.flow != nil && !plan.flow.tried && plan.waits() {
+		plan.flow.tried = true
+		arrange(p, plan, slotUsage{p, i})
 	}
 }
 
-// slotAccount is the account of the default scheduler, which knows no resources but slots.
-type slotAccount struct {
+// slotUsage is the account of the default scheduler, which knows no resources but slots.
+type slotUsage struct {
 	*pass
 	index int32
 }
 
-func (a slotAccount) fits(k int, s slotRef) bool {
+func (a slotUsage) fits(k int, s slotRef) bool {
 	n := a.slots[s].node
-	return n < 0 || a.nodes[n].fits(a.topologies[a.index].state(k).Layout)
+	return n < 0 || a.nodes[n].fits(a.plans[a.index].state(k).Layout)
 }
 
-func (a slotAccount) put(k int, s slotRef) {
+func (a slotUsage) assign(k int, s slotRef) {
 	if a.take(a.index, k, s); a.slots[s].count == 1 && a.slots[s].node >= 0 {
 		a.recount(&a.nodes[a.slots[s].node])
 	}
 }
 
-func (a slotAccount) lift(k int) {
-	w := &a.topologies[a.index]
-	s := w.place[k]
-	w.place[k] = none
-	w.unplaced++
+func (a slotUsage) unassign(k int) {
+	plan := &a.plans[a.index]
+	s := plan.place[k]
+	plan.place[k] = none
+	plan.unplaced++
 	if a.slots[s].count--; a.slots[s].count == 0 {
-		a.release(w, map[slotRef]bool{s: true})
+		a.release(plan, map[slotRef]bool{s: true})
 	}
 }
 
-// resourceAccount is the account of the resource-aware scheduler.
-type resourceAccount struct {
+// resourceUsage is the account of the resource-aware scheduler.
+type resourceUsage struct {
 	ledger *ledger
 	job    *job
 }
 
-func (a resourceAccount) fits(k int, s slotRef) bool {
+func (a resourceUsage) fits(k int, s slotRef) bool {
 	return a.ledger.fits(a.job, &a.job.items[k], s) && a.isolates(s)
 }
 
 // isolates reports whether a worker on s keeps to topology.isolate.machines: a further supervisor must be within the limit, and run no other
 // topology.
-func (a resourceAccount) isolates(s slotRef) bool {
+func (a resourceUsage) isolates(s slotRef) bool {
 	l := a.ledger
 	j := a.job
 	if j.strategy != roundRobinStrategy || j.machines == math.MaxInt32 || l.slots[s].node < 0 {
@@ -142,21 +146,23 @@ func (a resourceAccount) isolates(s slotRef) bool {
 	return nodes[l.slots[s].Node] || len(nodes) < limit && l.exclusive(j, l.supervisors[l.slots[s].node])
 }
 
-func (a resourceAccount) put(k int, s slotRef) { a.ledger.put(a.job, k, s) }
-func (a resourceAccount) lift(k int)           { a.ledger.lift(a.job, k) }
+func (a resourceUsage) assign(k int, s slotRef) { a.ledger.assign(a.job, k, s) }
+func (a resourceUsage) unassign(k int)          { a.ledger.unassign(a.job, k) }
 
 // scheduleDataflow is schedule for a dataflow. It evicts topologies from the end of lower only as far as that completes another replica.
 func (l *ledger) scheduleDataflow(j *job, lower []*job) {
 	j.hopeless = true // Repacking knows nothing of replicas.
-	arrange(l.pass, j.wish, resourceAccount{l, j})
+	arrange(l.pass, j.topologyPlan, resourceUsage{l, j})
 	var evicted []*job
 	for _, victim := range slices.Backward(lower) {
 		waiting := j.unplaced
 		if waiting == 0 || len(victim.used) == 0 {
 			continue
 		}
-		victim.before, evicted = l.liftAll(victim), append(evicted, victim)
-		if arrange(l.pass, j.wish, resourceAccount{l, j}); j.unplaced < waiting {
+		victim.before = l.unassignAll(victim)
+		evicted = append(evicted, victim)
+		arrange(l.pass, j.topologyPlan, resourceUsage{l, j})
+		if j.unplaced < waiting {
 			for _, victim := range evicted {
 				victim.evictedBy = j.id
 			}
@@ -164,7 +170,7 @@ func (l *ledger) scheduleDataflow(j *job, lower []*job) {
 		}
 	}
 	for _, victim := range evicted {
-		l.putAll(victim, victim.before)
+		l.assignAll(victim, victim.before)
 		victim.before = nil
 	}
 }
@@ -178,12 +184,12 @@ func (p *pass) hostOf(f *flow, at Slot) string {
 }
 
 // racksOf returns the known racks in which each replica has a worker.
-func (p *pass) racksOf(w *wish) (racks [maxReplicas][]string) {
-	for k, s := range w.place {
+func (p *pass) racksOf(plan *topologyPlan) (racks [maxReplicas][]string) {
+	for k, s := range plan.place {
 		if s == none || p.slots[s].node < 0 {
 			continue
 		}
-		own := &racks[w.flow.stages[k].Replica]
+		own := &racks[plan.flow.stages[k].Replica]
 		if rack := p.nodes[p.slots[s].node].rack; rack != "" && rack != defaultRack && !slices.Contains(*own, rack) {
 			*own = append(*own, rack)
 		}
@@ -219,28 +225,28 @@ func (d *Dataflow) RackStatus(placements []Placement, racks map[string]string) s
 func (f *flow) isStuck() bool { return f != nil && slices.Contains(f.stuck[:], true) }
 
 // dataflowStatus is status for a dataflow.
-func (p *pass) dataflowStatus(w *wish) string {
-	f := w.flow
+func (p *pass) dataflowStatus(plan *topologyPlan) string {
+	f := plan.flow
 	var incomplete [maxReplicas]bool
-	for k, s := range w.place {
+	for k, s := range plan.place {
 		incomplete[f.stages[k].Replica] = incomplete[f.stages[k].Replica] || s == none
 	}
 	if r := slices.Index(incomplete[:], true); r >= 0 {
-		status := fmt.Sprintf("Not all executors scheduled: %d of %d placed; ", len(w.place)-w.unplaced, len(w.place))
+		status := fmt.Sprintf("Not all executors scheduled: %d of %d placed; ", len(plan.place)-plan.unplaced, len(plan.place))
 		if f.replicas == 1 || incomplete[1-r] {
 			return status + "no supervisor has a free slot and the resources for the dataflow"
 		}
 		return status + fmt.Sprintf("replica %d of the dataflow needs a machine on which replica %d does not run, and no such machine has room for it", r+1, 2-r)
 	}
 	status := fullyScheduled
-	if workers := min(f.Workers, len(w.place)); len(w.used) < workers {
-		status += fmt.Sprintf(" on %d of %d workers; it gets the others when there is room for them", len(w.used), workers)
+	if workers := min(f.Workers, len(plan.place)); len(plan.used) < workers {
+		status += fmt.Sprintf(" on %d of %d workers; it gets the others when there is room for them", len(plan.used), workers)
 	}
 	if f.isStuck() {
 		status += "; the cluster has no room for the requested resources, so tasks have stayed where they were"
 	}
 	if f.replicas > 1 {
-		if rack := commonRack(p.racksOf(w)); rack != "" {
+		if rack := commonRack(p.racksOf(plan)); rack != "" {
 			status += inOneRack + rack
 		}
 	}

@@ -17,19 +17,19 @@ import (
 )
 
 // account is a scheduler's record of what the slots hold. Tasks are given by their index in the wish.
-type account interface {
+type usageTracker interface {
 	// fits reports whether a task without a slot may be put on s, which is free or belongs to the dataflow.
 	fits(k int, s slotRef) bool
-	put(k int, s slotRef)
-	lift(k int)
+	assign(k int, s slotRef)
+	unassign(k int)
 }
 
 // arranger places one dataflow.
 type arranger struct {
 	*pass
-	wish    *wish
-	flow    *flow
-	account account
+	plan  *topologyPlan
+	flow  *flow
+	usage usageTracker
 	// tasks lists the tasks of each replica, and before has their slots at the start.
 	tasks  [maxReplicas][]int
 	before []slotRef
@@ -44,10 +44,13 @@ type stageOnSlot struct {
 }
 
 // arrange places the waiting tasks of a dataflow, and carries out its rebalance.
-func arrange(p *pass, w *wish, books account) {
-	f := w.flow
-	a := &arranger{pass: p, wish: w, flow: f, account: books, before: slices.Clone(w.place), replicaOn: map[slotRef]int{}, counts: map[stageOnSlot]int{}}
-	for k, s := range w.place {
+func arrange(p *pass, plan *topologyPlan, usage usageTracker) {
+	f := plan.flow
+	a := &arranger{
+		pass: p, plan: plan, flow: f, usage: usage,
+		before: slices.Clone(plan.place), replicaOn: map[slotRef]int{}, counts: map[stageOnSlot]int{},
+	}
+	for k, s := range plan.place {
 		r := f.stages[k].Replica
 		if a.tasks[r] = append(a.tasks[r], k); s != none {
 			a.replicaOn[s] = r
@@ -83,22 +86,22 @@ func arrange(p *pass, w *wish, books account) {
 // set puts task k on s, or on no slot, without any check.
 func (a *arranger) set(k int, s slotRef) {
 	stage := a.flow.stages[k]
-	if from := a.wish.place[k]; from != none {
+	if from := a.plan.place[k]; from != none {
 		a.counts[stageOnSlot{stage, from}]--
-		a.account.lift(k)
+		a.usage.unassign(k)
 	}
 	if s != none {
 		a.counts[stageOnSlot{stage, s}]++
 		a.replicaOn[s] = stage.Replica
-		a.account.put(k, s)
+		a.usage.assign(k, s)
 	}
 }
 
 // try moves task k to s if it fits there, and reports whether it did.
 func (a *arranger) try(k int, s slotRef) bool {
-	to := a.wish.place[k]
+	to := a.plan.place[k]
 	a.set(k, none)
-	fits := a.account.fits(k, s)
+	fits := a.usage.fits(k, s)
 	if fits {
 		to = s
 	}
@@ -118,14 +121,14 @@ func (a *arranger) restore(tasks []int, places []slotRef) {
 
 // workers returns the slots of a replica, in ascending order.
 func (a *arranger) workers(r int) []slotRef {
-	slots := slices.DeleteFunc(slices.Clone(a.wish.used), func(s slotRef) bool { return a.replicaOn[s] != r })
+	slots := slices.DeleteFunc(slices.Clone(a.plan.used), func(s slotRef) bool { return a.replicaOn[s] != r })
 	slices.Sort(slots)
 	return slots
 }
 
 // on returns the tasks of a replica that are on s, or that are waiting if s is none.
 func (a *arranger) on(r int, s slotRef) []int {
-	return slices.DeleteFunc(slices.Clone(a.tasks[r]), func(k int) bool { return a.wish.place[k] != s })
+	return slices.DeleteFunc(slices.Clone(a.tasks[r]), func(k int) bool { return a.plan.place[k] != s })
 }
 
 // wanted returns how many workers a replica should have. Those that moves have added are replaced when they fail.
@@ -156,7 +159,7 @@ func (a *arranger) shrink(r int) {
 		}
 	}
 	for _, k := range a.tasks[r] {
-		if s := a.wish.place[k]; s != none && !a.try(k, s) {
+		if s := a.plan.place[k]; s != none && !a.try(k, s) {
 			a.set(k, none)
 		}
 	}
@@ -172,11 +175,11 @@ func (a *arranger) grow(r int) bool {
 	if len(tasks) > 0 {
 		return a.open(tasks[0], len(workers) == 0)
 	}
-	tasks = slices.DeleteFunc(slices.Clone(a.tasks[r]), func(k int) bool { return a.slots[a.wish.place[k]].count == 1 })
+	tasks = slices.DeleteFunc(slices.Clone(a.tasks[r]), func(k int) bool { return a.slots[a.plan.place[k]].count == 1 })
 	if !a.flow.rebalance || len(tasks) == 0 {
 		return false
 	}
-	crowd := func(k int) int { return a.counts[stageOnSlot{a.flow.stages[k], a.wish.place[k]}] }
+	crowd := func(k int) int { return a.counts[stageOnSlot{a.flow.stages[k], a.plan.place[k]}] }
 	return a.open(slices.MaxFunc(tasks, func(x, y int) int { return cmp.Compare(crowd(x), crowd(y)) }), false)
 }
 
@@ -201,7 +204,9 @@ func (a *arranger) deal(r int) bool {
 // relocate replaces each worker of a replica by one in a better place, such as a machine that the replica does not use yet.
 func (a *arranger) relocate(r int) {
 	for _, from := range a.workers(r) {
-		around, tasks, places := a.surroundings(r), a.on(r, from), slices.Clone(a.wish.place)
+		around := a.surroundings(r)
+		tasks := a.on(r, from)
+		places := slices.Clone(a.plan.place)
 		for _, to := range around.freeSlots(false) {
 			if around.drawbacks(to).compare(around.drawbacks(from)) >= 0 {
 				break
@@ -220,7 +225,8 @@ func (a *arranger) level(r int) {
 	for moved := true; moved; {
 		moved = false
 		for _, k := range slices.Backward(a.tasks[r]) {
-			stage, from := a.flow.stages[k], a.wish.place[k]
+			stage := a.flow.stages[k]
+			from := a.plan.place[k]
 			if from == none {
 				return
 			}

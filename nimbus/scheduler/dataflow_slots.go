@@ -20,11 +20,11 @@ type surroundings struct {
 }
 
 func (a *arranger) surroundings(r int) *surroundings {
-	u := &surroundings{arranger: a, replica: r, own: map[string]int{}, foreign: map[string]bool{}, racks: a.racksOf(a.wish)}
+	u := &surroundings{arranger: a, replica: r, own: map[string]int{}, foreign: map[string]bool{}, racks: a.racksOf(a.plan)}
 	for at := range a.flow.assigned[1-r] {
 		u.foreign[a.hostOf(a.flow, at)] = true
 	}
-	for _, s := range a.wish.used {
+	for _, s := range a.plan.used {
 		if host := a.hostOf(a.flow, a.slots[s].Slot); a.replicaOn[s] == r {
 			u.own[host]++
 		} else {
@@ -90,7 +90,11 @@ func (u *surroundings) freeSlots(essential bool) []slotRef {
 	for i := range u.nodes {
 		n, first := &u.nodes[i], len(offers)
 		for s := n.first; s < n.end && !u.foreign[n.host]; s++ {
-			if d := u.drawbacks(s); u.givable(s) && (essential || !d.unreliable && (!d.sharedRack || !apart)) {
+			d := u.drawbacks(s)
+			joinsRacks := d.sharedRack && apart
+			safe := !d.unreliable && !joinsRacks
+			acceptable := essential || safe
+			if u.assignable(s) && acceptable {
 				offers = append(offers, offer{drawbacks: d, slot: s, fresh: !u.flow.assigned[u.replica][u.slots[s].Slot]})
 			}
 		}

@@ -72,30 +72,30 @@ func slotsOfEngine(t *Topology, engine Engine) int {
 // takeable returns how many free slots topology i may take. It reserves one for each later engine of the same
 // topology that has no slot yet, but never denies i its first slot.
 func (p *pass) takeable(i int32) int {
-	w := &p.topologies[i]
+	plan := &p.plans[i]
 	others := 0
-	for k := i + 1; k < w.last; k++ {
-		if o := &p.topologies[k]; len(o.used) == 0 && o.unplaced > 0 {
+	for k := i + 1; k < plan.last; k++ {
+		if o := &p.plans[k]; len(o.used) == 0 && o.unplaced > 0 {
 			others++
 		}
 	}
-	if len(w.used) == 0 {
+	if len(plan.used) == 0 {
 		others = min(others, max(p.free-1, 0))
 	}
 	return max(p.free-others, 0)
 }
 
 // releaseAll takes a topology off all of its slots.
-func (p *pass) releaseAll(w *wish) {
-	drop := make(map[slotRef]bool, len(w.used))
-	for _, s := range w.used {
+func (p *pass) releaseAll(plan *topologyPlan) {
+	drop := make(map[slotRef]bool, len(plan.used))
+	for _, s := range plan.used {
 		drop[s] = true
 	}
-	p.release(w, drop)
+	p.release(plan, drop)
 }
 
 // needs describes the extra workers that a topology's engines require, or returns "".
-func (a *asked) needs() string {
+func (a *inputTopology) needs() string {
 	if a.workers <= 0 || len(a.engines) <= a.workers {
 		return ""
 	}
@@ -109,12 +109,12 @@ func (a *asked) needs() string {
 }
 
 // unfitNodes returns the supervisors that cannot run the Java workers of a wish.
-func (p *pass) unfitNodes(w *wish) []int32 {
-	if !w.java {
+func (p *pass) unfitNodes(plan *topologyPlan) []int32 {
+	if !plan.java {
 		return nil
 	}
 	unfit := slices.Clip(p.noJava)
-	for id := range w.noRelease {
+	for id := range plan.noRelease {
 		if i, present := p.index[id]; present && !p.nodes[i].noJava {
 			unfit = append(unfit, i)
 		}
@@ -123,9 +123,9 @@ func (p *pass) unfitNodes(w *wish) []int32 {
 }
 
 // hideUnfit takes the slots of the supervisors that cannot run a wish's engine out of the pass, until the result is called.
-func (p *pass) hideUnfit(w *wish) (restore func()) {
+func (p *pass) hideUnfit(plan *topologyPlan) (restore func()) {
 	var hidden []*node
-	for _, i := range p.unfitNodes(w) {
+	for _, i := range p.unfitNodes(plan) {
 		if n := &p.nodes[i]; !n.barred {
 			n.barred = true
 			p.recount(n)
@@ -141,16 +141,16 @@ func (p *pass) hideUnfit(w *wish) (restore func()) {
 }
 
 // whyUnfit returns what the supervisors with free slots lack, if none of them can run the topology's Java executors, and otherwise "".
-func (p *pass) whyUnfit(a *asked) (string, errcode.Code) {
-	w := &p.topologies[a.first]
+func (p *pass) whyUnfit(a *inputTopology) (string, errcode.Code) {
+	plan := &p.plans[a.first]
 	free := 0
-	for _, i := range p.unfitNodes(w) {
+	for _, i := range p.unfitNodes(plan) {
 		free += int(p.nodes[i].free)
 	}
 	switch {
 	case free == 0 || free < p.free:
 		return "", ""
-	case len(w.noRelease) > 0:
+	case len(plan.noRelease) > 0:
 		return "no free slot on a supervisor that has Java and " + OwnRelease, errcode.NoReleaseSlot
 	}
 	return "no free slot on a supervisor that has Java and a Storm home", errcode.NoJavaSlot

@@ -8,18 +8,20 @@ import "slices"
 
 // needsWork says whether a topology has fewer slots than it may have, or an
 // executor without one.
-func (w *wish) needsWork() bool { return w.workers > len(w.used) || w.unplaced > 0 }
+func (plan *topologyPlan) needsWork() bool { return plan.workers > len(plan.used) || plan.unplaced > 0 }
 
 // lacking is how many more slots a topology could fill.
-func (w *wish) lacking() int { return max(0, min(w.workers, len(w.executors))-len(w.used)) }
+func (plan *topologyPlan) lacking() int {
+	return max(0, min(plan.workers, len(plan.executors))-len(plan.used))
+}
 
 // balance takes the topologies in turn, frees their unevenly filled slots, and places executors. As in Storm,
 // each turn places the executors of all topologies, so a later topology may be complete before its own turn,
 // and then keeps its slots.
 func (p *pass) balance() {
 	var turns []int32
-	for i := range p.topologies {
-		if p.topologies[i].needsWork() {
+	for i := range p.plans {
+		if p.plans[i].needsWork() {
 			turns = append(turns, int32(i))
 		}
 	}
@@ -31,11 +33,11 @@ func (p *pass) balance() {
 
 // placeAll places the executors of all topologies that need work.
 func (p *pass) placeAll() {
-	for i := range p.topologies {
+	for i := range p.plans {
 		if p.free == 0 {
 			return
 		}
-		if p.topologies[i].needsWork() {
+		if p.plans[i].needsWork() {
 			p.place(int32(i))
 		}
 	}
@@ -44,34 +46,34 @@ func (p *pass) placeAll() {
 // place spreads the executors of topology i that have no slot round robin over
 // as many new slots as the topology may still take.
 func (p *pass) place(i int32) {
-	w := &p.topologies[i]
-	if w.flow != nil {
+	plan := &p.plans[i]
+	if plan.flow != nil {
 		p.placeDataflow(i)
 		return
 	}
-	defer p.hideUnfit(w)()
-	n := min(w.workers, p.takeable(i)+len(w.used)) - len(w.used)
-	if w.stateful && w.unplaced > 0 {
+	defer p.hideUnfit(plan)()
+	n := min(plan.workers, p.takeable(i)+len(plan.used)) - len(plan.used)
+	if plan.stateful && plan.unplaced > 0 {
 		p.placeStateful(i, n)
 		return
 	}
-	if n <= 0 || w.unplaced == 0 {
+	if n <= 0 || plan.unplaced == 0 {
 		return
 	}
-	targets := p.nextSlots(min(n, w.unplaced))
+	targets := p.nextSlots(min(n, plan.unplaced))
 	k := 0
-	for e := range w.place {
-		if w.place[e] != none {
+	for e := range plan.place {
+		if plan.place[e] != none {
 			continue
 		}
 		p.take(i, e, targets[k%len(targets)])
 		k++
 	}
-	p.given(targets)
+	p.markUsed(targets)
 }
 
 // given counts slots as no longer free.
-func (p *pass) given(targets []slotRef) {
+func (p *pass) markUsed(targets []slotRef) {
 	for _, s := range targets {
 		p.nodes[p.slots[s].node].free--
 	}
@@ -106,7 +108,7 @@ func (p *pass) nextSlots(n int) []slotRef {
 // freeSlot returns a node's next free slot after skipping skip free ones.
 func (p *pass) freeSlot(n *node, skip int32) slotRef {
 	for s := n.first; s < n.end; s++ {
-		if !p.givable(s) {
+		if !p.assignable(s) {
 			continue
 		}
 		if skip == 0 {
@@ -120,13 +122,13 @@ func (p *pass) freeSlot(n *node, skip int32) slotRef {
 // bySpace returns the nodes in stable order of descending free slots. It is a counting sort, because it runs
 // for each topology.
 func (p *pass) bySpace() []int32 {
-	most := int32(0)
+	maxFree := int32(0)
 	for i := range p.nodes {
-		most = max(most, p.nodes[i].free)
+		maxFree = max(maxFree, p.nodes[i].free)
 	}
-	start := make([]int32, most+2)
+	start := make([]int32, maxFree+2)
 	for i := range p.nodes {
-		start[most-p.nodes[i].free+1]++
+		start[maxFree-p.nodes[i].free+1]++
 	}
 	for k := 1; k < len(start); k++ {
 		start[k] += start[k-1]
@@ -135,7 +137,7 @@ func (p *pass) bySpace() []int32 {
 		p.order = make([]int32, len(p.nodes))
 	}
 	for i := range p.nodes {
-		k := most - p.nodes[i].free
+		k := maxFree - p.nodes[i].free
 		p.order[start[k]] = int32(i)
 		start[k]++
 	}
@@ -145,38 +147,39 @@ func (p *pass) bySpace() []int32 {
 // freeBadSlots frees the slots of topology i whose executor counts do not fit an even split over the slots
 // that it can get.
 func (p *pass) freeBadSlots(i int32) {
-	w := &p.topologies[i]
-	if w.flow != nil || w.hasLargeStates() {
+	plan := &p.plans[i]
+	if plan.flow != nil || plan.hasLargeStates() {
 		return
 	}
-	defer p.hideUnfit(w)()
+	defer p.hideUnfit(plan)()
 	usable := 0
-	for _, s := range w.used {
+	for _, s := range plan.used {
 		if n := p.slots[s].node; n >= 0 && !p.nodes[n].barred && !p.slots[s].dead {
 			usable++
 		}
 	}
 	takeable := p.takeable(i)
-	if len(w.states) > 0 {
-		layouts := w.layouts()
+	if len(plan.states) > 0 {
+		layouts := plan.layouts()
 		if len(layouts) > 1 {
 			return // executors of different state layouts cannot share a slot
 		}
 		slots, _ := p.room(layouts[0])
 		takeable = min(takeable, slots)
 	}
-	total := min(w.workers, usable+takeable)
-	if total <= 0 || (total <= len(w.used) && w.unplaced == 0) {
+	total := min(plan.workers, usable+takeable)
+	complete := total <= len(plan.used) && plan.unplaced == 0
+	if total <= 0 || complete {
 		return
 	}
-	if total == w.had && total > len(w.used) {
+	if total == plan.previousSlots && total > len(plan.used) {
 		return // dead workers are replaced, and the others keep the result of migrations
 	}
-	small := int32(len(w.executors) / total)
-	bigLeft := len(w.executors) % total
+	small := int32(len(plan.executors) / total)
+	bigLeft := len(plan.executors) % total
 	smallLeft := total - bigLeft
 	drop := make(map[slotRef]bool)
-	for _, s := range p.inHashOrder(w) {
+	for _, s := range p.inHashOrder(plan) {
 		switch {
 		case p.slots[s].count == small && smallLeft > 0:
 			smallLeft--
@@ -186,21 +189,21 @@ func (p *pass) freeBadSlots(i int32) {
 			drop[s] = true
 		}
 	}
-	p.release(w, drop)
+	p.release(plan, drop)
 }
 
 // release takes a topology off the given slots of its own.
-func (p *pass) release(w *wish, drop map[slotRef]bool) {
+func (p *pass) release(plan *topologyPlan, drop map[slotRef]bool) {
 	if len(drop) == 0 {
 		return
 	}
-	for e, s := range w.place {
+	for e, s := range plan.place {
 		if s != none && drop[s] {
-			w.place[e] = none
-			w.unplaced++
+			plan.place[e] = none
+			plan.unplaced++
 		}
 	}
-	w.used = slices.DeleteFunc(w.used, func(s slotRef) bool { return drop[s] })
+	plan.used = slices.DeleteFunc(plan.used, func(s slotRef) bool { return drop[s] })
 	for s := range drop {
 		p.slots[s].owner, p.slots[s].count = -1, 0
 		if n := p.slots[s].node; n >= 0 {

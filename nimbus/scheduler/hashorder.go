@@ -15,26 +15,26 @@ import (
 // inHashOrder returns a topology's slots in the order in which Storm iterates over them: by bucket in a
 // HashMap with the default load factor, and within a bucket by the position of their first executor in such a
 // map.
-func (p *pass) inHashOrder(w *wish) []slotRef {
+func (p *pass) inHashOrder(plan *topologyPlan) []slotRef {
 	type entry struct {
 		bucket, rank uint32
 		slot         slotRef
 	}
-	first := make(map[slotRef]uint32, len(w.used))
-	executors := copiedTable(len(w.executors) - w.unplaced)
-	for k, s := range w.place {
+	first := make(map[slotRef]uint32, len(plan.used))
+	executors := copiedTable(len(plan.executors) - plan.unplaced)
+	for k, s := range plan.place {
 		if s == none {
 			continue
 		}
-		e := w.executors[k]
+		e := plan.executors[k]
 		rank := javacompat.Bucket(uint32(e.Start)+13*uint32(e.End), executors)
 		if r, ok := first[s]; !ok || rank < r {
 			first[s] = rank
 		}
 	}
-	buckets := javacompat.Buckets(len(w.used))
-	entries := make([]entry, len(w.used))
-	for k, s := range w.used {
+	buckets := javacompat.Buckets(len(plan.used))
+	entries := make([]entry, len(plan.used))
+	for k, s := range plan.used {
 		h := javacompat.Hash(p.slots[s].Node) + 13*uint32(p.slots[s].Port)
 		entries[k] = entry{javacompat.Bucket(h, buckets), first[s], s}
 	}

@@ -14,35 +14,35 @@ import (
 // fullyScheduled is the status of a completely scheduled topology. Storm's clients match this text.
 const fullyScheduled = errcode.FullyScheduled
 
-func (p *pass) outcome(a *asked) Outcome {
+func (p *pass) outcome(a *inputTopology) Outcome {
 	o := Outcome{ID: a.id}
-	wishes := p.topologies[a.first:a.last]
+	plans := p.plans[a.first:a.last]
 	placed := 0
-	for i := range wishes {
-		placed += len(wishes[i].executors) - wishes[i].unplaced
+	for i := range plans {
+		placed += len(plans[i].executors) - plans[i].unplaced
 	}
 	if placed > 0 {
 		o.Placements = make([]Placement, 0, placed)
 	}
-	for i := range wishes {
-		w := &wishes[i]
-		o.Workers += len(w.used)
-		o.Returned = o.Returned || w.returned
-		for k, s := range w.place {
+	for i := range plans {
+		plan := &plans[i]
+		o.Workers += len(plan.used)
+		o.Returned = o.Returned || plan.returned
+		for k, s := range plan.place {
 			if s == none {
-				o.Unplaced = append(o.Unplaced, w.executors[k])
+				o.Unplaced = append(o.Unplaced, plan.executors[k])
 				continue
 			}
-			o.Placements = append(o.Placements, Placement{w.executors[k], p.slots[s].Slot})
+			o.Placements = append(o.Placements, Placement{plan.executors[k], p.slots[s].Slot})
 		}
 	}
-	if len(wishes) > 1 {
+	if len(plans) > 1 {
 		slices.SortFunc(o.Placements, func(a, b Placement) int { return compareExecutors(a.Executor, b.Executor) })
 		slices.SortFunc(o.Unplaced, compareExecutors)
 	}
 	o.Changed = differs(o.Placements, a.current)
 	o.Status = p.status(a, &o)
-	o.Stuck = len(wishes) > 0 && wishes[0].flow.isStuck()
+	o.Stuck = len(plans) > 0 && plans[0].flow.isStuck()
 	return o
 }
 
@@ -60,9 +60,9 @@ func differs(now []Placement, before []Current) bool {
 }
 
 // status returns the status of an outcome, and sets its Lack.
-func (p *pass) status(a *asked, o *Outcome) string {
-	if w := &p.topologies[a.first]; w.flow != nil {
-		return p.dataflowStatus(w)
+func (p *pass) status(a *inputTopology, o *Outcome) string {
+	if plan := &p.plans[a.first]; plan.flow != nil {
+		return p.dataflowStatus(plan)
 	}
 	placed, all := len(o.Placements), len(o.Placements)+len(o.Unplaced)
 	needs := a.needs()
@@ -81,7 +81,7 @@ func (p *pass) status(a *asked, o *Outcome) string {
 	switch {
 	case len(o.Unplaced) > 0:
 		status := fmt.Sprintf("Not all executors scheduled: %d of %d placed on %d of %d workers, %s", placed, all, o.Workers, workers, why)
-		if p.free > 0 && slices.ContainsFunc(o.Unplaced, func(e Executor) bool { return p.topologies[a.first].states[e].Layout != 0 }) {
+		if p.free > 0 && slices.ContainsFunc(o.Unplaced, func(e Executor) bool { return p.plans[a.first].states[e].Layout != 0 }) {
 			status += ", but on supervisors with another layout of keyed states"
 		}
 		if needs != "" {
@@ -101,8 +101,8 @@ func (p *pass) status(a *asked, o *Outcome) string {
 }
 
 // awaitsRebalance reports whether a topology leaves slots free because of its large states.
-func (p *pass) awaitsRebalance(a *asked) bool {
-	return p.free > 0 && slices.ContainsFunc(p.topologies[a.first:a.last], func(w wish) bool { return w.hasLargeStates() })
+func (p *pass) awaitsRebalance(a *inputTopology) bool {
+	return p.free > 0 && slices.ContainsFunc(p.plans[a.first:a.last], func(plan topologyPlan) bool { return plan.hasLargeStates() })
 }
 
 // why explains why a topology cannot get more slots.

@@ -41,26 +41,26 @@ type node struct {
 
 // wish is the scheduling state of a topology, or of its part that runs on one engine. Its executors are
 // sorted by first task, and place holds the slot of each.
-type wish struct {
-	workers   int
-	requested int // workers without the extra ones that had keeps
-	executors []Executor
-	place     []slotRef
-	used      []slotRef // distinct slots in place
-	unplaced  int
-	had       int   // slots in the current assignment, dead or alive, if migrations or a Spread may have shaped it; else 0
-	last      int32 // index after the last wish of the same topology
-	java      bool
-	noRelease map[string]bool // Topology.LackingRelease
-	stateful  bool
-	states    map[Executor]State
-	spread    Spread
-	returned  bool  // an executor has gone back to its holder in this pass
-	flow      *flow // nil unless it is a dataflow
+type topologyPlan struct {
+	workers       int
+	requested     int // workers without the extra ones that had keeps
+	executors     []Executor
+	place         []slotRef
+	used          []slotRef // distinct slots in place
+	unplaced      int
+	previousSlots int   // slots in the current assignment, dead or alive, if migrations or a Spread may have shaped it; else 0
+	last          int32 // index after the last wish of the same topology
+	java          bool
+	noRelease     map[string]bool // Topology.LackingRelease
+	stateful      bool
+	states        map[Executor]State
+	spread        Spread
+	returned      bool  // an executor has gone back to its holder in this pass
+	flow          *flow // nil unless it is a dataflow
 }
 
 // asked is a topology of the input. Its wishes are pass.topologies[first:last].
-type asked struct {
+type inputTopology struct {
 	id          string
 	workers     int
 	current     []Current // sorted and read-only, because it may be the input's own slice
@@ -71,15 +71,15 @@ type asked struct {
 // pass is the working state of one scheduling pass. The counters node.free, free, slot.count and
 // wish.unplaced are kept up to date, so that checking whether a topology needs work takes constant time.
 type pass struct {
-	nodes      []node // by id, in Java's string order
-	index      map[string]int32
-	slots      []slot
-	foreign    map[Slot]slotRef // assigned slots that no supervisor offers any more
-	asked      []asked
-	topologies []wish
-	free       int
-	noJava     []int32 // the nodes that get no Java workers
-	order      []int32 // scratch of bySpace: indices of nodes
+	nodes   []node // by id, in Java's string order
+	index   map[string]int32
+	slots   []slot
+	foreign map[Slot]slotRef // assigned slots that no supervisor offers any more
+	inputs  []inputTopology
+	plans   []topologyPlan
+	free    int
+	noJava  []int32 // the nodes that get no Java workers
+	order   []int32 // scratch of bySpace: indices of nodes
 }
 
 func newPass(in Input) (*pass, error) {
@@ -87,15 +87,15 @@ func newPass(in Input) (*pass, error) {
 	if err := p.addSupervisors(in.Supervisors); err != nil {
 		return nil, err
 	}
-	p.asked = make([]asked, len(in.Topologies))
-	p.topologies = make([]wish, 0, len(in.Topologies))
+	p.inputs = make([]inputTopology, len(in.Topologies))
+	p.plans = make([]topologyPlan, 0, len(in.Topologies))
 	seen := make(map[string]bool, len(in.Topologies))
 	for i := range in.Topologies {
 		if seen[in.Topologies[i].ID] {
 			return nil, fmt.Errorf("topology %q is %w", in.Topologies[i].ID, ErrDuplicate)
 		}
 		seen[in.Topologies[i].ID] = true
-		p.addTopology(&p.asked[i], &in.Topologies[i])
+		p.addTopology(&p.inputs[i], &in.Topologies[i])
 	}
 	for i := range p.nodes {
 		p.recount(&p.nodes[i])
@@ -138,7 +138,7 @@ func (p *pass) addSupervisors(list []Supervisor) error {
 }
 
 // addTopology reads what a topology wants and keeps what of it is placed and alive.
-func (p *pass) addTopology(a *asked, t *Topology) {
+func (p *pass) addTopology(a *inputTopology, t *Topology) {
 	a.id, a.workers = t.ID, t.Workers
 	executors := slices.Clone(t.Executors)
 	if !slices.IsSortedFunc(executors, compareExecutors) {
@@ -162,44 +162,47 @@ func (p *pass) addTopology(a *asked, t *Topology) {
 			workers = shares(t.Workers, groups)
 		}
 	}
-	a.first = int32(len(p.topologies))
+	a.first = int32(len(p.plans))
 	a.last = a.first + int32(len(groups))
 	for k, group := range groups {
-		i := int32(len(p.topologies))
-		p.topologies = append(p.topologies, wish{
+		i := int32(len(p.plans))
+		p.plans = append(p.plans, topologyPlan{
 			workers: workers[k], executors: group, place: slices.Repeat([]slotRef{none}, len(group)), unplaced: len(group), last: a.last,
 			stateful: t.Stateful, states: t.States, spread: t.Spread, java: len(a.engines) == 0 || a.engines[k] == "", noRelease: t.LackingRelease,
 		})
 		if !t.Rebalance {
 			p.keepPlaced(i, a.current)
-			w := &p.topologies[i]
+			plan := &p.plans[i]
 			var engine Engine
 			if len(a.engines) > 0 {
 				engine = a.engines[k]
 			}
-			spread := t.Spread.Above > 0 && (t.Stateful || len(w.used) > w.workers)
-			if w.workers > 0 && (spread || t.Moves && engine != "") {
-				w.requested = w.workers
-				w.had = slotsOfEngine(t, engine)
-				w.workers = max(w.workers, w.had)
+			mayHaveSurplus := t.Stateful || len(plan.used) > plan.workers
+			spread := t.Spread.Above > 0 && mayHaveSurplus
+			migrated := t.Moves && engine != ""
+			keepsSlots := spread || migrated
+			if plan.workers > 0 && keepsSlots {
+				plan.requested = plan.workers
+				plan.previousSlots = slotsOfEngine(t, engine)
+				plan.workers = max(plan.workers, plan.previousSlots)
 			}
-			if len(groups) > 1 && len(w.used) > w.workers {
-				p.releaseAll(w) // the other engines would starve
+			if len(groups) > 1 && len(plan.used) > plan.workers {
+				p.releaseAll(plan) // the other engines would starve
 			}
-			p.releaseMisfits(w)
+			p.releaseMisfits(plan)
 		}
 	}
 }
 
 // keepPlaced keeps live executors on their current slots, and marks the slots of dead ones.
 func (p *pass) keepPlaced(i int32, current []Current) {
-	w := &p.topologies[i]
+	plan := &p.plans[i]
 	k := 0
 	for _, c := range current {
-		for k < len(w.executors) && compareExecutors(w.executors[k], c.Executor) < 0 {
+		for k < len(plan.executors) && compareExecutors(plan.executors[k], c.Executor) < 0 {
 			k++
 		}
-		if k == len(w.executors) || w.executors[k] != c.Executor {
+		if k == len(plan.executors) || plan.executors[k] != c.Executor {
 			continue // no longer wanted: its number of executors was changed
 		}
 		s := p.find(c.Slot)
@@ -207,7 +210,8 @@ func (p *pass) keepPlaced(i int32, current []Current) {
 			p.slots[s].dead = true
 			continue
 		}
-		if w.place[k] == none && (p.slots[s].owner == -1 || p.slots[s].owner == i) {
+		available := p.slots[s].owner == -1 || p.slots[s].owner == i
+		if plan.place[k] == none && available {
 			p.take(i, k, s)
 		}
 	}
@@ -236,14 +240,14 @@ func (p *pass) find(at Slot) slotRef {
 
 // take puts executor k of topology i on slot s. The caller updates the node's free count.
 func (p *pass) take(i int32, k int, s slotRef) {
-	w := &p.topologies[i]
+	plan := &p.plans[i]
 	if p.slots[s].owner == -1 {
 		p.slots[s].owner = i
-		w.used = append(w.used, s)
+		plan.used = append(plan.used, s)
 	}
 	p.slots[s].count++
-	w.place[k] = s
-	w.unplaced--
+	plan.place[k] = s
+	plan.unplaced--
 }
 
 // recount updates the number of free slots of n, and the total.
@@ -252,7 +256,7 @@ func (p *pass) recount(n *node) {
 	n.free = 0
 	if !n.barred {
 		for s := n.first; s < n.end; s++ {
-			if p.givable(s) {
+			if p.assignable(s) {
 				n.free++
 			}
 		}
@@ -260,8 +264,8 @@ func (p *pass) recount(n *node) {
 	p.free += int(n.free)
 }
 
-// givable says whether slot s is offered, unused and not hidden; it ignores the blacklist.
-func (p *pass) givable(s slotRef) bool {
+// assignable says whether slot s is offered, unused and not hidden; it ignores the blacklist.
+func (p *pass) assignable(s slotRef) bool {
 	return p.slots[s].node >= 0 && p.slots[s].owner == -1 && !p.slots[s].dead
 }
 

@@ -73,20 +73,20 @@ func scheduleResources(in Input) (Output, error) {
 	if err != nil {
 		return Output{}, fmt.Errorf("schedule %d topologies: %w", len(in.Topologies), err)
 	}
-	out := Output{Topologies: make([]Outcome, len(p.asked)), Blacklist: in.Blacklist.observe(in.Now, in.Limits, p)}
-	waits := func(w wish) bool { return w.waits() }
+	out := Output{Topologies: make([]Outcome, len(p.inputs)), Blacklist: in.Blacklist.observe(in.Now, in.Limits, p)}
+	waits := func(plan topologyPlan) bool { return plan.waits() }
 	var l *ledger
-	returns := func(w wish) bool { return len(p.returning(&w)) > 0 }
-	if slices.ContainsFunc(p.topologies, waits) || slices.ContainsFunc(p.topologies, returns) {
+	returns := func(plan topologyPlan) bool { return len(p.displacedExecutors(&plan)) > 0 }
+	if slices.ContainsFunc(p.plans, waits) || slices.ContainsFunc(p.plans, returns) {
 		p.hideBlacklisted(out.Blacklist)
 		l = newLedger(p, in)
 		l.placeWaiting()
 		out.Blacklist, out.Released = l.releaseUsed(out.Blacklist)
-		out.Again = p.heldBack() && slices.ContainsFunc(p.topologies, waits)
+		out.Again = p.heldBack() && slices.ContainsFunc(p.plans, waits)
 	}
-	for i := range p.asked {
-		o := p.outcome(&p.asked[i])
-		if p.topologies[i].flow == nil {
+	for i := range p.inputs {
+		o := p.outcome(&p.inputs[i])
+		if p.plans[i].flow == nil {
 			o.Status = fullyScheduled
 		}
 		if d := in.Topologies[i].Demand; d != nil && errcode.IsPlacedByStrategy(d.Status) {
@@ -144,8 +144,8 @@ func (l *ledger) returnIfComplete(j *job) {
 	if j.fixed || needsSearch {
 		return
 	}
-	books := resourceAccount{l, j}
-	l.returnWithinLimit(j.wish, books, func(left map[slotRef]bool) { l.mergeAboveLimit(j.wish, books, left) })
+	usage := resourceUsage{l, j}
+	l.returnWithinLimit(j.topologyPlan, usage, func(left map[slotRef]bool) { l.mergeAboveLimit(j.topologyPlan, usage, left) })
 }
 
 // releaseUsed takes the supervisors that have received a worker off the blacklist. They were tried last, so nothing else had room.

@@ -43,7 +43,7 @@ func (l *ledger) schedule(j *job, lower []*job) {
 	}
 	for _, victim := range evicted {
 		l.markEvicted(victim.before, false)
-		l.putAll(victim, victim.before)
+		l.assignAll(victim, victim.before)
 		victim.before = nil
 	}
 }
@@ -96,10 +96,10 @@ func (l *ledger) attempt(j *job, lower []*job, evicted *[]*job) bool {
 		for enough := false; !enough && len(lower) > 0; lower = lower[:len(lower)-1] {
 			if victim := lower[len(lower)-1]; runs(victim) {
 				b.gain(victim)
-				victim.before = l.liftAll(victim)
+				victim.before = l.unassignAll(victim)
 				l.markEvicted(victim.before, true)
 				*evicted = append(*evicted, victim)
-				enough = b.covered() && b.madeUp()
+				enough = b.covered() && b.freedEnough()
 			}
 		}
 	}
@@ -178,8 +178,8 @@ func (b *budget) covered() bool {
 	return len(b.unoffered) == 0 && b.availableMemory+b.placedMemory >= b.job.total(memory)
 }
 
-// madeUp reports whether the evictions have freed as much as the last attempt left unplaced.
-func (b *budget) madeUp() bool { return slices.Max(b.lacking) <= 0 && b.lackingMemory <= 0 }
+// freedEnough reports whether the evictions have freed as much as the last attempt left unplaced.
+func (b *budget) freedEnough() bool { return slices.Max(b.lacking) <= 0 && b.lackingMemory <= 0 }
 
 // text returns Storm's description of what is lacking.
 func (b *budget) text() string {

@@ -149,17 +149,17 @@ func (l *ledger) restore(j *job) {
 	if j.unplaced == 0 && slices.Contains(j.before, none) {
 		return
 	}
-	now := l.liftAll(j)
+	now := l.unassignAll(j)
 	for k, s := range j.before {
 		if s == none {
 			continue
 		}
 		if owner := l.slots[s].owner; owner != -1 && owner != j.index || !l.fits(j, &j.items[k], s) {
-			l.liftAll(j)
-			l.putAll(j, now)
+			l.unassignAll(j)
+			l.assignAll(j, now)
 			return
 		}
-		l.put(j, k, s)
+		l.assign(j, k, s)
 	}
 	j.evictedBy = ""
 	if j.unplaced == 0 {
@@ -206,7 +206,7 @@ func NewRoom(in Input) (*Room, error) {
 // Takes reports whether running executors of a topology may move to a slot, which is vacant or has a worker of that topology.
 func (r *Room) Takes(id string, executors []Executor, to Slot) bool {
 	l := r.l
-	i := slices.IndexFunc(l.asked, func(a asked) bool { return a.id == id })
+	i := slices.IndexFunc(l.inputs, func(a inputTopology) bool { return a.id == id })
 	n, present := l.index[to.Node]
 	if i < 0 || !present {
 		return false
@@ -220,18 +220,18 @@ func (r *Room) Takes(id string, executors []Executor, to Slot) bool {
 	for _, e := range executors {
 		if k, ok := slices.BinarySearchFunc(j.executors, e, compareExecutors); ok && j.place[k] != none {
 			from[k] = j.place[k]
-			l.lift(j, k)
+			l.unassign(j, k)
 		}
 	}
 	fits := len(from) == len(executors)
 	for k := range from {
 		fits = fits && l.fits(j, &j.items[k], target)
-		l.put(j, k, target)
+		l.assign(j, k, target)
 	}
 	fits = fits && l.staysIsolated(j, l.supervisors[n])
 	for k, s := range from {
-		l.lift(j, k)
-		l.put(j, k, s)
+		l.unassign(j, k)
+		l.assign(j, k, s)
 	}
 	return fits
 }

@@ -43,7 +43,7 @@ type item struct {
 
 // job is a topology during a pass. Its items have the same indices as the wish's executors.
 type job struct {
-	*wish
+	*topologyPlan
 	// standbyJVMs says that its conf asks for warm standby JVMs.
 	standbyJVMs bool
 
@@ -91,7 +91,7 @@ const (
 // readJob fills in the job of topology i.
 func (l *ledger) readJob(i int, t *Topology) {
 	j := &l.jobs[i]
-	*j = job{wish: &l.topologies[i], id: t.ID, index: int32(i), demand: t.Demand, wanted: l.newAmounts(), placed: l.newAmounts()}
+	*j = job{topologyPlan: &l.plans[i], id: t.ID, index: int32(i), demand: t.Demand, wanted: l.newAmounts(), placed: l.newAmounts()}
 	if j.demand == nil {
 		j.demand = &Demand{}
 	}
@@ -200,7 +200,7 @@ func (c constraints) apply(components map[string]*component) {
 
 // readCurrent notes whether a slot of the topology is held back, and where a rebalanced topology ran if its executors are still the same.
 func (l *ledger) readCurrent(j *job, t *Topology) {
-	current := l.asked[j.index].current
+	current := l.inputs[j.index].current
 	same := t.Rebalance && len(current) == len(j.executors)
 	for k, c := range current {
 		if !c.Alive && !t.Rebalance {

@@ -115,7 +115,7 @@ func newLedger(p *pass, in Input) *ledger {
 		j := &l.jobs[i]
 		kept := j.place
 		j.place, j.used, j.unplaced = slices.Repeat([]slotRef{none}, len(kept)), nil, len(kept)
-		l.putAll(j, kept)
+		l.assignAll(j, kept)
 		for at, request := range j.demand.Held {
 			if n, ok := p.index[at.Node]; ok {
 				l.hold(l.supervisors[n], request)
@@ -239,7 +239,7 @@ func (j *job) mayJoin(it, first *item, s slotRef) bool {
 }
 
 // put places executor k on slot s.
-func (l *ledger) put(j *job, k int, s slotRef) {
+func (l *ledger) assign(j *job, k int, s slotRef) {
 	it, w := &j.items[k], &l.workers[s]
 	if l.slots[s].count == 0 {
 		w.first, w.openedIn = it, l.searches
@@ -252,7 +252,7 @@ func (l *ledger) put(j *job, k int, s slotRef) {
 }
 
 // lift takes executor k off its slot. It undoes the steps of put in reverse order, so that cost returns the same as it did there.
-func (l *ledger) lift(j *job, k int) {
+func (l *ledger) unassign(j *job, k int) {
 	it, s := &j.items[k], j.place[k]
 	j.place[k] = none
 	j.unplaced++
@@ -268,21 +268,21 @@ func (l *ledger) lift(j *job, k int) {
 	}
 }
 
-// putAll places each executor on the slot at its index, if there is one.
-func (l *ledger) putAll(j *job, slots []slotRef) {
+// assignAll places each executor on the slot at its index, if there is one.
+func (l *ledger) assignAll(j *job, slots []slotRef) {
 	for k, s := range slots {
 		if s != none {
-			l.put(j, k, s)
+			l.assign(j, k, s)
 		}
 	}
 }
 
-// liftAll takes all executors off their slots, and returns where they were.
-func (l *ledger) liftAll(j *job) []slotRef {
+// unassignAll takes all executors off their slots, and returns where they were.
+func (l *ledger) unassignAll(j *job) []slotRef {
 	slots := slices.Clone(j.place)
 	for k, s := range slots {
 		if s != none {
-			l.lift(j, k)
+			l.unassign(j, k)
 		}
 	}
 	return slots

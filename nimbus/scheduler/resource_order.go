@@ -32,7 +32,7 @@ func (j *job) executorOrder() []int {
 		switch name := j.items[k].name; {
 		case name == topology.AckerID:
 			ackers = append(ackers, k)
-		case j.strategy == constraintStrategy || j.isUsers(name):
+		case j.strategy == constraintStrategy || j.isUserComponent(name):
 			user = append(user, k)
 		default:
 			system = append(system, k)
@@ -54,9 +54,12 @@ func (j *job) executorOrder() []int {
 	return slices.Concat(user, system, ackers)
 }
 
-// isUsers reports whether a component is a spout or bolt of the submitted topology.
-func (j *job) isUsers(name string) bool {
-	return !strings.HasPrefix(name, "__") && (j.demand.User.Spouts[name] != nil || j.demand.User.Bolts[name] != nil)
+// isUserComponent reports whether a component is a spout or bolt of the submitted topology.
+func (j *job) isUserComponent(name string) bool {
+	if strings.HasPrefix(name, "__") {
+		return false
+	}
+	return j.demand.User.Spouts[name] != nil || j.demand.User.Bolts[name] != nil
 }
 
 // sortBySeverity puts the executors with the most constraints first.
@@ -84,7 +87,7 @@ func (j *job) graph(waiting []int) []*vertex {
 		commons[name] = bolt.GetCommon()
 	}
 	for name := range commons {
-		if j.isUsers(name) {
+		if j.isUserComponent(name) {
 			byName[name] = &vertex{name: name}
 			all = append(all, byName[name])
 		}

@@ -229,7 +229,11 @@ func (s *search) slotsFor(it *item, n *group) []slotRef {
 	}
 	for _, evicted := range [...]bool{false, true} {
 		for slot := n.node.first; slot < n.node.end; slot++ {
-			if w := &s.workers[slot]; w.evicted == evicted && (s.givable(slot) || w.openedIn == s.searches) {
+			w := &s.workers[slot]
+			if w.evicted != evicted {
+				continue
+			}
+			if s.assignable(slot) || w.openedIn == s.searches {
 				s.scratch = append(s.scratch, slot)
 			}
 		}
@@ -262,7 +266,7 @@ func (s *search) offer(n *group) bool {
 			continue
 		}
 		s.states++
-		s.put(s.job, k, slot)
+		s.assign(s.job, k, slot)
 		s.count(slot, 1)
 		if s.slots[slot].count == 1 && s.at < s.firstAcker {
 			st.ackers = s.bindAckers(slot)
@@ -279,7 +283,7 @@ func (s *search) bindAckers(slot slotRef) (n int) {
 		if !s.fits(s.job, &s.job.items[k], slot) {
 			break
 		}
-		s.put(s.job, k, slot)
+		s.assign(s.job, k, slot)
 		s.count(slot, 1)
 		s.bound++
 	}
@@ -297,9 +301,9 @@ func (s *search) backtrack() {
 	s.count(s.job.place[k], int32(-1-st.ackers))
 	for ; st.ackers > 0; st.ackers-- {
 		s.bound--
-		s.lift(s.job, s.sequence[s.firstAcker+s.bound])
+		s.unassign(s.job, s.sequence[s.firstAcker+s.bound])
 	}
-	s.lift(s.job, k)
+	s.unassign(s.job, k)
 	s.backtracks++
 	s.stale = true
 }
@@ -318,7 +322,7 @@ func (s *search) count(slot slotRef, change int32) {
 func (s *search) undo() {
 	for _, k := range s.sequence {
 		if s.job.place[k] != none {
-			s.lift(s.job, k)
+			s.unassign(s.job, k)
 		}
 	}
 }

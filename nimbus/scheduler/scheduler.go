@@ -170,7 +170,7 @@ func Schedule(in Input) (Output, error) {
 	next := in.Blacklist.observe(in.Now, in.Limits, p)
 	next, released := next.release(p)
 	p.hideBlacklisted(next)
-	for i := range p.topologies {
+	for i := range p.plans {
 		p.regroup(int32(i))
 	}
 	p.reclaimSurplus() // Before regroup, it would free slots that their executors take again.
@@ -180,19 +180,19 @@ func Schedule(in Input) (Output, error) {
 	default:
 		p.balance()
 	}
-	for i := range p.topologies {
+	for i := range p.plans {
 		p.placeDataflow(int32(i)) // It can do without free slots, so it may not have had its turn.
 		p.joinWorkers(int32(i))
 	}
 	out := Output{
-		Topologies: make([]Outcome, len(p.asked)),
+		Topologies: make([]Outcome, len(p.inputs)),
 		Blacklist:  next,
 		Released:   released,
 	}
-	out.Again = p.heldBack() && slices.ContainsFunc(p.topologies, func(w wish) bool { return w.lacking() > 0 })
-	out.Again = out.Again || slices.ContainsFunc(p.topologies, p.awaitsOwnWorker)
-	for i := range p.asked {
-		out.Topologies[i] = p.outcome(&p.asked[i])
+	out.Again = p.heldBack() && slices.ContainsFunc(p.plans, func(plan topologyPlan) bool { return plan.lacking() > 0 })
+	out.Again = out.Again || slices.ContainsFunc(p.plans, p.awaitsOwnWorker)
+	for i := range p.inputs {
+		out.Topologies[i] = p.outcome(&p.inputs[i])
 	}
 	return out, nil
 }

@@ -32,13 +32,13 @@ type Spread struct {
 	Most int
 }
 
-func (w *wish) state(e int) State { return w.states[w.executors[e]] }
+func (plan *topologyPlan) state(e int) State { return plan.states[plan.executors[e]] }
 
 // layouts returns the layouts of a topology's states in ascending order, or just 0 if no state has one.
-func (w *wish) layouts() []int {
+func (plan *topologyPlan) layouts() []int {
 	var all []int
-	for e := range w.executors {
-		if l := w.state(e).Layout; l != 0 && !slices.Contains(all, l) {
+	for e := range plan.executors {
+		if l := plan.state(e).Layout; l != 0 && !slices.Contains(all, l) {
 			all = append(all, l)
 		}
 	}
@@ -65,31 +65,31 @@ func (p *pass) room(layout int) (slots, idle int) {
 }
 
 // releaseMisfits frees slots whose supervisor has the wrong layout. A supervisor may get work before it reports its layout.
-func (p *pass) releaseMisfits(w *wish) {
-	if len(w.states) == 0 {
+func (p *pass) releaseMisfits(plan *topologyPlan) {
+	if len(plan.states) == 0 {
 		return
 	}
 	drop := map[slotRef]bool{}
-	for e, s := range w.place {
-		if s != none && p.slots[s].node >= 0 && !p.nodes[p.slots[s].node].fits(w.state(e).Layout) {
+	for e, s := range plan.place {
+		if s != none && p.slots[s].node >= 0 && !p.nodes[p.slots[s].node].fits(plan.state(e).Layout) {
 			drop[s] = true
 		}
 	}
-	p.release(w, drop)
+	p.release(plan, drop)
 }
 
 // waiting groups the unplaced executors by layout. Executors without a layout join the first group that has one.
-func (w *wish) waiting() map[int][]int {
+func (plan *topologyPlan) waiting() map[int][]int {
 	first := 0
-	for e, s := range w.place {
+	for e, s := range plan.place {
 		if s == none {
-			first = cmp.Or(first, w.state(e).Layout)
+			first = cmp.Or(first, plan.state(e).Layout)
 		}
 	}
 	groups := map[int][]int{}
-	for e, s := range w.place {
+	for e, s := range plan.place {
 		if s == none {
-			layout := cmp.Or(w.state(e).Layout, first)
+			layout := cmp.Or(plan.state(e).Layout, first)
 			groups[layout] = append(groups[layout], e)
 		}
 	}
@@ -99,9 +99,11 @@ func (w *wish) waiting() map[int][]int {
 // placeStateful is place for a topology with keyed state that may take n more slots. Each layout gets a proportional share, and at least
 // one slot.
 func (p *pass) placeStateful(i int32, n int) {
-	w := &p.topologies[i]
-	groups, left := w.waiting(), w.unplaced
-	if n <= 0 && (w.workers <= 0 || len(w.layouts()) == 1) {
+	plan := &p.plans[i]
+	groups := plan.waiting()
+	left := plan.unplaced
+	mayExceedWorkers := plan.workers > 0 && len(plan.layouts()) > 1
+	if n <= 0 && !mayExceedWorkers {
 		return
 	}
 	for _, layout := range slices.Sorted(maps.Keys(groups)) {
@@ -112,49 +114,49 @@ func (p *pass) placeStateful(i int32, n int) {
 		if share = min(share, slots, len(group)); share == 0 {
 			continue
 		}
-		sizes := w.bySize(group)
+		sizes := plan.bySize(group)
 		if sizes[0] > 0 {
-			share = receiversFor(sizes, w.spread.Above, share, min(idle, share+p.surplus(i)))
+			share = receiversFor(sizes, plan.spread.Above, share, min(idle, share+p.surplus(i)))
 		}
 		targets := p.nextReceivers(share, layout)
 		to, _ := deal(sizes, share)
 		for k, e := range group {
 			p.take(i, e, targets[to[k]])
 		}
-		p.given(targets)
+		p.markUsed(targets)
 	}
 }
 
 // bySize sorts executors by the bytes they must fetch, largest first, and returns those sizes. If the total is within the Spread's limit,
 // all sizes are zero.
-func (w *wish) bySize(group []int) []uint64 {
+func (plan *topologyPlan) bySize(group []int) []uint64 {
 	sizes, sum := make([]uint64, len(group)), uint64(0)
 	for _, e := range group {
-		sum += w.state(e).Lost
+		sum += plan.state(e).Lost
 	}
-	if w.spread.Above == 0 || sum <= w.spread.Above {
+	if plan.spread.Above == 0 || sum <= plan.spread.Above {
 		return sizes
 	}
-	slices.SortStableFunc(group, func(a, b int) int { return cmp.Compare(w.state(b).Lost, w.state(a).Lost) })
+	slices.SortStableFunc(group, func(a, b int) int { return cmp.Compare(plan.state(b).Lost, plan.state(a).Lost) })
 	for k, e := range group {
-		sizes[k] = w.state(e).Lost
+		sizes[k] = plan.state(e).Lost
 	}
 	return sizes
 }
 
 // surplus returns how many extra slots topology i may take without depriving another topology.
 func (p *pass) surplus(i int32) int {
-	w := &p.topologies[i]
+	plan := &p.plans[i]
 	free, own := p.free, 0
-	for k := range p.topologies {
-		o := &p.topologies[k]
+	for k := range p.plans {
+		o := &p.plans[k]
 		free -= o.lacking()
-		if o.last == w.last {
+		if o.last == plan.last {
 			own += len(o.used) + o.lacking()
 		}
 	}
-	if w.spread.Most > 0 {
-		free = min(free, w.spread.Most-own)
+	if plan.spread.Most > 0 {
+		free = min(free, plan.spread.Most-own)
 	}
 	return free
 }

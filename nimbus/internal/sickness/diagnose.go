@@ -46,11 +46,11 @@ func (k Kind) String() string {
 	return [...]string{"stalled disk", "cut off", "slow network", "silent link", "slow disk", "slow link"}[k]
 }
 
-// IsSlow reports whether commits proceed in spite of such a fault.
-func (k Kind) IsSlow() bool { return k == SlowDisk || k == SlowLink }
+// AllowsCommits reports whether commits proceed in spite of such a fault.
+func (k Kind) AllowsCommits() bool { return k == SlowDisk || k == SlowLink }
 
 // mustPersist reports whether such a fault counts only after slowAfter.
-func (k Kind) mustPersist() bool { return k.IsSlow() || k == SlowNetwork }
+func (k Kind) mustPersist() bool { return k.AllowsCommits() || k == SlowNetwork }
 
 // Subject is the host of a fault. If From is set, the fault concerns only that primary's requests to the host.
 type Subject struct{ Host, From string }
@@ -93,21 +93,21 @@ func (e evidence) diagnose() map[Subject]Fault {
 	faults := map[Subject]Fault{}
 	usual := e.usualSync()
 	for node, report := range e.reports {
-		if fault, found := e.ofHost(report, usual); found {
+		if fault, found := e.diagnoseHost(report, usual); found {
 			faults[Subject{Host: node}] = fault
 		}
 	}
 	for node, report := range e.reports {
 		own, sick := faults[Subject{Host: node}]
-		if sick && !own.Kind.IsSlow() {
+		if sick && !own.Kind.AllowsCommits() {
 			continue
 		}
 		contacts := e.contactsOf(report)
 		for _, c := range contacts {
-			fault, found := e.ofLink(c, contacts)
+			fault, found := e.diagnoseLink(c, contacts)
 			other, explained := faults[Subject{Host: c.Supervisor}]
-			if explained && other.Kind.IsSlow() {
-				explained = fault.Kind.IsSlow()
+			if explained && other.Kind.AllowsCommits() {
+				explained = fault.Kind.AllowsCommits()
 			}
 			if found && !explained {
 				faults[Subject{Host: c.Supervisor, From: node}] = fault
@@ -117,8 +117,8 @@ func (e evidence) diagnose() map[Subject]Fault {
 	return faults
 }
 
-// ofHost diagnoses a supervisor from its own report.
-func (e evidence) ofHost(report monitor.Symptoms, usual time.Duration) (Fault, bool) {
+// diagnoseHost diagnoses a supervisor from its own report.
+func (e evidence) diagnoseHost(report monitor.Symptoms, usual time.Duration) (Fault, bool) {
 	disk := report.Disk
 	if stalled := millis(disk.StalledMillis); stalled >= e.Timeout {
 		return Fault{Kind: StalledDisk, Took: stalled, Dir: disk.Dir, Error: disk.Error}, true
@@ -134,7 +134,7 @@ func (e evidence) ofHost(report monitor.Symptoms, usual time.Duration) (Fault, b
 	if len(unreachable) >= 2 && 2*len(unreachable) > len(contacts) {
 		return Fault{Kind: CutOff, Took: slices.Max(unreachable)}, true
 	}
-	if fault, found := e.ofNetwork(report, contacts); found {
+	if fault, found := e.diagnoseNetwork(report, contacts); found {
 		return fault, true
 	}
 	sync := millis(disk.SyncMillis)
@@ -142,8 +142,8 @@ func (e evidence) ofHost(report monitor.Symptoms, usual time.Duration) (Fault, b
 	return Fault{Kind: SlowDisk, Took: sync, Usual: usual, Dir: disk.Dir}, allCrawl || isSlow(sync, usual)
 }
 
-// ofNetwork blames a primary for waits on all its replica hosts that neither the size of its changes nor any disk explains.
-func (e evidence) ofNetwork(report monitor.Symptoms, contacts []monitor.Contact) (Fault, bool) {
+// diagnoseNetwork blames a primary for waits on all its replica hosts that neither the size of its changes nor any disk explains.
+func (e evidence) diagnoseNetwork(report monitor.Symptoms, contacts []monitor.Contact) (Fault, bool) {
 	var transfer time.Duration
 	var waits, latencies []time.Duration
 	disks := diskDelay(report)
@@ -172,8 +172,8 @@ func diskDelay(report monitor.Symptoms) time.Duration {
 	return millis(max(report.Disk.SyncMillis, report.Disk.StalledMillis, monitor.UsualSyncMillis))
 }
 
-// ofLink diagnoses one of a primary's contacts.
-func (e evidence) ofLink(c monitor.Contact, all []monitor.Contact) (Fault, bool) {
+// diagnoseLink diagnoses one of a primary's contacts.
+func (e evidence) diagnoseLink(c monitor.Contact, all []monitor.Contact) (Fault, bool) {
 	wait := min(millis(max(c.WaitMillis, c.UnreachableMillis)), e.hostFor[c.Supervisor])
 	if wait >= e.Timeout+linkMargin {
 		return Fault{Kind: SilentLink, Took: wait}, true

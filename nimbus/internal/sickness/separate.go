@@ -67,13 +67,13 @@ func (r *Separator) Assess(links []Link, timeout time.Duration, now time.Time) [
 			due = append(due, l)
 			continue
 		}
-		for _, way := range []Link{l, {Topology: l.Topology, From: l.To, To: l.From}} {
-			if unreached[way.From] == nil {
-				unreached[way.From] = map[string]bool{}
+		for _, direction := range []Link{l, {Topology: l.Topology, From: l.To, To: l.From}} {
+			if unreached[direction.From] == nil {
+				unreached[direction.From] = map[string]bool{}
 			}
-			unreached[way.From][way.To] = true
+			unreached[direction.From][direction.To] = true
 			if l.Wait >= max(timeout, minTimeout)*3/2 {
-				due = append(due, way)
+				due = append(due, direction)
 			}
 		}
 	}

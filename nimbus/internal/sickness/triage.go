@@ -45,7 +45,7 @@ type Case struct {
 func (c Case) Lasts() bool { return c.Until.IsZero() }
 
 // Blocks reports whether commits that need the host cannot complete.
-func (c Case) Blocks() bool { return c.Lasts() && !c.Kind.IsSlow() }
+func (c Case) Blocks() bool { return c.Lasts() && !c.Kind.AllowsCommits() }
 
 // history is what a Triage remembers about one subject.
 type history struct {
@@ -145,7 +145,7 @@ func (t *Triage) persistent(faults map[Subject]Fault, now time.Time) map[Subject
 		}
 		slowSince[subject] = since
 		h := t.histories[subject]
-		relapses := h != nil && h.Aside && fault.Kind.IsSlow() // An eviction needs the whole time again.
+		relapses := h != nil && h.Aside && fault.Kind.AllowsCommits() // An eviction needs the whole time again.
 		if now.Sub(since) < slowAfter && !relapses {
 			delete(faults, subject)
 		}

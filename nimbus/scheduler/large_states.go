@@ -16,12 +16,12 @@ import (
 )
 
 // hasLargeStates reports whether a placed executor has large states.
-func (w *wish) hasLargeStates() bool {
-	if len(w.states) == 0 {
+func (plan *topologyPlan) hasLargeStates() bool {
+	if len(plan.states) == 0 {
 		return false
 	}
-	for k, s := range w.place {
-		if s != none && w.state(k).Large {
+	for k, s := range plan.place {
+		if s != none && plan.state(k).Large {
 			return true
 		}
 	}
@@ -29,57 +29,57 @@ func (w *wish) hasLargeStates() bool {
 }
 
 // returning lists the executors that are away from a holder that can run them, by the index of its node.
-func (p *pass) returning(w *wish) map[int32][]int {
-	if len(w.states) == 0 {
+func (p *pass) displacedExecutors(plan *topologyPlan) map[int32][]int {
+	if len(plan.states) == 0 {
 		return nil
 	}
-	away := map[int32][]int{}
-	unfit := p.unfitNodes(w)
-	for k, s := range w.place {
-		n, present := p.index[w.state(k).Holder]
+	displaced := map[int32][]int{}
+	unfit := p.unfitNodes(plan)
+	for k, s := range plan.place {
+		n, present := p.index[plan.state(k).Holder]
 		if !present || slices.Contains(unfit, n) {
 			continue
 		}
 		if s == none || p.slots[s].node != n {
-			away[n] = append(away[n], k)
+			displaced[n] = append(displaced[n], k)
 		}
 	}
-	return away
+	return displaced
 }
 
-// returnToHolders moves the executors of a wish to those of their holders that are listed. A holder gets a share of the workers that
+// returnToPrimaries moves the executors of a wish to those of their holders that are listed. A holder gets a share of the workers that
 // matches its share of the large states.
-func (p *pass) returnToHolders(w *wish, books account, holders []int32) {
-	away := p.returning(w)
+func (p *pass) returnToPrimaries(plan *topologyPlan, usage usageTracker, primaries []int32) {
+	displaced := p.displacedExecutors(plan)
 	large := 0
-	for k := range w.executors {
-		if w.state(k).Large {
+	for k := range plan.executors {
+		if plan.state(k).Large {
 			large++
 		}
 	}
-	workers := w.workers
-	if w.flow != nil {
-		workers = w.flow.Workers
+	workers := plan.workers
+	if plan.flow != nil {
+		workers = plan.flow.Workers
 	}
-	for _, n := range holders {
-		share := max(1, workers*len(away[n])/max(large, 1))
-		present := p.replicasOn(w, n)
-		for _, k := range away[n] {
-			own := w.replicaOf(k)
+	for _, n := range primaries {
+		share := max(1, workers*len(displaced[n])/max(large, 1))
+		present := p.replicasOn(plan, n)
+		for _, k := range displaced[n] {
+			own := plan.replicaOf(k)
 			if present[1-own] {
 				continue
 			}
-			if moveToAny(w, books, k, p.offersOn(w, n, share)) {
+			if moveToAny(plan, usage, k, p.candidateSlots(plan, n, share)) {
 				present[own] = true
-				w.returned = true
+				plan.returned = true
 			}
 		}
 	}
 }
 
 // replicasOn reports which replicas of a dataflow the machine of node n has or gets.
-func (p *pass) replicasOn(w *wish, n int32) (present [maxReplicas]bool) {
-	f := w.flow
+func (p *pass) replicasOn(plan *topologyPlan, n int32) (present [maxReplicas]bool) {
+	f := plan.flow
 	if f == nil {
 		return present
 	}
@@ -89,7 +89,7 @@ func (p *pass) replicasOn(w *wish, n int32) (present [maxReplicas]bool) {
 			present[r] = present[r] || p.hostOf(f, at) == host
 		}
 	}
-	for k, s := range w.place {
+	for k, s := range plan.place {
 		if s != none && p.hostOf(f, p.slots[s].Slot) == host {
 			present[f.stages[k].Replica] = true
 		}
@@ -98,21 +98,21 @@ func (p *pass) replicasOn(w *wish, n int32) (present [maxReplicas]bool) {
 }
 
 // replicaOf returns the replica of a dataflow to which task k belongs, and 0 for other topologies.
-func (w *wish) replicaOf(k int) int {
-	if w.flow == nil {
+func (plan *topologyPlan) replicaOf(k int) int {
+	if plan.flow == nil {
 		return 0
 	}
-	return w.flow.stages[k].Replica
+	return plan.flow.stages[k].Replica
 }
 
-// offersOn returns the slots of node n that a wish may use, the best first. Free slots come first until it has share workers there.
-func (p *pass) offersOn(w *wish, n int32, share int) []slotRef {
+// candidateSlots returns the slots of node n that a wish may use, the best first. Free slots come first until it has share workers there.
+func (p *pass) candidateSlots(plan *topologyPlan, n int32, share int) []slotRef {
 	var own, free []slotRef
 	for s := p.nodes[n].first; s < p.nodes[n].end; s++ {
 		switch {
-		case p.givable(s):
+		case p.assignable(s):
 			free = append(free, s)
-		case slices.Contains(w.used, s) && !p.slots[s].dead:
+		case slices.Contains(plan.used, s) && !p.slots[s].dead:
 			own = append(own, s)
 		}
 	}
@@ -124,85 +124,85 @@ func (p *pass) offersOn(w *wish, n int32, share int) []slotRef {
 }
 
 // moveToAny moves executor k to the first of some slots on which it fits, and reports whether there was one.
-func moveToAny(w *wish, books account, k int, offers []slotRef) bool {
-	to := w.place[k]
+func moveToAny(plan *topologyPlan, usage usageTracker, k int, targets []slotRef) bool {
+	to := plan.place[k]
 	if to != none {
-		books.lift(k)
+		usage.unassign(k)
 	}
-	at := slices.IndexFunc(offers, func(s slotRef) bool { return books.fits(k, s) })
+	at := slices.IndexFunc(targets, func(s slotRef) bool { return usage.fits(k, s) })
 	if at >= 0 {
-		to = offers[at]
+		to = targets[at]
 	}
 	if to != none {
-		books.put(k, to)
+		usage.assign(k, to)
 	}
 	return at >= 0
 }
 
 // regroup is returnWithinLimit for the default scheduler, which counts workers. It ends the workers that the executors have left behind.
 func (p *pass) regroup(i int32) {
-	w := &p.topologies[i]
-	p.returnWithinLimit(w, slotAccount{p, i}, func(left map[slotRef]bool) { p.release(w, left) })
+	plan := &p.plans[i]
+	p.returnWithinLimit(plan, slotUsage{p, i}, func(left map[slotRef]bool) { p.release(plan, left) })
 }
 
-// returnWithinLimit is returnToHolders within the site's limit of workers. If the returns to all holders together exceed it, each holder
+// returnWithinLimit is returnToPrimaries within the site's limit of workers. If the returns to all holders together exceed it, each holder
 // is tried alone. vacate gets the result of leftBehind before the workers are counted.
-func (p *pass) returnWithinLimit(w *wish, books account, vacate func(left map[slotRef]bool)) {
-	holders := slices.Sorted(maps.Keys(p.returning(w)))
-	if len(holders) == 0 {
+func (p *pass) returnWithinLimit(plan *topologyPlan, usage usageTracker, vacate func(left map[slotRef]bool)) {
+	primaries := slices.Sorted(maps.Keys(p.displacedExecutors(plan)))
+	if len(primaries) == 0 {
 		return
 	}
-	if p.tryReturn(w, books, holders, vacate) || len(holders) == 1 {
+	if p.tryReturn(plan, usage, primaries, vacate) || len(primaries) == 1 {
 		return
 	}
-	for one := range slices.Chunk(holders, 1) {
-		p.tryReturn(w, books, one, vacate)
+	for primary := range slices.Chunk(primaries, 1) {
+		p.tryReturn(plan, usage, primary, vacate)
 	}
 }
 
 // tryReturn moves executors to some holders, and reports whether that stays within the limit. If not, it restores all places.
-func (p *pass) tryReturn(w *wish, books account, holders []int32, vacate func(left map[slotRef]bool)) bool {
-	before := slices.Clone(w.place)
-	returned := w.returned
-	limit := max(w.spread.Most, p.plannedWorkers(w))
-	p.returnToHolders(w, books, holders)
-	vacate(p.leftBehind(w, before))
-	if w.spread.Most == 0 || p.plannedWorkers(w) <= limit {
+func (p *pass) tryReturn(plan *topologyPlan, usage usageTracker, primaries []int32, vacate func(left map[slotRef]bool)) bool {
+	before := slices.Clone(plan.place)
+	returned := plan.returned
+	limit := max(plan.spread.Most, p.plannedWorkers(plan))
+	p.returnToPrimaries(plan, usage, primaries)
+	vacate(p.leftBehind(plan, before))
+	if plan.spread.Most == 0 || p.plannedWorkers(plan) <= limit {
 		return true
 	}
-	for k, s := range w.place {
+	for k, s := range plan.place {
 		if s != none {
-			books.lift(k)
+			usage.unassign(k)
 		}
 	}
 	for k, s := range before {
 		if s != none {
-			books.put(k, s)
+			usage.assign(k, s)
 		}
 	}
-	w.returned = returned
+	plan.returned = returned
 	return false
 }
 
 // mergeAboveLimit moves the executors on some slots to the other workers of their replica, if the topology has too many workers.
-func (p *pass) mergeAboveLimit(w *wish, books account, left map[slotRef]bool) {
-	if w.spread.Most == 0 || p.plannedWorkers(w) <= w.spread.Most {
+func (p *pass) mergeAboveLimit(plan *topologyPlan, usage usageTracker, left map[slotRef]bool) {
+	if plan.spread.Most == 0 || p.plannedWorkers(plan) <= plan.spread.Most {
 		return
 	}
 	var others [maxReplicas][]slotRef
-	for k, s := range w.place {
+	for k, s := range plan.place {
 		if s == none || left[s] || p.slots[s].node < 0 || p.slots[s].dead {
 			continue
 		}
-		if own := &others[w.replicaOf(k)]; !slices.Contains(*own, s) {
+		if own := &others[plan.replicaOf(k)]; !slices.Contains(*own, s) {
 			*own = append(*own, s)
 		}
 	}
-	for k, s := range w.place {
+	for k, s := range plan.place {
 		if left[s] {
-			offers := others[w.replicaOf(k)]
-			slices.SortStableFunc(offers, p.byExecutors)
-			moveToAny(w, books, k, offers)
+			targets := others[plan.replicaOf(k)]
+			slices.SortStableFunc(targets, p.byExecutors)
+			moveToAny(plan, usage, k, targets)
 		}
 	}
 }
@@ -211,12 +211,12 @@ func (p *pass) mergeAboveLimit(w *wish, books account, left map[slotRef]bool) {
 func (p *pass) byExecutors(a, b slotRef) int { return cmp.Compare(p.slots[a].count, p.slots[b].count) }
 
 // plannedWorkers counts the workers that the topology of a wish has or may still take, on all its engines.
-func (p *pass) plannedWorkers(w *wish) (sum int) {
-	if w.flow != nil {
-		return w.plannedForReplicas()
+func (p *pass) plannedWorkers(plan *topologyPlan) (sum int) {
+	if plan.flow != nil {
+		return plan.plannedForReplicas()
 	}
-	for k := range p.topologies {
-		if o := &p.topologies[k]; o.last == w.last {
+	for k := range p.plans {
+		if o := &p.plans[k]; o.last == plan.last {
 			sum += len(o.used) + o.lacking()
 		}
 	}
@@ -224,34 +224,34 @@ func (p *pass) plannedWorkers(w *wish) (sum int) {
 }
 
 // plannedForReplicas is plannedWorkers for a dataflow, in which a replica takes its share even if the other has more than its own.
-func (w *wish) plannedForReplicas() (sum int) {
-	for r := range w.flow.replicas {
+func (plan *topologyPlan) plannedForReplicas() (sum int) {
+	for r := range plan.flow.replicas {
 		own := map[slotRef]bool{}
 		waiting := 0
-		for k, s := range w.place {
+		for k, s := range plan.place {
 			switch {
-			case w.flow.stages[k].Replica != r:
+			case plan.flow.stages[k].Replica != r:
 			case s == none:
 				waiting++
 			default:
 				own[s] = true
 			}
 		}
-		sum += max(len(own), min(w.flow.wanted(r), len(own)+waiting))
+		sum += max(len(own), min(plan.flow.wanted(r), len(own)+waiting))
 	}
 	return sum
 }
 
 // leftBehind returns the slots that have lost an executor since before, and now have only such that are not with their holders.
-func (p *pass) leftBehind(w *wish, before []slotRef) map[slotRef]bool {
+func (p *pass) leftBehind(plan *topologyPlan, before []slotRef) map[slotRef]bool {
 	left := map[slotRef]bool{}
 	for k, s := range before {
-		if s != none && s != w.place[k] && p.slots[s].count > 0 {
+		if s != none && s != plan.place[k] && p.slots[s].count > 0 {
 			left[s] = true
 		}
 	}
-	for k, s := range w.place {
-		if s != none && w.state(k).Holder == p.slots[s].Node {
+	for k, s := range plan.place {
+		if s != none && plan.state(k).Holder == p.slots[s].Node {
 			delete(left, s)
 		}
 	}
@@ -261,20 +261,20 @@ func (p *pass) leftBehind(w *wish, before []slotRef) map[slotRef]bool {
 // joinWorkers gives the waiting executors of a topology with large states to its workers. It leaves them waiting if the topology lacks
 // a worker, and the next pass will have more free slots.
 func (p *pass) joinWorkers(i int32) {
-	w := &p.topologies[i]
-	if w.flow != nil || w.unplaced == 0 || !w.hasLargeStates() {
+	plan := &p.plans[i]
+	if plan.flow != nil || plan.unplaced == 0 || !plan.hasLargeStates() {
 		return
 	}
-	if w.lacking() > 0 && p.heldBack() {
+	if plan.lacking() > 0 && p.heldBack() {
 		return
 	}
 	fetching := map[slotRef]uint64{}
-	for k, s := range w.place {
+	for k, s := range plan.place {
 		if s != none {
 			continue
 		}
-		state := w.state(k)
-		usable := slices.DeleteFunc(slices.Clone(w.used), func(s slotRef) bool {
+		state := plan.state(k)
+		usable := slices.DeleteFunc(slices.Clone(plan.used), func(s slotRef) bool {
 			return p.slots[s].node < 0 || p.slots[s].dead || !p.nodes[p.slots[s].node].fits(state.Layout)
 		})
 		if len(usable) == 0 {
@@ -293,7 +293,7 @@ func (p *pass) joinWorkers(i int32) {
 
 // awaitsOwnWorker reports whether joinWorkers has left executors waiting that can join a worker in the next pass. In this one, its slot
 // is hidden because some of its executors have died.
-func (p *pass) awaitsOwnWorker(w wish) bool {
+func (p *pass) awaitsOwnWorker(plan topologyPlan) bool {
 	hidden := func(s slotRef) bool { return p.slots[s].dead }
-	return w.flow == nil && w.unplaced > 0 && slices.ContainsFunc(w.used, hidden) && w.hasLargeStates()
+	return plan.flow == nil && plan.unplaced > 0 && slices.ContainsFunc(plan.used, hidden) && plan.hasLargeStates()
 }
