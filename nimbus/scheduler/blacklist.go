@@ -10,7 +10,7 @@ import (
 	"slices"
 )
 
-// BlacklistLimits says when a supervisor is kept out and for how long.
+// BlacklistLimits says when a supervisor is blacklisted, and for how long.
 type BlacklistLimits struct {
 	// Faults is how many faults within Window put a supervisor on the list;
 	// 0 switches the blacklist off (blacklist.scheduler.tolerance.count).
@@ -22,35 +22,34 @@ type BlacklistLimits struct {
 	// BadSlots makes a dead worker a fault of its supervisor
 	// (blacklist.scheduler.assume.supervisor.bad.based.on.bad.slot).
 	BadSlots bool
-	// Merge is the time in seconds within which faults of a supervisor count as one, because workers that die
-	// together may be noticed in different passes (nimbus.monitor.freq.secs, the interval of Storm's passes).
+	// Merge is the time in seconds within which several faults of a supervisor count as one fault, because workers that die together may be
+	// noticed in different passes (nimbus.monitor.freq.secs, the interval of Storm's passes).
 	Merge int64
 }
 
-// DefaultBlacklistLimits are Storm's.
+// DefaultBlacklistLimits returns the limits that Storm uses by default.
 func DefaultBlacklistLimits() BlacklistLimits {
 	return BlacklistLimits{Faults: 3, Window: 300, Resume: 1800, BadSlots: true, Merge: 10}
 }
 
-// Blacklist holds the fault history of each supervisor, by id. A pass returns a new one and does not modify
-// the old one.
+// Blacklist holds the fault history of each supervisor, by id. A pass returns a new Blacklist, and does not modify its input.
 type Blacklist map[string]Record
 
-// Record is what is remembered about one supervisor.
+// Record is the fault history of one supervisor.
 type Record struct {
 	// Seen is when the supervisor was last present, in seconds.
 	Seen int64
-	// Absent says that it was missing in the last pass.
+	// Absent is true if the supervisor was missing in the last pass.
 	Absent bool
-	// Dead are its ports that the last pass found dead, ascending.
+	// Dead lists the supervisor's ports on which the last pass found a dead executor, in ascending order.
 	Dead []int32
-	// Faults are the times of its faults within the window, ascending.
+	// Faults lists the times of the supervisor's faults within BlacklistLimits.Window, in ascending order.
 	Faults []int64
-	// Until is when it leaves the list, in seconds; 0 if it is not on it.
+	// Until is the time in seconds at which the supervisor leaves the blacklist, or 0 if it is not blacklisted.
 	Until int64
 }
 
-// Blacklisted gives the ids of the supervisors that are on the list, sorted.
+// Blacklisted returns the sorted ids of the supervisors that are currently blacklisted.
 func (b Blacklist) Blacklisted() []string {
 	var out []string
 	for id, r := range b {
@@ -97,7 +96,8 @@ func (b Blacklist) observe(now int64, l BlacklistLimits, p *pass) Blacklist {
 	return next
 }
 
-// settle forgets old faults and puts the supervisor on or off the list.
+// settle returns the record as of now. It drops the faults that are older than the window, ends an expired blacklisting, and blacklists the
+// supervisor if it has too many faults.
 func (r Record) settle(now int64, l BlacklistLimits) Record {
 	if r.Until > 0 && now >= r.Until {
 		r.Until, r.Faults = 0, nil
@@ -111,7 +111,7 @@ func (r Record) settle(now int64, l BlacklistLimits) Record {
 	return r
 }
 
-// withFault adds a fault, unless it belongs to the last one.
+// withFault returns the fault times with now appended, unless the previous fault was less than merge seconds ago.
 func withFault(faults []int64, now, merge int64) []int64 {
 	if n := len(faults); n > 0 && now-faults[n-1] < merge {
 		return faults
@@ -119,8 +119,8 @@ func withFault(faults []int64, now, merge int64) []int64 {
 	return append(slices.Clone(faults), now)
 }
 
-// release takes supervisors off the list, oldest entry first, for as long as topologies lack slots. It clears
-// their faults.
+// release takes supervisors off the blacklist, the longest-listed first, until the topologies have enough slots, and clears their faults.
+// It returns the new blacklist and the sorted ids of the released supervisors.
 func (b Blacklist) release(p *pass) (Blacklist, []string) {
 	barred := b.Blacklisted()
 	barred = slices.DeleteFunc(barred, func(id string) bool {
@@ -157,7 +157,7 @@ func (b Blacklist) release(p *pass) (Blacklist, []string) {
 	return next, released
 }
 
-// deadPorts are the ports of a node that this pass found dead, ascending.
+// deadPorts returns the ports of a node on which this pass has found a dead executor, in ascending order.
 func (p *pass) deadPorts(n *node) []int32 {
 	var out []int32
 	for s := n.first; s < n.end; s++ {

@@ -18,9 +18,9 @@ import (
 type Dataflow struct {
 	// Workers is the number of workers of all replicas together.
 	Workers int
-	// Stages has the stage of each executor.
+	// Stages holds the stage and the replica to which each executor belongs.
 	Stages map[Executor]Stage
-	// Hosts has the host of each supervisor in the current assignment, including those that are absent.
+	// Hosts maps the id of each supervisor in the current assignment to its host, even if the supervisor is now absent.
 	Hosts map[string]string
 }
 
@@ -30,23 +30,24 @@ type Stage struct{ Index, Replica int }
 // maxReplicas is the highest number of replicas of a dataflow.
 const maxReplicas = 2
 
-// flow is a dataflow during a pass.
+// flow is the part of a plan that only a dataflow has.
 type flow struct {
 	*Dataflow
-	// stages has the same indices as the wish's executors.
+	// stages holds the stage of each executor, at the same index as in topologyPlan.executors.
 	stages   []Stage
 	replicas int
 	// assigned has the slots of each replica in the current assignment, dead or alive.
 	assigned [maxReplicas]map[Slot]bool
-	// favored and unfavored list the hosts that the conf names for the resource-aware scheduler.
+	// favored and unfavored list the hosts that the topology's conf asks the resource-aware scheduler to prefer and to avoid.
 	favored, unfavored []string
-	// rebalance is true until the rebalance that was asked for has been carried out. tried is true once the default scheduler has had its turn.
+	// rebalance is true until the requested rebalance has been carried out.
+	// tried is true once the default scheduler has tried to place the dataflow in this pass.
 	rebalance, tried bool
-	// stuck says for each replica that its last arrangement has left tasks where they were, although they no longer fit there.
+	// stuck is true for a replica whose tasks no longer fit on their slots, but were left there because no other slots had room.
 	stuck [maxReplicas]bool
 }
 
-// addDataflow is addTopology for a dataflow. Both replicas are one wish, and live executors keep their slots even in a rebalance.
+// addDataflow creates the plan of a dataflow. Both replicas share one plan, and live executors keep their slots even in a rebalance.
 func (p *pass) addDataflow(a *inputTopology, t *Topology, executors []Executor) {
 	f := &flow{Dataflow: t.Dataflow, stages: make([]Stage, len(executors)), replicas: 1, rebalance: t.Rebalance}
 	for k, e := range executors {
@@ -82,7 +83,8 @@ func (plan *topologyPlan) waits() bool {
 	return plan.unplaced > 0 || rebalancing
 }
 
-// placeDataflow gives wish i its turn in the default scheduler, if it is a dataflow that needs one.
+// placeDataflow places plan i under the default scheduler, if the plan is a dataflow that has unplaced tasks or awaits a rebalance. It
+// tries each dataflow at most once in a pass.
 func (p *pass) placeDataflow(i int32) {
 	if plan := &p.plans[i]; plan.flow != nil && !plan.flow.tried && plan.waits() {
 		plan.flow.tried = true
@@ -90,7 +92,7 @@ func (p *pass) placeDataflow(i int32) {
 	}
 }
 
-// slotUsage is the account of the default scheduler, which knows no resources but slots.
+// slotUsage is the usageTracker of the default scheduler, which tracks only slots, and no memory or CPU. index identifies the plan.
 type slotUsage struct {
 	*pass
 	index int32
@@ -117,7 +119,7 @@ func (a slotUsage) unassign(k int) {
 	}
 }
 
-// resourceUsage is the account of the resource-aware scheduler.
+// resourceUsage is the usageTracker of the resource-aware scheduler. It checks and records the executors of one job in the ledger.
 type resourceUsage struct {
 	ledger *ledger
 	job    *job
@@ -127,8 +129,8 @@ func (a resourceUsage) fits(k int, s slotRef) bool {
 	return a.ledger.fits(a.job, &a.job.items[k], s) && a.isolates(s)
 }
 
-// isolates reports whether a worker on s keeps to topology.isolate.machines: a further supervisor must be within the limit, and run no other
-// topology.
+// isolates reports whether a worker on slot s would obey topology.isolate.machines. If the topology does not use the slot's supervisor yet,
+// the topology must be below its limit of machines, and the supervisor must run no other topology.
 func (a resourceUsage) isolates(s slotRef) bool {
 	l := a.ledger
 	j := a.job
@@ -149,9 +151,10 @@ func (a resourceUsage) isolates(s slotRef) bool {
 func (a resourceUsage) assign(k int, s slotRef) { a.ledger.assign(a.job, k, s) }
 func (a resourceUsage) unassign(k int)          { a.ledger.unassign(a.job, k) }
 
-// scheduleDataflow is schedule for a dataflow. It evicts topologies from the end of lower only as far as that completes another replica.
+// scheduleDataflow places a dataflow under the resource-aware scheduler. If tasks remain unplaced, it evicts the less important topologies
+// in lower, the last first. It undoes the evictions that do not help to place another replica.
 func (l *ledger) scheduleDataflow(j *job, lower []*job) {
-	j.hopeless = true // Repacking knows nothing of replicas.
+	j.hopeless = true // This skips repack, which would not keep the replicas apart.
 	arrange(l.pass, j.topologyPlan, resourceUsage{l, j})
 	var evicted []*job
 	for _, victim := range slices.Backward(lower) {
@@ -175,7 +178,8 @@ func (l *ledger) scheduleDataflow(j *job, lower []*job) {
 	}
 }
 
-// hostOf returns the machine of a slot.
+// hostOf returns the host of a slot's supervisor. For an absent supervisor, it falls back to Dataflow.Hosts and then to the supervisor's
+// id.
 func (p *pass) hostOf(f *flow, at Slot) string {
 	if n, present := p.index[at.Node]; present {
 		return p.nodes[n].host
@@ -207,7 +211,8 @@ func commonRack(racks [maxReplicas][]string) string {
 
 const inOneRack = "; both replicas run in rack "
 
-// RackStatus returns what the status of a dataflow says about its racks if another scheduler has placed it. racks is by supervisor.
+// RackStatus returns the warning to append to a dataflow's status if both replicas run in one rack, and otherwise "". It is for placements
+// that a scheduler outside this package has made. racks maps the ids of supervisors to their racks.
 func (d *Dataflow) RackStatus(placements []Placement, racks map[string]string) string {
 	var used [maxReplicas][]string
 	for _, p := range placements {
@@ -224,7 +229,8 @@ func (d *Dataflow) RackStatus(placements []Placement, racks map[string]string) s
 
 func (f *flow) isStuck() bool { return f != nil && slices.Contains(f.stuck[:], true) }
 
-// dataflowStatus is status for a dataflow.
+// dataflowStatus returns the text for Outcome.Status of a dataflow. The text mentions unplaced replicas, missing workers, a rebalance
+// without room, and a rack that both replicas share.
 func (p *pass) dataflowStatus(plan *topologyPlan) string {
 	f := plan.flow
 	var incomplete [maxReplicas]bool

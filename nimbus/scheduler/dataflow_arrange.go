@@ -2,12 +2,12 @@
 
 // This file decides where the tasks of a dataflow run. The rules are:
 //
-//   - No machine has tasks of both replicas. A replica also stays off the machines that the other has in the current assignment, because
-//     its workers there may still be running. The replicas share a rack only if one of them could not run otherwise.
-//   - A replica gets slots for all of its waiting tasks or for none, because it cannot run in part.
-//   - Waiting tasks go to new workers, up to the replica's share of the workers, and otherwise to those that run.
-//   - Only a rebalance moves a live task away from its state, because only then does Nimbus move the state in time. It keeps as many
-//     workers as it can, and gives each the same number of tasks of every stage, to within one.
+//   - No machine has tasks of both replicas. A replica also avoids the machines that the other replica has in the current assignment,
+//     because the workers there may still be running. The replicas share a rack only if one replica could not run otherwise.
+//   - A replica gets slots for all of its unplaced tasks or for none, because it cannot run in part.
+//   - Unplaced tasks go to new workers, up to the replica's share of the workers, and otherwise to the replica's running workers.
+//   - Only a rebalance moves a live task away from its state, because only then does Nimbus move the state in time. A rebalance keeps
+//     as many workers as it can, and gives each worker the same number of tasks of every stage, to within one.
 
 package scheduler
 
@@ -16,11 +16,14 @@ import (
 	"slices"
 )
 
-// account is a scheduler's record of what the slots hold. Tasks are given by their index in the wish.
+// usageTracker records which executors are on which slots, so that the rules for dataflows and for large states work with both schedulers.
+// The argument k is an executor's index in topologyPlan.executors.
 type usageTracker interface {
-	// fits reports whether a task without a slot may be put on s, which is free or belongs to the dataflow.
+	// fits reports whether unplaced executor k may be put on slot s, which is free or belongs to the same topology.
 	fits(k int, s slotRef) bool
+	// assign puts unplaced executor k on slot s, without checking that it fits.
 	assign(k int, s slotRef)
+	// unassign takes executor k off its slot.
 	unassign(k int)
 }
 
@@ -30,10 +33,10 @@ type arranger struct {
 	plan  *topologyPlan
 	flow  *flow
 	usage usageTracker
-	// tasks lists the tasks of each replica, and before has their slots at the start.
+	// tasks lists the task indices of each replica. before holds the slot that each task had when arrange began.
 	tasks  [maxReplicas][]int
 	before []slotRef
-	// replicaOn has the replica of each slot in use, and counts the number of a stage's tasks on a slot.
+	// replicaOn maps each slot in use to its replica. counts holds the number of tasks of each stage on each slot.
 	replicaOn map[slotRef]int
 	counts    map[stageOnSlot]int
 }
@@ -60,14 +63,14 @@ func arrange(p *pass, plan *topologyPlan, usage usageTracker) {
 	for r := 0; r < f.replicas && f.rebalance; r++ {
 		a.shrink(r)
 	}
-	// The replicas take turns, so that the first cannot occupy all machines.
+	// The replicas open workers in turns, so that the first replica cannot occupy all machines.
 	for grown := true; grown; {
 		grown = false
 		for r := range f.replicas {
 			grown = a.grow(r) || grown
 		}
 	}
-	// If both fail in the first round, one may fit on the machines that the other has given up.
+	// This takes two rounds: if both replicas fail in the first, one replica may fit on the machines that the other has given up.
 	for range f.replicas {
 		for r := range f.replicas {
 			if len(a.on(r, none)) > 0 && !a.deal(r) {
@@ -83,7 +86,7 @@ func arrange(p *pass, plan *topologyPlan, usage usageTracker) {
 	f.rebalance = false
 }
 
-// set puts task k on s, or on no slot, without any check.
+// set moves task k to slot s without checking that it fits. If s is none, the task becomes unplaced.
 func (a *arranger) set(k int, s slotRef) {
 	stage := a.flow.stages[k]
 	if from := a.plan.place[k]; from != none {
@@ -109,7 +112,7 @@ func (a *arranger) try(k int, s slotRef) bool {
 	return fits
 }
 
-// restore returns tasks to the slots that places has at their indices.
+// restore moves each task k in tasks back to the slot places[k].
 func (a *arranger) restore(tasks []int, places []slotRef) {
 	for _, k := range tasks {
 		a.set(k, none)
@@ -126,12 +129,13 @@ func (a *arranger) workers(r int) []slotRef {
 	return slots
 }
 
-// on returns the tasks of a replica that are on s, or that are waiting if s is none.
+// on returns the tasks of replica r that are on slot s. If s is none, it returns the replica's unplaced tasks.
 func (a *arranger) on(r int, s slotRef) []int {
 	return slices.DeleteFunc(slices.Clone(a.tasks[r]), func(k int) bool { return a.plan.place[k] != s })
 }
 
-// wanted returns how many workers a replica should have. Those that moves have added are replaced when they fail.
+// wanted returns how many workers replica r should have. Except in a rebalance, that is at least its current number, so that a worker that
+// a migration has added is replaced when it fails.
 func (f *flow) wanted(r int) int {
 	share := max(1, (f.Workers+f.replicas-1-r)/f.replicas)
 	if f.rebalance {
@@ -140,14 +144,15 @@ func (f *flow) wanted(r int) int {
 	return max(share, len(f.assigned[r]))
 }
 
-// byLoad orders slots by their tasks of a stage, and then by all their tasks.
+// byLoad returns a comparison that orders slots by their number of tasks of one stage, and then by their total number of tasks.
 func (a *arranger) byLoad(stage Stage) func(x, y slotRef) int {
 	return func(x, y slotRef) int {
 		return cmp.Or(cmp.Compare(a.counts[stageOnSlot{stage, x}], a.counts[stageOnSlot{stage, y}]), cmp.Compare(a.slots[x].count, a.slots[y].count))
 	}
 }
 
-// shrink frees the worst workers of a replica that has too many, and the tasks whose new resource requests no longer fit.
+// shrink frees the workers with the worst drawbacks until replica r has no more workers than it should. It also unassigns the tasks whose
+// changed resource requests no longer fit on their slots.
 func (a *arranger) shrink(r int) {
 	for workers := a.workers(r); len(workers) > a.flow.wanted(r); workers = a.workers(r) {
 		around := a.surroundings(r)
@@ -165,7 +170,8 @@ func (a *arranger) shrink(r int) {
 	}
 }
 
-// grow gives a replica one more worker if it should have one, and reports whether it did.
+// grow opens one more worker for replica r if the replica has too few, and reports whether it did. The worker starts with an unplaced task,
+// or, in a rebalance, with a task from the most crowded worker.
 func (a *arranger) grow(r int) bool {
 	workers := a.workers(r)
 	if len(workers) >= a.flow.wanted(r) {
@@ -183,13 +189,14 @@ func (a *arranger) grow(r int) bool {
 	return a.open(slices.MaxFunc(tasks, func(x, y int) int { return cmp.Compare(crowd(x), crowd(y)) }), false)
 }
 
-// open moves task k to the best free slot on which it fits, and reports whether there was one.
+// open moves task k to the best free slot on which it fits, and reports whether it found a slot. essential means that the replica cannot
+// run without the new worker; see freeSlots.
 func (a *arranger) open(k int, essential bool) bool {
 	return slices.ContainsFunc(a.surroundings(a.flow.stages[k].Replica).freeSlots(essential), func(s slotRef) bool { return a.try(k, s) })
 }
 
-// deal gives each waiting task of a replica to the least loaded worker on which it fits, or else to a new one. It reports whether all
-// have a slot.
+// deal puts each unplaced task of replica r on the least loaded worker on which it fits, or else on a new worker. It reports whether all
+// tasks now have a slot.
 func (a *arranger) deal(r int) bool {
 	for _, k := range a.on(r, none) {
 		workers := slices.DeleteFunc(a.workers(r), func(s slotRef) bool { return a.slots[s].dead })
@@ -201,7 +208,8 @@ func (a *arranger) deal(r int) bool {
 	return true
 }
 
-// relocate replaces each worker of a replica by one in a better place, such as a machine that the replica does not use yet.
+// relocate moves each worker of replica r to a free slot with fewer drawbacks, if all the worker's tasks fit there. An example is a slot on
+// a machine that the replica does not use yet.
 func (a *arranger) relocate(r int) {
 	for _, from := range a.workers(r) {
 		around := a.surroundings(r)
@@ -219,7 +227,8 @@ func (a *arranger) relocate(r int) {
 	}
 }
 
-// level moves tasks until the workers of a replica have the same number of each stage, to within one.
+// level moves tasks between the workers of replica r until, for each stage, the workers' numbers of tasks differ by at most one, or no
+// further task fits.
 func (a *arranger) level(r int) {
 	workers := a.workers(r)
 	for moved := true; moved; {

@@ -9,11 +9,11 @@ import (
 	"slices"
 )
 
-// surroundings is where the two replicas are at one moment, as one of them sees it.
+// surroundings is a snapshot of the machines and racks that a dataflow uses, from which the slots for one replica are ranked.
 type surroundings struct {
 	*arranger
 	replica int
-	// own counts its workers on each machine, and foreign has the machines of the other replica.
+	// own counts this replica's workers on each machine. foreign is the set of the machines that the other replica uses.
 	own     map[string]int
 	foreign map[string]bool
 	racks   [maxReplicas][]string
@@ -34,11 +34,11 @@ func (a *arranger) surroundings(r int) *surroundings {
 	return u
 }
 
-// drawbacks is what speaks against a worker on a slot, the most important first.
+// drawbacks lists the reasons against putting a worker on a slot, the most important first.
 type drawbacks struct {
 	// unreliable is true for a supervisor that is blacklisted or absent.
 	unreliable, sharedRack, slow bool
-	// unfavored and notFavored follow the lists of hosts in the conf.
+	// unfavored is true if the topology's conf lists the host as unfavored. notFavored is true unless the conf lists the host as favored.
 	unfavored, notFavored bool
 	// neighbours counts the replica's other workers on the machine.
 	neighbours int
@@ -49,6 +49,7 @@ func (d drawbacks) compare(other drawbacks) int {
 		falseFirst(d.unfavored, other.unfavored), falseFirst(d.notFavored, other.notFavored), cmp.Compare(d.neighbours, other.neighbours))
 }
 
+// falseFirst compares two Booleans for a sort in which false comes before true.
 func falseFirst(a, b bool) int {
 	switch {
 	case a == b:
@@ -59,7 +60,7 @@ func falseFirst(a, b bool) int {
 	return 1
 }
 
-// drawbacks rates a slot that is free or has a worker of the replica.
+// drawbacks returns the reasons against slot s, which is free or has a worker of this replica.
 func (u *surroundings) drawbacks(s slotRef) drawbacks {
 	at := &u.slots[s]
 	if at.node < 0 {
@@ -74,15 +75,16 @@ func (u *surroundings) drawbacks(s slotRef) drawbacks {
 	return d
 }
 
-// freeSlots returns the slots that the replica may take, the best first. Unless it cannot run without another worker, that excludes
-// blacklisted supervisors, and the other replica's racks while the two have none in common.
+// freeSlots returns the free slots that the replica may take, the best first. essential means that the replica cannot run without another
+// worker. Unless essential is true, the result leaves out blacklisted supervisors, and also the other replica's racks if the replicas share
+// no rack yet.
 func (u *surroundings) freeSlots(essential bool) []slotRef {
 	type offer struct {
 		drawbacks
 		slot slotRef
-		// fresh is false if the replica's worker on the slot is still running.
+		// fresh is false if the replica has the slot in the current assignment, so its worker there may still be running.
 		fresh bool
-		// free counts the free slots of its supervisor.
+		// free counts the offered slots on the same supervisor.
 		free int
 	}
 	var offers []offer

@@ -18,7 +18,7 @@
 //     pass, but the next pass may use it again.
 //  2. Update the blacklist (blacklist.go). A supervisor that has vanished or has a
 //     newly dead slot gets a fault. By default, three faults within 300 s exclude it
-//     for 1800 s. If slots are short, the one excluded longest is released early.
+//     for 1800 s. If slots are short, the supervisor excluded longest is released early.
 //  3. Place executors (even.go), in the order of Input.Topologies. A topology needs
 //     work if it has fewer slots than it asked for, or an executor without a slot.
 //     Its slots whose executor counts do not fit an even split are freed. It then
@@ -38,20 +38,21 @@
 //     each the first slot that fits on the best supervisor, backtracking if need be.
 //     If that fails, topologies are evicted from the end of the order, and it runs
 //     again. Evictions that do not lead to a placement are undone.
-//  4. Evicted topologies that still fit on their old slots return there, and those
+//  4. Evicted topologies that still fit on their old slots return there. Topologies
 //     that are still waiting are tried once more, with their largest executors first.
 //
 // Step 3 makes the same choices as Storm, down to its ties and its oddities, because
 // bin packing has no best answer: any other heuristic would fail on some cluster where
-// Storm's succeeds. Step 4 only uses what is left. The speed comes from keeping one
-// ledger with an exact undo where Storm copies the cluster, and from ranking hosts
-// only as far as they are needed. [NeedsJava] reports the settings that are not built in.
+// Storm's heuristic succeeds. Step 4 uses only the resources that step 3 has left. The
+// speed comes from keeping one ledger with an exact undo where Storm copies the cluster,
+// and from ranking hosts only as far as they are needed. [NeedsJava] reports the
+// settings that are not built in.
 //
 // # Dataflows
 //
 // The workers of a dataflow exchange executors without a restart, and its two
-// replicas must not fail together. Both schedulers therefore leave it to the files
-// named dataflow*.go, which begin with the rules. The resource-aware scheduler
+// replicas must not fail together. Both schedulers therefore leave dataflows to the files
+// named dataflow*.go; dataflow_arrange.go lists the rules. The resource-aware scheduler
 // contributes its limits, its priorities and its evictions, but not its search.
 //
 // # Invariants
@@ -77,11 +78,11 @@
 //   - Topologies are served in the given order, which Nimbus makes oldest first.
 //     Storm uses the order of a hash map, which depends on the Java release.
 //   - Workers with keyed state that are placed in one pass are spread over as many
-//     nodes as possible, across topologies. Storm gives each the emptiest node.
+//     nodes as possible, across topologies. Storm gives each worker the emptiest node.
 //     Large states of a lost node get more workers than were asked for (states.go).
-//   - A topology that asks for no workers but holds one is left alone. In Storm it
-//     makes the pass fail.
-//   - If only some of several equally filled slots can stay, Storm keeps those that
+//   - A topology that asks for no workers but has a running worker is left alone. In
+//     Storm, that topology makes the pass fail.
+//   - If only some of several equally filled slots can stay, Storm keeps the slots that
 //     come first in a hash map. hashorder.go reproduces that order, except for
 //     collisions within a bucket (3 of 30,000 generated clusters).
 //

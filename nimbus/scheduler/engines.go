@@ -31,9 +31,8 @@ func split(executors []Executor, engines map[Executor]Engine) ([]Engine, [][]Exe
 	return names, groups
 }
 
-// shares divides a topology's workers among its engines in proportion to their executors. Each engine gets at
-// least one, even if that exceeds workers, and at most one per executor. The result is the same in every
-// pass.
+// shares divides a topology's workers among its engines in proportion to their executors. Each engine gets at least one worker, even if the
+// sum then exceeds workers, and at most one worker per executor. The result is the same in every pass.
 func shares(workers int, groups [][]Executor) []int {
 	out := make([]int, len(groups))
 	if workers <= 0 {
@@ -69,8 +68,8 @@ func slotsOfEngine(t *Topology, engine Engine) int {
 	return len(slots)
 }
 
-// takeable returns how many free slots topology i may take. It reserves one for each later engine of the same
-// topology that has no slot yet, but never denies i its first slot.
+// takeable returns how many free slots plan i may take. It reserves one slot for each later engine of the same topology that has no slot
+// yet, but never denies plan i its first slot.
 func (p *pass) takeable(i int32) int {
 	plan := &p.plans[i]
 	others := 0
@@ -85,7 +84,7 @@ func (p *pass) takeable(i int32) int {
 	return max(p.free-others, 0)
 }
 
-// releaseAll takes a topology off all of its slots.
+// releaseAll frees all slots of a plan, so that all its executors become unplaced.
 func (p *pass) releaseAll(plan *topologyPlan) {
 	drop := make(map[slotRef]bool, len(plan.used))
 	for _, s := range plan.used {
@@ -94,7 +93,8 @@ func (p *pass) releaseAll(plan *topologyPlan) {
 	p.release(plan, drop)
 }
 
-// needs describes the extra workers that a topology's engines require, or returns "".
+// needs returns the part of a status that explains why a topology takes more workers than it asked for: each engine needs its own worker.
+// It returns "" if the requested workers suffice.
 func (a *inputTopology) needs() string {
 	if a.workers <= 0 || len(a.engines) <= a.workers {
 		return ""
@@ -108,7 +108,8 @@ func (a *inputTopology) needs() string {
 	return fmt.Sprintf("one worker for each of the engines %s, where %d was asked for", strings.Join(names, " and "), a.workers)
 }
 
-// unfitNodes returns the supervisors that cannot run the Java workers of a wish.
+// unfitNodes returns the indices of the nodes that cannot run a plan's Java workers, because they lack Java or the topology's release of
+// Storm. It returns nil for a plan of another engine.
 func (p *pass) unfitNodes(plan *topologyPlan) []int32 {
 	if !plan.java {
 		return nil
@@ -122,7 +123,8 @@ func (p *pass) unfitNodes(plan *topologyPlan) []int32 {
 	return unfit
 }
 
-// hideUnfit takes the slots of the supervisors that cannot run a wish's engine out of the pass, until the result is called.
+// hideUnfit temporarily bars the supervisors that cannot run a plan's engine, so that their slots do not count as free. Calling restore
+// makes the slots available again.
 func (p *pass) hideUnfit(plan *topologyPlan) (restore func()) {
 	var hidden []*node
 	for _, i := range p.unfitNodes(plan) {
@@ -140,7 +142,8 @@ func (p *pass) hideUnfit(plan *topologyPlan) (restore func()) {
 	}
 }
 
-// whyUnfit returns what the supervisors with free slots lack, if none of them can run the topology's Java executors, and otherwise "".
+// whyUnfit returns a status text and an error code if all free slots are on supervisors that cannot run the topology's Java executors. The
+// text says what these supervisors lack. Otherwise both results are "".
 func (p *pass) whyUnfit(a *inputTopology) (string, errcode.Code) {
 	plan := &p.plans[a.first]
 	free := 0
@@ -156,5 +159,5 @@ func (p *pass) whyUnfit(a *inputTopology) (string, errcode.Code) {
 	return "no free slot on a supervisor that has Java and a Storm home", errcode.NoJavaSlot
 }
 
-// OwnRelease is in the status of a topology that has no slots because of Topology.LackingRelease.
+// OwnRelease is the phrase that appears in a topology's status if the supervisors in Topology.LackingRelease may be why it lacks slots.
 const OwnRelease = "the topology's release of Storm"

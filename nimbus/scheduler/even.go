@@ -6,11 +6,10 @@ package scheduler
 
 import "slices"
 
-// needsWork says whether a topology has fewer slots than it may have, or an
-// executor without one.
+// needsWork reports whether a plan has fewer slots than it may have, or has an executor without a slot.
 func (plan *topologyPlan) needsWork() bool { return plan.workers > len(plan.used) || plan.unplaced > 0 }
 
-// lacking is how many more slots a topology could fill.
+// lacking returns how many more slots the plan could use, given its number of workers and of executors.
 func (plan *topologyPlan) lacking() int {
 	return max(0, min(plan.workers, len(plan.executors))-len(plan.used))
 }
@@ -43,8 +42,8 @@ func (p *pass) placeAll() {
 	}
 }
 
-// place spreads the executors of topology i that have no slot round robin over
-// as many new slots as the topology may still take.
+// place spreads the unplaced executors of plan i round robin over as many new slots as the plan may still take. Dataflows and topologies
+// with keyed state follow their own rules.
 func (p *pass) place(i int32) {
 	plan := &p.plans[i]
 	if plan.flow != nil {
@@ -72,7 +71,7 @@ func (p *pass) place(i int32) {
 	p.markUsed(targets)
 }
 
-// given counts slots as no longer free.
+// markUsed subtracts newly assigned slots from the counts of free slots of their nodes and of the cluster.
 func (p *pass) markUsed(targets []slotRef) {
 	for _, s := range targets {
 		p.nodes[p.slots[s].node].free--
@@ -80,9 +79,8 @@ func (p *pass) markUsed(targets []slotRef) {
 	p.free -= len(targets)
 }
 
-// nextSlots returns n free slots, where n is at most p.free. It orders the nodes by most free slots and then
-// by id, and takes the lowest free port of each, then the second of each, and so on. Slow nodes are used
-// last.
+// nextSlots returns n free slots, where n is at most p.free. It orders the nodes by most free slots and then by id, and takes the lowest
+// free port of each node, then the second lowest of each node, and so on. Slow nodes are used last.
 func (p *pass) nextSlots(n int) []slotRef {
 	order := p.bySpace()
 	out := make([]slotRef, 0, n)
@@ -91,7 +89,7 @@ func (p *pass) nextSlots(n int) []slotRef {
 			for _, i := range order {
 				nd := &p.nodes[i]
 				if nd.free <= round {
-					break // the rest have even fewer
+					break // The nodes are sorted, so no later node has a slot for this round either.
 				}
 				if nd.slow != slow {
 					continue
@@ -105,7 +103,7 @@ func (p *pass) nextSlots(n int) []slotRef {
 	return out
 }
 
-// freeSlot returns a node's next free slot after skipping skip free ones.
+// freeSlot returns the free slot of node n that follows its first skip free slots, or none if the node has too few.
 func (p *pass) freeSlot(n *node, skip int32) slotRef {
 	for s := n.first; s < n.end; s++ {
 		if !p.assignable(s) {
@@ -119,8 +117,8 @@ func (p *pass) freeSlot(n *node, skip int32) slotRef {
 	return none
 }
 
-// bySpace returns the nodes in stable order of descending free slots. It is a counting sort, because it runs
-// for each topology.
+// bySpace returns the indices of the nodes, sorted by most free slots and then by id. It uses a counting sort for speed, because it runs
+// once for each topology. The result is valid until the next call.
 func (p *pass) bySpace() []int32 {
 	maxFree := int32(0)
 	for i := range p.nodes {
@@ -144,8 +142,8 @@ func (p *pass) bySpace() []int32 {
 	return p.order
 }
 
-// freeBadSlots frees the slots of topology i whose executor counts do not fit an even split over the slots
-// that it can get.
+// freeBadSlots frees the slots of plan i that have too many or too few executors for an even split over all slots that the plan can get.
+// Dataflows and topologies with large states keep their slots.
 func (p *pass) freeBadSlots(i int32) {
 	plan := &p.plans[i]
 	if plan.flow != nil || plan.hasLargeStates() {
@@ -173,7 +171,7 @@ func (p *pass) freeBadSlots(i int32) {
 		return
 	}
 	if total == plan.previousSlots && total > len(plan.used) {
-		return // dead workers are replaced, and the others keep the result of migrations
+		return // Only the dead workers are replaced, so that the live workers keep the executors that migrated to them.
 	}
 	small := int32(len(plan.executors) / total)
 	bigLeft := len(plan.executors) % total
@@ -192,7 +190,7 @@ func (p *pass) freeBadSlots(i int32) {
 	p.release(plan, drop)
 }
 
-// release takes a topology off the given slots of its own.
+// release frees the slots in drop, which must belong to the plan. The executors on these slots become unplaced.
 func (p *pass) release(plan *topologyPlan, drop map[slotRef]bool) {
 	if len(drop) == 0 {
 		return

@@ -12,9 +12,8 @@ import (
 	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
-// inHashOrder returns a topology's slots in the order in which Storm iterates over them: by bucket in a
-// HashMap with the default load factor, and within a bucket by the position of their first executor in such a
-// map.
+// inHashOrder returns a plan's slots in the order in which Storm iterates over them. The slots are sorted by their bucket in a HashMap with
+// the default load factor. Slots in the same bucket are sorted by the position of their first executor in a HashMap of the executors.
 func (p *pass) inHashOrder(plan *topologyPlan) []slotRef {
 	type entry struct {
 		bucket, rank uint32
@@ -51,7 +50,7 @@ func (p *pass) inHashOrder(plan *topologyPlan) []slotRef {
 	return out
 }
 
-// copiedTable is the number of buckets of a map that was made as a copy of n entries.
+// copiedTable returns the number of buckets of a Java HashMap that was created as a copy of a map with n entries.
 func copiedTable(n int) uint32 {
 	want := uint32(float32(n)/0.75 + 1)
 	size := uint32(1)

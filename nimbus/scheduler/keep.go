@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file reconciles the outcome of a rebalance with the workers that run, so that as few as possible restart.
+// This file adjusts the outcome of a rebalance so that as few running workers as possible have to restart.
 //
 // A rebalance places a topology from scratch. That decides how many workers each engine gets and how they are spread over the nodes, but
-// which executor goes where is arbitrary. KeepWorkers therefore keeps that shape and fills it again, beginning with the running workers.
+// which executor goes to which worker is arbitrary. KeepWorkers therefore keeps the number and spread of the workers, and distributes the
+// executors again, beginning with the workers that already run.
 
 package scheduler
 
@@ -13,22 +14,24 @@ import (
 	"slices"
 )
 
-// Keep says how far KeepWorkers may depart from an outcome.
+// Keep says how much KeepWorkers may change the scheduler's outcome in order to keep running workers.
 type Keep int
 
 const (
 	// KeepPorts changes only the ports of the outcome's workers, so every node gets the executors that the scheduler chose for it.
 	KeepPorts Keep = iota
-	// KeepLoad also deals the executors out again, evenly, and exchanges nodes that have equally many free slots.
+	// KeepLoad changes ports, and also redistributes the executors evenly over the workers. It may leave a worker on its node instead of
+	// the node that the scheduler chose, if its own node has at least as many available slots.
 	KeepLoad
-	// KeepSpread is like KeepLoad, but leaves a worker on a node with fewer free slots if the topology is spread as widely.
+	// KeepSpread is like KeepLoad, but also leaves a worker on a node with fewer available slots, provided that the topology is spread over
+	// the nodes just as evenly.
 	KeepSpread
 )
 
-// keptWorker is a running or a planned worker. The port of a planned one is 0 until it has one.
+// keptWorker is a running or a planned worker. The port of a planned worker means nothing until choosePorts has set it.
 type keptWorker struct {
 	slot      Slot
-	executors []Executor // ascending
+	executors []Executor // sorted by first task
 }
 
 // keepPass holds the working state of KeepWorkers.
@@ -41,19 +44,20 @@ type keepPass struct {
 	busy map[Slot]bool
 }
 
-// keptNode is a supervisor that may get work.
+// keptNode is a supervisor that is not blacklisted, and may therefore get workers of the rebalanced topology.
 type keptNode struct {
 	*Supervisor
-	// ports are those that no other topology has, ascending.
+	// ports lists the supervisor's ports that no other topology uses, in ascending order.
 	ports []int32
-	// planned counts the workers that the node is to have, claimed those of them that stand for a running worker, and waiting the
-	// running workers that may still claim one.
+	// planned counts the workers that the node is to have.
+	// claimed counts the planned workers that a running worker has claimed for itself or its successor.
+	// waiting counts the node's running workers that may still claim a planned worker.
 	planned, claimed, waiting int
 }
 
-// KeepWorkers returns the outcome of topology i, which was marked Rebalance in the pass that gave out, with as many unchanged workers as
-// keep allows. A worker whose executors change gets a port on which no worker runs, if its node has one. It can then start while its
-// predecessor stops, and no other worker mistakes the one for the other.
+// KeepWorkers returns an outcome for topology i that leaves as many running workers unchanged as keep allows. out must be the result of
+// scheduling in, with topology i marked Rebalance. A worker whose executors change gets a port on which no worker runs, if its node has
+// such a port. The new worker can then start while its predecessor stops, and other workers do not confuse the two.
 func KeepWorkers(in *Input, out *Output, i int, keep Keep) Outcome {
 	o := out.Topologies[i]
 	k := newKeepPass(in, out, i)
@@ -129,7 +133,7 @@ func workersOf(placements []Placement) []keptWorker {
 	return workers
 }
 
-// oneLayout reports whether any node can take any of the topology's keyed states.
+// oneLayout reports whether no keyed state of the topology is tied to a layout, so that every node can host every state.
 func (k *keepPass) oneLayout() bool {
 	for _, s := range k.t.States {
 		if s.Layout != 0 {
@@ -139,7 +143,8 @@ func (k *keepPass) oneLayout() bool {
 	return true
 }
 
-// choosePorts gives each planned worker that keeps running its own port, and the others a free one. It returns false if a node has too few.
+// choosePorts sets the port of each planned worker. A worker that runs unchanged keeps its port, and the other workers get ports on which
+// nothing runs, if possible. choosePorts returns false if a node has too few ports.
 func (k *keepPass) choosePorts(planned []keptWorker) bool {
 	byFirst, given := map[Executor]keptWorker{}, map[Slot]bool{}
 	for _, w := range k.running {
@@ -167,8 +172,8 @@ func (k *keepPass) choosePorts(planned []keptWorker) bool {
 	return len(given) == len(planned)
 }
 
-// claim gives one of the planned workers to a node on which a worker runs. If the plan has none left there, it takes one from a node
-// that is no better a choice.
+// claim reserves a planned worker on node id for a worker that runs there, and reports whether it succeeded. If the node has no unclaimed
+// planned worker, claim transfers a planned worker from another node that is no better a choice.
 func (k *keepPass) claim(id string, keep Keep) bool {
 	n := k.nodes[id]
 	if n.claimed == n.planned {
@@ -191,7 +196,8 @@ func (k *keepPass) claim(id string, keep Keep) bool {
 	return true
 }
 
-// asGoodAs reports whether one more worker on n is as good as the last one planned on other, in the order of pass.nextSlots.
+// asGoodAs reports whether an additional worker on n is at least as well placed as the last planned worker of other. It prefers nodes as
+// pass.nextSlots does: not slow, then with fewer workers, and then, except under KeepSpread, with more ports.
 func (n *keptNode) asGoodAs(other *keptNode, keep Keep) bool {
 	if n.Slow != other.Slow {
 		return other.Slow
@@ -202,7 +208,8 @@ func (n *keptNode) asGoodAs(other *keptNode, keep Keep) bool {
 	return keep == KeepSpread || len(n.ports) >= len(other.ports)
 }
 
-// unclaimed returns the node of each planned worker that stands for no running one, with one from each node in turn.
+// unclaimed returns a node id for each planned worker that no running worker has claimed. The nodes take turns in the list, so that
+// consecutive workers are on different nodes where possible.
 func (k *keepPass) unclaimed() (ids []string) {
 	sorted := slices.Sorted(maps.Keys(k.nodes))
 	for round, more := 0, true; more; round++ {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file deals the executors of a rebalanced topology out to its planned workers, around the running workers that can stay.
+// This file distributes the executors of a rebalanced topology over its planned workers, and keeps the running workers that still fit.
 
 package scheduler
 
@@ -9,17 +9,20 @@ import (
 	"slices"
 )
 
-// engineShare is what one engine still has to place. An even split gives each worker small executors, or one more.
+// engineShare holds the executors and workers of one engine that refill has yet to place. left is the set of these executors. In an even
+// split, each worker gets either small or small+1 executors.
 type engineShare struct {
 	left  map[Executor]bool
 	small int
-	// workers counts the planned workers that have no node yet, and smalls and bigs those of each size that have no executors yet.
+	// workers counts the planned workers that have no node yet.
+	// smalls and bigs count the workers of size small and small+1 that have no executors yet.
 	workers, smalls, bigs int
 	// nodes holds the nodes of the workers that get new executors.
 	nodes []string
 }
 
-// refill returns workers of the same numbers as planned, spread over the nodes as well, among which are as many running ones as fit.
+// refill returns a replacement for the planned workers that includes as many running workers as possible. The replacement has the same
+// number of workers for each engine, and is spread over the nodes just as evenly.
 func (k *keepPass) refill(planned []keptWorker, keep Keep) (workers []keptWorker) {
 	engines := k.engineShares(planned)
 	for _, w := range k.running {
@@ -42,7 +45,8 @@ func (k *keepPass) refill(planned []keptWorker, keep Keep) (workers []keptWorker
 			workers, stays[w.slot] = append(workers, w), true
 		}
 	}
-	// The other workers restart. Their successors stay on the same nodes if they can, and so does their keyed state.
+	// The remaining running workers must restart. Their successors stay on the same nodes if possible, so that their keyed state need not
+	// move.
 	names, homes := slices.Sorted(maps.Keys(engines)), k.homes()
 	for _, w := range k.running {
 		if share := engines[k.engineOfTask(w.executors[0].Start)]; !stays[w.slot] && share != nil && share.workers > 0 && k.claim(w.slot.Node, keep) {
@@ -69,7 +73,7 @@ func (k *keepPass) tracking(w keptWorker) (n int) {
 	return n
 }
 
-// engineShares counts the planned workers by engine and by node.
+// engineShares returns the planned workers and executors of each engine. It also counts each node's workers in keptNode.planned.
 func (k *keepPass) engineShares(planned []keptWorker) map[Engine]*engineShare {
 	engines := map[Engine]*engineShare{}
 	for _, w := range planned {
@@ -90,8 +94,8 @@ func (k *keepPass) engineShares(planned []keptWorker) map[Engine]*engineShare {
 	return engines
 }
 
-// size returns the counter of the planned workers that are as large as w. It returns nil if none is left, or if w has an executor that
-// the share does not have. The share may be nil.
+// size checks whether running worker w fits the even split. If so, it returns a pointer to s.smalls or s.bigs, whichever counts the workers
+// of w's size. It returns nil if no worker of that size is still needed, if an executor of w is not in s.left, or if s is nil.
 func (s *engineShare) size(w keptWorker) *int {
 	switch {
 	case s == nil || slices.ContainsFunc(w.executors, func(e Executor) bool { return !s.left[e] }):
@@ -103,7 +107,7 @@ func (s *engineShare) size(w keptWorker) *int {
 	return nil
 }
 
-// engineOfTask returns the engine of the executor that has a task after the rebalance.
+// engineOfTask returns the engine on which a task runs after the rebalance.
 func (k *keepPass) engineOfTask(task int32) Engine {
 	for e, engine := range k.t.Engines {
 		if e.Start <= task && task <= e.End {
@@ -113,7 +117,7 @@ func (k *keepPass) engineOfTask(task int32) Engine {
 	return ""
 }
 
-// homes returns the node on which each task runs now, if the topology has keyed state.
+// homes returns the node on which each task runs now, by task id. The result is empty if the topology has no keyed state.
 func (k *keepPass) homes() map[int32]string {
 	homes := map[int32]string{}
 	for _, c := range k.t.Current {
@@ -124,8 +128,9 @@ func (k *keepPass) homes() map[int32]string {
 	return homes
 }
 
-// deal creates the new workers of an engine. Executors are dealt out in turn, which spreads each component over the workers. One with
-// keyed state stays on its node instead, as long as no worker gets more than its share of those.
+// deal creates the new workers of an engine, and distributes the remaining executors round robin, which spreads each component over the
+// workers. Executors with keyed state go first and stay on their current node, unless a worker would then get more than an even share of
+// the stateful executors.
 func (k *keepPass) deal(s *engineShare, homes map[int32]string) []keptWorker {
 	if len(s.nodes) == 0 {
 		return nil

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps workers through a rebalance under the resource-aware scheduler, whose placement from scratch packs all workers again.
+// This file keeps running workers in place during a rebalance under the resource-aware scheduler, which would otherwise pack all executors
+// into new workers.
 
 package scheduler
 
 import "slices"
 
-// KeepPlaced returns an outcome for topology i, which was marked Rebalance in the pass that gave out, in which the executors that still
-// exist stay where they are and only the others are placed. It is meant for a rebalance that changes no requests. If that outcome leaves
-// executors unplaced, or if either outcome goes with a change of another topology, it returns
-// the one in out.
+// KeepPlaced returns an outcome for topology i in which the executors that still exist keep their slots, and only the new executors are
+// placed. out must be the result of scheduling in, with topology i marked Rebalance, and the rebalance should change no resource requests.
+// KeepPlaced falls back to the outcome in out if keeping the slots leaves executors unplaced, or if either placement changes another
+// topology.
 func KeepPlaced(in *Input, out *Output, i int) Outcome {
 	next := *in
 	next.Topologies, next.Resources.NoEviction = slices.Clone(in.Topologies), true

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file maps the values of storm.scheduler to what this package can do.
+// This file maps the class names in storm.scheduler to the schedulers that this package implements.
 
 package scheduler
 
@@ -14,15 +14,15 @@ import (
 type Kind int
 
 const (
-	// Default frees slots that hold too few or too many executors, then spreads.
+	// Default frees the slots that hold too few or too many executors, and then spreads the unplaced executors over free slots.
 	Default Kind = iota
-	// Even only spreads; it never moves a live executor.
+	// Even only spreads unplaced executors over free slots. It never frees a slot in order to even out the workers.
 	Even
 	// ResourceAware fills workers and supervisors up to their resources, and evicts less important topologies.
 	ResourceAware
 )
 
-// classes are the class names that users write as storm.scheduler, by Kind.
+// classes returns the class names that users write as storm.scheduler, indexed by Kind.
 func classes() []string {
 	return []string{
 		Default:       "org.apache.storm.scheduler.DefaultScheduler",
@@ -31,8 +31,8 @@ func classes() []string {
 	}
 }
 
-// ParseKind reads the value of storm.scheduler, a Java class name; empty means
-// the default scheduler. A name that is not known here is an error that lists the known ones.
+// ParseKind parses the value of storm.scheduler, which is a Java class name. An empty name means the default scheduler. For an unknown
+// name, the error lists the supported names.
 func ParseKind(name string) (Kind, error) {
 	if name == "" {
 		return Default, nil
@@ -43,7 +43,7 @@ func ParseKind(name string) (Kind, error) {
 	return Default, fmt.Errorf("storm.scheduler: %q is not supported; known are %s", name, strings.Join(classes(), ", "))
 }
 
-// String gives the Java class name that stands for the kind.
+// String returns the name of the Storm class that the kind implements.
 func (k Kind) String() string {
 	if k < 0 || int(k) >= len(classes()) {
 		return fmt.Sprintf("Kind(%d)", int(k))

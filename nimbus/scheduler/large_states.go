@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps executors with large states on the supervisors that hold those states. Anywhere else, such an executor would wait for
-// the whole state, because it may not commit while its former primary runs. The rules are:
+// This file keeps executors with large states on the supervisor that stores those states, which is the states' primary (State.Holder). On
+// any other supervisor the executor would wait until the whole state is copied, because it may not commit while its former primary runs.
+// The rules are:
 //
-//   - An executor goes to its State.Holder if that has room for it, even if it is slow or blacklisted.
-//   - The default scheduler does not deal the executors of such a topology anew in order to even out its workers. Only a rebalance does.
+//   - An executor goes to the primary if the primary has room for it, even if the primary is slow or blacklisted.
+//   - The default scheduler does not redistribute a topology with large states in order to even out its workers. Only a rebalance does.
 //   - Executors for which no slot is free join the topology's other workers instead.
 
 package scheduler
@@ -28,7 +29,8 @@ func (plan *topologyPlan) hasLargeStates() bool {
 	return false
 }
 
-// returning lists the executors that are away from a holder that can run them, by the index of its node.
+// displacedExecutors returns the executors that are not on the primary of their large states, grouped by the primary's node index. It
+// leaves out primaries that are absent or cannot run the plan's engine.
 func (p *pass) displacedExecutors(plan *topologyPlan) map[int32][]int {
 	if len(plan.states) == 0 {
 		return nil
@@ -47,8 +49,8 @@ func (p *pass) displacedExecutors(plan *topologyPlan) map[int32][]int {
 	return displaced
 }
 
-// returnToPrimaries moves the executors of a wish to those of their holders that are listed. A holder gets a share of the workers that
-// matches its share of the large states.
+// returnToPrimaries moves displaced executors back to the primaries of their states, but only to the nodes listed in primaries. Each
+// primary gets a share of the topology's workers that matches its share of the executors with large states.
 func (p *pass) returnToPrimaries(plan *topologyPlan, usage usageTracker, primaries []int32) {
 	displaced := p.displacedExecutors(plan)
 	large := 0
@@ -77,7 +79,8 @@ func (p *pass) returnToPrimaries(plan *topologyPlan, usage usageTracker, primari
 	}
 }
 
-// replicasOn reports which replicas of a dataflow the machine of node n has or gets.
+// replicasOn reports, for each replica of a dataflow, whether the replica has a task on the machine of node n, either in the current
+// assignment or in the plan. For other topologies, all results are false.
 func (p *pass) replicasOn(plan *topologyPlan, n int32) (present [maxReplicas]bool) {
 	f := plan.flow
 	if f == nil {
@@ -105,7 +108,8 @@ func (plan *topologyPlan) replicaOf(k int) int {
 	return plan.flow.stages[k].Replica
 }
 
-// candidateSlots returns the slots of node n that a wish may use, the best first. Free slots come first until it has share workers there.
+// candidateSlots returns the slots of node n that a plan may use, the best first. While the plan has fewer than share workers on the node,
+// free slots come first. After that, the plan's own workers come first, beginning with the emptiest.
 func (p *pass) candidateSlots(plan *topologyPlan, n int32, share int) []slotRef {
 	var own, free []slotRef
 	for s := p.nodes[n].first; s < p.nodes[n].end; s++ {
@@ -123,7 +127,8 @@ func (p *pass) candidateSlots(plan *topologyPlan, n int32, share int) []slotRef 
 	return slices.Concat(own, free)
 }
 
-// moveToAny moves executor k to the first of some slots on which it fits, and reports whether there was one.
+// moveToAny moves executor k to the first slot in targets on which it fits, and reports whether it found a slot. If not, the executor stays
+// where it was.
 func moveToAny(plan *topologyPlan, usage usageTracker, k int, targets []slotRef) bool {
 	to := plan.place[k]
 	if to != none {
@@ -139,14 +144,16 @@ func moveToAny(plan *topologyPlan, usage usageTracker, k int, targets []slotRef)
 	return at >= 0
 }
 
-// regroup is returnWithinLimit for the default scheduler, which counts workers. It ends the workers that the executors have left behind.
+// regroup returns the displaced executors of plan i to their primaries under the default scheduler. That scheduler counts workers, so
+// regroup also frees the slots that the executors have left behind, and the other executors of those slots are placed again.
 func (p *pass) regroup(i int32) {
 	plan := &p.plans[i]
 	p.returnWithinLimit(plan, slotUsage{p, i}, func(left map[slotRef]bool) { p.release(plan, left) })
 }
 
-// returnWithinLimit is returnToPrimaries within the site's limit of workers. If the returns to all holders together exceed it, each holder
-// is tried alone. vacate gets the result of leftBehind before the workers are counted.
+// returnWithinLimit moves displaced executors back to their primaries without exceeding the limit of workers (Spread.Most). If returning to
+// all primaries at once would exceed the limit, it tries each primary separately. Before the workers are counted, vacate is called with the
+// slots that leftBehind finds, so that it can empty them.
 func (p *pass) returnWithinLimit(plan *topologyPlan, usage usageTracker, vacate func(left map[slotRef]bool)) {
 	primaries := slices.Sorted(maps.Keys(p.displacedExecutors(plan)))
 	if len(primaries) == 0 {
@@ -160,7 +167,8 @@ func (p *pass) returnWithinLimit(plan *topologyPlan, usage usageTracker, vacate 
 	}
 }
 
-// tryReturn moves executors to some holders, and reports whether that stays within the limit. If not, it restores all places.
+// tryReturn moves displaced executors to the given primaries, and reports whether the topology stays within its limit of workers. If not,
+// tryReturn puts every executor back on its previous slot.
 func (p *pass) tryReturn(plan *topologyPlan, usage usageTracker, primaries []int32, vacate func(left map[slotRef]bool)) bool {
 	before := slices.Clone(plan.place)
 	returned := plan.returned
@@ -184,7 +192,8 @@ func (p *pass) tryReturn(plan *topologyPlan, usage usageTracker, primaries []int
 	return false
 }
 
-// mergeAboveLimit moves the executors on some slots to the other workers of their replica, if the topology has too many workers.
+// mergeAboveLimit empties the slots in left if the topology has more workers than Spread.Most allows. Their executors join the topology's
+// other workers where they fit. A dataflow's tasks join only workers of their own replica.
 func (p *pass) mergeAboveLimit(plan *topologyPlan, usage usageTracker, left map[slotRef]bool) {
 	if plan.spread.Most == 0 || p.plannedWorkers(plan) <= plan.spread.Most {
 		return
@@ -210,7 +219,7 @@ func (p *pass) mergeAboveLimit(plan *topologyPlan, usage usageTracker, left map[
 // byExecutors orders slots by the number of their executors.
 func (p *pass) byExecutors(a, b slotRef) int { return cmp.Compare(p.slots[a].count, p.slots[b].count) }
 
-// plannedWorkers counts the workers that the topology of a wish has or may still take, on all its engines.
+// plannedWorkers returns how many workers the plan's topology has or may still open, summed over all its engines.
 func (p *pass) plannedWorkers(plan *topologyPlan) (sum int) {
 	if plan.flow != nil {
 		return plan.plannedForReplicas()
@@ -223,7 +232,8 @@ func (p *pass) plannedWorkers(plan *topologyPlan) (sum int) {
 	return sum
 }
 
-// plannedForReplicas is plannedWorkers for a dataflow, in which a replica takes its share even if the other has more than its own.
+// plannedForReplicas returns how many workers a dataflow has or may still open. It counts each replica separately, because a replica takes
+// its share of the workers even if the other replica has more than its share.
 func (plan *topologyPlan) plannedForReplicas() (sum int) {
 	for r := range plan.flow.replicas {
 		own := map[slotRef]bool{}
@@ -242,7 +252,8 @@ func (plan *topologyPlan) plannedForReplicas() (sum int) {
 	return sum
 }
 
-// leftBehind returns the slots that have lost an executor since before, and now have only such that are not with their holders.
+// leftBehind returns the slots that have lost an executor, compared with the placement in before, and that still have executors. It leaves
+// out a slot whose supervisor is the primary of a remaining executor's large states, because that worker must stay.
 func (p *pass) leftBehind(plan *topologyPlan, before []slotRef) map[slotRef]bool {
 	left := map[slotRef]bool{}
 	for k, s := range before {
@@ -258,8 +269,8 @@ func (p *pass) leftBehind(plan *topologyPlan, before []slotRef) map[slotRef]bool
 	return left
 }
 
-// joinWorkers gives the waiting executors of a topology with large states to its workers. It leaves them waiting if the topology lacks
-// a worker, and the next pass will have more free slots.
+// joinWorkers adds the unplaced executors of a topology with large states to the topology's existing workers. It leaves the executors
+// unplaced if the topology lacks a worker and a withheld slot will become free in the next pass.
 func (p *pass) joinWorkers(i int32) {
 	plan := &p.plans[i]
 	if plan.flow != nil || plan.unplaced == 0 || !plan.hasLargeStates() {
@@ -291,8 +302,8 @@ func (p *pass) joinWorkers(i int32) {
 	}
 }
 
-// awaitsOwnWorker reports whether joinWorkers has left executors waiting that can join a worker in the next pass. In this one, its slot
-// is hidden because some of its executors have died.
+// awaitsOwnWorker reports whether a topology with large states has unplaced executors that can join one of its workers in the next pass.
+// This pass withholds that worker's slot, because some of the worker's executors have died.
 func (p *pass) awaitsOwnWorker(plan topologyPlan) bool {
 	hidden := func(s slotRef) bool { return p.slots[s].dead }
 	return plan.flow == nil && plan.unplaced > 0 && slices.ContainsFunc(plan.used, hidden) && plan.hasLargeStates()

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file turns the state at the end of a pass into what the caller sees.
+// This file converts the plans at the end of a pass into the outcomes and status texts that the caller gets.
 
 package scheduler
 
@@ -46,7 +46,7 @@ func (p *pass) outcome(a *inputTopology) Outcome {
 	return o
 }
 
-// differs compares a placement with the sorted assignment it came from.
+// differs reports whether a new placement differs from the previous assignment. Both must be sorted by executor.
 func differs(now []Placement, before []Current) bool {
 	if len(now) != len(before) {
 		return true
@@ -59,7 +59,7 @@ func differs(now []Placement, before []Current) bool {
 	return false
 }
 
-// status returns the status of an outcome, and sets its Lack.
+// status returns the text for Outcome.Status, which says how much of the topology is placed and why the rest is not. It also sets o.Lack.
 func (p *pass) status(a *inputTopology, o *Outcome) string {
 	if plan := &p.plans[a.first]; plan.flow != nil {
 		return p.dataflowStatus(plan)
@@ -100,12 +100,13 @@ func (p *pass) status(a *inputTopology, o *Outcome) string {
 	}
 }
 
-// awaitsRebalance reports whether a topology leaves slots free because of its large states.
+// awaitsRebalance reports whether slots are free that a topology cannot use until a rebalance, because its executors stay with their large
+// states.
 func (p *pass) awaitsRebalance(a *inputTopology) bool {
 	return p.free > 0 && slices.ContainsFunc(p.plans[a.first:a.last], func(plan topologyPlan) bool { return plan.hasLargeStates() })
 }
 
-// why explains why a topology cannot get more slots.
+// why returns the part of a status that explains why a topology gets no more slots, and the matching error code, if there is one.
 func (p *pass) why(workers int) (string, errcode.Code) {
 	if workers <= 0 {
 		return fmt.Sprintf("the topology asks for %d workers", workers), ""

@@ -12,7 +12,7 @@ import (
 	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
-// slotRef is an index into pass.slots; none means no slot.
+// slotRef is an index into pass.slots. The constant none stands for no slot.
 type slotRef = int32
 
 const none slotRef = -1
@@ -21,65 +21,67 @@ const none slotRef = -1
 type slot struct {
 	Slot
 	node  int32 // index into pass.nodes; -1 for a slot that no present supervisor offers
-	owner int32 // index into pass.topologies; -1 when unused
-	count int32 // executors of owner on it
-	dead  bool  // hidden from this pass: a worker on it was found dead
+	owner int32 // index into pass.plans; -1 when unused
+	count int32 // number of executors on the slot
+	dead  bool  // an executor on the slot has died, so this pass does not give the slot away
 }
 
-// node is a supervisor during a pass; its slots are pass.slots[first:end], by port.
+// node is the state of one supervisor during a pass. Its slots are pass.slots[first:end], sorted by port.
 type node struct {
 	id         string
 	host, rack string
 	first, end slotRef
-	free       int32 // slots that can be assigned
-	barred     bool  // blacklisted
+	free       int32 // number of slots that can be assigned
+	barred     bool  // the node gets no new workers, because it is blacklisted or hidden by hideUnfit
 	slow       bool
-	noJava     bool // it gets no Java workers
+	noJava     bool // the node gets no Java workers
 	layout     int
-	fetches    int32 // workers placed here in this pass that must fetch state
+	fetches    int32 // number of workers that this pass has placed on the node and that must fetch keyed state
 }
 
-// wish is the scheduling state of a topology, or of its part that runs on one engine. Its executors are
-// sorted by first task, and place holds the slot of each.
+// topologyPlan is the placement that a pass is building for one topology. Under the default scheduler, a topology with several engines has
+// one plan for each engine. executors is sorted by first task, and place holds each executor's slot, or none.
 type topologyPlan struct {
-	workers       int
-	requested     int // workers without the extra ones that had keeps
-	executors     []Executor
-	place         []slotRef
-	used          []slotRef // distinct slots in place
-	unplaced      int
-	previousSlots int   // slots in the current assignment, dead or alive, if migrations or a Spread may have shaped it; else 0
-	last          int32 // index after the last wish of the same topology
+	workers   int
+	requested int // this engine's share of Topology.Workers, without extra workers; set only together with previousSlots
+	executors []Executor
+	place     []slotRef
+	used      []slotRef // the slots that occur in place, each listed once
+	unplaced  int
+	// previousSlots counts the slots in the current assignment, dead or alive, if migrations or a Spread may have shaped the assignment.
+	// Otherwise it is 0.
+	previousSlots int
+	last          int32 // index in pass.plans after the topology's last plan, so all plans of a topology have the same value
 	java          bool
-	noRelease     map[string]bool // Topology.LackingRelease
+	noRelease     map[string]bool // supervisors that lack the topology's release of Storm; see Topology.LackingRelease
 	stateful      bool
 	states        map[Executor]State
 	spread        Spread
-	returned      bool  // an executor has gone back to its holder in this pass
-	flow          *flow // nil unless it is a dataflow
+	returned      bool  // this pass has moved an executor back to the primary of its large states
+	flow          *flow // nil unless the topology is a dataflow
 }
 
-// asked is a topology of the input. Its wishes are pass.topologies[first:last].
+// inputTopology holds what a pass keeps of one entry of Input.Topologies. The topology's plans are pass.plans[first:last].
 type inputTopology struct {
 	id          string
 	workers     int
-	current     []Current // sorted and read-only, because it may be the input's own slice
-	engines     []Engine  // of the wishes
+	current     []Current // the existing assignment, sorted; read-only, because it may be the caller's slice
+	engines     []Engine  // the engine of each plan; empty if the topology names no engines
 	first, last int32
 }
 
-// pass is the working state of one scheduling pass. The counters node.free, free, slot.count and
-// wish.unplaced are kept up to date, so that checking whether a topology needs work takes constant time.
+// pass is the working state of one scheduling pass. The default scheduler keeps the counters node.free, pass.free, slot.count and
+// topologyPlan.unplaced up to date, so that checking whether a topology needs work takes constant time.
 type pass struct {
-	nodes   []node // by id, in Java's string order
+	nodes   []node // sorted by id, in Java's string order
 	index   map[string]int32
 	slots   []slot
 	foreign map[Slot]slotRef // assigned slots that no supervisor offers any more
 	inputs  []inputTopology
 	plans   []topologyPlan
 	free    int
-	noJava  []int32 // the nodes that get no Java workers
-	order   []int32 // scratch of bySpace: indices of nodes
+	noJava  []int32 // indices of the nodes that get no Java workers
+	order   []int32 // buffer that bySpace reuses for its sorted node indices
 }
 
 func newPass(in Input) (*pass, error) {
@@ -103,7 +105,7 @@ func newPass(in Input) (*pass, error) {
 	return p, nil
 }
 
-// addSupervisors lays out nodes and slots, sorted: every later step relies on it.
+// addSupervisors creates the nodes, sorted by id, and their slots, sorted by port. Every later step relies on this order.
 func (p *pass) addSupervisors(list []Supervisor) error {
 	total := 0
 	sorted := make([]*Supervisor, len(list))
@@ -137,7 +139,7 @@ func (p *pass) addSupervisors(list []Supervisor) error {
 	return nil
 }
 
-// addTopology reads what a topology wants and keeps what of it is placed and alive.
+// addTopology creates the plans of a topology. Unless the topology is being rebalanced, its live executors keep their slots.
 func (p *pass) addTopology(a *inputTopology, t *Topology) {
 	a.id, a.workers = t.ID, t.Workers
 	executors := slices.Clone(t.Executors)
@@ -187,7 +189,7 @@ func (p *pass) addTopology(a *inputTopology, t *Topology) {
 				plan.workers = max(plan.workers, plan.previousSlots)
 			}
 			if len(groups) > 1 && len(plan.used) > plan.workers {
-				p.releaseAll(plan) // the other engines would starve
+				p.releaseAll(plan) // This engine exceeds its share of the workers, and could leave the other engines without slots.
 			}
 			p.releaseMisfits(plan)
 		}
@@ -203,7 +205,7 @@ func (p *pass) keepPlaced(i int32, current []Current) {
 			k++
 		}
 		if k == len(plan.executors) || plan.executors[k] != c.Executor {
-			continue // no longer wanted: its number of executors was changed
+			continue // The executor no longer exists, because the topology's parallelism has changed.
 		}
 		s := p.find(c.Slot)
 		if !c.Alive {
@@ -217,8 +219,8 @@ func (p *pass) keepPlaced(i int32, current []Current) {
 	}
 }
 
-// find returns the index of a slot. It adds an entry for a slot that no supervisor offers, whose executors
-// may still be running.
+// find returns the index of a slot in p.slots. If no supervisor offers the slot, find adds an entry for it, because executors may still be
+// running there.
 func (p *pass) find(at Slot) slotRef {
 	if n, ok := p.index[at.Node]; ok {
 		own := p.slots[p.nodes[n].first:p.nodes[n].end]
@@ -238,7 +240,7 @@ func (p *pass) find(at Slot) slotRef {
 	return s
 }
 
-// take puts executor k of topology i on slot s. The caller updates the node's free count.
+// take puts executor k of plan i on slot s. The caller must update the node's count of free slots.
 func (p *pass) take(i int32, k int, s slotRef) {
 	plan := &p.plans[i]
 	if p.slots[s].owner == -1 {
@@ -250,7 +252,7 @@ func (p *pass) take(i int32, k int, s slotRef) {
 	plan.unplaced--
 }
 
-// recount updates the number of free slots of n, and the total.
+// recount recomputes the number of free slots of node n, and updates the cluster's total.
 func (p *pass) recount(n *node) {
 	p.free -= int(n.free)
 	n.free = 0
@@ -264,17 +266,18 @@ func (p *pass) recount(n *node) {
 	p.free += int(n.free)
 }
 
-// assignable says whether slot s is offered, unused and not hidden; it ignores the blacklist.
+// assignable reports whether slot s is offered by a supervisor, is unused, and has had no dead executor in this pass. It ignores the
+// blacklist.
 func (p *pass) assignable(s slotRef) bool {
 	return p.slots[s].node >= 0 && p.slots[s].owner == -1 && !p.slots[s].dead
 }
 
-// heldBack says whether an offered slot is hidden because a worker died on it.
+// heldBack reports whether this pass withholds an unused slot because a worker has died on it. The next pass may use that slot.
 func (p *pass) heldBack() bool {
 	return slices.ContainsFunc(p.slots, func(s slot) bool { return s.dead && s.node >= 0 && s.owner == -1 })
 }
 
-// hideBlacklisted takes the slots of blacklisted supervisors out of the pass.
+// hideBlacklisted bars the blacklisted supervisors from new workers, so that their slots no longer count as free.
 func (p *pass) hideBlacklisted(b Blacklist) {
 	for id, r := range b {
 		if n, ok := p.index[id]; ok && r.Until > 0 {

@@ -24,37 +24,37 @@ type Resources struct {
 	Priority string
 	// Pools holds the resources that are guaranteed to each user.
 	Pools Pools
-	// Allowed lists the class names of the strategies that topologies may use. If it is nil, they may use any.
+	// Allowed lists the class names of the strategies that topologies may use. nil allows every strategy.
 	Allowed []string
-	// Attempts is how often a topology is tried, with more evictions after each failure. 0 stands for Storm's default.
+	// Attempts is the maximum number of attempts to place a topology, with more evictions after each failure. 0 stands for Storm's default.
 	Attempts int
-	// MaxStates limits the placements that one attempt tries. With 0, only the topology's own limit applies.
+	// MaxStates limits how many placements of executors one search may try. With 0, only the topology's own limit applies.
 	MaxStates int
 	// NoEviction keeps all running topologies in place, whatever their priority.
 	NoEviction bool
-	// Clock returns the time since any fixed moment. Without it, a search has no time limit and reports 0 ms.
+	// Clock returns the time that has passed since an arbitrary fixed moment. If Clock is nil, a search has no time limit and reports 0 ms.
 	Clock func() time.Duration
 }
 
-// Demand describes a topology to the resource-aware scheduler. The scheduler modifies nothing in it, and looks into it only in a pass
-// that has an executor to place.
+// Demand describes a topology to the resource-aware scheduler. The scheduler never modifies a Demand, and reads its requests only in a pass
+// that has an executor to place or move.
 type Demand struct {
 	// Owner is the user whose pool the topology counts against.
 	Owner string
 	// Launched is the time of the submit, in seconds.
 	Launched int64
-	// Conf is the saved conf.
+	// Conf is the topology's conf as Nimbus saved it at the submit.
 	Conf config.Conf
-	// User is the topology without the system's components. If it is nil, the topology is neither placed nor evicted, and Held says
-	// what its workers occupy.
+	// User is the topology as the user submitted it, without system components such as ackers. If User is nil, the topology is neither
+	// placed nor evicted, and Held gives the resources that each of its workers occupies.
 	User *storm.StormTopology
 	Held map[Slot]topology.Request
-	// Tasks has the component of each task, and Requests what one executor of each component asks for.
+	// Tasks holds the component of each task. Requests holds the resources that one executor of each component asks for.
 	Tasks    topology.Tasks
 	Requests topology.Requests
-	// Quota limits its workers.
+	// Quota limits the workers of this topology together with the other topologies under the same quota.
 	Quota Quota
-	// Status is Outcome.Status of the previous pass, or "".
+	// Status is the topology's Outcome.Status from the previous pass, or "".
 	Status string
 }
 
@@ -64,10 +64,10 @@ type Quota struct {
 	Workers int
 }
 
-// running begins the status of a topology that a strategy has placed.
+// running is the prefix of the status of a topology that a strategy has placed.
 const running = errcode.PlacedByStrategy
 
-// scheduleResources is Schedule for the kind ResourceAware.
+// scheduleResources runs one pass of the resource-aware scheduler. It builds the ledger only if an executor must be placed or moved.
 func scheduleResources(in Input) (Output, error) {
 	p, err := newResourcePass(in)
 	if err != nil {
@@ -100,8 +100,8 @@ func scheduleResources(in Input) (Output, error) {
 	return out, nil
 }
 
-// newResourcePass reads the input so that each topology is one wish, at the same index. The number of workers follows from the
-// resources here, and the ledger keeps engines apart.
+// newResourcePass reads the input so that each topology has exactly one plan, at the topology's own index. It ignores Workers and Engines,
+// because the number of workers follows from the resources, and the ledger keeps engines apart.
 func newResourcePass(in Input) (*pass, error) {
 	in.Topologies = slices.Clone(in.Topologies)
 	for i := range in.Topologies {
@@ -110,8 +110,9 @@ func newResourcePass(in Input) (*pass, error) {
 	return newPass(in)
 }
 
-// placeWaiting places the executors that have no slot, and moves those with large states to their holders. The loop over schedule makes
-// Storm's decisions. The later ones use only what it has left over, so they can add to Storm's result but never take from it.
+// placeWaiting places the executors that have no slot, and moves executors with large states back to their primaries. The loop that calls
+// schedule makes the same decisions as Storm. The later loops use only the resources that are left over, so they can add to Storm's result
+// but never take from it.
 func (l *ledger) placeWaiting() {
 	ranked := l.byPriority()
 	for _, j := range ranked {
@@ -137,8 +138,8 @@ func (l *ledger) placeWaiting() {
 	}
 }
 
-// returnIfComplete is returnWithinLimit, unless the topology still needs a search. A search joins no worker that it has not opened, so
-// it would fail if the holder's worker had taken the last slot.
+// returnIfComplete moves a topology's displaced executors back to the primaries of their large states, unless the topology still needs a
+// search for unplaced executors. A search uses only vacant slots, so it would fail if a returned executor had taken the last slot.
 func (l *ledger) returnIfComplete(j *job) {
 	needsSearch := j.flow == nil && j.unplaced > 0
 	if j.fixed || needsSearch {
@@ -148,7 +149,8 @@ func (l *ledger) returnIfComplete(j *job) {
 	l.returnWithinLimit(j.topologyPlan, usage, func(left map[slotRef]bool) { l.mergeAboveLimit(j.topologyPlan, usage, left) })
 }
 
-// releaseUsed takes the supervisors that have received a worker off the blacklist. They were tried last, so nothing else had room.
+// releaseUsed takes the supervisors that have received a worker in this pass off the blacklist, and returns their sorted ids. Blacklisted
+// supervisors are tried last, so no other supervisor had room.
 func (l *ledger) releaseUsed(b Blacklist) (next Blacklist, released []string) {
 	next = b
 	for _, n := range l.lastResort {
@@ -179,6 +181,6 @@ func (j *job) report(o *Outcome, d *Demand) {
 		o.Lack = j.lack
 	}
 	if j.unplaced > 0 && d != nil && errcode.WithoutSearchTime(d.Status) == errcode.WithoutSearchTime(o.Status) {
-		o.Status = d.Status // A failure that only took a different time is not news.
+		o.Status = d.Status // Keep the old status if only the duration of the failed search differs.
 	}
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file reads the resource-aware scheduler's settings, and says which of them need a Java class.
+// This file reads the resource-aware scheduler's settings, and reports the settings that only Storm's Java scheduler can carry out.
 
 package scheduler
 
@@ -53,7 +53,8 @@ const (
 	defaultTimeoutSecs = 60
 )
 
-// class returns the class name under a key. Releases before Storm 1.0 had their classes in another package.
+// class returns the Java class name that the conf has under key, or fallback. It translates the package backtype.storm, which releases
+// before Storm 1.0 used, to org.apache.storm.
 func class(conf config.Conf, key, fallback string) string {
 	if name := conf.String(key, ""); name != "" {
 		return strings.Replace(name, "backtype.storm.", "org.apache.storm.", 1)
@@ -64,9 +65,10 @@ func class(conf config.Conf, key, fallback string) string {
 // ErrNeedsJava marks a setting of the resource-aware scheduler that only Java code can carry out.
 var ErrNeedsJava = errors.New("not built into gust's resource-aware scheduler")
 
-// NeedsJava reports the settings that the kind ResourceAware cannot carry out: a strategy, a priority strategy or a rack mapping that
-// is not one of Storm's own, and pools that come from anywhere but a file. daemon is Nimbus's conf and saved is a topology's; either
-// may be nil. The error wraps ErrNeedsJava and names each key. Everything else that Storm's scheduler does is built in.
+// NeedsJava returns an error if the confs have settings that the kind ResourceAware cannot carry out: a strategy, a priority strategy or a
+// rack mapping that is not one of Storm's own, or pools that come from anywhere but a file. daemon is Nimbus's conf and saved is a
+// topology's conf; either may be nil. The error wraps ErrNeedsJava and names each key. Everything else that Storm's scheduler does is built
+// in.
 func NeedsJava(daemon, saved config.Conf) error {
 	var errs []error
 	check := func(conf config.Conf, key, prefix string, known ...string) {
@@ -135,7 +137,8 @@ func PoolsFrom(conf config.Conf) (Pools, error) {
 	return pools, nil
 }
 
-// MapRacks sets the rack of each supervisor that has none yet, by the built-in mapping that the conf names.
+// MapRacks sets the rack of each supervisor that has no rack yet, if the conf names Storm's AlternateRackDNSToSwitchMapping. That mapping
+// puts the sorted hosts alternately into two racks.
 func MapRacks(conf config.Conf, supervisors []Supervisor) {
 	if class(conf, config.StormNetworkTopographyPlugin, singleRack) != alternateRacks {
 		return
@@ -154,7 +157,7 @@ func MapRacks(conf config.Conf, supervisors []Supervisor) {
 	}
 }
 
-// rules are the settings of one topology.
+// rules holds the scheduling settings from one topology's conf.
 type rules struct {
 	// strategy is the class name without Storm's package.
 	strategy string
@@ -163,7 +166,7 @@ type rules struct {
 	maxHeap                              float64
 	oneExecutor, oneComponent, proximity bool
 	ackersPerWorker, maxStates           int
-	// machines limits the supervisors of the round-robin strategy.
+	// machines is topology.isolate.machines, the maximum number of supervisors that the round-robin strategy may use.
 	machines int
 	timeout  time.Duration
 }
@@ -188,11 +191,11 @@ func strategyOf(conf config.Conf) string {
 	return strings.TrimPrefix(class(conf, config.TopologySchedulerStrategy, defaultStrategy), strategyPackage)
 }
 
-// constraints are what topology.ras.constraints and topology.spread.components demand.
+// constraints holds the placement rules from topology.ras.constraints and topology.spread.components.
 type constraints struct {
 	// apart lists pairs of components that must not share a worker.
 	apart [][2]string
-	// perNode limits the executors of a component on one supervisor.
+	// perNode holds, by component name, the maximum number of the component's executors on one supervisor.
 	perNode map[string]int
 }
 
@@ -220,7 +223,8 @@ func constraintsFrom(conf config.Conf) constraints {
 	return c
 }
 
-// DataflowWarnings adds to Warnings the keys that steer a strategy's search, which does not place dataflows.
+// DataflowWarnings returns a warning if a dataflow's conf sets keys that only steer a strategy's search, because no search places
+// dataflows. The caller adds it to the result of Warnings. own holds the keys that differ from Nimbus's conf.
 func (k Kind) DataflowWarnings(own config.Conf) []string {
 	keys := slices.DeleteFunc([]string{
 		config.TopologyRasConstraints, config.TopologySpreadComponents, config.TopologyRasOneExecutorPerWorker,
@@ -232,8 +236,8 @@ func (k Kind) DataflowWarnings(own config.Conf) []string {
 	return []string{fmt.Sprintf("set, and without effect: %s (each worker of a dataflow gets an equal share of every operator)", strings.Join(keys, ", "))}
 }
 
-// Warnings describes the scheduling keys that a topology sets in vain. own holds the keys that differ from Nimbus's conf, saved is the
-// whole conf, and tasks has the topology's components.
+// Warnings returns warnings about the scheduling keys that a topology sets but that have no effect. own holds the keys that differ from
+// Nimbus's conf, saved is the topology's whole conf, and tasks lists the names of its components.
 func (k Kind) Warnings(own, saved config.Conf, tasks []string) []string {
 	var warnings []string
 	ignored := func(why string, keys ...string) {

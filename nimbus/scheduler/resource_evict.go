@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file places one topology, and evicts less important ones if that makes room for it.
+// This file places one topology, and evicts less important topologies if that makes room for it.
 
 package scheduler
 
@@ -17,17 +17,17 @@ import (
 	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
-// notEnough begins the status of a topology that does not fit.
+// notEnough is the prefix of the status of a topology for which the cluster lacks resources.
 const notEnough = "Not enough resources to schedule after evicting lower priority topologies. "
 
-// schedule places all waiting executors of a topology, or none. lower lists the topologies that it may evict, the least important last.
-// Evictions are undone unless they lead to a placement.
+// schedule places either all unplaced executors of a topology or none of them. lower lists the topologies that may be evicted for it, the
+// least important last. Evictions are undone unless they lead to a placement.
 func (l *ledger) schedule(j *job, lower []*job) {
 	if j.status = l.refusal(j); j.status != "" {
 		j.hopeless = true
 		return
 	}
-	if l.cfg.NoEviction || j.slotHeldBack { // The slot that is held back may be all that it needs.
+	if l.cfg.NoEviction || j.slotHeldBack { // The withheld slot may suffice in the next pass, so evict nothing yet.
 		lower = nil
 	}
 	if j.flow != nil {
@@ -48,7 +48,7 @@ func (l *ledger) schedule(j *job, lower []*job) {
 	}
 }
 
-// refusal returns the status of a topology whose strategy cannot be used, or "".
+// refusal returns a failure status if the topology's strategy is not allowed or not built in, and otherwise "".
 func (l *ledger) refusal(j *job) string {
 	name := class(j.demand.Conf, config.TopologySchedulerStrategy, strategyPackage+defaultStrategy)
 	if l.cfg.Allowed != nil && !slices.Contains(l.cfg.Allowed, name) {
@@ -61,7 +61,8 @@ func (l *ledger) refusal(j *job) string {
 	return ""
 }
 
-// attempt alternates between searching and evicting, sets the topology's status, and reports whether it is placed.
+// attempt alternates between searching for a placement and evicting topologies from the end of lower, which it appends to evicted. It sets
+// the topology's status, and reports whether the topology is placed.
 func (l *ledger) attempt(j *job, lower []*job, evicted *[]*job) bool {
 	b := l.newBudget(j)
 	runs := func(other *job) bool { return len(other.used) > 0 }
@@ -107,7 +108,7 @@ func (l *ledger) attempt(j *job, lower []*job, evicted *[]*job) bool {
 	return false
 }
 
-// lackAfterSearch returns the code of cannotSchedule's text.
+// lackAfterSearch returns the error code for a failed search, which matches the status text of cannotSchedule.
 func (j *job) lackAfterSearch() errcode.Code {
 	if len(j.noRelease) > 0 {
 		return errcode.NoReleaseSlot
@@ -123,13 +124,14 @@ func (l *ledger) markEvicted(slots []slotRef, evicted bool) {
 	}
 }
 
-// budget estimates from totals whether a topology can fit, and how much must be evicted for it. It follows Storm's arithmetic, so that
-// the same topologies are evicted. Its amounts leave out the topologies' shared memory, which the fields ending in Memory include.
+// budget estimates from the cluster's totals whether a topology can fit, and how much must be evicted for it. It follows Storm's
+// arithmetic, so that the same topologies are evicted. The fields of type amounts leave out shared memory, and the fields whose names end
+// in Memory include it.
 type budget struct {
 	job     *job
 	generic []string
-	// available is what the cluster has free, placed what the last attempt could place, and lacking the rest, less what has been
-	// evicted since.
+	// available is the cluster's free resources. placed is the part of the topology's request that the last attempt could place. lacking is
+	// the rest of the request, minus the resources that evictions have freed since that attempt.
 	available, placed, lacking                   amounts
 	availableMemory, placedMemory, lackingMemory float64
 	// unoffered sums the waiting executors' requests for resources that no supervisor offers.
@@ -160,7 +162,7 @@ func (b *budget) noteProgress() {
 	b.placedMemory, b.lackingMemory = b.job.memory, b.job.total(memory)-b.job.memory
 }
 
-// gain adds the resources of a topology that is about to be evicted.
+// gain counts the resources of a topology that is about to be evicted as available.
 func (b *budget) gain(victim *job) {
 	b.available.add(victim.placed, 1)
 	b.lacking.add(victim.placed, -1)
@@ -168,7 +170,8 @@ func (b *budget) gain(victim *job) {
 	b.lackingMemory -= victim.memory
 }
 
-// covered reports whether the cluster's totals are large enough.
+// covered reports whether the cluster as a whole has enough of each resource for the topology. A search may still fail, because the
+// resources are divided among supervisors.
 func (b *budget) covered() bool {
 	for r, wanted := range b.job.wanted {
 		if b.available[r]+b.placed[r] < wanted {
@@ -181,7 +184,7 @@ func (b *budget) covered() bool {
 // freedEnough reports whether the evictions have freed as much as the last attempt left unplaced.
 func (b *budget) freedEnough() bool { return slices.Max(b.lacking) <= 0 && b.lackingMemory <= 0 }
 
-// text returns Storm's description of what is lacking.
+// text describes the resources that the topology lacks, in the words of Storm's status.
 func (b *budget) text() string {
 	var text strings.Builder
 	left := func(r int) float64 { return max(b.available[r]-b.placed[r], 0) }
@@ -205,7 +208,7 @@ func (b *budget) text() string {
 	return text.String()
 }
 
-// amountText prints an amount as Java does, without the digits that rounding to the grain has added.
+// amountText formats an amount as Java formats a double. It first rounds to three decimals, to hide the ledger's own rounding (see grain).
 func amountText(amount float64) string { return javacompat.Double(math.Round(amount*1000) / 1000) }
 
 // maxNamedResources limits the resources that a status lists, because a topology may request any number of them.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds the steps of the resource-aware scheduler that Storm's does not have.
+// This file holds the steps of the resource-aware scheduler that Storm's scheduler does not have.
 
 package scheduler
 
@@ -12,8 +12,8 @@ import (
 	"slices"
 )
 
-// obstacle returns a reason why no search can place a topology, or "". It saves a long search in every pass for as long as the topology
-// waits. If mayEvict is true, it assumes an empty cluster.
+// obstacle returns a reason why no search can place a topology, or "" if it finds none. These quick checks avoid a long, futile search in
+// every pass while the topology waits. If mayEvict is true, the checks assume an empty cluster.
 func (l *ledger) obstacle(j *job, mayEvict bool) string {
 	waiting, heap := make([]float64, len(j.components)), 0.0
 	for _, k := range j.waitingItems() {
@@ -56,8 +56,9 @@ func (l *ledger) obstacle(j *job, mayEvict bool) string {
 	return l.sharedObstacle(j, waiting, mayEvict)
 }
 
-// sharedObstacle finds components that would each fit alone, but are too large to share the supervisors. For each amount that one of them
-// requests, it counts the executors that request at least as much. waiting holds the number of waiting executors of each component.
+// sharedObstacle returns a reason if the components would each fit alone, but are too large to fit on the supervisors together, and
+// otherwise "". For each amount that a component requests, it compares the number of executors that request at least that amount with the
+// room for them. waiting holds the number of unplaced executors of each component.
 func (l *ledger) sharedObstacle(j *job, waiting []float64, mayEvict bool) string {
 	probe := &component{need: l.newAmounts()}
 	for r := range probe.need {
@@ -77,7 +78,8 @@ func (l *ledger) sharedObstacle(j *job, waiting []float64, mayEvict bool) string
 	return ""
 }
 
-// workersForLargest returns a lower bound for the new workers, from how many executors of each size fit into one worker's heap.
+// workersForLargest returns a lower bound for the number of new workers that the topology needs. The bound follows from how many executors
+// of each heap size fit into one worker.
 func (j *job) workersForLargest(waiting []float64) (workers int) {
 	for heap, count := range j.atLeast(waiting, func(c *component) float64 { return c.heap }) {
 		workers = max(workers, int(math.Ceil(count/math.Floor(j.maxHeap/heap))))
@@ -85,7 +87,8 @@ func (j *job) workersForLargest(waiting []float64) (workers int) {
 	return workers
 }
 
-// atLeast yields each positive size that a waiting executor has, the largest first, with the number of those that are at least as large.
+// atLeast yields each distinct positive size among the unplaced executors, the largest first, together with the number of unplaced
+// executors that have at least that size.
 func (j *job) atLeast(waiting []float64, size func(*component) float64) iter.Seq2[float64, float64] {
 	return func(yield func(float64, float64) bool) {
 		list := slices.DeleteFunc(slices.Clone(j.components), func(c *component) bool { return waiting[c.index] == 0 || size(c) == 0 })
@@ -100,7 +103,8 @@ func (j *job) atLeast(waiting []float64, size func(*component) float64) iter.Seq
 	}
 }
 
-// roomFor returns an upper bound for the executors of a component that a supervisor can take, now or when it is empty.
+// roomFor returns an upper bound for the number of a component's executors that a supervisor can take. If empty is true, it assumes that
+// the supervisor runs nothing.
 func (g *group) roomFor(c *component, empty bool) float64 {
 	have := g.free
 	if empty {
@@ -117,8 +121,9 @@ func (g *group) roomFor(c *component, empty bool) float64 {
 	return room
 }
 
-// bestSearch runs Storm's search. If the topology has lost more keyed state than its Spread allows one supervisor to fetch, it first
-// tries to divide that state among several, and doubles the share of each until that works.
+// bestSearch searches for a placement, and reports whether it found one. If the topology has lost more keyed state than one supervisor
+// should fetch (Spread.Above), it first tries to divide the state among several supervisors, and doubles the bytes allowed per supervisor
+// after each failure. Otherwise, or if all these tries fail, it runs Storm's search.
 func (l *ledger) bestSearch(j *job) (*search, bool) {
 	sequence := j.executorOrder()
 	lost := int64(0)
@@ -143,8 +148,8 @@ func (l *ledger) bestSearch(j *job) (*search, bool) {
 	return l.runSearch(j, sequence, approach{})
 }
 
-// restore returns an evicted or rebalanced topology to its previous slots if it still fits there, so that its workers keep running. Storm
-// often evicts more than it turns out to need.
+// restore returns an evicted or rebalanced topology to its previous slots if it still fits there, so that its workers keep running. This is
+// worthwhile because Storm's algorithm often evicts more topologies than turn out to be necessary.
 func (l *ledger) restore(j *job) {
 	if j.unplaced == 0 && slices.Contains(j.before, none) {
 		return
@@ -167,8 +172,8 @@ func (l *ledger) restore(j *job) {
 	}
 }
 
-// repack tries once more to place a topology, with the largest executors first. That often succeeds where the order of the streams has
-// left only gaps that are too small.
+// repack tries once more to place a topology, this time with the largest executors first. That often succeeds where Storm's order, which
+// follows the streams, has left only gaps that are too small.
 func (l *ledger) repack(j *job) {
 	if !l.newBudget(j).covered() {
 		return
@@ -194,7 +199,7 @@ func (l *ledger) repack(j *job) {
 // Room tells where executors can migrate without exceeding a limit of the resource-aware scheduler. It is not safe for concurrent use.
 type Room struct{ l *ledger }
 
-// NewRoom returns the room that the current assignments leave. It fails where Schedule would.
+// NewRoom returns a Room for the resources that the current assignments leave free. It fails on the same inputs as Schedule.
 func NewRoom(in Input) (*Room, error) {
 	p, err := newResourcePass(in)
 	if err != nil {
@@ -203,7 +208,8 @@ func NewRoom(in Input) (*Room, error) {
 	return &Room{newLedger(p, in)}, nil
 }
 
-// Takes reports whether running executors of a topology may move to a slot, which is vacant or has a worker of that topology.
+// Takes reports whether the given running executors of topology id may all move to a slot. The slot must be vacant or have a worker of the
+// same topology. The call reserves nothing.
 func (r *Room) Takes(id string, executors []Executor, to Slot) bool {
 	l := r.l
 	i := slices.IndexFunc(l.inputs, func(a inputTopology) bool { return a.id == id })
@@ -236,7 +242,8 @@ func (r *Room) Takes(id string, executors []Executor, to Slot) bool {
 	return fits
 }
 
-// staysIsolated reports whether a topology that now also runs on n keeps the rules of the round-robin strategy, if it uses that.
+// staysIsolated reports whether a topology that now also runs on supervisor n obeys the round-robin strategy: the topology is within its
+// limit of machines, and n runs no other topology. It is always true for other strategies.
 func (l *ledger) staysIsolated(j *job, n *group) bool {
 	if j.strategy != roundRobinStrategy {
 		return true

@@ -13,67 +13,73 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// component is what each executor of one component needs.
+// component holds the resource requests and constraints that apply to each executor of one spout or bolt.
 type component struct {
 	name  string
 	index int32
-	// need leaves out shared memory. heap is the on-heap part of its memory.
+	// need is one executor's request, without shared memory. heap is the on-heap part of the requested memory.
 	need amounts
 	heap float64
 	// unoffered holds the requests for generic resources that no supervisor offers.
 	unoffered map[string]float64
 	regions   []*region
-	// apart lists the components that must not be in the same worker, and perNode limits the executors on one supervisor unless it is 0.
+	// apart lists the components that must not share a worker with this component.
+	// perNode limits this component's executors on one supervisor. 0 sets no limit.
 	apart   []*component
 	perNode int
 }
 
-// region is memory that components share. It is charged once for each worker or supervisor that runs one of them.
+// region is a block of shared memory that several components use. It is charged only once for each worker, or for each supervisor in the
+// case of offHeapOnNode, that runs any of these components.
 type region struct {
 	index                        int32
 	heap, offHeap, offHeapOnNode float64
 }
 
-// item is one executor.
+// item is one executor as the resource-aware scheduler sees it: its component's requests, its engine and its keyed state.
 type item struct {
 	*component
 	engine Engine
 	state  State
 }
 
-// job is a topology during a pass. Its items have the same indices as the wish's executors.
+// job is a topology during a pass of the resource-aware scheduler. Its items have the same indices as the plan's executors.
 type job struct {
 	*topologyPlan
-	// standbyJVMs says that its conf asks for warm standby JVMs.
+	// standbyJVMs is true if the topology's conf asks for warm standby JVMs.
 	standbyJVMs bool
 
 	rules
 	id     string
 	index  int32
 	demand *Demand
-	// fixed is true for a topology that is neither placed nor evicted.
+	// fixed is true if the topology's requests are unknown (Demand.User is nil), so that it is neither placed nor evicted.
 	fixed      bool
 	items      []item
 	components []*component
-	// wanted sums the needs of all executors, and shared counts each region once. placed sums the needs of those that have a slot, and
-	// memory is what they are charged, which includes shared memory.
+	// wanted sums the requests of all executors, and placed sums the requests of the executors that have a slot. Both leave out shared
+	// memory.
 	wanted, placed amounts
+	// shared is the size of all regions of shared memory, each counted once.
+	// memory is the memory that is charged for the placed executors, including shared memory.
 	shared, memory float64
-	// tallies counts executors for shared memory and constraints.
+	// tallies counts the placed executors by worker and by supervisor, in order to charge shared memory once and to check constraints.
 	tallies map[tally]int32
 
 	// before holds the slots that the executors had before an eviction or a rebalance, or is nil.
 	before []slotRef
-	// slotHeldBack is true if one of its own slots is hidden from this pass, but will be free in the next.
+	// slotHeldBack is true if this pass withholds a slot on which an executor of the topology has died. The slot will be free in the next
+	// pass.
 	slotHeldBack bool
-	// hopeless is true if this pass has found that no order of the executors would help.
+	// hopeless is true if repack should not try the topology, because no other order of its executors would help.
 	hopeless          bool
 	status, evictedBy string
-	// lack is the code of the status, if that is a failure.
+	// lack is the error code that goes with status if the topology could not be placed.
 	lack errcode.Code
 }
 
-// tally identifies the executors of a component, or those that use a region, in one worker or on one supervisor.
+// tally is the key of a counter in job.tallies. where is the index of a slot or a supervisor, and what is the index of a component or a
+// region, depending on kind.
 type tally struct {
 	kind        tallyKind
 	where, what int32
@@ -96,7 +102,7 @@ func (l *ledger) readJob(i int, t *Topology) {
 		j.demand = &Demand{}
 	}
 	j.rules, j.fixed = rulesFrom(j.demand.Conf), j.demand.User == nil
-	if j.flow != nil { // Each of its workers gets a share of every operator.
+	if j.flow != nil { // Each worker of a dataflow runs a share of every operator, so these two rules cannot apply.
 		j.oneExecutor = false
 		j.oneComponent = false
 	}
@@ -162,7 +168,7 @@ func (l *ledger) newComponent(j *job, name string, regions map[string]*region) *
 	return c
 }
 
-// amountsOf converts a request. unoffered holds its generic resources that no supervisor has.
+// amountsOf converts a request to the ledger's amounts. unoffered holds the requested generic resources that no supervisor offers.
 func (l *ledger) amountsOf(r topology.Request) (need amounts, unoffered map[string]float64) {
 	need = l.newAmounts()
 	need[memory], need[cpu] = roundDown(r.OnHeap)+roundDown(r.OffHeap), roundDown(r.CPU)
@@ -179,7 +185,8 @@ func (l *ledger) amountsOf(r topology.Request) (need amounts, unoffered map[stri
 	return need, unoffered
 }
 
-// apply gives the components their constraints. Those that name a component without executors here have no effect.
+// apply stores the constraints in the components that they name. A constraint that names a component without executors in this cluster has
+// no effect.
 func (c constraints) apply(components map[string]*component) {
 	for name, limit := range c.perNode {
 		if own := components[name]; own != nil {
@@ -198,7 +205,8 @@ func (c constraints) apply(components map[string]*component) {
 	}
 }
 
-// readCurrent notes whether a slot of the topology is held back, and where a rebalanced topology ran if its executors are still the same.
+// readCurrent sets j.slotHeldBack from the current assignment. If the topology is being rebalanced, and its executors are unchanged and
+// alive, readCurrent also saves their slots in j.before, so that restore can fall back to them.
 func (l *ledger) readCurrent(j *job, t *Topology) {
 	current := l.inputs[j.index].current
 	same := t.Rebalance && len(current) == len(j.executors)

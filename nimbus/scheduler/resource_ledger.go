@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps account of the resources in use. Every placement goes through fits and put, so no other code can exceed a limit.
+// This file tracks the resources in use. Every new placement goes through fits and assign, so no other code can exceed a limit.
 
 package scheduler
 
@@ -11,7 +11,8 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// amounts holds one amount of each resource: memory in MB, CPU in percent of a core, and then those of ledger.generic.
+// amounts holds one amount for each resource: memory in MB, CPU in percent of a core, and then the generic resources in the order of
+// ledger.generic.
 type amounts []float64
 
 // The indices of amounts.
@@ -27,11 +28,12 @@ func (a amounts) add(other amounts, sign float64) {
 	}
 }
 
-// grain is the number of steps into which one unit of a resource is divided. Requests are rounded down to a step and capacities up.
-// Sums of such numbers are exact, so undoing a placement restores the previous amounts, and ten requests of 0.1 fit into 1.
+// grain is the number of steps into which one unit of a resource is divided. Requests are rounded down to a whole step, and capacities are
+// rounded up. Sums of the rounded numbers are exact, so undoing a placement restores the previous amounts, and ten requests of 0.1 fit into
+// 1.
 const grain = 1 << 20
 
-// maxAmount keeps sums finite.
+// maxAmount caps every request and capacity, so that their sums cannot become infinite.
 const maxAmount = 1e18
 
 func roundDown(amount float64) float64 {
@@ -48,45 +50,50 @@ func roundUp(amount float64) float64 {
 	return math.Ceil(min(amount, maxAmount)*grain) / grain
 }
 
-// worker is the account of one slot.
+// worker records the resources that the executors on one slot use.
 type worker struct {
 	// node is nil if the slot's supervisor is absent.
 	node *group
-	// heap includes shared memory. cpu is the sum of the requests, which may be below the minimum that is charged.
+	// heap is the worker's on-heap memory, including shared memory. cpu is the sum of its executors' requests, which may be less than the
+	// minimum that a worker is charged (Resources.MinWorkerCPU).
 	heap, cpu float64
-	// first is the executor that opened the worker, in the search with the number openedIn.
+	// first is the executor that was put on the slot first. openedIn is the value that ledger.searches had at that time, by which a search
+	// recognizes the workers that it has opened itself.
 	first    *item
 	openedIn int32
-	// evicted is true if a worker was evicted from the slot. Such slots are given away last, so that it may be able to return.
+	// evicted is true if a worker was evicted from the slot. A search tries a supervisor's other slots first, so that the evicted worker
+	// may be able to return.
 	evicted bool
 }
 
-// ledger is the working state of the resource-aware scheduler. It updates the slots and wishes of its pass, but not the pass's counts of
+// ledger is the working state of the resource-aware scheduler. It updates the slots and plans of its pass, but not the pass's counts of
 // free slots.
 type ledger struct {
 	*pass
 	cfg Resources
 	// generic lists the names of the generic resources that supervisors offer, sorted.
 	generic []string
-	// root is the whole cluster. supervisors has the same indices as the pass's nodes, and workers the same as its slots.
+	// root is the group of the whole cluster. supervisors has the same indices as pass.nodes, and workers has the same indices as
+	// pass.slots.
 	root        *group
 	hosts       map[string]*group
 	supervisors []*group
 	workers     []worker
-	// lastResort lists the slow supervisors, and then the blacklisted ones.
+	// lastResort lists the supervisors that a search tries last: first the slow supervisors, and then the blacklisted supervisors.
 	lastResort []*group
 	jobs       []job
 	// quotas counts the workers under each Quota.Name.
 	quotas map[string]int
-	// searches and rankings count what their names say, and serve as stamps.
+	// searches and rankings count the searches and the rankings that have begun. The current values serve as stamps that tell current data
+	// from outdated data.
 	searches, rankings int32
 	// visits counts how often a supervisor was offered an executor, which measures the work of a pass.
 	visits int
-	// lastFit is the supervisor at which the next check for room begins.
+	// lastFit is the index of the supervisor on which fitsAnywhere last found room, and at which its next call begins.
 	lastFit int
 }
 
-// newLedger opens the accounts, with the executors that the pass has kept on their slots.
+// newLedger creates the ledger, and charges the supervisors for their reserved resources and for the executors that keep their slots.
 func newLedger(p *pass, in Input) *ledger {
 	l := &ledger{pass: p, cfg: in.Resources, jobs: make([]job, len(in.Topologies)), quotas: map[string]int{}}
 	l.cfg.MinWorkerCPU = roundDown(l.cfg.MinWorkerCPU)
@@ -128,7 +135,7 @@ func newLedger(p *pass, in Input) *ledger {
 	return l
 }
 
-// hold charges a supervisor for something that is not an executor of this pass.
+// hold charges a supervisor for resources that this pass cannot free: Supervisor.Reserved, or the workers in Demand.Held.
 func (l *ledger) hold(n *group, request topology.Request) {
 	held, _ := l.amountsOf(request)
 	for r, amount := range held {
@@ -139,8 +146,8 @@ func (l *ledger) hold(n *group, request topology.Request) {
 // standbyJVM is the memory of a warm standby JVM in MB.
 const standbyJVM = 110
 
-// unrequested returns the memory beyond its request that an executor brings to the supervisor of slot s: the keyed state that it has to
-// recover, and the standby JVM of a worker that it opens.
+// unrequested returns the memory in MB that an executor would use on slot s in addition to its request. That is the keyed state that it
+// must recover, and a warm standby JVM if it opens a Java worker that gets a standby.
 func (l *ledger) unrequested(j *job, it *item, s slotRef) float64 {
 	mem := float64(it.state.Lost >> 20)
 	if l.slots[s].count == 0 && it.engine == "" && j.flow == nil && (j.standbyJVMs || l.workers[s].node.standbyJVMs) {
@@ -151,7 +158,8 @@ func (l *ledger) unrequested(j *job, it *item, s slotRef) float64 {
 
 func (l *ledger) newAmounts() amounts { return make(amounts, firstGeneric+len(l.generic)) }
 
-// countVacant adds to the number of vacant slots, unless slot s cannot be given away.
+// countVacant adds change to the number of vacant slots of the supervisor of slot s, and of its host, its rack and the cluster. It ignores
+// a slot that no supervisor offers, or that is withheld because of a dead executor.
 func (l *ledger) countVacant(s slotRef, change int) {
 	if l.slots[s].node < 0 || l.slots[s].dead {
 		return
@@ -180,12 +188,14 @@ func (l *ledger) cost(j *job, c *component, s slotRef) (heap, mem, cores float64
 	return heap, mem, cores
 }
 
-// mayHold is the part of fits that is the same for all slots of a supervisor. A worker that is charged the minimum CPU may have some to spare.
+// mayHold reports whether supervisor n has the free resources and the state layout for an executor. These are the checks of fits that do
+// not depend on the slot.
 func (l *ledger) mayHold(n *group, it *item) bool {
 	return l.hasRoom(n, it) && n.node.fits(it.state.Layout)
 }
 
-// hasRoom reports whether the free resources of a group cover an executor. If they do not, none of its supervisors may hold it.
+// hasRoom reports whether the free resources of a group may cover an executor. If not, no supervisor in the group can take the executor.
+// The CPU check is lenient, because a worker that is charged the minimum CPU may have some of it to spare.
 func (l *ledger) hasRoom(n *group, it *item) bool {
 	if it.need[memory] > n.free[memory] || it.need[cpu]-l.cfg.MinWorkerCPU > n.free[cpu] || it.unoffered != nil {
 		return false
@@ -222,7 +232,8 @@ func (l *ledger) fits(j *job, it *item, s slotRef) bool {
 	return mem+l.unrequested(j, it, s) <= n.free[memory] && cores <= n.free[cpu] && l.mayHold(n, it)
 }
 
-// mayJoin reports whether an executor may share the worker on slot s, which first has opened.
+// mayJoin reports whether an executor may join the existing worker on slot s, given the engines, the state layouts and the topology's
+// constraints. first is the worker's first executor.
 func (j *job) mayJoin(it, first *item, s slotRef) bool {
 	if j.oneExecutor || j.oneComponent && it.component != first.component || it.engine != first.engine {
 		return false
@@ -238,7 +249,7 @@ func (j *job) mayJoin(it, first *item, s slotRef) bool {
 	return true
 }
 
-// put places executor k on slot s.
+// assign puts executor k on slot s and charges its resources, without checking that it fits.
 func (l *ledger) assign(j *job, k int, s slotRef) {
 	it, w := &j.items[k], &l.workers[s]
 	if l.slots[s].count == 0 {
@@ -251,7 +262,8 @@ func (l *ledger) assign(j *job, k int, s slotRef) {
 	l.take(j.index, k, s)
 }
 
-// lift takes executor k off its slot. It undoes the steps of put in reverse order, so that cost returns the same as it did there.
+// unassign takes executor k off its slot and refunds its resources. It undoes the steps of assign in reverse order, so that cost returns
+// the same amounts that assign charged.
 func (l *ledger) unassign(j *job, k int) {
 	it, s := &j.items[k], j.place[k]
 	j.place[k] = none
@@ -268,7 +280,7 @@ func (l *ledger) unassign(j *job, k int) {
 	}
 }
 
-// assignAll places each executor on the slot at its index, if there is one.
+// assignAll puts each executor k on slots[k], unless that entry is none.
 func (l *ledger) assignAll(j *job, slots []slotRef) {
 	for k, s := range slots {
 		if s != none {
@@ -277,7 +289,7 @@ func (l *ledger) assignAll(j *job, slots []slotRef) {
 	}
 }
 
-// unassignAll takes all executors off their slots, and returns where they were.
+// unassignAll takes all executors of a topology off their slots, and returns the slot that each executor had.
 func (l *ledger) unassignAll(j *job) []slotRef {
 	slots := slices.Clone(j.place)
 	for k, s := range slots {
@@ -312,7 +324,8 @@ func (l *ledger) book(j *job, it *item, s slotRef, sign float64) {
 	}
 }
 
-// countExecutor updates the tallies, and the bytes of lost state that the supervisor has to fetch.
+// countExecutor updates j.tallies and the bytes of lost state that the supervisor must fetch, when an executor is added to slot s (change
+// is 1) or removed from it (change is -1).
 func (l *ledger) countExecutor(j *job, it *item, s slotRef, change int32) {
 	n := l.workers[s].node
 	if len(it.apart) > 0 {

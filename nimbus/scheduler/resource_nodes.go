@@ -14,21 +14,25 @@ import (
 	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
-// defaultRack is Storm's name for the rack of a host that has none.
+// defaultRack is the rack name that Storm gives to a host without a known rack.
 const defaultRack = "/default-rack"
 
-// group is the cluster, a rack, a host or a supervisor. Its amounts and counts are the sums of its children's.
+// group is a node in the tree of the cluster, its racks, their hosts and their supervisors. The resources and counts of a group are the
+// sums over its children.
 type group struct {
 	name     string
 	parent   *group
-	children []*group // by name
-	// position is its index in parent.children.
+	children []*group // sorted by name
+	// position is the group's index in parent.children.
 	position int32
-	// free is never negative, even if running workers exceed a supervisor's capacity.
+	// capacity is the group's total resources, and free is the unused part. free is never negative, even if running workers exceed a
+	// supervisor's capacity.
 	capacity, free amounts
 	vacant         int
 
-	// The next fields are for supervisors only. balance is like free, but may be negative. fetching is in bytes.
+	// The next fields are set for supervisors only. balance is the capacity minus all charges, and unlike free it may be negative. fetching
+	// is the number of bytes of lost state that the supervisor must fetch. vacantAtFirst is the number of vacant slots before any
+	// placement, and is set only for the supervisors in ledger.lastResort.
 	node          *node
 	index         int32
 	balance       amounts
@@ -36,31 +40,34 @@ type group struct {
 	vacantAtFirst int
 	standbyJVMs   bool
 
-	// The next fields belong to the current search. executors counts those of its topology. known is true if the group is in
-	// search.own, and listed if it is a supervisor that has a fixed place before or after the ranked ones.
+	// The next fields belong to the current search. executors counts the searched topology's executors in the group. known is true if the
+	// group is in search.own. listed is true for a supervisor in search.favored or search.shunned, which the ranking skips.
 	executors     int32
 	known, listed bool
-	// rankedIn is the stamp of the last ranking of its parent in which it had executors.
+	// rankedIn equals the current ranking's stamp if beginRanking has already added this group, so that completeRanking does not add it
+	// again.
 	rankedIn int32
 	ranking  ranking
 }
 
-// ranking is the order of a group's children. It is worked out only as far as it is needed, because most executors fit where their
-// topology already runs, and sorting a thousand hosts for each of them would take most of a pass.
+// ranking is the order in which a search tries a group's children. The order is computed only as far as it is needed, because most
+// executors fit where their topology already runs, and sorting a thousand hosts for each executor would take most of a pass.
 type ranking struct {
 	stamp int32
-	// whole is what the group had free when the ranking began.
+	// whole is a copy of the group's free resources from when the ranking began.
 	whole   amounts
 	sorted  []*group
 	pending candidates
 	// complete is true if the children without executors of the topology have been added to pending.
 	complete bool
-	// After a backtrack, pending is an unordered list whose first begun entries have executors; see walkWithRoom.
+	// begun is the number of children that had executors of the topology when the ranking began. Once the search has backtracked, pending
+	// is an unordered list that starts with these children, and roomy is the heap in which walkWithRoom sorts them.
 	begun int
 	roomy candidates
 }
 
-// candidate is a group with its sort keys. Higher keys come first.
+// candidate is a group with the keys by which it is ranked. Higher values of executors, first and second come first, and the lower position
+// breaks a tie.
 type candidate struct {
 	group               *group
 	executors, position int32
@@ -92,14 +99,15 @@ func (c *candidates) Push(x any) {
 	}
 }
 
-// Pop returns only the group, which needs no allocation.
+// Pop removes the last candidate and returns only its group, because a pointer becomes an interface value without an allocation.
 func (c *candidates) Pop() any {
 	last := (*c)[len(*c)-1].group
 	*c = (*c)[:len(*c)-1]
 	return last
 }
 
-// offered returns the index in amounts of an entry of Supervisor.Resources, or firstGeneric for any generic resource, or -1.
+// offered maps a key of Supervisor.Resources to its index in amounts. It returns firstGeneric for every generic resource, and -1 for a key
+// that the scheduler ignores.
 func offered(name string) int {
 	switch name {
 	case "memory.mb", config.SupervisorMemoryCapacityMb:
@@ -185,7 +193,7 @@ func (g *group) sortChildren() {
 	}
 }
 
-// charge takes an amount of one resource from a supervisor. A negative amount gives it back.
+// charge subtracts an amount of one resource from a supervisor, and from its host, its rack and the cluster. A negative amount is a refund.
 func (g *group) charge(resource int, amount float64) {
 	g.balance[resource] -= amount
 	change := max(g.balance[resource], 0) - g.free[resource]
@@ -194,7 +202,7 @@ func (g *group) charge(resource int, amount float64) {
 	}
 }
 
-// walk calls visit for the supervisors below g, best first, until it returns true.
+// walk calls visit for the supervisors below g, the best first, until visit returns true. It reports whether visit did so.
 func (s *search) walk(g *group, visit func(*group) bool) bool {
 	switch {
 	case g.node != nil:
@@ -216,8 +224,8 @@ func (s *search) walk(g *group, visit func(*group) bool) bool {
 	return false
 }
 
-// walkWithRoom visits the children of g in the same order as walk, but sorts only those that have the resources for the current executor.
-// A search that backtracks ranks again for each state, and nearly all supervisors are full by then.
+// walkWithRoom visits the children of g in the same order as walk, but sorts only the children that have the resources for the current
+// executor. This saves time in a search that backtracks, which ranks again at each step while nearly all supervisors are full.
 func (s *search) walkWithRoom(g *group, visit func(*group) bool) bool {
 	r, it := &g.ranking, &s.job.items[s.sequence[s.at]]
 	among := func(list candidates) bool {
@@ -244,8 +252,8 @@ func (s *search) walkWithRoom(g *group, visit func(*group) bool) bool {
 	return among(r.pending[r.begun:])
 }
 
-// beginRanking starts the ranking of a group's children with those that have executors of the topology, because they come first. The
-// others can be ranked later with the same result, as nothing is placed on them before they are reached.
+// beginRanking starts the ranking of a group's children with the children that already run executors of the topology, because they come
+// first. The other children can be ranked later with the same result, as nothing is placed on them before they are reached.
 func (s *search) beginRanking(g *group) {
 	r := &g.ranking
 	*r = ranking{stamp: s.rankings, whole: append(r.whole[:0], g.free...), sorted: r.sorted[:0], pending: r.pending[:0], roomy: r.roomy}
@@ -261,7 +269,8 @@ func (s *search) beginRanking(g *group) {
 	}
 }
 
-// completeRanking adds the remaining children. Those without a vacant slot could take nothing, so it leaves them out.
+// completeRanking adds the children that beginRanking has left out to the group's ranking. It skips the children without a vacant slot,
+// because they could take no executor.
 func (s *search) completeRanking(g *group) {
 	r := &g.ranking
 	for _, child := range g.children {
@@ -275,7 +284,7 @@ func (s *search) completeRanking(g *group) {
 	}
 }
 
-// rankNext appends the next best child to the group's ranking, and reports whether there was one.
+// rankNext appends the next best child to the sorted part of the group's ranking. It returns false if no child is left.
 func (s *search) rankNext(g *group) bool {
 	r := &g.ranking
 	if len(r.pending) == 0 && !r.complete {
@@ -289,8 +298,9 @@ func (s *search) rankNext(g *group) bool {
 	return ok
 }
 
-// candidate computes the sort keys of a group: the average and the smallest of its shares in the free resources of its parent. A generic
-// resource that the executor does not need counts against the group, which saves rare machines for those who need them.
+// candidate computes the sort keys of a group from its share of each resource that is free in its parent (whole). The keys are the average
+// share and the smallest share. A generic resource that the executor does not need counts against the group, which saves machines with rare
+// resources for the executors that need them.
 func (s *search) candidate(g *group, whole amounts) candidate {
 	sum, least, counted := 0.0, 1.0, 0.0
 	for r, all := range whole {

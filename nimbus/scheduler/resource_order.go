@@ -15,13 +15,14 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// vertex is one of the user's components.
+// vertex is one of the user's spouts or bolts in the graph of the topology's streams.
 type vertex struct {
 	name string
-	// size counts its executors, and waiting lists those that have no slot and are not in the order yet.
+	// size counts the component's executors. waiting lists its unplaced executors that have not been added to the order yet.
 	size    int
 	waiting []int
-	// inputs and outputs have each neighbour once. shuffled holds the outputs that have a shuffle grouping.
+	// inputs and outputs list the upstream and downstream components, each once. shuffled lists the outputs that read from this component
+	// with a shuffle or local-or-shuffle grouping.
 	inputs, outputs, shuffled []*vertex
 }
 
@@ -76,7 +77,8 @@ func (j *job) sortBySeverity(list []int) {
 	})
 }
 
-// graph returns the user's components in the order of a Java hash map, which decides ties in Storm. waiting lists executors of theirs.
+// graph returns the user's components, linked by their streams. They are in the order of a Java hash map, because that order decides ties
+// in Storm. waiting lists the unplaced executors of these components.
 func (j *job) graph(waiting []int) []*vertex {
 	var all []*vertex
 	byName, commons := map[string]*vertex{}, map[string]*storm.ComponentCommon{}
@@ -127,7 +129,8 @@ func withVertex(list []*vertex, v *vertex) []*vertex {
 	return append(list, v)
 }
 
-// inHashMapOrder sorts a list as a Java hash map with that many entries would iterate over it, except within a bucket.
+// inHashMapOrder sorts a list into the iteration order of a Java hash map that has the given number of entries and the elements' names as
+// keys. Within a bucket it sorts by name, which may differ from Java.
 func inHashMapOrder[T any](list []T, entries int, name func(T) string) {
 	buckets := javacompat.Buckets(entries)
 	slices.SortFunc(list, func(x, y T) int {
@@ -144,7 +147,8 @@ func (v *vertex) takeInto(order []int) []int {
 	return order
 }
 
-// byConnections begins with the component that has the most connections between executors, and takes turns among it and its neighbours.
+// byConnections returns the unplaced executors in Storm's default order. It begins with the component that has the most connections between
+// executors, takes one executor in turn from that component and from each of its neighbours, and then goes on to the next component.
 func byConnections(all []*vertex) (order []int) {
 	neighbours, connections := map[*vertex][]*vertex{}, map[*vertex]int{}
 	for _, v := range all {
@@ -175,7 +179,8 @@ func byConnections(all []*vertex) (order []int) {
 	return order
 }
 
-// byProximity follows the streams from the spouts, so that each executor is followed by its share of the executors downstream.
+// byProximity returns the unplaced executors in an order that follows the streams from the spouts, so that each executor is followed by its
+// share of the executors downstream.
 func byProximity(all []*vertex) (order []int) {
 	for _, v := range all {
 		others := slices.DeleteFunc(slices.Clone(v.outputs), func(to *vertex) bool { return slices.Contains(v.shuffled, to) })
@@ -210,7 +215,7 @@ func (v *vertex) takeWithDownstream(order []int) []int {
 	return order
 }
 
-// upstreamFirst sorts components topologically. Those in or behind a cycle come last.
+// upstreamFirst sorts components topologically. Components that are in a cycle, or downstream of a cycle, come last.
 func upstreamFirst(all []*vertex) (sorted []*vertex) {
 	unmet := make(map[*vertex]int, len(all))
 	for _, v := range all {

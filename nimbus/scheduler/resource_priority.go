@@ -12,19 +12,21 @@ import (
 	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
-// user is the owner of some topologies while they are being ordered.
+// user holds the topologies and the guaranteed resources of one owner while byPriority orders the topologies.
 type user struct {
 	name string
-	// left lists the topologies that are not in the order yet. taken sums the requests of the others.
-	left              []*job
+	// left lists the user's topologies that are not in the order yet.
+	left []*job
+	// guaranteed is the user's pool. taken sums the requests of the user's topologies that are already in the order.
 	guaranteed, taken amounts
 	// newestFirst is true once the FIFO strategy has sorted left by age.
 	newestFirst bool
 	score       float64
 }
 
-// byPriority returns the topologies, the most important first. It hands out the empty cluster in thought: the user whose next topology
-// exceeds their guarantee the least goes next. The order depends on no placement, so two topologies never evict each other in turn.
+// byPriority returns the topologies, the most important first. It simulates handing out an empty cluster: in each step, it picks the user
+// whose next topology exceeds the user's guarantee the least. The order does not depend on the current placement, so two topologies never
+// evict each other in turn.
 func (l *ledger) byPriority() []*job {
 	users, newest := l.users()
 	available := slices.Clone(l.root.capacity)
@@ -55,7 +57,8 @@ func (l *ledger) byPriority() []*job {
 	return ranked
 }
 
-// users groups the topologies by owner, each by topology.priority and then oldest first. newest is the time of the latest submit.
+// users groups the topologies by owner, and sorts each owner's topologies by topology.priority and then oldest first. newest is the time of
+// the latest submit.
 func (l *ledger) users() (all []*user, newest int64) {
 	byName := map[string]*user{}
 	for i := range l.jobs {
@@ -84,8 +87,8 @@ func (l *ledger) users() (all []*user, newest int64) {
 	return all, newest
 }
 
-// excess returns by how much the user's next topology would exceed the guarantee, as a share of what is still available, for the resource
-// where that is largest. It is negative within the guarantee.
+// excess returns by how much the user's next topology would exceed the user's guarantee, as a fraction of the resources that are still
+// available. It takes the resource with the largest fraction. The result is negative if the topology stays within the guarantee.
 func (u *user) excess(available amounts) float64 {
 	worst := math.Inf(-1)
 	for r, left := range available {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file searches for a placement of one topology's waiting executors, as Storm's strategies do: each executor takes the first
-// slot that fits on the best supervisor, and if there is none, the previous executor tries its next slot.
+// This file searches for a placement of one topology's unplaced executors, as Storm's strategies do. Each executor takes the first slot
+// that fits on the best supervisor. If no slot fits, the search backtracks, and the previous executor tries its next slot. Each placement
+// of an executor that the search tries counts as one search state.
 
 package scheduler
 
@@ -15,24 +16,24 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// clockEvery is the number of states between two looks at the clock.
+// clockEvery is the number of search states between two checks of the time limit.
 const clockEvery = 256
 
-// approach varies a search. The zero value is Storm's search.
+// approach holds the options in which a search may differ from Storm's search. The zero value gives Storm's search.
 type approach struct {
-	// greedy gives up at the first executor that does not fit.
+	// greedy makes the search give up at the first executor that does not fit, instead of backtracking.
 	greedy bool
-	// repacking tries all supervisors for each executor, and reserves no room for ackers in new workers.
+	// repacking makes the search try all supervisors for each executor, and reserve no room for ackers in new workers.
 	repacking bool
-	// maxFetch limits the bytes of lost state that a supervisor receives, unless they belong to one executor. maxWorkers limits the
-	// topology's workers. 0 sets no limit.
+	// maxFetch limits the bytes of lost state that one supervisor must fetch, although a single executor's state may exceed it. maxWorkers
+	// limits the topology's workers. For both, 0 sets no limit.
 	maxFetch   int64
 	maxWorkers int
 }
 
-// step is the state of one position in the order.
+// step records the search's progress for one executor in search.sequence, so that the search can backtrack to that executor.
 type step struct {
-	// tried counts the slots that its executor has been offered, and ackers those that were placed along with it.
+	// tried counts the slots that the executor has already tried. ackers counts the ackers that were placed along with the executor.
 	tried, ackers int
 }
 
@@ -41,22 +42,23 @@ type search struct {
 	*ledger
 	approach
 	job *job
-	// sequence lists the waiting executors, and at is the current position in it. Those from firstAcker on are ackers, of which the
-	// first bound have been placed along with other executors.
+	// sequence lists the unplaced executors in the order in which they are placed, and at is the current position in it. The executors from
+	// position firstAcker on are ackers. bound counts the leading ackers that have already been placed along with other executors.
 	sequence              []int
 	steps                 []step
 	at, firstAcker, bound int
-	// offers counts the slots that were reached for the current executor.
+	// offers counts the slots that the current call of placeCurrent has come across, so that it can skip the slots that were tried before a
+	// backtrack.
 	offers int
 
-	// own lists the groups that have or had executors of the topology.
+	// own lists the groups that have or had executors of the topology during this search.
 	own []*group
-	// favored and shunned list the supervisors that come before and after the ranked ones.
+	// favored lists the supervisors that are tried before the ranked supervisors, and shunned lists the supervisors that are tried last.
 	favored, shunned []*group
-	// rankedFor is the component for which the supervisors are ranked, or nil. stale is true if they must be ranked again.
+	// rankedFor is the component for which the supervisors are ranked, or nil. stale is true if the supervisors must be ranked again.
 	rankedFor *component
 	stale     bool
-	// ring holds the supervisors of the round-robin strategy, and turn is the index of the next one.
+	// ring holds the supervisors among which the round-robin strategy takes turns, and turn is the index of the next supervisor.
 	ring []*group
 	turn int
 
@@ -65,7 +67,8 @@ type search struct {
 	scratch            []slotRef
 }
 
-// runSearch runs a search. After a failure, the executors that it has placed so far stay until undo is called.
+// runSearch tries to place the executors in sequence, in that order, and reports whether all have a slot. After a failure, the executors
+// that it has placed so far stay on their slots until the caller calls undo.
 func (l *ledger) runSearch(j *job, sequence []int, how approach) (s *search, ok bool) {
 	l.searches++
 	s = &search{ledger: l, approach: how, job: j, sequence: sequence, steps: make([]step, len(sequence)), stale: true, began: l.now()}
@@ -98,7 +101,8 @@ func (l *ledger) now() time.Duration {
 	return l.cfg.Clock()
 }
 
-// listSupervisors fills favored and shunned. A slow or blacklisted supervisor comes last, even if it is favored.
+// listSupervisors fills s.favored and s.shunned from the hosts that the topology's conf favors or disfavors. A slow or blacklisted
+// supervisor comes last, even if its host is favored.
 func (s *search) listSupervisors() {
 	for _, n := range s.lastResort {
 		n.listed = true
@@ -122,7 +126,8 @@ func (s *search) listSupervisors() {
 	s.shunned = append(named(config.TopologySchedulerUnfavoredNodes), s.lastResort...)
 }
 
-// fillRing chooses the supervisors of the round-robin strategy among those that run no other topology.
+// fillRing chooses the supervisors for the round-robin strategy: the best supervisors that run no other topology, up to
+// topology.isolate.machines.
 func (s *search) fillRing() {
 	s.rank(nil)
 	s.eachSupervisor(func(n *group) bool {
@@ -133,35 +138,37 @@ func (s *search) fillRing() {
 	})
 }
 
-// exclusive reports whether a supervisor runs no topology but this one.
+// exclusive reports whether supervisor n runs no topology other than j.
 func (l *ledger) exclusive(j *job, n *group) bool {
 	return !slices.ContainsFunc(l.slots[n.node.first:n.node.end], func(s slot) bool { return s.owner != -1 && s.owner != j.index })
 }
 
-// rank discards the order of the supervisors, so that it is worked out again for a component.
+// rank discards the current ranking of the supervisors, so that the next walk ranks them again for component c.
 func (s *search) rank(c *component) {
 	s.rankings++
 	s.rankedFor, s.stale = c, false
 	if s.job.strategy == oldDefaultStrategy {
 		s.rankedFor = nil
 	}
-	if len(s.favored) > 0 && len(s.root.children) > 1 { // Executors on favored supervisors would change the racks' keys meanwhile.
+	if len(s.favored) > 0 && len(s.root.children) > 1 { // Rank the racks now, before executors on favored supervisors change their keys.
 		s.beginRanking(s.root)
 		s.completeRanking(s.root)
 	}
 }
 
-// eachSupervisor calls visit for all supervisors, best first, until it returns true.
+// eachSupervisor calls visit for all supervisors, the best first, until visit returns true. It reports whether visit did so.
 func (s *search) eachSupervisor(visit func(*group) bool) bool {
 	return slices.ContainsFunc(s.favored, visit) || s.walk(s.root, visit) || slices.ContainsFunc(s.shunned, visit)
 }
 
+// run places the executors one after another, with backtracking, and reports whether it has placed all of them within the limits on search
+// states and time.
 func (s *search) run() bool {
 	limit := s.job.maxStates
 	if s.cfg.MaxStates > 0 {
 		limit = min(limit, s.cfg.MaxStates)
 	}
-	if len(s.sequence) >= limit { // Storm refuses such a topology.
+	if len(s.sequence) >= limit { // Storm refuses a topology with more executors than search states; gust raises the limit instead.
 		limit += len(s.sequence)
 	}
 	for s.at < len(s.sequence) {
@@ -181,15 +188,16 @@ func (s *search) run() bool {
 	return true
 }
 
+// isBound reports whether a position in the sequence holds an acker that was already placed along with another executor.
 func (s *search) isBound(position int) bool {
 	return position >= s.firstAcker && position < s.firstAcker+s.bound
 }
 
-// placeCurrent puts the current executor on the next slot that fits.
+// placeCurrent puts the current executor on the next untried slot on which it fits, and reports whether it found a slot.
 func (s *search) placeCurrent() bool {
 	it := &s.job.items[s.sequence[s.at]]
-	// Storm starts over when the component is the same as before, although it means to do so when it differs. The placements
-	// depend on that, so it is the same here.
+	// Storm ranks the supervisors again when the component is the same as the previous executor's, although it means to do so when the
+	// component differs. Storm's placements depend on this mistake, so gust repeats it.
 	startOver := s.at == 0 || it.component == s.job.items[s.sequence[s.at-1]].component
 	s.offers = 0
 	if s.job.strategy == roundRobinStrategy {
@@ -206,7 +214,8 @@ func (s *search) placeCurrent() bool {
 	return s.fitsAnywhere(it) && s.eachSupervisor(s.offer)
 }
 
-// fitsAnywhere saves ranking all supervisors for an executor that fits on none.
+// fitsAnywhere reports whether any supervisor has a slot that accepts the executor. The check avoids ranking all supervisors for an
+// executor that fits nowhere.
 func (s *search) fitsAnywhere(it *item) bool {
 	for range s.supervisors {
 		for _, slot := range s.slotsFor(it, s.supervisors[s.lastFit]) {
@@ -219,8 +228,8 @@ func (s *search) fitsAnywhere(it *item) bool {
 	return false
 }
 
-// slotsFor returns the slots of a supervisor that were vacant when the search began, or none if the executor cannot run there. The
-// result is valid until the next call.
+// slotsFor returns the slots of supervisor n that were vacant when the search began, or nil if the executor cannot run on the supervisor.
+// The result is valid until the next call.
 func (s *search) slotsFor(it *item, n *group) []slotRef {
 	s.scratch = s.scratch[:0]
 	unfit := (n.node.noJava || s.job.noRelease[n.node.id]) && it.engine == "" && s.job.flow == nil
@@ -241,7 +250,7 @@ func (s *search) slotsFor(it *item, n *group) []slotRef {
 	return s.scratch
 }
 
-// accepts adds the limits of the approach to fits.
+// accepts reports whether an executor fits on a slot and also stays within the search's limits maxFetch and maxWorkers.
 func (s *search) accepts(it *item, slot slotRef) bool {
 	fetching := s.workers[slot].node.fetching
 	if s.maxFetch > 0 && it.state.Lost > 0 && fetching > 0 && fetching+int64(it.state.Lost) > s.maxFetch {
@@ -253,7 +262,8 @@ func (s *search) accepts(it *item, slot slotRef) bool {
 	return s.fits(s.job, it, slot)
 }
 
-// offer tries the current executor on the slots of a supervisor, and skips those that it has tried before.
+// offer puts the current executor on the first slot of supervisor n that accepts it, and reports whether it found a slot. It skips the
+// slots that the executor tried before a backtrack.
 func (s *search) offer(n *group) bool {
 	s.visits++
 	k, st := s.sequence[s.at], &s.steps[s.at]
@@ -276,7 +286,8 @@ func (s *search) offer(n *group) bool {
 	return false
 }
 
-// bindAckers gives a new worker its share of the ackers, as far as they fit, and returns their number.
+// bindAckers puts up to topology.ras.acker.executors.per.worker unplaced ackers into a new worker, as far as they fit, and returns how many
+// it placed.
 func (s *search) bindAckers(slot slotRef) (n int) {
 	for ; n < s.job.ackersPerWorker && s.firstAcker+s.bound < len(s.sequence); n++ {
 		k := s.sequence[s.firstAcker+s.bound]
@@ -290,7 +301,7 @@ func (s *search) bindAckers(slot slotRef) (n int) {
 	return n
 }
 
-// backtrack returns to the previous executor, and takes it and its ackers off their slot.
+// backtrack steps back to the previous executor, and unassigns that executor and the ackers that were placed along with it.
 func (s *search) backtrack() {
 	s.steps[s.at] = step{}
 	s.at--
@@ -308,7 +319,7 @@ func (s *search) backtrack() {
 	s.stale = true
 }
 
-// count updates the number of the topology's executors in the groups of a slot.
+// count adds change to the number of the topology's executors on the slot's supervisor, and on its host, its rack and the cluster.
 func (s *search) count(slot slotRef, change int32) {
 	for g := s.workers[slot].node; g != nil; g = g.parent {
 		g.executors += change
@@ -327,11 +338,12 @@ func (s *search) undo() {
 	}
 }
 
-// success and failure return Storm's texts for the result.
+// success returns the topology's status after a successful search, in Storm's words.
 func (s *search) success() string {
 	return fmt.Sprintf("%sFully Scheduled by %s (%s)", running, s.job.strategy, effort(s.states, s.now()-s.began, s.backtracks))
 }
 
+// failure returns the part of the topology's status that describes a failed search, in Storm's words.
 func (s *search) failure() string {
 	return s.job.cannotSchedule(effort(s.states, s.now()-s.began, s.backtracks), s.at, len(s.sequence))
 }

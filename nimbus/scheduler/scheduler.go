@@ -30,86 +30,89 @@ type Placement struct {
 	Slot     Slot
 }
 
-// Current is one entry of a topology's assignment. Alive is true if the worker sends heartbeats or still has
+// Current is one executor's entry in a topology's existing assignment. Alive is true if the executor's worker sends heartbeats or still has
 // time to start.
 type Current struct {
 	Placement
 	Alive bool
 }
 
-// Supervisor is a registered supervisor with all its ports, used or not, in any order. Only the resource-aware
-// scheduler looks at Resources. Host and Rack matter to it and to dataflows.
+// Supervisor is a registered supervisor with all its ports, used or not, in any order. Only the resource-aware scheduler reads Resources.
+// Host and Rack affect only the resource-aware scheduler and the placement of dataflows.
 type Supervisor struct {
 	ID    string
 	Host  string
 	Ports []int32
-	// Slow says that it gets work only when no other has a free slot.
+	// Slow is true if the supervisor should get work only when no other supervisor has a free slot.
 	Slow bool
-	// NoJava says that it cannot start Java workers. It gets them only if no supervisor can, so that their failure names the cause.
+	// NoJava is true if the supervisor cannot start Java workers. It still gets Java workers if no supervisor can start them, so that the
+	// failed launch shows the cause to the user.
 	NoJava bool
-	// Layout is the layout of the keyed states that it can host, or 0 for any.
+	// Layout is the version of the replication protocol that the supervisor runs. The supervisor can host only keyed states with the same
+	// layout. 0 means that it can host any state.
 	Layout int
-	// Rack is the rack of its host, or "" for the default rack.
+	// Rack is the rack of the supervisor's host, or "" for the default rack.
 	Rack string
-	// Resources is what it offers, under the names of SupervisorInfo.resources_map.
+	// Resources holds the supervisor's capacity of each resource, under the names of SupervisorInfo.resources_map.
 	Resources map[string]float64
-	// Reserved is the part of that which no new executor may get, such as the memory of keyed state.
+	// Reserved lists the parts of Resources that no new executor may get, such as the memory that keyed state occupies.
 	Reserved []topology.Request
-	// StandbyJVMs says that it gives each Java worker a warm standby JVM, whatever the topology's conf says.
+	// StandbyJVMs is true if the supervisor gives each Java worker a warm standby JVM, whatever the topology's conf says.
 	StandbyJVMs bool
 }
 
-// Topology is what one topology wants and has.
+// Topology describes the workers and executors that one topology needs, and where its executors run now.
 type Topology struct {
 	ID string
 	// Workers is the number of slots the topology may use (StormBase.num_workers).
 	Workers int
-	// Executors are all executors it should run, in any order.
+	// Executors lists all executors that the topology should run, in any order.
 	Executors []Executor
 	// Engines names the engine of each executor that does not run on Java; executors
 	// of different engines never share a slot.
 	Engines map[Executor]Engine
-	// LackingRelease has the supervisors that get none of its Java workers, because they lack its release of Storm or its version
-	// of field state.
+	// LackingRelease holds the ids of the supervisors that get no Java workers of the topology, because they lack the topology's release of
+	// Storm or its version of field state.
 	LackingRelease map[string]bool
 	// Moves is true if non-Java executors may have been migrated individually. Their slots are then kept even
 	// if they are unevenly filled or outnumber Workers.
 	Moves bool
-	// Current is its assignment as last written, in any order; empty if none.
+	// Current is the topology's assignment as Nimbus last wrote it, in any order. It is empty if the topology has no assignment.
 	Current []Current
-	// Rebalance ignores Current: all executors are placed from scratch, and their slots are free in this same
+	// Rebalance makes the pass ignore Current and place all executors from scratch. The topology's old slots are free for reuse in the same
 	// pass.
 	Rebalance bool
-	// Stateful is true if its executors have keyed state that must be transferred when they move.
+	// Stateful is true if the topology's executors have keyed state that must be transferred when they move.
 	Stateful bool
 	// States describes the keyed state of each executor for which it is known.
 	States map[Executor]State
-	// Spread lets it have more than Workers after the loss of large states.
+	// Spread lets the topology use more slots than Workers while it recovers large states from a lost supervisor.
 	Spread Spread
-	// Demand is what the resource-aware scheduler needs to know. That scheduler ignores Workers and Moves.
+	// Demand describes the topology's resource requests to the resource-aware scheduler, which ignores Workers and Moves.
 	Demand *Demand
-	// Tracking marks the spouts and ackers, whose tuple trees a restart loses. Only KeepWorkers reads it, and keeps their workers first.
+	// Tracking marks the spouts and ackers, because restarting them loses the pending tuple trees. Only KeepWorkers reads the field, and
+	// prefers to keep the workers that run these executors.
 	Tracking map[Executor]bool
-	// Ending lists the slots whose workers are ending, or must restart even if their executors stay. Only KeepWorkers reads it, and
-	// uses these slots last.
+	// Ending lists the slots whose workers are shutting down, or must restart even if their executors stay. Only KeepWorkers reads the
+	// field, and prefers other slots for new workers.
 	Ending []Slot
 	// Dataflow is nil unless the topology is a dataflow.
 	Dataflow *Dataflow
 }
 
-// Input is everything a pass looks at.
+// Input holds all the data on which a scheduling pass depends.
 type Input struct {
-	// Now is the time in seconds; only differences count.
+	// Now is the current time in seconds. Only differences between passes matter, so any origin will do.
 	Now int64
 	// Kind is the scheduler to use; the zero value is the default one.
 	Kind Kind
-	// Supervisors are those present, each id once.
+	// Supervisors lists the supervisors that are present. No id may occur twice.
 	Supervisors []Supervisor
-	// Topologies are served in this order when slots are scarce, each id once.
+	// Topologies lists the topologies in the order in which they get slots when slots are scarce. No id may occur twice.
 	Topologies []Topology
-	// Blacklist is Output.Blacklist of the pass before; nil at first.
+	// Blacklist is Output.Blacklist of the previous pass, or nil for the first pass.
 	Blacklist Blacklist
-	// Limits of the blacklist; the zero value switches it off.
+	// Limits says when a supervisor is blacklisted. The zero value switches the blacklist off.
 	Limits BlacklistLimits
 	// Resources holds the settings of the resource-aware scheduler.
 	Resources Resources
@@ -121,11 +124,10 @@ type Output struct {
 	Topologies []Outcome
 	// Blacklist goes into the next pass's Input.
 	Blacklist Blacklist
-	// Released are the supervisors that this pass took off the blacklist before
-	// their time because slots were lacking, sorted.
+	// Released lists, sorted, the supervisors that this pass took off the blacklist early because topologies lacked slots.
 	Released []string
-	// Again is true if a topology lacks slots while some are withheld because a worker died on them. The next
-	// pass may use those, so the caller should run one after writing the assignments.
+	// Again is true if a topology lacks slots while this pass withholds slots on which a worker has died. The next pass may use the
+	// withheld slots, so the caller should run another pass after writing the assignments.
 	Again bool
 }
 
@@ -138,18 +140,18 @@ type Outcome struct {
 	Unplaced []Executor
 	// Workers is the number of slots in use.
 	Workers int
-	// Changed says that Placements differs from the topology's Current.
+	// Changed is true if Placements differs from the topology's current assignment.
 	Changed bool
-	// Status is one sentence for people: "Fully Scheduled", or how much is
-	// placed and what is missing.
+	// Status is the scheduling status that users see. It is "Fully Scheduled", or says how much is placed and what is missing.
 	Status string
-	// Lack is the code of what Status says is missing, or "".
+	// Lack is the error code for the shortage that Status describes, or "" if there is no such code.
 	Lack errcode.Code
-	// EvictedBy is the id of the topology for which this one has lost its workers in this pass, or "". It may have been placed again.
+	// EvictedBy is the id of the more important topology that has evicted this topology in this pass, or "". The evicted topology may have
+	// been placed again on other slots.
 	EvictedBy string
-	// Stuck says that the rebalance of a dataflow has found no room for its tasks, which keep their slots.
+	// Stuck is true if the rebalance of a dataflow has found no room for its tasks, so the tasks keep their old slots.
 	Stuck bool
-	// Returned says that executors have gone back to their State.Holder.
+	// Returned is true if this pass has moved executors back to the supervisor that stores their large states (State.Holder).
 	Returned bool
 }
 
@@ -173,7 +175,7 @@ func Schedule(in Input) (Output, error) {
 	for i := range p.plans {
 		p.regroup(int32(i))
 	}
-	p.reclaimSurplus() // Before regroup, it would free slots that their executors take again.
+	p.reclaimSurplus() // This follows regroup, which would otherwise move executors back to the slots that are freed here.
 	switch in.Kind {
 	case Even:
 		p.placeAll()
@@ -181,7 +183,7 @@ func Schedule(in Input) (Output, error) {
 		p.balance()
 	}
 	for i := range p.plans {
-		p.placeDataflow(int32(i)) // It can do without free slots, so it may not have had its turn.
+		p.placeDataflow(int32(i)) // A dataflow needs no free slot, but placeAll stops when none is left and may have skipped it.
 		p.joinWorkers(int32(i))
 	}
 	out := Output{

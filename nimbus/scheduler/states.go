@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // This file places executors that have keyed state. A state is fetched from many peers at once, so the receiver's network link is the
-// bottleneck. A supervisor can only receive states of its own layout.
+// bottleneck. A supervisor can only receive states of its own layout, which is its version of the replication protocol.
 
 package scheduler
 
@@ -13,22 +13,23 @@ import (
 
 // State describes the keyed states of one executor.
 type State struct {
-	// Lost is their size in bytes on a supervisor that was lost.
+	// Lost is the size in bytes of the executor's states that were on a lost supervisor, and that its new supervisor must fetch.
 	Lost uint64
-	// Layout is that of the supervisors that have them; 0 fits all.
+	// Layout is the Supervisor.Layout of the supervisors that store the states. 0 means that any supervisor can host the states.
 	Layout int
-	// Large is true if a copy of them would take long; see holders.go.
+	// Large is true if copying the states to another supervisor would take long; see large_states.go.
 	Large bool
-	// Holder is the supervisor on which the executor should run because it has these large states, or "".
+	// Holder is the id of the primary that stores the large states, and on which the executor should therefore run. It is "" if the
+	// executor is tied to no supervisor.
 	Holder string
 }
 
 // Spread gives a topology more workers than it asked for, so that its lost states are recovered over more network links. The extra workers
 // stay until a rebalance, or until another topology lacks slots.
 type Spread struct {
-	// Above is the most bytes that one worker should have to fetch, or 0 for no limit.
+	// Above is the maximum number of bytes that one worker should have to fetch. 0 sets no limit, so no workers are added.
 	Above uint64
-	// Most is the maximum number of workers, or 0 for no limit.
+	// Most is the maximum number of the topology's workers, including the extra workers, or 0 for no limit.
 	Most int
 }
 
@@ -49,9 +50,11 @@ func (plan *topologyPlan) layouts() []int {
 	return all
 }
 
+// fits reports whether the node can host a keyed state with the given layout.
 func (n *node) fits(layout int) bool { return layout == 0 || n.layout == 0 || n.layout == layout }
 
-// room counts the free slots for a layout, and the nodes with such slots that are not slow and have nothing to fetch yet.
+// room returns the number of free slots on the nodes that can host states of a layout. idle counts how many of these nodes are not slow and
+// have no state to fetch yet.
 func (p *pass) room(layout int) (slots, idle int) {
 	for i := range p.nodes {
 		if n := &p.nodes[i]; n.free > 0 && n.fits(layout) {
@@ -64,7 +67,8 @@ func (p *pass) room(layout int) (slots, idle int) {
 	return slots, idle
 }
 
-// releaseMisfits frees slots whose supervisor has the wrong layout. A supervisor may get work before it reports its layout.
+// releaseMisfits frees the plan's slots whose supervisor cannot host the layout of an executor's state. This happens because a supervisor
+// may get work before it has reported its layout.
 func (p *pass) releaseMisfits(plan *topologyPlan) {
 	if len(plan.states) == 0 {
 		return
@@ -78,7 +82,8 @@ func (p *pass) releaseMisfits(plan *topologyPlan) {
 	p.release(plan, drop)
 }
 
-// waiting groups the unplaced executors by layout. Executors without a layout join the first group that has one.
+// waiting returns the indices of the unplaced executors, grouped by the layout of their states. Executors without a layout join the group
+// of the first unplaced executor that has a layout.
 func (plan *topologyPlan) waiting() map[int][]int {
 	first := 0
 	for e, s := range plan.place {
@@ -96,8 +101,8 @@ func (plan *topologyPlan) waiting() map[int][]int {
 	return groups
 }
 
-// placeStateful is place for a topology with keyed state that may take n more slots. Each layout gets a proportional share, and at least
-// one slot.
+// placeStateful places the unplaced executors of plan i, which has keyed state and may take n more slots. The executors of each layout get
+// a share of the n slots in proportion to their number, and at least one slot. Large lost states may get extra slots; see Spread.
 func (p *pass) placeStateful(i int32, n int) {
 	plan := &p.plans[i]
 	groups := plan.waiting()
@@ -127,8 +132,8 @@ func (p *pass) placeStateful(i int32, n int) {
 	}
 }
 
-// bySize sorts executors by the bytes they must fetch, largest first, and returns those sizes. If the total is within the Spread's limit,
-// all sizes are zero.
+// bySize sorts a group of executors by the bytes that they must fetch, largest first, and returns the sizes in that order. If Spread.Above
+// is 0 or covers the total, bySize keeps the order and returns only zeros.
 func (plan *topologyPlan) bySize(group []int) []uint64 {
 	sizes, sum := make([]uint64, len(group)), uint64(0)
 	for _, e := range group {
@@ -144,7 +149,7 @@ func (plan *topologyPlan) bySize(group []int) []uint64 {
 	return sizes
 }
 
-// surplus returns how many extra slots topology i may take without depriving another topology.
+// surplus returns how many extra slots plan i may take without exceeding Spread.Most or taking slots that any plan still needs.
 func (p *pass) surplus(i int32) int {
 	plan := &p.plans[i]
 	free, own := p.free, 0
@@ -161,8 +166,9 @@ func (p *pass) surplus(i int32) int {
 	return free
 }
 
-// receiversFor returns how many workers, between least and most, should fetch states of these sizes. It adds workers only if that shortens
-// the longest fetch by more than an eighth.
+// receiversFor returns how many workers, between least and most, should fetch states of the given sizes, which are in descending order. It
+// adds workers only while some worker would fetch more than enough bytes, and only if that shortens the longest fetch by more than an
+// eighth.
 func receiversFor(sizes []uint64, enough uint64, least, most int) int {
 	best := least
 	_, longest := deal(sizes, best)
@@ -174,8 +180,9 @@ func receiversFor(sizes []uint64, enough uint64, least, most int) int {
 	return best
 }
 
-// deal assigns sizes, sorted in descending order, to n workers. Each goes to the worker with the fewest bytes so far, or, if it is 0, to
-// the one with the fewest executors. longest is the largest total.
+// deal distributes executors over n workers, given the sizes of their states in descending order. Each executor goes to the worker with the
+// fewest bytes so far, or, if its size is 0, to the worker with the fewest executors. to holds each executor's worker, and longest is the
+// largest number of bytes that a worker gets.
 func deal(sizes []uint64, n int) (to []int, longest uint64) {
 	bytes, counts := make([]uint64, n), make([]uint64, n)
 	to = make([]int, len(sizes))
@@ -191,8 +198,8 @@ func deal(sizes []uint64, n int) (to []int, longest uint64) {
 	return to, slices.Max(bytes)
 }
 
-// nextReceivers is nextSlots for workers that fetch state. It prefers the node with the fewest fetches for any topology, and then the one
-// with the most free slots. n must not exceed the free slots for the layout.
+// nextReceivers returns n free slots for workers that must fetch states of a layout. It prefers the node with the fewest fetches for any
+// topology, and then the node with the most free slots. n must not exceed the number of free slots for the layout.
 func (p *pass) nextReceivers(n, layout int) []slotRef {
 	order := p.bySpace()
 	given := make([]int32, len(p.nodes))
@@ -211,7 +218,8 @@ func (p *pass) nextReceivers(n, layout int) []slotRef {
 	return out
 }
 
-// receivesBefore orders nodes for nextReceivers; slow ones come last there too.
+// receivesBefore reports whether n is a better node than other for a worker that must fetch state. A node that is not slow is better than a
+// slow node, and otherwise the node with fewer fetches is better.
 func (n *node) receivesBefore(other *node) bool {
 	if n.slow != other.slow {
 		return other.slow

@@ -9,7 +9,8 @@ import (
 	"slices"
 )
 
-// reclaimSurplus frees as many extra slots as the other topologies lack. Their executors join their topology's remaining workers.
+// reclaimSurplus frees the extra workers that a Spread has added, as far as other topologies lack slots. The executors of a freed worker
+// join another worker of their topology.
 func (p *pass) reclaimSurplus() {
 	short := -p.free
 	for i := range p.plans {
@@ -32,8 +33,8 @@ func (p *pass) hasSurplus(plan *topologyPlan) bool {
 		!slices.ContainsFunc(plan.used, unsettled) && len(plan.layouts()) == 1
 }
 
-// mergeWorker moves the executors of a topology's smallest worker to its next smallest, so that only one other worker restarts. A worker
-// on a slow node is the first to go and the last to grow.
+// mergeWorker frees the smallest worker of plan i, and moves all its executors to the next smallest worker, so that only one other worker
+// restarts. A worker on a slow node is the first choice to be freed, and the last choice to receive the executors.
 func (p *pass) mergeWorker(i int32) {
 	plan := &p.plans[i]
 	slow := func(s slotRef) bool { return p.nodes[p.slots[s].node].slow }

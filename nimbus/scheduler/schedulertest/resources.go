@@ -19,7 +19,7 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// ResourceCase is one problem for the resource-aware scheduler. Its confs leave out Storm's defaults.
+// ResourceCase is the input of one pass of the resource-aware scheduler. Its confs leave out Storm's defaults.
 type ResourceCase struct {
 	Conf        config.Conf          `json:"conf"`
 	Supervisors []ResourceSupervisor `json:"supervisors"`
@@ -33,12 +33,12 @@ type ResourceSupervisor struct {
 	Resources map[string]float64 `json:"resources"`
 }
 
-// ResourceTopology is a topology of a ResourceCase. NewResourceTopology makes one.
+// ResourceTopology is a topology of a ResourceCase. Create it with NewResourceTopology.
 type ResourceTopology struct {
 	ID       string `json:"id"`
 	Owner    string `json:"owner"`
 	Launched int64  `json:"launched"`
-	// Submitted is the user's conf, and Added what Nimbus adds to it at the submit.
+	// Submitted is the user's conf. Added holds the keys that Nimbus adds to that conf at the submit.
 	Submitted config.Conf `json:"submitted"`
 	Added     config.Conf `json:"added"`
 	// Code is the normalized topology in Thrift's binary protocol.
@@ -49,7 +49,8 @@ type ResourceTopology struct {
 	demand scheduler.Demand
 }
 
-// NewResourceTopology completes a topology as a submit does.
+// NewResourceTopology prepares a user's topology as Nimbus does at a submit: it applies the default conf, adds the system components, and
+// computes the tasks, the executors and their resource requests.
 func NewResourceTopology(id, owner string, launched int64, submitted config.Conf, user *storm.StormTopology) (*ResourceTopology, error) {
 	defaults, err := config.Builtin()
 	if err != nil {
@@ -78,7 +79,7 @@ func NewResourceTopology(id, owner string, launched int64, submitted config.Conf
 	return t, errors.Join(errs[:]...)
 }
 
-// Input gives the case as the scheduler takes it.
+// Input converts the case to the scheduler's input.
 func (c *ResourceCase) Input() (scheduler.Input, error) {
 	in := scheduler.Input{Kind: scheduler.ResourceAware, Resources: scheduler.ResourcesFrom(c.Conf)}
 	for _, s := range c.Supervisors {
@@ -99,8 +100,9 @@ func (c *ResourceCase) Input() (scheduler.Input, error) {
 	return in, err
 }
 
-// Violations checks a result of the resource-aware scheduler against every limit of its input, in which no limit may be exceeded yet.
-// It shares no code with the scheduler, and adds up resources as Nimbus does for an assignment.
+// Violations returns an error for each resource limit or constraint that an output of the resource-aware scheduler breaks. The assignments
+// in the input must be within the limits. Violations shares no code with the scheduler, and adds up resources as Nimbus does for an
+// assignment.
 func Violations(in scheduler.Input, out scheduler.Output) error {
 	var errs []error
 	used, owners := map[string]map[string]float64{}, map[scheduler.Slot]string{}
@@ -142,7 +144,7 @@ func Violations(in scheduler.Input, out scheduler.Output) error {
 	return errors.Join(errs...)
 }
 
-// slack allows for the rounding of amounts such as 0.1.
+// slack is the amount by which a sum may exceed a limit, because amounts such as 0.1 have rounding errors.
 const slack = 1e-3
 
 func nodeShared(user *storm.StormTopology, components []string) (sum float64) {
@@ -154,7 +156,8 @@ func nodeShared(user *storm.StormTopology, components []string) (sum float64) {
 	return sum
 }
 
-// constraintsOf returns the constraints of one component, in the form of a map. They count only under the constraint solver.
+// constraintsOf returns the constraints of one component, as an entry of the map form of topology.ras.constraints. It returns nil unless
+// the topology uses ConstraintSolverStrategy, because the other strategies ignore constraints.
 func constraintsOf(conf config.Conf, component string) config.Conf {
 	if !strings.HasSuffix(conf.String(config.TopologySchedulerStrategy, ""), "ConstraintSolverStrategy") {
 		return nil
@@ -198,14 +201,14 @@ func checkWorker(t scheduler.Topology, slot scheduler.Slot, components []string,
 	return nil
 }
 
-// ResourceAnswer is what Storm's scheduler made of a ResourceCase.
+// ResourceAnswer is the result that Storm's resource-aware scheduler gave for a ResourceCase.
 type ResourceAnswer struct {
 	// Seconds is the time that the scheduler took, without reading the case.
 	Seconds    float64
 	Topologies map[string]struct {
 		Status string
 		Placed []Line
-		// Added is what Storm's Nimbus would have added to the conf.
+		// Added holds the keys that Storm's Nimbus would have added to the topology's conf.
 		Added map[string]int64
 	}
 }

@@ -21,15 +21,15 @@ const (
 	Priorities = "org.apache.storm.scheduler.resource.strategies.priority."
 )
 
-// Part is a component for Chain.
+// Part describes one spout or bolt of the topology that Chain builds.
 type Part struct {
 	Name      string
 	Executors int32
-	// Resources holds its requests under their short names, such as onheap.memory.mb.
+	// Resources holds the requests of each executor under their short names, such as onheap.memory.mb.
 	Resources map[string]float64
 }
 
-// Chain returns a topology whose first part is a spout, and in which each further part is a bolt that reads from the one before.
+// Chain returns a topology whose first part is a spout, and in which each further part is a bolt that reads from the previous part.
 func Chain(parts ...Part) *storm.StormTopology {
 	t := &storm.StormTopology{Spouts: map[string]*storm.SpoutSpec{}, Bolts: map[string]*storm.Bolt{}, StateSpouts: map[string]*storm.StateSpoutSpec{}}
 	object := &storm.ComponentObject{SerializedJava: []byte{0xac, 0xed, 0, 5}}
@@ -51,8 +51,8 @@ func Chain(parts ...Part) *storm.StormTopology {
 	return t
 }
 
-// LargeResourceCase returns an empty cluster in racks of 40 hosts, and topologies of ten users with about 40 executors each. With
-// 1,000 supervisors and 300 topologies, they need about two thirds of its slots.
+// LargeResourceCase returns an empty cluster in racks of 40 hosts, and topologies of ten users with about 40 executors each. With 1,000
+// supervisors and 300 topologies, the topologies need about two thirds of the slots.
 func LargeResourceCase(supervisors, topologies int) (*ResourceCase, error) {
 	c := &ResourceCase{Conf: config.Conf{}}
 	for i := range supervisors {
@@ -74,7 +74,7 @@ func LargeResourceCase(supervisors, topologies int) (*ResourceCase, error) {
 	return c, nil
 }
 
-// generator draws the parts of a ResourceCase. drawn counts them, which makes their names unique.
+// generator builds a random ResourceCase. drawn counts the supervisors and topologies created so far, and makes their names unique.
 type generator struct {
 	*rand.Rand
 	c     *ResourceCase
@@ -87,8 +87,8 @@ func pick[T any](g *generator, values ...T) T { return values[g.IntN(len(values)
 
 func (g *generator) oneIn(n int) bool { return g.IntN(n) == 0 }
 
-// GenerateResources returns a small random cluster that is about as large as its topologies need, after a few passes between which
-// topologies were submitted and killed, and supervisors joined and were lost.
+// GenerateResources returns a small random cluster that is about as large as its topologies need. The cluster has been through a few
+// passes, between which topologies were submitted and killed, and supervisors joined and were lost.
 func GenerateResources(r *rand.Rand) (*ResourceCase, error) {
 	g := &generator{Rand: r, c: &ResourceCase{Conf: config.Conf{}}, users: 1 + r.IntN(3), racks: r.IntN(3) == 0}
 	g.drawConf()
@@ -175,7 +175,7 @@ func (g *generator) addTopology() error {
 	user := Chain(parts...)
 	anyPart := func() string { return pick(g, parts...).Name }
 	for _, p := range parts[1:] {
-		if g.oneIn(3) { // This may close a cycle.
+		if g.oneIn(3) { // Add an input from a random component, which may create a cycle.
 			inputs, from := user.Bolts[p.Name].Common.Inputs, anyPart()
 			for stream := range inputs {
 				if stream.ComponentId == from {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds the JSON form of a case and the generator.
+// This file holds the JSON form of a test case for the default scheduler, and generates random cases.
 
 package schedulertest
 
@@ -11,7 +11,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/scheduler"
 )
 
-// Case is one scheduling problem, as JSON lines carry it. The blacklist is not part of it.
+// Case is the input of one scheduling pass, in the form that is stored as a line of JSON. It has no blacklist.
 type Case struct {
 	Supervisors []Supervisor `json:"supervisors"`
 	Topologies  []Topology   `json:"topologies"`
@@ -33,7 +33,7 @@ type Topology struct {
 	Rebalance bool       `json:"rebalance,omitempty"`
 }
 
-// Line is one executor on one slot. In a Case, Alive says whether it still heartbeats.
+// Line places one executor on one slot. In a Case, Alive says whether the executor still sends heartbeats.
 type Line struct {
 	Start int32  `json:"s"`
 	End   int32  `json:"e"`
@@ -42,10 +42,10 @@ type Line struct {
 	Alive bool   `json:"a,omitempty"`
 }
 
-// Answer is the placement of each topology by id, by ascending first task.
+// Answer maps the id of each topology to its placement, which is sorted by first task.
 type Answer map[string][]Line
 
-// Input gives the case as the scheduler takes it.
+// Input converts the case to the scheduler's input.
 func (c Case) Input() scheduler.Input {
 	in := scheduler.Input{}
 	for _, s := range c.Supervisors {
@@ -70,7 +70,7 @@ func (c Case) Input() scheduler.Input {
 	return in
 }
 
-// AnswerOf gives an output as an answer.
+// AnswerOf converts the scheduler's output to an Answer, which can be compared with Storm's answer.
 func AnswerOf(out scheduler.Output) Answer {
 	a := Answer{}
 	for _, o := range out.Topologies {
@@ -139,7 +139,7 @@ func newExecutors(r *rand.Rand) [][2]int32 {
 	return out
 }
 
-// scatter puts executors on arbitrary slots, as no scheduler would.
+// scatter gives the topologies a random, uneven assignment that no scheduler would produce, with some dead and some unplaced executors.
 func (c *Case) scatter(r *rand.Rand) {
 	var slots []Line
 	for _, s := range c.Supervisors {
@@ -166,7 +166,7 @@ func (c *Case) scatter(r *rand.Rand) {
 	}
 }
 
-// settle makes an answer the current assignment, all alive.
+// settle makes an answer the current assignment of the case, and marks all executors as alive.
 func (c *Case) settle(a Answer) {
 	for k := range c.Topologies {
 		t := &c.Topologies[k]
@@ -225,7 +225,7 @@ func (c *Case) loseSupervisor(r *rand.Rand) {
 	}
 }
 
-// killWorker makes all, or one, of the executors of some slot dead.
+// killWorker picks a random slot of a random topology, and marks either all executors on that slot or just one executor as dead.
 func (c *Case) killWorker(r *rand.Rand) {
 	t := &c.Topologies[r.IntN(len(c.Topologies))]
 	if len(t.Current) == 0 {
