@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Applying the cases to the choice of a state's replica hosts.
+// This file keeps the hosts and links that are set aside out of the choice of a state's replica hosts.
 
 package sickness
 
@@ -10,10 +10,11 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// Avoidance marks the hosts that are set aside, during one round of decisions.
+// Avoidance marks the hosts that are set aside in lists of candidate replica hosts. It caches its results, so it is valid for only one
+// round of placement decisions.
 type Avoidance struct {
 	aside map[Subject]Case
-	// known has the results of Mark, because the states share a few lists of hosts.
+	// known caches the results of Mark, because many states use the same list of hosts.
 	known map[markKey][]replica.Candidate
 }
 
@@ -23,7 +24,7 @@ type markKey struct {
 	replicas int
 }
 
-// NewAvoidance returns nil if no case is set aside.
+// NewAvoidance returns an Avoidance for the cases that are set aside, or nil if no case is set aside.
 func NewAvoidance(cases []Case) *Avoidance {
 	a := &Avoidance{aside: map[Subject]Case{}, known: map[markKey][]replica.Candidate{}}
 	for _, c := range cases {
@@ -37,10 +38,12 @@ func NewAvoidance(cases []Case) *Avoidance {
 	return a
 }
 
-// Mark returns live as a state with a primary and a number of replicas is to see it. The receiver may be nil.
+// Mark returns the candidates in live, with the sick hosts marked, for a state that has the given primary and number of replicas. It does
+// not modify live. The receiver may be nil.
 //
-// A host that is set aside counts as full, so it gets no new replicas. If it blocks commits, they go on without it. A host that still
-// works is marked only if the others suffice, because a slow replica is better than none. An evicted host is also suspect, so no task waits for it.
+// A host that is set aside is marked Full, so it gets no new replicas. If the host blocks commits, it is also marked Blocking, so that
+// commits go on without it. A host that still works is marked only if enough other hosts remain, because a slow replica is better than no
+// replica. An evicted host is also marked Suspect, so that no task waits for it.
 func (a *Avoidance) Mark(live []replica.Candidate, primary replica.Peer, replicas int) []replica.Candidate {
 	if a == nil || len(live) == 0 {
 		return live
@@ -53,7 +56,7 @@ func (a *Avoidance) Mark(live []replica.Candidate, primary replica.Peer, replica
 }
 
 func (a *Avoidance) mark(live []replica.Candidate, primary replica.Peer, replicas int) []replica.Candidate {
-	// A legacy primary cannot replace a full host without giving up its replica first.
+	// A primary of an older release cannot replace a full host without first giving up the replica there, so no host is marked Full for it.
 	legacy := slices.ContainsFunc(live, func(c replica.Candidate) bool { return c.Peer == primary && c.Legacy })
 	marked := slices.Clone(live)
 	var working []int
@@ -83,8 +86,8 @@ func (a *Avoidance) mark(live []replica.Candidate, primary replica.Peer, replica
 	return marked
 }
 
-// FullToRelieve returns the hosts with a full disk, if they are to get no work. That needs enough others for a primary and its replicas,
-// and no more than a third may be full.
+// FullToRelieve returns the hosts that should get no work because their disks are full. It returns nil if too few other hosts remain for a
+// primary and its replicas, or if more than a third of the hosts, and more than one host, are full.
 func FullToRelieve(live []replica.Candidate, replicas int) (full []replica.Peer) {
 	for _, c := range live {
 		if c.Full {

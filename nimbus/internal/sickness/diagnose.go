@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Finding the faults that explain the supervisors' reports.
+// This file finds the faults that explain the supervisors' reports.
 
 package sickness
 
@@ -13,18 +13,20 @@ import (
 )
 
 const (
-	// A disk or a replica host is slow if it takes at least slowFloor, and slowFactor times as long as the median of the others.
+	// A disk or a replica host is slow if its latency is at least slowFloor, and at least slowFactor times the usual (median) latency.
 	slowFloor  = 200 * time.Millisecond
 	slowFactor = 8
-	// strainedAfter is the stall from which a disk explains the waits of others, and counts towards a fault of all disks.
+	// strainedAfter is the delay from which a disk counts as strained. A strained disk explains why primaries wait for its host, and counts
+	// towards a fault that all disks share.
 	strainedAfter = 1500 * time.Millisecond
-	// linkMargin is how much longer than the detection timeout a link may be silent, so that a lost host is found to be lost first.
+	// linkMargin is added to the failure detector's timeout before a silent link counts as a fault, so that a dead host is declared lost
+	// before its links are blamed.
 	linkMargin = 500 * time.Millisecond
 	// slowestBytesPerMilli is the rate of the slowest network that counts as healthy, 8 Mbit/s.
 	slowestBytesPerMilli = 1000
 )
 
-// Kind is a kind of fault. A lower one is more urgent.
+// Kind is the kind of a fault. Kinds with lower values are more urgent.
 type Kind int
 
 const (
@@ -36,9 +38,9 @@ const (
 	SlowNetwork
 	// SilentLink is a replica host that does not answer one primary.
 	SilentLink
-	// SlowDisk is a disk that answers many times later than the others.
+	// SlowDisk is a disk whose synced writes take many times as long as on the other supervisors.
 	SlowDisk
-	// SlowLink is a replica host that answers one primary many times later than the others.
+	// SlowLink is a replica host that takes many times as long to answer one primary as the primary's other replica hosts do.
 	SlowLink
 )
 
@@ -46,27 +48,29 @@ func (k Kind) String() string {
 	return [...]string{"stalled disk", "cut off", "slow network", "silent link", "slow disk", "slow link"}[k]
 }
 
-// AllowsCommits reports whether commits proceed in spite of such a fault.
+// AllowsCommits reports whether commits keep going through a host or link with this kind of fault, only more slowly. It is false for
+// SlowNetwork, which delays all commits of a primary and is treated like an outage.
 func (k Kind) AllowsCommits() bool { return k == SlowDisk || k == SlowLink }
 
-// mustPersist reports whether such a fault counts only after slowAfter.
+// mustPersist reports whether this kind of fault counts only after it has lasted for slowAfter.
 func (k Kind) mustPersist() bool { return k.AllowsCommits() || k == SlowNetwork }
 
-// Subject is the host of a fault. If From is set, the fault concerns only that primary's requests to the host.
+// Subject identifies the host or link that has a fault. If From is set, the fault concerns only the requests of the primary From to Host.
 type Subject struct{ Host, From string }
 
-// Fault is a diagnosis.
+// Fault describes what is wrong with a host or link.
 type Fault struct {
 	Kind Kind
-	// Took is the length of the wait, or the latency of something slow. Usual is then the latency of the others.
+	// Took is how long the disk or link has been unresponsive, or its latency if it is only slow. For a slow disk or link, Usual is the
+	// latency with which Took was compared.
 	Took, Usual time.Duration
-	// Dir and Error describe a disk.
+	// Dir is the directory on the faulty disk, and Error is the error that the disk returned, if any. Both are empty for network faults.
 	Dir, Error string
 }
 
-// Cluster is the input of an assessment, apart from the reports.
+// Cluster describes the supervisors to Triage.Assess, which gets their reports separately.
 type Cluster struct {
-	// Supervisors lists those that are alive, and Hosts those of them that are registered as replica hosts.
+	// Supervisors lists the live supervisors. Hosts lists the live supervisors that are registered as replica hosts.
 	Supervisors, Hosts []string
 	// Replaced lists the supervisors that had a case at the previous assessment, and that no commit needs any longer.
 	Replaced []string
@@ -74,21 +78,22 @@ type Cluster struct {
 	Timeout time.Duration
 }
 
-// evidence is the input of a diagnosis.
+// evidence holds the reports and the facts about the cluster from which diagnose finds the faults.
 type evidence struct {
 	Cluster
 	// reports has the current reports of the live supervisors.
 	reports map[string]monitor.Symptoms
-	// hostFor says for how long each replica host has been registered and alive. An earlier wait says nothing about its health.
+	// hostFor holds how long each replica host has been registered and alive. Reported waits are capped at this time, because waiting for a
+	// host while it was down says nothing about its health now.
 	hostFor map[string]time.Duration
 }
 
-// millis converts a reported value, which may be anything.
+// millis converts reported milliseconds to a duration. It clamps the value between 0 and 1000 hours, because a report may hold any number.
 func millis(n int64) time.Duration {
 	return time.Duration(min(max(n, 0), (1000*time.Hour).Milliseconds())) * time.Millisecond
 }
 
-// diagnose returns the faults. It blames a link only if neither of its ends has a fault that explains the wait.
+// diagnose returns the faults of all hosts and links. It blames a link only if neither of its ends has a fault that explains the wait.
 func (e evidence) diagnose() map[Subject]Fault {
 	faults := map[Subject]Fault{}
 	usual := e.usualSync()
@@ -117,7 +122,8 @@ func (e evidence) diagnose() map[Subject]Fault {
 	return faults
 }
 
-// diagnoseHost diagnoses a supervisor from its own report.
+// diagnoseHost returns the fault that a supervisor's own report shows in its disk or its network, and whether there is a fault. usual is
+// the median latency of the cluster's disks.
 func (e evidence) diagnoseHost(report monitor.Symptoms, usual time.Duration) (Fault, bool) {
 	disk := report.Disk
 	if stalled := millis(disk.StalledMillis); stalled >= e.Timeout {
@@ -130,7 +136,7 @@ func (e evidence) diagnoseHost(report monitor.Symptoms, usual time.Duration) (Fa
 			unreachable = append(unreachable, silence)
 		}
 	}
-	// With one silent host, nothing shows which end is at fault.
+	// At least two hosts must be unreachable, because with only one, nothing shows which end of the link is at fault.
 	if len(unreachable) >= 2 && 2*len(unreachable) > len(contacts) {
 		return Fault{Kind: CutOff, Took: slices.Max(unreachable)}, true
 	}
@@ -138,11 +144,12 @@ func (e evidence) diagnoseHost(report monitor.Symptoms, usual time.Duration) (Fa
 		return fault, true
 	}
 	sync := millis(disk.SyncMillis)
-	allCrawl := min(sync, usual) >= strainedAfter // That is a general fault, so it is named and nothing moves.
+	allCrawl := min(sync, usual) >= strainedAfter // If most disks are this slow, the fault is reported, but isGeneral keeps work from moving.
 	return Fault{Kind: SlowDisk, Took: sync, Usual: usual, Dir: disk.Dir}, allCrawl || isSlow(sync, usual)
 }
 
-// diagnoseNetwork blames a primary for waits on all its replica hosts that neither the size of its changes nor any disk explains.
+// diagnoseNetwork returns a fault of a primary's own network if the primary waits for all its active replica hosts, at least two, and
+// neither the size of its changes nor a slow disk explains the waits.
 func (e evidence) diagnoseNetwork(report monitor.Symptoms, contacts []monitor.Contact) (Fault, bool) {
 	var transfer time.Duration
 	var waits, latencies []time.Duration
@@ -167,12 +174,13 @@ func (e evidence) diagnoseNetwork(report monitor.Symptoms, contacts []monitor.Co
 	return Fault{Kind: SlowNetwork, Took: latency, Usual: disks}, isSlow(latency-transfer, disks)
 }
 
-// diskDelay returns how long a supervisor takes for a synced write. A starved processor shows in it too.
+// diskDelay returns how long a supervisor takes for a synced write. An overloaded processor lengthens this time too.
 func diskDelay(report monitor.Symptoms) time.Duration {
 	return millis(max(report.Disk.SyncMillis, report.Disk.StalledMillis, monitor.UsualSyncMillis))
 }
 
-// diagnoseLink diagnoses one of a primary's contacts.
+// diagnoseLink returns the fault of the link from a primary to the replica host in c, and whether there is a fault. all lists the primary's
+// contacts, whose latencies show what is usual.
 func (e evidence) diagnoseLink(c monitor.Contact, all []monitor.Contact) (Fault, bool) {
 	wait := min(millis(max(c.WaitMillis, c.UnreachableMillis)), e.hostFor[c.Supervisor])
 	if wait >= e.Timeout+linkMargin {
@@ -195,7 +203,7 @@ func (e evidence) diagnoseLink(c monitor.Contact, all []monitor.Contact) (Fault,
 	return Fault{Kind: SlowLink, Took: latency, Usual: usual}, isSlow(latency, usual)
 }
 
-// contactsOf returns the contacts of a report that are replica hosts now.
+// contactsOf returns a report's entries about other supervisors that are currently replica hosts.
 func (e evidence) contactsOf(report monitor.Symptoms) []monitor.Contact {
 	return slices.DeleteFunc(slices.Clone(report.Contacts), func(c monitor.Contact) bool {
 		_, isHost := e.hostFor[c.Supervisor]
@@ -203,7 +211,7 @@ func (e evidence) contactsOf(report monitor.Symptoms) []monitor.Contact {
 	})
 }
 
-// usualSync returns the latency that at least half of the disks reach.
+// usualSync returns the median latency of a synced write over the disks of all live supervisors.
 func (e evidence) usualSync() time.Duration {
 	all := make([]time.Duration, 0, len(e.Supervisors))
 	for _, node := range e.Supervisors {
@@ -213,7 +221,7 @@ func (e evidence) usualSync() time.Duration {
 }
 
 // isGeneral reports whether more than half of the supervisors have a fault, or a disk that begins to stall. The cause is then something
-// that they share, and moving work would only add to the load. The retired supervisors do not count.
+// that the supervisors share, and moving work would only add to the load. The supervisors in retired (see retiredAmong) do not count.
 func (e evidence) isGeneral(faults map[Subject]Fault, retired map[string]bool) bool {
 	affected := 0
 	for node, report := range e.reports {
@@ -232,7 +240,7 @@ func isSlow(latency, usual time.Duration) bool {
 	return latency >= slowFloor && latency >= slowFactor*usual
 }
 
-// median returns the lower median, or 0 if there are no values. It sorts them.
+// median returns the lower median, or 0 if there are no values. It sorts values in place.
 func median(values []time.Duration) time.Duration {
 	if len(values) == 0 {
 		return 0

@@ -5,14 +5,14 @@
 // Supervisors report what they observe (monitor.Symptoms). [Triage.Assess] then works in two steps:
 //
 //  1. It compares the reports to find where each fault is (diagnose.go). A primary that waits for one host blames that host or the link to
-//     it. A primary that reaches almost nobody is itself at fault, and what is as slow as the rest is not slow.
-//  2. It chooses the hosts and links to set aside (triage.go). Their number is bounded, and each stays aside for a while after its fault
-//     has ended, for longer with each relapse.
+//     it. A primary that reaches almost no host is itself at fault. A disk or link counts as slow only in comparison with the others.
+//  2. It chooses the hosts and links to set aside, which means that they get no new replicas (triage.go). Their number is limited. Each
+//     stays set aside for a probation after its fault has ended, and the probation grows with each relapse.
 //
 // Package replication carries the result out. A host that is set aside keeps its replicas until their successors are complete, even if
-// commits go on without it. A wrong diagnosis therefore costs work, but never a copy.
+// commits go on without it. A wrong diagnosis therefore costs work, but never a replica.
 //
-// [Separator] decides in the same way which worker moves if two cannot reach each other.
+// [Separator] decides in the same way which worker moves if two workers cannot reach each other.
 //
 // Nothing is stored. A new leader learns of the faults from the next reports.
 package sickness

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Choosing the worker that moves if two cannot reach each other.
+// This file chooses which worker moves if two workers of a topology cannot reach each other.
 
 package sickness
 
@@ -12,12 +12,13 @@ import (
 )
 
 const (
-	// freeMoves is how often a topology's workers move without a pause. If that has not helped, the fault is wider than one link, and the
-	// pause grows from firstProbation to maxProbation.
+	// freeMoves is the number of times that a topology's workers may move without a pause. If these moves have not helped, the fault is
+	// wider than one link, and the pause before each further move doubles from firstProbation up to maxProbation.
 	freeMoves = 2
-	// moveSettles is the time in which a move is carried out, and in which reports may still be about the former placement.
+	// moveSettles is the time allowed for carrying out a move. During this time, reports may still describe the former placement.
 	moveSettles = 5 * time.Second
-	// separationKept is how long a separation is remembered after it has ended. Its host is the last choice for new workers meanwhile.
+	// separationKept is how long a separation is remembered after it has ended. During this time, the supervisor that the workers have left
+	// is the last choice for new workers.
 	separationKept = 5 * time.Minute
 )
 
@@ -25,36 +26,38 @@ const (
 type Link struct {
 	Topology, From, To string
 	Wait               time.Duration
-	// BlocksLoad is set if the connection is instead that of a loading primary on From to its only source. It counts at once, and only
-	// From can leave.
+	// BlocksLoad is true if the stuck connection is not between workers, but from a primary on From to the only host from which the primary
+	// can load its state. The link then counts as a fault at once, and only the executors on From can move.
 	BlocksLoad bool
 }
 
-// Separation is a topology whose workers on Leaves and Stays cannot reach each other, or recently could not.
+// Separation records that a topology's workers on two supervisors cannot reach each other, or recently could not. The executors on the
+// supervisor Leaves move elsewhere, and the executors on the supervisor Stays remain.
 type Separation struct {
 	Topology, Leaves, Stays string
-	// Since is when it was diagnosed, Seen when it was last observed, and Moved when the executors on Leaves were last told to move.
+	// Since is when the separation was diagnosed, and Seen is when it was last observed. Moved is when the executors on Leaves were last
+	// told to move.
 	Since, Seen, Moved time.Time
-	// Moves counts the moves that have not yet been followed by a minute without the fault.
+	// Moves counts the moves made because of this separation. The count starts again once the fault has been absent for a minute.
 	Moves int
-	// BlocksLoad is that of the Link that was last observed.
+	// BlocksLoad is copied from the stuck Link that last determined Leaves and Stays.
 	BlocksLoad bool
 }
 
-// IsMoving reports whether the executors that were on Leaves at Moved are to start elsewhere.
+// IsMoving reports whether the last move is still under way, so that the executors that were on Leaves must start elsewhere.
 func (s Separation) IsMoving(now time.Time) bool { return now.Sub(s.Moved) < moveSettles }
 
 func (s Separation) mayMove(now time.Time) bool {
 	return s.Moves < freeMoves || now.Sub(s.Moved) >= min(firstProbation<<min(s.Moves-freeMoves, 10), maxProbation)
 }
 
-// Separator remembers the separations. Its zero value is ready, and it is not safe for concurrent use.
+// Separator remembers the separations from one assessment to the next. Its zero value is ready, and it is not safe for concurrent use.
 type Separator struct{ byTopology map[string]Separation }
 
-// Assess returns the separations, sorted by topology. timeout is that of the failure detector.
+// Assess updates the separations from the stuck links, and returns them sorted by topology. timeout is the failure detector's timeout.
 //
-// A link counts only well after that timeout, so that a lost or sick host is found first. A topology moves off one host at a time: the
-// one with the most stuck links in the cluster.
+// A link counts only after 1.5 times the timeout, so that a lost or sick host is found first. A topology moves off one host at a time, and
+// leaves the host that has stuck links to the most other hosts.
 func (r *Separator) Assess(links []Link, timeout time.Duration, now time.Time) []Separation {
 	if r.byTopology == nil {
 		r.byTopology = map[string]Separation{}
@@ -86,7 +89,7 @@ func (r *Separator) Assess(links []Link, timeout time.Duration, now time.Time) [
 	return slices.SortedFunc(maps.Values(r.byTopology), func(a, b Separation) int { return cmp.Compare(a.Topology, b.Topology) })
 }
 
-// observed returns a separation after a link has been found stuck, whose From is the host to leave.
+// observed returns the separation updated for the stuck link l, and starts a move off l.From if another move is allowed by now.
 func (s Separation) observed(l Link, now time.Time) Separation {
 	if now.Sub(s.Seen) > firstProbation {
 		s = Separation{Topology: l.Topology, Since: now}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Choosing the hosts and links to set aside, and for how long.
+// This file chooses which faulty hosts and links are set aside, so that they get no new replicas, and for how long.
 
 package sickness
 
@@ -14,28 +14,30 @@ import (
 )
 
 const (
-	// ReportTTL is how long a report counts. A supervisor repeats it every second.
+	// ReportTTL is how long a supervisor's report stays valid. A supervisor repeats its report every second.
 	ReportTTL = 4 * time.Second
-	// minTimeout replaces a shorter detection timeout, because a healthy disk under load may take seconds for a sync.
+	// minTimeout is the lower bound for the detection timeout, because a healthy disk under load may take seconds for a sync.
 	minTimeout = 5 * time.Second
-	// slowAfter is how long something must be slow without a break before that is a fault.
+	// slowAfter is how long a disk, link or network must be slow without a break before the slowness counts as a fault.
 	slowAfter = 20 * time.Second
-	// firstProbation is how long a host or link stays aside after its fault has ended. Each relapse doubles that, up to maxProbation.
+	// firstProbation is how long a host or link stays set aside after its fault has ended. Each relapse doubles this probation, up to
+	// maxProbation.
 	firstProbation = time.Minute
 	maxProbation   = 32 * time.Minute
-	// forgetAfter is the time without a fault after which a new one is no relapse.
+	// forgetAfter is how long a host or link must be healthy before a new fault no longer counts as a relapse.
 	forgetAfter = time.Hour
 )
 
-// Case is a fault that lasts or has recently ended.
+// Case is a fault of one host or link that still lasts, or that has ended so recently that the host or link is on probation.
 type Case struct {
 	Subject
 	Fault
 	// Since is when the fault was diagnosed.
 	Since time.Time
-	// Until is zero while the fault lasts. Afterwards it is the end of the probation.
+	// Until is zero while the fault lasts. After the fault has ended, Until is the end of the probation.
 	Until time.Time
-	// Aside is true if the host gets no replicas, or none of the primary From. It is false if too many others are aside or sick.
+	// Aside is true if the host gets no new replicas, or, for a link, no new replicas from the primary From. It is false if too many other
+	// hosts or links are already set aside or sick.
 	Aside bool
 	// Evicted is true if the host's executors are to start elsewhere.
 	Evicted bool
@@ -44,10 +46,10 @@ type Case struct {
 // Lasts reports whether the fault is still observed.
 func (c Case) Lasts() bool { return c.Until.IsZero() }
 
-// Blocks reports whether commits that need the host cannot complete.
+// Blocks reports whether the fault still lasts and holds up the commits that need the host or link.
 func (c Case) Blocks() bool { return c.Lasts() && !c.Kind.AllowsCommits() }
 
-// history is what a Triage remembers about one subject.
+// history is what a Triage remembers about the faults of one host or link.
 type history struct {
 	Case
 	seen     time.Time // when the fault was last observed
@@ -65,7 +67,8 @@ type Triage struct {
 	histories map[Subject]*history
 }
 
-// Assess returns the cases, the most urgent first. reports has the current report of each supervisor that has sent one.
+// Assess diagnoses the faults, decides which hosts and links are set aside, and returns the cases, the most urgent first. reports holds the
+// current report of each supervisor, by id, and may lack supervisors.
 func (t *Triage) Assess(c Cluster, reports map[string]monitor.Symptoms, now time.Time) []Case {
 	c.Timeout = max(c.Timeout, minTimeout)
 	t.followHosts(c.Hosts, now)
@@ -86,7 +89,8 @@ func (t *Triage) Assess(c Cluster, reports map[string]monitor.Symptoms, now time
 	}
 	faults := t.persistent(e.diagnose(), now)
 	for subject, fault := range faults {
-		// The waits for a host that has a fault of its own do not count against its links once it has recovered.
+		// Restart the host's clock while its disk is stalled, so that the waits for the disk are not blamed on the host's links once the
+		// disk has recovered.
 		if _, isHost := t.hostSince[subject.Host]; isHost && subject.From == "" && fault.Kind == StalledDisk {
 			t.hostSince[subject.Host] = now
 		}
@@ -105,7 +109,8 @@ func (t *Triage) Assess(c Cluster, reports map[string]monitor.Symptoms, now time
 	return cases
 }
 
-// retiredAmong returns the hosts that are aside, still cannot work, and have been replaced. Like dead hosts, they count against no bound.
+// retiredAmong returns the retired hosts: the hosts that are set aside, still cannot work, and have been replaced. Like dead hosts, they do
+// not count towards the limits on how many hosts may be set aside.
 func retiredAmong(open []*history, replaced []string) map[string]bool {
 	retired := map[string]bool{}
 	for _, h := range open {
@@ -116,7 +121,7 @@ func retiredAmong(open []*history, replaced []string) map[string]bool {
 	return retired
 }
 
-// followHosts notes since when each replica host has been one.
+// followHosts updates t.hostSince, which holds the time since which each supervisor in hosts has been a replica host without a break.
 func (t *Triage) followHosts(hosts []string, now time.Time) {
 	known := func(node string) bool { return !t.hostSince[node].IsZero() }
 	if len(hosts) == len(t.hostSince) && !slices.ContainsFunc(hosts, func(node string) bool { return !known(node) }) {
@@ -132,7 +137,8 @@ func (t *Triage) followHosts(hosts []string, now time.Time) {
 	t.hostSince = since
 }
 
-// persistent removes the slow disks and links from faults that have not been slow for long enough, and returns it.
+// persistent deletes from faults the slow disks, links and networks that have not yet been slow for slowAfter, and returns the same map. A
+// slow disk or link whose subject is already set aside counts at once.
 func (t *Triage) persistent(faults map[Subject]Fault, now time.Time) map[Subject]Fault {
 	slowSince := map[Subject]time.Time{}
 	for subject, fault := range faults {
@@ -145,7 +151,7 @@ func (t *Triage) persistent(faults map[Subject]Fault, now time.Time) map[Subject
 		}
 		slowSince[subject] = since
 		h := t.histories[subject]
-		relapses := h != nil && h.Aside && fault.Kind.AllowsCommits() // An eviction needs the whole time again.
+		relapses := h != nil && h.Aside && fault.Kind.AllowsCommits() // A slow network causes an eviction, so it must last for slowAfter again.
 		if now.Sub(since) < slowAfter && !relapses {
 			delete(faults, subject)
 		}
@@ -154,7 +160,7 @@ func (t *Triage) persistent(faults map[Subject]Fault, now time.Time) map[Subject
 	return faults
 }
 
-// update enters the faults in the histories. It returns those whose fault or probation lasts, the most urgent first.
+// update records the current faults in the histories. It returns the histories whose fault or probation still lasts, the most urgent first.
 func (t *Triage) update(faults map[Subject]Fault, alive map[string]bool, now time.Time) []*history {
 	if t.histories == nil {
 		t.histories = map[Subject]*history{}
@@ -179,7 +185,8 @@ func (t *Triage) update(faults map[Subject]Fault, alive map[string]bool, now tim
 			h.Until = h.seen.Add(h.probation())
 		}
 		over := !h.Lasts() && !now.Before(h.Until)
-		// A host that is restarted or was lost has a new chance. So has a link whose wait turns out to be the fault of one of its ends.
+		// The probation ends early for a host that has restarted or was lost. It also ends for a link whose wait turns out to be caused by
+		// a fault of the primary or of the replica host.
 		gone := !alive[h.Host]
 		if h.From != "" && !h.Lasts() {
 			_, ofPrimary := faults[Subject{Host: h.From}]
@@ -199,7 +206,8 @@ func (t *Triage) update(faults map[Subject]Fault, alive map[string]bool, now tim
 	return open
 }
 
-// rank orders the claims to be set aside. Within each degree of urgency, those that are aside already come first.
+// rank returns the priority with which the subject is set aside, where 0 is the highest. Faults that block commits come first, then other
+// lasting faults, and then probations. Within each class, the subjects that are already set aside come first.
 func (h *history) rank() int {
 	rank := 4
 	switch {
@@ -214,11 +222,11 @@ func (h *history) rank() int {
 	return rank
 }
 
-// choose sets Aside within these bounds:
+// choose decides which of the histories in open, the most urgent first, are set aside. It keeps within these limits:
 //
-//   - At most a third of the supervisors are aside, or one if there are two.
-//   - A primary avoids at most half of the other supervisors, counting those that are aside for all.
-//   - During a general fault, nothing more is set aside.
+//   - At most a third of the supervisors are set aside, or one supervisor in a cluster of two.
+//   - A primary avoids at most half of the other supervisors, including the hosts that are set aside for all primaries.
+//   - During a general fault, which affects most supervisors (see isGeneral), no further host or link is set aside.
 func choose(open []*history, supervisors int, general bool) {
 	set := func(h *history, fits bool) bool {
 		allowed := h.Aside || !general
@@ -244,7 +252,7 @@ func choose(open []*history, supervisors int, general bool) {
 	links := map[string]int{}
 	for _, h := range open {
 		taken := hosts
-		if h.Blocks() { // Hosts that still work give way to it; see Avoidance.
+		if h.Blocks() { // A blocking link takes precedence over set-aside hosts that still work; see Avoidance.Mark.
 			taken = blockingHosts
 		}
 		if h.From != "" && set(h, taken+links[h.From] < supervisors/2) {
