@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests who is kept out of scheduling, and for how long.
+// This file tests which supervisors are blacklisted, and for how long.
 
 package scheduler
 
@@ -29,10 +29,10 @@ func (s *site) pass(now int64, supervisors ...Supervisor) Output {
 	return out
 }
 
-// TestThreeDeathsTakeOnlyTheSupervisorOut is a fault of Storm that gust must not
+// TestThreeFaultsBlacklistTheSupervisorButNotItsHost is a fault of Storm that gust must not
 // share: there, three deaths of one supervisor blacklist its host, so that
 // healthy supervisors of the same host get nothing and free slots stay unused.
-func TestThreeDeathsTakeOnlyTheSupervisorOut(t *testing.T) {
+func TestThreeFaultsBlacklistTheSupervisorButNotItsHost(t *testing.T) {
 	t.Parallel()
 	bad, good := supervisor("bad", "host", 6700, 6701), supervisor("good", "host", 6800, 6801)
 	s := &site{t: t, in: Input{Limits: DefaultBlacklistLimits()}}
@@ -52,7 +52,7 @@ func TestThreeDeathsTakeOnlyTheSupervisorOut(t *testing.T) {
 	}
 }
 
-func TestReleasedWhenSlotsAreLacking(t *testing.T) {
+func TestBlacklistedSupervisorsAreReleasedWhenSlotsAreLacking(t *testing.T) {
 	t.Parallel()
 	s := &site{t: t, in: Input{Limits: DefaultBlacklistLimits()}}
 	a, b := supervisor("a", "h", 6700, 6701), supervisor("b", "h", 6700)
@@ -149,8 +149,8 @@ func TestDeadWorkersAreFaults(t *testing.T) {
 	}
 }
 
-// TestAllGoneAtOnceIsNobodysFault has the cluster state restart again and again.
-func TestAllGoneAtOnceIsNobodysFault(t *testing.T) {
+// TestLosingAllSupervisorsAtOnceCountsNoFault lets all supervisors vanish together repeatedly, as they do when ZooKeeper restarts.
+func TestLosingAllSupervisorsAtOnceCountsNoFault(t *testing.T) {
 	t.Parallel()
 	s := &site{t: t, in: Input{Limits: DefaultBlacklistLimits()}}
 	a, b := supervisor("a", "h", 6700), supervisor("b", "h", 6800)
@@ -173,6 +173,6 @@ func TestZeroLimitsSwitchTheBlacklistOff(t *testing.T) {
 		s.pass(20*at + 10)
 	}
 	if s.in.Blacklist != nil {
-		t.Errorf("%+v", s.in.Blacklist)
+		t.Errorf("got the blacklist %+v, want nil", s.in.Blacklist)
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // addDataflow adds a dataflow with two stages of two tasks in each replica. Each task needs this much CPU.
-func (c *racked) addDataflow(replicas, workers int, cpu float64) *scheduler.Topology {
+func (c *testCluster) addDataflow(replicas, workers int, cpu float64) *scheduler.Topology {
 	c.t.Helper()
 	topo := c.submit("flow", rank(0), slices.Repeat([]float64{cpu}, 4*replicas)...)
 	topo.Dataflow = &scheduler.Dataflow{Workers: workers, Stages: map[scheduler.Executor]scheduler.Stage{}}
@@ -25,7 +25,7 @@ func (c *racked) addDataflow(replicas, workers int, cpu float64) *scheduler.Topo
 }
 
 // lose removes a supervisor, whose executors are then dead.
-func (c *racked) lose(id string) {
+func (c *testCluster) lose(id string) {
 	c.in.Supervisors = slices.DeleteFunc(c.in.Supervisors, func(s scheduler.Supervisor) bool { return s.ID == id })
 	for _, topo := range c.in.Topologies {
 		for i := range topo.Current {
@@ -34,7 +34,7 @@ func (c *racked) lose(id string) {
 	}
 }
 
-func (c *racked) expectStatus(out scheduler.Output, want string) {
+func (c *testCluster) expectStatus(out scheduler.Output, want string) {
 	c.t.Helper()
 	if got := out.Topologies[0].Status; !strings.Contains(got, want) {
 		c.t.Fatalf("the status is %q, want %q in it", got, want)
@@ -42,11 +42,11 @@ func (c *racked) expectStatus(out scheduler.Output, want string) {
 }
 
 // inAllSchedulers runs a test on a number of supervisors that have one slot each.
-func inAllSchedulers(t *testing.T, supervisors int, test func(c *racked)) {
+func inAllSchedulers(t *testing.T, supervisors int, test func(c *testCluster)) {
 	t.Helper()
 	for _, kind := range []scheduler.Kind{scheduler.Default, scheduler.Even, scheduler.ResourceAware} {
 		t.Run(kind.String(), func(t *testing.T) {
-			c := newRacked(t, slices.Repeat([]float64{100}, supervisors)...)
+			c := newTestCluster(t, slices.Repeat([]float64{100}, supervisors)...)
 			c.in.Kind = kind
 			for i := range c.in.Supervisors {
 				c.in.Supervisors[i].Ports = []int32{1}
@@ -58,7 +58,7 @@ func inAllSchedulers(t *testing.T, supervisors int, test func(c *racked)) {
 
 func TestADataflowKeepsItsWorkers(t *testing.T) {
 	t.Parallel()
-	inAllSchedulers(t, 3, func(c *racked) {
+	inAllSchedulers(t, 3, func(c *testCluster) {
 		topo, second := c.addDataflow(1, 1, 1), c.in.Supervisors[1]
 		c.pass("a1 a1 a1 a1")
 		topo.Dataflow.Workers, topo.Rebalance = 2, true
@@ -78,7 +78,7 @@ func TestADataflowKeepsItsWorkers(t *testing.T) {
 
 func TestReplicasShareNoMachine(t *testing.T) {
 	t.Parallel()
-	inAllSchedulers(t, 3, func(c *racked) {
+	inAllSchedulers(t, 3, func(c *testCluster) {
 		c.in.Supervisors[1].Host = "a"
 		other := c.in.Supervisors[2]
 		c.lose("c")
@@ -93,7 +93,7 @@ func TestReplicasShareNoMachine(t *testing.T) {
 
 func TestReplicasShareARackOnlyIfTheyMust(t *testing.T) {
 	t.Parallel()
-	inAllSchedulers(t, 4, func(c *racked) {
+	inAllSchedulers(t, 4, func(c *testCluster) {
 		for i, rack := range []string{"r1", "r1", "r1", "r2"} {
 			c.in.Supervisors[i].Rack = rack
 		}
@@ -109,7 +109,7 @@ func TestReplicasShareARackOnlyIfTheyMust(t *testing.T) {
 
 func TestADataflowUnderResourceLimits(t *testing.T) {
 	t.Parallel()
-	c := newRacked(t, 100, 100, 100, 100)
+	c := newTestCluster(t, 100, 100, 100, 100)
 	c.submit("minor", rank(29), 100)
 	c.pass("a1")
 	c.addDataflow(2, 2, 50)
@@ -121,41 +121,56 @@ func TestADataflowUnderResourceLimits(t *testing.T) {
 func TestRulesThatSeparateExecutorsDoNotApplyToADataflow(t *testing.T) {
 	t.Parallel()
 	for _, key := range []string{config.TopologyRasOneExecutorPerWorker, config.TopologyRasOneComponentPerWorker} {
-		c := newRacked(t, 100, 100, 100, 100)
+		c := newTestCluster(t, 100, 100, 100, 100)
 		c.addDataflow(1, 1, 10).Demand.Conf[key] = true
 		out, err := scheduler.Schedule(c.in)
+		if err != nil {
+			t.Fatalf("%s: %v", key, err)
+		}
 		slots := map[scheduler.Slot]bool{}
 		for _, p := range out.Topologies[0].Placements {
 			slots[p.Slot] = true
 		}
-		if err != nil || len(out.Topologies[0].Unplaced) > 0 || len(slots) != 1 {
-			t.Errorf("%s: got %+v and %v", key, out.Topologies[0], err)
+		if got := out.Topologies[0].Unplaced; len(got) > 0 {
+			t.Errorf("%s: got the unplaced executors %v, want none", key, got)
+		}
+		if len(slots) != 1 {
+			t.Errorf("%s: got the slots %v, want one slot", key, slots)
 		}
 	}
 }
 
 func TestADataflowKeepsToItsIsolatedMachines(t *testing.T) {
 	t.Parallel()
-	c := newRacked(t, 100, 100, 100, 100)
+	c := newTestCluster(t, 100, 100, 100, 100)
 	c.submit("other", rank(0), 10)
 	c.pass("a1")
 	conf := c.addDataflow(1, 4, 10).Demand.Conf
 	conf[config.TopologySchedulerStrategy] = "org.apache.storm.scheduler.resource.strategies.scheduling.RoundRobinResourceAwareStrategy"
 	conf[config.TopologyIsolateMachines] = int64(2)
 	out, err := scheduler.Schedule(c.in)
+	if err != nil {
+		t.Fatal(err)
+	}
 	nodes := map[string]bool{}
 	for _, p := range out.Topologies[1].Placements {
 		nodes[p.Slot.Node] = true
 	}
-	if err != nil || len(out.Topologies[1].Unplaced) > 0 || len(nodes) != 2 || nodes["a"] {
-		t.Errorf("got %+v and %v", out.Topologies[1], err)
+	if got := out.Topologies[1].Unplaced; len(got) > 0 {
+		t.Errorf("got the unplaced executors %v, want none", got)
+	}
+	if len(nodes) != 2 {
+		t.Errorf("the dataflow runs on %v, want two supervisors", nodes)
+	}
+	if nodes["a"] {
+		t.Errorf("the dataflow runs on %v, want it off supervisor a, which runs another topology", nodes)
 	}
 }
 
-func TestARebalanceWithoutRoomSaysSo(t *testing.T) {
+func TestADataflowRebalanceWithoutRoomIsReportedAsStuck(t *testing.T) {
 	t.Parallel()
 	for cpu, stuck := range map[float64]bool{40: false, 60: true} {
-		c := newRacked(t, 100, 100)
+		c := newTestCluster(t, 100, 100)
 		c.addDataflow(1, 1, 10)
 		c.pass("a1 a1 a1 a1")
 		current := c.in.Topologies[0].Current
@@ -164,15 +179,25 @@ func TestARebalanceWithoutRoomSaysSo(t *testing.T) {
 		topo.Current = current
 		topo.Rebalance = true
 		out, err := scheduler.Schedule(c.in)
-		if o := out.Topologies[0]; err != nil || o.Stuck != stuck || o.Changed == stuck || strings.Contains(o.Status, "no room") != stuck {
-			t.Errorf("with %v for each task: %+v and %v", cpu, o, err)
+		if err != nil {
+			t.Fatalf("with %v CPU for each task: %v", cpu, err)
+		}
+		o := out.Topologies[0]
+		if o.Stuck != stuck {
+			t.Errorf("with %v CPU for each task: Stuck is %t, want %t", cpu, o.Stuck, stuck)
+		}
+		if o.Changed == stuck {
+			t.Errorf("with %v CPU for each task: Changed is %t, want %t", cpu, o.Changed, !stuck)
+		}
+		if got := strings.Contains(o.Status, "no room"); got != stuck {
+			t.Errorf("with %v CPU for each task: the status %q mentions the lack of room: got %t, want %t", cpu, o.Status, got, stuck)
 		}
 	}
 }
 
-func TestACommonRackOfAnotherSchedulerIsNamed(t *testing.T) {
+func TestRackStatusReportsARackThatReplicasShare(t *testing.T) {
 	t.Parallel()
-	topo := newRacked(t, 100).addDataflow(2, 2, 1)
+	topo := newTestCluster(t, 100).addDataflow(2, 2, 1)
 	placements := []scheduler.Placement{
 		{Executor: topo.Executors[0], Slot: scheduler.Slot{Node: "a"}}, {Executor: topo.Executors[7], Slot: scheduler.Slot{Node: "b"}},
 	}
@@ -190,7 +215,7 @@ func TestACommonRackOfAnotherSchedulerIsNamed(t *testing.T) {
 func TestDataflowProperties(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(r *rapid.T) {
-		c := newRacked(t, slices.Repeat([]float64{100}, rapid.IntRange(1, 6).Draw(r, "supervisors"))...)
+		c := newTestCluster(t, slices.Repeat([]float64{100}, rapid.IntRange(1, 6).Draw(r, "supervisors"))...)
 		c.in.Kind = rapid.SampledFrom([]scheduler.Kind{scheduler.Default, scheduler.ResourceAware}).Draw(r, "kind")
 		hosts := map[string]string{}
 		for i := range c.in.Supervisors {
@@ -227,8 +252,15 @@ func checkDataflow(t *rapid.T, topo *scheduler.Topology, o scheduler.Outcome, ho
 		replicaOn[host], slots[p.Executor] = own, p.Slot
 	}
 	for _, c := range topo.Current {
-		if now, placed := slots[c.Executor]; c.Alive && (!placed || now != c.Slot && !topo.Rebalance) {
-			t.Fatalf("live executor %v has gone from %v to %v", c.Executor, c.Slot, now)
+		if !c.Alive {
+			continue
+		}
+		now, placed := slots[c.Executor]
+		if !placed {
+			t.Fatalf("live executor %v from %v has no slot, want it placed", c.Executor, c.Slot)
+		}
+		if now != c.Slot && !topo.Rebalance {
+			t.Fatalf("without a rebalance, live executor %v is on %v, want %v", c.Executor, now, c.Slot)
 		}
 	}
 	if complete := len(o.Unplaced) == 0; complete != strings.HasPrefix(o.Status, "Fully Scheduled") {

@@ -99,7 +99,7 @@ func TestEnginesShareTheWorkers(t *testing.T) {
 }
 
 // A topology from an older release, or one whose engines were changed, may have both engines on one slot.
-func TestMixedSlotIsParted(t *testing.T) {
+func TestEnginesOnOneSlotAreSeparated(t *testing.T) {
 	t.Parallel()
 	topology := mixed(1, 4, 2)
 	for _, e := range topology.Executors {
@@ -180,17 +180,20 @@ func checkEngines(t *rapid.T, topology scheduler.Topology, o scheduler.Outcome, 
 	for _, e := range topology.Executors {
 		wanted[topology.Engines[e]] = true
 	}
-	if len(wanted) > 1 && topology.Workers > 0 && len(engine) > max(topology.Workers, len(wanted)) {
-		t.Fatalf("%s takes %d slots for %d workers and %d engines", o.ID, len(engine), topology.Workers, len(wanted))
+	if topology.Workers <= 0 {
+		return
+	}
+	if limit := max(topology.Workers, len(wanted)); len(wanted) > 1 && len(engine) > limit {
+		t.Fatalf("%s takes %d slots for %d workers and %d engines, want at most %d", o.ID, len(engine), topology.Workers, len(wanted), limit)
 	}
 	for e := range wanted {
-		if slots[e] == 0 && free > 0 && topology.Workers > 0 {
-			t.Fatalf("%s: engine %q has no slot while %d are free: %+v", o.ID, e, free, o)
+		if slots[e] == 0 && free > 0 {
+			t.Fatalf("%s: engine %q has no slot while %d are free, want at least one slot: %+v", o.ID, e, free, o)
 		}
 	}
 }
 
-// freeSlots counts the slots that a pass left, without those that it held back.
+// freeSlots counts the slots that are free after a pass, not counting the slots that the pass withheld because of dead executors.
 func freeSlots(in scheduler.Input, out scheduler.Output) int {
 	taken := map[scheduler.Slot]bool{}
 	for i, o := range out.Topologies {
@@ -240,7 +243,7 @@ func checkSettles(t *rapid.T, in scheduler.Input) {
 	t.Fatal("six passes have not come to rest")
 }
 
-// Whatever the name of the only engine is, the placement is that of a topology without any.
+// A topology whose executors all use the same engine is placed like a topology that names no engine.
 func TestOneEngineChangesNothing(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -287,8 +290,14 @@ func TestJavaWorkersAvoidSupervisorsWithoutJava(t *testing.T) {
 				t.Fatal(err)
 			}
 			o := out.Topologies[0]
-			if diff := cmp.Diff(c.layout, layout(c.topology, o)); diff != "" || !strings.Contains(o.Status, c.status) || pass > 0 && o.Changed {
-				t.Errorf("%s, pass %d: %s\n%s", name, pass, o.Status, diff)
+			if diff := cmp.Diff(c.layout, layout(c.topology, o)); diff != "" {
+				t.Errorf("%s, pass %d: executors by slot (-want +got):\n%s", name, pass, diff)
+			}
+			if !strings.Contains(o.Status, c.status) {
+				t.Errorf("%s, pass %d: the status is %q, want %q in it", name, pass, o.Status, c.status)
+			}
+			if pass > 0 && o.Changed {
+				t.Errorf("%s, pass %d: Changed is true, want false", name, pass)
 			}
 			if (o.Lack == errcode.NoJavaSlot) != (name == "Cramped") {
 				t.Errorf("%s, pass %d: the code is %q", name, pass, o.Lack)

@@ -16,30 +16,31 @@ import (
 	"github.com/gust-stream/gust/nimbus/scheduler/schedulertest"
 )
 
-// TestHolderProperties starts topologies while some supervisors are absent, returns those with states, and lets a worker die.
-func TestHolderProperties(t *testing.T) {
+// TestLargeStateProperties starts topologies while some supervisors are absent. It then brings those supervisors back, gives some executors
+// large states, and may let a worker die.
+func TestLargeStateProperties(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []scheduler.Kind{scheduler.Default, scheduler.Even, scheduler.ResourceAware} {
 		t.Run(kind.String(), func(t *testing.T) {
 			t.Parallel()
 			rapid.Check(t, func(r *rapid.T) {
-				in := drawHeldCluster(t, r, kind)
+				in := drawCluster(t, r, kind)
 				all := in.Supervisors
 				in.Supervisors = all[:rapid.IntRange(1, len(all)).Draw(r, "early")]
-				settleHeld(r, &in)
+				scheduleUntilStable(r, &in)
 				in.Supervisors = all
 				for i := range in.Topologies {
-					drawHolders(r, &in.Topologies[i], all)
+					drawPrimaries(r, &in.Topologies[i], all)
 				}
-				settleHeld(r, &in)
+				scheduleUntilStable(r, &in)
 			})
 		})
 	}
 }
 
-func drawHeldCluster(t *testing.T, r *rapid.T, kind scheduler.Kind) scheduler.Input {
+func drawCluster(t *testing.T, r *rapid.T, kind scheduler.Kind) scheduler.Input {
 	t.Helper()
-	c := newRacked(t, slices.Repeat([]float64{100}, rapid.IntRange(2, 4).Draw(r, "supervisors"))...)
+	c := newTestCluster(t, slices.Repeat([]float64{100}, rapid.IntRange(2, 4).Draw(r, "supervisors"))...)
 	c.in.Kind = kind
 	c.in.Limits = scheduler.BlacklistLimits{}
 	c.in.Resources.NoEviction = true
@@ -68,10 +69,10 @@ func drawHeldCluster(t *testing.T, r *rapid.T, kind scheduler.Kind) scheduler.In
 	return c.in
 }
 
-// drawHolders gives some executors large states, and may mark a worker as dead.
-func drawHolders(r *rapid.T, topo *scheduler.Topology, supervisors []scheduler.Supervisor) {
+// drawPrimaries gives some executors large states, and may mark a worker as dead.
+func drawPrimaries(r *rapid.T, topo *scheduler.Topology, supervisors []scheduler.Supervisor) {
 	letters := []byte(".?abcd")[:2+len(supervisors)]
-	setHolders(topo, string(rapid.SliceOfN(rapid.SampledFrom(letters), len(topo.Executors), len(topo.Executors)).Draw(r, "holders")))
+	setPrimaries(topo, string(rapid.SliceOfN(rapid.SampledFrom(letters), len(topo.Executors), len(topo.Executors)).Draw(r, "primaries")))
 	if len(topo.Current) == 0 || rapid.IntRange(0, 3).Draw(r, "dies") < 3 {
 		return
 	}
@@ -80,8 +81,8 @@ func drawHolders(r *rapid.T, topo *scheduler.Topology, supervisors []scheduler.S
 	}
 }
 
-// settleHeld runs passes until one changes nothing, and checks each.
-func settleHeld(r *rapid.T, in *scheduler.Input) {
+// scheduleUntilStable runs passes until a pass changes nothing, and checks the output of each pass.
+func scheduleUntilStable(r *rapid.T, in *scheduler.Input) {
 	for range 8 {
 		out, err := scheduler.Schedule(*in)
 		if err != nil {
@@ -100,7 +101,7 @@ func settleHeld(r *rapid.T, in *scheduler.Input) {
 		changed := false
 		for i, o := range out.Topologies {
 			topo := &in.Topologies[i]
-			checkHeld(r, in.Kind, topo, o, out.Again)
+			checkLargeStateRules(r, in.Kind, topo, o, out.Again)
 			changed = changed || o.Changed
 			topo.Current = nil
 			for _, p := range o.Placements {
@@ -114,8 +115,9 @@ func settleHeld(r *rapid.T, in *scheduler.Input) {
 	r.Fatal("eight passes have not come to rest")
 }
 
-// checkHeld checks that engines and replicas stay apart, that no running executor is left waiting, and the site's limit of workers.
-func checkHeld(r *rapid.T, kind scheduler.Kind, topo *scheduler.Topology, o scheduler.Outcome, again bool) {
+// checkLargeStateRules checks that engines and replicas stay apart, that no running executor is left without a slot, and that the topology
+// keeps within the site's limit of workers.
+func checkLargeStateRules(r *rapid.T, kind scheduler.Kind, topo *scheduler.Topology, o scheduler.Outcome, again bool) {
 	engines := map[scheduler.Slot]scheduler.Engine{}
 	replicas := map[string]int{}
 	for _, p := range o.Placements {
@@ -140,12 +142,16 @@ func checkHeld(r *rapid.T, kind scheduler.Kind, topo *scheduler.Topology, o sche
 	for _, c := range topo.Current {
 		before[c.Slot] = true
 		complete = complete && c.Alive
-		if c.Alive && !again && slices.Contains(o.Unplaced, c.Executor) {
-			r.Fatalf("%s: running executor %v has lost its slot, and no further pass is requested", o.ID, c.Executor)
+		lostSlot := c.Alive && slices.Contains(o.Unplaced, c.Executor)
+		if lostSlot && !again {
+			r.Fatalf("%s: running executor %v has lost its slot; Again is false, want true", o.ID, c.Executor)
 		}
 	}
 	limited := complete || kind != scheduler.ResourceAware // As in Storm, a search opens as many workers as the resources need.
-	if limited && topo.Spread.Most > 0 && o.Workers > max(topo.Spread.Most, len(before)) {
-		r.Fatalf("%s has %d workers, and the limit is %d", o.ID, o.Workers, topo.Spread.Most)
+	if !limited || topo.Spread.Most <= 0 {
+		return
+	}
+	if limit := max(topo.Spread.Most, len(before)); o.Workers > limit {
+		r.Fatalf("%s has %d workers, want at most %d", o.ID, o.Workers, limit)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/scheduler"
 )
 
-func TestMovesStayAndSlowMachinesComeLast(t *testing.T) {
+func TestMigratedExecutorsStayAndSlowSupervisorsAreUsedLast(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		lost  string

@@ -161,8 +161,11 @@ func checkStable(t *rapid.T, in scheduler.Input, out scheduler.Output) {
 				slots[c.Slot] = true
 			}
 		}
-		if !was.Rebalance && alive == len(was.Executors) && alive == len(was.Current) && len(slots) >= was.Workers && o.Changed {
-			t.Fatalf("%s had all it asked for and was changed", o.ID)
+		allAlive := alive == len(was.Executors) && alive == len(was.Current)
+		complete := allAlive && len(slots) >= was.Workers
+		mustStay := complete && !was.Rebalance
+		if mustStay && o.Changed {
+			t.Fatalf("%s had all its executors and workers, but is now on %v, want %v", o.ID, o.Placements, was.Current)
 		}
 		topo := scheduler.Topology{ID: was.ID, Workers: was.Workers, Executors: was.Executors}
 		for _, p := range o.Placements {
@@ -178,8 +181,10 @@ func checkStable(t *rapid.T, in scheduler.Input, out scheduler.Output) {
 		t.Fatal(err)
 	}
 	for i, o := range second.Topologies {
-		if o.Changed && len(out.Topologies[i].Unplaced) == 0 && out.Topologies[i].Workers >= in.Topologies[i].Workers {
-			t.Fatalf("%s was complete after the first pass and was changed by the second", o.ID)
+		first := out.Topologies[i]
+		complete := len(first.Unplaced) == 0 && first.Workers >= in.Topologies[i].Workers
+		if complete && o.Changed {
+			t.Fatalf("%s was complete after the first pass, but the second put it on %v, want %v", o.ID, o.Placements, first.Placements)
 		}
 	}
 }

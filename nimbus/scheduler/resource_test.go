@@ -94,21 +94,25 @@ func checkUndisturbed(t *rapid.T, topo scheduler.Topology, o scheduler.Outcome) 
 		}
 	}
 	stayed := slices.DeleteFunc(slices.Clone(o.Placements), func(p scheduler.Placement) bool { return !busy[p.Slot] })
-	if !slices.Equal(live, stayed) || len(o.Unplaced) > 0 && len(o.Placements) != len(live) {
-		t.Fatalf("%s ran on %v, and now on %v: %s", o.ID, live, o.Placements, o.Status)
+	if !slices.Equal(live, stayed) {
+		t.Fatalf("%s has %v on its previous slots, want %v: %s", o.ID, stayed, live, o.Status)
+	}
+	if len(o.Unplaced) > 0 && len(o.Placements) != len(live) {
+		t.Fatalf("%s is partly placed on %v, want only its live executors %v: %s", o.ID, o.Placements, live, o.Status)
 	}
 }
 
-// racked is a cluster for the resource-aware scheduler that keeps its assignments from pass to pass.
-type racked struct {
+// testCluster is a cluster that keeps its assignments from pass to pass. It uses the resource-aware scheduler unless a test changes
+// in.Kind.
+type testCluster struct {
 	t  *testing.T
 	in scheduler.Input
 }
 
-// newRacked makes supervisors a, b and so on, with four slots, 1000 MB and this much CPU each.
-func newRacked(t *testing.T, cpus ...float64) *racked {
+// newTestCluster creates supervisors a, b and so on, one for each CPU capacity in cpus. Each has four slots and 1000 MB.
+func newTestCluster(t *testing.T, cpus ...float64) *testCluster {
 	t.Helper()
-	c := &racked{t: t, in: scheduler.Input{Kind: scheduler.ResourceAware, Limits: scheduler.DefaultBlacklistLimits()}}
+	c := &testCluster{t: t, in: scheduler.Input{Kind: scheduler.ResourceAware, Limits: scheduler.DefaultBlacklistLimits()}}
 	for i, cpu := range cpus {
 		id := string(rune('a' + i))
 		c.in.Supervisors = append(c.in.Supervisors, scheduler.Supervisor{
@@ -119,7 +123,7 @@ func newRacked(t *testing.T, cpus ...float64) *racked {
 }
 
 // submit adds a topology without ackers that has one executor with 100 MB of heap for each of the CPU requests.
-func (c *racked) submit(id string, conf config.Conf, cpus ...float64) *scheduler.Topology {
+func (c *testCluster) submit(id string, conf config.Conf, cpus ...float64) *scheduler.Topology {
 	c.t.Helper()
 	var parts []schedulertest.Part
 	for i, cpu := range cpus {
@@ -141,7 +145,7 @@ func (c *racked) submit(id string, conf config.Conf, cpus ...float64) *scheduler
 }
 
 // pass schedules, and compares the slots of each topology's executors with want.
-func (c *racked) pass(want ...string) scheduler.Output {
+func (c *testCluster) pass(want ...string) scheduler.Output {
 	c.t.Helper()
 	out, err := scheduler.Schedule(c.in)
 	if err != nil {
@@ -167,7 +171,7 @@ func rank(priority int64) config.Conf { return config.Conf{config.TopologyPriori
 
 func TestEvictionTakesOnlyWhatIsNeeded(t *testing.T) {
 	t.Parallel()
-	c := newRacked(t, 100)
+	c := newTestCluster(t, 100)
 	c.submit("middle", rank(10), 50)
 	c.submit("least", rank(20), 10)
 	c.pass("a1", "a2")
@@ -196,7 +200,7 @@ func TestEvictionTakesOnlyWhatIsNeeded(t *testing.T) {
 
 func TestADeadWorkersSlotIsTriedBeforeEvicting(t *testing.T) {
 	t.Parallel()
-	c := newRacked(t, 100)
+	c := newTestCluster(t, 100)
 	c.in.Supervisors[0].Ports = []int32{1, 2}
 	c.submit("most", rank(0), 10)
 	c.submit("least", rank(20), 10)
@@ -208,9 +212,9 @@ func TestADeadWorkersSlotIsTriedBeforeEvicting(t *testing.T) {
 	c.pass("a1", "a2")
 }
 
-func TestPlacesWhatStormsOrderCannot(t *testing.T) {
+func TestRepackingPlacesATopologyAfterStormsSearchFails(t *testing.T) {
 	t.Parallel()
-	c := newRacked(t, 100, 100)
+	c := newTestCluster(t, 100, 100)
 	// The search takes c1, c0 and c2 first, and is out of states before it has parted c0 from c1.
 	c.submit("t", config.Conf{config.TopologyRasConstraintMaxStateSearch: int64(5)}, 30, 30, 70, 70)
 	c.pass("a1 b1 a1 b1")
@@ -218,7 +222,7 @@ func TestPlacesWhatStormsOrderCannot(t *testing.T) {
 
 func TestDecimalRequestsFillASupervisorExactly(t *testing.T) {
 	t.Parallel()
-	c := newRacked(t, 0.3)
+	c := newTestCluster(t, 0.3)
 	c.submit("t", nil, 0.1, 0.1, 0.1)
 	c.submit("more", nil, 0.001)
 	c.pass("a1 a1 a1", "")
@@ -226,7 +230,7 @@ func TestDecimalRequestsFillASupervisorExactly(t *testing.T) {
 
 func TestSlowAndBlacklistedSupervisorsComeLast(t *testing.T) {
 	t.Parallel()
-	c := newRacked(t, 300, 200, 100)
+	c := newTestCluster(t, 300, 200, 100)
 	c.in.Blacklist, c.in.Supervisors[1].Slow = scheduler.Blacklist{"a": {Until: 100}}, true
 	c.submit("one", nil, 100)
 	c.submit("two", nil, 200)
@@ -242,7 +246,7 @@ func TestSlowAndBlacklistedSupervisorsComeLast(t *testing.T) {
 func TestKeyedStateUnderTheResourceAwareScheduler(t *testing.T) {
 	t.Parallel()
 	for want, state := range map[string]scheduler.State{"a1 a1": {Lost: 10}, "a1 b1": {Lost: 100}, "c1 c1": {Layout: 2}} {
-		c := newRacked(t, 100, 100, 100)
+		c := newTestCluster(t, 100, 100, 100)
 		c.in.Supervisors[0].Layout, c.in.Supervisors[1].Layout, c.in.Supervisors[2].Layout = 1, 1, 2
 		topo := c.submit("t", nil, 10, 10)
 		topo.Stateful, topo.Spread.Above = true, 100
@@ -253,7 +257,7 @@ func TestKeyedStateUnderTheResourceAwareScheduler(t *testing.T) {
 
 func TestQuotaAndUnreadableTopologies(t *testing.T) {
 	t.Parallel()
-	c := newRacked(t, 100)
+	c := newTestCluster(t, 100)
 	quota := scheduler.Quota{Name: "site east", Workers: 1}
 	c.submit("unreadable", rank(29), 1)
 	c.submit("part", nil, 10).Demand.Quota = quota
@@ -268,7 +272,7 @@ func TestQuotaAndUnreadableTopologies(t *testing.T) {
 
 func TestARebalanceThatFindsNoPlaceKeepsItsWorkers(t *testing.T) {
 	t.Parallel()
-	c := newRacked(t, 100)
+	c := newTestCluster(t, 100)
 	topo := c.submit("t", nil, 10)
 	c.pass("a1")
 	topo.Rebalance, c.in.Supervisors = true, nil
@@ -277,7 +281,7 @@ func TestARebalanceThatFindsNoPlaceKeepsItsWorkers(t *testing.T) {
 
 func TestStrategiesThatCannotBeUsed(t *testing.T) {
 	t.Parallel()
-	c := newRacked(t, 100)
+	c := newTestCluster(t, 100)
 	c.submit("own", config.Conf{config.TopologySchedulerStrategy: "com.example.Own"}, 10)
 	c.submit("plain", nil, 10)
 	if got := c.pass("", "a1").Topologies[0].Status; !strings.Contains(got, "failed to create instance of topology strategy com.example.Own") {
@@ -300,7 +304,7 @@ func TestStrategiesThatCannotBeUsed(t *testing.T) {
 
 func TestASearchEndsAtItsTimeLimit(t *testing.T) {
 	t.Parallel()
-	c := newRacked(t, 100, 100, 100, 100)
+	c := newTestCluster(t, 100, 100, 100, 100)
 	c.submit("t", config.Conf{config.TopologyRasConstraintMaxTimeSecs: int64(1)}, 60, 60, 60, 45, 45, 45)
 	var now time.Duration
 	c.in.Resources.Clock = func() time.Duration {
@@ -318,7 +322,7 @@ func TestASearchEndsAtItsTimeLimit(t *testing.T) {
 
 func TestRoomForAMigration(t *testing.T) {
 	t.Parallel()
-	c := newRacked(t, 100, 50, 30)
+	c := newTestCluster(t, 100, 50, 30)
 	topo := c.submit("t", nil, 40, 40)
 	c.pass("a1 a1")
 	room, err := scheduler.NewRoom(c.in)

@@ -142,7 +142,7 @@ func TestRebalanceUsesItsOwnSlotsAtOnce(t *testing.T) {
 	}
 }
 
-func TestTwoTopologiesOnOneSlotAreParted(t *testing.T) {
+func TestTwoTopologiesOnOneSlotAreSeparated(t *testing.T) {
 	t.Parallel()
 	at := Current{Placement: Placement{Executor{1, 1}, Slot{"a", 6700}}, Alive: true}
 	out := mustSchedule(t, Input{
@@ -152,12 +152,15 @@ func TestTwoTopologiesOnOneSlotAreParted(t *testing.T) {
 			{ID: "t2", Workers: 1, Executors: executors(1), Current: []Current{at}},
 		},
 	})
-	if out.Topologies[0].Changed || out.Topologies[1].Placements[0].Slot.Port != 6701 {
-		t.Errorf("%+v", out.Topologies)
+	if out.Topologies[0].Changed {
+		t.Errorf("t1 has moved to %v, want it to stay on port 6700", out.Topologies[0].Placements)
+	}
+	if got := out.Topologies[1].Placements[0].Slot.Port; got != 6701 {
+		t.Errorf("t2 is on port %d, want 6701", got)
 	}
 }
 
-func TestMoreSlotsThanAskedForIsNoFault(t *testing.T) {
+func TestATopologyWithMoreSlotsThanWorkersGetsNoFurtherSlot(t *testing.T) {
 	t.Parallel()
 	topo := Topology{ID: "t", Workers: 1, Executors: executors(3)}
 	for i := range int32(2) {
@@ -165,7 +168,7 @@ func TestMoreSlotsThanAskedForIsNoFault(t *testing.T) {
 	}
 	out := mustSchedule(t, Input{Kind: Even, Supervisors: []Supervisor{supervisor("a", "h", 6700, 6701, 6702)}, Topologies: []Topology{topo}})
 	if len(out.Topologies[0].Unplaced) != 1 {
-		t.Errorf("%+v", out.Topologies[0])
+		t.Errorf("got the unplaced executors %v, want one", out.Topologies[0].Unplaced)
 	}
 }
 
@@ -187,7 +190,7 @@ func TestAPassLeavesAnUnsortedAssignmentUnchanged(t *testing.T) {
 	}
 }
 
-func TestNamesTwice(t *testing.T) {
+func TestDuplicateIDsAreRejected(t *testing.T) {
 	t.Parallel()
 	for name, in := range map[string]Input{
 		"Supervisor": {Supervisors: []Supervisor{supervisor("a", "h"), supervisor("a", "h")}},

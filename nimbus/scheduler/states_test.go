@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file places executors with keyed states: large ones of a lost node, and those of a site with two layouts.
+// This file tests the placement of executors with keyed states: large states of a lost node, and states in a site with several layouts.
 
 package scheduler_test
 
@@ -45,8 +45,11 @@ func settlesOn(t *testing.T, in scheduler.Input, want string) {
 			got[p.Executor.Start-1] = p.Slot.Node[0]
 			next.Current = append(next.Current, scheduler.Current{Placement: p, Alive: true})
 		}
-		if string(got) != want || pass > 0 && o.Changed {
-			t.Fatalf("pass %d: on %s, want %s: %+v", pass, got, want, o)
+		if string(got) != want {
+			t.Fatalf("pass %d: the executors are on %s, want %s: %+v", pass, got, want, o)
+		}
+		if pass > 0 && o.Changed {
+			t.Fatalf("pass %d: Changed is true, want false: %+v", pass, o)
 		}
 	}
 }
@@ -59,17 +62,17 @@ func TestLostStatesAreSpread(t *testing.T) {
 		sizes    [4]uint64
 		tune     func(*scheduler.Input)
 	}{
-		"SmallOnesStayTogether":  {"xxxx", "aaaa", [4]uint64{25, 25, 25, 25}, nil},
-		"NoFurtherThanNeeded":    {"xxxx", "abab", [4]uint64{50, 50, 50, 50}, nil},
-		"OneEach":                {"xxxx", "abcd", large, nil},
-		"BySize":                 {"xxxx", "bbba", [4]uint64{90, 90, 90, 300}, nil},
-		"OneGiantGainsNothing":   {"xxxx", "aaaa", [4]uint64{900, 1, 1}, nil},
-		"ASecondLossMovesNoMore": {"aaax", "aaab", [4]uint64{3: 90}, nil},
-		"Off":                    {"xxxx", "aaaa", large, func(in *scheduler.Input) { in.Topologies[0].Spread.Above = 0 }},
-		"TheSitesBound":          {"xxxx", "abab", large, func(in *scheduler.Input) { in.Topologies[0].Spread.Most = 2 }},
-		"AThirdGainsNothing":     {"xxxx", "abab", large, func(in *scheduler.Input) { in.Supervisors[3].Slow = true }},
-		"ARebalanceGathers":      {"abcd", "aaaa", [4]uint64{}, func(in *scheduler.Input) { in.Topologies[0].Rebalance = true }},
-		"OthersComeFirst": {"xxxx", "abab", large, func(in *scheduler.Input) {
+		"SmallStatesStayTogether":  {"xxxx", "aaaa", [4]uint64{25, 25, 25, 25}, nil},
+		"NoFurtherThanNeeded":      {"xxxx", "abab", [4]uint64{50, 50, 50, 50}, nil},
+		"OneEach":                  {"xxxx", "abcd", large, nil},
+		"BySize":                   {"xxxx", "bbba", [4]uint64{90, 90, 90, 300}, nil},
+		"OneGiantGainsNothing":     {"xxxx", "aaaa", [4]uint64{900, 1, 1}, nil},
+		"ASecondLossMovesNoMore":   {"aaax", "aaab", [4]uint64{3: 90}, nil},
+		"Off":                      {"xxxx", "aaaa", large, func(in *scheduler.Input) { in.Topologies[0].Spread.Above = 0 }},
+		"TheWorkerLimit":           {"xxxx", "abab", large, func(in *scheduler.Input) { in.Topologies[0].Spread.Most = 2 }},
+		"AThirdWorkerGainsNothing": {"xxxx", "abab", large, func(in *scheduler.Input) { in.Supervisors[3].Slow = true }},
+		"ARebalanceGathers":        {"abcd", "aaaa", [4]uint64{}, func(in *scheduler.Input) { in.Topologies[0].Rebalance = true }},
+		"OtherTopologiesComeFirst": {"xxxx", "abab", large, func(in *scheduler.Input) {
 			in.Topologies = append(in.Topologies, scheduler.Topology{ID: "other", Workers: 6, Executors: mixed(6, 6, 0).Executors})
 		}},
 		"ALaterTopologyTakesWhatItLacks": {"abcd", "abcc", [4]uint64{}, func(in *scheduler.Input) {
@@ -78,7 +81,7 @@ func TestLostStatesAreSpread(t *testing.T) {
 		"ALaterTopologyTakesOnlyTheSurplus": {"aabc", "aaaa", [4]uint64{}, func(in *scheduler.Input) {
 			in.Topologies = append(in.Topologies, scheduler.Topology{ID: "other", Workers: 9, Executors: mixed(9, 9, 0).Executors})
 		}},
-		"ANewLeaderLeavesThem": {"abcd", "abcd", [4]uint64{}, func(in *scheduler.Input) {
+		"ANewLeaderKeepsExtraWorkers": {"abcd", "abcd", [4]uint64{}, func(in *scheduler.Input) {
 			in.Topologies[0].Stateful, in.Topologies[0].Engines = false, map[scheduler.Executor]scheduler.Engine{{Start: 1, End: 1}: golang}
 		}},
 	} {
@@ -93,19 +96,19 @@ func TestLostStatesAreSpread(t *testing.T) {
 	}
 }
 
-func TestStatesGoToTheirLayout(t *testing.T) {
+func TestStatesGoToSupervisorsWithTheirLayout(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		workers  int
 		on, want string
 		layouts  [4]int // a and b have 1, c has 2, d has 3
 	}{
-		"Lost":           {1, "xxxx", "cccc", [4]int{0, 2, 2}},
-		"Misplaced":      {1, "aaaa", "cccc", [4]int{0, 2, 2}},
-		"FewerWorkers":   {4, "xxxx", "cccc", [4]int{2, 2, 2, 2}},
-		"AWorkerForEach": {1, "xxxx", "dcdc", [4]int{3, 2, 0, 2}},
-		"NoneFits":       {1, "xxxx", "----", [4]int{4}},
-		"OthersAreLetBe": {2, "aaxx", "aa--", [4]int{1, 1, 4, 4}},
+		"Lost":                {1, "xxxx", "cccc", [4]int{0, 2, 2}},
+		"Misplaced":           {1, "aaaa", "cccc", [4]int{0, 2, 2}},
+		"FewerWorkers":        {4, "xxxx", "cccc", [4]int{2, 2, 2, 2}},
+		"AWorkerForEach":      {1, "xxxx", "dcdc", [4]int{3, 2, 0, 2}},
+		"NoneFits":            {1, "xxxx", "----", [4]int{4}},
+		"PlacedExecutorsStay": {2, "aaxx", "aa--", [4]int{1, 1, 4, 4}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

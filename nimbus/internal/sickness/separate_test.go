@@ -24,7 +24,7 @@ func moves(r *sickness.Separator, from, length int64, links ...sickness.Link) (a
 	return all
 }
 
-func TestTheHostThatReachesFewestIsLeft(t *testing.T) {
+func TestWorkersLeaveTheHostWithTheMostStuckLinks(t *testing.T) {
 	t.Parallel()
 	got := moves(new(sickness.Separator), 1000, 1,
 		sickness.Link{Topology: "t", From: "a", To: "z", Wait: 8 * time.Second},
@@ -35,7 +35,7 @@ func TestTheHostThatReachesFewestIsLeft(t *testing.T) {
 	}
 }
 
-func TestMovesThatDoNotHelpBecomeRare(t *testing.T) {
+func TestRepeatedMovesBackOff(t *testing.T) {
 	t.Parallel()
 	var r sickness.Separator
 	stuck := sickness.Link{Topology: "t", From: "a", To: "b", Wait: 8 * time.Second}

@@ -71,8 +71,8 @@ func syncs(millis int64) monitor.Symptoms {
 	return monitor.Symptoms{Disk: monitor.DiskSymptoms{SyncMillis: millis}}
 }
 
-// sees returns the report of a primary that cannot reach some hosts, waits for others, and gets answers from the rest.
-func sees(unreachable, waiting, answering string) (s monitor.Symptoms) {
+// primaryReport returns the report of a primary that cannot reach some hosts, waits for others, and gets answers from the rest.
+func primaryReport(unreachable, waiting, answering string) (s monitor.Symptoms) {
 	for _, name := range unreachable {
 		s.Contacts = append(s.Contacts, monitor.Contact{Supervisor: string(name), WaitMillis: 9000, UnreachableMillis: 8000})
 	}
@@ -99,7 +99,7 @@ func latencies(b, c, d int64) monitor.Symptoms {
 	}}
 }
 
-func TestWhoIsSick(t *testing.T) {
+func TestAssessDiagnosesEachFault(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, hosts string
@@ -108,26 +108,26 @@ func TestWhoIsSick(t *testing.T) {
 	}{
 		{"a short stall", "abcd", reports{"a": stalled(4)}, ""},
 		{"a stall", "abcd", reports{"a": stalled(5)}, "a stalled disk aside evicted"},
-		{"a disk explains the waits for it", "abcd", reports{"a": sees("", "b", "cd"), "b": stalled(6)}, "b stalled disk aside evicted"},
+		{"a disk explains the waits for it", "abcd", reports{"a": primaryReport("", "b", "cd"), "b": stalled(6)}, "b stalled disk aside evicted"},
 		{"the only machine", "a", reports{"a": stalled(60)}, "a stalled disk"},
 		{"a shared disk", "abcd", reports{"a": stalled(8), "b": stalled(2), "c": stalled(2)}, "a stalled disk"},
 		{"too many disks", "abcde", reports{"a": stalled(8), "b": stalled(8)}, "a stalled disk aside evicted, b stalled disk"},
-		{"one link", "abcd", reports{"a": sees("b", "", "cd")}, "a>b silent link aside"},
-		{"the only link", "ab", reports{"a": sees("b", "", "")}, "a>b silent link aside"},
-		{"a primary that reaches nobody", "abcd", reports{"a": sees("bcd", "", ""), "b": sees("a", "", "cd")}, "a cut off aside evicted"},
+		{"one link", "abcd", reports{"a": primaryReport("b", "", "cd")}, "a>b silent link aside"},
+		{"the only link", "ab", reports{"a": primaryReport("b", "", "")}, "a>b silent link aside"},
+		{"a primary that reaches nobody", "abcd", reports{"a": primaryReport("bcd", "", ""), "b": primaryReport("a", "", "cd")}, "a cut off aside evicted"},
 		{
 			"a primary whose large commit takes long", "abcd",
-			reports{"a": sending(10e6, sees("", "bcd", ""))},
+			reports{"a": sending(10e6, primaryReport("", "bcd", ""))},
 			"a>b silent link aside, a>c silent link aside, a>d silent link",
 		},
-		{"a primary whose small commit reaches nobody", "abcd", reports{"a": sees("", "bcd", "")}, "a cut off aside evicted"},
-		{"a primary that waits for two of three", "abcd", reports{"a": sees("", "bc", "d")}, "a>b silent link aside, a>c silent link aside"},
+		{"a primary whose small commit reaches nobody", "abcd", reports{"a": primaryReport("", "bcd", "")}, "a cut off aside evicted"},
+		{"a primary that waits for two of three", "abcd", reports{"a": primaryReport("", "bc", "d")}, "a>b silent link aside, a>c silent link aside"},
 		{
 			"a primary that waits for two disks", "abcdef",
-			reports{"a": sees("", "bc", ""), "b": stalled(8), "c": stalled(8)},
+			reports{"a": primaryReport("", "bc", ""), "b": stalled(8), "c": stalled(8)},
 			"b stalled disk aside evicted, c stalled disk aside evicted",
 		},
-		{"a lost host", "abc", reports{"a": sees("de", "", "bc")}, ""},
+		{"a lost host", "abc", reports{"a": primaryReport("de", "", "bc")}, ""},
 		{"a report of a lost host", "abc", reports{"d": stalled(60)}, ""},
 		{"a slow disk", "abcd", reports{"a": latencies(500, 3, 3), "b": syncs(500)}, "b slow disk aside"},
 		{"all disks are slow", "abcd", reports{"a": syncs(500), "b": syncs(400), "c": syncs(600), "d": syncs(900)}, ""},
@@ -170,18 +170,18 @@ func TestEachRelapseDoublesTheProbation(t *testing.T) {
 	s.expect(t, time.Minute, nil, "")
 }
 
-func TestAHostOnProbationGivesWayToASickOne(t *testing.T) {
+func TestASickHostIsSetAsideInsteadOfAHostOnProbation(t *testing.T) {
 	t.Parallel()
 	s := newSite("abcd")
 	s.expect(t, time.Second, reports{"a": stalled(5)}, "a stalled disk aside evicted")
 	s.expect(t, time.Second, reports{"b": stalled(5)}, "b stalled disk aside evicted")
 }
 
-func TestTheWaitForAHostThatWasLostDoesNotCount(t *testing.T) {
+func TestWaitingForALostHostIsNoLinkFault(t *testing.T) {
 	t.Parallel()
 	s := newSite("abcd")
 	all := s.cluster.Hosts
-	waiting := reports{"a": sees("d", "", "bc")}
+	waiting := reports{"a": primaryReport("d", "", "bc")}
 	s.cluster.Hosts = all[:3]
 	s.expect(t, time.Minute, waiting, "")
 	s.cluster.Hosts = all
@@ -201,8 +201,8 @@ func TestMark(t *testing.T) {
 		{"a hung disk", reports{"b": stalled(5)}, "a", 3, "b"},
 		{"a slow disk", reports{"b": syncs(500)}, "a", 2, "b"},
 		{"a slow disk that is needed", reports{"b": syncs(500)}, "a", 3, ""},
-		{"the primary of a link", reports{"a": sees("b", "", "cd")}, "a", 1, "b"},
-		{"another primary", reports{"a": sees("b", "", "cd")}, "c", 1, ""},
+		{"the primary of a link", reports{"a": primaryReport("b", "", "cd")}, "a", 1, "b"},
+		{"another primary", reports{"a": primaryReport("b", "", "cd")}, "c", 1, ""},
 		{"a legacy primary", reports{"b": stalled(5)}, "d", 1, ""},
 	} {
 		s := newSite("abcd")
@@ -234,7 +234,7 @@ func TestFullDisksAreRelievedOnlyIfTheOthersSuffice(t *testing.T) {
 	}
 }
 
-func TestTheWaitForADiskThatHasRecoveredIsNoFaultOfALink(t *testing.T) {
+func TestWaitingForARecoveredDiskIsNoLinkFault(t *testing.T) {
 	t.Parallel()
 	s := newSite("abcd")
 	waiting := monitor.Symptoms{Supervisor: "a", Contacts: []monitor.Contact{{Supervisor: "b", WaitMillis: 14_000}}}
@@ -242,7 +242,7 @@ func TestTheWaitForADiskThatHasRecoveredIsNoFaultOfALink(t *testing.T) {
 	s.expect(t, 2*time.Second, reports{"a": waiting}, "b stalled disk ended aside")
 }
 
-func TestAReplacedHostCountsAgainstNoBound(t *testing.T) {
+func TestAReplacedHostDoesNotCountTowardsTheLimits(t *testing.T) {
 	t.Parallel()
 	s := newSite("abcde")
 	hung := reports{"a": stalled(8), "b": stalled(8)}
