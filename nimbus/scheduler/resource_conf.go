@@ -44,7 +44,7 @@ const (
 	alternateRacks = "org.apache.storm.testing.AlternateRackDNSToSwitchMapping"
 )
 
-// Storm's defaults, for a conf that lacks the keys.
+// Storm's default values, which apply if a conf lacks the corresponding keys.
 const (
 	defaultAttempts    = 5
 	defaultMaxHeap     = 768

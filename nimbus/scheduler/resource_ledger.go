@@ -15,7 +15,7 @@ import (
 // ledger.generic.
 type amounts []float64
 
-// The indices of amounts.
+// The index of each resource in amounts. The generic resources begin at firstGeneric.
 const (
 	memory = iota
 	cpu

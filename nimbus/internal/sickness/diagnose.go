@@ -26,7 +26,7 @@ const (
 	slowestBytesPerMilli = 1000
 )
 
-// Kind is the kind of a fault. Kinds with lower values are more urgent.
+// Kind says which part of a host or link is faulty, and in what way.
 type Kind int
 
 const (

@@ -119,7 +119,7 @@ func GenerateResources(r *rand.Rand) (*ResourceCase, error) {
 func (g *generator) drawConf() {
 	conf, pools := g.c.Conf, map[string]any{}
 	priority := pick(g, "Default", "Default", "FIFO", "GenericResourceAware")
-	if priority == "FIFO" { // With more users, Storm's order depends on the sequence in which its sort compares them.
+	if priority == "FIFO" { // With more than two users, Storm's order depends on the sequence of its sort's comparisons.
 		g.users = min(g.users, 2)
 	}
 	conf[config.ResourceAwareSchedulerPriorityStrategy] = Priorities + priority + "SchedulingPriorityStrategy"
