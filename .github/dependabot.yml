@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Proposes updates of what a release contains, and of the workflows' actions. CONTRIBUTING.md has the steps for a new release of Storm.
+# Proposes updates of what a release contains, and of the workflows' actions. docs/internals/checklists.md has the steps for a new release of Storm.
 version: 2
 updates:
   - package-ecosystem: gomod

@@ -89,7 +89,7 @@ func planned(t *testing.T, tier tier) map[string]int {
 	return runs
 }
 
-// The tiers must keep the tests that CONTRIBUTING.md promises. "make ci" must run each untagged test, and none twice in the same way.
+// The tiers must keep the tests that docs/internals/test-runner.md promises. "make ci" must run each untagged test, and none twice in the same way.
 func TestTiers(t *testing.T) {
 	testbed.Long(t)
 	t.Chdir("../..")
