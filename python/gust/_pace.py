@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Decides when a busy task commits. Java's CommitPace and Go's commitPace have the same rule, which docs/develop/keyed-state.md states."""
+"""Decides when a busy task commits. Java's CommitPace and Go's commitPace have the same rule, which stateapi/client/pace.go states."""
 
 from __future__ import annotations
 

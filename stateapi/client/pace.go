@@ -2,7 +2,12 @@
 
 package client
 
-// This file decides when a busy task commits. Java's CommitPace and Python's _pace have the same rule, which docs/develop/keyed-state.md states.
+// This file decides when a busy task commits. Java's CommitPace and Python's _pace have the same rule.
+//
+// A task has one commit in flight. If acks wait, it begins the next commit in any of these cases:
+//   - It has run out of input.
+//   - A fifth of commitInterval has passed since the last commit ended, or the whole interval if at least manyAcks acks wait.
+//   - Half of its share of topology.max.spout.pending waits, and as much time has passed as the last commit took.
 
 import (
 	"math"

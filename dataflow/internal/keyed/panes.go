@@ -12,6 +12,9 @@ package keyed
 // with the mirrors in place of the table, so a restore needs only the list of segments. A segment cannot be read until its checkpoint is
 // committed, and keeps its bytes in memory until then. A crash before that leaves the segments of the checkpoint before, which are deleted
 // in the same batch that adds their replacements.
+//
+// A task keeps about 400 bytes in memory for each open pane. A sliding window merges all its panes when it fires. Identify needs a pane for
+// each millisecond that has records and is not complete.
 
 import (
 	"cmp"
