@@ -28,6 +28,8 @@ type period struct {
 	kinds  map[string]int // by the user who is accountable
 }
 
+// Repeated changes and refusals are summed up each minute, and repeated routine entries, such as reads, each hour.
+
 func changePeriod() period  { return period{length: time.Minute, written: 10, quota: 1024} }
 func refusalPeriod() period { return period{length: time.Minute, written: 1, quota: 128} }
 func routinePeriod() period { return period{length: time.Hour, written: 1, quota: 1024} }
