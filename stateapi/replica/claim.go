@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file rebuilds a replica-set record from what the holders of a state report, and resolves conflicts between histories.
+// This file rebuilds a replica-set record from the claims of the supervisors that have a state's data, and resolves conflicts between
+// histories.
 //
-// A primary stores a record before it acknowledges a change under it, and a replica host stores it before it accepts a change under it. The
-// newest record among the holders that report is therefore one under which their data is consistent, and the usual rules can continue from
-// it. If an absent holder had advanced further, the rebuilt record does not cover its stamp, and its data shows up as a conflict when it
-// returns.
+// A primary stores a record before it acknowledges a change under it, and a replica host stores the record before it accepts a change under
+// it. The data of the supervisors that claim is therefore consistent under the newest record that any of them has stored, and the usual
+// rules can continue from that record. If an absent supervisor had advanced further, the rebuilt record does not cover that supervisor's
+// stamp, and its data shows up as a conflict when it returns.
 
 package replica
 
@@ -15,9 +16,9 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// These values can stand in Report.Keep instead of the name of a holder.
+// These values can stand in Report.Keep instead of the name of the supervisor whose data an operator keeps.
 const (
-	// KeepCurrent chooses the history that the record names.
+	// KeepCurrent chooses the history of the current replica-set record, and discards the claimed histories.
 	KeepCurrent = "current"
 	// KeepNone discards all claimed data of a task that has no record, so that its state can begin empty.
 	KeepNone = "none"
@@ -25,31 +26,33 @@ const (
 	KeepStale = "stale"
 )
 
-// Claim reports what a holder has of a state that the record in the cluster state does not account for.
+// Claim tells Nimbus that a supervisor, or another site's gateway, has data of a state which the replica-set record in the cluster state
+// does not account for. The data is newer than the record, or unrelated to it.
 type Claim struct {
 	Def  stateapi.Definition `json:"def"`
 	From Peer                `json:"from"`
 	// Site is set if the data is a replica in another site's gateway.
 	Site  string `json:"site,omitempty"`
 	Stamp Stamp  `json:"stamp"`
-	// Record is the last one that the holder acted on. It is nil for data without an identity and for other sites.
+	// Record is the last replica-set record that the sender acted on. It is nil for data without a history ID, and for data in another
+	// site.
 	Record *SetRecord `json:"record,omitempty"`
 
-	// Primary reports that the holder has the whole state. The state then has Entries keys, and was last opened at Used (milliseconds since
-	// 1970).
+	// Primary is set if the sender has the whole state, as its current or former primary. The state then has Entries keys, and was last
+	// opened at Used (milliseconds since 1970).
 	Primary bool   `json:"primary,omitempty"`
 	Entries uint64 `json:"entries,omitempty"`
 	Used    int64  `json:"used,omitempty"`
-	// Replica reports that it has replicas of shards.
+	// Replica is set if the sender has replicas of some of the state's shards.
 	Replica bool `json:"replica,omitempty"`
-	// Epoch is the newest that the data has seen, and Last is the number of its newest change.
+	// Epoch is the newest epoch that the data has seen, and Last is the number of the data's newest change.
 	Epoch uint64 `json:"epoch,omitempty"`
 	Last  uint64 `json:"last,omitempty"`
-	// Since is when the holder noticed, in milliseconds since 1970.
+	// Since is when the sender noticed that the record does not account for its data, in milliseconds since 1970.
 	Since int64 `json:"since,omitempty"`
 }
 
-// HasData is false for a holder that only remembers a record.
+// HasData reports whether the sender has the state or replicas of it, as opposed to only a stored record.
 func (c Claim) HasData() bool { return c.Primary || c.Replica }
 
 func (c Claim) history() History {
@@ -59,19 +62,19 @@ func (c Claim) history() History {
 	return upTo(c.Stamp)
 }
 
-// Accounts reports whether the record has settled a claim. A replica in another site does not block a state that has yet to begin, because
-// that state will fetch it.
+// Accounts reports whether a claim is settled, because the record covers the claimed data or lists it as discarded. A replica in another
+// site also counts as settled if the state has yet to begin, is about to fetch a replica, or was filled from this replica.
 func (w SetRecord) Accounts(c Claim) bool {
 	return w.Classify(c.Stamp) != Unaccounted || c.Site != "" && (!w.Exists() || w.Fetch != "" || w.Fetched == c.Stamp)
 }
 
-// Rivals returns the claims on data that the record does not account for.
+// Rivals returns the claims that conflict with the record: their senders have data, and the record does not account for that data.
 func (w SetRecord) Rivals(claims []Claim) []Claim {
 	return slices.DeleteFunc(slices.Clone(claims), func(c Claim) bool { return !c.HasData() || w.Accounts(c) })
 }
 
-// rebuilt replaces a missing or outdated record with the newest one that accounts for all claimed data. Without such a record it changes
-// nothing, and the claims stay a conflict.
+// rebuilt replaces a missing or outdated record with the newest claimed record that accounts for all claimed data in this site. If no
+// claimed record does, rebuilt returns w unchanged, and the claims stay a conflict.
 func (w SetRecord) rebuilt(v View) SetRecord {
 	rivals := slices.DeleteFunc(w.Rivals(v.Claims), func(c Claim) bool { return c.Site != "" })
 	if !w.Exists() && len(rivals) == 0 {
@@ -92,7 +95,7 @@ func (w SetRecord) rebuilt(v View) SetRecord {
 	return w.replacedBy(base, v)
 }
 
-// newestRecord finds the newest of the claimed records that fit.
+// newestRecord returns the newest record in the claims that is valid, has up-to-date host lists, and is accepted by fits.
 func newestRecord(claims []Claim, fits func(SetRecord) bool) (newest SetRecord, ok bool) {
 	for _, c := range claims {
 		r := c.Record
@@ -106,11 +109,12 @@ func newestRecord(claims []Claim, fits func(SetRecord) bool) (newest SetRecord, 
 	return newest, ok
 }
 
-// usable reports whether a record that comes from a claim can be that of a state.
+// usable reports whether a record from a claim describes an existing state with a valid number of shards.
 func (w SetRecord) usable() bool { return w.Exists() && w.Def.Shards > 0 && w.Def.Shards <= MaxShards }
 
-// current reports whether the record's lists can be trusted. A primary of a release without identities sends no records, so its replicas
-// may be ahead of the record that their hosts have stored.
+// current reports whether the record's lists of replica hosts can be trusted. A primary of a release without history IDs sends its hosts no
+// records, so their replicas may be from a later epoch than their stored record. The lists are then trusted only if the record's primary
+// has made a claim too.
 func (w SetRecord) current(claims []Claim) bool {
 	ahead := slices.ContainsFunc(claims, func(c Claim) bool {
 		return c.Replica && c.Epoch > w.Config.Epoch && w.Classify(c.Stamp) == Covered
@@ -118,7 +122,7 @@ func (w SetRecord) current(claims []Claim) bool {
 	return !ahead || slices.ContainsFunc(claims, func(c Claim) bool { return c.Primary && c.From == w.Config.Owner })
 }
 
-// recordOf makes a record for a primary that has stored none.
+// recordOf makes a record without replicas for a primary that has data but no stored record. Its epoch is the newest in any claim.
 func recordOf(primary Claim, claims []Claim) SetRecord {
 	c := Config{Epoch: 1, Begun: 1, Owner: primary.From, Opened: true}
 	for _, claim := range claims {
@@ -127,17 +131,19 @@ func recordOf(primary Claim, claims []Claim) SetRecord {
 	return SetRecord{Def: primary.Def, Config: c}
 }
 
-// replacedBy continues from a claimed record, in an epoch that no holder has seen. A migration that was in progress is abandoned.
+// replacedBy returns the record that replaces w and continues from the claimed record base, in an epoch that no supervisor has seen. A
+// migration that was in progress is abandoned.
 func (w SetRecord) replacedBy(base SetRecord, v View) SetRecord {
 	next := base.discarding(w.Discarded...)
 	next.Copies, next.Data = w.Copies, w.Data
 	next.Config = base.Config.sized(int(base.Def.Shards))
 	next.Config.Epoch = max(w.newestEpoch(v), base.Config.Epoch) + 1
 	next.Config.Heir = MigrationTarget{}
-	next.Config.Unwritten = false // A holder's record may be older than its data.
+	next.Config.Unwritten = false // A supervisor's stored record may be older than its data.
 	return next.labelled(base, v)
 }
 
+// newestEpoch returns the highest epoch of the record, of a removed state and of all claims.
 func (w SetRecord) newestEpoch(v View) uint64 {
 	epoch := max(w.Config.Epoch, v.After)
 	for _, c := range v.Claims {
@@ -146,7 +152,8 @@ func (w SetRecord) newestEpoch(v View) uint64 {
 	return epoch
 }
 
-// continues reports whether the record is still of the history that an operator saw. The zero stamp stands for no record.
+// continues reports whether the record is, or descends from, the record that an operator looked at before choosing a history. seen is the
+// stamp of that record, or zero if the operator saw no record.
 func (w SetRecord) continues(seen Stamp) bool {
 	if seen == (Stamp{}) || !w.Exists() {
 		return seen == Stamp{} && !w.Exists()
@@ -154,7 +161,8 @@ func (w SetRecord) continues(seen Stamp) bool {
 	return w.Classify(seen) == Covered
 }
 
-// resolved keeps the history that an operator chose, and discards the others. It changes nothing if that history cannot be used.
+// resolved applies an operator's choice in a conflict: it keeps the history that keep names, and discards all other histories. It returns w
+// unchanged if the chosen history cannot be used.
 func (w SetRecord) resolved(v View, keep Peer) SetRecord {
 	rivals := w.Rivals(v.Claims)
 	i := slices.IndexFunc(rivals, func(c Claim) bool { return c.From == keep })
@@ -187,8 +195,8 @@ func (w SetRecord) resolved(v View, keep Peer) SetRecord {
 	return next.discardingClaims(rivals)
 }
 
-// RecordFor finds the record under which the history of a supervisor's claim can continue. There is none for replicas without an identity
-// whose primary is absent, because nothing shows whether their shards belong together.
+// RecordFor returns the record from which a state continues if an operator keeps the data of the chosen claim. It returns false for
+// replicas without a history ID whose primary is absent, because nothing shows whether their shards belong together.
 func RecordFor(chosen Claim, claims []Claim) (SetRecord, bool) {
 	if chosen.Record == nil {
 		w := recordOf(chosen, claims)
@@ -199,10 +207,10 @@ func RecordFor(chosen Claim, claims []Claim) (SetRecord, bool) {
 	})
 }
 
-// discardingClaims discards the claimed data that the record does not account for.
+// discardingClaims lists as discarded the history of every claim that the record does not account for, so that its data may be deleted.
 func (w SetRecord) discardingClaims(claims []Claim) SetRecord {
 	rivals := w.Rivals(claims)
-	slices.SortFunc(rivals, func(a, b Claim) int { return b.Stamp.Compare(a.Stamp) }) // the newest of a history covers the others
+	slices.SortFunc(rivals, func(a, b Claim) int { return b.Stamp.Compare(a.Stamp) }) // discarding a history's newest stamp also settles its older stamps
 	for _, c := range rivals {
 		if !w.Accounts(c) {
 			w = w.discarding(c.history())
@@ -211,7 +219,8 @@ func (w SetRecord) discardingClaims(claims []Claim) SetRecord {
 	return w
 }
 
-// withoutRivals marks the holders of other histories as unable to take replicas of this one.
+// withoutRivals returns the view in which the senders of conflicting claims are marked Rival and Full, so that they get no replicas of the
+// record's history.
 func (v View) withoutRivals(rivals []Claim) View {
 	v.disputed = len(rivals) > 0
 	if v.disputed {

@@ -2,7 +2,7 @@
 
 // This file has the configuration in a replica-set record, and the transitions by which Nimbus changes it.
 //
-// A new replica passes through three lists, so that Nimbus never counts on one that lacks an acknowledged change:
+// A new replica passes through three lists, so that Nimbus never relies on a replica that lacks an acknowledged change:
 //
 //  1. In Learners it receives a snapshot and then every change. Commits do not wait for it.
 //  2. When it is in sync, the primary first starts to wait for it and only then reports it. Nimbus lists it in Joining (Reported). A
@@ -16,15 +16,16 @@ import (
 	"slices"
 )
 
-// Config is the part of a replica-set record that names a state's primary and replica hosts. Every change has a new epoch, except that
-// Opened is set within one (see HasState). The lists are indexed by shard.
+// Config is the part of a replica-set record that names a state's primary and replica hosts. Every change of a Config raises its epoch,
+// except that Opened can be set within an epoch (see HasState). The lists of lists are indexed by shard.
 type Config struct {
 	Epoch uint64 `json:"epoch"`
 	// Begun is the epoch in which the state began empty. Older data on a disk belongs to an earlier state of the same name.
 	Begun uint64 `json:"begun"`
 	// Owner is the primary.
 	Owner Peer `json:"owner"`
-	// Opened is set once the primary has the state on its disk. Before that, it acknowledges changes only if Serves.
+	// Opened is set once the primary has the state on its disk. Before that, the primary acknowledges changes only while Serves returns
+	// true.
 	Opened bool `json:"opened"`
 	// Serving is an epoch in which the primary may accept changes before Opened is set; see serving.go.
 	Serving uint64 `json:"serving,omitempty"`
@@ -32,22 +33,23 @@ type Config struct {
 	Loading bool `json:"loading,omitempty"`
 	// Sources are the replica hosts from which a new primary recovers the state. They matter only until Opened is set.
 	Sources [][]Peer `json:"sources,omitempty"`
-	// Unsound are the sources in which this recovery has found no usable replica.
+	// Unsound are the hosts in Sources on which the current recovery has found no usable replica.
 	Unsound [][]Peer `json:"unsound,omitempty"`
 	// Former is the last primary that had the state. It keeps its data until Opened is set, in case the recovery fails.
 	Former Peer `json:"former,omitempty"`
-	// Doubted is set when the state was given back to Former, until that primary confirms that it still has the data.
+	// Doubted is set when the state was given back to an earlier primary, until that primary confirms that it still has the data.
 	Doubted bool `json:"doubted,omitempty"`
 	// Lost is set, together with Doubted, when the primary has lost a state that can neither be recovered now nor begin empty.
 	Lost bool `json:"lost,omitempty"`
-	// Unwritten is set while a dataflow's new state is not known to have been on a disk; see loss.go.
+	// Unwritten is set while Nimbus does not know that a dataflow's new state has ever had data. If the primary loses the state meanwhile,
+	// the state may begin empty; see loss.go.
 	Unwritten bool `json:"unwritten,omitempty"`
 	// Copies are the replica hosts that have every acknowledged change. Each commit waits for them.
 	Copies [][]Peer `json:"copies,omitempty"`
 	// Eligible are replica hosts that are dead or block commits, but still have every acknowledged change; see eligible.go.
 	Eligible [][]Peer `json:"eligible,omitempty"`
-	// Stale are hosts whose replicas may lack acknowledged changes, and StalePrimaries are former primaries whose data may. Both lists
-	// end with the newest; see stale.go.
+	// Stale are the hosts whose replicas may lack acknowledged changes. StalePrimaries are the former primaries whose data may lack
+	// acknowledged changes. Each list ends with the supervisor that became stale last; see stale.go.
 	Stale          [][]Peer `json:"stale,omitempty"`
 	StalePrimaries []Peer   `json:"stalePrimaries,omitempty"`
 	// Rewound is the last epoch in which an operator chose a stale primary. Changes are numbered from that epoch on, because replicas may
@@ -57,9 +59,9 @@ type Config struct {
 	Joining [][]Peer `json:"joining,omitempty"`
 	// Learners receive every change, but commits do not wait for them until they are in sync.
 	Learners [][]Peer `json:"learners,omitempty"`
-	// Data is the k with which the primary codes snapshots. It is 0 for full replicas.
+	// Data is the k of the erasure code with which the primary codes snapshots: any k pieces restore a snapshot. It is 0 for full replicas.
 	Data int `json:"data,omitempty"`
-	// Need is the highest k that a replica may still have. A recovery needs that many replicas of each shard.
+	// Need is the highest k of an erasure code that a replica may still use. A recovery needs that many replicas of each shard.
 	Need int `json:"need,omitempty"`
 	// Full are the hosts in Copies whose disks are full. They would block the rounds of an erasure code; see full.go.
 	Full []Peer `json:"full,omitempty"`
@@ -69,7 +71,7 @@ type Config struct {
 	History History         `json:"history,omitzero"`
 	// Next is the supervisor that becomes the primary as soon as its replicas have been rebuilt elsewhere; see move.go.
 	Next Peer `json:"next,omitempty"`
-	// Load names the load that has staged the state with which this history began, if it did not begin empty.
+	// Load is the ID of the import (a load) that staged the state's first data. It is empty if the state began empty.
 	Load string `json:"load,omitempty"`
 }
 
@@ -103,7 +105,7 @@ func (s Site) canHost(p Peer) bool {
 }
 
 // First returns the configuration of a task whose state begins empty. after is the newest epoch that an earlier state of this name may have
-// had. The new state begins above it, so that leftovers of the earlier one are not mistaken for it.
+// had. The new state begins in the next epoch, so that data left by the earlier state is not mistaken for the new state's.
 func First(s Site, after uint64, primary Peer) Config {
 	c := Config{Epoch: after + 1, Begun: after + 1, Owner: primary, Opened: true}.sized(s.Shards)
 	return c.withLearners(s)
@@ -121,8 +123,8 @@ func (c Config) sized(shards int) Config {
 	return c
 }
 
-// withLearners names as learners the hosts that should have a replica but do not. It removes a surplus replica only when its shard has no
-// learners left, and neither a change of code nor a migration is in progress.
+// withLearners places the replicas, and lists in Learners the chosen hosts that have no replica yet. It removes a surplus replica only when
+// its shard has no learners left, and neither a change of the erasure code nor a move of the primary is in progress.
 func (c Config) withLearners(s Site) Config {
 	kept := make([][]Peer, s.Shards)
 	for i := range kept {
@@ -176,7 +178,8 @@ func (c Config) HasState(epoch uint64) (Config, bool) {
 	if c.Epoch != epoch {
 		return c, false
 	}
-	// Within one epoch, supervisors notice only a change of Opened. Above Begun, a primary that lacks the state reports its loss.
+	// Within one epoch, supervisors notice only a change of Opened, so any other change needs a new epoch. The first epoch ends too, so
+	// that a primary that later lacks the state reports its loss instead of beginning empty.
 	if c.Doubted || c.Unwritten || c.Epoch == c.Begun || c.Serves() {
 		c.Epoch++
 	}
@@ -191,8 +194,8 @@ func (c Config) HasState(epoch uint64) (Config, bool) {
 	return c, true
 }
 
-// Repair moves Joining to Copies, moves the hosts that are dead or block commits to Eligible, and names learners in place of these hosts
-// and of the full ones. It returns false if nothing changes.
+// Repair moves the hosts in Joining to Copies, moves the hosts that are dead or block commits to Eligible, and names learners to replace
+// the eligible hosts and the hosts with full disks. It returns false if nothing changes.
 //
 // It does nothing until the primary has the state, or while Nimbus does not know which release the primary runs.
 func (c Config) Repair(s Site) (Config, bool) {
@@ -231,7 +234,8 @@ func (c Config) Succeed(s Site, primary Peer) (Config, bool) {
 	return c.recovering(s, primary, sources), true
 }
 
-// recovering begins a recovery. The sources in Copies are asked first, and the sources in Eligible only if the first do not suffice.
+// recovering returns the configuration, in a new epoch, in which primary recovers the state from sources. The sources that work are listed
+// in Copies and are asked first. The other sources are listed in Eligible, and are asked only if the working sources do not suffice.
 func (c Config) recovering(s Site, primary Peer, sources [][]Peer) Config {
 	next := c.sized(s.Shards)
 	next.Epoch++
@@ -261,9 +265,14 @@ func (c Config) recovering(s Site, primary Peer, sources [][]Peer) Config {
 	return next.withLearners(s)
 }
 
-// revertToFormer makes the former primary the primary again. It does so if the task is assigned there again, or if the former primary is
-// alive and either the undamaged sources cannot restore the state or the task has moved on to one of them (see move.go). The new primary has so far only sealed replicas, so to their hosts this is like
-// a restart of the former primary. It returns false if the recovery is to continue.
+// revertToFormer gives up a recovery, and makes the former primary the primary again. It returns false if the recovery is to continue. home
+// is the supervisor to which the task is assigned. The recovery is given up in these cases:
+//
+//   - The task is assigned to the former primary again.
+//   - The former primary is alive, and the sources that are not in unsound cannot restore the state.
+//   - The former primary works, and the task has moved on to one of the sources (see move.go).
+//
+// The new primary has so far only sealed replicas, so to their hosts this is like a restart of the former primary.
 func (c Config) revertToFormer(s Site, home Peer, unsound map[int][]Peer) (Config, bool) {
 	if c.Opened || c.Former == "" {
 		return c, false

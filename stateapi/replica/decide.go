@@ -14,8 +14,8 @@ import (
 // Decide returns the next record, given Nimbus's view and the reports that have arrived since the last decision. It returns the same record
 // if nothing changes.
 //
-// It first rebuilds a lost or outdated record from the holders' claims, and applies an operator's choice between histories. It then applies
-// the other reports, follows the assignment and the live supervisors, and enters the result in the record's history.
+// It first rebuilds a lost or outdated record from the supervisors' claims, and applies an operator's choice between histories. It then
+// applies the other reports, follows the assignment and the live supervisors, and enters the result in the record's history.
 func (w SetRecord) Decide(v View, reports []Report) SetRecord {
 	w.Copies, w.Data = v.Copies, v.Data
 	w = w.rebuilt(v)
@@ -27,7 +27,8 @@ func (w SetRecord) Decide(v View, reports []Report) SetRecord {
 	return w.advanced(v.withoutRivals(w.Rivals(v.Claims)), reports).labelled(w, v)
 }
 
-// advanced applies the reports, and lets the primary and the replicas follow the task and the supervisors.
+// advanced returns the record after the reports have been applied, the primary has followed the task's assignment, and the replicas on
+// failed supervisors have been replaced.
 func (w SetRecord) advanced(v View, reports []Report) SetRecord {
 	for _, r := range reports {
 		if r.Wanted && v.Home == "" {
@@ -35,7 +36,7 @@ func (w SetRecord) advanced(v View, reports []Report) SetRecord {
 		}
 	}
 	if v.Home == "" && (Site{Live: v.Live}).alive(w.Config.Next) {
-		v.Home = w.Config.Next // A move that has begun ends, although the report that asked for it was answered.
+		v.Home = w.Config.Next // Finish a move that has begun, although no report asks for it any more.
 	}
 	if w.site(v).isLegacy(w.Config.Owner) {
 		w.Config = w.Config.written()
@@ -102,9 +103,9 @@ func (w SetRecord) applyReport(v View, r Report) SetRecord {
 		}
 		w = w.discarding(c.fullHistory())
 		next, ok = Config{Epoch: c.Epoch + 1}, true
-	case r.Heir.Stage == Complete && c.wouldReplace(w.site(v), r.From): // The target repeats its report.
+	case r.Heir.Stage == Complete && c.wouldReplace(w.site(v), r.From): // The target's replicas are still being rebuilt elsewhere. It will report again.
 	case r.Heir.Stage == Complete && c.lacksRoomToMove(w.site(v), r.From):
-	case r.Heir.Stage == Complete && !w.site(v).alive(r.From) && w.site(v).works(c.Owner): // The source would give up its copy for a lost one.
+	case r.Heir.Stage == Complete && !w.site(v).alive(r.From) && w.site(v).works(c.Owner): // The target is lost, so the source stays the primary.
 	case r.Heir.Stage != 0:
 		next, ok = c.applyMigrationReport(r.From, r.Heir)
 	case r.Keep == KeepStale && r.Seen == c.Stamp():
@@ -161,7 +162,8 @@ func (w SetRecord) applyPrimaryReport(v View, r Report) SetRecord {
 	return w
 }
 
-// withNewHistory starts an empty state. That does not discard an earlier history: if its data turns up again, it is a conflict.
+// withNewHistory returns the record of a state that begins empty on primary. It does not discard the earlier history, so data of that
+// history is a conflict if it turns up again.
 func (w SetRecord) withNewHistory(s Site, v View, primary Peer) SetRecord {
 	w.Config = First(s, w.newestEpoch(v), primary)
 	w.Config.Unwritten = w.Def.Encoder == stateapi.DataflowEncoder && !s.isLegacy(primary)
@@ -169,10 +171,11 @@ func (w SetRecord) withNewHistory(s Site, v View, primary Peer) SetRecord {
 	return w
 }
 
-// bringsKeys reports whether the primary has filled the state from another site. It repeats that report until it is recorded.
+// bringsKeys reports whether the report says that the primary has filled the state with keys from another site. The primary repeats the
+// report until Nimbus has recorded it.
 func (r Report) bringsKeys() bool { return r.Came != "" || r.Fetched != nil && *r.Fetched != Stamp{} }
 
-// filled notes that the state has all keys that came from another site. The epoch rises, so that the holders store the note.
+// filled records that the primary has imported all keys from another site. The epoch rises, so that the supervisors store the new record.
 func (w SetRecord) filled(r Report) SetRecord {
 	if r.Came != "" {
 		w.Came = r.Came
@@ -185,7 +188,8 @@ func (w SetRecord) filled(r Report) SetRecord {
 	return w
 }
 
-// WithLeft notes the site to which the task has gone. The epoch rises where that costs no recovery, so that the holders store the note.
+// WithLeft records the site to which the task has gone. The epoch rises, so that the supervisors store the new record, unless a recovery is
+// in progress, which a new epoch would restart.
 func (w SetRecord) WithLeft(site string, v View) SetRecord {
 	next := w
 	next.Left = site
@@ -196,7 +200,7 @@ func (w SetRecord) WithLeft(site string, v View) SetRecord {
 }
 
 // move makes the task's supervisor the primary, if the state can be recovered there. A state that was configured without replicas and has
-// lost its primary begins empty, as Redundancy.Warning told its submitter. That of a dataflow waits, because the job would take the
+// lost its primary begins empty, as Redundancy.Warning told its submitter. A dataflow's state waits instead, because the job would take the
 // loss of all its states for a first start and repeat its output.
 func (w SetRecord) move(s Site, v View) SetRecord {
 	next, ok := w.Config.Succeed(s, v.Home)
@@ -209,7 +213,8 @@ func (w SetRecord) move(s Site, v View) SetRecord {
 	return w
 }
 
-// missing lists the unreachable supervisors that have data which the task needs.
+// missing returns the value of SetRecord.Missing: the supervisors whose data the task waits for, because they are unreachable or their
+// replicas are unusable.
 func (w SetRecord) missing(s Site, home Peer) []Peer {
 	c := w.Config
 	isAtHome := home == "" || home == c.Owner
@@ -236,7 +241,7 @@ func (w SetRecord) missing(s Site, home Peer) []Peer {
 	return slices.Compact(unreachable)
 }
 
-// AwaitsSources reports whether the primary lacks the state, and no recovery has begun with enough live sources.
+// AwaitsSources reports whether the primary lacks the state and cannot recover it now, because some shard has too few live sources.
 func (c Config) AwaitsSources() bool {
 	if c.Opened {
 		return c.Lost
@@ -258,7 +263,7 @@ func (c Config) sourcesOf(shard int) []Peer {
 	return slices.Clone(ofShard(c.Sources, shard))
 }
 
-// sources returns sourcesOf for each shard.
+// sources returns, by shard, the replica hosts that have every acknowledged change.
 func (c Config) sources(shards int) [][]Peer {
 	all := make([][]Peer, shards)
 	for i := range all {

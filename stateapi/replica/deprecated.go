@@ -42,7 +42,7 @@ func (w Word) Judge(s Stamp) Standing {
 	return w.Classify(s)
 }
 
-// MayOvertake reports whether a snapshot may go to a learner before the change in progress is Certain, which it never may.
+// MayOvertake always returns false: no snapshot goes to a learner before the change in progress is Certain.
 //
 // Deprecated: A primary goes on without the hosts that stall a change. Use [Config.Dispensable].
 func (o *Primary) MayOvertake(int, Position, Peer) bool { return false }

@@ -10,6 +10,7 @@
 // [Primary] numbers each [Change] and sends it to every [Replica] of the shards that it touches.
 //
 // Three released fields are spelled differently: Owner is the primary, Copies are the replicas, and Heir is the migration target.
+// Config.Doubted and Primary.Doubting both mean that the primary's data has yet to be verified.
 //
 // # Replication
 //
@@ -17,10 +18,10 @@
 // replica of each shard is enough for a recovery.
 //
 // The primary has one change in progress at a time. It writes the change to its own disk, then sends it to the replicas of the shards that
-// the change touches, and acknowledges it when all of them have it on disk (primary.go). In a run of Writes, the two overlap.
-// A new replica starts as a learner, for which
-// commits do not wait (config.go). place.go chooses the hosts. A host that is dead or blocks commits stays eligible for a recovery until the
-// primary has asked to go on without it (eligible.go), and then keeps its stale replica until a successor is complete (stale.go).
+// the change touches, and acknowledges it when all of them have it on disk (primary.go). In a run of Writes, the primary sends a change
+// while it syncs its own disk. A new replica starts as a learner, for which commits do not wait (config.go). place.go chooses the hosts. A
+// host that is dead or blocks commits stays eligible for a recovery until the primary has asked to go on without it (eligible.go), and then
+// keeps its stale replica until a successor is complete (stale.go).
 //
 // # Fencing and recovery
 //
@@ -36,15 +37,16 @@
 //
 // # Deletion
 //
-// Only the supervisor that holds data deletes it, by comparing the current record with the last one that it acted on. The cluster state can
-// be wiped or restored from a backup, so each record also identifies its History (history.go). A holder whose data the record does not
-// account for keeps the data and makes a Claim, from which Nimbus rebuilds the record (claim.go).
+// Only the supervisor that holds data deletes it, by comparing the current record with the last record that it acted on. The cluster state
+// can be wiped or restored from a backup, so each record also identifies its History (history.go). A record accounts for data that was
+// written under it or one of its ancestors, and for data that it lists as discarded. A supervisor whose data the record does not account
+// for keeps the data and makes a Claim, from which Nimbus rebuilds the record (claim.go).
 //
 // # Erasure codes
 //
-// With a k-of-n code, a shard has n replicas of its changes, but each has only one piece of the snapshot that precedes them (stripe.go). A
-// recovery then needs one complete replica and k pieces of its stripe. The primary replaces stripes in such a way that any k replicas
-// provide this (round.go).
+// With a k-of-n code, a shard has n replicas of its changes, but each replica has only one piece of the snapshot that precedes the changes
+// (stripe.go). A recovery then needs one complete replica and k pieces of its stripe. The primary replaces stripes in an order that keeps
+// the shard recoverable from any k replicas (round.go).
 //
 // This package is a part of gust's implementation, and is not meant to be imported.
 package replica

@@ -17,7 +17,7 @@ package replica
 
 import "slices"
 
-// ofShard returns one shard's entry of lists that are indexed by shard, and may be nil.
+// ofShard returns one shard's entry of lists that are indexed by shard. It returns nil if the lists have no entry for the shard.
 func ofShard(lists [][]Peer, shard int) []Peer {
 	if shard >= len(lists) {
 		return nil
@@ -25,7 +25,8 @@ func ofShard(lists [][]Peer, shard int) []Peer {
 	return lists[shard]
 }
 
-// withEntry returns a copy of lists with another entry for one shard. It returns nil if all entries are empty, as they usually are.
+// withEntry returns lists with one shard's entry replaced by hosts, and does not change its argument. It returns nil if that leaves all
+// entries empty, as they usually are.
 func withEntry(lists [][]Peer, shard int, hosts []Peer) [][]Peer {
 	if slices.Equal(ofShard(lists, shard), hosts) {
 		return lists
@@ -66,7 +67,8 @@ func (s Site) isOut(p Peer) bool {
 	return !alive || host.Blocking
 }
 
-// withEligible moves the replica hosts that are out from Copies to Eligible, and moves back the hosts that have returned. c is sized.
+// withEligible moves the replica hosts that are dead or block commits from Copies to Eligible, and moves back the hosts that work again. It
+// drops the hosts that hold a conflicting history. It changes c's lists in place, so c must come from sized.
 func (c Config) withEligible(s Site) Config {
 	isRival := func(p Peer) bool {
 		host, _ := s.find(p)
@@ -81,7 +83,8 @@ func (c Config) withEligible(s Site) Config {
 	return c.forOlderPrimary(s)
 }
 
-// forOlderPrimary makes stale the replicas that a primary of an older release cannot ask to do without. c is sized.
+// forOlderPrimary moves hosts to Stale at once if the primary runs an older release, which never asks to go on without them. That concerns
+// the eligible hosts, and under a legacy primary also the full hosts. c must come from sized.
 func (c Config) forOlderPrimary(s Site) Config {
 	primary, _ := s.find(c.Owner)
 	if primary.IgnoresEligible {
@@ -93,8 +96,8 @@ func (c Config) forOlderPrimary(s Site) Config {
 	return c
 }
 
-// forOpenedPrimary settles the eligible and stale data in the record that lets a new primary commit. Nimbus may not know any more whether
-// that primary waits for eligible hosts.
+// forOpenedPrimary prepares the record with which a new primary begins to commit. It makes the eligible hosts stale unless the primary is
+// known to run a release that waits for them, and stops listing the eligible and stale data that has been replaced.
 func (c Config) forOpenedPrimary(s Site) Config {
 	primary, alive := s.find(c.Owner)
 	waits := alive && !primary.Unknown && !primary.IgnoresEligible
@@ -104,8 +107,8 @@ func (c Config) forOpenedPrimary(s Site) Config {
 	return c.withoutSucceeded(s)
 }
 
-// Dispensable returns the replica hosts without which the primary should now ask to go on. It returns none as long as the primary can
-// work with all of them, so that the replicas of an idle state stay eligible.
+// Dispensable returns the replica hosts that the primary should now ask Nimbus to drop, because they hold up its work. It returns no host
+// as long as none does, so that the replicas of an idle state stay eligible.
 func (c Config) Dispensable(o *Primary) []Peer {
 	if c.Eligible == nil && len(c.Full) == 0 {
 		return nil
@@ -120,7 +123,8 @@ func (c Config) Dispensable(o *Primary) []Peer {
 	return slices.Compact(hosts)
 }
 
-// goesOnWithout applies the primary's request to commit without some hosts. It returns false if Nimbus agrees for none of them.
+// goesOnWithout applies the primary's request to commit without some hosts, whose replicas become stale. Nimbus agrees for an eligible host
+// that is still dead or blocking, and for a full host that is being replaced. goesOnWithout returns false if Nimbus agrees for no host.
 func (c Config) goesOnWithout(s Site, hosts []Peer) (Config, bool) {
 	if c.Serves() && c.Eligible != nil {
 		return c.withWorkingSources(s)

@@ -43,8 +43,8 @@ func ParseRedundancy(replicas int, code string) (Redundancy, error) {
 	return Redundancy{Copies: n, Data: k}, nil
 }
 
-// On returns the redundancy that a state gets if only the given number of machines can host replicas. k falls with n, so that the state
-// survives the loss of as many machines as before.
+// On returns the redundancy that a state gets if only the given number of machines can host replicas. The k of an erasure code falls by as
+// much as its n, so that the state survives the loss of as many machines as before.
 func (r Redundancy) On(machines int) Redundancy {
 	lacking := max(r.Copies-max(machines, 0), 0)
 	r.Copies -= lacking
@@ -68,8 +68,8 @@ func (r Redundancy) String() string {
 	return fmt.Sprintf("%d full replicas", r.Copies)
 }
 
-// Warning returns what a submitter should know about a site with the given number of supervisors, or "". A single machine gets no warning
-// about lacking its one replica.
+// Warning returns a warning for the submitter if states have no replicas, or if a site with the given number of supervisors is too small
+// for their replicas. Otherwise it returns "". States that want only one replica get no warning about the site's size.
 func (r Redundancy) Warning(supervisors int) string {
 	if r.Copies == 0 {
 		return "gust.state.copies is 0: the loss of a machine loses the keyed states on it"
@@ -81,8 +81,8 @@ func (r Redundancy) Warning(supervisors int) string {
 	return ""
 }
 
-// withCode chooses the code for the given number of replicas of each shard. A higher k takes effect only when every shard has that many in
-// Copies, because the state would survive fewer losses in the meantime.
+// withCode sets Data and Need for the erasure code that is possible with replicas on the given number of machines. A higher k takes effect
+// only when every shard has that many hosts in Copies, because the state would survive fewer losses in the meantime.
 func (c Config) withCode(s Site, machines int) Config {
 	data := Redundancy{s.Copies, s.Data}.On(machines).Data
 	if data < c.Data || !slices.ContainsFunc(c.Copies, func(peers []Peer) bool { return len(peers) < machines }) {

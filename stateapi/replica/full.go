@@ -26,7 +26,7 @@ func (o *Primary) refusing() []Peer {
 	return hosts
 }
 
-// isBeingReplaced reports whether a host is in Copies, and each of its shards has a learner.
+// isBeingReplaced reports whether a host is in Copies, and each of its shards has a learner or a joining replica to take its place.
 func (c Config) isBeingReplaced(p Peer) bool {
 	for i, hosts := range c.Copies {
 		successors := len(ofShard(c.Learners, i)) + len(ofShard(c.Joining, i))
@@ -53,8 +53,9 @@ func (s Site) isLegacy(p Peer) bool {
 	return host.Legacy
 }
 
-// fullUnderLegacyPrimary returns the full hosts, if other hosts can take their replicas. A legacy primary withholds snapshots while a
-// change is stalled, so such a host would block its own successor. A copy is then given up, and CheckSafety says so.
+// fullUnderLegacyPrimary returns the replica hosts with full disks, or nil if too few other hosts have room for their replicas. A legacy
+// primary withholds snapshots while a change is stalled, so a full host would block its own successor. The caller therefore drops the full
+// hosts before they are replaced, which CheckSafety reports.
 func (c Config) fullUnderLegacyPrimary(s Site) []Peer {
 	others := 0
 	for _, host := range s.Live {
@@ -68,7 +69,8 @@ func (c Config) fullUnderLegacyPrimary(s Site) []Peer {
 	return c.fullHosts(s)
 }
 
-// withoutSurplus returns the replica hosts of a shard that are placed, and as many full ones as it needs for its number of replicas.
+// withoutSurplus returns the replica hosts that a shard keeps: the hosts that are also in placed, and as many hosts with full disks as are
+// needed to reach the wanted number of replicas.
 func (c Config) withoutSurplus(s Site, hosts, placed []Peer) []Peer {
 	missing := s.Copies - len(placed)
 	var kept []Peer
@@ -84,8 +86,8 @@ func (c Config) withoutSurplus(s Site, hosts, placed []Peer) []Peer {
 	return append(hosts[:0], kept...)
 }
 
-// withoutReplaced returns the replica hosts of a shard without the full ones that have successors. Those leave even while other surplus
-// replicas stay, because they would block the migration or the change of code for which the others wait.
+// withoutReplaced returns the replica hosts of a shard without the full hosts whose successors are complete. A full host leaves even while
+// other surplus replicas stay, because it would block the migration or the change of code for which the surplus replicas are kept.
 func (c Config) withoutReplaced(s Site, hosts []Peer) []Peer {
 	wanted := max(s.Copies, c.Need)
 	for _, p := range hosts {
@@ -101,11 +103,12 @@ func (c Config) withoutReplaced(s Site, hosts []Peer) []Peer {
 	return hosts
 }
 
-// besides counts the replicas that are not on a primary's own machine.
+// besides counts the hosts other than primary, because a replica on the primary's own machine adds no safety.
 func besides(primary Peer, hosts []Peer) int { return len(without(slices.Clone(hosts), primary)) }
 
-// withExtraSuccessors adds to placed the hosts without which a full one could not leave. A move and a change of code both wait for the full
-// host. Until they end, a replica on the primary's own machine adds no copy, and a recovery needs the pieces of the old code.
+// withExtraSuccessors adds further hosts to placed for the shards that have a full host, so that the full host can leave during a move of
+// the primary or a change of the erasure code. Both wait for the full host. Until they end, a replica on the primary's own machine adds no
+// safety, and a recovery needs as many replicas as the old code requires.
 func (c Config) withExtraSuccessors(s Site, placed, kept [][]Peer) [][]Peer {
 	if len(c.fullHosts(s)) == 0 {
 		return placed

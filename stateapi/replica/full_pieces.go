@@ -6,22 +6,24 @@ package replica
 
 import "slices"
 
-// SetFull sets the replica hosts that cannot take part in a round, which are Config.Full.
-// The caller calls it before Configure.
+// SetFull sets the replica hosts whose disks are too full to take part in a round of erasure coding (Config.Full). The caller calls it
+// before Configure.
 func (o *Primary) SetFull(full []Peer) { o.full = full }
 
-// blocked reports whether a shard has a replica host that cannot take part in a round.
+// blocked reports whether a shard has a replica host whose disk is too full to take part in a round of erasure coding.
 func (o *Primary) blocked(shard int) bool {
 	return slices.ContainsFunc(o.shards[shard].members, func(m *member) bool { return !m.learner && slices.Contains(o.full, m.peer) })
 }
 
-// awaitsSuccessor reports whether a blocked shard has a learner. Its rounds would only delay that learner.
+// awaitsSuccessor reports whether a shard has both a full replica host and a learner. A round of erasure coding would only delay that
+// learner.
 func (o *Primary) awaitsSuccessor(shard int) bool {
 	return o.blocked(shard) && slices.ContainsFunc(o.shards[shard].members, func(m *member) bool { return m.learner })
 }
 
-// unblock lets the members of a blocked shard do without a round, at the beginning of an epoch. Commits stop waiting for any learner, since
-// it may need a snapshot that a stalled change delays. That is safe, because Nimbus ignores the reports of earlier epochs.
+// unblock runs at the beginning of an epoch, and does nothing unless a replica host is full. If the shard has a full host, its members that
+// wait for a round get a full snapshot instead. Commits stop waiting for any learner, since the learner may need a snapshot that a stalled
+// change delays. That is safe, because Nimbus ignores the reports of earlier epochs.
 func (o *Primary) unblock(shard int) {
 	if len(o.full) == 0 {
 		return
@@ -34,8 +36,8 @@ func (o *Primary) unblock(shard int) {
 	}
 }
 
-// Verdict returns how the primary takes a replica's verdict on a Sync. A learner whose piece only a round could replace counts as a Gap
-// while its shard is blocked.
+// Verdict returns the verdict that the primary acts on when a replica has answered a Sync with v and is anchored in the given stripe. Taken
+// becomes Gap for a learner whose piece is unusable while a full host prevents rounds, so that the learner gets a full snapshot.
 func (o *Primary) Verdict(from Peer, shard int, v Verdict, holds Stripe) Verdict {
 	s := &o.shards[shard]
 	m := s.member(from)
@@ -45,7 +47,7 @@ func (o *Primary) Verdict(from Peer, shard int, v Verdict, holds Stripe) Verdict
 	return v
 }
 
-// fullHosts returns the value of Config.Full.
+// fullHosts returns the sorted hosts in Copies whose disks are full, which is the value of Config.Full.
 func (c Config) fullHosts(s Site) []Peer {
 	var full []Peer
 	for _, host := range s.Live {
@@ -57,7 +59,7 @@ func (c Config) fullHosts(s Site) []Peer {
 	return full
 }
 
-// fewestFull returns the number of full replica hosts that every shard has.
+// fewestFull returns the lowest number of replica hosts with full disks that any shard has. It does not count excludedHost.
 func (c Config) fewestFull(s Site) int {
 	fewest := s.Copies
 	for _, hosts := range c.Copies {

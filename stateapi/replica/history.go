@@ -2,12 +2,13 @@
 
 // This file gives the history of a state an identity, and decides whether a replica-set record accounts for the data on a disk.
 //
-// Epochs order the records of one history only as long as the cluster state remembers them. After it is wiped they begin again at 1, and
-// after it is restored from a backup they repeat. Every record therefore also names its history, and the terms of Nimbus in which it
-// changed. Every holder of data stores the last record that it acted on.
+// Epochs order the records of one history only as long as the cluster state remembers them. After the cluster state is wiped, epochs begin
+// again at 1, and after it is restored from a backup they repeat. Every record therefore also names its history, and the terms of Nimbus in
+// which it changed. Every supervisor with data stores the last record that it acted on. Data and records of a release without history IDs
+// are called unlabelled.
 //
-// The invariant is that a record permits a holder to delete or replace its data only if it descends from the stored record, or lists that
-// record's history as discarded. A missing, older or unrelated record permits nothing. SetRecord.Classify makes this decision.
+// The invariant is that a record permits a supervisor to delete or replace its data only if it descends from the stored record, or lists
+// that record's history as discarded. A missing, older or unrelated record permits nothing. SetRecord.Classify makes this decision.
 
 package replica
 
@@ -20,37 +21,39 @@ import (
 )
 
 const (
-	// maxTerms bounds the terms that a record lists. Data from a term before the listed ones counts as an ancestor.
+	// maxTerms bounds the terms of Nimbus that a record lists. Data from before the oldest listed term counts as written under an ancestor.
 	maxTerms = 32
-	// maxDiscarded bounds the discarded histories that a record lists. Data of an older one is kept and reported as a conflict.
+	// maxDiscarded bounds the discarded histories that a record lists. Data of a history that has left the list is kept and reported as a
+	// conflict.
 	maxDiscarded = 16
 )
 
-// History identifies the sequence of changes that made a state. Records written by a release without identities have the zero value.
+// History identifies the sequence of changes that made a state. Records written by a release without history IDs have the zero value.
 type History struct {
 	ID uint64 `json:"id,omitempty"`
 	// Terms lists the terms of Nimbus in which the record changed, oldest first.
 	Terms []Term `json:"terms,omitempty"`
-	// Unlabelled is the step up to which data without an identity belongs to this history. It is 0 if no such data does.
+	// Unlabelled is the highest Stamp.Step at which data without a history ID belongs to this history. It is 0 if no data without an ID
+	// does.
 	Unlabelled uint64 `json:"unlabelled,omitempty"`
 }
 
 // Term is a period in which one Nimbus led on one cluster state. Its ID is the time at which it began.
 type Term struct {
 	ID uint64 `json:"id"`
-	// Last is the step of the last record written in the term.
+	// Last is the Stamp.Step of the last record written in the term.
 	Last uint64 `json:"last"`
 }
 
-// Stamp names one record of one history. History and Term are 0 for data without an identity.
+// Stamp identifies one version of a replica-set record within one history. History and Term are 0 for data without a history ID.
 type Stamp struct {
 	History uint64 `json:"history,omitempty"`
 	Term    uint64 `json:"term,omitempty"`
-	// Step is twice the epoch, plus one once the primary of that epoch has the state.
+	// Step orders the records of a history. It is twice the record's epoch, plus one if the record is Opened.
 	Step uint64 `json:"step,omitempty"`
 }
 
-// UnlabelledAt is the stamp of data that a release without identities last changed in the given epoch.
+// UnlabelledAt returns the stamp of data that a release without history IDs last changed in the given epoch.
 func UnlabelledAt(epoch uint64) Stamp { return Stamp{Step: 2 * epoch} }
 
 // Compare orders the stamps of one history from older to newer.
@@ -66,7 +69,7 @@ func (s Stamp) Name() string {
 	return fmt.Sprintf("%016x", s.History)
 }
 
-// Stamp names this record.
+// Stamp returns the stamp that identifies this version of the record.
 func (c Config) Stamp() Stamp {
 	s := Stamp{History: c.History.ID, Step: 2 * c.Epoch}
 	if c.Opened {
@@ -78,7 +81,7 @@ func (c Config) Stamp() Stamp {
 	return s
 }
 
-// covers reports whether a stamp names a record of this history, up to and including its newest one.
+// covers reports whether a stamp belongs to the newest record of this history or to one of that record's ancestors.
 func (h History) covers(s Stamp) bool {
 	switch {
 	case s.History == 0:
@@ -91,7 +94,7 @@ func (h History) covers(s Stamp) bool {
 	return slices.ContainsFunc(h.Terms, func(t Term) bool { return t.ID == s.Term && s.Step <= t.Last })
 }
 
-// upTo is the history that ends with a stamp, for a holder that has no record.
+// upTo returns the history that ends with a stamp. It describes data whose stamp is known, but whose record is not.
 func upTo(s Stamp) History {
 	if s.History == 0 {
 		return History{Unlabelled: max(s.Step, 1)}
@@ -107,7 +110,7 @@ func (c Config) fullHistory() History {
 	return c.History
 }
 
-// Standing is what a record says about data with a certain stamp.
+// Standing says whether a replica-set record covers some data, has discarded it, or does not account for it.
 type Standing uint8
 
 // The standings.
@@ -120,14 +123,15 @@ const (
 	Discarded
 )
 
-// Exists reports whether the record is that of a state, as opposed to no record or the record of a removal.
+// Exists reports whether the record describes a state. It is false for the zero record, and for the record that a removal leaves.
 func (w SetRecord) Exists() bool { return w.Config.Epoch != 0 && w.Config.Owner != "" }
 
-// Classify classifies data with the given stamp against this record. A holder consults it before it uses or deletes the data.
+// Classify returns whether this record covers data with the given stamp, has discarded the data, or does not account for it. A supervisor
+// calls it before it uses or deletes the data.
 func (w SetRecord) Classify(s Stamp) Standing {
 	c := w.Config
 	switch {
-	case w.Exists() && c.History.ID == 0 && s.Step <= c.Stamp().Step: // a Nimbus without identities knows only epochs
+	case w.Exists() && c.History.ID == 0 && s.Step <= c.Stamp().Step: // a Nimbus without history IDs knows only epochs
 		return Covered
 	case w.Exists() && c.History.covers(s):
 		return Covered
@@ -137,7 +141,7 @@ func (w SetRecord) Classify(s Stamp) Standing {
 	return Unaccounted
 }
 
-// Supersedes reports whether this record was written after another one, by a Nimbus that knew the other one.
+// Supersedes reports whether this record is a later version than o, which means that it descends from o or has discarded o's history.
 func (w SetRecord) Supersedes(o SetRecord) bool {
 	mine, theirs := w.Config.Stamp(), o.Config.Stamp()
 	if mine == theirs || mine.History == 0 && theirs.History != 0 {
@@ -146,7 +150,7 @@ func (w SetRecord) Supersedes(o SetRecord) bool {
 	return w.Classify(theirs) != Unaccounted
 }
 
-// discarding adds histories to those that the record lists as removed.
+// discarding returns the record with the given histories added to Discarded, which keeps only the newest maxDiscarded entries.
 func (w SetRecord) discarding(histories ...History) SetRecord {
 	all := slices.Clone(w.Discarded)
 	for _, h := range histories {
@@ -162,15 +166,15 @@ func (h History) equal(o History) bool {
 	return h.ID == o.ID && h.Unlabelled == o.Unlabelled && slices.Equal(h.Terms, o.Terms)
 }
 
-// labelled enters a changed record in its history under Nimbus's term, and gives it an identity if it has none. old is the record that it
-// was made from.
+// labelled returns a changed record with its History brought up to date: it notes the record's step under Nimbus's current term, and gives
+// the history an ID if it has none. old is the record from which w was made.
 func (w SetRecord) labelled(old SetRecord, v View) SetRecord {
 	c := &w.Config
 	if v.Term == 0 || !w.Exists() {
 		return w
 	}
 	if c.History.ID == 0 && c.Opened && c.Epoch == old.Config.Epoch {
-		c.Epoch++ // holders act on a record only when its step is new
+		c.Epoch++ // supervisors act on a record only when its step is new
 	}
 	step := c.Stamp().Step
 	if step == old.Config.Stamp().Step {

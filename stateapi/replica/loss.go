@@ -3,9 +3,9 @@
 // This file decides what happens when a primary has lost its state. The state is recovered if its replicas suffice. Otherwise the task
 // waits if any other data exists, or if it belongs to a dataflow, and begins empty if not.
 //
-// A primary also reports a loss if the epoch has risen before it first opened a new state. Config.Unwritten tells the two apart. A primary
-// that has data repeats HasState in every epoch until that note is gone, and neither acknowledges nor shows the data before.
-// A legacy primary does not, so its states never keep the note.
+// A primary also reports a loss if the epoch has risen before it first opened a new state. Config.Unwritten distinguishes that case from a
+// real loss. A primary that has data repeats HasState in every epoch until Unwritten is cleared, and neither acknowledges nor shows the
+// data before. A legacy primary does not repeat the report, so Nimbus clears Unwritten for its states at once.
 
 package replica
 
@@ -35,7 +35,8 @@ func (w SetRecord) afterLoss(v View) SetRecord {
 	return w
 }
 
-// withLoss closes an opened state until its primary has it again, its replica hosts return or an operator decides.
+// withLoss marks an opened state as Lost. Nobody can use the state until its primary has it again, its replica hosts return or an operator
+// decides.
 func (c Config) withLoss() Config {
 	if c.Lost || !c.Opened {
 		return c
@@ -68,7 +69,8 @@ func (c Config) soundOf(shard int, hosts []Peer) []Peer {
 	return sound
 }
 
-// written ends Unwritten. The epoch rises, so that the record is stored and reaches the primary.
+// written clears Unwritten, so that a later loss of the state counts as a loss of data. The epoch rises, so that the record is stored and
+// reaches the primary.
 func (c Config) written() Config {
 	if c.Unwritten {
 		c.Unwritten = false
@@ -77,7 +79,8 @@ func (c Config) written() Config {
 	return c
 }
 
-// showsData reports whether a report, even an outdated one, shows that this state has been on its primary's disk.
+// showsData reports whether a report shows that the state has been on its primary's disk. A report from an earlier epoch of the state
+// counts too.
 func (c Config) showsData(r Report) bool {
 	return r.From == c.Owner && r.Epoch >= c.Begun && (r.HasState || len(r.Ready) > 0 || r.bringsKeys())
 }

@@ -67,9 +67,9 @@ func (c Config) needsRecoveryAt(home Peer) bool {
 	return home != "" && home != c.Owner && !c.Heir.Is(home)
 }
 
-// excludedHost returns the supervisor on which no replicas are placed. That is the primary, or the target during a migration. The target's
-// replicas are thus rebuilt elsewhere before the switch, on the source if there is no other host, so that the state is never on one machine
-// alone.
+// excludedHost returns the supervisor on which no replicas are placed. That is the primary, or the next primary during a move or a
+// migration. The next primary's replicas are thus rebuilt elsewhere before the switch, on the current primary if there is no other host, so
+// that the state is never on one machine alone.
 func (c Config) excludedHost() Peer {
 	switch {
 	case c.Next != "":

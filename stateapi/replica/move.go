@@ -3,14 +3,16 @@
 // This file keeps a state's copies when its task leaves a working primary without a migration, as after an update or a new submit.
 //
 // The state then follows by a recovery, after which the former primary deletes its data. If the new primary was a replica host, its shards
-// would have one copy less. So the record first names it as Next, which builds its replicas on other hosts as for a migration target.
+// would have one copy less. So the record first names the new primary as Next, and its replicas are rebuilt on other hosts, as for a
+// migration target.
 
 package replica
 
 import "slices"
 
-// withNext names home as the next primary if it hosts replicas that must be rebuilt first. Otherwise it names none. The name stays until
-// the move, because home could otherwise become a learner again, and the learners would change with every decision.
+// withNext sets Next to home, the supervisor to which the task is assigned, if home hosts replicas that must be rebuilt elsewhere before it
+// becomes the primary. Otherwise it clears Next. Next stays set until the move, because home could otherwise become a learner again, and
+// the learners would change with every decision.
 func (c Config) withNext(s Site, home Peer, wanted int) Config {
 	hosts := slices.Contains(slices.Concat(slices.Concat(c.Copies, c.Joining, c.Learners)...), home)
 	mustWait := hosts || c.Next == home
@@ -25,13 +27,18 @@ func (c Config) withNext(s Site, home Peer, wanted int) Config {
 	return c
 }
 
-// preparesMove reports whether the next primary has to wait. A doubted primary builds no replicas until it has confirmed its data.
+// preparesMove reports whether Next must wait before it becomes the primary. It waits while the current primary works and one of these
+// holds:
+//
+//   - The primary has yet to confirm its data (Doubted), and so builds no replicas yet.
+//   - A replica on Next is being rebuilt elsewhere.
+//   - No other supervisor has room for a replica on Next.
 func (c Config) preparesMove(s Site) bool {
 	return c.Next != "" && s.works(c.Owner) && (c.Doubted || c.replacing(c.Next) || c.lacksRoomToMove(s, c.Next))
 }
 
 // lacksRoomToMove reports whether a shard would lose a copy if p became its primary: p hosts a replica that no other supervisor can take
-// over, not even the present primary, whose disk is full. In a migration, the task goes on there meanwhile.
+// over, not even the current primary, whose disk is full. In a migration, the task keeps running on the current primary meanwhile.
 func (c Config) lacksRoomToMove(s Site, p Peer) bool {
 	return s.isFull(c.Owner) && s.works(c.Owner) && slices.ContainsFunc(c.Copies, func(hosts []Peer) bool {
 		return slices.Contains(hosts, p) && !slices.Contains(hosts, c.Owner) && besides(p, hosts) < s.Copies
@@ -45,7 +52,7 @@ func (w SetRecord) AwaitsRoom(live []Candidate) bool {
 	return target != c.Owner && !c.replacing(target) && c.lacksRoomToMove(Site{Copies: w.Copies, Live: live}, target)
 }
 
-// movedOnToSource reports whether the task has left a primary that is still recovering, for a host of the replicas that it recovers from.
+// movedOnToSource reports whether the task is now assigned to one of the recovery's sources (home), instead of to the recovering primary.
 func (c Config) movedOnToSource(home Peer) bool {
 	return home != c.Owner && slices.Contains(slices.Concat(c.Sources...), home)
 }
@@ -61,8 +68,8 @@ func (c Config) replacing(p Peer) bool {
 	return false
 }
 
-// wouldReplace is replacing for the configuration as it will be repaired, once a doubted primary has confirmed its data. It is false if
-// the primary can build no replicas.
+// wouldReplace reports whether one of a host's replicas would be under reconstruction elsewhere after the next Repair. It assumes that a
+// Doubted primary confirms its data. It is false if the primary is dead or suspect, and so can build no replicas.
 func (c Config) wouldReplace(s Site, p Peer) bool {
 	c.Doubted = c.Lost
 	repaired, _ := c.Repair(s)

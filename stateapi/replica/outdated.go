@@ -3,12 +3,13 @@
 // This file keeps a primary whose data has gone back in time from overwriting its replicas. That happens if its machine is a clone, or has
 // been restored from a snapshot.
 //
-// A replica never knows more than its primary, so one that does is proof. Each Sync says how much the primary knows, and such a replica
-// answers Ahead and stays as it is. The primary then reports the state as lost, and recovers it from the replicas.
+// A replica never has a change that its primary lacks, so a replica that is ahead proves that the primary is outdated. Each Sync says which
+// changes the primary knows. A replica with a later change answers Ahead and stays as it is. The primary then reports the state as lost,
+// and recovers it from the replicas.
 //
-// The exception is a Write that was sent early, which a restarted primary takes back (see MaySendEarly). A disk that lacks only that one
-// Write cannot be told from one that has lost power. Only shard 0 shows that no other change has followed it, so a primary with data from
-// an earlier process asks the replicas of shard 0 first.
+// The exception is a Write that was sent early, which a restarted primary takes back (see MaySendEarly). An outdated disk that lacks only
+// that Write looks the same as a disk that has lost power. Only shard 0 shows that no other change has followed the Write, so a primary
+// with data from an earlier process asks the replicas of shard 0 first.
 //
 // A replica host can go back in time too. Its primary then gets the answer Gap, and a recovery passes it over for a newer replica.
 //
@@ -28,15 +29,17 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// Knowledge says which changes a primary knows. Its zero value says nothing.
+// Knowledge tells a replica which changes its primary has, so that the replica can detect an outdated primary. The zero value disables that
+// check.
 type Knowledge struct {
-	// Below is a number above that of every such change.
+	// Below is higher than the number of every change that the primary has.
 	Below uint64 `json:"below"`
 	// Restarted is set until the primary begins a change. An earlier process may have sent a Write with the number Below.
 	Restarted bool `json:"restarted,omitempty"`
 }
 
-// IsAheadOf reports whether the replica has a change that the primary of an epoch lacks, and may have acknowledged.
+// IsAheadOf reports whether the replica has a change that may have been acknowledged, and that the primary of an epoch lacks according to
+// k.
 func (c *Replica) IsAheadOf(epoch uint64, k Knowledge) bool {
 	if k.Below == 0 || epoch < c.Epoch || !c.Complete {
 		return false
@@ -47,8 +50,8 @@ func (c *Replica) IsAheadOf(epoch uint64, k Knowledge) bool {
 	return c.Last >= k.Below
 }
 
-// Doubt lets the primary contact only the replicas of shard 0, until those have answered. newest is the number of the newest change in its
-// data, or 0.
+// Doubt marks the primary's data as possibly outdated. The primary then contacts only the replicas of shard 0, until all of them have
+// answered that they are not ahead. newest is the number of the newest change in the primary's data, or 0.
 func (o *Primary) Doubt(newest uint64) {
 	o.doubting = true
 	o.knows = Knowledge{Below: newest + 1, Restarted: true}
@@ -69,7 +72,8 @@ func (o *Primary) Doubting() bool {
 	return o.doubting
 }
 
-// withoutOutdated removes the replicas that lack a change which is final in another. Such a change has been on all replicas.
+// withoutOutdated removes the recovery paths whose replica lacks a change that is final in another replica. A final change has been on all
+// replicas, so a replica without it has gone back in time.
 func withoutOutdated(paths []RecoveryPath) []RecoveryPath {
 	var final uint64
 	for _, path := range paths {
@@ -78,14 +82,14 @@ func withoutOutdated(paths []RecoveryPath) []RecoveryPath {
 	return slices.DeleteFunc(paths, func(path RecoveryPath) bool { return path.Last < final })
 }
 
-// holds reports whether the record takes a supervisor's data to have every acknowledged change.
+// holds reports whether the record relies on a supervisor's data to have every acknowledged change.
 func (c Config) holds(p Peer) bool {
 	isPrimary := c.Opened && c.Owner == p
 	return isPrimary || c.Former == p || listsAny(c.sources(len(c.Copies)), p) || listsAny(c.Joining, p)
 }
 
-// CountsOn reports whether a supervisor with outdated data must report that before it uses the data. It need not if it is the primary of
-// a state of which no other data exists, because there is nothing to wait for.
+// CountsOn reports whether the record relies on a supervisor's data, so that the supervisor must report outdated data before it uses the
+// data. CountsOn is false for the primary of a state of which no other data exists, because there is no newer data to wait for.
 func (c Config) CountsOn(p Peer) bool {
 	isAlone := c.Opened && c.Owner == p && !c.HasOtherData() && isEmpty(c.Joining)
 	return c.holds(p) && !isAlone
@@ -109,7 +113,8 @@ func (c Config) withOutdated(s Site, p Peer) (Config, bool) {
 	return next, true
 }
 
-// HasLeftOut reports whether this record has gone on without the data that a supervisor had under an earlier one.
+// HasLeftOut reports whether a supervisor had current data under an earlier record, and is no longer the primary, or no longer has current
+// data, under this record.
 func (w SetRecord) HasLeftOut(p Peer, earlier SetRecord) bool {
 	if earlier.Config.Opened && earlier.Config.Owner == p {
 		return w.Config.Owner != p
@@ -117,8 +122,8 @@ func (w SetRecord) HasLeftOut(p Peer, earlier SetRecord) bool {
 	return earlier.Config.holds(p) && !w.Config.holds(p)
 }
 
-// Forked returns this record as that of another history, for which current does not account. All holders of a state derive the same
-// history, so that an operator can choose their data together.
+// Forked returns this record with a new history ID that current does not account for, which makes its data a conflict. All supervisors with
+// data of the state derive the same ID, so that an operator can choose their data together.
 func (w SetRecord) Forked(current SetRecord) SetRecord {
 	w.Config.History.Unlabelled = 0
 	for range maxDiscarded + 1 {

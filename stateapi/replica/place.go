@@ -18,26 +18,30 @@ type Candidate struct {
 	Peer   Peer
 	Domain string // its failure domain, such as a rack; if empty, the supervisor is a domain of its own
 	Full   bool   // its disk is full or it is sick, so it serves the replicas that it has but gets no new ones
-	// Avoided is set if this state's replicas belong elsewhere. Like a full host, it keeps them until their successors are complete.
+	// Avoided is set if this state's replicas should move off the supervisor. Like a full host, the supervisor keeps its replicas until
+	// their successors are complete.
 	Avoided bool
-	// Rival is set, together with Full, if it holds another history of this state. It then refuses every change of this one.
+	// Rival is set, together with Full, if the supervisor holds a conflicting history of this state. It then refuses every change of the
+	// record's history.
 	Rival bool
-	// Suspect is set if Nimbus does not hear it, but still counts it as alive. No task waits for it to build replicas.
+	// Suspect is set if Nimbus has not heard from the supervisor lately, but still counts it as alive. No task waits for a suspect primary
+	// to build replicas.
 	Suspect bool
-	// Blocking is set, together with Full, if Nimbus has set it aside because commits that need it cannot complete.
+	// Blocking is set, together with Full, if Nimbus has set the supervisor aside because commits that need it cannot complete.
 	Blocking bool
-	// Legacy is set if it is known to run a release whose primaries cannot replace a full host and do not know Config.Unwritten.
+	// Legacy is set if the supervisor is known to run a release whose primaries cannot replace a full host and do not know
+	// Config.Unwritten.
 	Legacy bool
-	// IgnoresEligible is set if it is known to run a release whose primaries commit without the hosts in Config.Eligible.
+	// IgnoresEligible is set if the supervisor is known to run a release whose primaries commit without the hosts in Config.Eligible.
 	IgnoresEligible bool
-	// Unknown is set if it has not registered with this Nimbus, and counts as alive only because a record names it.
+	// Unknown is set if the supervisor has not registered with this Nimbus, and counts as alive only because a record names it.
 	Unknown bool
 }
 
 // Place chooses up to the given number of replica hosts for each of a task's shards, and never chooses the primary. It prefers the live
-// hosts in kept, which already have a replica, and picks the others by rendezvous hashing. It balances the task's replicas among the hosts,
-// and spreads those of a shard over as many failure domains as it can. With too few candidates, a shard gets fewer replicas. The result
-// depends only on the arguments.
+// hosts in kept, which already have a replica, and picks the other hosts by rendezvous hashing. It balances the task's replicas among the
+// hosts, and spreads the replicas of each shard over as many failure domains as it can. With too few candidates, a shard gets fewer
+// replicas. The result depends only on the arguments.
 func Place(task string, shards, replicas int, primary Peer, live []Candidate, kept [][]Peer) [][]Peer {
 	domains := map[Peer]string{}
 	for _, c := range live {
@@ -66,8 +70,8 @@ func Place(task string, shards, replicas int, primary Peer, live []Candidate, ke
 	}
 	for i := range placed {
 		ranked := rank(task, i, peers)
-		// The bound grows with the shard's index. Otherwise a host that rarely ranks first would leave too little choice for the last
-		// shards.
+		// The limit on a host's replicas grows with the shard's index. Otherwise a host that rarely ranks first would leave too little
+		// choice for the last shards.
 		limit := (i+1)*replicas/len(peers) + 1
 		for len(placed[i]) < replicas {
 			p := best(ranked, placed[i], domains, held, limit)
@@ -87,11 +91,12 @@ type leveling struct {
 	placed  [][]Peer
 	domains map[Peer]string
 	held    map[Peer]int
-	mean    int // rounded down
+	mean    int // the mean number of replicas on a host, rounded down
 }
 
-// level first confirms the moves that are in progress, and then looks for others. Each move goes from a host above the mean to one that is
-// not, so the process ends in whatever order the moves complete.
+// level balances the replicas among the hosts. It first repeats the moves to hosts in kept, which are already in progress, and then looks
+// for further moves. Each move goes from a host above the mean to a host at or below the mean, so the process ends in whatever order the
+// moves complete.
 func (l leveling) level(task string, peers []Peer, kept [][]Peer) {
 	for i := range min(len(kept), len(l.placed)) {
 		for _, p := range kept[i] {
@@ -162,8 +167,9 @@ func eligible(domains map[Peer]string, primary Peer, replicas int) []Peer {
 	return all
 }
 
-// best returns the first host that is below the limit and in a failure domain that the shard does not use yet. Failing that, it returns the
-// first host below the limit, or else the least loaded one.
+// best chooses the next replica host of a shard from ranked, without the hosts in taken. It returns the first host that has fewer than
+// limit replicas and is in a failure domain that the shard does not use yet. Failing that, it returns the first host below the limit, or
+// else the least loaded host.
 func best(ranked, taken []Peer, domains map[Peer]string, held map[Peer]int, limit int) Peer {
 	free := slices.DeleteFunc(slices.Clone(ranked), func(p Peer) bool { return slices.Contains(taken, p) })
 	apart := func(p Peer) bool {

@@ -25,7 +25,7 @@ import (
 const numberBits = 40
 
 // FirstNumber returns the number after which a primary that begins in an epoch numbers its changes. The number contains the epoch, so that
-// no two primaries use the same one.
+// no two primaries give the same number to a change.
 func FirstNumber(epoch uint64) uint64 { return epoch << numberBits }
 
 // EpochOf returns the epoch that FirstNumber put into a change's number.
@@ -47,25 +47,25 @@ type Sync struct {
 	Epoch    uint64
 	Position Position
 	Current  uint64 // the number of the change in progress if it touches the shard, or 0
-	// Knows is zero for a learner, which may have what an unrelated primary has left.
+	// Knows lets the replica detect an outdated primary. It is zero for a learner, which may have data that an unrelated primary has left.
 	Knows Knowledge
 }
 
-// Primary is the primary's view of a state's shards and their replicas. It has at most one change in progress, which the caller writes to its
-// own disk before sending it. An Primary is not safe for concurrent use.
+// Primary is the primary's view of a state's shards and their replicas. It has at most one change in progress, which the caller writes to
+// its own disk before sending it. A Primary is not safe for concurrent use.
 type Primary struct {
 	shards     []primaryShard
 	number     uint64 // the number of the newest change
 	current    Change // the change in progress; its Number is 0 if there is none
 	lastDone   Change // the change that Done has ended last
-	resent     uint64 // the change that an earlier primary or process has left in progress; a learner may have it as final too soon
+	resent     uint64 // the number of the change that an earlier primary or process left in progress; see Ready
 	syncedOnce bool   // every awaited replica has been in sync once; see Idle
 	fenced     bool   // a replica has seen a newer epoch, so nothing is acknowledged any more
-	data       int    // Config.Data
-	full       []Peer // Config.Full
+	data       int    // the k of the erasure code (Config.Data)
+	full       []Peer // the replica hosts whose disks are full (Config.Full)
 
 	knows    Knowledge
-	doubting bool // see Doubting
+	doubting bool // the data may be outdated; see Doubting
 }
 
 type primaryShard struct {
@@ -87,12 +87,12 @@ type member struct {
 	due     uint64 // the number of the change that was in progress when it came in sync
 	holding
 
-	compared bool // see Compared
+	compared bool // it has answered a Sync, and so is not ahead of the primary
 }
 
-// NewPrimary returns the primary of a task whose shards are at the given positions. current is a change that may not be on all
-// replicas yet: the last one that an earlier process of this primary wrote to its disk, or Decision.Current. The number after that of the
-// newest known change is left out, because that process may have sent a change with it early, and then lost it.
+// NewPrimary returns the primary of a task whose shards are at the given positions. current is a change that may not be on all replicas
+// yet: the last change that an earlier process of this primary wrote to its disk, or Decision.Current. The primary skips one number after
+// the newest known change, because the earlier process may have sent a change with that number early, and then lost it.
 func NewPrimary(at []Position, number uint64, current Change) *Primary {
 	o := &Primary{shards: make([]primaryShard, len(at)), number: max(number, current.Number) + 1, current: current, resent: current.Number}
 	o.knows = Knowledge{Below: o.number, Restarted: true}
@@ -201,14 +201,16 @@ func (o *Primary) Propose(kind Kind, txid int64, shards, prepares uint64) Change
 // MaySendEarly reports whether the change in progress may be sent before it is on the primary's disk. A power loss then leaves replicas with
 // a change that their primary lacks, which is harmless on two conditions:
 //
-//   - A Sync can take it back. That holds for a Write, which is not final until the next change. The change before it must be a Write too,
-//     because the restarted primary may send that one again, and a replica that is past it recognizes only a Write.
-//   - Its number is never used again. It must therefore follow directly on one that is on the disk; see NewPrimary.
+//   - A Sync can take the change back. That holds for a Write, which is not final until the next change. The preceding change must be a
+//     Write too, because the restarted primary may send the preceding change again, and a replica that is past it recognizes only a Write.
+//   - The change's number is never used again. It must therefore directly follow the number of a change that is on the disk; see
+//     NewPrimary.
 func (o *Primary) MaySendEarly() bool {
 	return o.current.Kind == Write && o.lastDone.Kind == Write && o.current.Number == o.lastDone.Number+1
 }
 
-// Abandon forgets the change in progress, which is not on the primary's disk. If a part of it was sent, the primary must begin no other.
+// Abandon forgets the change in progress, which is not on the primary's disk. If a part of it was sent, the primary must begin no further
+// change.
 func (o *Primary) Abandon() { o.current = Change{} }
 
 // Sends lists the parts of the change in progress that a host has not confirmed, for its replicas that are in sync. An empty name stands
@@ -272,6 +274,7 @@ func (o *Primary) Waiting() []Peer {
 }
 
 // Ready lists, by shard, the learners that have everything that a recovery needs. The caller reports them to Nimbus under the newest epoch.
+// No learner is ready while a resent change is not Certain, because the learner may have taken that change as final too soon.
 func (o *Primary) Ready() map[int][]Peer {
 	ready := map[int][]Peer{}
 	o.each("", func(shard int, s *primaryShard, m *member) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file defines the replica-set record, and the reports and the view from which Nimbus decides on the next one.
+// This file defines the replica-set record, and the reports and the view from which Nimbus decides on the next record.
 
 package replica
 
@@ -16,7 +16,7 @@ type SetRecord struct {
 	Def    stateapi.Definition `json:"def"`
 	Copies int                 `json:"copies"`         // the wanted number of replicas of each shard
 	Data   int                 `json:"data,omitempty"` // the wanted k of the erasure code; 0 means full replicas
-	Config Config              `json:"config"`         // Epoch is 0 if there is no state, and Primary is empty if it was removed
+	Config Config              `json:"config"`         // Epoch is 0 if there is no state, and Owner is empty if the state was removed
 	// Missing lists the unreachable supervisors for which the task is waiting, because some shard cannot be recovered without them.
 	Missing []Peer `json:"missing,omitempty"`
 	// Bolt is the component to which the state belongs. It is set only if the state's name has a slash, once its topology has run.
@@ -27,18 +27,19 @@ type SetRecord struct {
 	Regional bool `json:"regional,omitempty"`
 	// Orphaned is set from the rebuilding of a lost record until a topology of that name runs again. The state does not expire meanwhile.
 	Orphaned bool `json:"orphaned,omitempty"`
-	// Came names the last arrival from another site whose keys are all in the state.
+	// Came identifies the task's last arrival from another site whose keys have all been imported into the state.
 	Came string `json:"came,omitempty"`
-	// Left names the site to which the task has gone with its state, so that this one is stale.
+	// Left names the site to which the task has gone with its state. The data in this site is then out of date.
 	Left string `json:"left,omitempty"`
-	// Discarded lists the histories of this task that were explicitly removed. Whoever holds data of one may delete it.
+	// Discarded lists the histories of this task that were explicitly removed. Any supervisor may delete its data of these histories.
 	Discarded []History `json:"discarded,omitempty"`
-	// Fetch names a site whose gateway may hold a replica of this state. The state is not used before it was filled from there.
+	// Fetch names a site whose gateway may hold a replica of this state. Clients cannot use the state until it has been filled from that
+	// site.
 	Fetch string `json:"fetch,omitempty"`
-	// Fetched is the stamp of the replica that it was filled from, which it may therefore replace. While Fetch is set, it is
-	// the replica that an operator has chosen, if any.
+	// Fetched is the stamp of the remote replica from which the state was filled, and which the state may therefore overwrite. While Fetch
+	// is set, Fetched is the stamp of the remote replica that an operator has chosen, if any.
 	Fetched Stamp `json:"fetched,omitzero"`
-	// Starts lists the latest primaries that have replicated the state to another site, oldest first.
+	// Starts lists the latest openings of the state by primaries that replicate it to another site, oldest first; see start.go.
 	Starts []Start `json:"starts,omitempty"`
 }
 
@@ -72,9 +73,9 @@ type Report struct {
 	Expired  bool                `json:"expired,omitempty"`  // with Gone: only because it is unused, which Nimbus checks
 	Came     string              `json:"came,omitempty"`     // the primary has imported the keys of this arrival from another site
 	Fetched  *Stamp              `json:"fetched,omitempty"`  // the primary has asked the site in SetRecord.Fetch, and imported this replica
-	Keep     Peer                `json:"keep,omitempty"`     // an operator keeps the history that this holder claims, KeepCurrent or KeepStale
+	Keep     Peer                `json:"keep,omitempty"`     // an operator's choice of data: a claim's sender, KeepCurrent, KeepNone or KeepStale
 	Start    Start               `json:"start,omitzero"`     // the primary replicates the state to another site
-	Seen     Stamp               `json:"seen,omitzero"`      // the record that the operator looked at
+	Seen     Stamp               `json:"seen,omitzero"`      // with Keep: the stamp of the record that the operator looked at
 
 	Heir MigrationTarget `json:"heir,omitzero"` // the sender's progress as a migration target
 
@@ -87,7 +88,7 @@ type Succession struct {
 	Successors map[int][]Peer `json:"successors"`
 }
 
-// dispensable returns the hosts without which the sender asks to go on.
+// dispensable returns the replica hosts without which the primary asks to commit, whichever release has sent the report.
 func (r Report) dispensable() []Peer {
 	if r.Succession == nil {
 		return r.Without
@@ -104,18 +105,18 @@ type View struct {
 	After  uint64      // the newest epoch that a removed state has had
 	Heir   Peer        // the target of the task's announced migration, or ""
 
-	Term   uint64  // Nimbus's current term; with 0, records get no identity
-	Mixed  bool    // a live peer runs a release that writes data without an identity
+	Term   uint64  // Nimbus's current term; with 0, records get no history ID
+	Mixed  bool    // a live peer runs a release that writes data without a history ID
 	Claims []Claim // the claims on this task
 	Fetch  string  // the SetRecord.Fetch of a state that begins now
 
-	// StandIn is set if no task has the state, and Nimbus has chosen Home. The state then never begins empty.
+	// StandIn is set if no task uses the state, and Home is instead a supervisor that Nimbus has chosen. The state then never begins empty.
 	StandIn bool
 
-	disputed bool // somebody holds a history that the record does not account for
+	disputed bool // a supervisor claims a history that the record does not account for
 }
 
-// Equal reports whether two views call for the same record.
+// Equal reports whether two views agree in the fields whose change calls for a new decision on the record.
 func (v View) Equal(o View) bool {
 	return v.Home == o.Home && v.StandIn == o.StandIn && v.Heir == o.Heir && v.Copies == o.Copies && v.Data == o.Data && v.Term == o.Term &&
 		slices.Equal(v.Live, o.Live) &&
@@ -135,7 +136,7 @@ func (w SetRecord) Concerns(old SetRecord) []Peer {
 	return all
 }
 
-// Peers returns all supervisors that the configuration names, sorted, except for the holders of stale data.
+// Peers returns all supervisors that the configuration names, sorted, except for the supervisors that have only stale data.
 func (c Config) Peers() []Peer {
 	all := []Peer{c.Owner, c.excludedHost()}
 	for _, lists := range [][][]Peer{c.Sources, c.Copies, c.Eligible, c.Joining, c.Learners} {

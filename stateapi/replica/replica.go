@@ -2,7 +2,7 @@
 
 // This file has the rules for one replica of one shard: which changes it accepts, and how it fences an old primary.
 //
-// A replica remembers the highest epoch that it has seen, and refuses changes and snapshots from a lower one. A primary needs an answer
+// A replica remembers the highest epoch that it has seen, and refuses changes and snapshots from a lower epoch. A primary needs an answer
 // from every replica, so a single refusal stops it from acknowledging the change. The replica host must make the updated Replica durable
 // before it answers, or a restart would lift the fence.
 
@@ -52,7 +52,7 @@ type Position struct {
 
 // Replica is the metadata of one replica of one shard. All of it is on disk before the replica host answers a request.
 type Replica struct {
-	Epoch    uint64 // the highest epoch seen; lower ones are refused
+	Epoch    uint64 // the highest epoch seen; requests from lower epochs are refused
 	Complete bool   // false while the replica has no usable data and needs a snapshot
 	Position
 }
@@ -82,7 +82,7 @@ type Step uint8
 
 // The steps.
 const (
-	Leave Step = iota // there is none, or it stays
+	Leave Step = iota // there is no undecided part, or it stays undecided
 	Apply
 	Forget
 )
@@ -128,7 +128,8 @@ func (p *Position) Advance(r Change) Effect {
 	return e
 }
 
-// Settle makes the last Write final. The caller knows that it is on all replicas.
+// Settle makes the last Write final, and returns Apply, or Leave if no Write was undecided. The caller knows that the Write is on all
+// replicas.
 func (p *Position) Settle() Step {
 	if p.Writing.Number == 0 {
 		return Leave
@@ -137,7 +138,7 @@ func (p *Position) Settle() Step {
 	return Apply
 }
 
-// end commits or drops the pending Prepare.
+// end commits the pending Prepare if s is Apply, and otherwise drops it. It returns s, or Leave if no Prepare is pending.
 func (p *Position) end(s Step) Step {
 	if p.Pending.Number == 0 {
 		return Leave
@@ -149,7 +150,7 @@ func (p *Position) end(s Step) Step {
 	return s
 }
 
-// Seal fences all epochs below the given one. It returns false if the replica has already seen a newer one.
+// Seal makes the replica refuse all epochs below the given epoch. It returns false if the replica has already seen a newer epoch.
 func (c *Replica) Seal(epoch uint64) bool {
 	if epoch < c.Epoch {
 		return false
@@ -169,7 +170,7 @@ func (c *Replica) Sync(epoch uint64, p Position, current uint64) (Verdict, Effec
 		return Gap, Effect{}
 	}
 	if current != 0 && c.Last == current {
-		return Taken, Effect{} // it accepted that change while in sync, and numbers are never reused
+		return Taken, Effect{} // the replica accepted the change in progress while in sync, and numbers are never reused
 	}
 	if current != 0 && c.Written == current { // a new primary is resending a Write that is already final here
 		p.Last, p.Written = current, current
@@ -182,8 +183,8 @@ func (c *Replica) Sync(epoch uint64, p Position, current uint64) (Verdict, Effec
 	return Taken, e
 }
 
-// toward finds the steps that give position p the keys and undecided parts of another position. It returns false if no combination of steps
-// does.
+// toward returns the steps for p's undecided Write and Prepare after which p has the same keys and undecided parts as the position to. It
+// returns false if no combination of steps achieves that.
 func (p Position) toward(to Position) (Effect, bool) {
 	for _, writing := range []Step{Leave, Apply, Forget} {
 		for _, pending := range []Step{Leave, Apply, Forget} {

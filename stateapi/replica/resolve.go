@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file decides what a new primary makes of the replicas that it has fetched, one of each shard.
+// This file decides which unfinished changes a new primary keeps and which it drops, given one fetched replica of each shard.
 
 package replica
 
@@ -12,8 +12,8 @@ type Decision struct {
 	Writing  []Step     // each shard's step for the Write that was not final; it is applied first
 	Pending  []Step     // each shard's step for the pending Prepare
 	Prepared Change     // the Prepare that the bolt receives when it opens the state; its Number is 0 if there is none
-	// Current is a Write that the steps apply but At does not include. It becomes the new primary's change in progress. Its Number is 0 if
-	// there is none.
+	// Current is a Write that the steps apply but At does not include. It becomes the new primary's change in progress, and so is sent to
+	// the replicas again. Its Number is 0 if there is none.
 	Current Change
 }
 
@@ -61,7 +61,7 @@ func Resolve(found []Replica) (Decision, error) {
 	return d, nil
 }
 
-// everywhere reports whether every shard that a change touches has it as an undecided part.
+// everywhere reports whether every shard that the change r touches has r as the undecided change that kept returns.
 func everywhere(found []Replica, r Change, kept func(Replica) Change) bool {
 	for i, c := range found {
 		if r.Touches(i) && kept(c).Number != r.Number {

@@ -15,13 +15,13 @@ import (
 
 // coding is the primary's view of a shard's stripes.
 type coding struct {
-	stripe  Stripe // the stripe in which this primary last anchored replicas, as they name it
-	series  uint64 // the Piece.Series of the attempts since then
+	stripe  Stripe // the stripe in which this primary last anchored replicas, as Stripe.Kept returns it
+	series  uint64 // the Piece.Series of the rounds that have begun since that stripe was staged
 	running bool   // a round is in progress
-	renew   bool   // a replica host has asked for a round
+	renew   bool   // a replica host has asked for a new round
 }
 
-// holding is the primary's view of one member's snapshot.
+// holding is what the primary knows about the snapshot of one replica or learner.
 type holding struct {
 	heard  bool // the member has reported its stripe since the connection was last lost
 	gap    bool // the member has no usable data, and waits for a round to get the shard
@@ -36,7 +36,7 @@ type Round struct {
 	Series uint64
 	At     Position // the snapshot contains at least the changes up to this position
 	Peers  []Peer   // the replica hosts, by the index of their piece
-	Gaps   []Peer   // the hosts whose replica is replaced with one at At; the others keep their later batches
+	Gaps   []Peer   // the hosts whose replica is replaced with a new replica at At; the other hosts keep their later batches
 }
 
 // Piece returns the piece that goes to Peers[i].
@@ -52,15 +52,15 @@ func (o *Primary) Code(data int) {
 	})
 }
 
-// Holds records the stripe in which a replica of this primary is anchored.
+// Holds records which stripe a host's replica of a shard uses as its snapshot. The zero Stripe stands for a full snapshot.
 func (o *Primary) Holds(from Peer, shard int, s Stripe) {
 	if m := o.shards[shard].member(from); m != nil {
 		m.holding = holding{heard: true, stripe: s}
 	}
 }
 
-// Lacks records that a replica has answered a Sync with Gap. It returns true if a round will bring it the shard, and false if the caller
-// must send a full snapshot.
+// Lacks records that a replica has answered a Sync with Gap. It returns true if a round of erasure coding will bring the replica its data,
+// and false if the caller must send a full snapshot.
 func (o *Primary) Lacks(from Peer, shard int) bool {
 	coded := o.data > 0 && !o.blocked(shard)
 	if m := o.shards[shard].member(from); m != nil {
@@ -77,7 +77,7 @@ func (o *Primary) Renew(from Peer, shard int, of Stripe) {
 	}
 }
 
-// Due reports whether a shard needs a round and can have one now.
+// Due reports whether a shard needs a round of erasure coding, and the round can begin now.
 func (o *Primary) Due(shard int) bool {
 	s := &o.shards[shard]
 	return s.known() && len(s.members) >= max(o.data, 1) && (s.renew || !s.uniform(o.data)) && !o.awaitsSuccessor(shard)
@@ -88,8 +88,8 @@ func (o *Primary) Coded() bool {
 	return !slices.ContainsFunc(o.shards, func(s primaryShard) bool { return !s.known() || !s.uniform(o.data) })
 }
 
-// BeginRound begins a round that is Due, with a snapshot at a position (see Ahead). id must be random and not 0. The caller must call
-// EndRound afterwards.
+// BeginRound begins a round that is Due, with a snapshot at a position (see Ahead). id identifies the new stripe, and must be random and
+// not 0. The caller must call EndRound afterwards.
 func (o *Primary) BeginRound(shard int, id uint64, at Position) Round {
 	s := &o.shards[shard]
 	s.running, s.series = true, cmp.Or(s.series, id)
@@ -123,20 +123,20 @@ func (o *Primary) Staged(r Round) bool {
 // EndRound ends a round, whether or not it succeeded. The caller has called Holds or Lost for each host that it tried to anchor.
 func (o *Primary) EndRound(r Round) { o.shards[r.Shard].running = false }
 
-// known reports whether the primary knows which stripe each member has.
+// known reports whether no round is running, and the primary knows the stripe of each of the shard's replicas and learners.
 func (s *primaryShard) known() bool {
 	return !s.running && !slices.ContainsFunc(s.members, func(m *member) bool { return !m.heard })
 }
 
-// uniform reports whether all members are anchored in the same stripe, with the given k.
+// uniform reports whether all replicas and learners of the shard are anchored in the same stripe, and that stripe's k is data.
 func (s *primaryShard) uniform(data int) bool {
 	return !slices.ContainsFunc(s.members, func(m *member) bool {
 		return m.gap || m.stripe.Data != data || m.stripe != s.members[0].stripe || m.learner && !s.fits(m, data)
 	})
 }
 
-// fits reports whether a learner's snapshot is usable. A host that returns with an old replica can be in sync, yet hold a piece of a stripe
-// whose other pieces are gone.
+// fits reports whether a learner has a full snapshot, or a piece of the shard's current stripe whose k is data. A host that returns with an
+// old replica can be in sync, yet hold a piece of a stripe whose other pieces are gone.
 func (s *primaryShard) fits(m *member, data int) bool {
 	return !m.stripe.Coded() || m.stripe == s.stripe && m.stripe.Data == data
 }

@@ -4,7 +4,8 @@
 // configured, whichever is less. The primary counts as a copy. Only a failure or an operator's removal may take one away. A host that
 // blocks commits has failed.
 //
-// The decisions do not use this file, so that it can check them. Nimbus applies it to each record that it stores, and so do the simulators.
+// The decisions do not use this file, so that it checks them independently. Nimbus checks each record that it stores, and so do the
+// simulators.
 
 package replica
 
@@ -13,14 +14,14 @@ import (
 	"slices"
 )
 
-// SafetyBreach is the message with which Nimbus logs a breach of the rule.
+// SafetyBreach is the message that Nimbus logs if CheckSafety returns an error.
 const SafetyBreach = "a keyed state has lost a complete copy without a failure, and is less safe until its replicas are rebuilt"
 
-// CheckSafety returns an error if a decision has given up a copy that the rule protects. v and reports are the inputs from which it has
-// made next out of w.
+// CheckSafety returns an error if a decision has left a shard with fewer complete copies than both its working copies before and the
+// configured number. The decision has made the record next out of w, with v and reports as its inputs.
 func (w SetRecord) CheckSafety(next SetRecord, v View, reports []Report) error {
 	if !w.Exists() || len(v.Claims) > 0 || slices.ContainsFunc(reports, func(r Report) bool { return r.Gone || r.Keep != "" }) {
-		return nil // An operator removes the state, or its holders contradict the record.
+		return nil // An operator removes the state or chooses its data, or claims contradict the record.
 	}
 	for shard := range int(w.Def.Shards) {
 		had := countWorking(w.Config.complete(shard), shard, v.Live, reports)
@@ -35,7 +36,8 @@ func (w SetRecord) CheckSafety(next SetRecord, v View, reports []Report) error {
 	return nil
 }
 
-// FewestReplicas returns the number of complete copies that every shard has on live supervisors, but no more than are configured.
+// FewestReplicas returns the lowest number of complete copies, including the primary's, that any shard has on working supervisors. The
+// result is at most the configured number of copies.
 func (w SetRecord) FewestReplicas(live []Candidate) int {
 	fewest := 1 + w.Copies
 	for shard := range int(w.Def.Shards) {
@@ -44,7 +46,7 @@ func (w SetRecord) FewestReplicas(live []Candidate) int {
 	return fewest
 }
 
-// promised returns the supervisors that have a shard once the primary has the state. All others may then delete theirs.
+// promised returns the primary and the hosts in Copies, which are the supervisors that have a shard once the record is Opened.
 func (c Config) promised(shard int) []Peer {
 	if c.Owner == "" {
 		return nil
@@ -57,7 +59,7 @@ func (c Config) promised(shard int) []Peer {
 	return slices.Compact(all)
 }
 
-// complete returns those of them that have it now.
+// complete returns the supervisors from plannedHosts that have all of the shard now.
 func (c Config) complete(shard int) []Peer {
 	return slices.DeleteFunc(c.promised(shard), func(p Peer) bool {
 		if c.Opened {
@@ -67,7 +69,7 @@ func (c Config) complete(shard int) []Peer {
 	})
 }
 
-// countWorking counts the holders of a shard that have not failed.
+// countWorking counts the hosts of a shard that are alive, neither suspect nor blocking, and not shown by a report to have failed.
 func countWorking(holders []Peer, shard int, live []Candidate, reports []Report) (count int) {
 	for _, p := range holders {
 		s := Site{Live: live}

@@ -6,8 +6,8 @@
 // source has it, including a source on its own machine, and no working source is removed or replaced meanwhile. If the primary fails or loses
 // power, the next recovery finds every acknowledged change in the sources.
 //
-// The permission has an epoch of its own, and is valid only for the process that asked for it. A restarted primary reports the state as
-// lost and recovers it in a new epoch, so that no number of a change is used twice.
+// The permission to accept changes has an epoch of its own, and is valid only for the process that asked for it. A restarted primary
+// reports the state as lost and recovers it in a new epoch, so that no number of a change is used twice.
 
 package replica
 
@@ -40,8 +40,9 @@ func (c Config) serve(s Site, loading bool) (Config, bool) {
 	return next, ok
 }
 
-// withEligibleSources makes eligible the sources of a load that are dead or block commits, if every shard has another source. The primary
-// then asks to go on without them, and keeps its load across both epochs. The caller knows that the primary is alive.
+// withEligibleSources applies while a primary commits during a load. It lists in Eligible the sources that are dead or block commits, if
+// every shard has another source. The primary then asks to go on without them, and its load continues through both new epochs. The caller
+// knows that the primary is alive.
 func (c Config) withEligibleSources(s Site) Config {
 	primary, _ := s.find(c.Owner)
 	if !c.ServesWhileLoading() || primary.Unknown || c.Eligible != nil {

@@ -10,8 +10,8 @@ package replica
 
 import "slices"
 
-// Ahead returns a shard's position after the change in progress. Once that change is on the primary's disk, snapshots begin here, because
-// after a restart it may be a change that was already acknowledged.
+// Ahead returns a shard's position after the change in progress. Once that change is on the primary's disk, snapshots begin at this
+// position, because after a restart the change in progress may already have been acknowledged.
 func (o *Primary) Ahead(shard int) Position {
 	at := o.shards[shard].at
 	if o.current.Touches(shard) {
@@ -35,8 +35,8 @@ func (o *Primary) Certain(shard int, r Change) bool {
 }
 
 // Release reports whether a snapshot that began at a position may replace the replicas on some hosts, and if so records that it will. A
-// recovery may read an awaited replica at any moment, so such a replica gets no snapshot during which keys have changed. The change in
-// progress waits for that replica, so the next snapshot will succeed.
+// recovery may read an awaited replica at any moment, so an awaited replica gets no snapshot during whose export keys have changed. The
+// change in progress waits for that replica, so the next snapshot will succeed.
 func (o *Primary) Release(shard int, at Position, to ...Peer) bool {
 	members := slices.DeleteFunc(slices.Clone(o.shards[shard].members), func(m *member) bool { return !slices.Contains(to, m.peer) })
 	if at.Level() != o.Ahead(shard).Level() && slices.ContainsFunc(members, func(m *member) bool { return m.awaited }) {

@@ -6,9 +6,9 @@ package replica
 
 import "slices"
 
-// LoadOrder returns the offers from which a shard can be loaded, or nil if there is none or an erasure code is involved. The first one
-// is the input of Resolve. Each of the others can replace it as soon as it has reached the Level of the first: whatever it has beyond
-// that is a Write that is on all replicas, which Resolve keeps.
+// LoadOrder returns the offers from which a shard can be loaded, in the order in which to try them. It returns nil if no offer is usable,
+// or if any is erasure-coded. The first offer is the input of Resolve. A later offer can replace the first as soon as its replica has
+// reached the first offer's Level: whatever it has beyond that level is a Write that is on all replicas, which Resolve keeps.
 func LoadOrder(shard int, offers []Offer) []Offer {
 	if slices.ContainsFunc(offers, func(o Offer) bool { return o.Stripe.Coded() }) {
 		return nil

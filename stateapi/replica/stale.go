@@ -16,14 +16,15 @@ import (
 // maxStale bounds the stale replicas of a shard, and the stale primaries of a state. The oldest are given up first.
 const maxStale = 8
 
-// withNewest adds hosts to the end of a list of stale holders.
+// withNewest returns a list of supervisors with stale data in which hosts come last. It drops the oldest entries beyond maxStale.
 func withNewest(list []Peer, hosts ...Peer) []Peer {
 	_, older := partition(list, func(p Peer) bool { return slices.Contains(hosts, p) })
 	all := slices.Concat(older, hosts)
 	return all[max(len(all)-maxStale, 0):]
 }
 
-// withStale makes the complete replicas on some hosts stale. c is sized.
+// withStale moves the given hosts from Sources, Copies, Joining and Eligible to Stale. It changes c's lists in place, so c must come from
+// sized.
 func (c Config) withStale(hosts []Peer) Config {
 	leaves := func(p Peer) bool { return slices.Contains(hosts, p) }
 	for i := range c.Copies {
@@ -51,10 +52,12 @@ func (c Config) withStaleFormer() Config {
 // hasStale reports whether a supervisor keeps stale data of the state.
 func (c Config) hasStale() bool { return len(c.StalePrimaries) > 0 || !isEmpty(c.Stale) }
 
-// KeepsStalePrimary reports whether a supervisor must keep the data that it had as the primary, although another has opened the state.
+// KeepsStalePrimary reports whether a supervisor must keep the data that it had as the primary, although another primary has opened the
+// state.
 func (c Config) KeepsStalePrimary(p Peer) bool { return slices.Contains(c.StalePrimaries, p) }
 
-// withoutSucceeded stops naming the eligible and stale data whose successors are complete, so that its holders delete it. c is Opened.
+// withoutSucceeded stops listing the eligible and stale data that complete replicas have replaced, so that its supervisors delete it. c
+// must be Opened.
 func (c Config) withoutSucceeded(s Site) Config {
 	complete := true // Every shard has all its replicas.
 	settled := true  // Every shard has as many replicas as the site has room for, and can be recovered from them.
@@ -72,7 +75,8 @@ func (c Config) withoutSucceeded(s Site) Config {
 		_, stale := partition(ofShard(c.Stale, i), func(p Peer) bool { return slices.Contains(working, p) })
 		c.Stale = withEntry(c.Stale, i, stale)
 	}
-	// A stale primary also occupies memory, so one that works does not wait for more supervisors to join the site.
+	// A stale primary also occupies memory, so a working supervisor deletes that data without waiting for more supervisors to join the
+	// site.
 	_, c.StalePrimaries = partition(c.StalePrimaries, func(p Peer) bool {
 		mayGo := settled && s.works(p)
 		return complete || mayGo || p == c.Owner
@@ -104,9 +108,9 @@ func (c Config) liveStalePrimary(s Site) Peer {
 	return ""
 }
 
-// withStaleSources returns the sources of each shard, among them the live stale replicas of the shards that have too few others. The
-// lost sources stay, in case the stale replicas turn out to be unusable. It also returns the hosts of the added replicas.
-// It returns nil if a shard still has too few sources.
+// withStaleSources returns the sources of each shard for a recovery from stale data. A shard with too few usable sources also gets its live
+// stale and joining replicas, whose hosts are returned in added. The lost sources stay, in case the stale replicas turn out to be unusable.
+// Both results are nil if a shard still has too few sources.
 func (c Config) withStaleSources(s Site) (sources [][]Peer, added []Peer) {
 	for i := range s.Shards {
 		hosts := slices.Clone(c.sourcesOf(i))
@@ -127,7 +131,8 @@ func (c Config) withStaleSources(s Site) (sources [][]Peer, added []Peer) {
 	return sources, slices.Compact(added)
 }
 
-// fromStale applies an operator's choice of the stale data. A stale primary comes first, because all of its shards are of one moment.
+// fromStale applies an operator's decision to continue from stale data. It prefers a stale primary to stale replicas, because all shards of
+// a primary are from the same moment.
 func (w SetRecord) fromStale(v View) SetRecord {
 	holders := w.StaleHolders(v.Live)
 	if len(holders) == 0 {

@@ -6,9 +6,9 @@
 // may therefore cover the stamp of a replica that has newer data. The numbers of changes do not show that for long, because the restored
 // primary uses them again.
 //
-// Every primary therefore notes the newest change that it found at its start, and the record lists the latest starts. The invariant is
-// that the primary that follows another one finds every change that the other one has acknowledged. If it found less than a replica has
-// received from its predecessor, the state has gone back in time.
+// Every primary therefore notes the newest change that it found at its start, and the record lists the latest starts. The invariant is that
+// a primary finds every change that its predecessor has acknowledged. If it found less than a remote replica has received from the
+// predecessor, the state has gone back in time.
 
 package replica
 
@@ -26,11 +26,12 @@ const maxStarts = 8
 type Start struct {
 	// At identifies the start, and is its time in microseconds since 1970.
 	At int64 `json:"at"`
-	// Found is the number of the newest change that the state had.
+	// Found is the number of the newest change that the state had when it was opened.
 	Found uint64 `json:"found,omitempty"`
 }
 
-// Progress says how far a primary has come. Its zero value says nothing.
+// Progress identifies a primary by its start, and gives the newest change that it has completed. The zero value means that neither is
+// known.
 type Progress struct {
 	Start Start `json:"start"`
 	// Done is the number of the newest change that is on all replicas in the primary's site.
@@ -45,7 +46,7 @@ func (o *Primary) Newest() (number uint64) {
 	return number
 }
 
-// WithStart returns the record with a start added to its list, unless that is zero or already listed.
+// WithStart returns the record with s appended to Starts, unless s is zero or already listed.
 func (w SetRecord) WithStart(s Start) SetRecord {
 	if s == (Start{}) || slices.Contains(w.Starts, s) {
 		return w
@@ -55,8 +56,8 @@ func (w SetRecord) WithStart(s Start) SetRecord {
 	return w
 }
 
-// Lacks reports whether the state has gone on without changes that one of its earlier primaries had completed. It compares clocks only if
-// the record does not list that primary.
+// Lacks reports whether the state has lost changes that an earlier primary had completed according to p, because the next primary found
+// fewer changes at its start. If the record does not list p's start, the next primary is identified by the time of its start.
 func (w SetRecord) Lacks(p Progress) bool {
 	if p == (Progress{}) {
 		return false
@@ -68,7 +69,8 @@ func (w SetRecord) Lacks(p Progress) bool {
 	return next >= 0 && next < len(w.Starts) && w.Starts[next].Found < p.Done
 }
 
-// Forked returns the stamp as that of another history, which a primary that began at start has made.
+// Forked returns the stamp with a new history ID that is derived from start, so that the changes of that primary count as a separate
+// history.
 func (s Stamp) Forked(start Start) Stamp {
 	s.History = xxhash.Sum64String(fmt.Sprintf("fork of %d at %d", s.History, start.At)) | 1
 	return s

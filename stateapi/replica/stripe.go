@@ -24,7 +24,7 @@ type Stripe struct {
 // Coded reports whether it takes several pieces to restore the snapshot.
 func (s Stripe) Coded() bool { return s.Data > 1 }
 
-// Kept returns the stripe that a replica reports once it is anchored in s.
+// Kept returns the stripe that a replica reports once it is anchored in s. That is s, or the zero Stripe if each piece is a full snapshot.
 func (s Stripe) Kept() Stripe {
 	if !s.Coded() {
 		return Stripe{}
@@ -36,8 +36,8 @@ func (s Stripe) Kept() Stripe {
 type Piece struct {
 	Stripe
 	Index int // from 0 to Pieces - 1
-	// Series is the same for all attempts of a primary until one is staged on every host. No replica can be anchored in any but the last
-	// attempt of a series, so a host may drop the earlier ones.
+	// Series is the same for all rounds of a primary until one round has been staged on every host. Replicas can be anchored only in the
+	// last round of a series, so a host may drop the pieces of the earlier rounds.
 	Series uint64
 	File   string `json:",omitempty"` // the name of the file on the replica host
 }
@@ -54,7 +54,7 @@ func (p Position) Level() Level { return Level{p.Committed, p.Written} }
 // Covers reports whether l includes every batch of o.
 func (l Level) Covers(o Level) bool { return l.Committed >= o.Committed && l.Written >= o.Written }
 
-// With returns the level that includes the batches of both.
+// With returns the level that includes the batches of both l and o.
 func (l Level) With(o Level) Level {
 	return Level{max(l.Committed, o.Committed), max(l.Written, o.Written)}
 }
@@ -67,7 +67,7 @@ type Shelf struct {
 	Pieces []Piece `json:",omitempty"` // the piece of Stripe, and of newer stripes in which other replicas may be anchored
 }
 
-// Piece finds the piece of a stripe.
+// Piece returns the replica's piece of the stripe with the given ID, and whether the replica has it.
 func (s *Shelf) Piece(id uint64) (Piece, bool) {
 	if i := slices.IndexFunc(s.Pieces, func(p Piece) bool { return p.ID == id }); i >= 0 {
 		return s.Pieces[i], true
@@ -75,13 +75,14 @@ func (s *Shelf) Piece(id uint64) (Piece, bool) {
 	return Piece{}, false
 }
 
-// Stage adds a piece, and drops the earlier attempts of its series.
+// Stage adds a piece to the shelf, and drops the pieces from earlier rounds of the same Series.
 func (s *Shelf) Stage(p Piece) {
 	s.Drop(func(o Piece) bool { return o.Series == p.Series })
 	s.Pieces = append(s.Pieces, p)
 }
 
-// Drop removes pieces. The replica stays anchored, because its batches are still usable with the pieces of other hosts.
+// Drop removes the pieces for which the function returns true. The replica stays anchored, because its batches are still usable with the
+// pieces of other hosts.
 func (s *Shelf) Drop(which func(Piece) bool) {
 	s.Pieces = slices.DeleteFunc(slices.Clone(s.Pieces), which)
 }
@@ -114,8 +115,9 @@ type RecoveryPath struct {
 	Holders []Peer // the host of each piece of the offer's Stripe, or ""; nil for a full snapshot
 }
 
-// RecoveryPaths lists the ways in which the offers can restore a shard. Each includes every acknowledged change. If some lack the last Write or
-// Prepare, one of those comes first. The change is then dropped, which the other replicas can follow without being sent any keys.
+// RecoveryPaths lists the ways in which the offers can restore a shard. Each path includes every acknowledged change. If some paths lack
+// the last Write or Prepare, a path without that change comes first. The recovery then drops the change, and the other replicas can drop it
+// too without being sent any keys.
 func RecoveryPaths(offers []Offer) []RecoveryPath {
 	var paths []RecoveryPath
 	for _, o := range offers {
@@ -149,7 +151,7 @@ func holders(offers []Offer, s Stripe) []Peer {
 	return peers[:s.Pieces]
 }
 
-// Valid reports whether the piece's numbers are ones that a primary can produce.
+// Valid reports whether the piece's ID, index, counts and size are in the ranges that a primary can produce.
 func (p Piece) Valid() bool {
 	return p.ID != 0 && p.Data >= 1 && p.Data <= p.Pieces && p.Pieces <= MaxPieces &&
 		p.Index >= 0 && p.Index < p.Pieces && p.Bytes >= 0 && p.Bytes < 1<<48
