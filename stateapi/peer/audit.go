@@ -3,7 +3,8 @@
 // This file audits the data on this machine, by comparing it with the replica-set records in the cluster state. An audit has three
 // outcomes:
 //
-//   - The record covers the data. It becomes the stored record, and the usual rules apply.
+//   - The record covers the data, which was written under the record or one of its ancestors. The record becomes this machine's stored
+//     record, and the usual rules apply.
 //   - The record lists the data's history as discarded. The data is deleted.
 //   - The record is missing, older than the data, or of another history. The data is kept, and reported to Nimbus in a claim, until Nimbus
 //     rebuilds the record or an operator resolves the conflict.
@@ -32,10 +33,10 @@ import (
 const (
 	// auditsAtOnce is how many tasks are compared with their records at the same time.
 	auditsAtOnce = 16
-	// disputePause is the wait before the records of claimed states are read again. surveyPause is the time between two audits of all
-	// states.
+	// disputePause is the wait before the records of claimed states are read again.
 	disputePause = 5 * time.Second
-	surveyPause  = time.Hour
+	// surveyPause is the time between two audits of all states.
+	surveyPause = time.Hour
 )
 
 // Claims is the way to tell Nimbus about data that the records do not account for.
@@ -46,7 +47,7 @@ type Claims interface {
 	Withdraw(ctx context.Context, name stateapi.Name) error
 }
 
-// errDisputed is the error of a task whose record does not account for the data here.
+// errDisputed tells a client that its state cannot be opened, because the replica-set record does not account for the data on this machine.
 var errDisputed = fmt.Errorf("this supervisor holds another history of the state, or outdated data; see gust topology: %w", stateapi.ErrNotReady)
 
 // Survey audits every state on this machine, and returns when each is either accounted for by its record or claimed. The error joins the
@@ -95,7 +96,8 @@ func (p *Peers) requestAudit(name stateapi.Name) {
 
 func (p *Peers) wakeAuditor() { signal(p.auditWake) }
 
-// runAudits audits the tasks that are disputed or for which an audit was requested, and periodically all tasks, until ctx ends.
+// runAudits runs audits until ctx ends. It audits a task on request, a disputed or unchecked task every disputePause, and all tasks every
+// surveyPause.
 func (p *Peers) runAudits(ctx context.Context) {
 	if p.host == nil || p.storeReady(ctx) != nil {
 		return
@@ -128,7 +130,7 @@ func (p *Peers) runAudits(ctx context.Context) {
 	}
 }
 
-// disputes returns the states that are disputed or unchecked.
+// disputes returns the states whose data no record accounts for, and the states that have yet to be checked after a rollback.
 func (k *ReplicaHost) disputes() map[stateapi.Name]bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -169,8 +171,9 @@ func (p *Peers) auditAll(ctx context.Context, names map[stateapi.Name]bool) erro
 // errAuditRace means that the data or the stored record changed during an audit, which must therefore be repeated.
 var errAuditRace = errors.New("the state changed while it was compared with its record")
 
-// audit compares one task's data with its record. It reads the stored record first. If the record in the cluster state is older than that,
-// the cluster state has therefore really been rolled back.
+// audit compares one task's data with its record in the cluster state, and then keeps, claims or deletes the data. It reads this machine's
+// stored record first. If the record in the cluster state is older than the stored record, the cluster state has therefore really been
+// rolled back.
 func (p *Peers) audit(ctx context.Context, name stateapi.Name) error {
 	k := p.host
 	stored := k.stored(name)
@@ -209,7 +212,7 @@ func (p *Peers) audit(ctx context.Context, name stateapi.Name) error {
 	return p.withdraw(ctx, name)
 }
 
-// newer returns the record to store. That is stored itself if w has the same stamp, so that nothing is written.
+// newer returns the record that an audit stores: w, or stored itself if both have the same stamp, so that nothing is written.
 func newer(stored *replica.SetRecord, w replica.SetRecord) *replica.SetRecord {
 	if stored != nil && stored.Config.Stamp() == w.Config.Stamp() {
 		return stored
@@ -217,8 +220,8 @@ func newer(stored *replica.SetRecord, w replica.SetRecord) *replica.SetRecord {
 	return &w
 }
 
-// discard deletes this machine's data of a history that the record w has discarded, or in which nothing was ever written. It
-// replaces the stored record last, so a crash in between leaves data that the next audit discards again.
+// discard deletes this machine's data of a task, because the record w has discarded its history or because nothing was ever written in that
+// history. It replaces the stored record last, so a crash in between leaves data that the next audit discards again.
 func (p *Peers) discard(ctx context.Context, held replica.Claim, w replica.SetRecord) error {
 	k, name := p.host, held.Def.Name
 	p.retire(name)
@@ -251,8 +254,9 @@ func (p *Peers) retire(name stateapi.Name) {
 	}
 }
 
-// dispute keeps and claims the data that the record w does not account for. A primary whose record has merely been rolled back keeps
-// working, because its replicas still fence it. Any other primary stops.
+// dispute keeps the data that the record w does not account for, and reports it to Nimbus in a claim. If this machine is the primary and w
+// is merely an older version of its stored record, it keeps working, because its replicas still fence it. Otherwise it stops being the
+// primary.
 func (p *Peers) dispute(ctx context.Context, held replica.Claim, w replica.SetRecord) error {
 	k, name, now := p.host, held.Def.Name, time.Now()
 	k.mu.Lock()
@@ -269,7 +273,7 @@ func (p *Peers) dispute(ctx context.Context, held replica.Claim, w replica.SetRe
 		p.log.Warn("the cluster state does not account for a keyed state on this machine; it is kept and reported to Nimbus",
 			zap.Any("state", name), zap.String("history", held.Stamp.Name()), zap.Bool("primary", held.Primary))
 	}
-	p.wakeAuditor() // which then reads the record again after disputePause
+	p.wakeAuditor() // The auditor reads the record again after disputePause.
 	held.Since = since
 	if p.Claims == nil {
 		return nil
@@ -277,7 +281,7 @@ func (p *Peers) dispute(ctx context.Context, held replica.Claim, w replica.SetRe
 	return p.Claims.Claim(ctx, held)
 }
 
-// withdraw ends the dispute about a task, if there is one, and removes its claim.
+// withdraw removes this machine's claim on a task and stops counting the task as disputed. It does nothing if the task is not disputed.
 func (p *Peers) withdraw(ctx context.Context, name stateapi.Name) error {
 	if !p.host.isDisputed(name) {
 		return nil

@@ -5,7 +5,8 @@
 //
 //  1. Both send a greeting with a nonce. A machine with TLS ends its nonce with offersTLS or requiresTLS, which a release without TLS
 //     takes for random bytes.
-//  2. If both have TLS, they run its handshake on the same connection. If one requires it and the other has none, both give up.
+//  2. If both have TLS, they run its handshake on the same connection. If one side requires TLS and the other side does not offer it, both
+//     give up.
 //  3. Both send an HMAC of the two greetings, and of a value that is unique to the TLS connection.
 //
 // An attacker can therefore neither remove an offer of TLS, nor use a certificate without the key to relay between two daemons. The HMAC
@@ -46,8 +47,8 @@ func Greet(rw io.ReadWriter, key []byte, dialed bool) error {
 	return prove(rw, key, greetings, dialed)
 }
 
-// Greet runs the handshake on either side of a connection, within its deadline, and returns the connection to use in its place. Both
-// have the same deadlines, and closing either closes the other.
+// Greet runs the handshake on either side of a connection, within the connection's deadline. It returns the connection to use from now on,
+// which is encrypted if both sides offer TLS. The result and conn have the same deadlines, and closing either closes the other.
 func (t *TLS) Greet(conn net.Conn, key []byte, dialed bool) (net.Conn, error) {
 	greetings, encrypted, err := exchangeGreetings(conn, t.offer(), dialed)
 	if err != nil {
@@ -97,7 +98,7 @@ func exchangeGreetings(rw io.ReadWriter, offer string, dialed bool) (both []byte
 	return slices.Concat(mine, theirs), offered && offer != "", nil
 }
 
-// prove exchanges and checks the HMACs of a transcript.
+// prove sends the HMAC of the handshake's transcript and checks the other side's HMAC, which proves that both know the key.
 func prove(rw io.ReadWriter, key, transcript []byte, dialed bool) error {
 	code := func(who byte) []byte {
 		h := hmac.New(sha256.New, key)

@@ -14,17 +14,18 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// A request ends with the change that brings it to one of these limits. The first keeps its head below framing.MaxHead.
+// A kindBacklog request ends with the change that brings it to one of these limits. maxBacklogChanges keeps its head below framing.MaxHead.
 const maxBacklogChanges, maxBacklogBytes = 2048, 4 << 20
 
-// backlogEntry is one change of a request of kindBacklog. The body has their parts in order.
+// backlogEntry describes one change in a kindBacklog request. The request's body has the changes' parts in the same order.
 type backlogEntry struct {
 	Record   replica.Change `json:"record"`
 	Previous uint64         `json:"previous,omitempty"`
 	Size     int            `json:"size,omitempty"`
 }
 
-// backlogRequest returns a request for the first changes of a queue. Its body has one part for each.
+// backlogRequest returns a request for the first changes of a queue, or only for the first change if singly is set. The body has one part
+// for each change.
 func backlogRequest(def stateapi.Definition, shard int, queue []queued, singly bool) (h head, body [][]byte) {
 	if q := queue[0]; singly || len(queue) == 1 {
 		return head{Kind: kindAppend, Task: def, Record: q.record, Items: []item{{Shard: shard, Previous: q.previous, Size: len(q.part)}}}, [][]byte{q.part}
@@ -37,7 +38,7 @@ func backlogRequest(def stateapi.Definition, shard int, queue []queued, singly b
 	return h, body
 }
 
-// sendBacklog sends the changes of one pass of catchUp.
+// sendBacklog sends a learner the queued changes of one pass of catchUp, in as few requests as the limits allow.
 func (t *task) sendBacklog(ctx context.Context, primary *replica.Primary, l *link, at replicaID, in *install, queue []queued) error {
 	for len(queue) > 0 {
 		if err := in.file.load(queue); err != nil {
@@ -46,7 +47,7 @@ func (t *task) sendBacklog(ctx context.Context, primary *replica.Primary, l *lin
 		h, body := backlogRequest(t.def, at.shard, queue, in.singly)
 		_, err := t.callInEpoch(ctx, primary, at, l, h, body...)
 		if h.Kind == kindBacklog && errors.Is(err, errRefused) {
-			in.singly = true // A host of gust 0.2.0 does not know the request. Any other refusal will be repeated.
+			in.singly = true // A host of gust 0.2.0 does not know kindBacklog. A refusal for another reason fails the next request too.
 			continue
 		} else if err != nil {
 			return err
@@ -54,7 +55,7 @@ func (t *task) sendBacklog(ctx context.Context, primary *replica.Primary, l *lin
 		clear(queue[:len(body)]) // frees the parts
 		queue = queue[len(body):]
 		t.noteProgress(func() {
-			// The last request counts as one change, so that the next pass is empty instead of only half as long.
+			// The last request counts as only one change for the throttle, so that the next pass is empty instead of only half as long.
 			if in.progress = in.progress.taken(len(in.queue), time.Now()); len(queue) > 0 {
 				in.progress.sent += len(body) - 1
 			}
@@ -63,8 +64,9 @@ func (t *task) sendBacklog(ctx context.Context, primary *replica.Primary, l *lin
 	return nil
 }
 
-// applyBacklog appends changes up to the first that the replica does not take, and gives the answer to the last. A request may be
-// repeated, because a replica ignores the changes that it has.
+// applyBacklog answers kindBacklog. It appends the changes in order, stops at the first change that the replica does not accept, and
+// returns the answer to the last change that it tried. A request may be repeated, because a replica ignores the changes that it already
+// has.
 func (k *ReplicaHost) applyBacklog(ctx context.Context, h head, body []byte) (answers []item, err error) {
 	items := make([]item, len(h.Backlog))
 	if len(h.Items) != 1 || len(items) == 0 || len(items) > maxBacklogChanges {

@@ -15,14 +15,15 @@ import (
 // defaultQueueMemory is how many bytes of changes one transfer queues in memory.
 const defaultQueueMemory = 32 << 20
 
-// backlogFile holds parts back to back. One goroutine at a time may add to it, while another loads what was added before.
+// backlogFile holds the parts of queued changes back to back. One goroutine at a time may add to it, while another loads what was added
+// before.
 type backlogFile struct {
 	dir  string
 	file *os.File
 	size int64
 }
 
-// add moves the part of a change into the file.
+// add appends the part of a queued change to the file, notes its place in q, and frees the part's memory.
 func (b *backlogFile) add(q *queued) error {
 	if b.file == nil {
 		f, err := regularfile.Nameless(b.dir)
@@ -41,7 +42,7 @@ func (b *backlogFile) add(q *queued) error {
 	return nil
 }
 
-// load reads the parts that the next request of a queue needs.
+// load reads back from the file the parts of the first changes of a queue, as many as fit into one request.
 func (b *backlogFile) load(queue []queued) error {
 	size := 0
 	for i := 0; i < min(len(queue), maxBacklogChanges) && size < maxBacklogBytes; i++ {

@@ -51,6 +51,7 @@ type savedTask struct {
 	Shards map[int]savedShard
 }
 
+// savedShard is one replica's metadata in the checkpoint.
 type savedShard struct {
 	hostedShard
 	LastWrite uint64 `json:",omitempty"` // Position.Written, which the field hostedShard.Written hides from JSON
@@ -95,7 +96,7 @@ func (k *ReplicaHost) loadCheckpoint() (from uint64, err error) {
 	return c.From, nil
 }
 
-// withSum appends a line with the CRC-32C.
+// withSum returns text followed by a line with its CRC-32C.
 func withSum(text []byte) []byte { return fmt.Appendf(nil, "%s\n%08x", text, sum(text)) }
 
 // saveCheckpoint writes the checkpoint, and truncates the journal to the parts that are still needed.
@@ -136,7 +137,8 @@ func (k *ReplicaHost) saveCheckpoint(ctx context.Context) error {
 	return k.journal.Truncate(keep)
 }
 
-// oldest returns the journal position of the oldest part that a shard needs, or none if that is lower.
+// oldest returns the journal position of the oldest part that the replica still needs, or the argument if the replica needs no earlier
+// part.
 func (s *hostedShard) oldest(none uint64) uint64 {
 	if first := s.spilled(); first < len(s.Tail) {
 		none = min(none, s.Tail[first].Position)
@@ -147,13 +149,14 @@ func (s *hostedShard) oldest(none uint64) uint64 {
 	return none
 }
 
-// sweep runs at startup. It removes the files that no replica uses, and tells each replica which of its files are missing.
+// sweep runs at startup. It removes the files that no replica uses, and marks the replicas whose files are missing, so that their primaries
+// send them again.
 func (k *ReplicaHost) sweep() error {
 	entries, err := os.ReadDir(k.dir)
 	if err != nil {
 		return fmt.Errorf("open the replica store: %w", err)
 	}
-	k.obsolete = nil // the replay has filled it with past files; the directory shows which exist
+	k.obsolete = nil // the replay has listed files that may be gone; the directory shows which files exist
 	there := map[string]bool{}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), basePrefix) {
@@ -203,7 +206,7 @@ func (k *ReplicaHost) removeIfUnused(h head) {
 	}
 }
 
-// removeObsolete deletes the files that are scheduled for removal. It does nothing while files are being read, because waiting for the lock
+// removeObsolete deletes the files that are scheduled for removal. It does nothing while files are being read, because waiting for filesMu
 // would block all new readers too. A file that is left behind is found at the next start.
 func (k *ReplicaHost) removeObsolete() {
 	if !k.filesMu.TryLock() {

@@ -31,7 +31,7 @@ func (u *upload) send(piece []byte) (err error) {
 	return u.exchange.more(head{Kind: kindInstall}, piece)
 }
 
-// abandon makes the host drop what it has received. A last frame without a shard does that, as does a broken connection.
+// abandon makes the host drop what it has received, by sending a last frame without a shard. A broken connection has the same effect.
 func (u *upload) abandon() {
 	if u.exchange != nil {
 		_ = u.exchange.more(head{Kind: kindInstall, Last: true})
@@ -92,7 +92,8 @@ func (p *chunkWriter) piece(b []byte) error {
 	return p.send(b)
 }
 
-// wait returns when the limit allows the given number of bytes, which must not exceed a chunk, or when they become urgent.
+// wait returns when the bandwidth limit allows the given number of bytes, which must not exceed a chunk, or when the transfer becomes
+// urgent.
 func (p *chunkWriter) wait(bytes int) error {
 	switch {
 	case p.peers.limit == nil || p.urgent == nil:

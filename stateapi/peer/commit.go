@@ -92,7 +92,7 @@ func (p *Peers) Appended(name stateapi.Name) {
 	}
 }
 
-// Abandon forgets the change that Begin numbered; see shard.Replicator.
+// Abandon forgets the change that Begin numbered, because the store could not write it; see shard.Replicator.
 func (p *Peers) Abandon(name stateapi.Name) {
 	t := p.find(name)
 	if t == nil {
@@ -146,13 +146,13 @@ func (t *task) journaled() {
 		in.add(r, t.primary.Position(at.shard).Last, t.parts[at.shard], at.shard)
 	}
 	t.sendDue()
-	if t.config.Eligible != nil { // The change may have to wait for these hosts.
+	if t.config.Eligible != nil { // The change may have to wait for an eligible host, so step must ask Nimbus to drop that host.
 		signal(t.wake)
 	}
 }
 
-// awaitReplicas returns when every change on this machine's disk is on all replicas, and Nimbus knows that there are changes. The caller
-// holds mu, which is released during the wait.
+// awaitReplicas returns when every change on this machine's disk is on all replicas, and Nimbus has recorded that a new dataflow state has
+// data (see isUnrecorded). The caller holds mu, which is released during the wait.
 func (t *task) awaitReplicas(ctx context.Context) error {
 	for {
 		switch {
@@ -180,8 +180,8 @@ func (t *task) awaitReplicas(ctx context.Context) error {
 	}
 }
 
-// isUnrecorded reports whether the state has data, although the loss of this disk would still let it begin empty; see
-// replica.Config.Unwritten. The caller holds mu.
+// isUnrecorded reports whether the state has data, but its record is still marked Unwritten, so that Nimbus would let it begin empty after
+// the loss of this disk. The caller holds mu.
 func (t *task) isUnrecorded() bool { return t.hasData && t.config.Unwritten }
 
 // finish gives the store the new progressMark after a change has reached all replicas. The caller holds mu.

@@ -36,11 +36,11 @@ import (
 const (
 	// A tail is merged when it exceeds both minTailBytes and a quarter of its base.
 	minTailBytes = 1 << 20
-	// idleTailRatio replaces that limit, as a fraction of the base, when no peer has made a request for idlePause. A shorter tail makes a
-	// recovery faster.
+	// idleTailRatio is the fraction of its base above which a tail is merged once no peer has made a request for idlePause. A shorter tail
+	// makes a recovery faster.
 	idleTailRatio = 1.0 / 64
 	idlePause     = 2 * time.Second
-	// scanPause is the minimum time between two scans for work. Each scan visits all parts and blocks commits meanwhile.
+	// scanPause is the minimum time between two scans for replicas to merge. Each scan visits all parts and blocks commits meanwhile.
 	scanPause = 100 * time.Millisecond
 	// mergePause is the wait after a merge has failed, for example because the disk is full.
 	mergePause = 10 * time.Second
@@ -48,11 +48,11 @@ const (
 	maxJournalBytes = 256 << 20
 	// checkpointEvery is the number of journal bytes between two checkpoints.
 	checkpointEvery = 32 << 20
-	// scratchCapacity is the address space in which one shard is merged.
+	// scratchCapacity is the size of the address space that is reserved for the table in which one shard is merged.
 	scratchCapacity = 64 << 30
-	// syncBytes is how much of a new base file may wait for the disk. A larger backlog would delay the journal's syncs.
+	// syncBytes is how many bytes are written to a new base file between two syncs. More unsynced data would delay the journal's syncs.
 	syncBytes = 8 << 20
-	// scratchFactor estimates the size of a scratch table from that of the replica.
+	// scratchFactor is the estimated size of the table for a merge, as a multiple of the replica's size.
 	scratchFactor = 2
 )
 
@@ -121,8 +121,8 @@ type shardView struct {
 	held  hostedShard
 }
 
-// nextMerge finds a replica whose tail is too long, or that keeps the journal from being truncated. The first kind waits while a
-// recovery needs the disk.
+// nextMerge returns a replica whose tail is too long, or whose oldest part keeps the journal from being truncated. While this host sends
+// replicas to a recovery, a long tail alone is no reason for a merge.
 func (k *ReplicaHost) nextMerge() (shardView, bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -197,8 +197,9 @@ func (k *ReplicaHost) merge(ctx context.Context, w shardView, arenaDir string) e
 	return err
 }
 
-// mergeWhereItFits merges in arenaDir if the states there can spare the memory, and otherwise on the replicas' own disk. A lack of room
-// that it returns is therefore always the disk's.
+// mergeWhereItFits merges a replica, and returns the name and size of the new base file. It puts the scratch table in arenaDir if the
+// states there can spare the memory, and otherwise on the replicas' own disk. An error for lack of room therefore always means that the
+// disk is full.
 func (k *ReplicaHost) mergeWhereItFits(ctx context.Context, w shardView, arenaDir string) (name string, size int64, err error) {
 	needed := uint64(scratchFactor * (w.held.BaseBytes + w.held.tailBytes()))
 	if space, err := room.Of(arenaDir); err == nil && space.Fits(needed) {
@@ -277,7 +278,8 @@ func (k *ReplicaHost) writeBase(t *table.Table, wait func() error) (name string,
 	return name, size, nil
 }
 
-// writeImage writes an image in the format of base files and frames: a u64 length and the bytes. The writer remembers any error.
+// writeImage writes an image in the format of base files and frames, a u64 length and the bytes, and returns how many bytes it wrote. An
+// error is reported by w's Flush.
 func writeImage(w *bufio.Writer, image []byte) int64 {
 	n, _ := w.Write(appendImage(nil, image))
 	return int64(n)
@@ -287,7 +289,8 @@ func appendImage(dst, image []byte) []byte {
 	return append(binary.LittleEndian.AppendUint64(dst, uint64(len(image))), image...)
 }
 
-// eachImage reads images that writeImage wrote, up to the end of r. Each image is overwritten by the next.
+// eachImage reads images that writeImage wrote, up to the end of r, and calls do for each. do must not keep an image, because its buffer is
+// reused.
 func eachImage(r *io.LimitedReader, do func(image []byte) error) error {
 	var length [8]byte
 	var image []byte
@@ -315,7 +318,8 @@ const clearPart = 0xff
 
 func isClear(body []byte) bool { return len(body) == 1 && body[0] == clearPart }
 
-// shardRange is the hash range of a shard of a table.
+// shardRange returns the range of key hashes that belongs to a shard: the hashes whose first depth bits equal the first depth bits of
+// prefix.
 func shardRange(shard, shards int) (prefix uint64, depth uint8) {
 	depth = uint8(bits.TrailingZeros(uint(shards)))
 	return uint64(shard) << (63 - depth) << 1, depth

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file makes a merge that is under way give way to a recovery. Hosts merge when they get no requests, so the loss of a primary starts
-// merges just before its successor needs their processors and disks.
+// This file pauses a running merge while this host sends replicas to a recovery. Hosts merge when they get no requests, so the loss of a
+// primary starts merges just before its successor needs their processors and disks.
 
 package peer
 
@@ -12,10 +12,12 @@ import (
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
-// mergeYieldFor is how long one merge waits in all. Meanwhile it holds its scratch table, and keeps obsolete files from being removed.
+// mergeYieldFor is the longest total time for which one merge pauses for recoveries. Meanwhile the merge holds its scratch table, and keeps
+// obsolete files from being removed.
 const mergeYieldFor = 15 * time.Second
 
-// yieldToRecoveries returns a function that a merge calls between its steps. It waits while replicas are being sent, up to a total time.
+// yieldToRecoveries returns a function that a merge calls between its steps. The function waits while replicas are being sent to a
+// recovery, for at most total over all its calls.
 func (k *ReplicaHost) yieldToRecoveries(ctx context.Context, total time.Duration) (wait func() error) {
 	if k.fetches.Load() > 0 { // A merge begins during a recovery only to free the journal, which would otherwise fill the disk.
 		total = 0

@@ -19,14 +19,15 @@ import (
 )
 
 const (
-	// pingAfter is how long a request may be unanswered before the primary tests its links.
+	// pingAfter is how long a request may be unanswered before the primary pings its replica hosts.
 	pingAfter = time.Second
-	// pingTimeout limits one such test, and lookUpTimeout the look-up of its address.
-	pingTimeout   = 2 * time.Second
+	// pingTimeout limits one ping.
+	pingTimeout = 2 * time.Second
+	// lookUpTimeout limits the look-up of the address to ping.
 	lookUpTimeout = 500 * time.Millisecond
-	// staleAfter is the silence after which the connections to a peer are not worth waiting for.
+	// staleAfter is how long a peer's pings may fail before its old connections are closed when it answers again.
 	staleAfter = pingTimeout + pingAfter
-	// latencyKept is how long a latency is reported without a newer one.
+	// latencyKept is how long a measured latency is reported if no newer change has been measured.
 	latencyKept = 10 * time.Second
 )
 
@@ -35,10 +36,10 @@ type Contact struct {
 	Peer replica.Peer
 	// Wait is for how long a request has been unanswered, and Unreachable for how long new connections have failed.
 	Wait, Unreachable time.Duration
-	// Latency is the time in which it has confirmed the fastest of the recent changes, or 0. A busy processor delays only some changes,
-	// whereas a slow disk or link delays all.
+	// Latency is the time in which the host has confirmed the fastest of the recent changes, or 0. A busy processor delays only some
+	// changes, whereas a slow disk or link delays all.
 	Latency time.Duration
-	// Pending is the most bytes that were on their way to it at one time, since the last poll. A large change explains a wait.
+	// Pending is the most bytes that were on their way to the host at one time, since the last poll. A large change explains a long Wait.
 	Pending int64
 }
 
@@ -48,7 +49,7 @@ type contactLog struct {
 	requests    uint64
 	inFlight    map[uint64]time.Time // when each request began, by its number
 	failedSince time.Time            // the beginning of the first request that has failed since the last answer, or zero
-	silentSince time.Time            // the same for pings
+	silentSince time.Time            // the beginning of the first ping since the last answer, or zero
 	failedAt    time.Time            // when a request last failed
 	pinging     bool
 	latency     time.Duration
@@ -58,7 +59,7 @@ type contactLog struct {
 	mostPending int64     // the highest value of pending since the last poll
 }
 
-// carry counts a body as pending until done is called. The receiver may be nil.
+// carry counts the bytes of a request's body as on their way to the host, until done is called. It does nothing if c is nil.
 func (c *contactLog) carry(body [][]byte) (done func()) {
 	if c == nil {
 		return func() {}
@@ -78,9 +79,9 @@ func (c *contactLog) addPending(size int64) {
 	c.mostPending = max(c.mostPending, c.pending)
 }
 
-// begin notes a request, and returns the function that notes its outcome.
+// begin notes the start of a request, and returns the function to call with the request's outcome.
 func (c *contactLog) begin(kind string) (end func(error)) {
-	if kind != kindAppend && kind != kindSync && kind != kindSurvey { // Others take long if the replicas are large.
+	if kind != kindAppend && kind != kindSync && kind != kindSurvey { // Other kinds take long if the replicas are large.
 		return func(error) {}
 	}
 	began := time.Now()
@@ -109,7 +110,7 @@ func (c *contactLog) begin(kind string) (end func(error)) {
 	}
 }
 
-// earlier returns the earlier of two times. A zero a stands for none.
+// earlier returns the earlier of two times, or b if a is zero.
 func earlier(a, b time.Time) time.Time {
 	if a.IsZero() || b.Before(a) {
 		return b
@@ -117,13 +118,13 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// forgetFailures ends the failures of requests and pings. The caller holds mu.
+// forgetFailures notes that the host answers again, so that earlier failed requests and pings are no longer reported. The caller holds mu.
 func (c *contactLog) forgetFailures() {
 	c.failedSince = time.Time{}
 	c.silentSince = time.Time{}
 }
 
-// measure notes the latency of a change. The caller holds mu.
+// measure notes how long the host took to confirm a change, and keeps the shortest time since the last poll. The caller holds mu.
 func (c *contactLog) measure(latency time.Duration) {
 	if c.polled || c.latency == 0 || latency < c.latency {
 		c.latency = latency
@@ -132,7 +133,7 @@ func (c *contactLog) measure(latency time.Duration) {
 	c.measuredAt = time.Now()
 }
 
-// poll returns the measurements. needed is true if a request is in flight or is being retried.
+// poll returns the host's measurements, and begins a new measuring period. needed is true if a request is in flight or is being retried.
 func (c *contactLog) poll(now time.Time) (contact Contact, needed bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -158,7 +159,7 @@ func (c *contactLog) poll(now time.Time) (contact Contact, needed bool) {
 // PollContacts returns the measurements of the replica hosts, and is to be called about once a second.
 //
 // While a request waits, it pings all hosts, which shows whether one link is cut or all are. It goes on pinging a host that has failed
-// until that answers, even if the host has been replaced meanwhile.
+// until the host answers, even if the host has been replaced meanwhile.
 func (p *Peers) PollContacts() []Contact {
 	p.mu.Lock()
 	remotes := slices.Collect(maps.Values(p.remotes))
@@ -185,8 +186,8 @@ func (p *Peers) PollContacts() []Contact {
 // Activity returns a number that grows whenever this machine begins a change as a primary, or gets a request as a replica host.
 func (p *Peers) Activity() uint64 { return p.activity.Load() }
 
-// ping tests the link to the peer in both directions, unless a test is in progress. When a long silence ends, it also ends the connections
-// from before: the peer may have rebooted, and TCP would take long to notice that, or to retransmit.
+// ping tests the link to the peer in both directions, unless a ping is in progress. When a long silence ends, it also closes the
+// connections from before the silence: the peer may have rebooted, and TCP would take long to notice that, or to retransmit.
 func (r *remote) ping(ctx context.Context) {
 	c := &r.contact
 	c.mu.Lock()
@@ -200,7 +201,7 @@ func (r *remote) ping(ctx context.Context) {
 	lookUp, cancel := context.WithTimeout(ctx, lookUpTimeout)
 	defer cancel()
 	addr, err := r.addr(lookUp, r.peer)
-	unregistered := err != nil // Nimbus needs no report to replace such a host.
+	unregistered := err != nil // Nimbus replaces an unregistered host without a report.
 	settled := unregistered || r.greet(ctx, addr) == nil
 	c.mu.Lock()
 	c.pinging = false
@@ -215,7 +216,7 @@ func (r *remote) ping(ctx context.Context) {
 	}
 }
 
-// greet connects to the peer and authenticates, which needs neither of the two disks.
+// greet opens a new connection to the peer and authenticates, which tests the network without using either machine's disk.
 func (r *remote) greet(ctx context.Context, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
 	defer cancel()

@@ -3,8 +3,8 @@
 // This file deletes replicas, and the data of a former primary.
 //
 // Only the supervisor that holds data deletes it. There is no delete request in the protocol: Nimbus only writes replica-set records, and
-// each holder compares a freshly read record with the last one that it acted on (replica.SetRecord.Classify). A record that is missing, older or of
-// another history permits nothing. A holder deletes data when:
+// each supervisor compares a freshly read record with the last record that it acted on (replica.SetRecord.Classify). A record that is
+// missing, older or of another history permits nothing. A supervisor deletes data when:
 //
 //   - a record that covers the data no longer names this host for the shard (ReplicaHost.Forget);
 //   - a record that covers the data says that another primary has opened the state, and does not keep this host as a stale primary
@@ -13,9 +13,9 @@
 //
 // A record stops naming data only when the data has a complete successor (stateapi/replica/stale.go).
 //
-// In the first two cases, the holder makes the permitting record durable before it deletes. A record that Nimbus later rebuilds from this
-// holder therefore does not count on the deleted data. A crash in between leaves data that the next check deletes. A host also remembers
-// the highest epoch of the replicas that it has deleted, so that an old primary cannot write to them again.
+// In the first two cases, the supervisor makes the permitting record durable before it deletes. A record that Nimbus later rebuilds from
+// this supervisor's claim therefore does not count on the deleted data. A crash in between leaves data that the next check deletes. A host
+// also remembers the highest epoch of the replicas that it has deleted, so that an old primary cannot write to them again.
 //
 // On a full disk the record may stay in memory (ReplicaHost.saveRecords), so that a deletion can still free space.
 //
@@ -98,7 +98,7 @@ func (k *ReplicaHost) dropShards(ctx context.Context, name stateapi.Name, unneed
 	if len(h.Items) == 0 {
 		return nil
 	}
-	if err := k.saveRecords(ctx); err != nil { // so that no record rebuilt from this machine's counts on the shards
+	if err := k.saveRecords(ctx); err != nil { // so that a record rebuilt from this machine's stored record does not list the replicas
 		return err
 	}
 	// If a primary starts to use the replicas at this very moment, it is told that they are incomplete, and sends them again.
@@ -114,9 +114,10 @@ func (k *ReplicaHost) dropShards(ctx context.Context, name stateapi.Name, unneed
 // recheckFactor is the minimum time between two checks of one task by Forget, as a multiple of its quietFor.
 const recheckFactor = 10
 
-// relinquish gives up a state of which this machine is not the primary. It deletes the local data once a record that covers it says that
-// another primary has opened the state. Until then Nimbus may give the state back. Stale data also waits for the state's replicas. Under any
-// other record, the data is left to an audit.
+// relinquish is the step of a task whose primary is another supervisor. It closes the state here, and deletes the local data once a record
+// that covers the data says that the other primary has opened the state. Until then Nimbus may give the state back. The data also stays
+// while the record lists this machine as a stale primary. If the record does not cover the data, an audit decides. The returned channel
+// fires when the record should be checked again.
 func (t *task) relinquish(ctx context.Context, c replica.Config) <-chan time.Time {
 	t.mu.Lock()
 	t.stepDown()

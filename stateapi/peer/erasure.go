@@ -33,7 +33,7 @@ func rowBytes(s replica.Stripe, row int64) int {
 	return int(min(whole, s.Bytes-row*whole))
 }
 
-// blockAt returns where a piece stores its block of a row, including the checksum.
+// blockAt returns the offset and the size, including the checksum, of a row's block within a piece.
 func blockAt(s replica.Stripe, row int64) (offset int64, size int) {
 	return row * (blockSize + crc32.Size), (rowBytes(s, row)+s.Data-1)/s.Data + crc32.Size
 }
@@ -47,7 +47,8 @@ func pieceBytes(s replica.Stripe) int64 {
 	return offset + int64(size)
 }
 
-// blockSum also covers a block's position, because an intact block of another stripe, piece or row would decode to garbage.
+// blockSum returns the checksum of a block. It also covers the block's stripe, piece and row, because an intact block from another position
+// would decode to garbage.
 func blockSum(id uint64, index int, row int64, block []byte) uint32 {
 	var place []byte
 	for _, n := range []uint64{id, uint64(index), uint64(row)} {
@@ -56,7 +57,8 @@ func blockSum(id uint64, index int, row int64, block []byte) uint32 {
 	return crc32.Update(sum(place), crc32.MakeTable(crc32.Castagnoli), block)
 }
 
-// checkBlock returns a block without its checksum, or stateapi.ErrCorrupt.
+// checkBlock verifies a stored block and returns it without its checksum. It returns stateapi.ErrCorrupt if the size or the checksum is
+// wrong.
 func checkBlock(s replica.Stripe, index int, row int64, stored []byte) ([]byte, error) {
 	_, size := blockAt(s, row)
 	end := size - crc32.Size
@@ -70,12 +72,12 @@ func codeOf(s replica.Stripe) (reedsolomon.Encoder, error) {
 	return reedsolomon.New(s.Data, s.Pieces-s.Data, reedsolomon.WithMaxGoroutines(1)) // shards are already coded in parallel
 }
 
-// striper codes the images of a shard as they are exported.
+// striper erasure-codes the images of a shard as they are exported, row by row, and passes each block to send.
 type striper struct {
 	stripe replica.Stripe // Bytes counts what has been coded so far
 	code   reedsolomon.Encoder
 	send   func(index int, stored []byte) error // must not retain the bytes
-	rest   []byte                               // less than a row
+	rest   []byte                               // the bytes that do not fill a row yet
 	blocks [][]byte
 }
 
@@ -118,7 +120,7 @@ func (w *striper) row(data []byte) error {
 	return nil
 }
 
-// encode fills blocks with the next row.
+// encode cuts one row's data into blocks, adds the parity blocks and the checksums, and leaves the result in w.blocks.
 func (w *striper) encode(data []byte) error {
 	if !w.stripe.Coded() { // each piece is a base file
 		w.blocks = slices.Repeat([][]byte{data}, len(w.blocks))
@@ -140,7 +142,7 @@ func (w *striper) encode(data []byte) error {
 	return nil
 }
 
-// decodeRow returns a row's bytes of the snapshot. blocks holds the checked blocks by index, with nil for a missing one.
+// decodeRow returns a row's bytes of the snapshot. blocks holds the checked blocks by index, with nil for each missing block.
 func decodeRow(code reedsolomon.Encoder, s replica.Stripe, row int64, blocks [][]byte) ([]byte, error) {
 	if err := code.ReconstructData(blocks); err != nil {
 		return nil, fmt.Errorf("decode row %d: %w", row, err)

@@ -53,13 +53,13 @@ type ReplicaHost struct {
 	indexes   replicaIndexes
 	unindexed chan struct{} // signals runIndexer that replicas have changed
 
-	crowded chan struct{} // see Crowded
+	crowded chan struct{} // signals that the disk is full; see Crowded
 	local   *Peers        // this machine as a primary, or nil; see FeedFrom
 	deleted atomic.Bool   // replicas were deleted, so a checkpoint can free their part of the journal
 	lookUps atomic.Uint64 // counts the look-ups, for the pacing of loads
 	fetches atomic.Int32  // the number of recoveries that are being sent replicas
 
-	fault atomic.Pointer[writeFault] // see WriteFault
+	fault atomic.Pointer[writeFault] // the current series of failed writes to the journal, or nil
 
 	activating sync.Mutex   // held while staged replicas are renamed or deleted; taken before filesMu
 	filesMu    sync.RWMutex // held for reading while files are read, for writing while they are removed
@@ -92,10 +92,10 @@ type hostedShard struct {
 	Base      string `json:",omitempty"` // the file's name in the ReplicaHost's directory; empty if there is no full snapshot
 	BaseBytes int64  `json:",omitempty"`
 	Tail      []part `json:",omitempty"` // the committed parts that follow the base
-	Prepared  part   `json:",omitzero"`  // the part of the change Pending
-	Written   part   `json:",omitzero"`  // the part of the change Writing
+	Prepared  part   `json:",omitzero"`  // the part of the pending Prepare (Position.Pending)
+	Written   part   `json:",omitzero"`  // the part of the Write that is not final (Position.Writing)
 
-	damaged uint64 // the stripe whose piece was found to have a bad block
+	damaged uint64 // the ID of the stripe whose piece was found to have a bad block
 }
 
 // part locates one shard's part of a batch in the journal.
@@ -108,7 +108,7 @@ type part struct {
 	File     string        `json:",omitempty"` // if set, the part was spilled to this file, at Offset
 }
 
-// emptyPart is the size of a batch without operations. Shard 0 gets one when a change has no keys for it.
+// emptyPart is the size of a batch without operations. Shard 0 gets an empty batch as its part when a change has no keys for it.
 const emptyPart = 4
 
 // NewReplicaHost returns a ReplicaHost that stores its replicas in dir.
@@ -155,7 +155,7 @@ func (k *ReplicaHost) Open() error {
 			return fmt.Errorf("read the journal of the replica store at %d: %w", r.Position, err)
 		}
 	}
-	if j.Start() > from { // the checkpoint is lost; without a new one, the next start would distrust all replicas again
+	if j.Start() > from { // the checkpoint is lost; without a new checkpoint, the next start would distrust all replicas again
 		k.damaged(&journal.DamageError{File: filepath.Join(k.dir, checkpointFile), End: j.Start()})
 		if err := k.withReserve(func() error { return k.saveCheckpoint(context.Background()) }); err != nil {
 			return err
@@ -183,7 +183,7 @@ func (k *ReplicaHost) damaged(d *journal.DamageError) {
 	}
 }
 
-// tagOf returns the tag of a task's journal entries, by which damage is attributed to that task alone.
+// tagOf returns the tag of a task's journal entries. With the tag, damage in the journal makes only that task's replicas incomplete.
 func tagOf(n stateapi.Name) uint64 {
 	return xxhash.Sum64String(fmt.Sprintf("%q %q %q %d", n.Topology, n.Owner, n.Component, n.Task))
 }
@@ -247,8 +247,8 @@ func (k *ReplicaHost) apply(h head, body []byte, at part) ([]item, error) {
 	return answers, nil
 }
 
-// define finds or creates the task of a request, and gives it the request's definition. It leaves the task unchanged if the request comes
-// from an earlier state with a different number of shards.
+// define returns the hostedTask that a request concerns, creates it if necessary, and gives it the request's definition. It leaves the task
+// unchanged if the request comes from an earlier state with a different number of shards.
 func (k *ReplicaHost) define(h head) *hostedTask {
 	t := k.tasks[h.Task.Name]
 	switch {
@@ -279,7 +279,8 @@ func (k *ReplicaHost) applyDurably(ctx context.Context, h head, body []byte, als
 	return k.answerAfterSync(ctx, answers, end)
 }
 
-// applyUnsynced journals and applies a request. It also returns the end of its entry in the journal.
+// applyUnsynced journals and applies a request without waiting for the disk. It returns the answers, and the journal position up to which
+// the caller must sync before it sends them.
 func (k *ReplicaHost) applyUnsynced(h head, body []byte, also func()) ([]item, uint64, error) {
 	h.ID = 0
 	encoded, err := json.Marshal(h)

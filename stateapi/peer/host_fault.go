@@ -11,10 +11,11 @@ import (
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
-// retestPause is the time between two tests of a journal that has failed. No primary writes to it once the host has been replaced.
+// retestPause is the time between two test writes to a journal that has failed. The tests are needed because no primary writes to the
+// journal once the host has been replaced.
 const retestPause = time.Second
 
-// writeFault is a series of failed writes without a successful one between them.
+// writeFault is a series of failed writes to the journal without a successful write between them.
 type writeFault struct {
 	first, last time.Time
 	err         error

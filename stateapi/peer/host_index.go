@@ -3,7 +3,7 @@
 // This file indexes replicas in memory, so that a look-up reads only one part or one image (serve_lookup.go).
 //
 // Building an index takes longer for a larger replica, and a recovering task would wait for that. The host therefore keeps the indexes of
-// its large replicas current. Those of small ones are built at the first look-up.
+// its large replicas current. A small replica is indexed at its first look-up.
 
 package peer
 
@@ -28,7 +28,7 @@ import (
 const (
 	// largeBaseBytes is the size of a base from which its replica is indexed in advance.
 	largeBaseBytes = 1 << 20
-	// indexPause is the minimum time between two updates of those indexes.
+	// indexPause is the minimum time between two updates of the large replicas' indexes.
 	indexPause = time.Second
 )
 
@@ -38,7 +38,7 @@ type hostedID struct {
 	shard int
 }
 
-// replicaIndexes has the indexes of a host. Its zero value is ready.
+// replicaIndexes holds the key index of each indexed replica on this host. Its zero value is ready to use.
 type replicaIndexes struct {
 	mu  sync.Mutex
 	all map[hostedID]*replicaIndex
@@ -69,17 +69,17 @@ type replicaIndex struct {
 	images  []imagePlace     // in the order of their hashes
 	first   part             // the first part of the tail, which changes whenever the tail is replaced
 	parts   int              // how many parts of the tail are indexed
-	cleared int              // the number of parts up to the last one that removes all keys, or 0
-	newest  map[uint32]int32 // by shortHash, the newest part that has such a key
+	cleared int              // the number of parts up to and including the last part that removes all keys, or 0
+	newest  map[uint32]int32 // for each shortHash, the newest part that has a key with that hash
 }
 
 // imagePlace locates an image in a base file.
 type imagePlace struct {
-	first, last    uint64 // its hashes, according to a header whose checksum has not been verified
+	first, last    uint64 // its range of key hashes, from a header whose checksum has not been verified
 	offset, length int64
 }
 
-// shortHash halves the memory of an index. The keys of a shard differ in the low bits of their hashes.
+// shortHash returns the low 32 bits of a key's hash, which halves the memory of an index. The keys of a shard differ in these bits.
 func shortHash(hash uint64) uint32 { return uint32(hash) }
 
 // runIndexer keeps the indexes of large replicas current, until ctx ends.
@@ -97,7 +97,7 @@ func (k *ReplicaHost) runIndexer(ctx context.Context) {
 				k.log.Debug("cannot index a replica", zap.Any("state", id.task.Name), zap.Int("shard", id.shard), zap.Error(err))
 			}
 		}
-		k.removeObsolete()              // the files that could not be removed meanwhile
+		k.removeObsolete()              // retries the files that were locked during the indexing
 		_ = clock.Wait(ctx, indexPause) // the select notices the end of ctx
 		select {
 		case <-ctx.Done():
@@ -107,7 +107,7 @@ func (k *ReplicaHost) runIndexer(ctx context.Context) {
 	}
 }
 
-// isLarge reports whether a replica is indexed in advance.
+// isLarge reports whether a replica is complete, not erasure-coded, and large enough to be indexed before its first look-up.
 func (s *hostedShard) isLarge() bool {
 	return s.Complete && !s.Stripe.Coded() && s.BaseBytes >= largeBaseBytes
 }
@@ -150,7 +150,8 @@ func (k *ReplicaHost) currentOf(id hostedID) hostedShard {
 	return *t.shards[id.shard]
 }
 
-// describes reports whether a replica has only gained parts since it was indexed.
+// describes reports whether the index is still valid for a replica, which means that the replica has at most gained parts since it was
+// indexed.
 func (x *replicaIndex) describes(held hostedShard) bool {
 	if x.newest == nil || x.base != held.Base || x.parts > len(held.Tail) {
 		return false
@@ -158,8 +159,8 @@ func (x *replicaIndex) describes(held hostedShard) bool {
 	return x.parts == 0 || held.Tail[0] == x.first
 }
 
-// updateIndex adds the parts that have joined the tail, or begins again if the replica has been merged. The caller holds the index's mu
-// and filesMu.
+// updateIndex indexes the parts that have joined the replica's tail, or rebuilds the index if the replica has been merged. The caller holds
+// the index's mu and filesMu.
 func (k *ReplicaHost) updateIndex(x *replicaIndex, held hostedShard) error {
 	if !x.describes(held) {
 		images, err := k.imagesOf(held)

@@ -33,8 +33,8 @@ func (k *ReplicaHost) readPartFrom(parts *journal.PartReader, p part) (body []by
 	return body, nil
 }
 
-// readTail passes on the parts of a tail in their order. It joins small ones, of which a tail can have very many, into batches of about a
-// chunk. do must not keep a body. The caller holds filesMu.
+// readTail calls do with the parts of a tail in their order. It joins small parts, of which a tail can have very many, into batches of
+// about a chunk. do must not keep a body. The caller holds filesMu.
 func (k *ReplicaHost) readTail(tail []part, do func(body []byte) error) error {
 	parts := k.journal.Parts()
 	defer parts.Close()

@@ -28,7 +28,7 @@ const (
 	maxCodedParts     = 4096
 )
 
-// anchor applies kindAnchor.
+// anchor applies kindAnchor: it makes a staged piece the replica's snapshot, and drops the parts of the tail that the snapshot includes.
 func (s *hostedShard) anchor(it item) replica.Verdict {
 	if !s.Seal(it.Epoch) {
 		return replica.Refused
@@ -50,7 +50,7 @@ func (s *hostedShard) anchor(it item) replica.Verdict {
 	return replica.Taken
 }
 
-// replace applies kindReplace.
+// replace applies kindReplace: it discards the replica's data, and starts again from a staged piece and the prepared part pending.
 func (s *hostedShard) replace(it item, pending part) replica.Verdict {
 	if _, ok := s.Piece(it.Stripe.ID); !ok {
 		return replica.Gap
@@ -65,7 +65,8 @@ func (s *hostedShard) replace(it item, pending part) replica.Verdict {
 	return s.anchor(it)
 }
 
-// stale reports whether the primary should code the shard again.
+// stale reports whether the primary should erasure-code the shard again, because the replica's piece is missing or damaged, or its tail is
+// too long.
 func (s *hostedShard) stale() bool {
 	return s.lacksPiece() ||
 		s.Stripe.Coded() && (len(s.Tail) > maxCodedParts || s.tailBytes() > max(minCodedTailBytes, pieceBytes(s.Stripe)/2))
@@ -104,7 +105,8 @@ func (s *hostedShard) spilled() int {
 	return len(s.Tail)
 }
 
-// spill applies kindSpill, unless the replica has been anchored in another stripe meanwhile.
+// spill applies kindSpill: it notes that the first parts of the tail are now in a file instead of the journal. It refuses if the replica
+// has been anchored in another stripe meanwhile.
 func (s *hostedShard) spill(file string, it item) replica.Verdict {
 	if s.Stripe != it.Stripe || it.Parts > len(s.Tail) {
 		return replica.Refused
@@ -117,8 +119,8 @@ func (s *hostedShard) spill(file string, it item) replica.Verdict {
 	return replica.Taken
 }
 
-// spill moves the tail of a coded replica from the journal to a file. It need not hold filesMu, because it runs in Run, which is also what
-// removes files.
+// spill copies the tail of an erasure-coded replica from the journal to a file, so that the journal can be truncated. It need not hold
+// filesMu, because it reads only the journal and runs in Run, which is also what truncates the journal.
 func (k *ReplicaHost) spill(ctx context.Context, w shardView) error {
 	f, err := k.newBase()
 	if err != nil {
@@ -161,7 +163,7 @@ func (k *ReplicaHost) shard(name stateapi.Name, shard int) *hostedShard {
 	return nil
 }
 
-// block answers kindBlock. A piece with a bad block is kept, since the recovery may need its other rows.
+// block answers kindBlock with one row's block of a piece. A piece with a bad block is kept, since the recovery may need its other rows.
 func (k *ReplicaHost) block(h head) ([]byte, error) {
 	if len(h.Items) != 1 {
 		return nil, fmt.Errorf("a block of %d shards: %w", len(h.Items), stateapi.ErrCorrupt)
@@ -198,7 +200,7 @@ func (k *ReplicaHost) readBlock(name stateapi.Name, shard int, p replica.Piece, 
 	return nil, err
 }
 
-// survey answers kindSurvey.
+// survey answers kindSurvey: it seals the requested replicas, and returns the metadata, the pieces and the size of each.
 func (k *ReplicaHost) survey(ctx context.Context, h head) ([]item, error) {
 	items, held, err := k.seal(ctx, h)
 	for i := range items {

@@ -2,8 +2,8 @@
 
 // This file keeps the replicas of staged states. internal/state/relay/load.go describes the protocol.
 //
-// A staged replica is an ordinary one under the state's staged name, which has no replica-set record. It takes the real name with the first
-// request under the record of its load, whether that comes from the state's primary or from a recovery.
+// A staged replica is an ordinary replica under the state's staged name, which has no replica-set record. It takes the real name with the
+// first request under the record of its load, whether that request comes from the state's primary or from a recovery.
 
 package peer
 
@@ -29,7 +29,7 @@ func (k *ReplicaHost) Staged() (all []shard.Staged) {
 		if !staged || len(t.shards) == 0 {
 			continue
 		}
-		if t.asked.IsZero() { // An earlier process has received it.
+		if t.asked.IsZero() { // An earlier process has received the replicas.
 			t.asked = time.Now()
 		}
 		one.Used = t.asked
@@ -38,7 +38,7 @@ func (k *ReplicaHost) Staged() (all []shard.Staged) {
 	return all
 }
 
-// KeepStaged records a sign of life of a staged state's client.
+// KeepStaged notes that the client of a staged state is still alive, which postpones the expiry of the staged replicas.
 func (k *ReplicaHost) KeepStaged(one shard.Staged) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -64,7 +64,7 @@ func isStaged(def stateapi.Definition) bool {
 	return staged
 }
 
-// stagedShards returns the metadata of the replicas that the load of a record has staged here.
+// stagedShards returns, by shard, the metadata of the replicas that were staged here by the load that a record names.
 func (k *ReplicaHost) stagedShards(w *replica.SetRecord) map[int]hostedShard {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -79,8 +79,8 @@ func (k *ReplicaHost) stagedShards(w *replica.SetRecord) map[int]hostedShard {
 	return all
 }
 
-// activate gives the staged replicas of a task their real name, if its stored record names their load. Each is renamed by one journal entry,
-// so the call can be repeated after a crash.
+// activate gives the staged replicas of a task their real name, if the task's stored record names their load. Each replica is renamed by
+// one journal entry, so the call can be repeated after a crash.
 func (k *ReplicaHost) activate(ctx context.Context, name stateapi.Name) error {
 	w := k.stored(name)
 	if w == nil || w.Config.Load == "" || len(k.stagedShards(w)) == 0 {
@@ -97,11 +97,11 @@ func (k *ReplicaHost) activate(ctx context.Context, name stateapi.Name) error {
 	if _, err := k.answerAfterSync(ctx, nil, k.journal.End()); err != nil {
 		return err
 	}
-	return k.dropShards(ctx, shard.StagedAs(w.Config.Load, w.Def).Name, everyShard) // those that were damaged or are outdated
+	return k.dropShards(ctx, shard.StagedAs(w.Config.Load, w.Def).Name, everyShard) // the staged replicas that were damaged or are outdated
 }
 
-// activateShard installs a staged replica at the position with which the primary opens the state. It uses the first epoch of the history, so
-// a replica that has had any request since then refuses it.
+// activateShard installs a staged replica under the state's real name, at the position with which the primary opens the state. It uses the
+// first epoch of the history, so a replica that has seen a later epoch is not overwritten.
 func (k *ReplicaHost) activateShard(w *replica.SetRecord, i int) error {
 	k.filesMu.RLock()
 	defer k.filesMu.RUnlock()
@@ -127,7 +127,8 @@ func (k *ReplicaHost) activateShard(w *replica.SetRecord, i int) error {
 	return err
 }
 
-// unstage forgets a staged replica whose file now belongs to the replica that a request has installed. The caller holds mu.
+// unstage forgets the staged replica of shard i, after the request h has installed its base file under the state's real name. The caller
+// holds mu.
 func (k *ReplicaHost) unstage(h head, i int) {
 	name := shard.StagedAs(h.Load, h.Task).Name
 	t := k.tasks[name]

@@ -106,14 +106,14 @@ func (x *exchange) next(ctx context.Context) (head, []byte, error) {
 	}
 }
 
-// nextChunk is next for a transfer, in which each frame may take chunkTimeout.
+// nextChunk waits for the next frame of a transfer, for at most chunkTimeout.
 func (x *exchange) nextChunk(ctx context.Context) (head, []byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, chunkTimeout)
 	defer cancel()
 	return x.next(ctx)
 }
 
-// used returns the buffer of a chunk for reuse.
+// used gives the buffer of a received chunk back to the pool. The caller must not use body afterwards.
 func (x *exchange) used(body []byte) {
 	if x.link.buffers != nil && cap(body) == maxChunk {
 		x.link.buffers.Put((*[maxChunk]byte)(body[:maxChunk]))
@@ -136,7 +136,7 @@ func (l *link) call(ctx context.Context, h head, body ...[]byte) (head, error) {
 	return answer, err
 }
 
-// exchange is call for an answer that has a body.
+// exchange sends a request of one frame, and returns the head and the body of its answer.
 func (l *link) exchange(ctx context.Context, h head, body ...[]byte) (head, []byte, error) {
 	x, err := l.begin(ctx, h, body...)
 	if err != nil {
@@ -242,7 +242,8 @@ func (l *link) read(c net.Conn) {
 	}
 }
 
-// readFrame reads a frame. All chunks share a few buffers of one size, because clearing and mapping a new one costs more than filling it.
+// readFrame reads a frame. It reads chunks into pooled buffers of one size, because clearing and mapping a new buffer costs more than
+// filling it.
 func (l *link) readFrame(in io.Reader) (h head, body []byte, err error) {
 	h, size, err := readHead[head](in)
 	if err != nil {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file replicates and opens a state that a load has staged on this machine. internal/state/relay/load.go describes the protocol.
+// This file replicates and opens a state that an import (a load) has staged on this machine. internal/state/relay/load.go describes the
+// protocol.
 
 package peer
 
@@ -17,7 +18,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
-// stagedEpoch is the epoch of staged replicas. They get that of their history when they take their real name.
+// stagedEpoch is the epoch of staged replicas. They get the first epoch of their history when they take their real name.
 const stagedEpoch = 1
 
 // ReplicateStaged sends a staged state to replica hosts, which are listed by shard, and returns when all have it on disk. It ignores the
@@ -58,7 +59,7 @@ func (p *Peers) ReplicateStaged(ctx context.Context, load string, def stateapi.D
 	return nil
 }
 
-// sendStaged installs one shard of a staged state on a host. Nothing changes such a state, so there is nothing to catch up with.
+// sendStaged installs one shard of a staged state on a host. A staged state never changes, so no changes follow the snapshot.
 func (p *Peers) sendStaged(ctx context.Context, r *remote, def stateapi.Definition, it item, pending []byte) error {
 	select {
 	case r.installs <- struct{}{}:
@@ -84,8 +85,9 @@ func (p *Peers) sendStaged(ctx context.Context, r *remote, def stateapi.Definiti
 	return err
 }
 
-// hasOutdatedLoad reports whether the load of a record has staged the state here, although it has since been opened elsewhere or is being
-// recovered here. That staged state must go before this machine gets the real one, which it would otherwise replace.
+// hasOutdatedLoad reports whether this machine still has the staged state of the record's load, although the state has since been opened
+// elsewhere or is being recovered here. The staged state must be deleted before this machine gets the real state, which it would otherwise
+// replace.
 func (t *task) hasOutdatedLoad(ctx context.Context, c replica.Config) bool {
 	if c.Load == "" || (c.Owner == t.peers.Self) == c.Opened || t.peers.storeReady(ctx) != nil {
 		return false
@@ -112,8 +114,8 @@ func (t *task) activate(ctx context.Context, c replica.Config) error {
 	return nil
 }
 
-// loadedMark describes a loaded state as if its keys were the first change of its history, and its prepared batch the second. Replicas
-// thus receive the transaction ids with their snapshots, and a recovery keeps them.
+// loadedMark returns the progressMark of an imported state. The mark treats the imported keys as the first change of the history, and the
+// prepared batch as the second. Replicas thus receive the transaction ids with their snapshots, and a recovery keeps them.
 func loadedMark(epoch uint64, shards int, f shard.Finish) progressMark {
 	first := replica.FirstNumber(epoch) + 1
 	at := replica.Position{Last: first, Written: first}

@@ -21,7 +21,7 @@ const Version = 1
 const (
 	// chunk is how many bytes of images go into one frame.
 	chunk = 256 << 10
-	// maxChunk is how many may go into a frame of a recovery, which holds whole images if it can.
+	// maxChunk is the most bytes of images in one frame of a recovery, which holds whole images if it can.
 	maxChunk = 2 * chunk
 )
 
@@ -35,19 +35,19 @@ const (
 	kindFetch   = "fetch"   // seal replicas and send them: their metadata, frames of each shard, a last frame
 	kindCheck   = "check"   // like kindSurvey, but verify the replicas first; a damaged one is not Complete
 
-	// These read sealed replicas for a primary that uses a state while it loads it.
+	// These requests read sealed replicas for a primary that uses a state while it loads it.
 	kindUndecided = "undecided" // send the undecided parts: a frame for each, and a last frame
-	kindLoad      = "load"      // send one replica without those: its frames, and a last frame with the verdict
+	kindLoad      = "load"      // send one replica without its undecided parts: its frames, and a last frame with the verdict
 	kindLookUp    = "lookup"    // read keys of one replica
 
-	// These concern erasure-coded snapshots.
+	// These requests concern erasure-coded snapshots.
 	kindStage   = "stage"   // store a piece: frames of its bytes, then a last frame that describes it
 	kindAnchor  = "anchor"  // make a staged piece the replica's snapshot
 	kindReplace = "replace" // like kindInstall, but with a staged piece instead of images
 	kindSurvey  = "survey"  // seal replicas and describe them
 	kindBlock   = "block"   // send a piece's block of one row
 
-	// These appear only in a replica host's own journal.
+	// These kinds appear only in a replica host's own journal.
 	kindCompact = "compact" // a new base file replaces the old one and the start of the tail
 	kindCarry   = "carry"   // an undecided part is written again, so that the journal can be truncated
 	kindSpill   = "spill"   // the tail of a coded replica was moved from the journal to a file
@@ -99,8 +99,8 @@ type item struct {
 
 	Knows replica.Knowledge `json:"knows,omitzero"` // sync
 
-	// Stripe is the stripe that a request concerns. In kindFetch it is the one that the new primary has already decoded, and in answers the
-	// one in which the replica is anchored.
+	// Stripe is the stripe that a request concerns. In kindFetch it is the stripe that the new primary has already decoded, and in answers
+	// the stripe in which the replica is anchored.
 	Stripe replica.Stripe  `json:"stripe,omitzero"`
 	Stale  bool            `json:"stale,omitempty"`  // in answers: the host asks for the shard to be coded again
 	Piece  replica.Piece   `json:"piece,omitzero"`   // stage
@@ -138,7 +138,7 @@ func readHead[Head any](r io.Reader) (Head, int, error) {
 	return h, size, frameError(err)
 }
 
-// frameError adds the error of package stateapi that describes a bad frame.
+// frameError wraps an error of package framing in stateapi.ErrTooLarge or stateapi.ErrCorrupt, if the frame itself was bad.
 func frameError(err error) error {
 	switch {
 	case errors.Is(err, framing.ErrTooLarge):
@@ -172,7 +172,7 @@ func (h head) hasParts() bool {
 // hasFile reports whether the frames before the request's last one carry the bytes of a file.
 func (h head) hasFile() bool { return h.Kind == kindInstall || h.Kind == kindStage }
 
-// isChunk reports whether the frame is part of an answer, and its receiver copies the body into a table and does not keep it.
+// isChunk reports whether a frame of an answer has keys that the receiver copies into a table, so that the body's buffer can be reused.
 func (h head) isChunk() bool {
 	if len(h.Items) == 0 {
 		return !h.Last && h.Migration.Change == nil

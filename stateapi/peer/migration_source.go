@@ -29,7 +29,8 @@ const tailWait = time.Second
 // migrationHead holds the fields of a frame's head that only migrations use.
 type migrationHead struct {
 	Since uint64 `json:"since,omitempty"` // in kindFollow, identifies the attempt
-	// Interleave, in kindFollow, asks for the commits between the images. Release 0.1.0 neither sets nor heeds it.
+	// Interleave, in kindFollow, asks the source to send new commits between the images instead of after them. Release 0.1.0 neither sets
+	// nor heeds it.
 	Interleave bool `json:"interleave,omitempty"`
 
 	Shard int  `json:"shard,omitempty"` // the body is a chunk of an image of this shard
@@ -58,7 +59,7 @@ type migrationSource struct {
 	feed  *shard.Feed // nil until kindFollow has opened it
 }
 
-// close must be called only after all requests have ended.
+// close stops collecting changes for the target. It must be called only after all requests have ended.
 func (f *migrationSource) close() {
 	if f.feed != nil {
 		f.feed.Close()
@@ -91,7 +92,8 @@ func (v *serverConn) serveMigration(ctx context.Context, h head) error {
 
 var errNoMigration = errors.New("this supervisor is not the source of an active migration of the state")
 
-// begin answers kindFollow. It starts to collect changes before it exports the images, so that no change falls between the two.
+// begin answers kindFollow with a snapshot of the state. It starts to collect changes before it exports the images, so that no change is
+// missed.
 func (f *migrationSource) begin(ctx context.Context, p *Peers, h head, send func(head, []byte) error) error {
 	t := p.find(h.Task.Name)
 	if t == nil || t.def != h.Task {
@@ -134,7 +136,7 @@ func (f *migrationSource) begin(ctx context.Context, p *Peers, h head, send func
 	return send(head{Migration: migrationHead{Base: &base}, Last: true}, pending)
 }
 
-// sendImage sends an image in chunks. It keeps to the bandwidth limit for new replicas unless so many changes wait behind it
+// sendImage sends an image in chunks. It keeps to the bandwidth limit for new replicas, unless so many changes are queued for the target
 // that commits would have to wait.
 func (f *migrationSource) sendImage(ctx context.Context, index int, image []byte, send func(head, []byte) error) error {
 	left := len(image)
@@ -161,7 +163,8 @@ func feedChanges(changes []shard.Change, send func(head, []byte) error) error {
 	return nil
 }
 
-// stage reports whether the source has stopped accepting changes. The channel is closed when that may have changed.
+// stage reports whether the source has stopped accepting changes, and returns a channel that is closed when the answer may have changed. It
+// returns errNoMigration if the attempt is over.
 func (f *migrationSource) stage() (yielded bool, changed <-chan struct{}, err error) {
 	t := f.task
 	t.mu.Lock()
@@ -173,7 +176,8 @@ func (f *migrationSource) stage() (yielded bool, changed <-chan struct{}, err er
 	return h.Stage == replica.Yielding, t.changed, nil
 }
 
-// tail answers kindTail as soon as there is a new change, the source yields, or tailWait has passed.
+// tail answers kindTail with the changes since the last answer, as soon as there is a new change, the source yields, or tailWait has
+// passed.
 func (f *migrationSource) tail(ctx context.Context, send func(head, []byte) error) error {
 	yielded, changed, err := f.stage()
 	if err == nil && !yielded {

@@ -34,7 +34,8 @@ import (
 )
 
 const (
-	// A target has caught up when an answer has no more changes than one Storm checkpoint makes, or is small or quickly applied.
+	// A target has caught up when an answer to kindTail is within any of these limits: its number of changes (as many as one Storm
+	// checkpoint makes), its size, or the time to fetch and apply it.
 	shortTail      = 2
 	shortTailBytes = 1 << 20
 	shortTailTime  = 200 * time.Millisecond
@@ -42,8 +43,9 @@ const (
 	maxImageBytes = 1 << 30
 )
 
-// runMigration is the step of a migration target. It makes each attempt only once, and afterwards repeats its report. After a report of
-// Complete, Nimbus may make this machine the primary at any moment, so the mirror must stay as it is until a record shows the outcome.
+// runMigration is the step of a task whose migration target is this machine. It makes each attempt only once, and afterwards repeats the
+// report of its outcome. After a report of Complete, Nimbus may make this machine the primary at any moment, so the mirror must stay as it
+// is until a record shows the outcome.
 func (t *task) runMigration(ctx context.Context, c replica.Config) <-chan time.Time {
 	if t.migration.Since != c.Heir.Since {
 		t.migration = c.Heir
@@ -86,8 +88,8 @@ func (t *task) follow(ctx context.Context, c replica.Config) error {
 	return t.followTails(ctx, l, mirror, saved, c.Heir.Since)
 }
 
-// ownLink returns a connection for this task alone. It uses a name of its own, because a newer generation would end this machine's other
-// connections to the peer.
+// ownLink returns a connection to a peer that only this task uses. It introduces itself under a name of its own, because the peer would
+// otherwise take it for a newer generation and close this machine's other connections.
 func (t *task) ownLink(to replica.Peer) *link {
 	p := t.peers
 	return &link{
@@ -126,8 +128,8 @@ func (t *task) followTails(ctx context.Context, l *link, mirror *shard.Mirror, s
 	}
 }
 
-// mayFollow checks that the store's data under the state's name may be replaced, and deletes it. It reads the record again because the
-// notification may be older than this process, and this machine may be the primary by now.
+// mayFollow checks that the migration is still at its start, and then deletes whatever the store has under the state's name. It reads the
+// record again because the notification may be older than this process, and this machine may be the primary by now.
 func (t *task) mayFollow(ctx context.Context, h replica.MigrationTarget) error {
 	if err := t.peers.storeReady(ctx); err != nil {
 		return err
@@ -150,7 +152,7 @@ func (t *task) mayFollow(ctx context.Context, h replica.MigrationTarget) error {
 	return t.peers.Store.Evict(ctx, t.def.Name)
 }
 
-// reach returns nil if a supervisor answers now.
+// reach connects to another supervisor and authenticates. It returns an error if that fails.
 func (p *Peers) reach(ctx context.Context, other replica.Peer) error {
 	addr, err := p.Control.Addr(ctx, other)
 	if err != nil {
@@ -215,16 +217,16 @@ func takeTail(ctx context.Context, l *link, mirror *shard.Mirror) (sourceAnswer,
 	return a, mirror.Apply(ctx, shard.Tail{Changes: a.changes, Mark: a.Mark, Unmarked: a.Unmarked})
 }
 
-// sourceAnswer holds the changes of one answer, and its last frame.
+// sourceAnswer is the source's answer to one request of a migration target: the changes in it, and the head and body of its last frame.
 type sourceAnswer struct {
 	migrationHead
 	body    []byte
 	changes []shard.Change
-	bytes   int // the total cost of changes
+	bytes   int // the sum of the changes' Cost
 }
 
 // askSource sends a request to the source and reads the whole answer. It passes chunks of images and interleaved commits to piece, which
-// must not retain them. If piece is nil, the answer must have none.
+// must not retain them. If piece is nil, a chunk or an interleaved commit in the answer is an error.
 func askSource(ctx context.Context, l *link, request head, piece func(migrationHead, []byte) error) (a sourceAnswer, err error) {
 	x, err := l.begin(ctx, request)
 	if err != nil {

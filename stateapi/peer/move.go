@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file waits on a state's next primary while the current one rebuilds its replicas elsewhere; see stateapi/replica/move.go.
+// This file lets a state's next primary wait while the current primary rebuilds the next primary's replicas elsewhere; see
+// stateapi/replica/move.go.
 
 package peer
 
@@ -15,8 +16,8 @@ import (
 // movePause is how often the next primary confirms that the record still names it.
 const movePause = time.Second
 
-// awaitMove returns when the record has changed. Until then, clients see a fetch that advances, so that a large state does not time them
-// out. Nimbus ends the wait as soon as it no longer hears the current primary.
+// awaitMove waits on the next primary until the record has changed. Meanwhile it shows clients a fetch that makes progress, so that they do
+// not time out on a large state. Nimbus ends the wait as soon as it no longer hears from the current primary.
 func (t *task) awaitMove(ctx context.Context, c replica.Config) {
 	work := t.peers.Store.BeginWork(t.def.Name, stateapi.PhaseFetching)
 	defer work.End()
@@ -40,7 +41,8 @@ func (t *task) awaitMove(ctx context.Context, c replica.Config) {
 	}
 }
 
-// isWantedElsewhere reports whether the task waits on another supervisor until this machine has built replicas.
+// isWantedElsewhere reports whether the task is assigned to another supervisor, and waits there until this machine has built the new
+// replicas.
 func (t *task) isWantedElsewhere() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -3,9 +3,9 @@
 // This file opens a state on its primary: at its creation, and after a restart, a recovery or a migration.
 //
 // The store keeps a progressMark, which says how far the replicas had come, and the changes that it journaled after that mark. A primary
-// begins a change only when the previous one is on all replicas, so only the last of them can be missing anywhere. The primary resends that
-// change before clients can use the state. A crash during this changes nothing, because the replicas recognize a change that they already
-// have. A disk that is behind the replicas is not used (outdated.go).
+// begins a change only when the previous change is on all replicas, so only the last journaled change can be missing anywhere. The primary
+// resends that change before clients can use the state. A crash while it resends changes nothing, because the replicas recognize a change
+// that they already have. A disk that is behind the replicas is not used (outdated.go).
 
 package peer
 
@@ -56,7 +56,7 @@ func (t *task) resume(ctx context.Context) error {
 		}
 		r = shard.Resumed{}
 	}
-	if r.Unsaved { // Nimbus has applied a report about an earlier copy, and the record no longer protects the sources.
+	if r.Unsaved { // Nimbus has applied a report about an earlier recovery, and the record no longer protects the sources.
 		return fmt.Errorf("the recovered state is still being written to disk: %w", stateapi.ErrNotReady)
 	}
 	lost := !r.Found && c.Epoch > c.Begun
@@ -88,11 +88,12 @@ func (t *task) resume(ctx context.Context) error {
 	return t.open(c, r)
 }
 
-// errLost refuses a dataflow's state of which no copy is left; see replica.Config.Lost.
+// errLost tells clients that a dataflow's state is missing here and that no other supervisor has any of it; see replica.Config.Lost.
 var errLost = fmt.Errorf("it is missing from this supervisor's state directory and has no replica; restore the directory, "+
 	"or give the state up with gust state rm --lost: %w", stateapi.ErrLost)
 
-// errLostHere makes clients wait for a state of which other supervisors have data that does not suffice now.
+// errLostHere makes clients wait for a state that is unusable on this machine, and that cannot be recovered from the data which is now
+// reachable.
 var errLostHere = fmt.Errorf("the state is missing, damaged or outdated on this supervisor, and its current replicas are unreachable; "+
 	"gust topology names the remedies: %w", stateapi.ErrNotReady)
 
@@ -109,8 +110,8 @@ func beganIn(r shard.Resumed) uint64 {
 	return 0
 }
 
-// open rebuilds the primary from the store's mark and the changes journaled after it. The last of those becomes the change in progress. The
-// caller holds mu.
+// open makes this machine the primary of a state, from the store's mark and the changes journaled after it. The last journaled change
+// becomes the change in progress. The caller holds mu.
 func (t *task) open(c replica.Config, r shard.Resumed) error {
 	m := progressMark{Number: replica.FirstNumber(c.Epoch), Epoch: c.Epoch, At: make([]replica.Position, t.def.Shards)}
 	if len(r.Mark) > 0 {
@@ -149,7 +150,8 @@ func (t *task) open(c replica.Config, r shard.Resumed) error {
 	return nil
 }
 
-// Progress returns how far this supervisor has come as the primary of a state. It is zero unless the state is open here.
+// Progress returns when this supervisor opened a state as its primary, and the newest change that is on all replicas. It returns zero if
+// the state is not open here, or may be outdated.
 func (p *Peers) Progress(name stateapi.Name) replica.Progress {
 	t := p.find(name)
 	if t == nil {
@@ -168,7 +170,7 @@ func advance(at []replica.Position, r replica.Change) {
 	for i := range at {
 		if r.Touches(i) {
 			at[i].Advance(r)
-			at[i].Settle() // the primary began another change, so this one is final
+			at[i].Settle() // the primary began a later change, so r is final
 		}
 	}
 }
@@ -216,7 +218,7 @@ func (t *task) ready(ctx context.Context) error {
 			return err
 		case t.config.Epoch != 0 && t.config.Owner == t.peers.Self && t.config.Epoch == t.adopted && !t.isLoading():
 			t.mu.Unlock()
-			return nil // it can be read, but Begin accepts no change yet
+			return nil // the recovered state can be read, but Begin accepts no change yet
 		case t.config.Epoch != 0 && t.config.Owner != t.peers.Self && !t.config.Heir.Is(t.peers.Self):
 			primary, epoch := t.config.Owner, t.config.Epoch
 			t.mu.Unlock()
@@ -232,7 +234,7 @@ func (t *task) ready(ctx context.Context) error {
 	}
 }
 
-// isReadable reports whether clients need not wait for the replicas of an open state. The caller holds mu.
+// isReadable reports whether clients may read an open state without first waiting for its replicas. The caller holds mu.
 func (t *task) isReadable() bool {
 	if t.writing {
 		return true

@@ -14,8 +14,8 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// sync applies a Sync, unless a replica is ahead of its sender. Such a request is not journaled, because a release that replays the
-// journal after a rollback would apply it.
+// sync answers kindSync. If a replica is ahead of the sender, the request is neither applied nor journaled, because an older release that
+// replays the journal after a downgrade would apply it.
 func (k *ReplicaHost) sync(ctx context.Context, h head, body []byte) ([]item, error) {
 	if answers := k.objections(h); answers != nil {
 		return answers, nil
@@ -23,7 +23,8 @@ func (k *ReplicaHost) sync(ctx context.Context, h head, body []byte) ([]item, er
 	return k.applyDurably(ctx, h, body, nil)
 }
 
-// objections returns the answers to a Sync of which at least one is Ahead, or nil.
+// objections returns the answers to a Sync if one of the replicas is ahead of the sender. The first replica that is ahead gets the verdict
+// Ahead, and the other answers are empty. It returns nil if no replica is ahead.
 func (k *ReplicaHost) objections(h head) []item {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -41,8 +42,8 @@ func (k *ReplicaHost) objections(h head) []item {
 	return nil
 }
 
-// mayBeOutdated reports whether the state that is being opened has not just come from its replicas or by a migration. Only run calls it,
-// with mu held.
+// mayBeOutdated reports whether the state that is being opened must first be compared with its replicas. That is unnecessary if it has just
+// come from a recovery or a migration. Only run calls it, with mu held.
 func (t *task) mayBeOutdated(c replica.Config) bool {
 	if !c.Opened {
 		return false
@@ -60,15 +61,16 @@ func (t *task) closeOutdated(host replica.Peer, epoch uint64) {
 	t.adopted = 0
 }
 
-// isOutdatedIn reports whether a replica has been ahead in an epoch. In a later one the replicas are asked again, because Nimbus may have
-// given that one up.
+// isOutdatedIn reports whether a replica was found to be ahead of this machine in the given epoch. In a later epoch the replicas are asked
+// again, because Nimbus may have dropped the replica that was ahead.
 func (t *task) isOutdatedIn(epoch uint64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.outdatedIn == epoch
 }
 
-// reportOutdated asks Nimbus for a recovery, and returns why the state is closed.
+// reportOutdated asks Nimbus to recover an outdated state from its replicas, and returns the error that tells clients why the state is
+// closed.
 func (t *task) reportOutdated(ctx context.Context, c replica.Config) error {
 	if c.HasOtherData() { // While all replicas are still joining, the report would let the state begin empty.
 		report := replica.Report{Def: t.def, From: t.peers.Self, Epoch: c.Epoch, Outdated: true, Lost: true} // Nimbus up to 0.5.0 knows only Lost.

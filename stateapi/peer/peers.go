@@ -29,7 +29,7 @@ const (
 	retryPause = 300 * time.Millisecond
 	// reportPause is the wait before a report that Nimbus has not acted on is sent again.
 	reportPause = 2 * time.Second
-	// relinquishPause is how often a former primary checks whether the new one has opened the state.
+	// relinquishPause is how often a former primary checks whether the new primary has opened the state.
 	relinquishPause = 10 * time.Second
 	// forgetPause is how often Peers.Forget checks whether Nimbus has removed the state.
 	forgetPause = 20 * time.Millisecond
@@ -58,11 +58,12 @@ type Config struct {
 	Claims Claims
 	// Retain has no effect.
 	//
-	// Deprecated: Such data is kept until an operator resolves the conflict.
+	// Deprecated: Data that no record accounts for is kept until an operator resolves the conflict.
 	Retain time.Duration
 	// TLS encrypts the connections to other peers. It may be nil.
 	TLS *TLS
-	// Downloading reports whether this machine is fetching a topology's code, to which a new load gives way. It may be nil.
+	// Downloading reports whether this machine is fetching a topology's code. A recovery that has just begun pauses its transfer meanwhile.
+	// Downloading may be nil.
 	Downloading func() bool
 }
 
@@ -74,10 +75,10 @@ type Peers struct {
 	rounds chan struct{} // a semaphore with one entry for each round in progress
 	host   *ReplicaHost  // stores the records that this machine acts on; see ReplicaHost.FeedFrom
 
-	serveAfter  time.Duration // how long a load may take before its state is used
+	serveAfter  time.Duration // how long a load may take before clients use the partly loaded state
 	queueMemory int           // how many bytes of changes one transfer queues in memory
 
-	activity atomic.Uint64 // see Activity
+	activity atomic.Uint64 // counts changes and requests; see Activity
 
 	buffers sync.Pool // the buffers into which links read chunks
 
@@ -145,7 +146,8 @@ func (p *Peers) loadLocalStates(ctx context.Context) {
 // Configure applies a task's replica-set record, usually from a notification.
 func (p *Peers) Configure(w replica.SetRecord) { p.configure(w) }
 
-// configure returns false if it ignores the record because that does not cover the data here.
+// configure applies a task's replica-set record. It returns false if it ignores the record, because the record does not cover the data on
+// this machine or is older than the stored record.
 func (p *Peers) configure(w replica.SetRecord) bool {
 	for {
 		t := p.find(w.Def.Name)
@@ -162,7 +164,8 @@ func (p *Peers) configure(w replica.SetRecord) bool {
 	}
 }
 
-// admits reports whether a record covers the data here, and stores it if so. If not, an audit follows.
+// admits reports whether a record covers the data on this machine, and if so makes it the stored record. If the record is neither that nor
+// an older version of the stored record, an audit follows.
 func (p *Peers) admits(w replica.SetRecord) bool {
 	if p.host == nil {
 		return true
@@ -188,7 +191,7 @@ func (p *Peers) Reread(ctx context.Context) error {
 			t.sendDue()
 		}
 		t.mu.Unlock()
-		if !hasRecord { // such a task reads its record itself
+		if !hasRecord { // a task without a record reads its record itself
 			continue
 		}
 		switch w, err := p.readRecord(ctx, t.def.Name); {
@@ -274,8 +277,8 @@ func (p *Peers) Ready(ctx context.Context, def stateapi.Definition) (stateapi.De
 }
 
 // Forget asks Nimbus to remove a state of which this machine is the primary, and returns when the record has changed. It deletes nothing
-// itself: the new record discards the state's history, which lets each holder delete its data (see delete.go). For an expiry, which Nimbus
-// may refuse, it does not wait.
+// itself: the new record discards the state's history, which lets each supervisor delete its data (see delete.go). Forget does not wait if
+// the removal is an expiry, which Nimbus may refuse.
 func (p *Peers) Forget(ctx context.Context, def stateapi.Definition) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -299,8 +302,9 @@ func (p *Peers) Forget(ctx context.Context, def stateapi.Definition) error {
 	}
 }
 
-// forgetLocally answers Forget for data that is not the primary's. An operator's removal may delete that data, but an
-// expiry may not: the data may be the last copy of a state that is in use, or one side of a conflict. It goes when the state is removed.
+// forgetLocally answers Forget if this machine's data is not the current primary's. It returns nil if the store may delete the data, as for
+// an operator's removal. An expiry may not delete it, because the data may be the last copy of a state that is in use, or one side of a
+// conflict. The data is then deleted when the state is removed.
 func (p *Peers) forgetLocally(ctx context.Context, name stateapi.Name) error {
 	p.requestAudit(name)
 	if shard.IsExpiring(ctx) && p.host != nil {
@@ -309,7 +313,7 @@ func (p *Peers) forgetLocally(ctx context.Context, name stateapi.Name) error {
 	return nil
 }
 
-// holdsOther reports whether the data here belongs to a different history than the record.
+// holdsOther reports whether the data on this machine may belong to a different history than the record.
 func (p *Peers) holdsOther(w replica.SetRecord) bool {
 	return p.host != nil && p.host.admit(w) == unsettled
 }

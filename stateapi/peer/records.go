@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file stores, for each task, the last replica-set record that this machine acted on, as primary or as replica host. That record is
-// the identity of the task's data on this disk, and Nimbus rebuilds a lost record from it (see replica.History).
+// This file stores, for each task, the last replica-set record that this machine acted on, as primary or as replica host. That record
+// identifies the history of the task's data on this disk, and Nimbus rebuilds a lost record from it (see replica.History).
 
 package peer
 
@@ -20,17 +20,18 @@ import (
 
 // records are the stored records of a ReplicaHost. They are part of its journal and its checkpoint.
 type records struct {
-	// These are guarded by ReplicaHost.mu. A stored record is replaced, never changed.
+	// ReplicaHost.mu guards these maps. A stored record is replaced, never changed.
 	byName   map[stateapi.Name]*replica.SetRecord
-	unsaved  map[stateapi.Name]stateapi.Definition // changed since they were last journaled
+	unsaved  map[stateapi.Name]stateapi.Definition // the records that have changed since they were last journaled
 	disputed map[stateapi.Name]int64               // since when (Unix milliseconds) no record accounts for the data
-	// unchecked are the states that rollback.go has yet to check.
+	// unchecked are the states that have yet to be checked after a rollback (see rollback.go), each with the kind of its rollback.
 	unchecked map[stateapi.Name]Rollback
-	// noted is how many states the files of rollback.go stand for, or -1 if a file stands for all states. Peers.auditing guards it.
+	// noted is how many states the rollback files on disk list, or -1 if the files have not been rewritten since the start. Peers.auditing
+	// guards it.
 	noted int
 
 	saving         sync.Mutex    // held by saveRecords; taken before ReplicaHost.mu
-	changes, saved atomic.Uint64 // counts of the changes, and of those that are durable
+	changes, saved atomic.Uint64 // how often records have changed, and how many of these changes are durable
 }
 
 func newRecords() *records {
@@ -40,7 +41,7 @@ func newRecords() *records {
 	}
 }
 
-// put replaces a record; nil removes it.
+// put sets the stored record of a task in memory, or removes it if w is nil.
 func (r *records) put(name stateapi.Name, w *replica.SetRecord) {
 	r.byName[name] = w
 	if w == nil {
@@ -52,9 +53,9 @@ func (r *records) put(name stateapi.Name, w *replica.SetRecord) {
 type admission uint8
 
 const (
-	unsettled admission = iota // it does not account for the data here, or that is not known yet; an audit must decide
-	admitted                   // it is the stored record now
-	outdated                   // the stored record supersedes it
+	unsettled admission = iota // the record does not account for the data here, or that is not known yet; an audit decides
+	admitted                   // the record is now the stored record
+	outdated                   // the stored record supersedes the record
 )
 
 // errOtherHistory refuses a peer whose record does not account for the data here.
@@ -67,8 +68,8 @@ func (k *ReplicaHost) stored(name stateapi.Name) *replica.SetRecord {
 	return k.records.byName[name]
 }
 
-// admit stores a record if it covers the data here. It neither waits nor deletes, and leaves whatever needs either to an audit. The record
-// becomes durable with the next saveRecords.
+// admit compares a record with the data on this machine, and makes it the stored record if it covers the data. It neither waits nor
+// deletes, but requests an audit for a case that needs either. The record becomes durable with the next saveRecords.
 func (k *ReplicaHost) admit(w replica.SetRecord) admission {
 	if k.isUnchecked(w.Def.Name) {
 		k.requestAudit(w.Def.Name)
@@ -101,12 +102,13 @@ func (k *ReplicaHost) coversUnlabelled(w replica.SetRecord) bool {
 	case !held.HasData():
 		return true
 	case held.Primary && k.local.Self == w.Config.Owner && w.Config.Opened:
-		return true // only the stored record was lost, since Nimbus makes no holder of unaccounted data the primary
+		return true // only the stored record was lost, since Nimbus makes no supervisor with conflicting data the primary
 	}
 	return w.Classify(held.Stamp) == replica.Covered
 }
 
-// replaceRecord stores next, or removes the record if next is nil, unless the stored record is no longer old.
+// replaceRecord is a compare-and-swap of a task's stored record: if that is still old, it stores next and returns true. A nil next removes
+// the record.
 func (k *ReplicaHost) replaceRecord(def stateapi.Definition, old, next *replica.SetRecord) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -167,7 +169,8 @@ func (k *ReplicaHost) saveRecords(ctx context.Context) error {
 	return nil
 }
 
-// journalRecords appends the unsaved records to the journal. It returns the count of changes that this covers, and the position to sync.
+// journalRecords appends the unsaved records to the journal. It returns the value of records.changes that is durable once the journal is
+// synced up to end.
 func (k *ReplicaHost) journalRecords() (changes, end uint64, _ error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -184,8 +187,8 @@ func (k *ReplicaHost) journalRecords() (changes, end uint64, _ error) {
 	return k.records.changes.Load(), k.journal.End(), nil
 }
 
-// admitRequest checks and stores the record that a peer sends with the first request of an epoch, and removes it from the request. A peer
-// of a release without identities sends none, and is judged by its epoch alone unless the data here is disputed.
+// admitRequest checks and stores the record that a peer sends with the first request of an epoch, and removes the record from the request.
+// A peer of a release without history IDs sends no record. Only its epoch is checked, unless the data here is disputed or unchecked.
 func (k *ReplicaHost) admitRequest(ctx context.Context, h *head) error {
 	w := h.SetRecord
 	h.SetRecord = nil
@@ -219,7 +222,8 @@ func (k *ReplicaHost) admitRequest(ctx context.Context, h *head) error {
 	return k.activate(ctx, w.Def.Name)
 }
 
-// holding describes what this machine has of a task, as primary and as replica host. It returns false while the store is still loading.
+// holding returns a Claim that describes this machine's data of a task, as primary and as replica host. It returns false while the store is
+// still loading.
 func (k *ReplicaHost) holding(name stateapi.Name) (c replica.Claim, known bool) {
 	if p := k.local; p != nil {
 		select {
@@ -249,7 +253,8 @@ func (k *ReplicaHost) holding(name stateapi.Name) (c replica.Claim, known bool) 
 	return c, true
 }
 
-// primaryHolding describes what the store has of a task. A state that was opened and never changed counts as nothing.
+// primaryHolding returns a Claim that describes the store's data of a task. A state that was opened and never changed does not count as
+// data.
 func (p *Peers) primaryHolding(name stateapi.Name) replica.Claim {
 	c := replica.Claim{From: p.Self}
 	info, resumed := p.Store.Inspect(name)

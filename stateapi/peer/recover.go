@@ -4,8 +4,8 @@
 //
 // It first surveys the sources, and transfers nothing until they can restore every shard.
 //
-// Most states are used while their keys arrive (recover_load.go). The others are fetched whole: those with an erasure code, with a source
-// of an older release, or with too little room here.
+// Most states are used while their keys arrive, which is called a load (recover_load.go). A state is instead fetched whole if it has an
+// erasure code, a source of an older release, or too little room on this machine.
 //
 //  1. The new primary fetches one replica of each shard, from all hosts in parallel. A host seals the replica with the new epoch before it
 //     sends it. The old primary needs an answer from every replica, so it can no longer acknowledge a change that the fetched data lacks.
@@ -49,17 +49,17 @@ type recovery struct {
 	undecided map[string][][]byte // the undecided parts, by item.What and then by shard
 	bytes     int64
 
-	servesLoads map[replica.Peer]bool // from the hosts' answers to a survey
-	sizes       map[replicaID]int64   // of the replicas, likewise
+	servesLoads map[replica.Peer]bool // whether each host knows the requests of a load, from its answer to a survey
+	sizes       map[replicaID]int64   // the size of each replica in bytes, from the same answers
 }
 
-// failures counts the attempts of one epoch that have fetched data in vain.
+// failures counts the attempts at a recovery in one epoch that failed after they had fetched data.
 type failures struct {
 	epoch uint64
 	count int
 }
 
-// hopefulAttempts is how many attempts may fail before clients stop regarding another one as progress.
+// hopefulAttempts is how many attempts at a recovery may fail before clients stop extending their wait for a further attempt.
 const hopefulAttempts = 3
 
 // recover fetches the state into memory, and starts to write it to disk.
@@ -97,7 +97,8 @@ func (t *task) recover(ctx context.Context, c replica.Config) error {
 	return t.adopt(ctx, c, !local.Damaged) // A load would replace the damaged files before it is known to succeed.
 }
 
-// adopt brings the state into memory. If mayLoad is set and the sources allow it, it returns before all keys have arrived.
+// adopt makes one attempt to fetch the state into memory. If mayLoad is set and the sources allow it, adopt returns before all keys have
+// arrived.
 func (t *task) adopt(ctx context.Context, c replica.Config, mayLoad bool) error {
 	store, err := t.peers.Store.BeginAdoption(t.def)
 	if err != nil {
@@ -224,8 +225,8 @@ func (r *recovery) fetch(ctx context.Context) error {
 // errNewer means that a replica has seen a newer epoch, so this recovery is out of date.
 var errNewer = errors.New("a newer epoch has begun")
 
-// from seals and fetches shards of one host. If the snapshot of the stripe have is already installed, it fetches only what follows that.
-// It counts a shard as found only after the last frame. After an error, the store may hold some of the data.
+// from seals and fetches shards of one host. If the stripe installed is not zero, its snapshot is already in the store, and only the
+// changes after it are fetched. A shard counts as found only after the last frame. After an error, the store may hold some of the data.
 func (r *recovery) from(ctx context.Context, p replica.Peer, have replica.Stripe, shards []int) error {
 	h := head{Kind: kindFetch, Task: r.task.def, SetRecord: r.task.currentRecord()}
 	for _, i := range shards {
@@ -248,13 +249,15 @@ func (r *recovery) from(ctx context.Context, p replica.Peer, have replica.Stripe
 	return nil
 }
 
+// have records the metadata of the replica from which a shard has been fetched.
 func (r *recovery) have(shard int, c replica.Replica) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.found[shard] = c
 }
 
-// resolve settles the undecided parts, and passes those that count to keep.
+// resolve decides with replica.Resolve which undecided parts the recovery applies, and passes each of them to keep. It returns what the
+// store needs to open the state: the transaction ids, the prepared batch and the progressMark.
 func (r *recovery) resolve(keep func(shard int, part []byte) error) (f shard.Finish, _ error) {
 	settle := func(shard int, part []byte, s replica.Step) error {
 		if s != replica.Apply || part == nil {
@@ -266,8 +269,8 @@ func (r *recovery) resolve(keep func(shard int, part []byte) error) (f shard.Fin
 	if err != nil {
 		return f, err
 	}
-	// New numbers must exceed all earlier ones. After a loss of the cluster state, the record's epoch can be lower than the epochs in
-	// those.
+	// The numbers of new changes must exceed all earlier numbers. After a loss of the cluster state, the record's epoch can be lower than
+	// the epochs in the earlier numbers.
 	above := r.epoch
 	for _, at := range d.At {
 		above = max(above, replica.EpochOf(at.Last)+1)

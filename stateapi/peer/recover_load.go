@@ -3,13 +3,13 @@
 // This file recovers a state so that its task need not wait for the keys.
 //
 //  1. The new primary seals all sources, and chooses one for each shard (replica.LoadOrder).
-//  2. It fetches the undecided parts, and resolves them. Those that it keeps override whatever arrives later (shard.Load).
+//  2. It fetches the undecided parts, and resolves them. The parts that it keeps override whatever arrives later (shard.Load).
 //  3. It begins to fetch the shards. If that takes longer than serveAfter, it publishes the state anyway and reports InMemory. Once Nimbus
 //     lets it commit through the sources, clients may open the state. The store looks up the keys that have not arrived (recover_lookup.go).
 //  4. When the last shard has arrived, the recovery goes on as any other: the state is written to disk (recover_save.go).
 //
-// A shard whose transfer breaks begins again, from the next source or from the same one. The load is given up, and the state removed from
-// this machine, if a new recovery begins, if memory runs out, or if all sources that it has sealed of a shard are damaged or lost.
+// A shard whose transfer breaks begins again, from the next source or from the same source. The load is given up, and the state removed
+// from this machine, if a new recovery begins, if memory runs out, or if all sealed sources of a shard are damaged or lost.
 
 package peer
 
@@ -33,8 +33,8 @@ import (
 const (
 	// serveAfter is how long a load may take before the state is used without waiting for its end. A small state thus needs no look-up.
 	serveAfter = 200 * time.Millisecond
-	// streamsPerSource is how many shards of a state are fetched from one host at a time. Few keep the link busy, and let shards arrive
-	// early.
+	// streamsPerSource is how many shards of a state are fetched from one host at a time. A few streams keep the link busy, and let the
+	// first shards complete early.
 	streamsPerSource = 2
 )
 
@@ -44,13 +44,15 @@ var errSuperseded = errors.New("another recovery has begun")
 // errSourceSilent ends a load whose source has stopped answering before the transfer has begun.
 var errSourceSilent = errors.New("a source does not answer")
 
-// callsForWholeFetch reports whether another load would fail like the one that has ended with err, which may be nil.
+// callsForWholeFetch reports whether a load that has ended with err would fail again, so that the next attempt must fetch all keys before
+// the state is used. err may be nil.
 func callsForWholeFetch(err error) bool {
 	passing := []error{nil, errSuperseded, errSourceDropped, errSourceSilent}
 	return !slices.ContainsFunc(passing, func(cause error) bool { return errors.Is(err, cause) })
 }
 
-// loading is a load in progress. It is the shard.Source of its shard.Load.
+// loading is a recovery in progress whose state can be used before all keys have arrived. It implements shard.Source, through which the
+// store looks up the missing keys.
 type loading struct {
 	recovery *recovery
 	task     *task
@@ -59,10 +61,10 @@ type loading struct {
 	cancel   context.CancelCauseFunc
 	began    time.Time // when the transfer began
 
-	epoch uint64 // follows the epochs in which Nimbus lets the load go on; guarded by the task's mu
+	epoch uint64 // the newest epoch in which Nimbus lets the load go on; guarded by the task's mu
 
 	mu      sync.Mutex                   // guards all below
-	sources map[replica.Peer]*loadSource // never changes its keys
+	sources map[replica.Peer]*loadSource // its keys are fixed when the load is planned
 }
 
 // isLoading reports whether keys of the state have yet to arrive. The caller holds mu.
@@ -77,7 +79,8 @@ func (l *loading) hasEnded() bool {
 	}
 }
 
-// planLoad chooses among the offers of the sealed sources. It returns nil if the state has to be fetched whole before it is used.
+// planLoad returns a load with an order of sources for each shard, chosen from the offers of the sealed sources. It returns nil if the
+// state has to be fetched whole before it is used.
 func (r *recovery) planLoad(offers [][]replica.Offer) *loading {
 	l := &loading{recovery: r, task: r.task, epoch: r.epoch, sources: map[replica.Peer]*loadSource{}}
 	var bytes int64
@@ -99,7 +102,8 @@ func (r *recovery) planLoad(offers [][]replica.Offer) *loading {
 	return l
 }
 
-// begin resolves the undecided changes, starts the transfer, and publishes the state when it is complete or serveAfter has passed.
+// begin resolves the undecided changes and starts the transfer. It makes the state visible in the store when all keys have arrived or
+// serveAfter has passed.
 func (l *loading) begin(ctx context.Context) error {
 	r := l.recovery
 	t := l.task
@@ -138,9 +142,9 @@ func (l *loading) begin(ctx context.Context) error {
 	return nil
 }
 
-// keep applies an undecided part that the recovery keeps.
+// keep applies an undecided part that the recovery has decided to keep. Its keys override the keys that arrive later.
 func (l *loading) keep(shard int, part []byte) error {
-	if isClear(part) { // Nothing of the shard is needed.
+	if isClear(part) { // The part removes all keys, so the shard need not be fetched.
 		return l.load.Arrived(shard)
 	}
 	return l.load.Override(part)
@@ -168,8 +172,8 @@ func (l *loading) fetchUndecided(ctx context.Context) error {
 	return group.Wait()
 }
 
-// start runs the transfer in the background. published delivers whether the store has the state, and failed why the transfer has ended
-// early.
+// start runs the transfer in the background. The caller sends true on published if it has made the state visible in the store, and closes
+// the channel in any case. The returned channel delivers the error if the transfer fails.
 func (l *loading) start(ctx context.Context, published <-chan bool) (failed <-chan error) {
 	t := l.task
 	ctx, l.cancel = context.WithCancelCause(ctx)
@@ -197,7 +201,7 @@ func (l *loading) start(ctx context.Context, published <-chan bool) (failed <-ch
 	return result
 }
 
-// fetchAll returns nil when the table is complete.
+// fetchAll fetches all shards, streamsPerSource at a time from each source. It returns nil when the table is complete.
 func (l *loading) fetchAll(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	queues := map[replica.Peer]chan int{}
@@ -228,7 +232,7 @@ func (l *loading) fetchAll(ctx context.Context) error {
 	return err
 }
 
-// fetchShard tries the sources of a shard in turn, until it has arrived or all of them are damaged or dropped.
+// fetchShard tries the sources of a shard in turn, until the shard has arrived or all its sources are damaged or dropped.
 func (l *loading) fetchShard(ctx context.Context, i int) error {
 	sound := slices.Clone(l.order[i])
 	for turn := 0; l.load.Lacks(i); turn++ {
@@ -285,7 +289,8 @@ func (l *loading) request(kind string, shard int) head {
 	return head{Kind: kind, Task: l.task.def, Items: []item{{Shard: shard, Epoch: l.epoch, Level: l.order[shard][0].Level()}}}
 }
 
-// verdictError returns why a source has not answered. Only damage is final: a refusal may concern an epoch that this load has just left.
+// verdictError returns the error for a source's verdict on a read, or nil for Taken. Only Gap gives stateapi.ErrCorrupt, which rules the
+// source out: a refusal may concern an epoch that this load has just left.
 func verdictError(v replica.Verdict) error {
 	switch v {
 	case replica.Taken:
@@ -299,8 +304,8 @@ func verdictError(v replica.Verdict) error {
 	}
 }
 
-// follow ends the load unless a new configuration lets it go on, and stops waiting for the sources that it has dropped. The caller holds
-// the task's mu.
+// follow applies a new configuration to the load. If the configuration lets the primary serve in the next epoch, the load goes on, without
+// the sources that Nimbus has dropped. Otherwise the load ends. The caller holds the task's mu.
 func (l *loading) follow(c replica.Config) {
 	if !c.Serves() || c.Epoch != l.epoch+1 {
 		l.cancel(errSuperseded)
@@ -314,8 +319,8 @@ func (l *loading) follow(c replica.Config) {
 	}
 }
 
-// end releases what the load holds. If the load has failed after the state was published, it removes the state, which is then recovered
-// again.
+// end closes the load's connections and detaches it from the task. If the load has failed after the state became visible, end removes the
+// state, which is then recovered again.
 func (l *loading) end(ctx context.Context, published bool, failure error) {
 	t := l.task
 	l.cancel(failure)

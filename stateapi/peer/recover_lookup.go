@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file looks up keys at the sources of a load. Each source has a connection for that alone, so that no look-up queues behind images.
+// This file looks up keys at the sources of a load. Each source has a separate connection for look-ups, so that no look-up queues behind
+// images.
 
 package peer
 
@@ -25,11 +26,11 @@ type loadSource struct {
 	cancel context.CancelFunc
 
 	// Guarded by the loading's mu.
-	link   *link // for look-ups; nil until the next one
+	link   *link // the connection for look-ups; nil until a look-up needs it
 	failed bool  // the last look-up has failed, so the other sources are asked first
 }
 
-// errSourceDropped means that a source is no longer one.
+// errSourceDropped means that a host is no longer a source of the load, because Nimbus has dropped it or the load has ended.
 var errSourceDropped = errors.New("the replica host is lost")
 
 // begin lets a source be used until ctx ends, or until it is cancelled.
@@ -63,7 +64,7 @@ func (l *loading) LookUp(ctx context.Context, i int, keys [][]byte) (values []sh
 	return nil, errs
 }
 
-// lookUpOrder returns the sources of a shard, with those last whose last look-up has failed.
+// lookUpOrder returns the sources of a shard in the order in which to ask them. The sources whose last look-up has failed come last.
 func (l *loading) lookUpOrder(shard int) []*loadSource {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -107,8 +108,8 @@ func (l *loading) lookUpAt(ctx context.Context, s *loadSource, i int, keys [][]b
 	return decodeValues(keys, body)
 }
 
-// watchLookUp pings a source for as long as a look-up waits, because no commit may follow that would show Nimbus a cut link. It aborts the
-// look-up when the other connections to the source are reset.
+// watchLookUp pings a source for as long as a look-up waits. Nimbus thus learns of a cut link even though the waiting task makes no commit.
+// It aborts the look-up when the other connections to the source are reset.
 func (l *loading) watchLookUp(ctx context.Context, p replica.Peer, abort func()) {
 	r := l.task.peers.remote(p)
 	first, _ := r.links()
@@ -121,7 +122,8 @@ func (l *loading) watchLookUp(ctx context.Context, p replica.Peer, abort func())
 
 func (l *loading) ping(p replica.Peer) { l.task.peers.spawn(l.task.peers.remote(p).ping) }
 
-// decodeValues reads the answer to a look-up, which must begin with the first key and keep their order.
+// decodeValues returns the values in the answer to a look-up. The answer may end early, but must begin with the first key and keep the
+// keys' order.
 func decodeValues(keys [][]byte, answer []byte) (values []shard.Value, _ error) {
 	err := stateapi.Operations(answer, func(op byte, key, value []byte) error {
 		if len(values) == len(keys) || !bytes.Equal(key, keys[len(values)]) {
@@ -136,7 +138,7 @@ func decodeValues(keys [][]byte, answer []byte) (values []shard.Value, _ error) 
 	return values, err
 }
 
-// linkTo returns the connection for look-ups at a source. After the end of the load, it is closed.
+// linkTo returns the connection for look-ups at a source. The connection is already closed if the load has ended or the source was dropped.
 func (l *loading) linkTo(s *loadSource) *link {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -20,14 +20,14 @@ import (
 )
 
 const (
-	// quickSave is how long a recovered state may take to reach the disk before its primary asks to accept changes without that. A small
-	// state thus needs no further epoch.
+	// quickSave is how long a recovered state may take to reach the disk before its primary asks Nimbus to let it accept changes meanwhile.
+	// A small state thus needs no further epoch.
 	quickSave = 100 * time.Millisecond
 	// savePause is the wait after a recovered state could not be written.
 	savePause = time.Second
 )
 
-// saving is the writing of one recovered state.
+// saving tracks the background write of one recovered state to this machine's disk.
 type saving struct {
 	began time.Time
 	done  bool // guarded by the task's mu
@@ -64,7 +64,7 @@ func (t *task) keepSaved(epoch uint64) {
 	t.wakeWaiters()
 }
 
-// save tries until the state is on disk, or has been replaced or damaged.
+// save writes a recovered state to disk. It retries until the state is on disk, or has been replaced or damaged.
 func (t *task) save(ctx context.Context, s *saving, store *shard.Adopting) {
 	for ctx.Err() == nil {
 		err := store.Save(ctx)
@@ -88,7 +88,8 @@ func (t *task) save(ctx context.Context, s *saving, store *shard.Adopting) {
 	}
 }
 
-// reportRecovery tells Nimbus how far the writing of a recovered state has come.
+// reportRecovery tells Nimbus that a recovered state is on disk, or that it is in memory if it is still loading or its write takes longer
+// than quickSave. The returned channel fires when step should run again.
 func (t *task) reportRecovery(ctx context.Context, c replica.Config) <-chan time.Time {
 	t.mu.Lock()
 	s := *t.saving

@@ -21,9 +21,9 @@ import (
 // gatherAtOnce is how many shards of a task are fetched at the same time. Each has one row in memory.
 const gatherAtOnce = 16
 
-// survey seals the sources, and returns their offers by shard. It fails unless those can restore every shard, so that no transfer is in
-// vain. It asks the sources that Nimbus considers dead only if the others are not enough, because each of them costs a timeout. allLive is
-// false if it has had to.
+// survey seals the sources, and returns their offers by shard. It fails unless the offers can restore every shard, so that no transfer is
+// in vain. It asks the sources that Nimbus considers dead only if the live sources are not enough, because each dead source costs a
+// timeout. allLive is true if the live sources were enough.
 func (r *recovery) survey(ctx context.Context, c replica.Config) (offers [][]replica.Offer, allLive bool, _ error) {
 	isLive := isLiveSource(c)
 	offers, unreachable := r.sealSources(ctx, kindSurvey, isLive)
@@ -53,7 +53,8 @@ func errLacking(shard int, offers []replica.Offer) error {
 		len(offers), shard, stateapi.ErrNotReady)
 }
 
-// gather replaces fetch where there is a choice of sources. If the offers of the survey turn out not to be enough, it asks all sources.
+// gather fetches a state of which some shard has several sources. If the offers of the survey turn out not to be enough, it surveys all
+// sources and tries once more.
 func (r *recovery) gather(ctx context.Context, offers [][]replica.Offer) error {
 	err := r.gatherFrom(ctx, offers)
 	if err == nil || errors.Is(err, errNewer) {
@@ -69,7 +70,7 @@ func (r *recovery) gather(ctx context.Context, offers [][]replica.Offer) error {
 	return nil
 }
 
-// isLiveSource returns the test for the sources that Nimbus considers alive.
+// isLiveSource returns a function that reports whether Nimbus considers a source of a shard alive.
 func isLiveSource(c replica.Config) func(p replica.Peer, shard int) bool {
 	return func(p replica.Peer, shard int) bool {
 		return p == c.Owner || slices.Contains(forShard(c.Copies, shard), p)
@@ -88,8 +89,8 @@ func (r *recovery) gatherFrom(ctx context.Context, offers [][]replica.Offer) err
 	return group.Wait()
 }
 
-// checkForDamage runs reportDamage in the background, unless it is running. Reading large replicas takes long, and the next attempt may
-// succeed meanwhile.
+// checkForDamage runs reportDamage in the background, unless it is already running. Verifying large replicas takes long, and the next
+// attempt at the recovery may succeed meanwhile.
 func (r *recovery) checkForDamage() {
 	t := r.task
 	t.mu.Lock()
@@ -114,8 +115,8 @@ func (r *recovery) checkForDamage() {
 	})
 }
 
-// ask sends a source a request of sealSources. A check reads whole replicas, so it has no timeout, and a connection on which it delays
-// nothing else.
+// ask sends a source a kindSurvey or kindCheck request, and returns the answer. A check reads whole replicas, so it has no timeout, and
+// uses a separate connection on which it delays no other request.
 func (r *recovery) ask(ctx context.Context, p replica.Peer, h head) (head, error) {
 	if h.Kind != kindCheck {
 		return r.task.peers.remote(p).call(ctx, h)
@@ -125,7 +126,7 @@ func (r *recovery) ask(ctx context.Context, p replica.Peer, h head) (head, error
 	return l.call(ctx, h)
 }
 
-// reportDamage asks the sources of the missing shards to verify their replicas, and reports the damaged ones to Nimbus. Nimbus can then
+// reportDamage asks the sources of the missing shards to verify their replicas, and reports the damaged replicas to Nimbus. Nimbus can then
 // give the state back to the former primary, which may still have all of it.
 func (r *recovery) reportDamage(ctx context.Context) {
 	offers, _ := r.sealSources(ctx, kindCheck, func(replica.Peer, int) bool { return true }) // Nimbus detects unreachable hosts itself
@@ -142,8 +143,8 @@ func (r *recovery) reportDamage(ctx context.Context) {
 	}
 }
 
-// sealSources seals the replicas of the shards that are still missing. It returns what each has, by shard, and the errors of the hosts that
-// failed.
+// sealSources seals the replicas of the shards that are still missing, on the sources that ask selects. It returns the hosts' offers by
+// shard, and the errors of the hosts that failed.
 func (r *recovery) sealSources(
 	ctx context.Context, kind string, ask func(p replica.Peer, shard int) bool,
 ) (offers [][]replica.Offer, errs error) {
@@ -182,7 +183,7 @@ func (r *recovery) sealSources(
 	return offers, errs
 }
 
-// gatherShard tries each way to recover a shard until one succeeds.
+// gatherShard tries each replica.RecoveryPath of a shard until the shard has been restored.
 func (r *recovery) gatherShard(ctx context.Context, shard int, offers []replica.Offer) error {
 	turn := shard % max(len(offers), 1) // otherwise the fastest host would send the batches of all shards
 	var err error
@@ -202,7 +203,8 @@ func (r *recovery) gatherShard(ctx context.Context, shard int, offers []replica.
 	return errors.Join(errLacking(shard, offers), err)
 }
 
-// decode restores and installs the snapshot of a way, if it is erasure-coded.
+// decode restores the erasure-coded snapshot of a recovery path from its pieces, and installs it in the store. It does nothing for a full
+// snapshot.
 func (r *recovery) decode(ctx context.Context, shard int, w replica.RecoveryPath) error {
 	if !w.Stripe.Coded() {
 		return nil
@@ -232,7 +234,8 @@ func (r *recovery) decode(ctx context.Context, shard int, w replica.RecoveryPath
 	return in.end()
 }
 
-// blocks fetches k intact blocks of a row in parallel, and returns them by index. It removes unreachable hosts from the way's holders.
+// blocks fetches k intact blocks of a row in parallel, and returns them by index. It removes unreachable hosts from w.Holders, so that
+// later rows skip them.
 func (r *recovery) blocks(ctx context.Context, shard int, w replica.RecoveryPath, row int64) ([][]byte, error) {
 	blocks, errs := make([][]byte, len(w.Holders)), make([]error, len(w.Holders))
 	untried := make(chan int, len(w.Holders))

@@ -16,7 +16,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
-// receiver takes the keys of shards.
+// receiver stores the images and batches of shards as they arrive from a replica host.
 type receiver interface {
 	Install(shard int, image []byte) error
 	Apply(shard int, batch []byte) error
@@ -35,8 +35,8 @@ func applyPartTo(into receiver, shard int, part []byte) error {
 	return into.Apply(shard, part)
 }
 
-// receive sends a request to a host, and passes the keys in its answer on. It returns the items that describe the shards. If it fails, it
-// closes the connections, unless the host has ended the answer itself.
+// receive sends a request to a host, and passes the images and batches in the answer to into. It returns the items that describe the
+// shards. If it fails, it closes the connections to the host, unless the host has refused the request or the load has ended.
 func (r *recovery) receive(ctx context.Context, p replica.Peer, h head, into receiver) (described head, err error) {
 	remote := r.task.peers.remote(p)
 	_, bulk := remote.links()
@@ -86,7 +86,7 @@ type incomingShard struct {
 	rest     []byte // the start of an image whose end has not arrived
 }
 
-// frame handles one frame of a shard. The frames of a shard are contiguous, so a frame of another shard ends it.
+// frame handles one frame of a shard. The frames of a shard are contiguous, so a frame of another shard ends the current shard.
 func (in *incomingShard) frame(it item, body []byte) error {
 	if it.Shard != in.shard || it.What != whatImages {
 		if err := in.end(); err != nil {
@@ -112,7 +112,7 @@ func (in *incomingShard) frame(it item, body []byte) error {
 	return fmt.Errorf("a frame with the unknown content %q: %w", it.What, stateapi.ErrCorrupt)
 }
 
-// images installs every image that is complete, and keeps the rest for the next call.
+// images installs every image that the received bytes complete, and keeps the start of an incomplete image for the next call.
 func (in *incomingShard) images(piece []byte) error {
 	if len(in.rest) > 0 {
 		in.rest = append(in.rest, piece...)
@@ -134,7 +134,7 @@ func (in *incomingShard) images(piece []byte) error {
 	return nil
 }
 
-// end checks that no partial image is left. No checksum covers an image's length, so this is where a wrong one shows.
+// end returns an error if an incomplete image is left. No checksum covers an image's length, so a damaged length is detected here.
 func (in *incomingShard) end() error {
 	if len(in.rest) > 0 {
 		return fmt.Errorf("an image of shard %d is truncated: %w", in.shard, stateapi.ErrCorrupt)

@@ -13,14 +13,14 @@ import (
 )
 
 const (
-	// yieldFor is how long after its start a load gives way. The bound keeps a stuck download from prolonging the time without a further
-	// replica.
+	// yieldFor is how long after its start a load pauses for downloads of code. The bound keeps a stuck download from prolonging the time
+	// in which the state lacks a replica.
 	yieldFor = 5 * time.Second
 	// yieldPause is how often a load checks whether the downloads have ended.
 	yieldPause = 10 * time.Millisecond
 )
 
-// yielding is a receiver that takes no image while the load gives way.
+// yielding is a receiver that calls wait before it installs an image, so that the load can pause for downloads of code.
 type yielding struct {
 	receiver
 	wait func() error
@@ -33,7 +33,7 @@ func (y yielding) Install(shard int, image []byte) error {
 	return y.receiver.Install(shard, image)
 }
 
-// receiver returns where the keys of the load go.
+// receiver returns the receiver for the load's images and batches, which pauses while the load gives way to downloads of code.
 func (l *loading) receiver(ctx context.Context) receiver {
 	return yielding{receiver: l.load, wait: func() error {
 		for l.givesWay(time.Since(l.began)) {
@@ -45,7 +45,8 @@ func (l *loading) receiver(ctx context.Context) receiver {
 	}}
 }
 
-// givesWay spares a state that is small enough to arrive before it is used.
+// givesWay reports whether a load of the given age must pause because code is being downloaded. A load never pauses before serveAfter, so
+// that a small state arrives whole before it is used, nor after yieldFor.
 func (l *loading) givesWay(age time.Duration) bool {
 	p := l.task.peers
 	if p.Downloading == nil || age < p.serveAfter || age > yieldFor {

@@ -23,9 +23,9 @@ const (
 	installsAtOnce = 16
 )
 
-// remote is a peer and the connections to it. Both connections belong to one generation, and a request that gets no answer ends both. The
-// peer serves the next generation only after all requests of earlier ones have ended (ReplicaHost.enter), so an abandoned request cannot take
-// effect after a later one.
+// remote is a peer and the two connections to it. Both connections belong to one generation, and a request that gets no answer ends both.
+// The peer serves the next generation only after all requests of earlier generations have ended (ReplicaHost.enter), so an abandoned
+// request cannot take effect after a later request.
 type remote struct {
 	peer replica.Peer
 	self replica.Peer

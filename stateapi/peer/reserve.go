@@ -19,11 +19,11 @@ import (
 const (
 	reserveFile  = "reserve"
 	reserveBytes = 1 << 20
-	// reserveStep is how much is released at a time, since other writers may take whatever is free.
+	// reserveStep is how much of the reserve is released at a time. It is small, since other writers may take whatever is free.
 	reserveStep = 32 << 10
 )
 
-// reserve refills the reserve. If there is no space for that, the next call tries again.
+// reserve grows the reserve file to reserveBytes. If the disk has no space for that, the next call tries again.
 func (k *ReplicaHost) reserve() {
 	if f, err := os.OpenFile(filepath.Join(k.dir, reserveFile), os.O_CREATE|os.O_WRONLY, 0o600); err == nil {
 		_ = platform.Allocate(f, reserveBytes)
@@ -46,7 +46,7 @@ func (k *ReplicaHost) withReserve(write func() error) error {
 	}
 }
 
-// applyWithReserve is applyDurably for a request without a body that may use the reserve.
+// applyWithReserve applies a request without a body like applyDurably, and releases space from the reserve file if the disk is full.
 func (k *ReplicaHost) applyWithReserve(ctx context.Context, h head, also func()) (items []item, err error) {
 	err = k.withReserve(func() (err error) {
 		items, err = k.applyDurably(ctx, h, nil, also)

@@ -8,7 +8,7 @@
 //  3. It sends the last frame, on which the host replaces its replica in one journal entry.
 //  4. It sends the queued changes and a sync. From then on, commits wait for this replica.
 //
-// A failure before step 3 leaves the host's old replica untouched. A later one leaves a replica that is behind, which the next sync
+// A failure before step 3 leaves the host's old replica untouched. A later failure leaves a replica that is behind, which the next sync
 // detects.
 
 package peer
@@ -29,12 +29,12 @@ import (
 // install is the transfer of one shard to a host: a snapshot, and then the changes that were made meanwhile.
 type install struct {
 	cancel  context.CancelFunc
-	waits   bool           // it is waiting for its turn, so there is no snapshot yet
+	waits   bool           // the transfer is waiting for its turn, so there is no snapshot yet
 	stripe  replica.Stripe // the stripe of the snapshot, if that is coded
 	pending []byte         // the part that is prepared at the snapshot's position
 	queue   []queued       // the changes since the snapshot began that are still to be sent
 	bytes   int            // the size of the parts in queue
-	memory  int            // the size from which further parts go into file
+	memory  int            // the value of bytes above which further parts go into file
 	file    backlogFile
 	fault   error // why a change could not be queued
 
@@ -42,6 +42,7 @@ type install struct {
 	singly   bool // the host takes only one change in a request
 }
 
+// queued is a change that waits to be sent to a replica after its snapshot.
 type queued struct {
 	record   replica.Change
 	previous uint64
@@ -74,15 +75,16 @@ func (in *install) add(r replica.Change, previous uint64, part []byte, shard int
 	in.queue = append(in.queue, q)
 }
 
-// isCrowded reports whether so many changes are queued that a snapshot at the limited bandwidth would only make the queue longer.
+// isCrowded reports whether more than crowdedBytes of changes are queued behind a snapshot. Sending the snapshot at the limited bandwidth
+// would then only make the queue longer.
 func (t *task) isCrowded(in *install) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return in.bytes > crowdedBytes
 }
 
-// stored returns the position of a snapshot that begins now. It includes the change in progress once that is journaled. The caller holds
-// mu.
+// stored returns the position of a snapshot of the shard that begins now. The position includes the change in progress once that change is
+// journaled. The caller holds mu.
 func (t *task) stored(shard int) replica.Position {
 	if t.writing {
 		return t.primary.Position(shard)
@@ -103,7 +105,8 @@ func (t *task) newInstall(at replicaID, cancel context.CancelFunc) *install {
 	return in
 }
 
-// endInstall forgets an install, unless another has taken its place. The caller holds mu.
+// endInstall closes the backlog file of a transfer, and removes the transfer from the task unless a newer transfer has taken its place. The
+// caller holds mu.
 func (t *task) endInstall(at replicaID, in *install) {
 	in.file.close()
 	if t.installs[at] == in {
@@ -174,8 +177,9 @@ func needsReset(err error) bool {
 
 var errWithheld = errors.New("the snapshot is out of date, or may contain a change that is not on all replicas")
 
-// release waits until replicas may use a snapshot that has been exported; see replica.Primary.Certain. allow makes the final decision,
-// and runs with mu held.
+// release waits until the change in progress is certain to survive a recovery, because a snapshot that has just been exported may contain
+// its keys; see replica.Primary.Certain. It returns errWithheld if replicas may not use the snapshot. allow makes the final decision, and
+// runs with mu held.
 func (t *task) release(ctx context.Context, primary *replica.Primary, shard int, allow func() bool) error {
 	t.mu.Lock()
 	under := primary.Current()
@@ -196,7 +200,7 @@ func (t *task) release(ctx context.Context, primary *replica.Primary, shard int,
 const maxControlBacklog = 128 << 10
 
 // catchUp sends the changes that were made since a replica's snapshot began, until the replica is in sync. It works in passes, each of
-// which sends the changes that were made during the one before. throttle.go ensures that the passes get shorter.
+// which sends the changes that were made during the previous pass. throttle.go ensures that the passes get shorter.
 func (t *task) catchUp(ctx context.Context, primary *replica.Primary, bulk *link, at replicaID, in *install) error {
 	control, current := t.peers.remote(at.peer).links()
 	if current != bulk { // The snapshot belongs to a generation that has ended.
@@ -298,7 +302,8 @@ func expect(ctx context.Context, l *link, h head, body ...[]byte) error {
 	return nil
 }
 
-// sendingWork tracks the progress of a snapshot if commits wait for its replica, so that their clients keep waiting too.
+// sendingWork returns the functions that report the progress and the end of a snapshot's transfer to the store. Clients extend their wait
+// while they see progress. The functions do nothing unless awaited says that commits wait for the replica.
 func (t *task) sendingWork(awaited bool) (advance func(bytes int), end func()) {
 	if !awaited {
 		return func(int) {}, func() {}
@@ -307,8 +312,8 @@ func (t *task) sendingWork(awaited bool) (advance func(bytes int), end func()) {
 	return work.Advance, work.End
 }
 
-// sendImages replaces a host's replica with a full snapshot. The host switches to it only on the last frame, which is withheld until the
-// snapshot is released.
+// sendImages replaces a host's replica with a full snapshot. The host switches to the snapshot only on the last frame, which is withheld
+// until release allows it.
 func (t *task) sendImages(
 	ctx context.Context, primary *replica.Primary, bulk *link, at replicaID, position replica.Position, in *install,
 ) error {

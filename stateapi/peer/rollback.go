@@ -3,9 +3,9 @@
 // This file checks the states on a machine whose directory, or whose cluster state, is known to have gone back in time.
 // stateapi/replica/outdated.go has the rules.
 //
-// The supervisor notes that fact in a file before it takes its identity, after which the fact could not be found out again. Every state
-// that the directory then has is unchecked. The machine neither uses nor serves an unchecked state, and an audit checks it. The file then
-// lists in JSON the states that are left, and is removed after the last check. A file that is empty or damaged stands for all states.
+// The supervisor notes the rollback in a file before it takes its identity, after which the rollback could not be detected again. Every
+// state that the directory then has is unchecked. The machine neither uses nor serves an unchecked state, and an audit checks it. The file
+// then lists in JSON the states that are left, and is removed after the last check. A file that is empty or damaged stands for all states.
 
 package peer
 
@@ -37,7 +37,7 @@ const (
 	OlderClusterState Rollback = "older-cluster-state"
 )
 
-// NoteRollback makes the next ReplicaHost in dir check its states.
+// NoteRollback writes the file that makes the next ReplicaHost in dir check all its states before it uses them.
 func NoteRollback(dir string, r Rollback) error {
 	path := filepath.Join(dir, string(r))
 	err := atomicfile.Write(path, path+".tmp", 0o600, nil)
@@ -47,7 +47,8 @@ func NoteRollback(dir string, r Rollback) error {
 	return err
 }
 
-// loadRollback marks the noted states as unchecked. For a state with both notes, only the older directory matters.
+// loadRollback reads the rollback files, and marks the states that they stand for as unchecked. For a state in both files, OlderDirectory
+// wins.
 func (k *ReplicaHost) loadRollback() error {
 	for _, r := range []Rollback{OlderClusterState, OlderDirectory} {
 		text, err := regularfile.ReadFile(filepath.Join(k.dir, string(r)))
@@ -84,8 +85,8 @@ func (k *ReplicaHost) markChecked(name stateapi.Name) {
 	delete(k.records.unchecked, name)
 }
 
-// saveRollbacks reduces the notes to the states that are still unchecked. The caller has made the stored records durable, and holds
-// Peers.auditing.
+// saveRollbacks rewrites the rollback files to list only the states that are still unchecked, and removes a file that lists none. The
+// caller has made the stored records durable, and holds Peers.auditing.
 func (k *ReplicaHost) saveRollbacks() error {
 	k.mu.Lock()
 	unchecked := maps.Clone(k.records.unchecked)
@@ -117,14 +118,15 @@ func saveRollback(path string, names []stateapi.Name) error {
 	return atomicfile.Write(path, path+".tmp", 0o600, text)
 }
 
-// checkAfterRollback checks a state whose data the record w covers. It returns false if the state has to wait for Nimbus.
+// checkAfterRollback decides whether this machine may use its data of a state after a rollback, given that the record w covers the data. It
+// returns false if Nimbus must first mark the data as stale, or if the data has become a conflicting history.
 func (p *Peers) checkAfterRollback(ctx context.Context, held replica.Claim, w replica.SetRecord) (checked bool, _ error) {
 	k := p.host
 	state := zap.Any("state", w.Def.Name)
 	isOlder := k.rollbackOf(w.Def.Name) == OlderDirectory
 	switch {
 	case isOlder && w.Config.CountsOn(p.Self):
-		p.wakeAuditor() // which then reads the record again after disputePause
+		p.wakeAuditor() // The auditor reads the record again after disputePause.
 		return false, p.Control.Report(ctx, replica.Report{Def: w.Def, From: p.Self, Epoch: w.Config.Epoch, Outdated: true})
 	case isOlder && w.Config.Opened && w.Config.Owner == p.Self:
 		p.log.Warn("a keyed state continues from this directory's older data, because no other supervisor has any of it", state)

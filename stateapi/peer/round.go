@@ -28,11 +28,11 @@ type round struct {
 	replica.Round
 	task     *task
 	primary  *replica.Primary
-	links    []*link                   // by the index of the piece
+	links    []*link                   // the connection to each host, by the index of its piece
 	installs map[replica.Peer]*install // for the hosts in Gaps
 }
 
-// recode begins the rounds that are due. The caller holds mu.
+// recode starts a round of erasure coding for each shard that needs a round. The caller holds mu.
 func (t *task) recode() {
 	for shard := range int(t.def.Shards) {
 		if t.coding>>shard&1 == 1 || !t.primary.Due(shard) {
@@ -56,7 +56,7 @@ func (t *task) recode() {
 	}
 }
 
-// code waits for its turn and runs a round, if one is still due then.
+// code waits until fewer than roundsAtOnce rounds run on this machine, and then erasure-codes a shard if it still needs a round.
 func (t *task) code(ctx context.Context, shard int) error {
 	select {
 	case t.peers.rounds <- struct{}{}:
@@ -115,7 +115,7 @@ func (r *round) end() {
 }
 
 // failed handles the result of a request to the host of piece i. After an error it schedules a sync, to learn what the host has, and
-// returns the error.
+// returns the error with the host's name.
 func (r *round) failed(i int, err error) error {
 	if err == nil {
 		return nil
@@ -130,7 +130,7 @@ func (r *round) failed(i int, err error) error {
 	return fmt.Errorf("peer %s: %w", r.Peers[i], err)
 }
 
-// stage returns when every host has its piece on disk.
+// stage erasure-codes the shard and sends each host its piece. It returns when every host has its piece on disk.
 func (r *round) stage(ctx context.Context) error {
 	var streams []*exchange
 	whole := false
@@ -221,8 +221,8 @@ func (r *round) anchor(ctx context.Context, i int) error {
 	return nil
 }
 
-// Audit syncs with the replica hosts of all states. That detects lost replicas and pieces of shards which never change. It is unrelated to
-// the comparison of data with records in audit.go.
+// Audit sends a sync to the replica hosts of all states. That detects lost replicas and pieces even of shards that never change. It is
+// unrelated to the comparison of data with records in audit.go.
 func (p *Peers) Audit() {
 	for _, t := range p.all() {
 		t.mu.Lock()

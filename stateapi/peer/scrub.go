@@ -28,7 +28,8 @@ func (k *ReplicaHost) Scrub(ctx context.Context) {
 	}
 }
 
-// check answers kindCheck. It goes on if the new primary disconnects, because serveConn waits for its requests and does not cancel them.
+// check answers kindCheck: it verifies and seals the requested replicas, and reports each damaged replica as not Complete. It goes on if
+// the new primary disconnects, because serveConn waits for its requests and does not cancel them.
 func (k *ReplicaHost) check(ctx context.Context, h head) ([]item, error) {
 	if err := h.check(); err != nil {
 		return nil, err
@@ -91,7 +92,7 @@ func (k *ReplicaHost) scrub(ctx context.Context, task stateapi.Definition, shard
 	}
 }
 
-// readShard passes on the images of a replica's base, and then the parts of its tail. The caller holds filesMu.
+// readShard calls image for each image of a replica's base, and then part for the parts of its tail. The caller holds filesMu.
 func (k *ReplicaHost) readShard(ctx context.Context, s hostedShard, image, part func([]byte) error) error {
 	if s.Base != "" {
 		f, err := os.Open(filepath.Join(k.dir, s.Base))
@@ -113,8 +114,8 @@ func asDamage(err error) error {
 	return err
 }
 
-// markIncomplete marks an unreadable replica, unless its snapshot has been replaced meanwhile. It then answers the next change with Gap,
-// and its primary sends it again.
+// markIncomplete marks an unreadable replica as incomplete, unless its snapshot has been replaced meanwhile. The replica then answers the
+// next change with Gap, and its primary sends it again.
 func (k *ReplicaHost) markIncomplete(w shardView) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

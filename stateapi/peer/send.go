@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file sends a primary's changes and syncs to the replica hosts. Each host has at most one such request of a task in flight. Whenever
-// something changes, sendDue asks replica.Primary what is due.
+// This file sends a primary's changes and syncs to the replica hosts. A task has at most one change or sync in flight to each host.
+// Whenever something changes, sendDue asks replica.Primary what is due.
 
 package peer
 
@@ -30,8 +30,8 @@ func (t *task) members() []replica.Peer {
 	return slices.Sorted(maps.Keys(all))
 }
 
-// sendDue starts every request that is due. A host gets its syncs first, and a change only once that is on this machine's disk or
-// may be sent early. The caller holds mu.
+// sendDue starts every sync, change and round that can be sent now. A host gets its syncs first. It gets a change only once the change is
+// on this machine's disk or may be sent early. The caller holds mu.
 func (t *task) sendDue() {
 	if t.primary == nil {
 		return
@@ -61,7 +61,7 @@ func (t *task) sendDue() {
 	}
 }
 
-// sync brings a host's replicas in sync, and starts a snapshot for each one that answers Gap.
+// sync brings a host's replicas in sync, and starts a snapshot for each replica that answers Gap.
 func (t *task) sync(ctx context.Context, primary *replica.Primary, p replica.Peer, syncs []replica.Sync) {
 	h := head{Kind: kindSync, Task: t.def, SetRecord: t.currentRecord()}
 	for _, y := range syncs {
@@ -130,7 +130,7 @@ func (t *task) send(ctx context.Context, primary *replica.Primary, p replica.Pee
 	})
 }
 
-// renew passes on a host's request to code a shard again.
+// renew asks the primary for a new round of erasure coding if a host's answer says that it needs a new piece.
 func renew(primary *replica.Primary, p replica.Peer, answer item) {
 	if answer.Stale {
 		primary.Renew(p, answer.Shard, answer.Stripe)
@@ -150,8 +150,9 @@ func verdictOf(answer head, i, shard int) replica.Verdict {
 	return answer.Items[i].Verdict
 }
 
-// answered ends a request to a host. If the request succeeded, it calls take with mu held, unless the state has been closed or reopened
-// meanwhile.
+// answered handles the outcome of a change or sync that was sent to a host, and starts the next requests. If the request succeeded, it
+// calls take with mu held, unless the state has been closed or reopened meanwhile. If the request failed, the host is synced again after a
+// pause.
 func (t *task) answered(ctx context.Context, primary *replica.Primary, p replica.Peer, err error, take func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

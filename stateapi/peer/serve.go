@@ -30,9 +30,9 @@ import (
 const (
 	greetTimeout = 10 * time.Second
 	writeTimeout = time.Minute
-	// maxConns bounds the authenticated connections and, separately, the unauthenticated ones. maxRequests bounds the requests in progress
-	// on one connection.
-	maxConns    = 1024
+	// maxConns bounds the authenticated connections and, separately, the unauthenticated connections.
+	maxConns = 1024
+	// maxRequests bounds the requests in progress on one connection.
 	maxRequests = 64
 )
 
@@ -142,8 +142,8 @@ type session struct {
 	done       chan struct{} // closed when none of its requests is in progress any more
 }
 
-// enter registers a connection. It closes the peer's connections of older generations and waits for their requests to end, so that no
-// request is served after a later one.
+// enter registers a peer's connection, and returns the function that unregisters it. It closes the peer's connections of older generations
+// and waits for their requests to end, so that no abandoned request takes effect after a later request.
 func (k *ReplicaHost) enter(ctx context.Context, hello head, c net.Conn) (leave func(), err error) {
 	s := &session{generation: hello.Generation, conn: c, done: make(chan struct{})}
 	leave = func() {
@@ -279,7 +279,7 @@ func (v *serverConn) discard() {
 }
 
 // install makes a fully received snapshot the replica's base, or stages a piece. The file is synced before the journal entry that names it,
-// so a crash leaves either the old replica or the new one.
+// so a crash leaves either the old replica or the new replica.
 func (k *ReplicaHost) install(ctx context.Context, h head, body []byte, in *incoming) ([]item, error) {
 	if in != nil {
 		h.Base = filepath.Base(in.file.Name())

@@ -67,7 +67,7 @@ func (k *ReplicaHost) seal(ctx context.Context, h head) (items []item, held []ho
 	return items, held, err
 }
 
-// seen copies the metadata of the replicas in a request. The caller holds mu.
+// seen returns a copy of the metadata of each replica in a request, which is zero for a replica that this host lacks. The caller holds mu.
 func (k *ReplicaHost) seen(h head) []hostedShard {
 	held := make([]hostedShard, len(h.Items))
 	for i, it := range h.Items {
@@ -122,7 +122,7 @@ func (v *serverConn) sendBase(ctx context.Context, h head, s hostedShard) error 
 	return v.sendImages(ctx, h, f, s.BaseBytes)
 }
 
-// sendImages sends the first bytes of a base file in frames with the head h.
+// sendImages sends the given number of bytes from the start of a base file, in frames with the head h.
 func (v *serverConn) sendImages(ctx context.Context, h head, f *os.File, bytes int64) error {
 	info, err := f.Stat()
 	if err != nil {
@@ -161,12 +161,12 @@ func (v *serverConn) writeFrom(h head, f *os.File, size int64) error {
 	return err
 }
 
-// eachChunk cuts size bytes of images that writeImage wrote into chunks, and passes on their lengths. It reads only the images' lengths. A
-// chunk ends where an image ends, so that the receiver need not join them again. Several images share a chunk only up to a size that
-// fits a processor's cache, and only an image that is larger than maxChunk is split.
+// eachChunk divides size bytes of images that writeImage wrote into chunks, and calls do with the length of each chunk. It reads only the
+// images' lengths. A chunk ends where an image ends, so that the receiver need not join the pieces of an image. Several images share a
+// chunk only up to a size that fits a processor's cache, and only an image that is larger than maxChunk is split.
 func eachChunk(r io.ReaderAt, size int64, do func(length int64) error) error {
 	var length [8]byte
-	var sent, end int64 // end is where the images end whose lengths have been read
+	var sent, end int64 // end is the offset after the last image whose length has been read
 	for end < size {
 		if _, err := r.ReadAt(length[:], end); err != nil {
 			return fmt.Errorf("the length of an image: %w", err)

@@ -21,7 +21,8 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// readable returns the metadata of the replica that an item of a request names, if that request may read it. The caller holds filesMu.
+// readable returns the metadata of the replica that an item of a request names, and the verdict Taken if the request may read the replica.
+// The caller holds filesMu.
 func (k *ReplicaHost) readable(h head, it item) (hostedShard, replica.Verdict) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -93,9 +94,9 @@ func (k *ReplicaHost) lockFiles() (unlock func()) {
 	return k.filesMu.RUnlock
 }
 
-// replicaView is what a replica had at one moment. It stays valid while the host merges the replica and removes its files.
+// replicaView is the base and the tail of a replica at one moment. It stays valid while the host merges the replica and removes its files.
 type replicaView struct {
-	base      *os.File // nil if there is none
+	base      *os.File // nil if the replica has no base
 	baseBytes int64
 	tail      [][]byte
 }
@@ -145,7 +146,7 @@ func (v *serverConn) sendShard(ctx context.Context, h head) error {
 	return v.write(last, nil)
 }
 
-// sendView sends a view and closes it.
+// sendView sends the images and then the tail of a replicaView, and closes its base file.
 func (v *serverConn) sendView(ctx context.Context, id uint64, shard int, view replicaView) error {
 	if view.base != nil {
 		defer func() { _ = view.base.Close() }() // only read from

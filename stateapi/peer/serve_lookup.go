@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file reads single keys of a replica for a primary that is loading it. The newest part of the tail that has the key decides, and
-// otherwise the base. host_index.go locates a key in both.
+// This file reads single keys of a replica for a primary that is loading it. A key's value comes from the newest part of the tail that has
+// the key, and otherwise from the base. host_index.go locates a key in both.
 
 package peer
 
@@ -22,10 +22,11 @@ import (
 // maxAnswerBytes is the size at which the answer to a look-up ends. The primary asks again for the remaining keys.
 const maxAnswerBytes = 1 << 20
 
-// maxKeysAhead is for how many keys of a look-up the disk reads at the same time.
+// maxKeysAhead is the most keys of one look-up whose segments the disk is asked to read ahead.
 const maxKeysAhead = 128
 
-// lookUp answers kindLookUp. The request's body deletes the keys. The answer's puts those that exist, and deletes the others.
+// lookUp answers kindLookUp. Both bodies are encoded as batches. The request has a delete operation for each key to read. The answer has a
+// put for each key that exists, and a delete for each key that does not.
 func (v *serverConn) lookUp(h head, keys []byte) (_ []item, answer []byte, _ error) {
 	if err := h.checkOneShard(); err != nil {
 		return nil, nil, err
@@ -63,11 +64,11 @@ func (v *serverConn) lookUp(h head, keys []byte) (_ []item, answer []byte, _ err
 type replicaReader struct {
 	host  *ReplicaHost
 	held  hostedShard
-	base  *os.File // nil if there is none
+	base  *os.File // nil if the replica has no base
 	index *replicaIndex
 }
 
-// readAhead has the disk fetch the segments of the later keys while the first is searched.
+// readAhead asks the disk to prefetch the segments of a look-up's later keys while the first key is searched.
 func (r replicaReader) readAhead(keys []byte) {
 	count := 0
 	_ = stateapi.Operations(keys, func(_ byte, key, _ []byte) error { // answer reports a malformed request
@@ -105,7 +106,7 @@ func (r replicaReader) answer(keys []byte) ([]byte, error) {
 func (r replicaReader) find(key []byte) (shard.Value, error) {
 	hash := segment.Hash(key)
 	if newest, changed := r.index.newest[shortHash(hash)]; changed {
-		for i := int(newest); i >= r.index.cleared; i-- { // The first part has the key, unless another key has the same short hash.
+		for i := int(newest); i >= r.index.cleared; i-- { // Part newest has the key, unless another key has the same short hash.
 			v, there, err := r.findInPart(r.held.Tail[i], key)
 			if there || err != nil {
 				return v, err
@@ -133,8 +134,8 @@ func (r replicaReader) findInPart(p part, key []byte) (v shard.Value, there bool
 	return v, there, err
 }
 
-// imagesFor returns the image that covers a hash. If none does, it returns both neighbours of the gap: a flipped bit in a header could
-// have made that gap, and the search verifies their checksums.
+// imagesFor returns the image of the base that covers a key's hash. If no image does, it returns both neighbours of the gap: a flipped bit
+// in a header could have made that gap, and the search verifies their checksums.
 func (r replicaReader) imagesFor(hash uint64) []imagePlace {
 	images := r.index.images
 	next := sort.Search(len(images), func(i int) bool { return images[i].last >= hash })

@@ -2,8 +2,8 @@
 
 // This file keeps the transfer of a load from filling the link's queue while look-ups arrive, each of which would wait in that queue.
 //
-// The link's rate is unknown and changes, so the transfer runs freely for a moment, and then stays a little below what it has reached. A
-// transfer that the disk or the receiver limits fills no queue, and is not paced.
+// The link's rate is unknown and changes, so the transfer runs without a limit for a moment (a free run), and then stays a little below the
+// rate that it has reached (a paced run). A transfer that the disk or the receiver limits fills no queue, and is not paced.
 
 package peer
 
@@ -23,20 +23,20 @@ import (
 const (
 	freeRun  = 150 * time.Millisecond
 	pacedRun = 1850 * time.Millisecond
-	// pacedPart is the part of the measured rate that a paced transfer gets.
+	// pacedPart is the fraction of the rate measured in a free run to which the paced run is limited.
 	pacedPart = 0.85
-	// saturated is the part of a free run for which the network must have been the limit.
+	// saturated is the fraction of a free run's time for which the network must have been the bottleneck, or else no paced run follows.
 	saturated = 0.9
 )
 
-// pacer paces one connection for as long as it sends shards.
+// pacer limits the sending rate of one connection for as long as the connection sends shards to a load.
 type pacer struct {
 	mu      sync.Mutex
 	senders int
 	stop    func() // ends the goroutine and waits for it
 }
 
-// pace notes that a shard is being sent, until end is called.
+// pace notes that a shard is being sent, until end is called. The connection's pacer runs while any shard is being sent.
 func (v *serverConn) pace(ctx context.Context) (end func()) {
 	p := &v.pacer
 	p.mu.Lock()
@@ -99,14 +99,15 @@ func socketOf(c net.Conn) syscall.RawConn {
 	return socket
 }
 
-// freeRunResult describes a free run.
+// freeRunResult holds the measurements of a period in which a transfer ran without a rate limit.
 type freeRunResult struct {
 	rate       float64 // in bytes a second
-	sending    float64 // the part of the time in which only the network has limited it
+	sending    float64 // the fraction of the time in which only the network has limited the transfer
 	hadLookUps bool
 }
 
-// limit returns the rate for the paced run that follows, or 0 if there is to be none. previous is the rate of the free run before.
+// limit returns the rate for the following paced run in bytes a second, or 0 if the transfer need not be paced. previous is the rate of the
+// preceding free run.
 func (r freeRunResult) limit(previous float64) uint64 {
 	if !r.hadLookUps || r.sending < saturated {
 		return 0

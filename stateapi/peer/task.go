@@ -25,24 +25,24 @@ type task struct {
 	def   stateapi.Definition
 	wake  chan struct{} // signals run that something has changed
 
-	failures  failures                // of the recovery; used only by run
+	failures  failures                // the failed attempts of the current recovery; used only by run
 	reported  uint64                  // the last epoch for which a recovered state was reported to be on disk; used only by run
 	migration replica.MigrationTarget // the outcome of the last migration to this machine; used only by run
 	announced time.Time               // when Nimbus was last told that the state is on disk; used only by run
-	ignored   uint64                  // the epoch of that report, unless another kind has followed it; used only by run
+	ignored   uint64                  // the epoch of reportFirstData's last HasState report, or 0; used only by run
 
 	mu         sync.Mutex         // guards all below; taken before peers.mu, never after
 	asked      bool               // a client wants the state here
-	retired    bool               // another task has replaced this one, or nobody needs it
+	retired    bool               // another task has replaced this task, or nobody needs it
 	config     replica.Config     // the newest configuration seen; Epoch is 0 if there is none
 	record     *replica.SetRecord // the record that contains config; it is sent to the replica hosts
 	changed    chan struct{}      // closed and replaced whenever a waiter may be able to continue
 	fault      error              // why the last step failed, or nil
 	primary    *replica.Primary   // nil unless the state is open here
-	start      replica.Start      // of the newest primary in this process
+	start      replica.Start      // the last opening of the state in this process
 	adopted    uint64             // the epoch for which a recovery has brought the state into memory
-	saving     *saving            // the writing of that state to disk
-	loading    *loading           // the transfer of its keys, until that has ended
+	saving     *saving            // the write of the recovered state to disk
+	loading    *loading           // the transfer of the recovered state's keys, until it has ended
 	loadFailed bool               // the last load was given up, so the next recovery fetches all keys first
 	checking   bool               // the sources of a recovery are looking for damage
 	newer      uint64             // the highest epoch that a replica has named when refusing this machine
@@ -79,7 +79,7 @@ type progressMark struct {
 	At     []replica.Position // by shard
 }
 
-// configure applies a record, unless the task already has that or a newer one. It returns false if the task is retired.
+// configure applies a record, unless the task already has the same record or a newer record. It returns false if the task is retired.
 func (t *task) configure(w replica.SetRecord) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -101,8 +101,8 @@ func (t *task) configure(w replica.SetRecord) bool {
 	if c.Serves() && t.adopted != 0 && t.adopted == c.Epoch-1 {
 		t.adopted = c.Epoch
 	}
-	// A fenced primary has to open the state again. So does one that gets a record which is not Opened, because Nimbus then regards the
-	// sources as the state.
+	// A fenced primary has to open the state again. So does a primary that gets a record which is not Opened, because Nimbus then regards
+	// the sources as the state.
 	reopens := sameEpoch
 	if !c.Opened && !keepsServing {
 		reopens = true
@@ -135,7 +135,7 @@ func (t *task) currentRecord() *replica.SetRecord {
 	return t.record
 }
 
-// errRetired means that another task has replaced this one.
+// errRetired means that the task has ended, so the caller must look up or start the state's current task.
 var errRetired = errors.New("the state has been redefined")
 
 // retire ends the task. Whoever still needs the state starts a new task.
@@ -145,7 +145,7 @@ func (t *task) retire() {
 	t.end()
 }
 
-// end is retire for a caller that holds mu.
+// end retires the task: it closes the state, cancels a load, and removes the task from Peers. The caller holds mu.
 func (t *task) end() {
 	if t.retired {
 		return
@@ -163,7 +163,7 @@ func (t *task) end() {
 	}
 }
 
-// apply passes the newest configuration to the primary. The caller holds mu.
+// apply passes the epoch, the erasure code and the replica hosts of the newest configuration to t.primary. The caller holds mu.
 func (t *task) apply() {
 	c := t.config
 	t.primary.Code(c.Data)
@@ -211,8 +211,8 @@ func (t *task) isRetired() bool {
 	return t.retired
 }
 
-// step takes the next action. The channel that it returns fires when step should run again even if nothing has changed, and is nil if there
-// is no such time.
+// step takes the next action. It returns a channel that fires when step should run again even if nothing has changed, or nil if only a
+// change calls for another step.
 func (t *task) step(ctx context.Context) <-chan time.Time {
 	t.mu.Lock()
 	c, open, asked, newer := t.config, t.primary != nil, t.asked, t.newer
@@ -268,8 +268,9 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 	return t.noteOutcome(ctx, err)
 }
 
-// announce reports that a new state has data. Nimbus up to gust 0.3.0 ignores that, but drops Unwritten from any record that it writes.
-// Commits wait for that, so every second report of an epoch asks for a new epoch instead.
+// announce reports to Nimbus that a new state has data, which clears Config.Unwritten. Nimbus up to gust 0.3.0 ignores the report, but
+// drops Unwritten from any record that it writes. Commits wait until Unwritten is cleared, so every second report of an epoch asks for a
+// new epoch instead.
 func (t *task) announce(ctx context.Context, c replica.Config) <-chan time.Time {
 	t.announced = time.Now()
 	if c.Unwritten && t.ignored == c.Epoch {
@@ -280,7 +281,8 @@ func (t *task) announce(ctx context.Context, c replica.Config) <-chan time.Time 
 	return t.report(ctx, replica.Report{Epoch: c.Epoch, HasState: true})
 }
 
-// noteOutcome lets the next step follow an action at once, or after a pause if the action has failed.
+// noteOutcome records the error of a step's action, for clients that wait. The next step follows at once after a success, and after
+// retryPause after a failure.
 func (t *task) noteOutcome(ctx context.Context, err error) <-chan time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -296,8 +298,8 @@ func (t *task) noteOutcome(ctx context.Context, err error) <-chan time.Time {
 	return time.After(retryPause)
 }
 
-// replicasReport returns the report on the hosts that commits cannot wait for, or else on the learners that can become replicas. It returns
-// nil if there are none. The caller holds mu.
+// replicasReport returns the report that asks Nimbus to drop the hosts that hold up commits, or else the report that names the learners
+// which are in sync. It returns nil if there is nothing to report. The caller holds mu.
 func (t *task) replicasReport() *replica.Report {
 	if t.primary == nil {
 		return nil
@@ -311,7 +313,8 @@ func (t *task) replicasReport() *replica.Report {
 	return nil
 }
 
-// loadRecord reads the task's record. If there is none and a client wants the state, it asks Nimbus to create one.
+// loadRecord reads the task's record and applies it. If the state has no record and a client wants the state, it asks Nimbus to create the
+// record.
 func (t *task) loadRecord(ctx context.Context, asked bool) error {
 	w, err := t.peers.readRecord(ctx, t.def.Name)
 	if err != nil {
@@ -342,8 +345,9 @@ var (
 	errUnused = errors.New("no client has asked for the state")
 )
 
-// handleNewerEpoch looks for the record in whose epoch a replica has refused this machine. If there is none, the cluster state was lost and
-// has begun again while the replicas stayed on their disks. Nimbus is then asked for an epoch above theirs.
+// handleNewerEpoch runs after a replica has refused this machine because it has seen the epoch newer. It reads the record again, and
+// applies it if it has changed. If the record has not changed, the cluster state was lost and has begun again while the replicas stayed on
+// their disks. Nimbus is then asked for an epoch above the replicas' epoch.
 func (t *task) handleNewerEpoch(ctx context.Context, c replica.Config, newer uint64) <-chan time.Time {
 	w, err := t.peers.readRecord(ctx, t.def.Name)
 	switch {

@@ -3,8 +3,8 @@
 // This file slows a client down while a learner catches up with it.
 //
 // A learner is in sync once no change has touched its shard for one round trip. It would never get there while a client commits without a
-// pause. A client may therefore add only one change for every two that the learner has taken in the current pass. Each pass is then at
-// most half as long as the one before, and the last one is empty.
+// pause. A client may therefore add only one change for every two that the learner has taken in the current pass of task.catchUp. Each pass
+// is then at most half as long as the previous pass, and the last pass is empty.
 //
 // However many learners there are, a change waits only for a limited time. That limit grows only for a learner whose passes do not get
 // shorter, and stays below the time after which a client gives up.
@@ -19,24 +19,25 @@ import (
 const (
 	// learnerPatience is how long after a learner's last answer changes still wait for it, beyond its usual round trip.
 	learnerPatience = 2 * time.Second
-	// firstHold is the longest wait of one change for a learner. Each pass that fails to be shorter doubles that, up to maxHold.
+	// firstHold is the longest time for which one change waits for a learner at first. Each pass that fails to get shorter doubles that
+	// time, up to maxHold.
 	firstHold = 200 * time.Millisecond
 	maxHold   = 5 * time.Second
 )
 
-// catchUpProgress is how far task.catchUp has come. It is zero before and afterwards.
+// catchUpProgress is the state of the throttle for one learner during task.catchUp. It is zero before and after the catch-up.
 type catchUpProgress struct {
-	pass    int       // counted from 1
+	pass    int       // the number of the current pass, counted from 1
 	sent    int       // the changes that the learner has taken in this pass
-	excused int       // the changes that were queued in this pass while the learner was silent, and that the client need not make up for
+	excused int       // the queued changes that the throttle ignores, because they were made while the learner did not answer
 	heard   time.Time // when the learner last answered
 	// roundTrip is how long the sync at the end of the previous pass took.
 	roundTrip time.Duration
-	length    int           // the changes of this pass
-	hold      time.Duration // the longest wait of one change
+	length    int           // the number of changes in this pass
+	hold      time.Duration // the longest time for which one change waits for the learner
 }
 
-// nextPass returns the progress at the beginning of a pass with a number of changes.
+// nextPass returns the progress at the beginning of the next pass, which has to send length changes.
 func (p catchUpProgress) nextPass(length int, now time.Time) catchUpProgress {
 	hold := max(p.hold, firstHold)
 	wasThrottled := p.pass > 1
@@ -46,7 +47,7 @@ func (p catchUpProgress) nextPass(length int, now time.Time) catchUpProgress {
 	return catchUpProgress{pass: p.pass + 1, heard: now, roundTrip: p.roundTrip, length: length, hold: hold}
 }
 
-// patience is how long the learner may be silent before changes stop waiting for it.
+// patience returns how long the learner may fail to answer before changes stop waiting for it.
 func (p catchUpProgress) patience() time.Duration {
 	return min(learnerPatience+2*p.roundTrip, callTimeout)
 }
@@ -70,7 +71,8 @@ func (p catchUpProgress) taken(queued int, now time.Time) catchUpProgress {
 	return p
 }
 
-// noteProgress changes the progress of a learner with mu held, and wakes the change that waits for it.
+// noteProgress runs change, which updates a learner's catchUpProgress, with mu held. It then wakes the commit that may be waiting for the
+// learner.
 func (t *task) noteProgress(change func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -31,7 +31,7 @@ type TLS struct {
 	daemons []string
 }
 
-// TLSFrom reads gust.state.tls and the machine's key stores. It returns nil if that key is off.
+// TLSFrom returns the TLS settings from gust.state.tls and the machine's key stores. It returns nil if gust.state.tls is off.
 func TLSFrom(conf config.Conf) (*TLS, error) {
 	t := &TLS{optional: conf.Bool(config.GustStateTlsOptional, false)}
 	switch on := conf.Bool(config.GustStateTls, false); {
@@ -65,7 +65,7 @@ func commonName(store keystore.File) (string, error) {
 	return leaf.Subject.CommonName, nil
 }
 
-// offer returns what this machine says about TLS in its greeting.
+// offer returns the suffix of this machine's greeting: offersTLS, requiresTLS, or "" without TLS.
 func (t *TLS) offer() string {
 	switch {
 	case t == nil:
@@ -76,8 +76,8 @@ func (t *TLS) offer() string {
 	return requiresTLS
 }
 
-// encrypt runs the TLS handshake, and checks that the other end's certificate is a daemon's, because the trust store may also accept
-// those of users and workers. It also returns a value that only the two ends of this TLS connection know.
+// encrypt runs the TLS handshake, and checks that the other end's certificate is a daemon's, because the trust store may also accept the
+// certificates of users and workers. It also returns a value that only the two ends of this TLS connection know.
 func (t *TLS) encrypt(conn net.Conn, dialed bool) (_ net.Conn, binding []byte, _ error) {
 	side, cfg := tlsconn.Server, t.server
 	if dialed {
