@@ -181,7 +181,7 @@ func (p *Peers) audit(ctx context.Context, name stateapi.Name) error {
 	if err != nil {
 		return err
 	}
-	held, _ := k.holding(name)
+	held, _ := k.localClaim(name)
 	if held.Record != stored {
 		return errAuditRace
 	}
@@ -225,7 +225,7 @@ func newer(stored *replica.SetRecord, w replica.SetRecord) *replica.SetRecord {
 func (p *Peers) discard(ctx context.Context, held replica.Claim, w replica.SetRecord) error {
 	k, name := p.host, held.Def.Name
 	p.retire(name)
-	if now, _ := k.holding(name); now.HasData() && !held.HasData() {
+	if now, _ := k.localClaim(name); now.HasData() && !held.HasData() {
 		return errAuditRace
 	}
 	if err := p.Store.Evict(ctx, name); err != nil {

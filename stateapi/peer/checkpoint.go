@@ -157,25 +157,25 @@ func (k *ReplicaHost) sweep() error {
 		return fmt.Errorf("open the replica store: %w", err)
 	}
 	k.obsolete = nil // the replay has listed files that may be gone; the directory shows which files exist
-	there := map[string]bool{}
+	exists := map[string]bool{}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), basePrefix) {
-			there[e.Name()] = true
+			exists[e.Name()] = true
 		}
 	}
 	for name, t := range k.tasks {
 		for i, s := range t.shards {
 			for _, file := range s.files() {
-				if !there[file] {
+				if !exists[file] {
 					k.log.Error("a file of a replica is missing; its primary has to send it again",
 						zap.String("file", file), zap.Int("shard", i), zap.Any("state", name))
 					s.lose(file)
 				}
-				delete(there, file)
+				delete(exists, file)
 			}
 		}
 	}
-	for name := range there {
+	for name := range exists {
 		k.obsolete = append(k.obsolete, name)
 	}
 	k.removeObsolete()

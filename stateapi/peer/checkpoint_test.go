@@ -101,13 +101,13 @@ func TestTidyingHoldsUpNoReaders(t *testing.T) {
 	}
 	k.scheduleRemoval(filepath.Base(f.Name()))
 	k.filesMu.RLock()
-	tidied := make(chan error, 1)
+	cleaned := make(chan error, 1)
 	go func() {
 		k.removeObsolete()
-		tidied <- k.saveCheckpoint(t.Context())
+		cleaned <- k.saveCheckpoint(t.Context())
 	}()
 	select {
-	case err := <-tidied:
+	case err := <-cleaned:
 		if err != nil {
 			t.Error(err)
 		}

@@ -42,7 +42,7 @@ func (u *upload) abandon() {
 // finish sends the last frame, and returns errNotTaken unless the replica accepts the snapshot.
 func (u *upload) finish(last head, pending []byte) error {
 	if u.exchange == nil {
-		return expect(u.ctx, u.link, last, pending)
+		return callExpectingTaken(u.ctx, u.link, last, pending)
 	}
 	defer u.exchange.end()
 	if err := u.exchange.more(last, pending); err != nil {

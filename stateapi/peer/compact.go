@@ -96,7 +96,7 @@ func (k *ReplicaHost) Run(ctx context.Context, arenaDir string) error {
 				break
 			}
 		}
-		k.carry(ctx)
+		k.carryForward(ctx)
 		k.mu.Lock()
 		due := k.journal.End()-k.saved > checkpointEvery
 		k.mu.Unlock()
@@ -128,7 +128,7 @@ func (k *ReplicaHost) nextMerge() (shardView, bool) {
 	defer k.mu.Unlock()
 	recovering := k.fetches.Load() > 0
 	end := k.journal.End()
-	idle := time.Since(k.asked) > idlePause
+	idle := time.Since(k.lastRequest) > idlePause
 	for _, t := range k.tasks {
 		for i, s := range t.shards {
 			maxTail := max(minTailBytes, s.BaseBytes/4)
@@ -145,8 +145,8 @@ func (k *ReplicaHost) nextMerge() (shardView, bool) {
 	return shardView{}, false
 }
 
-// carry appends old undecided parts to the journal again, so that they do not keep it from being truncated.
-func (k *ReplicaHost) carry(ctx context.Context) {
+// carryForward appends old undecided parts to the journal again, so that they do not keep it from being truncated.
+func (k *ReplicaHost) carryForward(ctx context.Context) {
 	type old struct {
 		task  stateapi.Definition
 		shard int

@@ -56,11 +56,11 @@ type contactLog struct {
 	measuredAt  time.Time // when latency was set
 	polled      bool      // latency has been read, so the next change replaces it
 	pending     int64     // the bytes that are on their way
-	mostPending int64     // the highest value of pending since the last poll
+	maxPending  int64     // the highest value of pending since the last poll
 }
 
-// carry counts the bytes of a request's body as on their way to the host, until done is called. It does nothing if c is nil.
-func (c *contactLog) carry(body [][]byte) (done func()) {
+// countPending counts the bytes of a request's body as on their way to the host, until done is called. It does nothing if c is nil.
+func (c *contactLog) countPending(body [][]byte) (done func()) {
 	if c == nil {
 		return func() {}
 	}
@@ -76,7 +76,7 @@ func (c *contactLog) addPending(size int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.pending += size
-	c.mostPending = max(c.mostPending, c.pending)
+	c.maxPending = max(c.maxPending, c.pending)
 }
 
 // begin notes the start of a request, and returns the function to call with the request's outcome.
@@ -151,8 +151,8 @@ func (c *contactLog) poll(now time.Time) (contact Contact, needed bool) {
 		contact.Latency = c.latency
 	}
 	c.polled = true
-	contact.Pending = c.mostPending
-	c.mostPending = c.pending
+	contact.Pending = c.maxPending
+	c.maxPending = c.pending
 	return contact, len(c.inFlight) > 0 || now.Sub(c.failedAt) < pingAfter
 }
 

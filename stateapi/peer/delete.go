@@ -20,7 +20,7 @@
 // On a full disk the record may stay in memory (ReplicaHost.saveRecords), so that a deletion can still free space.
 //
 // Apart from these cases, data is removed only to make way for newer data of the same task: by a snapshot from the primary (resync.go), at
-// the start of a migration to this machine (task.mayFollow), and when the state has begun again (task.resume and ReplicaHost.define).
+// the start of a migration to this machine (task.prepareMigration), and when the state has begun again (task.resume and ReplicaHost.define).
 // Staged states and their replicas have no record; internal/state/relay/load.go says when they are deleted.
 
 package peer
@@ -56,7 +56,7 @@ func (k *ReplicaHost) Forget(
 	k.mu.Lock()
 	var quiet []stateapi.Definition
 	for _, t := range k.tasks {
-		if len(t.shards) > 0 && !isStaged(t.def) && began.Sub(t.asked) >= quietFor && began.Sub(t.checked) >= recheckFactor*quietFor {
+		if len(t.shards) > 0 && !isStaged(t.def) && began.Sub(t.lastRequest) >= quietFor && began.Sub(t.checked) >= recheckFactor*quietFor {
 			t.checked = began
 			quiet = append(quiet, t.def)
 		}
@@ -73,7 +73,7 @@ func (k *ReplicaHost) Forget(
 		}
 		err = k.dropShards(ctx, def.Name, func(i int, s *hostedShard) bool {
 			t := k.tasks[def.Name]
-			return t.def == def && !t.asked.After(began) && !w.Config.Names(self, i) && w.Config.Epoch >= s.Epoch
+			return t.def == def && !t.lastRequest.After(began) && !w.Config.Names(self, i) && w.Config.Epoch >= s.Epoch
 		})
 		if err != nil {
 			return err

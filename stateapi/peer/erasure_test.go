@@ -242,7 +242,7 @@ func TestTooFewPiecesAreWaitedFor(t *testing.T) {
 	s, b := filled(t, 4)
 	s.want(2, 3)
 	s.coded(b.def, 2, 3)
-	away := s.machines["m2"]
+	offline := s.machines["m2"]
 	for _, id := range []replica.Peer{"m0", "m2", "m3"} {
 		s.lose(id)
 	}
@@ -251,7 +251,7 @@ func TestTooFewPiecesAreWaitedFor(t *testing.T) {
 		t.Fatalf("with one piece: %+v", w)
 	}
 	s.mu.Lock()
-	s.machines["m2"] = away
+	s.machines["m2"] = offline
 	s.mu.Unlock()
 	s.start("m2")
 	s.move(b.def, "m1")
@@ -279,10 +279,10 @@ func TestCodedStateMovesToOneOfItsHosts(t *testing.T) {
 	m := newMoving(t, 0, 4)
 	m.want(2, 3)
 	m.coded(m.bolt.def, 2, 3)
-	m.announce("m1")
+	m.setMigrationTarget("m1")
 	m.ready("m1")
 	m.worksOn("m1")
-	m.announce("")
+	m.setMigrationTarget("")
 	m.bolt.succeed(m.site, "m0", "m2")
 }
 

@@ -53,7 +53,7 @@ func TestAMachineReturnsWithOldReplicas(t *testing.T) {
 	b.open(s.machines["m0"])
 	b.commit(1, values(1, 2000))
 	s.awaitReplicated(b.def)
-	away := s.machines["m1"] // its replicas are replaced while it is down
+	offline := s.machines["m1"] // its replicas are replaced while it is down
 	s.lose("m1")
 	s.awaitReplicated(b.def)
 	b.commit(2, values(2, 2000))
@@ -62,7 +62,7 @@ func TestAMachineReturnsWithOldReplicas(t *testing.T) {
 	b.commit(3, values(3, 2000))
 	s.awaitReplicated(b.def)
 	s.mu.Lock()
-	s.machines["m1"] = away // with the disk that it had
+	s.machines["m1"] = offline // with the disk that it had
 	s.mu.Unlock()
 	s.start("m1")
 	s.awaitReplicated(b.def)
@@ -190,10 +190,10 @@ func TestAnOldNotificationBringsNoOldState(t *testing.T) {
 	m := newMoving(t, 1, 2)
 	m.lose("m0")
 	m.assign("m1")
-	letter := m.recordOf(m.bolt.def)
-	letter.Config.Opened = false
+	notification := m.recordOf(m.bolt.def)
+	notification.Config.Opened = false
 	m.worksOn("m1")
-	m.notifications = []replica.SetRecord{letter}
+	m.notifications = []replica.SetRecord{notification}
 	m.reboot("m1")
 	m.bolt.open(m.machines["m1"])
 	m.bolt.check()

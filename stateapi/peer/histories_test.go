@@ -58,13 +58,13 @@ func (s *site) rivals() []replica.Claim {
 
 // leave takes machines away, and returns a function that brings them back with their disks.
 func (s *site) leave(ids ...replica.Peer) (back func()) {
-	var away []*machine
+	var offline []*machine
 	for _, id := range ids {
-		away = append(away, s.machines[id])
+		offline = append(offline, s.machines[id])
 		s.lose(id)
 	}
 	return func() {
-		for _, m := range away {
+		for _, m := range offline {
 			s.mu.Lock()
 			s.machines[m.id] = m
 			s.mu.Unlock()
@@ -183,8 +183,8 @@ func twoHistories(t *testing.T) (s *site, first, second *bolt) {
 	return s, first, second
 }
 
-func (s *site) keep(holder replica.Peer) {
-	s.decide(definition().Name, replica.Report{Keep: holder, Seen: s.record().Config.Stamp()})
+func (s *site) keep(supervisor replica.Peer) {
+	s.decide(definition().Name, replica.Report{Keep: supervisor, Seen: s.record().Config.Stamp()})
 	s.survey()
 }
 

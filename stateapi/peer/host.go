@@ -64,24 +64,24 @@ type ReplicaHost struct {
 	activating sync.Mutex   // held while staged replicas are renamed or deleted; taken before filesMu
 	filesMu    sync.RWMutex // held for reading while files are read, for writing while they are removed
 
-	mu       sync.Mutex // guards all below; not held while the journal is synced
-	journal  *journal.Journal
-	tasks    map[stateapi.Name]*hostedTask
-	records  *records
-	baseFile uint64                      // the number of the newest base file
-	obsolete []string                    // the files that are scheduled for removal
-	saved    uint64                      // the journal's position at the newest checkpoint
-	asked    time.Time                   // when a peer last made a request
-	sessions map[replica.Peer][]*session // the open connections of each peer
+	mu          sync.Mutex // guards all below; not held while the journal is synced
+	journal     *journal.Journal
+	tasks       map[stateapi.Name]*hostedTask
+	records     *records
+	baseFile    uint64                      // the number of the newest base file
+	obsolete    []string                    // the files that are scheduled for removal
+	saved       uint64                      // the journal's position at the newest checkpoint
+	lastRequest time.Time                   // when a peer last made a request
+	sessions    map[replica.Peer][]*session // the open connections of each peer
 }
 
 // hostedTask holds the replicas of one task's shards on this host.
 type hostedTask struct {
-	def     stateapi.Definition
-	fence   uint64 // the highest epoch of its deleted replicas; a new replica starts with it, which fences older primaries
-	shards  map[int]*hostedShard
-	asked   time.Time // when a peer last made a request for it; zero if none has since the start
-	checked time.Time // when Forget last checked it
+	def         stateapi.Definition
+	fence       uint64 // the highest epoch of its deleted replicas; a new replica starts with it, which fences older primaries
+	shards      map[int]*hostedShard
+	lastRequest time.Time // when a peer last made a request for it; zero if none has since the start
+	checked     time.Time // when Forget last checked it
 }
 
 // hostedShard is one replica: a base file or an erasure-coded piece, followed by a tail of parts. The exported fields are stored in the
@@ -242,7 +242,7 @@ func (k *ReplicaHost) apply(h head, body []byte, at part) ([]item, error) {
 			freed := slices.DeleteFunc(old.files(), func(name string) bool { return slices.Contains(kept, name) })
 			k.obsolete = append(k.obsolete, freed...)
 		}
-		answers[i] = item{Shard: it.Shard, Epoch: s.Epoch, Verdict: v, Stripe: s.Stripe, Stale: s.stale()}
+		answers[i] = item{Shard: it.Shard, Epoch: s.Epoch, Verdict: v, Stripe: s.Stripe, Stale: s.needsNewPiece()}
 	}
 	return answers, nil
 }
@@ -304,8 +304,8 @@ func (k *ReplicaHost) applyUnsynced(h head, body []byte, also func()) ([]item, u
 	}
 	answers, err := k.apply(h, body, part{Position: start, Offset: 4 + len(encoded)})
 	if t := k.tasks[h.Task.Name]; t != nil && !h.isOwn() {
-		t.asked = time.Now()
-		k.asked = t.asked
+		t.lastRequest = time.Now()
+		k.lastRequest = t.lastRequest
 	}
 	if err == nil && also != nil {
 		also()

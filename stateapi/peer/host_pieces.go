@@ -65,17 +65,18 @@ func (s *hostedShard) replace(it item, pending part) replica.Verdict {
 	return s.anchor(it)
 }
 
-// stale reports whether the primary should erasure-code the shard again, because the replica's piece is missing or damaged, or its tail is
+// needsNewPiece reports whether the primary should erasure-code the shard again, because the replica's piece is missing or damaged, or its tail is
 // too long.
-func (s *hostedShard) stale() bool {
+func (s *hostedShard) needsNewPiece() bool {
 	return s.lacksPiece() ||
 		s.Stripe.Coded() && (len(s.Tail) > maxCodedParts || s.tailBytes() > max(minCodedTailBytes, pieceBytes(s.Stripe)/2))
 }
 
 // lacksPiece reports whether the replica is anchored in a stripe whose piece is missing or damaged here.
 func (s *hostedShard) lacksPiece() bool {
-	_, there := s.Piece(s.Stripe.ID)
-	return s.Stripe.Coded() && (!there || s.damaged == s.Stripe.ID)
+	_, found := s.Piece(s.Stripe.ID)
+	unusable := !found || s.damaged == s.Stripe.ID
+	return s.Stripe.Coded() && unusable
 }
 
 // files returns the names of all files that the replica uses, apart from the journal.

@@ -18,7 +18,7 @@ func (s *hostedShard) apply(h head, it item, own part) (v replica.Verdict, err e
 	case kindAppend:
 		var e replica.Effect
 		v, e = s.Append(it.Epoch, h.Record, it.Previous)
-		s.take(e)
+		s.applyEffect(e)
 		switch {
 		case e.Keep && h.Record.Kind == replica.Prepare:
 			s.Prepared = own
@@ -28,7 +28,7 @@ func (s *hostedShard) apply(h head, it item, own part) (v replica.Verdict, err e
 	case kindSync:
 		var e replica.Effect
 		v, e = s.Sync(it.Epoch, it.Position, it.Current)
-		s.take(e)
+		s.applyEffect(e)
 	case kindInstall:
 		if s.Install(it.Epoch, it.Position) {
 			v = replica.Taken
@@ -76,8 +76,8 @@ func (s *hostedShard) apply(h head, it item, own part) (v replica.Verdict, err e
 	return v, err
 }
 
-// take carries out an Effect: it appends undecided parts to the tail, or drops them.
-func (s *hostedShard) take(e replica.Effect) {
+// applyEffect carries out an Effect: it appends undecided parts to the tail, or drops them.
+func (s *hostedShard) applyEffect(e replica.Effect) {
 	for _, x := range []struct {
 		step  replica.Step
 		part  *part

@@ -29,10 +29,10 @@ func (k *ReplicaHost) Staged() (all []shard.Staged) {
 		if !staged || len(t.shards) == 0 {
 			continue
 		}
-		if t.asked.IsZero() { // An earlier process has received the replicas.
-			t.asked = time.Now()
+		if t.lastRequest.IsZero() { // An earlier process has received the replicas.
+			t.lastRequest = time.Now()
 		}
-		one.Used = t.asked
+		one.Used = t.lastRequest
 		all = append(all, one)
 	}
 	return all
@@ -43,7 +43,7 @@ func (k *ReplicaHost) KeepStaged(one shard.Staged) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if t := k.tasks[shard.StagedAs(one.Load, one.Definition).Name]; t != nil {
-		t.asked = time.Now()
+		t.lastRequest = time.Now()
 	}
 }
 

@@ -149,9 +149,10 @@ func (l *link) exchange(ctx context.Context, h head, body ...[]byte) (head, []by
 // connect dials the peer if there is no connection yet. The caller holds writing.
 func (l *link) connect(ctx context.Context) error {
 	l.mu.Lock()
-	there, closed := l.conn != nil, l.closed
+	connected := l.conn != nil
+	closed := l.closed
 	l.mu.Unlock()
-	if there || closed {
+	if connected || closed {
 		return nil // a write will detect a broken connection
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
@@ -192,7 +193,7 @@ func (l *link) write(h head, body ...[]byte) error {
 	if c == nil || closed {
 		return errUnreachable
 	}
-	defer l.contact.carry(body)()
+	defer l.contact.countPending(body)()
 	err := c.SetWriteDeadline(time.Now().Add(writeTimeout))
 	if err == nil {
 		err = WriteFrame(out, h, body...)

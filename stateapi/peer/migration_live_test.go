@@ -42,7 +42,7 @@ func TestMoveOfABusyState(t *testing.T) {
 			for range keys / perCommit {
 				commit()
 			}
-			m.announce("m1")
+			m.setMigrationTarget("m1")
 			for range 5 * shard.MaxFeedBytes / 4 / (perCommit * valueBytes) {
 				commit()
 			}
@@ -63,7 +63,7 @@ func TestMoveOfABusyState(t *testing.T) {
 			if now := m.config(); now.Heir != (replica.MigrationTarget{}) || len(now.Sources[0]) > 0 {
 				t.Fatalf("the state came from its replicas: %+v", now)
 			}
-			m.announce("")
+			m.setMigrationTarget("")
 			m.reboot("m1")
 			m.worksOn("m1")
 		})

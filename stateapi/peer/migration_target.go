@@ -72,7 +72,7 @@ func (t *task) follow(ctx context.Context, c replica.Config) error {
 		t.await(ctx, func() bool { return t.config.Heir.Since != c.Heir.Since || !t.config.Heir.Active() })
 		cancel()
 	})
-	if err := t.mayFollow(ctx, c.Heir); err != nil {
+	if err := t.prepareMigration(ctx, c.Heir); err != nil {
 		return err
 	}
 	p, began := t.peers, time.Now()
@@ -128,9 +128,9 @@ func (t *task) followTails(ctx context.Context, l *link, mirror *shard.Mirror, s
 	}
 }
 
-// mayFollow checks that the migration is still at its start, and then deletes whatever the store has under the state's name. It reads the
+// prepareMigration checks that the migration is still at its start, and then deletes whatever the store has under the state's name. It reads the
 // record again because the notification may be older than this process, and this machine may be the primary by now.
-func (t *task) mayFollow(ctx context.Context, h replica.MigrationTarget) error {
+func (t *task) prepareMigration(ctx context.Context, h replica.MigrationTarget) error {
 	if err := t.peers.storeReady(ctx); err != nil {
 		return err
 	}

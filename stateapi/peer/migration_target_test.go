@@ -60,7 +60,7 @@ func (m moving) assign(to replica.Peer) {
 	m.repair()
 }
 
-func (m moving) announce(to replica.Peer) {
+func (m moving) setMigrationTarget(to replica.Peer) {
 	m.mu.Lock()
 	m.target = to
 	m.mu.Unlock()
@@ -127,7 +127,7 @@ func TestMoveWhileWriting(t *testing.T) {
 				b.must(b.m.store.Prepare(t.Context(), b.session, txid, batchOf(aside)))
 				ended := make(chan error, 1)
 				go func() { ended <- b.writeUntilFenced() }()
-				m.announce(to)
+				m.setMigrationTarget(to)
 				m.ready(to)
 				m.assign(to)
 				if err := <-ended; !errors.Is(err, stateapi.ErrFenced) {
@@ -144,7 +144,7 @@ func TestMoveWhileWriting(t *testing.T) {
 				maps.Copy(b.truth, aside)
 				m.until("the old primary has let go", func() bool { return len(old.store.Namespaces()) == 0 })
 			}
-			m.announce("")
+			m.setMigrationTarget("")
 			m.reboot("m1")
 			m.worksOn("m1")
 			if c.replicas > 0 {
@@ -170,15 +170,15 @@ func TestMoveWithFaults(t *testing.T) {
 		"target restarts": {0, func(m moving) { m.reboot("m1") }, "m1"},
 		"source restarts": {0, func(m moving) { m.reboot("m0") }, "m1"},
 		"source lost":     {1, func(m moving) { m.lose("m0") }, "m1"},
-		"nimbus forgets":  {0, func(m moving) { m.announce("") }, "m1"},
-		"task stays":      {1, func(m moving) { m.announce("") }, "m0"},
+		"nimbus forgets":  {0, func(m moving) { m.setMigrationTarget("") }, "m1"},
+		"task stays":      {1, func(m moving) { m.setMigrationTarget("") }, "m0"},
 	}
 	for point, reach := range points {
 		for _, lost := range [][]replica.Peer{{"m2"}, {"m2", "m3"}} {
 			t.Run(fmt.Sprint(point, "/", len(lost), " hosts lost"), func(t *testing.T) {
 				t.Parallel()
 				m := newMoving(t, 1, 4)
-				m.announce("m1")
+				m.setMigrationTarget("m1")
 				reach(m)
 				for _, id := range lost {
 					m.lose(id)
@@ -187,7 +187,7 @@ func TestMoveWithFaults(t *testing.T) {
 				m.complete = nil
 				m.mu.Unlock()
 				m.worksOn("m1")
-				m.announce("")
+				m.setMigrationTarget("")
 				m.awaitReplicated(m.bolt.def)
 				m.bolt.succeed(m.site, "m0")
 			})
@@ -196,7 +196,7 @@ func TestMoveWithFaults(t *testing.T) {
 			t.Run(point+"/"+name, func(t *testing.T) {
 				t.Parallel()
 				m := newMoving(t, fault.replicas, 2)
-				m.announce("m1")
+				m.setMigrationTarget("m1")
 				reach(m)
 				fault.strike(m)
 				m.mu.Lock()
@@ -214,7 +214,7 @@ func TestMoveWithFaults(t *testing.T) {
 // What a target reports to have is on its disk, even if nothing has changed since the snapshot.
 func TestTargetIsDurable(t *testing.T) {
 	m := newMoving(t, 0, 2)
-	m.announce("m1")
+	m.setMigrationTarget("m1")
 	m.ready("m1")
 	r := m.yield()
 	m.lose("m0")
@@ -227,7 +227,7 @@ func TestTargetIsDurable(t *testing.T) {
 // The only replica was on the target, so the source must have one by the time of the switch.
 func TestTargetLostRightAfterMove(t *testing.T) {
 	m := newMoving(t, 1, 2)
-	m.announce("m1")
+	m.setMigrationTarget("m1")
 	m.ready("m1")
 	m.bolt.commit(2, values(2, 50))
 	r := m.yield()
@@ -242,7 +242,7 @@ func TestTargetLostRightAfterMove(t *testing.T) {
 
 func TestTheSourceKeepsAStateWhoseTargetIsKnownToBeLost(t *testing.T) {
 	m := newMoving(t, 1, 2)
-	m.announce("m1")
+	m.setMigrationTarget("m1")
 	m.ready("m1")
 	m.bolt.commit(2, values(2, 50))
 	r := m.yield()

@@ -41,9 +41,9 @@ func (t *task) awaitMove(ctx context.Context, c replica.Config) {
 	}
 }
 
-// isWantedElsewhere reports whether the task is assigned to another supervisor, and waits there until this machine has built the new
+// isAwaitedByMove reports whether the task is assigned to another supervisor, and waits there until this machine has built the new
 // replicas.
-func (t *task) isWantedElsewhere() bool {
+func (t *task) isAwaitedByMove() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.config.Next != ""

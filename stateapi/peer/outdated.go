@@ -17,15 +17,15 @@ import (
 // sync answers kindSync. If a replica is ahead of the sender, the request is neither applied nor journaled, because an older release that
 // replays the journal after a downgrade would apply it.
 func (k *ReplicaHost) sync(ctx context.Context, h head, body []byte) ([]item, error) {
-	if answers := k.objections(h); answers != nil {
+	if answers := k.aheadAnswers(h); answers != nil {
 		return answers, nil
 	}
 	return k.applyDurably(ctx, h, body, nil)
 }
 
-// objections returns the answers to a Sync if one of the replicas is ahead of the sender. The first replica that is ahead gets the verdict
+// aheadAnswers returns the answers to a Sync if one of the replicas is ahead of the sender. The first replica that is ahead gets the verdict
 // Ahead, and the other answers are empty. It returns nil if no replica is ahead.
-func (k *ReplicaHost) objections(h head) []item {
+func (k *ReplicaHost) aheadAnswers(h head) []item {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	t := k.tasks[h.Task.Name]

@@ -16,15 +16,15 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// photograph copies the disk of the bolt's machine. The result replaces that machine by one with the copy.
-func (s *site) photograph(b *bolt) (goBack func()) {
+// copyDisk copies the disk of the bolt's machine. The result replaces that machine by one with the copy.
+func (s *site) copyDisk(b *bolt) (goBack func()) {
 	s.t.Helper()
-	goBack = s.photographHost(b, b.m.id)
+	goBack = s.copyDiskOf(b, b.m.id)
 	b.open(s.machines[b.m.id])
 	return goBack
 }
 
-func (s *site) photographHost(b *bolt, id replica.Peer) (goBack func()) {
+func (s *site) copyDiskOf(b *bolt, id replica.Peer) (goBack func()) {
 	s.t.Helper()
 	s.machines[id].stop()
 	image := s.t.TempDir()
@@ -81,7 +81,7 @@ func TestAPrimaryWithAnOutdatedDiskRecoversFromItsReplicas(t *testing.T) {
 				b.open(s.machines["m0"])
 				b.commit(1, values(1, 500))
 				s.awaitReplicated(b.def)
-				goBack := s.photograph(b)
+				goBack := s.copyDisk(b)
 				later(b)
 				goBack()
 				s.checkWithReplicas(b)
@@ -97,7 +97,7 @@ func TestAnOutdatedReplicaIsNoSourceOfARecovery(t *testing.T) {
 	b.open(s.machines["m0"])
 	b.write(values(1, 500))
 	s.awaitReplicated(b.def)
-	goBack := s.photographHost(b, "m1")
+	goBack := s.copyDiskOf(b, "m1")
 	b.write(values(2, 300))
 	b.write(values(3, 200))
 	s.lose("m0")
@@ -112,7 +112,7 @@ func TestAnOutdatedDiskFromBeforeTheFirstChange(t *testing.T) {
 	s := newSite(t, 1, 3)
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
 	b.open(s.machines["m0"])
-	goBack := s.photograph(b)
+	goBack := s.copyDisk(b)
 	s.awaitReplicated(b.def)
 	b.commit(1, values(1, 500))
 	epoch := s.record().Config.Epoch
@@ -124,7 +124,7 @@ func TestAnOutdatedDiskFromBeforeTheFirstChange(t *testing.T) {
 func TestAnOutdatedDiskLosesNoPreparedBatch(t *testing.T) {
 	t.Parallel()
 	s, b := written(t, 3)
-	goBack := s.photograph(b)
+	goBack := s.copyDisk(b)
 	b.change(func(ctx context.Context) error { return b.m.store.Prepare(ctx, b.session, 3, batchOf(values(3, 300))) })
 	goBack()
 	if prepared, txid := b.open(s.machines["m0"]); !prepared || txid != 3 {
@@ -135,16 +135,16 @@ func TestAnOutdatedDiskLosesNoPreparedBatch(t *testing.T) {
 	b.check()
 }
 
-// TestAPrimaryWithAnOutdatedMemoryOverwritesNoReplica lets a primary stand still while a twin with its id and its disk goes on.
+// TestAPrimaryWithAnOutdatedMemoryOverwritesNoReplica lets a primary stand still while a clone with its id and its disk goes on.
 func TestAPrimaryWithAnOutdatedMemoryOverwritesNoReplica(t *testing.T) {
 	t.Parallel()
 	s, b := written(t, 3)
 	paused := b.m
-	twin := &machine{dir: t.TempDir(), memory: paused.memory + "-twin"}
-	t.Cleanup(func() { _ = os.RemoveAll(twin.memory) })
-	b.must(errors.Join(os.CopyFS(twin.dir, os.DirFS(paused.dir)), os.Mkdir(twin.memory, 0o700)))
+	clone := &machine{dir: t.TempDir(), memory: paused.memory + "-clone"}
+	t.Cleanup(func() { _ = os.RemoveAll(clone.memory) })
+	b.must(errors.Join(os.CopyFS(clone.dir, os.DirFS(paused.dir)), os.Mkdir(clone.memory, 0o700)))
 	session := b.session
-	s.startWithDisk("m0", twin)
+	s.startWithDisk("m0", clone)
 	b.open(s.machines["m0"])
 	b.commit(3, values(3, 300))
 	b.commit(4, values(4, 300))

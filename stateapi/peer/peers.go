@@ -284,7 +284,7 @@ func (p *Peers) Forget(ctx context.Context, def stateapi.Definition) error {
 	defer cancel()
 	for {
 		w, err := p.readRecord(ctx, def.Name)
-		if err == nil && (w.Config.Owner != p.Self || p.holdsOther(w)) {
+		if err == nil && (w.Config.Owner != p.Self || p.hasOtherHistory(w)) {
 			return p.forgetLocally(ctx, def.Name)
 		}
 		if err == nil {
@@ -313,8 +313,8 @@ func (p *Peers) forgetLocally(ctx context.Context, name stateapi.Name) error {
 	return nil
 }
 
-// holdsOther reports whether the data on this machine may belong to a different history than the record.
-func (p *Peers) holdsOther(w replica.SetRecord) bool {
+// hasOtherHistory reports whether the data on this machine may belong to a different history than the record.
+func (p *Peers) hasOtherHistory(w replica.SetRecord) bool {
 	return p.host != nil && p.host.admit(w) == unsettled
 }
 

@@ -69,7 +69,7 @@ func TestAPrimaryLosesPowerDuringOverlappingWrites(t *testing.T) {
 	b.commit(1, values(1, 100))
 	s.awaitReplicated(b.def)
 	for round := range 4 {
-		doubtful := b.writeUntilFailure(1000*(round+1), disk.Cut)
+		unanswered := b.writeUntilFailure(1000*(round+1), disk.Cut)
 		primary := s.machines["m0"]
 		primary.stop()
 		b.must(errors.Join(os.RemoveAll(primary.memory), os.Mkdir(primary.memory, 0o700)))
@@ -78,8 +78,8 @@ func TestAPrimaryLosesPowerDuringOverlappingWrites(t *testing.T) {
 		b.open(s.machines["m0"])
 		last, _, err := b.m.store.Get(t.Context(), b.session, nil, []byte("last"))
 		b.must(err)
-		kept := slices.IndexFunc(doubtful, func(batch map[string]string) bool { return batch["last"] == string(last) })
-		for _, batch := range doubtful[:kept+1] {
+		kept := slices.IndexFunc(unanswered, func(batch map[string]string) bool { return batch["last"] == string(last) })
+		for _, batch := range unanswered[:kept+1] {
 			maps.Copy(b.truth, batch)
 		}
 		b.check()
@@ -93,7 +93,7 @@ func TestAPrimaryLosesPowerDuringOverlappingWrites(t *testing.T) {
 
 // writeUntilFailure makes numbered Writes, and starts a fault after some of them. It returns those that were not answered before the fault
 // began, because a sync that runs while ext4 shuts down may report success.
-func (b *bolt) writeUntilFailure(first int, fault func()) (doubtful []map[string]string) {
+func (b *bolt) writeUntilFailure(first int, fault func()) (unanswered []map[string]string) {
 	var begun atomic.Bool
 	var faulting sync.WaitGroup
 	defer faulting.Wait()
@@ -112,9 +112,9 @@ func (b *bolt) writeUntilFailure(first int, fault func()) (doubtful []map[string
 			maps.Copy(b.truth, batch)
 			continue
 		}
-		doubtful = append(doubtful, batch)
+		unanswered = append(unanswered, batch)
 		if err != nil {
-			return doubtful
+			return unanswered
 		}
 	}
 }

@@ -95,7 +95,7 @@ func (k *ReplicaHost) admit(w replica.SetRecord) admission {
 
 // coversUnlabelled reports whether a record covers the local data of a task that has no stored record.
 func (k *ReplicaHost) coversUnlabelled(w replica.SetRecord) bool {
-	held, known := k.holding(w.Def.Name)
+	held, known := k.localClaim(w.Def.Name)
 	switch {
 	case !known || !w.Exists():
 		return false
@@ -222,13 +222,13 @@ func (k *ReplicaHost) admitRequest(ctx context.Context, h *head) error {
 	return k.activate(ctx, w.Def.Name)
 }
 
-// holding returns a Claim that describes this machine's data of a task, as primary and as replica host. It returns false while the store is
+// localClaim returns a Claim that describes this machine's data of a task, as primary and as replica host. It returns false while the store is
 // still loading.
-func (k *ReplicaHost) holding(name stateapi.Name) (c replica.Claim, known bool) {
+func (k *ReplicaHost) localClaim(name stateapi.Name) (c replica.Claim, known bool) {
 	if p := k.local; p != nil {
 		select {
 		case <-p.Store.Ready():
-			c = p.primaryHolding(name)
+			c = p.primaryClaim(name)
 		default:
 			return c, false
 		}
@@ -253,9 +253,9 @@ func (k *ReplicaHost) holding(name stateapi.Name) (c replica.Claim, known bool) 
 	return c, true
 }
 
-// primaryHolding returns a Claim that describes the store's data of a task. A state that was opened and never changed does not count as
+// primaryClaim returns a Claim that describes the store's data of a task. A state that was opened and never changed does not count as
 // data.
-func (p *Peers) primaryHolding(name stateapi.Name) replica.Claim {
+func (p *Peers) primaryClaim(name stateapi.Name) replica.Claim {
 	c := replica.Claim{From: p.Self}
 	info, resumed := p.Store.Inspect(name)
 	if !resumed.Found {

@@ -59,8 +59,8 @@ type failures struct {
 	count int
 }
 
-// hopefulAttempts is how many attempts at a recovery may fail before clients stop extending their wait for a further attempt.
-const hopefulAttempts = 3
+// maxAwaitedAttempts is how many attempts at a recovery may fail before clients stop extending their wait for a further attempt.
+const maxAwaitedAttempts = 3
 
 // recover fetches the state into memory, and starts to write it to disk.
 func (t *task) recover(ctx context.Context, c replica.Config) error {
@@ -105,7 +105,7 @@ func (t *task) adopt(ctx context.Context, c replica.Config, mayLoad bool) error 
 		return err
 	}
 	defer store.Cancel()
-	if t.failures.count >= hopefulAttempts {
+	if t.failures.count >= maxAwaitedAttempts {
 		store.Work().Doubt()
 	}
 	r := t.newRecovery(c, store)
@@ -139,7 +139,7 @@ func (r *recovery) run(ctx context.Context, c replica.Config, mayLoad bool) erro
 		return r.fetchWhole(ctx, offers)
 	}
 	err = l.begin(ctx)
-	if callsForWholeFetch(err) {
+	if needsWholeFetch(err) {
 		r.task.mu.Lock()
 		defer r.task.mu.Unlock()
 		r.task.loadFailed = true
@@ -209,7 +209,7 @@ func (r *recovery) fetch(ctx context.Context) error {
 	var group errgroup.Group
 	for p, shards := range plan {
 		group.Go(func() error {
-			if err := r.from(ctx, p, replica.Stripe{}, shards); err != nil {
+			if err := r.fetchFrom(ctx, p, replica.Stripe{}, shards); err != nil {
 				return fmt.Errorf("peer %s: %w", p, err)
 			}
 			return nil
@@ -225,12 +225,12 @@ func (r *recovery) fetch(ctx context.Context) error {
 // errNewer means that a replica has seen a newer epoch, so this recovery is out of date.
 var errNewer = errors.New("a newer epoch has begun")
 
-// from seals and fetches shards of one host. If the stripe installed is not zero, its snapshot is already in the store, and only the
+// fetchFrom seals and fetches shards of one host. If the stripe installed is not zero, its snapshot is already in the store, and only the
 // changes after it are fetched. A shard counts as found only after the last frame. After an error, the store may hold some of the data.
-func (r *recovery) from(ctx context.Context, p replica.Peer, have replica.Stripe, shards []int) error {
+func (r *recovery) fetchFrom(ctx context.Context, p replica.Peer, installed replica.Stripe, shards []int) error {
 	h := head{Kind: kindFetch, Task: r.task.def, SetRecord: r.task.currentRecord()}
 	for _, i := range shards {
-		h.Items = append(h.Items, item{Shard: i, Epoch: r.epoch, Stripe: have})
+		h.Items = append(h.Items, item{Shard: i, Epoch: r.epoch, Stripe: installed})
 	}
 	described, err := r.receive(ctx, p, h, wholeFetch{r.store})
 	if err != nil {
@@ -243,14 +243,14 @@ func (r *recovery) from(ctx context.Context, p replica.Peer, have replica.Stripe
 	}
 	for _, it := range described.Items {
 		if it.Replica.Complete {
-			r.have(it.Shard, it.Replica)
+			r.setFound(it.Shard, it.Replica)
 		}
 	}
 	return nil
 }
 
-// have records the metadata of the replica from which a shard has been fetched.
-func (r *recovery) have(shard int, c replica.Replica) {
+// setFound records the metadata of the replica from which a shard has been fetched.
+func (r *recovery) setFound(shard int, c replica.Replica) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.found[shard] = c

@@ -44,9 +44,9 @@ var errSuperseded = errors.New("another recovery has begun")
 // errSourceSilent ends a load whose source has stopped answering before the transfer has begun.
 var errSourceSilent = errors.New("a source does not answer")
 
-// callsForWholeFetch reports whether a load that has ended with err would fail again, so that the next attempt must fetch all keys before
+// needsWholeFetch reports whether a load that has ended with err would fail again, so that the next attempt must fetch all keys before
 // the state is used. err may be nil.
-func callsForWholeFetch(err error) bool {
+func needsWholeFetch(err error) bool {
 	passing := []error{nil, errSuperseded, errSourceDropped, errSourceSilent}
 	return !slices.ContainsFunc(passing, func(cause error) bool { return errors.Is(err, cause) })
 }
@@ -334,7 +334,7 @@ func (l *loading) end(ctx context.Context, published bool, failure error) {
 		t.stepDown()
 		t.adopted = 0
 	}
-	if callsForWholeFetch(failure) {
+	if needsWholeFetch(failure) {
 		t.loadFailed = true
 	}
 	t.notify()

@@ -96,11 +96,11 @@ func (t *task) reportRecovery(ctx context.Context, c replica.Config) <-chan time
 	loading := t.isLoading()
 	t.mu.Unlock()
 	switch left := quickSave - time.Since(s.began); {
-	case s.done && t.reported == c.Epoch && time.Since(t.announced) < reportPause: // each commit causes a step
+	case s.done && t.reported == c.Epoch && time.Since(t.reportedAt) < reportPause: // each commit causes a step
 		return time.After(reportPause)
 	case s.done:
 		t.reported = c.Epoch
-		t.announced = time.Now()
+		t.reportedAt = time.Now()
 		return t.report(ctx, replica.Report{Epoch: c.Epoch, HasState: true})
 	case c.Serves():
 		return nil

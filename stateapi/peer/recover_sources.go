@@ -190,12 +190,12 @@ func (r *recovery) gatherShard(ctx context.Context, shard int, offers []replica.
 	for _, w := range replica.RecoveryPaths(slices.Concat(offers[turn:], offers[:turn])) {
 		err = r.decode(ctx, shard, w)
 		if err == nil {
-			err = r.from(ctx, w.From, w.Stripe, []int{shard})
+			err = r.fetchFrom(ctx, w.From, w.Stripe, []int{shard})
 		}
 		if err == nil && r.found[shard].Complete || errors.Is(err, errNewer) {
 			return err
 		}
-		r.have(shard, replica.Replica{})
+		r.setFound(shard, replica.Replica{})
 		if err := r.store.Clear(shard); err != nil {
 			return err
 		}

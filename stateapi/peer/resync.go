@@ -52,8 +52,8 @@ type queued struct {
 	stored int
 }
 
-// crowdedBytes is the size of the queued changes from which a snapshot disregards the bandwidth limit.
-const crowdedBytes = 64 << 20
+// longBacklogBytes is the size of the queued changes from which a snapshot disregards the bandwidth limit.
+const longBacklogBytes = 64 << 20
 
 // add queues a change behind the snapshot, if it touches the shard.
 func (in *install) add(r replica.Change, previous uint64, part []byte, shard int) {
@@ -75,12 +75,12 @@ func (in *install) add(r replica.Change, previous uint64, part []byte, shard int
 	in.queue = append(in.queue, q)
 }
 
-// isCrowded reports whether more than crowdedBytes of changes are queued behind a snapshot. Sending the snapshot at the limited bandwidth
+// hasLongBacklog reports whether more than longBacklogBytes of changes are queued behind a snapshot. Sending the snapshot at the limited bandwidth
 // would then only make the queue longer.
-func (t *task) isCrowded(in *install) bool {
+func (t *task) hasLongBacklog(in *install) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return in.bytes > crowdedBytes
+	return in.bytes > longBacklogBytes
 }
 
 // stored returns the position of a snapshot of the shard that begins now. The position includes the change in progress once that change is
@@ -122,10 +122,10 @@ func (t *task) install(at replicaID) {
 	primary, in := t.primary, &install{cancel: func() {}, waits: true}
 	t.installs[at] = in
 	t.peers.spawn(func(ctx context.Context) {
-		turns := t.peers.remote(at.peer).installs
+		slots := t.peers.remote(at.peer).installs
 		select {
-		case turns <- struct{}{}:
-			defer func() { <-turns }()
+		case slots <- struct{}{}:
+			defer func() { <-slots }()
 		case <-ctx.Done():
 			return
 		}
@@ -231,8 +231,8 @@ func (t *task) catchUp(ctx context.Context, primary *replica.Primary, bulk *link
 		}
 		t.mu.Lock()
 		in.progress.roundTrip = time.Since(asked)
-		there := in.fault == nil && len(in.queue) == 0 && primary.Position(at.shard).Last == it.Position.Last
-		if there && t.primary == primary {
+		inSync := in.fault == nil && len(in.queue) == 0 && primary.Position(at.shard).Last == it.Position.Last
+		if inSync && t.primary == primary {
 			primary.Holds(at.peer, at.shard, in.stripe)
 			primary.Synced(at.peer, at.shard, epoch, it.Position)
 			delete(t.installs, at)
@@ -240,7 +240,7 @@ func (t *task) catchUp(ctx context.Context, primary *replica.Primary, bulk *link
 			t.notify()
 		}
 		t.mu.Unlock()
-		if there {
+		if inSync {
 			return nil
 		}
 	}
@@ -263,7 +263,7 @@ func (t *task) callInEpoch(
 		if h.beginsEpoch() {
 			h.SetRecord = t.currentRecord()
 		}
-		if err = expect(ctx, l, h, body...); !errors.Is(err, errNotTaken) {
+		if err = callExpectingTaken(ctx, l, h, body...); !errors.Is(err, errNotTaken) {
 			return epoch, err
 		}
 	}
@@ -288,8 +288,8 @@ var errNotMember = errors.New("the replica set has changed during the transfer")
 
 var errNotTaken = errors.New("the replica did not accept the request")
 
-// expect sends a request about one shard, and returns errNotTaken unless the replica accepts it.
-func expect(ctx context.Context, l *link, h head, body ...[]byte) error {
+// callExpectingTaken sends a request about one shard, and returns errNotTaken unless the replica accepts it.
+func callExpectingTaken(ctx context.Context, l *link, h head, body ...[]byte) error {
 	ctx, cancel := context.WithTimeout(ctx, chunkTimeout)
 	defer cancel()
 	answer, err := l.call(ctx, h, body...)
@@ -323,7 +323,8 @@ func (t *task) sendImages(
 	awaited := slices.Contains(forShard(t.config.Copies, at.shard), at.peer)
 	replaces := slices.ContainsFunc(forShard(t.config.Copies, at.shard), func(p replica.Peer) bool { return slices.Contains(t.config.Full, p) })
 	t.mu.Unlock()
-	urgent := func() bool { return awaited || replaces || t.isCrowded(in) || t.isWantedElsewhere() } // throttling would only slow the streams
+	// In these cases, the bandwidth limit would only slow the streams.
+	urgent := func() bool { return awaited || replaces || t.hasLongBacklog(in) || t.isAwaitedByMove() }
 	advance, end := t.sendingWork(awaited)
 	defer end()
 	request := &upload{ctx: ctx, link: bulk}

@@ -38,7 +38,7 @@ const (
 
 // Serve answers the peers that connect to l and know key, until ctx ends. It closes l.
 func (k *ReplicaHost) Serve(ctx context.Context, l net.Listener, key []byte) error {
-	places := make(chan struct{}, maxConns)
+	slots := make(chan struct{}, maxConns)
 	mismatches := rate.Sometimes{Interval: time.Minute}
 	accept.Serve(ctx, l, maxConns, func(raw net.Conn, known func()) {
 		_ = raw.SetDeadline(time.Now().Add(greetTimeout)) // if the connection is closed, Greet reports it
@@ -52,9 +52,9 @@ func (k *ReplicaHost) Serve(ctx context.Context, l net.Listener, key []byte) err
 		if err == nil {
 			known()
 			select {
-			case places <- struct{}{}:
+			case slots <- struct{}{}:
 				err = k.serveConn(ctx, c)
-				<-places
+				<-slots
 			default:
 				err = errors.New("too many peers")
 			}

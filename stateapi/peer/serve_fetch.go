@@ -63,12 +63,12 @@ func (v *serverConn) fetch(ctx context.Context, h head) error {
 // disk.
 func (k *ReplicaHost) seal(ctx context.Context, h head) (items []item, held []hostedShard, err error) {
 	h.Kind = kindFetch
-	items, err = k.applyWithReserve(ctx, h, func() { held = k.seen(h) })
+	items, err = k.applyWithReserve(ctx, h, func() { held = k.copyMetadata(h) })
 	return items, held, err
 }
 
-// seen returns a copy of the metadata of each replica in a request, which is zero for a replica that this host lacks. The caller holds mu.
-func (k *ReplicaHost) seen(h head) []hostedShard {
+// copyMetadata returns a copy of the metadata of each replica in a request, which is zero for a replica that this host lacks. The caller holds mu.
+func (k *ReplicaHost) copyMetadata(h head) []hostedShard {
 	held := make([]hostedShard, len(h.Items))
 	for i, it := range h.Items {
 		if s := k.shard(h.Task.Name, it.Shard); s != nil {

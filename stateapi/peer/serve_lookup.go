@@ -107,8 +107,8 @@ func (r replicaReader) find(key []byte) (shard.Value, error) {
 	hash := segment.Hash(key)
 	if newest, changed := r.index.newest[shortHash(hash)]; changed {
 		for i := int(newest); i >= r.index.cleared; i-- { // Part newest has the key, unless another key has the same short hash.
-			v, there, err := r.findInPart(r.held.Tail[i], key)
-			if there || err != nil {
+			v, found, err := r.findInPart(r.held.Tail[i], key)
+			if found || err != nil {
 				return v, err
 			}
 		}
@@ -119,7 +119,7 @@ func (r replicaReader) find(key []byte) (shard.Value, error) {
 	return r.findInBase(hash, key)
 }
 
-func (r replicaReader) findInPart(p part, key []byte) (v shard.Value, there bool, _ error) {
+func (r replicaReader) findInPart(p part, key []byte) (v shard.Value, found bool, _ error) {
 	body, err := r.host.readPart(p)
 	if err != nil {
 		return v, false, err
@@ -127,11 +127,11 @@ func (r replicaReader) findInPart(p part, key []byte) (v shard.Value, there bool
 	err = stateapi.Operations(body, func(op byte, k, value []byte) error {
 		if bytes.Equal(k, key) {
 			v = shard.Value{Bytes: value, Found: op == stateapi.OpPut}
-			there = true
+			found = true
 		}
 		return nil
 	})
-	return v, there, err
+	return v, found, err
 }
 
 // imagesFor returns the image of the base that covers a key's hash. If no image does, it returns both neighbours of the gap: a flipped bit

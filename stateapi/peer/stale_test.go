@@ -114,7 +114,7 @@ func TestARestoredMachineWaitsForTheOthers(t *testing.T) {
 		t.Run(string(restored), func(t *testing.T) {
 			t.Parallel()
 			s, b := written(t, 2)
-			goBack := s.photographHost(b, restored)
+			goBack := s.copyDiskOf(b, restored)
 			b.open(s.machines["m0"])
 			b.commit(3, values(3, 300))
 			back := s.leave(other)
@@ -139,7 +139,7 @@ func TestARestoredMachineWaitsForTheOthers(t *testing.T) {
 func TestAnImageWithTheClusterStateCausesAConflict(t *testing.T) {
 	t.Parallel()
 	s, b := written(t, 2)
-	goBack := s.photograph(b)
+	goBack := s.copyDisk(b)
 	older := s.record()
 	b.commit(3, values(3, 300))
 	newer := maps.Clone(b.truth)

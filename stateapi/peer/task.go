@@ -25,11 +25,11 @@ type task struct {
 	def   stateapi.Definition
 	wake  chan struct{} // signals run that something has changed
 
-	failures  failures                // the failed attempts of the current recovery; used only by run
-	reported  uint64                  // the last epoch for which a recovered state was reported to be on disk; used only by run
-	migration replica.MigrationTarget // the outcome of the last migration to this machine; used only by run
-	announced time.Time               // when Nimbus was last told that the state is on disk; used only by run
-	ignored   uint64                  // the epoch of reportFirstData's last HasState report, or 0; used only by run
+	failures       failures                // the failed attempts of the current recovery; used only by run
+	reported       uint64                  // the last epoch for which a recovered state was reported to be on disk; used only by run
+	migration      replica.MigrationTarget // the outcome of the last migration to this machine; used only by run
+	reportedAt     time.Time               // when Nimbus was last told that the state is on disk; used only by run
+	firstDataEpoch uint64                  // the epoch of reportFirstData's last HasState report, or 0; used only by run
 
 	mu         sync.Mutex         // guards all below; taken before peers.mu, never after
 	asked      bool               // a client wants the state here
@@ -222,7 +222,8 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 	recoded := open && c.Need > c.Data && t.primary.Coded()
 	// In its first epoch, a state that is missing from the disk is taken for a new one. With replicas, that epoch ends by itself.
 	staysNew := c.Epoch == c.Begun && !slices.ContainsFunc(c.Learners, func(p []replica.Peer) bool { return len(p) > 0 })
-	unannounced := t.hasData && (staysNew || c.Unwritten)
+	countsAsEmpty := staysNew || c.Unwritten
+	unreported := t.hasData && countsAsEmpty
 	t.mu.Unlock()
 	err := t.peers.saveRecords(ctx)
 	switch {
@@ -258,26 +259,26 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 		return t.report(ctx, *progress)
 	case recoded:
 		return t.report(ctx, replica.Report{Epoch: c.Epoch, Recoded: true})
-	case unannounced && time.Since(t.announced) < reportPause: // each commit causes a step
+	case unreported && time.Since(t.reportedAt) < reportPause: // each commit causes a step
 		return time.After(reportPause)
-	case unannounced:
-		return t.announce(ctx, c)
+	case unreported:
+		return t.reportFirstData(ctx, c)
 	default:
 		return nil
 	}
 	return t.noteOutcome(ctx, err)
 }
 
-// announce reports to Nimbus that a new state has data, which clears Config.Unwritten. Nimbus up to gust 0.3.0 ignores the report, but
+// reportFirstData reports to Nimbus that a new state has data, which clears Config.Unwritten. Nimbus up to gust 0.3.0 ignores the report, but
 // drops Unwritten from any record that it writes. Commits wait until Unwritten is cleared, so every second report of an epoch asks for a
 // new epoch instead.
-func (t *task) announce(ctx context.Context, c replica.Config) <-chan time.Time {
-	t.announced = time.Now()
-	if c.Unwritten && t.ignored == c.Epoch {
-		t.ignored = 0
+func (t *task) reportFirstData(ctx context.Context, c replica.Config) <-chan time.Time {
+	t.reportedAt = time.Now()
+	if c.Unwritten && t.firstDataEpoch == c.Epoch {
+		t.firstDataEpoch = 0
 		return t.report(ctx, replica.Report{Epoch: c.Epoch, Newer: c.Epoch + 1})
 	}
-	t.ignored = c.Epoch
+	t.firstDataEpoch = c.Epoch
 	return t.report(ctx, replica.Report{Epoch: c.Epoch, HasState: true})
 }
 

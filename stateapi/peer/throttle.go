@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// learnerPatience is how long after a learner's last answer changes still wait for it, beyond its usual round trip.
-	learnerPatience = 2 * time.Second
+	// learnerTimeout is how long after a learner's last answer changes still wait for it, beyond its usual round trip.
+	learnerTimeout = 2 * time.Second
 	// firstHold is the longest time for which one change waits for a learner at first. Each pass that fails to get shorter doubles that
 	// time, up to maxHold.
 	firstHold = 200 * time.Millisecond
@@ -27,10 +27,10 @@ const (
 
 // catchUpProgress is the state of the throttle for one learner during task.catchUp. It is zero before and after the catch-up.
 type catchUpProgress struct {
-	pass    int       // the number of the current pass, counted from 1
-	sent    int       // the changes that the learner has taken in this pass
-	excused int       // the queued changes that the throttle ignores, because they were made while the learner did not answer
-	heard   time.Time // when the learner last answered
+	pass       int       // the number of the current pass, counted from 1
+	sent       int       // the changes that the learner has taken in this pass
+	exempt     int       // the queued changes that the throttle ignores, because they were made while the learner did not answer
+	lastAnswer time.Time // when the learner last answered
 	// roundTrip is how long the sync at the end of the previous pass took.
 	roundTrip time.Duration
 	length    int           // the number of changes in this pass
@@ -44,30 +44,32 @@ func (p catchUpProgress) nextPass(length int, now time.Time) catchUpProgress {
 	if wasThrottled && length > p.length*3/4 {
 		hold = min(2*hold, maxHold)
 	}
-	return catchUpProgress{pass: p.pass + 1, heard: now, roundTrip: p.roundTrip, length: length, hold: hold}
+	return catchUpProgress{pass: p.pass + 1, lastAnswer: now, roundTrip: p.roundTrip, length: length, hold: hold}
 }
 
-// patience returns how long the learner may fail to answer before changes stop waiting for it.
-func (p catchUpProgress) patience() time.Duration {
-	return min(learnerPatience+2*p.roundTrip, callTimeout)
+// timeout returns how long the learner may fail to answer before changes stop waiting for it.
+func (p catchUpProgress) timeout() time.Duration {
+	return min(learnerTimeout+2*p.roundTrip, callTimeout)
 }
 
 // holdsUntil returns the time until which another change must wait unless the learner answers, given the number of changes that are queued
 // for the next pass. It is zero if the change need not wait.
 func (p catchUpProgress) holdsUntil(queued int) time.Time {
 	// Most learners need only one pass, and so delay no change.
-	if p.pass == 0 || p.pass == 1 && queued == 0 || queued-p.excused < p.sent/2 {
+	mayEndInFirstPass := p.pass == 1 && queued == 0
+	if p.pass == 0 || mayEndInFirstPass || queued-p.exempt < p.sent/2 {
 		return time.Time{}
 	}
-	return p.heard.Add(p.patience())
+	return p.lastAnswer.Add(p.timeout())
 }
 
 // taken returns the progress after the learner has taken another change.
 func (p catchUpProgress) taken(queued int, now time.Time) catchUpProgress {
-	if now.Sub(p.heard) >= p.patience() {
-		p.excused = queued
+	if now.Sub(p.lastAnswer) >= p.timeout() {
+		p.exempt = queued
 	}
-	p.sent, p.heard = p.sent+1, now
+	p.sent++
+	p.lastAnswer = now
 	return p
 }
 

@@ -102,7 +102,8 @@ func newestRecord(claims []Claim, fits func(SetRecord) bool) (newest SetRecord, 
 		if r == nil || !r.usable() {
 			continue
 		}
-		if (!ok || r.Config.Stamp().Compare(newest.Config.Stamp()) > 0) && fits(*r) && r.current(claims) {
+		isNewer := !ok || r.Config.Stamp().Compare(newest.Config.Stamp()) > 0
+		if isNewer && fits(*r) && r.hasCurrentHosts(claims) {
 			newest, ok = *r, true
 		}
 	}
@@ -112,10 +113,10 @@ func newestRecord(claims []Claim, fits func(SetRecord) bool) (newest SetRecord, 
 // usable reports whether a record from a claim describes an existing state with a valid number of shards.
 func (w SetRecord) usable() bool { return w.Exists() && w.Def.Shards > 0 && w.Def.Shards <= MaxShards }
 
-// current reports whether the record's lists of replica hosts can be trusted. A primary of a release without history IDs sends its hosts no
+// hasCurrentHosts reports whether the record's lists of replica hosts can be trusted. A primary of a release without history IDs sends its hosts no
 // records, so their replicas may be from a later epoch than their stored record. The lists are then trusted only if the record's primary
 // has made a claim too.
-func (w SetRecord) current(claims []Claim) bool {
+func (w SetRecord) hasCurrentHosts(claims []Claim) bool {
 	ahead := slices.ContainsFunc(claims, func(c Claim) bool {
 		return c.Replica && c.Epoch > w.Config.Epoch && w.Classify(c.Stamp) == Covered
 	})

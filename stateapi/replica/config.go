@@ -210,7 +210,7 @@ func (c Config) Repair(s Site) (Config, bool) {
 		next.Joining[i] = nil
 		next.Learners[i] = slices.DeleteFunc(next.Learners[i], unfit)
 	}
-	next = next.withEligible(s).withLearners(s).withoutSucceeded(s)
+	next = next.withEligible(s).withLearners(s).withoutReplacedData(s)
 	next.Epoch++
 	return next, !next.hasSameHosts(c) || next.Data != c.Data
 }

@@ -104,7 +104,7 @@ func (c Config) forOpenedPrimary(s Site) Config {
 	if !waits {
 		c = c.sized(s.Shards).withStale(slices.Concat(c.Eligible...))
 	}
-	return c.withoutSucceeded(s)
+	return c.withoutReplacedData(s)
 }
 
 // Dispensable returns the replica hosts that the primary should now ask Nimbus to drop, because they hold up its work. It returns no host

@@ -14,7 +14,7 @@ import (
 )
 
 // mark changes how Nimbus sees a live supervisor.
-func (s *story) mark(p replica.Peer, change func(*replica.Candidate)) {
+func (s *scenario) mark(p replica.Peer, change func(*replica.Candidate)) {
 	change(&s.view.Live[slices.IndexFunc(s.view.Live, func(c replica.Candidate) bool { return c.Peer == p })])
 }
 
@@ -24,12 +24,12 @@ func blocking(c *replica.Candidate) {
 }
 
 // goOnWithout lets the primary ask to commit without the host b.
-func (s *story) goOnWithoutB() {
+func (s *scenario) goOnWithoutB() {
 	s.decide(replica.Report{From: s.record.Config.Owner, Without: []replica.Peer{"b"}})
 }
 
 // expectAwaited checks the replica hosts for which the commits of shard 0 wait.
-func (s *story) expectAwaited(want ...replica.Peer) {
+func (s *scenario) expectAwaited(want ...replica.Peer) {
 	s.t.Helper()
 	if got, _, _ := s.record.Config.Members(0); !slices.Equal(got, want) {
 		s.t.Fatalf("commits wait for %v, want %v", got, want)
@@ -37,7 +37,7 @@ func (s *story) expectAwaited(want ...replica.Peer) {
 }
 
 // expectKept checks whether a host must keep its replica of shard 0.
-func (s *story) expectKept(p replica.Peer, want bool) {
+func (s *scenario) expectKept(p replica.Peer, want bool) {
 	s.t.Helper()
 	if got := s.record.Config.Names(p, 0); got != want {
 		s.t.Fatalf("%s must keep its replica: %t, want %t", p, got, want)
@@ -45,7 +45,7 @@ func (s *story) expectKept(p replica.Peer, want bool) {
 }
 
 // replicated returns a state with its primary on a, and its only replica on b.
-func replicated(t *testing.T) *story {
+func replicated(t *testing.T) *scenario {
 	t.Helper()
 	s := begin(t, 1, "a", "b")
 	s.reportInSync()

@@ -95,16 +95,16 @@ func (c Config) withoutReplaced(s Site, hosts []Peer) []Peer {
 			continue
 		}
 		rest := without(slices.Clone(hosts), p)
-		spares := func(primary Peer) bool { return p == primary || besides(primary, rest) >= wanted }
-		if len(rest) >= wanted && spares(c.Owner) && spares(c.excludedHost()) {
+		canLeave := func(primary Peer) bool { return p == primary || countExcept(primary, rest) >= wanted }
+		if len(rest) >= wanted && canLeave(c.Owner) && canLeave(c.excludedHost()) {
 			hosts = rest
 		}
 	}
 	return hosts
 }
 
-// besides counts the hosts other than primary, because a replica on the primary's own machine adds no safety.
-func besides(primary Peer, hosts []Peer) int { return len(without(slices.Clone(hosts), primary)) }
+// countExcept counts the hosts other than primary, because a replica on the primary's own machine adds no safety.
+func countExcept(primary Peer, hosts []Peer) int { return len(without(slices.Clone(hosts), primary)) }
 
 // withExtraSuccessors adds further hosts to placed for the shards that have a full host, so that the full host can leave during a move of
 // the primary or a change of the erasure code. Both wait for the full host. Until they end, a replica on the primary's own machine adds no
@@ -119,7 +119,7 @@ func (c Config) withExtraSuccessors(s Site, placed, kept [][]Peer) [][]Peer {
 			continue
 		}
 		for _, p := range hosts {
-			if min(besides(c.Owner, placed[i]), besides(c.excludedHost(), placed[i])) < wanted && !slices.Contains(placed[i], p) {
+			if min(countExcept(c.Owner, placed[i]), countExcept(c.excludedHost(), placed[i])) < wanted && !slices.Contains(placed[i], p) {
 				placed[i] = append(placed[i], p)
 			}
 		}

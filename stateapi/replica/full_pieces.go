@@ -31,17 +31,18 @@ func (o *Primary) unblock(shard int) {
 	for _, m := range o.shards[shard].members {
 		m.awaited = !m.learner
 		if m.gap && o.blocked(shard) {
-			m.holding = holding{}
+			m.memberSnapshot = memberSnapshot{}
 		}
 	}
 }
 
 // Verdict returns the verdict that the primary acts on when a replica has answered a Sync with v and is anchored in the given stripe. Taken
 // becomes Gap for a learner whose piece is unusable while a full host prevents rounds, so that the learner gets a full snapshot.
-func (o *Primary) Verdict(from Peer, shard int, v Verdict, holds Stripe) Verdict {
+func (o *Primary) Verdict(from Peer, shard int, v Verdict, stripe Stripe) Verdict {
 	s := &o.shards[shard]
 	m := s.member(from)
-	if v == Taken && m != nil && m.learner && o.blocked(shard) && !s.fits(&member{holding: holding{stripe: holds}}, o.data) {
+	usable := s.hasUsableSnapshot(&member{memberSnapshot: memberSnapshot{stripe: stripe}}, o.data)
+	if v == Taken && m != nil && m.learner && o.blocked(shard) && !usable {
 		return Gap
 	}
 	return v

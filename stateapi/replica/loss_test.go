@@ -14,31 +14,31 @@ import (
 func TestOnlyAStateThatMayHaveBeenWrittenHaltsItsDataflow(t *testing.T) {
 	t.Parallel()
 	def := stateapi.Definition{Name: stateapi.Name{Topology: "t"}, Shards: 2, Encoder: stateapi.DataflowEncoder}
-	join := func(s *story) {
+	join := func(s *scenario) {
 		s.view.Live = append(s.view.Live, replica.Candidate{Peer: "b"})
 		s.decide()
 	}
-	hasState := func(s *story, epoch uint64) { s.decide(replica.Report{From: "a", Epoch: epoch, HasState: true}) }
+	hasState := func(s *scenario, epoch uint64) { s.decide(replica.Report{From: "a", Epoch: epoch, HasState: true}) }
 	for name, c := range map[string]struct {
 		legacy bool
-		then   func(*story)
+		then   func(*scenario)
 		halts  bool
 	}{
 		"a host joins":                {then: join},
-		"a migration is announced":    {then: func(s *story) { s.view.Heir = "b"; join(s) }},
-		"an earlier state had data":   {then: func(s *story) { join(s); hasState(s, s.record.Config.Begun-1) }},
-		"the primary has data":        {halts: true, then: func(s *story) { join(s); hasState(s, 0) }},
-		"its report is outdated":      {halts: true, then: func(s *story) { join(s); hasState(s, s.record.Config.Begun) }},
-		"it had replicas":             {halts: true, then: func(s *story) { join(s); s.reportInSync(); s.live("a"); s.decide() }},
+		"a migration is announced":    {then: func(s *scenario) { s.view.Heir = "b"; join(s) }},
+		"an earlier state had data":   {then: func(s *scenario) { join(s); hasState(s, s.record.Config.Begun-1) }},
+		"the primary has data":        {halts: true, then: func(s *scenario) { join(s); hasState(s, 0) }},
+		"its report is outdated":      {halts: true, then: func(s *scenario) { join(s); hasState(s, s.record.Config.Begun) }},
+		"it had replicas":             {halts: true, then: func(s *scenario) { join(s); s.reportInSync(); s.live("a"); s.decide() }},
 		"the primary is a legacy one": {halts: true, legacy: true, then: join},
-		"the primary was downgraded": {halts: true, then: func(s *story) {
+		"the primary was downgraded": {halts: true, then: func(s *scenario) {
 			s.view.Live[0].Legacy = true
 			s.decide()
 			s.live("a")
 		}},
-		"it was loaded": {halts: true, then: func(s *story) { s.record = s.record.Loaded(s.view, "load", def, "a", true) }},
+		"it was loaded": {halts: true, then: func(s *scenario) { s.record = s.record.Loaded(s.view, "load", def, "a", true) }},
 	} {
-		s := &story{t: t, view: replica.View{Copies: 1, Home: "a", After: 6, Live: []replica.Candidate{{Peer: "a", Legacy: c.legacy}}}}
+		s := &scenario{t: t, view: replica.View{Copies: 1, Home: "a", After: 6, Live: []replica.Candidate{{Peer: "a", Legacy: c.legacy}}}}
 		s.record = s.record.Decide(s.view, []replica.Report{{Def: def, From: "a", Wanted: true}})
 		if first := s.record.Config; first.Epoch != first.Begun {
 			t.Errorf("%s: the first record is %+v", name, first)

@@ -41,7 +41,7 @@ func (c Config) preparesMove(s Site) bool {
 // over, not even the current primary, whose disk is full. In a migration, the task keeps running on the current primary meanwhile.
 func (c Config) lacksRoomToMove(s Site, p Peer) bool {
 	return s.isFull(c.Owner) && s.works(c.Owner) && slices.ContainsFunc(c.Copies, func(hosts []Peer) bool {
-		return slices.Contains(hosts, p) && !slices.Contains(hosts, c.Owner) && besides(p, hosts) < s.Copies
+		return slices.Contains(hosts, p) && !slices.Contains(hosts, c.Owner) && countExcept(p, hosts) < s.Copies
 	})
 }
 

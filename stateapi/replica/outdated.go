@@ -53,7 +53,7 @@ func (c *Replica) IsAheadOf(epoch uint64, k Knowledge) bool {
 // Doubt marks the primary's data as possibly outdated. The primary then contacts only the replicas of shard 0, until all of them have
 // answered that they are not ahead. newest is the number of the newest change in the primary's data, or 0.
 func (o *Primary) Doubt(newest uint64) {
-	o.doubting = true
+	o.unverified = true
 	o.knows = Knowledge{Below: newest + 1, Restarted: true}
 }
 
@@ -68,8 +68,8 @@ func (o *Primary) Compared(from Peer, shard int) {
 // for a host whose disk is full, so that the state can still be read and exported.
 func (o *Primary) Doubting() bool {
 	owesAnswer := func(m *member) bool { return !m.learner && !m.compared && !slices.Contains(o.full, m.peer) }
-	o.doubting = o.doubting && slices.ContainsFunc(o.shards[0].members, owesAnswer)
-	return o.doubting
+	o.unverified = o.unverified && slices.ContainsFunc(o.shards[0].members, owesAnswer)
+	return o.unverified
 }
 
 // withoutOutdated removes the recovery paths whose replica lacks a change that is final in another replica. A final change has been on all
@@ -82,8 +82,8 @@ func withoutOutdated(paths []RecoveryPath) []RecoveryPath {
 	return slices.DeleteFunc(paths, func(path RecoveryPath) bool { return path.Last < final })
 }
 
-// holds reports whether the record relies on a supervisor's data to have every acknowledged change.
-func (c Config) holds(p Peer) bool {
+// reliesOn reports whether the record relies on a supervisor's data to have every acknowledged change.
+func (c Config) reliesOn(p Peer) bool {
 	isPrimary := c.Opened && c.Owner == p
 	return isPrimary || c.Former == p || listsAny(c.sources(len(c.Copies)), p) || listsAny(c.Joining, p)
 }
@@ -92,7 +92,7 @@ func (c Config) holds(p Peer) bool {
 // data. CountsOn is false for the primary of a state of which no other data exists, because there is no newer data to wait for.
 func (c Config) CountsOn(p Peer) bool {
 	isAlone := c.Opened && c.Owner == p && !c.HasOtherData() && isEmpty(c.Joining)
-	return c.holds(p) && !isAlone
+	return c.reliesOn(p) && !isAlone
 }
 
 // withOutdated makes all data of a supervisor stale. If it is the primary, a recovery begins, which may have to wait for its sources.
@@ -119,7 +119,7 @@ func (w SetRecord) HasLeftOut(p Peer, earlier SetRecord) bool {
 	if earlier.Config.Opened && earlier.Config.Owner == p {
 		return w.Config.Owner != p
 	}
-	return earlier.Config.holds(p) && !w.Config.holds(p)
+	return earlier.Config.reliesOn(p) && !w.Config.reliesOn(p)
 }
 
 // Forked returns this record with a new history ID that current does not account for, which makes its data a conflict. All supervisors with

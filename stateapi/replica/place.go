@@ -49,7 +49,7 @@ func Place(task string, shards, replicas int, primary Peer, live []Candidate, ke
 			domains[c.Peer] = cmp.Or(c.Domain, string(c.Peer))
 		}
 	}
-	peers := eligible(domains, primary, replicas)
+	peers := allowedHosts(domains, primary, replicas)
 	placed := make([][]Peer, shards)
 	if len(peers) == 0 {
 		return placed
@@ -74,7 +74,7 @@ func Place(task string, shards, replicas int, primary Peer, live []Candidate, ke
 		// choice for the last shards.
 		limit := (i+1)*replicas/len(peers) + 1
 		for len(placed[i]) < replicas {
-			p := best(ranked, placed[i], domains, held, limit)
+			p := bestHost(ranked, placed[i], domains, held, limit)
 			placed[i] = append(placed[i], p)
 			held[p]++
 		}
@@ -121,12 +121,15 @@ func (l leveling) reassign(shard int, to Peer) {
 	if l.held[to] > l.mean || slices.Contains(hosts, to) {
 		return
 	}
-	beside := func(p Peer) int {
+	inDomainOf := func(p Peer) int {
 		return len(slices.DeleteFunc(slices.Clone(hosts), func(o Peer) bool { return l.domains[o] != l.domains[p] }))
 	}
 	from, limit := -1, max(l.mean, l.held[to]+1)
 	for i, p := range hosts {
-		if l.held[p] > limit && (l.domains[p] == l.domains[to] || beside(to) < beside(p)) {
+		if l.held[p] <= limit {
+			continue
+		}
+		if l.domains[p] == l.domains[to] || inDomainOf(to) < inDomainOf(p) {
 			from, limit = i, l.held[p]
 		}
 	}
@@ -148,9 +151,9 @@ func rank(task string, shard int, peers []Peer) []Peer {
 	return ranked
 }
 
-// eligible returns the sorted hosts outside the primary's failure domain if there are enough of them, and otherwise all hosts but the
+// allowedHosts returns the sorted hosts outside the primary's failure domain if there are enough of them, and otherwise all hosts but the
 // primary.
-func eligible(domains map[Peer]string, primary Peer, replicas int) []Peer {
+func allowedHosts(domains map[Peer]string, primary Peer, replicas int) []Peer {
 	var all, outside []Peer
 	for _, p := range slices.Sorted(maps.Keys(domains)) {
 		if p == primary {
@@ -167,10 +170,10 @@ func eligible(domains map[Peer]string, primary Peer, replicas int) []Peer {
 	return all
 }
 
-// best chooses the next replica host of a shard from ranked, without the hosts in taken. It returns the first host that has fewer than
+// bestHost chooses the next replica host of a shard from ranked, without the hosts in taken. It returns the first host that has fewer than
 // limit replicas and is in a failure domain that the shard does not use yet. Failing that, it returns the first host below the limit, or
 // else the least loaded host.
-func best(ranked, taken []Peer, domains map[Peer]string, held map[Peer]int, limit int) Peer {
+func bestHost(ranked, taken []Peer, domains map[Peer]string, held map[Peer]int, limit int) Peer {
 	free := slices.DeleteFunc(slices.Clone(ranked), func(p Peer) bool { return slices.Contains(taken, p) })
 	apart := func(p Peer) bool {
 		return !slices.ContainsFunc(taken, func(t Peer) bool { return domains[t] == domains[p] })

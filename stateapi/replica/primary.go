@@ -64,8 +64,8 @@ type Primary struct {
 	data       int    // the k of the erasure code (Config.Data)
 	full       []Peer // the replica hosts whose disks are full (Config.Full)
 
-	knows    Knowledge
-	doubting bool // the data may be outdated; see Doubting
+	knows      Knowledge
+	unverified bool // the data may be outdated; see Doubting
 }
 
 type primaryShard struct {
@@ -85,7 +85,7 @@ type member struct {
 	failed  bool   // a request to it has failed since it was last in sync
 	taken   uint64 // the number of the newest change that it has confirmed
 	due     uint64 // the number of the change that was in progress when it came in sync
-	holding
+	memberSnapshot
 
 	compared bool // it has answered a Sync, and so is not ahead of the primary
 }
@@ -135,10 +135,10 @@ func (o *Primary) Configure(shard int, epoch uint64, replicas, joining, learners
 // Syncs lists the replicas on a host that must be brought in sync. An empty name stands for all hosts.
 func (o *Primary) Syncs(to Peer) []Sync {
 	var out []Sync
-	doubting := o.Doubting()
+	unverified := o.Doubting()
 	o.each(to, func(shard int, s *primaryShard, m *member) {
-		isWitness := shard == 0 && !m.learner
-		if doubting && !isWitness {
+		isAskedFirst := shard == 0 && !m.learner
+		if unverified && !isAskedFirst {
 			return
 		}
 		if !m.synced && !m.gap {
@@ -172,7 +172,7 @@ func (o *Primary) Synced(from Peer, shard int, epoch uint64, at Position) {
 func (o *Primary) Lost(peer Peer) {
 	o.each(peer, func(_ int, _ *primaryShard, m *member) {
 		m.synced = false
-		m.heard = false
+		m.stripeKnown = false
 		m.gap = false
 		m.failed = m.failed || peer != ""
 	})
@@ -280,7 +280,7 @@ func (o *Primary) Ready() map[int][]Peer {
 	o.each("", func(shard int, s *primaryShard, m *member) {
 		ahead := o.current.Number == o.resent && !o.Certain(shard, o.current)
 		behind := o.current.Touches(shard) && o.current.Number == m.due && m.taken < m.due
-		if m.learner && m.synced && !behind && !ahead && s.fits(m, o.data) {
+		if m.learner && m.synced && !behind && !ahead && s.hasUsableSnapshot(m, o.data) {
 			ready[shard] = append(ready[shard], m.peer)
 		}
 	})

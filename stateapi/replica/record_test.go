@@ -14,16 +14,16 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// story is a task whose record changes step by step.
-type story struct {
+// scenario is a task whose record changes step by step.
+type scenario struct {
 	t      *testing.T
 	record replica.SetRecord
 	view   replica.View
 }
 
-func begin(t *testing.T, replicas int, live ...replica.Peer) *story {
+func begin(t *testing.T, replicas int, live ...replica.Peer) *scenario {
 	t.Helper()
-	s := &story{t: t, view: replica.View{Copies: replicas, Home: live[0], After: 6}}
+	s := &scenario{t: t, view: replica.View{Copies: replicas, Home: live[0], After: 6}}
 	s.live(live...)
 	s.decide(replica.Report{From: live[0], Wanted: true})
 	if c := s.record.Config; c.Epoch != 7 || c.Begun != 7 || c.Owner != live[0] || !c.Opened {
@@ -32,7 +32,7 @@ func begin(t *testing.T, replicas int, live ...replica.Peer) *story {
 	return s
 }
 
-func (s *story) live(peers ...replica.Peer) {
+func (s *scenario) live(peers ...replica.Peer) {
 	s.view.Live = nil
 	for _, p := range peers {
 		s.view.Live = append(s.view.Live, replica.Candidate{Peer: p})
@@ -40,7 +40,7 @@ func (s *story) live(peers ...replica.Peer) {
 }
 
 // decide lets Nimbus decide after some reports. A report without an epoch gets the newest one.
-func (s *story) decide(reports ...replica.Report) {
+func (s *scenario) decide(reports ...replica.Report) {
 	for i := range reports {
 		reports[i].Def = stateapi.Definition{Name: stateapi.Name{Topology: "t"}, Shards: 2}
 		if reports[i].Epoch == 0 {
@@ -51,7 +51,7 @@ func (s *story) decide(reports ...replica.Report) {
 }
 
 // reportInSync lets the primary report that all learners are in sync.
-func (s *story) reportInSync() {
+func (s *scenario) reportInSync() {
 	s.t.Helper()
 	ready := map[int][]replica.Peer{}
 	for i, peers := range s.record.Config.Learners {
@@ -64,7 +64,7 @@ func (s *story) reportInSync() {
 }
 
 // expectPrimary checks the state's primary, the epoch in which the state began, and the hosts for which the task waits.
-func (s *story) expectPrimary(primary replica.Peer, opened bool, begun uint64, missing ...replica.Peer) {
+func (s *scenario) expectPrimary(primary replica.Peer, opened bool, begun uint64, missing ...replica.Peer) {
 	s.t.Helper()
 	c := s.record.Config
 	if c.Owner != primary || c.Opened != opened || c.Begun != begun || !cmp.Equal(s.record.Missing, missing) {
@@ -227,10 +227,10 @@ func TestALearnerThatDiesAsItJoinsIsNotWaitedFor(t *testing.T) {
 func TestAStateGoesBackToItsFormerPrimary(t *testing.T) {
 	t.Parallel()
 	unsound := replica.Report{From: "c", Unsound: map[int][]replica.Peer{1: {"b"}}}
-	for name, then := range map[string]func(*story){
-		"ItsHostIsLost":       func(s *story) { s.live("a", "c") },
-		"ItsReplicaIsDamaged": func(s *story) { s.live("a", "b", "c"); s.decide(unsound) },
-		"ItsTaskIsBack":       func(s *story) { s.view.Home = "a" },
+	for name, then := range map[string]func(*scenario){
+		"ItsHostIsLost":       func(s *scenario) { s.live("a", "c") },
+		"ItsReplicaIsDamaged": func(s *scenario) { s.live("a", "b", "c"); s.decide(unsound) },
+		"ItsTaskIsBack":       func(s *scenario) { s.view.Home = "a" },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -175,7 +175,7 @@ func (c *Replica) Sync(epoch uint64, p Position, current uint64) (Verdict, Effec
 	if current != 0 && c.Written == current { // a new primary is resending a Write that is already final here
 		p.Last, p.Written = current, current
 	}
-	e, ok := c.toward(p)
+	e, ok := c.stepsTo(p)
 	if !ok {
 		return Gap, Effect{}
 	}
@@ -183,9 +183,9 @@ func (c *Replica) Sync(epoch uint64, p Position, current uint64) (Verdict, Effec
 	return Taken, e
 }
 
-// toward returns the steps for p's undecided Write and Prepare after which p has the same keys and undecided parts as the position to. It
+// stepsTo returns the steps for p's undecided Write and Prepare after which p has the same keys and undecided parts as the position to. It
 // returns false if no combination of steps achieves that.
-func (p Position) toward(to Position) (Effect, bool) {
+func (p Position) stepsTo(to Position) (Effect, bool) {
 	for _, writing := range []Step{Leave, Apply, Forget} {
 		for _, pending := range []Step{Leave, Apply, Forget} {
 			next, e := p, Effect{}

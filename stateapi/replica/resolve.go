@@ -42,7 +42,7 @@ func Resolve(found []Replica) (Decision, error) {
 		case w.Number == 0:
 		case done[w.Number] || newest > w.Number:
 			d.Writing[i] = p.Settle()
-		case everywhere(found, w, func(c Replica) Change { return c.Writing }):
+		case isInAllShards(found, w, func(c Replica) Change { return c.Writing }):
 			d.Writing[i], p.Writing, p.Last = Apply, Change{}, w.Number-1
 			d.Current = w
 		default: // Last goes back here too, because a later primary may send this Write again
@@ -52,7 +52,7 @@ func Resolve(found []Replica) (Decision, error) {
 		case r.Number == 0:
 		case done[r.Number]:
 			d.Pending[i] = p.end(Apply)
-		case everywhere(found, r, func(c Replica) Change { return c.Pending }):
+		case isInAllShards(found, r, func(c Replica) Change { return c.Pending }):
 			d.Prepared = r
 		default:
 			d.Pending[i] = p.end(Forget)
@@ -61,8 +61,8 @@ func Resolve(found []Replica) (Decision, error) {
 	return d, nil
 }
 
-// everywhere reports whether every shard that the change r touches has r as the undecided change that kept returns.
-func everywhere(found []Replica, r Change, kept func(Replica) Change) bool {
+// isInAllShards reports whether every shard that the change r touches has r as the undecided change that kept returns.
+func isInAllShards(found []Replica, r Change, kept func(Replica) Change) bool {
 	for i, c := range found {
 		if r.Touches(i) && kept(c).Number != r.Number {
 			return false

@@ -21,11 +21,11 @@ type coding struct {
 	renew   bool   // a replica host has asked for a new round
 }
 
-// holding is what the primary knows about the snapshot of one replica or learner.
-type holding struct {
-	heard  bool // the member has reported its stripe since the connection was last lost
-	gap    bool // the member has no usable data, and waits for a round to get the shard
-	stripe Stripe
+// memberSnapshot is what the primary knows about the snapshot of one replica or learner.
+type memberSnapshot struct {
+	stripeKnown bool // the member has reported its stripe since the connection was last lost
+	gap         bool // the member has no usable data, and waits for a round to get the shard
+	stripe      Stripe
 }
 
 // Round is one attempt to code a shard into a new stripe.
@@ -47,7 +47,7 @@ func (o *Primary) Code(data int) {
 	o.data = data
 	o.each("", func(_ int, _ *primaryShard, m *member) {
 		if m.gap && data == 0 {
-			m.holding = holding{}
+			m.memberSnapshot = memberSnapshot{}
 		}
 	})
 }
@@ -55,7 +55,7 @@ func (o *Primary) Code(data int) {
 // Holds records which stripe a host's replica of a shard uses as its snapshot. The zero Stripe stands for a full snapshot.
 func (o *Primary) Holds(from Peer, shard int, s Stripe) {
 	if m := o.shards[shard].member(from); m != nil {
-		m.holding = holding{heard: true, stripe: s}
+		m.memberSnapshot = memberSnapshot{stripeKnown: true, stripe: s}
 	}
 }
 
@@ -64,7 +64,8 @@ func (o *Primary) Holds(from Peer, shard int, s Stripe) {
 func (o *Primary) Lacks(from Peer, shard int) bool {
 	coded := o.data > 0 && !o.blocked(shard)
 	if m := o.shards[shard].member(from); m != nil {
-		m.lacks, m.holding = true, holding{heard: coded, gap: coded}
+		m.lacks = true
+		m.memberSnapshot = memberSnapshot{stripeKnown: coded, gap: coded}
 	}
 	return coded
 }
@@ -80,12 +81,16 @@ func (o *Primary) Renew(from Peer, shard int, of Stripe) {
 // Due reports whether a shard needs a round of erasure coding, and the round can begin now.
 func (o *Primary) Due(shard int) bool {
 	s := &o.shards[shard]
-	return s.known() && len(s.members) >= max(o.data, 1) && (s.renew || !s.uniform(o.data)) && !o.awaitsSuccessor(shard)
+	if !s.knowsAllStripes() || len(s.members) < max(o.data, 1) {
+		return false
+	}
+	needed := s.renew || !s.hasUniformStripe(o.data)
+	return needed && !o.awaitsSuccessor(shard)
 }
 
 // Coded reports whether all replicas are known to use the code that was last passed to Code.
 func (o *Primary) Coded() bool {
-	return !slices.ContainsFunc(o.shards, func(s primaryShard) bool { return !s.known() || !s.uniform(o.data) })
+	return !slices.ContainsFunc(o.shards, func(s primaryShard) bool { return !s.knowsAllStripes() || !s.hasUniformStripe(o.data) })
 }
 
 // BeginRound begins a round that is Due, with a snapshot at a position (see Ahead). id identifies the new stripe, and must be random and
@@ -123,21 +128,22 @@ func (o *Primary) Staged(r Round) bool {
 // EndRound ends a round, whether or not it succeeded. The caller has called Holds or Lost for each host that it tried to anchor.
 func (o *Primary) EndRound(r Round) { o.shards[r.Shard].running = false }
 
-// known reports whether no round is running, and the primary knows the stripe of each of the shard's replicas and learners.
-func (s *primaryShard) known() bool {
-	return !s.running && !slices.ContainsFunc(s.members, func(m *member) bool { return !m.heard })
+// knowsAllStripes reports whether no round is running, and the primary knows the stripe of each of the shard's replicas and learners.
+func (s *primaryShard) knowsAllStripes() bool {
+	return !s.running && !slices.ContainsFunc(s.members, func(m *member) bool { return !m.stripeKnown })
 }
 
-// uniform reports whether all replicas and learners of the shard are anchored in the same stripe, and that stripe's k is data.
-func (s *primaryShard) uniform(data int) bool {
+// hasUniformStripe reports whether all replicas and learners of the shard are anchored in the same stripe, and that stripe's k is data.
+func (s *primaryShard) hasUniformStripe(data int) bool {
 	return !slices.ContainsFunc(s.members, func(m *member) bool {
-		return m.gap || m.stripe.Data != data || m.stripe != s.members[0].stripe || m.learner && !s.fits(m, data)
+		isUnusableLearner := m.learner && !s.hasUsableSnapshot(m, data)
+		return m.gap || m.stripe.Data != data || m.stripe != s.members[0].stripe || isUnusableLearner
 	})
 }
 
-// fits reports whether a learner has a full snapshot, or a piece of the shard's current stripe whose k is data. A host that returns with an
+// hasUsableSnapshot reports whether a learner has a full snapshot, or a piece of the shard's current stripe whose k is data. A host that returns with an
 // old replica can be in sync, yet hold a piece of a stripe whose other pieces are gone.
-func (s *primaryShard) fits(m *member, data int) bool {
+func (s *primaryShard) hasUsableSnapshot(m *member, data int) bool {
 	return !m.stripe.Coded() || m.stripe == s.stripe && m.stripe.Data == data
 }
 

@@ -24,8 +24,8 @@ func (w SetRecord) CheckSafety(next SetRecord, v View, reports []Report) error {
 		return nil // An operator removes the state or chooses its data, or claims contradict the record.
 	}
 	for shard := range int(w.Def.Shards) {
-		had := countWorking(w.Config.complete(shard), shard, v.Live, reports)
-		has := len(next.Config.promised(shard))
+		had := countWorking(w.Config.completeHosts(shard), shard, v.Live, reports)
+		has := len(next.Config.plannedHosts(shard))
 		if next.Config.Begun != w.Config.Begun {
 			has = 0
 		}
@@ -41,13 +41,13 @@ func (w SetRecord) CheckSafety(next SetRecord, v View, reports []Report) error {
 func (w SetRecord) FewestReplicas(live []Candidate) int {
 	fewest := 1 + w.Copies
 	for shard := range int(w.Def.Shards) {
-		fewest = min(fewest, countWorking(w.Config.complete(shard), shard, live, nil))
+		fewest = min(fewest, countWorking(w.Config.completeHosts(shard), shard, live, nil))
 	}
 	return fewest
 }
 
-// promised returns the primary and the hosts in Copies, which are the supervisors that have a shard once the record is Opened.
-func (c Config) promised(shard int) []Peer {
+// plannedHosts returns the primary and the hosts in Copies, which are the supervisors that have a shard once the record is Opened.
+func (c Config) plannedHosts(shard int) []Peer {
 	if c.Owner == "" {
 		return nil
 	}
@@ -59,9 +59,9 @@ func (c Config) promised(shard int) []Peer {
 	return slices.Compact(all)
 }
 
-// complete returns the supervisors from plannedHosts that have all of the shard now.
-func (c Config) complete(shard int) []Peer {
-	return slices.DeleteFunc(c.promised(shard), func(p Peer) bool {
+// completeHosts returns the supervisors from plannedHosts that have all of the shard now.
+func (c Config) completeHosts(shard int) []Peer {
+	return slices.DeleteFunc(c.plannedHosts(shard), func(p Peer) bool {
 		if c.Opened {
 			return c.Lost && p == c.Owner
 		}
@@ -70,8 +70,8 @@ func (c Config) complete(shard int) []Peer {
 }
 
 // countWorking counts the hosts of a shard that are alive, neither suspect nor blocking, and not shown by a report to have failed.
-func countWorking(holders []Peer, shard int, live []Candidate, reports []Report) (count int) {
-	for _, p := range holders {
+func countWorking(hosts []Peer, shard int, live []Candidate, reports []Report) (count int) {
+	for _, p := range hosts {
 		s := Site{Live: live}
 		failed := slices.ContainsFunc(reports, func(r Report) bool { return r.showsFailureOf(p, shard) })
 		if s.works(p) && !s.isOut(p) && !failed {

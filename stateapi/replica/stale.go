@@ -56,14 +56,14 @@ func (c Config) hasStale() bool { return len(c.StalePrimaries) > 0 || !isEmpty(c
 // state.
 func (c Config) KeepsStalePrimary(p Peer) bool { return slices.Contains(c.StalePrimaries, p) }
 
-// withoutSucceeded stops listing the eligible and stale data that complete replicas have replaced, so that its supervisors delete it. c
+// withoutReplacedData stops listing the eligible and stale data that complete replicas have replaced, so that its supervisors delete it. c
 // must be Opened.
-func (c Config) withoutSucceeded(s Site) Config {
+func (c Config) withoutReplacedData(s Site) Config {
 	complete := true // Every shard has all its replicas.
 	settled := true  // Every shard has as many replicas as the site has room for, and can be recovered from them.
 	for i := range s.Shards {
 		_, working := partition(ofShard(c.Copies, i), s.isOut)
-		replicas := besides(c.Owner, working)
+		replicas := countExcept(c.Owner, working)
 		building := len(ofShard(c.Learners, i))+len(ofShard(c.Joining, i)) > 0
 		settled = settled && !building && replicas >= max(c.Need, 1)
 		if replicas >= max(s.Copies, c.Need) {
@@ -94,8 +94,8 @@ func (w SetRecord) StaleHolders(live []Candidate) []Peer {
 	if primary := w.Config.liveStalePrimary(s); primary != "" {
 		return []Peer{primary}
 	}
-	_, holders := w.Config.withStaleSources(s)
-	return holders
+	_, hosts := w.Config.withStaleSources(s)
+	return hosts
 }
 
 // liveStalePrimary returns the newest stale primary that is alive, or "".
@@ -134,8 +134,8 @@ func (c Config) withStaleSources(s Site) (sources [][]Peer, added []Peer) {
 // fromStale applies an operator's decision to continue from stale data. It prefers a stale primary to stale replicas, because all shards of
 // a primary are from the same moment.
 func (w SetRecord) fromStale(v View) SetRecord {
-	holders := w.StaleHolders(v.Live)
-	if len(holders) == 0 {
+	hosts := w.StaleHolders(v.Live)
+	if len(hosts) == 0 {
 		return w
 	}
 	s := w.site(v)
@@ -144,7 +144,7 @@ func (w SetRecord) fromStale(v View) SetRecord {
 		return w
 	}
 	sources, _ := w.Config.withStaleSources(s)
-	w.Config = w.Config.recovering(s, cmp.Or(v.Home, holders[0]), sources).withStaleFormer()
+	w.Config = w.Config.recovering(s, cmp.Or(v.Home, hosts[0]), sources).withStaleFormer()
 	return w
 }
 

@@ -121,8 +121,10 @@ type RecoveryPath struct {
 func RecoveryPaths(offers []Offer) []RecoveryPath {
 	var paths []RecoveryPath
 	for _, o := range offers {
-		if w := (RecoveryPath{o, holders(offers, o.Stripe)}); o.Complete && (!o.Stripe.Coded() || w.Holders != nil) {
-			paths = append(paths, w)
+		path := RecoveryPath{o, pieceHosts(offers, o.Stripe)}
+		hasSnapshot := !o.Stripe.Coded() || path.Holders != nil
+		if o.Complete && hasSnapshot {
+			paths = append(paths, path)
 		}
 	}
 	paths = withoutOutdated(paths)
@@ -132,8 +134,8 @@ func RecoveryPaths(offers []Offer) []RecoveryPath {
 	return paths
 }
 
-// holders returns the host of each piece of a coded stripe, or nil if there are too few pieces.
-func holders(offers []Offer, s Stripe) []Peer {
+// pieceHosts returns the host of each piece of a coded stripe, or nil if there are too few pieces.
+func pieceHosts(offers []Offer, s Stripe) []Peer {
 	if !s.Coded() {
 		return nil
 	}
