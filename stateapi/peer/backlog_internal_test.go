@@ -27,11 +27,20 @@ func TestAHostTakesABacklogUpToItsFirstGap(t *testing.T) {
 	}
 	queue[100].previous++
 	h, parts := backlogRequest(def, 0, queue, false)
+	if len(parts) != maxBacklogChanges {
+		t.Errorf("the request has %d changes, want %d", len(parts), maxBacklogChanges)
+	}
 	body := bytes.Join(parts, nil)
 	for range 2 {
 		answers, err := k.applyBacklog(ctx, h, body)
-		if last := k.tasks[def.Name].shards[0].Last; err != nil || answers[0].Verdict != replica.Gap || last != 100 || len(parts) != maxBacklogChanges {
-			t.Errorf("it has %d of %d changes: %+v, %v", last, len(parts), answers, err)
+		if err != nil {
+			t.Fatalf("applyBacklog: %v", err)
+		}
+		if got := answers[0].Verdict; got != replica.Gap {
+			t.Errorf("the verdict is %v, want Gap (%v)", got, replica.Gap)
+		}
+		if last := k.tasks[def.Name].shards[0].Last; last != 100 {
+			t.Errorf("the replica's last change is %d, want 100", last)
 		}
 	}
 	for _, size := range []int{-1, 1 << 31} {

@@ -136,8 +136,15 @@ func TestNoFlippedBitOfACheckpointIsBelieved(t *testing.T) {
 		text[i] ^= 1
 		noError(t, errors.Join(os.Remove(path), os.WriteFile(path, text, 0o600)))
 		next := NewReplicaHost(k.dir, zap.NewNop())
-		if from, err := next.loadCheckpoint(); from != 0 || err != nil || len(next.tasks) > 0 {
-			t.Fatalf("%s: goes on at %d, %v", text, from, err)
+		from, err := next.loadCheckpoint()
+		if err != nil {
+			t.Fatalf("%s: loadCheckpoint returns %v, want no error", text, err)
+		}
+		if from != 0 {
+			t.Fatalf("%s: the replay begins at %d, want 0", text, from)
+		}
+		if len(next.tasks) > 0 {
+			t.Fatalf("%s: %d tasks were loaded, want none", text, len(next.tasks))
 		}
 		text[i] ^= 1
 	}

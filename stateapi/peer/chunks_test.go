@@ -31,8 +31,11 @@ func TestChunksEndWithImages(t *testing.T) {
 		at := 0
 		err := eachChunk(bytes.NewReader(all), int64(len(all)), func(length int64) error {
 			at += int(length)
-			if length <= 0 || length > maxChunk || length < maxChunk && !slices.Contains(ends, at) {
-				t.Errorf("a piece of %d bytes ends at %d, images at %v", length, at, ends)
+			if length <= 0 || length > maxChunk {
+				t.Errorf("a chunk has %d bytes, want 1 to %d", length, maxChunk)
+			}
+			if length < maxChunk && !slices.Contains(ends, at) {
+				t.Errorf("a chunk of %d bytes ends at %d, want the end of an image: %v", length, at, ends)
 			}
 			if length > chunk && slices.ContainsFunc(ends, func(end int) bool { return at-int(length) < end && end < at }) {
 				t.Errorf("a piece of %d bytes that ends at %d has several images of %v", length, at, ends)

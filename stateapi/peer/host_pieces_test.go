@@ -157,8 +157,15 @@ func TestCheckpointsOfEachLayout(t *testing.T) {
 		}
 		noError(t, os.WriteFile(path, file, 0o600))
 		next := NewReplicaHost(k.dir, zap.NewNop())
-		if _, err := next.loadCheckpoint(); (err == nil) != known || known && next.allShards()[0].held.Position != at {
-			t.Errorf("layout %s: %+v, %v", number, next.allShards(), err)
+		_, err := next.loadCheckpoint()
+		if (err == nil) != known {
+			t.Fatalf("layout %s: loadCheckpoint returns %v, want success: %v", number, err, known)
+		}
+		if !known {
+			continue
+		}
+		if got := next.allShards()[0].held.Position; got != at {
+			t.Errorf("layout %s: the position is %+v, want %+v", number, got, at)
 		}
 	}
 }

@@ -55,12 +55,23 @@ func TestThePrimaryOfARemovedStateRemovesNoReplicas(t *testing.T) {
 	other := task1()
 	other.Shards = 16
 	items, _, err := k.seal(t.Context(), head{Task: other, Items: []item{{Shard: 9, Epoch: 4}}})
-	if held := k.allShards(); err != nil || items[0].Verdict != replica.Refused || items[0].Epoch != 5 || !held[0].held.Complete {
-		t.Errorf("an older state: %+v, %v; left is %+v", items, err, held)
+	noError(t, err)
+	if got := items[0].Verdict; got != replica.Refused {
+		t.Errorf("an older state gets the verdict %v, want Refused (%v)", got, replica.Refused)
+	}
+	if got := items[0].Epoch; got != 5 {
+		t.Errorf("an older state is told the epoch %d, want 5", got)
+	}
+	if got := k.allShards()[0].held; !got.Complete {
+		t.Errorf("an older state leaves the replica %+v, want it complete", got)
 	}
 	items, _, err = k.seal(t.Context(), head{Task: other, Items: []item{{Shard: 9, Epoch: 6}}})
-	if held := k.allShards(); err != nil || items[0].Verdict != replica.Taken || held[0].task != other {
-		t.Errorf("a newer state: %+v, %v; left is %+v", items, err, held)
+	noError(t, err)
+	if got := items[0].Verdict; got != replica.Taken {
+		t.Errorf("a newer state gets the verdict %v, want Taken (%v)", got, replica.Taken)
+	}
+	if got := k.allShards()[0].task; got != other {
+		t.Errorf("a newer state leaves a replica of %+v, want %+v", got, other)
 	}
 }
 

@@ -145,8 +145,15 @@ func TestOnlyTargetsThatAskGetInterleavedCommits(t *testing.T) {
 		if err == nil && source.feed.Queued() > 0 {
 			err = source.tail(ctx, send)
 		}
-		if source.close(); err != nil || between != asks || after == asks {
-			t.Errorf("asked: %v, commit between the images: %v, after them: %v, %v", asks, between, after, err)
+		source.close()
+		if err != nil {
+			t.Errorf("with Interleave %v, the source fails: %v", asks, err)
+		}
+		if between != asks {
+			t.Errorf("with Interleave %v, commits came between the images: %v, want %v", asks, between, asks)
+		}
+		if after == asks {
+			t.Errorf("with Interleave %v, commits came after the images: %v, want %v", asks, after, !asks)
 		}
 	}
 	stop()

@@ -154,8 +154,11 @@ func TestALostMachineLosesNothing(t *testing.T) {
 		s.lose(b.m.id)
 		s.move(b.def, next)
 		has, txid := b.open(s.machines[next])
-		if i == 0 && (!has || txid != 99) {
-			t.Fatalf("what was prepared: %v %d", has, txid)
+		if i == 0 && !has {
+			t.Fatal("the recovered state has no prepared batch, want the batch of txid 99")
+		}
+		if i == 0 && txid != 99 {
+			t.Fatalf("the prepared batch has txid %d, want 99", txid)
 		}
 		b.check()
 		if i == 0 {

@@ -45,8 +45,14 @@ func TestNoStateBeginsEmptyBesideAClaim(t *testing.T) {
 		"unlabelled beside labelled":   {[]replica.Claim{unlabelled("a", true, 9), primaryOfNewHistory("b", 2)}, ""},
 	} {
 		w := replica.SetRecord{}.Decide(wantedBy("c", 3, c.claims...))
-		if w.Config.Owner != c.primary || len(w.Discarded) > 0 || (len(w.Rivals(c.claims)) == 0) != w.Exists() {
-			t.Errorf("%s: %+v", name, w)
+		if w.Config.Owner != c.primary {
+			t.Errorf("%s: the primary is %q, want %q", name, w.Config.Owner, c.primary)
+		}
+		if len(w.Discarded) > 0 {
+			t.Errorf("%s: the discarded histories are %+v, want none", name, w.Discarded)
+		}
+		if rivals := w.Rivals(c.claims); (len(rivals) == 0) != w.Exists() {
+			t.Errorf("%s: a state exists: %v, with %d conflicting claims; want a state exactly if none conflicts", name, w.Exists(), len(rivals))
 		}
 	}
 }

@@ -25,8 +25,11 @@ func TestAFullHostWaitsForItsSuccessorOnlyIfThePrimaryCanBuildOne(t *testing.T) 
 		w := stateOn(1, "a", "b")
 		v := replica.View{Live: c.live, Home: "a", Copies: 1}
 		next := w.Decide(v, nil)
-		if slices.Contains(next.Config.Copies[0], "b") != c.kept || !c.kept && !next.Config.Names("c", 0) {
-			t.Errorf("%s: %+v", name, next.Config)
+		if kept := slices.Contains(next.Config.Copies[0], "b"); kept != c.kept {
+			t.Errorf("%s: b keeps its replica: %v, want %v", name, kept, c.kept)
+		}
+		if !c.kept && !next.Config.Names("c", 0) {
+			t.Errorf("%s: the configuration is %+v, want it to name c in place of b", name, next.Config)
 		}
 		if err := w.CheckSafety(next, v, nil); (err == nil) != c.kept {
 			t.Errorf("%s: the check for lost copies gives %v", name, err)

@@ -27,8 +27,14 @@ func TestOnlyAnEarlyWriteMayBeTakenBack(t *testing.T) {
 		r := replica.Replica{Epoch: 2, Complete: true}
 		r.Advance(replica.Change{Number: c.number, Kind: c.kind, Shards: 1})
 		knows := replica.Knowledge{Below: 10, Restarted: c.restarted}
-		if r.IsAheadOf(2, knows) != c.ahead || r.IsAheadOf(1, knows) || r.IsAheadOf(2, replica.Knowledge{}) {
-			t.Errorf("%+v is misjudged", c)
+		if got := r.IsAheadOf(2, knows); got != c.ahead {
+			t.Errorf("%+v: IsAheadOf its primary = %v, want %v", c, got, c.ahead)
+		}
+		if r.IsAheadOf(1, knows) {
+			t.Errorf("%+v: IsAheadOf the primary of an earlier epoch = true, want false", c)
+		}
+		if r.IsAheadOf(2, replica.Knowledge{}) {
+			t.Errorf("%+v: IsAheadOf a primary that sends no Knowledge = true, want false", c)
 		}
 	}
 }

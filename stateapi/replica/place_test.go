@@ -45,8 +45,14 @@ func TestPlaceBounds(t *testing.T) {
 		placed := replica.Place(rapid.String().Draw(t, "task"), 32, replicas, "s0", live, nil)
 		want := min(replicas, n-1)
 		for shard, peers := range placed {
-			if len(peers) != want || slices.Contains(peers, "s0") || len(slices.Compact(slices.Sorted(slices.Values(peers)))) != want {
-				t.Fatalf("shard %d has replicas %v, want %d different ones without the primary", shard, peers, want)
+			if len(peers) != want {
+				t.Fatalf("shard %d has the replica hosts %v, want %d", shard, peers, want)
+			}
+			if slices.Contains(peers, "s0") {
+				t.Fatalf("shard %d has the replica hosts %v, want them without the primary s0", shard, peers)
+			}
+			if len(slices.Compact(slices.Sorted(slices.Values(peers)))) != want {
+				t.Fatalf("shard %d has the replica hosts %v, want no host twice", shard, peers)
 			}
 		}
 		for p, held := range loads(placed) {

@@ -26,8 +26,17 @@ func begin(t *testing.T, replicas int, live ...replica.Peer) *scenario {
 	s := &scenario{t: t, view: replica.View{Copies: replicas, Home: live[0], After: 6}}
 	s.live(live...)
 	s.decide(replica.Report{From: live[0], Wanted: true})
-	if c := s.record.Config; c.Epoch != 7 || c.Begun != 7 || c.Owner != live[0] || !c.Opened {
-		t.Fatalf("the first record is %+v", c)
+	if epoch := s.record.Config.Epoch; epoch != 7 {
+		t.Fatalf("the first record has the epoch %d, want 7", epoch)
+	}
+	if begun := s.record.Config.Begun; begun != 7 {
+		t.Fatalf("the state began in epoch %d, want 7", begun)
+	}
+	if primary := s.record.Config.Owner; primary != live[0] {
+		t.Fatalf("the first primary is %q, want %q", primary, live[0])
+	}
+	if !s.record.Config.Opened {
+		t.Fatal("the first record is not Opened, want it Opened")
 	}
 	return s
 }
@@ -67,8 +76,17 @@ func (s *scenario) reportInSync() {
 func (s *scenario) expectPrimary(primary replica.Peer, opened bool, begun uint64, missing ...replica.Peer) {
 	s.t.Helper()
 	c := s.record.Config
-	if c.Owner != primary || c.Opened != opened || c.Begun != begun || !cmp.Equal(s.record.Missing, missing) {
-		s.t.Fatalf("want %s, opened %v, begun %d, missing %v; have %+v", primary, opened, begun, missing, s.record)
+	if c.Owner != primary {
+		s.t.Fatalf("the primary is %q, want %q", c.Owner, primary)
+	}
+	if c.Opened != opened {
+		s.t.Fatalf("Opened is %v, want %v", c.Opened, opened)
+	}
+	if c.Begun != begun {
+		s.t.Fatalf("the state began in epoch %d, want %d", c.Begun, begun)
+	}
+	if !cmp.Equal(s.record.Missing, missing) {
+		s.t.Fatalf("the missing supervisors are %#v, want %#v", s.record.Missing, missing)
 	}
 }
 
@@ -208,8 +226,14 @@ func TestTheEndOfAMoveLeavesARecoveryAlone(t *testing.T) {
 	s.view.Heir = ""
 	s.decide()
 	s.decide(replica.Report{From: "b", Epoch: named, HasState: true})
-	if c := s.record.Config; c.Owner != "b" || !c.Opened || c.Heir != (replica.MigrationTarget{}) {
-		t.Errorf("%+v", c)
+	if primary := s.record.Config.Owner; primary != "b" {
+		t.Errorf("the primary is %q, want b", primary)
+	}
+	if !s.record.Config.Opened {
+		t.Error("the record is not Opened, want it Opened")
+	}
+	if target := s.record.Config.Heir; target != (replica.MigrationTarget{}) {
+		t.Errorf("the migration target is %+v, want none", target)
 	}
 }
 

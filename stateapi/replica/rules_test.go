@@ -28,8 +28,14 @@ func TestReplicaRefusesAnOldEpochAndAGap(t *testing.T) {
 	if v, e := c.Append(3, replica.Change{Number: 7, Kind: replica.Prepare, Shards: 1}, 6); v != replica.Taken || e != (replica.Effect{}) {
 		t.Errorf("a record again: %v %v", v, e)
 	}
-	if c.Seal(2) || !c.Seal(4) || c.Epoch != 4 {
-		t.Errorf("seals: epoch is %d", c.Epoch)
+	if c.Seal(2) {
+		t.Error("Seal with an older epoch = true, want false")
+	}
+	if !c.Seal(4) {
+		t.Error("Seal with a newer epoch = false, want true")
+	}
+	if c.Epoch != 4 {
+		t.Errorf("the epoch after the seals is %d, want 4", c.Epoch)
 	}
 	if v, _ := c.Append(3, replica.Change{Number: 8, Kind: replica.Prepare, Shards: 1}, 7); v != replica.Refused {
 		t.Errorf("a record after the seal: %v", v)
@@ -53,8 +59,15 @@ func TestPrimaryWaitsForEveryReplicaAndNotForLearners(t *testing.T) {
 		t.Errorf("waits for the wrong ones (-want +got):\n%s", diff)
 	}
 	o.Synced("b", 1, 1, replica.Position{})
-	if sends := o.Sends("b"); len(sends) != 1 || sends[0].Shard != 1 || sends[0].Previous != 0 {
-		t.Errorf("sends %v", sends)
+	sends := o.Sends("b")
+	if len(sends) != 1 {
+		t.Fatalf("b is sent %+v, want one part", sends)
+	}
+	if sends[0].Shard != 1 {
+		t.Errorf("b is sent shard %d, want 1", sends[0].Shard)
+	}
+	if sends[0].Previous != 0 {
+		t.Errorf("the preceding change is %d, want 0", sends[0].Previous)
 	}
 	o.Answered("b", 1, 1, o.Current().Number, replica.Taken)
 	if !o.Done() {
@@ -100,9 +113,17 @@ func TestResolve(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff([][]replica.Step{c.writing, c.pending}, [][]replica.Step{d.Writing, d.Pending}); diff != "" ||
-				d.Prepared.Number != c.prepared || d.At[0].CommittedTx != c.tx {
-				t.Errorf("got %+v\n%s", d, diff)
+			if diff := cmp.Diff(c.writing, d.Writing); diff != "" {
+				t.Errorf("steps for the Writes (-want +got):\n%s", diff)
+			}
+			if diff := cmp.Diff(c.pending, d.Pending); diff != "" {
+				t.Errorf("steps for the Prepares (-want +got):\n%s", diff)
+			}
+			if d.Prepared.Number != c.prepared {
+				t.Errorf("the prepared change is %d, want %d", d.Prepared.Number, c.prepared)
+			}
+			if d.At[0].CommittedTx != c.tx {
+				t.Errorf("the committed txid is %d, want %d", d.At[0].CommittedTx, c.tx)
 			}
 		})
 	}
