@@ -30,9 +30,9 @@ func newReplicaHost(t *testing.T) *ReplicaHost {
 	return k
 }
 
-// TestCheckpointNamesOnlyWhatIsDurable writes a checkpoint while a journal entry is not synced yet. After a power loss, the checkpoint must
+// TestACheckpointRefersOnlyToSyncedJournalEntries writes a checkpoint while a journal entry is not synced yet. After a power loss, the checkpoint must
 // not refer to a part that the journal lacks.
-func TestCheckpointNamesOnlyWhatIsDurable(t *testing.T) {
+func TestACheckpointRefersOnlyToSyncedJournalEntries(t *testing.T) {
 	t.Parallel()
 	k := newReplicaHost(t)
 	if _, _, err := k.journal.Append(1, []byte("record")); err != nil {
@@ -55,8 +55,8 @@ func (k *ReplicaHost) bases(t *testing.T) []string {
 	return all
 }
 
-// TestImagesThatAreNotTakenGo sends images whose journal entry finds no space, and others that belong to no shard.
-func TestImagesThatAreNotTakenGo(t *testing.T) {
+// TestRejectedSnapshotFilesAreRemoved sends images whose journal entry finds no space, and others that belong to no shard.
+func TestRejectedSnapshotFilesAreRemoved(t *testing.T) {
 	t.Parallel()
 	k := newReplicaHost(t)
 	whole := k.journal
@@ -88,8 +88,8 @@ func TestImagesThatAreNotTakenGo(t *testing.T) {
 	}
 }
 
-// TestTidyingHoldsUpNoReaders removes obsolete files while one recovery reads replicas, and lets another recovery begin.
-func TestTidyingHoldsUpNoReaders(t *testing.T) {
+// TestFileRemovalDoesNotBlockReaders removes obsolete files while one recovery reads replicas, and lets another recovery begin.
+func TestFileRemovalDoesNotBlockReaders(t *testing.T) {
 	t.Parallel()
 	k := newReplicaHost(t)
 	f, err := k.newBase()
@@ -124,7 +124,7 @@ func TestTidyingHoldsUpNoReaders(t *testing.T) {
 	}
 }
 
-func TestNoFlippedBitOfACheckpointIsBelieved(t *testing.T) {
+func TestACheckpointWithAFlippedBitIsIgnored(t *testing.T) {
 	t.Parallel()
 	k := newReplicaHost(t)
 	k.replaceBase(t)

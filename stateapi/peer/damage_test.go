@@ -65,7 +65,7 @@ func TestDamagedStateComesFromItsReplicas(t *testing.T) {
 	}
 }
 
-// TestDamagedStateWithoutReplicas checks that such a state is reported as damaged until somebody removes it.
+// TestDamagedStateWithoutReplicas checks that a damaged state without replicas is reported as damaged until somebody removes it.
 func TestDamagedStateWithoutReplicas(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 0, 1)
@@ -138,7 +138,7 @@ func replicatedSite(t *testing.T) (s *site, b *bolt, file string) {
 	return s, b, s.machines["m1"].kept()[0]
 }
 
-func TestADamagedReplicaIsMadeAgain(t *testing.T) {
+func TestADamagedReplicaIsRebuilt(t *testing.T) {
 	t.Parallel()
 	for name, harm := range harms {
 		for by, find := range map[string]func(*machine, *bolt){
@@ -163,7 +163,7 @@ func TestADamagedReplicaIsMadeAgain(t *testing.T) {
 }
 
 // A rebalance moves a state through its replicas, although its primary is alive.
-func TestAStateLeavesALivingPrimaryDespiteItsOnlyReplica(t *testing.T) {
+func TestAStateMovesOffALivePrimaryWhoseOnlyReplicaIsUnusable(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"Lost", "Flipped", "Shortened"} {
 		t.Run(fault, func(t *testing.T) {

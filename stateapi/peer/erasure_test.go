@@ -60,7 +60,7 @@ func (m *machine) kept() []string {
 	return paths
 }
 
-// disk waits until the site has the given number of such files, and returns their total size.
+// disk waits until the site has the given number of base and piece files, and returns their total size.
 func (s *site) disk(files int) (bytes int64) {
 	s.t.Helper()
 	s.until("old files are removed", func() bool {
@@ -146,8 +146,8 @@ func TestHostsAreReplacedWhileCommitsGoOn(t *testing.T) {
 	b.succeed(s, "m4", "m6")
 }
 
-// TestBatchesBehindPiecesStayFew overwrites a state repeatedly, and restarts all processes in between.
-func TestBatchesBehindPiecesStayFew(t *testing.T) {
+// TestALongTailIsCodedIntoNewPieces overwrites a state repeatedly, and restarts all processes in between.
+func TestALongTailIsCodedIntoNewPieces(t *testing.T) {
 	testbed.Long(t)
 	t.Parallel()
 	s, b := filled(t, 4)

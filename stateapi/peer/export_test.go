@@ -17,7 +17,7 @@ func (p *Peers) SpilledBytes() (bytes int64) {
 	return bytes
 }
 
-// Indexed returns the number of replicas that have an index, and of the parts in those indexes.
+// Indexed returns the number of replicas that have an index, and the number of indexed parts.
 func (k *ReplicaHost) Indexed() (replicas, parts int) {
 	k.indexes.mu.Lock()
 	defer k.indexes.mu.Unlock()

@@ -223,7 +223,7 @@ func TestManyShardsGoToOneHost(t *testing.T) {
 	}
 }
 
-func TestALostReplicaOfAStateThatNeverChangesIsMadeAgain(t *testing.T) {
+func TestALostReplicaOfAnIdleStateIsRebuilt(t *testing.T) {
 	t.Parallel()
 	s, b := filled(t, 2)
 	s.want(0, 1)

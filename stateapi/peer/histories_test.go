@@ -219,8 +219,8 @@ func TestTheCurrentHistoryCanBeChosen(t *testing.T) {
 	}
 }
 
-// TestALateHolderOfNewerChangesIsAConflict restores a backup while all holders of newer data are down.
-func TestALateHolderOfNewerChangesIsAConflict(t *testing.T) {
+// TestAReturningSupervisorWithNewerChangesCausesAConflict restores a backup while all supervisors with newer data are down.
+func TestAReturningSupervisorWithNewerChangesCausesAConflict(t *testing.T) {
 	t.Parallel()
 	s, b := written(t, 2)
 	backup, old := s.record(), maps.Clone(b.truth)
@@ -234,7 +234,7 @@ func TestALateHolderOfNewerChangesIsAConflict(t *testing.T) {
 	fork := &bolt{t: t, def: b.def, truth: old}
 	fork.open(s.machines["m1"])
 	fork.check()
-	for _, id := range []replica.Peer{"m2", "m3"} { // the epochs pass those of the other branch
+	for _, id := range []replica.Peer{"m2", "m3"} { // the epochs exceed the other history's epochs
 		s.start(id)
 		s.awaitReplicated(b.def)
 		fork.commit(4, values(4, 5))
@@ -252,7 +252,7 @@ func TestALateHolderOfNewerChangesIsAConflict(t *testing.T) {
 	b.check()
 }
 
-func TestHoldersThatReturnAfterARemovalDelete(t *testing.T) {
+func TestSupervisorsThatReturnAfterARemovalDeleteTheirData(t *testing.T) {
 	t.Parallel()
 	s, b := written(t, 2)
 	back := s.leave("m0", "m1")

@@ -95,7 +95,7 @@ func TestAnyKPiecesMakeTheSnapshot(t *testing.T) {
 	}
 }
 
-func TestPiecesWithNonsense(t *testing.T) {
+func TestInvalidPiecesAreRefused(t *testing.T) {
 	t.Parallel()
 	k, addr := listening(t)
 	l := &link{key: siteKey, addr: func(context.Context) (string, error) { return addr, nil }, hello: head{Kind: kindHello, From: "bad", Generation: 1}}
@@ -170,8 +170,8 @@ func TestCheckpointsOfEachLayout(t *testing.T) {
 	}
 }
 
-// TestAFullDiskSealsAndForgets leaves no byte free, not even in the journal's file.
-func TestAFullDiskSealsAndForgets(t *testing.T) {
+// TestAHostWithAFullDiskCanSealAndDeleteReplicas leaves no byte free, not even in the journal's file.
+func TestAHostWithAFullDiskCanSealAndDeleteReplicas(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	testbed.SmallDisk(t, dir, "8m")

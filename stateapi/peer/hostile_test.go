@@ -152,7 +152,7 @@ func TestIdleUnauthenticatedClientsKeepNoPeerOut(t *testing.T) {
 }
 
 // This test does not run in parallel, because it measures the heap.
-func TestPeersWithNonsense(t *testing.T) {
+func TestAHostSurvivesMalformedRequests(t *testing.T) {
 	k, addr := listening(t)
 	announce := func(headSize, size uint32) []byte {
 		return binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(nil, headSize), size)

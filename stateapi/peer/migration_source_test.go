@@ -22,7 +22,7 @@ func linkTo(addr string) *link {
 	return &link{key: siteKey, addr: func(context.Context) (string, error) { return addr, nil }, hello: head{Kind: kindHello, From: "heir"}}
 }
 
-func TestMigrationTargetsWithNonsense(t *testing.T) {
+func TestASourceRefusesInvalidMigrationRequests(t *testing.T) {
 	t.Parallel()
 	_, addr := listening(t)
 	l := linkTo(addr)
@@ -67,7 +67,7 @@ func scripted(l net.Listener, frames []head) error {
 	}
 }
 
-func TestOwnersWithNonsense(t *testing.T) {
+func TestAMigrationTargetRefusesMalformedAnswers(t *testing.T) {
 	t.Parallel()
 	ctx, stop := context.WithCancel(t.Context())
 	var group errgroup.Group

@@ -171,8 +171,8 @@ func TestALostMachineLosesNothing(t *testing.T) {
 	}
 }
 
-// TestTheFirstCommitIsKnownElsewhere commits Storm's first txid, 0, again after the machine that committed it was lost.
-func TestTheFirstCommitIsKnownElsewhere(t *testing.T) {
+// TestTheFirstCommitSurvivesTheLossOfThePrimary commits Storm's first txid, 0, again after the machine that committed it was lost.
+func TestTheFirstCommitSurvivesTheLossOfThePrimary(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 1, 2)
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
@@ -186,7 +186,7 @@ func TestTheFirstCommitIsKnownElsewhere(t *testing.T) {
 	b.check()
 }
 
-func TestTheFetchBeginsWithTheDecision(t *testing.T) {
+func TestARecoveryBeginsBeforeAClientOpensTheState(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 1, 2)
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}

@@ -91,8 +91,8 @@ func TestAPrimaryLosesPowerDuringOverlappingWrites(t *testing.T) {
 	b.check()
 }
 
-// writeUntilFailure makes numbered Writes, and starts a fault after some of them. It returns those that were not answered before the fault
-// began, because a sync that runs while ext4 shuts down may report success.
+// writeUntilFailure makes numbered Writes, and starts a fault after some of them. It returns the Writes that were not answered before
+// the fault began, because a sync that runs while ext4 shuts down may report success.
 func (b *bolt) writeUntilFailure(first int, fault func()) (unanswered []map[string]string) {
 	var begun atomic.Bool
 	var faulting sync.WaitGroup

@@ -24,7 +24,7 @@ func (s *site) delay(r replica.Report) bool {
 	return s.slow
 }
 
-// setSlow begins or ends the delay of reports, and drops those that have been delayed.
+// setSlow begins or ends the delay of reports, and drops the delayed reports.
 func (s *site) setSlow(slow bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

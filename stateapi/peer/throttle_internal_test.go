@@ -13,7 +13,7 @@ import (
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
-func TestAClientGetsOneChangeForTwoThatALearnerTakes(t *testing.T) {
+func TestAClientMayMakeOneChangeForEveryTwoThatALearnerReceives(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(100, 0)
 	p := catchUpProgress{pass: 2, lastAnswer: now}
@@ -65,7 +65,7 @@ func TestAChangeWaitsOnlyBrieflyForLearnersThatKeepAnswering(t *testing.T) {
 	})
 }
 
-func TestChangesWaitLongerOnlyForALearnerThatGainsNothing(t *testing.T) {
+func TestChangesWaitLongerOnlyIfALearnersBacklogDoesNotShrink(t *testing.T) {
 	t.Parallel()
 	var p catchUpProgress
 	for i, step := range []struct {

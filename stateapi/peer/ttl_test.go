@@ -12,7 +12,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
-func TestExpiredEntriesStayAwayAfterARecovery(t *testing.T) {
+func TestExpiredEntriesDoNotReturnAfterARecovery(t *testing.T) {
 	s := newSite(t, 1, 3)
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
 	b.open(s.machines["m0"])

@@ -29,7 +29,7 @@ func unlabelled(p replica.Peer, primary bool, last uint64) replica.Claim {
 	return replica.Claim{Def: claimed, From: p, Stamp: replica.UnlabelledAt(4), Primary: primary, Replica: !primary, Epoch: 4, Last: last}
 }
 
-func TestNoStateBeginsEmptyBesideAClaim(t *testing.T) {
+func TestNoStateBeginsEmptyWhileItsDataIsClaimed(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		claims  []replica.Claim

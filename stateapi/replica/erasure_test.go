@@ -76,7 +76,7 @@ func TestSeveralReplicasGoToMachinesThatJoin(t *testing.T) {
 	})
 }
 
-func TestAFullMachineGivesAndDoesNotTake(t *testing.T) {
+func TestAFullHostServesARecoveryButGetsNoNewReplicas(t *testing.T) {
 	t.Parallel()
 	c := replica.Config{Epoch: 3, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"full"}}}
 	s := replica.Site{Shards: 1, Copies: 1, Live: []replica.Candidate{{Peer: "full", Full: true}, {Peer: "b"}, {Peer: "c"}}}

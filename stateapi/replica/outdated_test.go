@@ -39,7 +39,7 @@ func TestOnlyAnEarlyWriteMayBeTakenBack(t *testing.T) {
 	}
 }
 
-func TestADoubtingPrimaryAsksShardZeroFirst(t *testing.T) {
+func TestAPossiblyOutdatedPrimaryAsksShardZeroFirst(t *testing.T) {
 	t.Parallel()
 	o := replica.NewPrimary(make([]replica.Position, 2), 9, replica.Change{})
 	o.Doubt(9)

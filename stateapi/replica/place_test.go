@@ -84,8 +84,8 @@ func TestPlaceUsesOtherDomains(t *testing.T) {
 	}
 }
 
-// TestPlaceOutlivesThePrimarysDomain has fewer other domains than replicas, and most hosts in the primary's domain.
-func TestPlaceOutlivesThePrimarysDomain(t *testing.T) {
+// TestPlaceSurvivesTheLossOfThePrimarysDomain has fewer other domains than replicas, and most hosts in the primary's domain.
+func TestPlaceSurvivesTheLossOfThePrimarysDomain(t *testing.T) {
 	t.Parallel()
 	live := append(candidates(8, 1), replica.Candidate{Peer: "x", Domain: "small"}, replica.Candidate{Peer: "y", Domain: "small"})
 	for shard, peers := range replica.Place("t", 32, 2, "s0", live, nil) {
@@ -114,7 +114,7 @@ func TestPlaceUsesNewPeers(t *testing.T) {
 	})
 }
 
-func TestPlaceKeepsWhatLives(t *testing.T) {
+func TestPlaceKeepsTheReplicasOnLiveHosts(t *testing.T) {
 	t.Parallel()
 	before := replica.Place("t", 32, 1, "s0", candidates(9, 0), nil)
 	after := replica.Place("t", 32, 1, "s0", candidates(8, 0), before) // s8 is gone

@@ -182,7 +182,7 @@ func TestADataflowWithoutReplicasWaitsForItsMachine(t *testing.T) {
 	s.expectPrimary("b", false, 7)
 }
 
-func TestALostDisk(t *testing.T) {
+func TestALostDiskIsRecoveredFromReplicasIfThereAreAny(t *testing.T) {
 	t.Parallel()
 	s := begin(t, 1, "a")
 	s.decide(replica.Report{From: "a", Lost: true})
