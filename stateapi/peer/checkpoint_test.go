@@ -30,8 +30,8 @@ func newReplicaHost(t *testing.T) *ReplicaHost {
 	return k
 }
 
-// TestACheckpointRefersOnlyToSyncedJournalEntries writes a checkpoint while a journal entry is not synced yet. After a power loss, the checkpoint must
-// not refer to a part that the journal lacks.
+// TestACheckpointRefersOnlyToSyncedJournalEntries writes a checkpoint while a journal entry is not synced yet. After a power loss, the
+// checkpoint must not refer to a part that the journal lacks.
 func TestACheckpointRefersOnlyToSyncedJournalEntries(t *testing.T) {
 	t.Parallel()
 	k := newReplicaHost(t)

@@ -36,7 +36,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
-// Begin numbers a change, once the replicas have all earlier ones. It returns the note that the store journals with the change; see
+// Begin numbers a change, once the replicas have all earlier changes. It returns the note that the store journals with the change; see
 // shard.Replicator.
 func (p *Peers) Begin(ctx context.Context, def stateapi.Definition, kind shard.Kind, txid int64, batch []byte) ([]byte, error) {
 	p.activity.Add(1)

@@ -4,7 +4,7 @@
 // truncated and a recovery has less to apply.
 //
 // The new file is synced before the journal entry that switches to it is written, and the old file is removed only after that entry is
-// durable. A crash therefore leaves the replica with either its old base and tail, or the new ones.
+// durable. A crash therefore leaves the replica with either its old base and tail, or its new base and tail.
 
 package peer
 

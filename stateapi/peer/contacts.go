@@ -2,7 +2,7 @@
 
 // This file measures how the replica hosts answer a primary, so that Nimbus can replace one that hangs, crawls or is cut off.
 //
-// It takes no lock of a task or of the store, because a hung disk may keep those held.
+// It takes no lock of a task or of the store, because a hung disk may keep these locks held.
 
 package peer
 

@@ -20,8 +20,8 @@
 // On a full disk the record may stay in memory (ReplicaHost.saveRecords), so that a deletion can still free space.
 //
 // Apart from these cases, data is removed only to make way for newer data of the same task: by a snapshot from the primary (resync.go), at
-// the start of a migration to this machine (task.prepareMigration), and when the state has begun again (task.resume and ReplicaHost.define).
-// Staged states and their replicas have no record; internal/state/relay/load.go says when they are deleted.
+// the start of a migration to this machine (task.prepareMigration), and when the state has begun again (task.resume and
+// ReplicaHost.define). Staged states and their replicas have no record; internal/state/relay/load.go says when they are deleted.
 
 package peer
 

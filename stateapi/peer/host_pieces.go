@@ -65,8 +65,8 @@ func (s *hostedShard) replace(it item, pending part) replica.Verdict {
 	return s.anchor(it)
 }
 
-// needsNewPiece reports whether the primary should erasure-code the shard again, because the replica's piece is missing or damaged, or its tail is
-// too long.
+// needsNewPiece reports whether the primary should erasure-code the shard again, because the replica's piece is missing or damaged, or its
+// tail is too long.
 func (s *hostedShard) needsNewPiece() bool {
 	return s.lacksPiece() ||
 		s.Stripe.Coded() && (len(s.Tail) > maxCodedParts || s.tailBytes() > max(minCodedTailBytes, pieceBytes(s.Stripe)/2))

@@ -98,7 +98,7 @@ func (s *site) start(id replica.Peer) {
 	s.startWithDisk(id, old)
 }
 
-// startWithDisk starts a machine with the directories of old, or with new ones if that is nil.
+// startWithDisk starts a machine with the directories of old, or with new directories if old is nil.
 func (s *site) startWithDisk(id replica.Peer, old *machine) {
 	s.t.Helper()
 	m := &machine{id: id}

@@ -128,8 +128,8 @@ func (t *task) followTails(ctx context.Context, l *link, mirror *shard.Mirror, s
 	}
 }
 
-// prepareMigration checks that the migration is still at its start, and then deletes whatever the store has under the state's name. It reads the
-// record again because the notification may be older than this process, and this machine may be the primary by now.
+// prepareMigration checks that the migration is still at its start, and then deletes whatever the store has under the state's name. It
+// reads the record again because the notification may be older than this process, and this machine may be the primary by now.
 func (t *task) prepareMigration(ctx context.Context, h replica.MigrationTarget) error {
 	if err := t.peers.storeReady(ctx); err != nil {
 		return err

@@ -23,8 +23,8 @@ func (k *ReplicaHost) sync(ctx context.Context, h head, body []byte) ([]item, er
 	return k.applyDurably(ctx, h, body, nil)
 }
 
-// aheadAnswers returns the answers to a Sync if one of the replicas is ahead of the sender. The first replica that is ahead gets the verdict
-// Ahead, and the other answers are empty. It returns nil if no replica is ahead.
+// aheadAnswers returns the answers to a Sync if one of the replicas is ahead of the sender. The first replica that is ahead gets the
+// verdict Ahead, and the other answers are empty. It returns nil if no replica is ahead.
 func (k *ReplicaHost) aheadAnswers(h head) []item {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -222,8 +222,8 @@ func (k *ReplicaHost) admitRequest(ctx context.Context, h *head) error {
 	return k.activate(ctx, w.Def.Name)
 }
 
-// localClaim returns a Claim that describes this machine's data of a task, as primary and as replica host. It returns false while the store is
-// still loading.
+// localClaim returns a Claim that describes this machine's data of a task, as primary and as replica host. It returns false while the store
+// is still loading.
 func (k *ReplicaHost) localClaim(name stateapi.Name) (c replica.Claim, known bool) {
 	if p := k.local; p != nil {
 		select {

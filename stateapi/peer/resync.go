@@ -75,8 +75,8 @@ func (in *install) add(r replica.Change, previous uint64, part []byte, shard int
 	in.queue = append(in.queue, q)
 }
 
-// hasLongBacklog reports whether more than longBacklogBytes of changes are queued behind a snapshot. Sending the snapshot at the limited bandwidth
-// would then only make the queue longer.
+// hasLongBacklog reports whether more than longBacklogBytes of changes are queued behind a snapshot. Sending the snapshot at the limited
+// bandwidth would then only make the queue longer.
 func (t *task) hasLongBacklog(in *install) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

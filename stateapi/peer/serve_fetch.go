@@ -67,7 +67,8 @@ func (k *ReplicaHost) seal(ctx context.Context, h head) (items []item, held []ho
 	return items, held, err
 }
 
-// copyMetadata returns a copy of the metadata of each replica in a request, which is zero for a replica that this host lacks. The caller holds mu.
+// copyMetadata returns a copy of the metadata of each replica in a request, which is zero for a replica that this host lacks. The caller
+// holds mu.
 func (k *ReplicaHost) copyMetadata(h head) []hostedShard {
 	held := make([]hostedShard, len(h.Items))
 	for i, it := range h.Items {

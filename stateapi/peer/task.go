@@ -220,10 +220,7 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 	recovering := t.recoveryStep()
 	saved := t.saving != nil && t.saving.done
 	recoded := open && c.Need > c.Data && t.primary.Coded()
-	// In its first epoch, a state that is missing from the disk is taken for a new one. With replicas, that epoch ends by itself.
-	staysNew := c.Epoch == c.Begun && !slices.ContainsFunc(c.Learners, func(p []replica.Peer) bool { return len(p) > 0 })
-	countsAsEmpty := staysNew || c.Unwritten
-	unreported := t.hasData && countsAsEmpty
+	unreported := t.hasUnreportedData()
 	t.mu.Unlock()
 	err := t.peers.saveRecords(ctx)
 	switch {
@@ -269,9 +266,19 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 	return t.noteOutcome(ctx, err)
 }
 
-// reportFirstData reports to Nimbus that a new state has data, which clears Config.Unwritten. Nimbus up to gust 0.3.0 ignores the report, but
-// drops Unwritten from any record that it writes. Commits wait until Unwritten is cleared, so every second report of an epoch asks for a
-// new epoch instead.
+// hasUnreportedData reports whether the state has data, although under its record it would begin empty if this disk were lost. The caller
+// holds mu.
+func (t *task) hasUnreportedData() bool {
+	c := t.config
+	// In its first epoch, a state that is missing from the disk is taken for a new one. With replicas, that epoch ends by itself.
+	staysNew := c.Epoch == c.Begun && !slices.ContainsFunc(c.Learners, func(p []replica.Peer) bool { return len(p) > 0 })
+	countsAsEmpty := staysNew || c.Unwritten
+	return t.hasData && countsAsEmpty
+}
+
+// reportFirstData reports to Nimbus that a new state has data, which clears Config.Unwritten. Nimbus up to gust 0.3.0 ignores the report,
+// but drops Unwritten from any record that it writes. Commits wait until Unwritten is cleared, so every second report of an epoch asks for
+// a new epoch instead.
 func (t *task) reportFirstData(ctx context.Context, c replica.Config) <-chan time.Time {
 	t.reportedAt = time.Now()
 	if c.Unwritten && t.firstDataEpoch == c.Epoch {

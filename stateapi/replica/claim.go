@@ -113,9 +113,9 @@ func newestRecord(claims []Claim, fits func(SetRecord) bool) (newest SetRecord, 
 // usable reports whether a record from a claim describes an existing state with a valid number of shards.
 func (w SetRecord) usable() bool { return w.Exists() && w.Def.Shards > 0 && w.Def.Shards <= MaxShards }
 
-// hasCurrentHosts reports whether the record's lists of replica hosts can be trusted. A primary of a release without history IDs sends its hosts no
-// records, so their replicas may be from a later epoch than their stored record. The lists are then trusted only if the record's primary
-// has made a claim too.
+// hasCurrentHosts reports whether the record's lists of replica hosts can be trusted. A primary of a release without history IDs sends its
+// hosts no records, so their replicas may be from a later epoch than their stored record. The lists are then trusted only if the record's
+// primary has made a claim too.
 func (w SetRecord) hasCurrentHosts(claims []Claim) bool {
 	ahead := slices.ContainsFunc(claims, func(c Claim) bool {
 		return c.Replica && c.Epoch > w.Config.Epoch && w.Classify(c.Stamp) == Covered
@@ -211,7 +211,7 @@ func RecordFor(chosen Claim, claims []Claim) (SetRecord, bool) {
 // discardingClaims lists as discarded the history of every claim that the record does not account for, so that its data may be deleted.
 func (w SetRecord) discardingClaims(claims []Claim) SetRecord {
 	rivals := w.Rivals(claims)
-	slices.SortFunc(rivals, func(a, b Claim) int { return b.Stamp.Compare(a.Stamp) }) // discarding a history's newest stamp also settles its older stamps
+	slices.SortFunc(rivals, func(a, b Claim) int { return b.Stamp.Compare(a.Stamp) }) // a history's newest stamp covers its older stamps
 	for _, c := range rivals {
 		if !w.Accounts(c) {
 			w = w.discarding(c.history())

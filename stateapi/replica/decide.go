@@ -103,7 +103,7 @@ func (w SetRecord) applyReport(v View, r Report) SetRecord {
 		}
 		w = w.discarding(c.fullHistory())
 		next, ok = Config{Epoch: c.Epoch + 1}, true
-	case r.Heir.Stage == Complete && c.wouldReplace(w.site(v), r.From): // The target's replicas are still being rebuilt elsewhere. It will report again.
+	case r.Heir.Stage == Complete && c.wouldReplace(w.site(v), r.From): // The target waits for its replicas to be rebuilt elsewhere.
 	case r.Heir.Stage == Complete && c.lacksRoomToMove(w.site(v), r.From):
 	case r.Heir.Stage == Complete && !w.site(v).alive(r.From) && w.site(v).works(c.Owner): // The target is lost, so the source stays the primary.
 	case r.Heir.Stage != 0:

@@ -23,7 +23,7 @@ func blocking(c *replica.Candidate) {
 	c.Blocking = true
 }
 
-// goOnWithout lets the primary ask to commit without the host b.
+// goOnWithoutB lets the primary ask to commit without the host b.
 func (s *scenario) goOnWithoutB() {
 	s.decide(replica.Report{From: s.record.Config.Owner, Without: []replica.Peer{"b"}})
 }

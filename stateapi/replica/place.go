@@ -17,7 +17,7 @@ import (
 type Candidate struct {
 	Peer   Peer
 	Domain string // its failure domain, such as a rack; if empty, the supervisor is a domain of its own
-	Full   bool   // its disk is full or it is sick, so it serves the replicas that it has but gets no new ones
+	Full   bool   // its disk is full or it is sick, so it serves its replicas but gets no further replicas
 	// Avoided is set if this state's replicas should move off the supervisor. Like a full host, the supervisor keeps its replicas until
 	// their successors are complete.
 	Avoided bool

@@ -141,8 +141,8 @@ func (s *primaryShard) hasUniformStripe(data int) bool {
 	})
 }
 
-// hasUsableSnapshot reports whether a learner has a full snapshot, or a piece of the shard's current stripe whose k is data. A host that returns with an
-// old replica can be in sync, yet hold a piece of a stripe whose other pieces are gone.
+// hasUsableSnapshot reports whether a learner has a full snapshot, or a piece of the shard's current stripe whose k is data. A host that
+// returns with an old replica can be in sync, yet hold a piece of a stripe whose other pieces are gone.
 func (s *primaryShard) hasUsableSnapshot(m *member, data int) bool {
 	return !m.stripe.Coded() || m.stripe == s.stripe && m.stripe.Data == data
 }

@@ -3,8 +3,8 @@
 // This file decides when a snapshot of a shard, full or coded, may replace a replica's data.
 //
 // The primary exports a snapshot while changes continue. The snapshot therefore contains everything up to the position at which it began,
-// and an arbitrary part of the later changes. Applying those changes again is harmless, but they cannot be taken out. Certain and Release
-// keep a recovery from finding half of a change in such a snapshot.
+// and an arbitrary part of the later changes. Applying the later changes again is harmless, but they cannot be taken out. Certain and
+// Release keep a recovery from finding half of a change in a snapshot.
 
 package replica
 
