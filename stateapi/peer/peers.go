@@ -284,7 +284,7 @@ func (p *Peers) Forget(ctx context.Context, def stateapi.Definition) error {
 	defer cancel()
 	for {
 		w, err := p.readRecord(ctx, def.Name)
-		if err == nil && (w.Config.Owner != p.Self || p.hasOtherHistory(w)) {
+		if err == nil && !p.isPrimaryOf(w) {
 			return p.forgetLocally(ctx, def.Name)
 		}
 		if err == nil {
@@ -311,6 +311,11 @@ func (p *Peers) forgetLocally(ctx context.Context, name stateapi.Name) error {
 		return shard.ErrLeftToNimbus
 	}
 	return nil
+}
+
+// isPrimaryOf reports whether the record names this machine as the primary, and the data here belongs to the record's history.
+func (p *Peers) isPrimaryOf(w replica.SetRecord) bool {
+	return w.Config.Owner == p.Self && !p.hasOtherHistory(w)
 }
 
 // hasOtherHistory reports whether the data on this machine may belong to a different history than the record.
