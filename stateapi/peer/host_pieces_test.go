@@ -132,10 +132,10 @@ func TestInvalidPiecesAreRefused(t *testing.T) {
 			}
 		}
 	}
-	if err := expect(t.Context(), l, head{Kind: kindReplace, Task: task1(), Items: []item{{Stripe: replica.Stripe{ID: 2}}}}); !errors.Is(err, errNotTaken) {
+	if err := callExpectingTaken(t.Context(), l, head{Kind: kindReplace, Task: task1(), Items: []item{{Stripe: replica.Stripe{ID: 2}}}}); !errors.Is(err, errNotTaken) {
 		t.Errorf("a replica of a piece that is not there: %v", err)
 	}
-	noError(t, expect(t.Context(), l, head{Kind: kindReplace, Task: task1(), Items: []item{{Stripe: good}}}))
+	noError(t, callExpectingTaken(t.Context(), l, head{Kind: kindReplace, Task: task1(), Items: []item{{Stripe: good}}}))
 	if answer, err := l.call(t.Context(), head{Kind: kindFetch, Task: task1(), Items: []item{{}}}); err != nil || answer.Items[0].Replica.Complete {
 		t.Errorf("a new primary that knows of no pieces is answered %+v, %v", answer, err)
 	}
