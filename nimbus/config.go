@@ -45,7 +45,7 @@ type Config struct {
 	ConfDir string
 	// StormHome has the libraries on which Java plug-ins run. It may be "" if the conf names none.
 	StormHome string
-	// User is the operating system user, who owns the topologies of unauthenticated submitters.
+	// User is the operating system user, who owns the new topologies of unauthenticated submitters.
 	User string
 	// CertificateUser extracts the user from the common name of a client certificate, as its first non-empty group. It may be nil.
 	CertificateUser *regexp.Regexp

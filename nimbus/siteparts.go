@@ -82,7 +82,7 @@ func (s siteIntake) Topology(ctx context.Context, d multisite.Delivery, part mul
 		return nil, apierr.AsInvalid(err)
 	}
 	shipped = multisite.Shipped(shipped, nil)
-	sub := submission{id: d.ID, name: shipped.String(config.TopologyName, ""), owner: n.cfg.User}
+	sub := submission{id: d.ID, name: shipped.String(config.TopologyName, "")}
 	sub.placement = part.Plan.Placement
 	sub.replaces = part.Conversion != nil
 	if user := n.peers.Peers()[d.Peer].User; user != "" {
@@ -90,6 +90,8 @@ func (s siteIntake) Topology(ctx context.Context, d multisite.Delivery, part mul
 		if err := n.replication.CheckFormerOwners(ctx, sub.name, d.Peer, user); err != nil {
 			return nil, err
 		}
+	} else if sub.owner, err = n.defaultOwner(ctx, d.Peer, sub.name); err != nil {
+		return nil, err
 	}
 	if key := config.StormMessagingNettyAuthentication; n.cfg.Conf.Bool(key, false) {
 		shipped[key] = true // Another site cannot turn it off, just as a local submitter cannot.

@@ -56,7 +56,7 @@ func (n *Nimbus) createParts() {
 	n.replication = replication.New(replication.Config{
 		Conf: cfg.Conf, Detection: cfg.Detection, ListenAddr: cfg.Server.Addr, SiteName: cfg.Site.Name, TaskTimeout: cfg.TaskTimeout,
 	})
-	n.stateCalls = states.New(states.Config{Site: cfg.Site.Name, User: cfg.User, Supervisors: cfg.clients.supervisors})
+	n.stateCalls = states.New(states.Config{Site: cfg.Site.Name, Supervisors: cfg.clients.supervisors})
 	n.migration = migration.New(migration.Config{Conf: cfg.Conf, StragglersEvery: cfg.StragglersEvery})
 	n.rollout = rollout.New(rollout.Config{Conf: cfg.Conf, Supervisors: cfg.clients.supervisors})
 	n.drain = drain.New(drain.Config{Conf: cfg.Conf, GustVersion: cfg.GustVersion})
@@ -123,7 +123,7 @@ func (n *Nimbus) connectParts() {
 	}
 	n.stateCalls.Deps = states.Deps{
 		Model: n.model, Store: n.states, Leader: n.election, Replication: n.replication, CheckName: admission.CheckName, Submitter: n.submitter,
-		Cluster: n.cluster, Sites: sites, Gateway: n.multisite,
+		Cluster: n.cluster, Sites: sites, Gateway: n.multisite, PartOwner: n.defaultOwner,
 		Refuse: func(ctx context.Context, operation string, scope relay.Scope, why error) error {
 			return n.guard.RecordStates(ctx, operation, scope, why)
 		},

@@ -62,8 +62,8 @@ func placeJar(layout localstate.Layout, name string, jar []byte) (string, error)
 		}
 	}
 	// They may date from a run under a stricter umask, before workers ran as other users.
-	if err := os.Chmod(dir, 0o755); err != nil {
+	if err := regularfile.Permit(dir, 0o755); err != nil {
 		return "", err
 	}
-	return path, os.Chmod(path, 0o644)
+	return path, regularfile.Permit(path, 0o644)
 }

@@ -4,6 +4,8 @@ package container
 
 import (
 	"bytes"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +14,8 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/runtimes/jars"
+	"github.com/gust-stream/gust/internal/sys/osuser"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -59,5 +63,33 @@ func TestStateJarIsRestoredAndReadableByAll(t *testing.T) {
 		if !bytes.Equal(jar, jars.State()) || file.Mode().Perm() != 0o644 || dir.Mode().Perm() != 0o755 {
 			t.Errorf("%d bytes with mode %v in a directory with mode %v", len(jar), file.Mode(), dir.Mode())
 		}
+	}
+}
+
+func TestStateJarOfAFormerUserServesItsGroup(t *testing.T) {
+	t.Parallel()
+	testbed.NeedRoot(t, "to act as another user")
+	const id = 2000
+	user := &osuser.Account{Name: "next", UID: id, GID: id}
+	layout := localstate.Layout{Local: testbed.OpenDir(t)}
+	path, err := stateJar(layout)
+	if err != nil {
+		t.Fatal(err)
+	}
+	place := func() error {
+		_, err := stateJar(layout)
+		return err
+	}
+	if err := user.Do(place); !errors.Is(err, fs.ErrPermission) {
+		t.Errorf("a directory that is not shared gives %v", err)
+	}
+	// The kubelet does this for a new fsGroup.
+	for name, mode := range map[string]fs.FileMode{layout.Supervisor(): 0o775, filepath.Dir(path): 0o775, path: 0o664} {
+		if err := errors.Join(os.Chown(name, -1, id), os.Chmod(name, mode)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := user.Do(place); err != nil {
+		t.Error(err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/internal/disk/dirlock"
+	"github.com/gust-stream/gust/internal/disk/regularfile"
 	"github.com/gust-stream/gust/internal/sys/osuser"
 )
 
@@ -62,7 +63,7 @@ func (c Cache) Ensure(ctx context.Context, r Request) (string, error) {
 		return "", err
 	}
 	dir := filepath.Join(c.Dir, key)
-	if err := errors.Join(os.MkdirAll(filepath.Join(c.Dir, holdersDir), 0o700), os.Chmod(c.Dir, 0o711)); err != nil {
+	if err := errors.Join(os.MkdirAll(filepath.Join(c.Dir, holdersDir), 0o700), regularfile.Permit(c.Dir, 0o711)); err != nil {
 		return "", err
 	}
 	held, err := dirlock.Take(ctx, dir, func(*dirlock.BusyError) {})
@@ -70,7 +71,7 @@ func (c Cache) Ensure(ctx context.Context, r Request) (string, error) {
 		return "", err
 	}
 	defer held.Release() //nolint:errcheck // closing the file releases it in any case
-	if err := errors.Join(os.Chmod(dir, 0o711), touch(dir)); err != nil {
+	if err := errors.Join(regularfile.Permit(dir, 0o711), touch(dir)); err != nil {
 		return "", err
 	}
 	env, err := usable(filepath.Join(dir, "ready"))
@@ -147,7 +148,14 @@ func link(target, name, scratch string) error {
 
 func touch(dir string) error {
 	file, now := filepath.Join(dir, "used"), time.Now()
-	return errors.Join(os.WriteFile(file, nil, 0o600), os.Chtimes(file, now, now))
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		return err
+	}
+	// Only the file's owner may choose its time, but the write has set it too.
+	if err := os.Chtimes(file, now, now); !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	return nil
 }
 
 func younger(file string, age time.Duration, now time.Time) bool {

@@ -34,8 +34,6 @@ const (
 // Config holds the settings of a Service.
 type Config struct {
 	Site string
-	// User owns the site parts of peers that have no user of their own.
-	User string
 	// Supervisors says how Nimbus connects to supervisors.
 	Supervisors *thriftauth.Client
 	// Connect, if not nil, replaces those connections, for a simulation.
@@ -53,7 +51,9 @@ type Deps struct {
 	Sites   Sites
 	Gateway Gateway
 	// Submitter returns the owner that a topology of the caller would have.
-	Submitter func(ctx context.Context) (owner, principal string, err error)
+	Submitter func(ctx context.Context, topology string) (owner, principal string, err error)
+	// PartOwner returns the owner that a site part would have if its home has no user of its own. It may be nil if Gateway is.
+	PartOwner func(ctx context.Context, home, topology string) (string, error)
 	// Authorize returns an error unless the caller may use the states of a scope. running is their topology, or nil.
 	Authorize func(ctx context.Context, operation string, scope relay.Scope, running *model.Topology) error
 	// Refuse returns why, and writes it to the audit log if it denies the request.
@@ -194,7 +194,7 @@ func (s *Service) admit(ctx context.Context, operation string, scope relay.Scope
 	case scope.Owner == "" && t != nil:
 		scope.Owner = t.StateOwner()
 	case scope.Owner == "":
-		if scope.Owner, _, err = s.Submitter(ctx); err != nil {
+		if scope.Owner, _, err = s.Submitter(ctx, scope.Topology); err != nil {
 			return scope, err
 		}
 	case t != nil && t.StateOwner() != scope.Owner:

@@ -99,7 +99,7 @@ func (s *Service) passOn(ctx context.Context, site string, r *relay.Request) (*r
 	if t := s.Model.ByName(r.Topology); t != nil && t.Readable() && t.MultiSite != nil && t.StateOwner() != r.Owner {
 		return nil, apierr.Denied(fmt.Sprintf("topology %s runs for another user, whose states the other sites have", r.Topology))
 	}
-	_, principal, err := s.Submitter(ctx)
+	_, principal, err := s.Submitter(ctx, r.Topology)
 	if err != nil {
 		return nil, err
 	}
@@ -172,7 +172,14 @@ func (s *Service) admitPeer(ctx context.Context, r *relay.Request) (relay.Scope,
 		return r.Scope, relay.Errorf(extension.Invalid, "a name is longer than %d bytes", maxName)
 	}
 	peer, _ := s.Gateway.Peer(from.Site)
-	scope := relay.Scope{Topology: r.Topology, Owner: stateapi.SiteOwner(from.Site, cmp.Or(peer.User, s.cfg.User))}
+	user := peer.User
+	if user == "" {
+		var err error
+		if user, err = s.PartOwner(ctx, from.Site, r.Topology); err != nil {
+			return r.Scope, err
+		}
+	}
+	scope := relay.Scope{Topology: r.Topology, Owner: stateapi.SiteOwner(from.Site, user)}
 	t := s.Model.ByName(r.Topology)
 	runs := t != nil && t.Readable() && t.MultiSite != nil && t.MultiSite.Home == from.Site && !t.AtHome()
 	if runs {
