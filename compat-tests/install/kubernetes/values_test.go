@@ -137,5 +137,28 @@ func TestARunningReleaseIsNotRefusedForItsMemoryLimit(t *testing.T) {
 	if text, err := helm(t, "image: gust\nsupervisor: {slots: 6}", "template", "gust", "--is-upgrade"); err != nil {
 		t.Errorf("%v: %s", err, text)
 	}
-	render(t, "supervisor: {slots: 6}\nconfig: {worker.heap.memory.mb: 512}")
+}
+
+func TestTheMemoryCheckCountsWhatSetsTheHeap(t *testing.T) {
+	t.Parallel()
+	const request = "topology.component.resources.onheap.memory.mb"
+	const aware = "storm.scheduler: org.apache.storm.scheduler.resource.ResourceAwareScheduler"
+	for conf, want := range map[string]string{
+		"worker.heap.memory.mb: 256":            "heaps of 768Mi",
+		"topology.worker.max.heap.size.mb: 256": "lower " + request,
+		request + ": 1024":                      "heaps of 1024Mi",
+		request + ": 0":                         "lower worker.heap.memory.mb",
+		aware:                                   "lower topology.worker.max.heap.size.mb",
+		"worker.childopts: -Xmx64m -Xmx2g":      "heaps of 2048Mi",
+	} {
+		text, err := helm(t, "image: gust\nsupervisor: {slots: 6}\nconfig: {"+conf+"}", "template", "gust")
+		if err == nil || !strings.Contains(text, want) {
+			t.Errorf("%s: got %v and %.300s, want %q", conf, err, text, want)
+		}
+	}
+	for _, conf := range []string{
+		request + ": 64", request + ": 0, worker.heap.memory.mb: 512", aware + ", topology.worker.max.heap.size.mb: 512", "worker.childopts: -Xmx512m",
+	} {
+		render(t, "supervisor: {slots: 6}\nconfig: {"+conf+"}")
+	}
 }

@@ -81,7 +81,8 @@ supervisor:
   # Whether a state's replicas go to other zones than its primary. This needs the label topology.kubernetes.io/zone on the pods, which
   # Kubernetes 1.35 copies from their nodes.
   spreadOverZones: false
-  # The memory limit must hold stateMemory, and worker.heap.memory.mb (768) for each slot.
+  # The memory limit must hold stateMemory, and a heap for each slot. Each executor adds topology.component.resources.onheap.memory.mb (128)
+  # to its worker's heap, unless worker.childopts has a fixed -Xmx. The chart's check assumes six executors, and so 768Mi.
   resources: {requests: {cpu: 250m, memory: 2Gi}, limits: {memory: 5Gi}}
   nodeSelector: {}
   tolerations: []

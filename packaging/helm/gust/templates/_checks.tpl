@@ -8,14 +8,39 @@
 {{- mulf $number (get $units (trimPrefix $number .)) | int64 }}
 {{- end }}
 
+{{/*
+A worker's heap in MB, and the key of the configuration that decides it, as JSON. The heap is the sum of its executors' requests, which only the
+resource-aware scheduler limits. For other schedulers this assumes six executors, or fewer if they would exceed 768 MB.
+*/}}
+{{- define "gust.heap" -}}
+{{- $conf := .Values.config }}
+{{- $key := "topology.component.resources.onheap.memory.mb" }}
+{{- $request := dig $key 128 $conf | int64 }}
+{{- $mb := max $request (min (mul 6 $request) 768) }}
+{{- if eq $request 0 }}
+{{- $key = "worker.heap.memory.mb" }}
+{{- $mb = dig $key 768 $conf | int64 }}
+{{- else if contains "ResourceAwareScheduler" (dig "storm.scheduler" "" $conf | toString) }}
+{{- $key = "topology.worker.max.heap.size.mb" }}
+{{- $mb = dig $key 768 $conf | int64 }}
+{{- end }}
+{{- range $options := list "worker.childopts" "topology.worker.childopts" }}
+{{- range $option := regexFindAll "-Xmx[0-9]+[mMgG]" (dig $options "" $conf | toString) -1 }}
+{{- $key = printf "-Xmx in %s" $options }}
+{{- $mb = mul (regexFind "[0-9]+" $option | atoi) (hasSuffix "g" (lower $option) | ternary 1024 1) }}
+{{- end }}
+{{- end }}
+{{- dict "mb" $mb "key" $key | toJson }}
+{{- end }}
+
 {{/* What is wrong with the supervisors' memory limit, or nothing. */}}
 {{- define "gust.memoryFault" -}}
 {{- $supervisor := .Values.supervisor }}
 {{- with dig "limits" "memory" "" ($supervisor.resources | default dict) }}
-{{- $heap := dig "worker.heap.memory.mb" 768 $.Values.config | int64 }}
-{{- $needed := add (mul $supervisor.slots $heap) (div (include "gust.bytes" $supervisor.stateMemory) 1048576) }}
+{{- $heap := include "gust.heap" $ | fromJson }}
+{{- $needed := add (mul $supervisor.slots $heap.mb) (div (include "gust.bytes" $supervisor.stateMemory) 1048576) }}
 {{- if gt $needed (div (include "gust.bytes" .) 1048576) }}
-{{- printf "%d slots with heaps of %dMi and supervisor.stateMemory need %dMi, but the memory limit is %s; raise supervisor.resources.limits.memory, or lower supervisor.slots or worker.heap.memory.mb in config" (int $supervisor.slots) $heap $needed . }}
+{{- printf "%d slots with heaps of %dMi and supervisor.stateMemory need %dMi, but the memory limit is %s; raise supervisor.resources.limits.memory, lower supervisor.slots, or in config lower %s" (int $supervisor.slots) (int $heap.mb) $needed . $heap.key }}
 {{- end }}
 {{- end }}
 {{- end }}
