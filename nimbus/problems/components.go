@@ -72,6 +72,7 @@ func (l check) components(t *Topology) {
 		l.stalled(t, s)
 	}
 	l.fieldNotices(t)
+	l.fastPathOff(t)
 	l.commitBound(t)
 }
 

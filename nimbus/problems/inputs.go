@@ -161,6 +161,8 @@ type Topology struct {
 
 	Placement    Placement
 	FieldNotices []FieldNotice
+	// FastPathNotices begin with the newest.
+	FastPathNotices []FastPathNotice
 	// CommitBound has, by bolt, the share of the time in which a good part of all pending tuples waits for a commit of its fields.
 	CommitBound map[string]float64
 }

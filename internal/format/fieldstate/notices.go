@@ -28,3 +28,9 @@ func NoticeWithin(trace string) (Notice, bool) {
 	text, _, _ := strings.Cut(rest, "\n")
 	return Notice{Restored: true, Text: strings.TrimSpace(text)}, found
 }
+
+// ParseFastPathNotice returns why a worker has turned its fast path off, if a reported error is the notice of the class FastPathNotice.
+func ParseFastPathNotice(reported string) (reason string, found bool) {
+	reason, found = strings.CutPrefix(reported, "gust fast path: ")
+	return strings.TrimSpace(reason), found
+}

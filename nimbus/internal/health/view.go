@@ -54,6 +54,7 @@ type tracked struct {
 	faults     map[string]*monitor.Fault
 	faultsRead time.Time
 	notices    []problems.FieldNotice
+	fastPath   []problems.FastPathNotice
 	crossing   crossing
 	sources    []model.SpoutSource
 	// shells caches the results of isShell.

@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/kafkaspout"
 	"github.com/gust-stream/gust/internal/telemetry/rootcause"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
@@ -143,8 +144,9 @@ func (d *driver) reportedCause(ctx context.Context, t *model.Topology) string {
 	for _, id := range slices.Sorted(maps.Keys(faulty)) {
 		reported, _ := d.Store.Errors(ctx, t.ID, id)
 		reported = slices.DeleteFunc(reported, func(e *storm.ErrorInfo) bool {
-			_, isNotice := kafkaspout.ParseSource(e.Error)
-			return isNotice
+			_, isSource := kafkaspout.ParseSource(e.Error)
+			_, isFastPath := fieldstate.ParseFastPathNotice(e.Error)
+			return isSource || isFastPath
 		})
 		if len(reported) > 0 {
 			return fmt.Sprintf("; %s reports: %s", id, rootcause.Abridged(rootcause.Of(reported[0].Error), monitor.LongestWhy))

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file separates the workers' notices about field state from the errors among which they are reported.
+// This file separates the workers' notices from the errors among which they are reported.
 
 package statistics
 
@@ -17,12 +17,14 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 func isNotice(e *storm.ErrorInfo) bool {
 	_, is := fieldstate.ParseNotice(e.Error)
 	_, isSource := kafkaspout.ParseSource(e.Error)
-	return is || isSource
+	_, isFastPath := fieldstate.ParseFastPathNotice(e.Error)
+	return is || isSource || isFastPath
 }
 
 // WithoutNotices returns the true errors in a list.
@@ -81,6 +83,24 @@ func (st *Cache) FieldNotices(ctx context.Context, t *model.Topology) (notices [
 					Component: component, Text: notice.Text, Time: time.Unix(int64(e.ErrorTimeSecs), 0), Restored: notice.Restored,
 				})
 			}
+		}
+	}
+	return notices, nil
+}
+
+// FastPathNotices returns the notices of this site's workers that have turned their fast path off. Each ends with its worker's session.
+func (st *Cache) FastPathNotices(ctx context.Context, t *model.Topology) ([]problems.FastPathNotice, error) {
+	if !t.Code.Conf.Bool(config.GustWorkerJavaFast, false) {
+		return nil, nil
+	}
+	reported, err := st.Store.Errors(ctx, t.ID, topology.SystemID)
+	if err != nil && !apierr.Damaged(ctx, err) {
+		return nil, err
+	}
+	var notices []problems.FastPathNotice
+	for _, e := range reported {
+		if reason, is := fieldstate.ParseFastPathNotice(e.Error); is {
+			notices = append(notices, problems.FastPathNotice{Host: e.GetHost(), Port: e.GetPort(), Reason: reason})
 		}
 	}
 	return notices, nil

@@ -2,6 +2,7 @@
 
 package io.github.guststream.internal.drain;
 
+import io.github.guststream.internal.fast.FastPathNotice;
 import io.github.guststream.internal.fields.LoadLimit;
 import io.github.guststream.internal.fields.Notices;
 import java.io.UncheckedIOException;
@@ -13,6 +14,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.storm.Constants;
 import org.apache.storm.assignments.ILocalAssignmentsBackend;
 import org.apache.storm.cluster.ClusterStateContext;
 import org.apache.storm.cluster.ClusterUtils;
@@ -147,6 +149,14 @@ public final class Drain {
         }
     }
 
+    private void reportFastPath(FastPathNotice notice) {
+        try {
+            reportNotice(Constants.SYSTEM_COMPONENT_ID, notice);
+        } catch (RuntimeException e) {
+            LOG.warn("Nimbus has not been told that the fast path is off", e);
+        }
+    }
+
     private void arrangeEnd() {
         if (!endArranged && activity != null) {
             endArranged = true;
@@ -180,6 +190,9 @@ public final class Drain {
                 // One look is not enough, because a tuple may be on its way to an executor that was asked earlier.
                 quiet = isUpdating() && isIdle() ? quiet + 1 : 0;
                 report(woken, quiet > 1);
+                if (activity != null) {
+                    FastPathNotice.take().ifPresent(this::reportFastPath);
+                }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

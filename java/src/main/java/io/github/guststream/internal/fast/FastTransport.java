@@ -40,6 +40,7 @@ public final class FastTransport implements IContext {
         Optional<String> obstacle = Linkage.missingFor(FastTransport.class).map(missing -> "its Storm lacks " + missing).or(() -> unsupportedSetting(conf));
         if (obstacle.isPresent()) {
             LOG.warn("This worker runs without the fast path, because {}.", obstacle.get());
+            FastPathNotice.raise(obstacle.get());
             return conf;
         }
         Map<String, Object> changed = new HashMap<>(conf);
@@ -85,6 +86,7 @@ public final class FastTransport implements IContext {
             worker = new FastWorker(state);
         } catch (RuntimeException | LinkageError e) {
             LOG.warn("This worker runs without the fast path, whose self-test has failed on this Storm: " + e.getMessage(), e);
+            FastPathNotice.raise("its self-test has failed on this Storm: " + e);
         }
         if (worker != null) {
             worker.install(callback);
