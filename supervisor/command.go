@@ -21,6 +21,7 @@ func (s *Supervisor) command(c container.Command) container.Command {
 		Conf:          conf,
 		Private:       s.cfg.Private,
 		JavaHome:      s.cfg.JavaHome,
+		JavaVersions:  s.cfg.JavaVersions,
 		StormHome:     s.cfg.StormHome,
 		StormVersion:  s.cfg.StormVersion,
 		ConfDir:       s.cfg.ConfDir,

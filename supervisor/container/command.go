@@ -51,6 +51,8 @@ type Host struct {
 	Private []string
 	// JavaHome is the JDK's directory; if empty, java is looked up in the PATH as Storm does without JAVA_HOME.
 	JavaHome string
+	// JavaVersions has the major version of Java for each entry of gust.worker.java.home.map, and under "" for all other workers.
+	JavaVersions map[string]int
 	// StormHome is the directory that holds lib-worker or lib-common, extlib, log4j2 and conf.
 	StormHome string
 	// StormVersion is the version of the jars in StormHome, e.g. "2.8.3".

@@ -169,6 +169,9 @@ func (l *Launcher) launch(cmd Command) (*Worker, error) {
 // the account to run it as.
 func (l *Launcher) resolve(cmd *Command) (path string, invocation *Invocation, user *osuser.Account, err error) {
 	if cmd.Program == "" {
+		if err := cmd.checkLogin(); err != nil {
+			return "", nil, nil, err
+		}
 		if err := provideConf(l.cfg.Layout, cmd, l.cfg.Users != nil); err != nil {
 			return "", nil, nil, err
 		}
