@@ -20,6 +20,9 @@ func TestCgroups(t *testing.T) {
 		"the cache is free": {true, map[string]string{
 			"a/b/memory.max": "1000\n", "a/b/memory.current": "990\n", "a/b/memory.stat": "shmem 300\nactive_file 90\ninactive_file 500\n",
 		}, Space{900, 500, true}},
+		"only reclaimable slab is free": {true, map[string]string{
+			"a/b/memory.max": "1000\n", "a/b/memory.current": "990\n", "a/b/memory.stat": "slab_reclaimable 400\nslab_unreclaimable 70\nslab 470\n",
+		}, Space{900, 310, true}},
 		"a parent is tighter": {false, map[string]string{
 			"a/b/memory.limit_in_bytes": "1000\n", "a/memory.limit_in_bytes": "2000\n", "a/memory.usage_in_bytes": "1900\n",
 			"a/memory.stat": "inactive_file 7\ntotal_inactive_file 200\n",
