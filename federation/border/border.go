@@ -87,7 +87,7 @@ type Border struct {
 	inactive   atomic.Bool // see SetActive
 	assigned   signal
 	ended      chan struct{}
-	parts      sync.WaitGroup          // the goroutines that Run waits for
+	goroutines sync.WaitGroup          // the goroutines that Run waits for
 	stop       context.CancelCauseFunc // ends Run
 	adoptions  chan adoption
 	resumed    atomic.Bool // set once the buffers on the disk are open
@@ -96,7 +96,7 @@ type Border struct {
 	// These are the results of Config.Guard. Run sets them before it starts any goroutine.
 	secureClient, secureServer func(net.Conn) (net.Conn, error)
 
-	opening    sync.Mutex // guards queues, unbuffered and stranded
+	queuesMu   sync.Mutex // guards queues, unbuffered and stranded
 	queues     map[channel]*outboundQueue
 	unbuffered map[channel]unbuffered
 	stranded   []stranded
@@ -162,8 +162,8 @@ func (b *Border) Run(ctx context.Context) error {
 	if err := b.loadGuard(ctx); err != nil {
 		b.stop(err)
 	} else {
-		b.parts.Go(func() { b.keepConnected(ctx) })
-		b.parts.Go(func() {
+		b.goroutines.Go(func() { b.keepConnected(ctx) })
+		b.goroutines.Go(func() {
 			if err := b.open(ctx); err != nil {
 				b.stop(err)
 			} else if b.cfg.Adopts {
@@ -182,7 +182,7 @@ func (b *Border) Run(ctx context.Context) error {
 		b.checkCongestion()
 		b.pressure.pause(stateful && ticks%pauseEvery == 0)
 	}
-	b.parts.Wait()
+	b.goroutines.Wait()
 	for _, c := range b.inherited { // Run ended before it could serve them.
 		_ = c.Close()
 	}
@@ -210,7 +210,7 @@ func (b *Border) open(ctx context.Context) error {
 		return err
 	}
 	b.resumed.Store(true)
-	b.parts.Go(func() { b.keepClocks(ctx, isFirstStart) })
+	b.goroutines.Go(func() { b.keepClocks(ctx, isFirstStart) })
 	b.serveInherited(ctx)
 	opened := map[int]bool{}
 	for site, number := range b.cfg.Span.Ports {
@@ -222,7 +222,7 @@ func (b *Border) open(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("open the port for site %s: %w", site, err)
 		}
-		b.parts.Go(func() {
+		b.goroutines.Go(func() {
 			accept.Serve(ctx, port{ln, site}, maxIdleConns, func(conn net.Conn, known func()) {
 				if c, ours := conn.(*workerConn); ours && b.admitWorker(ctx, c) {
 					b.serveWorker(ctx, c, known)

@@ -35,8 +35,8 @@ const channelDirFormat = "%d.%d.%s"
 // trashDir is the name that a drained buffer has while it is being deleted.
 const trashDir = "poured"
 
-// knows reports whether a channel that was named by a peer or a directory is valid for this topology.
-func (b *Border) knows(ch channel) bool {
+// isValidChannel reports whether a channel that was named by a peer or a directory is valid for this topology.
+func (b *Border) isValidChannel(ch channel) bool {
 	plan := &b.cfg.Span.Plan
 	return plan.Placement.Has(ch.site) &&
 		b.tasks.isBolt(uint64(ch.Bolt)) && b.tasks.all[ch.Bolt].first == ch.Bolt &&
@@ -45,8 +45,8 @@ func (b *Border) knows(ch channel) bool {
 
 // queueFor returns the outbound queue of a channel, which it opens and starts on first use. ctx must be Run's context.
 func (b *Border) queueFor(ctx context.Context, ch channel) (*outboundQueue, error) {
-	b.opening.Lock()
-	defer b.opening.Unlock()
+	b.queuesMu.Lock()
+	defer b.queuesMu.Unlock()
 	if q := b.queues[ch]; q != nil {
 		return q, nil
 	}
@@ -67,16 +67,16 @@ func (b *Border) queueFor(ctx context.Context, ch channel) (*outboundQueue, erro
 	}
 	q := &outboundQueue{Border: b, channel: ch, buffer: buffer, toSync: newSignal(), toSend: newSignal()}
 	q.isOrdered = b.ordering.ordered[channel{site: ch.site, Bolt: ch.Bolt}]
-	q.ledger.began = stampOf(b.began)
+	q.streamStats.began = stampOf(b.began)
 	q.noteBacklog()
 	if q.syncSoon, err = lowlatency.NewAlarm(); err != nil {
 		return nil, errors.Join(err, buffer.close(ctx))
 	}
 	q.updatePressure() // A reopened buffer may already be full.
 	b.queues[ch] = q
-	b.parts.Go(func() { b.stop(q.syncAndAck(ctx)) })
-	b.parts.Go(func() { q.syncSoon.Run(ctx, q.toSync.raise) })
-	b.parts.Go(func() { q.keepSending(ctx) })
+	b.goroutines.Go(func() { b.stop(q.syncAndAck(ctx)) })
+	b.goroutines.Go(func() { q.syncSoon.Run(ctx, q.toSync.raise) })
+	b.goroutines.Go(func() { q.keepSending(ctx) })
 	return q, nil
 }
 
@@ -88,13 +88,13 @@ func (q *outboundQueue) noteBacklog() {
 	}
 	batches, _ := q.buffer.read(nil, start, min(end, start+maxRead)) // The sender reports a buffer that cannot be read.
 	for _, batch := range batches {
-		q.ledger.noteOld(q.tasks, batch.Body, end)
+		q.streamStats.noteOld(q.tasks, batch.Body, end)
 	}
 }
 
 func (b *Border) allQueues() []*outboundQueue {
-	b.opening.Lock()
-	defer b.opening.Unlock()
+	b.queuesMu.Lock()
+	defer b.queuesMu.Unlock()
 	return slices.Collect(maps.Values(b.queues))
 }
 

@@ -97,7 +97,7 @@ func arrived(t *testing.T, b *Border, count int64) (numbers []int) {
 		defer b.mu.Unlock()
 		b.trees.deliver(0, func(r ref) stage {
 			var c wireTuple
-			_, _ = c.fromBatch(r.batch.body[r.held().at:])
+			_, _ = c.fromBatch(r.batch.body[r.delivery().at:])
 			numbers = append(numbers, int(binary.BigEndian.Uint32(c.values[1000:])))
 			return done
 		})

@@ -37,7 +37,7 @@ func (q *outboundQueue) appendStreams(all []multisite.StreamFlow) []multisite.St
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.forgetDelivered()
-	for _, a := range q.ledger.accounts {
+	for _, a := range q.streamStats.counters {
 		from := &q.tasks.all[a.source]
 		all = append(all, multisite.StreamFlow{
 			From: from.component, Stream: from.streams[a.stream-1], To: q.tasks.all[q.channel.Bolt].component, Site: q.channel.site,
@@ -53,7 +53,7 @@ func (q *outboundQueue) forgetDelivered() {
 	if s := q.sender.Load(); s != nil {
 		position = max(position, s.delivered.Load())
 	}
-	q.ledger.forget(position)
+	q.streamStats.forget(position)
 }
 
 // Sources returns an entry for each window in this site and each site that feeds it, if something is wrong with that site.

@@ -31,7 +31,7 @@ func hold(t *testing.T, b *Border, count int) (numbers []int) {
 		defer b.mu.Unlock()
 		b.trees.deliver(0, func(r ref) stage {
 			var c wireTuple
-			_, _ = c.fromBatch(r.batch.body[r.held().at:])
+			_, _ = c.fromBatch(r.batch.body[r.delivery().at:])
 			numbers = append(numbers, int(binary.BigEndian.Uint32(c.values[1000:])))
 			return pending
 		})
@@ -129,7 +129,7 @@ func TestTwoLanesDoNotTakeEachOthersBatch(t *testing.T) {
 	b := inUS()
 	in := &receiver{channel: fromEU, refetches: true, connected: true}
 	for i, task := range []uint16{3, 5} {
-		evictedBatch := &batch{from: in, start: uint64(i), size: maxRefetched, tuples: []held{{task: task}}, residence: evicted}
+		evictedBatch := &batch{from: in, start: uint64(i), size: maxRefetched, tuples: []deliveryRecord{{task: task}}, residence: evicted}
 		in.batches = append(in.batches, evictedBatch)
 		b.trees.add(evictedBatch)
 	}

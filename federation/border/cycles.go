@@ -76,7 +76,7 @@ func (q *outboundQueue) ackUnlessEntering(anchors []anchor) []anchor {
 	var underWay []anchor
 	withheld := anchors[:0]
 	for _, a := range anchors {
-		if q.trees.began(a.root) {
+		if q.trees.isIncomingRoot(a.root) {
 			underWay = append(underWay, a)
 		} else {
 			withheld = append(withheld, a)

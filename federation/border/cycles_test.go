@@ -25,7 +25,7 @@ func TestAFullCycleStopsItsSpoutsAndNotItsBolts(t *testing.T) {
 	eu := runEU(t, t.TempDir(), cyclic())
 	us := New(Config{Site: "us", Span: cyclic()}, zap.NewNop())
 	acker := &worker{}
-	fromUS := &batch{from: &receiver{}, tuples: make([]held, 1)}
+	fromUS := &batch{from: &receiver{}, tuples: make([]deliveryRecord, 1)}
 	eu.mu.Lock()
 	eu.routes[2].worker = acker
 	eu.trees.add(fromUS)

@@ -59,23 +59,23 @@ func (b *Border) deliver() {
 	if len(b.unconfirmed) == 0 {
 		now := b.now()
 		b.ordering.release(b.tasks, b.trees, now)
-		b.trees.deliver(now, b.give)
+		b.trees.deliver(now, b.sendToWorker)
 		for b.ordering.release(b.tasks, b.trees, now) { // A paced merge has waited for its lanes.
-			b.trees.deliver(now, b.give)
+			b.trees.deliver(now, b.sendToWorker)
 		}
 	}
 	b.flush()
 }
 
-// give appends a tuple, and the __ack_init of its tree, to the workers' output. It returns the tuple's new stage. The
+// sendToWorker appends a tuple, and the __ack_init of its tree, to the workers' output. It returns the tuple's new stage. The
 // caller holds mu.
-func (b *Border) give(r ref) stage {
-	to := b.routes[r.held().task]
+func (b *Border) sendToWorker(r ref) stage {
+	to := b.routes[r.delivery().task]
 	if to.worker == nil || to.blocked || to.worker.closing || len(to.worker.out) >= maxUnwritten {
 		return queued
 	}
 	var c wireTuple
-	_, _ = c.fromBatch(r.batch.body[r.held().at:]) // The batch was checked on arrival.
+	_, _ = c.fromBatch(r.batch.body[r.delivery().at:]) // The batch was checked on arrival.
 	if c.untracked || len(b.tasks.ackers) == 0 {
 		to.worker.out = c.appendFrame(to.worker.out, 0, 0)
 		return done

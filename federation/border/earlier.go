@@ -35,7 +35,7 @@ type earlierVersion struct {
 	// leftovers is nil until there is one.
 	leftovers *buffer
 
-	// Border.opening guards these. drained is set once the buffers have been read, and kept is the size of leftovers.
+	// Border.queuesMu guards these. drained is set once the buffers have been read, and kept is the size of leftovers.
 	drained bool
 	kept    int64
 }
@@ -82,12 +82,12 @@ func (b *Border) takeOverEarlier(ctx context.Context) error {
 			b.log.Error("cannot take over the buffers of an earlier version; they stay, and are read again when the gateway restarts",
 				zap.String("earlier_id", v.wiring.ID), zap.Error(err))
 		}
-		b.opening.Lock()
+		b.queuesMu.Lock()
 		v.drained = err == nil
 		if err != nil {
 			v.kept++ // It is reported like a leftover.
 		}
-		b.opening.Unlock()
+		b.queuesMu.Unlock()
 	}
 	return nil
 }
@@ -138,8 +138,8 @@ func (v *earlierVersion) openLeftovers(ctx context.Context) error {
 
 func (v *earlierVersion) countLeftovers() {
 	start, end := v.leftovers.extent()
-	v.opening.Lock()
-	defer v.opening.Unlock()
+	v.queuesMu.Lock()
+	defer v.queuesMu.Unlock()
 	v.kept = int64(end - start)
 }
 
@@ -272,8 +272,8 @@ func (b *Border) addEarlier(f *multisite.Flow) {
 	if f.Site != b.cfg.Site {
 		return
 	}
-	b.opening.Lock()
-	defer b.opening.Unlock()
+	b.queuesMu.Lock()
+	defer b.queuesMu.Unlock()
 	for _, v := range b.earlier {
 		if v.drained && v.kept == 0 && !slices.ContainsFunc(b.stranded, func(s stranded) bool { return s.version == v }) {
 			continue

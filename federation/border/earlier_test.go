@@ -73,7 +73,7 @@ func expectTuples(t *testing.T, us *Border, count int64, taskOf func(n int64) ui
 		defer us.mu.Unlock()
 		us.trees.deliver(0, func(r ref) stage {
 			var c wireTuple
-			_, _ = c.fromBatch(r.batch.body[r.held().at:])
+			_, _ = c.fromBatch(r.batch.body[r.delivery().at:])
 			var decoder kryo.Decoder
 			decoder.Reset(c.values)
 			values, _ := decoder.Values()

@@ -29,14 +29,14 @@ const maxDirect = window / 4
 
 func noRoom(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
-// unbuffered describes a channel whose buffer could not be created. Border.opening guards it.
+// unbuffered describes a channel whose buffer could not be created. Border.queuesMu guards it.
 type unbuffered struct {
 	err     error // nil when another attempt is allowed
 	since   time.Time
 	dropped int64
 }
 
-// noBuffer records that a channel has no buffer, and applies back-pressure for diskBackoff. The caller holds opening.
+// noBuffer records that a channel has no buffer, and applies back-pressure for diskBackoff. The caller holds queuesMu.
 func (b *Border) noBuffer(ch channel, err error) {
 	h := b.unbuffered[ch]
 	h.err, h.since = err, time.Now()
@@ -49,8 +49,8 @@ func (b *Border) noBuffer(ch channel, err error) {
 // open, because it also carries the ackers' answers, which free space.
 func (b *Border) drop(c *wireTuple) {
 	ch, _ := b.tasks.channelOf(c, b.cfg.Site) // sort has already checked the tuple.
-	b.opening.Lock()
-	defer b.opening.Unlock()
+	b.queuesMu.Lock()
+	defer b.queuesMu.Unlock()
 	h := b.unbuffered[ch]
 	h.dropped++
 	b.unbuffered[ch] = h
@@ -59,8 +59,8 @@ func (b *Border) drop(c *wireTuple) {
 // retryBuffers ends the back-pressure of the channels whose diskBackoff has passed. Their next tuple tries to create the
 // buffer again.
 func (b *Border) retryBuffers() {
-	b.opening.Lock()
-	defer b.opening.Unlock()
+	b.queuesMu.Lock()
+	defer b.queuesMu.Unlock()
 	for ch, h := range b.unbuffered {
 		if h.err != nil && time.Since(h.since) > diskBackoff {
 			b.unbuffered[ch] = unbuffered{dropped: h.dropped}
@@ -79,8 +79,8 @@ type stranded struct {
 // addFullDisk adds the figures that belong to no outbound queue. Stranded tuples have not been assigned to channels yet, so
 // they count as waiting for this site.
 func (b *Border) addFullDisk(f *multisite.Flow) {
-	b.opening.Lock()
-	defer b.opening.Unlock()
+	b.queuesMu.Lock()
+	defer b.queuesMu.Unlock()
 	for ch, h := range b.unbuffered {
 		if ch.site != f.Site {
 			continue
@@ -101,9 +101,9 @@ func (b *Border) addFullDisk(f *multisite.Flow) {
 // drainStranded drains the stranded buffers one at a time. New tuples flow meanwhile, and may overtake the stranded ones.
 func (b *Border) drainStranded(ctx context.Context) error {
 	for {
-		b.opening.Lock()
+		b.queuesMu.Lock()
 		left := slices.Clone(b.stranded)
-		b.opening.Unlock()
+		b.queuesMu.Unlock()
 		if len(left) == 0 {
 			return nil
 		}
@@ -114,9 +114,9 @@ func (b *Border) drainStranded(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		b.opening.Lock()
+		b.queuesMu.Lock()
 		b.stranded = b.stranded[1:]
-		b.opening.Unlock()
+		b.queuesMu.Unlock()
 	}
 }
 
@@ -151,8 +151,8 @@ func (b *Border) sendBatchesDirect(ctx context.Context, batches []journal.Record
 			}
 		}
 	}
-	b.opening.Lock()
-	defer b.opening.Unlock()
+	b.queuesMu.Lock()
+	defer b.queuesMu.Unlock()
 	b.stranded[0].bytes -= int64(batches[len(batches)-1].End - batches[0].Position)
 	return len(batches), nil
 }

@@ -24,8 +24,8 @@ const (
 const (
 	// growEvery is the least time between two steps of growth. Storm's workers report their queues at this interval.
 	growEvery = 5 * time.Second
-	// silence is the time without an ack after which a bolt is taken to wait for more tuples.
-	silence = 4 * time.Second
+	// ackGap is the time without an ack after which a bolt is taken to wait for more tuples.
+	ackGap = 4 * time.Second
 	// firstTuples is the number of a lane's first tuples by which it judges whether its bolt works without more.
 	firstTuples = 20
 	// maxSetbacks bounds the pause of the growth, which doubles with each setback.
@@ -46,12 +46,12 @@ type limit struct {
 	reachedAt time.Duration // when it last held a tuple back
 	grownAt   time.Duration // when it last grew, or began to hold tuples back
 
-	ackedAt    time.Duration
-	timedOutAt time.Duration
-	periodAcks int  // the acks in time during the period of ackedAt, which is as long as the timeout
-	lastAcks   int  // the same for the period before
-	mostAcks   int  // the highest value of periodAcks
-	holds      bool // the bolt has acked a tuple in time that it had kept through a silence
+	ackedAt       time.Duration
+	timedOutAt    time.Duration
+	periodAcks    int  // the acks in time during the period of ackedAt, which is as long as the timeout
+	lastAcks      int  // the same for the period before
+	maxPeriodAcks int  // the highest value of periodAcks
+	holdsTuples   bool // the bolt has acked a tuple in time that it had kept through a silence
 
 	peak       int // the highest value of tuples that a step of growth has set since the last setback
 	setbacks   int
@@ -109,10 +109,10 @@ func (l *limit) acked(now, took time.Duration, backlog bool) {
 		l.lastAcks = l.periodAcks
 		l.periodAcks = 0
 	}
-	l.holds = l.holds || min(took, now-l.ackedAt) >= silence
+	l.holdsTuples = l.holdsTuples || min(took, now-l.ackedAt) >= ackGap
 	l.ackedAt = now
 	l.periodAcks++
-	l.mostAcks = max(l.mostAcks, l.periodAcks)
+	l.maxPeriodAcks = max(l.maxPeriodAcks, l.periodAcks)
 	switch {
 	case took < l.timeout/3 && backlog: // This doubles the limit in each round trip, and a third leaves room for the last doubling.
 		l.set(l.tuples + 1)
@@ -161,23 +161,23 @@ func (l *limit) grow(now time.Duration) {
 	// By Little's law, more tuples than are acked within a timeout would not leave a hidden queue in time.
 	drained := max(l.lastAcks, l.periodAcks) * 7 / 8
 	next := max(l.tuples, min(l.tuples+max(l.tuples/8, 1), drained))
-	if now-l.ackedAt >= silence {
-		next = max(next, l.leap())
+	if now-l.ackedAt >= ackGap {
+		next = max(next, l.sizeForWaitingBolt())
 	}
 	l.set(next)
 	l.grownAt = now
 	l.peak = max(l.peak, l.tuples)
 }
 
-// leap returns the limit for a bolt that seems to wait for more tuples. A bolt that has worked before may instead be stuck, as a sink is
+// sizeForWaitingBolt returns the limit for a bolt that seems to wait for more tuples. A bolt that has worked before may instead be stuck, as a sink is
 // during an outage, and must not get many more tuples than it has ever completed within a timeout.
-func (l *limit) leap() int {
+func (l *limit) sizeForWaitingBolt() int {
 	next := max(4*l.tuples, initialPending)
 	switch {
 	case l.firstOpen > 0: // Its acks so far may be those of a filter in front of it.
 		return next
-	case l.holds: // Its acks lag two steps of growth behind.
-		return min(next, 16*l.mostAcks)
+	case l.holdsTuples: // Its acks lag two steps of growth behind.
+		return min(next, 16*l.maxPeriodAcks)
 	}
-	return min(next, 4*l.mostAcks)
+	return min(next, 4*l.maxPeriodAcks)
 }

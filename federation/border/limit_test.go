@@ -96,7 +96,7 @@ func newLaneSim(bolt simBolt, behind bool) *laneSim {
 // arriveUpTo queues tuples until a total has arrived, as far as a channel's credit would allow.
 func (s *laneSim) arriveUpTo(total int) {
 	for s.arrived < total && s.waiting() < simCredit {
-		b := &batch{from: s.in, tuples: make([]held, min(total-s.arrived, batchTuples))}
+		b := &batch{from: s.in, tuples: make([]deliveryRecord, min(total-s.arrived, batchTuples))}
 		for i := range b.tuples {
 			b.tuples[i].task = 3
 		}

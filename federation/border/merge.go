@@ -35,12 +35,12 @@ const (
 type merge struct {
 	windows []string
 	sources []*source
-	// patience is how long a silent source is awaited, or 0 for no limit.
-	patience time.Duration
+	// waitLimit is how long a silent source is awaited, or 0 for no limit.
+	waitLimit time.Duration
 	// isPaced is set if tuples pass from one of its bolts to another.
 	isPaced bool
-	// mayHaveFormer is set after a slide or an update, when sites without a sender may have tuples for it.
-	mayHaveFormer bool
+	// mayHaveFormerSenders is set after a slide or an update, when sites without a sender may have tuples for it.
+	mayHaveFormerSenders bool
 	// versionBegan is when a new version has started in this gateway. It is zero otherwise, and once the merge has started.
 	versionBegan stamp
 
@@ -97,15 +97,15 @@ func (k *skew) note(difference, now time.Duration) {
 	k.samples = 0
 }
 
-// hear notes a stamp or a clock.
-func (s *source) hear(at stamp, now time.Duration) {
+// noteStamp notes a stamp or a clock.
+func (s *source) noteStamp(at stamp, now time.Duration) {
 	s.passed = max(s.passed, at)
 	s.heardAt = now
 }
 
 // stage holds a batch until its turn.
 func (s *source) stage(b *batch, now time.Duration) {
-	s.hear(b.stamp, now)
+	s.noteStamp(b.stamp, now)
 	if b.open == 0 {
 		return
 	}
@@ -126,16 +126,16 @@ func (s *source) isExpected() bool { return s.isPlaced && !s.isClockless }
 
 // isGivenUp reports whether a source has been silent for longer than the topology allows.
 func (s *source) isGivenUp(now time.Duration) bool {
-	return s.merge.patience > 0 && now-s.heardAt >= s.merge.patience
+	return s.merge.waitLimit > 0 && now-s.heardAt >= s.merge.waitLimit
 }
 
 func (s *source) isAwaited(now time.Duration) bool { return s.isExpected() && !s.isGivenUp(now) }
 
 // isAwaitedForever reports whether nothing may overtake a source's tuples. s may be nil.
-func (s *source) isAwaitedForever() bool { return s != nil && s.isExpected() && s.merge.patience == 0 }
+func (s *source) isAwaitedForever() bool { return s != nil && s.isExpected() && s.merge.waitLimit == 0 }
 
-// isDry reports whether a source has no stream, or everything that it has sent has been delivered. Otherwise it may only be out of credit.
-func (s *source) isDry() bool {
+// isDrained reports whether a source has no stream, or everything that it has sent has been delivered. Otherwise it may only be out of credit.
+func (s *source) isDrained() bool {
 	return s.in == nil || !s.in.connected || s.in.delivered >= s.in.received
 }
 
@@ -221,7 +221,7 @@ func (m *merge) poll(timeout, now time.Duration, isInactive bool) {
 	m.budget = min(m.budget+maxSpeed*elapsed, maxBurst)
 	frontier := stamp(math.MaxInt64)
 	for _, s := range m.sources {
-		if !s.isDry() {
+		if !s.isDrained() {
 			s.heardAt = now
 		} else if s.isAwaited(now) {
 			frontier = min(frontier, s.passed)

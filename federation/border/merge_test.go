@@ -198,10 +198,10 @@ func TestAChannelStartsWithItsLastStream(t *testing.T) {
 	s.Windows.Inputs = append(s.Windows.Inputs, multisite.Input{From: "spout", Stream: "orders", To: "bolt", Grouping: "global"})
 	q := &outboundQueue{Border: New(Config{Site: "eu", Span: s}, zap.NewNop()), channel: channel{site: "us", Bolt: 3}}
 	now := time.Now()
-	q.ledger.began = stampOf(now.Add(-time.Hour))
+	q.streamStats.began = stampOf(now.Add(-time.Hour))
 	send := func(stream uint64, age time.Duration) {
 		c := wireTuple{task: 3, source: 4, stream: stream}
-		q.ledger.note(q.tasks, c.appendToBatch(nil), 1, stampOf(now.Add(-age)))
+		q.streamStats.note(q.tasks, c.appendToBatch(nil), 1, stampOf(now.Add(-age)))
 	}
 	expect := func(when string, workersAt time.Time, want bool) {
 		t.Helper()
@@ -405,7 +405,7 @@ func TestAnOlderReceiverGetsNeitherStampsNorClocks(t *testing.T) {
 	q := eu.allQueues()[0]
 	near, far := net.Pipe()
 	s := &sender{buffer: q.buffer, conn: near}
-	s.promise.Store(&promise{at: 1})
+	s.pendingClock.Store(&pendingClock{at: 1})
 	must(t, s.handle(releaseMessage))
 	go func() {
 		for sent := true; sent; {

@@ -33,8 +33,8 @@ func orderingOf(s multisite.Record, here string) *ordering {
 	o := &ordering{mergeOf: map[int32]*merge{}, ordered: map[channel]bool{}, awaited: map[channel][]streamID{}}
 	for _, site := range s.Plan.Placement.Members {
 		for _, planned := range s.Merges(site) {
-			m := &merge{windows: planned.Windows, isPaced: len(planned.Inner) > 0, patience: time.Duration(s.Windows.WaitSecs) * time.Second}
-			m.mayHaveFormer = s.Plan.Placement.After(multisite.Placement{})
+			m := &merge{windows: planned.Windows, isPaced: len(planned.Inner) > 0, waitLimit: time.Duration(s.Windows.WaitSecs) * time.Second}
+			m.mayHaveFormerSenders = s.Plan.Placement.After(multisite.Placement{})
 			if site == here {
 				o.merges = append(o.merges, m)
 			}
@@ -129,13 +129,13 @@ func (b *Border) findClockless() {
 // renew tells the ackers to keep the trees of a merge's renewals, as far as their workers accept messages. The caller holds mu.
 func (b *Border) renew(m *merge) {
 	m.renewals = slices.DeleteFunc(m.renewals, func(r ref) bool {
-		if r.held().stage != pending {
+		if r.delivery().stage != pending {
 			return true
 		}
 		task := b.tasks.ackerOf(r.root())
 		w := b.toAcker(task)
 		if w != nil {
-			w.out = b.tasks.appendReset(w.out, task, int32(r.held().task), r.root())
+			w.out = b.tasks.appendReset(w.out, task, int32(r.delivery().task), r.root())
 		}
 		return w != nil
 	})

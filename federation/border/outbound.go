@@ -70,8 +70,8 @@ type outboundQueue struct {
 	shed    shedding
 	refused time.Time // when a batch was last dropped
 
-	lastStamp stamp
-	ledger    ledger
+	lastStamp   stamp
+	streamStats streamStats
 }
 
 // take moves the builder's batch into the buffer and resets the builder. It never waits for space, because the ackers'
@@ -261,7 +261,7 @@ func (b *Border) openStream(ctx context.Context, hello Hello) (net.Conn, uint64,
 func (b *Border) openHere(ctx context.Context, from string, hello Hello) (net.Conn, uint64, error) {
 	near, far := net.Pipe()
 	begun, ended := make(chan uint64), make(chan error, 1)
-	b.parts.Go(func() {
+	b.goroutines.Go(func() {
 		ended <- b.Receive(ctx, from, hello, far, func(at uint64) error { begun <- at; return nil })
 		_ = far.Close() // Closing a pipe never fails.
 	})

@@ -130,7 +130,7 @@ func (r *workerReader) add(ctx context.Context, f frame.Frame) error {
 		r.ackOrDefer(tasks.appendAnchors(nil, anchors, int32(f.Code)))
 		return nil
 	}
-	c.task = tasks.behind(c.task)
+	c.task = tasks.resolveDetour(c.task)
 	if tasks.isForRegions(c.task) {
 		return r.addCopies(ctx, &c, anchors)
 	}

@@ -87,7 +87,7 @@ func (in *receiver) noteDelivered() {
 // placement. A later stream for the same channel supersedes this one.
 func (b *Border) Receive(ctx context.Context, site string, hello Hello, conn net.Conn, begin func(from uint64) error) error {
 	hello.site = site
-	if !b.knows(hello.channel) {
+	if !b.isValidChannel(hello.channel) {
 		return fmt.Errorf("site %s opened a channel that topology %s does not have", site, b.cfg.Span.ID)
 	}
 	if hello.Placement != b.version {
@@ -174,7 +174,7 @@ func (b *Border) reportReleases(ctx context.Context, in *receiver, conn net.Conn
 func (b *Border) takeBatches(in *receiver, conn net.Conn) error {
 	input := frame.NewInput(conn, b.budgets[in.site], ioTimeout)
 	defer input.Close()
-	var tuples []held
+	var tuples []deliveryRecord
 	take := func(whole []byte, isLast bool) (err error) {
 		at, body := cutStamp(whole[batchHead:])
 		if tuples, err = b.tasks.index(tuples[:0], body, in.channel, b.cfg.Site); err != nil {
@@ -221,7 +221,7 @@ func (b *Border) takeBatches(in *receiver, conn net.Conn) error {
 
 // index checks that every tuple of a batch belongs on the channel and may come from its site, and appends an entry for each
 // to tuples.
-func (t *tasks) index(tuples []held, body []byte, from channel, to string) (_ []held, err error) {
+func (t *tasks) index(tuples []deliveryRecord, body []byte, from channel, to string) (_ []deliveryRecord, err error) {
 	var c wireTuple
 	for rest := body; len(rest) > 0; {
 		if len(tuples) == batchTuples {
@@ -239,7 +239,7 @@ func (t *tasks) index(tuples []held, body []byte, from channel, to string) (_ []
 		if !t.runsOrRanIn(from.site, c.source) && from.site != to { // A site trusts its own buffers.
 			return nil, fmt.Errorf("%w: task %d has never run in site %s", frame.ErrMalformed, c.source, from.site)
 		}
-		tuples = append(tuples, held{at: uint32(at), task: uint16(c.task), untracked: c.untracked})
+		tuples = append(tuples, deliveryRecord{at: uint32(at), task: uint16(c.task), untracked: c.untracked})
 	}
 	return tuples, nil
 }
@@ -259,7 +259,7 @@ func (b *Border) admit(conn net.Conn, isLast bool, next *batch) error {
 	case next.end&^positionMask == fetchMessage:
 		return b.refill(in.requestedBatch(next.end&positionMask), next)
 	case next.end&^positionMask == clockMessage:
-		b.hearClock(in, stamp(next.end&positionMask))
+		b.applyClock(in, stamp(next.end&positionMask))
 		return nil
 	case next.end == requeuedMessage:
 		b.trees.confirmRequeues(in)
@@ -284,19 +284,19 @@ func (b *Border) admit(conn net.Conn, isLast bool, next *batch) error {
 	return nil
 }
 
-// hearClock applies the clock of an idle channel. The caller holds mu.
-func (b *Border) hearClock(in *receiver, at stamp) {
+// applyClock applies the clock of an idle channel. The caller holds mu.
+func (b *Border) applyClock(in *receiver, at stamp) {
 	if in.source == nil {
 		return
 	}
 	in.source.started = true
-	in.source.hear(at, b.now())
+	in.source.noteStamp(at, b.now())
 	in.source.skew.note(at.sub(stampOf(time.Now())), b.now())
 }
 
 // refill gives an evicted batch the body of the sender's answer. old is nil if the batch is no longer needed. The caller holds mu.
 func (b *Border) refill(old, answer *batch) error {
-	sameTuple := func(x, y held) bool { return x.at == y.at && x.task == y.task }
+	sameTuple := func(x, y deliveryRecord) bool { return x.at == y.at && x.task == y.task }
 	switch {
 	case old == nil:
 		return nil

@@ -41,7 +41,7 @@ type requeues struct {
 // shouldRequeue reports whether a tuple that is due again is to be requeued. A copy would lose the count of its failures.
 func (t *trees) shouldRequeue(r ref) bool {
 	in := r.batch.from
-	h := r.held()
+	h := r.delivery()
 	canAsk := in.takesStamps && in.connected && !in.requeues.isSent && len(in.requeues.tuples) < maxRequeues
 	holdsBack := in.completed >= requeueBehind && in.received-r.batch.end >= requeueBehind
 	isCounted := t.failures > 0 && h.failures > 0
@@ -75,7 +75,7 @@ func (t *trees) confirmRequeues(in *receiver) {
 		return
 	}
 	for _, r := range in.requeues.tuples {
-		if r.held().stage == parked {
+		if r.delivery().stage == parked {
 			t.move(r, done, 0)
 		}
 	}

@@ -34,7 +34,7 @@ func TestATupleThatAlwaysFailsKeepsNoOthersInTheBuffer(t *testing.T) {
 		var roots []int64
 		us.trees.deliver(now, func(r ref) stage {
 			var c wireTuple
-			_, _ = c.fromBatch(r.batch.body[r.held().at:])
+			_, _ = c.fromBatch(r.batch.body[r.delivery().at:])
 			if number := int(binary.BigEndian.Uint32(c.values[1000:])); number != stuck {
 				completed = append(completed, number)
 				return done

@@ -45,7 +45,7 @@ func (b *Border) resume(ctx context.Context) error {
 		var ch channel
 		if version != b.version {
 			err = b.rerouteBuffer(ctx, dir, nil)
-		} else if _, err = fmt.Sscanf(entry.Name(), channelDirFormat, &ch.Bolt, &ch.Shed, &ch.site); err == nil && b.knows(ch) {
+		} else if _, err = fmt.Sscanf(entry.Name(), channelDirFormat, &ch.Bolt, &ch.Shed, &ch.site); err == nil && b.isValidChannel(ch) {
 			_, err = b.queueFor(ctx, ch)
 			if noRoom(err) { // The buffer holds no tuples.
 				err = nil
@@ -70,8 +70,8 @@ func (b *Border) rerouteBuffer(ctx context.Context, dir string, version *earlier
 	}
 	b.log.Warn("disk full while re-routing a buffer; sending its tuples directly, possibly out of order",
 		zap.String("dir", dir), zap.Error(err))
-	b.opening.Lock()
-	defer b.opening.Unlock()
+	b.queuesMu.Lock()
+	defer b.queuesMu.Unlock()
 	b.stranded = append(b.stranded, stranded{dir, left, version})
 	return nil
 }

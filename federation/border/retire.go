@@ -142,7 +142,7 @@ func (b *Border) hasUnsentAcks() bool {
 func (b *Border) serveInherited(ctx context.Context) {
 	for _, c := range b.inherited {
 		b.noteSender(c)
-		b.parts.Go(func() {
+		b.goroutines.Go(func() {
 			defer context.AfterFunc(ctx, func() { _ = c.Close() })()
 			b.serveWorker(ctx, c, func() {})
 		})

@@ -21,9 +21,9 @@ type sender struct {
 	conn   net.Conn
 	credit atomic.Uint64 // only batches that begin before this position may be sent
 	// takesStamps is set before the first credit if the receiver understands stamps. delivered is the position of its last deliveredMessage.
-	takesStamps atomic.Bool
-	delivered   atomic.Uint64
-	promise     atomic.Pointer[promise] // the clock to send next, or nil
+	takesStamps  atomic.Bool
+	delivered    atomic.Uint64
+	pendingClock atomic.Pointer[pendingClock] // the clock to send next, or nil
 
 	mu      sync.Mutex // guards the fields below, and is held while sending
 	from    uint64     // position of the next batch to send
@@ -98,8 +98,8 @@ func (s *sender) sendNext() (sent bool, _ error) {
 	if err != nil {
 		return false, err
 	}
-	if p := s.promise.Load(); p != nil && to >= p.position && s.takesStamps.Load() {
-		s.promise.Store(nil)
+	if p := s.pendingClock.Load(); p != nil && to >= p.position && s.takesStamps.Load() {
+		s.pendingClock.Store(nil)
 		s.out = appendBatch(s.out, clockMessage|uint64(p.at), nil)
 	}
 	if len(s.out) == 0 {

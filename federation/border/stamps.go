@@ -47,8 +47,8 @@ func cutStamp(batch []byte) (_ stamp, tuples []byte) {
 	return stamp(binary.BigEndian.Uint64(batch[1:]) & positionMask), batch[stampSize:]
 }
 
-// promise says that no batch at or after a position has an earlier stamp.
-type promise struct {
+// pendingClock says that no batch at or after a position has an earlier stamp.
+type pendingClock struct {
 	at       stamp
 	position uint64
 }
@@ -69,7 +69,7 @@ func (q *outboundQueue) store(at stamp, tuples []byte) error {
 		return err
 	}
 	_, end := q.buffer.extent()
-	q.ledger.note(q.tasks, tuples, end, at)
+	q.streamStats.note(q.tasks, tuples, end, at)
 	return nil
 }
 
@@ -98,10 +98,10 @@ func (b *Border) keepClocks(ctx context.Context, isFirstStart bool) {
 func (q *outboundQueue) sendClock() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	p := promise{at: q.nextStamp()}
+	p := pendingClock{at: q.nextStamp()}
 	_, p.position = q.buffer.extent()
 	if s := q.sender.Load(); s != nil {
-		s.promise.CompareAndSwap(nil, &p) // An earlier one that still waits for its batches is reached sooner.
+		s.pendingClock.CompareAndSwap(nil, &p) // An earlier one that still waits for its batches is reached sooner.
 	}
 	q.toSend.raise()
 }

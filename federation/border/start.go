@@ -68,12 +68,12 @@ func (q *outboundQueue) hasSettled(isFirstStart bool, workersAt time.Time) bool 
 		sinceWorkers = time.Since(workersAt)
 	}
 	return !slices.ContainsFunc(q.ordering.awaited[q.channel], func(id streamID) bool {
-		return !streamHasSettled(q.ledger.find(id), len(q.earlier) > 0, sinceWorkers, now)
+		return !streamHasSettled(q.streamStats.find(id), len(q.earlier) > 0, sinceWorkers, now)
 	})
 }
 
 // streamHasSettled reports whether a stream of a new version has sent its backlog or is idle. a is nil if the stream has had no tuples.
-func streamHasSettled(a *account, isUpdate bool, sinceWorkers time.Duration, now stamp) bool {
+func streamHasSettled(a *streamCounter, isUpdate bool, sinceWorkers time.Duration, now stamp) bool {
 	switch {
 	case a == nil && isUpdate:
 		return sinceWorkers >= 2*idleStart
@@ -104,6 +104,6 @@ func (m *merge) isStarting(now time.Duration) bool {
 			started++
 		}
 	}
-	hasSeveral := awaited > 1 || m.mayHaveFormer
+	hasSeveral := awaited > 1 || m.mayHaveFormerSenders
 	return hasSeveral && started < awaited
 }

@@ -36,8 +36,8 @@ const (
 	done
 )
 
-// held is the delivery record of one tuple of a batch.
-type held struct {
+// deliveryRecord is the delivery record of one tuple of a batch.
+type deliveryRecord struct {
 	due      time.Duration
 	at       uint32 // offset in the batch's body
 	task     uint16
@@ -48,8 +48,8 @@ type held struct {
 	untracked bool
 	// isFirst is set if it is among the first tuples of its lane; see limit.firstOpen.
 	isFirst bool
-	// hasLeft is set once it has been delivered or given up.
-	hasLeft bool
+	// hasLeftQueue is set once it has been delivered or given up.
+	hasLeftQueue bool
 }
 
 // batch is a batch that was received and has not been released.
@@ -60,7 +60,7 @@ type batch struct {
 	end    uint64
 	stamp  stamp
 	body   []byte // nil unless hasBody
-	tuples []held
+	tuples []deliveryRecord
 	open   int           // number of tuples that are not done
 	due    time.Duration // no tuple of the batch is due before this time
 
@@ -80,10 +80,10 @@ type ref struct {
 	index int
 }
 
-func (r ref) held() *held { return &r.batch.tuples[r.index] }
+func (r ref) delivery() *deliveryRecord { return &r.batch.tuples[r.index] }
 
 func (r ref) root() int64 {
-	return int64(((r.batch.id<<indexBits|uint64(r.index))<<attemptBits | uint64(r.held().attempt)) * scatter)
+	return int64(((r.batch.id<<indexBits|uint64(r.index))<<attemptBits | uint64(r.delivery().attempt)) * scatter)
 }
 
 // lane is the delivery queue of one task, with a limit on its pending tuples.
@@ -185,7 +185,7 @@ func (t *trees) wake(task uint16) *lane {
 
 // move changes a tuple's stage, and updates the counters of its lane, batch and receiver.
 func (t *trees) move(r ref, to stage, due time.Duration) {
-	h, b := r.held(), r.batch
+	h, b := r.delivery(), r.batch
 	if h.stage == pending {
 		t.lanes[h.task].pending--
 	} else {
@@ -195,8 +195,8 @@ func (t *trees) move(r ref, to stage, due time.Duration) {
 		b.undelivered++
 		b.want()
 	}
-	if !h.hasLeft && to != queued {
-		h.hasLeft = true
+	if !h.hasLeftQueue && to != queued {
+		h.hasLeftQueue = true
 		b.fresh--
 	}
 	h.stage, h.due = to, due
@@ -228,7 +228,7 @@ func (t *trees) deliver(now time.Duration, give func(r ref) stage) {
 		l := &t.lanes[task]
 		for ; l.head < len(l.queue); l.head++ {
 			// A tuple in the queue is already done if an earlier attempt was acked in the meantime.
-			if r := l.queue[l.head]; r.held().stage == queued {
+			if r := l.queue[l.head]; r.delivery().stage == queued {
 				to := l.offer(r, now, give)
 				if to == queued {
 					break
@@ -247,7 +247,7 @@ func (t *trees) deliver(now time.Duration, give func(r ref) stage) {
 // offer delivers the tuple at the head of a lane if it may, and returns the tuple's new stage.
 func (l *lane) offer(r ref, now time.Duration, give func(r ref) stage) stage {
 	switch {
-	case l.pending >= l.limit.tuples && !r.held().untracked:
+	case l.pending >= l.limit.tuples && !r.delivery().untracked:
 		l.limit.reached(now)
 		return queued
 	case r.batch.hasBody():
@@ -259,8 +259,8 @@ func (l *lane) offer(r ref, now time.Duration, give func(r ref) stage) stage {
 	return parked // The tuples of other sites go on.
 }
 
-// began reports whether a root is that of an incoming tuple, and not of a spout's.
-func (t *trees) began(root int64) bool {
+// isIncomingRoot reports whether a root is that of an incoming tuple, and not of a spout's.
+func (t *trees) isIncomingRoot(root int64) bool {
 	return t.batches[uint64(root)*gather>>(indexBits+attemptBits)] != nil
 }
 
@@ -269,10 +269,10 @@ func (t *trees) began(root int64) bool {
 func (t *trees) handleAnswer(a answer, now time.Duration) bool {
 	plain := uint64(a.root) * gather
 	r := ref{t.batches[plain>>(indexBits+attemptBits)], int(plain >> attemptBits % batchTuples)}
-	if r.batch == nil || r.index >= len(r.batch.tuples) || r.held().stage == done {
+	if r.batch == nil || r.index >= len(r.batch.tuples) || r.delivery().stage == done {
 		return false
 	}
-	h := r.held()
+	h := r.delivery()
 	l := &t.lanes[h.task]
 	latest := h.stage == pending && h.attempt == uint16(plain)
 	switch {

@@ -108,8 +108,8 @@ func (t *tasks) addDetours(here string, detours []topology.Detour) {
 	}
 }
 
-// behind returns the task for which a task of a detour stands, and any other task unchanged.
-func (t *tasks) behind(task uint64) uint64 {
+// resolveDetour returns the task for which a task of a detour stands, and any other task unchanged.
+func (t *tasks) resolveDetour(task uint64) uint64 {
 	if i := task - uint64(len(t.all)); i < uint64(len(t.detours)) {
 		return uint64(t.detours[i].task)
 	}

@@ -94,8 +94,8 @@ func (b *Border) keepConnected(ctx context.Context) {
 	}
 }
 
-// protect returns the connection to a worker that a new socket carries, or nil if the handshake fails.
-func (b *Border) protect(ctx context.Context, socket net.Conn, address string) net.Conn {
+// secureWorkerConn returns the connection to a worker that a new socket carries, or nil if the handshake fails.
+func (b *Border) secureWorkerConn(ctx context.Context, socket net.Conn, address string) net.Conn {
 	if b.secureClient == nil {
 		return lowlatency.Wrap(socket)
 	}
@@ -124,7 +124,7 @@ func (b *Border) useWorker(ctx context.Context, address string) {
 		return // The worker is probably starting. Its supervisor reports it if it fails.
 	}
 	defer moved.Watch(ctx, socket, address)()
-	conn := b.protect(ctx, socket, address)
+	conn := b.secureWorkerConn(ctx, socket, address)
 	if conn == nil {
 		return
 	}

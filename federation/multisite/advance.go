@@ -25,7 +25,7 @@ func (s Record) Next(views map[string]View, waited time.Duration) (Placement, bo
 		return s.withStandby(next, views)
 	}
 	if at.Decided() {
-		return s.Plan.concluded(), s.allKnow(views, waited)
+		return s.Plan.concluded(), s.mayComplete(views, waited)
 	}
 	final := at.Final()
 	if why := s.obstacle(views, waited); why != "" {
@@ -88,7 +88,7 @@ func (s Record) obstacle(views map[string]View, waited time.Duration) string {
 		}
 		needed = append(needed, m.from)
 	}
-	for _, site := range joined(needed) {
+	for _, site := range sortedUnion(needed) {
 		switch view, up := views[site]; {
 		case !up:
 			return "site " + site + " is unreachable"
@@ -124,7 +124,7 @@ func (s Record) withStandby(next Placement, views map[string]View) (Placement, b
 		next.Standbys, next.Why = standbys, fmt.Sprintf("the keyed states of site %s are no longer replicated to a standby site", site)
 		if standby != "" {
 			standbys[site] = standby
-			next.Members, next.Why = joined(next.Members, standby), fmt.Sprintf("site %s stores replicas of the keyed states of site %s", standby, site)
+			next.Members, next.Why = sortedUnion(next.Members, standby), fmt.Sprintf("site %s stores replicas of the keyed states of site %s", standby, site)
 		}
 		return s.Plan.keepRoutes(next), s.Order.Kill == nil
 	}

@@ -32,9 +32,9 @@ func (p Placement) concludes(other Placement) bool {
 	return p.Decided() && other.Brought == p.Bringing.Copied
 }
 
-// allKnow reports whether the home may complete a decided slide. It waits briefly for all members, because those that have the decision can
+// mayComplete reports whether the home may complete a decided slide. It waits briefly for all members, because those that have the decision can
 // learn of its completion from each other if the home is lost.
-func (s Record) allKnow(views map[string]View, waited time.Duration) bool {
+func (s Record) mayComplete(views map[string]View, waited time.Duration) bool {
 	at := s.Plan.Placement
 	late := slices.ContainsFunc(at.Members, func(site string) bool {
 		theirs, held := views[site].Placements[s.ID]
@@ -43,9 +43,9 @@ func (s Record) allKnow(views map[string]View, waited time.Duration) bool {
 	return s.standbyIsCurrent(views[at.Deputy]) && (!late || waited > decisionWait)
 }
 
-// overheard returns the completion of a decided slide, if the peer has it and this site has missed it. If the home has a standby, only the
+// missedCompletion returns the completion of a decided slide, if the peer has it and this site has missed it. If the home has a standby, only the
 // standby is believed, because it might still undo the slide.
-func (s Record) overheard(here, peer string, theirs Placement) (Placement, bool) {
+func (s Record) missedCompletion(here, peer string, theirs Placement) (Placement, bool) {
 	ours := s.Plan.Placement
 	if s.Ended || here == s.Home || !ours.concludes(theirs) || !ours.Has(peer) || ours.Deputy != "" && peer != ours.Deputy {
 		return ours, false
@@ -54,9 +54,9 @@ func (s Record) overheard(here, peer string, theirs Placement) (Placement, bool)
 	return next, next.Version() == theirs.Version()
 }
 
-// settle is the takeover by the home's standby during the synchronous phase. It completes or undoes the slide, even if it cannot take
+// endSlideAsStandby is the takeover by the home's standby during the synchronous phase. It completes or undoes the slide, even if it cannot take
 // over the home's tasks.
-func (s Record) settle(r Slide) Placement {
+func (s Record) endSlideAsStandby(r Slide) Placement {
 	at := s.Plan.Placement
 	ended, how := at.successor(), "undoes"
 	if at.Decided() {

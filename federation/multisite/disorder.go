@@ -30,7 +30,7 @@ func (s Record) Disorders() (all []Disorder) {
 		return nil
 	}
 	for _, site := range s.Plan.Placement.Members {
-		fed := fedFromAbroad(slices.DeleteFunc(s.hopsInto(site), s.carriesRules))
+		fed := fedByOtherSites(slices.DeleteFunc(s.hopsInto(site), s.isUnorderedBroadcast))
 		for _, id := range s.Windows.ProcessingTime {
 			if fed[id] {
 				all = append(all, Disorder{
@@ -65,8 +65,8 @@ func (m Merge) forEachWindow(d Disorder) (all []Disorder) {
 // secondBorder finds tuples that get a new stamp on their way.
 func (s Record) secondBorder(m Merge) []Disorder {
 	for _, h := range m.Entries {
-		before := slices.DeleteFunc(s.hopsInto(h.FromSite), s.carriesRules)
-		if h.Crosses() && fedFromAbroad(before)[h.From] {
+		before := slices.DeleteFunc(s.hopsInto(h.FromSite), s.isUnorderedBroadcast)
+		if h.Crosses() && fedByOtherSites(before)[h.From] {
 			return []Disorder{{
 				Cause: "second-border",
 				Why: fmt.Sprintf("%q in site %s gets tuples from another site and passes them on to site %s, and their order is not kept "+
@@ -83,12 +83,12 @@ func (s Record) parallelBolts(m Merge) []Disorder {
 	var senders []string
 	paths := 0
 	for _, h := range m.Inner {
-		senders = joined(senders, h.From)
+		senders = sortedUnion(senders, h.From)
 		paths = max(paths, s.Plan.TasksIn(h.FromSite)[h.From])
 	}
 	var entered []string
 	for _, h := range m.Entries {
-		entered = joined(entered, h.To)
+		entered = sortedUnion(entered, h.To)
 	}
 	if max(paths, len(entered)) < 2 {
 		return nil

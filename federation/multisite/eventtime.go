@@ -35,9 +35,9 @@ func WindowsOf(conf config.Conf, user *storm.StormTopology) (w Windows) {
 	for id := range user.Bolts {
 		switch engine.WindowOf(user, id) {
 		case engine.EventTime:
-			w.EventTime = joined(w.EventTime, id)
+			w.EventTime = sortedUnion(w.EventTime, id)
 		case engine.ProcessingTime:
-			w.ProcessingTime = joined(w.ProcessingTime, id)
+			w.ProcessingTime = sortedUnion(w.ProcessingTime, id)
 		case engine.NoTime:
 		}
 	}
@@ -64,7 +64,7 @@ func (s Record) Merges(site string) (merges []Merge) {
 		return nil
 	}
 	hops := s.hopsInto(site)
-	fed := fedFromAbroad(slices.DeleteFunc(slices.Clone(hops), s.carriesRules))
+	fed := fedByOtherSites(slices.DeleteFunc(slices.Clone(hops), s.isUnorderedBroadcast))
 	leading := follow(hops, s.Windows.EventTime, func(h Hop) (string, string) { return h.To, h.From })
 	neighbours := map[string][]string{}
 	isMerged := func(id string) bool { return fed[id] && leading[id] }
@@ -101,9 +101,9 @@ func (s Record) Merges(site string) (merges []Merge) {
 	return merges
 }
 
-// carriesRules reports whether a hop is a broadcast to a regional bolt that is no window. Such a bolt must go on with its own region's tuples
+// isUnorderedBroadcast reports whether a hop is a broadcast to a regional bolt that is no window. Such a bolt must go on with its own region's tuples
 // while the sender is cut off.
-func (s Record) carriesRules(h Hop) bool {
+func (s Record) isUnorderedBroadcast(h Hop) bool {
 	return h.Crosses() && h.Grouping == "all" && s.Plan.Placement.IsRegional(h.To) && !slices.Contains(s.Windows.EventTime, h.To)
 }
 
@@ -111,8 +111,8 @@ func (s Record) hopsInto(site string) []Hop {
 	return slices.DeleteFunc(s.Plan.Hops(s.Windows.Inputs), func(h Hop) bool { return h.ToSite != site })
 }
 
-// fedFromAbroad returns the bolts that can get tuples of another site, given the hops into their own.
-func fedFromAbroad(hops []Hop) map[string]bool {
+// fedByOtherSites returns the bolts that can get tuples of another site, given the hops into their own.
+func fedByOtherSites(hops []Hop) map[string]bool {
 	var first []string
 	for _, h := range hops {
 		if h.Crosses() {

@@ -22,7 +22,7 @@ func windowsIn(inputs, placements string) Record {
 		id, list, _ := strings.Cut(text, "=")
 		sites := strings.Split(list, ",")
 		s.Plan.Components = append(s.Plan.Components, Component{ID: id, First: int32(2*i + 1), Last: int32(2*i + 2)})
-		at.Members = joined(at.Members, sites...)
+		at.Members = sortedUnion(at.Members, sites...)
 		at.Sites[id] = sites
 		switch id[0] {
 		case 'w':

@@ -41,9 +41,9 @@ const maxTakeoverSecs = 120
 type Watch struct{ since map[[2]string]time.Time } // by topology id and site
 
 // Failovers returns the slides by which this site gives the tasks of lost members to their standbys. A member is lost when no peer has seen
-// it for the duration of patience, and a witness is reachable. A site that is itself cut off has no witness, and so starts no failover.
+// it for the duration of failoverAfter, and a witness is reachable. A site that is itself cut off has no witness, and so starts no failover.
 // A member that has a standby gateway gets the additional time that it has asked for in its terms.
-func (w *Watch) Failovers(here string, records []Record, peers map[string]Seen, now time.Time, patience time.Duration) (due []Slide) {
+func (w *Watch) Failovers(here string, records []Record, peers map[string]Seen, now time.Time, failoverAfter time.Duration) (due []Slide) {
 	since := map[[2]string]time.Time{}
 	for _, s := range records {
 		for _, site := range s.Plan.Placement.Members {
@@ -53,10 +53,10 @@ func (w *Watch) Failovers(here string, records []Record, peers map[string]Seen, 
 			}
 			key, first := [2]string{s.ID, site}, now
 			if peers[site].Silent {
-				first = now.Add(-min(peers[site].Away, patience/2))
+				first = now.Add(-min(peers[site].Away, failoverAfter/2))
 			}
 			first = cmp.Or(w.since[key], first)
-			if now.Sub(first) < patience+time.Duration(min(max(peers[site].Terms.TakeoverSecs, 0), maxTakeoverSecs))*time.Second {
+			if now.Sub(first) < failoverAfter+time.Duration(min(max(peers[site].Terms.TakeoverSecs, 0), maxTakeoverSecs))*time.Second {
 				since[key] = first
 			} else {
 				due = append(due, r)
@@ -80,7 +80,7 @@ func (s Record) failover(here, site string, peers map[string]Seen) (Slide, bool)
 	if !decides || !takes || peers[site].Away == 0 || !missed || s.Order.Kill != nil || s.Plan.Dataflow {
 		return Slide{}, false
 	}
-	witness := witnessOf(site, peers, joined(at.Members, standby))
+	witness := witnessOf(site, peers, sortedUnion(at.Members, standby))
 	why := fmt.Sprintf("sites %s and %s both miss site %s", here, witness, site)
 	return Slide{Topology: s.ID, From: site, To: standby, Why: why, Failover: true}, witness != ""
 }

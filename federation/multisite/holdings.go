@@ -130,7 +130,7 @@ func (s Submission) Check(all []Holding) error {
 		for i, site := range sites {
 			d := stateapi.Definition{Name: stateapi.Name{Topology: h.Topology, Component: h.Component, Task: int32(i)}, Tasks: h.Tasks}
 			same := int(h.Tasks) == len(sites)
-			if !h.Has(s.Home, d) || !same && s.DropsChanged || h.rescaledIn(all) || s.finds(all, d, site, same) {
+			if !h.Has(s.Home, d) || !same && s.DropsChanged || h.rescaledIn(all) || s.findsState(all, d, site, same) {
 				continue
 			}
 			where, run := "site "+h.Site, h.Site
@@ -164,8 +164,8 @@ func (h Holding) errOtherKind() error {
 		found, remedy, config.GustTopologyRegional, config.GustStateTakeStale)
 }
 
-// finds reports whether a task finds a state in the site where it is to run. A replica counts only if no site has a primary, which is newer.
-func (s Submission) finds(all []Holding, d stateapi.Definition, site string, sameTasks bool) bool {
+// findsState reports whether a task finds a state in the site where it is to run. A replica counts only if no site has a primary, which is newer.
+func (s Submission) findsState(all []Holding, d stateapi.Definition, site string, sameTasks bool) bool {
 	all = slices.DeleteFunc(slices.Clone(all), func(h Holding) bool { return !h.Has(s.Home, d) })
 	if slices.ContainsFunc(all, func(h Holding) bool { return h.For == "" }) {
 		return slices.ContainsFunc(all, func(h Holding) bool { return h.For == "" && h.Site == site })

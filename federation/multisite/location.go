@@ -44,7 +44,7 @@ func (p Placement) IsRegional(component string) bool { return len(p.Regions[comp
 
 // SitesOf returns the sorted sites that run tasks of a component, as a new slice.
 func (p Placement) SitesOf(component string) []string {
-	return joined(p.Sites[component], p.Regions[component]...)
+	return sortedUnion(p.Sites[component], p.Regions[component]...)
 }
 
 // WholeIn returns the sites that run all tasks of a component.
@@ -73,5 +73,5 @@ func (p Placement) Crosses(sender, bolt string) bool {
 	if p.IsRegional(sender) && p.IsRegional(bolt) {
 		return false
 	}
-	return len(joined(p.SitesOf(sender), p.SitesOf(bolt)...)) > 1
+	return len(sortedUnion(p.SitesOf(sender), p.SitesOf(bolt)...)) > 1
 }

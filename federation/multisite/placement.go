@@ -122,12 +122,12 @@ func (p Plan) hadWith(next Placement) map[string][]byte {
 func (p Placement) Has(site string) bool { return slices.Contains(p.Members, site) }
 
 // Runs reports whether a site has a task.
-func (p Placement) Runs(site string) bool { return p.hasMovable(site) || lists(p.Regions, site) }
+func (p Placement) Runs(site string) bool { return p.hasMovable(site) || listsSite(p.Regions, site) }
 
 // hasMovable reports whether a site has a task that can change sites.
-func (p Placement) hasMovable(site string) bool { return lists(p.Sites, site) }
+func (p Placement) hasMovable(site string) bool { return listsSite(p.Sites, site) }
 
-func lists(byComponent map[string][]string, site string) bool {
+func listsSite(byComponent map[string][]string, site string) bool {
 	for _, sites := range byComponent {
 		if slices.Contains(sites, site) {
 			return true
@@ -141,8 +141,8 @@ func (p Placement) Neighbours(site string) []string {
 	return slices.DeleteFunc(slices.Clone(p.Members), func(other string) bool { return other == site })
 }
 
-// joined returns the sorted union of names as a new slice.
-func joined(some []string, more ...string) []string {
+// sortedUnion returns the sorted union of names as a new slice.
+func sortedUnion(some []string, more ...string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(some, more))))
 }
 
@@ -151,20 +151,20 @@ func joined(some []string, more ...string) []string {
 func (p Plan) FirstPlacement(conf, site config.Conf) (Placement, error) {
 	home := site.String(config.GustSiteName, "")
 	first := Placement{Sites: map[string][]string{}, Deputy: site.String(config.GustSiteStandby, "")}
-	first.Members = joined(nil, home, cmp.Or(first.Deputy, home))
+	first.Members = sortedUnion(nil, home, cmp.Or(first.Deputy, home))
 	for _, id := range config.Conf(conf.Map(config.GustTopologySites)).Keys() {
 		if _, err := p.Component(id); err != nil && id != rest {
 			return first, fmt.Errorf("%s, %s: %w", config.GustTopologySites, id, err)
 		}
 	}
-	wishes, err := wishesOf(conf, site)
+	requested, err := requestedSitesOf(conf, site)
 	if err != nil {
 		return first, err
 	}
 	for _, c := range p.Components {
 		if c.placeable() {
-			first.Sites[c.ID] = wishes.of(c.ID)
-			first.Members = joined(first.Members, first.Sites[c.ID]...)
+			first.Sites[c.ID] = requested.of(c.ID)
+			first.Members = sortedUnion(first.Members, first.Sites[c.ID]...)
 		}
 	}
 	for _, name := range config.Conf(conf.Map(config.GustTopologySiteWorkers)).Keys() {
@@ -175,12 +175,12 @@ func (p Plan) FirstPlacement(conf, site config.Conf) (Placement, error) {
 	return p.withRegions(first, conf)
 }
 
-// wishes has the sites of each key of gust.topology.sites.
-type wishes map[string][]string
+// requestedSites has the sites of each key of gust.topology.sites.
+type requestedSites map[string][]string
 
-func wishesOf(conf, site config.Conf) (all wishes, err error) {
+func requestedSitesOf(conf, site config.Conf) (all requestedSites, err error) {
 	given := config.Conf(conf.Map(config.GustTopologySites))
-	all = wishes{rest: {site.String(config.GustSiteName, "")}}
+	all = requestedSites{rest: {site.String(config.GustSiteName, "")}}
 	for _, id := range given.Keys() {
 		if all[id], err = sitesOf(given[id], site.Map(config.GustFederationLabels)); err != nil {
 			return nil, fmt.Errorf("%s, %s: %w", config.GustTopologySites, id, err)
@@ -190,7 +190,7 @@ func wishesOf(conf, site config.Conf) (all wishes, err error) {
 }
 
 // of returns the sites of a component. Helper instances start in the sites of their bolt.
-func (w wishes) of(id string) []string {
+func (w requestedSites) of(id string) []string {
 	for _, key := range []string{id, strings.TrimSuffix(id, topology.HelpersSuffix)} {
 		if w[key] != nil {
 			return w[key]
@@ -202,11 +202,11 @@ func (w wishes) of(id string) []string {
 // Pinned returns a copy of conf whose first placement has components in the given sites, as far as the plan has them and enough of their
 // tasks. site is the conf of the home site.
 func (p Plan) Pinned(conf, site config.Conf, sites map[string][]string) (config.Conf, error) {
-	wishes := maps.Clone(conf.Map(config.GustTopologySites))
+	requested := maps.Clone(conf.Map(config.GustTopologySites))
 	for _, c := range p.Components {
 		names := sites[c.ID]
 		if isListedRegional(conf, c.ID) {
-			names = joined(names)
+			names = sortedUnion(names)
 		} else if len(names) > c.Tasks() {
 			continue
 		}
@@ -215,11 +215,11 @@ func (p Plan) Pinned(conf, site config.Conf, sites map[string][]string) (config.
 			list[i] = name
 		}
 		if len(list) > 0 {
-			wishes[c.ID] = list
+			requested[c.ID] = list
 		}
 	}
 	pinned := maps.Clone(conf)
-	pinned[config.GustTopologySites] = wishes
+	pinned[config.GustTopologySites] = requested
 	delete(pinned, config.GustTopologySiteWorkers)
 	first, err := p.FirstPlacement(pinned, site)
 	workers := maps.Clone(conf.Map(config.GustTopologySiteWorkers))
@@ -231,22 +231,22 @@ func (p Plan) Pinned(conf, site config.Conf, sites map[string][]string) (config.
 }
 
 // sitesOf reads a site, a list of sites, or a label.
-func sitesOf(wish any, labels config.Conf) (sites []string, err error) {
-	text, _ := wish.(string)
+func sitesOf(siteSpec any, labels config.Conf) (sites []string, err error) {
+	text, _ := siteSpec.(string)
 	if label, ok := strings.CutPrefix(text, labelMark); ok {
-		wish = labels[label]
-		if wish == nil {
+		siteSpec = labels[label]
+		if siteSpec == nil {
 			return nil, fmt.Errorf("there is no label %s; %s has %v", label, config.GustFederationLabels, labels.Keys())
 		}
 	}
-	list, _ := wish.([]any)
+	list, _ := siteSpec.([]any)
 	if len(list) == 0 {
-		list = []any{wish}
+		list = []any{siteSpec}
 	}
 	for _, entry := range list {
 		site, _ := entry.(string)
 		if site == "" {
-			return nil, fmt.Errorf("%v is not a site, a list of sites, or %slabel", wish, labelMark)
+			return nil, fmt.Errorf("%v is not a site, a list of sites, or %slabel", siteSpec, labelMark)
 		}
 		sites = append(sites, site)
 	}

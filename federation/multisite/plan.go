@@ -181,7 +181,7 @@ func (p Plan) Check(checkName func(string) error) error {
 			return err
 		}
 	}
-	if placed != len(at.Sites)+len(at.Regions) || len(at.Members) > maxMembers || !slices.Equal(at.Members, joined(at.Members)) || len(at.Why) > maxWhy {
+	if placed != len(at.Sites)+len(at.Regions) || len(at.Members) > maxMembers || !slices.Equal(at.Members, sortedUnion(at.Members)) || len(at.Why) > maxWhy {
 		return fmt.Errorf("placement of %d components on %d sites is malformed", len(at.Sites), len(at.Members))
 	}
 	for site, bits := range at.Had {

@@ -157,9 +157,9 @@ type Step struct {
 	Notice Notice `json:"notice,omitzero"`
 }
 
-// Reconcile returns the steps that the site here must take because of a peer's view. steers says whether that peer may give orders for
+// Reconcile returns the steps that the site here must take because of a peer's view. mayGiveOrders says whether that peer may give orders for
 // topologies whose home is here.
-func Reconcile(here, peer string, records []Record, theirs View, steers bool) []Step {
+func Reconcile(here, peer string, records []Record, theirs View, mayGiveOrders bool) []Step {
 	var steps []Step
 	step := func(do Verb, id string, o Order) { steps = append(steps, Step{Do: do, Peer: peer, ID: id, Order: o}) }
 	fresh, ours := maps.Clone(theirs.Offered), ViewFor(here, peer, records).Offered
@@ -176,7 +176,7 @@ func Reconcile(here, peer string, records []Record, theirs View, steers bool) []
 		order, offered := theirs.Offered[s.ID]
 		_, member := ours[s.ID]
 		switch {
-		case member && steers && theirs.Held[s.ID].Site != here && theirs.Held[s.ID].Overrides(s.Order):
+		case member && mayGiveOrders && theirs.Held[s.ID].Site != here && theirs.Held[s.ID].Overrides(s.Order):
 			step(Obey, s.ID, theirs.Held[s.ID])
 		case s.Home != peer:
 		case s.Ended && (!offered || order.Kill == nil && s.Order.Site == peer && s.Order.Number == 0): // after an expired lease, it is admitted again

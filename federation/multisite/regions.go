@@ -33,11 +33,11 @@ func isListedRegional(conf config.Conf, id string) bool {
 // BroadcastStreams returns the streams of a submitted topology that lead from a divided component to one in several regions. site is
 // the conf of the home site.
 func BroadcastStreams(conf, site config.Conf, user *storm.StormTopology) (streams []storm.GlobalStreamId) {
-	wishes, _ := wishesOf(conf, site) // FirstPlacement reports the error.
+	requested, _ := requestedSitesOf(conf, site) // FirstPlacement reports the error.
 	for _, in := range InputsOf(user) {
 		enters := isListedRegional(conf, in.To) && !isListedRegional(conf, in.From)
 		stream := storm.GlobalStreamId{ComponentId: in.From, StreamId: in.Stream}
-		if enters && len(wishes.of(in.To)) > 1 && !slices.Contains(streams, stream) {
+		if enters && len(requested.of(in.To)) > 1 && !slices.Contains(streams, stream) {
 			streams = append(streams, stream)
 		}
 	}
@@ -70,7 +70,7 @@ func (p Plan) withRegions(first Placement, conf config.Conf) (Placement, error) 
 		}
 	}
 	for _, id := range p.Those(func(id string) bool { return isListedRegional(conf, id) }) {
-		regions := joined(first.Sites[id])
+		regions := sortedUnion(first.Sites[id])
 		if len(regions) < len(first.Sites[id]) {
 			return first, fmt.Errorf("%s is regional, so each of its sites runs all its tasks; name each site once in %s", id, config.GustTopologySites)
 		}

@@ -71,7 +71,7 @@ func (s Record) Slide(here string, r Slide) (Placement, error) {
 		next.Number++
 	case here == next.Deputy && r.From == s.Home && r.To == here:
 		if next.InLastStep() {
-			return s.settle(r), nil
+			return s.endSlideAsStandby(r), nil
 		}
 		next.Term++
 	default:
@@ -84,7 +84,7 @@ func (s Record) Slide(here string, r Slide) (Placement, error) {
 		return next, fmt.Errorf("%s is regional, so its tasks stay in their sites; to add or remove a region, update the topology with another %s",
 			r.Component, config.GustTopologySites)
 	}
-	next.Sites, next.Members = maps.Clone(next.Sites), joined(next.Members, r.To)
+	next.Sites, next.Members = maps.Clone(next.Sites), sortedUnion(next.Members, r.To)
 	var what []string
 	for _, c := range s.Plan.Components {
 		if !r.concerns(next, c) {
@@ -117,7 +117,7 @@ func (r Slide) concerns(at Placement, c Component) bool {
 }
 
 func (r Slide) errNoTask(at Placement) error {
-	if r.Component == "" && lists(at.Regions, r.From) {
+	if r.Component == "" && listsSite(at.Regions, r.From) {
 		return fmt.Errorf("site %s has only regional components, which never slide; to remove a region, update the topology with another %s",
 			r.From, config.GustTopologySites)
 	}
@@ -158,7 +158,7 @@ func (p Placement) byTask(c Component) []string {
 
 // shortest turns the result of byTask into an entry of Placement.Sites.
 func shortest(sites []string) []string {
-	if len(joined(sites)) == 1 {
+	if len(sortedUnion(sites)) == 1 {
 		return sites[:1]
 	}
 	return sites
@@ -166,7 +166,7 @@ func shortest(sites []string) []string {
 
 // Follow returns the placement that the site here adopts when a peer reports its own, and whether it adopts one.
 func (s Record) Follow(here, peer string, theirs Placement) (Placement, bool) {
-	if next, ok := s.overheard(here, peer, theirs); ok {
+	if next, ok := s.missedCompletion(here, peer, theirs); ok {
 		return next, true
 	}
 	ours := s.Plan.Placement

@@ -127,9 +127,9 @@ func (p Plan) Believe(site string, reported Stats) Stats {
 		return out
 	}
 	free, room := p.tasksOf(site), maxBeats
-	out.Errors = believeErrors(free, reported)
+	out.Errors = plausibleErrors(free, reported)
 	for _, w := range reported.Workers {
-		w.Executors = slices.DeleteFunc(slices.Clone(w.Executors), func(e [2]int32) bool { return !claim(free, e) })
+		w.Executors = slices.DeleteFunc(slices.Clone(w.Executors), func(e [2]int32) bool { return !takeTasks(free, e) })
 		if len(w.Executors) == 0 {
 			continue
 		}
@@ -141,7 +141,7 @@ func (p Plan) Believe(site string, reported Stats) Stats {
 			w.Beat, w.Written, out.Partial = nil, 0, true
 		}
 		room -= len(w.Beat)
-		w.Supervisor, w.Host = harmless(w.Supervisor), harmless(w.Host)
+		w.Supervisor, w.Host = sanitizeName(w.Supervisor), sanitizeName(w.Host)
 		w.OnHeap, w.OffHeap, w.CPU = min(max(w.OnHeap, 0), maxAmount), min(max(w.OffHeap, 0), maxAmount), min(max(w.CPU, 0), maxAmount)
 		out.Workers = append(out.Workers, w)
 	}
@@ -161,9 +161,9 @@ func (p Plan) tasksOf(site string) map[int32]string {
 	return tasks
 }
 
-// claim removes an executor's tasks from free, and reports whether all were there and belong to one component. It removes the tasks that it
+// takeTasks removes an executor's tasks from free, and reports whether all were there and belong to one component. It removes the tasks that it
 // has visited even if it fails, which bounds the work for any list of executors.
-func claim(free map[int32]string, e [2]int32) bool {
+func takeTasks(free map[int32]string, e [2]int32) bool {
 	component := free[e[0]]
 	for task := e[0]; task <= e[1] && component != "" && free[task] == component; task++ {
 		delete(free, task)
@@ -174,7 +174,7 @@ func claim(free map[int32]string, e [2]int32) bool {
 	return false
 }
 
-func believeErrors(tasks map[int32]string, reported Stats) map[string][]*storm.ErrorInfo {
+func plausibleErrors(tasks map[int32]string, reported Stats) map[string][]*storm.ErrorInfo {
 	out, room := map[string][]*storm.ErrorInfo{}, maxErrorBytes
 	components := slices.Compact(slices.Sorted(maps.Values(tasks)))
 	for rank := range maxErrors { // if room runs out, each component has at least its newest error
@@ -185,7 +185,7 @@ func believeErrors(tasks map[int32]string, reported Stats) map[string][]*storm.E
 			e := reported.Errors[id][rank]
 			kept := &storm.ErrorInfo{
 				Error: fmt.Sprintf("%.*s", maxError, e.Error), ErrorTimeSecs: int32(min(int64(max(e.ErrorTimeSecs, 0)), reported.Taken/1000)),
-				Host: new(harmless(e.GetHost())), Port: new(min(max(e.GetPort(), 0), 1<<16-1)),
+				Host: new(sanitizeName(e.GetHost())), Port: new(min(max(e.GetPort(), 0), 1<<16-1)),
 			}
 			room -= len(kept.Error) + maxName
 			if room >= 0 {
@@ -196,8 +196,8 @@ func believeErrors(tasks map[int32]string, reported Stats) map[string][]*storm.E
 	return out
 }
 
-// harmless replaces each character that cannot occur in a host name or address, and truncates the name.
-func harmless(name string) string {
+// sanitizeName replaces each character that cannot occur in a host name or address, and truncates the name.
+func sanitizeName(name string) string {
 	return cmp.Or(strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune(".-_:", r) {
 			return r

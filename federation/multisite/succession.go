@@ -212,7 +212,7 @@ func (s *Succession) Check(isVersion func(id string) bool) error {
 func (p Plan) Inheriting(old Plan, members []string, renamed map[string]string) Placement {
 	next := p.Placement
 	next.Number++
-	next.Members = joined(next.Members, members...)
+	next.Members = sortedUnion(next.Members, members...)
 	next.Why = "the gateways deliver the tuples that were buffered for the previous version"
 	next.Had = map[string][]byte{}
 	for _, site := range members {
@@ -247,7 +247,7 @@ func (p Plan) ComponentsOf(site string) (ids []string) {
 
 // OnlySite returns the site that runs all tasks of a component, or "" if there is none.
 func (p Placement) OnlySite(component string) string {
-	if sites := joined(p.Sites[component]); len(sites) == 1 {
+	if sites := sortedUnion(p.Sites[component]); len(sites) == 1 {
 		return sites[0]
 	}
 	return ""

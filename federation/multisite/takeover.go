@@ -65,12 +65,12 @@ func (p Plan) keepStates(theirs Placement) (next Placement, changed bool) {
 }
 
 // WithoutLostHome returns the placement by which the site here stops replicating to the home whose tasks it has taken over, and whether
-// that is due. wished is its gust.site.standby. Only the home assigns standbys, so commits would otherwise wait until it returns. The
+// that is due. configuredStandby is its gust.site.standby. Only the home assigns standbys, so commits would otherwise wait until it returns. The
 // caller must have found the home unreachable.
-func (s Record) WithoutLostHome(here, wished string) (Placement, bool) {
+func (s Record) WithoutLostHome(here, configuredStandby string) (Placement, bool) {
 	at := s.Plan.Placement
 	tookOver := here == at.Deputy && at.Term > 0 && at.Bringing == nil && !at.hasMovable(s.Home)
-	if !tookOver || at.Standbys[here] != s.Home || wished == s.Home || s.Order.Kill != nil {
+	if !tookOver || at.Standbys[here] != s.Home || configuredStandby == s.Home || s.Order.Kill != nil {
 		return at, false
 	}
 	next := at.successor()

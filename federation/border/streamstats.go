@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// ledger has an account for each stream that a channel has carried. Its outbound queue's mu guards it.
-type ledger struct {
-	accounts []*account
+// streamStats has an account for each stream that a channel has carried. Its outbound queue's mu guards it.
+type streamStats struct {
+	counters []*streamCounter
 	// began is when the Border started.
 	began stamp
 }
@@ -25,8 +25,8 @@ type streamID struct {
 
 func (t *tasks) streamIDOf(c *wireTuple) streamID { return streamID{t.all[c.source].first, c.stream} }
 
-// account has the counts of one stream.
-type account struct {
+// streamCounter has the counts of one stream.
+type streamCounter struct {
 	streamID
 	tuples, bytes int64
 	// startedAt is when the first tuple entered that is newer than the ledger, or 0 if the stream has only had re-routed tuples.
@@ -42,12 +42,12 @@ type arrival struct {
 }
 
 // note counts the tuples of a batch that ends at a position. at is when they entered the gateway, or 0 for now.
-func (l *ledger) note(t *tasks, tuples []byte, end uint64, at stamp) {
+func (l *streamStats) note(t *tasks, tuples []byte, end uint64, at stamp) {
 	isNew := at >= l.began
 	if at == 0 {
 		at = stampOf(time.Now())
 	}
-	var a *account
+	var a *streamCounter
 	for len(tuples) > 0 {
 		var c wireTuple
 		rest, err := c.fromBatch(tuples)
@@ -55,7 +55,7 @@ func (l *ledger) note(t *tasks, tuples []byte, end uint64, at stamp) {
 			return
 		}
 		if id := t.streamIDOf(&c); a == nil || a.streamID != id {
-			a = l.accountOf(id)
+			a = l.counterOf(id)
 			a.arrive(at, end)
 		}
 		if isNew && a.startedAt == 0 {
@@ -68,18 +68,18 @@ func (l *ledger) note(t *tasks, tuples []byte, end uint64, at stamp) {
 }
 
 // noteOld is note for the first batches of a reopened buffer. It counts nothing, and assumes that their streams wait until the buffer's end.
-func (l *ledger) noteOld(t *tasks, batch []byte, end uint64) {
+func (l *streamStats) noteOld(t *tasks, batch []byte, end uint64) {
 	at, tuples := cutStamp(batch)
 	l.note(t, tuples, end, at)
-	for _, a := range l.accounts {
+	for _, a := range l.counters {
 		a.tuples = 0
 		a.bytes = 0
 	}
 }
 
 // find returns the account of a stream, or nil if the channel has not carried the stream.
-func (l *ledger) find(id streamID) *account {
-	for _, a := range l.accounts {
+func (l *streamStats) find(id streamID) *streamCounter {
+	for _, a := range l.counters {
 		if a.streamID == id {
 			return a
 		}
@@ -87,18 +87,18 @@ func (l *ledger) find(id streamID) *account {
 	return nil
 }
 
-// accountOf returns the account of a stream, which it opens on first use.
-func (l *ledger) accountOf(id streamID) *account {
+// counterOf returns the account of a stream, which it opens on first use.
+func (l *streamStats) counterOf(id streamID) *streamCounter {
 	a := l.find(id)
 	if a == nil {
-		a = &account{streamID: id}
-		l.accounts = append(l.accounts, a)
+		a = &streamCounter{streamID: id}
+		l.counters = append(l.counters, a)
 	}
 	return a
 }
 
 // arrive notes an arrival. Arrivals get coarser as a backlog grows older, so that a day's backlog has a few thousand of them.
-func (a *account) arrive(at stamp, end uint64) {
+func (a *streamCounter) arrive(at stamp, end uint64) {
 	if n := len(a.arrivals); n > 0 && at.sub(a.arrivals[n-1].at) < max(tick, at.sub(a.arrivals[0].at)/256) {
 		a.arrivals[n-1].end = end
 		return
@@ -107,15 +107,15 @@ func (a *account) arrive(at stamp, end uint64) {
 }
 
 // forget removes the arrivals of the batches before a position.
-func (l *ledger) forget(position uint64) {
-	for _, a := range l.accounts {
+func (l *streamStats) forget(position uint64) {
+	for _, a := range l.counters {
 		n, _ := slices.BinarySearchFunc(a.arrivals, position+1, func(x arrival, end uint64) int { return cmp.Compare(x.end, end) })
 		a.arrivals = slices.Delete(a.arrivals, 0, n)
 	}
 }
 
 // oldest returns when the oldest waiting tuple arrived, or 0.
-func (a *account) oldest() stamp {
+func (a *streamCounter) oldest() stamp {
 	if len(a.arrivals) == 0 {
 		return 0
 	}
