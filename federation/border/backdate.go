@@ -2,9 +2,10 @@
 
 // This file interleaves the backlogs that the spouts of a new version read first. It performs no I/O.
 //
-// Such a backlog enters its gateway within a moment, so its stamps say nothing about its order. Storm's window also skips a tuple that is not yet
-// late, if it stands behind a tuple that is newer by more than the lag. The first tuples of each stream and site are therefore dated back, as if
-// they had arrived evenly since the earlier version's last tuple. Without such a tuple, the stream's present rate gives their distance.
+// A spout's backlog enters its gateway within a moment, so its stamps say nothing about its order. Storm's window also skips a tuple that
+// is not yet late, if it stands behind a tuple that is newer by more than the lag. The first tuples of each stream and site are therefore
+// dated back, as if they had arrived evenly since the earlier version's last tuple. If the earlier version has left no tuple, the stream's
+// present rate gives the time between two tuples.
 
 package border
 
@@ -17,7 +18,8 @@ import (
 // rateSpan is the least time over which a rate is measured.
 const rateSpan = 2 * time.Second
 
-// backdated returns the estimated times of some tuples in milliseconds, given their stamps. Those before began are from an earlier version.
+// backdated estimates when each tuple of one stream would have arrived without a backlog, in milliseconds since 1970. stamps has the
+// tuples' actual stamps in ascending order. A stamp before began belongs to an earlier version of the topology, and is returned unchanged.
 func backdated(stamps []stamp, began stamp) []float64 {
 	times := make([]float64, len(stamps))
 	for i, at := range stamps {
@@ -52,7 +54,7 @@ func backlogInterval(stamps []stamp, old int) float64 {
 	return even
 }
 
-// meanInterval returns the mean milliseconds between some tuples, or 0 if they span too little time.
+// meanInterval returns the mean milliseconds between consecutive stamps, or 0 if the stamps span less than rateSpan.
 func meanInterval(stamps []stamp) float64 {
 	if len(stamps) < 2 || stamps[len(stamps)-1].sub(stamps[0]) < rateSpan {
 		return 0
@@ -60,7 +62,7 @@ func meanInterval(stamps []stamp) float64 {
 	return float64(stamps[len(stamps)-1]-stamps[0]) / float64(len(stamps)-1)
 }
 
-// stagedTimes returns the estimated time of each staged tuple.
+// stagedTimes returns the backdated time of each stamped tuple that the merge has not passed on yet. began is when the new version started.
 func (m *merge) stagedTimes(all *tasks, began stamp) map[ref]float64 {
 	times := map[ref]float64{}
 	for _, s := range m.sources {
@@ -77,7 +79,8 @@ func (m *merge) stagedTimes(all *tasks, began stamp) map[ref]float64 {
 	return times
 }
 
-// stagedByStream returns the staged tuples that have a stamp. The streams are kept apart, because their spouts start at different times.
+// stagedByStream returns the source's stamped tuples that the merge has not passed on yet, by stream. The streams are kept apart, because
+// their spouts start at different times.
 func (s *source) stagedByStream(all *tasks) map[streamID][]ref {
 	streams := map[streamID][]ref{}
 	for _, b := range s.staged {
@@ -94,7 +97,7 @@ func (s *source) stagedByStream(all *tasks) map[streamID][]ref {
 	return streams
 }
 
-// interleave sorts a merge's lanes by the times of their tuples.
+// interleave sorts the delivery queue of each of the merge's tasks by the backdated times of its tuples.
 func (m *merge) interleave(t *trees, times map[ref]float64) {
 	for _, task := range t.busy {
 		queue := t.lanes[task].queue[t.lanes[task].head:]

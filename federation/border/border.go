@@ -49,18 +49,18 @@ type Config struct {
 	Span multisite.Record
 	// Bind is the address on which the ports listen. The empty string means all addresses.
 	Bind string
-	// Dir holds a directory for each channel's buffer. The caller must keep other processes out of it. When a buffer holds
-	// more than Buffer bytes, the workers get back-pressure. The directories of earlier versions lie beside it, named by their ids.
+	// Dir holds a directory for each channel's buffer. The caller must keep other processes out of it. When a buffer holds more than Buffer
+	// bytes, the workers get back-pressure. The directories of earlier versions lie beside it, named by the ids of the versions.
 	Dir    string
 	Buffer int64
-	// Adopts enables Adopt.
+	// Adopts lets the Border accept, through Adopt, the tuples that a standby gateway hands over.
 	Adopts bool
 	// Mirrors has the site's standby gateways, and may be nil.
 	Mirrors *mirror.Set
 	// Open opens a stream to the Receive method of another site's Border. The stream ends with ctx. Open also returns the
 	// position from which the receiver wants batches.
 	Open func(ctx context.Context, site string, hello Hello) (conn net.Conn, from uint64, err error)
-	// Congested reports whether a reachable member has a multisite.Flow that is congested. It may be nil.
+	// Congested reports whether a reachable member site has a full buffer on a cycle (multisite.Flow.Congested). It may be nil.
 	Congested func() bool
 	// LacksClocks reports whether a member is known to send no clocks for this topology, as gust 0.5.0 and earlier do. It may be nil.
 	LacksClocks func(site string) bool
@@ -82,7 +82,7 @@ type Border struct {
 	began      time.Time
 	pressure   pressure
 	cycleRoles map[int32]cycleRole
-	ordering   *ordering   // mu guards its merges
+	ordering   *ordering   // mu guards ordering.merges
 	congested  atomic.Bool // the last result of checkCongestion
 	inactive   atomic.Bool // see SetActive
 	assigned   signal
@@ -155,7 +155,7 @@ func New(cfg Config, log *zap.Logger) *Border {
 	return b
 }
 
-// Run opens the buffers and ports, and serves until ctx ends or one of them fails. It may be called only once.
+// Run opens the buffers and ports, and serves until ctx ends or a buffer or a port fails. It may be called only once.
 func (b *Border) Run(ctx context.Context) error {
 	defer close(b.ended)
 	ctx, b.stop = context.WithCancelCause(ctx)
@@ -233,7 +233,7 @@ func (b *Border) open(ctx context.Context) error {
 	return b.drainStranded(ctx)
 }
 
-// SetActive says whether the topology's spouts run, which a new Border assumes.
+// SetActive tells the Border whether the topology's spouts run. A new Border assumes that they do.
 func (b *Border) SetActive(active bool) { b.inactive.Store(!active) }
 
 // Resumed reports whether Run has opened the buffers that it found on the disk.

@@ -2,9 +2,9 @@
 
 // This file copies the tuples of a broadcast to the regions of their bolts.
 //
-// A worker sends a tuple for a regional bolt to one region (multisite.Location.From), and another copy to topology.BroadcastID. The
-// gateway turns that copy into one for each task in each other region. Every buffered tuple for a regional bolt names its region, so it
-// keeps its destination when a slide or an update re-routes it.
+// A worker sends a tuple for a regional bolt to one region (multisite.Location.From), and another copy to topology.BroadcastID. The gateway
+// turns that copy into a tuple for each task in each other region. Every buffered tuple for a regional bolt names its region, so it keeps
+// its destination when a slide or an update re-routes it.
 
 package border
 
@@ -18,14 +18,14 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// regionShift is the position of wireTuple.region in the number of a batch that also has the task.
+// regionShift is the bit position of wireTuple.region in the varint that holds a tuple's task and region within a batch.
 const regionShift = 16
 
-// broadcasts describes the broadcasts of a plan.
+// broadcasts describes the streams of a plan that the gateway copies to every region of a regional bolt.
 type broadcasts struct {
 	// copier is the first task of topology.BroadcastID, or 0.
 	copier uint64
-	// receivers has the regional bolts of each stream, by the first task of its component and by its id.
+	// receivers has the regional bolts of each stream, keyed by the first task of the emitting component and the stream's id.
 	receivers map[[2]uint64][]multisite.Component
 }
 
@@ -53,7 +53,8 @@ func (t *task) regionOf(site string) uint64 {
 	return uint64(slices.Index(t.at.Sites, site) + 1)
 }
 
-// destination returns the site of a tuple with a wireTuple.region, or "" if the task has no such region.
+// destination returns the site that gets a tuple for this task, given the tuple's wireTuple.region. It returns "" if the task lacks that
+// region.
 func (t *task) destination(region uint64) string {
 	switch {
 	case region == 0:
@@ -64,7 +65,8 @@ func (t *task) destination(region uint64) string {
 	return ""
 }
 
-// isForRegions reports whether a worker's tuple for a task must pass through copies.
+// isForRegions reports whether a task belongs to a regional bolt or is the first task of topology.BroadcastID. A worker's tuple for either
+// gets its regions from tasks.copies.
 func (t *tasks) isForRegions(id uint64) bool {
 	if id == 0 || id >= uint64(len(t.all)) {
 		return false
@@ -72,7 +74,8 @@ func (t *tasks) isForRegions(id uint64) bool {
 	return id == t.broadcasts.copier || t.all[id].at.Regional
 }
 
-// copies returns the tuples that stand for one that a worker of the site here has sent.
+// copies returns the tuples to buffer for a tuple that a worker of the site here has sent. A tuple for a regional task only gets its
+// region. A tuple for topology.BroadcastID becomes a tuple for each receiving task in each region that the worker does not address itself.
 func (t *tasks) copies(c wireTuple, here string) (all []wireTuple) {
 	if c.task != t.broadcasts.copier {
 		to := &t.all[c.task]
@@ -98,10 +101,11 @@ func (t *tasks) copies(c wireTuple, here string) (all []wireTuple) {
 	return all
 }
 
-// addCopies is add for such a tuple. Each copy gets a share of the anchors, so the tree is complete only when all copies are on the disk.
+// addCopies adds the copies of a tuple for a regional bolt or for topology.BroadcastID to the next batches of their channels. Each copy
+// gets a share of the anchors, so the tree is complete only when all copies are on the disk.
 func (r *workerReader) addCopies(ctx context.Context, c *wireTuple, anchors []byte) error {
 	copies := r.tasks.copies(*c, r.cfg.Site)
-	if len(copies) == 0 { // The channel's check refuses it.
+	if len(copies) == 0 { // tasks.channelOf refuses the tuple with an error.
 		return r.enqueue(ctx, c, anchors, int32(c.task))
 	}
 	rest := slices.Clone(anchors)
@@ -117,7 +121,8 @@ func (r *workerReader) addCopies(ctx context.Context, c *wireTuple, anchors []by
 	return nil
 }
 
-// splitEdges returns encoded anchors with random edge ids, and changes those in rest so that the XOR of both is what rest had.
+// splitEdges splits each encoded anchor in rest in two. It returns anchors with the same roots and random edge ids, and changes the edge
+// ids in rest so that the XOR of each pair is the original edge id.
 func splitEdges(rest []byte) (share []byte) {
 	share = slices.Clone(rest)
 	for at := anchorSize / 2; at < len(rest); at += anchorSize {
@@ -128,7 +133,8 @@ func splitEdges(rest []byte) (share []byte) {
 	return share
 }
 
-// blocksRegions reports whether the channel to a region is full. The caller holds mu.
+// blocksRegions reports whether broadcasts get back-pressure: a channel to a regional bolt is full, and back-pressure is not paused. The
+// caller holds mu.
 func (p *pressure) blocksRegions(t *tasks) bool {
 	for ch := range p.full {
 		if t.all[ch.Bolt].at.Regional {
@@ -138,8 +144,8 @@ func (p *pressure) blocksRegions(t *tasks) bool {
 	return false
 }
 
-// regionIn returns the region that a tuple of an earlier version has in this one. kept is false if the tuple is the copy for a region that
-// has been removed. A bolt that is no longer regional gets only the copy for the first region other than here.
+// regionIn returns the region that a tuple of an earlier version has in the current version. kept is false if the tuple is the copy for a
+// region that has been removed. A bolt that is no longer regional gets only the copy for the first region other than the site here.
 func (h *hop) regionIn(t *tasks, old uint64, here string) (region uint64, kept bool) {
 	to := &t.all[h.task]
 	if !to.at.Regional {

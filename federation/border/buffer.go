@@ -49,7 +49,7 @@ type buffer struct {
 	// the same position may belong to a different batch. A new incarnation tells the receiver to forget the positions that
 	// it has seen.
 	incarnation uint64
-	marked      uint64 // the position in the mark file; after opening, only trim uses it
+	marked      uint64 // the position in the mark file; after opening, only trim uses this field
 
 	mu       sync.Mutex // guards the fields below, and keeps recent in the journal's order
 	recent   []journal.Record
@@ -198,8 +198,8 @@ func (b *buffer) trim() error {
 	return b.setMark(position)
 }
 
-// markable returns the position for the mark. That must not pass the synced position, because after a crash other batches may be
-// written there.
+// markable returns the released position that the mark file may record. The result never exceeds the synced position, because after a crash
+// other batches may be written beyond the synced position.
 func (b *buffer) markable() uint64 {
 	released, _ := b.extent()
 	return min(released, b.journal.Synced())

@@ -80,7 +80,7 @@ func (b *Border) queueFor(ctx context.Context, ch channel) (*outboundQueue, erro
 	return q, nil
 }
 
-// noteBacklog enters the streams at the start of a reopened buffer in the ledger.
+// noteBacklog adds the streams of a reopened buffer's first batches to the stream statistics, so that the age of the backlog is reported.
 func (q *outboundQueue) noteBacklog() {
 	start, end := q.buffer.extent()
 	if start == end {

@@ -27,7 +27,7 @@ import (
 	"github.com/gust-stream/gust/messaging/kryo"
 )
 
-// often does not slow down, because some conditions drive the test or hold only for a moment.
+// often polls at a constant, short interval, because some conditions drive the test or hold only for a moment.
 var often = testbed.Poll{Every: time.Millisecond}
 
 const smallBuffer = 64 << 10

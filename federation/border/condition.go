@@ -13,10 +13,11 @@ import (
 )
 
 const (
-	// silentAfter is the silence from which a source is reported. unstampedKept is how long a batch without a stamp is reported.
+	// silentAfter is how long a channel to a window must have sent nothing before Sources reports its site. unstampedKept is how long
+	// Sources reports a site as unordered after a batch without a stamp.
 	silentAfter   = 5 * time.Second
 	unstampedKept = time.Minute
-	// maxSkew is the difference from which a clock is reported.
+	// maxSkew is the greatest difference between another gateway's clock and the local clock that Sources does not report.
 	maxSkew = time.Second
 )
 
@@ -47,7 +48,8 @@ func (q *outboundQueue) appendStreams(all []multisite.StreamFlow) []multisite.St
 	return all
 }
 
-// forgetDelivered removes the batches that no longer wait from the ledger. An older receiver reports only releases. The caller holds mu.
+// forgetDelivered removes the delivered batches from the stream statistics. A receiver of an older release does not report deliveries, so
+// its batches count as waiting until it releases them. The caller holds mu.
 func (q *outboundQueue) forgetDelivered() {
 	position, _ := q.buffer.extent()
 	if s := q.sender.Load(); s != nil {
@@ -56,7 +58,8 @@ func (q *outboundQueue) forgetDelivered() {
 	q.streamStats.forget(position)
 }
 
-// Sources returns an entry for each window in this site and each site that feeds it, if something is wrong with that site.
+// Sources returns an entry for each window in this site and each site that feeds it, if that site is silent, sends unordered tuples or has
+// a skewed clock.
 func (b *Border) Sources() (all []multisite.Source) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -74,7 +77,7 @@ func (b *Border) Sources() (all []multisite.Source) {
 	return all
 }
 
-// describe sums up the channels from one site. began is the origin of now.
+// describe reports whether the merge's channels from one site are silent, unordered or skewed. now is the time since began.
 func (m *merge) describe(site string, began time.Time, now time.Duration) multisite.Source {
 	found := multisite.Source{Site: site}
 	for _, s := range m.sources {

@@ -4,7 +4,8 @@
 //
 // A batch is on the sender's disk until it is released. A receiver that is short of credit therefore evicts the bodies of the oldest
 // batches that it has delivered, and grants the sender as much further credit. If a tuple of an evicted batch has to be delivered again,
-// the receiver fetches the batch from the sender. A sender of gust 0.5.0 or earlier cannot do that, so its batches are never evicted.
+// the receiver fetches the batch from the sender. A sender of gust 0.5.0 or earlier cannot send a batch again, so its batches are never
+// evicted.
 
 package border
 
@@ -18,8 +19,9 @@ import (
 // Hello.Refetches gets only releases. The answer to a fetchMessage is a batch that has the message in place of its end position, and is
 // empty if the sender has shed or lost it.
 //
-// Only a sender that has set Hello.Stamps gets a deliveredMessage, which then comes first and says that the receiver understands stamps. Such a
-// sender sends its clock as an empty batch that has a clockMessage with the stamp in place of its end position. requeue.go adds a request for it.
+// Only a sender that has set Hello.Stamps gets a deliveredMessage, which then comes first and says that the receiver understands stamps.
+// The sender then sends its clock as an empty batch that has a clockMessage with the stamp in place of its end position. requeue.go defines
+// one more message, the request to requeue tuples.
 const (
 	releaseMessage   = iota << 62 // all batches before the position are done
 	creditMessage                 // batches that begin before the position may be sent
@@ -35,7 +37,8 @@ const (
 	maxDelivered = window / 2
 	// maxRefetched bounds the bytes of the batches that have been fetched again. The last batch may extend beyond it.
 	maxRefetched = window / 4
-	// maxRecords bounds the memory for the delivery records of a channel, of which a batch needs batchRecord and a tuple tupleRecord.
+	// maxRecords bounds the memory for the delivery records of a channel, in bytes. A batch's record needs batchRecord bytes, and a tuple's
+	// record needs tupleRecord bytes.
 	maxRecords  = 256 << 20
 	batchRecord = 160
 	tupleRecord = 24
@@ -48,7 +51,7 @@ const (
 	received  residence = iota // in memory, and counted against the credit
 	evicted                    // only at the sender
 	wanted                     // only at the sender, and needed for a delivery
-	requested                  // on its way again
+	requested                  // requested from the sender, and not received yet
 	refetched                  // in memory again
 )
 
@@ -94,7 +97,8 @@ func (in *receiver) evict() {
 	}
 }
 
-// appendMessages appends what the sender has to know now.
+// appendMessages appends the receiver's current messages for the sender: the delivered and released positions, the requests to fetch
+// batches and requeue tuples, and further credit. It leaves out the messages that the sender does not understand.
 func (in *receiver) appendMessages(out []byte) []byte {
 	if in.takesStamps {
 		out = binary.BigEndian.AppendUint64(out, deliveredMessage|in.delivered)
@@ -112,7 +116,8 @@ func (in *receiver) appendMessages(out []byte) []byte {
 	return out
 }
 
-// appendFetches requests the wanted batches in order, from the batch for which a lane waits, as far as their memory allows.
+// appendFetches appends a fetchMessage for each evicted batch that is needed again, as far as maxRefetched allows. It begins with the batch
+// for which a lane waits.
 func (in *receiver) appendFetches(out []byte) []byte {
 	if !in.wants {
 		return out
@@ -137,8 +142,9 @@ func (in *receiver) appendFetches(out []byte) []byte {
 	return out
 }
 
-// demand makes a batch the next to be fetched, because a lane waits for it. The batches that fill the memory may be behind it in that lane, and
-// then have to go. Only one demand counts at a time, or two lanes could keep taking the memory from each other.
+// demand makes a batch the next to be fetched, because a lane waits for it. If other refetched batches fill the memory, they are evicted
+// again, because they may be behind the demanded batch in that lane. Only one demand counts at a time, or two lanes could keep taking the
+// memory from each other.
 func (b *batch) demand() {
 	in := b.from
 	b.want()
@@ -162,7 +168,7 @@ func (b *batch) want() {
 	}
 }
 
-// fetchAgain frees the bodies of the batches with a residence, or cancels their fetches, and wants them again.
+// fetchAgain marks all batches whose residence is r to be fetched again. It frees their bodies, or cancels their running fetches.
 func (in *receiver) fetchAgain(r residence) {
 	for _, b := range in.batches {
 		if b.residence == r {

@@ -2,17 +2,17 @@
 
 // This file keeps a cycle through several sites from deadlocking.
 //
-// A Java bolt takes no input while its output is under back-pressure, so a cycle stops once all of its queues are full. Within one
-// cluster, topology.max.spout.pending prevents that, because it counts the tuples that go round. Between sites it does not, because a
-// tree ends at the border. The borders therefore use bubble flow control, in which a tuple needs more free space to enter a cycle than
-// to go on in it:
+// A Java bolt takes no input while its output is under back-pressure, so a cycle stops once all of its queues are full. Within one cluster,
+// topology.max.spout.pending prevents the deadlock, because it counts the tuples that go round. Between sites the limit does not help,
+// because a tree ends at the border. The borders therefore use bubble flow control, in which a tuple needs more free space to enter a cycle
+// than to go on in it:
 //
-//   - A channel to a bolt of a cycle is congested when its buffer is above Config.Buffer. While any site has such a channel, all borders
+//   - A channel to a bolt of a cycle is congested when its buffer is above Config.Buffer. While any site has a congested channel, all borders
 //     withhold the acks of the spouts that feed a cycle, which then stop at their limit of pending tuples.
 //   - The tuples that are already under way are acked as usual, and cause back-pressure only above a further headroom.
 //
 // A channel without a stream to its receiver gets ordinary back-pressure, so the headroom is still free after an outage. Tuples that
-// multiply, or spouts without a limit, can use it up. Nimbus then reports the problem border-deadlock.
+// multiply, or spouts without a limit, can use the headroom up. Nimbus then reports the problem border-deadlock.
 
 package border
 
@@ -22,16 +22,18 @@ import (
 	"github.com/gust-stream/gust/federation/multisite"
 )
 
-// minHeadroom is the least headroom in bytes. Otherwise it is Config.Buffer, because an entire buffer may be waiting to enter.
+// minHeadroom is the least number of bytes by which a buffer on a cycle may exceed Config.Buffer. The headroom equals Config.Buffer if that
+// is larger, because an entire buffer may be waiting to enter the cycle.
 const minHeadroom = 64 << 20
 
 // cycleRole says what a bolt has to do with the cycles that cross sites.
 type cycleRole struct {
-	// on is true if it is a part of one. feeds is true if its tuples can reach one whose spouts can be stopped.
+	// on is true if the bolt is a part of a cycle. feeds is true if the bolt's tuples can reach a cycle whose spouts all have a limit of
+	// pending tuples, and so can be stopped.
 	on, feeds bool
 }
 
-// cycleRolesOf returns the roles by the first task of each bolt that has one.
+// cycleRolesOf returns each component's cycleRole, keyed by its first task. The map is empty if no cycle crosses sites.
 func cycleRolesOf(s multisite.Record) map[int32]cycleRole {
 	roles := map[int32]cycleRole{}
 	for _, cycle := range s.CrossingCycles() {
@@ -66,7 +68,8 @@ func (q *outboundQueue) headroom() int64 {
 	return max(q.cfg.Buffer, minHeadroom)
 }
 
-// ackUnlessEntering is like ack, but also returns the anchors that must wait because a cycle is congested.
+// ackUnlessEntering acks anchors, and returns the anchors that have to wait. An anchor waits if its acker is not ready, or if it belongs to
+// a local spout's tuple that would enter a cycle while a cycle is congested.
 func (q *outboundQueue) ackUnlessEntering(anchors []anchor) []anchor {
 	if !q.congested.Load() || !q.cycleRoles[q.channel.Bolt].feeds {
 		return q.ack(anchors)

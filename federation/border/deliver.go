@@ -24,15 +24,15 @@ func (b *Border) toAcker(task int32) *worker {
 
 func (t *tasks) ackerOf(root int64) int32 { return t.ackers[tuple.AckerIndex(root, len(t.ackers))] }
 
-// ack acks anchors on behalf of their bolts, and returns those whose acker is not ready.
+// ack acks anchors on behalf of their bolts, and returns the anchors whose acker is not ready.
 func (b *Border) ack(anchors []anchor) []anchor {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.ackLocked(anchors)
 }
 
-// ackOrDefer acks the anchors of tuples that are not sent to another site. Those whose acker is not ready are kept, up to a
-// limit, for poll to retry.
+// ackOrDefer acks the anchors of tuples that are not sent to another site. Anchors whose acker is not ready are kept, up to a limit, for
+// poll to retry.
 func (b *Border) ackOrDefer(anchors []anchor) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -60,7 +60,7 @@ func (b *Border) deliver() {
 		now := b.now()
 		b.ordering.release(b.tasks, b.trees, now)
 		b.trees.deliver(now, b.sendToWorker)
-		for b.ordering.release(b.tasks, b.trees, now) { // A paced merge has waited for its lanes.
+		for b.ordering.release(b.tasks, b.trees, now) { // A paced merge may release more once its lanes have advanced.
 			b.trees.deliver(now, b.sendToWorker)
 		}
 	}
@@ -91,7 +91,7 @@ func (b *Border) sendToWorker(r ref) stage {
 	return pending
 }
 
-// reprobe is called when answers from ackers may have been lost.
+// reprobe suspends deliveries until the ackers have answered a new probe. It is called when answers from ackers may have been lost.
 func (b *Border) reprobe() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -6,9 +6,8 @@
 //
 // # Delivery
 //
-// Tuples travel over channels. A channel leads to one bolt in one site, and has an outbound queue with a disk buffer at the
-// sending end and a receiver at the other end. Tuple trees end at the border, so that an unreachable site does not time out
-// the spouts of this one.
+// Tuples travel over channels. A channel leads to one bolt in one site, and has an outbound queue with a disk buffer at the sending end and
+// a receiver at the other end. Tuple trees end at the border, so that an unreachable site does not time out the spouts of the local site.
 //
 // The invariant is that every tuple that was not shed or abandoned can be replayed by someone until its bolt has processed
 // it: first by its spout, and then by the sender's buffer. The order of the steps maintains this:
@@ -43,10 +42,10 @@
 //
 // # Overload and slides
 //
-// A full buffer causes back-pressure (pressure.go), or shedding if the topology allows it (shed.go). full.go handles a full
-// disk. A slide replaces the Border: the new one takes over the workers' connections (retire.go) and re-routes the buffered
-// tuples (reroute.go). The Border of a new version takes over the buffers of earlier ones (earlier.go). wire.go defines the
-// encodings, and ../DESIGN.md explains the design choices.
+// A full buffer causes back-pressure (pressure.go), or shedding if the topology allows it (shed.go). full.go handles a full disk. A slide
+// replaces the Border: the new Border takes over the workers' connections (retire.go) and re-routes the buffered tuples (reroute.go). The
+// Border of a new version takes over the buffers of earlier versions (earlier.go). wire.go defines the encodings, and ../DESIGN.md explains
+// the design choices.
 //
 // This package is a part of gust's implementation, and is not meant to be imported.
 package border

@@ -2,8 +2,8 @@
 
 // This file takes over the tuples that were buffered for earlier versions of the topology.
 //
-// Their buffers lie beside Config.Dir, under the ids of those versions. They are drained with the steps of reroute.go, and each tuple is
-// translated on the way: it gets the numbers that its tasks and its stream have now. A tuple that fits no input of this version is a
+// Their buffers lie beside Config.Dir, under the ids of the earlier versions. They are drained with the steps of reroute.go, and each tuple
+// is translated on the way: it gets the numbers that its tasks and its stream have now. A tuple that fits no input of this version is a
 // leftover. It moves unchanged to a buffer of its own version that stays open, so that it is mirrored, and the next version tries again.
 
 package border
@@ -32,20 +32,22 @@ type earlierVersion struct {
 	wiring  multisite.Wiring
 	hops    map[[3]uint64]*hop // by the task, the source and the stream of an old tuple; nil if it fits no input
 	decoder kryo.Decoder
-	// leftovers is nil until there is one.
+	// leftovers is the buffer for the tuples that fit no input of the current version. It is nil until the first leftover.
 	leftovers *buffer
 
-	// Border.queuesMu guards these. drained is set once the buffers have been read, and kept is the size of leftovers.
+	// Border.queuesMu guards the two fields below. drained is set once the buffers have been read, and kept is the size of leftovers in
+	// bytes.
 	drained bool
 	kept    int64
 }
 
-// hop has the numbers that a tuple gets in the current version.
+// hop is the translation of an earlier version's task, source and stream: the edge and the task ids that a tuple gets in the current
+// version. With regroup, the tuple's keys choose its task.
 type hop struct {
 	edge         multisite.Edge
 	task, source uint64
 	regroup      bool
-	// regions has those of the old task.
+	// regions has the regions of the tuple's bolt in the earlier version.
 	regions []string
 }
 
@@ -58,7 +60,7 @@ func earlierVersionsOf(b *Border) (all []*earlierVersion) {
 	return all
 }
 
-// earlierWithID returns an earlier version, or nil.
+// earlierWithID returns the earlier version with a topology id, or nil.
 func (b *Border) earlierWithID(id string) *earlierVersion {
 	if i := slices.IndexFunc(b.earlier, func(v *earlierVersion) bool { return v.wiring.ID == id }); i >= 0 {
 		return b.earlier[i]
@@ -66,12 +68,14 @@ func (b *Border) earlierWithID(id string) *earlierVersion {
 	return nil
 }
 
-// leftoversName returns the path of the leftovers below the gateway's directory. It differs for each version that has looked at them.
+// leftoversName returns the path of the leftovers below the gateway's directory. The path depends on the current version's id, so that each
+// later version tries to translate the leftovers again.
 func (v *earlierVersion) leftoversName() string {
 	return filepath.Join(v.wiring.ID, fmt.Sprintf("leftovers-%08x", crc32.ChecksumIEEE([]byte(v.cfg.Span.ID))), "all")
 }
 
-// takeOverEarlier drains the buffers of all earlier versions. One that cannot be read stays, and does not stop this version.
+// takeOverEarlier drains the buffers of all earlier versions. A buffer that cannot be read stays on the disk, and does not stop the current
+// version.
 func (b *Border) takeOverEarlier(ctx context.Context) error {
 	for _, v := range b.earlier {
 		err := v.drainAll(ctx)
@@ -85,7 +89,7 @@ func (b *Border) takeOverEarlier(ctx context.Context) error {
 		b.queuesMu.Lock()
 		v.drained = err == nil
 		if err != nil {
-			v.kept++ // It is reported like a leftover.
+			v.kept++ // The unread buffer is reported like a leftover.
 		}
 		b.queuesMu.Unlock()
 	}
@@ -143,7 +147,7 @@ func (v *earlierVersion) countLeftovers() {
 	v.kept = int64(end - start)
 }
 
-// keep returns when batches of leftovers are durable.
+// keep appends batches to the buffer of leftovers, and returns when they are synced and mirrored.
 func (v *earlierVersion) keep(ctx context.Context, batches [][]byte) error {
 	if len(batches) == 0 {
 		return nil
@@ -164,7 +168,7 @@ func (v *earlierVersion) keep(ctx context.Context, batches [][]byte) error {
 }
 
 // translating returns a function that keeps the leftovers of old batches, and passes the other tuples to take. If v is nil, the batches
-// are those of the current version.
+// belong to the current version, and take is returned unchanged.
 func (v *earlierVersion) translating(take takeFunc) takeFunc {
 	if v == nil {
 		return take
@@ -206,8 +210,9 @@ func (v *earlierVersion) translateBatch(batch []byte) (fitting, leftovers []byte
 	return withStamp(at, fitting), leftovers, nil
 }
 
-// translate returns an old tuple as one of the current version. It decodes the values only if it must, and a value of the user's own
-// class then makes the tuple a leftover. The task is 0 if nothing needs the tuple any more.
+// translate returns an old tuple with the task and stream ids of the current version. It decodes the values only if the tuple is regrouped
+// by its keys or the Kryo settings have changed, and a value of the user's own class then makes the tuple a leftover. The task is 0 if
+// nothing needs the tuple any more.
 func (v *earlierVersion) translate(old wireTuple) (next wireTuple, fits bool) {
 	key := [3]uint64{old.task, old.source, old.stream}
 	h, known := v.hops[key]
@@ -244,7 +249,8 @@ func (v *earlierVersion) translate(old wireTuple) (next wireTuple, fits bool) {
 	return next, err == nil
 }
 
-// findHop returns nil if a tuple's edge has no continuation, or if this site may not send the tuples of its source.
+// findHop returns the translation for an old tuple's task, source and stream. It returns nil if no edge of the current version continues
+// the tuple's edge, or if this site may not send the tuples of its source.
 func (v *earlierVersion) findHop(old wireTuple) *hop {
 	i := slices.IndexFunc(v.wiring.Edges, func(e multisite.Edge) bool {
 		return e.To.Has(old.task) && e.From.Has(old.source) && e.StreamID == old.stream
@@ -267,7 +273,8 @@ func (v *earlierVersion) findHop(old wireTuple) *hop {
 	return nil
 }
 
-// addEarlier lists the earlier versions of which tuples may be left, in the flow of the site itself.
+// addEarlier fills in Flow.Earlier with the earlier versions whose tuples may still be buffered. It does so only in the site's flow to
+// itself.
 func (b *Border) addEarlier(f *multisite.Flow) {
 	if f.Site != b.cfg.Site {
 		return
@@ -285,7 +292,7 @@ func (b *Border) addEarlier(f *multisite.Flow) {
 	}
 }
 
-// closeLeftovers is called when nothing else runs.
+// closeLeftovers closes the buffers of leftovers. All other goroutines of the Border must have ended.
 func (b *Border) closeLeftovers(ctx context.Context) (err error) {
 	for _, v := range b.earlier {
 		if v.leftovers != nil {

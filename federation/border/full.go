@@ -73,11 +73,11 @@ func (b *Border) retryBuffers() {
 type stranded struct {
 	dir     string
 	bytes   int64
-	version *earlierVersion // nil for the current one
+	version *earlierVersion // nil for the current version
 }
 
-// addFullDisk adds the figures that belong to no outbound queue. Stranded tuples have not been assigned to channels yet, so
-// they count as waiting for this site.
+// addFullDisk adds to a flow the effects of a full disk that no outbound queue counts: the channels without a buffer, and the stranded
+// buffers. Stranded tuples have not been assigned to channels yet, so they count as waiting for this site.
 func (b *Border) addFullDisk(f *multisite.Flow) {
 	b.queuesMu.Lock()
 	defer b.queuesMu.Unlock()

@@ -163,7 +163,7 @@ func TestOnlyATupleWithAnAnchorGetsATree(t *testing.T) {
 	}
 }
 
-// TestAnOlderGatewayReadsAnUntrackedTuple decodes a batch with the standard library, as those gateways do.
+// TestAnOlderGatewayReadsAnUntrackedTuple decodes a batch with the standard library, as gateways of gust 0.5.0 or earlier do.
 func TestAnOlderGatewayReadsAnUntrackedTuple(t *testing.T) {
 	t.Parallel()
 	for _, task := range []uint64{1, 127, 128, frame.MaxTask} {

@@ -2,10 +2,10 @@
 
 // This file moves buffered tuples from the disk of a standby gateway, which was active before, to the active gateway.
 //
-// The tuples have been acked, so the order is that of a re-routing (reroute.go): the standby frees a run of batches only after
-// the active gateway has synced them in its own buffers. A crash of either gateway in between repeats the run. The tuples queue
-// up behind those that the active gateway has accepted meanwhile, so they arrive out of order. Those that it has taken over from
-// its mirrors are released first (mirror.go).
+// The tuples have been acked, so the steps have the same order as in a re-routing (reroute.go): the standby frees a run of batches only
+// after the active gateway has synced them in its own buffers. A crash of either gateway in between repeats the run. The tuples queue up
+// behind the tuples that the active gateway has accepted meanwhile, so they arrive out of order. The batches that the active gateway has
+// already taken over from its mirrors are released first (mirror.go).
 
 package border
 
@@ -26,7 +26,7 @@ import (
 const (
 	// handOverRun is roughly the number of bytes that HandOver passes on at once.
 	handOverRun = 4 << 20
-	// MaxHandOver is the most that it passes on at once.
+	// MaxHandOver is the greatest number of bytes that HandOver passes on at once.
 	MaxHandOver = handOverRun + maxBatch
 )
 
@@ -80,10 +80,10 @@ func Buffers(root string) (names []string, _ error) {
 	return names, err
 }
 
-// adoption is a call of Adopt.
+// adoption is a request of Adopt, which serveAdoptions carries out and answers on done.
 type adoption struct {
 	batches []journal.Record
-	version *earlierVersion // nil for the current one
+	version *earlierVersion // nil for the current version
 	done    chan error
 }
 
@@ -93,7 +93,8 @@ func (b *Border) Adopt(ctx context.Context, batches [][]byte) error {
 	return b.AdoptFrom(ctx, b.cfg.Span.ID, batches)
 }
 
-// AdoptFrom is Adopt for the batches of the version with an id, which is the current one or an earlier one of its succession.
+// AdoptFrom is like Adopt for batches that were buffered under the topology id id. The id must name the current version, or an earlier
+// version in the record's Succession.
 func (b *Border) AdoptFrom(ctx context.Context, id string, batches [][]byte) error {
 	a := adoption{version: b.earlierWithID(id), done: make(chan error, 1)}
 	if a.version == nil && id != b.cfg.Span.ID {

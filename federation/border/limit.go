@@ -14,7 +14,7 @@ package border
 
 import "time"
 
-// These are the minimum, the initial value and the maximum of a limit.
+// These are the minimum, the initial value and the maximum of a lane's limit on pending tuples.
 const (
 	minPending     = 1
 	initialPending = 256
@@ -26,32 +26,34 @@ const (
 	growEvery = 5 * time.Second
 	// ackGap is the time without an ack after which a bolt is taken to wait for more tuples.
 	ackGap = 4 * time.Second
-	// firstTuples is the number of a lane's first tuples by which it judges whether its bolt works without more.
+	// firstTuples is the number of a lane's first tuples that are watched. While any of them is not done, the bolt may need more tuples
+	// before it acks, so the limit may grow without regard to the earlier acks.
 	firstTuples = 20
-	// maxSetbacks bounds the pause of the growth, which doubles with each setback.
+	// maxSetbacks bounds how often the pause of a limit's growth doubles. A setback is a sign that the limit has grown too far, such as
+	// many timeouts.
 	maxSetbacks = 8
 	// forgetAfter is the number of message timeouts for which a limit must have held nothing back before its setbacks are forgotten.
 	forgetAfter = 10
 )
 
-// limit is the number of tuples that a lane may have pending. Its times are those of trees.
+// limit is the number of tuples that a lane may have pending. Its times are durations since the Border's start.
 type limit struct {
 	tuples  int
 	fixed   bool
 	timeout time.Duration
 
-	// firstTaken counts the first tuples that have been delivered, and firstOpen the ones that are not done.
+	// firstTaken counts the lane's deliveries up to firstTuples, and firstOpen counts how many of these first tuples are not done.
 	firstTaken, firstOpen int
 
-	reachedAt time.Duration // when it last held a tuple back
-	grownAt   time.Duration // when it last grew, or began to hold tuples back
+	reachedAt time.Duration // when the limit last held a tuple back
+	grownAt   time.Duration // when the limit last grew, or began to hold tuples back
 
 	ackedAt       time.Duration
 	timedOutAt    time.Duration
 	periodAcks    int  // the acks in time during the period of ackedAt, which is as long as the timeout
-	lastAcks      int  // the same for the period before
+	lastAcks      int  // the acks in time during the previous period with acks
 	maxPeriodAcks int  // the highest value of periodAcks
-	holdsTuples   bool // the bolt has acked a tuple in time that it had kept through a silence
+	holdsTuples   bool // the bolt has acked a tuple in time that it had kept through an ackGap without acks
 
 	peak       int // the highest value of tuples that a step of growth has set since the last setback
 	setbacks   int
@@ -68,7 +70,7 @@ func newLimit(timeout time.Duration, fixed int) limit {
 	return limit{tuples: initialPending, timeout: timeout, peak: initialPending}
 }
 
-// begin replaces the initial value.
+// begin sets the initial value of an adaptive limit, in place of initialPending.
 func (l *limit) begin(tuples int) {
 	l.set(tuples)
 	l.peak = l.tuples
@@ -80,7 +82,7 @@ func (l *limit) set(tuples int) {
 	}
 }
 
-// takeFirst reports whether a tuple that is being delivered is among the first tuples.
+// takeFirst reports whether a tuple that is being delivered is among the lane's firstTuples, and counts the tuple if so.
 func (l *limit) takeFirst() bool {
 	if l.firstTaken == firstTuples {
 		return false
@@ -103,7 +105,8 @@ func (l *limit) reached(now time.Duration) {
 	l.reachedAt = now
 }
 
-// acked notes an ack that came some time after its tuple's delivery. backlog reports whether the lane has queued tuples.
+// acked adapts the limit to an ack. took is the time from the tuple's delivery to the ack. backlog reports whether the lane has queued
+// tuples.
 func (l *limit) acked(now, took time.Duration, backlog bool) {
 	if now/l.timeout != l.ackedAt/l.timeout {
 		l.lastAcks = l.periodAcks
@@ -121,14 +124,16 @@ func (l *limit) acked(now, took time.Duration, backlog bool) {
 	}
 }
 
-// ackedLate notes the ack of an earlier delivery of a tuple. After a timeout, it shows that tuples wait too long in some queue.
+// ackedLate notes the ack of an earlier delivery of a tuple. Soon after a timeout, the late ack shows that tuples wait too long in some
+// queue.
 func (l *limit) ackedLate(now time.Duration) {
 	if l.timedOutAt > 0 && now-l.timedOutAt < l.timeout {
 		l.setBack(now)
 	}
 }
 
-// timedOut notes the timeout of a tuple.
+// timedOut lowers the limit after a tuple's timeout. It also pauses the growth if the bolt has stopped acking, or the limit has fallen to
+// half of its peak.
 func (l *limit) timedOut(now time.Duration) {
 	l.timedOutAt = now
 	l.set(l.tuples - 1)
@@ -140,7 +145,7 @@ func (l *limit) timedOut(now time.Duration) {
 	}
 }
 
-// setBack pauses the growth, unless there has been none since the last pause.
+// setBack pauses the limit's growth, for longer after each setback. It does nothing if the limit has not grown since the last setback.
 func (l *limit) setBack(now time.Duration) {
 	if l.peak == 0 {
 		return
@@ -150,13 +155,14 @@ func (l *limit) setBack(now time.Duration) {
 	l.setbacks = min(l.setbacks+1, maxSetbacks)
 }
 
-// mayGrow reports whether a step of growth is due, provided that the queues have been empty since grownAt.
+// mayGrow reports whether the limit holds tuples back and is due to grow. The caller must also check that the workers' queues have been
+// empty since grownAt.
 func (l *limit) mayGrow(now time.Duration) bool {
 	isReached := now-l.reachedAt <= 2*tick
 	return !l.fixed && isReached && now-l.grownAt >= growEvery && now >= l.resumesAt
 }
 
-// grow takes a step of growth.
+// grow raises the limit by up to an eighth, or to sizeForWaitingBolt if that is more and the bolt has not acked for an ackGap.
 func (l *limit) grow(now time.Duration) {
 	// By Little's law, more tuples than are acked within a timeout would not leave a hidden queue in time.
 	drained := max(l.lastAcks, l.periodAcks) * 7 / 8
@@ -174,9 +180,9 @@ func (l *limit) grow(now time.Duration) {
 func (l *limit) sizeForWaitingBolt() int {
 	next := max(4*l.tuples, initialPending)
 	switch {
-	case l.firstOpen > 0: // Its acks so far may be those of a filter in front of it.
+	case l.firstOpen > 0: // The acks so far may come from a filter in front of the bolt.
 		return next
-	case l.holdsTuples: // Its acks lag two steps of growth behind.
+	case l.holdsTuples: // The bolt's acks lag two steps of growth behind.
 		return min(next, 16*l.maxPeriodAcks)
 	}
 	return min(next, 4*l.maxPeriodAcks)

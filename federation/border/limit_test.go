@@ -29,11 +29,11 @@ type simTuple struct {
 type simBolt struct {
 	// rate is the steady input in each tick, which the bolt can keep up with.
 	rate float64
-	// filters is set if a bolt in front of it acks every tenth tuple at once.
+	// filters is set if a bolt in front of the simulated bolt acks every tenth tuple at once.
 	filters bool
-	// takes returns how many tuples it can take from its queue in a tick. If it is nil, the bolt takes all.
+	// takes returns how many tuples the bolt can take from its queue in a tick. If it is nil, the bolt takes all.
 	takes func(now time.Duration) int
-	// acks returns how many of the tuples that it has taken it acks in a tick.
+	// acks returns how many of the tuples that the bolt has taken it acks in a tick.
 	acks func(now time.Duration, taken []simTuple) int
 }
 

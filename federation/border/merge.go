@@ -6,9 +6,9 @@
 // when every awaited channel has passed its stamp, with a batch or with its clock (stamps.go). The window then sees the interleaving that it would
 // have seen in one site, whatever its timestamps are. multisite.Merge says which channels belong together.
 //
-// While a merge waits, the window cannot ack what it holds. The timeouts of those tuples are extended by the time that was lost, or they would be
-// delivered again and count twice. The same holds while the topology is inactive, when no spout would replay them in one site. An update would
-// otherwise lose them: the old window acks a second copy as late, and is stopped before it has emitted the first.
+// While a merge waits, the window cannot ack what it holds. The timeouts of the held tuples are extended by the waiting time, or the tuples
+// would be delivered again and count twice. The same holds while the topology is inactive, when no spout would replay them in one site. An
+// update would otherwise lose them: the old window acks a second copy as late, and is stopped before it has emitted the first.
 
 package border
 
@@ -20,26 +20,29 @@ import (
 )
 
 const (
-	// Bolts in front of a window turn a quick replay into disorder. Their merge therefore runs at most maxSpeed times as fast as its stamps,
-	// with a burst of maxBurst, and lets none of its lanes get more than maxSpread ahead. A longer pause between two stamps counts as maxSpread.
+	// Bolts in front of a window turn a quick replay into disorder. A merge with bolts in front of its window is therefore paced: it runs
+	// at most maxSpeed times as fast as its stamps, with a burst of maxBurst, and lets none of its lanes get more than maxSpread ahead. A
+	// longer pause between two stamps counts as maxSpread.
 	maxSpeed  = 15
 	maxBurst  = 2 * maxSpeed * tick
 	maxSpread = time.Second
-	// extendEvery is the lost time that is collected before timeouts are extended.
+	// extendEvery is how much waiting time a merge accumulates before it extends the timeouts of its pending tuples.
 	extendEvery = 500 * time.Millisecond
-	// skewPeriod is the time over which a source's clock is compared with this gateway's.
+	// skewPeriod is the time over which a source's clock is compared with this gateway's clock.
 	skewPeriod = 10 * time.Second
 )
 
-// merge orders the channels that lead to some windows. Border.mu guards it, and its times are those of trees.
+// merge delivers the batches of the channels that lead to a connected set of event-time windows, in the order of their stamps. Border.mu
+// guards it, and its times are durations since the Border's start.
 type merge struct {
 	windows []string
 	sources []*source
 	// waitLimit is how long a silent source is awaited, or 0 for no limit.
 	waitLimit time.Duration
-	// isPaced is set if tuples pass from one of its bolts to another.
+	// isPaced is set if tuples pass from one of the merge's bolts to another. maxSpeed then limits the speed of a replay.
 	isPaced bool
-	// mayHaveFormerSenders is set after a slide or an update, when sites without a sender may have tuples for it.
+	// mayHaveFormerSenders is set after a slide or an update, when a site that no longer runs a sender may still have buffered tuples for
+	// the merge.
 	mayHaveFormerSenders bool
 	// versionBegan is when a new version has started in this gateway. It is zero otherwise, and once the merge has started.
 	versionBegan stamp
@@ -50,7 +53,7 @@ type merge struct {
 	frontier  stamp         // the stamp that all awaited sources had passed at polledAt
 	lost      time.Duration // the waiting time by which no timeout has been extended yet
 	renewedAt time.Duration // when the ackers were last told to keep the trees
-	renewals  []ref         // the tuples of which they have not been told yet
+	renewals  []ref         // the tuples whose ackers have yet to get a timeout reset
 }
 
 // source is one channel of a merge.
@@ -58,11 +61,12 @@ type source struct {
 	channel
 	merge *merge
 	in    *receiver // nil until the channel's first stream
-	// isPlaced is set if the placement has a sender for it. Other channels only have tuples from before a slide or an update.
+	// isPlaced is set if the placement has a task that sends on the channel. Other channels only have tuples from before a slide or an
+	// update.
 	isPlaced bool
-	// isClockless is set if its gateway sends no clock on it.
+	// isClockless is set if the sending gateway sends no clock on the channel.
 	isClockless bool
-	// started is set by its first clock; see start.go.
+	// started is set by the channel's first clock, or once its batches use half of the credit; see start.go.
 	started bool
 
 	staged  []*batch // the batches that have not been passed on
@@ -73,7 +77,7 @@ type source struct {
 	skew        skew
 }
 
-// skew estimates how far a source's clock is ahead. A clock arrives late but never early, so the greatest difference is the best.
+// skew estimates how far a source's clock is ahead. A clock arrives late but never early, so the greatest difference is the best estimate.
 type skew struct {
 	ahead    time.Duration // the result of the last period
 	greatest time.Duration
@@ -91,19 +95,19 @@ func (k *skew) note(difference, now time.Duration) {
 	if now-k.began < skewPeriod {
 		return
 	}
-	if k.samples > int(skewPeriod/tick/2) { // With fewer, the channel had a backlog.
+	if k.samples > int(skewPeriod/tick/2) { // With fewer samples, the channel had a backlog.
 		k.ahead = k.greatest
 	}
 	k.samples = 0
 }
 
-// noteStamp notes a stamp or a clock.
+// noteStamp records that the source has just sent a batch or a clock with the stamp at.
 func (s *source) noteStamp(at stamp, now time.Duration) {
 	s.passed = max(s.passed, at)
 	s.heardAt = now
 }
 
-// stage holds a batch until its turn.
+// stage holds a received batch until the merge passes it on in the order of the stamps.
 func (s *source) stage(b *batch, now time.Duration) {
 	s.noteStamp(b.stamp, now)
 	if b.open == 0 {
@@ -131,15 +135,18 @@ func (s *source) isGivenUp(now time.Duration) bool {
 
 func (s *source) isAwaited(now time.Duration) bool { return s.isExpected() && !s.isGivenUp(now) }
 
-// isAwaitedForever reports whether nothing may overtake a source's tuples. s may be nil.
+// isAwaitedForever reports whether the merge waits for a source without a time limit, so that nothing may overtake the source's tuples. s
+// may be nil.
 func (s *source) isAwaitedForever() bool { return s != nil && s.isExpected() && s.merge.waitLimit == 0 }
 
-// isDrained reports whether a source has no stream, or everything that it has sent has been delivered. Otherwise it may only be out of credit.
+// isDrained reports whether a source has no stream, or everything that it has sent has been delivered. A source that is not drained may be
+// silent only because it has run out of credit.
 func (s *source) isDrained() bool {
 	return s.in == nil || !s.in.connected || s.in.delivered >= s.in.received
 }
 
-// earliest returns the source of the staged batch with the earliest stamp, if no awaited source can still send an earlier one.
+// earliest returns the source of the staged batch with the earliest stamp, if no awaited source can still send an earlier batch. Otherwise
+// it returns nil.
 func (m *merge) earliest(now time.Duration) (first *source) {
 	bound := stamp(math.MaxInt64)
 	for _, s := range m.sources {
@@ -157,7 +164,8 @@ func (m *merge) earliest(now time.Duration) (first *source) {
 	return first
 }
 
-// release queues the batches whose turn has come in their lanes, and reports whether there were any.
+// release moves the staged batches that no awaited source can still precede to the lanes of their tasks, as fast as the pacing allows. It
+// reports whether it has moved a batch.
 func (m *merge) release(all *tasks, t *trees, now time.Duration) (released bool) {
 	if m.isStarting(now) {
 		return false
@@ -203,7 +211,8 @@ func (m *merge) oldestQueued(t *trees) stamp {
 	return oldest
 }
 
-// restoreOrder sorts the first tuples of a lane's queue, which are delivered again, among the others.
+// restoreOrder restores the order of stamps in a lane's queue, after tuples have been put at its front to be delivered again. first is the
+// number of these tuples.
 func restoreOrder(queue []ref, first int) {
 	byStamp := func(a, b ref) int { return cmp.Compare(a.batch.stamp, b.batch.stamp) }
 	newest := slices.MaxFunc(queue[:first], byStamp)
@@ -214,7 +223,7 @@ func restoreOrder(queue []ref, first int) {
 	slices.SortStableFunc(queue[:end], byStamp)
 }
 
-// poll runs once a tick. It refills the budget, and extends the timeouts by the time that the merge has waited.
+// poll runs once a tick. It refills the pacing budget, and extends the timeouts by the time that the merge has waited.
 func (m *merge) poll(timeout, now time.Duration, isInactive bool) {
 	elapsed := now - m.polledAt
 	m.polledAt = now
@@ -246,7 +255,8 @@ func (m *merge) poll(timeout, now time.Duration, isInactive bool) {
 	m.lost = 0
 }
 
-// extend postpones the timeouts of the pending tuples. With renews, it also lists them in renewals.
+// extend postpones the timeouts of the pending tuples. With renews, it also lists the tuples in renewals, so that their ackers are told to
+// keep their trees.
 func (m *merge) extend(by time.Duration, renews bool) {
 	for _, s := range m.sources {
 		if s.in == nil {

@@ -25,7 +25,7 @@ import (
 	"github.com/gust-stream/gust/tuple"
 )
 
-// windowed is words with "bolt" as an event-time window.
+// windowed returns the topology of words with "bolt" as an event-time window.
 func windowed() multisite.Record {
 	s := words()
 	s.Plan.Components[2].Streams = []string{tuple.AckStream, tuple.ResetStream, "default"}
@@ -35,7 +35,7 @@ func windowed() multisite.Record {
 	return s
 }
 
-// twoRegions is windowed with the spout in asia and in eu.
+// twoRegions returns the topology of windowed with the spout in asia and in eu.
 func twoRegions() multisite.Record {
 	s := windowed()
 	s.Plan.Placement.Members = []string{"asia", "eu", "us"}

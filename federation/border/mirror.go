@@ -21,8 +21,8 @@ import (
 	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
-// MirrorKind names buffers between a site's gateways. The name of each is its path below the gateway's directory, which consists of
-// the topology's id, the version of the routes and the channel.
+// MirrorKind identifies buffers among the logs that a site's gateways mirror. The name of a buffer is its path below the gateway's
+// directory, which consists of the topology's id, the version of the routes and the channel.
 const MirrorKind = "buffer"
 
 // Mirrors returns a standby's store for the mirrors of buffers. root holds the Config.Dir of each topology.
@@ -41,8 +41,8 @@ func checkBufferName(name string) error {
 	return nil
 }
 
-// installBuffer renames a mirror to the buffer of its channel. A buffer that is left there from an earlier term gets another
-// version, and is re-routed like one of an earlier placement.
+// installBuffer renames a mirror to the buffer of its channel. A buffer that is left there from this gateway's earlier term as the active
+// gateway moves to a directory with another routing version, and is re-routed like a buffer of an earlier placement.
 func installBuffer(root, dir, name string) error {
 	path := filepath.Join(root, name)
 	if _, err := os.Lstat(path); err == nil {

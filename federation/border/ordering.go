@@ -20,7 +20,7 @@ const (
 
 // ordering says which channels are delivered in order.
 type ordering struct {
-	// merges are those of this site, and mergeOf has them by the first tasks of their bolts.
+	// merges has this site's merges, and mergeOf has the merge of each merged bolt, keyed by the bolt's first task.
 	merges  []*merge
 	mergeOf map[int32]*merge
 	// ordered has the bolts of all sites' merges, as channels without Shed.
@@ -53,7 +53,8 @@ func orderingOf(s multisite.Record, here string) *ordering {
 	return o
 }
 
-// await notes this site's ends of a hop into a merge, if its tuples pass through gateways.
+// await records this site's part in a hop into a merge, if the hop's tuples pass through gateways. The sending site must send its clock on
+// the hop's channel, and the receiving site must wait for that channel.
 func (o *ordering) await(s multisite.Record, h multisite.Hop, here string) {
 	if !h.Crosses() && !s.HasDetour(h.Input) {
 		return
@@ -106,7 +107,8 @@ func (o *ordering) release(all *tasks, t *trees, now time.Duration) (released bo
 	return released
 }
 
-// findClockless asks about the sites that have not opened their channels, because an older gateway does that only when it has tuples.
+// findClockless marks the sources whose site is known to send no clocks, so that no merge waits for them. It covers the channels that have
+// not been opened yet, because an older gateway opens a channel only when it has tuples.
 func (b *Border) findClockless() {
 	if len(b.ordering.merges) == 0 || b.cfg.LacksClocks == nil {
 		return
@@ -126,7 +128,8 @@ func (b *Border) findClockless() {
 	}
 }
 
-// renew tells the ackers to keep the trees of a merge's renewals, as far as their workers accept messages. The caller holds mu.
+// renew sends the ackers a timeout reset for each pending tuple in a merge's renewals, as far as the ackers' workers accept messages. The
+// caller holds mu.
 func (b *Border) renew(m *merge) {
 	m.renewals = slices.DeleteFunc(m.renewals, func(r ref) bool {
 		if r.delivery().stage != pending {

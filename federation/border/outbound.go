@@ -46,7 +46,8 @@ type Hello struct {
 	Incarnation uint64 `json:"incarnation"`
 	// Base is the first position that the sender still has.
 	Base uint64 `json:"base"`
-	// Refetches says that the sender understands the messages of credit.go for credit and fetches, and Stamps that it understands the others too.
+	// Refetches says that the sender understands the messages of credit.go for credit and fetches, and Stamps that it also understands the
+	// messages for deliveries and requeues.
 	Refetches bool `json:"refetches,omitempty"`
 	Stamps    bool `json:"stamps,omitempty"`
 	// Clocks says that the sender sends its clock while the channel is idle.
@@ -74,9 +75,9 @@ type outboundQueue struct {
 	streamStats streamStats
 }
 
-// take moves the builder's batch into the buffer and resets the builder. It never waits for space, because the ackers'
-// answers arrive over the same worker connections, and those answers free buffers in the opposite direction. A batch that
-// is dropped is not acked, so its spouts replay it.
+// take moves the builder's batch into the buffer and resets the builder. It never waits for space, because the ackers' answers arrive over
+// the same worker connections, and the answers free buffers in the opposite direction. A batch that is dropped is not acked, so its spouts
+// replay it.
 func (q *outboundQueue) take(h *batchBuilder) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -137,7 +137,7 @@ func (r *workerReader) add(ctx context.Context, f frame.Frame) error {
 	return r.enqueue(ctx, &c, anchors, int32(c.task))
 }
 
-// enqueue adds a tuple to the next batch of its channel. Its anchors are acked in the name of the task bolt.
+// enqueue adds a tuple to the next batch of its channel. Its anchors are acked on behalf of the task whose id is bolt.
 func (r *workerReader) enqueue(ctx context.Context, c *wireTuple, anchors []byte, bolt int32) error {
 	h, err := r.sort(ctx, c)
 	if err != nil {

@@ -15,13 +15,13 @@ import (
 	"github.com/gust-stream/gust/messaging/kryo"
 )
 
-// In a site with stateful bolts, back-pressure is lifted for one tick in every pauseEvery. The site's checkpoints go to all
-// bolts, including those behind a full buffer, and stateful bolts ack nothing without checkpoints. Without the pause, two
-// such sites could deadlock.
+// In a site with stateful bolts, back-pressure is lifted for one tick in every pauseEvery. The site's checkpoints go to all bolts,
+// including the bolts behind a full buffer, and stateful bolts ack nothing without checkpoints. Without the pause, two sites with stateful
+// bolts could deadlock.
 const pauseEvery = 20
 
-// statusEvery is the interval at which a status is repeated. The repetition is needed because the status that Retire sent
-// over another connection may reach the worker after this connection's first one.
+// statusEvery is the interval at which a status is repeated. The repetition is needed because the status that Retire sent over another
+// connection may reach the worker after this connection's first status.
 const statusEvery = 2 * time.Second
 
 // pressure tracks which channels are full.

@@ -11,7 +11,7 @@ import (
 	"github.com/gust-stream/gust/federation/multisite"
 )
 
-// queueReports has the reports on the queue of each executor, under the id of its first task. Border.mu guards it.
+// queueReports has the reports on the queue of each executor, under the id of the executor's first task. Border.mu guards it.
 type queueReports struct {
 	byTask map[int32]queueReport
 	// firsts has the first task of each task's component, and downstream the components that can get the tuples of that component.

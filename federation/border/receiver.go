@@ -25,8 +25,8 @@ import (
 type receiver struct {
 	channel
 	incarnation uint64
-	// received and released are positions in the sender's buffer. batches holds the batches between them, and bytes is
-	// the cost against the credit of the batches that are in memory.
+	// received and released are positions in the sender's buffer. batches holds the batches between the two positions, and bytes is how
+	// much of the credit the batches in memory use.
 	received, released         uint64
 	batches                    []*batch
 	bytes                      int
@@ -36,17 +36,17 @@ type receiver struct {
 	takesStamps bool    // the sender has set Hello.Stamps
 	delivered   uint64  // all tuples before this position had been delivered once at the last tick
 
-	// These belong to requeue.go.
+	// requeue.go uses these fields to move failing tuples to the end of the channel.
 	completed int // the size of the batches that are complete and not released
 	requeues  requeues
 
-	// These belong to credit.go.
+	// credit.go uses these fields to evict batches and to fetch them again.
 	refetches bool   // the sender can send a batch again
 	records   int    // the memory of the batches' delivery records
 	refetched int    // the size of the batches that are requested or refetched
 	evictedTo uint64 // the end of the newest batch that has been evicted
-	wants     bool   // a batch may be wanted
-	demanded  *batch // the last batch for which a lane has waited, until that lane has been offered it
+	wants     bool   // an evicted batch may have to be requested
+	demanded  *batch // the last batch for which a lane has waited, until the sender has answered its fetch
 
 	connected bool     // stream has not ended
 	stream    net.Conn // the current stream; batches from any other are refused
@@ -67,7 +67,7 @@ func (in *receiver) advance() {
 	}
 }
 
-// noteDelivered runs once a tick, and advances delivered.
+// noteDelivered runs once a tick, and advances receiver.delivered past the batches whose tuples have all been delivered once.
 func (in *receiver) noteDelivered() {
 	position := max(in.delivered, in.released)
 	for _, b := range in.batches[in.indexOf(position):] {
@@ -82,9 +82,9 @@ func (in *receiver) noteDelivered() {
 	}
 }
 
-// Receive reads batches from a site until the stream, ctx or the Border ends. It first calls begin with the position from
-// which it wants batches. It returns an error instead if the topology has no such channel, or if the site uses another
-// placement. A later stream for the same channel supersedes this one.
+// Receive reads batches from a site until the stream, ctx or the Border ends. It first calls begin with the position from which it wants
+// batches. It returns an error instead if the topology has no such channel, or if the site uses another placement. A later stream for the
+// same channel supersedes this stream.
 func (b *Border) Receive(ctx context.Context, site string, hello Hello, conn net.Conn, begin func(from uint64) error) error {
 	hello.site = site
 	if !b.isValidChannel(hello.channel) {
@@ -141,7 +141,7 @@ func (b *Border) disconnect(in *receiver, conn net.Conn) {
 	}
 }
 
-// errSuperseded ends a stream that was replaced by a later one, or whose Border has ended.
+// errSuperseded ends a stream that was replaced by a later stream, or whose Border has ended.
 var errSuperseded = errors.New("the stream was superseded")
 
 // reportReleases sends the released position and the other messages of credit.go, at once and after each change. The first report gives
@@ -244,7 +244,7 @@ func (t *tasks) index(tuples []deliveryRecord, body []byte, from channel, to str
 	return tuples, nil
 }
 
-// admit queues a batch for delivery. It ignores a batch that it already has, and refuses one beyond the credit. Only the last of the
+// admit queues a batch for delivery. It ignores a batch that it already has, and refuses a batch beyond the credit. Only the last of the
 // batches that have arrived together starts the delivery, because a backlog of single tuples would otherwise need writes for each.
 func (b *Border) admit(conn net.Conn, isLast bool, next *batch) error {
 	b.mu.Lock()
@@ -284,7 +284,8 @@ func (b *Border) admit(conn net.Conn, isLast bool, next *batch) error {
 	return nil
 }
 
-// applyClock applies the clock of an idle channel. The caller holds mu.
+// applyClock records a clock that a merged channel's sender has sent. The clock starts the source, lets the merge advance, and measures the
+// skew. The caller holds mu.
 func (b *Border) applyClock(in *receiver, at stamp) {
 	if in.source == nil {
 		return

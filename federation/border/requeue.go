@@ -2,9 +2,10 @@
 
 // This file moves tuples that keep failing or timing out to the end of their channel.
 //
-// A release covers everything before its position. One such tuple would therefore keep all later ones in the sender's buffer, which would fill
-// up, and would be delivered again after a gateway's restart. When the tuple is due again, the receiver instead asks the sender to append a copy
-// of it. The receiver gives the original up once the sender has confirmed that the copy is durable. A failure in between only leaves both.
+// A release covers everything before its position. One tuple that never completes would therefore keep all later tuples in the sender's
+// buffer, which would fill up, and the later tuples would be delivered again after a gateway's restart. When the failing tuple is due
+// again, the receiver instead asks the sender to append a copy of it. The receiver gives the original up once the sender has confirmed that
+// the copy is durable. A failure in between only leaves both the original and the copy.
 //
 // A request is a series of pairs of words, each a requeueMessage with the start of a batch and then the index of a tuple in it. A
 // requeueMessage with the position lastRequeue ends it. The confirmation is an empty batch whose end position is requeuedMessage.
@@ -32,13 +33,14 @@ const (
 	maxRequeues = 4096
 )
 
-// requeues is the request of a receiver, which has one at a time.
+// requeues is a receiver's request that the sender append copies of failing tuples to its buffer. A receiver has one request at a time.
 type requeues struct {
 	tuples []ref // they are parked, unless a late ack has completed them
 	isSent bool
 }
 
-// shouldRequeue reports whether a tuple that is due again is to be requeued. A copy would lose the count of its failures.
+// shouldRequeue reports whether a tuple that is due again is to be requeued. A tuple whose failures count towards a limit is never
+// requeued, because its copy would lose the count.
 func (t *trees) shouldRequeue(r ref) bool {
 	in := r.batch.from
 	h := r.delivery()
@@ -48,7 +50,7 @@ func (t *trees) shouldRequeue(r ref) bool {
 	return canAsk && holdsBack && h.attempt >= requeueAfter && !isCounted
 }
 
-// requeue adds a tuple to the next request.
+// requeue parks a tuple, and adds it to the receiver's next requeue request.
 func (t *trees) requeue(r ref) {
 	in := r.batch.from
 	t.move(r, parked, 0)
@@ -56,7 +58,7 @@ func (t *trees) requeue(r ref) {
 	in.toReport.raise()
 }
 
-// appendRequest appends the request, unless it is empty or has been sent.
+// appendRequest appends the encoded requeue request to out, unless it is empty or has been sent.
 func (q *requeues) appendRequest(out []byte) []byte {
 	if q.isSent || len(q.tuples) == 0 {
 		return out
@@ -82,7 +84,8 @@ func (t *trees) confirmRequeues(in *receiver) {
 	in.requeues = requeues{}
 }
 
-// serveRequeues reads the rest of a request that begins with a message, and carries it out.
+// serveRequeues reads the rest of the requeue request whose first word is message. It appends copies of the requested tuples to the buffer,
+// and confirms the request once the copies are synced and mirrored.
 func (q *outboundQueue) serveRequeues(ctx context.Context, s *sender, message uint64) error {
 	indexes := map[uint64][]uint64{}
 	var starts []uint64
@@ -118,13 +121,14 @@ func (q *outboundQueue) serveRequeues(ctx context.Context, s *sender, message ui
 	return err
 }
 
-// appendCopies appends some tuples of the batch at a position to the buffer, with that batch's stamp.
+// appendCopies appends a new batch to the buffer, with copies of the tuples that have the given indexes in the batch at position. The new
+// batch keeps the old batch's stamp.
 func (q *outboundQueue) appendCopies(position uint64, indexes []uint64) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	start, end := q.buffer.extent()
 	switch {
-	case position < start: // They have been shed or acked meanwhile.
+	case position < start: // The tuples have been shed or acked meanwhile.
 		return nil
 	case position >= end:
 		return fmt.Errorf("the buffer ends before position %d", position)

@@ -6,7 +6,7 @@
 // buffers of other versions into its own channels, one of which may lead to this site. Their spouts have already seen the
 // acks, so a tuple must be on disk in at least one buffer until it is processed. The steps therefore have this order:
 //
-//  1. A run of old batches is appended to the new buffers, and those are synced. After a crash here, the old buffer still
+//  1. A run of old batches is appended to the new buffers, which are then synced. After a crash here, the old buffer still
 //     has the run, and the next start re-routes it again, which may duplicate tuples.
 //  2. The run is released in the old buffer, which frees its disk space.
 //  3. The empty buffer is renamed to trashDir and deleted. After a crash here, the next start deletes trashDir.
@@ -29,7 +29,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/journal"
 )
 
-// resume reopens the buffers of the current placement, and re-routes those of earlier placements.
+// resume reopens the buffers of the current placement, and re-routes the buffers of earlier placements.
 func (b *Border) resume(ctx context.Context) error {
 	if err := errors.Join(os.MkdirAll(b.cfg.Dir, 0o700), os.RemoveAll(filepath.Join(b.cfg.Dir, trashDir))); noRoom(err) {
 		// The directory could not be created, so there are no buffers.
@@ -58,8 +58,8 @@ func (b *Border) resume(ctx context.Context) error {
 	})
 }
 
-// rerouteBuffer moves the tuples of an old buffer into the current channels. If the disk fills up, the rest of the buffer
-// is marked as stranded, and drainStranded sends it later. version is nil unless the buffer is that of an earlier version.
+// rerouteBuffer moves the tuples of an old buffer into the current channels. If the disk fills up, the rest of the buffer is marked as
+// stranded, and drainStranded sends it later. version is nil unless the buffer belongs to an earlier version.
 func (b *Border) rerouteBuffer(ctx context.Context, dir string, version *earlierVersion) error {
 	left, err := b.drain(ctx, dir, bufferFile, version.translating(b.rerouteBatches))
 	if !noRoom(err) {
@@ -76,7 +76,7 @@ func (b *Border) rerouteBuffer(ctx context.Context, dir string, version *earlier
 	return nil
 }
 
-// takeFunc returns how many of some batches no longer need their buffer.
+// takeFunc takes over batches from a buffer that is being drained. It returns how many of the first batches the buffer may release.
 type takeFunc func(context.Context, []journal.Record) (int, error)
 
 // drain passes the batches of the buffer in dir to take, about the given number of bytes at a time, and then deletes the
@@ -122,7 +122,7 @@ func (b *Border) rerouteBatches(ctx context.Context, batches []journal.Record) (
 			return 0, err
 		}
 		h.to.mu.Lock()
-		h.to.updatePressure() // An update must not take the buffer for empty.
+		h.to.updatePressure() // An update must not mistake the buffer for an empty buffer.
 		h.to.mu.Unlock()
 		h.to.toSend.raise()
 		if err := h.to.buffer.mirror.Await(ctx); err != nil {

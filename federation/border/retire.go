@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file hands the workers' connections to the Border of the next placement. They must stay open, because a stock worker
-// drops its messages while a connection is down. A spout whose pending tuples were all among them would stall until the
-// message timeout.
+// This file hands the workers' connections to the Border of the next placement. They must stay open, because a stock worker drops its
+// messages while a connection is down. A spout whose pending tuples were all dropped would stall until the message timeout.
 
 package border
 
@@ -25,11 +24,11 @@ const maxLinger = 2 * time.Second
 // workerConn is a worker's connection, as used by one Border.
 type workerConn struct {
 	net.Conn
-	// socket is the connection below any TLS. Close uses it, because that may run while admitWorker replaces Conn.
+	// socket is the connection below any TLS. Close uses it, because Close may run while admitWorker replaces Conn.
 	socket net.Conn
 	site   string
-	// unread holds the bytes that the previous Border read but did not process. Once served is closed, it holds those that
-	// this Border leaves to the next.
+	// unread holds the bytes that the previous Border read but did not process. Once served is closed, it holds the bytes that this Border
+	// leaves to the next.
 	unread []byte
 	served chan struct{} // closed when this Border has stopped reading and writing
 
@@ -94,8 +93,8 @@ func (c *workerConn) detach() *workerConn {
 	return &workerConn{Conn: c.Conn, socket: c.socket, site: c.site, unread: c.unread, served: make(chan struct{})}
 }
 
-// Retire stops accepting tuples, and hands the connections that have sent any to next. It then waits for a limited time
-// until the accepted tuples are acked; spouts replay those that are not. next must be run only after b has ended.
+// Retire stops accepting tuples, and hands the connections that have sent a tuple to next. It then waits for a limited time until the
+// accepted tuples are acked; spouts replay the tuples that remain unacked. next must be run only after b has ended.
 func (b *Border) Retire(ctx context.Context, next *Border) {
 	b.mu.Lock()
 	conns := slices.Collect(maps.Keys(b.senders))
@@ -114,9 +113,9 @@ func (b *Border) Retire(ctx context.Context, next *Border) {
 	}
 }
 
-// movedFrom returns the tasks that move from a site's port to another port. A worker would send to the new port before it
-// is connected, and lose those tuples. Retire therefore reports these tasks as blocked, and the worker holds their tuples
-// until the new port reports otherwise.
+// movedFrom returns the tasks that move from a site's port to another port. A worker would send to the new port before it is connected, and
+// lose the tuples that it has sent. Retire therefore reports these tasks as blocked, and the worker holds their tuples until the new port
+// reports otherwise.
 func (b *Border) movedFrom(site string, next *Border) (moved []int32) {
 	here := b.cfg.Span.Ports[site]
 	for id, task := range b.tasks.all {

@@ -20,7 +20,8 @@ type sender struct {
 	buffer *buffer
 	conn   net.Conn
 	credit atomic.Uint64 // only batches that begin before this position may be sent
-	// takesStamps is set before the first credit if the receiver understands stamps. delivered is the position of its last deliveredMessage.
+	// takesStamps is set before the first credit if the receiver understands stamps. delivered is the position of the receiver's last
+	// deliveredMessage.
 	takesStamps  atomic.Bool
 	delivered    atomic.Uint64
 	pendingClock atomic.Pointer[pendingClock] // the clock to send next, or nil
@@ -69,7 +70,8 @@ func (s *sender) forReceiver(batch []byte) []byte {
 	return batch
 }
 
-// sendAgain answers a fetchMessage.
+// sendAgain answers a fetchMessage with the batch that begins at position, or with an empty batch if the buffer has already released that
+// batch.
 func (s *sender) sendAgain(position uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -138,7 +140,7 @@ func (s *sender) gather() (to uint64, err error) {
 	if s.from >= before {
 		return to, nil
 	}
-	if s.from < start { // An empty batch takes the place of those that were shed.
+	if s.from < start { // An empty batch takes the place of the batches that were shed.
 		s.batches = append(s.batches[:0], journal.Record{End: start})
 	} else if s.batches, err = s.buffer.read(s.batches[:0], s.from, before); err != nil {
 		return to, err

@@ -63,7 +63,7 @@ func (q *outboundQueue) shedOldest(start, before uint64) error {
 	return q.buffer.release(batches[len(batches)-1].End)
 }
 
-// keep calls stays once for each tuple, and removes those for which it returns false.
+// keep calls stays once for each tuple, and removes the tuples for which stays returns false.
 func (h *batchBuilder) keep(stays func() bool) {
 	rest := h.batch
 	h.batch, h.tuples = h.batch[:0], 0

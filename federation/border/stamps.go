@@ -23,15 +23,16 @@ func stampOf(t time.Time) stamp { return stamp(t.UnixMilli()) }
 
 func (s stamp) add(d time.Duration) stamp { return s + stamp(d.Milliseconds()) }
 
-// sub saturates, because a peer can send any stamp.
+// sub returns the time from earlier to s. The result saturates instead of overflowing, because a peer can send any stamp.
 func (s stamp) sub(earlier stamp) time.Duration {
 	return time.UnixMilli(int64(s)).Sub(time.UnixMilli(int64(earlier)))
 }
 
-// A stamped batch begins with a zero byte, which is no task, and a big-endian u64. A receiver of gust 0.5.0 or earlier gets it without them.
+// stampSize is the length of a stamp at the start of a batch: a zero byte, which is no valid task id, and a big-endian u64. A receiver of
+// gust 0.5.0 or earlier gets the batch without the stamp.
 const stampSize = 9
 
-// withStamp returns a copy of a batch that has a stamp, or the batch itself if there is no stamp.
+// withStamp returns a copy of a batch with the stamp at in front, or the batch itself if at is 0.
 func withStamp(at stamp, tuples []byte) []byte {
 	if at == 0 {
 		return tuples
@@ -47,7 +48,8 @@ func cutStamp(batch []byte) (_ stamp, tuples []byte) {
 	return stamp(binary.BigEndian.Uint64(batch[1:]) & positionMask), batch[stampSize:]
 }
 
-// pendingClock says that no batch at or after a position has an earlier stamp.
+// pendingClock is a clock reading that is sent after the batches before position. It guarantees that no batch at or after position has a
+// stamp before at.
 type pendingClock struct {
 	at       stamp
 	position uint64
@@ -74,7 +76,7 @@ func (q *outboundQueue) store(at stamp, tuples []byte) error {
 }
 
 // keepClocks sends the clock on every awaited channel until ctx ends. It must start only after the older buffers have been re-routed.
-// start.go explains isFirstStart.
+// isFirstStart means that this version of the topology has not run in this gateway before, which delays the first clocks (start.go).
 func (b *Border) keepClocks(ctx context.Context, isFirstStart bool) {
 	var workersAt time.Time
 	running := map[channel]bool{}
@@ -101,7 +103,7 @@ func (q *outboundQueue) sendClock() {
 	p := pendingClock{at: q.nextStamp()}
 	_, p.position = q.buffer.extent()
 	if s := q.sender.Load(); s != nil {
-		s.pendingClock.CompareAndSwap(nil, &p) // An earlier one that still waits for its batches is reached sooner.
+		s.pendingClock.CompareAndSwap(nil, &p) // An earlier clock that still waits for its batches can be sent sooner.
 	}
 	q.toSend.raise()
 }

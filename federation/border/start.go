@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// settleTime is how long a stream gets for its backlog, from its first tuple.
+	// settleTime is how long after a stream's first tuple the stream is assumed to have sent its backlog.
 	settleTime = 3 * time.Second
 	// idleStart is how long after the start of the site's workers a stream without tuples counts as idle.
 	// It is twice as long after an update, when a source is likely to have collected records.
@@ -29,8 +29,8 @@ const (
 	busyStart = time.Minute
 )
 
-// noteFirstStart reports whether this version of the topology has not run in this gateway before, and then tells the merges. It must be called
-// before resume.
+// noteFirstStart reports whether this version of the topology has not run in this gateway before, and if so gives the merges the version's
+// start time. It must be called before resume.
 func (b *Border) noteFirstStart() bool {
 	if _, err := os.Lstat(b.cfg.Dir); !errors.Is(err, fs.ErrNotExist) {
 		return false
@@ -55,7 +55,8 @@ func (b *Border) hasAllWorkers() bool {
 	return len(b.addresses) > 0
 }
 
-// hasSettled reports whether a channel may send its clock. workersAt is when the workers of a new version had started, or zero.
+// hasSettled reports whether a channel may send its first clock. For a new version, each of its streams must have sent its backlog or be
+// idle. After a slide, settleTime must have passed. workersAt is when the workers of a new version had started, or zero.
 func (q *outboundQueue) hasSettled(isFirstStart bool, workersAt time.Time) bool {
 	if !isFirstStart {
 		return !q.tasks.slid || q.now() >= settleTime
@@ -85,7 +86,8 @@ func streamHasSettled(a *streamCounter, isUpdate bool, sinceWorkers time.Duratio
 	return now.sub(a.startedAt) >= settleTime
 }
 
-// hasStarted reports whether a source's senders have started. Its clock cannot arrive once its batches have used up the credit.
+// hasStarted reports whether a source's senders have started. The source's first clock shows the start. So do batches that use half of the
+// credit, because the clock cannot arrive once the credit is used up.
 func (s *source) hasStarted() bool {
 	isFull := s.in != nil && s.in.bytes >= window/2
 	s.started = s.started || isFull

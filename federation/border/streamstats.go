@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// streamStats has an account for each stream that a channel has carried. Its outbound queue's mu guards it.
+// streamStats has a streamCounter for each stream that a channel has carried. Its outbound queue's mu guards it.
 type streamStats struct {
 	counters []*streamCounter
 	// began is when the Border started.
@@ -29,13 +29,14 @@ func (t *tasks) streamIDOf(c *wireTuple) streamID { return streamID{t.all[c.sour
 type streamCounter struct {
 	streamID
 	tuples, bytes int64
-	// startedAt is when the first tuple entered that is newer than the ledger, or 0 if the stream has only had re-routed tuples.
+	// startedAt is when the stream's first tuple since the Border's start entered the gateway. It is 0 if the stream has had only older
+	// tuples, which were re-routed or found in a reopened buffer.
 	startedAt stamp
-	// arrivals covers the tuples that may still wait, the oldest first.
+	// arrivals has the arrival times of the tuples that may not have been delivered yet, the oldest first.
 	arrivals []arrival
 }
 
-// arrival stands for the tuples that arrived at about one time, the last of which ends at a position.
+// arrival stands for the tuples that entered the gateway at about the time at. end is the buffer position at which their last batch ends.
 type arrival struct {
 	at  stamp
 	end uint64
@@ -51,7 +52,7 @@ func (l *streamStats) note(t *tasks, tuples []byte, end uint64, at stamp) {
 	for len(tuples) > 0 {
 		var c wireTuple
 		rest, err := c.fromBatch(tuples)
-		if err != nil || t.streamOf(&c) == "" { // Only a damaged buffer has such a tuple, and its receiver reports that.
+		if err != nil || t.streamOf(&c) == "" { // Only a damaged buffer has a malformed tuple, and the receiver reports it.
 			return
 		}
 		if id := t.streamIDOf(&c); a == nil || a.streamID != id {
@@ -67,7 +68,8 @@ func (l *streamStats) note(t *tasks, tuples []byte, end uint64, at stamp) {
 	}
 }
 
-// noteOld is note for the first batches of a reopened buffer. It counts nothing, and assumes that their streams wait until the buffer's end.
+// noteOld records the streams and the arrival time of one of the first batches in a reopened buffer. It counts no tuples, and assumes that
+// each of the batch's streams has waiting tuples up to the position end.
 func (l *streamStats) noteOld(t *tasks, batch []byte, end uint64) {
 	at, tuples := cutStamp(batch)
 	l.note(t, tuples, end, at)
@@ -77,7 +79,7 @@ func (l *streamStats) noteOld(t *tasks, batch []byte, end uint64) {
 	}
 }
 
-// find returns the account of a stream, or nil if the channel has not carried the stream.
+// find returns the counter of a stream, or nil if the channel has not carried the stream.
 func (l *streamStats) find(id streamID) *streamCounter {
 	for _, a := range l.counters {
 		if a.streamID == id {
@@ -87,7 +89,7 @@ func (l *streamStats) find(id streamID) *streamCounter {
 	return nil
 }
 
-// counterOf returns the account of a stream, which it opens on first use.
+// counterOf returns the counter of a stream, which it creates on first use.
 func (l *streamStats) counterOf(id streamID) *streamCounter {
 	a := l.find(id)
 	if a == nil {
@@ -97,7 +99,8 @@ func (l *streamStats) counterOf(id streamID) *streamCounter {
 	return a
 }
 
-// arrive notes an arrival. Arrivals get coarser as a backlog grows older, so that a day's backlog has a few thousand of them.
+// arrive records that tuples up to the buffer position end entered the gateway at the time at. Arrivals get coarser as a backlog grows
+// older, so that a day's backlog has a few thousand of them.
 func (a *streamCounter) arrive(at stamp, end uint64) {
 	if n := len(a.arrivals); n > 0 && at.sub(a.arrivals[n-1].at) < max(tick, at.sub(a.arrivals[0].at)/256) {
 		a.arrivals[n-1].end = end

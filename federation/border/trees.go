@@ -46,9 +46,9 @@ type deliveryRecord struct {
 	stage    stage
 	// untracked is set if the tuple had no anchor, and so gets no tree.
 	untracked bool
-	// isFirst is set if it is among the first tuples of its lane; see limit.firstOpen.
+	// isFirst is set if the tuple is among the first tuples of its lane; see limit.firstOpen.
 	isFirst bool
-	// hasLeftQueue is set once it has been delivered or given up.
+	// hasLeftQueue is set once the tuple has first left the stage queued, normally by its delivery.
 	hasLeftQueue bool
 }
 
@@ -147,7 +147,7 @@ func (t *trees) adapt(now time.Duration, queues *queueReports) {
 	}
 }
 
-// add takes a batch, and queues its tuples unless a merge decides when they are due.
+// add takes a batch, and queues its tuples for delivery. The tuples of a merged channel are queued later, by their merge.
 func (t *trees) add(b *batch) {
 	b.open = len(b.tuples)
 	b.undelivered = b.open
@@ -221,8 +221,8 @@ func (t *trees) move(r ref, to stage, due time.Duration) {
 	}
 }
 
-// deliver passes the queued tuples of each task to give, in order and up to the lane's limit. It moves each tuple to the
-// stage that give returns. If that is queued, the lane stops until the next call.
+// deliver passes the queued tuples of each task to give, in order and up to the lane's limit. It moves each tuple to the stage that give
+// returns. If give returns queued, the lane stops until the next call.
 func (t *trees) deliver(now time.Duration, give func(r ref) stage) {
 	t.busy = slices.DeleteFunc(t.busy, func(task uint16) bool {
 		l := &t.lanes[task]
@@ -259,13 +259,14 @@ func (l *lane) offer(r ref, now time.Duration, give func(r ref) stage) stage {
 	return parked // The tuples of other sites go on.
 }
 
-// isIncomingRoot reports whether a root is that of an incoming tuple, and not of a spout's.
+// isIncomingRoot reports whether a root id belongs to a tree that the border has started for an incoming tuple, as opposed to a local
+// spout's tree.
 func (t *trees) isIncomingRoot(root int64) bool {
 	return t.batches[uint64(root)*gather>>(indexBits+attemptBits)] != nil
 }
 
-// handleAnswer applies an acker's answer, and reports whether it concerned a tuple that was not done. An ack counts for any
-// attempt, but a failure or a timeout reset counts only for the latest one.
+// handleAnswer applies an acker's answer, and reports whether it concerned a tuple that was not done. An ack counts for any attempt, but a
+// failure or a timeout reset counts only for the latest attempt.
 func (t *trees) handleAnswer(a answer, now time.Duration) bool {
 	plain := uint64(a.root) * gather
 	r := ref{t.batches[plain>>(indexBits+attemptBits)], int(plain >> attemptBits % batchTuples)}

@@ -50,7 +50,8 @@ type task struct {
 type tasks struct {
 	all    []task
 	ackers []int32
-	// detours has the tasks that this site's workers add after all others. detourSite is this site if there are any, and otherwise "".
+	// detours has the tasks of this site's detours (topology.Detour), whose ids follow the ids in all. detourSite is this site's name if it
+	// has a detour, and otherwise "".
 	detours    []detourTask
 	detourSite string
 	// spout is the task of topology.BorderID, and init the id of its stream __ack_init.
@@ -108,7 +109,7 @@ func (t *tasks) addDetours(here string, detours []topology.Detour) {
 	}
 }
 
-// resolveDetour returns the task for which a task of a detour stands, and any other task unchanged.
+// resolveDetour returns the bolt's task for which a detour's task stands. It returns any other task id unchanged.
 func (t *tasks) resolveDetour(task uint64) uint64 {
 	if i := task - uint64(len(t.all)); i < uint64(len(t.detours)) {
 		return uint64(t.detours[i].task)
@@ -160,7 +161,7 @@ func (t *tasks) runsOrRanIn(site string, task uint64) bool {
 type wireTuple struct {
 	task, source, stream uint64
 	values               []byte
-	untracked            bool // it had no anchor
+	untracked            bool // the tuple had no anchor
 	// region is 0 unless task is regional, and otherwise 1 plus the index of the region. It is encoded above the bits of task.
 	region uint64
 }

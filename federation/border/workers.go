@@ -33,7 +33,7 @@ type worker struct {
 	busy    bool        // writeFrames is responsible for out, so flush must not write it
 	out     []byte
 	toWrite signal
-	closing bool // it gets no more tuples
+	closing bool // the worker gets no more tuples
 }
 
 // route says where to deliver a task's tuples.
@@ -94,7 +94,8 @@ func (b *Border) keepConnected(ctx context.Context) {
 	}
 }
 
-// secureWorkerConn returns the connection to a worker that a new socket carries, or nil if the handshake fails.
+// secureWorkerConn authenticates or encrypts a new socket to a worker, if the topology asks for that. It returns the connection to use, or
+// nil if the handshake fails.
 func (b *Border) secureWorkerConn(ctx context.Context, socket net.Conn, address string) net.Conn {
 	if b.secureClient == nil {
 		return lowlatency.Wrap(socket)
@@ -197,7 +198,7 @@ func (b *Border) readStatus(conn net.Conn, address string, w *worker) error {
 	}
 }
 
-// noteLoad stores a worker's report on its queues. It ignores one that it cannot read, because the limits also work without reports.
+// noteLoad stores a worker's report on its queues. It ignores a report that it cannot read, because the limits also work without reports.
 func (b *Border) noteLoad(decoder *kryo.Decoder) {
 	fill, err := decoder.Load()
 	if err != nil {
