@@ -16,8 +16,8 @@ const (
 	lastStepTimeout    = 2 * time.Minute
 )
 
-// Next returns the home's next placement, and whether it is due. views has the views of the reachable sites, including the home's own, and
-// waited is the age of the current placement. The package comment describes the steps.
+// Next returns the home site's next placement, and whether the home is to store it now. views has the views of the reachable sites,
+// including the home's own, and waited is the age of the current placement. The package comment describes the steps.
 func (s Record) Next(views map[string]View, waited time.Duration) (Placement, bool) {
 	at := s.Plan.Placement
 	next := at.nextOfHome()
@@ -57,8 +57,9 @@ func (s Record) Next(views map[string]View, waited time.Duration) (Placement, bo
 	return s.Plan.keepRoutes(next), due
 }
 
-// standbyIsCurrent reports whether the home's standby cannot act on an older placement: it has the current one, it has no site part, or
-// there is no standby. Otherwise the home and the standby could each give one state a new primary.
+// standbyIsCurrent reports whether the home's standby cannot act on an older placement, given the standby's view. That holds if the standby
+// has the current placement, if it has refused or killed its site part, or if there is no standby. Otherwise the home and the standby could
+// each give one state a new primary.
 func (s Record) standbyIsCurrent(theirs View) bool {
 	at := s.Plan.Placement
 	if p, held := theirs.Placements[s.ID]; held {
@@ -109,8 +110,8 @@ func (s Record) obstacle(views map[string]View, waited time.Duration) string {
 	return ""
 }
 
-// withStandby updates the standby of the first member whose wish differs from the placement. The standby becomes a member, so that it has
-// the JAR before a failover needs it.
+// withStandby updates the standby of the first member that asks for another standby than the placement records, and reports whether the
+// result is to be stored. The standby becomes a member, so that it has the JAR before a failover needs it.
 func (s Record) withStandby(next Placement, views map[string]View) (Placement, bool) {
 	for _, site := range next.Members {
 		standby := views[site].Terms.Standby

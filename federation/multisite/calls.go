@@ -29,7 +29,7 @@ type Work struct {
 	Cores float64 `json:"cores"`
 	In    float64 `json:"in"`
 	Out   float64 `json:"out"`
-	// MemoryMB and CPU are what one of its executors requests.
+	// MemoryMB and CPU are the resources that one of the bolt's executors requests.
 	MemoryMB float64 `json:"memory_mb,omitempty"`
 	CPU      float64 `json:"cpu,omitempty"`
 }

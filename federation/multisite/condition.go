@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file defines what a member reports of its streams, its windows and its workers, and limits such a report of a peer.
+// This file defines what a member reports of its streams, its windows and its workers, and limits the size of a peer's report.
 
 package multisite
 
@@ -22,11 +22,12 @@ type Condition struct {
 	Measured bool `json:"measured,omitempty"`
 	// Clocks means that the member sends its clock on the channels that lead to event-time windows.
 	Clocks bool `json:"clocks,omitempty"`
-	// Streams are those that have left the member since its border started.
+	// Streams has the traffic of the streams that have left the member since its border started.
 	Streams []StreamFlow `json:"streams,omitempty"`
-	// Sources has the sites that feed the member's event-time windows, if something is wrong with them.
+	// Sources has the sites that feed the member's event-time windows, if they are silent, send unordered tuples or have a skewed clock.
 	Sources []Source `json:"sources,omitempty"`
-	// Disorders is the member's Record.MissingDetours, and Faults its Record.Faults.
+	// Disorders has the member's windows whose local input does not wait for other sites (Record.MissingDetours). Faults has the problems
+	// that keep its workers from running (Record.Faults).
 	Disorders []Disorder `json:"disorders,omitempty"`
 	Faults    []Fault    `json:"faults,omitempty"`
 }
@@ -47,12 +48,14 @@ type StreamFlow struct {
 type Source struct {
 	Window string `json:"window"`
 	Site   string `json:"site"`
-	// SilentSince is when the window began to wait for it, in milliseconds since 1970, or 0. GivenUp means that the wait has passed its limit.
+	// SilentSince is when the window began to wait for the site, in milliseconds since 1970, or 0. GivenUp means that the wait has passed
+	// its limit.
 	SilentSince int64 `json:"silent_since,omitempty"`
 	GivenUp     bool  `json:"given_up,omitempty"`
-	// Unordered means that its tuples are delivered at once, because an older release sends or has buffered them.
+	// Unordered means that the site's tuples are delivered at once, because an older release sends or has buffered them.
 	Unordered bool `json:"unordered,omitempty"`
-	// AheadSecs is how far its clock is ahead of that of the window's site, if that is more than a second in either direction.
+	// AheadSecs is how many seconds the site's clock is ahead of the clock of the window's site, if the difference is more than a second in
+	// either direction.
 	AheadSecs int64 `json:"ahead_secs,omitempty"`
 }
 
@@ -66,7 +69,7 @@ type Fault struct {
 	Advice string `json:"advice"`
 }
 
-// Limited returns a copy of a size that is safe to store.
+// Limited returns a copy of the condition whose lists and texts are truncated to a size that is safe to store.
 func (c Condition) Limited() Condition {
 	c.Streams = limited(c.Streams, maxStreams, func(s *StreamFlow) []*string { return []*string{&s.From, &s.Stream, &s.To, &s.Site} })
 	c.Sources = limited(c.Sources, maxFindings, func(s *Source) []*string { return []*string{&s.Window, &s.Site} })

@@ -16,12 +16,12 @@ import (
 // Cycle is a set of bolts each of which can get the tuples of all others.
 type Cycle struct {
 	Bolts []string `json:"bolts"`
-	// Fed lists these bolts and all components upstream of them. It is empty unless each spout among them has a
-	// topology.max.spout.pending, so that it stops when its acks do.
+	// Fed lists the cycle's bolts and all components upstream of them. It is empty unless each of the upstream spouts has a
+	// topology.max.spout.pending, so that the spout stops when its acks are withheld.
 	Fed []string `json:"fed,omitempty"`
 }
 
-// CyclesOf returns the cycles among the user's components. It leaves out those of helper instances, which only Go workers run.
+// CyclesOf returns the cycles among the user's components. It leaves out the cycles through helper instances, which only Go workers run.
 func CyclesOf(conf config.Conf, user *storm.StormTopology) (cycles []Cycle) {
 	sources := map[string][]string{}
 	receivers := ReceiversOf(user)
@@ -58,7 +58,8 @@ func CyclesOf(conf config.Conf, user *storm.StormTopology) (cycles []Cycle) {
 	return cycles
 }
 
-// reachable returns the components at the end of the paths that begin at one. It includes that one only if it is on a cycle.
+// reachable returns the components that can be reached from the component from, given each component's successors in next. The result
+// includes from only if from is on a cycle.
 func reachable(next map[string][]string, from string) map[string]bool {
 	seen := map[string]bool{}
 	for open := []string{from}; len(open) > 0; open = open[1:] {

@@ -18,7 +18,7 @@ const decisionWait = 5 * time.Second
 // Decided reports whether the announced slide can no longer be abandoned.
 func (p Placement) Decided() bool { return p.Bringing != nil && len(p.Bringing.Came) > 0 }
 
-// concluded returns the placement that completes a decided slide. Every site computes the same one.
+// concluded returns the placement that completes a decided slide. Every site computes the same placement.
 func (p Plan) concluded() Placement {
 	slide, next := p.Placement.Bringing, p.Placement.nextOfHome()
 	maps.Copy(next.Came, slide.Came)
@@ -32,8 +32,8 @@ func (p Placement) concludes(other Placement) bool {
 	return p.Decided() && other.Brought == p.Bringing.Copied
 }
 
-// mayComplete reports whether the home may complete a decided slide. It waits briefly for all members, because those that have the decision can
-// learn of its completion from each other if the home is lost.
+// mayComplete reports whether the home may complete a decided slide. It waits briefly for all members, because the members that have the
+// decision can learn of its completion from each other if the home is lost.
 func (s Record) mayComplete(views map[string]View, waited time.Duration) bool {
 	at := s.Plan.Placement
 	late := slices.ContainsFunc(at.Members, func(site string) bool {
@@ -43,8 +43,8 @@ func (s Record) mayComplete(views map[string]View, waited time.Duration) bool {
 	return s.standbyIsCurrent(views[at.Deputy]) && (!late || waited > decisionWait)
 }
 
-// missedCompletion returns the completion of a decided slide, if the peer has it and this site has missed it. If the home has a standby, only the
-// standby is believed, because it might still undo the slide.
+// missedCompletion returns the completion of a decided slide, if the peer has it and this site has missed it. If the home has a standby,
+// only the standby is believed, because the standby might still undo the slide.
 func (s Record) missedCompletion(here, peer string, theirs Placement) (Placement, bool) {
 	ours := s.Plan.Placement
 	if s.Ended || here == s.Home || !ours.concludes(theirs) || !ours.Has(peer) || ours.Deputy != "" && peer != ours.Deputy {
@@ -54,8 +54,8 @@ func (s Record) missedCompletion(here, peer string, theirs Placement) (Placement
 	return next, next.Version() == theirs.Version()
 }
 
-// endSlideAsStandby is the takeover by the home's standby during the synchronous phase. It completes or undoes the slide, even if it cannot take
-// over the home's tasks.
+// endSlideAsStandby returns the placement by which the home's standby takes over during a slide's synchronous phase. The placement
+// completes a decided slide and undoes an undecided slide, even if the standby cannot take over the home's tasks.
 func (s Record) endSlideAsStandby(r Slide) Placement {
 	at := s.Plan.Placement
 	ended, how := at.successor(), "undoes"

@@ -59,7 +59,7 @@ func (w *sliding) hear(here, peer string) {
 	}
 }
 
-// lead lets the home take a step, while it misses one site.
+// lead lets the home take a step, while the site away is unreachable.
 func (w *sliding) lead(away string, waited time.Duration) {
 	views := map[string]View{}
 	for site, s := range w.held {
@@ -87,7 +87,7 @@ func (w *sliding) takeOver() {
 	}
 }
 
-// agree has the sites hear each other, and gives the placement that all of them have then.
+// agree lets the sites exchange their placements, and returns the placement that all of them have then.
 func (w *sliding) agree(sites ...string) Placement {
 	for range 3 {
 		for _, here := range sites {
@@ -148,7 +148,7 @@ func TestTheHomeStandbyEndsALastStepAndTheStateHasOnePrimary(t *testing.T) {
 	}
 }
 
-// decided has all sites know that asia's counters go to mars.
+// decided returns a simulation in which all sites know the decision that the tasks of count slide from asia to mars.
 func decided(t *testing.T, homeStandby string) *sliding {
 	t.Helper()
 	w := newSliding(t, homeStandby, "asia", "mars")

@@ -19,12 +19,12 @@ type Disorder struct {
 	Advice string `json:"advice"`
 }
 
-// What returns the effect.
+// What returns the disorder's effect, as a sentence that names the window.
 func (d Disorder) What() string {
 	return fmt.Sprintf("a delay between sites can change the results of the window %q", d.Window)
 }
 
-// Disorders returns those that follow from the placement, which every member knows.
+// Disorders returns the disorders that follow from the placement, which every member knows.
 func (s Record) Disorders() (all []Disorder) {
 	if len(s.Windows.Inputs) == 0 {
 		return nil
@@ -62,7 +62,8 @@ func (m Merge) forEachWindow(d Disorder) (all []Disorder) {
 	return all
 }
 
-// secondBorder finds tuples that get a new stamp on their way.
+// secondBorder returns a disorder if tuples cross two borders on their way into a merge. The second gateway gives them a new stamp, so
+// their original order is lost.
 func (s Record) secondBorder(m Merge) []Disorder {
 	for _, h := range m.Entries {
 		before := slices.DeleteFunc(s.hopsInto(h.FromSite), s.isUnorderedBroadcast)
@@ -78,7 +79,7 @@ func (s Record) secondBorder(m Merge) []Disorder {
 	return nil
 }
 
-// parallelBolts finds paths through a merge on which tuples can overtake each other.
+// parallelBolts returns a disorder if a merge has parallel paths to its windows, on which tuples can overtake each other.
 func (s Record) parallelBolts(m Merge) []Disorder {
 	var senders []string
 	paths := 0
@@ -126,7 +127,8 @@ func (s Record) WithoutMerges(site string) (all []Disorder) {
 	return all
 }
 
-// MissingDetours returns the disorders that only a site itself knows, which is the one that stores the record.
+// MissingDetours returns a disorder for each window in the site here whose local input bypasses the gateway, and so does not wait for other
+// sites. Only that site can compute the result, because a record has only its own site's detours.
 func (s Record) MissingDetours(here string) (all []Disorder) {
 	for _, m := range s.Merges(here) {
 		i := slices.IndexFunc(m.Entries, func(h Hop) bool { return !h.Crosses() && h.Grouping != "direct" && !s.HasDetour(h.Input) })

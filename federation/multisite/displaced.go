@@ -27,7 +27,7 @@ func (p Placement) displacedFrom(c Component, task int32) string {
 	return p.Displaced[i].From
 }
 
-// displacedAfter returns Displaced for the placement that a slide leads to.
+// displacedAfter returns the value of Placement.Displaced for the placement that a slide leads to.
 func (p Plan) displacedAfter(next Placement, failover bool) (all []Displacement) {
 	for _, c := range p.Components {
 		for task := c.First; task <= c.Last; task++ {
@@ -86,7 +86,7 @@ func (p Plan) Absences() (all []Absence) {
 	return all
 }
 
-// checkDisplaced is the part of Check that covers Displaced.
+// checkDisplaced returns an error unless the ranges in Placement.Displaced are valid, ascending and disjoint, and name only members.
 func (p Placement) checkDisplaced() error {
 	var last int32
 	for _, d := range p.Displaced {

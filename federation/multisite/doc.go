@@ -19,7 +19,7 @@
 // # Slides with keyed state
 //
 // A task's state must never have two primaries, and a slide must lose no commit that was answered. The home site therefore stores a
-// sequence of placements, and [Record.Next] advances only when the other sites' views confirm the current one.
+// sequence of placements, and [Record.Next] advances only when the other sites' views confirm the current placement.
 //
 //  1. Announcement. [Placement.Bringing] describes the slide, and the tasks keep running in the source site while their states are
 //     replicated to the target site.
@@ -29,7 +29,7 @@
 //     now the home could abandon the slide, and from now on it cannot.
 //  4. Switch. The home moves the tasks, once its standby has the decision.
 //
-// Each placement is stored atomically, so a daemon that crashes resumes from the last one. If the source or the target is lost
+// Each placement is stored atomically, so a daemon that crashes resumes from the last stored placement. If the source or the target is lost
 // before step 3, the home abandons the slide and the tasks stay where they are.
 //
 // Steps 3 and 4 are separate so that the standby can end the slide if the home is lost. A standby without the decision knows that

@@ -2,9 +2,9 @@
 
 // This file decides which tuples a gateway delivers in order, so that event-time windows wait for a delayed site.
 //
-// A bolt belongs to a merge of its site if it can get tuples from another site, and its tuples can reach an event-time window without leaving
-// the site. Everything that enters a merge passes through the gateway, which delivers it in the order of its stamps (federation/border/merge.go).
-// Tuples from the site's own components take a detour for that (topology/detours.go).
+// A bolt belongs to a merge of its site if it can get tuples from another site, and its tuples can reach an event-time window without
+// leaving the site. Everything that enters a merge passes through the gateway, which delivers it in the order of its stamps
+// (federation/border/merge.go). Tuples from the site's own components therefore take a detour through the gateway (topology/detours.go).
 
 package multisite
 
@@ -26,7 +26,7 @@ type Windows struct {
 	Inputs         []Input  `json:"inputs,omitempty"`
 	// WaitSecs is gust.topology.border.wait.secs, or 0.
 	WaitSecs int64 `json:"wait_secs,omitempty"`
-	// Detours are those of this site. They were chosen for the placement with which its workers' code was stored.
+	// Detours has only this site's detours. They were chosen for the placement with which its workers' code was stored.
 	Detours []topology.Detour `json:"detours,omitempty"`
 }
 
@@ -52,9 +52,9 @@ func WindowsOf(conf config.Conf, user *storm.StormTopology) (w Windows) {
 
 // Merge is a connected set of bolts in one site whose input is delivered in order.
 type Merge struct {
-	// Bolts includes the Windows.
+	// Bolts has all of the merge's bolts, and Windows has the event-time windows among them.
 	Bolts, Windows []string
-	// Entries are the hops by which tuples enter it, and Inner those between its bolts.
+	// Entries are the hops by which tuples enter the merge, and Inner the hops between its bolts.
 	Entries, Inner []Hop
 }
 
@@ -101,8 +101,8 @@ func (s Record) Merges(site string) (merges []Merge) {
 	return merges
 }
 
-// isUnorderedBroadcast reports whether a hop is a broadcast to a regional bolt that is no window. Such a bolt must go on with its own region's tuples
-// while the sender is cut off.
+// isUnorderedBroadcast reports whether a hop is a broadcast to a regional bolt that is no window. No merge waits for the broadcast, because
+// the bolt must go on with its own region's tuples while the sender is cut off.
 func (s Record) isUnorderedBroadcast(h Hop) bool {
 	return h.Crosses() && h.Grouping == "all" && s.Plan.Placement.IsRegional(h.To) && !slices.Contains(s.Windows.EventTime, h.To)
 }
@@ -111,7 +111,8 @@ func (s Record) hopsInto(site string) []Hop {
 	return slices.DeleteFunc(s.Plan.Hops(s.Windows.Inputs), func(h Hop) bool { return h.ToSite != site })
 }
 
-// fedByOtherSites returns the bolts that can get tuples of another site, given the hops into their own.
+// fedByOtherSites returns the bolts of one site that can get tuples from another site, directly or through other bolts. hops has the hops
+// into the bolts' site.
 func fedByOtherSites(hops []Hop) map[string]bool {
 	var first []string
 	for _, h := range hops {
@@ -122,7 +123,8 @@ func fedByOtherSites(hops []Hop) map[string]bool {
 	return follow(hops, first, func(h Hop) (string, string) { return h.From, h.To })
 }
 
-// follow returns some components with all that they lead to within a site. direction returns the start and the end of a hop.
+// follow returns the components in first, and all components that they reach through hops within a site. direction returns the start and
+// the end of a hop.
 func follow(hops []Hop, first []string, direction func(Hop) (from, to string)) map[string]bool {
 	const root = "" // No component has this id.
 	next := map[string][]string{root: first}
@@ -135,14 +137,15 @@ func follow(hops []Hop, first []string, direction func(Hop) (from, to string)) m
 	return reachable(next, root)
 }
 
-// HasDetour reports whether this site's workers send the tuples of an input to their gateway, even those for a task in this site.
+// HasDetour reports whether this site's workers send the tuples of an input to their gateway, even the tuples for a task in this site.
 func (s Record) HasDetour(in Input) bool {
 	return slices.ContainsFunc(s.Windows.Detours, func(d topology.Detour) bool {
 		return d.From == in.From && d.Stream == in.Stream && d.To == in.To
 	})
 }
 
-// PlanDetours returns the detours that the merges of a site need. The sender of a direct stream names the task itself, so that can take none.
+// PlanDetours returns the detours that the merges of a site need. A direct stream gets no detour, because its sender names the receiving
+// task itself.
 func (s Record) PlanDetours(site string) (detours []topology.Detour) {
 	last := s.Plan.Components[len(s.Plan.Components)-1]
 	prefix := "~gateway"
@@ -168,8 +171,8 @@ func (s Record) PlanDetours(site string) (detours []topology.Detour) {
 	return detours
 }
 
-// detourTasks returns the tasks among which a detour's grouping chooses. A worker's shuffle prefers the tasks of its own site, but cannot tell
-// which of the added tasks stand for those.
+// detourTasks returns the tasks among which a detour's grouping chooses. A worker's shuffle prefers the tasks of its own site, but cannot
+// tell which of the added tasks stand for local tasks. The detour of a shuffle therefore has only the local tasks.
 func (p Plan) detourTasks(h Hop) (tasks []int32) {
 	c, _ := p.Component(h.To) // The placement has the bolt, so the plan has it too.
 	staysLocal := h.Grouping == "shuffle" || h.Grouping == "local_or_shuffle"

@@ -11,8 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// windowsIn returns a record from inputs such as "a>b:fields" and placements such as "a=eu,us". Each component has two tasks. Those whose
-// names begin with w are event-time windows, with p processing-time windows, and with r regional.
+// windowsIn returns a record from inputs such as "a>b:fields" and placements such as "a=eu,us". Each component has two tasks. Components
+// whose names begin with w are event-time windows, with p processing-time windows, and with r regional.
 func windowsIn(inputs, placements string) Record {
 	var s Record
 	at := &s.Plan.Placement

@@ -12,7 +12,8 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// SiteAndComponent splits MEMBER/COMPONENT. site is empty for any other text, and if a component has exactly this name.
+// SiteAndComponent splits a text of the form MEMBER/COMPONENT into a member's name and a component's id. site is empty for any other text,
+// and if a component has exactly this name.
 func (p Plan) SiteAndComponent(text string) (site, id string) {
 	site, id, ok := strings.Cut(text, "/")
 	if !ok || id == "" || !p.Placement.Has(site) || slices.ContainsFunc(p.Components, func(c Component) bool { return c.ID == text }) {
@@ -21,7 +22,7 @@ func (p Plan) SiteAndComponent(text string) (site, id string) {
 	return site, id
 }
 
-// ExecutorsIn is Executors as one site sees them. Each region may have its own count for a regional component.
+// ExecutorsIn returns the topology's executors as the site here sees them. Each region may have its own count for a regional component.
 func (p Plan) ExecutorsIn(here string, tasks topology.Tasks, counts map[string]int32) []topology.Executor {
 	own := maps.Clone(counts)
 	for key, count := range counts {
@@ -37,8 +38,8 @@ func (p Plan) ExecutorsIn(here string, tasks topology.Tasks, counts map[string]i
 	return p.Executors(tasks, own)
 }
 
-// Executors is topology.Executors with the counts of individual sites, in which 0 means unset. An executor's tasks are consecutive, so a
-// site whose tasks are not may get more executors than its count.
+// Executors divides tasks into executors like topology.Executors, but also applies the counts with the key SITE/COMPONENT, where 0 means
+// unset. An executor's tasks are consecutive, so a site whose tasks are not consecutive may get more executors than its count.
 func (p Plan) Executors(tasks topology.Tasks, counts map[string]int32) []topology.Executor {
 	all := topology.Executors(tasks, counts)
 	var begins []bool // by task

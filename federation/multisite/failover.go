@@ -23,8 +23,8 @@ type Seen struct {
 	Terms Terms
 }
 
-// Expired returns the step that kills a site part, and whether it is due because the home has been unreachable for longer than the lease.
-// After a takeover, contact with the home's standby keeps the lease too.
+// Expired returns the step that kills a site part, and whether the step is due because the home has been unreachable for longer than the
+// lease. After a takeover, contact with the home's standby keeps the lease too.
 func (s Record) Expired(peers map[string]Seen) (Step, bool) {
 	unreachable := peers[s.Home].Away
 	if at := s.Plan.Placement; at.Term > 0 {
@@ -85,7 +85,8 @@ func (s Record) failover(here, site string, peers map[string]Seen) (Slide, bool)
 	return Slide{Topology: s.ID, From: site, To: standby, Why: why, Failover: true}, witness != ""
 }
 
-// witnessOf returns a reachable candidate. It returns "" if there is none, or if any reachable peer still sees the site.
+// witnessOf returns a reachable peer among candidates, which confirms that a site is lost. It returns "" if no candidate is reachable, or
+// if any reachable peer still sees the site.
 func witnessOf(site string, peers map[string]Seen, candidates []string) (witness string) {
 	for name, p := range peers {
 		switch {

@@ -8,7 +8,7 @@ package multisite
 type Flow struct {
 	Topology string `json:"topology"`
 	Site     string `json:"site"`
-	// Sent counts the tuples that entered the outbound buffer. Dropped counts those that found it full, and were not acked.
+	// Sent counts the tuples that entered the outbound buffer. Dropped counts the tuples that found the buffer full, and were not acked.
 	Sent    int64 `json:"sent"`
 	Dropped int64 `json:"dropped"`
 	// SentBytes is the size of the sent tuples. Shed counts, by component/stream, the tuples that were acked and dropped on purpose.
@@ -25,13 +25,13 @@ type Flow struct {
 	// Abandoned counts the tuples that failed gust.topology.border.failures times.
 	Abandoned int64 `json:"abandoned"`
 	// Earlier is set only in a site's flow to itself, and lists the earlier versions of the topology whose tuples it may still have. The
-	// values are the bytes of those that fit no input of this version.
+	// values are the bytes of the tuples that fit no input of this version.
 	Earlier map[string]int64 `json:"earlier,omitempty"`
 	// Why is the reason why no tuples flow. It is empty if they do.
 	Why string `json:"why,omitempty"`
 }
 
-// Leftovers returns the sum of Earlier.
+// Leftovers returns the bytes of all earlier versions' tuples that fit no input of the current version.
 func (f Flow) Leftovers() (bytes int64) {
 	for _, n := range f.Earlier {
 		bytes += n
@@ -51,7 +51,7 @@ type Part struct {
 	Placement string `json:"placement"`
 	Flows     []Flow `json:"flows"`
 	Stale     bool   `json:"stale"`
-	// Condition is as the member reports it, and is out of date like Flows.
+	// Condition is the member's report on its streams, windows and workers. It is out of date if Stale is set.
 	Condition Condition `json:"condition,omitzero"`
 	// Stats says how current this site's statistics of the member are. It is zero in this site's own part.
 	Stats Heard `json:"stats,omitzero"`
@@ -61,13 +61,14 @@ type Part struct {
 	Drained bool `json:"drained,omitempty"`
 	// Inherits means that the member passes its buffers on to the next version, and can convert its keyed states for it.
 	Inherits bool `json:"inherits,omitempty"`
-	// Unsynced is the member's Terms.Unsynced.
+	// Unsynced means that one of the member's gateways is unreachable or behind, and may have tuples that the active gateway lacks
+	// (Terms.Unsynced).
 	Unsynced bool `json:"unsynced,omitempty"`
 	// Trouble is what the member reports of its workers during an update.
 	Trouble Trouble `json:"trouble,omitzero"`
 	// Copies are the member's replicas of other sites' keyed states, by task.
 	Copies map[int32]Replica `json:"copies,omitempty"`
-	// Awaits is the member's Keeping.Awaits.
+	// Awaits is the unreachable standby site for which the member's commits wait, or "" (Keeping.Awaits).
 	Awaits string `json:"awaits,omitempty"`
 	// Bringing, Copied, Brought and Why repeat the placement's fields. They are set only in this site's own part.
 	Bringing bool   `json:"bringing,omitempty"`

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has what sites report to each other about keyed state that outlives a topology, and what a submit makes
-// of it.
+// This file has what sites report to each other about keyed state that outlives a topology, and checks a submission against the reports.
 
 package multisite
 
@@ -17,7 +16,8 @@ import (
 
 // Holding lists the tasks of one component whose keyed state a site has, whether or not their topology runs.
 type Holding struct {
-	// Site has the data. For is empty if that is on its supervisors. Otherwise it is a replica in its gateway, of tasks that ran in site For.
+	// Site has the data. For is empty if the data is on that site's supervisors. Otherwise the data is a replica in that site's gateway, of
+	// tasks that ran in site For.
 	Site string `json:"site"`
 	For  string `json:"for,omitempty"`
 	// Topology is a name, and Component a stateapi.Name.Component.
@@ -27,7 +27,7 @@ type Holding struct {
 	Tasks     int32  `json:"tasks"`
 	// Histories has the identity of each state, by the task's place in the component.
 	Histories map[int32]uint64 `json:"histories"`
-	// Regional reports that a regional component has written them, so that they have only the tuples of one region.
+	// Regional reports that a regional component has written the states, so that they have only the tuples of one region.
 	Regional bool `json:"regional,omitempty"`
 	// Removed reports that the site does not have these states, because they were explicitly removed.
 	Removed bool `json:"removed,omitempty"`
@@ -35,7 +35,7 @@ type Holding struct {
 	Unreachable bool `json:"unreachable,omitempty"`
 }
 
-// Rival is a replica in a gateway that the record of its task's primary does not account for.
+// Rival is a replica in a gateway whose history the replica-set record of the task's current state does not account for.
 type Rival struct {
 	State string        `json:"state"`
 	Stamp replica.Stamp `json:"stamp"`
@@ -90,8 +90,8 @@ func (h Holding) Has(home string, d stateapi.Definition) bool {
 	return ok && h.Home == home && h.Topology == d.Topology && h.Component == d.Component && h.Tasks == d.Tasks
 }
 
-// HoldingsFor picks from a site's own holdings those that concern a peer: the states of the peer's topologies, the replicas kept for it,
-// and the states and removals of which it has said, in theirs, that it keeps replicas.
+// HoldingsFor returns the holdings in own that concern a peer. They cover the states of the peer's topologies, the replicas kept for the
+// peer, and the states and removals of which the peer keeps replicas according to theirs, its last report.
 func HoldingsFor(peer string, own, theirs []Holding) []Holding {
 	return slices.DeleteFunc(slices.Clone(own), func(h Holding) bool {
 		replicated := slices.ContainsFunc(theirs, func(t Holding) bool { return t.For == h.Site && t.Home == h.Home && t.Topology == h.Topology })
@@ -102,18 +102,19 @@ func HoldingsFor(peer string, own, theirs []Holding) []Holding {
 // Submission is a topology that is about to be stored in its home site.
 type Submission struct {
 	Home, Topology string
-	// Spans reports whether it has gust.topology.sites. Only then can its tasks fetch a replica from a gateway.
+	// Spans reports whether the topology has gust.topology.sites. Only then can its tasks fetch a replica from a gateway.
 	Spans bool
 	// DropsChanged reports whether states of another number of tasks are to be dropped.
 	DropsChanged bool
 	// Sites returns the site of each task of a component, and nothing for a component that the topology lacks.
 	Sites func(component string) []string
-	// Regions is Placement.Regions. For those components, only the length of the result of Sites counts.
+	// Regions has the sites of each regional component, like Placement.Regions. For a regional component, only the length of the result of
+	// Sites counts.
 	Regions map[string][]string
 }
 
-// Check refuses a submission that would start a task empty while its state lies in another site. The error is for the submitter.
-// It wraps another, which has the finding without the advice.
+// Check refuses a submission that would start a task empty while its state lies in another site. The error is for the submitter. It wraps a
+// second error, which has the finding without the advice.
 func (s Submission) Check(all []Holding) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(h Holding) bool { return h.Removed || h.Home != s.Home || h.Topology != s.Topology })
 	for _, h := range all {
@@ -124,7 +125,7 @@ func (s Submission) Check(all []Holding) error {
 		if regional != h.Regional && len(sites) > 0 && !dropped && !h.isSupersededIn(all) {
 			return h.errOtherKind()
 		}
-		if regional || h.Regional { // A new region begins empty, and one that is removed keeps its states.
+		if regional || h.Regional { // A new region begins empty, and a removed region keeps its states.
 			continue
 		}
 		for i, site := range sites {
@@ -145,13 +146,13 @@ func (s Submission) Check(all []Holding) error {
 	return nil
 }
 
-// isSupersededIn reports whether the component also has states of the other kind. It has then run as that kind since, or h has lost its
-// mark in a restore.
+// isSupersededIn reports whether h's component has both regional and divided states among all holdings. The component has then run as the
+// other kind since h was written, or h has lost its Regional mark in a restore.
 func (h Holding) isSupersededIn(all []Holding) bool {
 	return slices.ContainsFunc(all, func(other Holding) bool { return other.Component == h.Component && other.Regional != h.Regional })
 }
 
-// errOtherKind refuses to run a component as a regional one on the states of a divided one, or the other way round.
+// errOtherKind returns the error that refuses to run a regional component on the states of a divided component, or the other way round.
 func (h Holding) errOtherKind() error {
 	was := "all sites, or has been imported"
 	remedy := "Remove it from"

@@ -43,7 +43,7 @@ func InputsOf(user *storm.StormTopology) (inputs []Input) {
 	return inputs
 }
 
-// Hop is an input with a site that sends on it and a site that receives those tuples, which may be the same.
+// Hop is an input together with a site that sends on the input and a site that receives these tuples. The two sites may be the same.
 type Hop struct {
 	Input
 	FromSite, ToSite string
@@ -52,7 +52,7 @@ type Hop struct {
 // Crosses reports whether the tuples leave their site.
 func (h Hop) Crosses() bool { return h.FromSite != h.ToSite }
 
-// Hops returns all ways that the tuples of some inputs can take under the plan's placement.
+// Hops returns a hop for each pair of sites between which the tuples of each input can travel under the plan's placement.
 func (p Plan) Hops(inputs []Input) (hops []Hop) {
 	for _, in := range inputs {
 		for _, from := range p.Placement.SitesOf(in.From) {

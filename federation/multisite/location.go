@@ -7,7 +7,7 @@ package multisite
 import "slices"
 
 // Location is where one task runs. A task of a divided component has one site, and a task of a regional component has all of that
-// component's regions, so only a site and a task id together identify a running task. The zero value is that of a system task.
+// component's regions, so only a site and a task id together identify a running task. The zero value is the location of a system task.
 type Location struct {
 	// Sites must not be modified.
 	Sites    []string
@@ -56,8 +56,8 @@ func (p Placement) WholeIn(component string) []string {
 	return sites
 }
 
-// Destinations returns the sorted sites to which the tuples go that the tasks of a site emit for a bolt. They include that site itself
-// if tuples stay there. The result is empty if the site runs no task of the sender.
+// Destinations returns the sorted sites that get the tuples which sender's tasks in one site emit for a bolt. The result includes the
+// emitting site if tuples stay there, and is empty if that site runs no task of sender.
 func (p Placement) Destinations(sender, bolt, site string) []string {
 	switch {
 	case !slices.Contains(p.SitesOf(sender), site):

@@ -34,8 +34,8 @@ type Placement struct {
 	// Sites lists, by divided component, the sites among which its tasks are divided in consecutive ranges of nearly equal length. A site
 	// may appear more than once.
 	Sites map[string][]string `json:"sites"`
-	// Regions has the sorted sites of each regional component, and never changes. Such a component is not in Sites, so nothing that moves
-	// tasks sees it, and a release up to gust 0.5.0 refuses the plan instead of dividing it.
+	// Regions has the sorted sites of each regional component, and never changes. A regional component is not in Sites, so nothing that
+	// moves tasks sees it, and a release up to gust 0.5.0 refuses the plan instead of dividing it.
 	Regions map[string][]string `json:"regions,omitempty"`
 	// Members is the sorted list of the home, its standby, and all sites that ever had a task. A site stays a member because it may still
 	// have buffered tuples.
@@ -78,7 +78,7 @@ func (p Placement) After(old Placement) bool {
 	return cmp.Or(cmp.Compare(p.Term, old.Term), cmp.Compare(p.Number, old.Number)) > 0
 }
 
-// ReachedBy reports whether a version is p's or a later one.
+// ReachedBy reports whether a version is p's version or a later version.
 func (p Placement) ReachedBy(version string) bool {
 	var other Placement
 	_, err := fmt.Sscanf(version, "%d.%d", &other.Term, &other.Number)
@@ -94,13 +94,14 @@ func (p Placement) SiteOf(c Component, task int32) string {
 	return sites[int(task-c.First)*len(sites)/c.Tasks()]
 }
 
-// Ran reports whether Had records a task for a site.
+// Ran reports whether a task runs or ran in a site according to Placement.Had, which is empty in the first placement.
 func (p Placement) Ran(site string, task uint64) bool {
 	bits := p.Had[site]
 	return task/8 < uint64(len(bits)) && bits[task/8]&(1<<(task%8)) != 0
 }
 
-// hadWith returns Had for the placement that follows the plan's. It is the union of what both placements record and assign.
+// hadWith returns the value of Placement.Had for next, the placement that follows the plan's placement. A member's bit for a task is set if
+// either placement runs the task there, or records that it ran there.
 func (p Plan) hadWith(next Placement) map[string][]byte {
 	had := map[string][]byte{}
 	for _, c := range p.Components {
@@ -199,8 +200,8 @@ func (w requestedSites) of(id string) []string {
 	return w[rest]
 }
 
-// Pinned returns a copy of conf whose first placement has components in the given sites, as far as the plan has them and enough of their
-// tasks. site is the conf of the home site.
+// Pinned returns a copy of conf whose gust.topology.sites puts components in the sites that the argument sites gives them. It skips a
+// component that the plan lacks, or that is divided and has fewer tasks than sites. site is the conf of the home site.
 func (p Plan) Pinned(conf, site config.Conf, sites map[string][]string) (config.Conf, error) {
 	requested := maps.Clone(conf.Map(config.GustTopologySites))
 	for _, c := range p.Components {
@@ -230,7 +231,7 @@ func (p Plan) Pinned(conf, site config.Conf, sites map[string][]string) (config.
 	return pinned, err
 }
 
-// sitesOf reads a site, a list of sites, or a label.
+// sitesOf returns the sites that a value of gust.topology.sites names. The value is a site, a list of sites, or a label.
 func sitesOf(siteSpec any, labels config.Conf) (sites []string, err error) {
 	text, _ := siteSpec.(string)
 	if label, ok := strings.CutPrefix(text, labelMark); ok {

@@ -31,7 +31,7 @@ type Plan struct {
 	Failures int `json:"failures,omitempty"`
 	// MaxExpanded is the size in bytes to which a compressed tuple may expand, or 0 if the topology compresses none.
 	MaxExpanded int `json:"max_expanded,omitempty"`
-	// Dataflow says that the topology is one, so it has edges between sites in place of tuples.
+	// Dataflow says that the topology is a dataflow, so gateways carry its declared edges between sites in place of tuples.
 	Dataflow bool `json:"dataflow,omitempty"`
 }
 
@@ -40,13 +40,13 @@ type Component struct {
 	ID    string `json:"id"`
 	First int32  `json:"first"`
 	Last  int32  `json:"last"`
-	// Streams are its output streams in the order that gives them their ids on the wire, from 1.
+	// Streams are the component's output streams in the order that gives them their ids on the wire, from 1.
 	Streams []string `json:"streams"`
-	// Stateful says that it is one of Storm's stateful bolts.
+	// Stateful says that the component is one of Storm's stateful bolts.
 	Stateful bool `json:"stateful,omitempty"`
-	// KeepsFields says that gust.state.fields names fields of it, so that it has keyed state as soon as it runs.
+	// KeepsFields says that gust.state.fields names fields of the component, which therefore has keyed state as soon as it runs.
 	KeepsFields bool `json:"keeps_fields,omitempty"`
-	// Inbox is set if it is the outbox of a dataflow, and names the component that reads it.
+	// Inbox is set if the component is the outbox of a dataflow, and names the component that reads the outbox.
 	Inbox string `json:"inbox,omitempty"`
 }
 
@@ -90,7 +90,7 @@ func NewPlan(conf config.Conf, system *storm.StormTopology, tasks topology.Tasks
 	return p, err
 }
 
-// Component returns one of the user's components. The error lists those that exist.
+// Component returns one of the user's components. The error lists the components that exist.
 func (p Plan) Component(id string) (Component, error) {
 	var known []string
 	for _, c := range p.Components {
@@ -134,7 +134,7 @@ func (p Plan) TasksIn(site string) map[string]int {
 }
 
 // Divide splits executors where their tasks change sites, and groups them by site, for the assignment of the site here. System executors
-// run here, except that those of the gateway are assigned to the first other member. The result is empty if this site runs no user task.
+// run here, except that the gateway's executors are assigned to the first other member. The result is empty if this site runs no user task.
 func (p Plan) Divide(here string, executors []topology.Executor) map[string][]topology.Executor {
 	by, at := map[string][]topology.Executor{}, p.Placement
 	if !at.Runs(here) {
@@ -165,7 +165,7 @@ func (p Plan) Divide(here string, executors []topology.Executor) map[string][]to
 }
 
 // Check refuses a plan that this package cannot have produced, so that a plan from another site or from ZooKeeper is safe to use for
-// indexing. Site names become directory names, and checkName refuses those that cannot.
+// indexing. Site names become directory names, and checkName refuses a name that cannot be a directory's name.
 func (p Plan) Check(checkName func(string) error) error {
 	next, placed, at := int32(1), 0, p.Placement
 	for _, c := range p.Components {
@@ -197,7 +197,8 @@ func (p Plan) Check(checkName func(string) error) error {
 	return cmp.Or(at.checkDisplaced(), p.checkStates(checkName))
 }
 
-// checkSitesOf is the part of Check that covers the sites of one of the user's components.
+// checkSitesOf returns an error unless the placement gives one of the user's components valid sites: only members, and for a divided
+// component at least one site and no more sites than tasks.
 func (p Placement) checkSitesOf(c Component) error {
 	divided := len(p.Sites[c.ID])
 	switch {

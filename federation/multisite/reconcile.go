@@ -19,21 +19,23 @@ type View struct {
 	Revisions map[string]int64 `json:"revisions,omitempty"`
 	// Replaced lists the earlier versions whose buffers the offered topologies take over.
 	Replaced []string `json:"replaced,omitempty"`
-	// Upcoming lists the next versions of this home's topologies that the peer is to stage. Staged lists those of the peer that this site
-	// has staged.
+	// Upcoming lists the next versions of this home's topologies that the peer is to stage. Staged lists the peer's next versions that this
+	// site has staged.
 	Upcoming []string `json:"upcoming,omitempty"`
 	Staged   []string `json:"staged,omitempty"`
-	// Held has the peer's topologies that this site has admitted, and Refused the reasons for those that it has refused.
+	// Held has the peer's topologies that this site has admitted, and Refused the reason for each topology that this site has refused.
 	Held    map[string]Order  `json:"held,omitempty"`
 	Refused map[string]string `json:"refused,omitempty"`
-	// Drained has the Record.Drained of the held topologies, unless it is 0.
+	// Drained has, for each admitted topology, the number of the order for which this site's workers have no tuple left (Record.Drained),
+	// unless it is 0.
 	Drained map[string]int64 `json:"drained,omitempty"`
-	// Inheriting lists the held topologies that have Record.Inherits.
+	// Inheriting lists the admitted topologies for which this site can pass buffers and keyed states on to a next version
+	// (Record.Inherits).
 	Inheriting []string `json:"inheriting,omitempty"`
-	// Troubles has the Record.Trouble of the held topologies, unless it is zero.
+	// Troubles says, for each admitted topology whose new version is unhealthy in this site, what is wrong (Record.Trouble).
 	Troubles map[string]Trouble `json:"troubles,omitempty"`
 	// Placements, Flows, Keyed and Keeping cover all topologies of which both sites are members. Keyed is the reporting site's entry of
-	// Span.Keyed.
+	// Record.Keyed.
 	Placements map[string]Placement `json:"placements,omitempty"`
 	Flows      map[string][]Flow    `json:"flows,omitempty"`
 	Keyed      map[string][]string  `json:"keyed,omitempty"`
@@ -55,7 +57,8 @@ const (
 
 // Terms are what a site offers to one peer.
 type Terms struct {
-	// Protocol is that of the site's gateway. It is 0 if that or the gateway which has passed the terms on runs gust 0.5.0 or older.
+	// Protocol is the value of the constant Protocol in the site's gateway. It is 0 if that gateway, or a gateway that has relayed the
+	// terms, runs gust 0.5.0 or older.
 	Protocol int `json:"protocol,omitempty"`
 	// Run means that the site runs the peer's topologies. Standby is the site's gust.site.standby.
 	Run     bool   `json:"run"`
@@ -64,7 +67,7 @@ type Terms struct {
 	Workers int `json:"workers,omitempty"`
 	// Slots is the number of free slots. It is reported only while the site has a site part without tasks, and knows the number.
 	Slots *int `json:"free_slots,omitempty"`
-	// Room is nil unless the site schedules by resources and knows what it has left.
+	// Room is nil unless the site schedules by resources and knows its free memory and CPU.
 	Room *Room `json:"room,omitempty"`
 	// Spare is the additional load in cores that the site accepts under its contract with the peer, at Price for each core.
 	Spare float64 `json:"spare_cores"`
@@ -72,9 +75,9 @@ type Terms struct {
 	// TakeoverSecs is how long the site may be unreachable while a standby gateway replaces the active one. It is 0 in a site with one
 	// gateway.
 	TakeoverSecs int `json:"takeover_secs,omitempty"`
-	// Mirrors means that the site has a standby gateway configured, and runs a release that mirrors the active one's disk.
+	// Mirrors means that the site has a standby gateway configured, and runs a release that mirrors the active gateway's disk.
 	Mirrors bool `json:"mirrors,omitempty"`
-	// Unsynced means that one of the site's gateways is away or behind, and so may have tuples that the active one lacks.
+	// Unsynced means that one of the site's gateways is unreachable or behind, and so may have tuples that the active gateway lacks.
 	Unsynced bool `json:"unsynced,omitempty"`
 }
 
@@ -121,7 +124,7 @@ func ViewFor(here, peer string, records []Record) View {
 // Verb is what a Step does.
 type Verb string
 
-// The steps.
+// These are the verbs of steps.
 const (
 	Admit  Verb = "admit"  // fetch the site part and run it
 	Renew  Verb = "renew"  // fetch the blobs and credentials that have changed
@@ -151,7 +154,7 @@ type Step struct {
 	Order Order  `json:"order"`
 	// Placement is the peer's placement in a Follow, and the next placement in a Place.
 	Placement Placement `json:"placement,omitzero"`
-	// Keyed are the components of a Note.
+	// Keyed is set in a Note step, and lists the components that have keyed state at the peer.
 	Keyed []string `json:"keyed,omitempty"`
 	// Notice is the event of a RecordNotice.
 	Notice Notice `json:"notice,omitzero"`
@@ -201,8 +204,8 @@ func Reconcile(here, peer string, records []Record, theirs View, mayGiveOrders b
 	return steps
 }
 
-// endedFor returns the kill order that a member gives its own site part on behalf of the home. It has no number, and the home does not obey
-// it.
+// endedFor returns the kill order that a member gives its own site part on behalf of the home. The order has no number, and the home does
+// not obey it.
 func endedFor(home string) Order {
 	return Order{Site: home, Kill: &storm.KillOptions{WaitSecs: new(int32)}}
 }

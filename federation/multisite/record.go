@@ -20,7 +20,8 @@ const NodePrefix = "site:"
 // IsSiteNode reports whether a node of an assignment stands for another site instead of a supervisor.
 func IsSiteNode(node string) bool { return strings.HasPrefix(node, NodePrefix) }
 
-// Description counts the releases that have added to what a Record says of its topology's code.
+// Description is the version of what a Record says about its topology's code: the fields Cycles, Receivers and Windows. A release that adds
+// to this description raises it.
 const Description = 1
 
 // Record is one site's record of a multi-site topology.
@@ -44,7 +45,7 @@ type Record struct {
 	// Bytes is the size of the delivered files.
 	Revision int64 `json:"revision,omitempty"`
 	Bytes    int64 `json:"bytes,omitempty"`
-	// Name and Owner identify the topology's keyed states in this site. Copy says how they are replicated to this site's standby.
+	// Name and Owner identify the topology's keyed states in this site. Copy says how the states are replicated to this site's standby.
 	Name  string          `json:"name,omitempty"`
 	Owner string          `json:"owner,omitempty"`
 	Copy  ReplicationMode `json:"copy,omitempty"`
@@ -52,7 +53,8 @@ type Record struct {
 	Answered *Answered `json:"answered,omitempty"`
 	// Drained is the Number of the order for which this site's workers have no tuple left; see Order.Draining.
 	Drained int64 `json:"drained,omitempty"`
-	// Judged is set in a member while it watches its workers for the home's verdict on an update. Trouble is what it has found.
+	// Judged is set in a member while it watches its workers for the home's verdict on an update. Trouble is the fault that the member has
+	// found.
 	Judged  bool    `json:"judged,omitempty"`
 	Trouble Trouble `json:"trouble,omitzero"`
 	// Versions is set in a member, and is the SitePart.Versions with which it has admitted the topology.
@@ -63,13 +65,14 @@ type Record struct {
 	Cycles []Cycle `json:"cycles,omitempty"`
 	// Receivers has the bolts that subscribe to each of the user's components. A Nimbus up to gust 0.5.0 leaves it empty.
 	Receivers map[string][]string `json:"receivers,omitempty"`
-	// Windows has the topology's time windows. Described is the value of Description in the Nimbus that has filled in these three fields.
+	// Windows has the topology's time windows. Described is the value of Description in the Nimbus that has filled in Cycles, Receivers and
+	// Windows.
 	Windows   Windows `json:"windows,omitzero"`
 	Described int     `json:"described,omitempty"`
 	// Faults is set in a member, and has the problems that keep its workers from running.
 	Faults []Fault `json:"faults,omitempty"`
 	// Succession is set if the topology has replaced an earlier version. Conversion is set in a member until it has fitted its keyed states
-	// to this one. Inherits says that this site's Nimbus knows both, which those up to gust 0.3.0 do not.
+	// to the new version. Inherits says that this site's Nimbus knows both fields, which a Nimbus up to gust 0.3.0 does not.
 	Succession *Succession `json:"succession,omitempty"`
 	Conversion *Conversion `json:"conversion,omitempty"`
 	Inherits   bool        `json:"inherits,omitempty"`
@@ -100,7 +103,8 @@ func (s Record) NodeOf(site string) string {
 // Order is the state that operators want a topology to have. It accumulates all their commands, so a site that was unreachable needs only
 // the latest Order to catch up.
 type Order struct {
-	// Number is the time of the order in milliseconds since 1970, but always above that of the previous order. Site is where it was given.
+	// Number is the time of the order in milliseconds since 1970, but always above the previous order's Number. Site is where the order was
+	// given.
 	Number int64  `json:"number"`
 	Site   string `json:"site"`
 
@@ -110,7 +114,7 @@ type Order struct {
 	Replaced bool `json:"replaced,omitempty"`
 	// Draining means that the spouts are deactivated for an update, and that the members report when their tuples are done.
 	Draining bool `json:"draining,omitempty"`
-	// Rebalance merges all rebalances so far. Rebalanced is the Number of the order that contained the last one.
+	// Rebalance merges all rebalances so far. Rebalanced is the Number of the order that contained the last rebalance.
 	Rebalance  *storm.RebalanceOptions `json:"rebalance,omitempty"`
 	Rebalanced int64                   `json:"rebalanced,omitempty"`
 	Levels     *storm.LogConfig        `json:"levels,omitempty"`

@@ -17,7 +17,7 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// Broadcast is an input with an all grouping whose tuples the gateways copy to each region of the bolt To, if that is regional.
+// Broadcast is an input with an all grouping whose tuples the gateways copy to each region of the bolt To, if To is regional.
 type Broadcast struct {
 	From   string `json:"from"`
 	Stream string `json:"stream"`
@@ -30,8 +30,8 @@ func isListedRegional(conf config.Conf, id string) bool {
 	return slices.Contains(listed, id) || slices.Contains(listed, strings.TrimSuffix(id, topology.HelpersSuffix))
 }
 
-// BroadcastStreams returns the streams of a submitted topology that lead from a divided component to one in several regions. site is
-// the conf of the home site.
+// BroadcastStreams returns the streams of a submitted topology that lead from a divided component to a regional bolt with several regions.
+// site is the conf of the home site.
 func BroadcastStreams(conf, site config.Conf, user *storm.StormTopology) (streams []storm.GlobalStreamId) {
 	requested, _ := requestedSitesOf(conf, site) // FirstPlacement reports the error.
 	for _, in := range InputsOf(user) {
@@ -131,7 +131,8 @@ func (p Plan) checkInput(in Input, bolt *storm.Bolt) error {
 	return nil
 }
 
-// checkLocalInput covers an input between two regional components, whose tuples stay in their site.
+// checkLocalInput checks an input between two regional components. Its tuples stay in their site, so the bolt must run in each region of
+// the sender.
 func (p Placement) checkLocalInput(in Input) error {
 	for _, site := range p.Regions[in.From] {
 		if !slices.Contains(p.Regions[in.To], site) {
@@ -142,7 +143,8 @@ func (p Placement) checkLocalInput(in Input) error {
 	return nil
 }
 
-// checkCentralInput refuses those of Storm's bolts that tell their senders apart by task id, which all regions share.
+// checkCentralInput checks an input from a regional component to a divided bolt. It refuses the Storm bolts that tell their senders apart
+// by task id, because all regions use the same task ids.
 func checkCentralInput(in Input, bolt *storm.Bolt) error {
 	reasons := map[string]string{
 		"org.apache.storm.coordination.CoordinatedBolt":          "counts the tasks that send to it",
@@ -157,13 +159,14 @@ func checkCentralInput(in Input, bolt *storm.Bolt) error {
 	return nil
 }
 
-// checkBroadcast covers an input that leads from a divided component to a regional one.
+// checkBroadcast checks an input from a divided component to a regional bolt. The input needs an all grouping, and the topology's code must
+// have been set up for the placement's number of regions.
 func (p Plan) checkBroadcast(in Input) error {
 	if in.Grouping != "all" {
 		return fmt.Errorf("the regional bolt %s reads %s with the grouping %s, which chooses no region; only an all grouping can lead into regions, "+
 			"so add %[2]s to %[4]s, or remove %[1]s from it", in.To, in.From, in.Grouping, config.GustTopologyRegional)
 	}
-	// A rollback keeps the code of its version, but may have to give it the sites of the running one.
+	// A rollback keeps the code of its version, but may have to give it the sites of the running version.
 	copied := slices.Contains(p.Broadcasts, Broadcast{From: in.From, Stream: in.Stream, To: in.To})
 	lacksCopies := !copied && len(p.Placement.Regions[in.To]) > 1
 	lacksGateway := copied && len(p.Placement.Members) == 1

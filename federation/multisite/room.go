@@ -10,15 +10,15 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// Room is the sum of what a site's supervisors have not assigned to workers.
+// Room is the sum of the memory and CPU that a site's supervisors have not assigned to workers.
 type Room struct {
 	MemoryMB float64 `json:"memory_mb"`
 	// CPU is in percent of a core.
 	CPU float64 `json:"cpu"`
 }
 
-// Lacks says what is missing for the tasks of a slide, or returns "". requests and executors have what one executor of each component
-// asks for, and their numbers. A nil Room lacks nothing.
+// Lacks says which resource the target site lacks for the tasks of a slide, or returns "". requests has the resources that one executor of
+// each component asks for, and executors has each component's number of executors. A nil Room lacks nothing.
 func (r *Room) Lacks(p Plan, s Slide, requests topology.Requests, executors map[string]int32) string {
 	if r == nil {
 		return ""

@@ -15,7 +15,7 @@ import (
 // Policy says which tuples are dropped when an outbound buffer is full.
 type Policy string
 
-// The policies.
+// These are the policies that gust.shed accepts.
 const (
 	Newest Policy = "newest" // drop the arriving tuples
 	Oldest Policy = "oldest" // drop the tuples that have waited longest
@@ -30,7 +30,7 @@ type Shed struct {
 	Policy    Policy `json:"policy"`
 }
 
-// Name is component/stream.
+// Name returns the name of the rule's stream, in the form component/stream.
 func (s Shed) Name() string { return s.Component + "/" + s.Stream }
 
 func (p Plan) shedOf(given config.Conf) (all []Shed, _ error) {

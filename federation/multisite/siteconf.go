@@ -2,8 +2,8 @@
 
 // This file gives each site its own values of a topology's conf keys.
 //
-// The home stores the conf with its own values, so that its workers and its supervisors need to know nothing of this. It keeps the values
-// that it has replaced, and computes from them the conf that each member gets.
+// The home stores the conf with its own values, so that its workers and its supervisors need to know nothing of other sites' values. The
+// home keeps the values that it has replaced, and computes from them the conf that each member gets.
 
 package multisite
 
@@ -19,7 +19,7 @@ import (
 	"github.com/gust-stream/gust/internal/kafkaspout"
 )
 
-// varyingKeys returns the keys of Storm and gust that may differ between sites. The others decide about task ids, the wire format or
+// varyingKeys returns the keys of Storm and gust that may differ between sites. The other keys decide about task ids, the wire format or
 // scheduling, or belong to a site's operator.
 func varyingKeys() []string {
 	return []string{
@@ -85,8 +85,8 @@ func OwnKafkaSettings(submitted, site config.Conf) config.Conf {
 	return submitted.Map(config.GustKafkaSpouts)
 }
 
-// ConfAtHome returns a submitted conf with the keys that it has for the site to which it was submitted, whose conf is site. It notes the
-// values that it has replaced, each as a list that is empty if the key was not set.
+// ConfAtHome returns a submitted conf with the home site's entry of gust.topology.site.conf applied. site is the home's own conf. The
+// result also records the replaced values, each as a list that is empty if the key was not set.
 func ConfAtHome(submitted, site config.Conf) config.Conf {
 	common := config.Merge(submitted, nil)
 	delete(common, config.GustTopologySiteConfReplaced)
@@ -95,7 +95,7 @@ func ConfAtHome(submitted, site config.Conf) config.Conf {
 	}
 	entry := entryOf(config.Merge(site, common), site.String(config.GustSiteName, ""))
 	keys := entry.Keys()
-	if Wanted(config.Merge(site, common)) && site.Has(config.GustKafkaSpouts) { // SetKafkaSettings adds those of the site.
+	if Wanted(config.Merge(site, common)) && site.Has(config.GustKafkaSpouts) { // SetKafkaSettings adds the site's settings.
 		keys = append(keys, config.GustKafkaSpouts)
 	}
 	replaced := map[string]any{}
@@ -112,8 +112,8 @@ func ConfAtHome(submitted, site config.Conf) config.Conf {
 	return own
 }
 
-// SetKafkaSettings sets gust.kafka.spouts in a conf that is about to be stored, from the site's conf and the topology's own. It leaves out
-// what concerns none of the topology's Kafka spouts.
+// SetKafkaSettings sets gust.kafka.spouts in a conf that is about to be stored, from the site's conf and the topology's own conf. It leaves
+// out the settings that concern none of the topology's Kafka spouts.
 func SetKafkaSettings(stored, site, own config.Conf, kafkaSpouts []string) {
 	settings := kafkaspout.Only(kafkaspout.Merge(site.Map(config.GustKafkaSpouts), own.Map(config.GustKafkaSpouts)), kafkaSpouts)
 	delete(stored, config.GustKafkaSpouts)
@@ -122,7 +122,8 @@ func SetKafkaSettings(stored, site, own config.Conf, kafkaSpouts []string) {
 	}
 }
 
-// ShippedTo is Shipped for the home, whose conf is site. The result has the keys of one member, and none of any other site.
+// ShippedTo returns the conf that the home sends to one member: the result of Shipped, with that member's entry of gust.topology.site.conf
+// applied and without the values of any other site. site is the home's own conf.
 func ShippedTo(member string, stored, site config.Conf) config.Conf {
 	common := maps.Clone(stored)
 	for key, noted := range stored.Map(config.GustTopologySiteConfReplaced) {

@@ -28,7 +28,7 @@ const (
 	MaxFile = 2 << 30
 )
 
-// SitePart is a site part: a topology as its home sends it to one member.
+// SitePart is a topology as its home sends it to one member.
 type SitePart struct {
 	// Conf is the normalized conf, filtered by Shipped.
 	Conf json.RawMessage `json:"conf"`
@@ -39,10 +39,10 @@ type SitePart struct {
 	Judged bool `json:"judged,omitempty"`
 	// Versions is the topology's history, and is empty if the topology has never been updated.
 	Versions []Version `json:"versions,omitempty"`
-	// Succession and Conversion become those of the member's Record.
+	// The member copies Succession and Conversion into its Record.
 	Succession *Succession `json:"succession,omitempty"`
 	Conversion *Conversion `json:"conversion,omitempty"`
-	// Revision is the home's Record.Revision. Files and Credentials are at least as new as it.
+	// Revision is the home's Record.Revision. Files and Credentials are at least as new as that revision.
 	Revision int64  `json:"revision"`
 	Files    []File `json:"files"`
 	// Digests has the SHA-256 of each file, in hexadecimal. It is empty if the home runs gust 0.5.0 or older.

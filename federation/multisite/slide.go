@@ -24,12 +24,12 @@ type Slide struct {
 	Component string `json:"component,omitempty"`
 	From      string `json:"from,omitempty"`
 	To        string `json:"to"`
-	// If Tasks is above 0, the slide is a split: only this many tasks move. Those that a failover has taken from To come first, and
-	// then those with the highest ids.
+	// If Tasks is above 0, the slide is a split: only this many tasks move. The tasks that a failover has taken from To come first, and
+	// then the tasks with the highest ids.
 	Tasks int `json:"tasks,omitempty"`
 	// Why is the reason that gust events shows, as a clause.
 	Why string `json:"why,omitempty"`
-	// Failover is set by a gateway that has found From lost. A slide from a site that Nimbus knows to be unreachable is one too.
+	// Failover is set by a gateway that has found From lost. A slide from a site that Nimbus knows to be unreachable is a failover too.
 	Failover bool `json:"failover,omitempty"`
 	// DryRun computes the result without storing it.
 	DryRun bool `json:"dry_run,omitempty"`
@@ -42,7 +42,8 @@ type Slide struct {
 	// Away lists the sites that the deciding site cannot reach, and Copies has the replicas in site To. Nimbus fills both in.
 	Away   []string          `json:"-"`
 	Copies map[int32]Replica `json:"-"`
-	// NoRoom is set by Nimbus if its quota does not let the home's standby take over. That still ends a slide of the home.
+	// NoRoom is set by Nimbus if its quota does not let the home's standby take over. The standby then still ends a slide that the home has
+	// begun.
 	NoRoom bool `json:"-"`
 }
 
@@ -156,7 +157,8 @@ func (p Placement) byTask(c Component) []string {
 	return sites
 }
 
-// shortest turns the result of byTask into an entry of Placement.Sites.
+// shortest turns a list with the site of each task into an entry of Placement.Sites. If all tasks run in one site, the entry names that
+// site only once.
 func shortest(sites []string) []string {
 	if len(sortedUnion(sites)) == 1 {
 		return sites[:1]
@@ -164,7 +166,7 @@ func shortest(sites []string) []string {
 	return sites
 }
 
-// Follow returns the placement that the site here adopts when a peer reports its own, and whether it adopts one.
+// Follow returns the placement that the site here adopts when a peer reports the placement theirs, and whether the site adopts any.
 func (s Record) Follow(here, peer string, theirs Placement) (Placement, bool) {
 	if next, ok := s.missedCompletion(here, peer, theirs); ok {
 		return next, true
@@ -199,7 +201,8 @@ func (s Record) Follow(here, peer string, theirs Placement) (Placement, bool) {
 	return next, true
 }
 
-// maxAhead limits how far a takeover's version may be ahead of the known one, so that the standby cannot exhaust the counters.
+// maxAhead limits how far a takeover's version may be ahead of the version that this site knows, so that the standby cannot exhaust the
+// counters.
 const maxAhead = 1 << 10
 
 // isPlausibleTakeover reports whether a placement can be the result of a takeover. The check is partial, because the takeover may build on changes of

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// words is at home in eu, whose standby is us.
+// words returns the record of a topology whose home is eu, whose standby is us.
 func words() Record {
 	return Record{ID: "words", Home: "eu", Plan: Plan{
 		Components: []Component{{ID: "__acker", First: 1, Last: 1}, {ID: "count", First: 2, Last: 5}, {ID: "spout", First: 6, Last: 7}},

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file defines how the members get the files of a topology's next version while the running one still works.
+// This file defines how the members get the files of a topology's next version while the running version still works.
 //
 // The home announces the version in its record. Each site of that version fetches its site part as if to admit it, and its Nimbus checks
 // the part and keeps the files. That is called staging. Files are identified by their content, so none is sent that a site already has.
@@ -15,7 +15,7 @@ const maxUpcoming = 64
 // Upcoming is the version that is about to replace a topology.
 type Upcoming struct {
 	ID string `json:"id"`
-	// Members are those of its first placement.
+	// Members are the member sites of the upcoming version's first placement.
 	Members []string `json:"members"`
 }
 
@@ -31,7 +31,7 @@ type Staging struct {
 	Refused string `json:"refused,omitempty"`
 }
 
-// StagingSteps returns the steps for the upcoming versions in a peer's view that are not among those already staged.
+// StagingSteps returns a Stage step for each upcoming version in a peer's view whose id is not in staged.
 func StagingSteps(peer string, theirs View, staged []string) (steps []Step) {
 	for _, id := range theirs.Upcoming[:min(len(theirs.Upcoming), maxUpcoming)] {
 		if !slices.Contains(staged, id) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file decides how keyed state changes sites. The new site always has a replica before the task arrives: a slide creates one, and a
-// failover uses the standby's. Package remotereplica carries the decisions out.
+// This file decides how keyed state changes sites. The new site always has a replica before the task arrives: a slide creates the replica,
+// and a failover uses the standby's replica. Package remotereplica carries the decisions out.
 
 package multisite
 
@@ -31,7 +31,7 @@ type ReplicationMode string
 // The values of gust.state.standby; none is "".
 const (
 	Lag  ReplicationMode = "lag"  // commits wait for the replica as long as it keeps up
-	Wait ReplicationMode = "wait" // commits always wait for it
+	Wait ReplicationMode = "wait" // commits always wait for the replica
 )
 
 // ReplicationModeOf returns the mode that a topology's conf sets.
@@ -46,15 +46,15 @@ func ReplicationModeOf(conf config.Conf) ReplicationMode {
 // has the empty version.
 type Arrival struct {
 	Version string `json:"version"`
-	// Of is the placement epoch from whose replicas the task's states start. Those in States must have a replica, and others start empty if
-	// they have none.
+	// Of is the placement epoch from whose replicas the task's states start. Each state that States lists must have a replica. Any other
+	// state starts empty if it has no replica.
 	Of     string   `json:"of,omitempty"`
 	States []string `json:"states,omitempty"`
 }
 
-// AnnouncedSlide is an announced slide. Sites and Why are those of the placement that will complete it. During the initial replication, which can
-// be long, the replicas may lag. Only in the short synchronous phase do commits depend on the target site. The package comment lists the
-// steps.
+// AnnouncedSlide is a slide whose tasks wait until their keyed states are replicated to the site To. Sites and Why are the values for the
+// placement that will complete the slide. During the initial replication, which can be long, the replicas may lag. Only in the short
+// synchronous phase do commits depend on the target site. The package comment lists the steps.
 type AnnouncedSlide struct {
 	To    string              `json:"to"`
 	Sites map[string][]string `json:"sites"`
@@ -72,8 +72,8 @@ type Replica struct {
 	States   []string `json:"states"`
 	Whole    bool     `json:"whole"`
 	BehindMs int64    `json:"behind_ms"`
-	// Promised is the version of the announcement under which the replicas were in sync. If it is that of the synchronous phase, they
-	// have every commit that the primary answers.
+	// Promised is the version of the announcement under which the replicas were in sync. If it is the version of the synchronous phase, the
+	// replicas have every commit that the primary answers.
 	Promised string `json:"promised,omitempty"`
 	// Why is the reason why a replica cannot be stored. Rivals are the replicas that the task's current states may not replace.
 	Why    string  `json:"why,omitempty"`
@@ -84,7 +84,7 @@ type Replica struct {
 type Keeping struct {
 	// Wish means that the member has keyed states, and wants them replicated to its standby.
 	Wish bool `json:"wish,omitempty"`
-	// Awaits is the standby for which its commits wait although it cannot reach that site, or "".
+	// Awaits is the standby for which the member's commits wait although the member cannot reach that site, or "".
 	Awaits string            `json:"awaits,omitempty"`
 	Copies map[int32]Replica `json:"copies,omitempty"`
 	// Why is the reason why the member cannot transfer any keyed state.
@@ -97,8 +97,8 @@ type Keeping struct {
 // Want is a replica that a state must have in another site.
 type Want struct {
 	Site string
-	// Wait means that commits wait for the replica without a time limit. Promise is the version of the announcement that needs it, or
-	// empty.
+	// Wait means that commits wait for the replica without a time limit. Promise is the version of the announcement that needs the replica,
+	// or empty.
 	Wait    bool
 	Promise string
 }
@@ -205,7 +205,7 @@ func (p Plan) moves(next Placement) (all []move) {
 	return all
 }
 
-// arrive records in next that a task arrives with these states.
+// arrive records in next that a task arrives in its new site with the given states.
 func (p Plan) arrive(next *Placement, task int32, states []string) {
 	next.Came[task] = Arrival{Version: next.Version(), Of: p.Placement.Came[task].Version, States: states}
 }
@@ -278,7 +278,7 @@ func hasAll(have, needed []string) bool {
 	return !slices.ContainsFunc(needed, func(state string) bool { return !slices.Contains(have, state) })
 }
 
-// checkStates is the part of Check that covers arrivals, standbys and the announced slide.
+// checkStates returns an error if the placement's arrivals, standbys, routing version or announced slide are malformed.
 func (p Plan) checkStates(checkName func(string) error) error {
 	at := p.Placement
 	for task, a := range at.Came {
@@ -291,7 +291,7 @@ func (p Plan) checkStates(checkName func(string) error) error {
 			return fmt.Errorf("the standby of site %.100q is malformed", site)
 		}
 	}
-	if at.Routes() != at.Version() && !at.isEarlier(at.Routes()) { // it becomes a directory name
+	if at.Routes() != at.Version() && !at.isEarlier(at.Routes()) { // the routing version becomes a directory name
 		return fmt.Errorf("the routing version %.30q is not a placement version before %s", at.Routes(), at.Version())
 	}
 	if at.Bringing == nil {

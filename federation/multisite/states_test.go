@@ -17,7 +17,7 @@ func keyedWords() Record {
 	return s
 }
 
-// copied are the views when the state of task 5 has caught up in eu.
+// copied returns the sites' views when the state of task 5 has caught up in eu.
 func copied(s Record) map[string]View {
 	views, at := map[string]View{}, s.Plan.Placement
 	for site, k := range map[string]Keeping{

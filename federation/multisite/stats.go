@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file defines the statistics that a site gives the other members of a topology, and validates those that it receives.
+// This file defines the statistics that a site gives the other members of a topology, and validates the statistics that it receives.
 
 package multisite
 
@@ -22,7 +22,8 @@ const (
 	// maxWorkers is the number of workers in one site, and maxName the bytes in a worker's host name or supervisor id.
 	maxWorkers = 1000
 	maxName    = 100
-	// The newest maxErrors of each component are kept. Each has at most maxError characters, and all together maxErrorBytes.
+	// The newest maxErrors of each component are kept. Each error has at most maxError characters, and all errors together have at most
+	// maxErrorBytes.
 	maxErrors     = 3
 	maxError      = 2000
 	maxErrorBytes = 128 << 10
@@ -39,15 +40,15 @@ type Stats struct {
 	Errors map[string][]*storm.ErrorInfo `json:"errors,omitempty"`
 	// Partial means that workers or heartbeats were left out because of the limits.
 	Partial bool `json:"partial,omitempty"`
-	// Taken is when the storing site received them, by its own clock, in milliseconds since 1970.
+	// Taken is when the storing site received the statistics, by its own clock, in milliseconds since 1970.
 	Taken int64 `json:"taken,omitempty"`
-	// Placement is the version of the placement against which Believe checked them.
+	// Placement is the version of the placement against which Believe checked the statistics.
 	Placement string `json:"placement,omitempty"`
 }
 
 // Heard says how current this site's Stats of another site are.
 type Heard struct {
-	// Time is when that site last gave or confirmed them, by this site's clock, in milliseconds since 1970; 0 is never.
+	// Time is when that site last gave or confirmed its statistics, by this site's clock, in milliseconds since 1970; 0 is never.
 	Time    int64 `json:"time"`
 	Partial bool  `json:"partial,omitempty"`
 }
@@ -63,20 +64,20 @@ type SiteWorker struct {
 	OnHeap  float64 `json:"on_heap"`
 	OffHeap float64 `json:"off_heap"`
 	CPU     float64 `json:"cpu"`
-	// Beat is the heartbeat as it is stored in the cluster state. Written identifies it within its site, and is higher for a later one.
-	// Zero means that there is none.
+	// Beat is the heartbeat as it is stored in the cluster state. Written identifies the heartbeat within its site, and is higher for a
+	// later heartbeat. It is 0 if the worker has no heartbeat.
 	Beat    []byte `json:"beat,omitempty"`
 	Written int64  `json:"written,omitempty"`
 }
 
-// StatsQuestion asks a site for its Stats, and says which ones the caller already has.
+// StatsQuestion asks a site for its Stats, and says which version and which heartbeats the caller already has.
 type StatsQuestion struct {
 	ID      string `json:"id"`
 	Version string `json:"version,omitempty"`
 	Written int64  `json:"written,omitempty"`
 }
 
-// Question returns the question of a site that already has s.
+// Question returns the request for a topology's statistics from a site that already has the statistics s.
 func (s Stats) Question(id string) StatsQuestion {
 	q := StatsQuestion{ID: id, Version: s.Version}
 	for _, w := range s.Workers {
@@ -85,7 +86,7 @@ func (s Stats) Question(id string) StatsQuestion {
 	return q
 }
 
-// Answer returns s without what the caller already has. It is only the version if nothing has changed, and repeats no heartbeat.
+// Answer returns s without what the caller already has. The result has only the version if nothing has changed, and repeats no heartbeat.
 func (s Stats) Answer(q StatsQuestion) Stats {
 	if q.Version == s.Version {
 		return Stats{Version: s.Version}
@@ -99,8 +100,8 @@ func (s Stats) Answer(q StatsQuestion) Stats {
 	return s
 }
 
-// Complete fills in the heartbeats that an Answer has left out, from s. If s lacks one, ok is false and the caller must ask again from
-// scratch.
+// Complete fills in the heartbeats that an Answer has left out, from s. If s lacks one of these heartbeats, ok is false and the caller must
+// ask again from scratch.
 func (s Stats) Complete(answer Stats) (whole Stats, ok bool) {
 	beats := map[int64][]byte{}
 	for _, w := range s.Workers {

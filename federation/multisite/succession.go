@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file decides how the tuples that were buffered for one version of a topology reach the next one.
+// This file decides how the tuples that were buffered for one version of a topology reach the next version.
 //
-// A buffered tuple names its tasks and its stream by numbers, which differ between versions. Each version therefore knows the wiring of
-// the earlier ones that may have left tuples behind, and matches their edges with its own by name.
+// A buffered tuple names its tasks and its stream by numbers, which differ between versions. Each version therefore knows the wiring of the
+// earlier versions that may have left tuples behind, and matches their edges with its own by name.
 
 package multisite
 
@@ -22,10 +22,10 @@ import (
 // MaxEarlier limits the earlier versions of a Succession. The buffers of a version that is left out stay on their disks.
 const MaxEarlier = 32
 
-// Succession is what a version of a topology needs to take over the buffers of earlier ones.
+// Succession is what a version of a topology needs to take over the buffers of earlier versions.
 type Succession struct {
 	Current Wiring `json:"current"`
-	// Earlier has the oldest version first. Its components have the names that they have in the current one.
+	// Earlier has the oldest version first. The components in Earlier already have the names that they have in the current version.
 	Earlier []Wiring `json:"earlier"`
 }
 
@@ -61,15 +61,16 @@ type Edge struct {
 	// Grouping is a topology.GroupingName. Keys has the positions of the fields of a fields grouping.
 	Grouping string `json:"grouping"`
 	Keys     []int  `json:"keys,omitempty"`
-	// Regions has those of To. A buffered tuple names its region by an index into them.
+	// Regions has the regions of the bolt To. A buffered tuple names its region by an index into this list.
 	Regions []string `json:"regions,omitempty"`
 }
 
 // Conversion tells a member how to fit its keyed states to a new version.
 type Conversion struct {
-	// Renamed has the new name of each component that has one.
+	// Renamed has the new name of each renamed component.
 	Renamed map[string]string `json:"renamed,omitempty"`
-	// Restores is the number of the version to which a rollback returns, or 0. Automatic means that no other version would follow it.
+	// Restores is the number of the version to which a rollback returns, or 0. Automatic means that gust has begun the rollback itself,
+	// after a failed update (update.Reverted).
 	Restores  int  `json:"restores,omitempty"`
 	Automatic bool `json:"automatic,omitempty"`
 }
@@ -159,8 +160,8 @@ func (w Wiring) Continuation(old Edge) (next Edge, regroup bool, _ error) {
 	return next, false, fmt.Errorf("%s has another grouping or number of tasks, and a gateway cannot apply the grouping %s", old.To.ID, next.Grouping)
 }
 
-// Misfit returns why w could not take all tuples that gateways may have buffered for the version old, whose placement is at. renamed has
-// the names that its components have in w.
+// Misfit returns an error if w lacks an edge for tuples that gateways may have buffered for the version old, whose placement is at. renamed
+// maps the names of old's components to their names in w.
 func (w Wiring) Misfit(old Wiring, at Placement, renamed map[string]string) error {
 	for i, e := range old.Renamed(renamed).Edges {
 		buffered := at.Crosses(old.Edges[i].From.ID, old.Edges[i].To.ID) || at.After(Placement{})
@@ -182,7 +183,7 @@ func (s *Succession) IDs() (ids []string) {
 	return ids
 }
 
-// Check refuses a succession that would not be safe to use. isVersion reports whether an id can be that of an earlier version, and thus
+// Check refuses a succession that would not be safe to use. isVersion reports whether an id can belong to an earlier version, and thus
 // names a directory that the topology may read. s may be nil.
 func (s *Succession) Check(isVersion func(id string) bool) error {
 	if s == nil {
@@ -207,8 +208,8 @@ func (s *Succession) Check(isVersion func(id string) bool) error {
 	return nil
 }
 
-// Inheriting returns the first placement of a version for which the given members of the plan old may still have tuples. They stay
-// members, and may send the tuples of the components that they have run. renamed has the components' new names.
+// Inheriting returns the first placement of a new version, given the members that may still have buffered tuples of the previous version's
+// plan old. These sites stay members, and may send the tuples of the components that they have run. renamed has the components' new names.
 func (p Plan) Inheriting(old Plan, members []string, renamed map[string]string) Placement {
 	next := p.Placement
 	next.Number++

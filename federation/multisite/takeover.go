@@ -10,8 +10,8 @@ import (
 	"slices"
 )
 
-// strandedTasks returns the tasks with known state that a takeover neither leaves in place nor starts from their replicas. The from of each is
-// its site in this plan.
+// strandedTasks returns the tasks with known state that a takeover neither leaves in place nor starts from their replicas. Each result's
+// field from is the task's site in this plan.
 func (p Plan) strandedTasks(theirs Placement) (all []move) {
 	ours := p.Placement
 	for _, c := range p.Components {
@@ -28,8 +28,8 @@ func (p Plan) strandedTasks(theirs Placement) (all []move) {
 }
 
 // wouldLoseState reports whether a member must refuse a takeover that would lose keyed state. If the takeover builds on changes of the home
-// that the member has missed, the member can check only its own tasks. None of those can have left with its state, unless a slide had
-// reached its synchronous phase.
+// that the member has missed, the member can check only its own tasks. None of its own tasks can have left with its state, unless a slide
+// had reached its synchronous phase.
 func (p Plan) wouldLoseState(here string, theirs Placement) bool {
 	ours := p.Placement
 	return slices.ContainsFunc(p.strandedTasks(theirs), func(m move) bool {
@@ -38,8 +38,8 @@ func (p Plan) wouldLoseState(here string, theirs Placement) bool {
 	})
 }
 
-// keepStates corrects a takeover by putting back the tasks whose newest states it does not know of. The home may have moved them to a
-// standby while the two sites could not reach each other.
+// keepStates corrects a takeover by putting back the tasks whose newest states the home's standby did not know of. The home may have moved
+// the tasks to a standby while the two sites could not reach each other.
 func (p Plan) keepStates(theirs Placement) (next Placement, changed bool) {
 	stranded := p.strandedTasks(theirs)
 	if stranded == nil {
@@ -64,9 +64,9 @@ func (p Plan) keepStates(theirs Placement) (next Placement, changed bool) {
 	return next, true
 }
 
-// WithoutLostHome returns the placement by which the site here stops replicating to the home whose tasks it has taken over, and whether
-// that is due. configuredStandby is its gust.site.standby. Only the home assigns standbys, so commits would otherwise wait until it returns. The
-// caller must have found the home unreachable.
+// WithoutLostHome returns the placement by which the site here stops replicating to the home whose tasks it has taken over, and whether the
+// placement is to be stored. configuredStandby is gust.site.standby in the site here. Only the home assigns standbys, so commits would
+// otherwise wait until the home returns. The caller must have found the home unreachable.
 func (s Record) WithoutLostHome(here, configuredStandby string) (Placement, bool) {
 	at := s.Plan.Placement
 	tookOver := here == at.Deputy && at.Term > 0 && at.Bringing == nil && !at.hasMovable(s.Home)

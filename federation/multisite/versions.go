@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has what a member knows of the versions of a topology. Who made them and what they changed stays in the home.
+// This file has what a member knows of the versions of a topology. Who made the versions and what they changed stays in the home.
 
 package multisite
 
@@ -18,7 +18,7 @@ type Version struct {
 	Status   string `json:"status"`
 }
 
-// LimitVersions returns the end of a peer's history, at a size that is safe to store.
+// LimitVersions returns the newest maxVersions of a peer's version history, with their texts truncated to a size that is safe to store.
 func LimitVersions(all []Version) (kept []Version) {
 	for _, v := range all[max(len(all)-maxVersions, 0):] {
 		v.Kind = fmt.Sprintf("%.30s", v.Kind)
