@@ -190,8 +190,17 @@ func TestShedding(t *testing.T) {
 		f := eu.Flow("us")
 		eu.far.Store(us)
 		got := arrived(t, us, all-f.Shed["spout/default"])
-		if f.Blocked || f.Waiting > 2*smallBuffer || !slices.IsSorted(got) || !right(got[0], got[len(got)-1], len(got)) {
-			t.Errorf("%s: %+v, and these came: %v", policy, f, got)
+		if f.Blocked {
+			t.Errorf("%s: the channel causes back-pressure although it may shed: %+v", policy, f)
+		}
+		if f.Waiting > 2*smallBuffer {
+			t.Errorf("%s: %d bytes wait, want at most %d", policy, f.Waiting, 2*smallBuffer)
+		}
+		if !slices.IsSorted(got) {
+			t.Errorf("%s: the tuples arrived out of order: %v", policy, got)
+		}
+		if !right(got[0], got[len(got)-1], len(got)) {
+			t.Errorf("%s: the wrong tuples were shed, and these arrived: %v", policy, got)
 		}
 	}
 }

@@ -46,8 +46,15 @@ func TestAFullCycleStopsItsSpoutsAndNotItsBolts(t *testing.T) {
 	eu.emit(t, 3, 100, 101)
 	must(t, write(eu.conn, (&wireTuple{task: 3, source: 4, stream: 2, values: make([]byte, 1004)}).appendFrame(nil, underWay, 1)))
 	often.Until(t, "the ack of the tuple that is under way", func() bool { return acked(underWay) })
-	if f := eu.Flow("us"); acked(100) || !f.Congested || !f.Blocked {
-		t.Errorf("the spout's tuple is acked: %t, in %+v", acked(100), f)
+	flow := eu.Flow("us")
+	if acked(100) {
+		t.Error("the spout's tuple was acked although the cycle is congested")
+	}
+	if !flow.Congested {
+		t.Errorf("the flow is not reported as congested: %+v", flow)
+	}
+	if !flow.Blocked {
+		t.Errorf("the flow is not reported as blocked: %+v", flow)
 	}
 	arrived(t, us, 102)
 	often.Until(t, "the ack of the spout's tuple", func() bool { return acked(100) })

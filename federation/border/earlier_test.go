@@ -78,8 +78,14 @@ func expectTuples(t *testing.T, us *Border, count int64, taskOf func(n int64) ui
 			decoder.Reset(c.values)
 			values, _ := decoder.Values()
 			n, _ := values[0].(int64)
-			if c.task != taskOf(n) || c.source != 6 || c.stream != 3 || n < next[c.task] {
-				t.Errorf("the number %d came as %+v", n, c)
+			if want := taskOf(n); c.task != want {
+				t.Errorf("the number %d went to task %d, want %d", n, c.task, want)
+			}
+			if c.source != 6 || c.stream != 3 {
+				t.Errorf("the number %d came from task %d on stream %d, want task 6 and stream 3", n, c.source, c.stream)
+			}
+			if n < next[c.task] {
+				t.Errorf("task %d got the number %d after %d", c.task, n, next[c.task]-1)
 			}
 			next[c.task] = n + 1
 			seen++

@@ -249,8 +249,15 @@ func TestHeldTuplesDoNotTimeOutWhileAWindowWaits(t *testing.T) {
 		}
 		m.expect("during the wait")
 	}
-	if sources := m.Sources(); len(sources) != 2 || sources[0].Site != "asia" || sources[0].SilentSince == 0 {
-		t.Errorf("got the sources %+v, want two silent ones", sources)
+	sources := m.Sources()
+	if len(sources) != 2 {
+		t.Fatalf("got the sources %+v, want two", sources)
+	}
+	if sources[0].Site != "asia" {
+		t.Errorf("the first source is site %s, want asia", sources[0].Site)
+	}
+	if sources[0].SilentSince == 0 {
+		t.Errorf("the first source is not reported as silent: %+v", sources[0])
 	}
 	for at := stamp(1000); at < 33_000; at += 100 {
 		m.send("asia", 3, clockAt(at))
@@ -281,8 +288,15 @@ func TestAWaitEndsAtItsLimitAndBeginsAgainWithTheSite(t *testing.T) {
 	m.expect("within the limit")
 	m.wait(6 * time.Second)
 	m.expect("after the limit", "first")
-	if sources := m.Sources(); len(sources) == 0 || sources[0].Site != "asia" || !sources[0].GivenUp {
-		t.Errorf("got the sources %+v, want asia given up", sources)
+	sources := m.Sources()
+	if len(sources) == 0 {
+		t.Fatal("no source is reported, want asia")
+	}
+	if sources[0].Site != "asia" {
+		t.Errorf("the first source is site %s, want asia", sources[0].Site)
+	}
+	if !sources[0].GivenUp {
+		t.Errorf("the first source is not reported as given up: %+v", sources[0])
 	}
 	m.send("asia", 3, clockAt(15))
 	m.send("eu", 3, clockAt(15), stamped(20, 3, "second"))

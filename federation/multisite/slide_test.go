@@ -131,8 +131,11 @@ func TestSitesAgreeAfterPartitions(t *testing.T) {
 		set := func(site string, p Placement) {
 			held[site][0].Plan.Placement = p
 			old, seen := versions[p.Version()]
-			if err := held[site][0].Plan.Check(func(string) error { return nil }); err != nil || seen && !reflect.DeepEqual(old, p) {
-				t.Fatalf("seed %d: %+v after %+v: %v", seed, p, old, err)
+			if err := held[site][0].Plan.Check(func(string) error { return nil }); err != nil {
+				t.Fatalf("seed %d: the placement %+v is invalid: %v", seed, p, err)
+			}
+			if seen && !reflect.DeepEqual(old, p) {
+				t.Fatalf("seed %d: version %s names two placements, %+v and %+v", seed, p.Version(), old, p)
 			}
 			versions[p.Version()] = p
 		}

@@ -50,8 +50,15 @@ func TestAnAnnouncedSlide(t *testing.T) {
 	} {
 		s := keyedWords()
 		announced, err := s.Slide("eu", Slide{Component: "count", To: "eu", Tasks: 1})
-		if s.Plan.Placement = announced; err != nil || announced.Sites["count"][0] != "asia" || s.Plan.Check(func(string) error { return nil }) != nil {
-			t.Fatalf("%+v: %v", announced, err)
+		if err != nil {
+			t.Fatalf("%s: the slide is refused: %v", name, err)
+		}
+		s.Plan.Placement = announced
+		if site := announced.Sites["count"][0]; site != "asia" {
+			t.Fatalf("%s: the announcement puts count in site %s, want it to stay in asia", name, site)
+		}
+		if err := s.Plan.Check(func(string) error { return nil }); err != nil {
+			t.Fatalf("%s: the announcement %+v is invalid: %v", name, announced, err)
 		}
 		if announced.Routes() != "0.0" {
 			t.Fatal("an announcement starts the borders anew")
@@ -71,11 +78,23 @@ func TestAnAnnouncedSlide(t *testing.T) {
 			decided.Plan.Placement = next
 			next = decided.Plan.concluded()
 		}
-		if got := fmt.Sprintf("%t %v %v %s", due, next.Sites["count"], next.Came, next.Why); !strings.HasPrefix(got, c.want) || due && (next.Routes() == "0.4") != (len(next.Came) > 0) {
-			t.Errorf("%s: %s", name, got)
+		if got := fmt.Sprintf("%t %v %v %s", due, next.Sites["count"], next.Came, next.Why); !strings.HasPrefix(got, c.want) {
+			t.Errorf("%s: got %q, want the prefix %q", name, got, c.want)
 		}
-		if late, due := s.Next(views, time.Hour); !due || late.Bringing != nil || len(late.Came) > 0 {
-			t.Errorf("%s, after an hour: %+v", name, late)
+		hasNewRoutes := next.Routes() == "0.4"
+		hasArrivals := len(next.Came) > 0
+		if due && hasNewRoutes != hasArrivals {
+			t.Errorf("%s: the routes are %s with the arrivals %v, want 0.4 exactly if a task arrives", name, next.Routes(), next.Came)
+		}
+		late, isLateDue := s.Next(views, time.Hour)
+		if !isLateDue {
+			t.Errorf("%s: no placement is due after an hour", name)
+		}
+		if late.Bringing != nil {
+			t.Errorf("%s: the slide is still announced after an hour: %+v", name, late.Bringing)
+		}
+		if len(late.Came) > 0 {
+			t.Errorf("%s: tasks arrive after an hour, want the slide abandoned: %v", name, late.Came)
 		}
 	}
 }
@@ -135,8 +154,14 @@ func TestASiteThatMissedTheEndOfASlideFollowsATakeover(t *testing.T) {
 	}
 	_, bySource := source.Follow("asia", "us", taken)
 	_, byBystander := bystander.Follow("us", "us", taken)
-	if _, unannounced := bystander.Follow("asia", "us", taken); !bySource || !byBystander || unannounced {
-		t.Errorf("followed by the source: %t, by another: %t, by an owner that knows of no slide: %t", bySource, byBystander, unannounced)
+	if !bySource {
+		t.Error("the slide's source site does not follow the takeover")
+	}
+	if !byBystander {
+		t.Error("a site without the task does not follow the takeover")
+	}
+	if _, unannounced := bystander.Follow("asia", "us", taken); unannounced {
+		t.Error("the task's site follows the takeover although it knows of no slide")
 	}
 }
 

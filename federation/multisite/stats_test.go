@@ -21,8 +21,20 @@ func TestWhatIsBelievedIsBounded(t *testing.T) {
 	}
 	got := plan.Believe("us", reported)
 	text, err := json.Marshal(got)
-	if err != nil || len(text) > 1200<<10 || !got.Partial || len(got.Workers) != maxWorkers || len(got.Errors["count"]) != maxErrors {
-		t.Errorf("%d bytes, %d workers, partial %t, %v", len(text), len(got.Workers), got.Partial, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(text) > 1200<<10 {
+		t.Errorf("the statistics have %d bytes, want at most %d", len(text), 1200<<10)
+	}
+	if !got.Partial {
+		t.Error("the truncated statistics are not marked as partial")
+	}
+	if len(got.Workers) != maxWorkers {
+		t.Errorf("%d workers were kept, want %d", len(got.Workers), maxWorkers)
+	}
+	if len(got.Errors["count"]) != maxErrors {
+		t.Errorf("%d errors were kept, want %d", len(got.Errors["count"]), maxErrors)
 	}
 	if got := plan.Believe("asia", reported); len(got.Workers)+len(got.Errors) != 0 {
 		t.Errorf("a site without tasks has %d workers", len(got.Workers))
@@ -36,8 +48,14 @@ func TestAHeartbeatIsSentOnce(t *testing.T) {
 	now := Stats{Version: "2", Workers: []SiteWorker{worker("a", 5), worker("B", 7)}}
 	answer := now.Answer(have.Question("id"))
 	whole, ok := have.Complete(answer)
-	if answer.Workers[0].Beat != nil || !ok || string(whole.Workers[0].Beat)+string(whole.Workers[1].Beat) != "aB" {
-		t.Errorf("answer %v makes %v", answer, whole)
+	if answer.Workers[0].Beat != nil {
+		t.Errorf("the answer repeats the heartbeat %q", answer.Workers[0].Beat)
+	}
+	if !ok {
+		t.Fatalf("the answer %v cannot be completed", answer)
+	}
+	if beats := string(whole.Workers[0].Beat) + string(whole.Workers[1].Beat); beats != "aB" {
+		t.Errorf("the completed heartbeats are %q, want aB", beats)
 	}
 	if same := now.Answer(now.Question("id")); same.Workers != nil {
 		t.Errorf("nothing has changed, and the answer is %v", same)

@@ -37,8 +37,14 @@ func TestWhichEdgesContinue(t *testing.T) {
 		next := oneEdge(c.change)
 		_, regroup, _ := next.Continuation(old.Edges[0])
 		err := next.Misfit(old, apart, nil)
-		if regroup != c.regroup || (err == nil) != (c.misfit == "") || !strings.Contains(fmt.Sprint(err), c.misfit) {
-			t.Errorf("%s: regroup is %t, with %v", name, regroup, err)
+		if regroup != c.regroup {
+			t.Errorf("%s: regroup is %t, want %t", name, regroup, c.regroup)
+		}
+		if c.misfit == "" && err != nil {
+			t.Errorf("%s: Misfit returns %v, want no error", name, err)
+		}
+		if c.misfit != "" && !strings.Contains(fmt.Sprint(err), c.misfit) {
+			t.Errorf("%s: Misfit returns %v, want an error with %q", name, err, c.misfit)
 		}
 		if err := next.Misfit(old, together, nil); err != nil {
 			t.Errorf("%s, within one site: %v", name, err)
