@@ -232,6 +232,7 @@ func assemble(cfg Config, deps Deps, t *term) *Gateway {
 	g.mesh.SetUnaccepted(g.harmlessKinds())
 	g.mesh.OnUnknownSite(g.noteUnknownSite)
 	g.hub.SetPeers(streamPeers{g})
+	g.hub.OnSubscribe(g.recordPublisher)
 	if t != nil {
 		g.siteStore = g.siteStore.During(t.number)
 		g.hub.SetElected(g.siteStore, t.self)

@@ -42,7 +42,7 @@ func (g *Gateway) relations(ctx context.Context) (roster.Relations, error) {
 	peers := g.directory.Current()
 	all := roster.Relations{}
 	all.Add("the standby", g.cfg.Standby)
-	all.Add("the holder of a grant", slices.Collect(maps.Keys(peers.Roster.Grants))...)
+	peers.Roster.AddRelations(all)
 	all.Add("a party to a contract", slices.Collect(maps.Keys(g.cfg.Balance.Contracts))...)
 	all.Add("a named introducer", peers.Listed.Introducers...)
 	all.Add("listed under a label", g.cfg.Labelled...)
@@ -62,6 +62,17 @@ func (g *Gateway) relations(ctx context.Context) (roster.Relations, error) {
 	}
 	delete(all, g.cfg.Site.Name)
 	return all, nil
+}
+
+// recordPublisher makes a relation of a site whose stream a client is about to read.
+func (g *Gateway) recordPublisher(ctx context.Context, site string) error {
+	if current := g.directory.Current(); !current.Roster.IsNewPublisher(current.Listed.Config, site) {
+		return nil
+	}
+	return g.directory.Update(ctx, func(r *roster.Roster, listed sites.Config) error {
+		r.AddPublisher(listed, site)
+		return nil
+	})
 }
 
 func labelledSites(conf config.Conf) (names []string) {

@@ -41,6 +41,9 @@ type Roster struct {
 	Members map[string]Member `json:"members,omitempty"`
 	// Grants adds to the entries of the members, and to those of the configuration.
 	Grants map[string]Grants `json:"grants,omitempty"`
+	// Publishers has the sorted names of the sites whose named streams a client of this site has subscribed to. A name stays after the
+	// removal of its site, because a subscriber goes on asking for it.
+	Publishers []string `json:"publishers,omitempty"`
 	// Removed keeps sites from being introduced again.
 	Removed     []Removal    `json:"removed,omitempty"`
 	Invitations []Invitation `json:"invitations,omitempty"`

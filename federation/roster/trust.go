@@ -37,6 +37,28 @@ func (all Relations) Of(name string) string {
 	return strings.Join(all[name][:min(len(all[name]), most)], " and ")
 }
 
+// AddRelations adds the relations that the roster itself stores.
+func (r *Roster) AddRelations(all Relations) {
+	all.Add("the holder of a grant", slices.Collect(maps.Keys(r.Grants))...)
+	all.Add("the publisher of a stream that this site reads", r.Publishers...)
+}
+
+// IsNewPublisher reports whether AddPublisher would change the roster. Only the name of a peer counts, so that a typing error reserves none.
+func (r *Roster) IsNewPublisher(listed sites.Config, name string) bool {
+	_, inFile := listed.Peers[name]
+	_, isMember := r.Members[name]
+	isPeer := inFile || isMember
+	return isPeer && !slices.Contains(r.Publishers, name)
+}
+
+// AddPublisher records that a client of this site subscribes to a stream of a peer.
+func (r *Roster) AddPublisher(listed sites.Config, name string) {
+	if r.IsNewPublisher(listed, name) {
+		r.Publishers = append(r.Publishers, name)
+		slices.Sort(r.Publishers)
+	}
+}
+
 // FingerprintOf returns the fingerprint of the first certificate of a PEM text, or "" if there is none.
 func FingerprintOf(text string) string {
 	block, _ := pem.Decode([]byte(text))

@@ -50,3 +50,23 @@ func TestAMemberThatClaimsAnothersCertificateDoesNotStayTheHolderOfItsName(t *te
 		t.Errorf("the accepted holder has the key %s, want that of the accepted certificate, %s", got, genuine.key())
 	}
 }
+
+func TestThePublisherOfAStreamIsARelationEvenAfterItsRemoval(t *testing.T) {
+	t.Parallel()
+	r := Roster{Members: map[string]Member{"asia": newMember(t, "asia")}}
+	for _, name := range []string{"us", "asia", "mars", "asia"} {
+		r.AddPublisher(eu(), name)
+	}
+	if _, err := r.Remove(eu(), "asia", nil); err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(r.Publishers); got != "[asia us]" {
+		t.Errorf("the publishers are %s", got)
+	}
+	relations := Relations{}
+	r.AddRelations(relations)
+	err := r.CheckInviter(Joining{Token: Token{Site: "asia"}}, relations)
+	if _, isReserved := errors.AsType[*ReservedError](err); !isReserved {
+		t.Errorf("an inviter that calls itself asia gets %v", err)
+	}
+}

@@ -87,6 +87,8 @@ type Hub struct {
 	refusals rate.Sometimes
 	// peers is nil if grants are not bound to keys.
 	peers Peers
+	// onSubscribe is the function of OnSubscribe, and may be nil.
+	onSubscribe func(ctx context.Context, site string) error
 
 	mu      sync.Mutex              // guards streams; held while a stream is created or removed
 	streams map[string]*ownedStream // nil before and after Run

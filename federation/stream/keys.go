@@ -34,6 +34,12 @@ type Peers interface {
 // SetPeers must be called before Run.
 func (h *Hub) SetPeers(peers Peers) { h.peers = peers }
 
+// OnSubscribe sets a function that is called before a subscription is forwarded to another site. If the function fails, the subscriber
+// has to try again. OnSubscribe must be called before Run.
+func (h *Hub) OnSubscribe(record func(ctx context.Context, site string) error) {
+	h.onSubscribe = record
+}
+
 // KeyFor returns the key that a grant has from now on, given the one that it had, and whether the grant stays. A site that is merely
 // missing, as after the loss of the cluster state, keeps its grant.
 func (now Holder) KeyFor(granted string) (key string, stays bool) {

@@ -49,6 +49,11 @@ func (h *Hub) serveClient(ctx context.Context, l *lineConn, account Account, mes
 	if text, _ := json.Marshal(r); len(text) >= maxPeerLine { // r was just decoded from JSON.
 		return refusef("a request to another site must be smaller than %d bytes", maxPeerLine)
 	}
+	if r.Do == doSubscribe && h.onSubscribe != nil {
+		if err := h.onSubscribe(ctx, r.Site); err != nil {
+			return fmt.Errorf("record that this site reads a stream of site %s: %w", r.Site, err)
+		}
+	}
 	conn, err := mesh.Open(ctx, r.Site, Kind, nil, &struct{}{})
 	if err != nil {
 		return fmt.Errorf("connect to site %s: %w", r.Site, err)
