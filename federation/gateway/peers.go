@@ -67,13 +67,13 @@ func newAcquaintance(s *roster.Snapshot, id *sites.Identity, cfg Config) *acquai
 	return a
 }
 
-// withOldCertificates returns the peers that can be served with a's certificates. A name whose holder has changed or been accepted
-// since is left out, because the certificate for it would be that of its earlier holder.
+// withOldCertificates returns the peers that can be served with a's certificates. A name whose holder has changed, been accepted
+// or named another certificate since is left out, because the certificate for it may be that of an earlier holder.
 func (a *acquaintance) withOldCertificates(all sites.Config) sites.Config {
 	all.Peers = maps.Clone(all.Peers)
 	maps.DeleteFunc(all.Peers, func(name string, p sites.Peer) bool {
 		old, known := a.peers[name]
-		return !known || !isSameHolder(old, p)
+		return !known || !isSameHolder(old, p) || old.PEM != p.PEM
 	})
 	return all
 }
@@ -215,7 +215,7 @@ func (g *Gateway) sourceOf(peer sites.Peer, relations roster.Relations) roster.S
 	listed := g.directory.Current().Listed
 	return roster.Source{
 		Name: peer.Name, Key: peer.Key, Introduces: listed.Accepts(peer.Name), IsNamed: slices.Contains(listed.Introducers, peer.Name),
-		InUse: slices.Sorted(maps.Keys(relations)),
+		InUse: slices.Sorted(maps.Keys(relations)), Certificate: peer.PEM,
 	}
 }
 

@@ -10,7 +10,8 @@
 // (trust.go). An operator accepts a key by listing it, by an invitation, or by its fingerprint. Three rules uphold the invariant:
 //
 //   - Any other member is sites.Peer.Unaccepted, and the gateway gives it nothing, whatever its name.
-//   - Only an accepted peer itself can replace its certificate, over a connection that the previous one has authenticated.
+//   - Only an accepted peer itself can replace its certificate, over a connection that the previous one has authenticated. From then on,
+//     nothing counts that was said with the previous one.
 //   - A name that has [Relations] goes to a new key only if an operator names it.
 //
 // This package is a part of gust's implementation, and is not meant to be imported.

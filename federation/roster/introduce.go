@@ -71,6 +71,16 @@ type Source struct {
 	InUse []string
 	// Key is the peer's sites.Peer.Key from before the introductions were fetched. They are ignored if the name has another holder by now.
 	Key string
+	// Certificate is the peer's sites.Peer.PEM from the same time. The introductions are also ignored if the member has another one by now.
+	// Nothing proves that a member has the key of a certificate that it names, so its earlier key must not be able to take the name back.
+	Certificate string
+}
+
+// isStill reports whether a member is the one that has sent the introductions.
+func (from Source) isStill(m Member) bool {
+	hasKey := from.Key == "" || from.Key == m.key()
+	hasCertificate := from.Certificate == "" || from.Certificate == m.Certificate
+	return hasKey && hasCertificate
 }
 
 // hearing is one call of Hear.
@@ -85,8 +95,7 @@ type hearing struct {
 func (r *Roster) Hear(listed sites.Config, from Source, in Introductions) []Notice {
 	_, inFile := listed.Peers[from.Name]
 	sender, isMember := r.Members[from.Name]
-	hasKey := from.Key == "" || from.Key == sender.key()
-	isPeer := isMember && hasKey
+	isPeer := isMember && from.isStill(sender)
 	if !inFile && !isPeer {
 		return nil
 	}
@@ -150,6 +159,10 @@ func (h *hearing) learnSelf(self Member) {
 		return
 	}
 	if m.Certificate != self.Certificate {
+		if !isCertificateOf(m.Name, self.Certificate) {
+			h.notices.add(Refused, m.Name, "site %s names the certificate of another site as its own")
+			return
+		}
 		m.FirstKey = m.key()
 		m.Certificate = self.Certificate
 		h.notices.add(CertificateChanged, m.Name, "site %s has replaced its certificate with "+m.shortFingerprint())
@@ -253,6 +266,12 @@ func (h *hearing) replace(old, m Member) {
 	}
 	_ = h.add(m) // It takes the place of the old one.
 	h.notices.add(CertificateChanged, m.Name, "site "+h.from.Name+" has replaced the certificate of %s")
+}
+
+// isCertificateOf makes the check that a gateway makes of its own certificate, so every honest site passes it.
+func isCertificateOf(name, certificate string) bool {
+	leaf, err := FirstCertificate(certificate)
+	return err == nil && leaf.VerifyHostname(name) == nil
 }
 
 func isNewer(certificate, than string) bool {

@@ -312,10 +312,11 @@ func (r *Roster) add(m Member) error {
 	if !known && len(r.Members) >= maxMembers {
 		return fmt.Errorf("a site has at most %d peers besides those in %s", maxMembers, config.GustFederationPeers)
 	}
-	m.FirstKey = old.FirstKey
+	m.FirstKey = ""
 	if old.Certificate != m.Certificate {
-		m.FirstKey = ""
 		delete(r.Grants, m.Name)
+	} else if !r.isUnaccepted(m.Name) { // The first key of an unaccepted member may be an impostor's; see Accept.
+		m.FirstKey = old.FirstKey
 	}
 	if r.Members == nil {
 		r.Members = map[string]Member{}
