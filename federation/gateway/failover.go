@@ -44,7 +44,7 @@ func (g *Gateway) topologiesAndPeers() ([]multisite.Record, map[string]multisite
 		if s.Unaccepted { // It is no witness, and cannot hold a failover up.
 			continue
 		}
-		seen := multisite.Seen{Sees: s.Sees, Terms: g.peerViews[s.Name].Terms}
+		seen := multisite.Seen{Sees: s.Sees, SeesWithheld: s.SeesWithheld, Terms: g.peerViews[s.Name].Terms}
 		if !s.Up {
 			seen.Away = max(time.Since(time.UnixMilli(s.Since)), 1)
 		} else if s.Silent {

@@ -10,6 +10,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -27,6 +28,8 @@ import (
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
+
+var errPeersChanged = errors.New("the site's peers have changed")
 
 // acquaintance is what the gateway derives from one snapshot of its peers and one reading of the certificates. It is immutable.
 type acquaintance struct {
@@ -62,7 +65,7 @@ func newAcquaintance(s *roster.Snapshot, id *sites.Identity, cfg Config) *acquai
 		listedKeys[name] = roster.FingerprintOf(id.Of(name))
 	}
 	a := &acquaintance{Snapshot: s, identity: id, peers: s.All.Peers, listedKeys: listedKeys, toJoined: introduce(true), toListed: introduce(false)}
-	own := roster.Introductions{Self: a.toListed.value.Self, HasVia: true}
+	own := a.toListed.value.For(sites.Peer{Unaccepted: true})
 	a.toUnaccepted = digested[roster.Introductions]{own, digestOf(own)}
 	return a
 }
@@ -96,7 +99,7 @@ func isSameHolder(a, b sites.Peer) bool {
 }
 
 func (a *acquaintance) introductionsFor(peer string) digested[roster.Introductions] {
-	if a.peers[peer].Unaccepted {
+	if p, known := a.peers[peer]; !known || p.Unaccepted {
 		return a.toUnaccepted
 	}
 	if a.Roster.Members[peer].Joined != 0 {
@@ -207,7 +210,11 @@ func (g *Gateway) followPeer(ctx context.Context, peer string) {
 }
 
 func (g *Gateway) serveMembers(_ context.Context, c *sites.Call) error {
-	return c.Answer(g.known.Load().introductionsFor(c.From.Name).value)
+	known := g.known.Load()
+	if !isSameHolder(c.From, known.peers[c.From.Name]) { // The mesh gets a change of the peers first.
+		return errPeersChanged
+	}
+	return c.Answer(known.introductionsFor(c.From.Name).value)
 }
 
 // sourceOf returns what decides about a peer's introductions, besides the roster.

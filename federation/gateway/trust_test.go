@@ -373,7 +373,7 @@ func TestAnUnacceptedSiteGetsNoListOfPeers(t *testing.T) {
 	t.Parallel()
 	listed := digested[roster.Introductions]{value: roster.Introductions{Members: []roster.Member{{Name: "us"}}}}
 	a := acquaintance{Snapshot: &roster.Snapshot{}, peers: map[string]sites.Peer{"mal": {Unaccepted: true}, "asia": {}}, toListed: listed}
-	for peer, want := range map[string]int{"mal": 0, "asia": 1} {
+	for peer, want := range map[string]int{"mal": 0, "removed": 0, "asia": 1} {
 		if got := len(a.introductionsFor(peer).value.Members); got != want {
 			t.Errorf("%s learns of %d sites, want %d", peer, got, want)
 		}

@@ -46,7 +46,7 @@ func (g *Gateway) serveView(ctx context.Context, c *sites.Call) error {
 			return err
 		}
 		if !isSameHolder(c.From, g.known.Load().peers[c.From.Name]) {
-			return errors.New("the site's peers have changed")
+			return errPeersChanged
 		}
 		answer := viewAnswer{View: &view, Members: g.known.Load().introductionsFor(c.From.Name).digest}
 		answer.Digest = digestOf(answer)

@@ -19,6 +19,8 @@ type Seen struct {
 	Silent bool
 	// Sees lists the sites whose heartbeats the peer receives.
 	Sees []string
+	// SeesWithheld is set if the peer does not tell this site whom it sees. It is then no witness.
+	SeesWithheld bool
 	// Terms are the terms that the peer last reported.
 	Terms Terms
 }
@@ -90,7 +92,7 @@ func (s Record) failover(here, site string, peers map[string]Seen) (Slide, bool)
 func witnessOf(site string, peers map[string]Seen, candidates []string) (witness string) {
 	for name, p := range peers {
 		switch {
-		case p.Away > 0:
+		case p.Away > 0, p.SeesWithheld:
 		case slices.Contains(p.Sees, site):
 			return ""
 		case slices.Contains(candidates, name):

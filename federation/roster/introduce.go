@@ -49,6 +49,14 @@ func (r *Roster) Introduce(listed sites.Config, id *sites.Identity, toJoined boo
 	return in
 }
 
+// For returns the part of the introductions that a peer may have. An unaccepted peer gets only what this site says of itself.
+func (in Introductions) For(peer sites.Peer) Introductions {
+	if peer.Unaccepted {
+		return Introductions{Self: in.Self, HasVia: in.HasVia}
+	}
+	return in
+}
+
 // passedOn returns a member as this site introduces it.
 func (m Member) passedOn() Member {
 	if m.Introducer != "" {

@@ -71,7 +71,9 @@ type link struct {
 type heartbeatReply struct {
 	Sees  []string    `json:"sees"`
 	Paths []relayPath `json:"ways,omitempty"`
-	// Digest identifies both. They are left out if it is the one in the question, so that a heartbeat does not grow with the federation.
+	// Withheld is set in place of both if the replying peer has not accepted this site.
+	Withheld bool `json:"withheld,omitempty"`
+	// Digest identifies the other fields. They are left out if it is the one in the question, so that a heartbeat does not grow with the federation.
 	// Releases without it always send them.
 	Digest uint32 `json:"digest,omitempty"`
 }
@@ -80,6 +82,9 @@ func (r heartbeatReply) digest() uint32 {
 	hash := fnv.New32a()
 	for _, path := range append([]relayPath{r.Sees}, r.Paths...) {
 		_, _ = io.WriteString(hash, strings.Join(path, " ")+"\n") // A hash never fails.
+	}
+	if r.Withheld {
+		_, _ = io.WriteString(hash, "withheld") // A hash never fails.
 	}
 	return max(hash.Sum32(), 1)
 }
@@ -144,6 +149,7 @@ func (l *link) markDown(s *session, why error) (lost bool) {
 		l.otherKey = time.Now()
 	}
 	l.status.Sees = nil
+	l.status.SeesWithheld = false
 	l.status.Via = nil
 	return lost
 }
@@ -163,7 +169,7 @@ func isOtherKey(why error) bool {
 
 // markUp records a heartbeat reply. It reports whether the peer was unreachable until now, or was reached over another
 // path.
-func (l *link) markUp(s *session, took time.Duration, sees []string, paths map[string]relayPath) (changed bool) {
+func (l *link) markUp(s *session, took time.Duration, reply heartbeatReply, paths map[string]relayPath) (changed bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.session != s {
@@ -173,7 +179,7 @@ func (l *link) markUp(s *session, took time.Duration, sees []string, paths map[s
 		l.status.Since = time.Now().UnixMilli()
 	}
 	changed = !l.status.Up || !slices.Equal(l.status.Via, s.via)
-	sees = slices.DeleteFunc(slices.Clone(sees[:min(len(sees), maxAdvertised)]), func(name string) bool {
+	sees := slices.DeleteFunc(slices.Clone(reply.Sees[:min(len(reply.Sees), maxAdvertised)]), func(name string) bool {
 		return CheckName(name) != nil
 	})
 	l.status.Up = true
@@ -182,6 +188,7 @@ func (l *link) markUp(s *session, took time.Duration, sees []string, paths map[s
 	l.otherKey = time.Time{}
 	l.status.RoundTrip = took
 	l.status.Sees = sees
+	l.status.SeesWithheld = reply.Withheld
 	l.status.Via = s.via
 	l.paths = paths
 	return changed
@@ -235,7 +242,7 @@ func (m *Mesh) sendHeartbeats(ctx context.Context, l *link, s *session) error {
 		if !l.isLeg(s) {
 			reply.Paths = nil
 		}
-		if l.markUp(s, time.Since(began), reply.Sees, m.usablePaths(l.name, reply.Paths)) {
+		if l.markUp(s, time.Since(began), reply, m.usablePaths(l.name, reply.Paths)) {
 			m.log.Info("site is up", zap.String("site", l.name), zap.Strings("via", s.via))
 		}
 		if err := clock.WaitTick(ctx, heartbeatEvery); err != nil {
@@ -244,8 +251,11 @@ func (m *Mesh) sendHeartbeats(ctx context.Context, l *link, s *session) error {
 	}
 }
 
-func (m *Mesh) answerHeartbeat(_ context.Context, c *Call) error {
-	var reply heartbeatReply
+// replyTo returns the whole reply to a heartbeat. It names no site to an unaccepted peer.
+func (m *Mesh) replyTo(c *Call) (reply heartbeatReply) {
+	if c.From.Unaccepted {
+		return heartbeatReply{Withheld: true}
+	}
 	for _, s := range m.Status() {
 		if s.Heard() {
 			reply.Sees = append(reply.Sees, s.Name)
@@ -254,6 +264,11 @@ func (m *Mesh) answerHeartbeat(_ context.Context, c *Call) error {
 	if c.leg {
 		reply.Paths = m.pathsFor(c.From.Name)
 	}
+	return reply
+}
+
+func (m *Mesh) answerHeartbeat(_ context.Context, c *Call) error {
+	reply := m.replyTo(c)
 	reply.Digest = reply.digest()
 	var known uint32
 	if c.Question(&known) == nil && known == reply.Digest {

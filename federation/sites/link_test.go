@@ -56,6 +56,29 @@ func TestAPeerIsSuspectBeforeItsConnectionEnds(t *testing.T) {
 	})
 }
 
+func TestAHeartbeatNamesNoSiteToAnUnacceptedPeer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "ab bc", func(site string, p *Peer) {
+			p.Grants = nil
+			p.Unaccepted = site == "b" && p.Name == "a"
+		})
+		if s := w.status("a", "b"); len(s.Sees) > 0 || !s.SeesWithheld {
+			t.Errorf("the unaccepted site has %+v", s)
+		}
+		if s := w.status("c", "b"); !slices.Contains(s.Sees, "a") || s.SeesWithheld {
+			t.Errorf("the accepted site has %+v", s)
+		}
+		toA := w.sites["b"].link("a")
+		accepted := toA.peer()
+		accepted.Unaccepted = false
+		toA.setPeer(accepted)
+		<-time.After(3 * heartbeatEvery)
+		if s := w.status("a", "b"); !slices.Contains(s.Sees, "c") || s.SeesWithheld {
+			t.Errorf("after its acceptance, the site has %+v", s)
+		}
+	})
+}
+
 func TestOnlyWhoIsToldToCompresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "ab", func(site string, p *Peer) { p.Compress = site == "a" })

@@ -170,6 +170,8 @@ type Status struct {
 	RoundTrip time.Duration `json:"round_trip_ns"`
 	// Sees lists the sites that were up and not suspect for the peer, according to its last heartbeat reply.
 	Sees []string `json:"sees"`
+	// SeesWithheld is set if Sees is empty because the peer has not accepted this site.
+	SeesWithheld bool `json:"sees_withheld,omitempty"`
 	// Sent and Received count bytes since this gateway's start, after compression and before encryption.
 	Sent     int64 `json:"sent_bytes"`
 	Received int64 `json:"received_bytes"`
