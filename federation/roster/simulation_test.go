@@ -33,11 +33,12 @@ var simulatedNames = []string{"eu", "us", "asia", "za", "spare", "mal", "alias"}
 type keyring struct {
 	identities map[[2]string][]*sites.Identity // by owner and name
 	owners     map[string]string               // by certificate
+	names      map[string]string               // by certificate
 }
 
 func newKeyring(t *testing.T) keyring {
 	t.Helper()
-	k := keyring{identities: map[[2]string][]*sites.Identity{}, owners: map[string]string{}}
+	k := keyring{identities: map[[2]string][]*sites.Identity{}, owners: map[string]string{}, names: map[string]string{}}
 	for _, name := range simulatedNames {
 		for _, owner := range []string{name, name, attacker, attacker} {
 			dir := t.TempDir()
@@ -52,6 +53,7 @@ func newKeyring(t *testing.T) keyring {
 			}
 			k.identities[[2]string{owner, name}] = append(k.identities[[2]string{owner, name}], id)
 			k.owners[id.Own()] = owner
+			k.names[id.Own()] = name
 		}
 	}
 	return k
@@ -65,6 +67,10 @@ const (
 	forgetsStandby   flaw = "the standby is missing from the relations"
 	ignoresStreamKey flaw = "a grant of a stream goes by the name"
 	ignoresSenderKey flaw = "late introductions go by the name"
+
+	ignoresSenderCertificate flaw = "late introductions go by the first key"
+	forgetsPublishers        flaw = "the publishers are missing from the relations"
+	dropsPublishers          flaw = "the removal of a publisher is followed"
 )
 
 type simulatedSite struct {
@@ -79,6 +85,9 @@ type simulatedSite struct {
 	holder  map[string]string
 	meant   map[[2]string]string
 	removed map[string]bool
+	// publishers has the names that a subscriber asks for. earlier has the peers at the previous check.
+	publishers map[string]bool
+	earlier    map[string]sites.Peer
 }
 
 type delivery struct {
@@ -96,6 +105,9 @@ type simulation struct {
 	now     time.Time
 	// served counts the rights that were in force at a check.
 	served int
+	// claimed has the names under which the attacker has named another's certificate. leak is set once a stranger has learnt of other sites.
+	claimed map[string]bool
+	leak    error
 }
 
 func pick[T any](dice *rand.Rand, from []T) T { return from[dice.IntN(len(from))] }
@@ -113,7 +125,11 @@ func (w *simulation) relations(s *simulatedSite) Relations {
 	}
 	all.Add("a member", s.members...)
 	all.Add("a reader", slices.Collect(maps.Keys(s.readers))...)
-	all.Add("granted", slices.Collect(maps.Keys(s.Grants))...)
+	stored := s.Roster
+	if w.flaw == forgetsPublishers {
+		stored.Publishers = nil
+	}
+	stored.AddRelations(all)
 	return all
 }
 
@@ -133,6 +149,7 @@ func (s *simulatedSite) met(name, owner string, isNamed bool) {
 	if isNamed {
 		s.meant[[2]string{"standby", name}] = owner
 		s.meant[[2]string{"member", name}] = owner
+		s.meant[[2]string{"publisher", name}] = owner
 		if s.readers[name] == "" {
 			s.meant[[2]string{"reader", name}] = owner
 		}
@@ -228,7 +245,7 @@ func (w *simulation) fetch(s *simulatedSite) {
 	if !known {
 		return
 	}
-	d := delivery{to: s, from: Source{Name: p.Name, Key: p.Key, Introduces: true}}
+	d := delivery{to: s, from: sourceOf(p)}
 	if w.owners[p.PEM] == attacker {
 		d.in = w.forgery(p.Name)
 	} else if i := slices.Index(simulatedNames, p.Name); i < len(w.sites) {
@@ -263,9 +280,23 @@ func (w *simulation) deliver(*simulatedSite) {
 	if w.dice.IntN(3) > 0 { // Otherwise it is delivered again later.
 		w.pending = slices.Delete(w.pending, i, i+1)
 	}
+	w.hear(d)
+}
+
+func sourceOf(p sites.Peer) Source {
+	return Source{Name: p.Name, Key: p.Key, Certificate: p.PEM, Introduces: true}
+}
+
+func (w *simulation) hear(d delivery) {
 	d.from.InUse = slices.Collect(maps.Keys(w.relations(d.to)))
+	if w.flaw == dropsPublishers {
+		d.from.InUse = slices.DeleteFunc(d.from.InUse, func(name string) bool { return d.to.publishers[name] })
+	}
 	if w.flaw == ignoresSenderKey {
 		d.from.Key = ""
+	}
+	if w.flaw == ignoresSenderKey || w.flaw == ignoresSenderCertificate {
+		d.from.Certificate = ""
 	}
 	d.to.Hear(d.to.listed, d.from, d.in)
 }
@@ -296,6 +327,7 @@ func (w *simulation) check(s *simulatedSite) error {
 		isServed := !p.Unaccepted
 		rights := map[string]bool{
 			"grant": p.May(sites.Run), "reader": isServed && reads, "member": isServed && slices.Contains(s.members, name), "standby": isServed && s.standby == name,
+			"publisher": isServed && s.publishers[name],
 		}
 		for _, role := range slices.Sorted(maps.Keys(rights)) {
 			if !rights[role] {
@@ -303,24 +335,34 @@ func (w *simulation) check(s *simulatedSite) error {
 			}
 			w.served++
 			owner := w.owners[p.PEM]
-			if meant := s.meant[[2]string{role, name}]; owner != meant {
+			meant := s.meant[[2]string{role, name}]
+			isGivenAway := meant == attacker && w.claimed[name]
+			if owner != meant && !isGivenAway {
 				return fmt.Errorf("%s has the right %s of the name %s, which was meant for %q", owner, role, name, meant)
 			}
 		}
 	}
-	return nil
+	return w.checkChanges(s, peers)
+}
+
+// moves returns the steps from which a run picks. There are two sets, because each further step makes the rare sequences rarer.
+type moves func(*simulation) []func(*simulatedSite)
+
+func grantMoves(w *simulation) []func(*simulatedSite) {
+	return []func(*simulatedSite){w.invite, w.invite, w.lure, w.accept, w.give, w.give, w.remove, w.remove, w.fetch, w.fetch, w.fetch, w.deliver, w.deliver}
 }
 
 // simulate returns the number of times that it has found a right in force.
-func simulate(keys keyring, seed int, f flaw) (served int, _ error) {
-	w := &simulation{keyring: keys, dice: rand.New(rand.NewPCG(uint64(seed), 0)), flaw: f, now: time.UnixMilli(1000)}
+func simulate(keys keyring, seed int, f flaw, set moves) (served int, _ error) {
+	w := &simulation{keyring: keys, dice: rand.New(rand.NewPCG(uint64(seed), 0)), flaw: f, now: time.UnixMilli(1000), claimed: map[string]bool{}}
 	for _, name := range simulatedNames[:4] {
 		s := &simulatedSite{listed: sites.Config{Name: name}, holder: map[string]string{}, meant: map[[2]string]string{}, removed: map[string]bool{}}
+		s.publishers = map[string]bool{}
 		s.Bind(s.listed, nil)
 		w.rotate(s)
 		w.sites = append(w.sites, s)
 	}
-	steps := []func(*simulatedSite){w.invite, w.invite, w.lure, w.accept, w.give, w.give, w.remove, w.remove, w.fetch, w.fetch, w.fetch, w.deliver, w.deliver}
+	steps := set(w)
 	for step := range 500 {
 		w.now = w.now.Add(time.Minute)
 		s := pick(w.dice, w.sites)
@@ -342,8 +384,10 @@ func TestNoSiteObtainsWhatNoOperatorGaveIt(t *testing.T) {
 	t.Parallel()
 	keys := newKeyring(t)
 	for seed := range *seeds {
-		if served, err := simulate(keys, seed, ""); err != nil || served == 0 {
-			t.Errorf("after %d rights: %v", served, err)
+		for name, set := range map[string]moves{"grants": grantMoves, "claims": claimMoves} {
+			if served, err := simulate(keys, seed, "", set); err != nil || served == 0 {
+				t.Errorf("%s, after %d rights: %v", name, served, err)
+			}
 		}
 	}
 }
@@ -352,14 +396,28 @@ func TestTheSimulationFindsEachFlaw(t *testing.T) {
 	testbed.Long(t)
 	t.Parallel()
 	keys := newKeyring(t)
-	for _, f := range []flaw{servesUnaccepted, forgetsStandby, ignoresStreamKey, ignoresSenderKey} {
+	const obtains = attacker + " has"
+	for _, c := range []struct {
+		flaw flaw
+		set  moves
+		want string
+	}{
+		{servesUnaccepted, grantMoves, obtains},
+		{forgetsStandby, grantMoves, obtains},
+		{ignoresStreamKey, grantMoves, obtains},
+		{ignoresSenderKey, grantMoves, obtains},
+		{servesUnaccepted, claimMoves, "has learnt of other sites"},
+		{ignoresSenderCertificate, claimMoves, obtains},
+		{forgetsPublishers, claimMoves, obtains + " the right publisher"},
+		{dropsPublishers, claimMoves, "has been removed by another site"},
+	} {
 		var err error
-		for seed := 0; seed < *seeds && !strings.Contains(fmt.Sprint(err), attacker+" has"); seed++ {
-			_, err = simulate(keys, seed, f)
+		for seed := 0; seed < *seeds && !strings.Contains(fmt.Sprint(err), c.want); seed++ {
+			_, err = simulate(keys, seed, c.flaw, c.set)
 		}
-		if !strings.Contains(fmt.Sprint(err), attacker+" has") {
-			t.Errorf("the attacker obtains nothing although %s", f)
+		if !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("no run ends with %q although %s", c.want, c.flaw)
 		}
-		t.Logf("%s: %v", f, err)
+		t.Logf("%s: %v", c.flaw, err)
 	}
 }
