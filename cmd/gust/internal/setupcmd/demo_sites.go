@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is "gust demo --sites": several sites in one process, with one dataflow over all of them.
+// This file runs the sites of a demo in one process. For "gust demo --sites", it runs one dataflow over all of them.
 
 package setupcmd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
@@ -21,8 +21,31 @@ import (
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
-// runSitesDemo runs n sites below dir, until ctx ends.
+// route is the connection that one site opens to a later site. Both are given by their indexes.
+type route struct{ from, to int }
+
+// demoSites describes a demo with several sites.
+type demoSites struct {
+	count int
+	// cuttable lists the routes that lead through the demo's link.
+	cuttable []route
+	// show is called when all sites are ready.
+	show func(context.Context, []daemoncmd.DevSite, *sitesdemo.Link) error
+}
+
+// runSitesDemo runs the dataflow in n sites below dir, until ctx ends.
 func runSitesDemo(ctx context.Context, out io.Writer, d *daemoncmd.DaemonSettings, dir string, n int) error {
+	return demoSites{
+		count:    n,
+		cuttable: []route{{from: n - 2, to: n - 1}},
+		show: func(ctx context.Context, all []daemoncmd.DevSite, link *sitesdemo.Link) error {
+			return showSites(ctx, out, all, link, filepath.Join(dir, "results"))
+		},
+	}.run(ctx, out, d, dir)
+}
+
+// run runs the sites below dir, until ctx ends.
+func (s demoSites) run(ctx context.Context, out io.Writer, d *daemoncmd.DaemonSettings, dir string) error {
 	log, err := daemoncmd.NewLogger(d.Level)
 	if err != nil {
 		return err
@@ -31,29 +54,24 @@ func runSitesDemo(ctx context.Context, out io.Writer, d *daemoncmd.DaemonSetting
 	if err != nil {
 		return err
 	}
-	all, err := daemoncmd.DevSites(daemoncmd.DevSite{Conf: conf, Sources: sources, Bind: d.Bind, Log: log, ConfDir: sources.ConfDir}, n)
+	all, err := daemoncmd.DevSites(daemoncmd.DevSite{Conf: conf, Sources: sources, Bind: d.Bind, Log: log, ConfDir: sources.ConfDir}, s.count)
 	if err != nil {
 		return err
-	}
-	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		return fmt.Errorf("open the demo's link: %w", err)
-	}
-	hub, err := connectSites(ctx, all, ln.Addr().String())
-	if err != nil {
-		return errors.Join(err, ln.Close())
 	}
 	var link sitesdemo.Link
 	var linking sync.WaitGroup
 	defer linking.Wait()
 	linked, unlink := context.WithCancel(ctx)
 	defer unlink()
-	linking.Go(func() { link.Run(linked, ln, hub) })
-
-	fmt.Fprintf(out, "Starting %d sites in one process ...\n", n)
-	err = daemoncmd.RunDevSites(ctx, all, func(ctx context.Context) error {
-		return showSites(ctx, out, all, &link, filepath.Join(dir, "results"))
+	err = connectSites(ctx, all, s.cuttable, func(ln net.Listener, gateway string) {
+		linking.Go(func() { link.Run(linked, ln, gateway) })
 	})
+	if err != nil {
+		return err
+	}
+
+	fmt.Fprintf(out, "Starting %d sites in one process ...\n", s.count)
+	err = daemoncmd.RunDevSites(ctx, all, func(ctx context.Context) error { return s.show(ctx, all, &link) })
 	if ctx.Err() != nil {
 		err = command.Quiet(err)
 		fmt.Fprintln(out, "\nThe demo has ended; its workers and its files are gone.")
@@ -61,12 +79,12 @@ func runSitesDemo(ctx context.Context, out io.Writer, d *daemoncmd.DaemonSetting
 	return err
 }
 
-// connectSites gives the sites free ports, and returns the address of the last one's gateway. Each site calls only the later ones, and
-// the last but one calls the last at link.
-func connectSites(ctx context.Context, all []daemoncmd.DevSite, link string) (hub string, _ error) {
+// connectSites gives the sites free ports. Each site calls only the later sites. For a cuttable route, it calls a new listener instead,
+// which forward must connect to the later site's gateway.
+func connectSites(ctx context.Context, all []daemoncmd.DevSite, cuttable []route, forward func(ln net.Listener, gateway string)) error {
 	var ports portFinder
 	defer ports.release()
-	addresses := map[string]string{}
+	var gateways []string
 	for _, site := range all {
 		conf := site.Conf
 		for _, key := range []string{
@@ -76,29 +94,42 @@ func connectSites(ctx context.Context, all []daemoncmd.DevSite, link string) (hu
 		}
 		conf[config.SupervisorSlotsPorts] = []any{ports.find(ctx, append(conf.Ints(config.SupervisorSlotsPorts), 0)[0])}
 		conf[config.GustGatewayPorts] = ports.findRange(ctx, conf.Ints(config.GustGatewayPorts), len(all)-1)
-		hub = fmt.Sprint("localhost:", conf[config.GustFederationPort])
-		addresses[conf.String(config.GustSiteName, "")] = hub
+		gateways = append(gateways, fmt.Sprint("localhost:", conf[config.GustFederationPort]))
 	}
-	for i, site := range all {
-		delete(addresses, site.Conf.String(config.GustSiteName, ""))
+	names := siteNames(all)
+	for from, site := range all {
 		peers, _ := site.Conf[config.GustFederationPeers].([]any)
 		for _, entry := range peers {
 			peer, _ := entry.(map[string]any)
 			name, _ := peer["name"].(string)
-			if peer["address"] = addresses[name]; i == len(all)-2 && addresses[name] != "" {
-				peer["address"] = link
+			switch to := slices.Index(names, name); {
+			case to < from:
+				peer["address"] = ""
+			case slices.Contains(cuttable, route{from: from, to: to}):
+				ln, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+				if err != nil {
+					return fmt.Errorf("open the demo's link: %w", err)
+				}
+				peer["address"] = ln.Addr().String()
+				forward(ln, gateways[to])
+			default:
+				peer["address"] = gateways[to]
 			}
 		}
 	}
-	return hub, ports.err
+	return ports.err
+}
+
+func siteNames(all []daemoncmd.DevSite) (names []string) {
+	for _, site := range all {
+		names = append(names, site.Conf.String(config.GustSiteName, ""))
+	}
+	return names
 }
 
 // showSites submits the dataflow in the first site, and draws it.
 func showSites(ctx context.Context, out io.Writer, all []daemoncmd.DevSite, link *sitesdemo.Link, results string) error {
-	var names []string
-	for _, site := range all {
-		names = append(names, site.Conf.String(config.GustSiteName, ""))
-	}
+	names := siteNames(all)
 	fmt.Fprintf(out, "Ready. Submitting the dataflow once, in %s ...\n", names[0])
 	job := sitesdemo.NewJob(demoName, names, results)
 	topology, err := job.Topology(ctx)

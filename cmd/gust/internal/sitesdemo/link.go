@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the link between two sites that the demo cuts.
+// This file has the link between sites that a demo cuts.
 
 package sitesdemo
 
@@ -20,7 +20,7 @@ type Link struct {
 	open map[net.Conn]bool
 }
 
-// Run passes the connections of a listener to an address, until ctx ends.
+// Run passes the connections of a listener to an address, until ctx ends. A link can run on several listeners, and a cut affects all of them.
 func (l *Link) Run(ctx context.Context, ln net.Listener, address string) {
 	const maxConnections = 16
 	accept.Serve(ctx, ln, maxConnections, func(conn net.Conn, _ func()) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file draws the demo, and decides when the link is cut and restored.
+// This file draws the demo of a dataflow.
 
 package sitesdemo
 
@@ -19,14 +19,13 @@ import (
 
 	"github.com/gust-stream/gust/cmd/gust/internal/top"
 	"github.com/gust-stream/gust/internal/format/termtext"
-	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
 const (
-	// The link is cut cutAfter after the first result, for cutFor.
-	cutAfter, cutFor = 8 * time.Second, 15 * time.Second
-	shownWindows     = 10
+	// cutFor is how long the link stays cut.
+	cutFor       = 15 * time.Second
+	shownWindows = 10
 )
 
 // View draws one demo.
@@ -39,32 +38,22 @@ type View struct {
 	// Flow asks Nimbus for the job's statistics.
 	Flow func(context.Context) (monitor.Flow, error)
 
-	counting, cut, restored time.Time
+	outage outage
 }
 
-// Run draws until ctx ends: each second on a terminal, and otherwise every five seconds.
+// Run draws until ctx ends.
 func (v *View) Run(ctx context.Context, out io.Writer) error {
-	pause, erase := 5*time.Second, ""
-	if file, ok := out.(*os.File); ok {
-		if info, err := file.Stat(); err == nil && info.Mode()&os.ModeCharDevice != 0 {
-			pause, erase = time.Second, "\x1b[H\x1b[2J"
-		}
-	}
-	for clock.Wait(ctx, pause) == nil {
+	return draw(ctx, out, func() ([]string, bool, error) {
 		totals, err := readTotals(v.Job.Results)
 		if err != nil {
-			return err
+			return nil, false, err
 		}
 		f, err := v.Flow(ctx)
 		if err != nil {
-			return fmt.Errorf("ask for the demo's statistics: %w", err)
+			return nil, false, fmt.Errorf("ask for the demo's statistics: %w", err)
 		}
-		fmt.Fprint(out, erase)
-		if err := termtext.PrintLines(out, v.frame(&f, totals, time.Now())); err != nil {
-			return err
-		}
-	}
-	return nil
+		return v.frame(&f, totals, time.Now()), false, nil
+	})
 }
 
 func (v *View) frame(f *monitor.Flow, totals []total, now time.Time) []string {
@@ -78,11 +67,7 @@ func (v *View) frame(f *monitor.Flow, totals []total, now time.Time) []string {
 	if f.Dataflow != nil {
 		edges = top.CrossingTable(f.Dataflow.Crossings)
 	}
-	for i := range f.Problems {
-		if p := &f.Problems[i]; p.Severity != monitor.Notice {
-			edges = append(edges, termtext.Linef("%s: %s", p.Severity, p.What))
-		}
-	}
+	edges = append(edges, problemLines(f.Problems)...)
 	windows := termtext.Table("WINDOW ENDS\tVIEWS\tWRITTEN AFTER\t", totals[max(len(totals)-shownWindows, 0):], func(t *total) []string {
 		verdict := "exact"
 		if t.views != want {
@@ -100,25 +85,19 @@ func (v *View) frame(f *monitor.Flow, totals []total, now time.Time) []string {
 // step cuts or restores the link if that is due, and returns the text that describes it.
 func (v *View) step(now time.Time, counting bool) string {
 	from, hub := v.Job.Sites[len(v.Job.Sites)-2], v.Job.hub()
-	switch {
-	case !counting:
+	if !counting {
 		return "The sites are fetching the program and starting their workers."
-	case v.counting.IsZero():
-		v.counting = now
-	case v.cut.IsZero() && now.Sub(v.counting) >= cutAfter:
-		v.cut = now
-		v.Link.setCut(true)
-	case !v.cut.IsZero() && v.restored.IsZero() && now.Sub(v.cut) >= cutFor:
-		v.restored = now
-		v.Link.setCut(false)
 	}
+	o := &v.outage
+	o.advance(now, cutFor)
+	v.Link.setCut(o.isCut())
 	switch link := fmt.Sprintf("The link between %s and %s", from, hub); {
-	case v.cut.IsZero():
+	case o.cut.IsZero():
 		return link + " will be cut in a few seconds."
-	case v.restored.IsZero():
+	case o.isCut():
 		return fmt.Sprintf("%s is cut. %s keeps reading, its counts wait in its state, and %s keeps the windows open.", link, from, hub)
 	default:
-		return fmt.Sprintf("%s was cut from %s to %s, and is restored.", link, v.cut.Format(time.TimeOnly), v.restored.Format(time.TimeOnly))
+		return fmt.Sprintf("%s was cut from %s to %s, and is restored.", link, o.cut.Format(time.TimeOnly), o.restored.Format(time.TimeOnly))
 	}
 }
 
