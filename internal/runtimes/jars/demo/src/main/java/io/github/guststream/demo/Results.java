@@ -17,7 +17,9 @@ final class Results {
     static void write(Path file, CharSequence text) {
         try {
             Files.createDirectories(file.getParent());
-            Path fresh = Files.writeString(file.resolveSibling(file.getFileName() + ".new"), text);
+            // The workers of several regions can write the same file at the same time.
+            String freshName = file.getFileName() + "." + ProcessHandle.current().pid() + ".new";
+            Path fresh = Files.writeString(file.resolveSibling(freshName), text);
             Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
