@@ -36,7 +36,7 @@ RARE_GC := GOGC=off GOMEMLIMIT=1GiB
 SETUP :=
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table oracles connector-parts spark topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root helm kubernetes check test test-rest ci test-all test-libraries test-binary test-parts ci-packages ci-go-parts ci-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table oracles connector-parts spark topologies multilang-children jres ui ui-modules ui-test ui-picture demo dist test-dist debian-root helm kubernetes check test test-rest ci test-all test-libraries test-binary test-parts ci-packages ci-go-parts ci-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -130,6 +130,9 @@ ui: ui-modules ## rebuild the web page's files in ui/web/dist, which are committ
 
 ui-test: build storm-home ui-modules ## test the web page in Chromium; screenshots stay in build/ui
 	@npm -s --prefix ui/web test
+
+ui-picture: build storm-home ui-modules ## take the README's picture, docs/ui.png, from gust demo --regions
+	@node ui/web/test/picture.js
 
 demo: ## run a word count and watch it (Ctrl-C ends it); installs only Java and Maven
 	@scripts/setup --demo

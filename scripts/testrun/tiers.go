@@ -93,7 +93,7 @@ func slowToCompile(dir string) bool {
 		"dataflow", "dataflow/bridge", "dataflow/dataflowtest", "dataflow/files/...", "dataflow/internal/codec", "dataflow/internal/conformtest",
 		"dataflow/internal/keyed", "dataflow/internal/sim", "dataflow/kafka/...", "dataflow/postgres", "dataflow/redis", "examples/nexmark",
 		"examples/ysb", "federation/gateway", "nimbus/internal/...", "cmd/gust/internal/daemoncmd", "cmd/gust/internal/setupcmd",
-		"cmd/gust/internal/statecmd", "cmd/gust/internal/stormcmd", "cmd/gust/internal/topologycmd",
+		"cmd/gust/internal/sitesdemo", "cmd/gust/internal/statecmd", "cmd/gust/internal/stormcmd", "cmd/gust/internal/topologycmd",
 	}, func(pattern string) bool { return matches(pattern, dir) })
 }
 

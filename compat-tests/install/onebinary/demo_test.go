@@ -28,16 +28,7 @@ func TestDemoWithoutArguments(t *testing.T) {
 	u.await(demo, "The first tuple was acked")
 	u.await(demo, "\nwind ") // The first table may count only the first sentence.
 	u.await(demo, "The new worker's first total")
-	page := regexp.MustCompile(`The web UI is at (\S+)`).FindStringSubmatch(demo.Output())
-	if page == nil {
-		t.Fatalf("the demo names no web UI:\n%s", demo.Output())
-	}
-	const fetch = "import sys, urllib.request; print(urllib.request.urlopen(sys.argv[1]).read().decode())"
-	network := fmt.Sprintf("--net=/proc/%d/ns/net", demo.PID()) // The demo has a network of its own.
-	client := exec.CommandContext(t.Context(), "nsenter", network, "env", "no_proxy=*", "python3", "-c", fetch, page[1]+"/api/v1/topology/summary")
-	topologies, err := client.Output()
-	must(t, err)
-	if !strings.Contains(string(topologies), `"name":"demo"`) {
+	if topologies := fetchTopologies(t, demo); !strings.Contains(topologies, `"name":"demo"`) {
 		t.Errorf("the web UI lists %s", topologies)
 	}
 	demo.Stop()
@@ -52,4 +43,31 @@ func TestDemoWithoutArguments(t *testing.T) {
 	if left := u.files(); len(left) > 0 {
 		t.Errorf("left behind: %q", left)
 	}
+}
+
+func TestDemoOfRegionsRefusesOtherTopologies(t *testing.T) {
+	t.Parallel()
+	u := newUser(t).withBinary()
+	u.offline = true
+	for _, flags := range []string{"--sites 3", "--jar words.jar --main Words"} {
+		status, said := u.run(strings.Fields("gust demo --regions " + flags)...)
+		if status == 0 || !strings.Contains(said, "takes neither --jar nor --sites") {
+			t.Errorf("--regions %s: status %d, want a refusal that names the flags:\n%s", flags, status, said)
+		}
+	}
+}
+
+// fetchTopologies returns the list of topologies from the web UI that a running demo has named.
+func fetchTopologies(t *testing.T, demo *testbed.Process) string {
+	t.Helper()
+	page := regexp.MustCompile(`The web UI (?:of \w+ )?is at (\S+)\n`).FindStringSubmatch(demo.Output())
+	if page == nil {
+		t.Fatalf("the demo names no web UI:\n%s", demo.Output())
+	}
+	const fetch = "import sys, urllib.request; print(urllib.request.urlopen(sys.argv[1]).read().decode())"
+	network := fmt.Sprintf("--net=/proc/%d/ns/net", demo.PID()) // The demo has a network of its own.
+	client := exec.CommandContext(t.Context(), "nsenter", network, "env", "no_proxy=*", "python3", "-c", fetch, page[1]+"/api/v1/topology/summary")
+	topologies, err := client.Output()
+	must(t, err)
+	return string(topologies)
 }

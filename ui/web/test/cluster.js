@@ -14,8 +14,8 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 
 const run = promisify(execFile);
-const root = fileURLToPath(new URL("../../..", import.meta.url));
-const binary = process.env.GUST_BINARY ?? path.join(root, "bin/gust");
+export const root = fileURLToPath(new URL("../../..", import.meta.url));
+export const binary = process.env.GUST_BINARY ?? path.join(root, "bin/gust");
 
 /** kept is where screenshots and the daemons' output stay after a run. */
 export const kept = process.env.GUST_UI_OUTPUT ?? path.join(root, "build/ui");

@@ -136,7 +136,12 @@ func (v *View) killWorker() (int64, error) {
 	if err := v.demo.KillWorker(); err != nil {
 		return 0, err
 	}
-	counts, err := readCounts(v.demo.Counts)
+	return Total(v.demo.Counts)
+}
+
+// Total returns the sum of the counts that the tasks have written into a directory.
+func Total(dir string) (int64, error) {
+	counts, err := readCounts(dir)
 	return sum(counts), err
 }
 

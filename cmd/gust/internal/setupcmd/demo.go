@@ -47,6 +47,10 @@ With --jar and --main, the demo runs your topology instead. The main class recei
 name and a directory. To have counts shown, the tasks write files named COMPONENT/TASK.now into that
 directory, with a word, a tab and a count on each line.
 
+With --regions, the demo starts three sites. The word count's JAR reads and splits sentences in the
+regions eu and us, and counts the words in asia. The demo cuts us off, and shows that us keeps
+working and that the totals catch up. Without --for, it then ends, after about a minute in all.
+
 With --sites, the demo starts that many clusters and runs one dataflow over all of them. It cuts the
 link between two sites and restores it, and shows that the counts stay exact. That needs no Java.`
 
@@ -55,12 +59,13 @@ func NewDemo() *cobra.Command {
 	var d daemoncmd.DaemonSettings
 	var jar, class, save string
 	var seconds, sites int
+	var regions bool
 	var length time.Duration
 	cmd := &cobra.Command{
-		Use:     "demo [--jar JAR --main CLASS | --sites N]",
+		Use:     "demo [--jar JAR --main CLASS | --regions | --sites N]",
 		Short:   "Run a word count on a temporary cluster and watch it",
 		Long:    demoHelp,
-		Example: "  gust demo\n  gust demo --for 30s\n  gust demo --sites 3\n  gust demo --save-jar words.jar",
+		Example: "  gust demo\n  gust demo --for 30s\n  gust demo --regions\n  gust demo --regions --for 10m\n  gust demo --sites 3\n  gust demo --save-jar words.jar",
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("save-jar") {
@@ -68,6 +73,10 @@ func NewDemo() *cobra.Command {
 			}
 			if (jar == "") != (class == "") {
 				return command.Usagef("--jar and --main go together; without both, gust demo runs its own word count")
+			}
+			otherTopology := jar != "" || cmd.Flags().Changed("sites")
+			if regions && otherTopology {
+				return command.Usagef("--regions runs the built-in word count in three sites, so it takes neither --jar nor --sites")
 			}
 			if most := daemoncmd.MaxDevSites(); cmd.Flags().Changed("sites") && (sites < 2 || sites > most || jar != "") {
 				return command.Usagef("--sites takes a number from 2 to %d, and no --jar", most)
@@ -100,12 +109,16 @@ func NewDemo() *cobra.Command {
 					return fmt.Errorf("write the demo's JAR: %w; set TMPDIR to a directory with free space", err)
 				}
 			}
+			run := demo{jar: jar, class: class, dir: dir}
+			if regions {
+				return runRegionsDemo(cmd, &d, run, length)
+			}
 			if d.Options, err = demoPorts(cmd.Context(), d.Options); err != nil {
 				return err
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), length)
 			defer cancel()
-			return runDemo(ctx, cmd, &d, demo{jar: jar, class: class, dir: dir})
+			return runDemo(ctx, cmd, &d, run)
 		},
 	}
 	d.Register(cmd, "127.0.0.1")
@@ -113,6 +126,7 @@ func NewDemo() *cobra.Command {
 	flags.StringVar(&jar, "jar", "", "a topology JAR to run instead of the built-in word count")
 	flags.StringVar(&class, "main", "", "main class of the JAR")
 	flags.StringVar(&save, "save-jar", "", "only write the word count's JAR to this file")
+	flags.BoolVar(&regions, "regions", false, "run the word count in two regions with central counts, and cut one region off")
 	flags.IntVar(&sites, "sites", 0, "number of sites over which to run a dataflow, in place of the word count")
 	flags.DurationVar(&length, "for", 2*time.Minute, "time after which the demo ends by itself")
 	flags.IntVar(&seconds, "seconds", 0, "the released spelling of --for")

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package sitesdemo has the dataflow of "gust demo --sites", the link that the demo cuts, and its view. The gust binary is also the
-// dataflow's program, so the demo needs neither Java nor a Go compiler.
+// Package sitesdemo has the views of "gust demo --sites" and "gust demo --regions", the link that both demos cut, and the dataflow of the
+// first. The gust binary is also the dataflow's program, so that demo needs neither Java nor a Go compiler.
 package sitesdemo
