@@ -140,9 +140,9 @@ demo: ## run a word count and watch it (Ctrl-C ends it); installs only Java and 
 	@scripts/storm-home $(STORM_VERSION) $(STORM_HOME_DIR)
 	@scripts/demo
 
-dist: ## build archives, .deb, .rpm, the Python wheel and the chart into dist/ (TARGETS=linux/amd64 for one system)
+dist: ## build archives, .deb, .rpm, the Python wheel and the chart into dist/ (FORMAT=deb for one format, TARGETS=linux/amd64 for one system)
 	@scripts/setup --dist
-	@scripts/dist $(TARGETS)
+	@scripts/dist $(addprefix --format=,$(FORMAT)) $(TARGETS)
 
 test-dist: setup ## the same for this machine only, into build/dist, for the tests of the manual
 	@scripts/dist --out=build/dist linux/$$(go env GOHOSTARCH)

@@ -45,7 +45,7 @@ jobs:
     steps:
       - *clone
       - *go
-      - run: make dist TARGETS=linux/amd64
+      - run: make dist FORMAT=storm-archive TARGETS=linux/amd64
       - run: scripts/dist-image dist
       - run: mv dist/gust-image_*.tar image.tar
       - uses: anchore/scan-action@v6
