@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Runs "make ci" on every change, and "make test-all" by area every week and on request.
+# Runs the parts of "make ci" side by side on every change, and "make test-all" by area every week and on request.
 name: test
 
 on:
@@ -48,14 +48,52 @@ jobs:
         uses: mamba-org/setup-micromamba@v2 # installs Helm, Kubernetes and the S3 server
         with:
           init-shell: none
-      - run: make ci
+      # build/ is not cached, because its records would skip tests.
+      - &restore
+        uses: actions/cache/restore@v4
+        with:
+          path: &cached |
+            /go/pkg/mod
+            /root/.m2/repository
+            ~/.cache/go-build
+            ~/.cache/golangci-lint
+            ~/.cache/pip
+            ~/.npm
+          key: ci-${{ github.sha }}
+          restore-keys: ci-
+      - run: make test
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
           name: logs
-          path: |
-            build/test/quick
-            build/test/rest
+          path: build/test/quick
+
+  test-rest:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    container: *debian
+    strategy:
+      fail-fast: false
+      matrix:
+        # These are all areas in which "make test-rest" has jobs. A test in scripts/testrun checks the list.
+        area: [checks, core, dataflow, dataflow-clusters, faults, kubernetes, manual, parity, sites, state, state-clusters, takeover, workers]
+    steps:
+      - *clone
+      - *trust
+      - *micromamba
+      - *restore
+      - run: make test-rest AREA=${{ matrix.area }}
+      # One cache serves all jobs, so that it fits into a repository's quota. The area checks fills it, because the linter compiles everything.
+      - if: matrix.area == 'checks' && github.event_name == 'push'
+        uses: actions/cache/save@v4
+        with:
+          path: *cached
+          key: ci-${{ github.sha }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-rest-${{ matrix.area }}
+          path: build/test/rest
 
   test-all:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -71,6 +109,7 @@ jobs:
       - *clone
       - *trust
       - *micromamba
+      - *restore
       - run: make test-all AREA=${{ matrix.area }}
       - if: failure()
         uses: actions/upload-artifact@v4

@@ -4,6 +4,7 @@ package main
 
 import (
 	"maps"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -126,6 +127,29 @@ func TestTiers(t *testing.T) {
 	for dir, p := range untagged {
 		for _, test := range p.tests {
 			expect("make ci", ci, dir+" "+test)
+		}
+	}
+}
+
+// The hosted workflow divides "make test-rest" by area. A missing area would drop its tests, and an area without jobs would fail.
+func TestTheWorkflowRunsAllOfCI(t *testing.T) {
+	testbed.Long(t)
+	t.Chdir("../..")
+	listed, err := listPackages(t.Context(), nil)
+	must(t, err)
+	used := map[string]bool{}
+	for _, j := range plan(listed, tierRest, t.TempDir()) {
+		used[j.area] = true
+	}
+	workflow, err := os.ReadFile(".github/workflows/test.yml")
+	must(t, err)
+	for _, want := range []string{
+		"run: make test\n",
+		"run: make test-rest AREA=${{ matrix.area }}\n",
+		"area: [" + strings.Join(slices.Sorted(maps.Keys(used)), ", ") + "]",
+	} {
+		if !strings.Contains(string(workflow), want) {
+			t.Errorf("the workflow lacks %q", want)
 		}
 	}
 }
