@@ -25,7 +25,7 @@ type job struct {
 	name, area string
 	// clusters says that it starts whole clusters, and so waits more than it computes.
 	clusters bool
-	// greedy says that it keeps all processors of a small machine busy for minutes.
+	// greedy says that it keeps all processors of a small machine busy for minutes. There, only clusters start beside it.
 	greedy bool
 	// notes says that its output is shown even if it passes.
 	notes bool

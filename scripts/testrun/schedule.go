@@ -57,30 +57,65 @@ type running struct {
 	expire   context.CancelCauseFunc
 }
 
+// load counts the jobs that are under way.
+type load struct {
+	// clusters and computing count the active jobs of each kind, and queued counts the jobs that wait for JVMs.
+	clusters, computing, queued int
+	// greedy says that a greedy job runs, and allJVMs says that a job holds the whole budget of JVMs.
+	greedy, allJVMs bool
+}
+
+func loadOf(under []*running) (l load) {
+	for _, r := range under {
+		l.greedy = l.greedy || r.greedy
+		l.allJVMs = l.allJVMs || r.held >= testbed.JVMBudget
+		switch {
+		case r.queued():
+			l.queued++
+		case r.clusters:
+			l.clusters++
+		default:
+			l.computing++
+		}
+	}
+	return l
+}
+
+// admits reports whether a job may start, if its kind may have share of the limit.
+//
+// A greedy job takes the place of most computing jobs. The clusters keep their half of the limit, and so have no more competition than
+// usual. On two cores, the tests of dataflow thus still start after the linter, whose build they reuse.
+func (l load) admits(j job, share, limit int) bool {
+	switch {
+	case !j.clusters && l.greedy, !j.clusters && l.allJVMs:
+		return l.computing < limit/4
+	case !j.clusters:
+		return l.computing < share
+	case l.allJVMs, l.queued >= maxQueued:
+		return false
+	case l.greedy:
+		return l.clusters < limit/2
+	default:
+		return l.clusters < share
+	}
+}
+
 // pick returns the index of the job to start now, or -1. A job that waits for JVMs does not count against the limit.
 //
 // Tests of clusters mostly wait, and the other jobs mostly compute, so each kind gets half of the limit. A kind gets one more when no
-// job of the other can start.
+// job of the other can start. After the last cluster, the other jobs get the whole limit, because many of them wait too.
 func pick(jobs []job, under []*running, limit int) int {
-	active, queued, exclusive := map[bool]int{}, 0, false
-	for _, r := range under {
-		if exclusive = exclusive || r.greedy || r.held >= testbed.JVMBudget; r.queued() {
-			queued++
-		} else {
-			active[r.clusters]++
-		}
-	}
-	if active[true]+active[false] >= limit {
+	l := loadOf(under)
+	if l.clusters+l.computing >= limit {
 		return -1
 	}
 	shares := []int{limit / 2, limit/2 + 1}
-	if exclusive { // that job needs most of the machine
-		shares = []int{limit / 4}
+	clustersRemain := l.clusters+l.queued > 0 || slices.ContainsFunc(jobs, func(j job) bool { return j.clusters })
+	if !clustersRemain {
+		shares = []int{limit}
 	}
 	for _, share := range shares {
-		if i := slices.IndexFunc(jobs, func(j job) bool {
-			return active[j.clusters] < share && (!j.clusters || !exclusive && queued < maxQueued)
-		}); i >= 0 {
+		if i := slices.IndexFunc(jobs, func(j job) bool { return l.admits(j, share, limit) }); i >= 0 {
 			return i
 		}
 	}
@@ -130,6 +165,9 @@ func (r *running) update(last, now time.Time, timeout time.Duration) {
 	events, _ := os.ReadFile(r.events) // it is missing for a moment at the start and at the end
 	if r.jvms = countJVMs(string(events)); r.queued() {
 		r.waited += now.Sub(last)
+	}
+	if r.greedy {
+		timeout *= 2 // Beside the clusters, it may get only half of the processors.
 	}
 	if now.Sub(r.began)-r.waited > timeout || r.waited > maxWait {
 		r.expire(errHangs)

@@ -102,22 +102,38 @@ func TestPick(t *testing.T) {
 	unit, cluster := &running{}, &running{clusters: true}
 	queued := &running{clusters: true, jvms: countJVMs("wait 1\nhold 1\nfree 1\nwait 2\n")}
 	whole := &running{clusters: true, jvms: countJVMs("wait 4\nhold 4\n")}
+	linter := &running{greedy: true}
 	const none, nextCluster, nextUnit = -1, 0, 1
 	for name, c := range map[string]struct {
 		under []*running
 		want  int
 	}{
-		"at the start":                 {nil, nextCluster},
-		"beside two clusters":          {[]*running{cluster, cluster}, nextUnit},
-		"at the limit":                 {[]*running{cluster, cluster, unit, unit}, none},
-		"in place of a job that waits": {[]*running{cluster, queued, unit, unit}, nextCluster},
-		"with a full queue":            {[]*running{cluster, queued, queued, unit, unit}, nextUnit},
-		"beside a test with all JVMs":  {[]*running{whole}, nextUnit},
-		"beside the linter":            {[]*running{{greedy: true}}, none},
+		"at the start":                       {nil, nextCluster},
+		"beside two clusters":                {[]*running{cluster, cluster}, nextUnit},
+		"at the limit":                       {[]*running{cluster, cluster, unit, unit}, none},
+		"in place of a job that waits":       {[]*running{cluster, queued, unit, unit}, nextCluster},
+		"with a full queue":                  {[]*running{cluster, queued, queued, unit, unit}, nextUnit},
+		"beside a test with all JVMs":        {[]*running{whole}, nextUnit},
+		"beside the linter":                  {[]*running{linter}, nextCluster},
+		"beside the linter and a cluster":    {[]*running{linter, cluster}, nextCluster},
+		"beside the linter and two clusters": {[]*running{linter, cluster, cluster}, none},
+		"beside the linter and all JVMs":     {[]*running{linter, whole}, none},
 	} {
 		if got := pick([]job{{clusters: true}, {}}, c.under, 4); got != c.want {
 			t.Errorf("%s, job %d starts, want %d", name, got, c.want)
 		}
+	}
+}
+
+func TestOtherJobsGetTheWholeLimitAfterTheLastCluster(t *testing.T) {
+	t.Parallel()
+	unit := &running{}
+	queued := &running{clusters: true, jvms: countJVMs("wait 2\n")}
+	if got := pick([]job{{}}, []*running{unit, unit, unit}, 4); got != 0 {
+		t.Errorf("without clusters, job %d starts, want 0", got)
+	}
+	if got := pick([]job{{}}, []*running{unit, unit, unit, queued}, 4); got != -1 {
+		t.Errorf("while a cluster waits, job %d starts, want none", got)
 	}
 }
 
