@@ -15,7 +15,7 @@ import (
 )
 
 // baseCommit is the last commit before the newest rule. The lines that it already had are exempt.
-const baseCommit = "e75ffaf3"
+const baseCommit = "94d56006"
 
 func main() {
 	java := flag.Bool("java", false, "print the Checkstyle suppressions for the unchanged lines of Java files")

@@ -17,6 +17,7 @@ const (
 	parallelAssignment = "several assignments in one statement; give each a statement of its own"
 	sideEffect         = "side effect in a condition; move it to a statement of its own"
 	mixedOperators     = "&& and || in one condition; give a part of it a name"
+	joinedCheck        = "three or more conditions in one check of a test; split it, so that a failure says what failed"
 )
 
 // finding concerns the lines from first to last.
@@ -58,8 +59,14 @@ func check(name string, source []byte) ([]finding, error) {
 			reportIf(receives(n.Cond), n, sideEffect)
 		}
 	}
-	for _, condition := range mixedConditions(file) {
-		findings = append(findings, finding{positions.Position(condition.Pos()).Line, positions.Position(condition.End()).Line, mixedOperators})
+	reportAll := func(conditions []ast.Expr, message string) {
+		for _, condition := range conditions {
+			findings = append(findings, finding{positions.Position(condition.Pos()).Line, positions.Position(condition.End()).Line, message})
+		}
+	}
+	reportAll(mixedConditions(file), mixedOperators)
+	if strings.HasSuffix(name, "_test.go") {
+		reportAll(joinedChecks(file), joinedCheck)
 	}
 	return findings, nil
 }
@@ -82,6 +89,47 @@ func mixedConditions(file *ast.File) (mixed []ast.Expr) {
 		}
 	}
 	return mixed
+}
+
+// joinedChecks returns the conditions with three or more parts under which a test fails.
+func joinedChecks(file *ast.File) (joined []ast.Expr) {
+	add := func(body []ast.Stmt, conditions ...ast.Expr) {
+		if !slices.ContainsFunc(body, failsTest) {
+			return
+		}
+		for _, condition := range conditions {
+			if operators := len(logicalParts(condition)); operators >= 2 {
+				joined = append(joined, condition)
+			}
+		}
+	}
+	for node := range ast.Preorder(file) {
+		switch n := node.(type) {
+		case *ast.IfStmt:
+			add(n.Body.List, n.Cond)
+		case *ast.CaseClause:
+			add(n.Body, n.List...)
+		}
+	}
+	return joined
+}
+
+// failsTest reports whether a statement calls a method with the name of one that fails a test. A call whose result is used, such as
+// fmt.Errorf, is not a statement of its own.
+func failsTest(statement ast.Stmt) bool {
+	expression, ok := statement.(*ast.ExprStmt)
+	if !ok {
+		return false
+	}
+	call, ok := expression.X.(*ast.CallExpr)
+	if !ok {
+		return false
+	}
+	method, ok := call.Fun.(*ast.SelectorExpr)
+	if !ok || types.ExprString(method.X) == "http" { // http.Error answers a request.
+		return false
+	}
+	return slices.Contains([]string{"Error", "Errorf", "Fatal", "Fatalf", "Fail", "FailNow"}, method.Sel.Name)
 }
 
 // logicalParts returns the operations with && and || that make up a condition. The argument of a call is a condition of its own.

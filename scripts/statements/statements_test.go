@@ -63,6 +63,32 @@ func TestRules(t *testing.T) {
 	}
 }
 
+func TestChecksJoinAtMostTwoConditions(t *testing.T) {
+	for _, c := range []struct {
+		file, statement string
+		want            []finding
+	}{
+		{"a_test.go", "if a || b || c { t.Error() }", []finding{{3, 3, joinedCheck}}},
+		{"a_test.go", "if !(a && b &&\nc) { stop(); u.t.Fatalf(s) }", []finding{{3, 4, joinedCheck}}},
+		{"a_test.go", "if a {} else if b || (c || d) { t.FailNow() }", []finding{{3, 3, joinedCheck}}},
+		{"a_test.go", "switch { case a || b || c: t.Fatal() }", []finding{{3, 3, joinedCheck}}},
+		{"a_test.go", "if a || b { t.Error() }", nil},
+		{"a_test.go", "if a || f(b || c) { t.Error() }", nil},
+		{"a_test.go", "if a || b || c { return fmt.Errorf(s) }", nil},
+		{"a_test.go", "if a || b || c { http.Error(w, s, 400) }", nil},
+		{"a_test.go", "if a && b && c { if d { t.Error() } }", nil},
+		{"a.go", "if a || b || c { log.Error(s) }", nil},
+	} {
+		got, err := check(c.file, []byte("package a\nfunc _() {\n"+c.statement+"\n}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s in %s: got %v, want %v", c.statement, c.file, got, c.want)
+		}
+	}
+}
+
 func TestOnlyChangedLinesCount(t *testing.T) {
 	root := t.TempDir()
 	git := func(args ...string) {
