@@ -41,11 +41,11 @@ func newStormMonitor() *cobra.Command {
 			q.Topology = args[0]
 			return daemoncmd.Told(cmd.Context(), s.Ask(cmd.Context(), func(n *leader.Nimbus) error {
 				if q.Component == "" {
-					return listComponents(&s, cmd, n, q.Topology)
+					return listComponents(&s, cmd, n, q.Topology, "\nPlease use -m to specify one component")
 				}
 				err := printThroughput(&s, cmd, n, q, time.Duration(seconds)*time.Second)
 				if errors.Is(err, throughput.ErrNoComponent) {
-					return errors.Join(err, listComponents(&s, cmd, n, q.Topology))
+					return errors.Join(err, listComponents(&s, cmd, n, q.Topology, ""))
 				}
 				return err
 			}))
@@ -74,11 +74,11 @@ func printThroughput(s *command.Settings, cmd *cobra.Command, n *leader.Nimbus, 
 	})
 }
 
-func listComponents(s *command.Settings, cmd *cobra.Command, n *leader.Nimbus, topology string) error {
+func listComponents(s *command.Settings, cmd *cobra.Command, n *leader.Nimbus, topology, footer string) error {
 	names, err := throughput.Components(cmd.Context(), n, topology)
 	if err != nil {
 		return err
 	}
-	const rule = "\n------------------\n"
-	return s.Report(cmd, "Available components for "+topology+" :"+rule+strings.Join(names, "\n")+rule+"Please use -m to specify one component", names)
+	const rule = "\n------------------"
+	return s.Report(cmd, "Available components for "+topology+" :"+rule+"\n"+strings.Join(names, "\n")+rule+footer, names)
 }
