@@ -5,14 +5,9 @@
 package client
 
 import (
-	"bufio"
 	"context"
-	"encoding/base64"
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
-	"os/user"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -122,76 +117,6 @@ func awaitAck(ctx context.Context, out string) error {
 		book, err := ledger.Read(out)
 		return len(book.Verb("sentences", "acked")) > 0, err
 	})
-}
-
-// session is a JVM that runs commands.
-type session struct {
-	ctx   context.Context // a session is one test's
-	cmd   *exec.Cmd
-	stdin io.WriteCloser
-	out   *bufio.Reader
-	user  string // who submits and owns
-	local string // storm.local.dir of the cluster
-}
-
-// openSession starts it over a storm.yaml that says where Nimbus is and nothing else.
-func openSession(ctx context.Context, t *testing.T, cluster *gustcluster.Site) (*session, error) {
-	t.Helper()
-	home, err := testbed.Stock()
-	if err != nil {
-		return nil, err
-	}
-	conf, classes := t.TempDir(), t.TempDir()
-	yaml := fmt.Sprintf("nimbus.seeds: [\"localhost\"]\nnimbus.thrift.port: %d\n", cluster.NimbusPort)
-	if err := os.WriteFile(filepath.Join(conf, "storm.yaml"), []byte(yaml), 0o644); err != nil {
-		return nil, err
-	}
-	if out, err := exec.CommandContext(ctx, "javac", "-J-XX:TieredStopAtLevel=1", "-nowarn", "-d", classes, filepath.Join("java", "Commands.java")).CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("compile the driver: %w\n%s", err, out)
-	}
-	me, err := user.Current()
-	if err != nil {
-		return nil, err
-	}
-	s := &session{ctx: ctx, user: me.Username, local: cluster.LocalDir(gustcluster.Nimbus)}
-	s.cmd = exec.CommandContext(ctx, "java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dstorm.home="+home,
-		"-Dlog4j.configurationFile="+filepath.Join("java", "log4j2.xml"),
-		"-cp", strings.Join([]string{filepath.Join(home, "lib", "*"), conf, classes}, ":"), "Commands")
-	s.cmd.Stderr = os.Stderr
-	if s.stdin, err = s.cmd.StdinPipe(); err != nil {
-		return nil, err
-	}
-	out, err := s.cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	s.out = bufio.NewReader(out)
-	return s, s.cmd.Start()
-}
-
-// close ends the JVM.
-func (s *session) close() error {
-	if err := s.stdin.Close(); err != nil {
-		return err
-	}
-	return s.cmd.Wait()
-}
-
-// say runs one command and gives what it printed.
-func (s *session) say(command []string) (string, error) {
-	if _, err := io.WriteString(s.stdin, strings.Join(command, "\t")+"\n"); err != nil {
-		return "", fmt.Errorf("run %v: %w", command, err)
-	}
-	for {
-		line, err := s.out.ReadString('\n')
-		if err != nil {
-			return "", fmt.Errorf("run %v: %w", command, err)
-		}
-		if answer, ok := strings.CutPrefix(line, "="); ok {
-			text, err := base64.StdEncoding.DecodeString(strings.TrimSpace(answer))
-			return string(text), err
-		}
-	}
 }
 
 // play runs the steps and gives the transcript: each command, and below it what it printed.
