@@ -39,6 +39,24 @@ func TestTheFirstEmitMayBeEmpty(t *testing.T) {
 	}
 }
 
+func TestTheFieldsOfOtherCommandsAreIgnored(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{
+		`{"command":"log","id":null,"msg":"hello"}`,
+		`{"command":"log","msg":"hello","id":""}`,
+		`{"command":"error","stream":"","msg":"hello"}`,
+	} {
+		var m message
+		if err := newDecoder(codec.JSON, streams(), true).decode([]byte(text), &m); err != nil || m.text != "hello" {
+			t.Errorf("%s has the text %q with error %v", text, m.text, err)
+		}
+	}
+	var m message
+	if err := newDecoder(codec.JSON, streams(), false).decode([]byte(`{"command":"emit","tuple":["x"],"anchors":["a"]}`), &m); err != nil {
+		t.Errorf("a spout's emit with anchors: %v", err)
+	}
+}
+
 func TestOnlyGustsPackageIsAskedToFinishItsBatch(t *testing.T) {
 	t.Parallel()
 	for answer, want := range map[string]string{`{"pid":1}`: `[]`, `\n{"pid":1}`: `["flush"]`} {

@@ -77,6 +77,8 @@ type decoder struct {
 	stormPy bool  // the child may use it
 	free    []any // where values of tuples are cut from
 	values  []any // scratch
+
+	msg string // the field of that name in the current message
 }
 
 // slabSize is how many values are allocated at a time. A kept tuple keeps its slab alive.
@@ -92,6 +94,7 @@ var errNoCommand = errors.New(`a message without "command"`)
 // decode reads a message into m, whose slice of refs it reuses.
 func (d *decoder) decode(raw []byte, m *message) error {
 	*m = message{want: true, level: component.Info, refs: m.refs[:0], stream: d.stream([]byte(tuple.DefaultStream))}
+	d.msg = ""
 	w := d.walker
 	w.Reset(raw)
 	if err := w.Map(); err != nil {
@@ -114,6 +117,9 @@ func (d *decoder) decode(raw []byte, m *message) error {
 	}
 	if m.kind == kindNone {
 		return errNoCommand
+	}
+	if m.kind == kindLog || m.kind == kindError { // Libraries for typed languages also send the fields of other commands, such as an id.
+		m.text = d.msg
 	}
 	if m.kind == kindEmit {
 		if m.values == nil {
@@ -162,10 +168,8 @@ func (d *decoder) field(key []byte, m *message) error {
 		m.want = want || v == nil
 		return nil
 	case "msg":
-		text, err := d.text()
-		if m.text == "" {
-			m.text = text
-		}
+		var err error
+		d.msg, err = d.text()
 		return err
 	case "level":
 		v, err := w.Value()
@@ -320,6 +324,9 @@ func (d *decoder) ref() (string, ref, error) {
 
 func (d *decoder) anchors(m *message) error {
 	w := d.walker
+	if !d.bolt { // Storm ignores a spout's anchors.
+		return w.Skip()
+	}
 	add := func() error {
 		text, r, err := d.ref()
 		if err != nil {
