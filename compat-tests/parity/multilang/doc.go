@@ -1,4 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package multilang compares what a child is told at the handshake with what Storm's own TopologyContext tells it.
+// Package multilang compares what a child is told by gust with what it is told by Storm's own classes and by Storm's worker.
 package multilang
