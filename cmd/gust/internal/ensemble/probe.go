@@ -84,5 +84,9 @@ func (m *Member) Ready(ctx context.Context) error {
 	if !joined && m.probe(ctx, m.hosts[0]) == roleSingle {
 		return nil
 	}
-	return errors.New("this member is in no quorum; a majority must run and reach each other on the ports " + quorumPort + " and " + electionPort)
+	const noQuorum = "this member is in no quorum; a majority must run and reach each other on the ports " + quorumPort + " and " + electionPort
+	if !joined {
+		return errors.New(noQuorum + "; " + StaySingle)
+	}
+	return errors.New(noQuorum)
 }
