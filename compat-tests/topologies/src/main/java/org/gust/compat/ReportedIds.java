@@ -8,6 +8,8 @@ import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,13 +37,17 @@ public final class ReportedIds {
     private ReportedIds() {
     }
 
-    /** Submits the topology "jar". */
+    /** Submits the topology "jar". An argument names a file with its number of workers. */
     public static void main(String[] args) throws Exception {
         TopologyBuilder builder = new TopologyBuilder();
         builder.setSpout("ids", new Ids());
         builder.setBolt("keep", new Keep(), TASKS).fieldsGrouping("ids", new Fields("id"));
         builder.setBolt("large", new Large(), TASKS).fieldsGrouping("ids", new Fields("id"));
-        StormSubmitter.submitTopology("jar", new Config(), builder.createTopology());
+        Config conf = new Config();
+        if (args.length > 0) {
+            conf.setNumWorkers(Integer.parseInt(Files.readString(Path.of(args[0])).trim()));
+        }
+        StormSubmitter.submitTopology("jar", conf, builder.createTopology());
     }
 
     private static void report(Object what) {
