@@ -185,7 +185,8 @@ func (t *trees) wake(task uint16) *lane {
 
 // move changes a tuple's stage, and updates the counters of its lane, batch and receiver.
 func (t *trees) move(r ref, to stage, due time.Duration) {
-	h, b := r.delivery(), r.batch
+	h := r.delivery()
+	b := r.batch
 	if h.stage == pending {
 		t.lanes[h.task].pending--
 	} else {

@@ -125,7 +125,8 @@ func (s Record) withStandby(next Placement, views map[string]View) (Placement, b
 		next.Standbys, next.Why = standbys, fmt.Sprintf("the keyed states of site %s are no longer replicated to a standby site", site)
 		if standby != "" {
 			standbys[site] = standby
-			next.Members, next.Why = sortedUnion(next.Members, standby), fmt.Sprintf("site %s stores replicas of the keyed states of site %s", standby, site)
+			next.Members = sortedUnion(next.Members, standby)
+			next.Why = fmt.Sprintf("site %s stores replicas of the keyed states of site %s", standby, site)
 		}
 		return s.Plan.keepRoutes(next), s.Order.Kill == nil
 	}

@@ -131,7 +131,8 @@ func (s Submission) Check(all []Holding) error {
 		for i, site := range sites {
 			d := stateapi.Definition{Name: stateapi.Name{Topology: h.Topology, Component: h.Component, Task: int32(i)}, Tasks: h.Tasks}
 			same := int(h.Tasks) == len(sites)
-			if !h.Has(s.Home, d) || !same && s.DropsChanged || h.rescaledIn(all) || s.findsState(all, d, site, same) {
+			isDropped := !same && s.DropsChanged
+			if !h.Has(s.Home, d) || isDropped || h.rescaledIn(all) || s.findsState(all, d, site, same) {
 				continue
 			}
 			where, run := "site "+h.Site, h.Site

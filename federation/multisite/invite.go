@@ -11,7 +11,8 @@ func (s Record) Invite(site string) Placement {
 	if s.Plan.Placement.Decided() {
 		next.Bringing = s.Plan.Placement.Bringing
 	}
-	next.Members, next.Why = sortedUnion(next.Members, site), "site "+site+" receives its site part in preparation for a slide"
+	next.Members = sortedUnion(next.Members, site)
+	next.Why = "site "+site+" receives its site part in preparation for a slide"
 	next.Had = s.Plan.hadWith(next)
 	return next
 }

@@ -85,7 +85,8 @@ func (s Record) Slide(here string, r Slide) (Placement, error) {
 		return next, fmt.Errorf("%s is regional, so its tasks stay in their sites; to add or remove a region, update the topology with another %s",
 			r.Component, config.GustTopologySites)
 	}
-	next.Sites, next.Members = maps.Clone(next.Sites), sortedUnion(next.Members, r.To)
+	next.Sites = maps.Clone(next.Sites)
+	next.Members = sortedUnion(next.Members, r.To)
 	var what []string
 	for _, c := range s.Plan.Components {
 		if !r.concerns(next, c) {

@@ -142,7 +142,8 @@ func (p Plan) Believe(site string, reported Stats) Stats {
 			w.Beat, w.Written, out.Partial = nil, 0, true
 		}
 		room -= len(w.Beat)
-		w.Supervisor, w.Host = sanitizeName(w.Supervisor), sanitizeName(w.Host)
+		w.Supervisor = sanitizeName(w.Supervisor)
+		w.Host = sanitizeName(w.Host)
 		w.OnHeap, w.OffHeap, w.CPU = min(max(w.OnHeap, 0), maxAmount), min(max(w.OffHeap, 0), maxAmount), min(max(w.CPU, 0), maxAmount)
 		out.Workers = append(out.Workers, w)
 	}
