@@ -38,6 +38,9 @@ keys:
   - key: gust.update.keys.integer.bits
     checks: [{is: IsInteger}]
     doc: 32 or 64, the size of the grouped integers of the states that an update rescales, if it cannot be inferred.
+  - key: gust.update.replaces
+    checks: [{is: IsBoolean}]
+    doc: Nimbus sets this in the conf of a version that has replaced another, whose event-time windows then expect a backlog. Do not set it.
   - key: gust.update.drain.secs
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
     doc: Longest time for which an update waits for the tuples of the old version. If it is not set, that is the old version's message timeout.

@@ -181,6 +181,9 @@ func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c
 	if err := n.replication.CheckTaskCounts(ctx, c, sub.replaces); err != nil {
 		return nil, err
 	}
+	if home == n.cfg.Site.Name { // A site part keeps the mark of its home, because a new region replaces nothing.
+		markReplacement(c.Conf, sub.replaces)
+	}
 	t = &model.Topology{ID: sub.id}
 	t.Base = &storm.StormBase{
 		Name: sub.name, Status: status, NumWorkers: int32(c.Conf.Int(config.TopologyWorkers, 0)),
@@ -206,6 +209,14 @@ func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c
 		return nil, err
 	}
 	return t, n.replication.CheckOtherSites(ctx, t)
+}
+
+// markReplacement tells the workers whether their version has replaced another.
+func markReplacement(conf config.Conf, replaces bool) {
+	delete(conf, config.GustUpdateReplaces)
+	if replaces {
+		conf[config.GustUpdateReplaces] = true
+	}
 }
 
 // reserve holds a topology name. If another submit holds it, reserve waits, because that submit may still fail.

@@ -132,6 +132,7 @@ func TestAnUpdateOfRegionsLosesNoRecord(t *testing.T) {
 	producing.Go(func() { shop.produce(ctx, t, brokers) })
 	defer producing.Wait()
 	defer stop()
+	shop.awaitStart(t)
 	shop.awaitJoins(t, hq)
 	command(t, hq, submit+" -c shop.version=2")
 	awaitText(t, hq, "topology shop", "ACTIVE")
@@ -145,12 +146,13 @@ type shopRecords struct {
 	joins   []string
 }
 
-// produce writes four records a second to each topic of each region, until ctx ends.
+// produce writes four records a second to each topic of each region, until ctx ends. The clicks are spread over four partitions.
 func (s *shopRecords) produce(ctx context.Context, t *testing.T, brokers map[string]*kafkatest.Broker) {
 	for user := 0; clock.Wait(ctx, 250*time.Millisecond) == nil; user++ {
+		partition := int32(user % 4)
 		for site, broker := range brokers {
 			record := fmt.Sprintf("%s%d,%d", site, user, time.Now().UnixMilli())
-			if err := errors.Join(broker.Produce(t.Context(), "clicks", 0, record), broker.Produce(t.Context(), "orders", 0, record)); err != nil {
+			if err := errors.Join(broker.Produce(t.Context(), "clicks", partition, record), broker.Produce(t.Context(), "orders", 0, record)); err != nil {
 				t.Error(err)
 				return
 			}
@@ -159,6 +161,18 @@ func (s *shopRecords) produce(ctx context.Context, t *testing.T, brokers map[str
 			s.mu.Unlock()
 		}
 	}
+}
+
+// awaitStart waits for the first result, and forgets the records until then. As in one site, the first version may drop a part of its backlog.
+func (s *shopRecords) awaitStart(t *testing.T) {
+	t.Helper()
+	poll().Until(t, "the first result", func() bool {
+		_, err := os.Stat(s.results)
+		return err == nil
+	})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.joins = nil
 }
 
 // awaitJoins waits until a window that begins from now on has been joined, and then reports the earlier records that have no result.

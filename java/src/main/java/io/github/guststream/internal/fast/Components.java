@@ -57,7 +57,7 @@ final class Components {
         public void prepare(Map<String, Object> conf, TopologyContext context, OutputCollector collector) {
             bolt.prepare(conf, context, BoltReceiver.attach(bolt, collector));
             BoltExecutor executor = Seam.BOLT_EXECUTOR.get(Seam.BOLT_COLLECTOR.get(collector));
-            ((ExecutorQueue) executor.getReceiveQueue()).late.watch(bolt, conf, context);
+            ((ExecutorQueue) executor.getReceiveQueue()).late.watch(bolt, conf, context, WindowBacklog.timerFor(conf));
         }
     }
 

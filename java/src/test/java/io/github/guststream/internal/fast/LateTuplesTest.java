@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fast;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.Executor;
+import java.util.stream.LongStream;
+import org.apache.storm.Config;
+import org.apache.storm.generated.GlobalStreamId;
+import org.apache.storm.generated.Grouping;
+import org.apache.storm.task.IOutputCollector;
+import org.apache.storm.task.OutputCollector;
+import org.apache.storm.task.TopologyContext;
+import org.apache.storm.topology.WindowedBoltExecutor;
+import org.apache.storm.topology.base.BaseWindowedBolt;
+import org.apache.storm.topology.base.BaseWindowedBolt.Duration;
+import org.apache.storm.tuple.Tuple;
+import org.apache.storm.windowing.TupleWindow;
+import org.junit.jupiter.api.Test;
+
+class LateTuplesTest {
+    private static final GlobalStreamId STREAM = new GlobalStreamId("spout", "default");
+
+    /** Storm's own window of 10 s with a lag of 5 s, whose watermarks the test produces. */
+    private static final class Window {
+        final List<Long> seen = new ArrayList<>();
+        final LateTuples late = new LateTuples();
+        private final WindowedBoltExecutor executor;
+        private final Runnable watermark;
+
+        Window(Executor afterHold) throws ReflectiveOperationException {
+            BaseWindowedBolt bolt = new BaseWindowedBolt() {
+                @Override
+                public void execute(TupleWindow window) {
+                    window.get().forEach(tuple -> seen.add(tuple.getLong(0)));
+                }
+            };
+            bolt.withTumblingWindow(Duration.seconds(10)).withLag(Duration.seconds(5)).withWatermarkInterval(Duration.hours(1));
+            bolt.withTimestampExtractor(tuple -> tuple.getLong(0));
+            Map<String, Object> conf = new HashMap<>(bolt.getComponentConfiguration());
+            conf.put(Config.TOPOLOGY_MESSAGE_TIMEOUT_SECS, 60);
+            TopologyContext context = new TopologyContext(null, conf, Map.of(), null, null, null, null, null, null, 1, null, null, null, null, null, null, null, null) {
+                @Override
+                public Map<GlobalStreamId, Grouping> getThisSources() {
+                    return Map.of(STREAM, new Grouping());
+                }
+            };
+            executor = new WindowedBoltExecutor(bolt);
+            executor.prepare(conf, context, new OutputCollector(answering(IOutputCollector.class, Map.of())));
+            Field generator = WindowedBoltExecutor.class.getDeclaredField("waterMarkEventGenerator");
+            generator.setAccessible(true);
+            watermark = (Runnable) generator.get(executor);
+            late.watch(executor, conf, context, afterHold);
+        }
+
+        void add(long timestamp) {
+            executor.execute(answering(Tuple.class, Map.of("getLong", timestamp, "getSourceGlobalStreamId", STREAM)));
+        }
+
+        /** Closes the windows of all earlier tuples. */
+        void finish() {
+            add(10_000_000);
+            watermark.run();
+            executor.cleanup();
+        }
+    }
+
+    private static <T> T answering(Class<T> type, Map<String, Object> answers) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> answers.get(method.getName())));
+    }
+
+    /** Adds a minute of records, as a spout reads them from three partitions. */
+    private static void addBacklog(Window window) {
+        for (int partition = 1; partition <= 3; partition++) {
+            for (long second = partition; second <= 60; second += 3) {
+                window.add(second * 1000);
+            }
+            window.watermark.run();
+        }
+    }
+
+    @Test
+    void anUpdatedWindowTakesItsBacklogInAnyOrder() throws Exception {
+        List<Runnable> timer = new ArrayList<>();
+        Window window = new Window(timer::add);
+        addBacklog(window);
+        assertEquals(List.of(), window.seen);
+        timer.forEach(Runnable::run);
+        window.watermark.run();
+        assertEquals(50, window.seen.size(), "the backlog alone advances the watermark after the hold");
+        window.finish();
+        assertEquals(LongStream.rangeClosed(1, 60).map(second -> second * 1000).boxed().toList(), window.seen.stream().sorted().toList());
+        assertEquals("", window.late.json(0));
+    }
+
+    @Test
+    void withoutAnUpdateStormDropsAPartOfTheBacklog() throws Exception {
+        Window window = new Window(null);
+        addBacklog(window);
+        window.finish();
+        assertTrue(window.seen.size() < 30, window.seen.toString());
+    }
+
+    @Test
+    void theCountIsTheNumberOfTuplesInNoWindow() throws Exception {
+        for (int seed = 0; seed < 50; seed++) {
+            Random random = new Random(seed);
+            List<Runnable> timer = new ArrayList<>();
+            Window window = new Window(seed % 2 == 0 ? null : timer::add);
+            int tuples = 300;
+            for (int i = 0; i < tuples; i++) {
+                // An odd timestamp never equals the end of a window that has fired.
+                window.add((100_000 + i * 500 - random.nextInt(20_000)) | 1);
+                if (i == 40) {
+                    timer.forEach(Runnable::run);
+                }
+                if (random.nextInt(30) == 0) {
+                    window.watermark.run();
+                }
+            }
+            window.finish();
+            String count = window.late.json(0).split(",")[1];
+            assertEquals("\"late\":" + (tuples - window.seen.size()), count, "seed " + seed);
+        }
+    }
+}
