@@ -12,7 +12,7 @@ func (s Record) Invite(site string) Placement {
 		next.Bringing = s.Plan.Placement.Bringing
 	}
 	next.Members = sortedUnion(next.Members, site)
-	next.Why = "site "+site+" receives its site part in preparation for a slide"
+	next.Why = "site " + site + " receives its site part in preparation for a slide"
 	next.Had = s.Plan.hadWith(next)
 	return next
 }
